@@ -24,13 +24,26 @@
 #include "store/log_syncer.h"
 #include "store/row_store.h"
 #include "store/store_format.h"
+#include "store/undo_records.h"
 
 namespace varve {
+namespace {
+
+// Whether nothing that a reader beside the writer has found is taken back.
+absl::StatusOr<bool> WillStay(const StoreSnapshot& rows, absl::Duration longest) {
+  const bool waits = rows.store->read_only() && longest > absl::ZeroDuration() &&
+                     !IsCheckpoint(rows.store->path());
+  return waits ? WaitUntilLogged(rows, longest) : true;
+}
+
+}  // namespace
+
 struct Catalog::State {
   State(const std::shared_ptr<RowStore>& row_store, const CatalogOptions& options,
         std::shared_ptr<CommitLog> log)
       : path(row_store->path()),
         read_only(row_store->read_only()),
+        waits_for_log(options.waits_for_log),
         columnar(options.columnar_file_system != nullptr ? options.columnar_file_system
                                                          : row_store->options().file_system,
                  row_store->path()),
@@ -58,6 +71,7 @@ struct Catalog::State {
 
   const std::string path;
   const bool read_only;
+  const absl::Duration waits_for_log;
   std::string uuid;
   ColumnarTier columnar;
 
@@ -110,8 +124,14 @@ struct Catalog::State {
     }
   }
   void Publish(std::shared_ptr<const CatalogState> state) {
-    const std::lock_guard<std::mutex> lock(current_mutex);
-    current.swap(state);
+    {
+      const std::lock_guard<std::mutex> lock(current_mutex);
+      current.swap(state);
+    }
+    const std::lock_guard<std::mutex> lock(listeners_mutex);
+    for (const auto& [type, listener] : listeners) {
+      listener->NotePublished();
+    }
   }
 };
 
@@ -120,10 +140,23 @@ Catalog::~Catalog() = default;
 
 absl::StatusOr<std::unique_ptr<Catalog>> Catalog::Open(const std::string& path,
                                                        const CatalogOptions& options) {
-  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<RowStore> store,
-                         RowStore::Open(path, {.read_only = options.read_only,
-                                               .block_cache_bytes = options.block_cache_bytes,
-                                               .file_system = options.file_system}));
+  while (true) {
+    VARVE_ASSIGN_OR_RETURN(std::shared_ptr<RowStore> store,
+                           RowStore::Open(path, {.read_only = options.read_only,
+                                                 .block_cache_bytes = options.block_cache_bytes,
+                                                 .file_system = options.file_system}));
+    VARVE_ASSIGN_OR_RETURN(const bool stays, WillStay(TakeSnapshot(store), options.waits_for_log));
+    if (stays) {
+      return Over(std::move(store), options);
+    }
+  }
+}
+
+absl::StatusOr<std::unique_ptr<Catalog>> Catalog::Over(std::shared_ptr<RowStore> store,
+                                                       const CatalogOptions& options) {
+  if (!store->read_only()) {
+    VARVE_RETURN_IF_ERROR(ApplyUndoRecords(store.get()));
+  }
   std::shared_ptr<CommitLog> log = options.log;
   if (log == nullptr) {
     VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> position,
@@ -134,17 +167,17 @@ absl::StatusOr<std::unique_ptr<Catalog>> Catalog::Open(const std::string& path,
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> uuid,
                          TakeSnapshot(store).GetDefault(kUuidKey));
   if (!uuid.has_value()) {
-    return absl::DataLossError(StrCat("catalog ", path,
+    return absl::DataLossError(StrCat("catalog ", state->path,
                                       ": its identity is missing; restore it from "
                                       "a copy, or import it again"));
   }
   state->uuid = *uuid;
   VARVE_ASSIGN_OR_RETURN(state->current, ReadState(store));
   VARVE_ASSIGN_OR_RETURN(state->current, state->columnar.WithFiles(state->current, nullptr));
-  if (!options.read_only) {
+  if (!state->read_only) {
     state->columnar.RemoveOrphans(*state->current->columnar);
   }
-  if (options.read_only) {
+  if (state->read_only) {
     state->follower = std::make_unique<StoreFollower>(state->current);
     state->followed = state->current;
   } else if (options.sync == SyncMode::kInterval) {
@@ -165,7 +198,7 @@ ReadView Catalog::Written() const {
 }
 
 absl::Status Catalog::WaitForPublication(const ReadView& view) {
-  return state_->queue.WaitForPublication(*view.state());
+  return state_->queue.WaitForPublication(view.state());
 }
 
 absl::StatusOr<ReadView> Catalog::At(SnapshotId snapshot) const {
@@ -222,6 +255,11 @@ absl::Status Catalog::Refresh() {
   if (followed == state_->followed) {
     return absl::OkStatus();  // nothing was written since
   }
+  if (const absl::StatusOr<bool> stays = WillStay(*followed, state_->waits_for_log);
+      !stays.value_or(false)) {
+    state_->follower = std::make_unique<StoreFollower>(state_->followed);
+    return stays.status();
+  }
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const CatalogState> next,
                          state_->columnar.WithFiles(followed, state_->Current()->columnar.get()));
   VARVE_ASSIGN_OR_RETURN(next, state_->memory.CatchUp(std::move(next)));
@@ -261,7 +299,6 @@ absl::Status Catalog::Commit(const CommitRequest& request) {
 }
 
 absl::Status Catalog::Replay(rocksdb::WriteBatch* batch) {
-  VARVE_RETURN_IF_ERROR(CheckWritable());
   return WithoutCommits([&]() -> absl::Status {
     const std::shared_ptr<const CatalogState> last = state_->Current();
     // What is lost of it when the machine stops, the shared log has.
@@ -275,7 +312,6 @@ absl::Status Catalog::Replay(rocksdb::WriteBatch* batch) {
       }
     }
     state_->Publish(std::move(next));
-    state_->Note({});
     return absl::OkStatus();
   });
 }
@@ -284,11 +320,11 @@ absl::Status Catalog::CheckWritable() const {
   return state_->read_only
              ? absl::FailedPreconditionError(StrCat(
                    "catalog ", path(), " is open read-only; open it for writing to change it"))
-             : absl::OkStatus();
+             : commit_log().CheckWritable();
 }
 
-bool Catalog::takes_commits() const {
-  return state_->queue.takes_commits();
+CommitLog& Catalog::commit_log() const {
+  return state_->queue.log();
 }
 
 absl::Status Catalog::WithoutCommits(const std::function<absl::Status()>& work) const {

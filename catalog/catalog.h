@@ -42,6 +42,10 @@ enum class MemoryMode : uint8_t {
 struct CatalogOptions {
   // Opens beside a running writer, takes no lock, writes nothing.
   bool read_only = false;
+  // Of such a one: how long it waits for a shared log to confirm the writer's last commits, which
+  // may yet be taken back (store/undo_records.h). Zero: they are read as they are, as in
+  // checkpoints.
+  absl::Duration waits_for_log = absl::Seconds(5);
   // When a commit is on disk, and how long kInterval lets it wait.
   SyncMode sync = SyncMode::kAlways;
   absl::Duration sync_interval = absl::Milliseconds(100);
@@ -64,6 +68,11 @@ class Catalog {
   // it), DataLoss (damaged).
   static absl::StatusOr<std::unique_ptr<Catalog>> Open(const std::string& path,
                                                        const CatalogOptions& options = {});
+
+  // The same on a row store that is open already; of the options, those about it do not count.
+  // Requires: no other Catalog on it takes commits or makes columnar files any more.
+  static absl::StatusOr<std::unique_ptr<Catalog>> Over(std::shared_ptr<RowStore> store,
+                                                       const CatalogOptions& options);
 
   ~Catalog();
   Catalog(const Catalog&) = delete;
@@ -113,10 +122,10 @@ class Catalog {
 
   // --- For what changes the catalog, or keeps something of it up to date ---
 
-  // FailedPrecondition when the catalog is open read-only.
+  // FailedPrecondition when the catalog is open read-only; those of CommitLog::CheckWritable.
   absl::Status CheckWritable() const;
-  // false: another process writes, and this one follows it (commit_log.h).
-  bool takes_commits() const;
+  bool takes_commits() const { return CheckWritable().ok(); }
+  CommitLog& commit_log() const;
   // Puts a commit together under the commit lock and commits it, with others if some wait.
   absl::Status Commit(const CommitRequest& request);
   // Takes over a batch that another process has committed, as it left its commit log. Views taken

@@ -142,6 +142,7 @@ absl::Status ColumnarTier::Install(Catalog& catalog, proto::ColumnarManifest man
         return absl::DataLossError(StrCat("the columnar file just written, ",
                                           ColumnarFileName(entry.number()), ", cannot be read"));
       }
+      VARVE_RETURN_IF_ERROR(catalog.commit_log().AddColumnarFile(entry.number(), entry.bytes()));
     }
     may_be_installed = true;
     return catalog.Commit({.prepare = [&](Commit& commit) -> absl::Status {

@@ -34,7 +34,8 @@ class ColumnarTier {
   ColumnarTier(const ColumnarTier&) = delete;
   ColumnarTier& operator=(const ColumnarTier&) = delete;
 
-  // Held while files are made and installed: flushes and compactions go one after the other.
+  // Held while files are made and installed: flushes and compactions go one after the other. They
+  // make none unless the catalog takes commits once they have it.
   std::mutex& maintenance_mutex() { return maintenance_; }
   // Runs `work` while no manifest is installed: the latest state's is that of the row store. Work
   // on files goes on meanwhile, up to where it installs them.

@@ -215,9 +215,9 @@ class CommitGroup {
   // What they did, in the order of the `changes` family.
   const std::vector<CommittedChanges>& changes() const { return changes_; }
 
-  // Writes the batch, `sync` with a sync of the log, and returns the state after it. Requires: not
+  // Appends the batch to the log, without a sync, and returns the state after it. Requires: not
   // empty. After an error the commits may turn out to be there when the catalog is opened again.
-  absl::StatusOr<std::shared_ptr<CatalogState>> Write(CommitLog* log, bool sync);
+  absl::StatusOr<std::shared_ptr<CatalogState>> Write(CommitLog* log);
 
  private:
   friend class Commit;

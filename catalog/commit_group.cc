@@ -73,8 +73,8 @@ absl::Status CommitGroup::Add(const PrepareCommit& prepare) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::shared_ptr<CatalogState>> CommitGroup::Write(CommitLog* log, bool sync) {
-  VARVE_RETURN_IF_ERROR(log->Append(base_->store.get(), &batch_, sync));
+absl::StatusOr<std::shared_ptr<CatalogState>> CommitGroup::Write(CommitLog* log) {
+  VARVE_RETURN_IF_ERROR(log->Append(base_->store.get(), &batch_, next_.csn));
   auto next = std::make_shared<CatalogState>(next_);
   next->snapshot = TakeSnapshot(next->store).snapshot;
   next->memory = nullptr;  // until the commits are applied to it

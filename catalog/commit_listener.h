@@ -15,7 +15,9 @@ class CommitListener {
   virtual ~CommitListener() = default;
   // Takes in what was committed, in csn order, before anyone sees it. Commits that were under way
   // when the listener was made may be missing.
-  virtual void Note(const std::vector<CommitFootprint>& commits) = 0;
+  virtual void Note(const std::vector<CommitFootprint>& /*commits*/) {}
+  // Readers see another state from now on, be it made here or by a writer that is followed.
+  virtual void NotePublished() {}
 };
 
 }  // namespace varve

@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "base/failpoint.h"
+#include "base/status.h"
 #include "catalog/catalog_state.h"
 
 namespace varve {
@@ -13,9 +14,6 @@ namespace {
 // A group's batch is bounded, so that one sync does not wait for an unbounded amount of work.
 constexpr size_t kMaxGroupBytes = size_t{4} << 20;
 constexpr size_t kMaxGroupCommits = 256;
-
-// While a group waits for more commits.
-constexpr int kLooksForMore = 8;
 
 }  // namespace
 
@@ -47,8 +45,7 @@ size_t CommitQueue::Serve(const std::vector<Waiter*>& waiters,
     return served;
   }
   VARVE_FAILPOINT("commit/before_write");
-  absl::StatusOr<std::shared_ptr<CatalogState>> written =
-      group.Write(log_.get(), sync_ == SyncMode::kAlways && !syncs_later());
+  absl::StatusOr<std::shared_ptr<CatalogState>> written = group.Write(log_.get());
   VARVE_FAILPOINT("commit/after_write");
   if (written.ok()) {
     *next = *std::move(written);
@@ -61,31 +58,20 @@ size_t CommitQueue::Serve(const std::vector<Waiter*>& waiters,
   return served;
 }
 
-void CommitQueue::Lead(Waiter* self, std::unique_lock<std::mutex>* lock) {
-  // Clients that were answered together come back together: without a moment's wait the first of
-  // them would go alone, and the others after it.
-  const absl::Duration patience = last_group_ > 1 ? log_->GatheringTime() : absl::ZeroDuration();
-  for (int look = 0; look < kLooksForMore && patience > absl::ZeroDuration() &&
-                     queue_.size() < last_group_ && self->request != nullptr;
-       ++look) {
-    lock->unlock();
-    absl::SleepFor(patience / kLooksForMore);
-    lock->lock();
-  }
+void CommitQueue::Lead(std::unique_lock<std::mutex>* lock) {
   const std::vector<Waiter*> waiters(
       queue_.begin(),
       queue_.begin() + static_cast<std::ptrdiff_t>(std::min(queue_.size(), kMaxGroupCommits)));
   lock->unlock();
   std::shared_ptr<CatalogState> next;
   const size_t served = Serve(waiters, &next);
-  if (next != nullptr && !syncs_later()) {
+  if (next != nullptr && !waits_for_syncs()) {
     hooks_.publish(next);
   }
   lock->lock();
-  if (next != nullptr && syncs_later()) {
+  if (next != nullptr && waits_for_syncs()) {
     written_state_ = std::move(next);
   }
-  last_group_ = std::max(served, last_group_ / 2);
   for (size_t i = 0; i < served; ++i) {
     Waiter* const waiter = queue_.front();
     queue_.pop_front();
@@ -94,8 +80,8 @@ void CommitQueue::Lead(Waiter* self, std::unique_lock<std::mutex>* lock) {
       waiter->request->on_written();
     }
     // Who is refused hears of it when it can see what for.
-    if (syncs_later() && (is_written || (waiter->request != nullptr && !awaiting_sync_.empty()))) {
-      AwaitSync(waiter);
+    if (waiter->request != nullptr && written_state_ != nullptr) {
+      AwaitSync(waiter, written_state_);
     } else {
       Finish(waiter);
     }
@@ -104,34 +90,70 @@ void CommitQueue::Lead(Waiter* self, std::unique_lock<std::mutex>* lock) {
 
 // --- Syncs ---
 
-void CommitQueue::AwaitSync(Waiter* waiter) {
+void CommitQueue::AwaitSync(Waiter* waiter, StateRef state) {
   Publication* const publication =
       waiter->request == nullptr || !waiter->status.ok() ? nullptr : waiter->request->publication;
   if (publication != nullptr) {  // its committer goes on
     publication->queue_ = this;
     Finish(std::exchange(waiter, &publication->waiter_));
   }
-  waiter->awaits_sync = true;
+  waiter->awaited = std::move(state);
   awaiting_sync_.push_back(waiter);
+  if (awaiting_sync_.size() >= expected_) {
+    gathered_.notify_one();
+  }
+}
+
+// Clients that were answered together come back together: else the first of them would go alone,
+// and all others wait for two syncs.
+void CommitQueue::Gather(std::unique_lock<std::mutex>* lock) {
+  if (const absl::Duration longest = log_->GatheringTime(); longest > absl::ZeroDuration()) {
+    gathered_.wait_for(*lock, absl::ToChronoMicroseconds(longest), [this] {
+      return awaiting_sync_.size() >= expected_ ||
+             (!queue_.empty() && queue_.front()->needs_published());
+    });
+  }
+}
+
+absl::Status CommitQueue::SyncAndPublish(const StateRef& state) {
+  if (state->csn > hooks_.current()->csn) {
+    VARVE_RETURN_IF_ERROR(log_->Sync(state->store.get(), state->csn));
+    hooks_.publish(state);
+  }
+  return absl::OkStatus();
+}
+
+void CommitQueue::FinishUpTo(Csn csn, const absl::Status& status) {
+  std::erase_if(awaiting_sync_, [&](Waiter* waiter) {
+    if (waiter->awaited->csn > csn) {
+      return false;
+    }
+    waiter->awaited = nullptr;
+    waiter->status.Update(status);
+    Finish(waiter);
+    return true;
+  });
 }
 
 void CommitQueue::Sync(std::unique_lock<std::mutex>* lock) {
   is_syncing_ = true;
-  const size_t count = awaiting_sync_.size();
-  const StateRef state = written_state_;
+  Gather(lock);
+  const auto [oldest, newest] = std::minmax_element(
+      awaiting_sync_.begin(), awaiting_sync_.end(),
+      [](const Waiter* a, const Waiter* b) { return a->awaited->csn < b->awaited->csn; });
+  const StateRef first = (*oldest)->awaited;
+  StateRef state = (*newest)->awaited;
   lock->unlock();
-  const absl::Status status = hooks_.current()->store->SyncLog();
-  if (status.ok() && state != nullptr) {
-    hooks_.publish(state);
+  absl::Status status = SyncAndPublish(state);
+  if (!status.ok() && state != first) {
+    // Earlier groups may have fared otherwise: each is told its own fate, the oldest now.
+    state = first;
+    status = SyncAndPublish(state);
   }
   lock->lock();
   is_syncing_ = false;
-  for (size_t i = 0; i < count; ++i) {
-    Waiter* const waiter = awaiting_sync_.front();
-    awaiting_sync_.pop_front();
-    waiter->status.Update(status);
-    Finish(waiter);
-  }
+  expected_ = awaiting_sync_.size();
+  FinishUpTo(state->csn, status);
   if (awaiting_sync_.empty()) {
     written_state_ = nullptr;
   }
@@ -147,13 +169,13 @@ CommitQueue::StateRef CommitQueue::Written() const {
   return hooks_.current();
 }
 
-absl::Status CommitQueue::WaitForPublication(const CatalogState& written) {
-  if (written.csn <= hooks_.current()->csn) {
+absl::Status CommitQueue::WaitForPublication(StateRef written) {
+  if (written->csn <= hooks_.current()->csn) {
     return absl::OkStatus();
   }
   Waiter self;
   std::unique_lock<std::mutex> lock(mutex_);
-  AwaitSync(&self);
+  AwaitSync(&self, std::move(written));
   return WaitFor(&self, &lock);
 }
 
@@ -184,8 +206,9 @@ bool CommitQueue::MayLead(const Waiter& waiter) const {
 }
 
 bool CommitQueue::MaySync(const Waiter& waiter) const {
-  const bool waits_for_sync = waiter.awaits_sync || (!awaiting_sync_.empty() && !queue_.empty() &&
-                                                     queue_.front() == &waiter);
+  const bool waits_for_sync =
+      waiter.awaited != nullptr ||
+      (!awaiting_sync_.empty() && !queue_.empty() && queue_.front() == &waiter);
   return waits_for_sync && !is_syncing_;
 }
 
@@ -214,7 +237,7 @@ void CommitQueue::WakeNext() {
 
 bool CommitQueue::Advance(Waiter* self, std::unique_lock<std::mutex>* lock) {
   if (MayLead(*self)) {
-    Lead(self, lock);
+    Lead(lock);
   } else if (MaySync(*self)) {
     Sync(lock);
   } else {
@@ -234,6 +257,7 @@ absl::Status CommitQueue::WaitFor(Waiter* self, std::unique_lock<std::mutex>* lo
 }
 
 absl::Status CommitQueue::Commit(const CommitRequest& request) {
+  VARVE_RETURN_IF_ERROR(log_->WaitForRoom());
   Waiter self;
   self.request = &request;
   return Enqueue(&self);

@@ -10,8 +10,8 @@
 // So neither waits for the other, and one sync serves everyone who came while the last one ran.
 // Only what is durable is published and acknowledged.
 //
-// Where the log makes each batch durable as it takes it (not CommitLog::may_sync_later), groups are
-// published as soon as they are written; so they are in modes that do not wait for the disk.
+// In modes that do not wait for the disk, groups are published as soon as they are written, unless
+// the log has more than a disk to wait for (CommitLog::needs_sync).
 //
 // Thread-safety: any thread.
 #pragma once
@@ -69,8 +69,8 @@ class CommitQueue {
   // The state with every commit that is written, durable or not.
   StateRef Written() const;
   // Waits until that state, or a later one, is published. The error of the sync that failed.
-  absl::Status WaitForPublication(const CatalogState& written);
-  bool takes_commits() const { return log_->takes_commits(); }
+  absl::Status WaitForPublication(StateRef written);
+  CommitLog& log() const { return *log_; }
 
  private:
   friend class Publication;
@@ -78,7 +78,7 @@ class CommitQueue {
     const CommitRequest* request = nullptr;               // null: exclusive work
     const std::function<absl::Status()>* work = nullptr;  // exclusive work; null: waits for a sync
     absl::Status status;
-    bool awaits_sync = false;  // it is among `awaiting_sync_`
+    StateRef awaited;  // what has to be durable, while it is among `awaiting_sync_`
     bool done = false;
     std::condition_variable wake;
     std::function<void()> call;  // instead of `wake`, where no thread waits
@@ -101,21 +101,26 @@ class CommitQueue {
   absl::Status WaitFor(Waiter* self, std::unique_lock<std::mutex>* lock);
   // One step of that; false: it has to wait for others.
   bool Advance(Waiter* self, std::unique_lock<std::mutex>* lock);
-  // Makes a group of waiters from the head of the queue, of which it is the first.
-  void Lead(Waiter* self, std::unique_lock<std::mutex>* lock);
+  // Makes a group of waiters from the head of the queue.
+  void Lead(std::unique_lock<std::mutex>* lock);
   // Returns how many it served; their commits are in `next`, unless that is null.
   size_t Serve(const std::vector<Waiter*>& waiters, std::shared_ptr<CatalogState>* next);
   // Syncs what is written, and publishes it.
   void Sync(std::unique_lock<std::mutex>* lock);
+  // Before a sync: gives those who were in the last one a moment to come back.
+  void Gather(std::unique_lock<std::mutex>* lock);
+  absl::Status SyncAndPublish(const StateRef& state);
+  // Those who wait for this state, or an earlier one, go on.
+  void FinishUpTo(Csn csn, const absl::Status& status);
   bool MayLead(const Waiter& waiter) const;
   bool MaySync(const Waiter& waiter) const;
   // The commit is written, or refused. Who has given a Publication for it goes on at once.
-  void AwaitSync(Waiter* waiter);
+  void AwaitSync(Waiter* waiter, StateRef state);
   // Its committer goes on, with its status.
   static void Finish(Waiter* waiter);
   // Wakes who has to do something next.
   void WakeNext();
-  bool syncs_later() const { return sync_ == SyncMode::kAlways && log_->may_sync_later(); }
+  bool waits_for_syncs() const { return sync_ == SyncMode::kAlways || log_->needs_sync(); }
 
   const SyncMode sync_;
   const std::shared_ptr<CommitLog> log_;
@@ -125,7 +130,8 @@ class CommitQueue {
   std::deque<Waiter*> awaiting_sync_;
   StateRef written_state_;  // null: the published one
   bool is_syncing_ = false;
-  size_t last_group_ = 0;  // how many it served
+  size_t expected_ = 0;  // how many waited when the last sync ended
+  std::condition_variable gathered_;
 };
 
 // What a commit that is written still has to wait for, without a thread that does.

@@ -141,6 +141,9 @@ absl::StatusOr<HttpAnswer> HttpClient::Send(const HttpCall& call) {
   curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
   curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME,
                    static_cast<long>(absl::ToInt64Seconds(call.timeout)));  // NOLINT
+  if (!call.ca_bundle.empty()) {
+    curl_easy_setopt(curl, CURLOPT_CAINFO, call.ca_bundle.c_str());
+  }
   curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, &TakeBody);
   curl_easy_setopt(curl, CURLOPT_WRITEDATA, &exchange);
   if (call.method == "PUT") {

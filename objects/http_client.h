@@ -25,7 +25,8 @@ struct HttpCall {
   uint64_t upload_from = 0;                    // its first byte to send …
   uint64_t upload_size = UINT64_MAX;           // … and how many, if there are so many
   std::string download_file;                   // takes the answer's body if it is a success
-  absl::Duration timeout = absl::Seconds(60);  // without any progress
+  absl::Duration timeout = absl::Seconds(10);  // without any progress
+  std::string ca_bundle;                       // PEM file of whom TLS trusts; empty: the system's
 };
 
 struct HttpAnswer {

@@ -21,6 +21,8 @@ constexpr int kAttempts = 5;
 // Of requests for those who have another way, and wait for silence but once.
 constexpr int kFewAttempts = 2;
 constexpr absl::Duration kShortTimeout = absl::Seconds(3);
+// Of requests after which the service has a whole file to put away.
+constexpr absl::Duration kLongTimeout = absl::Seconds(60);
 constexpr uint64_t kMostParts = 10'000;
 constexpr std::string_view kScheme = "s3://";
 constexpr std::string_view kNotSigned = "UNSIGNED-PAYLOAD";
@@ -238,7 +240,16 @@ class S3Store : public ObjectStore {
         {.method = call.method, .path = path, .query = query, .headers = call.headers}, credentials,
         options_.region, now);
     call.url = StrCat(endpoint, UrlEncoded(path, true), query.empty() ? "" : "?", QueryText(query));
-    return http_.Send(call);
+    call.ca_bundle = options_.ca_bundle;
+    if (!call.upload_file.empty() || call.method == "POST") {
+      call.timeout = kLongTimeout;
+    }
+    absl::StatusOr<HttpAnswer> answer = http_.Send(call);
+    if (absl::IsUnavailable(answer.status())) {
+      return absl::UnavailableError(
+          StrCat("no answer about ", url_, " from ", endpoint, ": ", MessageOf(answer.status())));
+    }
+    return answer;
   }
 
   // For requests that may be repeated.
@@ -306,6 +317,7 @@ absl::StatusOr<S3StoreOptions> S3OptionsFromEnvironment(std::string_view url) {
     options.prefix += '/';
   }
   options.region = FirstVariable({"AWS_REGION", "AWS_DEFAULT_REGION"}, options.region);
+  options.ca_bundle = FirstVariable({"AWS_CA_BUNDLE"}, "");
   options.endpoint = FirstVariable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"},
                                    StrCat("https://s3.", options.region, ".amazonaws.com"));
   while (options.endpoint.ends_with('/')) {

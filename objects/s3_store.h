@@ -5,6 +5,7 @@
 //
 //   AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL    the service; default: https://s3.REGION.amazonaws.com
 //   AWS_REGION, AWS_DEFAULT_REGION           default: us-east-1
+//   AWS_CA_BUNDLE                            certificates that TLS trusts; default: the system's
 //   AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN
 //   ~/.aws/credentials                       or AWS_SHARED_CREDENTIALS_FILE; profile AWS_PROFILE
 //   the metadata service of an EC2 machine   credentials that change; asked for when they run out
@@ -32,6 +33,7 @@ struct S3StoreOptions {
   std::string prefix;    // "lake/", or empty
   std::string endpoint;  // "http://127.0.0.1:7480"
   std::string region = "us-east-1";
+  std::string ca_bundle;
   std::function<absl::StatusOr<S3Credentials>()> credentials;
   absl::Duration pause = absl::Milliseconds(100);  // before the first repetition; doubles
   uint64_t part_size = uint64_t{256} << 20;        // larger if there would be too many

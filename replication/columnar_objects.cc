@@ -15,6 +15,7 @@
 #include "base/strings.h"
 #include "columnar/format.h"
 #include "objects/together.h"
+#include "replication/shared_log.h"
 #include "store/durable_file.h"
 #include "tiers/columnar_set.h"
 

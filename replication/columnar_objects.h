@@ -31,9 +31,6 @@
 
 namespace varve {
 
-// Where files lie in the store: those of bases, and columnar ones.
-inline constexpr std::string_view kFilesFolder = "file/";
-
 inline constexpr std::string_view kColumnarCacheDirectory = "columnar-cache";
 // The cache in a catalog's directory.
 ObjectCacheOptions ColumnarCacheOf(const std::string& catalog, uint64_t budget = uint64_t{1} << 30);

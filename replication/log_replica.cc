@@ -1,7 +1,9 @@
 #include "replication/log_replica.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -15,7 +17,7 @@
 #include "interchange/checkpoint/file_copy.h"
 #include "objects/together.h"
 #include "replication/log.pb.h"
-#include "replication/logged_batch.h"
+#include "store/batch_bytes.h"
 #include "store/durable_file.h"
 #include "store/store_format.h"
 #include "store/work_directory.h"
@@ -68,7 +70,22 @@ absl::StatusOr<std::optional<proto::StoredLogPosition>> StoredPosition(
              : absl::DataLossError(StrCat(row_store->path(), ": its place in the log is damaged"));
 }
 
+absl::StatusOr<proto::BaseFiles> ParseBase(std::string_view content, uint64_t slot,
+                                           const ObjectStore& store) {
+  proto::BaseFiles files;
+  if (!files.ParseFromArray(content.data(), static_cast<int>(content.size()))) {
+    return absl::DataLossError(StrCat("base ", slot, " of ", store.url(), " is damaged"));
+  }
+  return files;
+}
+
 }  // namespace
+
+void LogReplica::Attach(Catalog* catalog) {
+  catalog_ = catalog;
+  const std::lock_guard lock(mutex_);
+  columnar_.clear();  // they may be those of a manifest that was taken back
+}
 
 LogPosition LogReplica::position() const {
   const std::lock_guard lock(mutex_);
@@ -83,13 +100,11 @@ void LogReplica::SetEpoch(uint64_t slot) {
   const std::lock_guard lock(mutex_);
   folder_ = FolderOf(slot);
   kept_.clear();
-  of_last_base_.clear();
-  of_base_before_.clear();
 }
 
-absl::Status LogReplica::ReadPosition() {
+absl::Status LogReplica::ReadPosition(const std::shared_ptr<RowStore>& row_store) {
   VARVE_ASSIGN_OR_RETURN(const std::optional<proto::StoredLogPosition> stored,
-                         StoredPosition(catalog_->LatestState()->store));
+                         StoredPosition(row_store));
   if (!stored.has_value() || stored->log() != store_->url()) {
     return absl::FailedPreconditionError(StrCat(
         "the catalog ", directory_,
@@ -98,7 +113,7 @@ absl::Status LogReplica::ReadPosition() {
         store_->url(), "; give a directory that does not exist, and it is made from the store"));
   }
   SetPosition(PositionOf(*stored));
-  return waiting_.Read(*catalog_->LatestState()->store);
+  return waiting_.Read(*row_store);
 }
 
 void LogReplica::AddPosition(const RowStore& row_store, const LogPosition& next,
@@ -119,13 +134,15 @@ absl::StatusOr<std::string> LogReplica::Keep(const std::string& path, uint64_t s
   {
     const std::lock_guard lock(mutex_);
     object = StrCat(folder_, ContentName(checksum, size));
-    if (kept_.contains(object)) {
+    Kept& kept = kept_[object];
+    kept.wanted_at = position_.slot;
+    if (kept.is_there) {
       return object;
     }
   }
   VARVE_RETURN_IF_ERROR(store_->Upload(object, path));
   const std::lock_guard lock(mutex_);
-  kept_.insert(object);
+  kept_[object].is_there = true;
   return object;
 }
 
@@ -135,11 +152,11 @@ absl::StatusOr<std::string> LogReplica::KeepColumnar(uint64_t number, uint64_t s
   return Keep(path, size, checksum);
 }
 
-absl::StatusOr<std::string> LogReplica::Wrap(const rocksdb::WriteBatch& batch) {
+absl::StatusOr<std::string> LogReplica::Wrap(std::string batch) {
   proto::CommittedBatch committed;
-  committed.set_batch(batch.Data());
+  committed.set_batch(std::move(batch));
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
-                         DefaultValueIn(batch.Data(), kColumnarManifestKey));
+                         DefaultValueIn(committed.batch(), kColumnarManifestKey));
   proto::ColumnarManifest manifest;
   if (bytes.has_value() && manifest.ParseFromString(*bytes)) {
     std::map<uint64_t, std::string> named;
@@ -249,7 +266,7 @@ absl::Status LogReplica::Apply(std::string_view batch, const LogPosition& next) 
 absl::StatusOr<WaitingGroup> LogReplica::NextWaiting() {
   VARVE_ASSIGN_OR_RETURN(WaitingGroup group, waiting_.Next(*catalog_->LatestState()->store));
   if (!group.origin.empty()) {
-    VARVE_ASSIGN_OR_RETURN(group.batch, Wrap(rocksdb::WriteBatch(std::move(group.batch))));
+    VARVE_ASSIGN_OR_RETURN(group.batch, Wrap(std::move(group.batch)));
   }
   return group;
 }
@@ -301,32 +318,40 @@ absl::StatusOr<std::string> LogReplica::MakeBase(LogPosition* position) {
   }
   VARVE_ASSIGN_OR_RETURN(const CheckpointSummary made,
                          CreateCheckpoint(*catalog_, copy_path, options));
+  // It would take the place of entries that are sound.
+  VARVE_RETURN_IF_ERROR(made.damaged_rows);
   {
     VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<RowStore> copy,
                            RowStore::Open(copy_path, {.read_only = true}));
     VARVE_ASSIGN_OR_RETURN(const std::optional<proto::StoredLogPosition> stored,
                            StoredPosition(copy));
     *position = stored.has_value() ? PositionOf(*stored) : LogPosition();
+    WaitingCommits in_copy;
+    VARVE_RETURN_IF_ERROR(in_copy.Read(*copy));
+    if (in_copy.lag().commits > 0) {
+      return absl::AbortedError("it ceased to write, with commits that the log has not got");
+    }
   }
   proto::BaseFiles files;
   files.set_info(SerializeCheckpointInfo(made.info));
-  std::set<std::string> needed;
+  std::vector<std::string*> objects;
   for (const CheckpointFile& file : made.info.files) {
     proto::BaseFiles::File* const entry = files.add_files();
     entry->set_name(file.name);
-    VARVE_ASSIGN_OR_RETURN(*entry->mutable_object(),
-                           Keep(StrCat(copy_path, "/", file.name), file.size, file.checksum));
-    needed.insert(entry->object());
+    objects.push_back(entry->mutable_object());
     elsewhere.erase(file.name);
   }
+  VARVE_RETURN_IF_ERROR(RunTogether(objects.size(), [&](size_t i) -> absl::Status {
+    const CheckpointFile& file = made.info.files[i];
+    VARVE_ASSIGN_OR_RETURN(*objects[i],
+                           Keep(StrCat(copy_path, "/", file.name), file.size, file.checksum));
+    return absl::OkStatus();
+  }));
   for (const auto& [name, object] : elsewhere) {
     proto::BaseFiles::File* const entry = files.add_files();
     entry->set_name(name);
     entry->set_object(object);
-    needed.insert(object);
   }
-  const std::lock_guard lock(mutex_);
-  of_base_before_ = std::exchange(of_last_base_, std::move(needed));
   return files.SerializeAsString();
 }
 
@@ -361,11 +386,7 @@ absl::Status LogReplica::Load(std::string_view content, const LogPosition& posit
                    : " has commits of another server where some of this one were to go",
                ": the catalog is made anew"));
   }
-  proto::BaseFiles files;
-  if (!files.ParseFromArray(content.data(), static_cast<int>(content.size()))) {
-    return absl::DataLossError(
-        StrCat("base ", position.slot, " of ", store_->url(), " is damaged"));
-  }
+  VARVE_ASSIGN_OR_RETURN(const proto::BaseFiles files, ParseBase(content, position.slot, *store_));
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<WorkDirectory> work,
                          WorkDirectory::Create(directory_, kLoadingSuffix, "a copy of a store"));
   const std::string copy = StrCat(work->path(), "/", kCopy);
@@ -404,32 +425,46 @@ absl::Status LogReplica::OpenMissing() {
   return objects_->Prepare(missing) == 0 ? absl::OkStatus() : Apply("", position());
 }
 
-absl::Status LogReplica::RemoveUnused() {
+absl::Status LogReplica::RemoveUnused(const std::vector<StoredBase>& bases) {
+  if (bases.empty()) {
+    return absl::OkStatus();
+  }
   std::set<std::string> needed;
-  std::string next_folder;  // of later writers, whose files are not ours to judge
+  for (const StoredBase& base : bases) {
+    VARVE_ASSIGN_OR_RETURN(const proto::BaseFiles files,
+                           ParseBase(base.content, base.slot, *store_));
+    for (const proto::BaseFiles::File& file : files.files()) {
+      needed.insert(file.object());
+    }
+  }
+  VARVE_ASSIGN_OR_RETURN(std::vector<std::string> names, store_->List(kFilesFolder));
+  // The writer of the oldest base, and those after it, may have files for entries that stay, or for
+  // a base that is under way: only each of them knows.
+  const uint64_t oldest = bases.front().slot;
+  const auto later = std::lower_bound(names.begin(), names.end(), FolderOf(oldest + 1));
+  const std::string unsettled =
+      later == names.begin() ? "" : std::prev(later)->substr(0, FolderOf(0).size());
   {
     const std::lock_guard lock(mutex_);
-    if (of_base_before_.empty()) {
-      return absl::OkStatus();  // an older base may still be read
-    }
-    next_folder = StrCat(folder_, "~");
-    needed = of_last_base_;
-    needed.insert(of_base_before_.begin(), of_base_before_.end());
     for (const auto& [number, object] : columnar_) {
       needed.insert(object);
     }
-  }
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> names, store_->List(kFilesFolder));
-  for (const std::string& name : names) {
-    if (name < next_folder && !needed.contains(name)) {
-      {
-        const std::lock_guard lock(mutex_);
-        kept_.erase(name);
+    // For an object that is gone, readers take another one with its bytes (columnar_objects.h).
+    std::set<std::string_view> sought;
+    for (const std::string& object : needed) {
+      if (!std::binary_search(names.begin(), names.end(), object)) {
+        sought.insert(ContentNameOf(object));
       }
-      VARVE_RETURN_IF_ERROR(store_->Delete(name));
     }
+    std::erase_if(kept_, [&](const auto& kept) {
+      return kept.second.wanted_at < oldest && !needed.contains(kept.first);
+    });
+    std::erase_if(names, [&](const std::string& name) {
+      return needed.contains(name) || sought.contains(ContentNameOf(name)) ||
+             (name.starts_with(folder_) ? kept_.contains(name) : name >= unsettled);
+    });
   }
-  return absl::OkStatus();
+  return RunTogether(names.size(), [&](size_t i) { return store_->Delete(names[i]); });
 }
 
 }  // namespace varve

@@ -1,9 +1,9 @@
 // A catalog as a replica of a shared log: how entries become batches of its row store, and bases
 // its checkpoints.
 //
-// Thread-safety: one thread at a time; position, is_left_behind, waiting, waiting_commits, MakeBase
-// and RemoveUnused may be called beside it. Ownership: borrows store and catalog. Private to
-// replication/.
+// Thread-safety: one thread at a time; position, is_left_behind, waiting, waiting_commits,
+// KeepColumnar, MakeBase and RemoveUnused may be called beside it. Ownership: borrows store and
+// catalog. Private to replication/.
 #pragma once
 
 #include <rocksdb/write_batch.h>
@@ -13,9 +13,9 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
@@ -39,19 +39,22 @@ class LogReplica : public Replica {
       : store_(store), directory_(std::move(directory)), objects_(std::move(objects)) {}
 
   // `catalog`: the one in the directory, while it is open.
-  void Attach(Catalog* catalog) { catalog_ = catalog; }
+  void Attach(Catalog* catalog);
 
   // What an entry holds for the batch. Files that its manifest names are in the store then.
-  absl::StatusOr<std::string> Wrap(const rocksdb::WriteBatch& batch);
+  absl::StatusOr<std::string> Wrap(std::string batch);
+  // Puts a columnar file into the store, unless it is there; returns its object. NotFound: there is
+  // no such file any more.
+  absl::StatusOr<std::string> KeepColumnar(uint64_t number, uint64_t size);
   void AddPosition(const RowStore& row_store, const LogPosition& next,
                    rocksdb::WriteBatch* batch) const;
   void SetPosition(const LogPosition& position);
   // This process writes, by a takeover before this slot. What it puts into the store lies under
   // that number: an earlier writer that has not noticed yet removes none of it.
   void SetEpoch(uint64_t slot);
-  // Takes the position from the catalog, and what waits there for the log. FailedPrecondition: it
+  // Takes the position from the row store, and what waits there for the log. FailedPrecondition: it
   // has left the log, or follows another.
-  absl::Status ReadPosition();
+  absl::Status ReadPosition(const std::shared_ptr<RowStore>& row_store);
 
   LogPosition position() const override;
   absl::Status Apply(std::string_view batch, const LogPosition& next) override;
@@ -72,16 +75,14 @@ class LogReplica : public Replica {
 
   bool is_left_behind() const { return is_left_behind_; }
 
-  // Removes files of this and earlier writers that neither the last two bases made here need nor
-  // the latest manifest.
-  absl::Status RemoveUnused();
+  // Removes files that neither the bases in the store name, the oldest first, nor an entry since.
+  // Not beside MakeBase.
+  absl::Status RemoveUnused(const std::vector<StoredBase>& bases);
 
  private:
   static std::string FolderOf(uint64_t epoch) { return SlotName(kFilesFolder, epoch) + "/"; }
   // Puts a file with this XXH3-64 into the store, unless it is there; returns its object.
   absl::StatusOr<std::string> Keep(const std::string& path, uint64_t size, uint64_t checksum);
-  // NotFound: there is no such file any more.
-  absl::StatusOr<std::string> KeepColumnar(uint64_t number, uint64_t size);
   absl::Status WithNoneWaiting(const std::function<absl::Status()>& work);
   void Fetch(const proto::CommittedBatch& committed);
   // Has all files of a base but the columnar ones at `copy`, checked.
@@ -102,9 +103,11 @@ class LogReplica : public Replica {
   LogPosition position_;
   std::map<uint64_t, std::string> columnar_;  // objects of columnar files, by number
   std::string folder_ = FolderOf(0);          // for new objects
-  std::set<std::string> kept_;                // objects known to be in it
-  std::set<std::string> of_last_base_;
-  std::set<std::string> of_base_before_;
+  struct Kept {
+    uint64_t wanted_at = 0;  // the last slot at which it was
+    bool is_there = false;
+  };
+  std::map<std::string, Kept> kept_;  // objects in that folder
 };
 
 }  // namespace varve

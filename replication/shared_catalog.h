@@ -4,7 +4,8 @@
 // beginning of the one log (shared_log.h). One of them writes: a commit is acknowledged when its
 // entry is in the store. The others follow, and any of them becomes the writer when told to, or
 // when the writer gives no sign of life; who was it before finds out with its next commit, and
-// follows. The directory may be lost: it is made anew from the store.
+// follows. One that lost the store for a while writes on when it is back, unless another does by
+// then. The directory may be lost: it is made anew from the store.
 //
 // With `commit_lag` a commit is acknowledged when it is on the writer's own disk, and its entry
 // goes to the store behind it, in order. What had not got there when another process took over, is
@@ -14,62 +15,41 @@
 // stored once. A columnar file is there before the entry that names it; others read it there by
 // ranges (columnar_objects.h), and the row store where they cannot.
 //
-// Thread-safety: any thread. Ownership: keeps the catalog open; owns its thread.
+// Thread-safety: any thread. Ownership: keeps the catalog open; owns its threads.
 #pragma once
 
-#include <atomic>
-#include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <thread>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "catalog/catalog.h"
 #include "objects/object_cache.h"
-#include "objects/object_store.h"
+#include "replication/periodic_task.h"
+#include "replication/shared_catalog_options.h"
 
 namespace varve {
 
-struct SharedCatalogOptions {
-  std::string store;      // URL (objects/object_store.h)
-  std::string directory;  // of this process' catalog; made if need be
-  CatalogOptions catalog;
-  // Begins as the writer, unless another process gives signs of life; else as a follower.
-  bool writes = false;
-  std::string address;                     // where clients reach this process, for others to know
-  absl::Duration poll = absl::Seconds(1);  // between looks for new entries
-  absl::Duration heartbeat = absl::Seconds(5);  // between the writer's signs of life
-  // A follower takes over when a sign of life of the writer is overdue for so long; infinite:
-  // never.
-  absl::Duration takes_over_after = absl::InfiniteDuration();
-  // Commits are acknowledged before the store has them, and wait once the oldest has not got there
-  // for so long. nullopt: they are acknowledged when the store has them.
-  std::optional<absl::Duration> commit_lag;
-  absl::Duration sends_at_end =
-      absl::Seconds(10);  // what is not sent then, waits for the next start
-  // A new base is made after so many entries, and what it makes superfluous is removed.
-  uint64_t entries_per_base = 1'000;
-  // Columnar files that were made elsewhere stay in the store; so many bytes of what was read of
-  // them are kept here. 0: they are copied whole, before anything is read.
-  uint64_t columnar_cache_bytes = uint64_t{1} << 30;
-};
+class CatalogCopy;
 
 class SharedCatalog {
  public:
+  // `on_change` is called, by any thread, when it ceases to write, and after each look at the
+  // store. It should only pass that on.
   // Errors: those of OpenObjectStore, Probe and Catalog::Open; FailedPrecondition (the directory
   // has another lake, or commits that are not in the log); NotFound (a follower of an empty store).
-  static absl::StatusOr<std::unique_ptr<SharedCatalog>> Open(SharedCatalogOptions options);
+  static absl::StatusOr<std::unique_ptr<SharedCatalog>> Open(
+      SharedCatalogOptions options, std::function<void()> on_change = [] {});
   // Whether there is a lake in the store.
   static absl::StatusOr<bool> Exists(const std::string& url);
   // Only the catalog, caught up, for one piece of work: nothing follows the log any more. Errors:
   // as above, and Unavailable (it was to write, and another process does).
-  static absl::StatusOr<std::unique_ptr<Catalog>> OpenOnce(const SharedCatalogOptions& options);
+  static absl::StatusOr<std::shared_ptr<Catalog>> OpenOnce(const SharedCatalogOptions& options);
   // The catalog as it stood after a slot of the log, made in the directory, which goes with its
   // last holder. Errors: AlreadyExists; NotFound (the slot is gone: names those that are there).
   static absl::StatusOr<std::shared_ptr<Catalog>> OpenAt(const SharedCatalogOptions& options,
@@ -78,16 +58,25 @@ class SharedCatalog {
   SharedCatalog(const SharedCatalog&) = delete;
   SharedCatalog& operator=(const SharedCatalog&) = delete;
 
-  const std::shared_ptr<Catalog>& catalog() const;
+  // Another one after each time of writing; the one before stays as it is, and takes no commits.
+  std::shared_ptr<Catalog> catalog() const;
   bool is_writer() const;
+  // Whether nobody is known to have taken over from it, be it able to write just now or not.
+  bool is_last_writer() const;
+  // Unavailable: another process writes, which the message names.
+  absl::Status CheckIsWriter() const;
 
   // Becomes the writer. Errors: those of SharedLog::TakeOver.
   absl::Status Promote();
-  // Looks for new entries now.
+  // Looks for new entries now; the writer, for a successor.
   absl::Status CatchUp();
-  // Until a snapshot that the writer has committed is here, too: so whoever has written there reads
-  // it here. DeadlineExceeded: it did not come in time.
-  absl::Status WaitFor(SnapshotId snapshot, absl::Duration longest);
+  // Until all that the log has now is here, and a snapshot and a csn of the writer: so whoever has
+  // written there reads it here. DeadlineExceeded: they did not come in time.
+  struct Awaited {
+    SnapshotId snapshot = 0;
+    Csn csn = 0;
+  };
+  absl::Status WaitFor(const Awaited& awaited, absl::Duration longest);
 
   // It has to be opened again: the log went on without what this process needs to follow it, or a
   // write to its disk has failed, which has room now, or it has commits that another writer passed
@@ -113,39 +102,41 @@ class SharedCatalog {
   ObjectCache::Counters columnar_cache() const;
 
  private:
-  class Log;
-  explicit SharedCatalog(const SharedCatalogOptions& options);
-  void Run();
-  absl::Status Step();
-  absl::Status Beat();
-  void SendCommits();
-  absl::Status WatchWriter();
-  static absl::StatusOr<std::unique_ptr<Catalog>> OpenCatalog(const SharedCatalogOptions& options,
-                                                              const std::shared_ptr<Log>& log);
-  absl::Status MakeBase();
+  SharedCatalog(SharedCatalogOptions options, std::unique_ptr<CatalogCopy> copy);
+  absl::Status Look();
+  absl::Status Lead();
+  absl::Status MakeWay(bool has_written);
+  absl::Status Follow();
+  // Whether the sign is a new one, and says that the log goes on where this process finds nothing.
+  absl::StatusOr<bool> ReadWriter();
+  void NoteSignOfLife();
+  // Whether the log has grown since it was last asked, which is a sign of life.
+  bool NoteEntries();
+  absl::Duration Silence() const;
+  absl::Status KeepBases();
 
   const SharedCatalogOptions options_;
-  std::shared_ptr<Log> log_;
-  std::shared_ptr<Catalog> catalog_;
+  const std::unique_ptr<CatalogCopy> copy_;
 
-  mutable std::mutex mutex_;  // of what follows
-  std::condition_variable wake_;
-  bool is_stopped_ = false;
+  mutable std::mutex mutex_;  // of the next two
   std::string writer_address_;
-  uint64_t writer_beat_ = 0;
-  std::string writer_name_;
-  absl::Time heard_ = absl::InfinitePast();
+  absl::Time alive_ = SteadyNow();  // the last sign of life of the writer, be that this process
 
-  absl::Time last_beat_ = absl::InfinitePast();  // of the thread
-  bool was_writer_ = false;                      // at its last look
+  // Of the thread that looks.
+  bool was_writer_ = false;
+  uint64_t slot_ = 0;
   uint64_t beats_ = 0;
-  uint64_t based_on_ = 0;  // the slot of the last base
-  std::thread thread_;
+  std::string request_;  // for way, the last one
+  absl::Time makes_way_until_ = absl::InfinitePast();
+  std::string sign_;                          // as it was read last
+  absl::Time signed_ = absl::InfinitePast();  // when it was read or written last
+  absl::Time listed_ = SteadyNow();           // when bases were looked for last
+
+  absl::Time next_base_ = absl::InfinitePast();  // of the thread that makes them
+
+  PeriodicTask looks_;
+  PeriodicTask bases_;  // apart, since no sign of life may wait for one
   std::thread sender_;  // of commits that wait
 };
-
-// Directories beside a catalog with commits of it that were acknowledged, and never got to the
-// store.
-std::vector<std::string> FindSetAside(const std::string& directory);
 
 }  // namespace varve

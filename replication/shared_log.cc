@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <deque>
 #include <iterator>
 #include <optional>
 #include <utility>
@@ -50,7 +51,90 @@ absl::Status Parse(const std::string& bytes, std::string_view name, Message* mes
              : absl::DataLossError(StrCat("object ", name, " of the shared log is damaged"));
 }
 
+// Whether there was one, and it was no takeover.
+absl::StatusOr<bool> RemoveDataEntry(ObjectStore* store, const std::string& name) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> head, store->Get(name, kHeadBytes));
+  if (!head.has_value() || IsTakeover(*head)) {
+    return false;
+  }
+  VARVE_RETURN_IF_ERROR(store->Delete(name));
+  return true;
+}
+
 }  // namespace
+
+// Reads slots upwards. It asks for as many ahead as it has found so far: a look at a log that has
+// not grown costs one request, and a thousand entries take forty round trips.
+class SharedLog::Reader {
+ public:
+  struct Entry {
+    proto::SharedLogEntry stored;
+    LogPosition next;
+  };
+
+  explicit Reader(SharedLog* log) : log_(*log) {}
+
+  // nullopt: the slot is missing. DataLoss: it is damaged.
+  absl::StatusOr<std::optional<Entry>> Read(uint64_t slot) {
+    if (ahead_.empty() || slot != first_) {
+      VARVE_RETURN_IF_ERROR(Fetch(slot));
+    }
+    const std::optional<std::string> bytes = std::move(ahead_.front());
+    ahead_.pop_front();
+    ++first_;
+    if (!bytes.has_value()) {
+      return std::nullopt;
+    }
+    ++found_;
+    bytes_ += bytes->size();
+    Entry entry{.next = {.slot = slot + 1, .last = HashOf(*bytes)}};
+    if (!entry.stored.ParseFromString(*bytes) || !IsWhole(entry.stored)) {
+      return absl::DataLossError(StrCat(
+          SlotName(kLogFolder, slot), " of ", log_.store_->url(),
+          " is damaged; 'varve checkpoint create DIR --slot=N' gives the lake as it was before"));
+    }
+    return entry;
+  }
+
+  // As it was at some time after the last entry had come: one listing serves all that came
+  // together.
+  absl::StatusOr<std::optional<Base>> NewestBase() {
+    if (!base_.has_value()) {
+      VARVE_ASSIGN_OR_RETURN(base_, log_.NewestBase());
+    }
+    return base_;
+  }
+
+  // What has come is older than the base that was just loaded.
+  void Forget() { ahead_.clear(); }
+
+ private:
+  static constexpr uint64_t kBytesAhead = uint64_t{64} << 20;
+
+  static bool IsWhole(const proto::SharedLogEntry& entry) {
+    return entry.kind() == proto::SharedLogEntry::TAKEOVER ||
+           (!entry.batch().empty() &&
+            (entry.batch_checksum() == 0 || entry.batch_checksum() == HashOf(entry.batch())));
+  }
+
+  absl::Status Fetch(uint64_t slot) {
+    const uint64_t fitting = kBytesAhead * found_ / (bytes_ + 1);
+    ahead_.assign(std::clamp<uint64_t>(std::min(found_, fitting), 1, kSlotsAtOnce), std::nullopt);
+    first_ = slot;
+    base_.reset();
+    return log_.options_.together(ahead_.size(), [&](size_t i) -> absl::Status {
+      VARVE_ASSIGN_OR_RETURN(ahead_[i], log_.store_->Get(SlotName(kLogFolder, slot + i)));
+      return absl::OkStatus();
+    });
+  }
+
+  SharedLog& log_;
+  std::deque<std::optional<std::string>> ahead_;
+  uint64_t first_ = 0;  // the slot of the first of them
+  std::optional<Base> base_;
+  uint64_t found_ = 0;
+  uint64_t bytes_ = 0;  // of those
+};
 
 std::string SlotName(std::string_view folder, uint64_t slot) {
   return StrCat(folder, std::string_view(absl::StrFormat("%020d", slot)));
@@ -87,6 +171,9 @@ absl::StatusOr<std::vector<SharedLog::Base>> SharedLog::Bases() {
       bases.push_back(std::move(base));
     }
   }
+  if (!bases.empty()) {
+    newest_base_ = bases.back().position.slot;
+  }
   return bases;
 }
 
@@ -102,7 +189,7 @@ absl::Status SharedLog::CheckLake(const std::string& catalog) const {
                                                     ", not ", options_.catalog));
 }
 
-absl::Status SharedLog::Load(const Base& base) {
+absl::StatusOr<std::string> SharedLog::ContentOf(const Base& base) {
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, store_->Get(base.name));
   if (!bytes.has_value()) {
     return absl::UnavailableError(StrCat(base.name, " of ", store_->url(), " has just gone"));
@@ -110,7 +197,43 @@ absl::Status SharedLog::Load(const Base& base) {
   proto::SharedLogBase stored;
   VARVE_RETURN_IF_ERROR(Parse(*bytes, base.name, &stored));
   VARVE_RETURN_IF_ERROR(CheckLake(stored.catalog()));
-  return replica_->Load(stored.content(), base.position);
+  return std::move(*stored.mutable_content());
+}
+
+absl::Status SharedLog::Load(const Base& base) {
+  VARVE_ASSIGN_OR_RETURN(const std::string content, ContentOf(base));
+  is_last_writer_ = false;
+  return replica_->Load(content, base.position);
+}
+
+absl::StatusOr<std::vector<StoredBase>> SharedLog::ReadBases() {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<Base> bases, Bases());
+  std::vector<StoredBase> stored;
+  for (const Base& base : bases) {
+    VARVE_ASSIGN_OR_RETURN(std::string content, ContentOf(base));
+    stored.push_back({.slot = base.position.slot, .content = std::move(content)});
+  }
+  return stored;
+}
+
+absl::Status SharedLog::CheckPosition() {
+  const LogPosition at = replica_->position();
+  if (at.slot > 0) {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> last,
+                           store_->Get(SlotName(kLogFolder, at.slot - 1)));
+    if (last.has_value() && HashOf(*last) == at.last) {
+      return absl::OkStatus();
+    }
+  }
+  // Only a base lets an entry go.
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Base> base, NewestBase());
+  if (base.has_value() && base->position.slot >= at.slot) {
+    return ContentOf(*base).status();
+  }
+  return absl::FailedPreconditionError(
+      StrCat("the log at ", store_->url(),
+             " is not the one that this catalog has followed; give a "
+             "directory that does not exist, and it is made from the store"));
 }
 
 absl::Status SharedLog::LoadBase() {
@@ -159,28 +282,32 @@ absl::Status SharedLog::LoadBaseFor(uint64_t slot) {
 }
 
 absl::Status SharedLog::ApplyUpTo(uint64_t slot) {
+  Reader reader(this);
   while (replica_->position().slot <= slot) {
     const LogPosition at = replica_->position();
     const std::string name = SlotName(kLogFolder, at.slot);
-    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, store_->Get(name));
-    if (!bytes.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Reader::Entry> entry, reader.Read(at.slot));
+    if (!entry.has_value()) {
       return absl::UnavailableError(StrCat(name, " of ", store_->url(), " has just gone"));
     }
-    proto::SharedLogEntry entry;
-    VARVE_RETURN_IF_ERROR(Parse(*bytes, name, &entry));
-    if (entry.predecessor() != at.last) {
+    if (entry->stored.predecessor() != at.last) {
       return absl::DataLossError(
           StrCat(name, " of ", store_->url(), " does not go on from the entry before it"));
     }
-    VARVE_RETURN_IF_ERROR(
-        replica_->Apply(entry.batch(), {.slot = at.slot + 1, .last = HashOf(*bytes)}));
+    VARVE_RETURN_IF_ERROR(replica_->Apply(entry->stored.batch(), entry->next));
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<uint64_t> SharedLog::CatchUp(bool looks_for_bases) {
+  Reader reader(this);
   uint64_t applied = 0;
   std::string loaded;  // the last base
+  const auto load = [&](const Base& base) {
+    loaded = base.name;
+    reader.Forget();
+    return Load(base);
+  };
   bool begins_anew = false;
   while (true) {
     if (looks_for_bases || begins_anew) {
@@ -193,25 +320,22 @@ absl::StatusOr<uint64_t> SharedLog::CatchUp(bool looks_for_bases) {
             StrCat("the log of ", store_->url(), " does not go on from ", loaded));
       }
       if (begins_anew || IsBeyond(*base, replica_->position())) {
-        VARVE_RETURN_IF_ERROR(Load(*base));
-        loaded = base->name;
+        VARVE_RETURN_IF_ERROR(load(*base));
       }
       looks_for_bases = begins_anew = false;
     }
     const LogPosition at = replica_->position();
-    const std::string name = SlotName(kLogFolder, at.slot);
-    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, store_->Get(name));
-    if (!bytes.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Reader::Entry> found, reader.Read(at.slot));
+    if (!found.has_value()) {
       return applied;
     }
-    proto::SharedLogEntry entry;
-    VARVE_RETURN_IF_ERROR(Parse(*bytes, name, &entry));
+    const auto& [entry, next] = *found;
     VARVE_RETURN_IF_ERROR(CheckLake(entry.catalog()));
     if (entry.predecessor() != at.last) {  // what was applied last is not what the log says
       begins_anew = true;
       continue;
     }
-    const LogPosition next = {.slot = at.slot + 1, .last = HashOf(*bytes)};
+    is_last_writer_ = entry.writer().starts_with(name_);
     const WaitingGroup waiting = replica_->waiting();
     if (!waiting.origin.empty() && options_.compares_with_waiting) {
       if (entry.origin() != waiting.origin || entry.last_commit() > waiting.last) {
@@ -225,10 +349,9 @@ absl::StatusOr<uint64_t> SharedLog::CatchUp(bool looks_for_bases) {
       }
     }
     if (entry.kind() == proto::SharedLogEntry::TAKEOVER) {
-      VARVE_ASSIGN_OR_RETURN(const std::optional<Base> base, NewestBase());
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Base> base, reader.NewestBase());
       if (base.has_value() && IsBeyond(*base, next)) {
-        VARVE_RETURN_IF_ERROR(Load(*base));  // it may stand in a slot that had been removed
-        loaded = base->name;
+        VARVE_RETURN_IF_ERROR(load(*base));  // it may stand in a slot that had been removed
         continue;
       }
     }
@@ -265,15 +388,16 @@ absl::StatusOr<bool> SharedLog::CreateEntry(uint64_t slot, std::string_view byte
   }
 }
 
-absl::Status SharedLog::TakeOver() {
+absl::Status SharedLog::TakeOver(const std::function<absl::Status()>& may_try) {
   writer_.clear();
   while (true) {
     VARVE_RETURN_IF_ERROR(CatchUp(/*looks_for_bases=*/true).status());
+    VARVE_RETURN_IF_ERROR(may_try());
     const LogPosition at = replica_->position();
     proto::SharedLogEntry entry;
     entry.set_kind(proto::SharedLogEntry::TAKEOVER);
     entry.set_catalog(options_.catalog);
-    entry.set_writer(RandomUuid());
+    entry.set_writer(StrCat(name_, "-", ++takeovers_));
     entry.set_predecessor(at.last);
     entry.set_time(absl::ToUnixMicros(absl::Now()));
     entry.set_origin(replica_->waiting().origin);
@@ -292,6 +416,7 @@ absl::Status SharedLog::TakeOver() {
     VARVE_RETURN_IF_ERROR(replica_->Apply("", next));
     end_ = next;
     writer_ = entry.writer();
+    is_last_writer_ = true;
     return Send();
   }
 }
@@ -304,6 +429,7 @@ absl::Status SharedLog::LookForSuccessor() {
                          store_->Get(SlotName(kLogFolder, end_.slot), kHeadBytes));
   if (next.has_value()) {
     writer_.clear();
+    is_last_writer_ = false;
   }
   return absl::OkStatus();
 }
@@ -341,14 +467,16 @@ absl::Status SharedLog::AppendGroup(const WaitingGroup& group, absl::Duration pa
   entry.set_predecessor(end_.last);
   entry.set_time(absl::ToUnixMicros(absl::Now()));
   entry.set_batch(group.batch);
+  entry.set_batch_checksum(HashOf(group.batch));
   entry.set_origin(group.origin);
   entry.set_last_commit(group.last);
   const std::string bytes = entry.SerializeAsString();
   const absl::StatusOr<bool> is_ours = CreateEntry(end_.slot, bytes, patience);
   if (!is_ours.ok() || !*is_ours) {
     writer_.clear();
+    is_last_writer_ = !is_ours.ok();
     return is_ours.ok()
-               ? absl::AbortedError(StrCat("another process writes to ", store_->url(), " now"))
+               ? absl::AbortedError(StrCat("a concurrent writer has taken over ", store_->url()))
                : is_ours.status();
   }
   end_ = {.slot = end_.slot + 1, .last = HashOf(bytes)};
@@ -363,6 +491,7 @@ absl::Status SharedLog::MakeBase() {
   base.set_catalog(options_.catalog);
   const std::string name = BaseName(position);
   VARVE_ASSIGN_OR_RETURN(const bool is_new, store_->Create(name, base.SerializeAsString()));
+  newest_base_ = position.slot;
   if (is_new) {
     return absl::OkStatus();
   }
@@ -384,23 +513,36 @@ absl::StatusOr<uint64_t> SharedLog::CleanUp() {
   for (size_t i = 0; i < oldest; ++i) {
     VARVE_RETURN_IF_ERROR(store_->Delete(bases[i].name));
   }
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, store_->List(kLogFolder));
-  uint64_t removed = 0;
-  for (const std::string& name : entries) {
-    // The last one below says when the base's state was.
-    if (SlotOf(name, kLogFolder).value_or(below) + 1 >= below) {
-      continue;
+  VARVE_ASSIGN_OR_RETURN(std::vector<std::string> entries, store_->List(kLogFolder));
+  // The last one below says when the base's state was.
+  std::erase_if(entries, [below](const std::string& name) {
+    return SlotOf(name, kLogFolder).value_or(below) + 1 >= below;
+  });
+  std::atomic<uint64_t> removed = 0;
+  VARVE_RETURN_IF_ERROR(options_.together(entries.size(), [&](size_t i) -> absl::Status {
+    if (options_.gives_up()) {
+      return absl::OkStatus();  // the next clean-up has the rest
     }
-    if (options_.keeps_takeovers) {
-      VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> head, store_->Get(name, kHeadBytes));
-      if (!head.has_value() || IsTakeover(*head)) {
-        continue;
-      }
+    if (!options_.keeps_takeovers) {
+      return store_->Delete(entries[i]);
     }
-    VARVE_RETURN_IF_ERROR(store_->Delete(name));
-    ++removed;
+    VARVE_ASSIGN_OR_RETURN(const bool is_removed, RemoveDataEntry(store_, entries[i]));
+    removed += is_removed ? 1 : 0;
+    return absl::OkStatus();
+  }));
+  return removed.load();
+}
+
+absl::Status RemoveLog(ObjectStore* store) {
+  for (const std::string_view folder : {kBase, kFilesFolder, kLogFolder}) {
+    VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> names, store->List(folder));
+    const auto remove = [&](size_t i) {
+      return folder == kLogFolder ? RemoveDataEntry(store, names[i]).status()
+                                  : store->Delete(names[i]);
+    };
+    VARVE_RETURN_IF_ERROR(RunTogether(names.size(), remove, kSlotsAtOnce));
   }
-  return removed;
+  return absl::OkStatus();
 }
 
 }  // namespace varve

@@ -6,12 +6,14 @@
 //               the state of all slots below, for those who begin; written when its parts are
 //               there. LAST is the hash of the entry before the slot
 //   writer      who writes, where, and that it lives: a hint
+//   successor   somebody wants to take over: another (writer_sign.h)
 //
 // The steps of the protocol, by the names of the code:
 //
 //   Probe     creates a key twice. A store that lets both succeed has no shared log.
 //   CatchUp   applies entries until a slot is missing. Where it reads a takeover, it looks for a
-//             base that does not go on from it: the slot had been removed then.
+//             base that does not go on from it: the slot had been removed then. The more it has
+//             found, the more slots it asks for at once.
 //   TakeOver  creates a takeover in that slot, then looks for bases again: one above it, or one of
 //             other entries before it, means that a slot had been removed, and all begins anew.
 //   Send      adds what the replica has acknowledged before the log had it.
@@ -35,10 +37,12 @@
 // should go, begins anew from a base without them. Its own entries, which it may have forgotten
 // that it wrote, it knows by their origin.
 //
-// Thread-safety: one thread at a time; Exists, Probe, MakeBase and CleanUp may run beside it.
+// Thread-safety: one thread at a time; Exists, Probe, MakeBase, ReadBases, CleanUp,
+// is_last_writer and newest_base may run beside it.
 // Ownership: borrows store and replica.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -49,7 +53,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/uuid.h"
 #include "objects/object_store.h"
+#include "objects/together.h"
 
 namespace varve {
 
@@ -93,15 +99,23 @@ class Replica {
   }
 };
 
+// How many slots are read, or removed, at a time.
+inline constexpr size_t kSlotsAtOnce = 32;
+
 struct SharedLogOptions {
   std::string catalog;  // uuid of the lake; entries of others are refused
   // How long a request whose answer is unclear is repeated.
   absl::Duration patience = absl::Seconds(30);
   absl::Duration pause = absl::Milliseconds(50);  // between repetitions; doubles up to a second
-  // Ends the repetitions of Send, which has no patience to lose.
+  // Ends the repetitions of Send, which has no patience to lose, and clean-ups.
   std::function<bool()> gives_up = [] { return false; };
   // The newest so many bases stay, and all entries since the oldest of them.
   size_t bases_kept = 2;
+  // Sends `count` requests that do not depend on each other, in any order; returns the first error.
+  std::function<absl::Status(size_t count, const std::function<absl::Status(size_t)>& request)>
+      together = [](size_t count, const auto& request) {
+        return RunTogether(count, request, kSlotsAtOnce);
+      };
   // For tests that prove that these matter.
   bool looks_for_bases_after_takeover = true;
   bool keeps_takeovers = true;
@@ -112,6 +126,11 @@ struct SharedLogOptions {
 struct SlotRange {
   uint64_t first = 0;
   uint64_t last = 0;
+};
+
+struct StoredBase {
+  uint64_t slot = 0;
+  std::string content;  // of Replica::MakeBase
 };
 
 class SharedLog {
@@ -127,6 +146,9 @@ class SharedLog {
   // Has the replica load the newest base. NotFound: there is no log.
   absl::Status LoadBase();
 
+  // FailedPrecondition: the replica has followed another log, which was here before this one.
+  absl::Status CheckPosition();
+
   // The slots after which the lake can be had again; nullopt: there is no entry yet.
   absl::StatusOr<std::optional<SlotRange>> Retained();
   // Has the replica load the newest base that leads to the state after `slot`. NotFound: that state
@@ -141,9 +163,12 @@ class SharedLog {
 
   // Becomes the writer, whoever was it, and sends what waits. Errors: Unavailable, and those of the
   // replica.
-  absl::Status TakeOver();
+  // `may_try` is asked before each try, when it has caught up; its error ends them.
+  absl::Status TakeOver(const std::function<absl::Status()>& may_try = absl::OkStatus);
   bool is_writer() const { return !writer_.empty(); }
   const std::string& writer() const { return writer_; }
+  // Whether nobody is known to have taken over since this one did, be it the writer still or not.
+  bool is_last_writer() const { return is_last_writer_; }
 
   // Looks whether another one took over, which a writer learns else by its next Append.
   absl::Status LookForSuccessor();
@@ -160,11 +185,16 @@ class SharedLog {
   // Requires: is_writer(), or a store without a log. FailedPrecondition: another lake has begun
   // there.
   absl::Status MakeBase();
+  // The slot of the newest base that it has seen or made.
+  uint64_t newest_base() const { return newest_base_; }
+  // All there are, the oldest first.
+  absl::StatusOr<std::vector<StoredBase>> ReadBases();
   // Removes what the newest base makes superfluous. Any process may, also several at once. Returns
   // how many entries went.
   absl::StatusOr<uint64_t> CleanUp();
 
  private:
+  class Reader;
   struct Base {
     LogPosition position;
     std::string name;
@@ -177,6 +207,7 @@ class SharedLog {
   absl::StatusOr<std::vector<Base>> Bases();  // the oldest first
   absl::StatusOr<std::optional<Base>> NewestBase();
   absl::Status CheckLake(const std::string& catalog) const;
+  absl::StatusOr<std::string> ContentOf(const Base& base);
   absl::Status Load(const Base& base);
   // Creates an entry, whatever becomes of requests and answers. false: another one's is there.
   absl::StatusOr<bool> CreateEntry(uint64_t slot, std::string_view bytes, absl::Duration patience);
@@ -185,10 +216,18 @@ class SharedLog {
   ObjectStore* const store_;
   Replica* const replica_;
   const SharedLogOptions options_;
+  const std::string name_ = RandomUuid();  // the names of its times of writing begin with it
+  uint64_t takeovers_ = 0;                 // that it has tried
+  std::atomic<bool> is_last_writer_ = false;
+  std::atomic<uint64_t> newest_base_ = 0;
   std::string writer_;  // of this time of writing; empty: it is not the writer
   LogPosition end_;     // of the writer
 };
 
+// Removes all that a log has in the store, but for its takeovers: they go on fencing old writers.
+absl::Status RemoveLog(ObjectStore* store);
+
+inline constexpr std::string_view kFilesFolder = "file/";  // of bases, and columnar ones
 inline constexpr std::string_view kLogFolder = "log/";
 // "log/00000000000000000017"
 std::string SlotName(std::string_view folder, uint64_t slot);

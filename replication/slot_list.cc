@@ -10,15 +10,12 @@
 #include "objects/object_store.h"
 #include "objects/together.h"
 #include "replication/log.pb.h"
-#include "replication/logged_batch.h"
 #include "replication/shared_log.h"
+#include "store/batch_bytes.h"
 #include "store/store_format.h"
 
 namespace varve {
 namespace {
-
-// Each waits for the store most of the time.
-constexpr size_t kReadAtOnce = 16;
 
 absl::StatusOr<LoggedSlot> ReadSlot(ObjectStore& store, uint64_t slot) {
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
@@ -54,7 +51,7 @@ absl::StatusOr<std::vector<LoggedSlot>> ListSlots(std::string_view url, uint64_t
         VARVE_ASSIGN_OR_RETURN(slots[i], ReadSlot(*store, there->last - i));
         return absl::OkStatus();
       },
-      kReadAtOnce));
+      kSlotsAtOnce));
   return slots;
 }
 

@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "base/coding.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "replication/log.pb.h"
+#include "store/batch_bytes.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -26,9 +26,6 @@ constexpr uint64_t kGroupBytes = uint64_t{4} << 20;
 constexpr uint64_t kMostBytes = uint64_t{256} << 20;
 // How long a commit waits for the store before it is refused.
 constexpr absl::Duration kPatience = absl::Seconds(30);
-// Of a batch in RocksDB's bytes: a sequence number, and how many changes follow.
-constexpr size_t kBatchHead = 12;
-constexpr size_t kBatchCountAt = 8;
 
 std::string KeyOf(uint64_t number) {
   return SlotName(kWaitingKeyPrefix, number);
@@ -66,19 +63,6 @@ absl::StatusOr<uint64_t> GetNumber(const RowStore& row_store, const std::string&
     VARVE_RETURN_IF_ERROR(FromRocksDb(got, "reading the catalog"));
   }
   return ParseNumber<uint64_t>(value).value_or(0);
-}
-
-// Appends the changes of a batch to another one, both in RocksDB's bytes.
-void AppendBatch(std::string_view batch, std::string* to) {
-  if (to->empty()) {
-    to->assign(batch);
-    return;
-  }
-  std::string count;
-  PutLittleEndian(&count, LoadLittleEndian<uint32_t>(to->data() + kBatchCountAt) +
-                              LoadLittleEndian<uint32_t>(batch.data() + kBatchCountAt));
-  to->replace(kBatchCountAt, count.size(), count);
-  to->append(batch.substr(kBatchHead));
 }
 
 }  // namespace
@@ -132,22 +116,24 @@ bool WaitingCommits::is_open() const {
   return !has_ended_;
 }
 
-absl::Status WaitingCommits::Write(RowStore* row_store, rocksdb::WriteBatch* batch, bool sync,
-                                   absl::Duration most) {
+absl::Status WaitingCommits::WaitForRoom(absl::Duration most) const {
+  std::unique_lock lock(mutex_);
+  const bool has_room = changed_.wait_for(lock, absl::ToChronoNanoseconds(kPatience), [&] {
+    return has_ended_ || commits_.empty() || (bytes_ < kMostBytes && LagNow().time < most);
+  });
+  return has_room
+             ? absl::OkStatus()
+             : absl::UnavailableError(StrCat(
+                   "the shared log is ",
+                   absl::FormatDuration(absl::Trunc(LagNow().time, absl::Seconds(1))),
+                   " behind, since its store takes nothing: nothing was committed; try again"));
+}
+
+absl::Status WaitingCommits::Write(RowStore* row_store, rocksdb::WriteBatch* batch) {
   proto::WaitingCommit commit;
   std::string key;
   {
-    std::unique_lock lock(mutex_);
-    const absl::Time until = absl::Now() + kPatience;
-    while (!has_ended_ && (bytes_ >= kMostBytes || LagNow().time >= most)) {
-      if (absl::Now() >= until) {
-        return absl::UnavailableError(
-            StrCat("the shared log is ",
-                   absl::FormatDuration(absl::Trunc(LagNow().time, absl::Seconds(1))),
-                   " behind, since its store takes nothing: nothing was committed; try again"));
-      }
-      changed_.wait_for(lock, std::chrono::milliseconds(100));
-    }
+    const std::lock_guard lock(mutex_);
     if (has_ended_) {
       return absl::AbortedError("another process writes to the shared log now");
     }
@@ -161,7 +147,7 @@ absl::Status WaitingCommits::Write(RowStore* row_store, rocksdb::WriteBatch* bat
   commit.set_after_csn(csn);
   batch->Put(row_store->family(Family::kDefault), key, commit.SerializeAsString())
       .PermitUncheckedError();
-  VARVE_RETURN_IF_ERROR(row_store->Write(batch, sync));
+  VARVE_RETURN_IF_ERROR(row_store->Write(batch, /*sync=*/false));
   const std::lock_guard lock(mutex_);
   commits_.push_back({.bytes = commit.batch().size(), .time = now});
   bytes_ += commit.batch().size();

@@ -40,11 +40,12 @@ class WaitingCommits {
   void Close();
   bool is_open() const;
 
-  // Writes a commit to the disk. Waits before it as long as the oldest one has been waiting for
-  // `most`, or there are too many bytes. Errors: Unavailable (the store takes nothing), Aborted
-  // (another process writes now), both with nothing written; those of RowStore::Write.
-  absl::Status Write(RowStore* row_store, rocksdb::WriteBatch* batch, bool sync,
-                     absl::Duration most);
+  // Waits as long as the oldest one has been waiting for `most`, or there are too many bytes.
+  // Unavailable: that was for half a minute.
+  absl::Status WaitForRoom(absl::Duration most) const;
+  // Writes a commit to the row store, without a sync. Errors: Aborted (another process writes now;
+  // nothing was written), those of RowStore::Write.
+  absl::Status Write(RowStore* row_store, rocksdb::WriteBatch* batch);
 
   // All, without their batch; `origin` is empty if there are none.
   WaitingGroup All() const;

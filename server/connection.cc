@@ -368,8 +368,11 @@ absl::StatusOr<std::unique_ptr<sql::Session>> Connection::OpenSession(const Logi
       });
     }
   };
+  LoginRequest known = request;
+  known.process = process_;
+  known.address = address_;
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<sql::Session> session,
-                         context_.service->OpenSession(request, std::move(events)));
+                         context_.service->OpenSession(known, std::move(events)));
   const std::lock_guard lock(mutex_);
   user_ = request.user;
   database_ = request.database;

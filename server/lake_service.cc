@@ -27,30 +27,8 @@ bool IsLakeName(std::string_view name) {
 
 constexpr absl::Duration kLongestWaitForSnapshot = absl::Seconds(30);
 
-// CALL varve.promote(), CALL varve.wait_for(12)
-struct Call {
-  std::string procedure;
-  std::optional<SnapshotId> argument;
-};
-std::optional<Call> ParseCall(std::string_view text) {
-  SqlLexer words(text);
-  if (!words.Next().IsWord("call") || !words.Next().IsWord("varve")) {
-    return std::nullopt;
-  }
-  words.Next();  // the dot
-  Call call{.procedure = AsciiStrToLower(words.Next().text)};
-  words.Next();  // the parenthesis
-  call.argument = ParseNumber<SnapshotId>(words.Next().text);
-  return call;
-}
-
-absl::StatusOr<std::string> CallEnds(const absl::Status& status) {
-  return status.ok() ? absl::StatusOr<std::string>("CALL") : absl::StatusOr<std::string>(status);
-}
-
 std::shared_ptr<Catalog> PublicCatalog(const sql::Database& database) {
-  const sql::LakeRef lake = database.FindLake(sql::kPublicLake);
-  return lake == nullptr ? nullptr : lake->catalog;
+  return database.FindLake(kPublicSchema)->catalog;
 }
 
 // The directory of the lake in which a session looks for relations that are named without a schema
@@ -70,7 +48,7 @@ std::string LakeOf(const sql::Database& database, std::string_view search_path,
       return lake->catalog->path();
     }
   }
-  return database.FindLake(sql::kPublicLake)->catalog->path();
+  return database.FindLake(kPublicSchema)->catalog->path();
 }
 
 }  // namespace
@@ -84,31 +62,25 @@ absl::StatusOr<std::unique_ptr<LakeService>> LakeService::Open(const LakeService
   if (!options.store.empty()) {
     VARVE_ASSIGN_OR_RETURN(
         service->shared_,
-        SharedCatalog::Open({.store = options.store,
-                             .directory = options.catalog,
-                             .catalog = options.catalog_options,
-                             .writes = !options.follows,
-                             .address = options.address,
-                             .takes_over_after = options.takes_over_after,
-                             .commit_lag = options.commit_lag,
-                             .columnar_cache_bytes = options.columnar_cache_bytes}));
-    service->only_ = sql::Database::Over(service->shared_->catalog());
-    service->users_ = service->shared_->catalog();
+        SharedCatalogSet::Open({.store = options.store,
+                                .directory = options.catalog,
+                                .catalog = options.catalog_options,
+                                .writes = !options.follows,
+                                .address = options.address,
+                                .takes_over_after = options.takes_over_after,
+                                .commit_lag = options.commit_lag,
+                                .columnar_cache_bytes = options.columnar_cache_bytes}));
+    service->users_ = service->only_ = std::make_shared<sql::Database>(service->shared_);
   } else if (!options.catalog.empty()) {
     VARVE_ASSIGN_OR_RETURN(service->only_, service->OpenDatabase(options.catalog));
-    service->users_ = PublicCatalog(*service->only_);
+    service->users_ = service->only_;
   } else {
     std::error_code error;
     std::filesystem::create_directories(options.lakes, error);
     if (!std::filesystem::is_directory(options.lakes, error)) {
       return absl::NotFoundError(StrCat("'", options.lakes, "' is no folder"));
     }
-    VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<sql::Database> users,
-                           service->OpenDatabase(UsersCatalogOf(options.lakes)));
-    service->users_ = PublicCatalog(*users);
-  }
-  if (service->users_ == nullptr) {
-    return absl::DataLossError("the catalog has no schema public");
+    VARVE_ASSIGN_OR_RETURN(service->users_, service->OpenDatabase(UsersCatalogOf(options.lakes)));
   }
   return service;
 }
@@ -122,8 +94,12 @@ absl::StatusOr<std::shared_ptr<sql::Database>> LakeService::OpenDatabase(const s
                              {.catalog = options_.catalog_options, .create_if_missing = true});
 }
 
+std::shared_ptr<Catalog> LakeService::UsersCatalog() const {
+  return PublicCatalog(*users_);
+}
+
 bool LakeService::has_users() const {
-  const absl::StatusOr<std::vector<User>> users = ListUsers(*users_);
+  const absl::StatusOr<std::vector<User>> users = ListUsers(*UsersCatalog());
   return !users.ok() || !users->empty();  // what cannot be read lets nobody in
 }
 
@@ -136,14 +112,14 @@ absl::StatusOr<std::optional<ScramVerifier>> LakeService::VerifierFor(const Logi
     return sql::MakeError(protocol_state::kInvalidAuthorization,
                           "there are no users yet: connect from the server's own machine");
   }
-  VARVE_ASSIGN_OR_RETURN(std::optional<User> user, FindUser(*users_, request.user));
+  VARVE_ASSIGN_OR_RETURN(std::optional<User> user, FindUser(*UsersCatalog(), request.user));
   return user.has_value() ? std::move(user->verifier) : VerifierOfNobody(request.user);
 }
 
 absl::StatusOr<LakeService::Admission> LakeService::Admit(const LoginRequest& request) {
   std::optional<Role> role = Role::kAdmin;
   if (request.is_proven) {
-    VARVE_ASSIGN_OR_RETURN(const std::optional<User> user, FindUser(*users_, request.user));
+    VARVE_ASSIGN_OR_RETURN(const std::optional<User> user, FindUser(*UsersCatalog(), request.user));
     role = user.has_value() ? user->RoleOn(request.database) : std::nullopt;
   }
   if (!role.has_value()) {
@@ -167,8 +143,9 @@ absl::StatusOr<std::unique_ptr<sql::Session>> LakeService::OpenSession(const Log
                             {.user = request.user,
                              .database = request.database,
                              .application_name = name == request.settings.end() ? "" : name->second,
-                             .read_only = admission.role == Role::kReader || IsStandby(),
-                             .is_standby = IsStandby(),
+                             .read_only = admission.role == Role::kReader,
+                             .backend_pid = request.process,
+                             .client = StrCat(request.user, "@", request.address),
                              .events = std::move(events)});
 }
 
@@ -176,22 +153,34 @@ absl::Status LakeService::CheckAdmin(const LoginRequest& request, std::string_vi
   if (!request.is_proven) {
     return absl::OkStatus();
   }
-  VARVE_ASSIGN_OR_RETURN(const std::optional<User> user, FindUser(*users_, request.user));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<User> user, FindUser(*UsersCatalog(), request.user));
   return user.has_value() && user->RoleOn("") == Role::kAdmin
              ? absl::OkStatus()
              : sql::MakeError(sql::sqlstate::kInsufficientPrivilege,
                               StrCat("permission denied: only an admin of all lakes ", what));
 }
 
+absl::StatusOr<std::string> LakeService::Run(const LoginRequest& request,
+                                             const ReplicationStatement& statement) {
+  if (shared_ == nullptr) {
+    return absl::FailedPreconditionError(
+        "this server shares no log: it was started without --store");
+  }
+  if (statement.action == ReplicationStatement::Action::kPromote) {
+    VARVE_RETURN_IF_ERROR(CheckAdmin(request, "promotes a server"));
+    VARVE_RETURN_IF_ERROR(shared_->Promote());
+  } else {
+    VARVE_RETURN_IF_ERROR(
+        shared_->WaitFor(statement.schema, statement.awaited, kLongestWaitForSnapshot));
+  }
+  return "CALL";
+}
+
 std::optional<absl::StatusOr<std::string>> LakeService::RunStatement(const LoginRequest& request,
                                                                      std::string_view text) {
-  const std::optional<Call> call = shared_ != nullptr ? ParseCall(text) : std::nullopt;
-  if (call.has_value() && call->procedure == "promote") {
-    const absl::Status may = CheckAdmin(request, "promotes a server");
-    return CallEnds(may.ok() ? shared_->Promote() : may);
-  }
-  if (call.has_value() && call->procedure == "wait_for" && call->argument.has_value()) {
-    return CallEnds(shared_->WaitFor(*call->argument, kLongestWaitForSnapshot));
+  const absl::StatusOr<std::optional<ReplicationStatement>> call = ParseReplicationStatement(text);
+  if (!call.ok() || call->has_value()) {
+    return call.ok() ? Run(request, **call) : call.status();
   }
   const absl::StatusOr<std::optional<AccountStatement>> statement = ParseAccountStatement(text);
   if (!statement.ok()) {
@@ -201,6 +190,11 @@ std::optional<absl::StatusOr<std::string>> LakeService::RunStatement(const Login
     return std::nullopt;
   }
   const AccountStatement& wanted = **statement;
+  if (users_->is_standby()) {
+    return sql::MakeError(
+        sql::sqlstate::kReadOnlySqlTransaction,
+        StrCat("cannot execute ", wanted.tag(), ": this server follows another one"));
+  }
   const bool is_own =
       wanted.action == AccountStatement::Action::kAlter && wanted.user == request.user;
   if (!is_own) {
@@ -208,7 +202,7 @@ std::optional<absl::StatusOr<std::string>> LakeService::RunStatement(const Login
       return refused;
     }
   }
-  const absl::Status status = RunAccountStatement(wanted, users_.get());
+  const absl::Status status = RunAccountStatement(wanted, UsersCatalog().get());
   return status.ok() ? absl::StatusOr<std::string>(std::string(wanted.tag()))
                      : absl::StatusOr<std::string>(status);
 }
@@ -281,7 +275,7 @@ std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> LakeService::OpenC
   std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> catalogs;
   for (const auto& [name, database] : databases) {
     for (const sql::LakeRef& lake : database->lakes()) {
-      const bool is_first = lake->schema == sql::kPublicLake;
+      const bool is_first = lake->schema == kPublicSchema;
       catalogs.emplace_back(is_first ? name : StrCat(name, ".", lake->schema), lake->catalog);
     }
   }
@@ -306,22 +300,30 @@ void LakeService::Attach(Offers offers) {
   news_ = std::make_unique<SnapshotNews>([tell = offers_.tell](SnapshotId snapshot) {
     tell({.channel = std::string(kSnapshotChannel), .payload = StrCat(snapshot)});
   });
+  if (shared_ != nullptr) {
+    // Clients that came for the writer look for it again when they connect, and not before.
+    shared_->SetEvents({.reopened = [this] { news_->Watch(PublicCatalog(*only_)); },
+                        .demoted = offers_.close_connections});
+  }
   if (only_ != nullptr) {
     TakeIn(only_.get());
   }
   upkeep_ = std::make_unique<Upkeep>(options_.upkeep, [this] {
     std::vector<std::shared_ptr<Catalog>> catalogs;
-    if (IsStandby()) {
-      return catalogs;  // what the writer does to its tiers comes with its commits
-    }
     for (auto& [name, catalog] : OpenCatalogs()) {
-      catalogs.push_back(std::move(catalog));
+      if (catalog
+              ->takes_commits()) {  // else what the writer does to its tiers comes with its commits
+        catalogs.push_back(std::move(catalog));
+      }
     }
     return catalogs;
   });
 }
 
 void LakeService::Detach() {
+  if (shared_ != nullptr) {
+    shared_->SetEvents({});
+  }
   std::unique_ptr<SnapshotNews> news;
   std::unique_ptr<Upkeep> upkeep;
   {

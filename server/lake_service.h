@@ -13,7 +13,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "replication/shared_catalog.h"
+#include "replication/shared_catalog_set.h"
+#include "server/replication_statement.h"
 #include "server/service.h"
 #include "server/snapshot_news.h"
 #include "server/upkeep.h"
@@ -64,7 +65,7 @@ class LakeService : public Service {
   std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> OpenCatalogs() const;
 
   // nullptr: the catalog is this server's alone.
-  const SharedCatalog* shared() const { return shared_.get(); }
+  const SharedCatalogSet* shared() const { return shared_.get(); }
 
   // Who is connected, to whichever lake.
   std::vector<sql::SystemSession> Sessions() const;
@@ -74,9 +75,8 @@ class LakeService : public Service {
                                                            bool is_local) override;
   absl::StatusOr<std::unique_ptr<sql::Session>> OpenSession(const LoginRequest& request,
                                                             sql::SessionEvents events) override;
-  // Those of account_statement.h; others than admins may change their own password. Where servers
-  // share a store also CALL varve.promote(), which makes a follower the writer, and CALL
-  // varve.wait_for(S), which ends when snapshot S can be read here.
+  // Those of account_statement.h; others than admins may change their own password. And those of
+  // replication_statement.h.
   std::optional<absl::StatusOr<std::string>> RunStatement(const LoginRequest& request,
                                                           std::string_view text) override;
   absl::StatusOr<std::unique_ptr<sql::RunningStatement>> StartCommand(
@@ -87,8 +87,10 @@ class LakeService : public Service {
  private:
   explicit LakeService(const LakeServiceOptions& options) : options_(options) {}
 
-  // Whether another server writes.
-  bool IsStandby() const { return shared_ != nullptr && !shared_->is_writer(); }
+  // Where users are looked up.
+  std::shared_ptr<Catalog> UsersCatalog() const;
+  absl::StatusOr<std::string> Run(const LoginRequest& request,
+                                  const ReplicationStatement& statement);
   // 42501: the client's user is no admin of all lakes.
   absl::Status CheckAdmin(const LoginRequest& request, std::string_view what) const;
   // The lake of this name, which is opened if need be; `makes`: or made.
@@ -98,10 +100,10 @@ class LakeService : public Service {
   void TakeIn(sql::Database* database);
 
   const LakeServiceOptions options_;
-  std::unique_ptr<SharedCatalog> shared_;
-  std::shared_ptr<sql::Database> only_;  // of options_.catalog
-  std::shared_ptr<Catalog> users_;       // where users are looked up
-  mutable std::mutex mutex_;             // of what follows
+  std::shared_ptr<SharedCatalogSet> shared_;
+  std::shared_ptr<sql::Database> only_;   // of options_.catalog
+  std::shared_ptr<sql::Database> users_;  // that one, or one of their own
+  mutable std::mutex mutex_;              // of what follows
   std::map<std::string, std::shared_ptr<sql::Database>> databases_;
   Offers offers_;
   std::unique_ptr<SnapshotNews> news_;

@@ -32,6 +32,8 @@ struct LoginRequest {
   std::map<std::string, std::string, std::less<>> settings;
   // Whether the client knew the user's password; else none was asked for.
   bool is_proven = false;
+  int32_t process = 0;  // what others know the client by; 0: it has no connection
+  std::string address;  // of its machine, if it has one
 };
 
 // Who is let in, and how.

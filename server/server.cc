@@ -195,7 +195,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Service* service,
                    .memory = std::make_shared<MemoryBudget>(options.message_memory)};
   service->Attach(
       {.tell = [self](const Notification& notification) { self->clients.Tell(notification); },
-       .sessions = [self] { return self->clients.Describe(); }});
+       .sessions = [self] { return self->clients.Describe(); },
+       .close_connections =
+           [self] { self->clients.ForEach([](Client& client) { client.CloseWhenIdle(); }); }});
   self->Tick();
   self->Accept();
   return std::unique_ptr<Server>(new Server(std::move(state)));

@@ -45,10 +45,11 @@ class Service {
     return absl::UnimplementedError("this server runs no commands");
   }
 
-  // The server is up: what it offers the service. Both may be called until Detach returned.
+  // The server is up: what it offers the service. All may be called until Detach returned.
   struct Offers {
     std::function<void(const Notification&)> tell;  // to everyone who listens
     std::function<std::vector<sql::SystemSession>()> sessions;
+    std::function<void()> close_connections;  // each as soon as it is in no transaction
   };
   virtual void Attach(Offers /*offers*/) {}
   virtual void Detach() {}

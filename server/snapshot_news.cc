@@ -1,5 +1,6 @@
 #include "server/snapshot_news.h"
 
+#include <algorithm>
 #include <condition_variable>
 #include <mutex>
 #include <utility>
@@ -19,22 +20,21 @@ struct SnapshotNews::Signal {
   std::mutex mutex;
   std::condition_variable wake;
   std::vector<Watched> watched;
-  Csn committed = 0;  // counts commits of all catalogs
+  bool has_rung = false;
   bool stopped = false;
 };
 
-// Commits ring before they are published, so the thread looks again until it sees what is new.
 class SnapshotNews::Bell : public CommitListener {
  public:
   void Connect(std::shared_ptr<Signal> signal) {
     const std::lock_guard lock(mutex_);
     signal_ = std::move(signal);
   }
-  void Note(const std::vector<CommitFootprint>& /*commits*/) override {
+  void NotePublished() override {
     const std::lock_guard lock(mutex_);
     if (signal_ != nullptr) {
       const std::lock_guard signal_lock(signal_->mutex);
-      ++signal_->committed;
+      signal_->has_rung = true;
       signal_->wake.notify_one();
     }
   }
@@ -65,20 +65,22 @@ void SnapshotNews::Watch(std::shared_ptr<Catalog> catalog) {
   catalog->listener<Bell>().Connect(signal_);
   const SnapshotId latest = catalog->LatestState()->last_snapshot;
   const std::lock_guard lock(signal_->mutex);
-  signal_->watched.push_back({.catalog = std::move(catalog), .told = latest});
+  const auto before = std::find_if(
+      signal_->watched.begin(), signal_->watched.end(),
+      [&](const Signal::Watched& one) { return one.catalog->path() == catalog->path(); });
+  if (before == signal_->watched.end()) {
+    signal_->watched.push_back({.catalog = std::move(catalog), .told = latest});
+  } else {
+    before->catalog.swap(catalog);  // it closes without the lock
+  }
+  signal_->has_rung = true;
+  signal_->wake.notify_one();
 }
 
 void SnapshotNews::Run() {
-  constexpr auto kUntilPublished = std::chrono::milliseconds(2);
-  constexpr int kLooks = 5;
-  int looks = 0;
-  Csn seen = 0;
   std::unique_lock lock(signal_->mutex);
   while (!signal_->stopped) {
-    if (signal_->committed != seen) {
-      seen = signal_->committed;
-      looks = kLooks;
-    }
+    signal_->has_rung = false;
     std::vector<SnapshotId> news;
     for (Signal::Watched& one : signal_->watched) {
       const SnapshotId latest = one.catalog->LatestState()->last_snapshot;
@@ -91,13 +93,7 @@ void SnapshotNews::Run() {
       tell_(snapshot);
     }
     lock.lock();
-    const auto is_new = [&] { return signal_->stopped || signal_->committed != seen; };
-    if (looks > 0) {
-      --looks;
-      signal_->wake.wait_for(lock, kUntilPublished, is_new);
-    } else {
-      signal_->wake.wait(lock, is_new);
-    }
+    signal_->wake.wait(lock, [&] { return signal_->stopped || signal_->has_rung; });
   }
 }
 

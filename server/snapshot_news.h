@@ -21,7 +21,8 @@ class SnapshotNews {
   SnapshotNews(const SnapshotNews&) = delete;
   SnapshotNews& operator=(const SnapshotNews&) = delete;
 
-  // From the next snapshot on.
+  // From the next snapshot on. A catalog that was opened anew takes the place of the one before,
+  // and is told of from where that one was.
   void Watch(std::shared_ptr<Catalog> catalog);
 
  private:

@@ -17,9 +17,11 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 
 #include "absl/time/time.h"
 
@@ -93,9 +95,13 @@ class CommitTurn::Turn {
 class CommitRaces {
  public:
   // Another one had the number of its snapshot first.
-  void NoteLost() { lost_ = std::min(lost_ + 1, 10); }
+  void NoteLost() {
+    lost_ = std::min(lost_ + 1, 10);
+    is_last_lost_ = true;
+  }
   // A transaction was committed. `is_wanted`: others waited for the turn.
   void NoteWon(bool is_wanted) {
+    is_last_lost_ = false;
     alone_ = is_wanted ? 0 : alone_ + 1;
     lost_ = alone_ >= kAlone ? 0 : std::min(lost_, 1);
   }
@@ -109,10 +115,33 @@ class CommitRaces {
   }
 
  private:
+  friend class LostRaces;
   // After so many transactions for whose turn nobody waited, it races again.
   static constexpr int kAlone = 16;
   int lost_ = 0;  // since it won last
   int alone_ = 0;
+  bool is_last_lost_ = false;
+};
+
+// Races that were lost by sessions that have ended. A client that connects anew for each try would
+// else never take the turn, and starve beside those that do; DuckDB 1.5 becomes one when its server
+// was away for a while. Clients are known by where they come from, so others from there take the
+// turn, too, for their first transaction. Thread-safety: any thread.
+class LostRaces {
+ public:
+  void NoteEnded(const std::string& client, const CommitRaces& races);
+  // What a new session begins with.
+  CommitRaces Of(const std::string& client) const;
+
+ private:
+  // Longer than a client pauses between two tries.
+  static constexpr absl::Duration kRemembered = absl::Seconds(10);
+  struct Lost {
+    int races = 0;
+    absl::Time until;
+  };
+  mutable std::mutex mutex_;
+  std::map<std::string, Lost> of_client_;
 };
 
 }  // namespace varve::sql

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -12,155 +11,87 @@
 
 namespace varve::sql {
 
-namespace {
-
-// Names of schemas as names of folders: letters, digits, - and _ as they are, else %XX.
-std::string FolderName(uint32_t number, std::string_view schema) {
-  std::string name = StrCat(number, ".");
-  for (const char c : schema) {
-    if (absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '-') {
-      name += c;
-    } else {
-      StrAppend(&name, "%", absl::Hex(static_cast<unsigned char>(c), absl::kZeroPad2));
-    }
-  }
-  return name;
-}
-
-struct NumberedSchema {
-  uint32_t number = 0;
-  std::string schema;
-};
-
-std::optional<NumberedSchema> ReadFolderName(std::string_view folder) {
-  const size_t dot = folder.find('.');
-  if (dot == std::string_view::npos) return std::nullopt;
-  const std::optional<uint32_t> number = ParseNumber<uint32_t>(folder.substr(0, dot));
-  if (!number.has_value()) return std::nullopt;
-  NumberedSchema found{.number = *number};
-  for (size_t i = dot + 1; i < folder.size(); ++i) {
-    if (folder[i] != '%') {
-      found.schema += folder[i];
-      continue;
-    }
-    found.schema += absl::HexStringToBytes(ToAbsl(folder.substr(i + 1, 2)));
-    i += 2;
-  }
-  return found;
-}
-
-std::string SchemasFolder(const std::string& path) {
-  return StrCat(path, "/schemas");
-}
-
-}  // namespace
-
 absl::StatusOr<std::shared_ptr<Database>> Database::Open(const std::string& path,
                                                          const DatabaseOptions& options) {
-  std::shared_ptr<Database> database(new Database(path, options));
   std::error_code error;
   if (options.create_if_missing &&
       (!std::filesystem::exists(path, error) || std::filesystem::is_empty(path, error))) {
     VARVE_RETURN_IF_ERROR(CreateBlankCatalog(path));
   }
-  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<Catalog> catalog, Catalog::Open(path, options.catalog));
-  database->lakes_.push_back(std::make_shared<Lake>(
-      Lake{.schema = std::string(kPublicLake), .catalog = std::move(catalog)}));
-  for (const auto& entry : std::filesystem::directory_iterator(SchemasFolder(path), error)) {
-    const std::optional<NumberedSchema> schema = ReadFolderName(entry.path().filename().string());
-    if (!schema.has_value()) continue;  // a working folder that was left
-    VARVE_ASSIGN_OR_RETURN(catalog, Catalog::Open(entry.path().string(), options.catalog));
-    database->lakes_.push_back(std::make_shared<Lake>(
-        Lake{.schema = schema->schema, .number = schema->number, .catalog = std::move(catalog)}));
-  }
-  std::sort(database->lakes_.begin(), database->lakes_.end(),
-            [](const LakeRef& a, const LakeRef& b) { return a->number < b->number; });
-  return database;
+  const auto open = [how = options.catalog](const std::string& at) {
+    return Catalog::Open(at, how);
+  };
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<CatalogSet> catalogs, OpenCatalogSet(path, open));
+  return std::make_shared<Database>(std::move(catalogs));
 }
 
-std::shared_ptr<Database> Database::Over(std::shared_ptr<Catalog> catalog) {
-  const std::string path = catalog->path();
-  std::shared_ptr<Database> database(new Database(path, {}));
-  database->lakes_.push_back(std::make_shared<Lake>(
-      Lake{.schema = std::string(kPublicLake), .catalog = std::move(catalog)}));
-  return database;
+std::shared_ptr<CatalogSet> Database::catalogs() const {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  return catalogs_;
+}
+
+void Database::SetCatalogs(std::shared_ptr<CatalogSet> catalogs) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  catalogs_.swap(catalogs);
+  LakesNow();  // lets go of the old ones
+}
+
+const std::vector<LakeRef>& Database::LakesNow() const {
+  CatalogSet::Members members = catalogs_->members();
+  if (members == members_) return lakes_;
+  std::vector<LakeRef> lakes;
+  for (const CatalogSet::Member& member : *members) {
+    const auto known = std::find_if(lakes_.begin(), lakes_.end(), [&](const LakeRef& lake) {
+      return lake->catalog == member.catalog;
+    });
+    lakes.push_back(known != lakes_.end()
+                        ? *known
+                        : std::make_shared<Lake>(Lake{.schema = member.schema.name,
+                                                      .number = member.schema.number,
+                                                      .catalog = member.catalog}));
+  }
+  members_ = std::move(members);
+  lakes_ = std::move(lakes);
+  return lakes_;
 }
 
 std::vector<LakeRef> Database::lakes() const {
   const std::lock_guard<std::mutex> lock(mutex_);
-  return lakes_;
+  return LakesNow();
 }
 
 LakeRef Database::FindLake(std::string_view schema) const {
   const std::lock_guard<std::mutex> lock(mutex_);
-  for (const LakeRef& lake : lakes_) {
+  for (const LakeRef& lake : LakesNow()) {
     if (lake->schema == schema) return lake;
   }
   return nullptr;
 }
 
 absl::StatusOr<LakeRef> Database::CreateLake(std::string_view schema) {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  uint32_t number = schema == kPublicLake ? 0 : 1;
-  for (const LakeRef& lake : lakes_) {
-    if (lake->schema == schema) {
-      return absl::AlreadyExistsError(StrCat("schema \"", schema, "\" already exists"));
+  const std::lock_guard<std::mutex> lock(change_mutex_);
+  if (FindLake(schema) != nullptr) {
+    return absl::AlreadyExistsError(StrCat("schema \"", schema, "\" already exists"));
+  }
+  const std::shared_ptr<CatalogSet> set = catalogs();
+  const std::vector<LakeRef> there = lakes();
+  for (LakeSchema name{.number = 1, .name = std::string(schema)}; name.number <= kMaxLakeNumber;
+       ++name.number) {
+    const auto has_number = [&](const LakeRef& lake) { return lake->number == name.number; };
+    if (std::none_of(there.begin(), there.end(), has_number) && !set->IsClosing(name)) {
+      VARVE_RETURN_IF_ERROR(set->Create(name));
+      return FindLake(schema);
     }
-    if (lake->number == number) ++number;  // they are in the order of their numbers
   }
-  if (number > kMaxLakeNumber) {
-    return absl::ResourceExhaustedError(
-        StrCat("there are ", lakes_.size(), " schemas already; serve another directory"));
-  }
-  const std::string path =
-      number == 0 ? path_ : StrCat(SchemasFolder(path_), "/", FolderName(number, schema));
-  VARVE_RETURN_IF_ERROR(CreateBlankCatalog(path));
-  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<Catalog> catalog, Catalog::Open(path, options_.catalog));
-  LakeRef lake = std::make_shared<Lake>(
-      Lake{.schema = std::string(schema), .number = number, .catalog = std::move(catalog)});
-  lakes_.insert(
-      std::upper_bound(lakes_.begin(), lakes_.end(), lake,
-                       [](const LakeRef& a, const LakeRef& b) { return a->number < b->number; }),
-      lake);
-  return lake;
-}
-
-absl::Status Database::Reopen(bool read_only) {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  CatalogOptions how = options_.catalog;
-  how.read_only = read_only;
-  std::vector<LakeRef> lakes;
-  for (const LakeRef& lake : lakes_) {
-    VARVE_ASSIGN_OR_RETURN(std::shared_ptr<Catalog> catalog,
-                           Catalog::Open(lake->catalog->path(), how));
-    lakes.push_back(std::make_shared<Lake>(
-        Lake{.schema = lake->schema, .number = lake->number, .catalog = std::move(catalog)}));
-  }
-  options_.catalog = how;
-  lakes_ = std::move(lakes);
-  return absl::OkStatus();
+  return absl::ResourceExhaustedError(
+      StrCat("there are ", there.size(), " schemas already; serve another directory"));
 }
 
 absl::Status Database::DropLake(std::string_view schema) {
-  LakeRef dropped;
-  {
-    const std::lock_guard<std::mutex> lock(mutex_);
-    const auto found = std::find_if(lakes_.begin(), lakes_.end(),
-                                    [&](const LakeRef& lake) { return lake->schema == schema; });
-    if (found == lakes_.end()) {
-      return absl::NotFoundError(StrCat("schema \"", schema, "\" does not exist"));
-    }
-    dropped = *found;
-    lakes_.erase(found);
-  }
-  // Its files stay readable for who has them open.
-  std::error_code error;
-  std::filesystem::remove_all(dropped->catalog->path(), error);
-  if (error) {
-    return absl::UnavailableError(
-        StrCat("the files of schema \"", schema, "\" cannot be removed: ", error.message()));
-  }
-  return absl::OkStatus();
+  const std::lock_guard<std::mutex> lock(change_mutex_);
+  const LakeRef lake = FindLake(schema);
+  return lake == nullptr ? absl::NotFoundError(StrCat("schema \"", schema, "\" does not exist"))
+                         : catalogs()->Drop({.number = lake->number, .name = lake->schema});
 }
 
 void Database::SetSessions(std::function<std::vector<SystemSession>()> sessions) {

@@ -1,8 +1,9 @@
 // What clients connect to: the lakes of one Varve directory, each a schema of its own.
 //
 // The catalog at the path itself is the lake of schema public. Others, which clients make with
-// CREATE SCHEMA (METADATA_SCHEMA of DuckDB's ATTACH), lie below it, in schemas/. A lake may be
-// blank: then it has no relations yet, and becomes one when a client creates its tables.
+// CREATE SCHEMA (METADATA_SCHEMA of DuckDB's ATTACH), lie below it, in schemas/
+// (catalog/catalog_set.h). A lake may be blank: then it has no relations yet, and becomes one when
+// a client creates its tables.
 //
 // Thread-safety: any thread. Ownership: a Database owns the catalogs; who holds a lake keeps it
 // open, also after it was dropped.
@@ -18,15 +19,13 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "catalog/catalog.h"
+#include "catalog/catalog_set.h"
 #include "sql/commit_turn.h"
 #include "sql/sequence_numbers.h"
 #include "sql/system_answers.h"
 #include "sql/tables/system/system_context.h"
 
 namespace varve::sql {
-
-// The schema of the lake at the path itself.
-inline constexpr std::string_view kPublicLake = "public";
 
 struct Lake {
   std::string schema;   // as clients call it
@@ -50,8 +49,10 @@ class Database {
   // Errors: those of Catalog::Open, of the lake at fault.
   static absl::StatusOr<std::shared_ptr<Database>> Open(const std::string& path,
                                                         const DatabaseOptions& options);
-  // One lake that is open already, as schema public.
-  static std::shared_ptr<Database> Over(std::shared_ptr<Catalog> catalog);
+  explicit Database(std::shared_ptr<CatalogSet> catalogs) : catalogs_(std::move(catalogs)) {}
+
+  // Whether another process writes, and this one follows it.
+  bool is_standby() const { return catalogs()->is_standby(); }
 
   // In the order of their numbers.
   std::vector<LakeRef> lakes() const;
@@ -59,30 +60,33 @@ class Database {
   LakeRef FindLake(std::string_view schema) const;
   // A new, blank one. AlreadyExists.
   absl::StatusOr<LakeRef> CreateLake(std::string_view schema);
-  // Opens all lakes anew: for writing, or read-only beside another process that writes. What runs
+  // The same lakes, opened anew: for writing, say. As when the set itself opens one anew, what runs
   // goes on with the catalogs it has; sessions use the new ones from their next transaction on.
-  // Errors: those of Open, and then everything is as before.
-  absl::Status Reopen(bool read_only);
+  void SetCatalogs(std::shared_ptr<CatalogSet> catalogs);
   // Takes it away, with its files. Sessions that use it go on until they let go of it. NotFound.
   absl::Status DropLake(std::string_view schema);
 
   absl::Time opened_at() const { return opened_at_; }
-  // Who is connected, for pg_stat_activity and varve.sessions; the server sets it.
+  LostRaces& lost_races() { return lost_races_; }
   const std::shared_ptr<SystemAnswers>& system_answers() const { return system_answers_; }
 
+  // Who is connected, for pg_stat_activity and varve.sessions; the server sets it.
   void SetSessions(std::function<std::vector<SystemSession>()> sessions);
   std::vector<SystemSession> Sessions() const;
 
  private:
-  Database(std::string path, const DatabaseOptions& options)
-      : path_(std::move(path)), options_(options) {}
+  std::shared_ptr<CatalogSet> catalogs() const;
+  // One for each member of the set. Requires: `mutex_` is held.
+  const std::vector<LakeRef>& LakesNow() const;
 
-  const std::string path_;
-  DatabaseOptions options_;
   const absl::Time opened_at_ = absl::Now();
   const std::shared_ptr<SystemAnswers> system_answers_ = std::make_shared<SystemAnswers>();
-  mutable std::mutex mutex_;
-  std::vector<LakeRef> lakes_;
+  LostRaces lost_races_;
+  std::mutex change_mutex_;   // held while a lake comes or goes, which no reader waits for
+  mutable std::mutex mutex_;  // of what follows
+  std::shared_ptr<CatalogSet> catalogs_;
+  mutable CatalogSet::Members members_;  // that `lakes_` were made of
+  mutable std::vector<LakeRef> lakes_;
   std::function<std::vector<SystemSession>()> sessions_;
 };
 

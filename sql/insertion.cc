@@ -30,6 +30,7 @@ class Inserter {
       return MakeError(sqlstate::kFeatureNotSupported, "INSERT with two WITH clauses");
     }
     VARVE_ASSIGN_OR_RETURN(table_, context_.names.FindWritable(*insert_.relation));
+    VARVE_RETURN_IF_ERROR(table_->CheckWritable());
     VARVE_ASSIGN_OR_RETURN(
         columns_, TargetColumns(ListOf(insert_.n_cols, insert_.cols), *table_, context_.statement));
     returning_.emplace(ListOf(insert_.n_returning_list, insert_.returning_list), *insert_.relation,

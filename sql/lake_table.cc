@@ -553,6 +553,7 @@ absl::Status LakeTable::CheckSnapshotIsFree(const Datum& id) {
       static_cast<SnapshotId>(id.int64_value()) > latest.last_snapshot()) {
     return absl::OkStatus();
   }
+  transaction_->turn.reset();                                        // it has nothing to write
   VARVE_RETURN_IF_ERROR(lake->catalog->WaitForPublication(latest));  // before it is told of
   return SqlError{.state = std::string(sqlstate::kUniqueViolation),
                   .message =
@@ -565,10 +566,30 @@ absl::Status LakeTable::CheckSnapshotIsFree(const Datum& id) {
       .ToStatus();
 }
 
+// Clients date a snapshot by now(). That lies before the last one if this transaction has waited
+// for it, or if it was made by a writer whose clock is ahead. Times that they spell out are theirs.
+absl::Status LakeTable::KeepTimeGoingForward(Row* snapshot) const {
+  const size_t time = *relation_->columns.Find("snapshot_time");
+  const ReadView& base = transaction_->rows.base();
+  if ((*snapshot)[time].is_null() || (*snapshot)[time].int64_value() != transaction_->start_time) {
+    return absl::OkStatus();
+  }
+  const Datum id = Datum::Int64(static_cast<int64_t>(base.last_snapshot()));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> last, base.Get(*relation_, {&id, 1}));
+  if (last.has_value() && !last->values[time].is_null()) {
+    const int64_t before = last->values[time].int64_value();
+    if (before >= transaction_->start_time && before < INT64_MAX) {
+      snapshot->Set(time, Datum::Int64(before + 1));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status LakeTable::Insert(std::span<const Datum> row) {
   VARVE_RETURN_IF_ERROR(CheckWritable());
   if (relation_->id == kSnapshot) VARVE_RETURN_IF_ERROR(CheckSnapshotIsFree(row[0]));
-  VARVE_ASSIGN_OR_RETURN(const Row values, Store(row));
+  VARVE_ASSIGN_OR_RETURN(Row values, Store(row));
+  if (relation_->id == kSnapshot) VARVE_RETURN_IF_ERROR(KeepTimeGoingForward(&values));
   return WithSqlWords(transaction_->rows.Insert(relation_, values.values()), *transaction_->lake);
 }
 

@@ -59,6 +59,7 @@ struct LakeTransaction {
   bool is_read_only;
   CommitTurn::Token turn;  // once it writes a snapshot, or from its beginning
   TakeCommitTurn take_turn;
+  int64_t start_time = 0;   // what now() says, in microseconds
   bool is_dropped = false;  // DROP SCHEMA: the lake goes when the transaction commits
   absl::flat_hash_map<RelationId, ShownVersions> shown;
 
@@ -123,8 +124,9 @@ class LakeTable : public WritableTable {
   absl::StatusOr<std::unique_ptr<BatchReader>> ReadNamed(const Term& names, TableScan scan) const;
   absl::StatusOr<std::unique_ptr<BatchReader>> ScanByCtid(const TableScan& scan) const;
   absl::StatusOr<std::optional<Row>> ReadRow(int64_t ctid) const;
-  absl::Status CheckWritable() const;
+  absl::Status CheckWritable() const override;
   absl::Status CheckSnapshotIsFree(const Datum& id);
+  absl::Status KeepTimeGoingForward(Row* snapshot) const;
   // A row as the relation stores it.
   absl::StatusOr<Row> Store(std::span<const Datum> row) const;
   const ColumnSchema& stored(size_t column) const {

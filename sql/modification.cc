@@ -182,6 +182,7 @@ absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
                                        const ModificationContext& context) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<WritableTable> table,
                          context.names.FindWritable(*update.relation));
+  VARVE_RETURN_IF_ERROR(table->CheckWritable());
   NodeArena arena;
   VARVE_ASSIGN_OR_RETURN(const AssignedValues set,
                          AssignedValuesOf(ListOf(update.n_target_list, update.target_list), *table,
@@ -223,6 +224,7 @@ absl::StatusOr<Modification> RunDelete(const PgQuery__DeleteStmt& deletion,
                                        const ModificationContext& context) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<WritableTable> table,
                          context.names.FindWritable(*deletion.relation));
+  VARVE_RETURN_IF_ERROR(table->CheckWritable());
   FoundRows found;
   VARVE_RETURN_IF_ERROR(RowFinder(*deletion.relation, *table, context)
                             .Find(ListOf(deletion.n_using_clause, deletion.using_clause),

@@ -68,14 +68,17 @@ SessionImplementation::SessionImplementation(std::shared_ptr<Database> database,
                   .temporary = &state_.temporary,
                   .sequences = &state_.sequences,
                   .user = state_.options.user,
-                  .database_name = state_.options.database};
+                  .database_name = state_.options.database,
+                  .backend_pid = state_.options.backend_pid};
   state_.settings.SetDefault("session_authorization", state_.options.user);
   state_.settings.SetDefault("application_name", state_.options.application_name);
-  state_.settings.SetDefault("in_hot_standby", state_.options.is_standby ? "on" : "off");
+  state_.NoteRole();
+  state_.races = state_.names.database->lost_races().Of(state_.options.client);
 }
 
 SessionImplementation::~SessionImplementation() {
   if (state_.transaction != nullptr) state_.Rollback();
+  state_.names.database->lost_races().NoteEnded(state_.options.client, state_.races);
 }
 
 absl::StatusOr<std::vector<StatementRef>> SessionImplementation::Parse(std::string_view text) {

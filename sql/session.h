@@ -99,7 +99,8 @@ struct SessionOptions {
   std::string database = "lake";
   std::string application_name;
   bool read_only = false;
-  bool is_standby = false;  // another server writes; what in_hot_standby says
+  int32_t backend_pid = 0;  // what the server knows the client by
+  std::string client;       // the same for all its connections; empty: not known
   SessionEvents events;
 };
 

@@ -157,7 +157,6 @@ SystemContextRef SessionNames::System() const {
   context->relation_size = [database = state_.database](Oid oid) { return SizeOf(*database, oid); };
   context->sequences = SequencesOf(*state_.database, transaction_, state_.sequences);
   context->backend_pid = state_.backend_pid;
-  context->is_read_only = transaction_->options().read_only;
   context->server_started = state_.database->opened_at();
   system_ = std::move(context);
   return system_;
@@ -207,12 +206,12 @@ absl::StatusOr<std::optional<SnapshotId>> SessionNames::SnapshotOf(
 
 absl::StatusOr<LakeTransactionRef> SessionNames::FindLake(const PgQuery__RangeVar& name) const {
   std::string schema(TextOf(name.schemaname));
-  if (schema == kCurrent) schema = kPublicLake;
+  if (schema == kCurrent) schema = kPublicSchema;
   if (schema.empty()) {
-    schema = kPublicLake;
+    schema = kPublicSchema;
     for (const std::string& candidate : SearchPath()) {
       if (candidate == kCurrent || state_.database->FindLake(candidate) != nullptr) {
-        schema = candidate == kCurrent ? std::string(kPublicLake) : candidate;
+        schema = candidate == kCurrent ? std::string(kPublicSchema) : candidate;
         break;
       }
     }
@@ -229,7 +228,7 @@ absl::StatusOr<std::shared_ptr<LakeTable>> SessionNames::FindInLake(
     std::string_view schema, std::string_view name, std::optional<SnapshotId> at) const {
   const bool is_current = schema == kCurrent;
   VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake,
-                         transaction_->InLake(is_current ? kPublicLake : schema));
+                         transaction_->InLake(is_current ? kPublicSchema : schema));
   if (lake == nullptr || lake->is_dropped) return nullptr;
   const RelationRef relation = lake->rows.FindRelation(name);
   if (relation == nullptr) return nullptr;
@@ -279,7 +278,7 @@ absl::StatusOr<TableRef> SessionNames::FindTable(const PgQuery__RangeVar& name) 
   for (const std::string& candidate :
        schema.empty() ? SearchPath() : std::vector<std::string>{std::string(schema)}) {
     if (candidate == kVarveSchema) {
-      VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(kPublicLake));
+      VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(kPublicSchema));
       ReadView view = lake->rows.base();
       if (at.has_value()) {
         VARVE_ASSIGN_OR_RETURN(view, lake->lake->catalog->At(*at));
@@ -303,7 +302,7 @@ absl::Status SessionNames::UnknownTable(const PgQuery__RangeVar& name) const {
   std::vector<std::string_view> names;
   std::vector<RelationRef> relations;
   const absl::StatusOr<LakeTransactionRef> lake =
-      transaction_->InLake(schema.empty() || schema == kCurrent ? kPublicLake : schema);
+      transaction_->InLake(schema.empty() || schema == kCurrent ? kPublicSchema : schema);
   if (lake.ok() && *lake != nullptr) relations = (*lake)->rows.directory()->relations();
   for (const RelationRef& relation : relations) {
     if (!relation->absent) names.push_back(relation->name);
@@ -343,7 +342,7 @@ absl::StatusOr<TableRef> SessionNames::FindTableFunction(
                             : MakeError(sqlstate::kUndefinedFunction,
                                         StrCat("function ", name, " does not exist"));
   }
-  VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(kPublicLake));
+  VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(kPublicSchema));
   return FindVarveTableFunction(
       name, arguments,
       {.catalog = lake->lake->catalog, .view = lake->rows.base(), .system = System()});

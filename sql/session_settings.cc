@@ -72,7 +72,13 @@ absl::StatusOr<std::string> SessionState::RunSet(const PgQuery__VariableSetStmt&
                      StrCat("invalid value for parameter \"varve.snapshot\": \"", value, "\""),
                      "It is the number of a snapshot, or empty for the latest.");
   }
-  VARVE_RETURN_IF_ERROR(settings.Set(name, std::move(value), set.is_local != 0));
+  const bool sets_mode = EqualsIgnoreCase(name, "transaction_read_only");
+  VARVE_RETURN_IF_ERROR(settings.Set(name, std::move(value), set.is_local != 0 || sets_mode));
+  if (sets_mode) {
+    SessionTransaction::Options how = transaction->options();
+    how.read_only = settings.Get(name) == "on";
+    VARVE_RETURN_IF_ERROR(SetTransactionOptions(how));
+  }
   return std::string("SET");
 }
 
@@ -104,6 +110,13 @@ absl::StatusOr<std::unique_ptr<RunningStatement>> SessionState::RunShow(
                         : "repeatable read"});
   } else if (name == "transaction_read_only") {
     rows.push_back({transaction->options().read_only ? "on" : "off"});
+  } else if (name == "varve.csn") {
+    VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const SyntaxTree> no_text, SyntaxTree::Parse(""));
+    const PgQuery__RangeVar anywhere = PG_QUERY__RANGE_VAR__INIT;
+    VARVE_ASSIGN_OR_RETURN(
+        const LakeTransactionRef lake,
+        SessionNames(&names, transaction.get(), no_text.get()).FindLake(anywhere));
+    rows.push_back({StrCat(lake->rows.base().csn())});
   } else {
     const std::optional<std::string> value = settings.Get(name);
     if (!value.has_value()) {

@@ -74,6 +74,7 @@ struct SessionState {
   std::unique_ptr<SessionTransaction> transaction;  // null: none
   bool is_block = false;                            // BEGIN opened it
   bool is_failed = false;
+  bool is_standby = false;  // as the database was when the transaction began
   CommitRaces races;
   // A turn that was waited for before the statement that takes it.
   struct TurnInHand {
@@ -95,6 +96,8 @@ struct SessionState {
       : options(std::move(with)), settings(options.events.parameter_changed) {}
 
   // --- Transactions (session_transactions.cc) ---
+  // Between transactions: the server may have come to write, or ceased to.
+  void NoteRole();
   void Begin(const SessionTransaction::Options& how);
   SessionTransaction::Options DefaultTransaction() const;
   absl::Status Commit();
@@ -102,6 +105,7 @@ struct SessionState {
   void Note(const absl::Status& error);
   absl::StatusOr<std::string> RunTransactionStatement(const PgQuery__TransactionStmt& statement);
   absl::Status SetTransaction(std::span<PgQuery__Node* const> nodes);
+  absl::Status SetTransactionOptions(const SessionTransaction::Options& how);
 
   // --- Waiting for others that commit (session_waits.cc) ---
   // The turn that was waited for before the statement, or one that is waited for now. 57014.

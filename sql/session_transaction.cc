@@ -51,6 +51,7 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   LakeTransactionRef transaction =
       std::make_shared<LakeTransaction>(lake, options_.read_only, std::move(turn));
   transaction->take_turn = options_.take_turn;
+  transaction->start_time = start_time_;
   lakes_.emplace(schema, transaction);
   return transaction;
 }
@@ -70,7 +71,7 @@ absl::Status SessionTransaction::CreateSchema(std::string_view schema) {
     VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef transaction, InLake(schema));
     // One that was dropped in this transaction, or has nothing in it, can be made again.
     if (transaction->is_dropped ||
-        (schema == kPublicLake && !transaction->rows.last_snapshot().has_value())) {
+        (schema == kPublicSchema && !transaction->rows.last_snapshot().has_value())) {
       transaction->is_dropped = false;
       return absl::OkStatus();
     }
@@ -134,11 +135,12 @@ absl::Status SessionTransaction::Release(std::string_view name) {
 absl::Status SessionTransaction::Commit() {
   LakeTransactionRef changed;
   const auto goes = [](const LakeTransactionRef& lake) {
-    return lake->is_dropped && lake->lake->schema != kPublicLake;
+    return lake->is_dropped && lake->lake->schema != kPublicSchema;
   };
   for (const auto& [schema, lake] : lakes_) {
     if (goes(lake)) continue;
     if (!lake->rows.has_changes()) {
+      lake->turn.reset();
       VARVE_RETURN_IF_ERROR(lake->rows.Commit().status());  // waits for what it has read
       continue;
     }
@@ -171,9 +173,9 @@ absl::Status SessionTransaction::Commit() {
   created_schemas_.clear();
   for (const auto& [schema, lake] : lakes_) {
     if (!goes(lake)) continue;
+    VARVE_RETURN_IF_ERROR(database_->DropLake(schema));
     // Who still writes to it is refused from here on; what was committed to it meanwhile goes too.
     lake->rows.Commit().status().IgnoreError();
-    VARVE_RETURN_IF_ERROR(database_->DropLake(schema));
   }
   lakes_.clear();
   return absl::OkStatus();

@@ -45,8 +45,18 @@ SessionTransaction::Options SessionState::DefaultTransaction() const {
           .reading_turn = races.reading_turn()};
 }
 
+void SessionState::NoteRole() {
+  if (names.database->is_standby() == is_standby) return;
+  is_standby = !is_standby;
+  const std::string value = is_standby ? "on" : "off";
+  settings.SetDefault("in_hot_standby", value);
+  if (options.events.parameter_changed) options.events.parameter_changed("in_hot_standby", value);
+}
+
 void SessionState::Begin(const SessionTransaction::Options& how) {
+  NoteRole();
   SessionTransaction::Options with = how;
+  with.read_only = how.read_only || is_standby;
   with.take_turn = [this](const LakeRef& lake, absl::Duration longest) {
     return TakeTurn(lake, longest);
   };
@@ -110,6 +120,14 @@ void SessionState::Rollback() {
 absl::Status SessionState::SetTransaction(std::span<PgQuery__Node* const> nodes) {
   SessionTransaction::Options how = transaction->options();
   VARVE_RETURN_IF_ERROR(Apply(nodes, &how));
+  return SetTransactionOptions(how);
+}
+
+absl::Status SessionState::SetTransactionOptions(const SessionTransaction::Options& how) {
+  if (is_standby && !how.read_only) {
+    return MakeError(sqlstate::kReadOnlySqlTransaction,
+                     "cannot set transaction read-write mode: this server follows another one");
+  }
   if (options.read_only && !how.read_only) {
     return MakeError(sqlstate::kReadOnlySqlTransaction,
                      "cannot set transaction read-write mode: the catalog is open read-only");

@@ -29,6 +29,8 @@ class WritableTable : public Table {
   // The expression of a column's DEFAULT, in SQL; empty: it has none.
   virtual absl::StatusOr<std::string> default_expression(size_t column) const = 0;
 
+  // What refuses a statement even if it changes no row: 25006.
+  virtual absl::Status CheckWritable() const { return absl::OkStatus(); }
   // Errors: AlreadyExists with a SqlError of 23505; 23502 for a NULL that cannot be.
   virtual absl::Status Insert(std::span<const Datum> row) = 0;
   // nullopt: this transaction has changed or deleted the row since it was named.

@@ -151,8 +151,7 @@ void CloseDatabase(rocksdb::DB* db, std::span<rocksdb::ColumnFamilyHandle* const
 }
 
 absl::Status CheckIsNoCheckpoint(const std::string& path) {
-  std::error_code error;
-  return std::filesystem::exists(StrCat(path, "/", kCheckpointFile), error)
+  return IsCheckpoint(path)
              ? absl::FailedPreconditionError(
                    StrCat(path,
                           " is a checkpoint and stays as it is; write to a catalog made of it: "
@@ -247,6 +246,11 @@ rocksdb::ColumnFamilyOptions FamilyOptions(Family family,
   options.target_file_size_base = kFileBytes;
   options.level_compaction_dynamic_level_bytes = true;
   return options;
+}
+
+bool IsCheckpoint(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::exists(StrCat(path, "/", kCheckpointFile), error);
 }
 
 absl::Status CheckIsCatalog(const std::string& path) {
@@ -439,6 +443,7 @@ absl::Status RowStore::KeepError(absl::Status status) {
 }
 
 absl::Status RowStore::Write(rocksdb::WriteBatch* batch, bool sync) {
+  const std::lock_guard<std::mutex> lock(write_mutex_);
   VARVE_RETURN_IF_ERROR(CheckWritable());
   rocksdb::WriteOptions options;
   options.sync = sync;

@@ -131,6 +131,9 @@ class RowStore {
   std::unique_ptr<rocksdb::Env> env_;  // null: CheckedEnvironment()
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kNumFamilies> families_{};
+  // Writers seldom meet, and where they do RocksDB has one thread read the batch of the other, in
+  // an order that ThreadSanitizer cannot see.
+  std::mutex write_mutex_;
   mutable std::mutex write_error_mutex_;
   absl::Status write_error_;  // of the write or sync that failed
 };
@@ -159,6 +162,8 @@ absl::Status FromRocksDb(const rocksdb::Status& status, std::string_view what);
 
 // Whether the directory is a catalog: OK, NotFound, or FailedPrecondition for a newer format.
 absl::Status CheckIsCatalog(const std::string& path);
+
+bool IsCheckpoint(const std::string& path);
 
 inline rocksdb::Slice ToSlice(std::string_view bytes) {
   return {bytes.data(), bytes.size()};

@@ -33,7 +33,7 @@ Datum SnapshotOrNull(std::optional<SnapshotId> snapshot) {
 
 absl::StatusOr<ExitCode> RunAudit(const std::vector<std::string>& /*arguments*/) {
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   std::vector<AuditEntry> entries;
   VARVE_RETURN_IF_ERROR(ReadAudit(*catalog->LatestState(), [&](const AuditEntry& entry) {
     entries.push_back(entry);

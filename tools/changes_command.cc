@@ -118,7 +118,7 @@ absl::Status PrintRecord(const ChangeBatch& batch, size_t i, std::span<const Dat
 
 absl::StatusOr<ExitCode> RunChanges(const std::vector<std::string>& arguments) {
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   const ReadView view = catalog->Current();
   VARVE_ASSIGN_OR_RETURN(const Window window, ChosenWindow(view));
   ChangeFeedOptions options;

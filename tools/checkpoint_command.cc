@@ -9,11 +9,13 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "objects/object_store.h"
 #include "relations/relation_directory.h"
 #include "tools/commands.h"
 #include "tools/findings.h"
 #include "tools/flags.h"
 #include "tools/progress.h"
+#include "tools/store_copy.h"
 #include "tools/tier_output.h"
 
 DEFINE_bool(copy, false, "copy files instead of linking them");
@@ -39,13 +41,17 @@ void PrintConclusion(std::string_view what, const CheckpointSummary& summary) {
 }
 
 absl::StatusOr<ExitCode> Create(const std::string& directory) {
+  if (IsStoreUrl(directory)) {
+    return UsageError(StrCat("a checkpoint is a directory; 'varve checkpoint restore DIR --to=",
+                             directory, "' puts one into a store"));
+  }
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogAtSlot(/*whole=*/true));
   Progress progress;
   VARVE_ASSIGN_OR_RETURN(
       const CheckpointSummary summary,
       CreateCheckpoint(*catalog, directory, OptionsShowing("copying", &progress)));
   progress.Clear();
-  PrintConclusion(StrCat("made a checkpoint of ", catalog->path(), " at ", directory), summary);
+  PrintConclusion(StrCat("made a checkpoint of ", *CatalogPath(), " at ", directory), summary);
   for (const std::string& damage : summary.damaged_files) {
     std::fputs(StrCat("the catalog is damaged, and so is the checkpoint: ", damage,
                       "; no row is lost, 'varve repair' and a restore make it anew\n")
@@ -77,9 +83,12 @@ absl::StatusOr<ExitCode> Restore(const std::string& directory) {
     return UsageError("checkpoint restore needs --to=PATH: where the catalog goes");
   }
   Progress progress;
-  VARVE_ASSIGN_OR_RETURN(
-      const CheckpointSummary summary,
-      RestoreCheckpoint(directory, FLAGS_to, OptionsShowing("restoring", &progress)));
+  CheckpointSummary summary;
+  VARVE_RETURN_IF_ERROR(MakeCatalogAt(FLAGS_to, [&](const std::string& path) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(
+        summary, RestoreCheckpoint(directory, path, OptionsShowing("restoring", &progress)));
+    return absl::OkStatus();
+  }));
   progress.Clear();
   PrintConclusion(StrCat("restored ", directory, " to ", FLAGS_to), summary);
   for (const std::string& problem : summary.left_out) {

@@ -8,11 +8,11 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/bootstrap.h"
 #include "catalog/catalog_state.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/progress.h"
+#include "tools/store_copy.h"
 
 namespace varve {
 namespace {
@@ -23,19 +23,20 @@ absl::StatusOr<ExitCode> RunClone(const std::vector<std::string>& arguments) {
   VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog->LatestState()));
   Progress progress;
   CloneOptions options;
-  options.data_path = FLAGS_data_path.empty() ? DataPathBeside(path) : FLAGS_data_path;
+  VARVE_ASSIGN_OR_RETURN(options.data_path, ChosenDataPath(path));
   options.on_progress = [&](std::string_view what, uint64_t rows) {
     progress.Update(what, 0, 0, rows);
   };
-  const absl::StatusOr<CloneSummary> summary = CloneCatalog(catalog->Current(), path, options);
-  if (!summary.ok()) {
-    return absl::IsInvalidArgument(summary.status()) ? AsUsageError(summary.status())
-                                                     : summary.status();
-  }
+  absl::StatusOr<CloneSummary> summary;
+  const absl::Status made = MakeCatalogAt(path, [&](const std::string& directory) {
+    summary = CloneCatalog(catalog->Current(), directory, options);
+    return summary.status();
+  });
+  VARVE_RETURN_IF_ERROR(absl::IsInvalidArgument(made) ? AsUsageError(made) : made);
   progress.Clear();
   std::fprintf(stderr,
                "made a clone of %s at %s: %s rows, up to snapshot %llu; new files go to %s\n",
-               catalog->path().c_str(), path.c_str(), WithThousands(summary->rows).c_str(),
+               CatalogPath()->c_str(), path.c_str(), WithThousands(summary->rows).c_str(),
                static_cast<unsigned long long>(summary->last_snapshot), options.data_path.c_str());
   return kExitOk;
 }

@@ -107,7 +107,7 @@ struct Work {
 // Does it for the relations named, or those that need it.
 absl::StatusOr<ExitCode> RunWork(const Work& work, const std::vector<std::string>& names) {
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
   CompactionOptions options;
   for (const std::string& name : names) {
     VARVE_ASSIGN_OR_RETURN(const RelationRef relation, ResolveRelation(catalog->Current(), name));

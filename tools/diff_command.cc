@@ -117,7 +117,7 @@ absl::StatusOr<ExitCode> RunDiff(const std::vector<std::string>& arguments) {
     return UsageError("diff needs --from=S: the snapshot to compare with");
   }
   VARVE_ASSIGN_OR_RETURN(const SnapshotId from_id, ParseSnapshotFlag("from", FLAGS_from));
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog->LatestState()));
   absl::StatusOr<ReadView> to = catalog->Current();
   if (!FLAGS_to.empty()) {

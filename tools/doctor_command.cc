@@ -9,7 +9,7 @@
 #include "base/strings.h"
 #include "lake/inspect/health.h"
 #include "objects/object_store.h"
-#include "replication/shared_catalog.h"
+#include "replication/set_aside.h"
 #include "tools/commands.h"
 #include "tools/exit_codes.h"
 #include "tools/flags.h"
@@ -44,7 +44,7 @@ HealthCheck CheckDuckDb() {
 
 // What keeps the catalog from being opened is a finding as well.
 std::vector<HealthCheck> CheckCatalog() {
-  const absl::StatusOr<std::unique_ptr<Catalog>> catalog = OpenCatalogForReading();
+  const absl::StatusOr<std::shared_ptr<Catalog>> catalog = OpenCatalogForReading();
   if (!catalog.ok()) {
     const bool is_damaged = ExitCodeOf(catalog.status()) == kExitDamaged;
     return {{"catalog", Health::kBad, std::string(MessageOf(catalog.status())),

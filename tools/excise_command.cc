@@ -26,7 +26,7 @@ namespace varve {
 namespace {
 
 absl::StatusOr<ExitCode> PlanExcision(OutputFormat format) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   Progress progress;
   VARVE_ASSIGN_OR_RETURN(const ExcisePlan plan,
                          PlanExcise(*catalog, ShowVersions("counting", *catalog, &progress)));
@@ -64,7 +64,7 @@ absl::Status RewriteColumnarFiles(Catalog* catalog, Progress* progress) {
 }
 
 absl::StatusOr<ExitCode> ApplyExcision(OutputFormat format) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
   const Interruption interruption;
   Progress progress;
   VARVE_ASSIGN_OR_RETURN(const ExciseOptions options,

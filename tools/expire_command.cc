@@ -29,7 +29,7 @@ absl::StatusOr<std::vector<SnapshotId>> NamedSnapshots(const std::vector<std::st
 }
 
 absl::StatusOr<ExitCode> PlanExpiry(const std::vector<SnapshotId>& snapshots, OutputFormat format) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   Progress progress;
   const absl::StatusOr<ExpirePlan> plan =
       PlanExpire(*catalog, snapshots, ShowVersions("counting", *catalog, &progress));
@@ -53,7 +53,7 @@ absl::StatusOr<ExitCode> RunExpire(const std::vector<std::string>& arguments) {
   if (FLAGS_dry_run) {
     return PlanExpiry(snapshots, format);
   }
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
   const Interruption interruption;
   Progress progress;
   VARVE_ASSIGN_OR_RETURN(const ExciseOptions options,

@@ -32,7 +32,7 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
   if (!FLAGS_for.empty() && !FLAGS_to.starts_with("csv:")) {
     return UsageError("--for says who is to read CSV files; it needs --to=csv:DIR");
   }
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_ASSIGN_OR_RETURN(const ReadView view, ChosenView(*catalog));
   Progress progress;
   ExportOptions options;

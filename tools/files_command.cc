@@ -109,7 +109,7 @@ absl::Status PrintFiles(const ReadView& view, const TableName& table,
 
 absl::StatusOr<ExitCode> RunFiles(const std::vector<std::string>& arguments) {
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   if (!FLAGS_where.empty() && !catalog->LatestState()->columnar->manifest().files().empty()) {
     // What was flushed answers together with what was not. Without, the row store does.
     catalog->WaitForMemory().IgnoreError();

@@ -1,24 +1,22 @@
 #include "tools/flags.h"
 
 #include <gflags/gflags.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <charconv>
 #include <cstdlib>
-#include <filesystem>
 #include <limits>
 #include <utility>
 
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
+#include "catalog/bootstrap.h"
 #include "catalog/catalog_state.h"
 #include "objects/object_store.h"
 #include "relations/relation_directory.h"
-#include "replication/columnar_objects.h"
-#include "replication/shared_catalog.h"
 #include "tools/duration.h"
+#include "tools/store_copy.h"
 
 namespace {
 
@@ -55,68 +53,23 @@ absl::StatusOr<std::string> CatalogPath() {
   return std::string(path);
 }
 
-std::string CopyOfStore(std::string_view url) {
-  const auto folder = [](const char* variable) -> std::string {
-    const char* const value = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): as above
-    return value == nullptr ? "" : value;
-  };
-  const std::string chosen = folder("XDG_CACHE_HOME");
-  std::string name(url);
-  std::replace_if(
-      name.begin(), name.end(),
-      [](char c) {
-        return !absl::ascii_isalnum(static_cast<unsigned char>(c)) && c != '-' && c != '.';
-      },
-      '_');
-  return StrCat(chosen.empty() ? StrCat(folder("HOME"), "/.cache") : chosen, "/varve/", name);
-}
-
-namespace {
-
-SharedCatalogOptions CopyOptions(const std::string& url, std::string directory, bool whole) {
-  SharedCatalogOptions options{.store = url,
-                               .directory = std::move(directory),
-                               .catalog = {.memory = MemoryMode::kOnDemand}};
-  if (whole) {
-    options.columnar_cache_bytes = 0;
-  }
-  return options;
-}
-
-absl::StatusOr<std::unique_ptr<Catalog>> OpenStore(const std::string& url, bool writes,
-                                                   bool whole = false) {
-  SharedCatalogOptions options = CopyOptions(url, CopyOfStore(url), whole);
-  options.writes = writes;
-  return SharedCatalog::OpenOnce(options);
-}
-
-}  // namespace
-
-absl::Status PrepareCopyOfNew(const std::string& url) {
-  VARVE_ASSIGN_OR_RETURN(const bool exists, SharedCatalog::Exists(url));
-  if (exists) {
-    return absl::AlreadyExistsError(StrCat("there is a lake at ", url, " already"));
-  }
-  std::error_code error;
-  std::filesystem::remove_all(CopyOfStore(url), error);  // of one that was there before
-  return absl::OkStatus();
-}
-
-absl::StatusOr<std::unique_ptr<Catalog>> OpenCatalogForReading(bool whole) {
+absl::StatusOr<std::shared_ptr<Catalog>> OpenCatalogForReading(bool whole) {
   if (!FLAGS_read_only) {
     return UsageError("--noread-only: this command only reads, whatever its flags");
   }
-  VARVE_ASSIGN_OR_RETURN(std::string path, CatalogPath());
+  VARVE_ASSIGN_OR_RETURN(const std::string path, CatalogPath());
   if (IsStoreUrl(path)) {
-    absl::StatusOr<std::unique_ptr<Catalog>> copy = OpenStore(path, /*writes=*/false, whole);
-    if (!absl::IsUnavailable(copy.status())) {
-      return copy;
-    }
-    path = CopyOfStore(path);  // another command brings it up to date just now
+    return OpenStoreCopy(path, {.whole = whole});
   }
-  return Catalog::Open(path, {.read_only = true,
-                              .memory = MemoryMode::kOnDemand,
-                              .columnar_file_system = ColumnarObjects::Of(path)});
+  return OpenCatalogDirectory(path, {.read_only = true});
+}
+
+absl::StatusOr<std::string> ChosenDataPath(const std::string& catalog) {
+  if (FLAGS_data_path.empty() && IsStoreUrl(catalog)) {
+    return UsageError(
+        "a lake in a store needs --data-path=PATH: where all machines find its files");
+  }
+  return FLAGS_data_path.empty() ? DataPathBeside(catalog) : FLAGS_data_path;
 }
 
 bool HasSlot() {
@@ -139,8 +92,7 @@ absl::StatusOr<std::shared_ptr<Catalog>> OpenCatalogAtSlot(bool whole) {
     return OpenCatalogForReading(whole);
   }
   VARVE_ASSIGN_OR_RETURN(const std::string url, StoreWithLog("--slot is"));
-  return SharedCatalog::OpenAt(
-      CopyOptions(url, StrCat(CopyOfStore(url), "-slot-", ::getpid()), whole), FLAGS_slot);
+  return OpenStoreCopyAt(url, FLAGS_slot, {.whole = whole});
 }
 
 absl::StatusOr<SyncMode> ChosenSyncMode() {
@@ -157,16 +109,24 @@ absl::StatusOr<SyncMode> ChosenSyncMode() {
                            DidYouMean(FLAGS_sync, {"always", "interval", "off"})));
 }
 
-absl::StatusOr<std::unique_ptr<Catalog>> OpenCatalogForWriting() {
+absl::StatusOr<std::shared_ptr<Catalog>> OpenCatalogForWriting() {
   VARVE_ASSIGN_OR_RETURN(const std::string path, CatalogPath());
   if (IsStoreUrl(path)) {
-    return OpenStore(path, /*writes=*/true);
+    return OpenStoreCopy(path, {.writes = true});
   }
-  CatalogOptions options;
-  options.memory = MemoryMode::kOnDemand;
-  options.columnar_file_system = ColumnarObjects::Of(path);
-  VARVE_ASSIGN_OR_RETURN(options.sync, ChosenSyncMode());
-  return Catalog::Open(path, options);
+  VARVE_ASSIGN_OR_RETURN(const SyncMode sync, ChosenSyncMode());
+  return OpenCatalogDirectory(path, {.sync = sync});
+}
+
+absl::StatusOr<std::shared_ptr<CatalogSet>> OpenAllCatalogs(bool writes) {
+  VARVE_ASSIGN_OR_RETURN(const std::string path, CatalogPath());
+  if (IsStoreUrl(path)) {
+    return OpenStoreCopies(path, writes);
+  }
+  VARVE_ASSIGN_OR_RETURN(const SyncMode sync, ChosenSyncMode());
+  return OpenCatalogSet(path, [writes, sync](const std::string& at) {
+    return OpenCatalogDirectory(at, {.read_only = !writes, .sync = sync});
+  });
 }
 
 absl::StatusOr<ReadView> ChosenView(const Catalog& catalog) {

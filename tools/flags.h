@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "catalog/catalog.h"
+#include "catalog/catalog_set.h"
 #include "tools/command.h"
 #include "tools/output.h"
 
@@ -62,16 +63,14 @@ absl::StatusOr<std::string> CatalogPath();
 // it begins with `flag_is`, "--slot is".
 absl::StatusOr<std::string> StoreWithLog(std::string_view flag_is);
 
-// What is given there may also be the URL of a store that keeps a lake's log (docs/replication.md).
-// Then the lake is copied to a directory of the user's, which later commands bring up to date.
-std::string CopyOfStore(std::string_view url);
-// Makes room there for a lake that is to begin in the store. AlreadyExists: there is one.
-absl::Status PrepareCopyOfNew(const std::string& url);
+// What --data-path says, or a folder beside the new catalog. Usage error: it says nothing, and the
+// catalog goes to a store.
+absl::StatusOr<std::string> ChosenDataPath(const std::string& catalog);
 
 // Opens that catalog for reading only, beside a writer if there is one. A command that wants
 // MemRowSets waits for them (Catalog::WaitForMemory): most commands end before they would be there.
 // `whole`: columnar files that lie in a store are copied here, all of them.
-absl::StatusOr<std::unique_ptr<Catalog>> OpenCatalogForReading(bool whole = false);
+absl::StatusOr<std::shared_ptr<Catalog>> OpenCatalogForReading(bool whole = false);
 
 // The same, or with --slot the catalog as it stood after that slot of its store's log.
 absl::StatusOr<std::shared_ptr<Catalog>> OpenCatalogAtSlot(bool whole = false);
@@ -82,7 +81,9 @@ absl::StatusOr<SyncMode> ChosenSyncMode();
 
 // Opens that catalog for writing, with --sync, likewise without MemRowSets. Unavailable when
 // another process has it open for writing: the message says which.
-absl::StatusOr<std::unique_ptr<Catalog>> OpenCatalogForWriting();
+absl::StatusOr<std::shared_ptr<Catalog>> OpenCatalogForWriting();
+// The catalogs of all its schemas, in either way.
+absl::StatusOr<std::shared_ptr<CatalogSet>> OpenAllCatalogs(bool writes);
 
 // The view at --at or --at-time, or else the current one.
 absl::StatusOr<ReadView> ChosenView(const Catalog& catalog);

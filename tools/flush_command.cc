@@ -18,7 +18,7 @@ namespace {
 
 absl::StatusOr<ExitCode> RunFlush(const std::vector<std::string>& /*arguments*/) {
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
   Progress progress;
   FlushOptions options;
   options.changes_retention = FLAGS_keep_changes;

@@ -138,7 +138,7 @@ std::vector<std::string> Remarks(const GcPlan& plan, bool applied) {
 }
 
 absl::StatusOr<ExitCode> PlanCollection(OutputFormat format) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_ASSIGN_OR_RETURN(const GcRequest request, ChosenRequest(*catalog));
   Progress progress;
   const absl::StatusOr<GcPlan> plan =
@@ -163,7 +163,7 @@ absl::StatusOr<ExitCode> PlanCollection(OutputFormat format) {
 }
 
 absl::StatusOr<ExitCode> ApplyCollection(OutputFormat format) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
   VARVE_ASSIGN_OR_RETURN(const GcRequest request, ChosenRequest(*catalog));
   const absl::StatusOr<GcPlan> plan = ApplyGc(catalog.get(), request);
   VARVE_RETURN_IF_ERROR(AsUsageError(plan.status()));

@@ -71,7 +71,7 @@ absl::StatusOr<std::optional<VersionedRow>> Find(const ReadView& view,
 
 absl::StatusOr<ExitCode> RunGet(const std::vector<std::string>& arguments) {
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_ASSIGN_OR_RETURN(const ReadView view, ChosenView(*catalog));
   VARVE_ASSIGN_OR_RETURN(const RelationRef relation, ResolveRelation(view, arguments[0]));
   const std::vector<std::string> key(arguments.begin() + 1, arguments.end());

@@ -27,7 +27,7 @@ absl::StatusOr<ReportTable> HealHere() {
       ParseChoices(FLAGS_choose);
   VARVE_RETURN_IF_ERROR(AsUsageError(choices.status()));
   options.choices = *std::move(choices);
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog,
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog,
                          FLAGS_dry_run ? OpenCatalogForReading() : OpenForReport());
   VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog->LatestState()));
   const absl::StatusOr<HealingReport> report = Heal(catalog.get(), options);

@@ -14,6 +14,7 @@
 #include "tools/flags.h"
 #include "tools/lake_reports.h"
 #include "tools/progress.h"
+#include "tools/store_copy.h"
 #include "tools/tier_output.h"
 
 DEFINE_bool(keep_anomalies, false, "take rows that clash with others");
@@ -61,10 +62,6 @@ absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/
   }
   VARVE_RETURN_IF_ERROR(CheckPlace("from", FLAGS_from));
   VARVE_ASSIGN_OR_RETURN(const std::string given, CatalogPath());
-  const std::string path = IsStoreUrl(given) ? CopyOfStore(given) : given;
-  if (path != given) {
-    VARVE_RETURN_IF_ERROR(PrepareCopyOfNew(given));
-  }
   Progress progress;
   ImportOptions options;
   options.keep_anomalies = FLAGS_keep_anomalies;
@@ -74,7 +71,11 @@ absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/
   VARVE_RETURN_IF_ERROR(AsUsageError(choices.status()));
   options.choices = *std::move(choices);
   options.on_progress = [&](const ImportProgress& at) { Show(at, &progress); };
-  VARVE_ASSIGN_OR_RETURN(const ImportSummary summary, ImportCatalog(FLAGS_from, path, options));
+  ImportSummary summary;
+  VARVE_RETURN_IF_ERROR(MakeCatalogAt(given, [&](const std::string& path) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(summary, ImportCatalog(FLAGS_from, path, options));
+    return absl::OkStatus();
+  }));
   progress.Clear();
   std::fprintf(stderr,
                "imported %s rows of %s relations, up to snapshot %llu, from a catalog of version "
@@ -87,8 +88,7 @@ absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/
                  WithThousands(summary.load.anomalies).c_str());
   }
   PrintColumnsMade(summary.columns);
-  if (path != given) {
-    VARVE_RETURN_IF_ERROR(OpenCatalogForWriting().status());
+  if (IsStoreUrl(given)) {
     std::fprintf(stderr, "put into %s\n", given.c_str());
   }
   if (FLAGS_heal) {

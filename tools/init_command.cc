@@ -9,6 +9,7 @@
 #include "catalog/bootstrap.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
+#include "tools/store_copy.h"
 
 DEFINE_string(data_path, "", "where the lake keeps its files");
 DEFINE_bool(encrypted, false, "the lake encrypts its files");
@@ -19,12 +20,13 @@ namespace {
 absl::StatusOr<ExitCode> RunInit(const std::vector<std::string>& /*arguments*/) {
   VARVE_ASSIGN_OR_RETURN(const std::string path, CatalogPath());
   NewCatalogOptions options;
-  options.data_path = FLAGS_data_path.empty() ? DataPathBeside(path) : FLAGS_data_path;
+  VARVE_ASSIGN_OR_RETURN(options.data_path, ChosenDataPath(path));
   options.encrypted = FLAGS_encrypted;
   if (!FLAGS_ducklake_version.empty()) {
     options.ducklake_version = FLAGS_ducklake_version;
   }
-  VARVE_RETURN_IF_ERROR(CreateCatalog(path, options));
+  VARVE_RETURN_IF_ERROR(MakeCatalogAt(
+      path, [&](const std::string& directory) { return CreateCatalog(directory, options); }));
   std::fprintf(stderr, "made an empty catalog at %s\n", path.c_str());
   return kExitOk;
 }

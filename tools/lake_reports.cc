@@ -69,8 +69,8 @@ absl::StatusOr<ReportTable> CallOnServer(
   return report;
 }
 
-absl::StatusOr<std::unique_ptr<Catalog>> OpenForReport() {
-  absl::StatusOr<std::unique_ptr<Catalog>> catalog = OpenCatalogForWriting();
+absl::StatusOr<std::shared_ptr<Catalog>> OpenForReport() {
+  absl::StatusOr<std::shared_ptr<Catalog>> catalog = OpenCatalogForWriting();
   return absl::IsUnavailable(catalog.status())
              ? absl::UnavailableError(
                    StrCat("a server can do it for you, with --server=HOST:PORT: ",

@@ -35,7 +35,7 @@ absl::StatusOr<ReportTable> CallOnServer(
 absl::Status RunOnServer(const std::string& statement);
 
 // OpenCatalogForWriting; where a server has the catalog, the error also says how to ask it.
-absl::StatusOr<std::unique_ptr<Catalog>> OpenForReport();
+absl::StatusOr<std::shared_ptr<Catalog>> OpenForReport();
 
 // Prints the rows, if there are any, and the conclusion.
 absl::Status PrintReport(const ReportTable& report, OutputFormat format);

@@ -50,7 +50,7 @@ absl::StatusOr<ExitCode> RunLog(const std::vector<std::string>& /*arguments*/) {
   if (FLAGS_slots) {
     return PrintSlots(format);
   }
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog->LatestState()));
   const ReadView view = catalog->Current();
   std::vector<SnapshotRow> rows;

@@ -141,7 +141,7 @@ absl::StatusOr<ExitCode> RunLs(const std::vector<std::string>& arguments) {
       continue;
     }
     VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
-    VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+    VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
     VARVE_ASSIGN_OR_RETURN(const ReadView view, ChosenView(*catalog));
     Stdout out;
     const absl::Status status =

@@ -10,7 +10,7 @@ namespace varve {
 namespace {
 
 absl::StatusOr<ExitCode> RunMetrics(const std::vector<std::string>& /*arguments*/) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_RETURN_IF_ERROR(catalog->WaitForMemory());
   Stdout out;
   VARVE_RETURN_IF_ERROR(out.Write(MetricsText(catalog->Current())));

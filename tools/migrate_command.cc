@@ -42,10 +42,10 @@ absl::StatusOr<ExitCode> RunMigrate(const std::vector<std::string>& /*arguments*
   const std::string to = FLAGS_to.empty() ? std::string(kNewestDuckLake) : FLAGS_to;
   absl::StatusOr<MigrationReport> report;
   if (FLAGS_dry_run) {
-    VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+    VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
     report = PlanMigration(catalog->Current(), to);
   } else {
-    VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+    VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
     report = MigrateCatalog(catalog.get(), to);
   }
   if (absl::IsInvalidArgument(report.status())) {

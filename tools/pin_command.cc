@@ -44,7 +44,7 @@ absl::StatusOr<ExitCode> RunPin(const std::vector<std::string>& arguments) {
   if (!FLAGS_for.empty()) {
     VARVE_ASSIGN_OR_RETURN(request.lease, ParseDurationFlag("for", FLAGS_for));
   }
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
   VARVE_ASSIGN_OR_RETURN(request.snapshot, ChosenSnapshot(*catalog));
   const absl::StatusOr<PlacedPin> placed = PlacePin(catalog.get(), request);
   VARVE_RETURN_IF_ERROR(AsUsageError(placed.status()));
@@ -62,7 +62,7 @@ absl::StatusOr<ExitCode> RunPin(const std::vector<std::string>& arguments) {
 }
 
 absl::StatusOr<ExitCode> RunUnpin(const std::vector<std::string>& arguments) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
   VARVE_ASSIGN_OR_RETURN(const Pin pin, RemovePin(catalog.get(), arguments[0]));
   std::fprintf(stderr, "removed %s '%s' from snapshot %llu\n",
                pin.expires.has_value() ? "lease" : "pin", OneLine(arguments[0]).c_str(),
@@ -72,7 +72,7 @@ absl::StatusOr<ExitCode> RunUnpin(const std::vector<std::string>& arguments) {
 
 absl::StatusOr<ExitCode> RunPins(const std::vector<std::string>& /*arguments*/) {
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   const absl::Time now = absl::Now();
   Stdout out;
   const auto writer = MakeResultWriter(format,

@@ -12,7 +12,7 @@ namespace varve {
 namespace {
 
 absl::StatusOr<ReportTable> RelocateHere(const std::string& data_path) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenForReport());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenForReport());
   const absl::StatusOr<Relocation> relocation = Relocate(catalog.get(), data_path, FLAGS_dry_run);
   VARVE_RETURN_IF_ERROR(AsRefusal(AsUsageError(relocation.status())));
   return TableOf(*relocation);

@@ -45,7 +45,7 @@ absl::StatusOr<ReportTable> UndoOnServer(const UndoRequest& request) {
 }
 
 absl::StatusOr<ReportTable> UndoHere(const UndoRequest& request) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenForReport());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenForReport());
   const absl::StatusOr<UndoReport> report = Undo(catalog.get(), request);
   VARVE_RETURN_IF_ERROR(AsRefusal(AsUsageError(report.status())));
   return TableOf(*report);

@@ -165,7 +165,7 @@ absl::StatusOr<ExitCode> RunScan(const std::vector<std::string>& arguments) {
   if (FLAGS_count && !FLAGS_columns.empty()) {
     return UsageError("--count prints no columns; it excludes --columns");
   }
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_ASSIGN_OR_RETURN(ReadView view, ChosenView(*catalog));
   VARVE_ASSIGN_OR_RETURN(const RelationRef relation, ResolveRelation(view, arguments[0]));
   if (IsMemoryWanted(*view.state(), relation->id, path)) {

@@ -131,6 +131,11 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   if (options.lakes.empty()) {
     VARVE_ASSIGN_OR_RETURN(options.catalog, CatalogPath());
   }
+  if (IsStoreUrl(options.catalog)) {
+    return UsageError(
+        StrCat("a server has a copy of its own: varve serve --catalog=DIRECTORY --store=",
+               options.catalog));
+  }
   options.store = FLAGS_store;
   options.follows = FLAGS_follow;
   options.address = FLAGS_listen;
@@ -187,12 +192,13 @@ absl::StatusOr<bool> Serve(LakeServiceOptions& lakes, const ServerOptions& serve
               lakes.catalog.empty() ? lakes.lakes.c_str() : lakes.catalog.c_str(),
               server->address().c_str());
   std::fflush(stdout);
-  const SharedCatalog* const shared = service->shared();
+  const SharedCatalogSet* const shared = service->shared();
   while (!signals.Wait()) {
     if (shared != nullptr && shared->has_to_reopen()) {
       LogWarning(
           StrCat("opening the catalog again, which cannot follow ", lakes.store, " as it is"));
-      lakes.follows = !shared->is_writer();  // whoever writes now is not to be passed over
+      // Whoever writes now is not to be passed over.
+      lakes.follows = !shared->of_public().is_last_writer();
       server->Drain(patience);
       return false;
     }

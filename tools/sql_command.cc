@@ -18,8 +18,6 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/commit_log.h"
-#include "objects/object_store.h"
 #include "sql/general/general_engine.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
@@ -144,36 +142,12 @@ absl::StatusOr<ExitCode> RunPrompt(SqlConnection* connection, OutputFormat forma
   return shell.Run({.lines = &lines, .ends_at_error = false});
 }
 
-// Of a copy that nobody may change.
-class NoCommitLog : public CommitLog {
- public:
-  explicit NoCommitLog(std::string store) : store_(std::move(store)) {}
-  absl::Status Append(RowStore* /*store*/, rocksdb::WriteBatch* /*batch*/, bool /*sync*/) override {
-    return absl::FailedPreconditionError(StrCat(
-        "SQL only reads ", store_, " here; to write, serve it: varve serve --store=", store_));
-  }
-
- private:
-  const std::string store_;
-};
-
 void PrintNotice(std::string_view notice) {
   std::fprintf(stderr, "varve: %.*s\n", static_cast<int>(notice.size()), notice.data());
 }
 
 absl::StatusOr<std::unique_ptr<SqlConnection>> OpenConnection() {
-  if (IsServed()) {
-    return SqlConnection::OpenServed(PrintNotice);
-  }
-  VARVE_ASSIGN_OR_RETURN(std::string path, CatalogPath());
-  std::shared_ptr<CommitLog> log;
-  if (IsStoreUrl(path)) {
-    VARVE_RETURN_IF_ERROR(OpenCatalogForReading().status());
-    log = std::make_shared<NoCommitLog>(path);
-    path = CopyOfStore(path);
-  }
-  VARVE_ASSIGN_OR_RETURN(const SyncMode sync, ChosenSyncMode());
-  return SqlConnection::Open(path, sync, log, PrintNotice);
+  return IsServed() ? SqlConnection::OpenServed(PrintNotice) : SqlConnection::Open(PrintNotice);
 }
 
 absl::StatusOr<ExitCode> RunSql(const std::vector<std::string>& /*arguments*/) {

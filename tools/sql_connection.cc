@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "catalog/scan_path.h"
 #include "sql/values/value_format.h"
+#include "tools/flags.h"
 #include "tools/served_session.h"
 #include "tools/server_flag.h"
 
@@ -73,16 +74,10 @@ bool IsWritingStatement(std::string_view statement) {
   return first.IsWord("with") && (has("insert") || has("update") || has("delete"));
 }
 
-absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(const std::string& path,
-                                                                   SyncMode sync,
-                                                                   std::shared_ptr<CommitLog> log,
-                                                                   Notice notice) {
+absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(Notice notice) {
   std::unique_ptr<SqlConnection> connection(new SqlConnection);
-  VARVE_ASSIGN_OR_RETURN(connection->database_,
-                         sql::Database::Open(path, {.catalog = {.read_only = true,
-                                                                .sync = sync,
-                                                                .log = std::move(log),
-                                                                .memory = MemoryMode::kOnDemand}}));
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<CatalogSet> catalogs, OpenAllCatalogs(/*writes=*/false));
+  connection->database_ = std::make_shared<sql::Database>(std::move(catalogs));
   for (const auto& lake : connection->database_->lakes()) {
     if (IsMemoryWorthRebuilding(*lake->catalog->Current().state())) {
       lake->catalog->WaitForMemory().IgnoreError();  // without it the row store answers
@@ -154,13 +149,15 @@ absl::StatusOr<std::vector<std::vector<std::string>>> SqlConnection::Query(std::
   return rows;
 }
 
+absl::Status SqlConnection::Reopen(bool writes) {
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<CatalogSet> catalogs, OpenAllCatalogs(writes));
+  database_->SetCatalogs(std::move(catalogs));
+  can_write_ = writes;
+  return Run(StrCat("SET ", kReadOnlySetting, writes ? " = off" : " = on"));
+}
+
 absl::Status SqlConnection::StartWriting() {
-  if (can_write_) {
-    return absl::OkStatus();
-  }
-  VARVE_RETURN_IF_ERROR(database_->Reopen(/*read_only=*/false));
-  can_write_ = true;
-  return Run(StrCat("SET ", kReadOnlySetting, " = off"));
+  return can_write_ ? absl::OkStatus() : Reopen(/*writes=*/true);
 }
 
 absl::Status SqlConnection::StopWriting() {
@@ -168,9 +165,7 @@ absl::Status SqlConnection::StopWriting() {
       session_->transaction_status() != sql::TransactionStatus::kIdle) {
     return absl::OkStatus();
   }
-  VARVE_RETURN_IF_ERROR(database_->Reopen(/*read_only=*/true));
-  can_write_ = false;
-  return Run(StrCat("SET ", kReadOnlySetting, " = on"));
+  return Reopen(/*writes=*/false);
 }
 
 }  // namespace varve

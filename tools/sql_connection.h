@@ -23,9 +23,8 @@ namespace varve {
 
 class SqlConnection {
  public:
-  // `log`: as CatalogOptions has it. `notice` is told what the session has to say beside results.
+  // To the catalog of --catalog. `notice` is told what the session has to say beside results.
   static absl::StatusOr<std::unique_ptr<SqlConnection>> Open(
-      const std::string& path, SyncMode sync, std::shared_ptr<CommitLog> log,
       std::function<void(std::string_view notice)> notice);
 
   // To the server of --server. Errors: Unavailable.
@@ -53,6 +52,8 @@ class SqlConnection {
 
  private:
   SqlConnection() = default;
+  // On error everything is as before.
+  absl::Status Reopen(bool writes);
 
   std::shared_ptr<sql::Database> database_;  // null: a server has it
   std::unique_ptr<sql::Session> session_;

@@ -174,7 +174,7 @@ absl::StatusOr<ExitCode> RunStats(const std::vector<std::string>& arguments) {
     return UsageError(StrCat("stats are of relations, families, memory or tiers, not of '", part,
                              "'", DidYouMean(part, parts)));
   }
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   const bool all = part.empty() && format == OutputFormat::kTable;
   absl::Status memory;
   if (all || part == "memory" || part == "tiers") {

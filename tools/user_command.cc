@@ -83,7 +83,7 @@ absl::Status ChooseCatalog() {
 
 absl::StatusOr<ExitCode> List() {
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_ASSIGN_OR_RETURN(const std::vector<User> users, ListUsers(*catalog));
   Stdout out;
   const auto writer = MakeResultWriter(
@@ -109,19 +109,19 @@ absl::Status Change(const std::string& action, const std::string& name) {
   if (action == "add") {
     VARVE_ASSIGN_OR_RETURN(const Role role, ChosenRole("writer"));
     VARVE_ASSIGN_OR_RETURN(const ScramVerifier verifier, AskForPassword(name));
-    VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+    VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
     return AddUser(catalog.get(), name, verifier, {.role = role, .lake = FLAGS_lake});
   }
   if (action == "passwd") {
     VARVE_ASSIGN_OR_RETURN(const ScramVerifier verifier, AskForPassword(name));
-    VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+    VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
     return SetPassword(catalog.get(), name, verifier);
   }
   std::optional<Role> role;
   if (action == "grant" && FLAGS_role != "none") {
     VARVE_ASSIGN_OR_RETURN(role, ChosenRole(""));
   }
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForWriting());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForWriting());
   return action == "grant" ? SetGrant(catalog.get(), name, FLAGS_lake, role)
                            : DropUser(catalog.get(), name);
 }

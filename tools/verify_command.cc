@@ -18,7 +18,7 @@ namespace {
 
 absl::StatusOr<ExitCode> RunVerify(const std::vector<std::string>& /*arguments*/) {
   VARVE_RETURN_IF_ERROR(ChosenFormat().status());
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog->LatestState()));
   // Without columnar files there is nothing MemRowSets are needed for.
   if (!catalog->LatestState()->columnar->manifest().files().empty()) {

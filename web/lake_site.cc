@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/catalog_state.h"
 #include "lake/inspect/metrics_text.h"
 #include "server/scram.h"
 #include "server/server_metrics.h"
@@ -108,7 +109,7 @@ bool IsOwnRequest(const HttpRequest& request) {
 HttpResponse LakeSite::Ready() const {
   HttpResponse response = {.body = "ready\n"};
   for (const auto& [name, catalog] : service_.OpenCatalogs()) {
-    if (const absl::Status status = catalog->CheckWritable(); !status.ok()) {
+    if (const absl::Status status = catalog->LatestState()->store->CheckWritable(); !status.ok()) {
       return {.status = 503, .body = StrCat("lake ", name, ": ", MessageOf(status), "\n")};
     }
   }
@@ -173,7 +174,7 @@ HttpResponse LakeSite::AnswerApi(const HttpRequest& request) const {
     return ErrorResponse(admission.status());
   }
   LakeVisit visit = {.service = &service_, .login = *login, .admission = *std::move(admission)};
-  visit.lake = visit.admission.database->FindLake(sql::kPublicLake);
+  visit.lake = visit.admission.database->FindLake(kPublicSchema);
   if (visit.lake == nullptr) {
     return Refuse(404, "this database has no schema public");
   }

@@ -557,19 +557,12 @@ class Compaction {
   CompactionSummary summary_;
 };
 
-absl::Status CheckWritable(const Catalog& catalog) {
-  return catalog.LatestState()->store->read_only()
-             ? absl::FailedPreconditionError(
-                   StrCat("catalog ", catalog.path(), " is open read-only; open it for writing"))
-             : absl::OkStatus();
-}
-
 }  // namespace
 
 absl::StatusOr<CompactionSummary> CompactColumns(Catalog& catalog,
                                                  const CompactionOptions& options) {
-  VARVE_RETURN_IF_ERROR(CheckWritable(catalog));
   const std::lock_guard lock(catalog.columnar_tier().maintenance_mutex());
+  VARVE_RETURN_IF_ERROR(catalog.CheckWritable());
   WorkTimer timer(TierWork::kCompaction);
   Compaction compaction(catalog, options);
   VARVE_ASSIGN_OR_RETURN(const CompactionSummary summary, compaction.Compact());
@@ -579,9 +572,9 @@ absl::StatusOr<CompactionSummary> CompactColumns(Catalog& catalog,
 
 absl::StatusOr<CompactionSummary> RebuildColumns(Catalog& catalog,
                                                  const CompactionOptions& options) {
-  VARVE_RETURN_IF_ERROR(CheckWritable(catalog));
   const bool from_scratch = !catalog.WaitForMemory().ok();
   const std::lock_guard lock(catalog.columnar_tier().maintenance_mutex());
+  VARVE_RETURN_IF_ERROR(catalog.CheckWritable());
   WorkTimer timer(TierWork::kRebuild);
   Compaction compaction(catalog, options);
   VARVE_ASSIGN_OR_RETURN(const CompactionSummary summary, compaction.Rebuild(from_scratch));

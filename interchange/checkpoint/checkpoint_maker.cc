@@ -19,6 +19,7 @@
 #include "interchange/checkpoint/source_files.h"
 #include "store/durable_file.h"
 #include "store/row_store.h"
+#include "store/undo_records.h"
 #include "tiers/columnar_set.h"
 
 namespace varve {
@@ -27,8 +28,10 @@ namespace {
 constexpr uint64_t kCacheBytes = uint64_t{8} << 20;
 
 absl::StatusOr<std::unique_ptr<Catalog>> OpenCopy(const std::string& path) {
-  return Catalog::Open(
-      path, {.read_only = true, .block_cache_bytes = kCacheBytes, .memory = MemoryMode::kOnDemand});
+  return Catalog::Open(path, {.read_only = true,
+                              .waits_for_log = absl::ZeroDuration(),
+                              .block_cache_bytes = kCacheBytes,
+                              .memory = MemoryMode::kOnDemand});
 }
 
 // Brings one claimed file to where it belongs, unless it is there, synced and checksummed.
@@ -225,10 +228,12 @@ class CheckpointMaker {
 absl::StatusOr<HeldState> ReadHeldState(const std::string& path) {
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCopy(path));
   const ReadView view = catalog->Current();
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Csn> tentative, NewestTentative(*view.state()));
   return HeldState{
       .info = {.uuid = catalog->uuid(), .csn = view.csn(), .last_snapshot = view.last_snapshot()},
       .manifest = view.state()->columnar->manifest(),
-      .lacks_columns = LacksColumns(*view.state())};
+      .lacks_columns = LacksColumns(*view.state()),
+      .has_tentative = tentative.has_value()};
 }
 
 absl::StatusOr<CheckpointSummary> MakeCheckpointFiles(const Catalog& catalog,

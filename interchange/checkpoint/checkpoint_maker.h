@@ -42,6 +42,7 @@ struct HeldState {
   CheckpointInfo info;  // without time and files
   proto::ColumnarManifest manifest;
   bool lacks_columns = false;  // of some relation (catalog/upkeep/compaction.h)
+  bool has_tentative = false;  // commits that were on their way to a shared log
 };
 absl::StatusOr<HeldState> ReadHeldState(const std::string& path);
 

@@ -2,7 +2,7 @@
 """Tries object stores and the shared log with a real S3 service: a Ceph of one node, on this machine alone.
 
 Runs the tests of stores against its gateway; then kills a server that writes, while a client commits, and looks whether
-all is there at the one that takes over, and at the first when it is back.
+all is there at the one that takes over, and at the first when it is back. At last the bucket gets versions, and is refused.
 
 Usage: ceph_test.py <varve> <objects_test>
 Exits with 77, and says why, where Ceph's programs are not installed.
@@ -10,7 +10,6 @@ Exits with 77, and says why, where Ceph's programs are not installed.
 import os
 import pathlib
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -51,21 +50,11 @@ rgw frontends = beast endpoint=127.0.0.1:{gateway}
 """
 
 
-def free_ports(count):
-    taken = [socket.socket() for _ in range(count)]
-    for one in taken:
-        one.bind(("127.0.0.1", 0))
-    ports = [one.getsockname()[1] for one in taken]
-    for one in taken:
-        one.close()
-    return ports
-
-
 class Ceph:
     def __init__(self, folder):
         self.folder, self.daemons = folder, []
         self.id = str(uuid.uuid4())
-        self.port, gateway = free_ports(2)
+        self.port, gateway = servers.free_ports(2)
         self.endpoint = f"http://127.0.0.1:{gateway}"
         for name in ("mon", "osd"):
             (folder / name).mkdir()
@@ -96,9 +85,12 @@ class Ceph:
         servers.wait("the gateway does not answer", lambda: subprocess.run(["curl", "-s", self.endpoint], capture_output=True).returncode == 0,
                      longest=60)
         self.run("radosgw-admin", "user", "create", "--uid=test", "--display-name=test", "--access-key=key", "--secret-key=secret")
+        self.put("bucket")
+
+    def put(self, path, body=""):
         subprocess.run(["curl", "-sf", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", "key:secret", "-H",
-                        "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-X", "PUT", f"{self.endpoint}/bucket"],
-                       check=True)
+                        "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-H", "Content-Type: application/xml", "-X", "PUT", "--data", body,
+                        f"{self.endpoint}/{path}"], check=True)
 
     def end(self):
         for daemon in reversed(self.daemons):
@@ -108,7 +100,7 @@ class Ceph:
 
 def kill_the_writer(varve, folder, endpoint):
     here = servers.ThisMachine()
-    ports = free_ports(2)
+    ports = servers.free_ports(2)
     started = []
     try:
         servers.prepare(varve, folder / "a")
@@ -136,6 +128,19 @@ def kill_the_writer(varve, folder, endpoint):
             server.kill()
 
 
+def refuse_versions(varve, folder, ceph):
+    """Buckets with versions of Ceph 16 ignore If-None-Match; this one gets them when its log is there already."""
+    ceph.put("bucket?versioning=", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+    follower = servers.Server(varve, folder, servers.ThisMachine(), "c", servers.free_ports(1)[0], ceph.endpoint, "--follow")
+    try:
+        follower.sql("CALL varve.promote()")
+        raise AssertionError("a server writes to a bucket with versions")
+    except subprocess.CalledProcessError as refused:
+        assert "ignores If-None-Match" in refused.stderr, refused.stderr
+    finally:
+        follower.kill()
+
+
 def main():
     varve, objects_test = sys.argv[1:]
     missing = [program for program in PROGRAMS if shutil.which(program) is None]
@@ -151,6 +156,7 @@ def main():
                            env=dict(os.environ, VARVE_TEST_STORE="s3://bucket/objects", AWS_ENDPOINT_URL=ceph.endpoint,
                                     AWS_ACCESS_KEY_ID="key", AWS_SECRET_ACCESS_KEY="secret", AWS_REGION="us-east-1"))
             kill_the_writer(varve, folder, ceph.endpoint)
+            refuse_versions(varve, folder, ceph)
         finally:
             ceph.end()
 

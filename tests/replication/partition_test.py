@@ -31,6 +31,8 @@ def address(line, host):
 class Host:
     """A network namespace, which a sleeping process keeps."""
 
+    listens_at = "0.0.0.0"
+
     def __init__(self):
         self.keeper = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo ready; exec sleep 600"], stdout=subprocess.PIPE)
         if not self.keeper.stdout.readline():

@@ -2,11 +2,12 @@
 """An S3 service for tests, in memory: what a shared log asks of one, and no more.
 
 PUT with If-None-Match, GET with a range, DELETE, ListObjectsV2 in one page. Signatures are not looked at.
-Usage: s3_stand_in.py ADDRESS PORT
+Usage: s3_stand_in.py ADDRESS PORT [MILLISECONDS that each answer takes]
 """
 import http.server
 import sys
 import threading
+import time
 import urllib.parse
 import xml.sax.saxutils
 
@@ -16,8 +17,15 @@ lock = threading.Lock()
 
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+    half_delay = 0  # seconds on the way here, and on the way back
+
+    def parse_request(self):
+        time.sleep(self.half_delay)
+        return super().parse_request()
 
     def answer(self, status, body=b""):
+        time.sleep(self.half_delay)
         self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -44,8 +52,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if body is None:
             return self.answer(404)
         if "Range" in self.headers:
-            last = int(self.headers["Range"].split("-")[1])
-            return self.answer(206, body[:last + 1])
+            first, last = map(int, self.headers["Range"].removeprefix("bytes=").split("-"))
+            return self.answer(206, body[first:last + 1])
         return self.answer(200, body)
 
     def do_DELETE(self):
@@ -57,7 +65,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
+class Service(http.server.ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def handle_error(self, request, client_address):
+        if not isinstance(sys.exception(), ConnectionError):  # clients are killed
+            super().handle_error(request, client_address)
+
+
 if __name__ == "__main__":
-    server = http.server.ThreadingHTTPServer((sys.argv[1], int(sys.argv[2])), Handler)
+    Handler.half_delay = float(sys.argv[3]) / 2000 if len(sys.argv) > 3 else 0
+    server = Service((sys.argv[1], int(sys.argv[2])), Handler)
     print("ready", flush=True)
     server.serve_forever()

@@ -1,6 +1,7 @@
 """Servers that share a log in an S3 service, and a client that writes wherever one does; for the tests beside this file."""
 import os
 import random
+import socket
 import subprocess
 import threading
 import time
@@ -8,8 +9,20 @@ import time
 PASSWORD = "of a test"
 
 
+def free_ports(count):
+    taken = [socket.socket() for _ in range(count)]
+    for one in taken:
+        one.bind(("127.0.0.1", 0))
+    ports = [one.getsockname()[1] for one in taken]
+    for one in taken:
+        one.close()
+    return ports
+
+
 class ThisMachine:
     """Where programs run; others wrap the command."""
+
+    listens_at = "127.0.0.1"
 
     def command(self, words):
         return words
@@ -22,8 +35,8 @@ class Server:
                            AWS_REGION="us-east-1")
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(
-                host.command([varve, "serve", f"--catalog={folder / name}", "--store=s3://bucket/lake", f"--listen=0.0.0.0:{port}",
-                              "--trust-this-machine", "--take-over-after=2s", "--drain=1s", *options]),
+                host.command([varve, "serve", f"--catalog={folder / name}", "--store=s3://bucket/lake",
+                              f"--listen={host.listens_at}:{port}", "--trust-this-machine", "--take-over-after=2s", "--drain=1s", *options]),
                 stdout=subprocess.PIPE, stderr=log, env=environment, text=True)
         if not self.process.stdout.readline().startswith("ready:"):
             raise AssertionError(f"server {name} did not start: {self.log.read_text()}")

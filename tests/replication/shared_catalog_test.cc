@@ -5,8 +5,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <map>
 #include <memory>
 #include <string>
@@ -20,10 +22,13 @@
 #include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/flush.h"
 #include "objects/object_store.h"
+#include "replication/set_aside.h"
+#include "replication/shared_log.h"
 #include "replication/slot_list.h"
 #include "replication/waiting_commits.h"
 #include "tests/catalog/support/catalog_fixture.h"
 #include "tests/lake/support/lake_script.h"
+#include "tests/replication/processes.h"
 #include "tests/seed.h"
 #include "tests/store/support/temp_dir.h"
 
@@ -35,36 +40,13 @@ using ::testing::IsEmpty;
 
 constexpr size_t kSteps = 40;
 
-class SharedCatalogs : public ::testing::Test {
+class SharedCatalogs : public Processes {
  protected:
-  using Process = std::unique_ptr<SharedCatalog>;
-
-  SharedCatalogOptions OptionsOf(std::string_view name, bool writes) const {
-    // Its thread stands still: the test says when entries are looked for.
-    return {.store = StrCat("file:", dir_ / "store"),
-            .directory = dir_ / name,
-            .writes = writes,
-            .poll = absl::Hours(1),
-            .heartbeat = absl::Milliseconds(20)};
-  }
-  Process Start(std::string_view name, bool writes) const {
-    absl::StatusOr<Process> started = SharedCatalog::Open(OptionsOf(name, writes));
-    EXPECT_TRUE(started.ok()) << started.status();
-    return started.ok() ? *std::move(started) : nullptr;
-  }
-  static std::vector<std::string> Everything(const Process& process) {
-    return EverythingIn(process->catalog()->Current());
-  }
   void MustCommit(const Process& process) {
     const absl::Status status = script_.Commit(process->catalog().get(), ++step_);
     ASSERT_TRUE(status.ok()) << status;
   }
-  static void MustCatchUp(const Process& process) {
-    const absl::Status status = process->CatchUp();
-    ASSERT_TRUE(status.ok()) << status;
-  }
 
-  TempDir dir_;
   const LakeScript script_{kSteps + 1};
   size_t step_ = 0;
 };
@@ -102,9 +84,9 @@ TEST_F(SharedCatalogs, WhoHasWrittenWaitsForItElsewhere) {
     MustCommit(writer);
   }
   const SnapshotId last = writer->catalog()->Current().last_snapshot();
-  EXPECT_TRUE(follower->WaitFor(last, absl::Seconds(30)).ok());
+  EXPECT_TRUE(follower->WaitFor({.snapshot = last}, absl::Seconds(30)).ok());
   EXPECT_EQ(follower->catalog()->Current().last_snapshot(), last);
-  const absl::Status late = follower->WaitFor(last + 1, absl::Milliseconds(30));
+  const absl::Status late = follower->WaitFor({.snapshot = last + 1}, absl::Milliseconds(30));
   EXPECT_EQ(late.code(), absl::StatusCode::kDeadlineExceeded);
   EXPECT_THAT(std::string(MessageOf(late)), HasSubstr(StrCat("the last one here is ", last)));
 }
@@ -122,9 +104,8 @@ TEST_F(SharedCatalogs, ATakeoverLosesNoCommitAndFencesTheOldWriter) {
     const absl::Status promoted = next->Promote();
     ASSERT_TRUE(promoted.ok()) << promoted;
     EXPECT_EQ(Everything(next), before);
-    // It learns it now, unless its thread, which looks once when it begins, was later than this.
     const absl::Status fenced = script_.Commit(writer->catalog().get(), step_ + 1);
-    EXPECT_TRUE(absl::IsAborted(fenced) || absl::IsFailedPrecondition(fenced)) << fenced;
+    EXPECT_TRUE(absl::IsAborted(fenced)) << fenced;
     EXPECT_FALSE(writer->is_writer());
     EXPECT_EQ(Everything(writer), before);
     MustCommit(next);
@@ -209,16 +190,11 @@ TEST_F(SharedCatalogs, EverySlotThatIsRetainedLeadsBackToWhatTheWriterHad) {
 // Commits that are acknowledged before the store has them.
 class CommitsAhead : public SharedCatalogs {
  protected:
-  SharedCatalogOptions Ahead(std::string_view name) const {
+  SharedCatalogOptions Ahead(std::string_view name) {
     SharedCatalogOptions options = OptionsOf(name, true);
     options.commit_lag = absl::Minutes(10);
     options.sends_at_end = absl::Milliseconds(10);
     return options;
-  }
-  Process StartAhead(const SharedCatalogOptions& options) const {
-    absl::StatusOr<Process> started = SharedCatalog::Open(options);
-    EXPECT_TRUE(started.ok()) << started.status();
-    return started.ok() ? *std::move(started) : nullptr;
   }
   // Nobody reaches the store until it is back.
   void TakeStoreAway() const {
@@ -241,7 +217,7 @@ TEST_F(CommitsAhead, GoToTheStoreInOrder) {
   SharedCatalogOptions options = Ahead("a");
   options.poll = absl::Milliseconds(5);  // makes bases
   options.entries_per_base = 3;
-  Process writer = StartAhead(options);
+  Process writer = Start(options);
   const Process follower = Start("b", false);
   while (step_ < kSteps) {
     MustCommit(writer);
@@ -267,7 +243,7 @@ TEST_F(CommitsAhead, AreThereWhenTheStoreComesBack) {
   CopyNewCatalog(dir_ / "a");
   std::vector<std::string> before;
   {
-    const Process writer = StartAhead(Ahead("a"));
+    const Process writer = Start(Ahead("a"));
     MustCommit(writer);
     WaitUntilSent(writer);
     TakeStoreAway();
@@ -293,7 +269,7 @@ TEST_F(CommitsAhead, AreSetAsideWhenAnotherOneTookOverBefore) {
   std::vector<std::string> lost;
   Process second;
   {
-    const Process first = StartAhead(Ahead("a"));
+    const Process first = Start(Ahead("a"));
     second = Start("b", false);
     MustCommit(first);
     WaitUntilSent(first);
@@ -325,7 +301,7 @@ TEST_F(CommitsAhead, WaitWhenTheStoreIsTooFarBehind) {
   CopyNewCatalog(dir_ / "a");
   SharedCatalogOptions options = Ahead("a");
   options.commit_lag = absl::Milliseconds(50);
-  const Process writer = StartAhead(options);
+  const Process writer = Start(options);
   TakeStoreAway();
   MustCommit(writer);
   absl::SleepFor(*options.commit_lag);
@@ -393,6 +369,121 @@ TEST_F(SharedCatalogs, AnOldWriterNoticesItsSuccessorByItself) {
   while ((*first)->is_writer() || Everything(*first) != Everything(second)) {
     absl::SleepFor(absl::Milliseconds(5));
   }
+}
+
+TEST_F(SharedCatalogs, ABusyWriterMakesWayForItsSuccessor) {
+  SharedCatalogOptions options = OptionsOf("a", true);
+  options.poll = absl::Milliseconds(200);
+  options.entries_per_base = 1'000'000;
+  const Process writer = Start(options);
+  const Process next = Start("b", false);
+  lines_["b"].Set([](const StoreRequest& request) {  // it loses every race
+    absl::SleepFor(absl::Milliseconds(request.CreatesEntry() ? 200 : 0));
+    return StoreLine::Passes(request);
+  });
+  std::future<std::string> acknowledged =
+      std::async(std::launch::async, [catalog = writer->catalog()] {
+        std::string words;
+        for (; CommitWord(*catalog, "w").ok(); words += "w ") {
+          absl::SleepFor(absl::Milliseconds(10));
+        }
+        return words;
+      });
+  EXPECT_TRUE(next->Promote().ok());
+  EXPECT_EQ(WordsIn(*next->catalog()), acknowledged.get());
+}
+
+TEST_F(SharedCatalogs, TheWriterIsNotSilentWhileTheStoreIs) {
+  const Process writer = Start("a", true);
+  SharedCatalogOptions options = OptionsOf("b", false);
+  options.poll = absl::Milliseconds(5);
+  std::atomic<int> failed = 0;
+  const Process follower = Start(options);
+  lines_["b"].Set([&](const StoreRequest& request) {
+    ++failed;
+    return StoreLine::IsCut(request);
+  });
+  const absl::Time cut = SteadyNow();
+  WaitUntil([&] { return failed > 3; });
+  const absl::Duration silence = follower->status().writer_silent_for;
+  EXPECT_LT(silence, SteadyNow() - cut);
+}
+
+TEST_F(SharedCatalogs, SignsOfLifeDoNotWaitForABase) {
+  SharedCatalogOptions options = OptionsOf("a", true);
+  options.poll = absl::Milliseconds(5);
+  options.entries_per_base = 2;
+  std::atomic<bool> uploads = false;
+  std::atomic<int> signs = 0;
+  const Process writer = Start(options);
+  lines_["a"].Set([&](const StoreRequest& request) {
+    if (request.method == "Upload") {
+      uploads = true;
+      WaitUntil([&] { return signs >= 3; });
+    }
+    signs += uploads && request.method == "Put" ? 1 : 0;
+    return StoreLine::Passes(request);
+  });
+  ASSERT_TRUE(CommitWord(*writer->catalog(), "one").ok());
+  WaitUntil([&] { return signs >= 3; });
+  EXPECT_TRUE(writer->is_writer());
+}
+
+TEST_F(SharedCatalogs, WritersThatComeAndGoKeepTheStoreSmall) {
+  SharedCatalogOptions options = OptionsOf("a", true);
+  options.entries_per_base = 4;
+  options.makes_base_at_once = true;
+  std::string words;
+  for (int i = 0; i < 16; ++i) {
+    ASSERT_TRUE(CommitWord(*SharedCatalog::OpenOnce(options).value(), StrCat(i)).ok());
+    StrAppend(&words, i, " ");
+  }
+  const auto store = *OpenObjectStore(options.store);
+  EXPECT_EQ(store->List("base/")->size(), 2U);
+  EXPECT_GT(store->List("file/")->front(), SlotName(kFilesFolder, 20));
+  EXPECT_EQ(WordsIn(*Start("c", false)->catalog()), words);
+  const uint64_t oldest = ListSlots(options.store, UINT64_MAX)->back().slot;
+  EXPECT_GT(oldest, 20U);
+  EXPECT_TRUE(SharedCatalog::OpenAt(OptionsOf("then", false), oldest).ok());
+}
+
+TEST_F(SharedCatalogs, ABaseAheadLeavesNobodyBehindWhileTheEntriesAreThere) {
+  SharedCatalogOptions options = OptionsOf("a", true);
+  options.poll = absl::Milliseconds(5);
+  options.entries_per_base = 3;
+  const Process writer = Start(options);
+  const Process follower = Start("b", false);
+  ASSERT_TRUE(CommitWord(*writer->catalog(), "one").ok());
+  ASSERT_TRUE(CommitWord(*writer->catalog(), "two").ok());
+  const auto store = *OpenObjectStore(options.store);
+  WaitUntil([&] { return store->List("base/")->size() == 2; });
+  EXPECT_TRUE(follower->Promote().ok());
+  EXPECT_FALSE(follower->has_to_reopen());
+  EXPECT_EQ(WordsIn(*follower->catalog()), "one two ");
+}
+
+TEST_F(SharedCatalogs, EveryoneWhoTakesOverProbesTheStore) {
+  const Process writer = Start("a", true);
+  const Process follower = Start("b", false);
+  const auto store = *OpenObjectStore(StrCat("file:", dir_ / "store"));
+  lines_["b"].Set([&](const StoreRequest& request) {  // its bucket has got versions since
+    if (request.method == "Create") {
+      store->Delete(request.name).IgnoreError();
+    }
+    return StoreLine::Passes(request);
+  });
+  EXPECT_THAT(std::string(MessageOf(follower->Promote())), HasSubstr("ignores If-None-Match"));
+  EXPECT_TRUE(CommitWord(*writer->catalog(), "one").ok());
+}
+
+TEST_F(SharedCatalogs, ACopyOfAnEarlierLogInTheSamePlaceIsRefused) {
+  CopyNewCatalog(dir_ / "a");
+  MustCommit(Start("a", true));
+  std::filesystem::remove_all(dir_ / "store");
+  CopyNewCatalog(dir_ / "b");  // the same lake, from a backup
+  Start("b", true).reset();
+  EXPECT_THAT(std::string(MessageOf(SharedCatalog::Open(OptionsOf("a", true)).status())),
+              HasSubstr("is not the one that this catalog has followed"));
 }
 
 TEST_F(SharedCatalogs, ADirectoryThatWentItsOwnWayIsRefused) {

@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <numeric>
 #include <optional>
 #include <random>
 #include <set>
@@ -21,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/status.h"
 #include "base/strings.h"
 #include "replication/log.pb.h"
 #include "tests/environment.h"
@@ -143,6 +145,15 @@ class Schedule {
     options_.patience = absl::InfiniteDuration();
     options_.pause = absl::ZeroDuration();
     options_.bases_kept = random_() % 2 + 1;
+    options_.together = [this](size_t count, const std::function<absl::Status(size_t)>& request) {
+      std::vector<size_t> order(count);
+      std::iota(order.begin(), order.end(), 0);
+      std::shuffle(order.begin(), order.end(), random_);
+      for (const size_t i : order) {
+        VARVE_RETURN_IF_ERROR(request(i));
+      }
+      return absl::OkStatus();
+    };
   }
 
   // Runs everybody to the end. Returns what is wrong; empty: nothing.
@@ -595,6 +606,53 @@ TEST(SharedLog, DoesNotFollowATakeoverInARemovedSlot) {
     EXPECT_TRUE(SharedLog(&store, &newcomer, {}).CatchUp(/*looks_for_bases=*/true).ok());
     EXPECT_EQ(newcomer.position(), slow.position());
     EXPECT_EQ(newcomer.commits(), first.commits());
+  }
+}
+
+TEST(SharedLog, CatchesUpInFewRoundTripsAndLooksWithOneRequest) {
+  MemoryStore store;
+  ModelReplica first;
+  SharedLog writer(&store, &first, {});
+  ASSERT_TRUE(writer.MakeBase().ok());
+  ASSERT_TRUE(writer.TakeOver().ok());
+  std::vector<std::string> commits;
+  for (LogPosition next; commits.size() < 1'000;) {
+    ASSERT_TRUE(writer.Append(commits.emplace_back(StrCat(commits.size(), ",")), &next).ok());
+  }
+  std::vector<size_t> rounds;
+  ModelReplica second;
+  SharedLog follower(&store, &second, {.together = [&](size_t count, const auto& request) {
+    rounds.push_back(count);
+    return RunTogether(count, request);
+  }});
+  ASSERT_TRUE(follower.CatchUp(/*looks_for_bases=*/false).ok());
+  EXPECT_EQ(second.commits(), commits);
+  EXPECT_LE(rounds.size(), 40U);
+  rounds.clear();
+  ASSERT_TRUE(follower.CatchUp(/*looks_for_bases=*/false).ok());
+  EXPECT_THAT(rounds, ElementsAre(1));
+}
+
+// Of the last entry there is no successor to tell.
+TEST(SharedLog, NeverAppliesADamagedBatch) {
+  MemoryStore store;
+  ModelReplica first;
+  SharedLog writer(&store, &first, {});
+  LogPosition next;
+  ASSERT_TRUE(writer.MakeBase().ok());
+  ASSERT_TRUE(writer.TakeOver().ok());
+  ASSERT_TRUE(writer.Append("a commit,", &next).ok());
+  const std::string name = SlotName(kLogFolder, 1);
+  const std::string whole = **store.Get(name, UINT64_MAX);
+  for (size_t at = 0; at < whole.size(); ++at) {
+    std::string flipped = whole;
+    flipped[at] ^= 1;
+    for (const std::string& damaged : {flipped, whole.substr(0, at)}) {
+      ASSERT_TRUE(store.Put(name, damaged).ok());
+      ModelReplica second;
+      const bool is_taken = SharedLog(&store, &second, {}).CatchUp(/*looks_for_bases=*/false).ok();
+      EXPECT_EQ(StrJoin(second.commits(), ""), is_taken ? "a commit," : "") << "byte " << at;
+    }
   }
 }
 

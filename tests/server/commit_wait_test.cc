@@ -94,6 +94,25 @@ TEST_F(CommitWaitTest, ManyWaitWithoutThreads) {
   EXPECT_EQ(committed, 1U) << "there is one snapshot 1";
 }
 
+TEST_F(CommitWaitTest, WhoHasLostARaceReadsWithTheTurnOnANewConnectionToo) {
+  const std::string newest = "SELECT max(snapshot_id) FROM ducklake_snapshot";
+  EXPECT_EQ(StateOf(Execute(Connect(server_->port()), InsertSnapshot(0))), "23505");
+  const std::shared_ptr<sql::Database> database = service_->Admit({}).value().database;
+  while (database->lost_races().Of("ana@127.0.0.1").reading_turn() == absl::ZeroDuration()) {
+    std::this_thread::yield();
+  }
+  const PqConnection again = Connect(server_->port());
+  const PqConnection other = Connect(server_->port(), "user=ben");
+  TakeTurn();
+  EXPECT_EQ(Cell(Execute(other, newest), 0, 0), "0");
+  ASSERT_EQ(PQsendQuery(again.get(), newest.c_str()), 1);
+  while (!database->FindLake(kPublicSchema)->turn->IsWanted()) {
+    std::this_thread::yield();
+  }
+  Execute(holder_, "COMMIT");
+  EXPECT_EQ(Cell(PqResult(PQgetResult(again.get())), 0, 0), "1");
+}
+
 TEST_F(CommitWaitTest, WhoWaitsCanBeCancelledAndHasItsTimeout) {
   TakeTurn();
   const std::vector<PqConnection> clients = Wait(2);

@@ -40,9 +40,11 @@ class ClientQueriesTest : public CatalogFixture {
     const auto exported =
         ExportCatalog(catalog_->Current(), StrCat("postgres:", conninfo_), {.history = true});
     ASSERT_TRUE(exported.ok()) << exported.status();
-    auto session =
-        Session::Open(Database::Over(std::move(catalog_)),
-                      {.user = "varve", .database = Theirs("SELECT current_database()").at(0)});
+    catalog_.reset();
+    const auto database = Database::Open(path(), {});
+    ASSERT_TRUE(database.ok()) << database.status();
+    auto session = Session::Open(
+        *database, {.user = "varve", .database = Theirs("SELECT current_database()").at(0)});
     ASSERT_TRUE(session.ok()) << session.status();
     session_ = *std::move(session);
     for (const bool is_ours : {false, true}) {

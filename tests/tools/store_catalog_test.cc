@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -86,13 +87,38 @@ TEST_F(StoreCatalog, CommitsThatNeverGotThereAreNamedByTheDoctor) {
               HasSubstr(StrCat("varve changes --catalog=", lake, ".aside-20261221T120000.000")));
 }
 
-TEST_F(StoreCatalog, IsOnlyReadBySql) {
-  ASSERT_EQ(Run("ana", {"import", StrCat("--from=csv:", SmallCatalogSource())}).exit_code, 0);
-  const std::string count = Run("ana", {"sql", "-c", "SELECT count(*) FROM ducklake_tag"}).out;
-  const Outcome refused = Run("ana", {"sql", "-c", "CREATE TABLE mine (i int)"});
-  EXPECT_NE(refused.exit_code, 0);
-  EXPECT_THAT(refused.err, HasSubstr("varve serve --store="));
-  EXPECT_EQ(Run("ben", {"sql", "-c", "SELECT count(*) FROM ducklake_tag"}).out, count);
+TEST_F(StoreCatalog, IsBegunByInitAndChangedBySql) {
+  ExpectError(Run("ana", {"pin", "early"}), 4, HasSubstr("there is no lake at"));
+  ExpectError(Run("ana", {"init"}), 2, HasSubstr("needs --data-path"));
+  ASSERT_EQ(Run("ana", {"init", "--data-path=/lake/"}).exit_code, 0);
+  const Outcome made = Run(
+      "ana", {"sql", "-c", "CREATE TABLE t (i int); CREATE SCHEMA s; CREATE TABLE s.t (i int)"});
+  ASSERT_EQ(made.exit_code, 0) << made.err;
+  const Outcome added =
+      Run("ben", {"sql", "-c", "INSERT INTO t VALUES (1); INSERT INTO s.t VALUES (2)"});
+  ASSERT_EQ(added.exit_code, 0) << added.err;
+  EXPECT_EQ(Run("ana",
+                {"sql", "--format=csv", "-c", "SELECT i FROM t UNION SELECT i FROM s.t ORDER BY 1"})
+                .out,
+            "i\n1\n2\n");
+  ExpectError(Run("ana", {"serve"}), 2, HasSubstr("--catalog=DIRECTORY --store=file:"));
+}
+
+TEST_F(StoreCatalog, IsNeverAnsweredFromACopyThatIsOutOfDate) {
+  ASSERT_EQ(Run("ana", {"init", "--data-path=/lake/"}).exit_code, 0);
+  ASSERT_EQ(Run("ana", {"checkpoint", "create", dir_ / "backup"}).exit_code, 0);
+  ASSERT_EQ(Run("ana", {"pin", "release"}).exit_code, 0);
+  std::filesystem::remove_all(dir_ / "store/base");
+  std::ofstream(dir_ / "store/base") << "cannot be listed";
+  EXPECT_THAT(Run("ana", {"pins"}).err, HasSubstr("listing"));
+  std::filesystem::remove_all(dir_ / "store");
+  const Outcome restored =
+      RunVarve("", {"checkpoint", "restore", dir_ / "backup", StrCat("--to=", store_)},
+               {.environment = {{"XDG_CACHE_HOME", dir_ / "ben"}}});
+  ASSERT_EQ(restored.exit_code, 0) << restored.err;
+  const Outcome pins = Run("ana", {"pins"});
+  EXPECT_EQ(pins.exit_code, 0) << pins.err;
+  EXPECT_THAT(pins.out, Not(HasSubstr("release")));
 }
 
 }  // namespace

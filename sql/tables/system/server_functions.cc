@@ -102,7 +102,7 @@ absl::Status BackendPid(const SystemContext& context, Arguments, ColumnVector* r
   return absl::OkStatus();
 }
 absl::Status IsInRecovery(const SystemContext& context, Arguments, ColumnVector* result) {
-  result->AppendBool(context.is_read_only);
+  result->AppendBool(SettingOf(context, "in_hot_standby") == "on");
   return absl::OkStatus();
 }
 absl::Status TransactionId(const SystemContext& context, Arguments, ColumnVector* result) {

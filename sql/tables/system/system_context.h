@@ -140,7 +140,6 @@ struct SystemContext {
   std::function<int64_t(Oid relation)> relation_size;
   SystemSequences sequences;  // null: there are none
   int32_t backend_pid = 0;
-  bool is_read_only = false;  // pg_is_in_recovery
   int64_t transaction_id = 0;
   absl::Time server_started;
 };

@@ -1,4 +1,4 @@
-// What stands in the batch of a commit.
+// Batches in RocksDB's bytes: what stands in one, and how two become one.
 //
 // Thread-safety: free functions.
 #pragma once
@@ -15,5 +15,8 @@ namespace varve {
 // nothing.
 absl::StatusOr<std::optional<std::string>> DefaultValueIn(std::string_view batch,
                                                           std::string_view key);
+
+// Appends the changes of a batch to another one, or to nothing; both in RocksDB's bytes.
+void AppendBatch(std::string_view batch, std::string* to);
 
 }  // namespace varve

@@ -1,15 +1,20 @@
-#include "replication/logged_batch.h"
+#include "store/batch_bytes.h"
 
 #include <rocksdb/write_batch.h>
 
 #include <cstdint>
 #include <utility>
 
+#include "base/coding.h"
 #include "base/status.h"
 #include "store/row_store.h"
 
 namespace varve {
 namespace {
+
+// Of a batch in RocksDB's bytes: a sequence number, and how many changes follow.
+constexpr size_t kBatchHead = 12;
+constexpr size_t kBatchCountAt = 8;
 
 class ValueFinder : public rocksdb::WriteBatch::Handler {
  public:
@@ -46,6 +51,18 @@ absl::StatusOr<std::optional<std::string>> DefaultValueIn(std::string_view batch
   VARVE_RETURN_IF_ERROR(
       FromRocksDb(rocksdb::WriteBatch(std::string(batch)).Iterate(&finder), "reading a commit"));
   return std::move(finder.value());
+}
+
+void AppendBatch(std::string_view batch, std::string* to) {
+  if (to->empty()) {
+    to->assign(batch);
+    return;
+  }
+  std::string count;
+  PutLittleEndian(&count, LoadLittleEndian<uint32_t>(to->data() + kBatchCountAt) +
+                              LoadLittleEndian<uint32_t>(batch.data() + kBatchCountAt));
+  to->replace(kBatchCountAt, count.size(), count);
+  to->append(batch.substr(kBatchHead));
 }
 
 }  // namespace varve

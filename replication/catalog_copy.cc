@@ -1,0 +1,365 @@
+#include "replication/catalog_copy.h"
+
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "base/log.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/bootstrap.h"
+#include "catalog/catalog_set.h"
+#include "catalog/catalog_state.h"
+#include "catalog/columnar_tier.h"
+#include "replication/periodic_task.h"
+#include "replication/set_aside.h"
+#include "replication/writer_sign.h"
+#include "store/undo_records.h"
+
+namespace varve {
+namespace {
+
+using Phase = SharedCommitLog::Phase;
+
+constexpr uintmax_t kRoomToOpen = uintmax_t{64} << 20;
+// Where the catalogs of other schemas wait while the directory around them is made anew.
+constexpr std::string_view kKeptSchemasSuffix = ".kept-schemas";
+
+absl::Status RenameIfThere(const std::string& from, const std::string& to) {
+  std::error_code error;
+  std::filesystem::rename(from, to, error);
+  return error && error != std::errc::no_such_file_or_directory
+             ? absl::UnavailableError(StrCat("renaming ", from, " to ", to, ": ", error.message()))
+             : absl::OkStatus();
+}
+
+}  // namespace
+
+// --- Opening ---
+
+CatalogCopy::CatalogCopy(SharedCatalogOptions options, std::unique_ptr<ObjectStore> store)
+    : options_(std::move(options)), link_(std::make_shared<LogLink>(std::move(store), options_)) {
+  ExpectLake("");
+}
+
+absl::StatusOr<std::unique_ptr<CatalogCopy>> CatalogCopy::Connect(SharedCatalogOptions options) {
+  while (options.directory.size() > 1 && options.directory.ends_with('/')) {
+    options.directory.pop_back();  // other names are made of it
+  }
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store, options.open_store(options.store));
+  return std::unique_ptr<CatalogCopy>(new CatalogCopy(std::move(options), std::move(store)));
+}
+
+absl::StatusOr<std::unique_ptr<CatalogCopy>> CatalogCopy::Open(SharedCatalogOptions options) {
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<CatalogCopy> copy, Connect(std::move(options)));
+  VARVE_ASSIGN_OR_RETURN(const bool exists, copy->link_->log->Exists());
+  VARVE_RETURN_IF_ERROR(exists ? copy->JoinLog() : copy->BeginLog());
+  if (copy->options_.makes_base_at_once) {
+    VARVE_RETURN_IF_ERROR(copy->MakeBaseIfDue());
+  }
+  return copy;
+}
+
+absl::StatusOr<std::shared_ptr<Catalog>> CatalogCopy::OpenAt(SharedCatalogOptions options,
+                                                             uint64_t slot) {
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<CatalogCopy> loaded, Connect(std::move(options)));
+  VARVE_RETURN_IF_ERROR(loaded->link_->log->LoadBaseFor(slot));
+  const std::shared_ptr<CatalogCopy> copy(loaded.release(), [](CatalogCopy* last) {
+    const std::string directory = last->options_.directory;
+    delete last;
+    std::error_code ignored;
+    std::filesystem::remove_all(directory, ignored);
+  });
+  VARVE_RETURN_IF_ERROR(copy->OpenDirectory());
+  VARVE_RETURN_IF_ERROR(copy->link_->log->ApplyUpTo(slot));
+  return std::shared_ptr<Catalog>(copy, copy->catalog().get());
+}
+
+absl::Status CatalogCopy::BeginLog() {
+  if (!options_.writes || !options_.begins_log) {
+    return absl::NotFoundError(StrCat("there is no lake at ", options_.store,
+                                      " yet; start the server that writes to it first, or put one "
+                                      "there by 'varve import' or 'varve init'"));
+  }
+  VARVE_RETURN_IF_ERROR(Probe());
+  if (!CheckIsCatalog(options_.directory).ok()) {
+    VARVE_RETURN_IF_ERROR(CreateBlankCatalog(options_.directory));
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<RowStore> row_store, OpenRows());
+  VARVE_RETURN_IF_ERROR(link_->replica.waiting_commits().Forget(row_store.get()));
+  VARVE_RETURN_IF_ERROR(OpenCatalog(row_store));
+  ExpectLake(catalog_->uuid());
+  VARVE_RETURN_IF_ERROR(link_->replica.Apply("", LogPosition()));
+  VARVE_RETURN_IF_ERROR(link_->log->MakeBase());
+  return TakeOver();
+}
+
+absl::Status CatalogCopy::JoinLog() {
+  const std::string& directory = options_.directory;
+  const std::string schemas = StrCat(directory, "/", kSchemasDirectory);
+  const std::string kept_schemas = StrCat(directory, kKeptSchemasSuffix);
+  std::string aside;
+  while (true) {
+    if (!CheckIsCatalog(directory).ok()) {
+      VARVE_RETURN_IF_ERROR(link_->log->LoadBase());
+    }
+    VARVE_RETURN_IF_ERROR(RenameIfThere(kept_schemas, schemas));
+    VARVE_RETURN_IF_ERROR(OpenDirectory());
+    VARVE_RETURN_IF_ERROR(link_->log->CheckPosition());
+    const absl::Status joined = CatchUpOrTakeOver();
+    if (!link_->replica.is_left_behind()) {
+      return joined.ok() && !aside.empty() ? SettleAside(aside, *catalog_) : joined;
+    }
+    // What it lacks has been removed, or it has what the log has not: the directory, which is of
+    // this log, is made anew.
+    CloseDirectory();
+    VARVE_RETURN_IF_ERROR(RenameIfThere(schemas, kept_schemas));
+    if (link_->replica.waiting().origin.empty()) {
+      VARVE_RETURN_IF_ERROR(RemoveCopy(directory));
+    } else {
+      VARVE_ASSIGN_OR_RETURN(aside, SetAside(directory));
+    }
+  }
+}
+
+absl::Status CatalogCopy::CatchUpOrTakeOver() {
+  VARVE_RETURN_IF_ERROR(CatchUp(/*looks_for_bases=*/true));
+  if (!link_->replica.waiting().origin.empty()) {
+    return TakeOver();  // nobody else has written since, and they are to go there
+  }
+  if (!options_.writes) {
+    return absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const bool follows, options_.uses_signs ? HasOtherWriter() : false);
+  return follows ? absl::OkStatus() : TakeOver();
+}
+
+absl::StatusOr<bool> CatalogCopy::HasOtherWriter() {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> first, ReadSign(*link_->store));
+  if (!first.has_value() || first->home() == HomeOf(options_.directory)) {
+    return false;
+  }
+  LogInfo(StrCat(first->address(), " has written to ", options_.store, ": looking for ",
+                 absl::FormatDuration(2 * options_.heartbeat), " whether it still does"));
+  const LogPosition before = link_->replica.position();
+  for (const absl::Time until = SteadyNow() + 2 * options_.heartbeat; SteadyNow() < until;) {
+    absl::SleepFor(options_.heartbeat / 10);
+    VARVE_RETURN_IF_ERROR(CatchUp(/*looks_for_bases=*/false));
+    VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> now, ReadSign(*link_->store));
+    if (now.has_value() && (now->beat() != first->beat() || link_->replica.position() != before)) {
+      LogInfo(StrCat(now->address(), " writes to ", options_.store, ": following it"));
+      return true;
+    }
+  }
+  return false;
+}
+
+absl::Status CatalogCopy::Probe() {
+  if (!is_probed_) {
+    VARVE_RETURN_IF_ERROR(link_->log->Probe());
+    is_probed_ = true;
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::shared_ptr<RowStore>> CatalogCopy::OpenRows() const {
+  return RowStore::Open(options_.directory,
+                        {.block_cache_bytes = options_.catalog.block_cache_bytes,
+                         .file_system = options_.catalog.file_system});
+}
+
+absl::Status CatalogCopy::OpenDirectory() {
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<RowStore> row_store, OpenRows());
+  VARVE_RETURN_IF_ERROR(link_->replica.ReadPosition(row_store));
+  link_->replica.CopyWhole();
+  VARVE_RETURN_IF_ERROR(OpenCatalog(row_store));
+  ExpectLake(catalog_->uuid());
+  return absl::OkStatus();
+}
+
+void CatalogCopy::CloseDirectory() {
+  link_->replica.Attach(nullptr);
+  catalog_.reset();
+}
+
+absl::Status CatalogCopy::OpenCatalog(std::shared_ptr<RowStore> row_store) {
+  auto commit_log = std::make_shared<SharedCommitLog>(link_, options_.commit_lag);
+  CatalogOptions how = options_.catalog;
+  how.log = commit_log;
+  how.columnar_file_system = link_->objects;
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<Catalog> catalog,
+                         Catalog::Over(std::move(row_store), how));
+  link_->replica.Attach(catalog.get());
+  const std::lock_guard lock(mutex_);
+  commit_log_.swap(commit_log);
+  catalog_.swap(catalog);
+  return absl::OkStatus();
+}
+
+void CatalogCopy::ExpectLake(std::string uuid) {
+  link_->log.emplace(
+      link_->store.get(), &link_->replica,
+      SharedLogOptions{.catalog = std::move(uuid),
+                       .patience = options_.patience,
+                       .gives_up = [link = link_.get()] { return link->gives_up.load(); }});
+}
+
+// --- What it is now ---
+
+std::shared_ptr<Catalog> CatalogCopy::catalog() const {
+  const std::lock_guard lock(mutex_);
+  return catalog_;
+}
+
+std::shared_ptr<SharedCommitLog> CatalogCopy::commit_log() const {
+  const std::lock_guard lock(mutex_);
+  return commit_log_;
+}
+
+bool CatalogCopy::is_writer() const {
+  return commit_log()->phase() == Phase::kWrites;
+}
+
+bool CatalogCopy::has_to_reopen() const {
+  if (catalog()->store().CheckWritable().ok()) {
+    return link_->replica.is_left_behind();
+  }
+  std::error_code error;
+  return std::filesystem::space(options_.directory, error).available > kRoomToOpen && !error;
+}
+
+// --- Following ---
+
+absl::Status CatalogCopy::AsFollower(const std::function<absl::Status(SharedLog&)>& work) {
+  if (is_writer()) {
+    return absl::OkStatus();  // without waiting for a base that is being made
+  }
+  const std::lock_guard role(role_mutex_);
+  const Phase phase = commit_log()->phase();
+  if (phase == Phase::kWrites || link_->gives_up) {
+    return absl::OkStatus();
+  }
+  VARVE_RETURN_IF_ERROR(catalog()->store().CheckWritable());
+  if (phase == Phase::kHasEnded) {
+    VARVE_RETURN_IF_ERROR(FollowAgain());
+  }
+  const std::lock_guard alone(link_->mutex);
+  return work(*link_->log);
+}
+
+absl::Status CatalogCopy::FollowAgain() {
+  const std::shared_ptr<Catalog> ended = catalog();
+  const absl::Status why = commit_log()->why_ended();
+  LogWarning(StrCat("no longer writing to ", options_.store, ": ", MessageOf(why)));
+  // Commits and compactions that are under way come to their end first: the files of the next
+  // writer will have the same numbers.
+  const std::lock_guard without_new_files(ended->columnar_tier().maintenance_mutex());
+  return ended->WithoutCommits([&] {
+    const std::lock_guard alone(link_->mutex);
+    return OpenCatalog(ended->LatestState()->store);
+  });
+}
+
+absl::Status CatalogCopy::CatchUp(bool looks_for_bases) {
+  return AsFollower([&](SharedLog& log) {
+    // Entries first: a base above them would have the directory made anew, though they are there.
+    VARVE_RETURN_IF_ERROR(log.CatchUp(/*looks_for_bases=*/false).status());
+    return looks_for_bases ? log.CatchUp(/*looks_for_bases=*/true).status() : absl::OkStatus();
+  });
+}
+
+absl::Status CatalogCopy::TakeOverIf(const std::function<absl::Status()>& may_try) {
+  return AsFollower([&](SharedLog& log) {
+    VARVE_RETURN_IF_ERROR(Probe());
+    VARVE_RETURN_IF_ERROR(log.CatchUp(/*looks_for_bases=*/false).status());
+    const absl::Status taken = log.TakeOver(may_try);
+    if (std::exchange(asks_for_way_, false)) {
+      StopAskingForWay(*link_->store);  // before this process could heed it
+    }
+    VARVE_RETURN_IF_ERROR(taken);
+    commit_log()->BeginWriting();
+    return absl::OkStatus();
+  });
+}
+
+absl::Status CatalogCopy::TakeOver() {
+  std::optional<absl::Time> until;
+  return TakeOverIf([&] {
+    if (!until.has_value()) {
+      until = SteadyNow() + options_.patience;
+      return absl::OkStatus();
+    }
+    if (SteadyNow() > *until || link_->gives_up) {
+      return absl::UnavailableError(
+          StrCat("the writer of ", options_.store, " leaves no slot for a takeover; end it first"));
+    }
+    asks_for_way_ = true;
+    return AskForWay(*link_->store);
+  });
+}
+
+absl::Status CatalogCopy::WriteOn() {
+  return TakeOverIf([this] {
+    return link_->log->is_last_writer()
+               ? absl::OkStatus()
+               : absl::AbortedError("another process has taken over meanwhile");
+  });
+}
+
+absl::Status CatalogCopy::OpenMissing() {
+  return AsFollower([this](SharedLog& /*log*/) { return link_->replica.OpenMissing(); });
+}
+
+// --- Writing ---
+
+absl::Status CatalogCopy::LookForSuccessor() {
+  const std::unique_lock alone(link_->mutex, std::try_to_lock);
+  if (!alone.owns_lock() || !is_writer()) {
+    return absl::OkStatus();
+  }
+  VARVE_RETURN_IF_ERROR(link_->log->LookForSuccessor());
+  if (!link_->log->is_writer()) {
+    commit_log()->End(absl::AbortedError("a concurrent writer has taken over"));
+  }
+  return absl::OkStatus();
+}
+
+void CatalogCopy::HoldBackCommits(absl::Time until) {
+  commit_log()->HoldBack(until);
+}
+
+absl::Status CatalogCopy::Send() {
+  const std::lock_guard alone(link_->mutex);
+  absl::Status sent = is_writer() ? link_->log->Send() : absl::OkStatus();
+  if (!sent.ok()) {
+    commit_log()->End(sent);
+  }
+  return sent;
+}
+
+absl::Status CatalogCopy::MakeBaseIfDue() {
+  SharedLog& log = *link_->log;
+  {
+    const std::lock_guard role(role_mutex_);
+    if (!is_writer() ||
+        link_->replica.position().slot < log.newest_base() + options_.entries_per_base) {
+      return absl::OkStatus();
+    }
+    VARVE_RETURN_IF_ERROR(log.MakeBase());
+  }
+  VARVE_RETURN_IF_ERROR(log.CleanUp().status());
+  VARVE_ASSIGN_OR_RETURN(const std::vector<StoredBase> bases, log.ReadBases());
+  return link_->replica.RemoveUnused(bases);
+}
+
+void CatalogCopy::Close() {
+  link_->gives_up = true;
+  commit_log()->End(absl::CancelledError("it was closed"));
+  link_->replica.waiting_commits().Close();
+  // For who reads the directory before it is opened for writing again.
+  const std::shared_ptr<Catalog> last = catalog();
+  last->WithoutCommits([&] { return ApplyUndoRecords(&last->store()); }).IgnoreError();
+}
+
+}  // namespace varve

@@ -1,0 +1,40 @@
+// What ties a catalog's directory to a log: the store, the protocol, and the replica between them.
+//
+// Thread-safety: `mutex` is held for all that SharedLog and LogReplica let one thread do at a time.
+// Ownership: shared by a CatalogCopy and the commit logs of its catalogs. Private to replication/.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+
+#include "objects/counted_store.h"
+#include "replication/columnar_objects.h"
+#include "replication/log_replica.h"
+#include "replication/shared_catalog_options.h"
+#include "replication/shared_log.h"
+
+namespace varve {
+
+struct LogLink {
+  LogLink(std::unique_ptr<ObjectStore> to, const SharedCatalogOptions& options)
+      : store(std::make_shared<CountedStore>(std::move(to))),
+        objects(options.columnar_cache_bytes == 0
+                    ? nullptr
+                    : std::make_shared<ColumnarObjects>(
+                          store, ColumnarCacheOf(options.directory, options.columnar_cache_bytes))),
+        replica(store.get(), options.directory, objects) {}
+
+  const std::shared_ptr<CountedStore> store;
+  const std::shared_ptr<ColumnarObjects> objects;  // null: columnar files are copied whole
+  std::mutex mutex;
+  LogReplica replica;
+  std::optional<SharedLog> log;        // made anew while the directory is opened, and never after
+  std::atomic<bool> gives_up = false;  // on a store that does not answer
+  // Told when a time of writing ends; it should only pass that on. Set before anybody commits.
+  std::function<void()> on_end = [] {};
+};
+
+}  // namespace varve

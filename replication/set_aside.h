@@ -1,0 +1,28 @@
+// Catalogs with commits that were acknowledged and are in no log: they are kept, under another name
+// beside the directory they had.
+//
+// Thread-safety: free functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "catalog/catalog.h"
+
+namespace varve {
+
+// Renames the directory to DIRECTORY.aside-TIME, and returns that.
+absl::StatusOr<std::string> SetAside(const std::string& directory);
+
+// Removes a directory of which nothing is needed; a crash leaves no half of it under its name.
+absl::Status RemoveCopy(const std::string& directory);
+
+// Of a catalog with commits that were not in the log when another process took over: says which
+// never got there, or removes it if all did. `followed` has caught up with the log.
+absl::Status SettleAside(const std::string& aside, const Catalog& followed);
+
+// Those of a directory and of its schemas, in order.
+std::vector<std::string> FindSetAside(const std::string& directory);
+
+}  // namespace varve

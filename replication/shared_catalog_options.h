@@ -1,0 +1,52 @@
+// How a catalog takes part in a shared log (shared_catalog.h).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/time/time.h"
+#include "catalog/catalog.h"
+#include "objects/object_store.h"
+
+namespace varve {
+
+struct SharedCatalogOptions {
+  std::string store;      // URL (objects/object_store.h)
+  std::string directory;  // of this process' catalog; made if need be
+  CatalogOptions catalog;
+  // Begins as the writer, unless another process gives signs of life; else as a follower.
+  bool writes = false;
+  // Of one that writes: a store without a log gets one, of the directory's catalog or a blank one.
+  bool begins_log = true;
+  // false: whether it writes is decided elsewhere; it gives no signs of life, and heeds none.
+  bool uses_signs = true;
+  std::string address;                     // where clients reach this process, for others to know
+  absl::Duration poll = absl::Seconds(1);  // between looks for new entries
+  absl::Duration heartbeat = absl::Seconds(5);  // between the writer's signs of life
+  // A follower takes over when a sign of life of the writer is overdue for so long; infinite:
+  // never.
+  absl::Duration takes_over_after = absl::InfiniteDuration();
+  // Commits are acknowledged before the store has them, and wait once the oldest has not got there
+  // for so long. nullopt: they are acknowledged when the store has them.
+  std::optional<absl::Duration> commit_lag;
+  absl::Duration sends_at_end =
+      absl::Seconds(10);  // what is not sent then, waits for the next start
+  // How long a commit waits for a store that gives no clear answer.
+  absl::Duration patience = absl::Seconds(30);
+  // A new base is made after so many entries, and what it makes superfluous is removed.
+  uint64_t entries_per_base = 1'000;
+  // One that is due is made before Open returns: of a writer that will not live to do it later.
+  bool makes_base_at_once = false;
+  // Columnar files that were made elsewhere stay in the store; so many bytes of what was read of
+  // them are kept here. 0: they are copied whole, before anything is read.
+  uint64_t columnar_cache_bytes = uint64_t{1} << 30;
+  // For tests whose store loses, delays and repeats requests.
+  std::function<absl::StatusOr<std::unique_ptr<ObjectStore>>(std::string_view url)> open_store =
+      OpenObjectStore;
+};
+
+}  // namespace varve

@@ -1,0 +1,417 @@
+#include "replication/shared_catalog_set.h"
+
+#include <algorithm>
+#include <regex>
+#include <utility>
+#include <vector>
+
+#include "base/log.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/bootstrap.h"
+#include "catalog/catalog_state.h"
+#include "catalog/commit_queue.h"
+#include "objects/together.h"
+#include "replication/log.pb.h"
+#include "replication/set_aside.h"
+#include "replication/shared_log.h"
+#include "store/store_format.h"
+
+namespace varve {
+namespace {
+
+using StoredSchema = proto::SharedSchemas::Schema;
+
+// Of the family `default`, beside those of store/store_format.h.
+constexpr std::string_view kSchemasKey = "shared_schemas";
+
+absl::StatusOr<proto::SharedSchemas> ReadSchemas(const Catalog& catalog) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
+                         catalog.LatestState()->GetDefault(kSchemasKey));
+  proto::SharedSchemas schemas;
+  if (!schemas.ParseFromString(bytes.value_or(""))) {
+    return absl::DataLossError(StrCat(catalog.path(), ": the list of schemas is damaged"));
+  }
+  return schemas;
+}
+
+LakeSchema LakeSchemaOf(const StoredSchema& stored) {
+  return {.number = stored.number(), .name = stored.name()};
+}
+
+// nullopt: it is not known.
+std::optional<StoredSchema::State> StateOfSchema(const proto::SharedSchemas& all,
+                                                 std::string_view uuid) {
+  for (const StoredSchema& stored : all.schemas()) {
+    if (stored.catalog() == uuid) {
+      return stored.state();
+    }
+  }
+  return std::nullopt;
+}
+
+bool IsSchemaTaken(const proto::SharedSchemas& all, const LakeSchema& schema) {
+  return std::any_of(all.schemas().begin(), all.schemas().end(), [&](const StoredSchema& stored) {
+    return stored.state() == StoredSchema::LIVE &&
+           (stored.number() == schema.number || stored.name() == schema.name);
+  });
+}
+
+absl::StatusOr<std::string> UuidOfCatalogAt(const std::string& path) {
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<RowStore> rows, RowStore::Open(path, {.read_only = true}));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> uuid,
+                         TakeSnapshot(std::move(rows)).GetDefault(kUuidKey));
+  return uuid.value_or("");
+}
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<SharedCatalogSet>> SharedCatalogSet::Open(
+    SharedCatalogOptions options) {
+  std::shared_ptr<SharedCatalogSet> set(new SharedCatalogSet(std::move(options)));
+  SharedCatalogSet* const self = set.get();
+  VARVE_ASSIGN_OR_RETURN(self->public_,
+                         SharedCatalog::Open(self->options_, [self] { self->aligning_.Wake(); }));
+  // A schema without a log has just been dropped, or is for the writer to settle.
+  if (absl::Status aligned = self->Align(); !aligned.ok() && !absl::IsNotFound(aligned)) {
+    return aligned;
+  }
+  self->aligning_.Start(StrCat("the schemas of ", self->options_.store), self->options_.poll,
+                        [self] {
+                          absl::Status status = self->Align();
+                          const std::lock_guard lock(self->change_mutex_);
+                          status.Update(self->RemoveDropped());
+                          return status;
+                        });
+  return set;
+}
+
+SharedCatalogSet::~SharedCatalogSet() {
+  aligning_.Stop();
+}
+
+void SharedCatalogSet::SetEvents(Events events) {
+  const std::lock_guard lock(events_mutex_);
+  events_ = std::move(events);
+}
+
+void SharedCatalogSet::Tell(std::function<void()> Events::*event) {
+  const std::lock_guard lock(events_mutex_);
+  (events_.*event)();
+}
+
+SharedCatalogSet::Others SharedCatalogSet::others() const {
+  const std::lock_guard lock(mutex_);
+  return others_;
+}
+
+std::string SharedCatalogSet::UrlOf(const LakeSchema& schema, std::string_view uuid) const {
+  std::string name = schema.Folder();
+  name.erase(0, name.find('.') + 1);
+  std::replace(name.begin(), name.end(), '%', '_');
+  return StrCat(options_.store, options_.store.ends_with('/') ? "" : "/", kSchemasDirectory, "/",
+                name, "-", uuid);
+}
+
+std::optional<std::string> SharedCatalogSet::UrlOfPublic(std::string_view url) {
+  static const std::regex of_schema(StrCat("(.+)/", kSchemasDirectory, "/[^/]+-[-0-9a-f]{36}/*"));
+  std::cmatch parts;
+  return std::regex_match(url.begin(), url.end(), parts, of_schema) ? std::optional(parts.str(1))
+                                                                    : std::nullopt;
+}
+
+// --- Of all catalogs ---
+
+bool SharedCatalogSet::is_standby() const {
+  return !leads_ || !members()->front().catalog->takes_commits();
+}
+
+bool SharedCatalogSet::has_to_reopen() const {
+  const Others all = others();
+  return public_->has_to_reopen() || std::any_of(all.begin(), all.end(), [](const auto& entry) {
+           return entry.second.shared->has_to_reopen();
+         });
+}
+
+SharedCatalog::Status SharedCatalogSet::status() const {
+  SharedCatalog::Status all = public_->status();
+  for (const auto& [uuid, other] : others()) {
+    const SharedCatalog::Status one = other.shared->status();
+    all.waiting_commits += one.waiting_commits;
+    all.lag = std::max(all.lag, one.lag);
+    all.writes += one.writes;
+    all.reads += one.reads;
+    all.lists += one.lists;
+    all.deletes += one.deletes;
+  }
+  return all;
+}
+
+ObjectCache::Counters SharedCatalogSet::columnar_cache() const {
+  ObjectCache::Counters all = public_->columnar_cache();
+  for (const auto& [uuid, other] : others()) {
+    const ObjectCache::Counters one = other.shared->columnar_cache();
+    all.requests += one.requests;
+    all.bytes += one.bytes;
+    all.hits += one.hits;
+    all.misses += one.misses;
+    all.size += one.size;
+  }
+  return all;
+}
+
+absl::Status SharedCatalogSet::Promote() {
+  VARVE_RETURN_IF_ERROR(public_->Promote());
+  const absl::Status aligned = Align();
+  const Others all = others();
+  const auto writes = [](const auto& entry) { return entry.second.shared->is_writer(); };
+  return std::all_of(all.begin(), all.end(), writes) ? absl::OkStatus() : aligned;
+}
+
+absl::Status SharedCatalogSet::WaitFor(std::string_view schema,
+                                       const SharedCatalog::Awaited& awaited,
+                                       absl::Duration longest) {
+  const bool is_public = schema == kPublicSchema;
+  VARVE_RETURN_IF_ERROR(public_->WaitFor(is_public ? awaited : SharedCatalog::Awaited(), longest));
+  const absl::Status aligned = Align();  // what fails there, does so for other schemas
+  if (is_public) {
+    return absl::OkStatus();
+  }
+  for (const auto& [uuid, other] : others()) {
+    if (other.schema.name == schema) {
+      absl::Status waited = other.shared->WaitFor(awaited, longest);
+      Align().IgnoreError();  // it may have another catalog now
+      return waited;
+    }
+  }
+  VARVE_RETURN_IF_ERROR(aligned);
+  return absl::NotFoundError(StrCat("schema \"", schema, "\" does not exist"));
+}
+
+// --- In line with public ---
+
+absl::Status SharedCatalogSet::Align() {
+  const std::lock_guard lock(change_mutex_);
+  const std::shared_ptr<Catalog> catalog = public_->catalog();
+  const bool writes = catalog->takes_commits();
+  if (SetMember(LakeSchema(), catalog)) {
+    Tell(&Events::reopened);
+  }
+  if (!writes && leads_.exchange(false)) {
+    Tell(&Events::demoted);
+  }
+  // What is wrong with one schema does not hold up the others.
+  absl::Status status = AlignSchemas(writes);
+  const Others all = others();
+  std::vector<SharedCatalog*> astray;
+  for (const auto& [uuid, other] : all) {
+    if (other.shared->is_writer() != writes) {
+      astray.push_back(other.shared.get());
+    }
+  }
+  std::vector<absl::Status> outcomes(astray.size());
+  RunTogether(astray.size(), [&](size_t i) {
+    outcomes[i] = AlignRole(*astray[i], writes);
+    return absl::OkStatus();
+  }).IgnoreError();
+  for (const absl::Status& outcome : outcomes) {
+    status.Update(outcome);
+  }
+  for (const auto& [uuid, other] : all) {
+    SetMember(other.schema, other.shared->catalog());
+  }
+  leads_ = writes;
+  return status;
+}
+
+absl::Status SharedCatalogSet::AlignRole(SharedCatalog& other, bool writes) {
+  if (!writes) {
+    return other.CatchUp();
+  }
+  VARVE_RETURN_IF_ERROR(public_->CatchUp());  // it may be a successor that has the other one
+  return public_->is_writer() ? other.Promote() : absl::OkStatus();
+}
+
+absl::Status SharedCatalogSet::AlignSchemas(bool writes) {
+  VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(*public_->catalog()));
+  std::string now = StrCat(writes ? "writes " : "follows ", schemas.SerializeAsString());
+  if (aligned_ == now) {
+    return absl::OkStatus();
+  }
+  std::vector<LakeSchema> folders = SchemasIn(options_.directory);
+  for (const auto& [uuid, other] : others()) {
+    if (StateOfSchema(schemas, uuid) == StoredSchema::LIVE) {
+      std::erase(folders, other.schema);
+    } else {
+      CloseOther(uuid);
+    }
+  }
+  absl::Status status;
+  for (const LakeSchema& folder : folders) {
+    status.Update(SettleFolder(folder, writes));
+  }
+  const Others open = others();
+  for (const StoredSchema& stored : schemas.schemas()) {
+    if (stored.state() == StoredSchema::LIVE && !open.contains(stored.catalog())) {
+      status.Update(OpenKnown(LakeSchemaOf(stored), stored.catalog(), writes));
+    }
+  }
+  aligned_ = status.ok() ? std::optional(std::move(now)) : std::nullopt;
+  return status;
+}
+
+absl::Status SharedCatalogSet::SettleFolder(const LakeSchema& schema, bool writes) {
+  const std::string path = schema.PathIn(options_.directory);
+  VARVE_ASSIGN_OR_RETURN(const std::string uuid, UuidOfCatalogAt(path));
+  VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(*public_->catalog()));
+  if (const std::optional<StoredSchema::State> state = StateOfSchema(schemas, uuid)) {
+    return *state == StoredSchema::LIVE ? absl::OkStatus() : RemoveCopy(path);
+  }
+  if (!IsSchemaTaken(schemas, schema)) {
+    return writes ? TakeIn(schema) : absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::string aside, SetAside(path));
+  LogWarning(StrCat(options_.store, " has another schema in the place of this server's \"",
+                    schema.name, "\", which is kept in ", aside));
+  return absl::OkStatus();
+}
+
+absl::Status SharedCatalogSet::OpenKnown(const LakeSchema& schema, const std::string& uuid,
+                                         bool writes) {
+  absl::Status opened = OpenOther(schema, uuid, writes);
+  if (!writes || !absl::IsNotFound(opened) ||
+      SharedCatalog::Exists(UrlOf(schema, uuid)).value_or(true)) {
+    return opened;
+  }
+  // Public alone was restored from a checkpoint, to a store of its own.
+  LogWarning(
+      StrCat("schema \"", schema.name, "\" is neither in ", options_.store,
+             " nor here, and is left out; it comes back if a server starts with its catalog at ",
+             schema.PathIn(options_.directory)));
+  return EditSchemas([&](proto::SharedSchemas* all) {
+    auto& list = *all->mutable_schemas();
+    list.erase(std::remove_if(list.begin(), list.end(),
+                              [&](const StoredSchema& stored) { return stored.catalog() == uuid; }),
+               list.end());
+  });
+}
+
+absl::Status SharedCatalogSet::OpenOther(const LakeSchema& schema, const std::string& uuid,
+                                         bool writes) {
+  if (IsClosing(schema)) {
+    return absl::UnavailableError(
+        StrCat("schema \"", schema.name, "\" waits for the readers of a dropped one of its name"));
+  }
+  SharedCatalogOptions options = options_;
+  options.store = UrlOf(schema, uuid);
+  options.directory = schema.PathIn(options_.directory);
+  options.writes = writes;
+  options.begins_log = CheckIsCatalog(options.directory).ok();
+  options.uses_signs = false;
+  options.takes_over_after = absl::InfiniteDuration();
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<SharedCatalog> shared, SharedCatalog::Open(options));
+  LogInfo(StrCat("the log of schema \"", schema.name, "\" is at ", options.store));
+  const std::lock_guard lock(mutex_);
+  others_[uuid] = {.schema = schema, .shared = std::move(shared)};
+  return absl::OkStatus();
+}
+
+void SharedCatalogSet::CloseOther(const std::string& uuid) {
+  Others::node_type closed;
+  {
+    const std::lock_guard lock(mutex_);
+    closed = others_.extract(uuid);
+  }
+  SetMember(closed.mapped().schema, nullptr);
+}
+
+// --- Schemas that come and go ---
+
+absl::Status SharedCatalogSet::EditSchemas(const std::function<void(proto::SharedSchemas*)>& edit) {
+  const std::shared_ptr<Catalog> catalog = public_->catalog();
+  VARVE_RETURN_IF_ERROR(catalog->CheckWritable());  // so nobody else changes the list from here on
+  VARVE_ASSIGN_OR_RETURN(proto::SharedSchemas schemas, ReadSchemas(*catalog));
+  edit(&schemas);
+  return catalog->Commit({.prepare = [&](Commit& commit) {
+    commit.PutDefault(std::string(kSchemasKey), schemas.SerializeAsString());
+    return absl::OkStatus();
+  }});
+}
+
+absl::Status SharedCatalogSet::TakeIn(const LakeSchema& schema) {
+  VARVE_ASSIGN_OR_RETURN(const std::string uuid,
+                         UuidOfCatalogAt(schema.PathIn(options_.directory)));
+  VARVE_RETURN_IF_ERROR(OpenOther(schema, uuid, /*writes=*/true));
+  absl::Status named = EditSchemas([&](proto::SharedSchemas* all) {
+    StoredSchema* const stored = all->add_schemas();
+    stored->set_number(schema.number);
+    stored->set_name(schema.name);
+    stored->set_catalog(uuid);
+  });
+  if (named.ok()) {
+    SetMember(schema, others().at(uuid).shared->catalog());
+  } else {
+    CloseOther(uuid);
+  }
+  return named;
+}
+
+absl::Status SharedCatalogSet::Create(const LakeSchema& schema) {
+  const std::lock_guard lock(change_mutex_);
+  VARVE_RETURN_IF_ERROR(public_->catalog()->CheckWritable());
+  VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(*public_->catalog()));
+  if (IsSchemaTaken(schemas, schema)) {
+    return absl::UnavailableError(
+        StrCat("not all schemas of ", options_.store, " are open here; the server's log says why"));
+  }
+  const std::string path = schema.PathIn(options_.directory);
+  VARVE_RETURN_IF_ERROR(CreateBlankCatalog(path));
+  absl::Status made = TakeIn(schema);
+  if (!made.ok()) {
+    RemoveCopy(path).IgnoreError();  // if it was named after all, the store has it
+  }
+  return made;
+}
+
+absl::Status SharedCatalogSet::Drop(const LakeSchema& schema) {
+  const std::lock_guard lock(change_mutex_);
+  VARVE_RETURN_IF_ERROR(EditSchemas([&](proto::SharedSchemas* all) {
+    for (StoredSchema& stored : *all->mutable_schemas()) {
+      if (stored.state() == StoredSchema::LIVE && LakeSchemaOf(stored) == schema) {
+        stored.set_state(StoredSchema::DROPPED);
+      }
+    }
+  }));
+  dropped_at_ = SteadyNow();
+  // It is gone; what is left of it is tried again.
+  AlignSchemas(/*writes=*/true).IgnoreError();
+  RemoveDropped().IgnoreError();
+  return absl::OkStatus();
+}
+
+absl::Status SharedCatalogSet::RemoveDropped() {
+  // Until the store knows of a drop, a takeover can bring the schema back.
+  const absl::Duration since = SteadyNow() - dropped_at_;
+  if (!public_->is_writer() || public_->status().lag >= since) {
+    return absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(*public_->catalog()));
+  for (const StoredSchema& dropped : schemas.schemas()) {
+    if (dropped.state() != StoredSchema::DROPPED) {
+      continue;
+    }
+    VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
+                           options_.open_store(UrlOf(LakeSchemaOf(dropped), dropped.catalog())));
+    VARVE_RETURN_IF_ERROR(RemoveLog(store.get()));
+    VARVE_RETURN_IF_ERROR(EditSchemas([&](proto::SharedSchemas* all) {
+      for (StoredSchema& stored : *all->mutable_schemas()) {
+        if (stored.catalog() == dropped.catalog()) {
+          stored.set_state(StoredSchema::REMOVED);
+        }
+      }
+    }));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace varve

@@ -1,0 +1,112 @@
+// All catalogs of a directory (catalog/catalog_set.h), shared through one store.
+//
+//   URL                    the log of schema public, whose catalog says which others there are
+//   URL/schemas/NAME-UUID  the log of one of them
+//
+// No transaction changes two schemas, so no order between their logs is needed, and each fences its
+// writers by itself. Whoever writes to public takes over the others; it alone gives signs of life.
+// A schema is there from the commit in public that names it, which comes after its first base.
+// Catalogs that a writer finds in its directory and public does not know are taken in the same way.
+//
+// Thread-safety: any thread. Ownership: keeps the catalogs open; owns its threads.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "catalog/catalog_set.h"
+#include "replication/periodic_task.h"
+#include "replication/shared_catalog.h"
+
+namespace varve {
+
+namespace proto {
+class SharedSchemas;
+}  // namespace proto
+
+class SharedCatalogSet : public CatalogSet {
+ public:
+  // Each is called by one thread at a time, and asks the set for nothing but its members.
+  struct Events {
+    std::function<void()> reopened = [] {};  // public has another catalog
+    std::function<void()> demoted = [] {};   // it has become a standby
+  };
+
+  // Errors: those of SharedCatalog::Open.
+  static absl::StatusOr<std::shared_ptr<SharedCatalogSet>> Open(SharedCatalogOptions options);
+  ~SharedCatalogSet() override;
+
+  // Of the URL of another schema's log; nullopt: it is none.
+  static std::optional<std::string> UrlOfPublic(std::string_view url);
+
+  // When this returns, those before are called no more.
+  void SetEvents(Events events);
+
+  const SharedCatalog& of_public() const { return *public_; }
+  bool is_standby() const override;
+  // As SharedCatalog has them, for all.
+  bool has_to_reopen() const;
+  absl::Status Promote();
+  // Role and slot are those of public; requests and commits that wait are added up.
+  SharedCatalog::Status status() const;
+  ObjectCache::Counters columnar_cache() const;
+  // Errors: also NotFound (no such schema).
+  absl::Status WaitFor(std::string_view schema, const SharedCatalog::Awaited& awaited,
+                       absl::Duration longest);
+
+  absl::Status Create(const LakeSchema& schema) override;
+  absl::Status Drop(const LakeSchema& schema) override;
+
+ private:
+  struct Other {
+    LakeSchema schema;
+    std::shared_ptr<SharedCatalog> shared;
+  };
+  using Others = std::map<std::string, Other>;  // by the uuids of their catalogs
+
+  explicit SharedCatalogSet(SharedCatalogOptions options) : options_(std::move(options)) {}
+  Others others() const;
+  std::string UrlOf(const LakeSchema& schema, std::string_view uuid) const;
+  void Tell(std::function<void()> Events::*event);
+
+  // Brings members and roles in line with public.
+  absl::Status Align();
+
+  // Require, all: `change_mutex_` is held.
+  absl::Status AlignSchemas(bool writes);
+  absl::Status AlignRole(SharedCatalog& other, bool writes);
+  // Of a folder whose catalog is not open: it is left, removed, set aside, or taken in.
+  absl::Status SettleFolder(const LakeSchema& schema, bool writes);
+  absl::Status OpenKnown(const LakeSchema& schema, const std::string& uuid, bool writes);
+  absl::Status OpenOther(const LakeSchema& schema, const std::string& uuid, bool writes);
+  void CloseOther(const std::string& uuid);
+  // Gives the catalog in the schema's folder a log, and names it in public.
+  absl::Status TakeIn(const LakeSchema& schema);
+  absl::Status RemoveDropped();
+  absl::Status EditSchemas(const std::function<void(proto::SharedSchemas*)>& edit);
+
+  const SharedCatalogOptions options_;
+  PeriodicTask aligning_;  // outlives public, which wakes it
+  std::unique_ptr<SharedCatalog> public_;
+  std::atomic<bool> leads_ = false;  // it writes to public, and has gone for the others
+
+  std::mutex change_mutex_;  // taken first; of the next two
+  // The schemas and the role that the folders are in line with.
+  std::optional<std::string> aligned_;
+  absl::Time dropped_at_ = absl::InfinitePast();  // the last schema, by SteadyNow
+
+  std::mutex events_mutex_;
+  Events events_;
+
+  mutable std::mutex mutex_;
+  Others others_;
+};
+
+}  // namespace varve

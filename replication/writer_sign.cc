@@ -1,0 +1,54 @@
+#include "replication/writer_sign.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <filesystem>
+#include <utility>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "base/uuid.h"
+
+namespace varve {
+namespace {
+
+constexpr std::string_view kWriterSign = "writer";
+constexpr std::string_view kSuccessorSign = "successor";
+
+}  // namespace
+
+std::string HomeOf(const std::string& directory) {
+  std::array<char, 256> host{};
+  ::gethostname(host.data(), host.size() - 1);
+  return StrCat(host.data(), ":", std::filesystem::absolute(directory).string());
+}
+
+absl::StatusOr<std::optional<proto::WriterSign>> ReadSign(ObjectStore& store) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, store.Get(kWriterSign));
+  proto::WriterSign sign;
+  return bytes.has_value() && sign.ParseFromString(*bytes) ? std::optional(std::move(sign))
+                                                           : std::nullopt;
+}
+
+absl::Status WriteSign(ObjectStore& store, const proto::WriterSign& sign) {
+  return store.Put(kWriterSign, sign.SerializeAsString());
+}
+
+void RemoveSign(ObjectStore& store) {
+  store.Delete(kWriterSign).IgnoreError();
+}
+
+absl::Status AskForWay(ObjectStore& store) {
+  return store.Put(kSuccessorSign, RandomUuid());
+}
+
+void StopAskingForWay(ObjectStore& store) {
+  store.Delete(kSuccessorSign).IgnoreError();  // else the next writer pauses once
+}
+
+absl::StatusOr<std::optional<std::string>> ReadRequestForWay(ObjectStore& store) {
+  return store.Get(kSuccessorSign);
+}
+
+}  // namespace varve
