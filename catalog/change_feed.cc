@@ -232,6 +232,23 @@ absl::Status ChangeReader::Append(const Decoding& decoding, const ChangeRecord& 
   batch->handles.emplace_back(record.handle);
   batch->begins.push_back(record.begin);
   batch->ends.push_back(record.end);
+  return options_.with_before ? AppendBefore(decoder, record, &batch->before) : absl::OkStatus();
+}
+
+absl::Status ChangeReader::AppendBefore(const RowDecoder& decoder, const ChangeRecord& record,
+                                        ColumnBatch* before) {
+  values_.assign(decoder.columns().size(), Datum::Null());
+  if (record.before.has_value()) {
+    VARVE_RETURN_IF_ERROR(decoder.Decode(record.handle, record.begin, record.before->end,
+                                         record.before->payload, &scratch_, values_));
+  } else if (record.kind == ChangeKind::kUpdate || record.kind == ChangeKind::kErase) {
+    return absl::OutOfRangeError(
+        StrCat("csn ", csn_,
+               " was committed by an older program, which did not keep what rows were before"));
+  }
+  for (size_t i = 0; i < values_.size(); ++i) {
+    before->mutable_column(i).Append(values_[i]);
+  }
   return absl::OkStatus();
 }
 
@@ -253,11 +270,17 @@ absl::StatusOr<bool> ChangeReader::Next(ChangeBatch* batch) {
   batch->csn = csn_;
   batch->relation = decoding->relation;
   batch->columns.Reset(decoding->decoder->types());
+  if (options_.with_before) {
+    batch->before.Reset(decoding->decoder->types());
+  }
   const size_t end = std::min(records_.size(), next_record_ + options_.batch_rows);
   for (; next_record_ < end; ++next_record_) {
     VARVE_RETURN_IF_ERROR(Append(*decoding, records_[next_record_], batch));
   }
   batch->columns.SetNumRows(batch->num_rows());
+  if (options_.with_before) {
+    batch->before.SetNumRows(batch->num_rows());
+  }
   if (next_record_ == records_.size()) {
     it_->Next();
     VARVE_RETURN_IF_ERROR(ReadEntry());

@@ -60,6 +60,7 @@ struct ChangeBatch {
   std::vector<SnapshotId> begins;    // 0 where rows have none
   std::vector<SnapshotId> ends;      // kNoEnd where there is none
   ColumnBatch columns;               // those asked for, in that order
+  ColumnBatch before;  // with_before: the same as they were; NULL of what was not there
   size_t num_rows() const { return kinds.size(); }
 };
 
@@ -71,6 +72,8 @@ struct ChangeFeedOptions {
   std::optional<std::vector<size_t>> columns;
   // Rows a batch holds at most. Range: 1 … 65,536.
   uint32_t batch_rows = 1024;
+  // Fills ChangeBatch::before. Then Next gives OutOfRange for a change without its pre-image.
+  bool with_before = false;
 };
 
 class ChangeReader {
@@ -105,6 +108,8 @@ class ChangeReader {
   bool WantsRelation(RelationId relation) const;
   absl::StatusOr<const Decoding*> DecodingOf(RelationId relation);
   absl::Status Append(const Decoding& decoding, const ChangeRecord& record, ChangeBatch* batch);
+  absl::Status AppendBefore(const RowDecoder& decoder, const ChangeRecord& record,
+                            ColumnBatch* before);
 
   ReadView view_;
   Csn to_;

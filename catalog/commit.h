@@ -171,8 +171,6 @@ class Commit {
   absl::Status NoteIndex(const VersionGroup& group);
   absl::Status WriteIndex();
   absl::Status WriteGroups();
-  // Whether changes of the version need its pre-image recorded.
-  bool NeedsPreImage(RelationId relation, std::string_view handle, SnapshotId begin) const;
   void WriteVersion(const VersionGroup& group, const GroupVersion& version);
   void EraseVersion(const VersionGroup& group, const GroupVersion& version);
   absl::Status DeriveFootprint();

@@ -278,9 +278,7 @@ absl::Status Commit::WriteGroups() {
     }
     for (const GroupVersion& version : group->versions()) {
       if (version.erased ? version.stored : version.changed) {
-        recorder_.Record(*group, version,
-                         version.stored && NeedsPreImage(group->relation()->id,
-                                                         group->HandleOf(version), version.begin));
+        recorder_.Record(*group, version);
       }
       if (!version.erased && version.changed) {
         WriteVersion(*group, version);
@@ -294,10 +292,6 @@ absl::Status Commit::WriteGroups() {
     changes_.push_back({.csn = next_.csn, .relation = parts.relation, .records = std::move(value)});
   }
   return absl::OkStatus();
-}
-
-bool Commit::NeedsPreImage(RelationId relation, std::string_view handle, SnapshotId begin) const {
-  return base().memory == nullptr || !base().memory->Holds(relation, handle, begin);
 }
 
 void Commit::EraseVersion(const VersionGroup& group, const GroupVersion& version) {

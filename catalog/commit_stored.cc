@@ -66,8 +66,7 @@ absl::StatusOr<bool> Commit::EraseStored(const RelationRef& relation, std::strin
       .Delete(family(IsCurrent(end) ? Family::kLive : Family::kEnded), key)
       .PermitUncheckedError();
   const PreImage before = {.csn = version->csn, .end = end, .payload = version->payload};
-  recorder_.RecordErase(relation->id, handle, begin,
-                        NeedsPreImage(relation->id, handle, begin) ? &before : nullptr);
+  recorder_.RecordErase(relation->id, handle, begin, &before);
   if (relation->unique_column.has_value()) {
     VARVE_ASSIGN_OR_RETURN(const std::optional<int64_t> id, UniqueIdOf(*relation, handle));
     if (id.has_value()) {
@@ -125,8 +124,7 @@ absl::Status Commit::OverwriteStored(const RelationRef& relation, std::string_vi
       .Put(family(IsCurrent(interval.end) ? Family::kLive : Family::kEnded), key, value)
       .PermitUncheckedError();
   const PreImage before = {.csn = version->csn, .end = interval.end, .payload = version->payload};
-  recorder_.RecordImage(ChangeKind::kUpdate, relation->id, handle, interval, payload,
-                        NeedsPreImage(relation->id, handle, interval.begin) ? &before : nullptr);
+  recorder_.RecordImage(ChangeKind::kUpdate, relation->id, handle, interval, payload, &before);
   return absl::OkStatus();
 }
 

@@ -66,3 +66,19 @@ groups:
         annotations:
           summary: 'Varve has almost as many files and connections open as it may.'
           description: 'Raise LimitNOFILE of its unit.'
+      - alert: VarveWriterSilent
+        expr: 'varve_shared_log_writer_silent_seconds > 60'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A follower hears nothing of the server that writes.'
+          description: 'Start that again, or let this one write: varve promote.'
+      - alert: VarveStoreBehind
+        expr: 'varve_shared_log_lag_seconds > 10'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Acknowledged commits do not get to the object store.'
+          description: 'A takeover now would lose them. The log of the server says what the store answers.'

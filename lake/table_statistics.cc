@@ -58,21 +58,6 @@ std::optional<std::string> StoredBound(const Type& type, const Datum& value) {
              : std::nullopt;
 }
 
-ColumnBounds BoundsOfRow(const Type& type, const Row& row) {
-  ColumnBounds bounds = {.contains_null = StoredBool(row[2]),
-                         .contains_nan = StoredBool(row[3]),
-                         .min_value = StoredBound(type, row[4]),
-                         .max_value = StoredBound(type, row[5]),
-                         .extra_stats = StoredText(row[6])};
-  if (row.size() > kMaxIsExact) {
-    bounds.min_is_exact = StoredBool(row[kMinIsExact]).value_or(false);
-    bounds.max_is_exact = StoredBool(row[kMaxIsExact]).value_or(false);
-  }
-  const bool says_nothing = row[4].is_null() && row[5].is_null() && row[6].is_null();
-  bounds.has_values = !says_nothing || bounds.contains_null != true;
-  return bounds;
-}
-
 void SetText(size_t column, const std::optional<std::string>& text, Row* row) {
   row->Set(column, text.has_value() ? Datum::Bytes(*text) : Datum());
 }
@@ -111,6 +96,21 @@ absl::Status Widen(const Type& type, const ColumnBounds& added, ColumnBounds* bo
   }
   *bounds = std::move(widened);
   return absl::OkStatus();
+}
+
+ColumnBounds BoundsOfRow(const Type& type, const Row& row) {
+  ColumnBounds bounds = {.contains_null = StoredBool(row[2]),
+                         .contains_nan = StoredBool(row[3]),
+                         .min_value = StoredBound(type, row[4]),
+                         .max_value = StoredBound(type, row[5]),
+                         .extra_stats = StoredText(row[6])};
+  if (row.size() > kMaxIsExact) {
+    bounds.min_is_exact = StoredBool(row[kMinIsExact]).value_or(false);
+    bounds.max_is_exact = StoredBool(row[kMaxIsExact]).value_or(false);
+  }
+  const bool says_nothing = row[4].is_null() && row[5].is_null() && row[6].is_null();
+  bounds.has_values = !says_nothing || bounds.contains_null != true;
+  return bounds;
 }
 
 Row ApplyToTableStats(int64_t table_id, const std::optional<Row>& row,

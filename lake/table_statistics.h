@@ -48,6 +48,9 @@ inline std::optional<bool> EitherIs(std::optional<bool> a, std::optional<bool> b
 // the type: InvalidArgument.
 absl::Status Widen(const Type& type, const ColumnBounds& added, ColumnBounds* bounds);
 
+// Those that a row of ducklake_table_column_stats has.
+ColumnBounds BoundsOfRow(const Type& type, const Row& row);
+
 // The sum, or the nearest number there is: totals are approximations, never an error.
 inline int64_t SaturatingSum(int64_t a, int64_t b) {
   int64_t sum = 0;

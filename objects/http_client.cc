@@ -171,6 +171,11 @@ absl::StatusOr<HttpAnswer> HttpClient::Send(const HttpCall& call) {
     const std::lock_guard lock(mutex_);
     idle_.push_back(curl);
   }
+  if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
+    return absl::UnavailableError(StrCat("its certificate is for another name, or not trusted by ",
+                                         call.ca_bundle.empty() ? "this system" : call.ca_bundle,
+                                         " (AWS_CA_BUNDLE): ", curl_easy_strerror(code)));
+  }
   if (code != CURLE_OK) {
     return absl::UnavailableError(StrCat(curl_easy_strerror(code)));
   }

@@ -165,7 +165,8 @@ absl::Status ObjectCache::CheckIsWorthAsking(const std::string& object) {
   }
   const auto found = object_rests_until_.find(object);
   return found != object_rests_until_.end() && now < found->second
-             ? absl::NotFoundError(StrCat("there is no ", store_->url(), "/", object))
+             ? absl::NotFoundError(
+                   StrCat(store_->url(), "/", object, " was missing or damaged a moment ago"))
              : absl::OkStatus();
 }
 

@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -38,8 +39,7 @@ std::string FirstVariable(std::initializer_list<const char*> names, std::string 
 }
 
 // The text of the first element of this name behind `from`, which moves on; nullopt: there is none.
-std::optional<std::string_view> ElementText(std::string_view xml, std::string_view name,
-                                            size_t* from) {
+std::optional<std::string> ElementText(std::string_view xml, std::string_view name, size_t* from) {
   const std::string opening = StrCat("<", name, ">");
   const size_t begin = xml.find(opening, *from);
   const size_t end = begin == std::string_view::npos ? std::string_view::npos
@@ -48,10 +48,17 @@ std::optional<std::string_view> ElementText(std::string_view xml, std::string_vi
     return std::nullopt;
   }
   *from = end;
-  return xml.substr(begin + opening.size(), end - begin - opening.size());
+  return absl::StrReplaceAll(
+      ToAbsl(xml.substr(begin + opening.size(), end - begin - opening.size())), {{"&amp;", "&"},
+                                                                                 {"&lt;", "<"},
+                                                                                 {"&gt;", ">"},
+                                                                                 {"&quot;", "\""},
+                                                                                 {"&#34;", "\""},
+                                                                                 {"&apos;", "'"},
+                                                                                 {"&#39;", "'"}});
 }
 
-std::optional<std::string_view> ElementText(std::string_view xml, std::string_view name) {
+std::optional<std::string> ElementText(std::string_view xml, std::string_view name) {
   size_t from = 0;
   return ElementText(xml, name, &from);
 }
@@ -124,11 +131,10 @@ class S3Store : public ObjectStore {
       VARVE_ASSIGN_OR_RETURN(const HttpAnswer answer, Send({}, std::nullopt, query));
       VARVE_RETURN_IF_ERROR(Expect(answer, "listing", prefix));
       size_t from = 0;
-      while (const std::optional<std::string_view> key = ElementText(answer.body, "Key", &from)) {
+      while (const std::optional<std::string> key = ElementText(answer.body, "Key", &from)) {
         names.emplace_back(key->substr(std::min(key->size(), options_.prefix.size())));
       }
-      const std::optional<std::string_view> next =
-          ElementText(answer.body, "NextContinuationToken");
+      const std::optional<std::string> next = ElementText(answer.body, "NextContinuationToken");
       if (!next.has_value()) {
         return names;
       }
@@ -280,11 +286,12 @@ class S3Store : public ObjectStore {
     if (answer.status >= 200 && answer.status < 300) {
       return absl::OkStatus();
     }
-    const std::string_view code = ElementText(answer.body, "Code").value_or("");
-    const std::string_view message = ElementText(answer.body, "Message").value_or("");
-    const std::string text =
-        StrCat(what, " ", url_, "/", name, ": the service answers ", answer.status,
-               code.empty() ? "" : " ", code, message.empty() ? "" : ": ", message);
+    const std::string code = ElementText(answer.body, "Code").value_or("");
+    const std::string message = ElementText(answer.body, "Message").value_or("");
+    const std::string text = StrCat(
+        what, " ", url_, "/", name, ": the service answers ", answer.status,
+        code.empty() ? "" : " ", code, message.empty() ? "" : ": ", message,
+        answer.status == 400 && code.empty() ? "; does AWS_ENDPOINT_URL need https://?" : "");
     switch (answer.status) {
       case 404: return absl::NotFoundError(text);
       case 400:
@@ -315,6 +322,13 @@ absl::StatusOr<S3StoreOptions> S3OptionsFromEnvironment(std::string_view url) {
   }
   if (!options.prefix.empty() && !options.prefix.ends_with('/')) {
     options.prefix += '/';
+  }
+  const std::string parts = StrCat("/", options.prefix);
+  for (const std::string_view part : {"//", "/./", "/../"}) {
+    if (parts.find(part) != std::string::npos) {
+      return absl::InvalidArgumentError(
+          StrCat("'", url, "': services do not agree on what ", part, " means; leave it out"));
+    }
   }
   options.region = FirstVariable({"AWS_REGION", "AWS_DEFAULT_REGION"}, options.region);
   options.ca_bundle = FirstVariable({"AWS_CA_BUNDLE"}, "");

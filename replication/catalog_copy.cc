@@ -87,6 +87,12 @@ absl::Status CatalogCopy::BeginLog() {
     VARVE_RETURN_IF_ERROR(CreateBlankCatalog(options_.directory));
   }
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<RowStore> row_store, OpenRows());
+  VARVE_ASSIGN_OR_RETURN(const std::string followed, LogFollowedBy(row_store));
+  if (!followed.empty() && !options_.leaves_log) {
+    return absl::FailedPreconditionError(StrCat(
+        "there is no lake at ", options_.store, ", and ", options_.directory, " has followed ",
+        followed, "; check the URL and the endpoint, or give --new-log to move the lake there"));
+  }
   VARVE_RETURN_IF_ERROR(link_->replica.waiting_commits().Forget(row_store.get()));
   VARVE_RETURN_IF_ERROR(OpenCatalog(row_store));
   ExpectLake(catalog_->uuid());
@@ -279,6 +285,10 @@ absl::Status CatalogCopy::TakeOverIf(const std::function<absl::Status()>& may_tr
     }
     VARVE_RETURN_IF_ERROR(taken);
     commit_log()->BeginWriting();
+    if (!options_.address.empty()) {
+      LogInfo(StrCat("writing to ", options_.store, " from slot ", link_->replica.position().slot,
+                     " on"));
+    }
     return absl::OkStatus();
   });
 }
@@ -313,8 +323,9 @@ absl::Status CatalogCopy::OpenMissing() {
 
 // --- Writing ---
 
-absl::Status CatalogCopy::LookForSuccessor() {
-  const std::unique_lock alone(link_->mutex, std::try_to_lock);
+absl::Status CatalogCopy::LookForSuccessor(bool waits) {
+  const auto alone =
+      waits ? std::unique_lock(link_->mutex) : std::unique_lock(link_->mutex, std::try_to_lock);
   if (!alone.owns_lock() || !is_writer()) {
     return absl::OkStatus();
   }

@@ -49,8 +49,8 @@ class CatalogCopy {
 
   // --- Of the writer; nothing happens at a follower ---
 
-  // Unless an entry is under way, which will tell.
-  absl::Status LookForSuccessor();
+  // A request that is under way will tell, too; so there is no look then, unless it `waits`.
+  absl::Status LookForSuccessor(bool waits = false);
   // New commits wait for a successor until then, by SteadyNow.
   void HoldBackCommits(absl::Time until);
   // The commits that wait (waiting_commits.h).

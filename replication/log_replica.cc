@@ -81,6 +81,12 @@ absl::StatusOr<proto::BaseFiles> ParseBase(std::string_view content, uint64_t sl
 
 }  // namespace
 
+absl::StatusOr<std::string> LogFollowedBy(const std::shared_ptr<RowStore>& row_store) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::StoredLogPosition> stored,
+                         StoredPosition(row_store));
+  return stored.has_value() && stored->slot() > 0 ? stored->log() : "";
+}
+
 void LogReplica::Attach(Catalog* catalog) {
   catalog_ = catalog;
   const std::lock_guard lock(mutex_);
@@ -303,7 +309,8 @@ absl::StatusOr<std::string> LogReplica::MakeBase(LogPosition* position) {
   const absl::Cleanup clear_at_end = clear;
   // A checkpoint has the files of the directory alone.
   std::map<std::string, std::string> elsewhere;
-  for (const auto& entry : catalog_->LatestState()->columnar->manifest().files()) {
+  const std::shared_ptr<const ColumnarSet> columnar = catalog_->LatestState()->columnar;
+  for (const auto& entry : columnar->manifest().files()) {
     const std::optional<std::string> object =
         ColumnarObjects::ObjectOf(ColumnarFilePath(directory_, entry.number()));
     if (object.has_value()) {

@@ -32,6 +32,9 @@ class BaseFiles;
 class CommittedBatch;
 }  // namespace proto
 
+// The URL of the log whose entries a catalog has; empty: of none.
+absl::StatusOr<std::string> LogFollowedBy(const std::shared_ptr<RowStore>& row_store);
+
 class LogReplica : public Replica {
  public:
   // `objects`: the catalog's columnar files stay there; null: they are copied whole.

@@ -130,7 +130,7 @@ absl::Status SharedCatalog::Promote() {
 }
 
 absl::Status SharedCatalog::CatchUp() {
-  VARVE_RETURN_IF_ERROR(copy_->LookForSuccessor());
+  VARVE_RETURN_IF_ERROR(copy_->LookForSuccessor(/*waits=*/true));
   return copy_->CatchUp(/*looks_for_bases=*/true);
 }
 
@@ -138,7 +138,9 @@ absl::Status SharedCatalog::WaitFor(const Awaited& awaited, absl::Duration longe
   const absl::Time until = SteadyNow() + longest;
   for (absl::Duration pause = absl::Milliseconds(10);; pause = std::min(pause * 2, options_.poll)) {
     VARVE_RETURN_IF_ERROR(copy_->LookForSuccessor());
-    VARVE_RETURN_IF_ERROR(copy_->CatchUp(/*looks_for_bases=*/false));
+    // Where no number says what is to come, a slot that was removed would pass for the end.
+    VARVE_RETURN_IF_ERROR(
+        copy_->CatchUp(/*looks_for_bases=*/awaited.snapshot == 0 && awaited.csn == 0));
     const std::shared_ptr<const CatalogState> state = catalog()->LatestState();
     const bool has_snapshot = state->last_snapshot >= awaited.snapshot;
     if (has_snapshot && state->csn >= awaited.csn) {
@@ -166,6 +168,7 @@ SharedCatalog::Status SharedCatalog::status() const {
           .writer_silent_for = silence,
           .waiting_commits = lag.commits,
           .lag = lag.time,
+          .sent_commits = lag.sent,
           .writes = link.store->writes(),
           .reads = link.store->reads(),
           .lists = link.store->lists(),
@@ -182,6 +185,11 @@ ObjectCache::Counters SharedCatalog::columnar_cache() const {
 void SharedCatalog::NoteSignOfLife() {
   const std::lock_guard lock(mutex_);
   alive_ = SteadyNow();
+}
+
+void SharedCatalog::Excuse(absl::Duration silence) {
+  const std::lock_guard lock(mutex_);
+  alive_ = std::min(alive_ + std::max(silence, absl::ZeroDuration()), SteadyNow());
 }
 
 bool SharedCatalog::NoteEntries() {
@@ -266,6 +274,7 @@ absl::StatusOr<bool> SharedCatalog::ReadWriter() {
 }
 
 absl::Status SharedCatalog::Follow() {
+  const absl::Time begin = SteadyNow();
   VARVE_RETURN_IF_ERROR(copy_->CatchUp(/*looks_for_bases=*/false));
   if (is_last_writer()) {  // the store is back, and nobody has taken over meanwhile
     return copy_->WriteOn();
@@ -279,6 +288,7 @@ absl::Status SharedCatalog::Follow() {
   const bool stands_by = options_.takes_over_after < absl::InfiniteDuration() && !has_entries;
   VARVE_ASSIGN_OR_RETURN(const bool is_behind,
                          options_.uses_signs && (is_due || stands_by) ? ReadWriter() : false);
+  Excuse(SteadyNow() - begin - options_.poll);  // a store that hangs does so for the writer, too
   if (stands_by && Silence() > options_.heartbeat + options_.takes_over_after) {
     LogWarning(StrCat("a sign of life of the writer of ", options_.store, " is overdue for ",
                       absl::FormatDuration(options_.takes_over_after), ": taking over"));

@@ -91,6 +91,7 @@ class SharedCatalog {
     // Acknowledged, and not in the store yet; since when the oldest is.
     uint64_t waiting_commits = 0;
     absl::Duration lag;
+    uint64_t sent_commits = 0;  // that have waited, since the start
     // Requests to the store since the start.
     uint64_t writes = 0;
     uint64_t reads = 0;
@@ -110,6 +111,8 @@ class SharedCatalog {
   // Whether the sign is a new one, and says that the log goes on where this process finds nothing.
   absl::StatusOr<bool> ReadWriter();
   void NoteSignOfLife();
+  // So much of the writer's silence does not count.
+  void Excuse(absl::Duration silence);
   // Whether the log has grown since it was last asked, which is a sign of life.
   bool NoteEntries();
   absl::Duration Silence() const;

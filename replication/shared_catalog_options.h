@@ -22,6 +22,8 @@ struct SharedCatalogOptions {
   bool writes = false;
   // Of one that writes: a store without a log gets one, of the directory's catalog or a blank one.
   bool begins_log = true;
+  // … even with a catalog that has followed another log, which may have a writer of its own.
+  bool leaves_log = false;
   // false: whether it writes is decided elsewhere; it gives no signs of life, and heeds none.
   bool uses_signs = true;
   std::string address;                     // where clients reach this process, for others to know

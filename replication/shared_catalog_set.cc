@@ -39,6 +39,13 @@ LakeSchema LakeSchemaOf(const StoredSchema& stored) {
   return {.number = stored.number(), .name = stored.name()};
 }
 
+std::string UrlOfSchema(std::string_view store, const LakeSchema& schema, std::string_view uuid) {
+  std::string name = schema.Folder();
+  name.erase(0, name.find('.') + 1);
+  std::replace(name.begin(), name.end(), '%', '_');
+  return StrCat(store, store.ends_with('/') ? "" : "/", kSchemasDirectory, "/", name, "-", uuid);
+}
+
 // nullopt: it is not known.
 std::optional<StoredSchema::State> StateOfSchema(const proto::SharedSchemas& all,
                                                  std::string_view uuid) {
@@ -61,7 +68,10 @@ absl::StatusOr<std::string> UuidOfCatalogAt(const std::string& path) {
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<RowStore> rows, RowStore::Open(path, {.read_only = true}));
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> uuid,
                          TakeSnapshot(std::move(rows)).GetDefault(kUuidKey));
-  return uuid.value_or("");
+  if (!uuid.has_value()) {
+    return absl::DataLossError(StrCat("catalog ", path, " has no uuid; see 'varve doctor'"));
+  }
+  return *uuid;
 }
 
 }  // namespace
@@ -105,12 +115,16 @@ SharedCatalogSet::Others SharedCatalogSet::others() const {
   return others_;
 }
 
-std::string SharedCatalogSet::UrlOf(const LakeSchema& schema, std::string_view uuid) const {
-  std::string name = schema.Folder();
-  name.erase(0, name.find('.') + 1);
-  std::replace(name.begin(), name.end(), '%', '_');
-  return StrCat(options_.store, options_.store.ends_with('/') ? "" : "/", kSchemasDirectory, "/",
-                name, "-", uuid);
+absl::StatusOr<std::vector<std::string>> SharedCatalogSet::UrlsOfOthers(const Catalog& of_public,
+                                                                        std::string_view url) {
+  VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(of_public));
+  std::vector<std::string> urls;
+  for (const StoredSchema& stored : schemas.schemas()) {
+    if (stored.state() == StoredSchema::LIVE) {
+      urls.push_back(UrlOfSchema(url, LakeSchemaOf(stored), stored.catalog()));
+    }
+  }
+  return urls;
 }
 
 std::optional<std::string> SharedCatalogSet::UrlOfPublic(std::string_view url) {
@@ -138,6 +152,7 @@ SharedCatalog::Status SharedCatalogSet::status() const {
   for (const auto& [uuid, other] : others()) {
     const SharedCatalog::Status one = other.shared->status();
     all.waiting_commits += one.waiting_commits;
+    all.sent_commits += one.sent_commits;
     all.lag = std::max(all.lag, one.lag);
     all.writes += one.writes;
     all.reads += one.reads;
@@ -268,7 +283,7 @@ absl::Status SharedCatalogSet::SettleFolder(const LakeSchema& schema, bool write
     return *state == StoredSchema::LIVE ? absl::OkStatus() : RemoveCopy(path);
   }
   if (!IsSchemaTaken(schemas, schema)) {
-    return writes ? TakeIn(schema) : absl::OkStatus();
+    return writes ? TakeIn(schema, uuid) : absl::OkStatus();
   }
   VARVE_ASSIGN_OR_RETURN(const std::string aside, SetAside(path));
   LogWarning(StrCat(options_.store, " has another schema in the place of this server's \"",
@@ -280,7 +295,7 @@ absl::Status SharedCatalogSet::OpenKnown(const LakeSchema& schema, const std::st
                                          bool writes) {
   absl::Status opened = OpenOther(schema, uuid, writes);
   if (!writes || !absl::IsNotFound(opened) ||
-      SharedCatalog::Exists(UrlOf(schema, uuid)).value_or(true)) {
+      SharedCatalog::Exists(UrlOfSchema(options_.store, schema, uuid)).value_or(true)) {
     return opened;
   }
   // Public alone was restored from a checkpoint, to a store of its own.
@@ -303,10 +318,11 @@ absl::Status SharedCatalogSet::OpenOther(const LakeSchema& schema, const std::st
         StrCat("schema \"", schema.name, "\" waits for the readers of a dropped one of its name"));
   }
   SharedCatalogOptions options = options_;
-  options.store = UrlOf(schema, uuid);
+  options.store = UrlOfSchema(options_.store, schema, uuid);
   options.directory = schema.PathIn(options_.directory);
   options.writes = writes;
   options.begins_log = CheckIsCatalog(options.directory).ok();
+  options.leaves_log = true;  // with public
   options.uses_signs = false;
   options.takes_over_after = absl::InfiniteDuration();
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<SharedCatalog> shared, SharedCatalog::Open(options));
@@ -338,9 +354,7 @@ absl::Status SharedCatalogSet::EditSchemas(const std::function<void(proto::Share
   }});
 }
 
-absl::Status SharedCatalogSet::TakeIn(const LakeSchema& schema) {
-  VARVE_ASSIGN_OR_RETURN(const std::string uuid,
-                         UuidOfCatalogAt(schema.PathIn(options_.directory)));
+absl::Status SharedCatalogSet::TakeIn(const LakeSchema& schema, const std::string& uuid) {
   VARVE_RETURN_IF_ERROR(OpenOther(schema, uuid, /*writes=*/true));
   absl::Status named = EditSchemas([&](proto::SharedSchemas* all) {
     StoredSchema* const stored = all->add_schemas();
@@ -366,7 +380,8 @@ absl::Status SharedCatalogSet::Create(const LakeSchema& schema) {
   }
   const std::string path = schema.PathIn(options_.directory);
   VARVE_RETURN_IF_ERROR(CreateBlankCatalog(path));
-  absl::Status made = TakeIn(schema);
+  const absl::StatusOr<std::string> uuid = UuidOfCatalogAt(path);
+  absl::Status made = uuid.ok() ? TakeIn(schema, *uuid) : uuid.status();
   if (!made.ok()) {
     RemoveCopy(path).IgnoreError();  // if it was named after all, the store has it
   }
@@ -382,7 +397,8 @@ absl::Status SharedCatalogSet::Drop(const LakeSchema& schema) {
       }
     }
   }));
-  dropped_at_ = SteadyNow();
+  const SharedCatalog::Status now = public_->status();
+  last_drop_ = now.sent_commits + now.waiting_commits;
   // It is gone; what is left of it is tried again.
   AlignSchemas(/*writes=*/true).IgnoreError();
   RemoveDropped().IgnoreError();
@@ -391,8 +407,7 @@ absl::Status SharedCatalogSet::Drop(const LakeSchema& schema) {
 
 absl::Status SharedCatalogSet::RemoveDropped() {
   // Until the store knows of a drop, a takeover can bring the schema back.
-  const absl::Duration since = SteadyNow() - dropped_at_;
-  if (!public_->is_writer() || public_->status().lag >= since) {
+  if (!public_->is_writer() || public_->status().sent_commits < last_drop_) {
     return absl::OkStatus();
   }
   VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(*public_->catalog()));
@@ -400,8 +415,9 @@ absl::Status SharedCatalogSet::RemoveDropped() {
     if (dropped.state() != StoredSchema::DROPPED) {
       continue;
     }
-    VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
-                           options_.open_store(UrlOf(LakeSchemaOf(dropped), dropped.catalog())));
+    VARVE_ASSIGN_OR_RETURN(
+        const std::unique_ptr<ObjectStore> store,
+        options_.open_store(UrlOfSchema(options_.store, LakeSchemaOf(dropped), dropped.catalog())));
     VARVE_RETURN_IF_ERROR(RemoveLog(store.get()));
     VARVE_RETURN_IF_ERROR(EditSchemas([&](proto::SharedSchemas* all) {
       for (StoredSchema& stored : *all->mutable_schemas()) {

@@ -19,6 +19,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog_set.h"
@@ -45,6 +46,9 @@ class SharedCatalogSet : public CatalogSet {
 
   // Of the URL of another schema's log; nullopt: it is none.
   static std::optional<std::string> UrlOfPublic(std::string_view url);
+  // The reverse, for all that the catalog at this URL names.
+  static absl::StatusOr<std::vector<std::string>> UrlsOfOthers(const Catalog& of_public,
+                                                               std::string_view url);
 
   // When this returns, those before are called no more.
   void SetEvents(Events events);
@@ -73,7 +77,6 @@ class SharedCatalogSet : public CatalogSet {
 
   explicit SharedCatalogSet(SharedCatalogOptions options) : options_(std::move(options)) {}
   Others others() const;
-  std::string UrlOf(const LakeSchema& schema, std::string_view uuid) const;
   void Tell(std::function<void()> Events::*event);
 
   // Brings members and roles in line with public.
@@ -88,7 +91,7 @@ class SharedCatalogSet : public CatalogSet {
   absl::Status OpenOther(const LakeSchema& schema, const std::string& uuid, bool writes);
   void CloseOther(const std::string& uuid);
   // Gives the catalog in the schema's folder a log, and names it in public.
-  absl::Status TakeIn(const LakeSchema& schema);
+  absl::Status TakeIn(const LakeSchema& schema, const std::string& uuid);
   absl::Status RemoveDropped();
   absl::Status EditSchemas(const std::function<void(proto::SharedSchemas*)>& edit);
 
@@ -100,7 +103,7 @@ class SharedCatalogSet : public CatalogSet {
   std::mutex change_mutex_;  // taken first; of the next two
   // The schemas and the role that the folders are in line with.
   std::optional<std::string> aligned_;
-  absl::Time dropped_at_ = absl::InfinitePast();  // the last schema, by SteadyNow
+  uint64_t last_drop_ = 0;  // the store has it when public has sent so many commits
 
   std::mutex events_mutex_;
   Events events_;

@@ -12,7 +12,8 @@
 namespace varve {
 namespace {
 
-// Beyond that, reading what a batch overwrites takes longer than to wait for the store.
+// An undo record costs a read for each key, which for large batches outweighs the wait for the
+// store. Where that begins has not been measured.
 constexpr size_t kMostTentativeBytes = size_t{4} << 20;
 // Of what an entry takes, the part that the next one waits for more commits.
 constexpr int64_t kPartForGathering = 3;

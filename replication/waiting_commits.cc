@@ -217,6 +217,7 @@ void WaitingCommits::Remove(uint64_t last) {
   for (; first_ <= last; ++first_) {
     bytes_ -= commits_.front().bytes;
     commits_.pop_front();
+    ++sent_;
   }
   changed_.notify_all();
 }
@@ -239,7 +240,8 @@ WaitingCommits::Lag WaitingCommits::LagNow() const {
           .bytes = bytes_,
           .time = commits_.empty()
                       ? absl::ZeroDuration()
-                      : std::max(absl::Now() - commits_.front().time, absl::ZeroDuration())};
+                      : std::max(absl::Now() - commits_.front().time, absl::ZeroDuration()),
+          .sent = sent_};
 }
 
 WaitingCommits::Lag WaitingCommits::lag() const {

@@ -66,6 +66,7 @@ class WaitingCommits {
     uint64_t commits = 0;
     uint64_t bytes = 0;
     absl::Duration time;  // since the oldest was acknowledged
+    uint64_t sent = 0;    // commits that wait no more, since the process began
   };
   Lag lag() const;
 
@@ -82,6 +83,7 @@ class WaitingCommits {
   uint64_t first_ = 1;  // the number of the oldest
   std::deque<Commit> commits_;
   uint64_t bytes_ = 0;
+  uint64_t sent_ = 0;
   bool has_ended_ = true;
   bool is_closed_ = false;
 };

@@ -66,6 +66,7 @@ absl::StatusOr<std::unique_ptr<LakeService>> LakeService::Open(const LakeService
                                 .directory = options.catalog,
                                 .catalog = options.catalog_options,
                                 .writes = !options.follows,
+                                .leaves_log = options.leaves_log,
                                 .address = options.address,
                                 .takes_over_after = options.takes_over_after,
                                 .commit_lag = options.commit_lag,
@@ -308,16 +309,22 @@ void LakeService::Attach(Offers offers) {
   if (only_ != nullptr) {
     TakeIn(only_.get());
   }
-  upkeep_ = std::make_unique<Upkeep>(options_.upkeep, [this] {
+  const auto all = [this] {
     std::vector<std::shared_ptr<Catalog>> catalogs;
     for (auto& [name, catalog] : OpenCatalogs()) {
-      if (catalog
-              ->takes_commits()) {  // else what the writer does to its tiers comes with its commits
-        catalogs.push_back(std::move(catalog));
-      }
+      catalogs.push_back(std::move(catalog));
     }
     return catalogs;
+  };
+  upkeep_ = std::make_unique<Upkeep>(options_.upkeep, [all] {
+    std::vector<std::shared_ptr<Catalog>> catalogs = all();
+    // What the writer does to its tiers comes to followers with its commits.
+    std::erase_if(catalogs, [](const auto& catalog) { return !catalog->takes_commits(); });
+    return catalogs;
   });
+  if (options_.retracts_abandoned) {
+    abandonments_ = std::make_unique<AbandonmentWatch>(all);
+  }
 }
 
 void LakeService::Detach() {
@@ -326,10 +333,12 @@ void LakeService::Detach() {
   }
   std::unique_ptr<SnapshotNews> news;
   std::unique_ptr<Upkeep> upkeep;
+  std::unique_ptr<AbandonmentWatch> abandonments;
   {
     const std::lock_guard lock(mutex_);
     news.swap(news_);
     upkeep.swap(upkeep_);
+    abandonments.swap(abandonments_);
     offers_ = {};
     if (only_ != nullptr) {
       only_->SetSessions(nullptr);
@@ -338,7 +347,7 @@ void LakeService::Detach() {
       database->SetSessions(nullptr);
     }
   }
-  // They end without the lock, which Upkeep asks for.
+  // They end without the lock, which their threads ask for.
 }
 
 }  // namespace varve

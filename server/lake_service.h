@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "replication/shared_catalog_set.h"
+#include "server/abandonment_watch.h"
 #include "server/replication_statement.h"
 #include "server/service.h"
 #include "server/snapshot_news.h"
@@ -31,7 +32,8 @@ struct LakeServiceOptions {
   CatalogOptions catalog_options;
   // The object store whose log the catalog shares (replication/shared_catalog.h); empty: none.
   std::string store;
-  bool follows = false;  // begins as a follower, not as the writer
+  bool follows = false;     // begins as a follower, not as the writer
+  bool leaves_log = false;  // see SharedCatalogOptions
   absl::Duration takes_over_after = absl::InfiniteDuration();
   std::optional<absl::Duration> commit_lag;  // as SharedCatalogOptions has it
   std::string address;                       // where clients reach this server
@@ -39,6 +41,7 @@ struct LakeServiceOptions {
   // Clients on this machine need no password, also where there are users.
   bool trusts_this_machine = false;
   UpkeepOptions upkeep;
+  bool retracts_abandoned = false;  // see abandonment_watch.h
   // Runs commands of the program that clients ask for; null: none are run.
   RunProgramCommand run_command;
 };
@@ -108,6 +111,7 @@ class LakeService : public Service {
   Offers offers_;
   std::unique_ptr<SnapshotNews> news_;
   std::unique_ptr<Upkeep> upkeep_;
+  std::unique_ptr<AbandonmentWatch> abandonments_;
 };
 
 }  // namespace varve

@@ -16,6 +16,7 @@ namespace {
 constexpr std::string_view kHealing = "heal";
 constexpr std::string_view kDropped = "undrop";
 constexpr std::string_view kRelocation = "relocate";
+constexpr std::string_view kRetraction = "retract";
 
 struct UndoFunction {
   std::string_view name;
@@ -37,7 +38,7 @@ const UndoFunction* FindUndoFunction(std::string_view name) {
 
 bool IsLakeFunction(std::string_view name) {
   return EqualsIgnoreCase(name, kHealing) || EqualsIgnoreCase(name, kRelocation) ||
-         FindUndoFunction(name) != nullptr;
+         EqualsIgnoreCase(name, kRetraction) || FindUndoFunction(name) != nullptr;
 }
 
 // By name; the first without one is called "".
@@ -120,6 +121,18 @@ absl::StatusOr<ReportTable> RunRelocate(const PgQuery__FuncCall& call, Arguments
   return TableOf(relocation);
 }
 
+absl::StatusOr<ReportTable> RunRetract(const PgQuery__FuncCall& call, Arguments arguments,
+                                       Catalog* catalog) {
+  RetractionOptions options;
+  VARVE_ASSIGN_OR_RETURN(options.rows_only, TakeBool("rows_only", &arguments));
+  VARVE_ASSIGN_OR_RETURN(options.dry_run, TakeBool("dry_run", &arguments));
+  options.table = Take("of_table", &arguments).value_or("");
+  const std::string name = Take("", &arguments).value_or("");
+  VARVE_RETURN_IF_ERROR(CheckAllTaken(call, arguments));
+  VARVE_ASSIGN_OR_RETURN(const RetractionReport report, RetractNamed(catalog, name, options));
+  return TableOf(report);
+}
+
 absl::StatusOr<ReportTable> RunUndo(const PgQuery__FuncCall& call, const UndoFunction& function,
                                     Arguments arguments, Catalog* catalog) {
   UndoRequest request = {.what = function.what};
@@ -175,6 +188,7 @@ std::vector<ResultColumn> ColumnsOfLakeFunction(const PgQuery__FuncCall& call) {
   const std::string_view name = FunctionOf(call);
   const ReportTable table = EqualsIgnoreCase(name, kHealing)      ? TableOf(HealingReport())
                             : EqualsIgnoreCase(name, kRelocation) ? TableOf(Relocation())
+                            : EqualsIgnoreCase(name, kRetraction) ? TableOf(RetractionReport())
                                                                   : TableOf(UndoReport());
   std::vector<ResultColumn> columns;
   for (const std::string& column : table.columns) {
@@ -188,6 +202,9 @@ absl::StatusOr<ReportTable> RunLakeFunction(const PgQuery__FuncCall& call,
   VARVE_ASSIGN_OR_RETURN(Arguments arguments, ArgumentsOf(call, parameters));
   if (const UndoFunction* const undo = FindUndoFunction(FunctionOf(call))) {
     return RunUndo(call, *undo, std::move(arguments), catalog);
+  }
+  if (EqualsIgnoreCase(FunctionOf(call), kRetraction)) {
+    return RunRetract(call, std::move(arguments), catalog);
   }
   return EqualsIgnoreCase(FunctionOf(call), kRelocation)
              ? RunRelocate(call, std::move(arguments), catalog)

@@ -5,6 +5,7 @@
 //   SELECT * FROM varve.restore('sales.orders', to_snapshot => 118)
 //   SELECT * FROM varve.restore_schema('sales', to_time => '2026-11-30 08:00:00+00')
 //   SELECT * FROM varve.restore_all(to_snapshot => 118, dry_run => true)
+//   SELECT * FROM varve.retract(120, rows_only => true, of_table => 'sales.orders')
 //   SELECT * FROM varve.relocate('s3://bucket/lake/')
 //
 // They are called as the only thing that a query does, outside of a transaction block: each makes a

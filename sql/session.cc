@@ -48,11 +48,6 @@ bool MayBeGeneral(std::string_view text) {
                      [&](std::string_view word) { return first.IsWord(word); });
 }
 
-std::shared_ptr<const SyntaxTree> EmptyTree() {
-  static const std::shared_ptr<const SyntaxTree> empty = *SyntaxTree::Parse("");
-  return empty;
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Session>> Session::Open(std::shared_ptr<Database> database,
@@ -110,7 +105,7 @@ absl::StatusOr<StatementRef> SessionImplementation::ParseGeneral(std::string_vie
   auto statement = std::make_shared<ParsedStatement>(std::string(text));
   absl::Status status;
   {
-    const std::unique_ptr<StatementScope> scope = MakeScope(nullptr, EmptyTree(), Row());
+    const std::unique_ptr<StatementScope> scope = MakeScope(nullptr, SyntaxTree::Empty(), Row());
     const absl::StatusOr<std::unique_ptr<GeneralQuery>> query =
         engine->PrepareText(text, *scope->names);
     status = query.status();
@@ -171,7 +166,7 @@ SessionImplementation::Running SessionImplementation::RunGeneral(const Statement
   if (state_.is_failed) return TransactionIsAborted();
   if (state_.transaction == nullptr) state_.Begin(state_.DefaultTransaction());
   VARVE_RETURN_IF_ERROR(state_.transaction->BeginStatement());
-  std::unique_ptr<StatementScope> scope = MakeScope(statement, EmptyTree(), Row());
+  std::unique_ptr<StatementScope> scope = MakeScope(statement, SyntaxTree::Empty(), Row());
   VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<GeneralQuery> query,
                          engine->PrepareText(statement->text(), *scope->names));

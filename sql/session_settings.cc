@@ -111,11 +111,10 @@ absl::StatusOr<std::unique_ptr<RunningStatement>> SessionState::RunShow(
   } else if (name == "transaction_read_only") {
     rows.push_back({transaction->options().read_only ? "on" : "off"});
   } else if (name == "varve.csn") {
-    VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const SyntaxTree> no_text, SyntaxTree::Parse(""));
     const PgQuery__RangeVar anywhere = PG_QUERY__RANGE_VAR__INIT;
     VARVE_ASSIGN_OR_RETURN(
         const LakeTransactionRef lake,
-        SessionNames(&names, transaction.get(), no_text.get()).FindLake(anywhere));
+        SessionNames(&names, transaction.get(), SyntaxTree::Empty().get()).FindLake(anywhere));
     rows.push_back({StrCat(lake->rows.base().csn())});
   } else {
     const std::optional<std::string> value = settings.Get(name);

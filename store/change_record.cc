@@ -105,22 +105,20 @@ std::string* ChangeRecorder::Open(RelationId relation) {
   return &chunks.back();
 }
 
-void ChangeRecorder::Record(const VersionGroup& group, const GroupVersion& version,
-                            bool with_before) {
+void ChangeRecorder::Record(const VersionGroup& group, const GroupVersion& version) {
   const RelationId relation = group.relation()->id;
   const std::string handle = group.HandleOf(version);
   const PreImage before = {
       .csn = version.csn,
       .end = version.stored_end,
       .payload = version.stored_payload.has_value() ? *version.stored_payload : version.payload};
-  with_before = with_before && version.stored;
   if (version.erased) {
-    RecordErase(relation, handle, version.begin, with_before ? &before : nullptr);
+    RecordErase(relation, handle, version.begin, version.stored ? &before : nullptr);
     return;
   }
   RecordImage(version.stored ? ChangeKind::kUpdate : ChangeKind::kInsert, relation, handle,
               {.begin = version.begin, .end = version.end}, version.payload,
-              with_before ? &before : nullptr);
+              version.stored ? &before : nullptr);
 }
 
 void ChangeRecorder::RecordImage(ChangeKind kind, RelationId relation, std::string_view handle,

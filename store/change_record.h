@@ -17,9 +17,9 @@
 //
 //   csn varint of the commit that wrote it | end + 1 varint | payload length + 1 varint | payload
 //
-// A payload length of 0 there says that the payload is the image's. The pre-image may be left out
-// where memory has the version (tiers/): it is what a MemRowSet that begins with this change begins
-// with.
+// A payload length of 0 there says that the payload is the image's. A MemRowSet that has not got
+// the version begins with the pre-image (tiers/), and a retraction puts it back (lake/retract/).
+// Older programs left it out where memory had the version.
 //
 // Each commit's entries begin with its own, under relation number 0, even if it changed no row: so
 // it can be told of any csn which snapshot was the last then. A bulk load writes that entry alone.
@@ -71,8 +71,8 @@ struct ChangeRecord {
 // Collects the records of one commit.
 class ChangeRecorder {
  public:
-  // `with_before`: with its pre-image, if the store has the version.
-  void Record(const VersionGroup& group, const GroupVersion& version, bool with_before);
+  // With its pre-image, if the store has the version.
+  void Record(const VersionGroup& group, const GroupVersion& version);
   // A version is there now, or is another one than it was; `handle` with its ordinal. `before`
   // null: without a pre-image.
   void RecordImage(ChangeKind kind, RelationId relation, std::string_view handle,

@@ -28,16 +28,6 @@ const RelationMemory* MemorySet::Find(RelationId relation) const {
   return it == relations.end() ? nullptr : it->second.get();
 }
 
-bool MemorySet::Holds(RelationId relation, std::string_view handle, SnapshotId begin) const {
-  const RelationMemory* const memory = Find(relation);
-  if (memory == nullptr) {
-    return false;
-  }
-  std::string key;
-  AppendVersionKey(handle, begin, &key);
-  return memory->rows->CheckRowPresent(RowKeyProbe(key)) != RowPresence::kAbsent;
-}
-
 uint64_t MemorySet::bytes() const {
   uint64_t bytes = 0;
   for (const auto& [relation, memory] : relations) {

@@ -50,8 +50,6 @@ struct MemorySet {
 
   // Of this set alone. nullptr: nothing of the relation was changed.
   const RelationMemory* Find(RelationId relation) const;
-  // Whether this set alone has an image of the version.
-  bool Holds(RelationId relation, std::string_view handle, SnapshotId begin) const;
   uint64_t bytes() const;  // of this set alone
 };
 

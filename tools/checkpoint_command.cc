@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "objects/object_store.h"
 #include "relations/relation_directory.h"
+#include "replication/columnar_objects.h"
 #include "tools/commands.h"
 #include "tools/findings.h"
 #include "tools/flags.h"
@@ -45,6 +46,7 @@ absl::StatusOr<ExitCode> Create(const std::string& directory) {
     return UsageError(StrCat("a checkpoint is a directory; 'varve checkpoint restore DIR --to=",
                              directory, "' puts one into a store"));
   }
+  VARVE_RETURN_IF_ERROR(CheckIsNoUrl(directory));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogAtSlot(/*whole=*/true));
   Progress progress;
   VARVE_ASSIGN_OR_RETURN(
@@ -52,9 +54,13 @@ absl::StatusOr<ExitCode> Create(const std::string& directory) {
       CreateCheckpoint(*catalog, directory, OptionsShowing("copying", &progress)));
   progress.Clear();
   PrintConclusion(StrCat("made a checkpoint of ", *CatalogPath(), " at ", directory), summary);
-  for (const std::string& damage : summary.damaged_files) {
-    std::fputs(StrCat("the catalog is damaged, and so is the checkpoint: ", damage,
-                      "; no row is lost, 'varve repair' and a restore make it anew\n")
+  VARVE_RETURN_IF_ERROR(PrintOtherSchemas(*catalog, *CatalogPath()));
+  for (const auto& [file, damage] : summary.damaged_files) {
+    if (ColumnarObjects::ObjectOf(StrCat(catalog->path(), "/", file)).has_value()) {
+      continue;  // it lies in the store, and a restore makes it anew
+    }
+    std::fputs(StrCat("the catalog is damaged, and so is the checkpoint: ", file, " is damaged: ",
+                      damage, "; no row is lost, 'varve repair' and a restore make it anew\n")
                    .c_str(),
                stderr);
   }

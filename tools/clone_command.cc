@@ -38,6 +38,7 @@ absl::StatusOr<ExitCode> RunClone(const std::vector<std::string>& arguments) {
                "made a clone of %s at %s: %s rows, up to snapshot %llu; new files go to %s\n",
                CatalogPath()->c_str(), path.c_str(), WithThousands(summary->rows).c_str(),
                static_cast<unsigned long long>(summary->last_snapshot), options.data_path.c_str());
+  VARVE_RETURN_IF_ERROR(PrintOtherSchemas(*catalog, *CatalogPath()));
   return kExitOk;
 }
 

@@ -12,6 +12,7 @@
 #include <atomic>
 #include <cerrno>
 #include <cstdlib>
+#include <span>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -19,6 +20,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "replication/columnar_objects.h"
 #include "server/replies.h"
 #include "sql/values/sql_error.h"
 #include "tools/command_line.h"
@@ -32,7 +34,19 @@ constexpr int kMostProcesses = 16;
 constexpr size_t kPieceSize = size_t{64} << 10;
 // How often it is asked whether the command is to end while it says nothing.
 constexpr int kPatienceMilliseconds = 100;
-constexpr const char* kKeptVariables[] = {"LD_LIBRARY_PATH", "VARVE_DUCKDB_LIBRARY"};
+// How the variables begin that say where libraries are, and how a store is reached.
+constexpr std::string_view kLibraryVariables[] = {"LD_LIBRARY_PATH=", "VARVE_DUCKDB_LIBRARY="};
+constexpr std::string_view kStoreVariables[] = {
+    "AWS_", "HOME=", "http_proxy=", "https_proxy=", "HTTPS_PROXY=", "no_proxy=", "NO_PROXY="};
+
+void KeepVariables(std::span<const std::string_view> beginnings, std::vector<std::string>* kept) {
+  for (char* const* entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view variable = *entry;
+    if (std::ranges::any_of(beginnings, [&](auto begin) { return variable.starts_with(begin); })) {
+      kept->emplace_back(variable);
+    }
+  }
+}
 
 std::atomic<int> running_processes = 0;
 
@@ -85,12 +99,9 @@ class CommandProcess : public sql::RunningStatement {
     std::vector<std::string> line = {"varve", StrCat("--catalog=", command_.catalog)};
     line.insert(line.end(), words.begin(), words.end());
     std::vector<std::string> environment;
-    for (const char* const name : kKeptVariables) {
-      const char* const value =
-          std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing sets it
-      if (value != nullptr) {
-        environment.push_back(StrCat(name, "=", value));
-      }
+    KeepVariables(kLibraryVariables, &environment);
+    if (words.front() == "abandoned" || !ColumnarObjects::FilesOf(command_.catalog).empty()) {
+      KeepVariables(kStoreVariables, &environment);
     }
     const int error = Spawn(PointersTo(&line).data(), PointersTo(&environment).data());
     out_.CloseWriteEnd();

@@ -1,8 +1,8 @@
 // The program as a process that runs one command for a client of `varve serve` (served_command.h).
 //
 // It gets the command line, a catalog to read and two pipes: no other file, no socket, and of the
-// environment only where libraries are. It ends with the statement: when the client cancels, goes
-// away, or may take no longer.
+// environment only where libraries are; the keys of the object store only if it has to read there.
+// It ends with the statement: when the client cancels, goes away, or may take no longer.
 //
 // Thread-safety: any thread; what is returned belongs to one.
 #pragma once

@@ -6,16 +6,17 @@ namespace varve {
 
 const std::vector<Command>& Commands() {
   static const auto& commands = *new std::vector<Command>{
-      InitCommand(),       ImportCommand(),     ExportCommand(),  MigrateCommand(),
-      LogCommand(),        LsCommand(),         FilesCommand(),   ScanCommand(),
-      GetCommand(),        DiffCommand(),       ChangesCommand(), StatsCommand(),
-      MetricsCommand(),    InspectCommand(),    DoctorCommand(),  VerifyCommand(),
-      FlushCommand(),      CompactCommand(),    RepairCommand(),  HealCommand(),
-      RestoreCommand(),    UndropCommand(),     PinCommand(),     UnpinCommand(),
-      PinsCommand(),       GcCommand(),         ExciseCommand(),  ExpireCommand(),
-      AuditCommand(),      CheckpointCommand(), CloneCommand(),   RelocateCommand(),
+      InitCommand(),       ImportCommand(),   ExportCommand(),  MigrateCommand(),
+      LogCommand(),        LsCommand(),       FilesCommand(),   ScanCommand(),
+      GetCommand(),        DiffCommand(),     ChangesCommand(), StatsCommand(),
+      MetricsCommand(),    InspectCommand(),  DoctorCommand(),  VerifyCommand(),
+      FlushCommand(),      CompactCommand(),  RepairCommand(),  HealCommand(),
+      RestoreCommand(),    UndropCommand(),   RetractCommand(), AbandonedCommand(),
+      PinCommand(),        UnpinCommand(),    PinsCommand(),    GcCommand(),
+      ExciseCommand(),     ExpireCommand(),   AuditCommand(),   CheckpointCommand(),
+      CloneCommand(),      RelocateCommand(),
 #ifdef VARVE_HAS_SQL
-      SqlCommand(),        ServeCommand(),      PromoteCommand(), UserCommand(),
+      SqlCommand(),        ServeCommand(),    PromoteCommand(), UserCommand(),
 #endif
       CompletionCommand(), HelpCommand()};
   return commands;

@@ -38,6 +38,8 @@ Command AuditCommand();
 Command CheckpointCommand();
 Command CloneCommand();
 Command RelocateCommand();
+Command RetractCommand();
+Command AbandonedCommand();
 Command SqlCommand();
 Command ServeCommand();
 Command PromoteCommand();

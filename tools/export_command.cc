@@ -12,6 +12,7 @@
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/progress.h"
+#include "tools/store_copy.h"
 
 namespace varve {
 namespace {
@@ -57,6 +58,7 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
                  WithThousands(summary->shared_files).c_str(),
                  std::string(kFileGuardScript).c_str());
   }
+  VARVE_RETURN_IF_ERROR(PrintOtherSchemas(*catalog, *CatalogPath()));
   return kExitOk;
 }
 

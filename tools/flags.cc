@@ -42,14 +42,12 @@ DEFINE_uint64(slot, kNoLimit, "slot of a store's log");
 namespace varve {
 
 absl::StatusOr<std::string> CatalogPath() {
-  if (!FLAGS_catalog.empty()) {
-    return FLAGS_catalog;
-  }
-  const char* path =
-      std::getenv("VARVE_CATALOG");  // NOLINT(concurrency-mt-unsafe): nothing sets it
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets it
+  const char* path = FLAGS_catalog.empty() ? std::getenv("VARVE_CATALOG") : FLAGS_catalog.c_str();
   if (path == nullptr || *path == '\0') {
     return UsageError("no catalog was named; give --catalog=PATH or set VARVE_CATALOG");
   }
+  VARVE_RETURN_IF_ERROR(IsStoreUrl(path) ? absl::OkStatus() : CheckIsNoUrl(path));
   return std::string(path);
 }
 
@@ -170,7 +168,7 @@ absl::Status CheckPlace(std::string_view flag, std::string_view value) {
   const std::vector<std::string_view> kinds = {"csv", "sqlite", "duckdb", "postgres"};
   if (colon != std::string_view::npos &&
       std::find(kinds.begin(), kinds.end(), kind) != kinds.end()) {
-    return absl::OkStatus();
+    return kind == "postgres" ? absl::OkStatus() : CheckIsNoUrl(value.substr(colon + 1));
   }
   return UsageError(StrCat("--", flag, "=", value,
                            ": expected csv:DIR, sqlite:FILE, duckdb:FILE or "

@@ -84,7 +84,8 @@ absl::StatusOr<ExitCode> RunPins(const std::vector<std::string>& /*arguments*/) 
                                         {"holder"},
                                         {"note"}},
                                        &out);
-  for (const auto& [name, pin] : *catalog->LatestState()->pins) {
+  const std::shared_ptr<const PinSet> pins = catalog->LatestState()->pins;
+  for (const auto& [name, pin] : *pins) {
     const std::string_view kind = !pin.expires.has_value() ? "pin"
                                   : IsExpired(pin, now)    ? "expired"
                                                            : "lease";

@@ -30,8 +30,8 @@ Command PromoteCommand() {
       .summary = "make a following server the one that writes",
       .details =
           "Of servers that share a store ('varve serve --store=URL') one writes. This makes it\n"
-          "the one asked, whether the other still runs or not: no acknowledged commit is lost,\n"
-          "and the other finds out with its next one. Clients connect anew to write.",
+          "the one asked, whether the other still runs or not. No commit that the store has is\n"
+          "lost: with --commit=local, end the other one first. Its clients look for the new one.",
       .flags = {kServerFlag},
       .run = RunPromote};
 }

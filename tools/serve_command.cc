@@ -17,6 +17,7 @@
 #include "tools/command_process.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
+#include "tools/store_copy.h"
 #include "web/lake_site.h"
 
 DEFINE_string(listen, "127.0.0.1:5477", "where clients reach the server");
@@ -24,11 +25,13 @@ DEFINE_string(http, "", "where the page, its data and metrics are");
 DEFINE_string(lakes, "", "a folder of lakes");
 DEFINE_string(store, "", "object store whose log the catalog shares");
 DEFINE_bool(follow, false, "another server writes to the store");
+DEFINE_bool(new_log, false, "move a lake that has had a log to an empty store");
 DEFINE_string(take_over_after, "", "silence of the writer after which a follower writes");
 DEFINE_uint64(columnar_cache_mb, varve::LakeServiceOptions().columnar_cache_bytes >> 20,
               "what is kept on this disk of columnar files in the store");
 DEFINE_string(commit, "shared", "when a commit is acknowledged");
 DEFINE_string(commit_lag, "", "how far the store may be behind");
+DEFINE_bool(retract_abandoned, false, "retract commits whose clients have deleted their files");
 DEFINE_uint64(max_connections, varve::ServerOptions().max_connections, "clients at a time");
 DEFINE_uint64(max_message_mb, varve::ServerOptions().max_message >> 20, "longest statement");
 DEFINE_uint64(message_memory_mb, varve::ServerOptions().message_memory >> 20,
@@ -138,6 +141,8 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   }
   options.store = FLAGS_store;
   options.follows = FLAGS_follow;
+  options.retracts_abandoned = FLAGS_retract_abandoned;
+  options.leaves_log = FLAGS_new_log;
   options.address = FLAGS_listen;
   options.run_command = StartCommandProcess;
   options.columnar_cache_bytes = FLAGS_columnar_cache_mb << 20;
@@ -178,6 +183,13 @@ absl::StatusOr<bool> Serve(LakeServiceOptions& lakes, const ServerOptions& serve
       Server::Start(service.get(), server_options);
   VARVE_RETURN_IF_ERROR(AsUsageError(AsRefusal(started.status())));
   Server* const server = started->get();
+  if (lakes.store.empty()) {
+    for (const auto& [name, catalog] : service->OpenCatalogs()) {
+      WarnOfLeavingLog(*catalog);
+    }
+  } else if (service->shared()->is_standby()) {
+    LogInfo(StrCat("following ", lakes.store));
+  }
   const LakeSite site(service.get());
   std::unique_ptr<HttpServer> http;
   if (!FLAGS_http.empty()) {
@@ -226,7 +238,9 @@ absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/)
   while (true) {
     const absl::StatusOr<bool> has_ended = Serve(lakes, server_options, patience, signals);
     if (has_ended.ok() ? *has_ended : !has_served) {
-      return has_ended.ok() ? absl::StatusOr<ExitCode>(kExitOk) : has_ended.status();
+      return has_ended.ok()        ? absl::StatusOr<ExitCode>(kExitOk)
+             : lakes.store.empty() ? has_ended.status()
+                                   : AsRefusal(AsUsageError(has_ended.status()));
     }
     has_served = true;
     // A full disk, say, which somebody makes room on: the lake comes back without being asked to.
@@ -261,6 +275,7 @@ Command ServeCommand() {
             "keep the log of commits in s3://BUCKET/PREFIX or file:DIRECTORY, where other\n"
             "servers follow it; --catalog is this one's copy, and may be lost"},
            {"follow", "", "follow the server that writes to the store"},
+           {"new_log", "", "move a lake that has had a log to this store, which is empty"},
            {"take_over_after", "DURATION",
             "write when a sign of life of it is overdue for so long; default: 'varve promote'"},
            {"columnar_cache_mb", "N",
@@ -270,6 +285,8 @@ Command ServeCommand() {
             "when a commit is acknowledged: once the store has it, or once this disk has it"},
            {"commit_lag", "DURATION",
             "with --commit=local: how far the store may be behind; default: 1m"},
+           {"retract_abandoned", "",
+            "after a takeover or a restart, retract what 'varve abandoned' finds"},
            {"listen", "HOST:PORT", "default: 127.0.0.1:5477"},
            {"http", "HOST:PORT", "also show the lake in a browser there, and its metrics"},
            kSyncFlag,

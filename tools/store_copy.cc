@@ -3,23 +3,46 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <utility>
+#include <vector>
 
 #include "absl/time/clock.h"
+#include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/catalog_state.h"
 #include "objects/object_store.h"
+#include "objects/s3_signature.h"
 #include "replication/columnar_objects.h"
+#include "replication/log_replica.h"
 #include "replication/set_aside.h"
 #include "replication/shared_catalog.h"
 #include "replication/shared_catalog_set.h"
 #include "store/catalog_lock.h"
 #include "store/row_store.h"
+#include "tools/exit_codes.h"
 
 namespace varve {
 namespace {
+
+// One for all ways to spell the URL, and another for each URL.
+absl::StatusOr<std::string> NameOfCopy(const std::string& url) {
+  constexpr size_t kLongestName = 160;  // of a folder, with room for working names
+  constexpr size_t kHashDigits = 12;
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenObjectStore(url));
+  std::string name = store->url();
+  std::replace_if(
+      name.begin(), name.end(),
+      [](char c) {
+        return !absl::ascii_isalnum(static_cast<unsigned char>(c)) && c != '-' && c != '.';
+      },
+      '_');
+  name.erase(0, name.size() - std::min(name.size(), kLongestName));
+  return StrCat(name, "-", Sha256Hex(store->url()).substr(0, kHashDigits));
+}
 
 absl::StatusOr<SharedCatalogOptions> OptionsOfCopy(const std::string& url,
                                                    const StoreCopyOptions& how) {
@@ -27,21 +50,13 @@ absl::StatusOr<SharedCatalogOptions> OptionsOfCopy(const std::string& url,
     const char* const value = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): never set
     return value == nullptr ? "" : value;
   };
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenObjectStore(url));
-  std::string name = store->url();  // one for all ways to spell it
-  std::replace_if(
-      name.begin(), name.end(),
-      [](char c) {
-        return !absl::ascii_isalnum(static_cast<unsigned char>(c)) && c != '-' && c != '.';
-      },
-      '_');
-  constexpr size_t kLongestName = 200;  // of a folder, with room for working names
-  name.erase(0, name.size() - std::min(name.size(), kLongestName));
+  const absl::StatusOr<std::string> name = NameOfCopy(url);
+  VARVE_RETURN_IF_ERROR(AsRefusal(AsUsageError(name.status())));
   const std::string chosen = folder("XDG_CACHE_HOME");
   SharedCatalogOptions options{
       .store = url,
       .directory =
-          StrCat(chosen.empty() ? StrCat(folder("HOME"), "/.cache") : chosen, "/varve/", name),
+          StrCat(chosen.empty() ? StrCat(folder("HOME"), "/.cache") : chosen, "/varve/", *name),
       .catalog = {.memory = MemoryMode::kOnDemand},
       .writes = how.writes,
       .begins_log = false,
@@ -86,11 +101,15 @@ absl::Status CheckNobodyServes(const std::string& url) {
                                : absl::OkStatus();
 }
 
-// Who only reads lets go of the copy at once. So who keeps it is the writer, and it is up to date.
+// Returns where the copy is. One that a command keeps for writing may be behind the store, in other
+// schemas or after a takeover: beside it readers have a second one, which they let go of at once.
 template <typename Open>
-absl::Status BringUpToDate(const SharedCatalogOptions& options, const Open& open) {
-  const bool is_kept = absl::IsUnavailable(CatalogLock::Acquire(options.directory).status());
-  return is_kept ? absl::OkStatus() : OpenOrCopyAnew(options, open).status();
+absl::StatusOr<std::string> BringUpToDate(SharedCatalogOptions options, const Open& open) {
+  if (absl::IsUnavailable(CatalogLock::Acquire(options.directory).status())) {
+    options.directory += "-beside";
+  }
+  VARVE_RETURN_IF_ERROR(OpenOrCopyAnew(options, open).status());
+  return options.directory;
 }
 
 absl::StatusOr<std::unique_ptr<Catalog>> OpenToRead(const std::string& path) {
@@ -99,11 +118,51 @@ absl::StatusOr<std::unique_ptr<Catalog>> OpenToRead(const std::string& path) {
 
 }  // namespace
 
+absl::Status CheckIsNoUrl(std::string_view path) {
+  const size_t colon = path.find(":/");
+  return colon != std::string_view::npos && colon + 1 == path.find('/')
+             ? UsageError(StrCat("'", path,
+                                 "' is no path of this machine; a catalog can also be at "
+                                 "s3://BUCKET/PREFIX or file:DIRECTORY"))
+             : absl::OkStatus();
+}
+
+void WarnOfLeavingLog(const Catalog& catalog) {
+  if (const std::string url = LogFollowedBy(catalog.LatestState()->store).value_or("");
+      !url.empty()) {
+    LogWarning(
+        StrCat(catalog.path(), " is a copy of the lake at ", url,
+               ": what is committed here does not get there, and it cannot follow any more"));
+  }
+}
+
+absl::Status PrintOtherSchemas(const Catalog& catalog, const std::string& place) {
+  std::vector<std::string> others;
+  if (IsStoreUrl(place)) {
+    VARVE_ASSIGN_OR_RETURN(others, SharedCatalogSet::UrlsOfOthers(catalog, place));
+  } else {
+    for (const LakeSchema& schema : SchemasIn(place)) {
+      others.push_back(schema.PathIn(place));
+    }
+  }
+  for (const std::string& other : others) {
+    std::fputs(
+        StrCat("another schema is a lake of its own, and not included: --catalog=", other, "\n")
+            .c_str(),
+        stderr);
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::unique_ptr<Catalog>> OpenCatalogDirectory(const std::string& path,
                                                               CatalogOptions options) {
   options.memory = MemoryMode::kOnDemand;
   options.columnar_file_system = ColumnarObjects::Of(path);
-  return Catalog::Open(path, options);
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<Catalog> catalog, Catalog::Open(path, options));
+  if (!options.read_only) {
+    WarnOfLeavingLog(*catalog);
+  }
+  return catalog;
 }
 
 absl::StatusOr<std::shared_ptr<Catalog>> OpenStoreCopy(const std::string& url,
@@ -114,8 +173,8 @@ absl::StatusOr<std::shared_ptr<Catalog>> OpenStoreCopy(const std::string& url,
     VARVE_RETURN_IF_ERROR(CheckNobodyServes(url));
     return OpenOrCopyAnew(how, SharedCatalog::OpenOnce);
   }
-  VARVE_RETURN_IF_ERROR(BringUpToDate(how, SharedCatalog::OpenOnce));
-  return OpenToRead(how.directory);
+  VARVE_ASSIGN_OR_RETURN(const std::string directory, BringUpToDate(how, SharedCatalog::OpenOnce));
+  return OpenToRead(directory);
 }
 
 absl::StatusOr<std::shared_ptr<CatalogSet>> OpenStoreCopies(const std::string& url, bool writes) {
@@ -128,8 +187,8 @@ absl::StatusOr<std::shared_ptr<CatalogSet>> OpenStoreCopies(const std::string& u
     VARVE_RETURN_IF_ERROR(set->of_public().CheckIsWriter());
     return set;
   }
-  VARVE_RETURN_IF_ERROR(BringUpToDate(how, SharedCatalogSet::Open));
-  return OpenCatalogSet(how.directory, OpenToRead);
+  VARVE_ASSIGN_OR_RETURN(const std::string directory, BringUpToDate(how, SharedCatalogSet::Open));
+  return OpenCatalogSet(directory, OpenToRead);
 }
 
 absl::StatusOr<std::shared_ptr<Catalog>> OpenStoreCopyAt(const std::string& url, uint64_t slot,
@@ -142,6 +201,7 @@ absl::StatusOr<std::shared_ptr<Catalog>> OpenStoreCopyAt(const std::string& url,
 absl::Status MakeCatalogAt(const std::string& place,
                            const std::function<absl::Status(const std::string& directory)>& make) {
   if (!IsStoreUrl(place)) {
+    VARVE_RETURN_IF_ERROR(CheckIsNoUrl(place));
     return make(place);
   }
   VARVE_ASSIGN_OR_RETURN(SharedCatalogOptions how, OptionsOfCopy(place, {.writes = true}));
@@ -154,6 +214,7 @@ absl::Status MakeCatalogAt(const std::string& place,
   std::filesystem::remove_all(how.directory, ignored);  // of one that was there before
   VARVE_RETURN_IF_ERROR(make(how.directory));
   how.begins_log = true;
+  how.leaves_log = true;
   return SharedCatalog::OpenOnce(how).status();
 }
 

@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
@@ -35,6 +36,13 @@ absl::StatusOr<std::shared_ptr<Catalog>> OpenStoreCopyAt(const std::string& url,
 // then gets it. AlreadyExists: there is a lake in the store.
 absl::Status MakeCatalogAt(const std::string& place,
                            const std::function<absl::Status(const std::string& directory)>& make);
+
+// Usage error: it looks like a URL, and would be taken for a directory of that name.
+absl::Status CheckIsNoUrl(std::string_view path);
+// For a catalog that was opened for writing without the store whose log it has followed.
+void WarnOfLeavingLog(const Catalog& catalog);
+// Tells who has copied the lake at `place` that those of other schemas are not in the copy.
+absl::Status PrintOtherSchemas(const Catalog& catalog, const std::string& place);
 
 // Opens a directory as commands do, be it such a copy, a server's, or no copy at all.
 absl::StatusOr<std::unique_ptr<Catalog>> OpenCatalogDirectory(const std::string& path,

@@ -143,8 +143,10 @@ absl::StatusOr<ExitCode> RunUser(const std::vector<std::string>& arguments) {
   }
   const absl::Status status = Change(action, arguments[1]);
   if (absl::IsUnavailable(status)) {
-    return absl::UnavailableError(StrCat(
-        MessageOf(status), "; if that is a server, say it there in SQL: CREATE USER, GRANT"));
+    const std::string_view why = MessageOf(status);
+    return absl::UnavailableError(
+        StrCat(why.substr(0, why.find("; ask it")),
+               "; if that is a server, say it there in SQL: CREATE USER, GRANT"));
   }
   VARVE_RETURN_IF_ERROR(AsUsageError(status));
   return kExitOk;

@@ -18,6 +18,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -47,7 +48,7 @@ struct CheckpointSummary {
   // Of a new checkpoint: what is damaged in the catalog, and so in it. DataLoss for its rows …
   absl::Status damaged_rows;
   // … and a line for each columnar file, which costs speed alone.
-  std::vector<std::string> damaged_files;
+  std::map<std::string, std::string> damaged_files;  // by "columnar/00000007.vcol"
   // Of a restore: what is wrong with each columnar file that was left out …
   std::vector<std::string> left_out;
   // … and what became of those that the new catalog lacked then. On error the row store answers

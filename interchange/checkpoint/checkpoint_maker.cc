@@ -206,8 +206,7 @@ class CheckpointMaker {
     VARVE_ASSIGN_OR_RETURN(const std::vector<DamagedFile> files,
                            FindDamage(*state, DamageCheck::kAll, nullptr));
     for (const DamagedFile& file : files) {
-      summary->damaged_files.push_back(
-          StrCat(kColumnarDirectory, "/", file.name, " is damaged: ", file.what));
+      summary->damaged_files.emplace(StrCat(kColumnarDirectory, "/", file.name), file.what);
     }
     return absl::OkStatus();
   }

@@ -57,6 +57,19 @@ ReportTable TableOf(const UndoReport& report) {
   return table;
 }
 
+ReportTable TableOf(const RetractionReport& report) {
+  ReportTable table;
+  table.columns = {"relation", "removed", "restored"};
+  for (const auto& [relation, versions] : report.changes) {
+    table.rows.push_back({relation, StrCat(versions.removed), StrCat(versions.restored)});
+  }
+  table.conclusion =
+      report.snapshot.has_value()
+          ? StrCat("retracted snapshot ", report.retracted, ", as snapshot ", *report.snapshot)
+          : StrCat("would retract snapshot ", report.retracted);
+  return table;
+}
+
 ReportTable TableOf(const Relocation& relocation) {
   ReportTable table;
   table.columns = {"data_path_before", "data_path", "whole_paths"};

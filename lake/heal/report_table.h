@@ -9,6 +9,7 @@
 
 #include "lake/heal/heal.h"
 #include "lake/relocation.h"
+#include "lake/retract/retraction.h"
 #include "lake/undo.h"
 
 namespace varve {
@@ -21,6 +22,7 @@ struct ReportTable {
 
 ReportTable TableOf(const HealingReport& report);
 ReportTable TableOf(const UndoReport& report);
+ReportTable TableOf(const RetractionReport& report);
 ReportTable TableOf(const Relocation& relocation);
 
 }  // namespace varve

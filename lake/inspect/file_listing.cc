@@ -100,11 +100,16 @@ absl::StatusOr<std::string> DirectoryIn(std::string base, const ReadView& view, 
 
 }  // namespace
 
-absl::StatusOr<std::string> SchemaDirectory(const ReadView& view, int64_t schema_id) {
+absl::StatusOr<std::string> DataPath(const ReadView& view) {
   std::string data_path;
   VARVE_RETURN_IF_ERROR(ForEachRow(
       view, kMetadata, {"value", "scope"}, {.key_prefix = {Datum::Bytes("data_path")}},
       [&](const RowReader& row) { data_path = row.IsNull(1) ? row.Text(0) : data_path; }));
+  return data_path;
+}
+
+absl::StatusOr<std::string> SchemaDirectory(const ReadView& view, int64_t schema_id) {
+  VARVE_ASSIGN_OR_RETURN(std::string data_path, DataPath(view));
   return DirectoryIn(std::move(data_path), view, kSchema, schema_id);
 }
 

@@ -90,6 +90,8 @@ struct FileListing {
   std::string partition;  // "region=eu, year(ts)=2023"; empty: not partitioned
 };
 
+// Where the files of the lake lie; empty: it does not say.
+absl::StatusOr<std::string> DataPath(const ReadView& view);
 // Where the files of a schema or table lie, data path included.
 absl::StatusOr<std::string> SchemaDirectory(const ReadView& view, int64_t schema_id);
 absl::StatusOr<std::string> TableDirectory(const ReadView& view, const TableName& table);

@@ -201,7 +201,7 @@ class ColumnarCheck {
         status = fill(behind);
       }
       // Damage was reported where statistics were checked.
-      if (!status.ok() && !absl::IsDataLoss(status)) {
+      if (!status.ok() && !IsFaultOfFile(status)) {
         return status;
       }
     }

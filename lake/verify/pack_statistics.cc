@@ -188,10 +188,11 @@ class PackStatisticsCheck {
 absl::Status CheckPackStatistics(VerifyRun* run, const RelationRef& relation,
                                  const ColumnarPart& part) {
   const absl::Status status = PackStatisticsCheck(run, relation, part).Run();
-  if (!absl::IsDataLoss(status)) {
+  if (!IsFaultOfFile(status)) {
     return status;
   }
-  run->Report(Rule::kColumnarDamaged, relation->name, ColumnarFileName(part.file->number()),
+  run->Report(absl::IsNotFound(status) ? Rule::kColumnarFileMissing : Rule::kColumnarDamaged,
+              relation->name, ColumnarFileName(part.file->number()),
               std::string(MessageOf(status)));
   return absl::OkStatus();
 }

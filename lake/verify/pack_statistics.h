@@ -15,4 +15,10 @@ namespace varve {
 absl::Status CheckPackStatistics(VerifyRun* run, const RelationRef& relation,
                                  const ColumnarPart& part);
 
+// Whether that is reported for an error of reading: the file is damaged, or lay in an object store
+// and has gone since it was opened.
+inline bool IsFaultOfFile(const absl::Status& status) {
+  return absl::IsDataLoss(status) || absl::IsNotFound(status);
+}
+
 }  // namespace varve

@@ -13,6 +13,7 @@
 #include "catalog/retained.h"
 #include "catalog/scan_path.h"
 #include "catalog/upkeep/reclaimable.h"
+#include "lake/verify/pack_statistics.h"
 #include "relations/handle.h"
 #include "store/row_store.h"
 #include "tiers/columnar_format.h"
@@ -246,7 +247,7 @@ absl::Status CompareTiers(VerifyRun* run, const RelationRef& relation) {
   if (status.ok() && state.memory != nullptr) {
     status = comparison.CompareScans();
   }
-  return absl::IsDataLoss(status) ? absl::OkStatus() : status;
+  return IsFaultOfFile(status) ? absl::OkStatus() : status;
 }
 
 }  // namespace varve

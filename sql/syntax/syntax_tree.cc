@@ -177,6 +177,11 @@ absl::StatusOr<std::shared_ptr<const SyntaxTree>> SyntaxTree::Parse(std::string_
   return tree;
 }
 
+const std::shared_ptr<const SyntaxTree>& SyntaxTree::Empty() {
+  static const std::shared_ptr<const SyntaxTree> empty = *Parse("");
+  return empty;
+}
+
 SyntaxTree::~SyntaxTree() {
   if (root_ != nullptr) pg_query__parse_result__free_unpacked(root_, nullptr);
 }

@@ -43,6 +43,8 @@ class SyntaxTree {
  public:
   // Errors: 42601 with the position and the word it stands at.
   static absl::StatusOr<std::shared_ptr<const SyntaxTree>> Parse(std::string_view text);
+  // Of no text.
+  static const std::shared_ptr<const SyntaxTree>& Empty();
   ~SyntaxTree();
   SyntaxTree(const SyntaxTree&) = delete;
   SyntaxTree& operator=(const SyntaxTree&) = delete;

@@ -16,16 +16,8 @@
 namespace varve {
 namespace {
 
-// Without MemRowSets, unless a test waits for them: whether a record has a pre-image depends on
-// them.
 class ChangeLog : public CatalogFixture {
  protected:
-  void SetUp() override {
-    CatalogFixture::SetUp();
-    ReopenWithoutMemory();
-  }
-  void ReopenWithoutMemory() { Reopen({.memory = MemoryMode::kOnDemand}); }
-
   struct Entry {
     Csn csn = 0;
     RelationId relation = 0;
@@ -135,34 +127,15 @@ TEST_F(ChangeLog, HoldsTheWholeVersionAfterTheCommitAndBeforeIt) {
             (std::vector<std::string>{"update table_id=4 @ [0, …) 100a, csn 5 wrote [0, …) 1009"}));
 }
 
-TEST_F(ChangeLog, WhatMemoryHoldsNeedsNoPreImage) {
+TEST_F(ChangeLog, WhatMemoryHoldsHasItsPreImageToo) {
   ASSERT_TRUE(catalog_->WaitForMemory().ok());
   MustApply("put table_stats 4 | 9");
   MustApply("put table_stats 4 | 10");
-  EXPECT_EQ(LastCommit(), (std::vector<std::string>{"update table_id=4 @ [0, …) 100a"}));
-  MustApply("erase table_stats 4 @ 0");
-  EXPECT_EQ(LastCommit(), (std::vector<std::string>{"erase table_id=4 @ 0"}));
-  // A ghost is held, too; what follows it is no change of a stored version.
-  MustApply("put table_stats 4 | 11");
-  EXPECT_EQ(LastCommit(), (std::vector<std::string>{"insert table_id=4 @ [0, …) 100b"}));
-}
-
-TEST_F(ChangeLog, AVersionOlderThanMemoryBringsItsPreImageOnce) {
-  ASSERT_TRUE(catalog_->WaitForMemory().ok());
-  MustApply("snapshot 1\n end schema 0 @ 1");
-  ASSERT_EQ(LastCommit().size(), 2U);
-  EXPECT_THAT(LastCommit()[1], ::testing::HasSubstr(", csn 1 wrote [0, …) the same"));
-  MustApply("erase schema 0 @ 0");
-  EXPECT_EQ(LastCommit(), (std::vector<std::string>{"erase schema_id=0 @ 0"}));
-}
-
-TEST_F(ChangeLog, BeforeMemoryIsThereEveryChangeBringsItsPreImage) {
-  MustApply("put table_stats 4 | 9");
-  MustApply("put table_stats 4 | 10");
-  ReopenWithoutMemory();
-  MustApply("put table_stats 4 | 11");
   EXPECT_EQ(LastCommit(),
-            (std::vector<std::string>{"update table_id=4 @ [0, …) 100b, csn 3 wrote [0, …) 100a"}));
+            (std::vector<std::string>{"update table_id=4 @ [0, …) 100a, csn 2 wrote [0, …) 1009"}));
+  MustApply("erase table_stats 4 @ 0");
+  EXPECT_EQ(LastCommit(),
+            (std::vector<std::string>{"erase table_id=4 @ 0, csn 3 wrote [0, …) 100a"}));
 }
 
 TEST_F(ChangeLog, AVersionRewrittenByOneCommitIsErasedAndInserted) {
@@ -246,7 +219,7 @@ std::string EntryOfAllKinds() {
     if (begin % 2 == 1) {
       version.stored_payload = std::string(begin, 'q');
     }
-    recorder.Record(group, version, /*with_before=*/begin != 3);
+    recorder.Record(group, version);
   }
   const PreImage before = {.csn = 7, .end = 20, .payload = "gone"};
   recorder.RecordErase(table->id, "handle", 12, &before);
@@ -268,9 +241,9 @@ TEST(ChangeRecord, GoesThereAndBack) {
   EXPECT_EQ((*records)[1].end, 301U);
   EXPECT_EQ((*records)[2].end, kNoEnd);
   EXPECT_EQ((*records)[19].payload, std::string(19, 'p'));
-  // Only stored versions have pre-images, and those for which none is wanted have none.
+  // Only stored versions have pre-images.
   for (SnapshotId begin = 0; begin < 20; ++begin) {
-    EXPECT_EQ((*records)[begin].before.has_value(), begin % 3 == 0 && begin != 3) << begin;
+    EXPECT_EQ((*records)[begin].before.has_value(), begin % 3 == 0) << begin;
   }
   const ChangeRecord& same = (*records)[12];
   EXPECT_EQ(same.kind, ChangeKind::kUpdate);

@@ -3,7 +3,7 @@
 //
 // A child commits the sets of one random history, one after the other, and gets SIGKILL at a random
 // moment; the next one goes on where it stopped. In some children memory is there from the
-// beginning, in others late or never, so that the log has pre-images and has not got them.
+// beginning, in others late or never.
 //
 // VARVE_CRASH_ROUNDS=N: so many kills.
 

@@ -421,8 +421,7 @@ TEST_F(MemoryTier, ReadersBesideAWriterSeeTheCsnOfTheirView) {
 
 // --- Sets behind each other ----------------------------------------------------------------------
 
-// Memory beside a catalog that has none: there every change brings its pre-image along, as it does
-// after a freeze.
+// Memory beside a catalog that has none.
 class FrozenSets : public MemoryTier {
  protected:
   void SetUp() override {
@@ -560,7 +559,7 @@ TEST_F(MemoryBesideWriter, FollowsWithEveryRefresh) {
   for (int i = 0; i < 40; ++i) {
     ASSERT_TRUE(catalog_->Apply(random.Next()).ok());
     if (i == 20) {
-      ASSERT_NO_FATAL_FAILURE(WaitForMemory());  // no pre-images of what it holds from here on
+      ASSERT_NO_FATAL_FAILURE(WaitForMemory());
     }
     if (questions.OneIn(10)) {
       ASSERT_TRUE(catalog_->store().Flush().ok());

@@ -7,7 +7,6 @@ all is there at the one that takes over, and at the first when it is back. At la
 Usage: ceph_test.py <varve> <objects_test>
 Exits with 77, and says why, where Ceph's programs are not installed.
 """
-import os
 import pathlib
 import shutil
 import subprocess
@@ -128,6 +127,20 @@ def kill_the_writer(varve, folder, endpoint):
             server.kill()
 
 
+def read_columns_for_a_client(varve, folder, endpoint):
+    """The commands that a server runs reach the columnar files that it leaves in the store."""
+    subprocess.run([varve, "flush", "--catalog=s3://bucket/lake"], check=True, env=dict(servers.environment(endpoint), XDG_CACHE_HOME=folder))
+    server = servers.Server(varve, folder, servers.ThisMachine(), "d", servers.free_ports(1)[0], endpoint)
+    try:
+        assert list((folder / "d/columnar").glob("*.object")), "no columnar file was left in the store"
+        for words in (["verify", f"--server=127.0.0.1:{server.port}"], ["checkpoint", "create", folder / "backup", f"--catalog={folder / 'd'}"]):
+            said = subprocess.run([varve, *words], check=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                                  env=servers.environment(endpoint)).stdout
+            assert ".vcol" not in said, said
+    finally:
+        server.kill()
+
+
 def refuse_versions(varve, folder, ceph):
     """Buckets with versions of Ceph 16 ignore If-None-Match; this one gets them when its log is there already."""
     ceph.put("bucket?versioning=", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
@@ -145,7 +158,7 @@ def main():
     varve, objects_test = sys.argv[1:]
     missing = [program for program in PROGRAMS if shutil.which(program) is None]
     if missing:
-        print(f"skipped: {', '.join(missing)} not installed (Debian: ceph-mon ceph-osd radosgw ceph-common)")
+        print(f"skipped: {', '.join(missing)} not installed (scripts/install_packages.sh scripts/ceph_packages.txt)")
         sys.exit(SKIPPED)
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
@@ -153,9 +166,9 @@ def main():
         try:
             ceph.start()
             subprocess.run([objects_test, "--gtest_filter=*Service*"], check=True,
-                           env=dict(os.environ, VARVE_TEST_STORE="s3://bucket/objects", AWS_ENDPOINT_URL=ceph.endpoint,
-                                    AWS_ACCESS_KEY_ID="key", AWS_SECRET_ACCESS_KEY="secret", AWS_REGION="us-east-1"))
+                           env=dict(servers.environment(ceph.endpoint), VARVE_TEST_STORE="s3://bucket/<o&b> 'j\"=%ü"))
             kill_the_writer(varve, folder, ceph.endpoint)
+            read_columns_for_a_client(varve, folder, ceph.endpoint)
             refuse_versions(varve, folder, ceph)
         finally:
             ceph.end()

@@ -47,7 +47,7 @@ Fiber::Fiber(std::function<void()> work) : work_(std::move(work)), stack_(new ch
   getcontext(&own_);
   own_.uc_stack.ss_sp = stack_.get();
   own_.uc_stack.ss_size = kStackBytes;
-  own_.uc_link = nullptr;
+  own_.uc_link = &caller_;  // Begin returns, or ThreadSanitizer would keep its frame for ever
   const auto self = reinterpret_cast<uintptr_t>(this);
   makecontext(&own_, reinterpret_cast<void (*)()>(&Fiber::Begin), 2,
               static_cast<unsigned int>(self >> 32), static_cast<unsigned int>(self));
@@ -60,7 +60,6 @@ void Fiber::Begin(unsigned int high, unsigned int low) {
   self->work_();
   self->is_done_ = true;
   BeforeSwitch(nullptr, StackOfCaller());  // for good
-  swapcontext(&self->own_, &self->caller_);
 }
 
 void Fiber::Resume() {

@@ -19,6 +19,10 @@ def free_ports(count):
     return ports
 
 
+def environment(endpoint):
+    return dict(os.environ, AWS_ENDPOINT_URL=endpoint, AWS_ACCESS_KEY_ID="key", AWS_SECRET_ACCESS_KEY="secret", AWS_REGION="us-east-1")
+
+
 class ThisMachine:
     """Where programs run; others wrap the command."""
 
@@ -31,13 +35,11 @@ class ThisMachine:
 class Server:
     def __init__(self, varve, folder, host, name, port, endpoint, *options):
         self.varve, self.host, self.name, self.port, self.log = varve, host, name, port, folder / f"{name}.log"
-        environment = dict(os.environ, AWS_ENDPOINT_URL=endpoint, AWS_ACCESS_KEY_ID="key", AWS_SECRET_ACCESS_KEY="secret",
-                           AWS_REGION="us-east-1")
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(
                 host.command([varve, "serve", f"--catalog={folder / name}", "--store=s3://bucket/lake",
                               f"--listen={host.listens_at}:{port}", "--trust-this-machine", "--take-over-after=2s", "--drain=1s", *options]),
-                stdout=subprocess.PIPE, stderr=log, env=environment, text=True)
+                stdout=subprocess.PIPE, stderr=log, env=environment(endpoint), text=True)
         if not self.process.stdout.readline().startswith("ready:"):
             raise AssertionError(f"server {name} did not start: {self.log.read_text()}")
 

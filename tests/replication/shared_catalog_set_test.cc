@@ -150,7 +150,9 @@ TEST_F(SharedSchemas, AreLeftOutWherePublicAloneWasRestored) {
   ASSERT_TRUE(RestoreCheckpoint(dir_ / "backup", dir_ / "b").ok());
   writer.reset();
   std::filesystem::remove_all(dir_ / "store");
-  writer = Serve("b", true);
+  SharedCatalogOptions options = OptionsOf("b", true);
+  options.leaves_log = true;
+  writer = SharedCatalogSet::Open(options).value();
   EXPECT_THAT(Schemas(writer), IsEmpty());
   EXPECT_TRUE(writer->Create(sales_).ok());
 }

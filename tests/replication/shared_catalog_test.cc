@@ -315,6 +315,48 @@ TEST_F(CommitsAhead, WaitWhenTheStoreIsTooFarBehind) {
 }
 
 // The thread of the writer makes bases, and removes what they make superfluous.
+TEST_F(SharedCatalogs, TheWriterIsNotSilentWhileTheStoreHangs) {
+  Start("a", true).reset();
+  SharedCatalogOptions options = OptionsOf("b", false);
+  options.poll = absl::Milliseconds(5);
+  std::atomic<int> looks = 0;
+  const Process follower = Start(options);
+  const absl::Time begin = SteadyNow();
+  lines_["b"].Set([&](const StoreRequest& request) {
+    if (request.name.starts_with("log/") && ++looks == 1) {
+      absl::SleepFor(follower->status().writer_silent_for + absl::Milliseconds(100));
+    }
+    return StoreLine::Passes(request);
+  });
+  WaitUntil([&] { return looks > 3; });
+  const absl::Duration silence = follower->status().writer_silent_for;
+  EXPECT_LT(silence, SteadyNow() - begin);
+}
+
+TEST_F(SharedCatalogs, ALakeMovesToAnotherStoreOnlyWhenToldTo) {
+  Start("a", true).reset();
+  SharedCatalogOptions options = OptionsOf("a", true);
+  options.store += "-mistyped";
+  EXPECT_THAT(SharedCatalog::Open(options).status().ToString(), HasSubstr("--new-log"));
+  EXPECT_TRUE(Start("a", true)->is_writer());
+  options.leaves_log = true;
+  EXPECT_TRUE(Start(options)->is_writer());
+}
+
+TEST_F(SharedCatalogs, AWriterThatIsAskedKnowsOfItsSuccessorThoughAnotherLookIsUnderWay) {
+  std::atomic<bool> looks = false;
+  const Process first = Start("a", true);
+  ASSERT_TRUE(Start("b", false)->Promote().ok());
+  lines_["a"].Set([&](const StoreRequest& request) {
+    absl::SleepFor(absl::Milliseconds(looks.exchange(true) ? 0 : 100));
+    return StoreLine::Passes(request);
+  });
+  const std::jthread other([&] { MustCatchUp(first); });
+  WaitUntil([&] { return looks.load(); });
+  MustCatchUp(first);
+  EXPECT_FALSE(first->is_writer());
+}
+
 TEST_F(SharedCatalogs, WhoIsLeftBehindBeginsAnew) {
   CopyNewCatalog(dir_ / "a");
   SharedCatalogOptions options = OptionsOf("a", true);
@@ -331,7 +373,8 @@ TEST_F(SharedCatalogs, WhoIsLeftBehindBeginsAnew) {
     }
     absl::SleepFor(absl::Milliseconds(5));
   }
-  const absl::Status behind = follower->CatchUp();
+  const absl::Status behind = follower->WaitFor({}, absl::Minutes(1));
+  EXPECT_FALSE(behind.ok());
   EXPECT_TRUE(follower->has_to_reopen()) << behind;
   follower.reset();
   follower = Start("b", false);

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <openssl/crypto.h>
 #include <cstdlib>
 
 #include "base/status.h"
@@ -35,6 +36,7 @@ BothServers& BothServers::Get() {
 }
 
 BothServers::BothServers() {
+  OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, nullptr);  // first, so that it ends last
   if (const absl::Status status = Start(); !status.ok()) {
     error = status.ToString();
   }

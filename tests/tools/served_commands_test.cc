@@ -58,6 +58,7 @@ const std::map<std::string, std::vector<Words>, std::less<>>& Calls() {
       {"metrics", {{}}},
       {"doctor", {{}, {"--format=csv"}}},
       {"verify", {{}, {"--format=json"}}},
+      {"abandoned", {{}, {"--from=x"}}},
       {"pins", {{}}},
       {"audit", {{}, {"--limit=1"}}},
       {"gc", {{"plan", "--keep-last=10"}, {"plan"}}},
@@ -69,7 +70,7 @@ const std::map<std::string, std::vector<Words>, std::less<>>& Calls() {
 }
 
 // They ask the server by themselves: of SQL, or functions of schema varve.
-constexpr std::string_view kAskingThemselves[] = {"heal",    "promote", "relocate",
+constexpr std::string_view kAskingThemselves[] = {"heal",    "promote", "relocate", "retract",
                                                   "restore", "sql",     "undrop"};
 // They read the catalog, and write files where they run.
 constexpr std::string_view kWritingFiles[] = {"clone", "export"};

@@ -8,8 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "store/catalog_lock.h"
 #include "tests/store/support/temp_dir.h"
 #include "tests/tools/program.h"
+#include "tests/tools/served_catalog.h"
 
 namespace varve {
 namespace {
@@ -101,7 +103,26 @@ TEST_F(StoreCatalog, IsBegunByInitAndChangedBySql) {
                 {"sql", "--format=csv", "-c", "SELECT i FROM t UNION SELECT i FROM s.t ORDER BY 1"})
                 .out,
             "i\n1\n2\n");
+  EXPECT_THAT(Run("ana", {"checkpoint", "create", dir_ / "backup"}).err,
+              HasSubstr(StrCat("not included: --catalog=", store_, "/schemas/s-")));
+  {
+    const ServedCatalog follower(
+        {StrCat("--catalog=", dir_ / "alone"), StrCat("--store=", store_), "--follow"});
+  }
+  EXPECT_THAT(RunVarve(dir_ / "alone", {"pin", "p"}).err, HasSubstr("does not get there"));
   ExpectError(Run("ana", {"serve"}), 2, HasSubstr("--catalog=DIRECTORY --store=file:"));
+}
+
+TEST_F(StoreCatalog, OfAnotherKindIsNotTakenForADirectory) {
+  for (const std::string url : {"gs://bucket/lake", "S3://bucket/lake", "s3:/bucket/lake"}) {
+    for (const Outcome& outcome :
+         {RunVarve(url, {"init"}), RunVarve(SmallCatalog(), {"clone", url}),
+          RunVarve(SmallCatalog(), {"checkpoint", "create", url}),
+          RunVarve(SmallCatalog(), {"export", StrCat("--to=csv:", url)})}) {
+      ExpectError(outcome, 2, HasSubstr("is no path of this machine"));
+    }
+  }
+  ExpectError(RunVarve("s3://bucket//lake", {"pins"}), 2, HasSubstr("leave it out"));
 }
 
 TEST_F(StoreCatalog, IsNeverAnsweredFromACopyThatIsOutOfDate) {
@@ -119,6 +140,29 @@ TEST_F(StoreCatalog, IsNeverAnsweredFromACopyThatIsOutOfDate) {
   const Outcome pins = Run("ana", {"pins"});
   EXPECT_EQ(pins.exit_code, 0) << pins.err;
   EXPECT_THAT(pins.out, Not(HasSubstr("release")));
+}
+
+TEST_F(StoreCatalog, IsReadAsItIsNowBesideACommandThatKeepsTheCopy) {
+  ASSERT_EQ(Run("ana", {"init", "--data-path=/lake/"}).exit_code, 0);
+  std::vector<std::unique_ptr<CatalogLock>> kept;
+  for (const auto& copy : std::filesystem::directory_iterator(dir_ / "ana/varve")) {
+    if (copy.path().extension() != ".opening") {
+      kept.push_back(CatalogLock::Acquire(copy.path()).value());
+    }
+  }
+  ASSERT_EQ(kept.size(), 1U);
+  ASSERT_EQ(Run("ben", {"pin", "release"}).exit_code, 0);
+  EXPECT_THAT(Run("ana", {"pins"}).out, HasSubstr("release"));
+}
+
+TEST_F(StoreCatalog, IsLeftToItsServerInEverySchema) {
+  const ServedCatalog server({StrCat("--catalog=", dir_ / "lake"), StrCat("--store=", store_)});
+  ASSERT_EQ(RunVarve("", {"sql", server.flag(), "-c", "CREATE SCHEMA s"}).exit_code, 0);
+  const std::string schema = std::filesystem::directory_iterator(dir_ / "store/schemas")->path();
+  EXPECT_THAT(RunVarve(StrCat("file:", schema), {"flush"},
+                       {.environment = {{"XDG_CACHE_HOME", dir_ / "ana"}}})
+                  .err,
+              HasSubstr("the server at"));
 }
 
 }  // namespace

@@ -249,7 +249,7 @@ TEST_F(LakeSiteTest, WhoComesThroughAProxyHasToLogIn) {
 
 // What Prometheus and Grafana are told to look at is there.
 TEST_F(LakeSiteTest, DashboardAndAlertsUseMetricsThatExist) {
-  Open();
+  Open({.store = StrCat("file:", path_, ".store")});
   const std::string metrics = Ask(Get("/metrics")).body;
   const std::regex name("\\b(varve|process)_[a-z0-9_]+");
   size_t used = 0;

@@ -74,7 +74,8 @@ absl::Status FileRows(const VarveContext& context, RowWriter* rows) {
 
 absl::Status PinRows(const VarveContext& context, RowWriter* rows) {
   const absl::Time now = absl::Now();
-  for (const auto& [name, pin] : *context.catalog->LatestState()->pins) {
+  const std::shared_ptr<const PinSet> pins = context.catalog->LatestState()->pins;
+  for (const auto& [name, pin] : *pins) {
     rows->Begin();
     rows->Set("name", name);
     rows->Set("kind", !pin.expires.has_value() ? "pin" : IsExpired(pin, now) ? "expired" : "lease");

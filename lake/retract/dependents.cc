@@ -1,0 +1,179 @@
+#include "lake/retract/dependents.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/name_index.h"
+#include "lake/definitions.h"
+#include "relations/inlined_names.h"
+#include "relations/payload_codec.h"
+
+namespace varve {
+namespace {
+
+// What two commits can have in common, as texts.
+using Subjects = std::vector<std::string>;
+
+std::string FileSubject(int64_t id) {
+  return StrCat("file ", id);
+}
+std::string ObjectSubject(int64_t id) {
+  return StrCat("object ", id);
+}
+std::string NullsSubject(int64_t table_id) {
+  return StrCat("nulls of ", table_id);
+}
+std::string LifeSubject(int64_t id) {
+  return StrCat("life of ", id);
+}
+
+const NamedRelation* FindNamed(RelationId relation) {
+  const auto* const found =
+      std::find_if(kNamedRelations.begin(), kNamedRelations.end(),
+                   [&](const NamedRelation& named) { return named.relation == relation; });
+  return found == kNamedRelations.end() ? nullptr : found;
+}
+
+// Those that count alike on both sides.
+Subjects SubjectsOf(const RowEdit& edit) {
+  const RelationSchema& relation = *edit.relation;
+  if (const std::optional<InlinedName> inlined = ParseInlinedName(relation.name)) {
+    return {inlined->has_deletes() ? FileSubject(IdOf(relation, edit.row(), "file_id").value_or(-1))
+                                   : StrCat("row ", inlined->table_id, " ", edit.handle)};
+  }
+  Subjects subjects = {StrCat(relation.name, " ", edit.handle)};
+  for (const std::string_view column : {"data_file_id", "delete_file_id"}) {
+    if (const std::optional<int64_t> id = edit.Id(column)) {
+      subjects.push_back(FileSubject(*id));
+    }
+  }
+  if (relation.id == kDataFile || relation.id == kDeleteFile) {
+    subjects.push_back(
+        StrCat("path ", edit.Object().value_or(-1), " ", TextOf(relation, edit.row(), "path")));
+  }
+  if (const NamedRelation* const named = FindNamed(relation.id)) {
+    subjects.push_back(StrCat("name ", static_cast<int>(named->space), " ",
+                              edit.Id(named->schema_column).value_or(kTopLevel), " ",
+                              AsciiStrToLower(TextOf(relation, edit.row(), named->name_column))));
+  }
+  return subjects;
+}
+
+// Where the version ends, before the edit or after it; else where it begins.
+int64_t TurnOfLife(const RowEdit& edit) {
+  const std::optional<int64_t> end_before =
+      edit.before.has_value() ? IdOf(*edit.relation, *edit.before, "end_snapshot") : std::nullopt;
+  return edit.Id("end_snapshot")
+      .value_or(end_before.value_or(edit.Id("begin_snapshot").value_or(0)));
+}
+
+// The schema that a named object lies in.
+std::optional<int64_t> SchemaAround(const RowEdit& edit) {
+  const NamedRelation* const named = FindNamed(edit.relation->id);
+  return named == nullptr ? std::nullopt : edit.Id(named->schema_column);
+}
+
+Subjects GuardedBy(const RowEdit& edit) {
+  Subjects subjects = SubjectsOf(edit);
+  const std::optional<int64_t> object = edit.Object();
+  if (object.has_value() && RoleOf(*edit.relation) == RowRole::kDefinition) {
+    subjects.push_back(ObjectSubject(*object));
+  }
+  if (object.has_value() &&
+      (HoldsDeletes(*edit.relation) || (edit.before.has_value() && edit.after.has_value()))) {
+    subjects.push_back(NullsSubject(*object));
+  }
+  for (const std::optional<int64_t> owner : {object, SchemaAround(edit)}) {
+    if (owner.has_value() && edit.before.has_value()) {
+      subjects.push_back(LifeSubject(*owner));
+    }
+  }
+  return subjects;
+}
+
+Subjects TouchedBy(const RowEdit& edit) {
+  Subjects subjects = SubjectsOf(edit);
+  const std::optional<int64_t> object = edit.Object();
+  for (const std::optional<int64_t> owner : {object, SchemaAround(edit)}) {
+    if (owner.has_value()) {
+      subjects.push_back(ObjectSubject(*owner));
+    }
+  }
+  if (object.has_value() && edit.relation->id == kColumn) {
+    const Datum& allows = edit.row()[*edit.relation->columns.Find("nulls_allowed")];
+    if (!allows.is_null() && !allows.bool_value()) {
+      subjects.push_back(NullsSubject(*object));
+    }
+  }
+  return subjects;
+}
+
+}  // namespace
+
+Dependents::Dependents(std::span<const RowEdit> retracted) {
+  for (const RowEdit& edit : retracted) {
+    const Subjects subjects = GuardedBy(edit);
+    guarded_.insert(subjects.begin(), subjects.end());
+  }
+}
+
+absl::Status Dependents::Add(const RowEdit& later) {
+  if (!later.has_row()) {
+    return absl::OkStatus();
+  }
+  if (FindNamed(later.relation->id) != nullptr) {  // a rename ends a version and begins one
+    if (const std::string life = LifeSubject(later.Object().value_or(-1));
+        guarded_.contains(life)) {
+      Book(StrCat(life, " at ", TurnOfLife(later)), later, LivesGained(later));
+    }
+  }
+  const Subjects subjects = TouchedBy(later);
+  if (std::none_of(subjects.begin(), subjects.end(),
+                   [&](const std::string& subject) { return guarded_.contains(subject); })) {
+    return absl::OkStatus();
+  }
+  if (later.before.has_value()) {
+    VARVE_RETURN_IF_ERROR(Count(later, *later.before, -1));
+  }
+  return later.after.has_value() ? Count(later, *later.after, 1) : absl::OkStatus();
+}
+
+absl::Status Dependents::Count(const RowEdit& edit, const Row& version, int change) {
+  const RelationSchema& relation = *edit.relation;
+  EncodedRow encoded;
+  VARVE_RETURN_IF_ERROR(EncodeRow(relation, version.values(), &encoded));
+  Book(StrCat(relation.name, " ", encoded.interval.begin, " ", encoded.interval.end, " ",
+              edit.handle, encoded.payload),
+       edit, change);
+  return absl::OkStatus();
+}
+
+void Dependents::Book(std::string what, const RowEdit& edit, int change) {
+  const RelationSchema& relation = *edit.relation;
+  const auto [entry, is_new] = changed_.try_emplace(std::move(what));
+  if (is_new) {
+    entry->second.first = {.csn = edit.csn,
+                           .row = StrCat(relation.name, " ", HandleToText(relation, edit.handle))};
+  }
+  entry->second.count += change;
+  if (entry->second.count == 0) {
+    changed_.erase(entry);
+  }
+}
+
+std::optional<Dependents::Dependent> Dependents::Newest() const {
+  std::optional<Dependent> newest;
+  for (const auto& [version, balance] : changed_) {
+    const Dependent& one = balance.first;
+    if (!newest.has_value() || one.csn > newest->csn ||
+        (one.csn == newest->csn && one.row < newest->row)) {
+      newest = one;
+    }
+  }
+  return newest;
+}
+
+}  // namespace varve

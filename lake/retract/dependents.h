@@ -1,0 +1,54 @@
+// Finds the later commit that builds on one which is to be retracted.
+//
+//   the commit                                  a later one builds on it if it
+//   added, ended or deleted from a file         changes or deletes from that file, or names its
+//   path scheduled a file for deletion               has cleaned it up changed an inlined row
+//   changes or flushes that row created, altered or dropped an object       does anything to it, or
+//   in it gave up a name                              takes it ended or erased something of an
+//   object      drops that object
+//   deleted rows                                makes a column of that table NOT NULL
+//
+// So inserts into the same table do not. Nor does what has been retracted itself: versions are
+// counted as they come and go, and only those count that remain changed. (The statistics of a
+// retracted insert do remain, and keep the definition of their table from being retracted.)
+//
+// Thread-safety: one thread. Memory: that of the commit, and of what builds on it. Private to
+// lake/retract/.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "lake/retract/row_edit.h"
+
+namespace varve {
+
+class Dependents {
+ public:
+  explicit Dependents(std::span<const RowEdit> retracted);
+
+  // Takes the edits of later commits, in their order.
+  absl::Status Add(const RowEdit& later);
+
+  struct Dependent {
+    Csn csn = 0;
+    std::string row;  // "ducklake_delete_file table_id=1 delete_file_id=7"
+  };
+  std::optional<Dependent> Newest() const;
+
+ private:
+  absl::Status Count(const RowEdit& edit, const Row& version, int change);
+  void Book(std::string what, const RowEdit& edit, int change);
+
+  struct Balance {
+    int count = 0;  // never 0
+    Dependent first;
+  };
+  absl::flat_hash_set<std::string> guarded_;
+  absl::flat_hash_map<std::string, Balance> changed_;  // by all that a version is, or a life
+};
+
+}  // namespace varve

@@ -1,0 +1,364 @@
+#include "lake/retract/retraction.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/time/clock.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/audit.h"
+#include "catalog/changes_made.h"
+#include "catalog/commit_queue.h"
+#include "catalog/footprint.h"
+#include "catalog/name_index.h"
+#include "catalog/retraction_guard.h"
+#include "lake/definitions.h"
+#include "lake/retract/abandoned_commits.h"
+#include "lake/retract/chosen_edits.h"
+#include "lake/retract/dependents.h"
+#include "lake/retract/revived_statistics.h"
+#include "relations/inlined_names.h"
+
+namespace varve {
+namespace {
+
+// What the retraction of an edit is to clients, who find conflicts by it.
+std::vector<Operation> OperationsOfRetracting(const RowEdit& edit, const ReadView& view) {
+  const bool is_back = edit.before.has_value();
+  switch (edit.relation->id) {
+    case kSchema: return {is_back ? Operation::kCreateSchema : Operation::kDropSchema};
+    case kTable: return {is_back ? Operation::kCreateTable : Operation::kDropTable};
+    case kView: return {is_back ? Operation::kCreateView : Operation::kDropView};
+    case kMacro:
+      return is_back ? std::vector{Operation::kCreateScalarMacro, Operation::kCreateTableMacro}
+                     : std::vector{Operation::kDropScalarMacro, Operation::kDropTableMacro};
+    case kColumn:
+    case kColumnTag:
+    case kPartitionInfo:
+    case kSortInfo: return {Operation::kAlterTable};
+    case kViewColumnTag: return {Operation::kAlterView};
+    case kTag: {
+      const auto of_view = view.Get(*view.relations().FindById(kView),
+                                    std::array{Datum::Int64(edit.Object().value_or(-1))});
+      return {of_view.ok() && of_view->has_value() ? Operation::kAlterView
+                                                   : Operation::kAlterTable};
+    }
+    default: break;
+  }
+  if (RoleOf(*edit.relation) != RowRole::kContent || !edit.Object().has_value()) {
+    return {};
+  }
+  std::vector operations = {Operation::kInsert, Operation::kDelete, Operation::kInlinedDelete};
+  if (view.relations().FindByName(edit.relation->name) == nullptr) {
+    operations.push_back(Operation::kAlterTable);  // its inlined relations are part of a table
+  }
+  return operations;
+}
+
+// The relation that an edit was of, made anew if a client has dropped it after a flush.
+absl::StatusOr<RelationRef> RelationToRestore(const RowEdit& edit, Commit* commit) {
+  const RelationRef now = commit->directory().FindByName(edit.relation->name);
+  const std::optional<InlinedName> inlined = ParseInlinedName(edit.relation->name);
+  if (now != nullptr && (now->id == edit.relation->id || inlined.has_value())) {
+    return now;
+  }
+  if (!inlined.has_value()) {
+    return absl::FailedPreconditionError(StrCat(edit.relation->name, " was dropped since"));
+  }
+  if (!inlined->has_deletes()) {
+    const RelationRef registry = commit->directory().FindById(kInlinedDataTables);
+    const Row entry(std::array{Datum::Int64(inlined->table_id), Datum::Bytes(edit.relation->name),
+                               Datum::Int64(*inlined->schema_version)});
+    VARVE_RETURN_IF_ERROR(commit->Put(registry, PaddedRow(*registry, entry).values()));
+  }
+  return commit->CreateRelation(*edit.relation);
+}
+
+absl::Status InvertEdit(const RowEdit& edit, Commit* commit) {
+  VARVE_ASSIGN_OR_RETURN(const RelationRef relation, RelationToRestore(edit, commit));
+  VARVE_ASSIGN_OR_RETURN(VersionGroup* const group, commit->Group(relation, edit.handle, 0));
+  EncodedRow before;
+  if (edit.before.has_value()) {
+    VARVE_RETURN_IF_ERROR(EncodeRow(*relation, edit.before->values(), &before));
+  }
+  if (!edit.after.has_value()) {
+    group->Insert(before.interval, std::move(before.payload));
+    return absl::OkStatus();
+  }
+  EncodedRow after;
+  VARVE_RETURN_IF_ERROR(EncodeRow(*relation, edit.after->values(), &after));
+  for (GroupVersion& version : *group->mutable_versions()) {
+    if (version.erased || version.changed || version.begin != after.interval.begin ||
+        version.end != after.interval.end || version.payload != after.payload) {
+      continue;
+    }
+    if (edit.before.has_value()) {
+      version.changed = true;
+      version.end = before.interval.end;
+      version.SetPayload(std::move(before.payload));
+    } else {
+      version.erased = true;
+    }
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      StrCat(relation->name, " ", HandleToText(*relation, edit.handle), " was changed since"));
+}
+
+class Retraction {
+ public:
+  Retraction(SnapshotId snapshot, const RetractionOptions& options)
+      : snapshot_(snapshot), options_(options) {}
+
+  absl::StatusOr<RetractionReport> Run(Catalog* catalog) {
+    // Most of the feed is read while others commit, the rest with the commit lock held.
+    const ReadView view = catalog->Current();
+    VARVE_ASSIGN_OR_RETURN(const std::vector<RowEdit> all, ReadCommit(view));
+    VARVE_RETURN_IF_ERROR(Choose(view, all));
+    VARVE_RETURN_IF_ERROR(CheckUpTo(view));
+    if (!options_.dry_run) {
+      VARVE_RETURN_IF_ERROR(catalog->Commit(
+          {.prepare = [this](Commit& commit) { return Apply(&commit); }, .reads_widely = true}));
+    }
+    return std::move(report_);
+  }
+
+ private:
+  std::string Message() const { return StrCat(kRetractionMessage, snapshot_); }
+
+  absl::StatusOr<std::vector<RowEdit>> ReadCommit(const ReadView& view);
+  // Which of the commit's edits are inverted.
+  absl::Status Choose(const ReadView& view, const std::vector<RowEdit>& all);
+  absl::Status CheckUpTo(const ReadView& view);
+  absl::Status RefuseFor(const ReadView& view, const Dependents::Dependent& dependent) const;
+
+  absl::Status Apply(Commit* commit);
+  // The relations of inlined rows that the commit made for its own definitions.
+  absl::StatusOr<std::set<std::string>> DropOwnRelations(Commit* commit) const;
+  absl::StatusOr<std::string> ChangesMade(const ReadView& view) const;
+  absl::Status AddSnapshot(const ReadView& view, Commit* commit);
+
+  const SnapshotId snapshot_;
+  const RetractionOptions& options_;
+  Csn checked_ = 0;  // the feed has been read up to here
+  std::vector<RowEdit> edits_;
+  std::set<int64_t> defined_;  // objects that the commit created, altered or dropped
+  std::optional<Dependents> dependents_;
+  RevivedStatistics statistics_;
+  uint64_t overlaps_ = 0;
+  RetractionReport report_{.retracted = snapshot_};
+};
+
+absl::StatusOr<std::vector<RowEdit>> Retraction::ReadCommit(const ReadView& view) {
+  if (snapshot_ == 0) {
+    return absl::FailedPreconditionError("it made the lake");
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Csn> before, LastCsnUpTo(view, snapshot_ - 1));
+  if (!before.has_value()) {
+    return absl::FailedPreconditionError(
+        "the change feed begins after it; 'varve restore' goes back further");
+  }
+  VARVE_ASSIGN_OR_RETURN(checked_, CsnOfSnapshot(view, snapshot_));
+  std::vector<RowEdit> all;
+  VARVE_RETURN_IF_ERROR(ForEachEdit(view, *before, checked_, [&](RowEdit edit) {
+    if (!edit.has_row()) {
+      return absl::FailedPreconditionError(
+          StrCat("it dropped ", edit.relation->name, ", whose rows are not kept"));
+    }
+    if (RoleOf(*edit.relation) != RowRole::kSnapshot) {
+      all.push_back(std::move(edit));
+    } else if (edit.Id("snapshot_id") != static_cast<int64_t>(snapshot_)) {
+      return absl::FailedPreconditionError("its commit made or expired other snapshots, too");
+    }
+    return absl::OkStatus();
+  }));
+  return all;
+}
+
+absl::Status Retraction::Choose(const ReadView& view, const std::vector<RowEdit>& all) {
+  std::optional<int64_t> table_id;
+  if (!options_.table.empty()) {
+    VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
+    VARVE_ASSIGN_OR_RETURN(const TableName table, names->FindTable(options_.table));
+    table_id = table.id;
+  }
+  edits_ =
+      options_.rows_only || table_id.has_value() ? EditsOfRows(all, table_id) : EditsOfWhole(all);
+  defined_ = ObjectsDefinedBy(edits_);
+  for (const RowEdit& edit : edits_) {
+    RetractionReport::Versions& versions = report_.changes[edit.relation->name];
+    ++(edit.before.has_value() ? versions.restored : versions.removed);
+    if (RoleOf(*edit.relation) == RowRole::kContent &&
+        !defined_.contains(edit.Object().value_or(-1))) {
+      statistics_.AddRetracted(edit);
+    }
+  }
+  for (const RowEdit& edit : all) {
+    statistics_.AddHistory(edit);
+  }
+  dependents_.emplace(edits_);
+  return edits_.empty() ? absl::FailedPreconditionError("it changed no rows") : absl::OkStatus();
+}
+
+absl::Status Retraction::CheckUpTo(const ReadView& view) {
+  VARVE_RETURN_IF_ERROR(
+      ForEachEdit(view, std::exchange(checked_, view.csn()), view.csn(), [&](const RowEdit& later) {
+        statistics_.AddHistory(later);
+        return dependents_->Add(later);
+      }));
+  if (const std::optional<Dependents::Dependent> dependent = dependents_->Newest()) {
+    return RefuseFor(view, *dependent);
+  }
+  for (const auto& [name, pin] : *view.state()->pins) {
+    if (pin.snapshot >= snapshot_ && !IsExpired(pin, absl::Now())) {
+      return absl::FailedPreconditionError(StrCat("that would change snapshot ", pin.snapshot,
+                                                  ", which is pinned; see 'varve unpin ", name,
+                                                  "'"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Retraction::RefuseFor(const ReadView& view,
+                                   const Dependents::Dependent& dependent) const {
+  std::string why = StrCat("a commit without a snapshot (csn ", dependent.csn,
+                           "), such as a clean-up, has changed ", dependent.row);
+  VARVE_RETURN_IF_ERROR(
+      ForEachEdit(view, dependent.csn - 1, dependent.csn, [&](const RowEdit& edit) {
+        if (edit.relation->id == kSnapshotChanges && !edit.before.has_value()) {
+          const int64_t later = edit.Id("snapshot_id").value_or(0);
+          why =
+              TextOf(*edit.relation, edit.row(), "commit_message") == Message()
+                  ? StrCat("snapshot ", later, " has done so already")
+                  : StrCat("snapshot ", later, " builds on it (", dependent.row, "); ",
+                           defined_.empty() ? "retract that first, or other tables alone by --table"
+                                            : "--rows-only leaves definitions as they are");
+        }
+        return absl::OkStatus();
+      }));
+  return absl::FailedPreconditionError(why);
+}
+
+absl::Status Retraction::Apply(Commit* commit) {
+  const ReadView view(commit->base_state(), commit->last_snapshot());
+  VARVE_RETURN_IF_ERROR(CheckUpTo(view));
+  commit->AcceptOverlaps(&overlaps_);  // those that a client had written before
+  VARVE_ASSIGN_OR_RETURN(const std::set<std::string> dropped, DropOwnRelations(commit));
+  for (const RowEdit& edit : edits_) {
+    if (!dropped.contains(edit.relation->name)) {
+      VARVE_RETURN_IF_ERROR(InvertEdit(edit, commit));
+    }
+  }
+  VARVE_RETURN_IF_ERROR(statistics_.Apply(view, commit));
+  VARVE_RETURN_IF_ERROR(AddSnapshot(view, commit));
+  NoteRetraction(commit);
+  AuditEntry entry{.time = absl::Now(),
+                   .actor = ThisActor(),
+                   .action = "retract",
+                   .first_snapshot = snapshot_,
+                   .last_snapshot = snapshot_};
+  for (const auto& [relation, versions] : report_.changes) {
+    if (versions.removed > 0) {
+      entry.rows[relation] = versions.removed;
+    }
+  }
+  return AppendAudit(commit, entry);
+}
+
+absl::StatusOr<std::set<std::string>> Retraction::DropOwnRelations(Commit* commit) const {
+  std::set<std::string> names;
+  for (const RowEdit& edit : edits_) {
+    if (edit.relation->id == kInlinedDataTables && !edit.before.has_value()) {
+      const std::string name(TextOf(*edit.relation, edit.row(), "table_name"));
+      if (commit->directory().FindByName(name) != nullptr) {
+        VARVE_RETURN_IF_ERROR(commit->DropRelation(name));
+        names.insert(name);
+      }
+    }
+  }
+  return names;
+}
+
+absl::StatusOr<std::string> Retraction::ChangesMade(const ReadView& view) const {
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names,
+                         NameIndex::Load(ReadView(view.state(), snapshot_ - 1)));
+  std::set<std::pair<Operation, int64_t>> listed;
+  std::vector<Action> actions;
+  for (const RowEdit& edit : edits_) {
+    for (const Operation operation : OperationsOfRetracting(edit, view)) {
+      Action action{.operation = operation, .id = edit.Object().value_or(0)};
+      if (IsCreation(operation)) {
+        const NamedRelation& named = NamedRelationOf(edit.relation->id);
+        action.name = TextOf(*edit.relation, edit.row(), named.name_column);
+        if (const std::optional<int64_t> schema = edit.Id(named.schema_column)) {
+          action.schema_path = names->PathOf(*schema);
+        }
+      }
+      if (listed.emplace(operation, action.id).second) {
+        actions.push_back(std::move(action));
+      }
+    }
+  }
+  // What only gets its former name back is not dropped.
+  std::erase_if(actions, [&](const Action& action) {
+    return IsDrop(action.operation) && (listed.contains({Operation::kCreateTable, action.id}) ||
+                                        listed.contains({Operation::kCreateView, action.id}));
+  });
+  return WriteChangesMade(actions);
+}
+
+absl::Status Retraction::AddSnapshot(const ReadView& view, Commit* commit) {
+  const RelationRef snapshots = view.relations().FindById(kSnapshot);
+  const auto last_id = static_cast<int64_t>(view.last_snapshot());
+  VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> last,
+                         view.Get(*snapshots, std::array{Datum::Int64(last_id)}));
+  if (!last.has_value()) {
+    return absl::FailedPreconditionError("the last snapshot has no row; see 'varve heal'");
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::string changes_made, ChangesMade(view));
+  VARVE_ASSIGN_OR_RETURN(const Footprint footprint, Footprint::FromChangesMade(changes_made));
+  Row next = last->values;
+  const auto raise = [&](std::string_view column, int64_t least = 0) {
+    next.Set(*snapshots->columns.Find(column),
+             Datum::Int64(std::max(IdOf(*snapshots, next, column).value_or(0) + 1, least)));
+  };
+  raise("snapshot_id");
+  raise("snapshot_time", absl::ToUnixMicros(absl::Now()));
+  raise("next_file_id");  // clients keep statistics by it
+  if (footprint.ChangesSchema()) {
+    raise("schema_version");
+  }
+  VARVE_RETURN_IF_ERROR(commit->Insert(snapshots, next.values()));
+  report_.snapshot = view.last_snapshot() + 1;
+
+  const RelationRef changes = view.relations().FindById(kSnapshotChanges);
+  const Row said(std::array{Datum::Int64(last_id + 1), Datum::Bytes(changes_made), Datum(),
+                            Datum::Bytes(Message())});
+  return commit->Insert(changes, PaddedRow(*changes, said).values());
+}
+
+}  // namespace
+
+absl::StatusOr<RetractionReport> Retract(Catalog* catalog, SnapshotId snapshot,
+                                         const RetractionOptions& options) {
+  absl::StatusOr<RetractionReport> report = Retraction(snapshot, options).Run(catalog);
+  if (absl::IsFailedPrecondition(report.status()) || absl::IsOutOfRange(report.status())) {
+    return absl::FailedPreconditionError(
+        StrCat("snapshot ", snapshot, " cannot be retracted: ", MessageOf(report.status())));
+  }
+  return report;
+}
+
+absl::StatusOr<RetractionReport> RetractNamed(Catalog* catalog, std::string_view name,
+                                              const RetractionOptions& options) {
+  std::optional<SnapshotId> snapshot = ParseNumber<SnapshotId>(name);
+  if (!snapshot.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(snapshot, SnapshotThatAdded(catalog->Current(), name));
+  }
+  return Retract(catalog, *snapshot, options);
+}
+
+}  // namespace varve
