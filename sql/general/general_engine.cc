@@ -85,7 +85,7 @@ class Rows : public BatchReader {
       plan_->library().destroy_result(&result_);
     }
     plan_->run().EndHelp();
-    if (!has_failed_ && !key_.empty()) {
+    if (!has_failed_ && !key_.empty() && (has_ended_ || EndQuery())) {
       Plans().Keep(key_, std::move(plan_));
     }
   }
@@ -113,11 +113,18 @@ class Rows : public BatchReader {
   absl::StatusOr<bool> Next(ColumnBatch* batch) override {
     run().Open();
     absl::StatusOr<bool> has_rows = Fetch(batch);
+    has_ended_ = !has_rows.value_or(true);
     run().Close();
     return has_rows;
   }
 
  private:
+  // DuckDB keeps a query that was not read to its end, with its scans and their catalog, until the
+  // next one of the connection.
+  bool EndQuery() {
+    return plan_->library().query(plan_->connection(), "SELECT 1", nullptr) == DuckDBSuccess;
+  }
+
   absl::StatusOr<bool> Fetch(ColumnBatch* batch) {
     const DuckDbLibrary& library = plan_->library();
     std::vector<PhysicalType> physical;
@@ -194,6 +201,7 @@ class Rows : public BatchReader {
   bool is_own_text_;
   bool is_open_ = false;
   bool has_failed_ = false;
+  bool has_ended_ = false;
   duckdb_result result_ = {};
 };
 

@@ -211,5 +211,16 @@ TEST_F(SessionTest, PreparedStatementsKnowTheirTypesBeforeTheyRun) {
   EXPECT_THAT(lines, ElementsAre("t", "SELECT 1"));
 }
 
+// Else a server that has to copy its catalog anew would find it locked for ever.
+TEST_F(SessionTest, AQueryThatIsNotReadToItsEndLetsGoOfTheCatalog) {
+  EXPECT_THAT(Run("BEGIN; DECLARE c CURSOR FOR SELECT snapshot_id * i FROM ducklake_snapshot, "
+                  "generate_series(1, 100000) i; FETCH 1 FROM c; COMMIT"),
+              ::testing::Contains("FETCH 1"));
+  const std::weak_ptr<Catalog> catalog = database_->lakes().front()->catalog;
+  session_.reset();
+  database_.reset();
+  EXPECT_TRUE(catalog.expired());
+}
+
 }  // namespace
 }  // namespace varve::sql
