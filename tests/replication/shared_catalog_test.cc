@@ -22,6 +22,9 @@
 #include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/flush.h"
 #include "objects/object_store.h"
+#include "replication/catalog_copy.h"
+#include "replication/log.pb.h"
+#include "replication/log_replica.h"
 #include "replication/set_aside.h"
 #include "replication/shared_log.h"
 #include "replication/slot_list.h"
@@ -264,6 +267,20 @@ TEST_F(CommitsAhead, AreThereWhenTheStoreComesBack) {
   EXPECT_THAT(FindSetAside(dir_ / "a"), IsEmpty());
 }
 
+TEST_F(CommitsAhead, AreInNoBase) {
+  {
+    const Process writer = Start(Ahead("a"));
+    lines_["a"].Set(StoreLine::IsCut);
+    ASSERT_TRUE(CommitWord(*writer->catalog(), "waits").ok());
+  }
+  const auto store = *OpenObjectStore(Ahead("a").store);
+  const auto catalog = *Catalog::Open(dir_ / "a");
+  LogReplica replica(store.get(), dir_ / "a", nullptr);
+  replica.Attach(catalog.get());
+  LogPosition position;
+  EXPECT_TRUE(absl::IsAborted(replica.MakeBase(&position).status()));
+}
+
 TEST_F(CommitsAhead, AreSetAsideWhenAnotherOneTookOverBefore) {
   CopyNewCatalog(dir_ / "a");
   std::vector<std::string> lost;
@@ -488,6 +505,30 @@ TEST_F(SharedCatalogs, WritersThatComeAndGoKeepTheStoreSmall) {
   const uint64_t oldest = ListSlots(options.store, UINT64_MAX)->back().slot;
   EXPECT_GT(oldest, 20U);
   EXPECT_TRUE(SharedCatalog::OpenAt(OptionsOf("then", false), oldest).ok());
+}
+
+TEST_F(SharedCatalogs, ACleanUpSparesTheFileThatStandsInForOneThatIsGone) {
+  const auto store = *OpenObjectStore(OptionsOf("a", true).store);
+  const auto object = [](uint64_t epoch, uint64_t checksum) {
+    return StrCat(SlotName(kFilesFolder, epoch), "/", ContentName(checksum, 1));
+  };
+  for (const std::string& name : {object(3, 1), object(3, 2), object(7, 3)}) {
+    ASSERT_TRUE(store->Put(name, "x").ok());
+  }
+  proto::BaseFiles base;
+  base.add_files()->set_object(object(0, 1));
+  LogReplica replica(store.get(), dir_ / "a", nullptr);
+  replica.SetEpoch(20);
+  ASSERT_TRUE(replica.RemoveUnused({{.slot = 10, .content = base.SerializeAsString()}}).ok());
+  EXPECT_THAT(*store->List(kFilesFolder), ::testing::ElementsAre(object(3, 1), object(7, 3)));
+}
+
+TEST_F(SharedCatalogs, AWriterThatGoesOnByItselfTakesOverFromNobodyElse) {
+  const std::unique_ptr<CatalogCopy> first = CatalogCopy::Open(OptionsOf("a", true)).value();
+  const Process second = Start("b", true);
+  ASSERT_TRUE(first->LookForSuccessor().ok());
+  EXPECT_TRUE(absl::IsAborted(first->WriteOn()));
+  EXPECT_TRUE(CommitWord(*second->catalog(), "mine").ok());
 }
 
 TEST_F(SharedCatalogs, ABaseAheadLeavesNobodyBehindWhileTheEntriesAreThere) {
