@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <openssl/crypto.h>
 #include <atomic>
 #include <cstdlib>
 #include <filesystem>
@@ -37,6 +38,7 @@ const S3Credentials kCredentials = {.access_key = "KEY", .secret_key = "secret"}
 class S3Imitation {
  public:
   S3Imitation() {
+    OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, nullptr);  // first, so that it ends last
     const char* options[] = {"listening_ports", "127.0.0.1:0", "num_threads", "4",
                              "decode_url",      "no",          nullptr};
     const mg_callbacks callbacks{};

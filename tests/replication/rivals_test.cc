@@ -80,7 +80,7 @@ class Rivals : public Processes {
   void BeClient(Rival& rival) {
     while (!is_over_) {
       absl::SleepFor(absl::Microseconds(Below(2'000)));
-      if (rival.restarts) {
+      if (rival.restarts || acknowledged_ >= allowed_) {
         continue;
       }
       const std::shared_lock lock(rival.restart);
@@ -115,6 +115,7 @@ class Rivals : public Processes {
   std::string longest_;
   std::atomic<uint64_t> next_word_ = 0;
   std::atomic<uint64_t> acknowledged_ = 0;
+  std::atomic<uint64_t> allowed_ = 0;  // else a writer that keeps winning makes the test endless
   std::atomic<bool> is_over_ = false;
   std::array<Rival, 3> rivals_;
 };
@@ -140,8 +141,11 @@ TEST_F(Rivals, EndWithTheSameBytesAndHaveToldEveryoneTheTruth) {
     if (rival.process->has_to_reopen() || Below(8) == 0) {
       Restart(rival);
     }
-    left -= rival.process->Promote().ok() ? 1 : 0;
-    const uint64_t enough = acknowledged_ + Below(30);
+    if (rival.process->Promote().ok()) {
+      --left;
+      allowed_ = acknowledged_ + 100;
+    }
+    const uint64_t enough = std::min<uint64_t>(acknowledged_ + Below(30), allowed_);
     WaitUntil([&] { return acknowledged_ >= enough || !rival.process->is_writer(); });
   }
   is_over_ = true;

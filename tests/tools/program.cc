@@ -88,7 +88,8 @@ Outcome RunVarve(const std::string& catalog, std::vector<std::string> arguments,
   }
   arguments.insert(arguments.begin(), VARVE_BINARY_PATH);
   std::vector<std::string> environment;
-  for (const char* kept : {"PATH", "ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"}) {
+  for (const char* kept :
+       {"PATH", "ASAN_OPTIONS", "LSAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"}) {
     if (const char* value = std::getenv(kept); value != nullptr) {
       environment.push_back(StrCat(kept, "=", value));
     }
