@@ -105,13 +105,25 @@ void CommitQueue::AwaitSync(Waiter* waiter, StateRef state) {
 }
 
 // Clients that were answered together come back together: else the first of them would go alone,
-// and all others wait for two syncs.
+// and all others wait for two syncs. But clients that take longer to come back fare best in two
+// groups that take turns, without a wait: after one in vain, a few syncs begin at once.
 void CommitQueue::Gather(std::unique_lock<std::mutex>* lock) {
-  if (const absl::Duration longest = log_->GatheringTime(); longest > absl::ZeroDuration()) {
-    gathered_.wait_for(*lock, absl::ToChronoMicroseconds(longest), [this] {
-      return awaiting_sync_.size() >= expected_ ||
-             (!queue_.empty() && queue_.front()->needs_published());
-    });
+  constexpr int kSyncsAfterVainWait = 8;
+  const absl::Duration longest = log_->GatheringTime();
+  if (longest <= absl::ZeroDuration()) {
+    return;
+  }
+  if (syncs_at_once_ > 0) {
+    --syncs_at_once_;
+    return;
+  }
+  const bool has_gathered = gathered_.wait_for(*lock, absl::ToChronoMicroseconds(longest), [this] {
+    return awaiting_sync_.size() >= expected_ ||
+           (!queue_.empty() && queue_.front()->needs_published());
+  });
+  // Taking turns, half of them would be in each sync.
+  if (!has_gathered && awaiting_sync_.size() * 3 < expected_ * 2) {
+    syncs_at_once_ = kSyncsAfterVainWait;
   }
 }
 

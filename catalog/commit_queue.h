@@ -130,7 +130,8 @@ class CommitQueue {
   std::deque<Waiter*> awaiting_sync_;
   StateRef written_state_;  // null: the published one
   bool is_syncing_ = false;
-  size_t expected_ = 0;  // how many waited when the last sync ended
+  size_t expected_ = 0;    // how many waited when the last sync ended
+  int syncs_at_once_ = 0;  // the next ones, before which nobody is waited for
   std::condition_variable gathered_;
 };
 
