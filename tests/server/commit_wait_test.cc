@@ -49,12 +49,21 @@ class CommitWaitTest : public ::testing::Test {
     Execute(holder_, "BEGIN");
     EXPECT_EQ(StateOf(Execute(holder_, InsertSnapshot(1))), "");
   }
-  // Clients whose statement waits for the turn.
+  void WaitUntilTurnIsWanted() {
+    const std::shared_ptr<sql::Database> database = service_->Admit({}).value().database;
+    while (!database->FindLake(kPublicSchema)->turn->IsWanted()) {
+      std::this_thread::yield();
+    }
+  }
+  // Clients whose statement waits for the turn; the first of them is the first in line.
   std::vector<PqConnection> Wait(size_t count) {
     std::vector<PqConnection> clients;
     for (size_t i = 0; i < count; ++i) {
       clients.push_back(Connect(server_->port()));
       EXPECT_EQ(PQsendQuery(clients.back().get(), InsertSnapshot(1).c_str()), 1);
+      if (i == 0) {
+        WaitUntilTurnIsWanted();
+      }
     }
     const PqConnection reader = Connect(server_->port());
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
@@ -106,9 +115,7 @@ TEST_F(CommitWaitTest, WhoHasLostARaceReadsWithTheTurnOnANewConnectionToo) {
   TakeTurn();
   EXPECT_EQ(Cell(Execute(other, newest), 0, 0), "0");
   ASSERT_EQ(PQsendQuery(again.get(), newest.c_str()), 1);
-  while (!database->FindLake(kPublicSchema)->turn->IsWanted()) {
-    std::this_thread::yield();
-  }
+  WaitUntilTurnIsWanted();
   Execute(holder_, "COMMIT");
   EXPECT_EQ(Cell(PqResult(PQgetResult(again.get())), 0, 0), "1");
 }
