@@ -12,6 +12,7 @@
 #include <typeinfo>
 
 #include "absl/status/statusor.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "catalog/change_set.h"
 #include "catalog/read_view.h"
@@ -29,8 +30,11 @@ class CommitLog;
 class CommitListener;
 class RecentCommits;
 class RowStore;
+class TierMaintenance;
+class Transaction;
 class ViewRegistry;
 struct CommitRequest;
+struct TransactionOptions;
 
 // When MemRowSets are rebuilt from the change log (catalog_memory.h). Until they are, and
 // without them, the row store answers everything.
@@ -54,6 +58,10 @@ struct CatalogOptions {
   // Memory for cached blocks of the row store, in bytes.
   uint64_t block_cache_bytes = uint64_t{256} << 20;
   MemoryMode memory = MemoryMode::kAfterOpening;
+  // When MemRowSets exceed this many bytes, a background thread flushes them and compacts the
+  // files. Applies to Open for writing with kAfterOpening. 0: the caller flushes, or runs its own
+  // TierMaintenance (upkeep/maintenance.h).
+  uint64_t memrowset_budget_bytes = uint64_t{256} << 20;
   // What the row store reads and writes through, for tests that make it fail; null: the default
   // one (see RowStoreOptions).
   std::shared_ptr<rocksdb::FileSystem> file_system;
@@ -149,12 +157,29 @@ class Catalog {
   // Where columnar files are made (upkeep/flush.h, upkeep/compaction.h).
   ColumnarTier& columnar_tier() const;
 
+  // --- Earlier spellings, defined in compat/ ---
+
+  struct InitOptions {
+    std::string data_path;
+    bool encrypted = false;
+    absl::Time now = absl::Now();
+    std::string schema_uuid;
+  };
+  // CreateCatalog (bootstrap.h) for DuckLake 1.0.
+  static absl::Status Init(const std::string& path, const InitOptions& options);
+  // BeginTransaction (lake/transaction.h).
+  absl::StatusOr<Transaction> Begin();
+  absl::StatusOr<Transaction> Begin(const TransactionOptions& options);
+
  private:
+  // The last step of opening for writing. Defined in upkeep/maintenance.cc.
+  void StartMaintenance(const CatalogOptions& options);
   CommitListener& FindListener(const std::type_info& type,
                                std::unique_ptr<CommitListener> (*make)()) const;
   struct State;
   explicit Catalog(std::unique_ptr<State> state);
   std::unique_ptr<State> state_;
+  std::shared_ptr<TierMaintenance> maintenance_;  // uses state_, so it is destroyed first
 };
 
 }  // namespace varve
