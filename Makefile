@@ -19,12 +19,18 @@ BENCH ?= .
 # How long the soak test runs, in minutes.
 SOAK_MINUTES ?= 10
 
-.PHONY: build install deb test test-asan test-tsan fuzz soak demo bench lint format packages
+.PHONY: build install deb test test-asan test-tsan fuzz soak demo bench lint format packages test-packages
 .DEFAULT_GOAL := build
 
 packages:
 	@scripts/install_packages.sh
 	@scripts/install_duckdb.sh
+
+# Large optional dependencies of tests, which are skipped without them: an object store, drivers, a browser.
+test-packages: packages
+	@scripts/install_packages.sh scripts/ceph_packages.txt
+	@scripts/install_packages.sh scripts/packages-clients.txt
+	@scripts/install_node_postgres.sh
 
 # $(call configure,<preset>): quiet unless it fails.
 define configure
@@ -55,9 +61,9 @@ deb: packages
 	@scripts/make_deb.sh build/release $(DUCKDB) build
 
 test: packages
-	$(call build,release)
-	@echo "== test (release)"
-	@JOBS=$(JOBS) scripts/run_tests.sh release
+	$(call build,checked)
+	@echo "== test (checked)"
+	@JOBS=$(JOBS) scripts/run_tests.sh checked
 
 test-asan: packages
 	$(call build,asan)
@@ -94,8 +100,8 @@ bench: packages
 	@! grep -q '"Compare/' build/bench/figures.json || bench/report.py build/bench/figures.json build/bench
 
 lint: packages
-	$(call build,release,varve_generated)
-	@JOBS=$(JOBS) scripts/lint.sh
+	$(call build,checked,varve_generated)
+	@scripts/lint.py --jobs=$(JOBS) $(FILES)
 
 format: packages
 	@git ls-files -z -- '*.h' '*.cc' '*.proto' | xargs -0 -r clang-format -i

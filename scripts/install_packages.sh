@@ -6,7 +6,7 @@
 # A package counts as present when its installed upstream version is at least the pinned one, so nothing is
 # ever downgraded; when all are present, apt and the network are not touched. If apt no longer offers a pinned
 # version (a point release of Debian replaced it), the offered one of the same major version is taken
-# instead, with a warning.
+# instead, with a warning. A package listed without a version is taken in any version.
 set -euo pipefail
 
 list="${1:-$(dirname "$0")/packages.txt}"
@@ -62,13 +62,14 @@ for package in "${missing[@]}"; do
     say "apt does not offer $name (expected version $pinned): is this Debian 12?"
     exit 1
   fi
+  pinned="${pinned:-$candidate}"
   if [[ $(major "$candidate") != $(major "$pinned") ]]; then
     say "apt offers $name $candidate, expected major version $(major "$pinned") (pinned: $pinned)"
     exit 1
   fi
   offered+=("$name=$candidate")
   if apt-cache madison "$name" | awk '{print $3}' | grep -qxF "$pinned"; then
-    exact+=("$package")
+    exact+=("$name=$pinned")
   else
     say "warning: $name $pinned is no longer offered, taking $candidate"
     exact+=("$name=$candidate")

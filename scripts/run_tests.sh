@@ -3,6 +3,8 @@
 #
 # Usage: run_tests.sh <preset> [arguments of ctest]
 #
+# Skipped tests are listed at the end. With SKIPS=strict, one that tests/expected_skips.txt does not list is a failure.
+#
 # Tests open thousands of small catalogs and sync each; on a disk they mostly wait for that. So their folders lie in
 # memory, where there is room, unless TMPDIR says where. (What a loss of power does is tested with a file system that
 # forgets what was not synced, wherever it lies.)
@@ -20,5 +22,18 @@ if [[ -z ${TMPDIR:-} ]]; then
     chmod 755 "$TMPDIR"  # PostgreSQL runs as a user of its own
   fi
 fi
+case "${SKIPS:-}" in
+  strict) strict=(--strict) ;;
+  "") strict=() ;;
+  *) echo "run_tests: SKIPS must be 'strict' or empty, not '$SKIPS'" >&2; exit 2 ;;
+esac
+
+report="$PWD/build/$preset/tests.xml"
+rm -f "$report"
+status=0
 # One more than there are processors: some tests wait for what they have started.
-ctest --preset "$preset" -j "$((${JOBS:-$(nproc)} + 1))" "$@"
+# Skips are read from the tests' output, which CTest would otherwise cut to 1 KiB.
+ctest --preset "$preset" -j "$((${JOBS:-$(nproc)} + 1))" --output-junit "$report" \
+  --test-output-size-passed 100000000 "$@" || status=$?
+scripts/check_skips.py "${strict[@]}" "$report" tests/expected_skips.txt || status=$?
+exit "$status"

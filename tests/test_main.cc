@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <string>
 #include <string_view>
 
@@ -34,9 +35,27 @@ std::string FilterOfFile(std::string_view path) {
   return filter;
 }
 
+// CTest counts a program with skipped cases as passed; scripts/check_skips.py reads these lines.
+class SkipPrinter : public testing::EmptyTestEventListener {
+  void OnTestDisabled(const testing::TestInfo& test) override { Print(test, "disabled"); }
+
+  void OnTestEnd(const testing::TestInfo& test) override {
+    const testing::TestResult& result = *test.result();
+    if (result.Skipped()) {
+      Print(test, result.GetTestPartResult(result.total_part_count() - 1).message());
+    }
+  }
+
+  static void Print(const testing::TestInfo& test, const char* reason) {
+    std::printf("SKIPPED %s.%s: %s\n", test.test_suite_name(), test.name(), reason);
+  }
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
+  // Without credentials, the S3 client would query the machine's instance metadata service.
+  ::setenv("AWS_EC2_METADATA_DISABLED", "true", /*replace=*/1);
   testing::InitGoogleTest(&argc, argv);
   gflags::ParseCommandLineFlags(&argc, &argv, /*remove_flags=*/true);
   if (!FLAGS_test_file.empty()) {
@@ -48,5 +67,6 @@ int main(int argc, char** argv) {
     }
     testing::GTEST_FLAG(filter) = filter;
   }
+  testing::UnitTest::GetInstance()->listeners().Append(new SkipPrinter);
   return RUN_ALL_TESTS();
 }

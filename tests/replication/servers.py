@@ -20,7 +20,8 @@ def free_ports(count):
 
 
 def environment(endpoint):
-    return dict(os.environ, AWS_ENDPOINT_URL=endpoint, AWS_ACCESS_KEY_ID="key", AWS_SECRET_ACCESS_KEY="secret", AWS_REGION="us-east-1")
+    return dict(os.environ, AWS_ENDPOINT_URL=endpoint, AWS_ACCESS_KEY_ID="key", AWS_SECRET_ACCESS_KEY="secret", AWS_REGION="us-east-1",
+                AWS_EC2_METADATA_DISABLED="true")
 
 
 class ThisMachine:

@@ -249,6 +249,7 @@ class Soak:
     def fill_disk(self):
         if not os.path.ismount(self.folder):
             self.did["full disks left out: the folder is no file system of its own"] += 1
+            print("SKIPPED fill_disk: the folder is not a mount point")
             return
         filler = self.folder / "filler"
         with open(filler, "wb", buffering=0) as file:
@@ -273,6 +274,7 @@ class Soak:
         """The clock of one server goes by up to a year, forwards or backwards."""
         if not CLOCK_LIBRARY.exists():
             self.did["jumps left out: there is no libfaketime"] += 1
+            print("SKIPPED jump: libfaketime is not installed")
             return
         server = self.random.choice([self.writer, self.follower])
         server.clock.write_text(f"{self.random.choice('+-')}{int(10 ** self.random.uniform(0, 7.5))}")

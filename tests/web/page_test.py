@@ -37,6 +37,7 @@ def free_port():
 def text_of(browser, profile, address):
     """What a person sees once the page has loaded its data."""
     page = subprocess.run([browser, "--headless", "--no-sandbox", "--disable-gpu", f"--user-data-dir={profile}",
+                           "--disable-background-networking", "--disable-component-update", "--no-first-run",
                            "--virtual-time-budget=5000", "--dump-dom", address], capture_output=True, text=True,
                           timeout=120).stdout
     body = re.sub(r"<(dialog|noscript)\b.*?</\1>", "", page.split("<body", 1)[-1], flags=re.S)
