@@ -1,4 +1,4 @@
-# make build | test | demo | install | deb | bench | lint | format | test-asan | test-tsan | fuzz | soak
+# make build | test | test-client | demo | install | deb | bench | lint | format | test-asan | test-tsan | fuzz | soak
 #
 # Each target does all it needs on a fresh Debian 12: packages, configuration, build, run.
 
@@ -19,7 +19,7 @@ BENCH ?= .
 # How long the soak test runs, in minutes.
 SOAK_MINUTES ?= 10
 
-.PHONY: build install deb test test-asan test-tsan fuzz soak demo bench lint format packages test-packages
+.PHONY: build install deb test test-client test-asan test-tsan fuzz soak demo bench lint format packages test-packages
 .DEFAULT_GOAL := build
 
 packages:
@@ -49,21 +49,31 @@ endef
 build: packages
 	$(call build,release)
 
-DUCKDB := build/third_party/duckdb/libduckdb.so
+LIBDUCKDB := build/third_party/duckdb/libduckdb.so
 
 install: packages
 	$(call build,release,varve varve_shared)
-	@DESTDIR="$(DESTDIR)" scripts/install.sh build/release $(DUCKDB) $(PREFIX)
+	@DESTDIR="$(DESTDIR)" scripts/install.sh build/release $(LIBDUCKDB) $(PREFIX)
 
 # A package for Debian 12, in build/.
 deb: packages
 	$(call build,release,varve varve_shared)
-	@scripts/make_deb.sh build/release $(DUCKDB) build
+	@scripts/make_deb.sh build/release $(LIBDUCKDB) build
 
 test: packages
 	$(call build,checked)
 	@echo "== test (checked)"
 	@JOBS=$(JOBS) scripts/run_tests.sh checked
+
+# All tests that need a real DuckDB (tests/client/README.md).
+test-client: packages
+	@test -n "$(DUCKDB)" && command -v "$(DUCKDB)" >/dev/null || { \
+	  echo "test-client needs a DuckDB shell with the ducklake and postgres extensions:" \
+	    "make test-client DUCKDB=/path/to/duckdb" >&2; exit 2; }
+	$(call build,release,varve)
+	@echo "== test (client)"
+	@VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(DUCKDB)" \
+	  python3 -B -m unittest discover --verbose --start-directory tests/client --pattern '*_test.py'
 
 test-asan: packages
 	$(call build,asan)

@@ -1,0 +1,169 @@
+"""A served folder of lakes, DuckDB shells attached to it, and varve commands, for tests with the real client.
+
+$VARVE names the varve program and $DUCKDB a DuckDB shell with the ducklake and postgres extensions.
+
+    with Server() as server:
+        duck = server.attach("sales")
+        duck.sql("CREATE TABLE t AS FROM range(100)")
+        server.varve("pin", "audit", lake="sales")
+        assert duck.sql("SELECT count(*) FROM t") == [(100,)]
+"""
+
+import json
+import os
+import re
+import select
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+from pathlib import Path
+
+# Only ends a test that hangs; no result depends on it.
+TIMEOUT_SECONDS = 300
+
+
+class CommandError(Exception):
+    """A statement or a varve command failed. `code` is the command's exit code, None for a statement."""
+
+    def __init__(self, command, message, code=None):
+        super().__init__(f"{command}\n{message}")
+        self.message, self.code = message, code
+
+
+def program(variable):
+    """The absolute path of the program that an environment variable names."""
+    path = shutil.which(os.environ.get(variable, ""))
+    if path is None:
+        raise RuntimeError(f"${variable} must name a program, found {os.environ.get(variable)!r}; "
+                           "run `make test-client DUCKDB=/path/to/duckdb`")
+    return os.path.abspath(path)
+
+
+def varve(*arguments):
+    """Runs a varve command and returns its standard output."""
+    words = [str(argument) for argument in arguments]
+    done = subprocess.run([program("VARVE"), *words], stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                          timeout=TIMEOUT_SECONDS)
+    if done.returncode != 0:
+        raise CommandError("varve " + " ".join(words), (done.stderr + done.stdout).strip(), done.returncode)
+    return done.stdout
+
+
+def free_port():
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return probe.getsockname()[1]
+
+
+class DuckDb:
+    """A DuckDB shell that keeps its attachments, caches and open transaction between calls. Not thread-safe."""
+
+    END = b"-- end of output --\n"
+
+    def __init__(self):
+        self.process = subprocess.Popen([program("DUCKDB"), "-batch", "-init", os.devnull], stdin=subprocess.PIPE,
+                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self._exchange(".bail off\n.mode jsonlines")
+        self.sql("SET autoinstall_known_extensions = false; SET threads = 1; LOAD ducklake; LOAD postgres")
+
+    def sql(self, statements):
+        """Runs complete statements and returns the rows of all of them as tuples of JSON values."""
+        lines = [line for line in self._exchange(statements + "\n;").split("\n") if line]
+        errors = [line for line in lines if not line.startswith("{")]
+        if errors:
+            raise CommandError(statements, "\n".join(errors))
+        return [json.loads(line, object_pairs_hook=lambda pairs: tuple(value for _, value in pairs)) for line in lines]
+
+    def close(self):
+        with self.process:
+            self.process.kill()
+
+    def _exchange(self, text):
+        self.process.stdin.write(text.encode() + b"\n.print " + self.END)
+        self.process.stdin.flush()
+        output = bytearray()
+        while not output.endswith(self.END):
+            if not select.select([self.process.stdout], [], [], TIMEOUT_SECONDS)[0]:
+                raise TimeoutError(f"DuckDB does not answer: {text}")
+            chunk = os.read(self.process.stdout.fileno(), 1 << 16)
+            if not chunk:
+                raise RuntimeError(f"DuckDB exited with {self.process.wait()}: {text}\n{output.decode()}")
+            output += chunk
+        return output[:-len(self.END)].decode()
+
+
+class Server:
+    """`varve serve --lakes` on a free loopback port. Owns a temporary folder and the shells it attached."""
+
+    def __init__(self, *flags, environment=None):
+        self.flags, self.environment = flags, environment or {}
+        self.folder = self.port = self.process = None
+        self.shells = []
+
+    def __enter__(self):
+        self.folder = Path(tempfile.mkdtemp(prefix="varve-client-"))
+        self.port = free_port()
+        (self.folder / "lakes").mkdir()
+        try:
+            self.start()
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        self.stop(signal.SIGKILL)
+        for shell in self.shells:
+            shell.close()
+        shutil.rmtree(self.folder)
+
+    def start(self):
+        """Starts the server, always on the same port, and waits until it is ready."""
+        with open(self.folder / "server.log", "w") as log:
+            self.process = subprocess.Popen(
+                [program("VARVE"), "serve", f"--lakes={self.folder / 'lakes'}", f"--listen=127.0.0.1:{self.port}",
+                 *self.flags], stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=os.environ | self.environment)
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while not re.search("^ready", self.log(), re.MULTILINE):
+            if self.process.poll() is not None or time.monotonic() > deadline:
+                raise RuntimeError(f"the server did not start:\n{self.log()}")
+            time.sleep(0.01)
+
+    def stop(self, how=signal.SIGTERM):
+        """Signals the server and returns its exit code."""
+        if self.process is None:
+            return None
+        self.process.send_signal(how)
+        return self.process.wait(TIMEOUT_SECONDS)
+
+    def log(self):
+        """The server's output since its last start."""
+        return (self.folder / "server.log").read_text(errors="replace")
+
+    def catalog(self, lake="lake"):
+        return self.folder / "lakes" / lake
+
+    def data_path(self, lake="lake"):
+        return self.folder / f"{lake}.files"
+
+    def files(self, lake="lake"):
+        """The files under a lake's data path."""
+        return {path for path in self.data_path(lake).rglob("*") if path.is_file()}
+
+    def conninfo(self, lake="lake"):
+        return f"host=127.0.0.1 port={self.port} dbname={lake}"
+
+    def attach(self, lake="lake", *options):
+        """A new shell that has the lake, created if missing, attached as `lake` and in use. Options are ATTACH's."""
+        shell = DuckDb()
+        self.shells.append(shell)
+        listed = ", ".join([f"DATA_PATH '{self.data_path(lake)}/'", *options])
+        shell.sql(f"ATTACH 'ducklake:postgres:{self.conninfo(lake)}' AS lake ({listed}); USE lake")
+        return shell
+
+    def varve(self, *arguments, lake="lake"):
+        """Runs a varve command with --catalog of a served lake and returns its standard output."""
+        return varve(*arguments, f"--catalog={self.catalog(lake)}")
