@@ -16,6 +16,7 @@
 #include "catalog/commit.h"
 #include "catalog/commit_queue.h"
 #include "catalog/duplicate_key.h"
+#include "catalog/restore_guard.h"
 #include "catalog/retraction_guard.h"
 #include "catalog/row_transaction_state.h"
 #include "relations/handle.h"
@@ -56,6 +57,7 @@ class RowTransactionCommit {
   absl::Status Run() {
     VARVE_RETURN_IF_ERROR(CheckBuiltins());
     VARVE_RETURN_IF_ERROR(CheckAgainstRetractions(state_.rows, commit_));
+    VARVE_RETURN_IF_ERROR(GuardExpiry(state_.rows, &commit_));
     if (state_.edits.gives_up_lake) {
       commit_.GiveUpLake(ReachOfTheRest());
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "catalog/duplicate_key.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "interchange/clone_rows.h"
 #include "interchange/export_filter.h"
 #include "interchange/export_version.h"
@@ -96,6 +98,21 @@ BlobText BlobTextFor(const RelationDirectory& relations) {
   return BlobText::kEscaped;
 }
 
+// Handles of the rows that would make a client of the export delete a file that is still needed.
+absl::StatusOr<std::set<std::string>> UnsafeRowsOf(const ReadView& view,
+                                                   const RelationSchema& relation) {
+  std::set<std::string> handles;
+  if (relation.id == kFilesScheduledForDeletion) {
+    // Exports carry no pins.
+    VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,
+                           ReadQueueWithHolds(view, /*oldest=*/std::nullopt));
+    for (const QueuedFile& file : queue) {
+      if (file.hold != FileHold::kNone) handles.insert(file.handle);
+    }
+  }
+  return handles;
+}
+
 class Exporter {
  public:
   Exporter(const ReadView& view, const ExportOptions& options, const ExportVersion& version,
@@ -116,14 +133,16 @@ class Exporter {
     ScanOptions scan_options;
     scan_options.rows =
         filter_ == nullptr ? ScanRows::kAllVersions : ExportFilter::RowsToScan(*relation);
+    VARVE_ASSIGN_OR_RETURN(const std::set<std::string> unsafe, UnsafeRowsOf(view_, *relation));
+    scan_options.with_handles = !unsafe.empty();
     VARVE_ASSIGN_OR_RETURN(RowReader rows, RowReader::Open(view_, relation, scan_options));
     std::vector<Datum> row(relation->columns.num_columns());
     while (rows.valid()) {
       for (size_t i = 0; i < row.size(); ++i) {
         row[i] = rows.value(i);
       }
-      bool is_kept = true;
-      if (filter_ != nullptr) {
+      bool is_kept = unsafe.empty() || !unsafe.contains(rows.handle());
+      if (is_kept && filter_ != nullptr) {
         VARVE_ASSIGN_OR_RETURN(
             is_kept, filter_->Adapt(*relation, {.begin = rows.begin(), .end = rows.end()}, row));
       }

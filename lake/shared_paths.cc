@@ -17,22 +17,16 @@ uint64_t HashOf(std::string_view path) {
 
 absl::Status ForEachNamedFile(const ReadView& view, const TableDirectories& directories,
                               const std::function<absl::Status(const NamedFile&)>& visit) {
-  for (const auto& [id, id_column] :
-       {std::pair(kDataFile, "data_file_id"), std::pair(kDeleteFile, "delete_file_id")}) {
-    const RelationId relation = id;
-    VARVE_RETURN_IF_ERROR(ForEachRow(
-        view, relation, {id_column, "table_id", "path", "path_is_relative"},
-        {.rows = ScanRows::kAllVersions}, [&](const RowReader& row) -> absl::Status {
-          std::optional<std::string> path =
-              row.IsNull(2) ? std::nullopt
-                            : directories.Resolve(row.IntOrNull(1), row.Text(2), row.Bool(3, true));
-          return path.has_value() ? visit({.relation = relation,
-                                           .id = row.Int(0, -1),
-                                           .table_id = row.IntOrNull(1),
-                                           .path = *std::move(path),
-                                           .interval = {.begin = row.begin(), .end = row.end()}})
-                                  : absl::OkStatus();
-        }));
+  for (const RelationId relation : kFileRelations) {
+    VARVE_RETURN_IF_ERROR(
+        ForEachFileRow(view, view.relations().FindById(relation), directories, {},
+                       [&](const RowReader& row, std::string path) {
+                         return visit({.relation = relation,
+                                       .id = row.Int(0, -1),
+                                       .table_id = row.IntOrNull(1),
+                                       .path = std::move(path),
+                                       .interval = {.begin = row.begin(), .end = row.end()}});
+                       }));
   }
   return absl::OkStatus();
 }

@@ -19,6 +19,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/recent_commits.h"
+#include "catalog/restore_guard.h"
 #include "lake/definitions.h"
 #include "lake/inlined_relations.h"
 #include "lake/lake_cache.h"
@@ -539,6 +540,9 @@ absl::Status TransactionCommit::WriteSnapshot() {
 absl::StatusOr<CommitResult> TransactionCommit::Run() {
   VARVE_RETURN_IF_ERROR(SettleInlinedRelations(&state_));
   VARVE_RETURN_IF_ERROR(CheckConflicts());
+  if (!state_.restored_from.empty()) {
+    VARVE_RETURN_IF_ERROR(GuardRestore(state_.rows.base().csn(), &commit_));
+  }
   VARVE_RETURN_IF_ERROR(ResolveIds());
   VARVE_RETURN_IF_ERROR(ChangeRelations());
   VARVE_RETURN_IF_ERROR(EndWithDropped());

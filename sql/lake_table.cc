@@ -359,14 +359,14 @@ absl::StatusOr<std::unique_ptr<RowScan>> LakeTable::OpenScan(const TableScan& sc
                                                              Plan* plan) const {
   VARVE_ASSIGN_OR_RETURN(*plan, PlanScan(scan));
   absl::StatusOr<std::unique_ptr<RowScan>> rows =
-      transaction_->rows.Scan(relation_, plan->options, plan->at);
+      transaction_->protected_rows.Scan(relation_, plan->options, plan->at);
   if (!at_.has_value() && scan.visible_at.has_value() && absl::IsNotFound(rows.status())) {
     // The snapshot is not there (any more), but the condition still means something.
     plan->options.rows = ScanRows::kRetainedVersions;
     plan->options.with_intervals = true;
     plan->options.limit.reset();
     plan->test_visible_at = scan.visible_at;
-    rows = transaction_->rows.Scan(relation_, plan->options);
+    rows = transaction_->protected_rows.Scan(relation_, plan->options);
   }
   if (!rows.ok() || !plan->order.has_value()) return rows;
   if (plan->test_visible_at.has_value()) plan->order->limit.reset();
@@ -432,7 +432,7 @@ absl::StatusOr<std::vector<std::unique_ptr<BatchReader>>> LakeTable::ScanInParts
     return Table::ScanInParts(scan, most);
   }
   absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> parts =
-      transaction_->rows.ScanInParts(relation_, std::move(plan.options), plan.at, most);
+      transaction_->protected_rows.ScanInParts(relation_, std::move(plan.options), plan.at, most);
   if (absl::IsNotFound(parts.status())) {
     return Table::ScanInParts(scan, most);  // the snapshot is not there: see OpenScan
   }
@@ -590,7 +590,8 @@ absl::Status LakeTable::Insert(std::span<const Datum> row) {
   if (relation_->id == kSnapshot) VARVE_RETURN_IF_ERROR(CheckSnapshotIsFree(row[0]));
   VARVE_ASSIGN_OR_RETURN(Row values, Store(row));
   if (relation_->id == kSnapshot) VARVE_RETURN_IF_ERROR(KeepTimeGoingForward(&values));
-  return WithSqlWords(transaction_->rows.Insert(relation_, values.values()), *transaction_->lake);
+  return WithSqlWords(transaction_->protected_rows.Insert(relation_, values.values()),
+                      *transaction_->lake);
 }
 
 // A scan with other conditions on ctids: every row gets one, and is tested.
@@ -650,16 +651,19 @@ absl::StatusOr<bool> LakeTable::Delete(int64_t ctid) {
   VARVE_RETURN_IF_ERROR(CheckWritable());
   const ShownVersions::Version* version = transaction_->shown[relation_->id].Find(ctid);
   if (version == nullptr) return false;
-  const absl::Status status =
-      transaction_->rows.Delete(relation_, {.handle = version->handle, .begin = version->begin});
-  if (absl::IsNotFound(status)) return false;
-  VARVE_RETURN_IF_ERROR(status);
-  return true;
+  const absl::StatusOr<std::optional<std::string>> skipped = transaction_->protected_rows.Delete(
+      relation_, {.handle = version->handle, .begin = version->begin});
+  if (absl::IsNotFound(skipped.status())) return false;
+  VARVE_RETURN_IF_ERROR(skipped.status());
+  if (skipped->has_value() && transaction_->warn) {
+    transaction_->warn(StrCat("a row of ", relation_->name, " was not deleted: ", **skipped));
+  }
+  return !skipped->has_value();
 }
 
 absl::Status LakeTable::Truncate() {
   VARVE_RETURN_IF_ERROR(CheckWritable());
-  return transaction_->rows.Truncate(relation_);
+  return transaction_->protected_rows.Truncate(relation_);
 }
 
 }  // namespace varve::sql

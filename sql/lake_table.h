@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/row_transaction.h"
 #include "interchange/inlined_types.h"
+#include "lake/protect/protected_rows.h"
 #include "sql/database.h"
 #include "sql/oldest_first.h"
 #include "sql/writable_table.h"
@@ -56,6 +57,9 @@ struct LakeTransaction {
 
   LakeRef lake;
   RowTransaction rows;
+  // What statements scan, insert and delete through.
+  ProtectedRows protected_rows{lake->catalog.get(), &rows};
+  std::function<void(std::string_view message)> warn;  // sends the client a warning; may be null
   bool is_read_only;
   CommitTurn::Token turn;  // once it writes a snapshot, or from its beginning
   TakeCommitTurn take_turn;

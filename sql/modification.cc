@@ -235,14 +235,14 @@ absl::StatusOr<Modification> RunDelete(const PgQuery__DeleteStmt& deletion,
                       *deletion.relation, *table, context);
   returning.Join(found.joined);
   for (size_t i = 0; i < found.ctids.size(); ++i) {
+    std::optional<Row> row;
     if (returning.is_wanted()) {
-      VARVE_ASSIGN_OR_RETURN(const std::optional<Row> row, table->Read(found.ctids[i]));
-      if (row.has_value()) {
-        VARVE_RETURN_IF_ERROR(returning.Add(row->values(), found.OthersOf(i)));
-      }
+      VARVE_ASSIGN_OR_RETURN(row, table->Read(found.ctids[i]));
     }
     VARVE_ASSIGN_OR_RETURN(const bool is_deleted, table->Delete(found.ctids[i]));
-    result.rows += is_deleted ? 1 : 0;
+    if (!is_deleted) continue;
+    ++result.rows;
+    if (row.has_value()) VARVE_RETURN_IF_ERROR(returning.Add(row->values(), found.OthersOf(i)));
   }
   VARVE_RETURN_IF_ERROR(returning.Finish(&result));
   return result;

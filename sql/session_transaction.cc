@@ -51,6 +51,7 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   LakeTransactionRef transaction =
       std::make_shared<LakeTransaction>(lake, options_.read_only, std::move(turn));
   transaction->take_turn = options_.take_turn;
+  transaction->warn = options_.warn;
   transaction->start_time = start_time_;
   lakes_.emplace(schema, transaction);
   return transaction;
@@ -156,6 +157,10 @@ absl::Status SessionTransaction::Commit() {
   }
   if (changed != nullptr) {
     const LakeRef lake = changed->lake;
+    if (absl::Status prepared = changed->protected_rows.PrepareCommit(); !prepared.ok()) {
+      Rollback();
+      return prepared;
+    }
     // The next one need not wait for the sync.
     if (options_.wake) {
       written_ = {.lake = lake, .publication = std::make_unique<Publication>(options_.wake)};

@@ -34,6 +34,7 @@ class SessionTransaction {
     TakeCommitTurn take_turn = nullptr;
     // Given: Commit does not wait for the disk (SessionEvents::wake).
     std::function<void()> wake = nullptr;
+    std::function<void(std::string_view message)> warn = nullptr;
   };
   SessionTransaction(std::shared_ptr<Database> database, const Options& options);
 

@@ -61,6 +61,9 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
     return TakeTurn(lake, longest);
   };
   with.wake = options.events.wake;
+  with.warn = [this](std::string_view message) {
+    if (options.events.notice) options.events.notice("WARNING", "01000", message);
+  };
   transaction = std::make_unique<SessionTransaction>(names.database, with);
   is_failed = false;
   settings.BeginTransaction();

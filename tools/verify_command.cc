@@ -2,16 +2,21 @@
 
 #include "lake/verify/verify.h"
 
+#include <gflags/gflags.h>
+
 #include <cstdio>
 
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "objects/file_probe.h"
 #include "tiers/columnar_set.h"
 #include "tools/commands.h"
 #include "tools/findings.h"
 #include "tools/flags.h"
 #include "tools/server_flag.h"
+
+DEFINE_bool(files, false, "check that data and delete files exist");
 
 namespace varve {
 namespace {
@@ -30,7 +35,11 @@ absl::StatusOr<ExitCode> RunVerify(const std::vector<std::string>& /*arguments*/
     }
   }
   const ReadView view = catalog->Current();
-  return PrintFindings([&](const VerifyOptions& options, const auto& report) {
+  FileProbe files;
+  return PrintFindings([&](VerifyOptions options, const auto& report) {
+    if (FLAGS_files) {
+      options.file_exists = [&](const std::string& path) { return files.Exists(path); };
+    }
     return Verify(view, options, report);
   });
 }
@@ -44,7 +53,13 @@ Command VerifyCommand() {
       .details =
           "Prints what it finds: a broken invariant is an error, something odd that real catalogs\n"
           "hold is a note. Exit code 1: there are errors.",
-      .flags = {kCatalogFlag, kServerFlag, kFormatFlag, kReadOnlyFlag},
+      .flags =
+          {kCatalogFlag,
+           kServerFlag,
+           kFormatFlag,
+           kReadOnlyFlag,
+           {"files", "",
+            "also report rows whose data or delete files are missing (local paths and s3://)"}},
       .served = Served::kReading,
       .run = RunVerify};
 }

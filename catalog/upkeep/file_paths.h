@@ -15,6 +15,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
@@ -23,6 +24,7 @@
 #include "catalog/read_view.h"
 #include "catalog/upkeep/reclaimable.h"
 #include "relations/payload_codec.h"
+#include "relations/row_reader.h"
 
 namespace varve {
 
@@ -62,6 +64,27 @@ class TableDirectories {
   bool is_clone_ = false;
   absl::flat_hash_map<int64_t, std::string> directories_;
 };
+
+inline constexpr RelationId kFileRelations[] = {kDataFile, kDeleteFile};
+
+// Calls `visit(row, full_path)`, which returns a status, for every stored version of one of
+// kFileRelations whose path can be resolved. The row's first columns are its id and its table's id.
+template <typename View, typename Visit>
+absl::Status ForEachFileRow(const View& view, const RelationRef& relation,
+                            const TableDirectories& directories, ScanOptions options,
+                            const Visit& visit) {
+  options.rows = ScanRows::kAllVersions;
+  return ForEachRow(view, relation,
+                    {relation->columns.column(*relation->unique_column).name, "table_id", "path",
+                     "path_is_relative"},
+                    std::move(options), [&](const RowReader& row) -> absl::Status {
+                      std::optional<std::string> path =
+                          row.IsNull(2) ? std::nullopt
+                                        : directories.Resolve(row.IntOrNull(1), row.Text(2),
+                                                              row.Bool(3, true));
+                      return path.has_value() ? visit(row, *std::move(path)) : absl::OkStatus();
+                    });
+}
 
 // Decodes what stored rows of data_file or delete_file say of their files.
 class FileRowReader {

@@ -14,6 +14,7 @@
 #include "catalog/commit_queue.h"
 #include "catalog/footprint.h"
 #include "catalog/name_index.h"
+#include "catalog/restore_guard.h"
 #include "catalog/retraction_guard.h"
 #include "lake/definitions.h"
 #include "lake/retract/abandoned_commits.h"
@@ -255,6 +256,7 @@ absl::Status Retraction::Apply(Commit* commit) {
   VARVE_RETURN_IF_ERROR(statistics_.Apply(view, commit));
   VARVE_RETURN_IF_ERROR(AddSnapshot(view, commit));
   NoteRetraction(commit);
+  VARVE_RETURN_IF_ERROR(GuardRestore(view.csn(), commit));
   AuditEntry entry{.time = absl::Now(),
                    .actor = ThisActor(),
                    .action = "retract",

@@ -42,4 +42,6 @@ absl::Status CheckInlinedBounds(VerifyRun* run);
 // Table by table: columns, files, statistics (tables.cc and the checks it calls).
 absl::Status CheckTables(VerifyRun* run);
 
+absl::Status CheckFilesExist(VerifyRun* run);  // only with VerifyOptions::file_exists
+
 }  // namespace varve

@@ -80,6 +80,7 @@ constexpr RuleInfo kRules[] = {
     {Rule::kColumnarRowMissing, "columnar-row-missing", kErr, Harm::kWrongRows, Cure::kRepair},
     {Rule::kColumnarRowUnknown, "columnar-row-unknown", kErr, Harm::kWrongRows, Cure::kRepair},
     {Rule::kColumnarRowDiffers, "columnar-row-differs", kErr, Harm::kWrongRows, Cure::kRepair},
+    {Rule::kFileMissing, "file-missing", kErr, Harm::kRefused, Cure::kNone},
 };
 
 constexpr bool InOrder() {
@@ -89,7 +90,7 @@ constexpr bool InOrder() {
       return false;
     }
   }
-  return i == static_cast<size_t>(Rule::kColumnarRowDiffers) + 1;
+  return i == static_cast<size_t>(Rule::kFileMissing) + 1;
 }
 static_assert(InOrder(), "kRules lists every rule in the order of the enum");
 

@@ -89,6 +89,8 @@ enum class Rule : uint8_t {
   kColumnarRowMissing,
   kColumnarRowUnknown,
   kColumnarRowDiffers,
+  // Storage.
+  kFileMissing,
 };
 
 // What a DuckLake client has to suffer from it.

@@ -29,6 +29,7 @@ class VerifyRun {
   VerifyRun(const VerifyRun&) = delete;
   VerifyRun& operator=(const VerifyRun&) = delete;
 
+  const VerifyOptions& options() const { return options_; }
   const ReadView& view() const { return view_; }
   const VerifySummary& summary() const { return summary_; }
 

@@ -45,9 +45,9 @@ void ReportEnded(VerifyRun* run, const std::map<int64_t, EndedRows>& tables) {
                ended.first.id),
         StrCat(KindOf(ended.first), ended.first.id, " has ended, and another row names its file",
                ended.count == 1 ? "" : StrCat("; so it is with ", ended.count - 1, " more"),
-               ": a DuckLake client that expires the snapshots of one deletes the file of both. "
-               "Expire with Varve (gc and excise, or expire), or give clients an export to "
-               "PostgreSQL or SQLite, which keeps such files"));
+               ": Varve, and an export to PostgreSQL or SQLite, keep the file for both. In any "
+               "other copy "
+               "of the catalog, a client that expires the snapshots of one deletes it"));
   }
 }
 

@@ -38,6 +38,8 @@ struct VerifySummary {
 
 struct VerifyOptions {
   std::function<void(uint64_t rows)> on_progress;  // read so far, in columnar files once more
+  // If set, it is asked for the full path of every data and delete file of a retained snapshot.
+  std::function<absl::StatusOr<bool>(const std::string& path)> file_exists = nullptr;
 };
 
 // Calls `report` for every finding, in key order within each check; checks of a table's columns,

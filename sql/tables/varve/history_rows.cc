@@ -5,6 +5,7 @@
 #include "catalog/audit.h"
 #include "catalog/catalog_state.h"
 #include "catalog/change_feed.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "lake/inspect/listing.h"
 #include "relations/handle.h"
 #include "relations/row_json.h"
@@ -88,6 +89,23 @@ absl::Status PinRows(const VarveContext& context, RowWriter* rows) {
   return absl::OkStatus();
 }
 
+absl::Status HeldFileRows(const VarveContext& context, RowWriter* rows) {
+  const std::optional<FileHolder> oldest =
+      FindOldestHolder(*context.view.state(), context.catalog->views(), absl::Now());
+  VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,
+                         ReadQueueWithHolds(context.view, oldest));
+  for (const QueuedFile& file : queue) {
+    if (file.hold == FileHold::kNone) continue;
+    rows->Begin();
+    rows->Set("path", file.path);
+    rows->Set("scheduled", file.scheduled);
+    rows->Set("held_by", file.hold == FileHold::kHolder ? oldest->description
+                         : file.hold == FileHold::kRow  ? "a file row"
+                                                        : "the clone's origin");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status AuditRows(const VarveContext& context, RowWriter* rows) {
   return ReadAudit(*context.catalog->LatestState(), [&](const AuditEntry& entry) {
     rows->Begin();
@@ -159,6 +177,7 @@ std::span<const VarveRows> HistoryRows() {
        "int8: csn; timestamptz: time; text: actor action object; int8: first_snapshot "
        "last_snapshot row_count; text: detail",
        AuditRows},
+      {"held_files", "text: path; timestamptz: scheduled; text: held_by", HeldFileRows},
   };
   return kRows;
 }

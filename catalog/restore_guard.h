@@ -1,0 +1,23 @@
+// Keeps a restore and a client's expiry from both committing when neither saw the other.
+//
+// An expiry deletes what only old snapshots show: a dropped table with its statistics and inlined
+// rows, its schema. A restore or a retraction makes the present depend on such rows without
+// changing them, so the two have no row in common to conflict on. Each records its commit, and
+// fails with Aborted if the other kind has committed since it read.
+//
+// Thread-safety: free functions, called with the commit lock held.
+#pragma once
+
+#include "absl/status/status.h"
+#include "catalog/commit.h"
+#include "catalog/row_changes.h"
+
+namespace varve {
+
+// For a commit that brings back rows of the past, which it read at `base`.
+absl::Status GuardRestore(Csn base, Commit* commit);
+
+// For every commit of a RowTransaction; does nothing unless it deletes a snapshot.
+absl::Status GuardExpiry(const RowChanges& rows, Commit* commit);
+
+}  // namespace varve

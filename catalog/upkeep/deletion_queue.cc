@@ -1,0 +1,95 @@
+#include "catalog/upkeep/deletion_queue.h"
+
+#include <array>
+#include <string_view>
+
+#include "absl/container/flat_hash_map.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "store/version_cursor.h"
+
+namespace varve {
+
+std::optional<FileHolder> FindOldestHolder(const CatalogState& state, const ViewRegistry& views,
+                                           absl::Time now) {
+  FileHolder oldest{.csn = state.csn};
+  for (const auto& [name, pin] : *state.pins) {
+    if (!IsExpired(pin, now) && pin.csn < oldest.csn) {
+      oldest = {.csn = pin.csn,
+                .description = StrCat(pin.expires.has_value() ? "lease '" : "pin '", name,
+                                      "' on snapshot ", pin.snapshot)};
+    }
+  }
+  if (const Csn reader = views.OldestCsn().value_or(state.csn); reader < oldest.csn) {
+    oldest = {.csn = reader, .description = "a reader of this process"};
+  }
+  return oldest.csn < state.csn ? std::optional(oldest) : std::nullopt;
+}
+
+absl::StatusOr<std::vector<QueuedFile>> ReadDeletionQueue(const CatalogState& state,
+                                                          const TableDirectories& directories) {
+  const RelationRef relation = state.directory->FindById(kFilesScheduledForDeletion);
+  const RowDecoder decoder(
+      relation,
+      {*relation->columns.Find("data_file_id"), *relation->columns.Find("path"),
+       *relation->columns.Find("path_is_relative"), *relation->columns.Find("schedule_start")});
+  std::vector<QueuedFile> files;
+  DecodedHandle scratch;
+  std::array<Datum, 4> values;
+  const auto& [id, path, is_relative, start] = values;
+  VersionCursor cursor(state, relation, VersionSet::kLive, "");
+  VARVE_RETURN_IF_ERROR(cursor.Start());
+  while (cursor.valid()) {
+    const StoredVersion& row = cursor.version();
+    VARVE_RETURN_IF_ERROR(
+        decoder.Decode(row.handle, row.begin, row.end, row.payload, &scratch, values));
+    if (!path.is_null()) {
+      files.push_back({.handle = std::string(row.handle),
+                       .id = id.is_null() ? std::nullopt : std::optional(id.int64_value()),
+                       .path = directories.FromScheduled(
+                           path.bytes(), is_relative.is_null() || is_relative.bool_value()),
+                       .scheduled = start.is_null()
+                                        ? std::nullopt
+                                        : std::optional(absl::FromUnixMicros(start.int64_value())),
+                       .csn = row.csn});
+    }
+    VARVE_RETURN_IF_ERROR(cursor.Next());
+  }
+  return files;
+}
+
+absl::Status DecideHolds(const ReadView& view, const TableDirectories& directories,
+                         const std::optional<FileHolder>& oldest, std::vector<QueuedFile>* files) {
+  if (files->empty()) return absl::OkStatus();
+  // By path, because one that was scheduled twice is held if either row is.
+  absl::flat_hash_map<std::string_view, FileHold> holds;
+  for (const QueuedFile& file : *files) {
+    FileHold& hold = holds[file.path];
+    if (!directories.IsOwn(directories.ToScheduled(file.path))) {
+      hold = FileHold::kOrigin;
+    } else if (oldest.has_value() && oldest->csn < file.csn) {
+      hold = FileHold::kHolder;
+    }
+  }
+  for (const RelationId relation : kFileRelations) {
+    VARVE_RETURN_IF_ERROR(ForEachFileRow(view, view.relations().FindById(relation), directories, {},
+                                         [&](const RowReader& /*row*/, std::string_view path) {
+                                           const auto found = holds.find(path);
+                                           if (found != holds.end()) found->second = FileHold::kRow;
+                                           return absl::OkStatus();
+                                         }));
+  }
+  for (QueuedFile& file : *files) file.hold = holds.at(file.path);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<QueuedFile>> ReadQueueWithHolds(
+    const ReadView& view, const std::optional<FileHolder>& oldest) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> files,
+                         ReadDeletionQueue(*view.state(), directories));
+  VARVE_RETURN_IF_ERROR(DecideHolds(view, directories, oldest, &files));
+  return files;
+}
+
+}  // namespace varve

@@ -1,0 +1,66 @@
+// The one rule that says whether a file in ducklake_files_scheduled_for_deletion may be deleted.
+//
+// Clients schedule a file when they remove a row that names it, without asking who else needs it.
+// A scheduled file is held while
+//   - a row of ducklake_data_file or ducklake_delete_file names its path, as after a restore;
+//   - the lake is a clone and the file is outside its data path, so it belongs to the origin;
+//   - a pin, a lease or a reader is older than the last commit that scheduled the path.
+// The answer is computed from a state; nothing is stored, so it also holds for lakes of any age.
+//
+// Thread-safety: free functions and value types.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "catalog/catalog_state.h"
+#include "catalog/read_view.h"
+#include "catalog/upkeep/file_paths.h"
+#include "catalog/view_registry.h"
+
+namespace varve {
+
+// A pin, lease or reader. It may still read every file that was scheduled after commit `csn`.
+struct FileHolder {
+  Csn csn = 0;
+  std::string description;  // "pin 'q3' on snapshot 130"
+};
+
+// The oldest of those that are older than the state; nullopt if there is none.
+std::optional<FileHolder> FindOldestHolder(const CatalogState& state, const ViewRegistry& views,
+                                           absl::Time now);
+
+enum class FileHold : uint8_t {
+  kNone,    // the file may be deleted
+  kHolder,  // a FileHolder may still read it
+  kRow,     // a file row names it
+  kOrigin,  // it belongs to the origin of this clone
+};
+
+// A row of the queue.
+struct QueuedFile {
+  std::string handle;  // with its ordinal
+  std::optional<int64_t> id;
+  std::string path;  // the full path
+  std::optional<absl::Time> scheduled;
+  Csn csn = 0;  // of the commit that wrote the row
+  FileHold hold = FileHold::kNone;
+};
+
+// The stored rows that have a path, in key order. Their holds are not decided yet.
+absl::StatusOr<std::vector<QueuedFile>> ReadDeletionQueue(const CatalogState& state,
+                                                          const TableDirectories& directories);
+
+// Sets the hold of each file. Reads every file row of the view, unless `files` is empty.
+absl::Status DecideHolds(const ReadView& view, const TableDirectories& directories,
+                         const std::optional<FileHolder>& oldest, std::vector<QueuedFile>* files);
+
+// The stored rows with their holds.
+absl::StatusOr<std::vector<QueuedFile>> ReadQueueWithHolds(const ReadView& view,
+                                                           const std::optional<FileHolder>& oldest);
+
+}  // namespace varve

@@ -1,0 +1,84 @@
+#include "lake/protect/held_files.h"
+
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "absl/time/time.h"
+#include "base/status.h"
+#include "catalog/retained.h"
+#include "catalog/row_changes.h"
+#include "relations/row_reader.h"
+
+namespace varve {
+namespace {
+
+// The held rows among the stored ones and those that the transaction has added.
+absl::StatusOr<std::vector<QueuedFile>> ReadHeld(const RowTransaction& rows,
+                                                 const TableDirectories& directories,
+                                                 const std::optional<FileHolder>& oldest) {
+  const ReadView& base = rows.base();
+  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> files,
+                         ReadDeletionQueue(*base.state(), directories));
+  const RelationRef queue = rows.directory()->FindById(kFilesScheduledForDeletion);
+  if (rows.has_changes() && !queue->absent) {
+    VARVE_RETURN_IF_ERROR(ForEachRow(
+        rows, queue, {"path", "path_is_relative"}, {.with_handles = true},
+        [&](const RowReader& row) {
+          if (row.IsNull(0) || !RowChanges::IsOwnName(*queue, row.handle())) return;
+          files.push_back({.handle = row.handle(),
+                           .path = directories.FromScheduled(row.Text(0), row.Bool(1, true)),
+                           .csn = base.csn() + 1});
+        }));
+  }
+  VARVE_RETURN_IF_ERROR(DecideHolds(base, directories, oldest, &files));
+  std::erase_if(files, [](const QueuedFile& file) { return file.hold == FileHold::kNone; });
+  return files;
+}
+
+absl::Status AddUnretainedFiles(const ReadView& view, const TableDirectories& directories,
+                                std::set<std::string>* paths) {
+  // As if all leases had expired: one may do so between two scans of the client.
+  VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
+                         FindRetained(*view.state(), /*held=*/{}, absl::InfiniteFuture()));
+  for (const RelationId relation : kFileRelations) {
+    VARVE_RETURN_IF_ERROR(ForEachFileRow(view, view.relations().FindById(relation), directories, {},
+                                         [&](const RowReader& row, std::string_view path) {
+                                           if (retained.IsReclaimable(row.begin(), row.end())) {
+                                             paths->emplace(path);
+                                           }
+                                           return absl::OkStatus();
+                                         }));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<absl::flat_hash_set<std::string>> HeldQueueRows(
+    const RowTransaction& rows, const std::optional<FileHolder>& oldest) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
+                         TableDirectories::Load(rows.base().state()));
+  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> held, ReadHeld(rows, directories, oldest));
+  absl::flat_hash_set<std::string> handles;
+  for (QueuedFile& file : held) handles.insert(std::move(file.handle));
+  return handles;
+}
+
+absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& rows,
+                                                       const std::optional<FileHolder>& oldest) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
+                         TableDirectories::Load(rows.base().state()));
+  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> held, ReadHeld(rows, directories, oldest));
+  std::set<std::string> paths;
+  for (QueuedFile& file : held) paths.insert(std::move(file.path));
+  if (oldest.has_value()) {
+    VARVE_RETURN_IF_ERROR(AddUnretainedFiles(rows.base(), directories, &paths));
+  }
+  std::vector<ScheduledPath> kept;
+  kept.reserve(paths.size());
+  for (const std::string& path : paths) kept.push_back(directories.ToScheduled(path));
+  return kept;
+}
+
+}  // namespace varve

@@ -1,0 +1,221 @@
+#include "lake/protect/protected_rows.h"
+
+#include <functional>
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/retained.h"
+#include "catalog/row_changes.h"
+#include "lake/definitions.h"
+#include "lake/protect/file_rules.h"
+#include "lake/protect/held_files.h"
+#include "lake/protect/keeper_rows.h"
+#include "relations/row_reader.h"
+
+namespace varve {
+namespace {
+
+class HidingOverlay : public ScanOverlay {
+ public:
+  explicit HidingOverlay(std::function<bool(const RowVersion&)> hides) : hides_(std::move(hides)) {}
+
+  bool HidesAny() const override { return true; }
+  absl::StatusOr<bool> Hides(std::string_view handle, SnapshotId begin) override {
+    return hides_({.handle = handle, .begin = begin});
+  }
+  absl::StatusOr<const StoredVersion*> Next() override { return nullptr; }
+
+ private:
+  const std::function<bool(const RowVersion&)> hides_;
+};
+
+bool HasRowPerSnapshot(const RelationSchema& relation) {
+  return relation.id == kSnapshot || relation.id == kSnapshotChanges;
+}
+
+// Whether this is a stored row of a snapshot that is no longer retained. (A transaction's own rows
+// can be below the horizon when it has dropped the lake and creates a new one.)
+bool IsUnretained(const CatalogState& base, const RelationSchema& relation, const RowVersion& row,
+                  absl::Time now) {
+  return !IsRetained(base, row.begin, now) && !RowChanges::IsOwnName(relation, row.handle);
+}
+
+// Whether a version of some table is in the schema, or in a schema nested in it.
+absl::StatusOr<bool> ContainsTableRow(const RowTransaction& rows, int64_t schema_id) {
+  const RelationRef tables = rows.directory()->FindById(kTable);
+  if (tables->absent) return false;
+  std::multimap<int64_t, int64_t> children;
+  VARVE_RETURN_IF_ERROR(ForEachRow(rows, rows.directory()->FindById(kSchema),
+                                   {"parent_schema_id", "schema_id"},
+                                   {.rows = ScanRows::kAllVersions}, [&](const RowReader& row) {
+                                     if (!row.IsNull(0)) children.emplace(row.Int(0), row.Int(1));
+                                   }));
+  std::vector<Datum> schemas = {Datum::Int64(schema_id)};
+  for (size_t i = 0; i < schemas.size(); ++i) {
+    while (const auto child = children.extract(schemas[i].int64_value())) {
+      schemas.push_back(Datum::Int64(child.mapped()));
+    }
+  }
+  const Term in_schemas{.column = *tables->columns.Find("schema_id"),
+                        .op = Comparison::kIn,
+                        .constants = Row(schemas)};
+  VARVE_ASSIGN_OR_RETURN(
+      const RowReader found,
+      RowReader::Open(
+          rows, tables, {"table_id"},
+          {.rows = ScanRows::kRetainedVersions, .predicate = Predicate({in_schemas}), .limit = 1}));
+  return found.valid();
+}
+
+}  // namespace
+
+ProtectedRows::Holders ProtectedRows::FindHolders() const {
+  const std::lock_guard<std::mutex> lock(holders_mutex_);
+  const CatalogState& base = *rows_.base().state();
+  if (!holders_.has_value() || holders_->base != base.csn) {
+    const absl::Time now = absl::Now();
+    holders_ = {
+        .base = base.csn, .now = now, .oldest = FindOldestHolder(base, catalog_.views(), now)};
+  }
+  return *holders_;
+}
+
+bool ProtectedRows::Alters(const RelationSchema& relation, const ScanOptions& options) const {
+  switch (relation.id) {
+    case kFilesScheduledForDeletion: return IsEnabled(FileRule::kHide);
+    case kSnapshot: return rows_.base().state()->retain_from > 0;
+    default:
+      // With no holder, a held file in the data path has a row, unless this transaction deleted it.
+      return ShowsKeeperRows(relation, options) && IsEnabled(FileRule::kKeeper) &&
+             (FindHolders().oldest.has_value() || !released_.empty());
+  }
+}
+
+absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
+    const RelationRef& relation) const {
+  const Holders holders = FindHolders();
+  switch (relation->id) {
+    case kFilesScheduledForDeletion: {
+      VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, holders.oldest));
+      return std::make_unique<HidingOverlay>([held = std::move(held)](const RowVersion& row) {
+        return held.contains(ToAbsl(row.handle));
+      });
+    }
+    case kSnapshot:
+      return std::make_unique<HidingOverlay>(
+          [relation, state = rows_.base().state(), now = holders.now](const RowVersion& row) {
+            return IsUnretained(*state, *relation, row, now);
+          });
+    case kDeleteFile: {
+      VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths, PathsToKeep(rows_, holders.oldest));
+      return KeeperRows(relation, std::move(paths));
+    }
+    default: return KeeperRows(relation, {{.is_relative = true}});
+  }
+}
+
+// An expiry deletes the tables that no snapshot shows. It has to find their files too, or those
+// rows would stay behind without a table.
+ScanOptions ProtectedRows::WithUnretainedRows(ScanOptions options) const {
+  if (expiring_.contains(kSnapshot) && options.rows == ScanRows::kRetainedVersions) {
+    options.rows = ScanRows::kAllVersions;
+  }
+  return options;
+}
+
+absl::StatusOr<std::unique_ptr<RowScan>> ProtectedRows::Scan(const RelationRef& relation,
+                                                             ScanOptions options,
+                                                             std::optional<SnapshotId> at) const {
+  options = WithUnretainedRows(std::move(options));
+  if (!Alters(*relation, options)) return rows_.Scan(relation, std::move(options), at);
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ScanOverlay> overlay, OverlayOf(relation));
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<RowScan> stored,
+                         rows_.Scan(relation, OverlayScan::BaseOptions(options, *overlay), at));
+  VARVE_ASSIGN_OR_RETURN(ScanRequest request,
+                         ResolveScan(relation, std::move(options), at.value_or(0)));
+  return OverlayScan::Open(std::move(request), std::move(stored), std::move(overlay));
+}
+
+absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> ProtectedRows::ScanInParts(
+    const RelationRef& relation, ScanOptions options, std::optional<SnapshotId> at,
+    size_t most) const {
+  if (!Alters(*relation, options)) {
+    return rows_.ScanInParts(relation, WithUnretainedRows(std::move(options)), at, most);
+  }
+  std::vector<std::unique_ptr<RowScan>> parts(1);
+  VARVE_ASSIGN_OR_RETURN(parts.front(), Scan(relation, std::move(options), at));
+  return parts;
+}
+
+absl::Status ProtectedRows::Insert(const RelationRef& relation, std::span<const Datum> row) {
+  VARVE_RETURN_IF_ERROR(rows_.Insert(relation, row));
+  released_.NoteInsert(*relation, row);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::optional<std::string>> ProtectedRows::ReasonToSkip(
+    const RelationRef& relation, const RowVersion& version) const {
+  if (!IsEnabled(FileRule::kSkip)) return std::nullopt;
+  if (HasRowPerSnapshot(*relation)) {
+    const std::string_view pin =
+        HolderOf(*rows_.base().state()->pins, version.begin, FindHolders().now);
+    if (pin.empty()) return std::nullopt;
+    return StrCat("snapshot ", version.begin, " is held by pin '", pin, "'");
+  }
+  if (relation->id != kSchema) return std::nullopt;
+  // Clients read inlined rows with the catalog as it was when their table was last altered. After
+  // an undrop, that catalog has the table in a schema that no snapshot may show any more.
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Row> schema, rows_.Read(relation, version));
+  if (!schema.has_value() || (*schema)[*relation->end_column].is_null()) return std::nullopt;
+  const int64_t id = *IdOf(*relation, *schema, "schema_id");
+  VARVE_ASSIGN_OR_RETURN(const bool is_needed, ContainsTableRow(rows_, id));
+  if (!is_needed) return std::nullopt;
+  return StrCat("a row of ducklake_table still needs schema ", id);
+}
+
+absl::StatusOr<std::optional<std::string>> ProtectedRows::Delete(const RelationRef& relation,
+                                                                 const RowVersion& version) {
+  if (HasRowPerSnapshot(*relation) && rows_.base().state()->retain_from > 0) {
+    expiring_.insert(relation->id);
+  }
+  VARVE_ASSIGN_OR_RETURN(std::optional<std::string> reason, ReasonToSkip(relation, version));
+  if (!reason.has_value()) {
+    VARVE_RETURN_IF_ERROR(rows_.Delete(relation, version));
+    VARVE_RETURN_IF_ERROR(released_.NoteDelete(*relation, version));
+  }
+  return reason;
+}
+
+absl::Status ProtectedRows::Truncate(const RelationRef& relation) {
+  if (relation->id != kFilesScheduledForDeletion) return rows_.Truncate(relation);
+  return ForEachRow(*this, relation, {}, {.with_handles = true}, [&](const RowReader& row) {
+    return rows_.Delete(relation, {.handle = row.handle()});
+  });
+}
+
+// The client has removed what only these showed, so an export must not bring them back.
+absl::Status ProtectedRows::DeleteUnretainedSnapshots(const RelationRef& relation) {
+  const CatalogState& base = *rows_.base().state();
+  const absl::Time now = FindHolders().now;
+  return ForEachRow(rows_, relation, {}, {.rows = ScanRows::kAllVersions, .with_handles = true},
+                    [&](const RowReader& row) {
+                      const RowVersion version = {.handle = row.handle(), .begin = row.begin()};
+                      return IsUnretained(base, *relation, version, now)
+                                 ? rows_.Delete(relation, version)
+                                 : absl::OkStatus();
+                    });
+}
+
+absl::Status ProtectedRows::PrepareCommit() {
+  for (const RelationId id : expiring_) {
+    const RelationRef relation = rows_.directory()->FindById(id);
+    if (!relation->absent) VARVE_RETURN_IF_ERROR(DeleteUnretainedSnapshots(relation));
+  }
+  return IsEnabled(FileRule::kHide) ? released_.UnscheduleNeeded(&rows_) : absl::OkStatus();
+}
+
+}  // namespace varve

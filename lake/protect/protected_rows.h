@@ -1,0 +1,86 @@
+// A RowTransaction as DuckLake clients see it, such that their maintenance destroys nothing that
+// the lake still needs.
+//
+// A client deletes files itself and tells the catalog afterwards, or never. So safety depends on
+// what it reads (docs/decisions/0025-file-safety.md):
+//
+//   hide     The deletion queue does not show held files (catalog/upkeep/deletion_queue.h).
+//            ducklake_snapshot does not show snapshots that are no longer retained.
+//   keeper   Computed rows name the held files, so that they are not orphans (keeper_rows.h).
+//   skip     DELETE skips a pinned snapshot, and a dropped schema that a table row still names.
+//            The rest of the client's expiry then keeps what these need.
+//
+// Thread-safety: as RowTransaction. Ownership: borrows the catalog and the transaction.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "catalog/catalog.h"
+#include "catalog/overlay_scan.h"
+#include "catalog/row_transaction.h"
+#include "catalog/upkeep/deletion_queue.h"
+#include "lake/protect/released_files.h"
+
+namespace varve {
+
+class ProtectedRows {
+ public:
+  ProtectedRows(const Catalog* catalog, RowTransaction* rows) : catalog_(*catalog), rows_(*rows) {}
+
+  // These take the place of RowTransaction's methods of the same names.
+  absl::StatusOr<std::unique_ptr<RowScan>> Scan(const RelationRef& relation, ScanOptions options,
+                                                std::optional<SnapshotId> at = std::nullopt) const;
+  absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> ScanInParts(const RelationRef& relation,
+                                                                    ScanOptions options,
+                                                                    std::optional<SnapshotId> at,
+                                                                    size_t most) const;
+  absl::Status Insert(const RelationRef& relation, std::span<const Datum> row);
+  // Returns why the row was skipped; nullopt if it was deleted.
+  absl::StatusOr<std::optional<std::string>> Delete(const RelationRef& relation,
+                                                    const RowVersion& version);
+  // Hidden rows of the deletion queue stay.
+  absl::Status Truncate(const RelationRef& relation);
+
+  // To be called just before RowTransaction::Commit.
+  absl::Status PrepareCommit();
+
+ private:
+  // Who holds files and snapshots, decided once for each base state: the scans that make up a
+  // client's query must agree although leases expire and readers leave between them.
+  struct Holders {
+    Csn base = 0;
+    absl::Time now;
+    std::optional<FileHolder> oldest;
+  };
+  Holders FindHolders() const;
+
+  // Whether the scan may differ from that of the transaction.
+  bool Alters(const RelationSchema& relation, const ScanOptions& options) const;
+  // Requires: Alters.
+  absl::StatusOr<std::unique_ptr<ScanOverlay>> OverlayOf(const RelationRef& relation) const;
+  ScanOptions WithUnretainedRows(ScanOptions options) const;
+
+  absl::StatusOr<std::optional<std::string>> ReasonToSkip(const RelationRef& relation,
+                                                          const RowVersion& version) const;
+  absl::Status DeleteUnretainedSnapshots(const RelationRef& relation);
+
+  const Catalog& catalog_;
+  RowTransaction& rows_;
+  ReleasedFiles released_;
+  // Of ducklake_snapshot and ducklake_snapshot_changes, those that the client has deleted from in a
+  // lake with a retention horizon. Such an expiry also removes what `varve gc` has expired.
+  std::set<RelationId> expiring_;
+  mutable std::mutex holders_mutex_;
+  mutable std::optional<Holders> holders_;
+};
+
+}  // namespace varve
