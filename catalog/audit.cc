@@ -12,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/actor.h"
 #include "catalog/catalog_state.h"
 #include "catalog/retention.pb.h"
 
@@ -75,17 +76,6 @@ std::optional<AuditEntry> Parse(std::string_view key, std::string_view value) {
   return entry;
 }
 
-std::string UserName() {
-  passwd entry{};
-  passwd* found = nullptr;
-  std::vector<char> buffer(16'384);
-  if (getpwuid_r(geteuid(), &entry, buffer.data(), buffer.size(), &found) == 0 &&
-      found != nullptr) {
-    return found->pw_name;
-  }
-  return StrCat("user ", geteuid());
-}
-
 }  // namespace
 
 uint64_t TotalRows(const RowCounts& counts) {
@@ -128,12 +118,29 @@ absl::Status ReadAudit(const CatalogState& state,
   return FromRocksDb(it->status(), "reading the audit log");
 }
 
-std::string ThisActor() {
+std::string UnixUserName(uid_t user) {
+  passwd entry{};
+  passwd* found = nullptr;
+  std::vector<char> buffer(16'384);
+  if (getpwuid_r(user, &entry, buffer.data(), buffer.size(), &found) == 0 && found != nullptr) {
+    return found->pw_name;
+  }
+  return "";
+}
+
+std::string ProcessActor(uid_t user, pid_t process) {
   std::array<char, 256> host{};
   if (gethostname(host.data(), host.size() - 1) != 0) {
     host[0] = '\0';
   }
-  return StrCat(UserName(), "@", host.data(), ", process ", getpid());
+  const std::string name = UnixUserName(user);
+  return StrCat(name.empty() ? StrCat("user ", user) : name, "@", host.data(), ", process ",
+                process);
+}
+
+std::string ThisActor() {
+  const std::string_view actor = ActorScope::current();
+  return actor.empty() ? ProcessActor(geteuid(), getpid()) : std::string(actor);
 }
 
 }  // namespace varve

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
+#include "catalog/actor.h"
 #include "catalog/catalog_memory.h"
 #include "catalog/catalog_state.h"
 #include "catalog/columnar_tier.h"
@@ -295,7 +296,18 @@ absl::Status Catalog::Apply(const ChangeSet& changes) {
 
 absl::Status Catalog::Commit(const CommitRequest& request) {
   VARVE_RETURN_IF_ERROR(CheckWritable());
-  return state_->queue.Commit(request);
+  const std::string_view actor = ActorScope::current();
+  if (actor.empty()) {
+    return state_->queue.Commit(request);
+  }
+  // A group's leader prepares all its commits: the actor follows the request, not the thread.
+  CommitRequest attributed = request;
+  attributed.prepare = [&](varve::Commit& commit) {
+    const ActorScope scope(actor);
+    return request.prepare(commit);
+  };
+  const ActorScope for_others("");
+  return state_->queue.Commit(attributed);
 }
 
 absl::Status Catalog::Replay(rocksdb::WriteBatch* batch) {

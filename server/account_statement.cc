@@ -7,6 +7,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/lake_function.h"
 #include "sql/values/sql_error.h"
 
 namespace varve {
@@ -14,7 +15,6 @@ namespace {
 
 using AccountAction = AccountStatement::Action;
 
-constexpr std::string_view kScram = "SCRAM-SHA-256$";
 // Options of PostgreSQL that say what is so anyway.
 constexpr auto kMeaningless =
     std::to_array<std::string_view>({"with", "login", "encrypted", "inherit", "nosuperuser",
@@ -77,8 +77,7 @@ absl::Status TakePassword(Words* words, AccountStatement* statement) {
     return words->Unexpected();
   }
   const std::string password = words->Take().text;
-  absl::StatusOr<ScramVerifier> verifier =
-      password.starts_with(kScram) ? ScramVerifier::Parse(password) : MakeScramVerifier(password);
+  absl::StatusOr<ScramVerifier> verifier = ToScramVerifier(password);
   if (!verifier.ok()) {
     return sql::MakeError(sql::sqlstate::kInvalidParameterValue,
                           std::string(MessageOf(verifier.status())));
@@ -147,6 +146,27 @@ absl::Status TakeGrant(Words* words, AccountStatement* statement) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<admin::Call> CallOf(const AccountStatement& statement) {
+  const auto bind = [&](std::string_view operation, std::vector<admin::Argument> arguments) {
+    arguments.push_back({"name", statement.user});
+    return admin::Call::Bind(*admin::FindOperation(operation), std::move(arguments),
+                             admin::Notation::kSql);
+  };
+  const admin::Argument role = {"role",
+                                std::string(kRoleNames[static_cast<size_t>(statement.role)])};
+  const admin::Argument lake = {"lake", statement.lake};
+  switch (statement.action) {
+    case AccountAction::kCreate:
+      return bind("user_add", {{"password", statement.verifier->ToText()}, role, lake});
+    case AccountAction::kAlter:
+      return bind("user_passwd", {{"password", statement.verifier->ToText()}});
+    case AccountAction::kGrant: return bind("user_grant", {role, lake});
+    case AccountAction::kRevoke: return bind("user_grant", {{"role", "none"}, lake});
+    case AccountAction::kDrop: break;
+  }
+  return bind("user_drop", {});
+}
+
 }  // namespace
 
 std::string_view AccountStatement::tag() const {
@@ -192,22 +212,17 @@ absl::StatusOr<std::optional<AccountStatement>> ParseAccountStatement(std::strin
   return statement;
 }
 
+absl::Status RunAccountStatement(const AccountStatement& statement, const admin::Context& context) {
+  VARVE_ASSIGN_OR_RETURN(const admin::Call call, CallOf(statement));
+  const absl::Status status = admin::Run(call, context).status();
+  return statement.if_exists && absl::IsNotFound(status) ? absl::OkStatus()
+                                                         : sql::OperationError(status);
+}
+
 absl::Status RunAccountStatement(const AccountStatement& statement, Catalog* catalog) {
-  switch (statement.action) {
-    case AccountAction::kCreate:
-      return AddUser(catalog, statement.user, *statement.verifier,
-                     {.role = statement.role, .lake = statement.lake});
-    case AccountAction::kAlter: return SetPassword(catalog, statement.user, *statement.verifier);
-    case AccountAction::kDrop: {
-      const absl::Status status = DropUser(catalog, statement.user);
-      return statement.if_exists && absl::IsNotFound(status) ? absl::OkStatus() : status;
-    }
-    case AccountAction::kGrant:
-      return SetGrant(catalog, statement.user, statement.lake, statement.role);
-    case AccountAction::kRevoke:
-      return SetGrant(catalog, statement.user, statement.lake, std::nullopt);
-  }
-  return absl::OkStatus();
+  const std::shared_ptr<Catalog> borrowed(catalog, [](Catalog*) {});
+  return RunAccountStatement(statement,
+                             {.caller = admin::Caller::ThisProcess(), .users = borrowed});
 }
 
 }  // namespace varve

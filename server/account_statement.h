@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "server/users.h"
+#include "admin/call.h"
 
 namespace varve {
 
@@ -34,7 +34,9 @@ struct AccountStatement {
 // password).
 absl::StatusOr<std::optional<AccountStatement>> ParseAccountStatement(std::string_view text);
 
-// Does it. Errors: those of users.h.
+// Runs the operation that the statement stands for. Errors: those of admin::Run.
+absl::Status RunAccountStatement(const AccountStatement& statement, const admin::Context& context);
+// The same, with this process as the caller.
 absl::Status RunAccountStatement(const AccountStatement& statement, Catalog* catalog);
 
 }  // namespace varve

@@ -12,9 +12,9 @@ namespace {
 
 constexpr int kMostUnreadPieces = 16;
 
-asio::ip::tcp ProtocolOf(const asio::ip::tcp::socket& socket) {
+asio::generic::stream_protocol ProtocolOf(const ClientSocket::Socket& socket) {
   std::error_code error;
-  const asio::ip::tcp::endpoint local = socket.local_endpoint(error);
+  const auto local = socket.local_endpoint(error);
   return error ? asio::ip::tcp::v4() : local.protocol();
 }
 

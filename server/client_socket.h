@@ -13,6 +13,7 @@
 #define ASIO_STANDALONE
 #endif
 
+#include <asio/generic/stream_protocol.hpp>
 #include <asio/ip/tcp.hpp>
 #include <span>
 #include <string_view>
@@ -21,7 +22,7 @@ namespace varve {
 
 class ClientSocket {
  public:
-  using Socket = asio::ip::tcp::socket;
+  using Socket = asio::generic::stream_protocol::socket;  // TCP or Unix
 
   explicit ClientSocket(Socket socket);
   ~ClientSocket();
@@ -49,7 +50,7 @@ class ClientSocket {
  private:
   Socket socket_;
   const int file_;
-  const asio::ip::tcp protocol_;
+  const Socket::protocol_type protocol_;
   bool is_out_ = false;
 };
 

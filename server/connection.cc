@@ -74,15 +74,8 @@ Connection::~Connection() {
   }
 }
 
-void Connection::Start() {
-  std::error_code error;
-  const asio::ip::tcp::endpoint peer = socket_.watched().remote_endpoint(error);
-  if (error) {
-    return;  // gone before it was served
-  }
-  address_ = peer.address().to_string();
-  port_ = peer.port();
-  is_local_ = peer.address().is_loopback();
+void Connection::Start(const ClientOrigin& origin) {
+  origin_ = origin;
   process_ = context_.clients->NextProcess();
   key_ = RandomKey();
   protocol_.emplace(this, OptionsOf(context_, process_, key_), &activity_);
@@ -337,8 +330,8 @@ sql::SystemSession Connection::Describe() const {
           .database = database_,
           .user = user_,
           .application_name = application_name_,
-          .client_address = address_,
-          .client_port = port_,
+          .client_address = origin_.address,
+          .client_port = origin_.port,
           .state = StateName(moment),
           .query = last_statement_,
           .started = started_,
@@ -352,7 +345,10 @@ absl::StatusOr<std::optional<ScramVerifier>> Connection::VerifierFor(const Login
     return sql::MakeError(protocol_state::kTooManyConnections, "sorry, too many clients already",
                           "Start the server with a larger --max-connections.");
   }
-  return context_.service->VerifierFor(request, is_local_);
+  if (origin_.peer.has_value()) {
+    return std::nullopt;  // the kernel has authenticated it; OpenSession decides on its rights
+  }
+  return context_.service->VerifierFor(request, origin_.is_local);
 }
 
 absl::StatusOr<std::unique_ptr<sql::Session>> Connection::OpenSession(const LoginRequest& request,
@@ -368,11 +364,12 @@ absl::StatusOr<std::unique_ptr<sql::Session>> Connection::OpenSession(const Logi
       });
     }
   };
-  LoginRequest known = request;
-  known.process = process_;
-  known.address = address_;
+  login_ = request;
+  login_.process = process_;
+  login_.address = origin_.address;
+  login_.peer = origin_.peer;
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<sql::Session> session,
-                         context_.service->OpenSession(known, std::move(events)));
+                         context_.service->OpenSession(login_, std::move(events)));
   const std::lock_guard lock(mutex_);
   user_ = request.user;
   database_ = request.database;
@@ -398,12 +395,12 @@ void Connection::Tell(const Notification& notification) {
 }
 
 std::optional<absl::StatusOr<std::string>> Connection::RunStatement(std::string_view text) {
-  return context_.service->RunStatement(protocol_->request(), text);
+  return context_.service->RunStatement(login_, text);
 }
 
 absl::StatusOr<std::unique_ptr<sql::RunningStatement>> Connection::StartCommand(
     ProgramCommand command) {
-  return context_.service->StartCommand(protocol_->request(), std::move(command));
+  return context_.service->StartCommand(login_, std::move(command));
 }
 
 bool Connection::HasClientGone() {

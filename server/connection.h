@@ -45,6 +45,13 @@ struct ConnectionContext {
   std::shared_ptr<MemoryBudget> memory;
 };
 
+struct ClientOrigin {
+  std::string address;  // empty for the Unix socket
+  int32_t port = -1;
+  bool is_local = false;
+  std::optional<ucred> peer;  // of the Unix socket
+};
+
 class Connection : public Client,
                    public Reception,
                    public std::enable_shared_from_this<Connection> {
@@ -56,7 +63,7 @@ class Connection : public Client,
   ~Connection() override;
 
   // Registers the connection and begins to read.
-  void Start();
+  void Start(const ClientOrigin& origin);
 
   // --- Client ---
   void Deliver(const Notification& notification) override;
@@ -70,7 +77,7 @@ class Connection : public Client,
 
   // --- Reception ---
   bool offers_tls() const override { return context_.tls != nullptr; }
-  bool requires_tls() const override { return context_.requires_tls && !is_local_; }
+  bool requires_tls() const override { return context_.requires_tls && !origin_.is_local; }
   absl::StatusOr<std::optional<ScramVerifier>> VerifierFor(const LoginRequest& request) override;
   absl::StatusOr<std::unique_ptr<sql::Session>> OpenSession(const LoginRequest& request,
                                                             sql::SessionEvents events) override;
@@ -105,9 +112,8 @@ class Connection : public Client,
   ClientSocket socket_;
   std::optional<asio::ssl::stream<Socket&>> tls_;
   asio::steady_timer look_again_;
-  std::string address_;
-  int32_t port_ = -1;
-  bool is_local_ = false;
+  ClientOrigin origin_;
+  LoginRequest login_;  // with the origin, once the client has sent it
   int32_t process_ = 0;
   int32_t key_ = 0;
   Activity activity_;

@@ -4,51 +4,45 @@
 #include <filesystem>
 #include <utility>
 
-#include "base/sql_lexer.h"
+#include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/actor.h"
 #include "server/account_statement.h"
 #include "server/replies.h"
+#include "sql/lake_function.h"
+#include "store/row_store.h"
 
 namespace varve {
 namespace {
 
-constexpr std::string_view kUsersFolder = ".users";
+using admin::IsLakeName;
+using admin::kUsersFolder;
+
 constexpr std::string_view kOnlyLake = "lake";
-
-// Names of lakes are names of folders.
-bool IsLakeName(std::string_view name) {
-  return !name.empty() && name.size() <= kMaxUserName && name[0] != '.' &&
-         std::all_of(name.begin(), name.end(), [](char c) {
-           return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '-' ||
-                  c == '.';
-         });
-}
-
-constexpr absl::Duration kLongestWaitForSnapshot = absl::Seconds(30);
 
 std::shared_ptr<Catalog> PublicCatalog(const sql::Database& database) {
   return database.FindLake(kPublicSchema)->catalog;
 }
 
-// The directory of the lake in which a session looks for relations that are named without a schema
-// (SessionNames::FindLake).
-std::string LakeOf(const sql::Database& database, std::string_view search_path,
-                   const std::string& user) {
-  for (const std::string& name : SplitSqlNames(search_path, ',').names) {
-    std::string_view schema = Trimmed(name);
-    if (schema.size() > 1 && schema.front() == '"' && schema.back() == '"') {
-      schema = schema.substr(1, schema.size() - 2);
-    }
-    if (schema == "current") {
-      break;  // the public lake as it is now
-    }
-    const sql::LakeRef lake = database.FindLake(schema == "$user" ? user : schema);
-    if (lake != nullptr) {
-      return lake->catalog->path();
+// LAKE@REF is for branches and tags. A client that means one must never get the lake itself.
+bool IsReservedName(std::string_view database) {
+  return database.find('@') != std::string_view::npos;
+}
+
+void WarnOfReservedFolders(const std::string& lakes) {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(lakes, error)) {
+    if (IsReservedName(entry.path().filename().string()) && CheckIsCatalog(entry.path()).ok()) {
+      LogWarning(StrCat(entry.path().string(),
+                        " is not served: '@' is reserved in names of lakes; rename the folder"));
     }
   }
-  return database.FindLake(kPublicSchema)->catalog->path();
+}
+
+bool HasLoginSetting(const LoginRequest& request, std::string_view name, std::string_view value) {
+  const auto setting = request.settings.find(name);
+  return setting != request.settings.end() && setting->second == value;
 }
 
 }  // namespace
@@ -82,6 +76,7 @@ absl::StatusOr<std::unique_ptr<LakeService>> LakeService::Open(const LakeService
       return absl::NotFoundError(StrCat("'", options.lakes, "' is no folder"));
     }
     VARVE_ASSIGN_OR_RETURN(service->users_, service->OpenDatabase(UsersCatalogOf(options.lakes)));
+    WarnOfReservedFolders(options.lakes);
   }
   return service;
 }
@@ -117,22 +112,71 @@ absl::StatusOr<std::optional<ScramVerifier>> LakeService::VerifierFor(const Logi
   return user.has_value() ? std::move(user->verifier) : VerifierOfNobody(request.user);
 }
 
+std::optional<Service::Directory> LakeService::directory() const {
+  return only_ != nullptr ? Directory{options_.catalog, admin::ServedAs::kCatalog}
+                          : Directory{options_.lakes, admin::ServedAs::kLakes};
+}
+
+absl::StatusOr<admin::Caller> LakeService::CallerOf(const LoginRequest& request) const {
+  if (request.peer.has_value()) {
+    // What it could do to the files if no server had them open.
+    const auto role_on = [&](std::string_view folder) {
+      const std::string path =
+          only_ != nullptr ? options_.catalog : StrCat(options_.lakes, "/", folder);
+      return admin::HasOwnerRights(request.peer->uid, path) ? std::optional(Role::kAdmin)
+                                                            : std::nullopt;
+    };
+    return admin::Caller{.actor = ProcessActor(request.peer->uid, request.peer->pid),
+                         .lake_role = role_on(request.database),
+                         .server_role = role_on(kUsersFolder)};
+  }
+  admin::Caller caller{.actor = StrCat(request.user, "@", request.address)};
+  if (!request.is_proven) {  // VerifierFor asked for no password
+    caller.lake_role = caller.server_role = Role::kAdmin;
+    return caller;
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::optional<User> user, FindUser(*UsersCatalog(), request.user));
+  if (user.has_value()) {
+    caller.user = request.user;
+    caller.lake_role = user->RoleOn(request.database);
+    caller.server_role = user->RoleOn("");
+  }
+  return caller;
+}
+
+absl::StatusOr<admin::Context> LakeService::ContextOf(const LoginRequest& request) const {
+  VARVE_ASSIGN_OR_RETURN(admin::Caller caller, CallerOf(request));
+  return admin::Context{
+      .caller = std::move(caller), .users = UsersCatalog(), .replication = shared_.get()};
+}
+
 absl::StatusOr<LakeService::Admission> LakeService::Admit(const LoginRequest& request) {
-  std::optional<Role> role = Role::kAdmin;
-  if (request.is_proven) {
-    VARVE_ASSIGN_OR_RETURN(const std::optional<User> user, FindUser(*UsersCatalog(), request.user));
-    role = user.has_value() ? user->RoleOn(request.database) : std::nullopt;
+  if (IsReservedName(request.database)) {
+    return sql::MakeError(
+        protocol_state::kUndefinedDatabase,
+        StrCat("database \"", request.database, "\" does not exist"),
+        "'@' is reserved for branches and tags. Give the lake's name alone, as in dbname=lake.");
+  }
+  VARVE_ASSIGN_OR_RETURN(const admin::Caller caller, CallerOf(request));
+  const std::optional<Role> role = caller.lake_role;
+  if (request.peer.has_value() && !role.has_value()) {
+    return sql::MakeError(sql::sqlstate::kInsufficientPrivilege,
+                          "permission denied: you do not own the catalog's directory",
+                          "Log in with --server=HOST:PORT.");
   }
   if (!role.has_value()) {
     return sql::MakeError(sql::sqlstate::kInsufficientPrivilege,
                           StrCat("permission denied for database \"", request.database, "\""),
                           StrCat("'varve user grant ", request.user, "' gives it."));
   }
-  const auto read_only = request.settings.find("default_transaction_read_only");
-  const bool only_reads =
-      *role == Role::kReader || (read_only != request.settings.end() && read_only->second == "on");
+  if (request.peer.has_value() && request.database == kUsersFolder) {
+    return Admission{.database = users_, .role = *role};
+  }
+  const bool makes = *role != Role::kReader && !request.peer.has_value() &&
+                     !HasLoginSetting(request, "default_transaction_read_only", "on") &&
+                     !HasLoginSetting(request, admin::kCreateLakeSetting, "off");
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<sql::Database> database,
-                         FindDatabase(request.database, /*makes=*/!only_reads));
+                         FindDatabase(request.database, makes));
   return Admission{.database = std::move(database), .role = *role};
 }
 
@@ -140,6 +184,10 @@ absl::StatusOr<std::unique_ptr<sql::Session>> LakeService::OpenSession(const Log
                                                                        sql::SessionEvents events) {
   VARVE_ASSIGN_OR_RETURN(Admission admission, Admit(request));
   const auto name = request.settings.find("application_name");
+  const auto admin_context = [this, request](admin::Context* context) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(*context, ContextOf(request));
+    return absl::OkStatus();
+  };
   return sql::Session::Open(std::move(admission.database),
                             {.user = request.user,
                              .database = request.database,
@@ -147,42 +195,12 @@ absl::StatusOr<std::unique_ptr<sql::Session>> LakeService::OpenSession(const Log
                              .read_only = admission.role == Role::kReader,
                              .backend_pid = request.process,
                              .client = StrCat(request.user, "@", request.address),
-                             .events = std::move(events)});
-}
-
-absl::Status LakeService::CheckAdmin(const LoginRequest& request, std::string_view what) const {
-  if (!request.is_proven) {
-    return absl::OkStatus();
-  }
-  VARVE_ASSIGN_OR_RETURN(const std::optional<User> user, FindUser(*UsersCatalog(), request.user));
-  return user.has_value() && user->RoleOn("") == Role::kAdmin
-             ? absl::OkStatus()
-             : sql::MakeError(sql::sqlstate::kInsufficientPrivilege,
-                              StrCat("permission denied: only an admin of all lakes ", what));
-}
-
-absl::StatusOr<std::string> LakeService::Run(const LoginRequest& request,
-                                             const ReplicationStatement& statement) {
-  if (shared_ == nullptr) {
-    return absl::FailedPreconditionError(
-        "this server shares no log: it was started without --store");
-  }
-  if (statement.action == ReplicationStatement::Action::kPromote) {
-    VARVE_RETURN_IF_ERROR(CheckAdmin(request, "promotes a server"));
-    VARVE_RETURN_IF_ERROR(shared_->Promote());
-  } else {
-    VARVE_RETURN_IF_ERROR(
-        shared_->WaitFor(statement.schema, statement.awaited, kLongestWaitForSnapshot));
-  }
-  return "CALL";
+                             .events = std::move(events),
+                             .admin_context = admin_context});
 }
 
 std::optional<absl::StatusOr<std::string>> LakeService::RunStatement(const LoginRequest& request,
                                                                      std::string_view text) {
-  const absl::StatusOr<std::optional<ReplicationStatement>> call = ParseReplicationStatement(text);
-  if (!call.ok() || call->has_value()) {
-    return call.ok() ? Run(request, **call) : call.status();
-  }
   const absl::StatusOr<std::optional<AccountStatement>> statement = ParseAccountStatement(text);
   if (!statement.ok()) {
     return statement.status();
@@ -190,22 +208,9 @@ std::optional<absl::StatusOr<std::string>> LakeService::RunStatement(const Login
   if (!statement->has_value()) {
     return std::nullopt;
   }
-  const AccountStatement& wanted = **statement;
-  if (users_->is_standby()) {
-    return sql::MakeError(
-        sql::sqlstate::kReadOnlySqlTransaction,
-        StrCat("cannot execute ", wanted.tag(), ": this server follows another one"));
-  }
-  const bool is_own =
-      wanted.action == AccountStatement::Action::kAlter && wanted.user == request.user;
-  if (!is_own) {
-    if (absl::Status refused = CheckAdmin(request, "changes users"); !refused.ok()) {
-      return refused;
-    }
-  }
-  const absl::Status status = RunAccountStatement(wanted, UsersCatalog().get());
-  return status.ok() ? absl::StatusOr<std::string>(std::string(wanted.tag()))
-                     : absl::StatusOr<std::string>(status);
+  VARVE_ASSIGN_OR_RETURN(const admin::Context context, ContextOf(request));
+  VARVE_RETURN_IF_ERROR(RunAccountStatement(**statement, context));
+  return std::string((*statement)->tag());
 }
 
 absl::StatusOr<std::unique_ptr<sql::RunningStatement>> LakeService::StartCommand(
@@ -214,7 +219,8 @@ absl::StatusOr<std::unique_ptr<sql::RunningStatement>> LakeService::StartCommand
     return Service::StartCommand(request, std::move(command));
   }
   VARVE_ASSIGN_OR_RETURN(const Admission admission, Admit(request));  // it may have been taken back
-  command.catalog = LakeOf(*admission.database, command.search_path, request.user);
+  command.catalog = sql::LakeOnSearchPath(*admission.database, command.search_path, request.user)
+                        ->catalog->path();
   return options_.run_command(std::move(command));
 }
 

@@ -1,5 +1,5 @@
 // Lakes behind a server: one, under whatever name a client asks for, or every one in a folder under
-// its own.
+// its own. Names with '@' are reserved.
 //
 // Thread-safety: any thread. Ownership: owns the catalogs; a session keeps its own open.
 #pragma once
@@ -13,13 +13,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "admin/call.h"
 #include "replication/shared_catalog_set.h"
 #include "server/abandonment_watch.h"
-#include "server/replication_statement.h"
 #include "server/service.h"
 #include "server/snapshot_news.h"
 #include "server/upkeep.h"
-#include "server/users.h"
 #include "sql/database.h"
 
 namespace varve {
@@ -64,6 +63,8 @@ class LakeService : public Service {
   };
   // Opens the lake if need be, or makes it, unless the client only reads. Errors are told to it.
   absl::StatusOr<Admission> Admit(const LoginRequest& request);
+  // For the client's administrative operations, which sql::RunOperation runs.
+  absl::StatusOr<admin::Context> ContextOf(const LoginRequest& request) const;
   // The catalogs that are open, by the names of their lakes.
   std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> OpenCatalogs() const;
 
@@ -74,12 +75,12 @@ class LakeService : public Service {
   std::vector<sql::SystemSession> Sessions() const;
 
   bool has_users() const override;
+  std::optional<Directory> directory() const override;
   absl::StatusOr<std::optional<ScramVerifier>> VerifierFor(const LoginRequest& request,
                                                            bool is_local) override;
   absl::StatusOr<std::unique_ptr<sql::Session>> OpenSession(const LoginRequest& request,
                                                             sql::SessionEvents events) override;
-  // Those of account_statement.h; others than admins may change their own password. And those of
-  // replication_statement.h.
+  // Those of account_statement.h.
   std::optional<absl::StatusOr<std::string>> RunStatement(const LoginRequest& request,
                                                           std::string_view text) override;
   absl::StatusOr<std::unique_ptr<sql::RunningStatement>> StartCommand(
@@ -92,10 +93,8 @@ class LakeService : public Service {
 
   // Where users are looked up.
   std::shared_ptr<Catalog> UsersCatalog() const;
-  absl::StatusOr<std::string> Run(const LoginRequest& request,
-                                  const ReplicationStatement& statement);
-  // 42501: the client's user is no admin of all lakes.
-  absl::Status CheckAdmin(const LoginRequest& request, std::string_view what) const;
+  // Who the client is, with the roles that it has now.
+  absl::StatusOr<admin::Caller> CallerOf(const LoginRequest& request) const;
   // The lake of this name, which is opened if need be; `makes`: or made.
   absl::StatusOr<std::shared_ptr<sql::Database>> FindDatabase(const std::string& name, bool makes);
   absl::StatusOr<std::shared_ptr<sql::Database>> OpenDatabase(const std::string& path);

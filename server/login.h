@@ -8,6 +8,8 @@
 // Thread-safety: none. Ownership: the gate outlives it.
 #pragma once
 
+#include <sys/socket.h>
+
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -16,8 +18,8 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "admin/scram.h"
 #include "server/input_buffer.h"
-#include "server/scram.h"
 #include "sql/values/sql_error.h"
 
 namespace varve {
@@ -34,6 +36,8 @@ struct LoginRequest {
   bool is_proven = false;
   int32_t process = 0;  // what others know the client by; 0: it has no connection
   std::string address;  // of its machine, if it has one
+  // The client process, if it came through the Unix socket (admin/served_directory.h).
+  std::optional<ucred> peer;
 };
 
 // Who is let in, and how.

@@ -11,6 +11,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "server/owner_listener.h"
 #include "server/replies.h"
 
 namespace varve {
@@ -75,6 +76,10 @@ struct Server::State {
         log(given.slow_statement),
         guard(asio::make_work_guard(io)),
         acceptor(asio::make_strand(io)),
+        owners(&io,
+               [this](Connection::Socket socket, const ucred& peer) {
+                 Take(std::move(socket), {.is_local = true, .peer = peer});
+               }),
         retry(io),
         ticker(io) {}
 
@@ -82,6 +87,7 @@ struct Server::State {
   void Accept();
   void Tick();
   void Take(tcp::socket socket);
+  void Take(Connection::Socket socket, const ClientOrigin& origin);
 
   Service* const service;
   const ServerOptions options;
@@ -92,6 +98,7 @@ struct Server::State {
   asio::io_context io;  // its end is that of the connections, which need what stands above
   asio::executor_work_guard<asio::io_context::executor_type> guard;
   tcp::acceptor acceptor;
+  OwnerListener owners;
   asio::steady_timer retry;
   asio::steady_timer ticker;
   std::string address;
@@ -151,11 +158,21 @@ void Server::State::Accept() {
 }
 
 void Server::State::Take(tcp::socket socket) {
+  std::error_code gone;
+  const tcp::endpoint peer = socket.remote_endpoint(gone);
+  if (!gone) {
+    Take(std::move(socket), {.address = peer.address().to_string(),
+                             .port = peer.port(),
+                             .is_local = peer.address().is_loopback()});
+  }
+}
+
+void Server::State::Take(Connection::Socket socket, const ClientOrigin& origin) {
   if (clients.size() >= options.max_connections + kHeard) {
     LogWarning(StrCat(clients.size(), " connections: the next one is closed unheard"));
     return;
   }
-  std::make_shared<Connection>(std::move(socket), context)->Start();
+  std::make_shared<Connection>(std::move(socket), context)->Start(origin);
 }
 
 void Server::State::Tick() {
@@ -200,6 +217,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Service* service,
            [self] { self->clients.ForEach([](Client& client) { client.CloseWhenIdle(); }); }});
   self->Tick();
   self->Accept();
+  if (const std::optional<Service::Directory> directory = service->directory()) {
+    self->owners.Start(directory->path, directory->served_as);
+  }
   return std::unique_ptr<Server>(new Server(std::move(state)));
 }
 
@@ -229,6 +249,7 @@ size_t Server::connections() const {
 }
 
 void Server::Drain(absl::Duration patience) {
+  state_->owners.Close();
   asio::post(state_->acceptor.get_executor(), [state = state_.get()] {
     std::error_code ignored;
     state->acceptor.close(ignored);

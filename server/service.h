@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "admin/served_directory.h"
 #include "server/login.h"
 #include "server/notifications.h"
 #include "server/program_command.h"
@@ -31,6 +32,14 @@ class Service {
                                                                    bool is_local) = 0;
   virtual absl::StatusOr<std::unique_ptr<sql::Session>> OpenSession(const LoginRequest& request,
                                                                     sql::SessionEvents events) = 0;
+
+  // The directory whose owner may connect without a password. A service that names one must check
+  // LoginRequest::peer in OpenSession.
+  struct Directory {
+    std::string path;
+    admin::ServedAs served_as = admin::ServedAs::kCatalog;
+  };
+  virtual std::optional<Directory> directory() const { return std::nullopt; }
 
   // See Surroundings::RunStatement. `request`: whose it is.
   virtual std::optional<absl::StatusOr<std::string>> RunStatement(const LoginRequest& /*request*/,

@@ -1,5 +1,5 @@
 varve_layer(sql PRECOMPILED varve_sql_headers
-  LAYERS base mvcc columnar relations store tiers catalog lake interchange
+  LAYERS base mvcc columnar relations store tiers catalog lake interchange admin
   LIBRARIES pg_query ${CMAKE_DL_LIBS})
 
 # The header of DuckDB's C API, fetched by scripts/install_duckdb.sh; the library is loaded at run time.

@@ -1,11 +1,12 @@
 #include "sql/lake_function.h"
 
-#include <map>
 #include <utility>
+#include <vector>
 
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "base/text.h"
+#include "sql/changed_rows.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/varve/varve_tables.h"
 #include "sql/values/sql_error.h"
@@ -13,202 +14,187 @@
 namespace varve::sql {
 namespace {
 
-constexpr std::string_view kHealing = "heal";
-constexpr std::string_view kDropped = "undrop";
-constexpr std::string_view kRelocation = "relocate";
-constexpr std::string_view kRetraction = "retract";
+// Null unless FROM has exactly one item.
+const PgQuery__Node* OnlySourceOf(const PgQuery__SelectStmt& select) {
+  return select.n_from_clause == 1 && select.into_clause == nullptr ? select.from_clause[0]
+                                                                    : nullptr;
+}
 
-struct UndoFunction {
-  std::string_view name;
-  UndoRequest::What what;
-};
-constexpr UndoFunction kUndoFunctions[] = {
-    {kDropped, UndoRequest::What::kDropped},
-    {"restore", UndoRequest::What::kTable},
-    {"restore_schema", UndoRequest::What::kSchema},
-    {"restore_all", UndoRequest::What::kAll},
-};
+bool IsSubquery(const PgQuery__Node* source) {
+  return source != nullptr && source->node_case == PG_QUERY__NODE__NODE_RANGE_SUBSELECT;
+}
 
-const UndoFunction* FindUndoFunction(std::string_view name) {
-  for (const UndoFunction& function : kUndoFunctions) {
-    if (EqualsIgnoreCase(function.name, name)) return &function;
+// The call of an operation that the query reads, directly or through subqueries; or null.
+const PgQuery__FuncCall* OperationBelow(const PgQuery__SelectStmt& select) {
+  const PgQuery__Node* source = OnlySourceOf(select);
+  while (IsSubquery(source)) source = OnlySourceOf(*source->range_subselect->subquery->select_stmt);
+  if (source == nullptr || source->node_case != PG_QUERY__NODE__NODE_RANGE_FUNCTION) return nullptr;
+  const PgQuery__RangeFunction& function = *source->range_function;
+  if (function.n_functions != 1 || function.ordinality != 0) return nullptr;
+  const PgQuery__Node& call = *function.functions[0]->list->items[0];
+  return call.node_case == PG_QUERY__NODE__NODE_FUNC_CALL && OperationOf(*call.func_call) != nullptr
+             ? call.func_call
+             : nullptr;
+}
+
+bool HasLimitZero(const PgQuery__SelectStmt& select) {
+  Constant limit;
+  return select.limit_count != nullptr && ReadConstant(*select.limit_count, {}, &limit) &&
+         limit.kind == Constant::Kind::kInteger && limit.integer == 0;
+}
+
+// Copies the queries from `*node` down to the call, and puts `table` in the call's place.
+void ReplaceCall(PgQuery__Node** node, PgQuery__RangeVar* table, NodeArena* arena,
+                 LakeFunctionQuery* query) {
+  while (true) {
+    *node = arena->Copy(**node);
+    PgQuery__SelectStmt* const select = (*node)->select_stmt = arena->Copy(*(*node)->select_stmt);
+    query->is_filtered = query->is_filtered || select->where_clause != nullptr;
+    query->is_probe = query->is_probe || HasLimitZero(*select);
+    PgQuery__Node* source = arena->Copy(*select->from_clause[0]);
+    select->from_clause = arena->List(std::span(&source, 1));
+    if (!IsSubquery(source)) {
+      table->alias = source->range_function->alias;
+      source->node_case = PG_QUERY__NODE__NODE_RANGE_VAR;
+      source->range_var = table;
+      return;
+    }
+    query->is_wrapped = true;
+    source->range_subselect = arena->Copy(*source->range_subselect);
+    node = &source->range_subselect->subquery;
   }
-  return nullptr;
 }
 
-bool IsLakeFunction(std::string_view name) {
-  return EqualsIgnoreCase(name, kHealing) || EqualsIgnoreCase(name, kRelocation) ||
-         EqualsIgnoreCase(name, kRetraction) || FindUndoFunction(name) != nullptr;
+std::shared_ptr<TemporaryTable> ResultTableOf(const admin::Operation& operation) {
+  TemporaryTable::Definition definition{.name = std::string(operation.name)};
+  for (const admin::Column& column : operation.columns) {
+    const Oid type = column.type == TypeKind::kInt64         ? kInt8Oid
+                     : column.type == TypeKind::kTimestampTz ? kTimestampTzOid
+                                                             : kTextOid;
+    definition.columns.push_back({.name = std::string(column.name), .type = {type}});
+  }
+  return std::make_shared<TemporaryTable>(std::move(definition));
 }
 
-// By name; the first without one is called "".
-using Arguments = std::map<std::string, std::string, std::less<>>;
+}  // namespace
 
-absl::StatusOr<Arguments> ArgumentsOf(const PgQuery__FuncCall& call,
-                                      const ParameterValues& parameters) {
-  Arguments arguments;
-  for (const PgQuery__Node* node : ListOf(call.n_args, call.args)) {
+const admin::Operation* OperationOf(const PgQuery__FuncCall& call) {
+  return call.n_funcname == 2 && StringOf(call.funcname[0]) == kVarveSchema
+             ? admin::FindOperation(AsciiStrToLower(FunctionOf(call)))
+             : nullptr;
+}
+
+absl::StatusOr<admin::Call> BindLakeFunction(const PgQuery__FuncCall& call,
+                                             const ParameterValues& parameters) {
+  const admin::Operation& operation = *OperationOf(call);
+  std::vector<admin::Argument> arguments;
+  for (PgQuery__Node* node : ListOf(call.n_args, call.args)) {
     std::string name;
     if (node->node_case == PG_QUERY__NODE__NODE_NAMED_ARG_EXPR) {
       name = AsciiStrToLower(TextOf(node->named_arg_expr->name));
       node = node->named_arg_expr->arg;
     }
-    Constant constant;
-    if (!ReadConstant(*node, parameters, &constant) || constant.kind == Constant::Kind::kToCome) {
+    const admin::Parameter* const parameter = operation.FindParameter(name);
+    if (parameter != nullptr && parameter->type == &admin::kPassword &&
+        node->node_case != PG_QUERY__NODE__NODE_PARAM_REF) {
       return MakeError(sqlstate::kInvalidParameterValue,
-                       StrCat("arguments of varve.", FunctionOf(call), " must be constants"));
+                       "a password must be a bind parameter, because statement texts are logged",
+                       "CREATE USER and ALTER USER take a literal.");
     }
-    const std::string text =
-        constant.kind == Constant::Kind::kInteger ? StrCat(constant.integer) : constant.text;
-    if (constant.kind != Constant::Kind::kNull &&
-        !arguments.emplace(std::move(name), text).second) {
-      return MakeError(sqlstate::kUndefinedFunction,
-                       StrCat("varve.", FunctionOf(call), " takes each argument once"));
-    }
-  }
-  return arguments;
-}
-
-std::optional<std::string> Take(std::string_view name, Arguments* arguments) {
-  const auto found = arguments->find(name);
-  if (found == arguments->end()) return std::nullopt;
-  std::string value = std::move(found->second);
-  arguments->erase(found);
-  return value;
-}
-
-absl::Status InvalidValue(std::string_view name, std::string_view value, std::string_view what) {
-  return MakeError(sqlstate::kInvalidParameterValue,
-                   StrCat(name, " => '", value, "' is no ", what));
-}
-
-absl::StatusOr<bool> TakeBool(std::string_view name, Arguments* arguments) {
-  const std::optional<std::string> value = Take(name, arguments);
-  if (!value.has_value()) return false;
-  std::string scratch;
-  Datum parsed;
-  if (!ParseDatum(TypeKind::kBoolean, *value, BlobText::kHex, &scratch, &parsed).ok()) {
-    return InvalidValue(name, *value, "boolean");
-  }
-  return parsed.bool_value();
-}
-
-absl::Status CheckAllTaken(const PgQuery__FuncCall& call, const Arguments& arguments) {
-  return arguments.empty()
-             ? absl::OkStatus()
-             : MakeError(sqlstate::kUndefinedFunction,
-                         StrCat("varve.", FunctionOf(call), " has no argument ",
-                                arguments.begin()->first.empty() ? "without a name"
-                                                                 : arguments.begin()->first));
-}
-
-absl::StatusOr<ReportTable> RunHeal(const PgQuery__FuncCall& call, Arguments arguments,
-                                    Catalog* catalog) {
-  HealingOptions options;
-  VARVE_ASSIGN_OR_RETURN(options.dry_run, TakeBool("dry_run", &arguments));
-  VARVE_ASSIGN_OR_RETURN(options.choices, ParseChoices(Take("choose", &arguments).value_or("")));
-  VARVE_RETURN_IF_ERROR(CheckAllTaken(call, arguments));
-  VARVE_ASSIGN_OR_RETURN(const HealingReport report, Heal(catalog, options));
-  return TableOf(report);
-}
-
-absl::StatusOr<ReportTable> RunRelocate(const PgQuery__FuncCall& call, Arguments arguments,
-                                        Catalog* catalog) {
-  VARVE_ASSIGN_OR_RETURN(const bool is_dry_run, TakeBool("dry_run", &arguments));
-  const std::string data_path = Take("", &arguments).value_or("");
-  VARVE_RETURN_IF_ERROR(CheckAllTaken(call, arguments));
-  VARVE_ASSIGN_OR_RETURN(const Relocation relocation, Relocate(catalog, data_path, is_dry_run));
-  return TableOf(relocation);
-}
-
-absl::StatusOr<ReportTable> RunRetract(const PgQuery__FuncCall& call, Arguments arguments,
-                                       Catalog* catalog) {
-  RetractionOptions options;
-  VARVE_ASSIGN_OR_RETURN(options.rows_only, TakeBool("rows_only", &arguments));
-  VARVE_ASSIGN_OR_RETURN(options.dry_run, TakeBool("dry_run", &arguments));
-  options.table = Take("of_table", &arguments).value_or("");
-  const std::string name = Take("", &arguments).value_or("");
-  VARVE_RETURN_IF_ERROR(CheckAllTaken(call, arguments));
-  VARVE_ASSIGN_OR_RETURN(const RetractionReport report, RetractNamed(catalog, name, options));
-  return TableOf(report);
-}
-
-absl::StatusOr<ReportTable> RunUndo(const PgQuery__FuncCall& call, const UndoFunction& function,
-                                    Arguments arguments, Catalog* catalog) {
-  UndoRequest request = {.what = function.what};
-  VARVE_ASSIGN_OR_RETURN(request.dry_run, TakeBool("dry_run", &arguments));
-  if (function.what != UndoRequest::What::kAll) {
-    const std::optional<std::string> name = Take("", &arguments);
-    if (!name.has_value()) {
-      return MakeError(sqlstate::kUndefinedFunction,
-                       StrCat("varve.", function.name, " needs the name of what is to come back"));
-    }
-    request.name = *name;
-  }
-  if (function.what != UndoRequest::What::kDropped) {
-    if (const std::optional<std::string> to = Take("to_snapshot", &arguments)) {
-      request.to = ParseNumber<SnapshotId>(*to);
-      if (!request.to.has_value()) return InvalidValue("to_snapshot", *to, "snapshot");
-    }
-    if (const std::optional<std::string> time = Take("to_time", &arguments)) {
-      std::string scratch;
-      Datum parsed;
-      if (!ParseDatum(TypeKind::kTimestampTz, *time, BlobText::kHex, &scratch, &parsed).ok()) {
-        return InvalidValue("to_time", *time, "time with its offset");
+    const bool is_array = node->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR &&
+                          parameter != nullptr && parameter->is_list;
+    for (const PgQuery__Node* value :
+         is_array ? ListOf(node->a_array_expr->n_elements, node->a_array_expr->elements)
+                  : ListOf(1, &node)) {
+      Constant constant;
+      if (!ReadConstant(*value, parameters, &constant) ||
+          constant.kind == Constant::Kind::kToCome) {
+        return MakeError(sqlstate::kInvalidParameterValue,
+                         StrCat("arguments of varve.", operation.name, " must be constants"));
       }
-      request.to_time = absl::FromUnixMicros(parsed.int64_value());
+      if (constant.kind == Constant::Kind::kNull && parameter != nullptr) continue;  // not given
+      arguments.push_back({name, constant.kind == Constant::Kind::kInteger
+                                     ? StrCat(constant.integer)
+                                     : constant.text});
     }
   }
-  VARVE_RETURN_IF_ERROR(CheckAllTaken(call, arguments));
-  VARVE_ASSIGN_OR_RETURN(const UndoReport report, Undo(catalog, request));
-  return TableOf(report);
+  absl::StatusOr<admin::Call> bound =
+      admin::Call::Bind(operation, std::move(arguments), admin::Notation::kSql);
+  VARVE_RETURN_IF_ERROR(OperationError(bound.status()));
+  return bound;
 }
 
-}  // namespace
+std::optional<LakeFunctionQuery> ExtractLakeFunction(const PgQuery__Node& statement,
+                                                     StatementScope* scope) {
+  const bool is_copy = statement.node_case == PG_QUERY__NODE__NODE_COPY_STMT;
+  const PgQuery__Node* const select = is_copy ? statement.copy_stmt->query : &statement;
+  if (select == nullptr || select->node_case != PG_QUERY__NODE__NODE_SELECT_STMT)
+    return std::nullopt;
+  const PgQuery__FuncCall* const call = OperationBelow(*select->select_stmt);
+  if (call == nullptr) return std::nullopt;
 
-const PgQuery__FuncCall* FindLakeFunction(const PgQuery__SelectStmt& select) {
-  if (select.n_from_clause != 1 || select.n_target_list != 1 || select.where_clause != nullptr ||
-      select.from_clause[0]->node_case != PG_QUERY__NODE__NODE_RANGE_FUNCTION) {
-    return nullptr;
-  }
-  const PgQuery__RangeFunction& function = *select.from_clause[0]->range_function;
-  if (function.n_functions != 1) return nullptr;
-  const PgQuery__Node& expression = *function.functions[0]->list->items[0];
-  if (expression.node_case != PG_QUERY__NODE__NODE_FUNC_CALL) return nullptr;
-  const PgQuery__FuncCall& call = *expression.func_call;
-  const bool is_ours = call.n_funcname == 2 && StringOf(call.funcname[0]) == kVarveSchema &&
-                       IsLakeFunction(FunctionOf(call));
-  const PgQuery__Node* const target = select.target_list[0]->res_target->val;
-  const bool is_star = target != nullptr && target->node_case == PG_QUERY__NODE__NODE_COLUMN_REF &&
-                       target->column_ref->n_fields == 1 && IsStar(*target->column_ref->fields[0]);
-  return is_ours && is_star ? &call : nullptr;
+  LakeFunctionQuery query{
+      .call = call, .rows = ResultTableOf(*OperationOf(*call)), .is_wrapped = is_copy};
+  NodeArena& arena = scope->arena;
+  PgQuery__RangeVar* const table = arena.Make(pg_query__range_var__init);
+  table->schemaname = arena.Text(kVarveSchema);
+  table->relname = arena.Text(query.rows->name());
+  PgQuery__Node* root = arena.Copy(statement);
+  if (is_copy) root->copy_stmt = arena.Copy(*statement.copy_stmt);
+  PgQuery__Node** const outermost = is_copy ? &root->copy_stmt->query : &root;
+  ReplaceCall(outermost, table, &arena, &query);
+  query.statement = root;
+  query.select = (*outermost)->select_stmt;
+  scope->overlaid_names.push_back(
+      std::make_unique<OverlaidNames>(*scope->context.names, *table, query.rows));
+  scope->context.names = scope->overlaid_names.back().get();
+  return query;
 }
 
-std::vector<ResultColumn> ColumnsOfLakeFunction(const PgQuery__FuncCall& call) {
-  const std::string_view name = FunctionOf(call);
-  const ReportTable table = EqualsIgnoreCase(name, kHealing)      ? TableOf(HealingReport())
-                            : EqualsIgnoreCase(name, kRelocation) ? TableOf(Relocation())
-                            : EqualsIgnoreCase(name, kRetraction) ? TableOf(RetractionReport())
-                                                                  : TableOf(UndoReport());
-  std::vector<ResultColumn> columns;
-  for (const std::string& column : table.columns) {
-    columns.push_back({.name = column, .type = {kTextOid}});
+LakeRef LakeOnSearchPath(const Database& database, std::string_view search_path,
+                         const std::string& user) {
+  for (const std::string& name : SplitSqlNames(search_path, ',').names) {
+    std::string_view schema = Trimmed(name);
+    if (schema.size() > 1 && schema.front() == '"' && schema.back() == '"') {
+      schema = schema.substr(1, schema.size() - 2);
+    }
+    if (schema == "current") {
+      break;  // the public lake as it is now
+    }
+    if (LakeRef lake = database.FindLake(schema == "$user" ? user : schema)) return lake;
   }
-  return columns;
+  return database.FindLake(kPublicSchema);
 }
 
-absl::StatusOr<ReportTable> RunLakeFunction(const PgQuery__FuncCall& call,
-                                            const ParameterValues& parameters, Catalog* catalog) {
-  VARVE_ASSIGN_OR_RETURN(Arguments arguments, ArgumentsOf(call, parameters));
-  if (const UndoFunction* const undo = FindUndoFunction(FunctionOf(call))) {
-    return RunUndo(call, *undo, std::move(arguments), catalog);
-  }
-  if (EqualsIgnoreCase(FunctionOf(call), kRetraction)) {
-    return RunRetract(call, std::move(arguments), catalog);
-  }
-  return EqualsIgnoreCase(FunctionOf(call), kRelocation)
-             ? RunRelocate(call, std::move(arguments), catalog)
-             : RunHeal(call, std::move(arguments), catalog);
+absl::StatusOr<admin::Report> RunOperation(const admin::Call& call, admin::Context context,
+                                           const Database& database, LakeRef lake) {
+  CommitTurn::Token turn;
+  context.open_lake = [&]() -> absl::StatusOr<std::shared_ptr<Catalog>> {
+    if (call.Has(admin::kMetadataSchema.name)) {
+      const std::string schema = call.Text(admin::kMetadataSchema.name);
+      lake = database.FindLake(schema);
+      if (lake == nullptr) {
+        return MakeError(sqlstate::kInvalidSchemaName,
+                         StrCat("schema \"", schema, "\" does not exist"));
+      }
+    }
+    if (call.operation().takes_commit_turn && call.needs_write_access()) {
+      turn = lake->turn->Take(CommitTurn::kLongestTurn, context.is_cancelled);
+      if (turn == nullptr) return absl::CancelledError("canceled while waiting to commit");
+    }
+    // Operations start from the published state.
+    VARVE_RETURN_IF_ERROR(lake->catalog->Refresh());
+    VARVE_RETURN_IF_ERROR(lake->catalog->WaitForPublication(lake->catalog->Written()));
+    return lake->catalog;
+  };
+  absl::StatusOr<admin::Report> report = admin::Run(call, context);
+  VARVE_RETURN_IF_ERROR(OperationError(report.status()));
+  return report;
+}
+
+absl::Status OperationError(const absl::Status& error) {
+  const std::string state = admin::SqlStateOf(error);
+  return state.empty() ? error : MakeError(state, std::string(MessageOf(error)));
 }
 
 }  // namespace varve::sql

@@ -1,41 +1,61 @@
-// Functions that mend or undo something of a whole lake:
+// The administrative operations (admin/operation.h) as functions and procedures of schema varve:
 //
-//   SELECT * FROM varve.heal(dry_run => true, choose => 'table:4=newer')
-//   SELECT * FROM varve.undrop('sales.orders')
 //   SELECT * FROM varve.restore('sales.orders', to_snapshot => 118)
-//   SELECT * FROM varve.restore_schema('sales', to_time => '2026-11-30 08:00:00+00')
-//   SELECT * FROM varve.restore_all(to_snapshot => 118, dry_run => true)
-//   SELECT * FROM varve.retract(120, rows_only => true, of_table => 'sales.orders')
-//   SELECT * FROM varve.relocate('s3://bucket/lake/')
+//   COPY (SELECT snapshot FROM (SELECT * FROM varve.pin('q3')) AS q) TO STDOUT
+//   CALL varve.promote()
 //
-// They are called as the only thing that a query does, outside of a transaction block: each makes a
-// commit of its own. What they return is that of the commands of the same names; the last line of
-// those comes as a notice.
+// A function must be the only source of its statement, at any depth of subqueries. The session runs
+// it once, before the rest of the statement, which reads its rows as a table
+// (session_operations.cc). So no query plan can repeat or skip it.
 //
-// Thread-safety: free functions; calls borrow the parse tree.
+// Thread-safety: free functions; results borrow the parse tree.
 #pragma once
 
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
-#include <vector>
+#include <string_view>
 
 #include "absl/status/statusor.h"
-#include "catalog/catalog.h"
-#include "lake/heal/report_table.h"
-#include "sql/syntax/syntax_tree.h"
+#include "admin/call.h"
+#include "sql/database.h"
+#include "sql/running_statement.h"
 #include "sql/tables/constant.h"
-#include "sql/tables/table.h"
+#include "sql/temporary_table.h"
 
 namespace varve::sql {
 
-// The call, if the query is one; nullptr: it is another query.
-const PgQuery__FuncCall* FindLakeFunction(const PgQuery__SelectStmt& select);
+// Null if the call is of another function.
+const admin::Operation* OperationOf(const PgQuery__FuncCall& call);
 
-std::vector<ResultColumn> ColumnsOfLakeFunction(const PgQuery__FuncCall& call);
+// Errors: 42883 (unknown or missing argument), 22023 (invalid value).
+absl::StatusOr<admin::Call> BindLakeFunction(const PgQuery__FuncCall& call,
+                                             const ParameterValues& parameters);
 
-// Errors: 42883 (no such argument), 22023 (a value that cannot be), and those of healing and
-// undoing.
-absl::StatusOr<ReportTable> RunLakeFunction(const PgQuery__FuncCall& call,
-                                            const ParameterValues& parameters, Catalog* catalog);
+// A statement in which a table has replaced the call.
+struct LakeFunctionQuery {
+  const PgQuery__FuncCall* call = nullptr;
+  const PgQuery__Node* statement = nullptr;
+  const PgQuery__SelectStmt* select = nullptr;  // the statement's outermost query
+  std::shared_ptr<TemporaryTable> rows;         // empty; the scope's names find it
+  bool is_wrapped = false;                      // in a subquery or COPY, as postgres_query does
+  bool is_filtered = false;                     // by WHERE
+  bool is_probe = false;                        // LIMIT 0: the client only wants the columns
+};
+// nullopt if the statement does not select from an operation.
+std::optional<LakeFunctionQuery> ExtractLakeFunction(const PgQuery__Node& statement,
+                                                     StatementScope* scope);
+
+// The lake in which a session looks for unqualified relations.
+LakeRef LakeOnSearchPath(const Database& database, std::string_view search_path,
+                         const std::string& user);
+
+// Runs a call on the lake that its metadata_schema names, or else on `lake`. Errors have SQLSTATEs.
+absl::StatusOr<admin::Report> RunOperation(const admin::Call& call, admin::Context context,
+                                           const Database& database, LakeRef lake);
+
+// The error with the SQLSTATE that admin::WithSqlState gave it, if any.
+absl::Status OperationError(const absl::Status& error);
 
 }  // namespace varve::sql

@@ -28,6 +28,10 @@
 #include "sql/tables/table.h"
 #include "sql/values/pg_type.h"
 
+namespace varve::admin {
+struct Context;
+}  // namespace varve::admin
+
 namespace varve::sql {
 
 class Database;
@@ -102,6 +106,8 @@ struct SessionOptions {
   int32_t backend_pid = 0;  // what the server knows the client by
   std::string client;       // the same for all its connections; empty: not known
   SessionEvents events;
+  // Replaces the context of each administrative operation; null: this process is the caller.
+  std::function<absl::Status(admin::Context* context)> admin_context = nullptr;
 };
 
 class Session {

@@ -15,7 +15,8 @@ absl::Status SessionImplementation::Describe(std::vector<Oid> types, ParsedState
   const std::unique_ptr<StatementScope> scope = MakeScope(nullptr, statement->tree(), Row());
   VARVE_ASSIGN_OR_RETURN(const PgQuery__Node* const rest,
                          RunChangesInWith(*statement->node(), scope.get(), &types));
-  const PgQuery__Node& node = *rest;
+  const std::optional<LakeFunctionQuery> function = ExtractLakeFunction(*rest, scope.get());
+  const PgQuery__Node& node = function.has_value() ? *function->statement : *rest;
   std::vector<ResultColumn> columns;
   const auto take = [&](std::span<const ResultColumn> other) {
     columns.assign(other.begin(), other.end());
@@ -23,10 +24,6 @@ absl::Status SessionImplementation::Describe(std::vector<Oid> types, ParsedState
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_SELECT_STMT: {
       if (node.select_stmt->into_clause != nullptr) break;
-      if (const PgQuery__FuncCall* const call = FindLakeFunction(*node.select_stmt)) {
-        columns = ColumnsOfLakeFunction(*call);
-        break;
-      }
       VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<GeneralQuery> query,
                              PlanQuery(*node.select_stmt, scope->context, types));
       take(query->columns());

@@ -5,6 +5,7 @@
 //   session_description.cc  what a statement will return, without running it
 //   session_waits.cc        waiting for others that commit
 //   session_cursors.cc      PREPARE, EXECUTE, DECLARE, FETCH
+//   session_operations.cc   administrative operations
 //
 // Thread-safety and ownership: as Session.
 #pragma once
@@ -21,6 +22,7 @@
 #include "sql/definition.h"
 #include "sql/session.h"
 #include "sql/session_state.h"
+#include "sql/tables/constant.h"
 
 namespace varve::sql {
 
@@ -63,9 +65,10 @@ class SessionImplementation : public Session {
                 bool is_last);
   Running RunSelect(const PgQuery__SelectStmt& select, std::unique_ptr<StatementScope> scope,
                     bool is_last);
-  // A function that mends or undoes something of the lake (lake_function.h).
-  Running RunOnLake(const PgQuery__FuncCall& call, std::unique_ptr<StatementScope> scope,
-                    bool is_last);
+  // Runs the operation that the statement selects from, if any. Returns the rest of the statement.
+  absl::StatusOr<const PgQuery__Node*> RunLakeFunction(const PgQuery__Node& statement,
+                                                       StatementScope* scope);
+  absl::Status CallProcedure(const PgQuery__FuncCall& procedure, const ParameterValues& parameters);
   Running Modify(const PgQuery__Node& node, std::unique_ptr<StatementScope> scope, bool is_last);
   Running RunCopy(const PgQuery__CopyStmt& copy, std::unique_ptr<StatementScope> scope,
                   bool is_last);

@@ -33,17 +33,22 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
     }
     return RunNothing(state_.Discard(*whole.discard_stmt), EndOf(is_last));
   }
+  // It begins no transaction: the one after varve.promote() must be able to write.
+  if (whole.node_case == PG_QUERY__NODE__NODE_CALL_STMT &&
+      OperationOf(*whole.call_stmt->funccall) != nullptr) {
+    VARVE_RETURN_IF_ERROR(CallProcedure(*whole.call_stmt->funccall,
+                                        {.types = statement->parameters(), .values = &parameters}));
+    return RunNothing("CALL", EndOf(is_last));
+  }
   if (state_.transaction == nullptr) state_.Begin(state_.DefaultTransaction());
   VARVE_RETURN_IF_ERROR(state_.transaction->BeginStatement());
   std::unique_ptr<StatementScope> scope = MakeScope(
       statement, static_cast<const ParsedStatement&>(*statement).tree(), std::move(parameters));
-  VARVE_ASSIGN_OR_RETURN(const PgQuery__Node* const rest, RunChangesInWith(whole, scope.get()));
+  VARVE_ASSIGN_OR_RETURN(const PgQuery__Node* rest, RunChangesInWith(whole, scope.get()));
+  VARVE_ASSIGN_OR_RETURN(rest, RunLakeFunction(*rest, scope.get()));
   const PgQuery__Node& node = *rest;
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_SELECT_STMT:
-      if (const PgQuery__FuncCall* const call = FindLakeFunction(*node.select_stmt)) {
-        return RunOnLake(*call, std::move(scope), is_last);
-      }
       return RunSelect(*node.select_stmt, std::move(scope), is_last);
     case PG_QUERY__NODE__NODE_INSERT_STMT:
     case PG_QUERY__NODE__NODE_UPDATE_STMT:
@@ -116,7 +121,8 @@ Running SessionImplementation::RunSelect(const PgQuery__SelectStmt& select,
   // What pg_catalog said before, it says again until a relation changes.
   const std::shared_ptr<SystemAnswers>& answers = state_.names.database->system_answers();
   std::string key;
-  if (scope->parameters.size() == 0 && SystemAnswers::IsKept(scope->statement->text())) {
+  if (scope->parameters.size() == 0 && scope->overlaid_names.empty() &&
+      SystemAnswers::IsKept(scope->statement->text())) {
     key = SystemAnswers::KeyOf(scope->statement->text(), *scope->names->System());
     if (const SystemAnswers::AnswerRef answer = answers->Find(key)) {
       return RunStoredRows(answer->columns, ReadAnswer(answer), "SELECT", EndOf(is_last));
@@ -131,32 +137,6 @@ Running SessionImplementation::RunSelect(const PgQuery__SelectStmt& select,
                             std::move(key), scope->names->System(), answers);
   }
   return RunRows(std::move(scope), std::move(query), std::move(rows), "SELECT", EndOf(is_last));
-}
-
-Running SessionImplementation::RunOnLake(const PgQuery__FuncCall& call,
-                                         std::unique_ptr<StatementScope> scope, bool is_last) {
-  if (state_.is_block) {
-    return MakeError(sqlstate::kActiveSqlTransaction,
-                     StrCat("varve.", FunctionOf(call), " cannot run inside a transaction block"),
-                     "It makes a commit of its own.");
-  }
-  PgQuery__RangeVar anywhere = PG_QUERY__RANGE_VAR__INIT;
-  VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef transaction, scope->names->FindLake(anywhere));
-  VARVE_RETURN_IF_ERROR(CheckWritable(*transaction));
-  // Else others would take the number of its snapshot again and again.
-  VARVE_ASSIGN_OR_RETURN(const CommitTurn::Token turn,
-                         state_.TakeTurn(transaction->lake, CommitTurn::kLongestTurn));
-  // It begins at what is published.
-  Catalog& catalog = *transaction->lake->catalog;
-  VARVE_RETURN_IF_ERROR(catalog.WaitForPublication(catalog.Written()));
-  const ParameterValues parameters = {.types = scope->statement->parameters(),
-                                      .values = &scope->parameters};
-  VARVE_ASSIGN_OR_RETURN(const ReportTable table, RunLakeFunction(call, parameters, &catalog));
-  if (state_.options.events.notice) {
-    state_.options.events.notice("NOTICE", "00000", table.conclusion);
-  }
-  return RunStoredRows(ColumnsOfLakeFunction(call), TextRows(table.rows, table.columns.size()),
-                       StrCat("SELECT ", table.rows.size()), EndOf(is_last));
 }
 
 Running SessionImplementation::Modify(const PgQuery__Node& node,

@@ -7,7 +7,7 @@ set -euo pipefail
 order='base mvcc columnar/encoding columnar relations store store/load tiers
   catalog catalog/upkeep lake/inspect lake lake/protect lake/migrate lake/retract lake/verify lake/heal
   interchange/tables interchange/csv interchange/postgres interchange/sqlite interchange/duckdb interchange/heal interchange interchange/checkpoint
-  objects replication
+  objects replication admin
   capi
   sql/values sql/syntax sql/tables sql/tables/system sql/tables/varve sql/general sql server web tools'
 # These see all of them, and none of them sees these. But tests/<room> sees no room above.

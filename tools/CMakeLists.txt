@@ -1,6 +1,6 @@
 file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cc")
 # These commands stand on rooms that may be left out (VARVE_SQL).
-set(sql_commands promote_command.cc serve_command.cc user_command.cc
+set(sql_commands serve_command.cc
   client_copy.cc command_process.cc file_output.cc line_editor.cc pager.cc parquet_writer.cc served_session.cc sql_command.cc
   sql_completion.cc sql_connection.cc sql_error_text.cc sql_shell.cc
   sql_shell_commands.cc statement_runner.cc statement_splitter.cc)
@@ -14,7 +14,7 @@ if(sources)
   target_precompile_headers(varve REUSE_FROM varve_lake_headers)
   target_compile_definitions(varve PRIVATE VARVE_VERSION="${PROJECT_VERSION}")
   target_link_libraries(varve PRIVATE
-    varve_options varve_interchange varve_replication gflags::gflags_shared nlohmann_json::nlohmann_json PkgConfig::pc_zstd)
+    varve_options varve_interchange varve_admin gflags::gflags_shared nlohmann_json::nlohmann_json PkgConfig::pc_zstd)
   if(TARGET varve_server)
     target_link_libraries(varve PRIVATE varve_web PkgConfig::pc_libedit)
     target_compile_definitions(varve PRIVATE VARVE_HAS_SQL)

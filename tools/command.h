@@ -12,6 +12,11 @@
 
 namespace varve {
 
+namespace admin {
+struct Operation;
+}  // namespace admin
+struct CommandLine;
+
 // A flag as one command understands it. Its value lives in a gflags flag of the same name; two
 // commands may read one flag in different ways (--from of import and of diff).
 struct CommandFlag {
@@ -20,7 +25,7 @@ struct CommandFlag {
   std::string_view help;
 };
 
-// What a server does for --server.
+// Whether a server runs the command for varve.command().
 enum class Served : uint8_t {
   kNot,       // nothing, or the command asks it by itself
   kReading,   // it runs the command beside its catalog (served_command.h)
@@ -39,7 +44,10 @@ struct Command {
   // an argument names a file, but for --catalog.
   Served served = Served::kNot;
   // Prints results to standard output. The code is the program's exit code.
-  absl::StatusOr<ExitCode> (*run)(const std::vector<std::string>& arguments);
+  absl::StatusOr<ExitCode> (*run)(const std::vector<std::string>& arguments) = nullptr;
+  // Instead of `run` (operation_command.h): finds the operation, and leaves its arguments in
+  // `line`.
+  absl::StatusOr<const admin::Operation*> (*choose_operation)(CommandLine* line) = nullptr;
 };
 
 // All commands, in the order help lists them.

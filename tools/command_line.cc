@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "relations/relation_directory.h"
+#include "tools/operation_command.h"
 
 namespace varve {
 namespace {
@@ -68,13 +69,16 @@ absl::Status UnknownFlag(const FlagWord& word, const Command* command) {
 }
 
 // Sets the flag of gflags. Usage error: the value is empty, or none of its type.
-absl::Status SetFlag(const CommandLine::Flag& word) {
+absl::Status SetFlag(const CommandLine::Flag& word, const Command* command) {
   // An unset shell variable must not silently mean "not given": --at= would answer from another
   // snapshot.
   if (word.value.empty()) {
     return UsageError(StrCat("--", DashedName(word.name),
                              " has an empty value; give one or leave "
                              "the flag out"));
+  }
+  if (command == nullptr || IsOperationFlag(*command, word.name)) {
+    return absl::OkStatus();
   }
   if (gflags::SetCommandLineOption(word.name.c_str(), word.value.c_str()).empty()) {
     const gflags::CommandLineFlagInfo info = gflags::GetCommandLineFlagInfoOrDie(word.name.c_str());
@@ -181,7 +185,7 @@ absl::StatusOr<CommandLine> ReadCommandLine(const std::vector<std::string>& word
 absl::StatusOr<CommandLine> ParseCommandLine(const std::vector<std::string>& words) {
   VARVE_ASSIGN_OR_RETURN(CommandLine line, ReadCommandLine(words));
   for (const CommandLine::Flag& flag : line.flags) {
-    VARVE_RETURN_IF_ERROR(SetFlag(flag));
+    VARVE_RETURN_IF_ERROR(SetFlag(flag, line.command));
   }
   return line;
 }

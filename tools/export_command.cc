@@ -14,6 +14,8 @@
 #include "tools/progress.h"
 #include "tools/store_copy.h"
 
+DEFINE_string(for, "", "who reads the export");
+
 namespace varve {
 namespace {
 

@@ -5,13 +5,13 @@
 #include <memory>
 #include <string>
 
+#include "admin/phrases.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/verify/rules.h"
 #include "tools/flags.h"
 #include "tools/output.h"
 #include "tools/progress.h"
-#include "tools/retention_output.h"
 
 namespace varve {
 absl::StatusOr<ExitCode> PrintFindings(

@@ -3,19 +3,17 @@
 #include <gflags/gflags.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <limits>
 #include <utility>
 
+#include "admin/value_types.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "base/text.h"
 #include "catalog/bootstrap.h"
 #include "catalog/catalog_state.h"
 #include "objects/object_store.h"
 #include "relations/relation_directory.h"
-#include "tools/duration.h"
 #include "tools/store_copy.h"
 
 namespace {
@@ -34,12 +32,22 @@ DEFINE_string(path, "auto", "how a diff finds out, or what answers a scan");
 DEFINE_bool(read_only, true, "write nothing");
 DEFINE_string(sync, "always", "when a commit is on disk");
 DEFINE_string(ducklake_version, "", "the version of DuckLake's catalog");
-DEFINE_bool(dry_run, false, "say what would be done");
+DEFINE_string(lakes, "", "a folder of lakes");
 DEFINE_bool(history, false, "all versions instead of the visible rows");
 DEFINE_uint64(limit, kNoLimit, "print at most this many rows");
 DEFINE_uint64(slot, kNoLimit, "slot of a store's log");
 
 namespace varve {
+namespace {
+
+absl::Status CheckFlagValue(std::string_view flag, std::string_view value,
+                            const admin::ValueType& type) {
+  return type.accepts(value)
+             ? absl::OkStatus()
+             : UsageError(StrCat("--", flag, "=", value, ": expected ", type.expected));
+}
+
+}  // namespace
 
 absl::StatusOr<std::string> CatalogPath() {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets it
@@ -177,41 +185,18 @@ absl::Status CheckPlace(std::string_view flag, std::string_view value) {
 }
 
 absl::StatusOr<SnapshotId> ParseSnapshotFlag(std::string_view flag, std::string_view value) {
-  SnapshotId snapshot = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), snapshot);
-  if (error != std::errc() || end != value.data() + value.size() || snapshot > kMaxSnapshotId) {
-    return UsageError(
-        StrCat("--", flag, "=", value, ": expected a snapshot id; 'varve log' lists them"));
-  }
-  return snapshot;
+  VARVE_RETURN_IF_ERROR(CheckFlagValue(flag, value, admin::kSnapshotId));
+  return *ParseNumber<SnapshotId>(value);
 }
 
 absl::StatusOr<absl::Time> ParseTimeFlag(std::string_view flag, std::string_view value) {
-  std::string scratch;
-  Datum time;
-  if (!ParseDatum(TypeKind::kTimestampTz, value, BlobText::kHex, &scratch, &time).ok()) {
-    return UsageError(StrCat("--", flag, "=", value,
-                             ": expected a time with its offset, as in '2026-11-30 08:40:00+00'"));
-  }
-  return absl::FromUnixMicros(time.int64_value());
+  VARVE_RETURN_IF_ERROR(CheckFlagValue(flag, value, admin::kTime));
+  return *admin::ParseTime(value);
 }
 
 absl::StatusOr<absl::Duration> ParseDurationFlag(std::string_view flag, std::string_view value) {
-  const std::optional<absl::Duration> duration = ParseDuration(value);
-  if (!duration.has_value()) {
-    return UsageError(StrCat("--", flag, "=", value,
-                             ": expected a duration of at most a hundred years, like 30d, 12h, 90m "
-                             "or 1d12h"));
-  }
-  return *duration;
-}
-
-absl::StatusOr<bool> IsApply(std::string_view command, std::string_view argument) {
-  if (argument == "plan" || argument == "apply") {
-    return argument == "apply";
-  }
-  return UsageError(StrCat("varve ", command, " knows plan and apply, not '", argument, "'",
-                           DidYouMean(argument, {"plan", "apply"})));
+  VARVE_RETURN_IF_ERROR(CheckFlagValue(flag, value, admin::kDuration));
+  return *ParseDuration(value);
 }
 
 absl::StatusOr<Csn> ParseCsnFlag(std::string_view flag, std::string_view value) {

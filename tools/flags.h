@@ -23,15 +23,10 @@ DECLARE_string(at_time);
 DECLARE_string(path);
 DECLARE_string(ducklake_version);
 DECLARE_bool(history);
-DECLARE_bool(dry_run);
 DECLARE_uint64(limit);
 DECLARE_string(catalog);
-DECLARE_string(choose);
 DECLARE_string(data_path);
-DECLARE_string(for);
-DECLARE_string(keep_last);
 DECLARE_string(lakes);
-DECLARE_string(older_than);
 DECLARE_uint64(query_memory_mb);
 DECLARE_string(where);
 
@@ -46,8 +41,6 @@ inline constexpr CommandFlag kFormatFlag = {"format", "table|csv|json|markdown",
 inline constexpr CommandFlag kAtFlag = {"at", "S", "as it stood at snapshot S"};
 inline constexpr CommandFlag kAtTimeFlag = {"at_time", "TIME",
                                             "as it stood at a time: '2026-11-30 08:40:00+00'"};
-inline constexpr CommandFlag kDryRunFlag = {"dry_run", "",
-                                            "say what would be done, and do nothing"};
 inline constexpr CommandFlag kReadOnlyFlag = {
     "read_only", "", "take no lock and write nothing: what this command does anyway"};
 inline constexpr CommandFlag kSlotFlag = {
@@ -108,9 +101,6 @@ absl::StatusOr<absl::Time> ParseTimeFlag(std::string_view flag, std::string_view
 
 // The duration a flag's value is: "2h", "1d12h".
 absl::StatusOr<absl::Duration> ParseDurationFlag(std::string_view flag, std::string_view value);
-
-// Whether the argument of a command that plans and applies is "apply"; "plan" is the other one.
-absl::StatusOr<bool> IsApply(std::string_view command, std::string_view argument);
 
 // The commit sequence number a flag's value is.
 absl::StatusOr<Csn> ParseCsnFlag(std::string_view flag, std::string_view value);

@@ -19,6 +19,7 @@
 
 DEFINE_bool(keep_anomalies, false, "take rows that clash with others");
 DEFINE_bool(heal, false, "mend what is broken");
+DEFINE_string(choose, "", "what a person decided");
 
 namespace varve {
 namespace {

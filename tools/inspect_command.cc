@@ -3,6 +3,7 @@
 #include <gflags/gflags.h>
 #include <rocksdb/file_system.h>
 
+#include "admin/phrases.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
@@ -13,7 +14,6 @@
 #include "tiers/columnar_format.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
-#include "tools/retention_output.h"
 
 DEFINE_bool(packs, false, "print packs, not columns");
 

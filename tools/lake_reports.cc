@@ -1,13 +1,46 @@
 #include "tools/lake_reports.h"
 
+#include <cstdio>
+
 #include "base/status.h"
 #include "base/strings.h"
+#include "tools/display_width.h"
 #include "tools/exit_codes.h"
 #include "tools/flags.h"
-#include "tools/retention_output.h"
 #include "tools/server_flag.h"
 
 namespace varve {
+namespace {
+
+bool ShowsRows(admin::Layout layout, bool has_rows, OutputFormat format) {
+  switch (layout) {
+    case admin::Layout::kReport: return has_rows || format != OutputFormat::kTable;
+    case admin::Layout::kReportIfRows: return has_rows;
+    case admin::Layout::kSummary: return format != OutputFormat::kTable;
+    case admin::Layout::kRows: return true;
+    default: return false;
+  }
+}
+
+absl::Status PrintReportRows(const admin::Report& report, const std::vector<admin::Column>& columns,
+                             OutputFormat format, Stdout* out) {
+  std::vector<ResultColumn> shown;
+  for (const admin::Column& column : columns) {
+    shown.push_back({std::string(column.name), column.type,
+                     column.is_byte_size ? Rendering::kByteSize : Rendering::kPlain});
+  }
+  const auto writer = MakeResultWriter(format, std::move(shown), out);
+  for (const std::vector<std::string>& row : report.rows) {
+    std::vector<Datum> values;
+    for (size_t i = 0; i < row.size(); ++i) {
+      values.push_back(row[i].empty() ? Datum() : columns[i].ValueOf(row[i]));
+    }
+    VARVE_RETURN_IF_ERROR(writer->Row(values));
+  }
+  return writer->Finish();
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<PostgresConnection>> ConnectToServer(
     const absl::StatusOr<std::string>& conninfo) {
@@ -32,71 +65,37 @@ absl::Status AsOfServer(const absl::Status& status) {
   return status.ok() || IsOutputClosed(status) ? status : absl::Status(status.code(), message);
 }
 
-absl::Status RunOnServer(const std::string& statement) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<PostgresConnection> connection,
-                         ConnectToServer(ServerConninfo()));
-  return AsOfServer(connection->Query(statement).status());
-}
-
-absl::StatusOr<ReportTable> CallOnServer(
-    const std::string& function,
-    const std::vector<std::pair<std::string, std::optional<std::string>>>& arguments) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<PostgresConnection> connection,
-                         ConnectToServer(ServerConninfo()));
-  ReportTable report;
-  connection->OnNotice([&](std::string_view notice) { report.conclusion = notice; });
-  std::string call = StrCat("SELECT * FROM varve.", function, "(");
-  std::vector<std::string> values;
-  for (const auto& [name, value] : arguments) {
-    if (value.has_value()) {
-      values.push_back(*value);
-      StrAppend(&call, values.size() > 1 ? ", " : "", name, name.empty() ? "" : " => ", "$",
-                values.size());
+absl::Status PrintReport(const admin::Report& report, const std::vector<admin::Column>& columns,
+                         admin::Layout layout, OutputFormat format) {
+  Stdout out;
+  const auto print = [&](const std::vector<std::string>& lines, bool as_remarks) -> absl::Status {
+    for (const std::string& line : lines) {
+      if (as_remarks) {
+        VARVE_RETURN_IF_ERROR(PrintRemark(OneLine(line), format, &out));
+      } else {
+        VARVE_RETURN_IF_ERROR(out.Flush());
+        std::fprintf(stderr, "%s\n", OneLine(line).c_str());
+      }
     }
+    return absl::OkStatus();
+  };
+  const bool has_remarks = layout != admin::Layout::kRows && layout != admin::Layout::kLines;
+  VARVE_RETURN_IF_ERROR(print(report.warnings, /*as_remarks=*/false));
+  VARVE_RETURN_IF_ERROR(print(report.preface, has_remarks));
+  if (ShowsRows(layout, !report.rows.empty(), format)) {
+    VARVE_RETURN_IF_ERROR(PrintReportRows(report, columns, format, &out));
   }
-  const absl::StatusOr<PostgresResult> answer = connection->Query(call + ")", values);
-  VARVE_RETURN_IF_ERROR(AsOfServer(answer.status()));
-  const PostgresResult& result = *answer;
-  for (int column = 0; column < PQnfields(result.get()); ++column) {
-    report.columns.emplace_back(PQfname(result.get(), column));
-  }
-  for (int row = 0; row < result.rows(); ++row) {
-    std::vector<std::string>& texts = report.rows.emplace_back();
-    for (int column = 0; column < PQnfields(result.get()); ++column) {
-      texts.emplace_back(result.text(row, column));
-    }
-  }
-  return report;
-}
-
-absl::StatusOr<std::shared_ptr<Catalog>> OpenForReport() {
-  absl::StatusOr<std::shared_ptr<Catalog>> catalog = OpenCatalogForWriting();
-  return absl::IsUnavailable(catalog.status())
-             ? absl::UnavailableError(
-                   StrCat("a server can do it for you, with --server=HOST:PORT: ",
-                          MessageOf(catalog.status())))
-             : std::move(catalog);
+  VARVE_RETURN_IF_ERROR(print(report.conclusion, has_remarks));
+  return out.Flush();
 }
 
 absl::Status PrintReport(const ReportTable& report, OutputFormat format) {
-  Stdout out;
-  if (!report.rows.empty() || format != OutputFormat::kTable) {
-    std::vector<ResultColumn> columns;
-    for (const std::string& name : report.columns) {
-      columns.push_back({name});
-    }
-    const auto writer = MakeResultWriter(format, std::move(columns), &out);
-    for (const std::vector<std::string>& row : report.rows) {
-      std::vector<Datum> values;
-      for (const std::string& text : row) {
-        values.push_back(TextUnlessEmpty(text));
-      }
-      VARVE_RETURN_IF_ERROR(writer->Row(values));
-    }
-    VARVE_RETURN_IF_ERROR(writer->Finish());
+  std::vector<admin::Column> columns;
+  for (const std::string& name : report.columns) {
+    columns.push_back({name});
   }
-  VARVE_RETURN_IF_ERROR(PrintRemark(report.conclusion, format, &out));
-  return out.Flush();
+  return PrintReport({.rows = report.rows, .conclusion = {report.conclusion}}, columns,
+                     admin::Layout::kReport, format);
 }
 
 }  // namespace varve

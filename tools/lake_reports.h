@@ -1,7 +1,4 @@
-// What mends or undoes something of a lake, here or on a server, and how it is printed.
-//
-// A served catalog belongs to its server: --server has the server do it, by a function of
-// schema varve (sql/lake_function.h), with the same result.
+// Connecting to a server, and printing the reports of administrative operations.
 //
 // Thread-safety: one thread.
 #pragma once
@@ -13,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "admin/operation.h"
 #include "catalog/catalog.h"
 #include "interchange/postgres/postgres_connection.h"
 #include "lake/heal/report_table.h"
@@ -26,17 +24,8 @@ absl::StatusOr<std::unique_ptr<PostgresConnection>> ConnectToServer(
 // An error of that connection, which takes whoever it speaks to for a PostgreSQL.
 absl::Status AsOfServer(const absl::Status& status);
 
-// Calls a function there. Arguments without a value are left out; one without a name is the first.
-absl::StatusOr<ReportTable> CallOnServer(
-    const std::string& function,
-    const std::vector<std::pair<std::string, std::optional<std::string>>>& arguments);
-
-// Runs a statement without an answer there.
-absl::Status RunOnServer(const std::string& statement);
-
-// OpenCatalogForWriting; where a server has the catalog, the error also says how to ask it.
-absl::StatusOr<std::shared_ptr<Catalog>> OpenForReport();
-
+absl::Status PrintReport(const admin::Report& report, const std::vector<admin::Column>& columns,
+                         admin::Layout layout, OutputFormat format);
 // Prints the rows, if there are any, and the conclusion.
 absl::Status PrintReport(const ReportTable& report, OutputFormat format);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdio>
 
 #include "absl/strings/str_format.h"
 #include "base/json_text.h"
@@ -337,6 +338,14 @@ std::string HumanSize(int64_t bytes) {
   }
   return unit == 0 ? StrCat(bytes, " B")
                    : absl::StrFormat("%.1f %s", size, std::string(kUnits[unit]));
+}
+
+absl::Status PrintRemark(std::string_view remark, OutputFormat format, Stdout* out) {
+  if (format == OutputFormat::kTable) {
+    return out->Write(StrCat(remark, "\n"));
+  }
+  std::fprintf(stderr, "%.*s\n", static_cast<int>(remark.size()), remark.data());
+  return absl::OkStatus();
 }
 
 }  // namespace varve

@@ -68,6 +68,9 @@ inline Datum TextUnlessEmpty(std::string_view text) {
 std::unique_ptr<ResultWriter> MakeResultWriter(OutputFormat format,
                                                std::vector<ResultColumn> columns, Stdout* out);
 
+// A sentence: part of the result in tables, on standard error beside csv and json.
+absl::Status PrintRemark(std::string_view remark, OutputFormat format, Stdout* out);
+
 // "1.5 MiB"
 std::string HumanSize(int64_t bytes);
 

@@ -61,16 +61,4 @@ void Progress::Clear() {
   }
 }
 
-std::string WithThousands(uint64_t number) {
-  const std::string digits = StrCat(number);
-  std::string text;
-  for (size_t i = 0; i < digits.size(); ++i) {
-    if (i > 0 && (digits.size() - i) % 3 == 0) {
-      text.push_back(',');
-    }
-    text.push_back(digits[i]);
-  }
-  return text;
-}
-
 }  // namespace varve

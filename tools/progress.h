@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "admin/phrases.h"
+
 namespace varve {
 
 class Progress {
@@ -30,8 +32,5 @@ class Progress {
   std::string label_;
   std::chrono::steady_clock::time_point last_{};
 };
-
-// "1,234,567"
-std::string WithThousands(uint64_t number);
 
 }  // namespace varve

@@ -22,7 +22,8 @@
 
 DEFINE_string(listen, "127.0.0.1:5477", "where clients reach the server");
 DEFINE_string(http, "", "where the page, its data and metrics are");
-DEFINE_string(lakes, "", "a folder of lakes");
+DEFINE_string(keep_last, "", "snapshots to keep");
+DEFINE_string(older_than, "", "age of the snapshots to give up");
 DEFINE_string(store, "", "object store whose log the catalog shares");
 DEFINE_bool(follow, false, "another server writes to the store");
 DEFINE_bool(new_log, false, "move a lake that has had a log to an empty store");

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "interchange/postgres/postgres_connection.h"
 #include "tools/lake_reports.h"
+#include "tools/operation_command.h"
 #include "tools/server_flag.h"
 #include "tools/stdout.h"
 
@@ -17,19 +18,18 @@ namespace {
 
 constexpr std::string_view kExitTag = "EXIT ";
 
-// As gflags reads switches.
-bool IsTrue(std::string_view value) {
-  const std::string_view yes[] = {"1", "t", "true", "y", "yes"};
-  return std::any_of(std::begin(yes), std::end(yes),
-                     [&](std::string_view word) { return EqualsIgnoreCase(word, value); });
-}
-
-bool OnlyPlans(const CommandLine& line) {
-  bool is_dry_run = false;
-  for (const CommandLine::Flag& flag : line.flags) {
-    is_dry_run = flag.name == "dry_run" ? IsTrue(flag.value) : is_dry_run;
+// The process reads the catalog on behalf of any reader.
+absl::Status CheckOnlyPlans(const CommandLine& line) {
+  VARVE_ASSIGN_OR_RETURN(const OperationRequest request, RequestOf(line));
+  const absl::StatusOr<admin::Call> call =
+      admin::Call::Bind(*request.operation, request.arguments, admin::Notation::kCommandLine);
+  // The process reports invalid arguments itself, with their exit code.
+  if (call.ok() &&
+      (call->needs_write_access() || !admin::Authorize({.lake_role = Role::kReader}, *call).ok())) {
+    return UsageError(StrCat("varve.command only reads; use SELECT * FROM varve.",
+                             request.operation->name, "(...)"));
   }
-  return is_dry_run || (!line.arguments.empty() && line.arguments[0] == "plan");
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -40,11 +40,8 @@ absl::Status CheckServed(const CommandLine& line) {
     return UsageError(StrCat("a server does not run varve ",
                              line.command == nullptr ? "without a command" : line.command->name));
   }
-  if (line.command->served == Served::kPlanning && !OnlyPlans(line)) {
-    const bool has_plan = line.command->name == "gc" || line.command->name == "excise";
-    return UsageError(StrCat("a server runs varve ", line.command->name, " only with ",
-                             has_plan ? "'plan'" : "--dry-run",
-                             "; to do it, the command needs the catalog for itself"));
+  if (line.command->served == Served::kPlanning) {
+    VARVE_RETURN_IF_ERROR(CheckOnlyPlans(line));
   }
   for (const CommandLine::Flag& flag : line.flags) {
     if (flag.name == "catalog" || flag.name == "server") {

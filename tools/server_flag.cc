@@ -8,6 +8,7 @@
 #include <memory>
 #include <string_view>
 
+#include "admin/served_directory.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "tools/exit_codes.h"
@@ -19,15 +20,6 @@ namespace varve {
 namespace {
 
 constexpr std::string_view kDefaultLake = "lake";
-
-// 'it\'s', as conninfo strings have values.
-std::string Quoted(std::string_view value) {
-  std::string quoted = "'";
-  for (const char c : value) {
-    quoted.append(c == '\'' || c == '\\' ? "\\" : "").push_back(c);
-  }
-  return quoted + "'";
-}
 
 bool IsOfLibpq(std::string_view server) {
   return server.find('=') != std::string_view::npos || server.find("://") != std::string_view::npos;
@@ -56,10 +48,22 @@ absl::StatusOr<std::string> ConninfoOf(const std::string& given) {
   std::string conninfo;
   for (const PQconninfoOption* option = settings.get(); option->keyword != nullptr; ++option) {
     if (option->val != nullptr) {
-      StrAppend(&conninfo, option->keyword, "=", Quoted(option->val), " ");
+      StrAppend(&conninfo, option->keyword, "=", QuoteConninfoValue(option->val), " ");
     }
   }
   return ValueOf(settings, "dbname").empty() ? StrCat(conninfo, "dbname=", kDefaultLake) : conninfo;
+}
+
+absl::StatusOr<std::string> ConninfoWithSetting(std::string_view setting) {
+  VARVE_ASSIGN_OR_RETURN(const std::string conninfo, ServerConninfo());
+  const Settings settings(PQconninfoParse(conninfo.c_str(), nullptr), &PQconninfoFree);
+  std::string options = ValueOf(settings, "options");
+  if (options.empty()) {
+    const char* const variable = std::getenv("PGOPTIONS");  // NOLINT(concurrency-mt-unsafe)
+    options = variable == nullptr ? "" : variable;
+  }
+  StrAppend(&options, options.empty() ? "" : " ", "-c ", setting);
+  return StrCat(conninfo, " options=", QuoteConninfoValue(options));  // the last one counts
 }
 
 }  // namespace
@@ -86,25 +90,30 @@ absl::StatusOr<std::string> ServerConninfo() {
     return UsageError(StrCat("--server=", server, ": expected HOST:PORT, as in 127.0.0.1:5477"));
   }
   const std::string_view lake = slash < server.size() ? server.substr(slash + 1) : kDefaultLake;
-  return StrCat("host=", Quoted(address.substr(0, colon)),
-                " port=", Quoted(address.substr(colon + 1)), " dbname=", Quoted(lake));
+  return StrCat("host=", QuoteConninfoValue(address.substr(0, colon)),
+                " port=", QuoteConninfoValue(address.substr(colon + 1)),
+                " dbname=", QuoteConninfoValue(lake));
 }
 
 absl::StatusOr<std::string> ReadingConninfo() {
-  VARVE_ASSIGN_OR_RETURN(const std::string conninfo, ServerConninfo());
-  const Settings settings(PQconninfoParse(conninfo.c_str(), nullptr), &PQconninfoFree);
-  std::string options = ValueOf(settings, "options");
-  if (options.empty()) {
-    const char* const variable = std::getenv("PGOPTIONS");  // NOLINT(concurrency-mt-unsafe)
-    options = variable == nullptr ? "" : variable;
+  return ConninfoWithSetting("default_transaction_read_only=on");
+}
+
+absl::StatusOr<std::string> ExistingLakeConninfo() {
+  return ConninfoWithSetting(StrCat(admin::kCreateLakeSetting, "=off"));
+}
+
+std::string QuoteConninfoValue(std::string_view value) {
+  std::string quoted = "'";
+  for (const char c : value) {
+    quoted.append(c == '\'' || c == '\\' ? "\\" : "").push_back(c);
   }
-  StrAppend(&options, options.empty() ? "" : " ", "-c default_transaction_read_only=on");
-  return StrCat(conninfo, " options=", Quoted(options));  // the last one counts
+  return quoted + "'";
 }
 
 std::string ServerName() {
   if (!IsOfLibpq(FLAGS_server)) {
-    return FLAGS_server;
+    return IsServed() ? FLAGS_server : "the server of the catalog";
   }
   const Settings settings(PQconninfoParse(FLAGS_server.c_str(), nullptr), &PQconninfoFree);
   const std::string host = ValueOf(settings, "host");

@@ -32,6 +32,11 @@ absl::Status CheckOneCatalog();
 absl::StatusOr<std::string> ServerConninfo();
 // The same for a session that only reads: a server of many lakes makes none that is missing for it.
 absl::StatusOr<std::string> ReadingConninfo();
+// The same for a session that may write, but must not create a lake for a mistyped name.
+absl::StatusOr<std::string> ExistingLakeConninfo();
+
+// 'it\'s', as conninfo strings have values.
+std::string QuoteConninfoValue(std::string_view value);
 
 // The server for messages, without what may be secret in the flag.
 std::string ServerName();

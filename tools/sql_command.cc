@@ -20,6 +20,7 @@
 #include "base/strings.h"
 #include "sql/general/general_engine.h"
 #include "tools/commands.h"
+#include "tools/directory_server.h"
 #include "tools/flags.h"
 #include "tools/line_editor.h"
 #include "tools/server_flag.h"
@@ -147,7 +148,20 @@ void PrintNotice(std::string_view notice) {
 }
 
 absl::StatusOr<std::unique_ptr<SqlConnection>> OpenConnection() {
-  return IsServed() ? SqlConnection::OpenServed(PrintNotice) : SqlConnection::Open(PrintNotice);
+  if (IsServed()) {
+    VARVE_ASSIGN_OR_RETURN(const std::string conninfo, ServerConninfo());
+    return SqlConnection::OpenServed(conninfo, PrintNotice);
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::string path, CatalogPath());
+  const std::optional<DirectoryServer> server = FindDirectoryServer(path);
+  // The server would not apply --query-memory-mb. And in the directory of another schema, "public"
+  // names that schema's lake, but on the server the main one.
+  if (server.has_value() && server->schema == kPublicSchema && FLAGS_query_memory_mb == 0) {
+    if (auto served = SqlConnection::OpenServed(server->conninfo, PrintNotice); served.ok()) {
+      return served;
+    }
+  }
+  return SqlConnection::Open(PrintNotice);  // other users than the owner can still read
 }
 
 absl::StatusOr<ExitCode> RunSql(const std::vector<std::string>& /*arguments*/) {
@@ -193,7 +207,7 @@ Command SqlCommand() {
           "relation reads it as it was.\n"
           "COPY … TO 'x.csv' and 'x.parquet' write files here, COPY … FROM 'x.csv' reads them.\n"
           "It reads beside a process that writes; to write, no other may have the catalog open,\n"
-          "unless that is a server: with --server it reads and writes for you.",
+          "unless that is a server: then the server runs the statements.",
       .flags = {kCatalogFlag,
                 kServerFlag,
                 {"c", "STATEMENT", "run this, or several with semicolons between them"},

@@ -91,18 +91,19 @@ absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(Notice notice
   return connection;
 }
 
-absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::OpenServed(Notice notice) {
-  VARVE_ASSIGN_OR_RETURN(const std::string conninfo, ServerConninfo());
+absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::OpenServed(
+    const std::string& conninfo, Notice notice) {
   std::unique_ptr<SqlConnection> connection(new SqlConnection);
   VARVE_ASSIGN_OR_RETURN(connection->session_,
                          OpenServedSession(conninfo, ServerName(), EventsOf(std::move(notice))));
+  connection->conninfo_ = conninfo;
   connection->can_write_ = true;  // as far as the server lets its user
   return connection;
 }
 
 absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Beside() const {
   if (database_ == nullptr) {
-    return OpenServed([](std::string_view) {});
+    return OpenServed(conninfo_, [](std::string_view) {});
   }
   std::unique_ptr<SqlConnection> connection(new SqlConnection);
   connection->database_ = database_;

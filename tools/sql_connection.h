@@ -27,9 +27,9 @@ class SqlConnection {
   static absl::StatusOr<std::unique_ptr<SqlConnection>> Open(
       std::function<void(std::string_view notice)> notice);
 
-  // To the server of --server. Errors: Unavailable.
+  // To a server. Errors: Unavailable.
   static absl::StatusOr<std::unique_ptr<SqlConnection>> OpenServed(
-      std::function<void(std::string_view notice)> notice);
+      const std::string& conninfo, std::function<void(std::string_view notice)> notice);
 
   // Another session of the same database, for questions of the program itself.
   absl::StatusOr<std::unique_ptr<SqlConnection>> Beside() const;
@@ -56,6 +56,7 @@ class SqlConnection {
   absl::Status Reopen(bool writes);
 
   std::shared_ptr<sql::Database> database_;  // null: a server has it
+  std::string conninfo_;                     // of that server
   std::unique_ptr<sql::Session> session_;
   bool can_write_ = false;
 };

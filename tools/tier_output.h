@@ -19,25 +19,8 @@
 
 namespace varve {
 
-struct SummaryNumber {
-  std::string_view name;
-  uint64_t value = 0;
-  Rendering rendering = Rendering::kPlain;
-};
-
-// One row of numbers, with elapsed_us at the end.
-absl::Status PrintSummary(std::initializer_list<SummaryNumber> numbers, absl::Duration elapsed,
-                          OutputFormat format, Stdout* out);
-
-// "a, b, c and 35 more". Requires: names.
-std::string FirstOf(const std::vector<std::string>& names);
-
 // Says on standard error what became of the columnar files that a new catalog lacked, unless it
 // lacked none.
 void PrintColumnsMade(const absl::StatusOr<CompactionSummary>& columns);
-
-// A callback that shows how far work on rows has come.
-std::function<void(uint64_t done, uint64_t total)> ShowRows(std::string_view label,
-                                                            Progress* progress);
 
 }  // namespace varve

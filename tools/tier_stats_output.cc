@@ -5,12 +5,12 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "admin/phrases.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/upkeep/damage_check.h"
 #include "tiers/columnar_set.h"
-#include "tools/retention_output.h"
 #include "tools/tier_output.h"
 
 namespace varve {

@@ -15,6 +15,7 @@
 #include "tools/command_line.h"
 #include "tools/display_width.h"
 #include "tools/help.h"
+#include "tools/operation_command.h"
 #include "tools/served_command.h"
 #include "tools/server_flag.h"
 #include "tools/stdout.h"
@@ -41,6 +42,9 @@ absl::StatusOr<ExitCode> RunCommand(const std::vector<std::string>& words) {
     return UsageError("no command was given; 'varve help' lists them");
   }
   VARVE_RETURN_IF_ERROR(CheckOneCatalog());
+  if (line.command->choose_operation != nullptr) {
+    return RunOperationCommand(line);
+  }
   if (IsServed() && line.command->served != Served::kNot) {
     return RunServed(line);
   }

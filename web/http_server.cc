@@ -30,6 +30,9 @@ HttpRequest RequestOf(const mg_request_info& info) {
   while (!query.empty()) {
     const std::string_view pair = query.substr(0, query.find('&'));
     query.remove_prefix(std::min(pair.size() + 1, query.size()));
+    if (pair.empty()) {
+      continue;
+    }
     const size_t equals = std::min(pair.find('='), pair.size());
     request.query.insert_or_assign(
         Decoded(pair.substr(0, equals), true),
@@ -40,6 +43,7 @@ HttpRequest RequestOf(const mg_request_info& info) {
                                      info.http_headers[i].value);
   }
   const std::string_view from = info.remote_addr;
+  request.address = from;
   request.is_from_this_machine =
       from.starts_with("127.") || from == "::1" || from.starts_with("::ffff:127.");
   request.is_local = request.is_from_this_machine && !request.headers.contains("x-forwarded-for") &&
@@ -165,7 +169,14 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string&
   return server;
 }
 
+HttpServer::HttpServer(Handler handler)
+    : handler_([this, handler = std::move(handler)](HttpRequest request) {
+        request.is_cancelled = [this] { return is_stopping_.load(); };
+        return handler(request);
+      }) {}
+
 HttpServer::~HttpServer() {
+  is_stopping_ = true;
   if (context_ != nullptr) {
     mg_stop(context_);
   }

@@ -7,6 +7,7 @@
 // threads; what the handler uses outlives the server.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -31,6 +32,9 @@ struct HttpRequest {
   std::string body;
   bool is_from_this_machine = false;
   bool is_local = false;  // … and no proxy stands in between, which may speak for others
+  std::string address;    // of the client
+  // Whether the server is stopping, and waits for this answer.
+  std::function<bool()> is_cancelled = [] { return false; };
 
   std::optional<std::string> Parameter(std::string_view name) const;  // of the query
   std::string_view Header(std::string_view name) const;               // empty: there is none
@@ -59,8 +63,9 @@ class HttpServer {
   const std::string& address() const { return address_; }  // "127.0.0.1:9477"
 
  private:
-  explicit HttpServer(Handler handler) : handler_(std::move(handler)) {}
+  explicit HttpServer(Handler handler);
 
+  std::atomic<bool> is_stopping_ = false;
   const Handler handler_;
   mg_context* context_ = nullptr;
   uint16_t port_ = 0;

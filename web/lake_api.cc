@@ -1,7 +1,6 @@
 #include "web/lake_api.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <map>
 #include <span>
 #include <string>
@@ -11,7 +10,6 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
-#include "catalog/pins.h"
 #include "catalog/upkeep/gc.h"
 #include "lake/inspect/change_summary.h"
 #include "lake/inspect/health.h"
@@ -19,6 +17,7 @@
 #include "lake/inspect/stored_bytes.h"
 #include "lake/inspect/table_history.h"
 #include "lake/inspect/tier_stats.h"
+#include "relations/relation_directory.h"
 #include "relations/row_reader.h"
 #include "sql/session.h"
 #include "sql/values/sql_error.h"
@@ -30,10 +29,6 @@ namespace {
 constexpr uint64_t kMostMoments = 1'000;  // of a plot
 constexpr uint64_t kMostRows = 1'000;     // of a list that is asked for in parts
 constexpr uint64_t kFewRows = 100;
-
-std::string TimeText(absl::Time time) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E*SZ", time, absl::UTCTimeZone());
-}
 
 absl::StatusOr<std::optional<uint64_t>> NumberOf(const HttpRequest& request,
                                                  std::string_view name) {
@@ -69,14 +64,14 @@ absl::StatusOr<std::string> NameOf(const HttpRequest& request, std::string_view 
   return *std::move(name);
 }
 
-// --- In SQL: what schema varve has, and what changes the lake ---
+// --- In SQL: what schema varve has ---
 
 Json JsonOf(const sql::PgType& type, const Datum& value) {
   if (value.is_null()) {
     return nullptr;
   }
   if (type.oid == sql::kTimestampTzOid) {
-    return TimeText(absl::FromUnixMicros(value.int64_value()));
+    return JsonTime(absl::FromUnixMicros(value.int64_value()));
   }
   if (type.oid == sql::kInt8Oid || type.oid == sql::kInt4Oid) {
     return value.int64_value();
@@ -86,29 +81,14 @@ Json JsonOf(const sql::PgType& type, const Datum& value) {
   return text;
 }
 
-struct QueryResult {
+absl::StatusOr<Json> Query(const LakeVisit& visit, std::string_view text) {
   Json rows = Json::array();
-  std::string notice;
-};
-
-absl::StatusOr<QueryResult> Query(const LakeVisit& visit, std::string_view text,
-                                  std::initializer_list<std::string_view> parameters = {}) {
-  QueryResult result;
-  VARVE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<sql::Session> session,
-      visit.service->OpenSession(
-          visit.login, {.notice = [&](std::string_view, std::string_view,
-                                      std::string_view message) { result.notice = message; }}));
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<sql::Session> session,
+                         visit.service->OpenSession(visit.login, {}));
   const auto run = [&]() -> absl::Status {
-    const std::vector<sql::Oid> types(parameters.size(), sql::kTextOid);
-    VARVE_ASSIGN_OR_RETURN(const sql::StatementRef statement, session->Prepare(text, types));
-    Row values(parameters.size());
-    size_t place = 0;
-    for (const std::string_view parameter : parameters) {
-      values.Set(place++, Datum::Bytes(parameter));
-    }
+    VARVE_ASSIGN_OR_RETURN(const sql::StatementRef statement, session->Prepare(text, {}));
     VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<sql::RunningStatement> running,
-                           session->Execute(statement, std::move(values), /*is_last=*/true));
+                           session->Execute(statement, Row(), /*is_last=*/true));
     ColumnBatch batch;
     while (true) {
       VARVE_ASSIGN_OR_RETURN(const bool has_rows, running->Next(&batch));
@@ -116,7 +96,7 @@ absl::StatusOr<QueryResult> Query(const LakeVisit& visit, std::string_view text,
         return running->Finish().status();
       }
       for (size_t r = 0; r < batch.num_rows(); ++r) {
-        Json& row = result.rows.emplace_back(Json::object());
+        Json& row = rows.emplace_back(Json::object());
         for (size_t i = 0; i < batch.num_columns(); ++i) {
           const sql::ResultColumn& column = running->columns()[i];
           row[column.name] = JsonOf(column.type, batch.column(i).at(r));
@@ -128,7 +108,7 @@ absl::StatusOr<QueryResult> Query(const LakeVisit& visit, std::string_view text,
   const absl::Status ended = session->EndMessage(status);
   VARVE_RETURN_IF_ERROR(status);
   VARVE_RETURN_IF_ERROR(ended);
-  return result;
+  return rows;
 }
 
 // --- Questions ---
@@ -165,7 +145,7 @@ JsonAnswer TimelineAnswer(const LakeVisit& visit, const HttpRequest& request) {
                          Timeline(visit.lake->catalog->Current(), most, &all));
   Json shown = Json::array();
   for (const TimelinePoint& moment : moments) {
-    shown.push_back({{"id", moment.snapshot}, {"time", TimeText(moment.time)}});
+    shown.push_back({{"id", moment.snapshot}, {"time", JsonTime(moment.time)}});
   }
   return Json{{"snapshots", all}, {"moments", std::move(shown)}};
 }
@@ -187,12 +167,12 @@ JsonAnswer Snapshots(const LakeVisit& visit, const HttpRequest& request) {
   }
   const int64_t first = ids[ids.size() - std::min<size_t>(ids.size(), limit)];
   VARVE_ASSIGN_OR_RETURN(
-      QueryResult result,
+      Json rows,
       Query(visit, StrCat("SELECT id, time, schema_version, changes, author, message FROM "
                           "varve.snapshots WHERE id BETWEEN ",
                           first, " AND ", ids.back())));
-  std::reverse(result.rows.begin(), result.rows.end());
-  return std::move(result.rows);
+  std::reverse(rows.begin(), rows.end());
+  return rows;
 }
 
 // As the questions about a table take it.
@@ -249,7 +229,7 @@ JsonAnswer Table(const LakeVisit& visit, const HttpRequest& request) {
   VARVE_ASSIGN_OR_RETURN(const std::optional<absl::Time> made, TimeOf(view));
   Json answer = {{"path", path},
                  {"snapshot", view.snapshot()},
-                 {"time", made.has_value() ? Json(TimeText(*made)) : Json()},
+                 {"time", made.has_value() ? Json(JsonTime(*made)) : Json()},
                  {"directory", directory},
                  {"columns", Json::array()},
                  {"history", Json::array()}};
@@ -262,7 +242,7 @@ JsonAnswer Table(const LakeVisit& visit, const HttpRequest& request) {
   }
   for (const TableMoment& moment : history) {
     answer["history"].push_back({{"snapshot", moment.snapshot},
-                                 {"time", TimeText(moment.time)},
+                                 {"time", JsonTime(moment.time)},
                                  {"files", moment.files},
                                  {"rows", moment.rows},
                                  {"deletes", moment.deletes},
@@ -377,8 +357,7 @@ JsonAnswer HealthAnswer(const LakeVisit& visit, const HttpRequest& /*request*/) 
 
 template <const char* query>
 JsonAnswer RowsOf(const LakeVisit& visit, const HttpRequest& /*request*/) {
-  VARVE_ASSIGN_OR_RETURN(QueryResult result, Query(visit, query));
-  return std::move(result.rows);
+  return Query(visit, query);
 }
 constexpr char kPinRows[] = "SELECT * FROM varve.pins";
 constexpr char kAuditRows[] = "SELECT * FROM varve.audit";
@@ -387,93 +366,25 @@ constexpr char kSessionRows[] = "SELECT * FROM varve.sessions";
 struct Question {
   std::string_view name;
   JsonAnswer (*answer)(const LakeVisit&, const HttpRequest&);
+  std::vector<std::string_view> parameters;
   Role role = Role::kReader;  // who may ask
   bool needs_lake = true;     // else a blank catalog has an answer as well
 };
-constexpr Question kQuestions[] = {
-    {"", Overview, Role::kReader, false},
-    {"timeline", TimelineAnswer},
-    {"snapshots", Snapshots},
-    {"tables", Tables},
-    {"table", Table},
-    {"files", Files},
-    {"changes", Changes},
+const Question kQuestions[] = {
+    {"", Overview, {}, Role::kReader, false},
+    {"timeline", TimelineAnswer, {"limit"}},
+    {"snapshots", Snapshots, {"limit", "before"}},
+    {"tables", Tables, {"at"}},
+    {"table", Table, {"name", "at"}},
+    {"files", Files, {"table", "at", "limit", "offset"}},
+    {"changes", Changes, {"from", "to"}},
     {"storage", Storage},
-    {"health", HealthAnswer, Role::kReader, false},
-    {"retention", Retention},
+    {"health", HealthAnswer, {}, Role::kReader, false},
+    {"retention", Retention, {"keep_last"}},
     {"pins", RowsOf<kPinRows>},
     {"audit", RowsOf<kAuditRows>},
-    {"sessions", RowsOf<kSessionRows>, Role::kAdmin, false},  // with the statements of others
+    {"sessions", RowsOf<kSessionRows>, {}, Role::kAdmin, false},  // with the statements of others
 };
-
-// --- Actions ---
-
-// A member of the body, as text; empty: it is not there.
-std::string TextOf(const Json& body, const char* name) {
-  const auto found = body.find(name);
-  return found == body.end() || found->is_null() ? ""
-         : found->is_string()                    ? found->get<std::string>()
-                                                 : found->dump();
-}
-
-absl::StatusOr<Json> Report(const LakeVisit& visit, std::string_view call,
-                            std::initializer_list<std::string_view> parameters) {
-  VARVE_ASSIGN_OR_RETURN(QueryResult result,
-                         Query(visit, StrCat("SELECT * FROM varve.", call), parameters));
-  return Json{{"message", result.notice}, {"rows", std::move(result.rows)}};
-}
-
-absl::StatusOr<Json> Undrop(const LakeVisit& visit, const Json& body) {
-  return Report(visit, "undrop($1, dry_run => $2)",
-                {TextOf(body, "name"), TextOf(body, "dry_run") == "true" ? "true" : "false"});
-}
-
-absl::StatusOr<Json> Restore(const LakeVisit& visit, const Json& body) {
-  return Report(visit, "restore($1, to_snapshot => $2, dry_run => $3)",
-                {TextOf(body, "name"), TextOf(body, "to"),
-                 TextOf(body, "dry_run") == "true" ? "true" : "false"});
-}
-
-absl::StatusOr<Json> PlaceOrRemovePin(const LakeVisit& visit, const Json& body, bool places) {
-  const std::string name = TextOf(body, "name");
-  if (!places) {
-    VARVE_ASSIGN_OR_RETURN(const Pin pin, RemovePin(visit.lake->catalog.get(), name));
-    return Json{{"message", StrCat("removed '", name, "' from snapshot ", pin.snapshot)}};
-  }
-  const std::string snapshot = TextOf(body, "snapshot");
-  PinRequest request = {.name = name, .note = TextOf(body, "note")};
-  if (!snapshot.empty()) {
-    request.snapshot = ParseNumber<SnapshotId>(snapshot);
-    if (!request.snapshot.has_value()) {
-      return absl::InvalidArgumentError(StrCat("'", snapshot, "' is no snapshot"));
-    }
-  }
-  VARVE_ASSIGN_OR_RETURN(const PlacedPin placed, PlacePin(visit.lake->catalog.get(), request));
-  return Json{{"message", StrCat("'", name, "' holds snapshot ", placed.pin.snapshot)}};
-}
-
-struct PageAction {
-  std::string_view name;
-  Role role;
-  absl::StatusOr<Json> (*run)(const LakeVisit&, const Json&);
-};
-constexpr PageAction kActions[] = {
-    {"undrop", Role::kWriter, Undrop},
-    {"restore", Role::kWriter, Restore},
-    {"pin", Role::kMaintainer,
-     [](const LakeVisit& visit, const Json& body) { return PlaceOrRemovePin(visit, body, true); }},
-    {"unpin", Role::kMaintainer,
-     [](const LakeVisit& visit, const Json& body) { return PlaceOrRemovePin(visit, body, false); }},
-};
-
-absl::Status CheckRole(const LakeVisit& visit, Role needed) {
-  return visit.admission.role >= needed
-             ? absl::OkStatus()
-             : absl::PermissionDeniedError(
-                   StrCat("permission denied: this needs the role ",
-                          kRoleNames[static_cast<size_t>(needed)], ", and you are ",
-                          kRoleNames[static_cast<size_t>(visit.admission.role)]));
-}
 
 }  // namespace
 
@@ -481,30 +392,31 @@ absl::StatusOr<Json> AnswerAbout(const LakeVisit& visit, std::string_view questi
                                  const HttpRequest& request) {
   for (const Question& known : kQuestions) {
     if (known.name == question) {
-      VARVE_RETURN_IF_ERROR(CheckRole(visit, known.role));
+      VARVE_RETURN_IF_ERROR(admin::Authorize({.lake_role = visit.admission.role}, known.role));
       if (known.needs_lake) {
         VARVE_RETURN_IF_ERROR(CheckHasLake(*visit.lake->catalog->LatestState()));
       }
+      VARVE_RETURN_IF_ERROR(CheckQueryParameters(request, known.parameters));
       return known.answer(visit, request);
     }
   }
   return absl::NotFoundError(StrCat("'", question, "' is nothing that can be asked"));
 }
 
-absl::StatusOr<Json> ChangeLake(const LakeVisit& visit, std::string_view action,
-                                const HttpRequest& request) {
-  for (const PageAction& known : kActions) {
-    if (known.name == action) {
-      VARVE_RETURN_IF_ERROR(CheckRole(visit, known.role));
-      VARVE_RETURN_IF_ERROR(CheckHasLake(*visit.lake->catalog->LatestState()));
-      const Json body = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
-      if (!body.is_object()) {
-        return absl::InvalidArgumentError("the body must be a JSON object");
-      }
-      return known.run(visit, body);
+std::string JsonTime(absl::Time time) {
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E*SZ", time, absl::UTCTimeZone());
+}
+
+absl::Status CheckQueryParameters(const HttpRequest& request,
+                                  const std::vector<std::string_view>& known) {
+  for (const auto& [name, value] : request.query) {
+    if (std::ranges::find(known, name) == known.end()) {
+      return absl::InvalidArgumentError(StrCat(
+          "unknown query parameter '", name, "'",
+          request.method == "POST" ? "; arguments go in the JSON body" : DidYouMean(name, known)));
     }
   }
-  return absl::NotFoundError(StrCat("'", action, "' is nothing that can be done"));
+  return absl::OkStatus();
 }
 
 }  // namespace varve

@@ -5,7 +5,9 @@
 // Thread-safety: free functions, from any thread.
 #pragma once
 
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -28,8 +30,14 @@ struct LakeVisit {
 // also for a question that is none.
 absl::StatusOr<Json> AnswerAbout(const LakeVisit& visit, std::string_view question,
                                  const HttpRequest& request);
-// `action`: "undrop", "restore", "pin", "unpin", with its arguments as a JSON object in the body.
+// `action`: an administrative operation, with its arguments as a JSON object in the body.
 absl::StatusOr<Json> ChangeLake(const LakeVisit& visit, std::string_view action,
                                 const HttpRequest& request);
+
+// InvalidArgument names a query parameter that is not `known`.
+absl::Status CheckQueryParameters(const HttpRequest& request,
+                                  const std::vector<std::string_view>& known);
+
+std::string JsonTime(absl::Time time);
 
 }  // namespace varve

@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "admin/scram.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "lake/inspect/metrics_text.h"
-#include "server/scram.h"
 #include "server/server_metrics.h"
 #include "sql/values/sql_error.h"
 #include "web/lake_api.h"
@@ -45,6 +45,7 @@ int StatusOf(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kUnauthenticated: return 401;
     case absl::StatusCode::kPermissionDenied: return 403;
+    case absl::StatusCode::kCancelled: return 503;  // the server is stopping
     case absl::StatusCode::kNotFound: return 404;
     case absl::StatusCode::kAlreadyExists:
     case absl::StatusCode::kAborted:
@@ -133,7 +134,9 @@ HttpResponse LakeSite::Metrics() const {
 absl::StatusOr<LoginRequest> LakeSite::LogIn(const HttpRequest& request,
                                              const std::string& lake) const {
   const std::optional<Credentials> given = CredentialsOf(request);
-  LoginRequest login = {.user = given.has_value() ? given->user : "varve", .database = lake};
+  LoginRequest login = {.user = given.has_value() ? given->user : "varve",
+                        .database = lake,
+                        .address = request.address};
   login.settings.emplace("application_name", "varve page");
   VARVE_ASSIGN_OR_RETURN(const std::optional<ScramVerifier> verifier,
                          service_.VerifierFor(login, request.is_local));
@@ -164,7 +167,8 @@ HttpResponse LakeSite::AnswerApi(const HttpRequest& request) const {
   }
   const std::vector<std::string> lakes = service_.Lakes();
   if (lake == "lakes" && path.empty()) {
-    return JsonResponse(200, lakes);
+    const absl::Status checked = CheckQueryParameters(request, {});
+    return checked.ok() ? JsonResponse(200, lakes) : ErrorResponse(checked);
   }
   if (std::find(lakes.begin(), lakes.end(), lake) == lakes.end()) {
     return Refuse(404, StrCat("there is no lake '", lake, "'; /api/lakes lists them"));

@@ -66,6 +66,7 @@ class PostgresConnection {
 
   // The database connected to, for messages.
   std::string Describe() const;
+  PGconn* handle() const { return connection_; }
 
  private:
   explicit PostgresConnection(PGconn* connection) : connection_(connection) {}

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/operation.h"
 #include "base/status.h"
 #include "sql/general/translator.h"
 #include "sql/syntax/nodes.h"
@@ -204,6 +205,10 @@ absl::StatusOr<FromItem> Translator::TranslateFunction(const PgQuery__RangeFunct
     if (is_call && function.n_functions == 1) {
       const PgQuery__FuncCall& call = *expression.func_call;
       const std::string_view schema = call.n_funcname > 1 ? StringOf(call.funcname[0]) : "";
+      if (schema == "varve" && admin::FindOperation(name) != nullptr) {
+        return MakeError(sqlstate::kFeatureNotSupported,
+                         StrCat("varve.", name, " must be the only source of a SELECT or COPY"));
+      }
       if (const std::optional<std::vector<std::string>> constants = ConstantsOf(call)) {
         absl::StatusOr<TableRef> table = names_->FindTableFunction(schema, name, *constants);
         if (table.ok()) {

@@ -1,4 +1,4 @@
-#include "server/users.h"
+#include "admin/users.h"
 
 #include <rocksdb/iterator.h>
 
@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "admin/users.pb.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
@@ -15,7 +16,6 @@
 #include "catalog/commit.h"
 #include "catalog/commit_queue.h"
 #include "relations/relation_directory.h"
-#include "server/users.pb.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/scram.h"
+#include "admin/scram.h"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -124,6 +124,11 @@ absl::StatusOr<ScramVerifier> ScramVerifier::Parse(std::string_view text) {
                        .salt = *std::move(salt),
                        .stored_key = *std::move(stored_key),
                        .server_key = *std::move(server_key)};
+}
+
+absl::StatusOr<ScramVerifier> ToScramVerifier(std::string_view password) {
+  return password.starts_with("SCRAM-SHA-256$") ? ScramVerifier::Parse(password)
+                                                : MakeScramVerifier(password);
 }
 
 bool IsPassword(const ScramVerifier& verifier, std::string_view password) {

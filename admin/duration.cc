@@ -1,4 +1,4 @@
-#include "tools/duration.h"
+#include "admin/duration.h"
 
 #include <array>
 #include <cstdint>

@@ -1,0 +1,3 @@
+varve_layer(admin PRECOMPILED varve_lake_headers
+  LAYERS replication
+  LIBRARIES OpenSSL::Crypto)

@@ -1,0 +1,148 @@
+#include "admin/call.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/cord.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/actor.h"
+#include "relations/relation_directory.h"
+#include "replication/shared_catalog_set.h"
+
+namespace varve::admin {
+namespace {
+
+constexpr char kSqlStatePayload[] = "varve.admin.sqlstate";
+
+absl::Status WrongArguments(const Operation& operation, Notation notation, std::string_view what) {
+  return WithSqlState(absl::InvalidArgumentError(StrCat(notation == Notation::kSql ? "varve." : "",
+                                                        operation.name, " ", what)),
+                      kWrongArguments);
+}
+
+absl::Status UnknownArgument(const Operation& operation, Notation notation, std::string_view name) {
+  std::vector<std::string_view> known;
+  for (const Parameter& parameter : operation.parameters) {
+    known.push_back(parameter.name);
+  }
+  return WrongArguments(operation, notation,
+                        name.empty() ? "has no argument without a name"
+                                     : StrCat("has no argument ", name, DidYouMean(name, known)));
+}
+
+std::string InvalidValue(const Parameter& parameter, Notation notation, std::string_view value) {
+  const ValueType& type = *parameter.type;
+  if (notation == Notation::kJson) {
+    return StrCat(parameter.name, " is '", value, "': expected ", type.expected);
+  }
+  if (notation == Notation::kCommandLine && !parameter.is_positional) {
+    std::string flag(parameter.flag_name());
+    std::ranges::replace(flag, '_', '-');
+    return StrCat("--", flag, "=", value, ": expected ", type.expected);
+  }
+  return StrCat(notation == Notation::kSql ? StrCat(parameter.name, " => ") : "", "'", value,
+                "' is no ", type.noun, ": expected ", type.expected);
+}
+
+}  // namespace
+
+absl::StatusOr<Call> Call::Bind(const Operation& operation, std::vector<Argument> arguments,
+                                Notation notation) {
+  Call call(operation);
+  for (Argument& argument : arguments) {
+    const Parameter* const parameter = operation.FindParameter(argument.name);
+    if (parameter == nullptr) {
+      return UnknownArgument(operation, notation, argument.name);
+    }
+    if (!parameter->is_list && call.Has(parameter->name)) {
+      return WrongArguments(operation, notation, "takes each argument once");
+    }
+    if (parameter->type->accepts != nullptr && !parameter->type->accepts(argument.value)) {
+      return absl::InvalidArgumentError(InvalidValue(*parameter, notation, argument.value));
+    }
+    call.arguments_.push_back({std::string(parameter->name), std::move(argument.value)});
+  }
+  for (const Parameter& parameter : operation.parameters) {
+    if (parameter.is_required && !call.Has(parameter.name)) {
+      return WrongArguments(operation, notation, StrCat("needs the ", parameter.name, " argument"));
+    }
+  }
+  return call;
+}
+
+bool Call::needs_write_access() const {
+  return operation_->access == Access::kWrite ||
+         (operation_->access == Access::kWriteUnlessDryRun && !is_dry_run());
+}
+
+std::vector<std::string> Call::List(std::string_view name) const {
+  std::vector<std::string> values;
+  for (const Argument& argument : arguments_) {
+    if (argument.name == name) {
+      values.push_back(argument.value);
+    }
+  }
+  return values;
+}
+
+std::string Call::Text(std::string_view name) const {
+  const auto found = std::ranges::find(arguments_, name, &Argument::name);
+  return found == arguments_.end() ? "" : found->value;
+}
+
+absl::Status Authorize(const Caller& caller, Role needed, Target target) {
+  const bool is_server_wide = target == Target::kUsers || target == Target::kServer;
+  const std::optional<Role> held = is_server_wide ? caller.server_role : caller.lake_role;
+  if (held.has_value() && *held >= needed) {
+    return absl::OkStatus();
+  }
+  return absl::PermissionDeniedError(StrCat(
+      "permission denied: this needs the role ", kRoleNames[static_cast<size_t>(needed)],
+      is_server_wide ? " of all lakes" : "",
+      held.has_value() ? StrCat(", and you are ", kRoleNames[static_cast<size_t>(*held)]) : ""));
+}
+
+absl::Status Authorize(const Caller& caller, const Call& call) {
+  const Operation& operation = call.operation();
+  if (operation.is_allowed_on_self && !caller.user.empty() &&
+      call.Text(kName.name) == caller.user) {
+    return absl::OkStatus();
+  }
+  const Role needed =
+      call.is_dry_run() ? operation.dry_run_role.value_or(operation.role) : operation.role;
+  return Authorize(caller, needed, operation.target);
+}
+
+absl::StatusOr<Report> Run(const Call& call, const Context& context) {
+  const Operation& operation = call.operation();
+  VARVE_RETURN_IF_ERROR(Authorize(context.caller, call));
+  if (call.needs_write_access()) {
+    if (context.replication != nullptr && context.replication->is_standby()) {
+      return WithSqlState(absl::FailedPreconditionError(
+                              StrCat("cannot execute ", operation.name,
+                                     ": this server follows another one; run it on the writer")),
+                          kReadOnly);
+    }
+    VARVE_RETURN_IF_ERROR(context.write_refusal);
+  }
+  std::shared_ptr<Catalog> catalog;
+  if (operation.target == Target::kLake) {
+    VARVE_ASSIGN_OR_RETURN(catalog, context.open_lake());
+  } else if (operation.target == Target::kUsers) {
+    catalog = context.users;
+  }
+  const ActorScope actor(context.caller.actor);
+  return operation.run(call, context, catalog.get());
+}
+
+absl::Status WithSqlState(absl::Status error, std::string_view state) {
+  error.SetPayload(kSqlStatePayload, absl::Cord(ToAbsl(state)));
+  return error;
+}
+
+std::string SqlStateOf(const absl::Status& error) {
+  return std::string(error.GetPayload(kSqlStatePayload).value_or(absl::Cord()));
+}
+
+}  // namespace varve::admin

@@ -1,0 +1,102 @@
+// Calling an administrative operation: every route binds its arguments and then calls Run.
+//
+// Thread-safety: values and free functions. A context's callbacks run on the thread that calls Run.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "admin/operation.h"
+
+namespace varve {
+class SharedCatalogSet;
+}  // namespace varve
+
+namespace varve::admin {
+
+struct Argument {
+  std::string name;  // of the parameter; empty: the positional one. A list repeats it.
+  std::string value;
+};
+
+// How error messages write an argument.
+enum class Notation : uint8_t { kSql, kJson, kCommandLine };
+
+// An operation with arguments that match its parameters.
+class Call {
+ public:
+  // InvalidArgument: an argument is unknown, repeated, missing, or not of its type.
+  static absl::StatusOr<Call> Bind(const Operation& operation, std::vector<Argument> arguments,
+                                   Notation notation);
+
+  const Operation& operation() const { return *operation_; }
+  const std::vector<Argument>& arguments() const { return arguments_; }  // all named
+  bool is_dry_run() const { return Boolean(kDryRun.name); }
+  bool needs_write_access() const;
+
+  // An argument that was not given is empty, false or nullopt.
+  bool Has(std::string_view name) const { return !List(name).empty(); }
+  std::vector<std::string> List(std::string_view name) const;
+  std::string Text(std::string_view name) const;
+  bool Boolean(std::string_view name) const { return ParseBoolean(Text(name)).value_or(false); }
+  std::optional<uint64_t> Number(std::string_view name) const {
+    return ParseNumber<uint64_t>(Text(name));
+  }
+  std::optional<absl::Time> Time(std::string_view name) const { return ParseTime(Text(name)); }
+  std::optional<absl::Duration> Duration(std::string_view name) const {
+    return ParseDuration(Text(name));
+  }
+
+ private:
+  explicit Call(const Operation& operation) : operation_(&operation) {}
+
+  const Operation* operation_;
+  std::vector<Argument> arguments_;
+};
+
+struct Caller {
+  std::string user;                 // authenticated by password; otherwise empty
+  std::string actor;                // for the audit log; empty: this process
+  std::optional<Role> lake_role;    // on the lake of the connection
+  std::optional<Role> server_role;  // on all lakes
+
+  // A process that has opened the catalog's files itself.
+  static Caller ThisProcess() { return {.lake_role = Role::kAdmin, .server_role = Role::kAdmin}; }
+};
+
+// Who calls, and what the operation may use.
+struct Context {
+  Caller caller;
+  std::function<absl::StatusOr<std::shared_ptr<Catalog>>()> open_lake;
+  std::shared_ptr<Catalog> users;
+  SharedCatalogSet* replication = nullptr;  // null: not a server with --store
+  std::function<bool()> is_cancelled = [] { return false; };
+  // A `total` of 0 is unknown.
+  std::function<void(std::string_view label, uint64_t done, uint64_t total, uint64_t rows)>
+      progress = [](auto&&...) {};
+  absl::Status write_refusal;  // if not OK, the answer to calls that need write access
+};
+
+// The one role check. PermissionDenied names the role that is needed.
+absl::Status Authorize(const Caller& caller, Role needed, Target target = Target::kLake);
+// The same with the role that the table declares for the call.
+absl::Status Authorize(const Caller& caller, const Call& call);
+
+// Authorizes the call, and runs it in the caller's name.
+absl::StatusOr<Report> Run(const Call& call, const Context& context);
+
+// SQLSTATEs for errors that their status code does not identify.
+inline constexpr std::string_view kWrongArguments = "42883";
+inline constexpr std::string_view kReadOnly = "25006";
+inline constexpr std::string_view kInvalidLakeSetting = "22007";
+absl::Status WithSqlState(absl::Status error, std::string_view state);
+// Empty if the error has none.
+std::string SqlStateOf(const absl::Status& error);
+
+}  // namespace varve::admin

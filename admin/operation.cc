@@ -1,0 +1,54 @@
+#include "admin/operation.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace varve::admin {
+
+Datum Column::ValueOf(std::string_view cell) const {
+  if (type == TypeKind::kInt64) {
+    const std::optional<int64_t> number = ParseNumber<int64_t>(cell);
+    return number.has_value() ? Datum::Int64(*number) : Datum();
+  }
+  if (type == TypeKind::kTimestampTz) {
+    const std::optional<absl::Time> time = ParseTime(cell);
+    return time.has_value() ? Datum::Int64(absl::ToUnixMicros(*time)) : Datum();
+  }
+  return Datum::Bytes(cell);
+}
+
+const Parameter* Operation::FindParameter(std::string_view parameter) const {
+  const auto found = std::ranges::find_if(parameters, [&](const Parameter& candidate) {
+    return parameter.empty() ? candidate.is_positional : candidate.name == parameter;
+  });
+  return found == parameters.end() ? nullptr : &*found;
+}
+
+const Parameter* Operation::FindFlag(std::string_view flag) const {
+  const auto found = std::ranges::find(parameters, flag, &Parameter::flag_name);
+  return found == parameters.end() ? nullptr : &*found;
+}
+
+const std::vector<Operation>& Operations() {
+  static const auto& table = *new std::vector<Operation>([] {
+    std::vector<Operation> all;
+    for (const auto section : {PinOperations, RetentionOperations, RecoveryOperations,
+                               StorageOperations, ServerOperations}) {
+      for (Operation& operation : section()) {
+        if (operation.target == Target::kLake) {
+          operation.parameters.push_back(kMetadataSchema);
+        }
+        all.push_back(std::move(operation));
+      }
+    }
+    return all;
+  }());
+  return table;
+}
+
+const Operation* FindOperation(std::string_view name) {
+  const auto found = std::ranges::find(Operations(), name, &Operation::name);
+  return found == Operations().end() ? nullptr : &*found;
+}
+
+}  // namespace varve::admin

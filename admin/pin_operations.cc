@@ -1,0 +1,96 @@
+// Pins and leases.
+
+#include "admin/call.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/catalog_state.h"
+#include "catalog/pins.h"
+
+namespace varve::admin {
+namespace {
+
+std::string KindOf(const Pin& pin) {
+  return pin.expires.has_value() ? "lease" : "pin";
+}
+
+std::vector<std::string> PinRow(const std::string& name, const Pin& pin) {
+  return {name, KindOf(pin), StrCat(pin.snapshot),
+          pin.expires.has_value() ? FormatTimestamp(*pin.expires) : ""};
+}
+
+absl::StatusOr<std::optional<SnapshotId>> SnapshotToPin(const Call& call, const Catalog& catalog) {
+  const std::optional<SnapshotId> snapshot = call.Number("snapshot");
+  const std::optional<absl::Time> time = call.Time("at_time");
+  if (!snapshot.has_value() && !time.has_value()) {
+    return std::nullopt;
+  }
+  if (snapshot.has_value() && time.has_value()) {
+    return absl::InvalidArgumentError("--at and --at-time exclude each other; give one of them");
+  }
+  VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog.LatestState()));
+  VARVE_ASSIGN_OR_RETURN(const ReadView view,
+                         time.has_value() ? catalog.AtTime(*time) : catalog.At(*snapshot));
+  return view.snapshot();
+}
+
+absl::StatusOr<Report> RunPin(const Call& call, const Context& /*context*/, Catalog* catalog) {
+  PinRequest request{
+      .name = call.Text("name"), .lease = call.Duration("lease"), .note = call.Text("note")};
+  VARVE_ASSIGN_OR_RETURN(request.snapshot, SnapshotToPin(call, *catalog));
+  VARVE_ASSIGN_OR_RETURN(const PlacedPin placed, PlacePin(catalog, request));
+  const Pin& pin = placed.pin;
+  return Report{
+      .rows = {PinRow(request.name, pin)},
+      .conclusion = {StrCat(
+          placed.renewed ? "renewed " : "placed ", KindOf(pin), " '", request.name,
+          "' on snapshot ", pin.snapshot,
+          pin.expires.has_value() ? StrCat(" until ", FormatTimestamp(*pin.expires)) : "")},
+      .http_message = StrCat("'", request.name, "' holds snapshot ", pin.snapshot)};
+}
+
+absl::StatusOr<Report> RunUnpin(const Call& call, const Context& /*context*/, Catalog* catalog) {
+  const std::string name = call.Text("name");
+  VARVE_ASSIGN_OR_RETURN(const Pin pin, RemovePin(catalog, name));
+  return Report{
+      .rows = {PinRow(name, pin)},
+      .conclusion = {StrCat("removed ", KindOf(pin), " '", name, "' from snapshot ", pin.snapshot)},
+      .http_message = StrCat("removed '", name, "' from snapshot ", pin.snapshot)};
+}
+
+}  // namespace
+
+std::vector<Operation> PinOperations() {
+  const std::vector<Column> columns = {
+      {"name"}, {"kind"}, {"snapshot", TypeKind::kInt64}, {"expires", TypeKind::kTimestampTz}};
+  return {
+      {.name = "pin",
+       .parameters = {kName,
+                      {"snapshot", &kSnapshotId, "S", "as it stood at snapshot S", "at"},
+                      {"at_time", &kTime, "TIME",
+                       "as it stood at a time: '2026-11-30 08:40:00+00'"},
+                      {"lease", &kDuration, "DURATION", "a lease for this long: 2h, 30m, 1d12h",
+                       "for"},
+                      {"note", &kText, "TEXT", "why, for who lists the pins"}},
+       .role = Role::kMaintainer,
+       .columns = columns,
+       .run = RunPin,
+       .layout = Layout::kLines,
+       .help = {.arguments = "NAME",
+                .summary = "hold a snapshot back from retention, for good or for a time",
+                .details =
+                    "Without --at and --at-time the latest snapshot is pinned. A pin holds until "
+                    "'varve\n"
+                    "unpin'; with --for it is a lease, which ends by itself. Placing a lease again "
+                    "renews it:\n"
+                    "it holds the same snapshot, from now for that long."}},
+      {.name = "unpin",
+       .parameters = {kName},
+       .role = Role::kMaintainer,
+       .columns = columns,
+       .run = RunUnpin,
+       .layout = Layout::kLines,
+       .help = {.arguments = "NAME", .summary = "remove a pin or lease"}},
+  };
+}
+
+}  // namespace varve::admin

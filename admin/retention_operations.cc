@@ -1,0 +1,363 @@
+// Expiring snapshots, and deleting the rows that only they showed.
+
+#include "absl/time/civil_time.h"
+#include "admin/call.h"
+#include "admin/phrases.h"
+#include "admin/stop_flag.h"
+#include "base/interval.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "base/text.h"
+#include "catalog/catalog_state.h"
+#include "catalog/upkeep/compaction.h"
+#include "catalog/upkeep/excise.h"
+#include "catalog/upkeep/expire.h"
+#include "catalog/upkeep/flush.h"
+#include "catalog/upkeep/gc.h"
+#include "relations/row_reader.h"
+#include "store/row_store.h"
+#include "tiers/columnar_set.h"
+
+namespace varve::admin {
+namespace {
+
+constexpr ValueType kSnapshotCount = {"number", "a number of snapshots", ValueType::Json::kInteger,
+                                      IsCount};
+constexpr ValueType kFeedRetention = {
+    "retention", "a number of commits, a duration like 30d, or all", ValueType::Json::kInteger,
+    [](std::string_view text) {
+      return text == "all" || IsCount(text) || ParseDuration(text).has_value();
+    }};
+
+// "5", "5 to 9" or, with gaps, "4 of 5 to 9".
+std::string SnapshotRange(const std::vector<SnapshotId>& snapshots) {
+  if (snapshots.size() == 1) {
+    return StrCat(snapshots.front());
+  }
+  const bool complete = snapshots.back() - snapshots.front() + 1 == snapshots.size();
+  return StrCat(complete ? "" : StrCat(WithThousands(snapshots.size()), " of "), snapshots.front(),
+                " to ", snapshots.back());
+}
+
+std::vector<std::vector<std::string>> RowsOfCounts(const RowCounts& counts) {
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& [relation, count] : counts) {
+    rows.push_back({relation, StrCat(count)});
+  }
+  return rows;
+}
+
+// About how many versions a search for reclaimable rows visits.
+uint64_t EstimateVersions(const Catalog& catalog) {
+  const RowStore& store = *catalog.LatestState()->store;
+  uint64_t ended = 0;
+  store.db().GetIntProperty(store.family(Family::kEnded), "rocksdb.estimate-num-keys", &ended);
+  return ended;
+}
+
+std::function<void(uint64_t)> CountingProgress(const Context& context, const Catalog& catalog) {
+  return [&context, total = EstimateVersions(catalog)](uint64_t versions) {
+    context.progress("counting", versions, total, 0);
+  };
+}
+
+// --- gc ---
+
+// The lake's own setting, an interval as DuckDB writes it: "30 days", "1 month".
+absl::StatusOr<std::optional<std::string>> ExpireOlderThan(const ReadView& view) {
+  std::optional<std::string> setting;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kMetadata, {"key", "value", "scope"}, {}, [&](const RowReader& row) {
+        if (row.Text(0) == "expire_older_than" && row.IsNull(2)) {
+          setting = row.Text(1);
+        }
+      }));
+  return setting;
+}
+
+absl::StatusOr<absl::Duration> AgeOfSetting(const std::string& setting, absl::Time now) {
+  Interval interval;
+  if (ParseInterval(setting, &interval) != TextFault::kNone || interval.months < 0 ||
+      interval.days < 0 || interval.micros < 0) {
+    return WithSqlState(absl::InvalidArgumentError(StrCat(
+                            "the lake's setting expire_older_than is '", setting,
+                            "', no interval; give --keep-last, --older-than or --retain-from")),
+                        kInvalidLakeSetting);
+  }
+  const absl::TimeZone utc = absl::UTCTimeZone();
+  const absl::CivilSecond civil = absl::ToCivilSecond(now, utc);
+  const absl::CivilMonth month = absl::CivilMonth(civil) - interval.months;
+  const absl::Time months_ago =
+      absl::FromCivil(absl::CivilSecond(month.year(), month.month(), civil.day(), civil.hour(),
+                                        civil.minute(), civil.second()),
+                      utc);
+  return (now - months_ago) + absl::Hours(24 * static_cast<int64_t>(interval.days)) +
+         absl::Microseconds(interval.micros);
+}
+
+absl::StatusOr<GcRequest> GcRequestOf(const Call& call, const Catalog& catalog) {
+  GcRequest request{.keep_last = call.Number("keep_last"),
+                    .older_than = call.Duration("older_than"),
+                    .retain_from = call.Number("retain_from"),
+                    .changes = {.commits = call.Number("changes_retention"),
+                                .duration = call.Duration("changes_retention")}};
+  if (request.keep_last.has_value() || request.older_than.has_value() ||
+      request.retain_from.has_value() || !request.changes.keeps_all()) {
+    return request;
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> setting,
+                         ExpireOlderThan(catalog.Current()));
+  if (!setting.has_value()) {
+    return absl::InvalidArgumentError(
+        "give --keep-last=N, --older-than=30d or --retain-from=S, or set expire_older_than in the "
+        "lake");
+  }
+  VARVE_ASSIGN_OR_RETURN(request.older_than, AgeOfSetting(*setting, request.now));
+  return request;
+}
+
+std::vector<std::string> Remarks(const GcPlan& plan, bool applied) {
+  std::vector<std::string> remarks;
+  if (plan.floor == plan.floor_before) {
+    remarks.push_back(StrCat("nothing to give up: snapshots are retained from ", plan.floor));
+  } else {
+    remarks.push_back(StrCat("snapshots ", applied ? "are" : "would be", " retained from ",
+                             plan.floor, ", ", applied ? "were" : "now", " from ",
+                             plan.floor_before));
+    remarks.push_back(plan.given_up.empty()
+                          ? std::string("no snapshot stops being readable")
+                          : StrCat(Counted(plan.given_up.size(), "snapshot"),
+                                   applied ? " can" : " could",
+                                   " no longer be read: ", SnapshotRange(plan.given_up)));
+  }
+  for (const HeldBack& held : plan.held_back) {
+    remarks.push_back(
+        StrCat(held.what, " holds snapshot ", held.snapshot,
+               held.expires.has_value() ? StrCat(" until ", FormatTimestamp(*held.expires)) : ""));
+  }
+  if (plan.changes_from != plan.changes_before) {
+    remarks.push_back(StrCat("the change feed ", applied ? "begins" : "would begin", " at csn ",
+                             plan.changes_from, ", ", applied ? "before" : "now", " at ",
+                             plan.changes_before));
+  }
+  return remarks;
+}
+
+absl::StatusOr<Report> RunGcPlan(const Call& call, const Context& context, Catalog* catalog) {
+  VARVE_ASSIGN_OR_RETURN(const GcRequest request, GcRequestOf(call, *catalog));
+  VARVE_ASSIGN_OR_RETURN(const GcPlan plan,
+                         PlanGc(*catalog, request, CountingProgress(context, *catalog)));
+  Report report{.preface = Remarks(plan, /*applied=*/false),
+                .rows = RowsOfCounts(plan.becoming.rows)};
+  if (!plan.already.rows.empty()) {
+    report.conclusion = {
+        StrCat(Counted(TotalRows(plan.already.rows), "row"), " can be excised already")};
+  }
+  return report;
+}
+
+absl::StatusOr<Report> RunGcApply(const Call& call, const Context& /*context*/, Catalog* catalog) {
+  VARVE_ASSIGN_OR_RETURN(const GcRequest request, GcRequestOf(call, *catalog));
+  VARVE_ASSIGN_OR_RETURN(const GcPlan plan, ApplyGc(catalog, request));
+  return Report{
+      .preface = Remarks(plan, /*applied=*/true),
+      .rows = {{StrCat(plan.floor_before), StrCat(plan.floor), StrCat(plan.given_up.size()),
+                StrCat(plan.held_back.size()), StrCat(plan.changes_from)}}};
+}
+
+// --- excise and expire ---
+
+absl::StatusOr<ExciseOptions> ExciseOptionsOf(const Call& call, const Context& context,
+                                              const Catalog& catalog) {
+  const uint64_t step = call.Number("step_rows").value_or(ExciseOptions().rows_per_step);
+  if (step < 1 || step > kMaxRowsPerStep) {
+    return absl::InvalidArgumentError(
+        StrCat("--step-rows=", step, ": expected 1 to ", kMaxRowsPerStep));
+  }
+  return ExciseOptions{
+      .rows_per_step = static_cast<uint32_t>(step),
+      .stop = context.is_cancelled,
+      .on_progress =
+          [&context, total = EstimateVersions(catalog)](uint64_t rows, uint64_t versions) {
+            context.progress("excising", versions, total, rows);
+          },
+      .compact = call.Boolean("compact")};
+}
+
+Report ExcisionReport(const ExciseResult& result) {
+  if (result.rows.empty()) {
+    return {.conclusion = {"nothing to remove"}};
+  }
+  std::string remark = StrCat("removed ", Counted(TotalRows(result.rows), "row"), " in ",
+                              Counted(result.steps, "step"), "; scheduled ",
+                              Counted(result.scheduled_files, "file"), " for deletion");
+  if (result.resumed) {
+    StrAppend(&remark, "; what an interrupted excision had done is in it");
+  }
+  if (result.shared_files > 0) {
+    StrAppend(&remark, "; ", Counted(result.shared_files, "file"), " kept for other rows");
+  }
+  if (result.lost_files > 0) {
+    StrAppend(&remark, "; ", Counted(result.lost_files, "file"),
+              " of tables that are not there: look for orphans");
+  }
+  if (result.foreign_files > 0) {
+    StrAppend(&remark, "; ", Counted(result.foreign_files, "file"),
+              " left to the lake that this one is a clone of");
+  }
+  return {.rows = RowsOfCounts(result.rows), .conclusion = {remark}};
+}
+
+absl::StatusOr<Report> RunExcisePlan(const Call& /*call*/, const Context& context,
+                                     Catalog* catalog) {
+  VARVE_ASSIGN_OR_RETURN(const ExcisePlan plan,
+                         PlanExcise(*catalog, CountingProgress(context, *catalog)));
+  const ReclaimableCounts& counts = plan.reclaimable;
+  const std::string work = counts.rows.empty()
+                               ? "nothing to remove"
+                               : StrCat(Counted(TotalRows(counts.rows), "row"), " to remove, ",
+                                        Counted(counts.files, "file"), " to give up");
+  Report report{.rows = RowsOfCounts(counts.rows),
+                .conclusion = {StrCat(work, "; ", Counted(plan.retained_snapshots, "snapshot"),
+                                      " retained, from ", plan.retain_from, " on")}};
+  if (plan.interrupted.has_value()) {
+    report.conclusion.push_back(StrCat("an excision was interrupted after ",
+                                       Counted(TotalRows(plan.interrupted->rows), "row"),
+                                       "; 'excise apply' goes on"));
+  }
+  return report;
+}
+
+absl::StatusOr<Report> RunExciseApply(const Call& call, const Context& context, Catalog* catalog) {
+  VARVE_ASSIGN_OR_RETURN(const ExciseOptions options, ExciseOptionsOf(call, context, *catalog));
+  VARVE_ASSIGN_OR_RETURN(const ExciseResult result, Excise(catalog, options));
+  if (call.Boolean("now") && !catalog->LatestState()->columnar->manifest().files().empty()) {
+    StopFlag stop(context);
+    VARVE_RETURN_IF_ERROR(FlushMemory(*catalog, stop.Attach("flushing", FlushOptions())).status());
+    VARVE_RETURN_IF_ERROR(
+        CompactColumns(*catalog, stop.Attach("compacting", CompactionOptions{.full = true}))
+            .status());
+  }
+  return ExcisionReport(result);
+}
+
+absl::StatusOr<Report> RunExpire(const Call& call, const Context& context, Catalog* catalog) {
+  std::vector<SnapshotId> snapshots;
+  for (const std::string& id : call.List("snapshots")) {
+    snapshots.push_back(*ParseNumber<SnapshotId>(id));
+  }
+  if (call.is_dry_run()) {
+    VARVE_ASSIGN_OR_RETURN(const ExpirePlan plan,
+                           PlanExpire(*catalog, snapshots, CountingProgress(context, *catalog)));
+    return Report{.rows = RowsOfCounts(plan.reclaimable.rows),
+                  .conclusion = {StrCat(Counted(plan.snapshots.size(), "snapshot"),
+                                        " would expire: ", SnapshotRange(plan.snapshots), "; ",
+                                        Counted(TotalRows(plan.reclaimable.rows), "row"),
+                                        " would be removed, ",
+                                        Counted(plan.reclaimable.files, "file"), " given up")}};
+  }
+  VARVE_ASSIGN_OR_RETURN(const ExciseOptions options, ExciseOptionsOf(call, context, *catalog));
+  VARVE_ASSIGN_OR_RETURN(const ExciseResult result, Expire(catalog, snapshots, options));
+  return ExcisionReport(result);
+}
+
+}  // namespace
+
+std::vector<Operation> RetentionOperations() {
+  const std::vector<Parameter> gc = {
+      {"keep_last", &kSnapshotCount, "N", "keep the newest N snapshots"},
+      {"older_than", &kDuration, "DURATION",
+       "give up snapshots older than 30d, 12h, 1d12h; the last one stays"},
+      {"retain_from", &kSnapshotId, "S", "keep snapshot S and those after it"},
+      {"changes_retention", &kFeedRetention, "N|DURATION",
+       "also cut the change feed: keep the last N commits, or 30d; default: all"}};
+  const Parameter step_rows = {"step_rows", &kCount, "N",
+                               "remove at most N rows in one commit; default: 10000"};
+  const Parameter compact = {
+      "compact", &kBoolean, "",
+      "at the end rewrite the store's files, so that the bytes are gone, too"};
+  const std::vector<Parameter> excise = {step_rows,
+                                         compact,
+                                         {"now", &kBoolean, "",
+                                          "rewrite the columnar files at the end, so that none has "
+                                          "a row that was removed; else the next compactions do"}};
+  const std::vector<Column> counts = {{"relation"}, {"rows", TypeKind::kInt64}};
+  return {
+      {.name = "gc_plan",
+       .parameters = gc,
+       .role = Role::kReader,
+       .access = Access::kRead,
+       .columns = {{"relation"}, {"becoming_reclaimable", TypeKind::kInt64}},
+       .run = RunGcPlan,
+       .help = {.arguments = "plan|apply",
+                .summary = "give up old snapshots, so that 'excise' may remove what only they show",
+                .details = "'plan' says what would stop being readable, what holds snapshots back, "
+                           "and how many "
+                           "rows\n"
+                           "would become reclaimable; 'apply' does it. Nothing is deleted, readers "
+                           "at work keep "
+                           "what\n"
+                           "they see, and pinned snapshots stay readable. There is no way back. "
+                           "Without a flag the\n"
+                           "lake's setting expire_older_than says how old snapshots may grow."}},
+      {.name = "gc_apply",
+       .parameters = gc,
+       .role = Role::kMaintainer,
+       .columns = {{"retained_from_before", TypeKind::kInt64},
+                   {"retained_from", TypeKind::kInt64},
+                   {"given_up", TypeKind::kInt64},
+                   {"held_back", TypeKind::kInt64},
+                   {"feed_from_csn", TypeKind::kInt64}},
+       .run = RunGcApply,
+       .layout = Layout::kSummary},
+      {.name = "excise_plan",
+       .parameters = excise,
+       .role = Role::kReader,
+       .access = Access::kRead,
+       .columns = counts,
+       .run = RunExcisePlan,
+       .help = {.arguments = "plan|apply",
+                .summary = "physically remove what no retained snapshot shows",
+                .details = "'plan' counts the rows, 'apply' removes them: in steps, between which "
+                           "other commits "
+                           "go\n"
+                           "in, and audited. It may be interrupted at any moment; another one goes "
+                           "on with the "
+                           "rest.\n"
+                           "Data and delete files whose rows go are put into "
+                           "files_scheduled_for_deletion, unless "
+                           "a\n"
+                           "row that stays names the same file."}},
+      {.name = "excise_apply",
+       .parameters = excise,
+       .role = Role::kMaintainer,
+       .is_cancellable = true,
+       .columns = counts,
+       .run = RunExciseApply},
+      {.name = "expire",
+       .parameters = {{.name = "snapshots",
+                       .type = &kSnapshotId,
+                       .is_positional = true,
+                       .is_required = true,
+                       .is_list = true},
+                      kDryRun,
+                      step_rows,
+                      compact},
+       .role = Role::kMaintainer,
+       .dry_run_role = Role::kReader,
+       .access = Access::kWriteUnlessDryRun,
+       .is_cancellable = true,
+       .columns = counts,
+       .run = RunExpire,
+       .help = {.arguments = "SNAPSHOT…",
+                .summary = "give up snapshots by id, and remove what only they show",
+                .details = "Removes the snapshots in one commit and then, like 'excise apply', "
+                           "everything that no\n"
+                           "retained snapshot shows. The last snapshot and pinned ones are "
+                           "refused; then nothing "
+                           "is\n"
+                           "done."}},
+  };
+}
+
+}  // namespace varve::admin

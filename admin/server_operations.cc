@@ -1,0 +1,166 @@
+// Users and replication.
+
+#include <utility>
+
+#include "admin/call.h"
+#include "base/status.h"
+#include "replication/shared_catalog_set.h"
+
+namespace varve::admin {
+namespace {
+
+constexpr absl::Duration kLongestWaitForSnapshot = absl::Seconds(30);
+
+constexpr ValueType kRole = {"role", "reader, writer, maintainer or admin",
+                             ValueType::Json::kString,
+                             [](std::string_view text) { return ParseRole(text).has_value(); }};
+constexpr ValueType kRoleOrNone = {
+    "role", kRole.expected, ValueType::Json::kString,
+    [](std::string_view text) { return text == "none" || kRole.accepts(text); }};
+
+absl::StatusOr<Report> UserReport(const Call& call, const absl::Status& outcome) {
+  VARVE_RETURN_IF_ERROR(outcome);
+  return Report{.rows = {{call.Text("name")}}};
+}
+
+absl::StatusOr<Report> RunUserAdd(const Call& call, const Context& /*context*/, Catalog* users) {
+  VARVE_ASSIGN_OR_RETURN(const ScramVerifier verifier, ToScramVerifier(call.Text("password")));
+  const UserGrant grant = {.role = ParseRole(call.Text("role")).value_or(Role::kWriter),
+                           .lake = call.Text("lake")};
+  return UserReport(call, AddUser(users, call.Text("name"), verifier, grant));
+}
+
+absl::StatusOr<Report> RunUserPasswd(const Call& call, const Context& /*context*/, Catalog* users) {
+  VARVE_ASSIGN_OR_RETURN(const ScramVerifier verifier, ToScramVerifier(call.Text("password")));
+  return UserReport(call, SetPassword(users, call.Text("name"), verifier));
+}
+
+absl::StatusOr<Report> RunUserGrant(const Call& call, const Context& /*context*/, Catalog* users) {
+  return UserReport(
+      call, SetGrant(users, call.Text("name"), call.Text("lake"), ParseRole(call.Text("role"))));
+}
+
+absl::StatusOr<Report> RunUserDrop(const Call& call, const Context& /*context*/, Catalog* users) {
+  return UserReport(call, DropUser(users, call.Text("name")));
+}
+
+absl::StatusOr<Report> RunUserList(const Call& /*call*/, const Context& /*context*/,
+                                   Catalog* users) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<User> all, ListUsers(*users));
+  Report report;
+  for (const User& user : all) {
+    const std::string created = FormatTimestamp(user.created);
+    if (user.grants.empty()) {
+      report.rows.push_back({user.name, "", "", created});
+    }
+    for (const UserGrant& grant : user.grants) {
+      report.rows.push_back({user.name, std::string(kRoleNames[static_cast<size_t>(grant.role)]),
+                             grant.lake, created});
+    }
+  }
+  return report;
+}
+
+absl::StatusOr<SharedCatalogSet*> ReplicationOf(const Context& context) {
+  if (context.replication == nullptr) {
+    return absl::FailedPreconditionError(
+        "this server shares no log: it was started without --store");
+  }
+  return context.replication;
+}
+
+absl::StatusOr<Report> RunPromote(const Call& /*call*/, const Context& context,
+                                  Catalog* /*catalog*/) {
+  VARVE_ASSIGN_OR_RETURN(SharedCatalogSet* const replication, ReplicationOf(context));
+  VARVE_RETURN_IF_ERROR(replication->Promote());
+  return Report{.rows = {{"writer"}},
+                .conclusion = {"the server writes now; whoever did before follows it"}};
+}
+
+absl::StatusOr<Report> RunWaitFor(const Call& call, const Context& context, Catalog* /*catalog*/) {
+  VARVE_ASSIGN_OR_RETURN(SharedCatalogSet* const replication, ReplicationOf(context));
+  const std::string schema = call.Has("schema") ? call.Text("schema") : std::string(kPublicSchema);
+  VARVE_RETURN_IF_ERROR(replication->WaitFor(
+      schema,
+      {.snapshot = call.Number("snapshot").value_or(0), .csn = call.Number("csn").value_or(0)},
+      kLongestWaitForSnapshot));
+  return Report{.rows = {{schema}}};
+}
+
+// Adds what the operations that change a user have in common.
+Operation UserChange(Operation operation) {
+  operation.role = Role::kAdmin;
+  operation.target = Target::kUsers;
+  operation.columns = {{"name"}};
+  operation.layout = Layout::kLines;
+  return operation;
+}
+
+}  // namespace
+
+std::vector<Operation> ServerOperations() {
+  const Parameter password = {.name = "password", .type = &kPassword, .is_required = true};
+  const Parameter lake = {"lake", &kText, "NAME", "for this lake alone; default: for all"};
+  return {
+      UserChange({.name = "user_add",
+                  .parameters = {kName,
+                                 {"role", &kRole, "ROLE",
+                                  "reader, writer, maintainer or admin; of a new user: writer"},
+                                 lake,
+                                 password},
+                  .run = RunUserAdd,
+                  .help = {.arguments = "add|passwd|grant|drop|list [NAME]",
+                           .summary = "say who may log in to 'varve serve', and what they may do",
+                           .details = "add, passwd     take the password from the terminal, or a "
+                                      "line of standard input\n"
+                                      "grant           changes the role, for one lake with --lake; "
+                                      "--role=none takes it away\n"
+                                      "drop, list\n"
+                                      "A reader reads; a writer writes, too; a maintainer also "
+                                      "pins and gives up snapshots; "
+                                      "an\n"
+                                      "admin does everything. Once there is a user, clients have "
+                                      "to log in as one."}}),
+      UserChange({.name = "user_passwd",
+                  .parameters = {kName, password},
+                  .is_allowed_on_self = true,
+                  .run = RunUserPasswd}),
+      UserChange(
+          {.name = "user_grant",
+           .parameters = {kName, {.name = "role", .type = &kRoleOrNone, .is_required = true}, lake},
+           .run = RunUserGrant}),
+      UserChange({.name = "user_drop", .parameters = {kName}, .run = RunUserDrop}),
+      {.name = "user_list",
+       .role = Role::kAdmin,
+       .target = Target::kUsers,
+       .access = Access::kRead,
+       .columns = {{"name"}, {"role"}, {"lake"}, {"created", TypeKind::kTimestampTz}},
+       .run = RunUserList,
+       .layout = Layout::kRows},
+      {.name = "promote",
+       .role = Role::kAdmin,
+       .target = Target::kServer,
+       .access = Access::kRead,
+       .columns = {{"role"}},
+       .run = RunPromote,
+       .layout = Layout::kLines,
+       .help = {.summary = "make a following server the one that writes",
+                .details = "Of servers that share a store ('varve serve --store=URL') one writes. "
+                           "This makes it\n"
+                           "the one asked, whether the other still runs or not. No commit that the "
+                           "store has is\n"
+                           "lost: with --commit=local, end the other one first. Its clients look "
+                           "for the new one."}},
+      {.name = "wait_for",
+       .parameters = {{.name = "snapshot", .type = &kSnapshotId, .is_positional = true},
+                      {"csn", &kCount},
+                      {"schema"}},
+       .role = Role::kReader,
+       .target = Target::kReplication,
+       .access = Access::kRead,
+       .columns = {{"schema"}},
+       .run = RunWaitFor},
+  };
+}
+
+}  // namespace varve::admin

@@ -1,0 +1,282 @@
+// How the catalog is stored: flush, compact, repair and migrate.
+
+#include <algorithm>
+#include <initializer_list>
+#include <utility>
+
+#include "admin/call.h"
+#include "admin/phrases.h"
+#include "admin/stop_flag.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/catalog_state.h"
+#include "catalog/upkeep/compaction.h"
+#include "catalog/upkeep/flush.h"
+#include "lake/migrate/migration.h"
+#include "tiers/columnar_set.h"
+
+namespace varve::admin {
+namespace {
+
+constexpr Column kElapsed = {"elapsed_us", TypeKind::kInt64};
+constexpr Column kCompactionColumns[] = {{"relations", TypeKind::kInt64},
+                                         {"relations_made", TypeKind::kInt64},
+                                         {"segments", TypeKind::kInt64},
+                                         {"rows_read", TypeKind::kInt64},
+                                         {"rows_written", TypeKind::kInt64},
+                                         {"markers_dropped", TypeKind::kInt64},
+                                         {"reclaimed", TypeKind::kInt64},
+                                         {"l1_files_merged", TypeKind::kInt64},
+                                         {"skipped", TypeKind::kInt64},
+                                         {"damaged_files", TypeKind::kInt64},
+                                         {"bytes_written", TypeKind::kInt64, /*is_byte_size=*/true},
+                                         kElapsed};
+
+// The numbers, followed by the time since `begin`.
+std::vector<std::string> TimedRow(std::initializer_list<uint64_t> numbers, absl::Time begin) {
+  std::vector<std::string> row;
+  for (const uint64_t number : numbers) {
+    row.push_back(StrCat(number));
+  }
+  row.push_back(StrCat(absl::ToInt64Microseconds(absl::Now() - begin)));
+  return row;
+}
+
+absl::StatusOr<Report> RunFlush(const Call& call, const Context& context, Catalog* catalog) {
+  StopFlag stop(context);
+  FlushOptions options = stop.Attach("flushing", FlushOptions());
+  options.changes_retention = call.Number("keep_changes").value_or(options.changes_retention);
+  const absl::Time begin = absl::Now();
+  VARVE_ASSIGN_OR_RETURN(const FlushSummary summary, FlushMemory(*catalog, options));
+  return Report{.rows = {TimedRow({summary.flushed_csn, summary.rows, summary.bytes}, begin)}};
+}
+
+// What was damaged and what was done about it, a line each.
+std::vector<std::string> DamageLines(const CompactionSummary& summary) {
+  std::vector<std::string> lines;
+  for (const CompactionSummary::Damage& damage : summary.damaged) {
+    lines.push_back(
+        StrCat(kColumnarDirectory, "/", damage.file, " was damaged: ", damage.what, "; ",
+               damage.rebuilt.empty() ? "nothing was made anew for it"
+                                      : StrCat("made anew: ", StrJoin(damage.rebuilt, ", "))));
+  }
+  // Relations may share the file.
+  std::vector<std::pair<std::string, std::vector<std::string>>> skipped;  // why: which
+  for (const CompactionSummary::Skipped& one : summary.skipped) {
+    const auto same = std::find_if(skipped.begin(), skipped.end(),
+                                   [&](const auto& known) { return known.first == one.why; });
+    if (same == skipped.end()) {
+      skipped.push_back({one.why, {one.relation}});
+    } else {
+      same->second.push_back(one.relation);
+    }
+  }
+  for (const auto& [why, relations] : skipped) {
+    const bool is_one = relations.size() == 1;
+    lines.push_back(StrCat("varve: ", FirstOf(relations), is_one ? " was" : " were",
+                           " left out: ", why, "; the row store answers for ",
+                           is_one ? "it" : "them", " until 'varve repair' makes ",
+                           is_one ? "its" : "their", " files anew"));
+  }
+  return lines;
+}
+
+// What a compaction did, in a line; or that there was nothing to do, and what waits for what.
+std::string ConclusionOfCompaction(const CompactionSummary& summary, const CatalogState& state) {
+  std::vector<std::string> done;
+  if (summary.relations_made > 0) {
+    done.push_back(StrCat("made columnar files of ", Counted(summary.relations_made, "relation"),
+                          " that had none"));
+  }
+  if (const uint64_t compacted = summary.relations - summary.relations_made; compacted > 0) {
+    done.push_back(StrCat("compacted ", Counted(compacted, "relation")));
+  }
+  if (summary.l1_files_merged > 0) {
+    done.push_back(StrCat("merged ", Counted(summary.l1_files_merged, "flushed file")));
+  }
+  if (!done.empty()) {
+    return StrCat(StrJoin(done, ", "), ": ", Counted(summary.rows_written, "row"), " written");
+  }
+  uint64_t flushed = 0;  // files
+  for (const proto::ColumnarFileEntry& file : state.columnar->manifest().files()) {
+    flushed += file.level() == 1 ? 1 : 0;
+  }
+  if (!summary.skipped.empty()) {
+    return "";  // what it would have done is said
+  }
+  return StrCat("nothing to do",
+                flushed == 0
+                    ? ""
+                    : StrCat(": what changed is too little yet; ", Counted(flushed, "flushed file"),
+                             flushed == 1 ? " waits" : " wait", " for more, or --full"),
+                HasUnflushedChanges(state) ? "; 'varve flush' takes what was committed since" : "");
+}
+
+// What a repair did beside what was damaged.
+std::string ConclusionOfRepair(const CompactionSummary& summary, const CatalogState& /*state*/) {
+  if (summary.relations_made > 0) {
+    return StrCat("made columnar files of ", Counted(summary.relations_made, "relation"),
+                  " that had none");
+  }
+  return summary.relations == 0 && summary.damaged.empty()
+             ? "no columnar file is damaged or missing; nothing to do"
+             : "";
+}
+
+struct Work {
+  absl::StatusOr<CompactionSummary> (*run)(Catalog& catalog, const CompactionOptions& options);
+  std::string_view label;
+  std::string (*conclude)(const CompactionSummary& summary, const CatalogState& after);
+};
+
+// Works on the relations that the call names, or on those that need it.
+absl::StatusOr<Report> RunWork(const Work& work, const Call& call, const Context& context,
+                               Catalog* catalog) {
+  StopFlag stop(context);
+  CompactionOptions options =
+      stop.Attach(work.label, CompactionOptions{.full = call.Boolean("full")});
+  for (const std::string& name : call.List("relations")) {
+    VARVE_ASSIGN_OR_RETURN(const RelationRef relation,
+                           catalog->Current().relations().Resolve(name));
+    options.relations.push_back(relation->id);
+  }
+  options.check = options.relations.empty() ? DamageCheck::kAll : DamageCheck::kNone;
+  options.on_check = [&](uint64_t done, uint64_t total) {
+    context.progress("reading columnar files", done, total, 0);
+  };
+  const absl::Time begin = absl::Now();
+  VARVE_ASSIGN_OR_RETURN(const CompactionSummary summary, work.run(*catalog, options));
+  Report report{
+      .rows = {TimedRow({summary.relations, summary.relations_made, summary.segments,
+                         summary.rows_read, summary.rows_written, summary.markers_dropped,
+                         summary.reclaimed, summary.l1_files_merged, summary.skipped.size(),
+                         summary.damaged.size(), summary.bytes_written},
+                        begin)},
+      .conclusion = DamageLines(summary)};
+  if (std::string line = work.conclude(summary, *catalog->LatestState()); !line.empty()) {
+    report.conclusion.push_back(std::move(line));
+  }
+  return report;
+}
+
+absl::StatusOr<Report> RunCompact(const Call& call, const Context& context, Catalog* catalog) {
+  return RunWork({CompactColumns, "compacting", ConclusionOfCompaction}, call, context, catalog);
+}
+
+absl::StatusOr<Report> RunRepair(const Call& call, const Context& context, Catalog* catalog) {
+  return RunWork({RebuildColumns, "rebuilding", ConclusionOfRepair}, call, context, catalog);
+}
+
+Verdict CompactionVerdict(const Report& report) {
+  constexpr size_t kSkipped = 8;
+  static_assert(kCompactionColumns[kSkipped].name == "skipped");
+  return report.rows.at(0)[kSkipped] == "0" ? Verdict::kOk : Verdict::kDamaged;
+}
+
+absl::StatusOr<Report> RunMigrate(const Call& call, const Context& /*context*/, Catalog* catalog) {
+  const std::string to =
+      call.Has("to_version") ? call.Text("to_version") : std::string(kNewestDuckLake);
+  VARVE_ASSIGN_OR_RETURN(
+      const MigrationReport migration,
+      call.is_dry_run() ? PlanMigration(catalog->Current(), to) : MigrateCatalog(catalog, to));
+  Report report{.warnings = migration.warnings};
+  if (migration.from == migration.to) {
+    report.conclusion = {
+        StrCat("the catalog is of DuckLake ", migration.to, " already: there is nothing to do")};
+    return report;
+  }
+  for (const MigrationStep& step : migration.steps) {
+    report.rows.push_back({step.version, StrCat(step.count), std::string(step.what)});
+  }
+  report.conclusion = {StrCat(migration.csn == 0 ? "would be " : "", "migrated from DuckLake ",
+                              migration.from, " to ", migration.to)};
+  return report;
+}
+
+}  // namespace
+
+std::vector<Operation> StorageOperations() {
+  const Parameter relations = {.name = "relations", .is_positional = true, .is_list = true};
+  const std::vector<Column> summary(std::begin(kCompactionColumns), std::end(kCompactionColumns));
+  return {
+      {.name = "flush",
+       .parameters = {{"keep_changes", &kCount, "N",
+                       "so many of the flushed commits stay in the change feed; default: 10000"}},
+       .role = Role::kMaintainer,
+       .is_cancellable = true,
+       .columns = {{"flushed_csn", TypeKind::kInt64},
+                   {"rows", TypeKind::kInt64},
+                   {"bytes", TypeKind::kInt64, /*is_byte_size=*/true},
+                   kElapsed},
+       .run = RunFlush,
+       .layout = Layout::kRows,
+       .help = {.summary = "write what was committed since the last flush to a columnar file",
+                .details = "Rebuilds the MemRowSets from the change log and writes them to one "
+                           "file of level 1;\n"
+                           "'compact' merges such files into level 2. It may be killed at any "
+                           "moment: nothing is\n"
+                           "lost, and the next flush starts anew. The flushed part of the change "
+                           "log is cut, but\n"
+                           "for the newest commits of it."}},
+      {.name = "compact",
+       .parameters =
+           {relations,
+            {"full", &kBoolean, "",
+             "every range with flushed rows, and every one with ended rows, however few"}},
+       .role = Role::kMaintainer,
+       .is_cancellable = true,
+       .columns = summary,
+       .run = RunCompact,
+       .layout = Layout::kRows,
+       .verdict = CompactionVerdict,
+       .help = {.arguments = "[RELATION…]",
+                .summary =
+                    "make columnar files that are missing, and merge flushed ones into level 2",
+                .details =
+                    "Relations with rows that no columnar file has get theirs from the row store. "
+                    "Rewrites "
+                    "the ranges of level 2 of which about a quarter has changed, and leaves out\n"
+                    "versions that no retained snapshot shows. It may be killed at any moment: "
+                    "nothing\n"
+                    "is lost, and the next compaction starts anew. What was not flushed stays in "
+                    "memory:\n"
+                    "run 'flush' before. A relation with a damaged file is left out and named, the "
+                    "others\n"
+                    "are compacted, and the exit code is 7: 'repair' makes its files anew."}},
+      {.name = "repair",
+       .parameters = {relations},
+       .role = Role::kMaintainer,
+       .is_cancellable = true,
+       .columns = summary,
+       .run = RunRepair,
+       .layout = Layout::kRows,
+       .verdict = CompactionVerdict,
+       .help =
+           {.arguments = "[RELATION…]",
+            .summary = "find damaged columnar files, and make them anew from the row store",
+            .details =
+                "Without RELATION it reads every byte of all columnar files, names each that is "
+                "damaged,\n"
+                "and makes the files of the relations concerned anew, and those that are missing.\n"
+                "RELATION is made anew whether or not it needs it."}},
+      {.name = "migrate",
+       .parameters = {{"to_version", &kText, "1.0|1.1",
+                       "the version; DuckDB before 2.0 opens 1.0 only; default: 1.1", "to"},
+                      kDryRun},
+       .role = Role::kMaintainer,
+       .dry_run_role = Role::kReader,
+       .access = Access::kWriteUnlessDryRun,
+       .takes_commit_turn = true,
+       .columns = {{"version"}, {"count", TypeKind::kInt64}, {"changes"}},
+       .run = RunMigrate,
+       .layout = Layout::kReportIfRows,
+       .help =
+           {.summary = "bring the catalog to a newer version of DuckLake",
+            .details =
+                "What DuckLake's client does when it attaches a catalog with AUTOMATIC_MIGRATION,\n"
+                "and repairs of what older clients left wrong, in one commit. Snapshots stay as\n"
+                "they are. There is no way back."}},
+  };
+}
+
+}  // namespace varve::admin
