@@ -105,7 +105,12 @@ absl::StatusOr<Json> ChangeLake(const LakeVisit& visit, std::string_view action,
                                 const HttpRequest& request) {
   const admin::Operation* const operation = admin::FindOperation(action);
   if (operation == nullptr) {
-    return absl::NotFoundError(StrCat("'", action, "' is nothing that can be done"));
+    std::vector<std::string_view> names;
+    for (const admin::Operation& known : admin::Operations()) {
+      names.push_back(known.name);
+    }
+    return absl::NotFoundError(
+        StrCat("'", action, "' is not among the operations: ", StrJoin(names, ", ")));
   }
   VARVE_RETURN_IF_ERROR(CheckQueryParameters(request, {}));
   VARVE_ASSIGN_OR_RETURN(const Json body, ParseBody(request.body));

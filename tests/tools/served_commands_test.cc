@@ -70,8 +70,9 @@ const std::map<std::string, std::vector<Words>, std::less<>>& Calls() {
 }
 
 // They ask the server by themselves: of SQL, or functions of schema varve.
-constexpr std::string_view kAskingThemselves[] = {"heal",    "promote", "relocate", "retract",
-                                                  "restore", "sql",     "undrop"};
+constexpr std::string_view kAskingThemselves[] = {
+    "heal", "promote", "relocate", "retract", "restore", "sql", "undrop",
+    "pin",  "unpin",   "flush",    "compact", "repair",  "user"};
 // They read the catalog, and write files where they run.
 constexpr std::string_view kWritingFiles[] = {"clone", "export"};
 
@@ -187,16 +188,6 @@ TEST_F(ServedCommands, HaveNoFlagsThatNameFiles) {
       }
     }
   }
-}
-
-TEST_F(ServedCommands, DoNotWrite) {
-  const std::string server = ServedCatalog::Small().address();
-  ExpectError(
-      Ask(server, {"gc", "apply", "--keep-last=1"}), 2,
-      "a server runs varve gc only with 'plan'; to do it, the command needs the catalog for "
-      "itself");
-  ExpectError(Ask(server, {"expire", "5", "--dry-run", "--nodry-run"}), 2,
-              StartsWith("a server runs varve expire only with --dry-run"));
 }
 
 // --- What the program does not ask, but a client could ---

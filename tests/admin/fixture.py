@@ -1,0 +1,98 @@
+"""Servers on copies of the small sample lake, and the routes to them. $VARVE names the program."""
+
+import base64
+import contextlib
+import http.client
+import json
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import psycopg2
+
+ROOT = Path(__file__).resolve().parents[2]
+VARVE = os.path.abspath(os.environ["VARVE"])
+PASSWORD = "secret"
+
+
+def varve(*words, environment=None, program=VARVE, **options):
+    """Runs a command, with the password on standard input."""
+    return subprocess.run([program, *map(str, words)], input=PASSWORD + "\n", capture_output=True, text=True,
+                          env=os.environ | (environment or {}), **options)
+
+
+class Server:
+    def __init__(self, *flags):
+        with tempfile.NamedTemporaryFile("w") as log:
+            self.process = subprocess.Popen([VARVE, "serve", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", *flags],
+                                            stdout=subprocess.PIPE, stderr=log, text=True)
+            ready = self.process.stdout.readline()
+            self.startup_log = Path(log.name).read_text()
+        assert ready.startswith("ready"), self.startup_log
+        self.port = int(ready.rsplit(":", 1)[1])
+        self.http = re.search(r"http://(\S+)", self.startup_log)[1]
+        self.flag = f"--server=127.0.0.1:{self.port}"
+
+    def kill(self):
+        with self.process:
+            self.process.kill()
+
+    @contextlib.contextmanager
+    def cursor(self, user="admin", lake="lake"):
+        connection = psycopg2.connect(host="127.0.0.1", port=self.port, dbname=lake, user=user, password=PASSWORD)
+        with contextlib.closing(connection):
+            connection.autocommit = True
+            yield connection.cursor()
+
+    def sql(self, text, **login):
+        """The rows of the last statement, or the SQLSTATE."""
+        with self.cursor(**login) as cursor:
+            try:
+                cursor.execute(text)
+            except psycopg2.Error as error:
+                return error.pgcode
+            return cursor.fetchall() if cursor.description else []
+
+    def api(self, path, body=None, user="admin"):
+        """The status and the JSON of a GET, or of a POST if there is a body."""
+        headers = {"Content-Type": "application/json",
+                   "Authorization": "Basic " + base64.b64encode(f"{user}:{PASSWORD}".encode()).decode()}
+        with contextlib.closing(http.client.HTTPConnection(self.http)) as connection:
+            connection.request("GET" if body is None else "POST", f"/api/{path}",
+                               json.dumps(body) if isinstance(body, dict) else body, headers)
+            response = connection.getresponse()
+            return response.status, json.load(response)
+
+
+class LakeTest(unittest.TestCase):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.sample = Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "sample"
+        cls.must("import", f"--from=csv:{ROOT}/golden/data/ducklake-small", f"--catalog={cls.sample}")
+
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    @staticmethod
+    def must(*words, **options):
+        done = varve(*words, **options)
+        assert done.returncode == 0, done
+        return done.stdout
+
+    def lake(self, path="catalog"):
+        return shutil.copytree(self.sample, self.folder / path)
+
+    def serve(self, *flags):
+        server = Server(*flags)
+        self.addCleanup(server.kill)
+        return server
+
+    def listed(self, command, column, catalog):
+        lines = self.must(command, "--format=json", f"--catalog={catalog}").splitlines()
+        return [json.loads(line)[column] for line in lines]
