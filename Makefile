@@ -70,9 +70,9 @@ test-client: packages
 	@test -n "$(DUCKDB)" && command -v "$(DUCKDB)" >/dev/null || { \
 	  echo "test-client needs a DuckDB shell with the ducklake and postgres extensions:" \
 	    "make test-client DUCKDB=/path/to/duckdb" >&2; exit 2; }
-	$(call build,release,varve)
+	$(call build,checked,varve)
 	@echo "== test (client)"
-	@VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(DUCKDB)" \
+	@AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/checked/bin/varve" DUCKDB="$(DUCKDB)" \
 	  python3 -B -m unittest discover --verbose --start-directory tests/client --pattern '*_test.py'
 
 test-asan: packages

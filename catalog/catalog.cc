@@ -148,7 +148,11 @@ absl::StatusOr<std::unique_ptr<Catalog>> Catalog::Open(const std::string& path,
                                                  .file_system = options.file_system}));
     VARVE_ASSIGN_OR_RETURN(const bool stays, WillStay(TakeSnapshot(store), options.waits_for_log));
     if (stays) {
-      return Over(std::move(store), options);
+      VARVE_ASSIGN_OR_RETURN(std::unique_ptr<Catalog> catalog, Over(std::move(store), options));
+      if (!options.read_only) {
+        catalog->StartMaintenance(options);
+      }
+      return catalog;
     }
   }
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -40,6 +41,24 @@ absl::StatusOr<std::optional<std::vector<RelationId>>> LoadedRelations(const Cat
   return relations;
 }
 
+constexpr uint32_t kContentVersion = 1;
+
+// Marks the relations whose files may lack versions that readers now expect. The row store serves
+// them until they are rebuilt.
+void UpgradeManifest(const RelationDirectory& directory, proto::ColumnarManifest* manifest) {
+  if (manifest->content_version() >= kContentVersion) {
+    return;
+  }
+  manifest->set_content_version(kContentVersion);
+  // A relation that lost all its versions has no file, so the list of files cannot narrow this.
+  for (const RelationRef& relation : directory.relations()) {
+    if (relation->definition && !absl::c_linear_search(manifest->incomplete(), relation->id)) {
+      manifest->add_incomplete(relation->id);
+      manifest->add_outdated(relation->id);
+    }
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<proto::ColumnarManifest> ReadManifest(const CatalogState& state) {
@@ -51,8 +70,10 @@ absl::StatusOr<proto::ColumnarManifest> ReadManifest(const CatalogState& state) 
       return absl::DataLossError(
           StrCat("catalog ", state.store->path(), ": the manifest of columnar files is malformed"));
     }
+    UpgradeManifest(*state.directory, &manifest);
     return manifest;
   }
+  manifest.set_content_version(kContentVersion);
   manifest.set_next_file(1);
   VARVE_ASSIGN_OR_RETURN(const Csn begin, FeedBegin(state));
   manifest.set_flushed_csn(begin);

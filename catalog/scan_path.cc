@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
+#include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "columnar/pack_cache.h"
@@ -163,6 +165,14 @@ absl::StatusOr<bool> IsAnsweredByTiers(const CatalogState& state, const ScanRequ
   const RelationSchema& relation = *request.relation;
   const ScanPath path = request.options.path;
   if (path == ScanPath::kRow) {
+    return false;
+  }
+  // An upgrade must not fail a scan that worked before, and a checkpoint is never rebuilt.
+  if (path != ScanPath::kAuto &&
+      absl::c_linear_search(state.columnar->manifest().outdated(), relation.id)) {
+    LogWarning(StrCat("reading ", relation.name,
+                      " from the row store: an earlier release wrote its columnar files, which are "
+                      "rebuilt when the catalog is opened for writing"));
     return false;
   }
   std::string why_not = WhyNot(state, relation, path);

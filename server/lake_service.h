@@ -28,7 +28,7 @@ struct LakeServiceOptions {
   // missing or empty becomes a blank catalog, in which a client can create its lake.
   std::string catalog;
   std::string lakes;
-  CatalogOptions catalog_options;
+  CatalogOptions catalog_options = {.memrowset_budget_bytes = 0};  // Upkeep flushes
   // The object store whose log the catalog shares (replication/shared_catalog.h); empty: none.
   std::string store;
   bool follows = false;     // begins as a follower, not as the writer

@@ -7,15 +7,16 @@ set -euo pipefail
 order='base mvcc columnar/encoding columnar relations store store/load tiers
   catalog catalog/upkeep lake/inspect lake lake/protect lake/migrate lake/retract lake/verify lake/heal
   interchange/tables interchange/csv interchange/postgres interchange/sqlite interchange/duckdb interchange/heal interchange interchange/checkpoint
-  objects replication admin
+  compat objects replication admin
   capi
   sql/values sql/syntax sql/tables sql/tables/system sql/tables/varve sql/general sql server web tools'
 # These see all of them, and none of them sees these. But tests/<room> sees no room above.
 outside='tests golden bench fuzz examples'
 
-# Prints every include (or import of a .proto file) below $1 that breaks the rule.
+# Prints every include (or import of a .proto file) below $1 that breaks the rule. Programs of an earlier release
+# (tests/compat) keep that release's paths.
 violations() {
-  (cd "$1" && grep -rnE --include='*.h' --include='*.cc' --include='*.proto' \
+  (cd "$1" && grep -rnE --include='*.h' --include='*.cc' --include='*.proto' --exclude-dir=d0b0062 \
     '^[[:space:]]*(#[[:space:]]*include|import( public| weak)?)[[:space:]]*[<"]' \
     $(ls -d $(printf '%s\n' $order tests | cut -d/ -f1 | sort -u) 2>/dev/null)) |
     awk -v order="$order" -v outside="$outside" '

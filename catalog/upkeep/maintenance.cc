@@ -10,6 +10,8 @@
 #include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/damage_check.h"
 #include "catalog/upkeep/flush.h"
+#include "store/store_format.h"
+#include "tiers/columnar_set.h"
 #include "tiers/memory_set.h"
 
 namespace varve {
@@ -18,10 +20,40 @@ namespace {
 constexpr double kSecondsBetweenLooks = 1;
 constexpr double kSecondsAfterFailure = 30;
 
+absl::Status RebuildOutdatedColumns(Catalog& catalog) {
+  const std::shared_ptr<const CatalogState> state = catalog.LatestState();
+  const auto& outdated = state->columnar->manifest().outdated();
+  if (outdated.empty()) {
+    return absl::OkStatus();
+  }
+  // A local commit would detach a replica from its shared log; the log's writer rebuilds instead.
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> log_position,
+                         state->GetDefault(kLogPositionKey));
+  if (log_position.has_value()) {
+    return absl::OkStatus();
+  }
+  return RebuildColumns(catalog, {.relations = {outdated.begin(), outdated.end()}}).status();
+}
+
 }  // namespace
 
-TierMaintenance::TierMaintenance(Catalog* catalog, uint64_t memory_budget_bytes)
-    : catalog_(catalog), budget_(memory_budget_bytes), thread_([this] { Run(); }) {}
+void Catalog::StartMaintenance(const CatalogOptions& options) {
+  // Not fatal: the row store has every row, and a full disk must not keep the catalog closed.
+  if (const absl::Status status = RebuildOutdatedColumns(*this); !status.ok()) {
+    LogWarning(StrCat("cannot rebuild the columnar files that an earlier release wrote in ", path(),
+                      ": ", MessageOf(status)));
+  }
+  if (options.memory == MemoryMode::kAfterOpening && options.memrowset_budget_bytes > 0) {
+    maintenance_ = std::make_shared<TierMaintenance>(this, options.memrowset_budget_bytes,
+                                                     TierMaintenance::Trigger::kBudget);
+  }
+}
+
+TierMaintenance::TierMaintenance(Catalog* catalog, uint64_t memory_budget_bytes, Trigger trigger)
+    : catalog_(catalog),
+      budget_(memory_budget_bytes),
+      trigger_(trigger),
+      thread_([this] { Run(); }) {}
 
 TierMaintenance::~TierMaintenance() {
   {
@@ -78,7 +110,9 @@ void TierMaintenance::Run() {
     }
     const bool is_over_budget = IsOverBudget();
     const std::shared_ptr<const CatalogState> state = catalog_->LatestState();
-    if (!is_over_budget && !IsDamageSeen(*state->columnar) && !LacksColumns(*state)) {
+    const bool needs_files = trigger_ == Trigger::kBudgetOrMissingFiles &&
+                             (IsDamageSeen(*state->columnar) || LacksColumns(*state));
+    if (!is_over_budget && !needs_files) {
       continue;
     }
     absl::Status status =

@@ -5,7 +5,7 @@
 // the flush is done. What fails is logged and tried again later. Files that relations lack are
 // made, and those in which a reader met damage made anew, whatever memory takes.
 //
-// A process that keeps a catalog open for writing, and changes much, has one.
+// Catalog::Open starts one that acts on the budget alone; the server runs its own.
 //
 // Thread-safety: any thread. Ownership: owns its thread; the catalog outlives it. The destructor
 // gives up what is under way.
@@ -25,8 +25,12 @@ class Catalog;
 
 class TierMaintenance {
  public:
+  // What starts a round of work.
+  enum class Trigger : uint8_t { kBudgetOrMissingFiles, kBudget };
+
   // `memory_budget_bytes`: of MemRowSets.
-  explicit TierMaintenance(Catalog* catalog, uint64_t memory_budget_bytes = uint64_t{256} << 20);
+  explicit TierMaintenance(Catalog* catalog, uint64_t memory_budget_bytes = uint64_t{256} << 20,
+                           Trigger trigger = Trigger::kBudgetOrMissingFiles);
   ~TierMaintenance();
   TierMaintenance(const TierMaintenance&) = delete;
   TierMaintenance& operator=(const TierMaintenance&) = delete;
@@ -42,6 +46,7 @@ class TierMaintenance {
 
   Catalog* const catalog_;
   const uint64_t budget_;
+  const Trigger trigger_;
   std::atomic<bool> stop_ = false;
   std::mutex mutex_;
   std::condition_variable wake_;

@@ -23,7 +23,8 @@ void TakeTables(proto::ColumnarManifest* manifest, const IsTaken& is_taken) {
 
 template <typename IsTaken>
 void TakeOffLists(proto::ColumnarManifest* manifest, const IsTaken& is_taken) {
-  for (auto* const list : {manifest->mutable_incomplete(), manifest->mutable_unreadable()}) {
+  for (auto* const list : {manifest->mutable_incomplete(), manifest->mutable_unreadable(),
+                           manifest->mutable_outdated()}) {
     list->erase(std::remove_if(list->begin(), list->end(), is_taken), list->end());
   }
 }
