@@ -43,19 +43,25 @@ if(VARVE_SQL)
   target_sources(server_test PRIVATE ${postgres} server/replay/wire.cc)
   varve_test(web_test "${CMAKE_CURRENT_SOURCE_DIR}/web"
     PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_web)
-  # Replays recorded sessions of clients; run by hand (tests/server/replay/replay.cc).
-  add_executable(varve_replay EXCLUDE_FROM_ALL
+  # Replays recorded sessions of clients to PostgreSQL and Varve (tests/server/replay/replay.cc).
+  add_executable(varve_replay
     server/replay/answer.cc server/replay/recording.cc server/replay/replay.cc server/replay/wire.cc
     server/messages.cc interchange/postgres_server.cc)
   varve_compile_as_tests(varve_replay)
   target_compile_definitions(varve_replay PRIVATE VARVE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   target_link_libraries(varve_replay PRIVATE varve_options varve_server nlohmann_json::nlohmann_json
     PkgConfig::pc_zstd gflags::gflags_shared GTest::gmock GTest::gtest)
+  foreach(session duckdb15-features duckdb15-small-catalog duckdb20-features)
+    add_test(NAME tests/server/replay/${session}
+      COMMAND varve_replay "${CMAKE_CURRENT_SOURCE_DIR}/server/replay/postgres/${session}.jsonl.zst")
+  endforeach()
 endif()
 varve_test(tools_test "${CMAKE_CURRENT_SOURCE_DIR}/tools"
   PRECOMPILED varve_catalog_test_headers varve_interchange nlohmann_json::nlohmann_json
   SQL serve_command_test.cc served_catalog.cc served_commands_test.cc sql_command_test.cc store_catalog_test.cc
     sql_documentation_test.cc sql_prompt_test.cc)
+
+add_subdirectory(compat)
 
 add_test(NAME tests/include_graph_test
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/include_graph_test.sh" "${PROJECT_SOURCE_DIR}")
@@ -87,3 +93,6 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/capi/install_test.sh" "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}"
       "${PROJECT_SOURCE_DIR}/build/third_party/duckdb/libduckdb.so")
 endif()
+
+add_test(NAME tests/checks_test COMMAND python3 "${CMAKE_CURRENT_SOURCE_DIR}/checks_test.py")
+set_tests_properties(tests/checks_test PROPERTIES ENVIRONMENT "BUILD=${PROJECT_BINARY_DIR}")

@@ -87,7 +87,7 @@ Outcome RunVarve(const std::string& catalog, std::vector<std::string> arguments,
     arguments.insert(arguments.begin(), StrCat("--catalog=", catalog));
   }
   arguments.insert(arguments.begin(), VARVE_BINARY_PATH);
-  std::vector<std::string> environment;
+  std::vector<std::string> environment = {"AWS_EC2_METADATA_DISABLED=true"};
   for (const char* kept :
        {"PATH", "ASAN_OPTIONS", "LSAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"}) {
     if (const char* value = std::getenv(kept); value != nullptr) {

@@ -29,7 +29,8 @@ Terminal::Terminal(std::vector<std::string> arguments,
                    const std::vector<std::pair<std::string, std::string>>& environment) {
   arguments.insert(arguments.begin(), VARVE_BINARY_PATH);
   const char* const path = std::getenv("PATH");
-  std::vector<std::string> variables = {"TERM=xterm", StrCat("PATH=", path == nullptr ? "" : path)};
+  std::vector<std::string> variables = {"TERM=xterm", "AWS_EC2_METADATA_DISABLED=true",
+                                        StrCat("PATH=", path == nullptr ? "" : path)};
   for (const auto& [name, value] : environment) {
     variables.push_back(StrCat(name, "=", value));
   }

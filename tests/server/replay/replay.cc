@@ -160,7 +160,7 @@ class Report {
     if (consequences_ > 0) {
       std::printf("%zu requests found their transaction failed by one of these\n", consequences_);
     }
-    return differences_ == 0;
+    return requests > 0 && differences_ == 0 && consequences_ == 0;
   }
 
  private:

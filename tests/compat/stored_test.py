@@ -1,0 +1,136 @@
+"""What a release stored opens with all its rows and accepts writes. The reference is that release's own export."""
+
+import time
+import unittest
+
+from tests.compat.samples import SampleTest, csv_rows
+
+LOG = "file:/proc/self/cwd/log"  # as in make_sample.sh
+NEW_SNAPSHOT = """
+    INSERT INTO ducklake_snapshot SELECT snapshot_id + 1, snapshot_time + interval '1 second', schema_version,
+        next_catalog_id, next_file_id FROM ducklake_snapshot ORDER BY snapshot_id DESC LIMIT 1;
+    INSERT INTO ducklake_snapshot_changes SELECT max(snapshot_id), '', NULL, 'after the upgrade', NULL
+        FROM ducklake_snapshot"""
+
+
+class EveryRelease:
+    """Tests for a SampleTest whose sample has "catalog", "checkpoint" and "catalog.export"."""
+
+    known_errors = set()
+
+    def tables(self, export):
+        tables = {file.stem: sorted(file.read_text().splitlines())
+                  for file in (self.folder / export).glob("ducklake_*.csv")}
+        self.assertIn("ducklake_snapshot", tables)
+        return tables
+
+    def assert_tables(self, export, reference):
+        found, expected = self.tables(export), self.tables(reference)
+        self.assertEqual(found.keys(), expected.keys())
+        for name, rows in expected.items():
+            with self.subTest(name):
+                self.assertEqual(found[name], rows)
+
+    def assert_verifies(self, catalog):
+        done = self.varve("verify", f"--catalog={catalog}", "--format=csv", check=False)
+        errors = {row["rule"] for row in csv_rows(done.stdout) if row["severity"] == "error"}
+        self.assertEqual(errors, self.known_errors, done.stdout)
+        self.assertEqual(done.returncode != 0, bool(errors), done.stderr)
+
+    def assert_whole(self, catalog, reference="catalog.export"):
+        self.varve("export", f"--catalog={catalog}", "--history", "--to=csv:exported")
+        self.assert_tables("exported", reference)
+        self.assert_verifies(catalog)
+
+    def assert_serves_and_commits(self, catalog, *flags, reference="catalog.export"):
+        with self.serve(f"--catalog={catalog}", *flags) as conninfo:
+            (self.folder / "served").mkdir()
+            self.psql(conninfo, *(rf"\copy {name} TO 'served/{name}.csv' (FORMAT csv, HEADER, NULL '\N')"
+                                  for name in self.tables(reference)))
+            self.assert_tables("served", reference)
+            self.psql(conninfo, NEW_SNAPSHOT)
+        self.assertIn("after the upgrade", self.varve("log", "--limit=1", f"--catalog={catalog}").stdout)
+        self.assert_verifies(catalog)
+
+    def scan_tags(self, catalog):
+        """Reads both versions of a column's comment, one of which no retained snapshot shows. Returns the warnings."""
+        done = self.varve("scan", "column_tag", "--history", "--path=columnar", "--format=csv", f"--catalog={catalog}")
+        self.assertEqual(len(csv_rows(done.stdout)), 2)
+        return done.stderr
+
+    def test_catalog(self):
+        self.assert_whole("catalog")
+        self.assert_serves_and_commits("catalog")
+
+    def test_checkpoint_is_read_in_place(self):
+        self.assert_whole("checkpoint")
+
+    def test_checkpoint_is_restored(self):
+        self.varve("checkpoint", "restore", "checkpoint", "--to=restored")
+        self.assertEqual(self.scan_tags("restored"), "")
+        self.assert_whole("restored")
+        self.assert_serves_and_commits("restored")
+
+    def test_readers_bypass_outdated_columnar_files(self):
+        for catalog in "catalog", "checkpoint":
+            self.assertIn("from the row store", self.scan_tags(catalog))
+
+    def test_any_writer_rebuilds_outdated_columnar_files(self):
+        self.varve("pin", "upgrade")
+        self.assertEqual(self.scan_tags("catalog"), "")
+        self.varve("flush")
+        self.varve("compact", "--full")
+        self.assertEqual(self.scan_tags("catalog"), "")
+        self.assert_whole("catalog")
+
+    def test_pin_still_protects_its_snapshot(self):
+        (pin,) = csv_rows(self.varve("pins", "--format=csv").stdout)
+        scan = "scan", "data_file", f"--at={pin['snapshot']}", "--columns=path", "--format=csv"
+        files = csv_rows(self.varve(*scan).stdout)
+        self.assertTrue(files)
+        self.varve("gc", "apply", "--keep-last=1")
+        self.varve("excise", "apply")
+        self.assertEqual(csv_rows(self.varve(*scan).stdout), files)
+
+
+class D0b0062Test(EveryRelease, SampleTest):
+    release = "d0b0062"
+    known_errors = {"table-bounds-too-narrow"}  # caused by that release's restore, and reported by its verify too
+
+    def test_catalog_written_by_the_library(self):
+        self.known_errors = set()
+        self.assert_whole("example", "example.export")
+        self.assert_serves_and_commits("example", reference="example.export")
+
+
+class Fe3cd40Test(EveryRelease, SampleTest):
+    release = "fe3cd40"
+
+    def test_users_keep_passwords_and_roles(self):
+        for flags in ["--catalog=catalog"], ["--catalog=fresh", f"--store={LOG}"]:
+            with self.serve(*flags) as conninfo:
+                refused = self.psql(f"{conninfo} password=wrong", "SELECT 1", check=False)
+                self.assertIn("authentication failed", refused.stderr)
+                reader = f"{conninfo} user=bo password=bo-password"
+                self.assertEqual(self.psql(reader, "SELECT view_name FROM ducklake_view").stdout, "recent\n")
+                self.assertRegex(self.psql(reader, NEW_SNAPSHOT, check=False).stderr, "read-only|permission denied")
+
+    def test_log_alone(self):
+        self.assert_whole(LOG, "log.export")
+        self.assert_serves_and_commits("fresh", f"--store={LOG}", reference="log.export")
+        self.assertIn("after the upgrade", self.varve("log", "--limit=1", f"--catalog={LOG}").stdout)
+
+    def test_log_with_its_writers_directory(self):
+        self.assert_serves_and_commits("replica", f"--store={LOG}", reference="log.export")
+
+    def test_writer_of_a_log_rebuilds_outdated_columnar_files(self):
+        with self.serve("--catalog=replica", f"--store={LOG}"):
+            hung = time.monotonic() + 120
+            while self.scan_tags(LOG) and time.monotonic() < hung:
+                time.sleep(0.2)
+        self.assertEqual(self.scan_tags(LOG), "")
+        self.assert_whole(LOG, "log.export")
+
+
+if __name__ == "__main__":
+    unittest.main()
