@@ -9,11 +9,25 @@
 namespace varve {
 namespace {
 
+// A flushed file begins with its oldest row. If the table was dropped and restored since, the file
+// spans the gap, where no client looks for it.
+bool BeginsAndEndsInside(Lifetime file, const std::vector<Lifetime>& table) {
+  const auto is_inside = [&](SnapshotId snapshot) {
+    return std::any_of(table.begin(), table.end(), [&](const Lifetime& lifetime) {
+      return lifetime.begin <= snapshot && snapshot < lifetime.end;
+    });
+  };
+  return is_inside(file.begin) && is_inside(file.end - 1);
+}
+
 // Clients leave what they wrote to a table in the transaction that dropped it: such a file begins
 // where its table ends.
 void CheckInsideTable(VerifyRun* run, const RowReader& rows, const TableContext& table) {
   const ObjectLifetimes& tables = table.catalog->tables;
   const std::vector<Lifetime>& lifetimes = tables.Of(table.table);
+  if (BeginsAndEndsInside(LifetimeOf(rows), lifetimes)) {
+    return;
+  }
   const bool came_with_the_drop =
       std::any_of(lifetimes.begin(), lifetimes.end(),
                   [&](const Lifetime& lifetime) { return lifetime.end == rows.begin(); });
