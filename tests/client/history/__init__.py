@@ -1,0 +1,1 @@
+"""Seeded random histories of served lakes, checked against a model; see ../README.md."""

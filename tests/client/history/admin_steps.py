@@ -1,0 +1,164 @@
+"""Steps that varve commands take on the running server."""
+
+import json
+import signal
+import time
+
+from history.lake import Mismatch, may_refuse, must_refuse
+from history.model import Pin
+from history.steps import NotApplicable, pick, pick_table, step
+
+MAX_PINS = 2
+MAX_LAKES = 3
+
+# These depend on which rows share a file, which the model does not know.
+MERGED_SINCE = "was merged since and holds rows"
+BUILT_UPON = "builds on it"
+CLEANED_UP_SINCE = "such as a clean-up, has changed|was dropped since"
+
+
+def restore(lake, state, *arguments):
+    with may_refuse(MERGED_SINCE):
+        lake.varve(*arguments)
+    lake.committed(state)
+
+
+def pick_past(lake, rng):
+    snapshot = pick(rng, (s for s in lake.model.retained()[:-1] if lake.model.states[s].tables))
+    return snapshot, lake.model.states[snapshot]
+
+
+def pick_dropped(lake, rng, objects):
+    """One of `objects(state)` that is gone now, and the last state that had it, which is retained."""
+    model = lake.model
+    last = {item: snapshot for snapshot, state in enumerate(model.states) for item in objects(state)}
+    item = pick(rng, (item for item, snapshot in last.items() if snapshot in model.retained()[:-1]))
+    return item, model.states[last[item]]
+
+
+@step(8)
+def undrop_table(lake, rng):
+    i, past = pick_dropped(lake, rng, lambda state: state.tables)
+    restore(lake, lake.model.now.with_table(i, past.tables[i]), "undrop", past.tables[i].path)
+
+
+@step(8)
+def undrop_schema(lake, rng):
+    schema, past = pick_dropped(lake, rng, lambda state: state.schemas)
+    restore(lake, lake.model.now.with_schema_of(past, schema), "undrop", schema)
+
+
+@step(4)
+def restore_table(lake, rng):
+    snapshot, past = pick_past(lake, rng)
+    i, table = pick_table(rng, past)
+    restore(lake, lake.model.now.with_table(i, table), "restore", table.path, f"--to={snapshot}")
+
+
+@step(1)
+def restore_schema(lake, rng):
+    snapshot, past = pick_past(lake, rng)
+    schema = pick(rng, past.schemas)
+    restore(lake, lake.model.now.with_schema_of(past, schema), "restore", f"--schema={schema}", f"--to={snapshot}")
+
+
+@step(1)
+def restore_all(lake, rng):
+    snapshot, past = pick_past(lake, rng)
+    restore(lake, past, "restore", "--all", f"--to={snapshot}")
+
+
+@step(4)
+def retract(lake, rng):
+    model = lake.model
+    snapshot = pick(rng, (s for s in model.retractable[-3:]
+                          if s in model.retained() and (s == model.head or not model.changes_definitions(s))))
+    reasons = [CLEANED_UP_SINCE, BUILT_UPON] if snapshot < model.head else [CLEANED_UP_SINCE]
+    is_pinned = any(pinned >= snapshot for pinned in model.pinned())
+    with must_refuse("which is pinned", *reasons) if is_pinned else may_refuse(*reasons):
+        lake.varve("retract", snapshot)
+    model.retract(snapshot)
+    lake.committed(model.now)
+    lake.reattach()  # as docs/cli.md asks before time travel
+
+
+def hold(lake, kind, snapshot, *flags):
+    if len(lake.model.pins) >= MAX_PINS:
+        raise NotApplicable
+    name = f"{kind}{lake.serial()}"
+    lake.varve("pin", name, f"--at={snapshot}", *flags)
+    lake.model.pins[name] = Pin(snapshot, kind)
+
+
+@step(3)
+def pin(lake, rng):
+    hold(lake, "pin", pick(rng, lake.model.retained()[-4:]))
+
+
+@step(1.5)
+def lease(lake, rng):
+    hold(lake, "lease", pick(rng, lake.model.retained()[-4:]), "--for=1d")
+
+
+@step(1)
+def let_lease_expire(lake, rng):
+    name = pick(rng, (name for name, held in lake.model.pins.items() if held.kind == "lease"))
+    lake.varve("pin", name, f"--at={lake.model.pins.pop(name).snapshot}", "--for=1s")
+    time.sleep(1)
+    for listed in map(json.loads, lake.varve("pins", "--format=json").splitlines()):
+        if listed["name"] == name and listed["kind"] != "expired":
+            raise Mismatch(f"the lease did not expire: {listed}")
+
+
+@step(4)
+def unpin(lake, rng):
+    name = pick(rng, (name for name, held in lake.model.pins.items() if held.kind != "clone"))
+    lake.varve("unpin", name)
+    del lake.model.pins[name]
+
+
+@step(1.5)
+def clone(lake, rng):
+    if len(lake.world.lakes) >= MAX_LAKES:
+        raise NotApplicable
+    hold(lake, "clone", lake.model.head)
+    name = f"lake{lake.serial()}"
+    lake.varve("clone", lake.server.catalog(name), f"--data-path={lake.server.data_path(name)}/")
+    lake.world.add_lake(name, lake.model.clone())
+
+
+@step(2)
+def gc(lake, rng):
+    floor = pick(rng, (snapshot for snapshot in lake.model.retained() if snapshot > lake.model.floor))
+    lake.varve("gc", "apply", f"--retain-from={floor}")
+    lake.model.floor = floor
+
+
+@step(2)
+def excise(lake, rng):
+    lake.varve("excise", "apply", f"--step-rows={rng.choice([5, 10000])}")
+    lake.model.excise()
+
+
+@step(2)
+def expire(lake, rng):
+    snapshot = pick(rng, lake.model.retained()[:-1])
+    with must_refuse("pin|lease") if snapshot in lake.model.pinned() else may_refuse():
+        lake.varve("expire", snapshot)
+    lake.model.expire([snapshot])
+    lake.model.excise()
+
+
+@step(2)
+def restart(lake, rng):
+    how = rng.choice([signal.SIGTERM, signal.SIGKILL])
+    lake.note(f"restart the server by {how.name}")
+    code = lake.server.stop(how)
+    if code != (0 if how == signal.SIGTERM else -how):
+        raise Mismatch(f"the server exited with {code}")
+    lake.server.start()
+
+
+@step(3)
+def reattach(lake, rng):
+    lake.reattach()

@@ -1,0 +1,126 @@
+"""Plans, runs and shrinks histories.
+
+A plan is a list of (step name, seed). Each step draws from its own seed, so a plan with steps left out is a plan too.
+"""
+
+import atexit
+import functools
+import random
+import re
+import tempfile
+from collections import Counter
+
+from harness import CommandError, Server, varve
+from history import admin_steps, checks, maintenance_steps, write_steps
+from history.lake import Mismatch, Refused, World
+from history.steps import STEPS, WEIGHTS, NotApplicable
+
+PLAN_LENGTH = 45
+
+
+class HistoryFailed(AssertionError):
+    def __init__(self, cause, transcript):
+        super().__init__("\n".join([*transcript, f"FAILED: {cause}"]))
+        self.reason = cause.message if isinstance(cause, CommandError) else str(cause)
+
+    def symptom(self):
+        """The first words of the reason, without the names and numbers that change while a plan shrinks."""
+        return re.findall("[A-Za-z]+", self.reason)[:3]
+
+
+class Tally:
+    """How many steps of each kind were done and refused."""
+
+    def __init__(self):
+        self.done, self.refused = Counter(), Counter()
+
+    def __str__(self):
+        rows = [("step", "done", "refused"), *((name, self.done[name], self.refused[name]) for name in sorted(STEPS)),
+                ("total", self.done.total(), self.refused.total())]
+        return "\n".join(f"{name:20}{done:>6}{refused:>9}" for name, done, refused in rows)
+
+
+def make_plan(seed):
+    rng = random.Random(seed)
+    names = sorted(STEPS)
+    # Each history favours some steps, which makes long chains of them likelier than one fixed mix does.
+    weights = [WEIGHTS[name] * rng.choice([0.3, 1, 3]) for name in names]
+    chosen = ["create_schema", "create_table", *rng.choices(names, weights, k=PLAN_LENGTH)]
+    return [(name, rng.getrandbits(32)) for name in chosen]
+
+
+def take_step(world, name, rng, tally):
+    lake = world.lakes[int(rng.random() * len(world.lakes))]
+    try:
+        STEPS[name](lake, rng)
+        tally.done[name] += 1
+    except NotApplicable:
+        return
+    except Refused as refusal:
+        lake.note(f"refused: {refusal}")
+        tally.refused[name] += 1
+    checks.check_snapshots(lake)
+    for each in world.lakes:
+        checks.check_rows(each, each.model.pinned())
+
+
+def wind_up(lake):
+    """Releases all pins and expires all history; then only the live tables' files may be left."""
+    lake.reattach()
+    checks.check_rows(lake, lake.model.retained())
+    lake.varve("verify", "--files", "--format=csv")
+    while lake.model.pins:
+        lake.varve("unpin", lake.model.pins.popitem()[0])
+    # The client looks for unneeded files only when it has a snapshot to expire.
+    for last_step in (write_steps.create_schema, maintenance_steps.client_expire_all, maintenance_steps.clean_up,
+                      maintenance_steps.delete_orphans, admin_steps.reattach):
+        last_step(lake, None)
+    checks.check_snapshots(lake)
+    checks.check_rows(lake, [])
+    checks.check_no_file_left_over(lake)
+    lake.varve("verify", "--files", "--format=csv")
+
+
+@functools.cache
+def empty_lake():
+    """A folder with a checkpoint of a new lake without grace periods. DuckDB takes long to create one."""
+    folder = tempfile.TemporaryDirectory(prefix="varve-empty-")
+    atexit.register(folder.cleanup)
+    with Server() as server:
+        server.attach().sql("CALL lake.set_option('expire_older_than', '0 seconds'); "
+                            "CALL lake.set_option('delete_older_than', '0 seconds')")
+        server.varve("checkpoint", "create", f"{folder.name}/checkpoint")
+    return folder.name
+
+
+def run(plan, tally, environment=None):
+    """Runs a plan on a new server, which gets `environment`. Raises HistoryFailed."""
+    with Server(environment=environment) as server:
+        varve("checkpoint", "restore", f"{empty_lake()}/checkpoint", f"--to={server.catalog()}")
+        server.varve("relocate", f"{server.data_path()}/")
+        world = World(server)
+        world.add_lake("lake")
+        try:
+            for name, seed in plan:
+                take_step(world, name, random.Random(seed), tally)
+            for lake in reversed(world.lakes):
+                wind_up(lake)
+        except (CommandError, Mismatch, RuntimeError) as error:
+            if server.process.poll() is not None:
+                world.transcript.append(f"the server is gone:\n{server.log()}")
+            raise HistoryFailed(error, world.transcript) from None
+
+
+def shrink(plan, failure):
+    """Leaves out steps as long as the symptom stays, and returns the failure of the shortest plan found."""
+    size = len(plan) // 2
+    while size > 0:
+        for start in reversed(range(0, len(plan), size)):
+            shorter = plan[:start] + plan[start + size:]
+            try:
+                run(shorter, Tally())
+            except HistoryFailed as other:
+                if other.symptom() == failure.symptom():
+                    plan, failure = shorter, other
+        size //= 2
+    return failure
