@@ -17,6 +17,7 @@ class EveryRelease:
     """Tests for a SampleTest whose sample has "catalog", "checkpoint" and "catalog.export"."""
 
     known_errors = set()
+    expired_snapshots = ()
 
     def tables(self, export):
         tables = {file.stem: sorted(file.read_text().splitlines())
@@ -24,8 +25,10 @@ class EveryRelease:
         self.assertIn("ducklake_snapshot", tables)
         return tables
 
-    def assert_tables(self, export, reference):
+    def assert_tables(self, export, reference, hidden_snapshots=()):
         found, expected = self.tables(export), self.tables(reference)
+        expected["ducklake_snapshot"] = [row for row in expected["ducklake_snapshot"]
+                                         if row.partition(",")[0] not in hidden_snapshots]
         self.assertEqual(found.keys(), expected.keys())
         for name, rows in expected.items():
             with self.subTest(name):
@@ -47,7 +50,7 @@ class EveryRelease:
             (self.folder / "served").mkdir()
             self.psql(conninfo, *(rf"\copy {name} TO 'served/{name}.csv' (FORMAT csv, HEADER, NULL '\N')"
                                   for name in self.tables(reference)))
-            self.assert_tables("served", reference)
+            self.assert_tables("served", reference, self.expired_snapshots)
             self.psql(conninfo, NEW_SNAPSHOT)
         self.assertIn("after the upgrade", self.varve("log", "--limit=1", f"--catalog={catalog}").stdout)
         self.assert_verifies(catalog)
@@ -105,6 +108,7 @@ class D0b0062Test(EveryRelease, SampleTest):
 
 class Fe3cd40Test(EveryRelease, SampleTest):
     release = "fe3cd40"
+    expired_snapshots = "0", "2", "3"  # by gc: still stored and exported, but not offered to SQL clients
 
     def test_users_keep_passwords_and_roles(self):
         for flags in ["--catalog=catalog"], ["--catalog=fresh", f"--store={LOG}"]:
