@@ -41,8 +41,8 @@ std::string InvalidValue(const Parameter& parameter, Notation notation, std::str
     std::ranges::replace(flag, '_', '-');
     return StrCat("--", flag, "=", value, ": expected ", type.expected);
   }
-  return StrCat(notation == Notation::kSql ? StrCat(parameter.name, " => ") : "", "'", value,
-                "' is no ", type.noun, ": expected ", type.expected);
+  const std::string named = notation == Notation::kSql ? StrCat(parameter.name, " => ") : "";
+  return StrCat(named, "'", value, "' is no ", type.noun);
 }
 
 }  // namespace
@@ -65,7 +65,9 @@ absl::StatusOr<Call> Call::Bind(const Operation& operation, std::vector<Argument
   }
   for (const Parameter& parameter : operation.parameters) {
     if (parameter.is_required && !call.Has(parameter.name)) {
-      return WrongArguments(operation, notation, StrCat("needs the ", parameter.name, " argument"));
+      return WrongArguments(
+          operation, notation,
+          StrCat("needs the ", parameter.name, " argument: ", parameter.type->expected));
     }
   }
   return call;

@@ -95,6 +95,7 @@ absl::StatusOr<Report> Run(const Call& call, const Context& context);
 inline constexpr std::string_view kWrongArguments = "42883";
 inline constexpr std::string_view kReadOnly = "25006";
 inline constexpr std::string_view kInvalidLakeSetting = "22007";
+inline constexpr std::string_view kNoLake = "42P01";
 absl::Status WithSqlState(absl::Status error, std::string_view state);
 // Empty if the error has none.
 std::string SqlStateOf(const absl::Status& error);

@@ -27,7 +27,7 @@ absl::StatusOr<std::optional<SnapshotId>> SnapshotToPin(const Call& call, const 
   if (snapshot.has_value() && time.has_value()) {
     return absl::InvalidArgumentError("--at and --at-time exclude each other; give one of them");
   }
-  VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog.LatestState()));
+  VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*catalog.LatestState()), kNoLake));
   VARVE_ASSIGN_OR_RETURN(const ReadView view,
                          time.has_value() ? catalog.AtTime(*time) : catalog.At(*snapshot));
   return view.snapshot();

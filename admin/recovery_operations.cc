@@ -32,10 +32,10 @@ absl::StatusOr<Report> ReportOf(const absl::StatusOr<Result>& result) {
 }
 
 absl::StatusOr<Report> RunHeal(const Call& call, const Context& context, Catalog* catalog) {
-  HealingOptions options = {.dry_run = call.is_dry_run()};
+  HealingOptions options = {.dry_run = call.is_dry_run(), .stop = context.is_cancelled};
   options.on_progress = [&](uint64_t rows) { context.progress("examining", 0, 0, rows); };
   VARVE_ASSIGN_OR_RETURN(options.choices, ParseChoices(call.Text("choose")));
-  VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog->LatestState()));
+  VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*catalog->LatestState()), kNoLake));
   return ReportOf(Heal(catalog, options));
 }
 
@@ -54,7 +54,7 @@ absl::StatusOr<Report> RunUndo(const Call& call, const Context& /*context*/, Cat
 }
 
 absl::StatusOr<Report> RunRetract(const Call& call, const Context& /*context*/, Catalog* catalog) {
-  VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog->LatestState()));
+  VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*catalog->LatestState()), kNoLake));
   return ReportOf(RetractNamed(catalog, call.Text("commit"),
                                {.rows_only = call.Boolean("rows_only"),
                                 .table = call.Text("of_table"),
@@ -91,6 +91,7 @@ std::vector<Operation> RecoveryOperations() {
        .role = Role::kWriter,
        .access = Access::kWriteUnlessDryRun,
        .takes_commit_turn = true,
+       .is_cancellable = true,
        .columns = ColumnsOf<HealingReport>(),
        .run = RunHeal,
        .verdict = HealVerdict,

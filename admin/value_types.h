@@ -18,7 +18,7 @@ struct ValueType {
   // The JSON type that a value may have instead of a string.
   enum class Json : uint8_t { kString, kBoolean, kInteger };
 
-  std::string_view noun;      // "duration"
+  std::string_view noun;      // completes "is no ..."
   std::string_view expected;  // completes "expected ..."
   Json json = Json::kString;
   bool (*accepts)(std::string_view text) = nullptr;  // null: any text
@@ -38,14 +38,15 @@ inline constexpr ValueType kBoolean = {
     "boolean", "true or false", ValueType::Json::kBoolean,
     [](std::string_view text) { return ParseBoolean(text).has_value(); }};
 inline constexpr ValueType kCount = {"number", "a number", ValueType::Json::kInteger, IsCount};
-inline constexpr ValueType kSnapshotId = {"snapshot id", "a snapshot id; 'varve log' lists them",
+inline constexpr ValueType kSnapshotId = {"snapshot id; 'varve log' lists the snapshots",
+                                          "a snapshot id; 'varve log' lists them",
                                           ValueType::Json::kInteger, IsSnapshotId};
 inline constexpr ValueType kTime = {
     "time with its offset", "a time with its offset, as in '2026-11-30 08:40:00+00'",
     ValueType::Json::kString, [](std::string_view text) { return ParseTime(text).has_value(); }};
 inline constexpr ValueType kDuration = {
-    "duration", "a duration of at most a hundred years, like 30d, 12h, 90m or 1d12h",
-    ValueType::Json::kString,
+    "duration like 30d, 12h, 90m or 1d12h",
+    "a duration of at most a hundred years, like 30d, 12h, 90m or 1d12h", ValueType::Json::kString,
     [](std::string_view text) { return ParseDuration(text).has_value(); }};
 
 }  // namespace varve::admin

@@ -41,7 +41,6 @@ class ClientProtocol {
 
   // null until the client is let in.
   Conversation* conversation() { return conversation_.get(); }
-  const LoginRequest& request() const { return login_.request(); }
 
   // Tells the client that the connection is closed by the server's will.
   static void SayGoodbye(std::string_view state, std::string_view message, std::string* out);

@@ -97,9 +97,10 @@ absl::StatusOr<admin::Call> BindLakeFunction(const PgQuery__FuncCall& call,
     const admin::Parameter* const parameter = operation.FindParameter(name);
     if (parameter != nullptr && parameter->type == &admin::kPassword &&
         node->node_case != PG_QUERY__NODE__NODE_PARAM_REF) {
-      return MakeError(sqlstate::kInvalidParameterValue,
-                       "a password must be a bind parameter, because statement texts are logged",
-                       "CREATE USER and ALTER USER take a literal.");
+      return MakeError(
+          sqlstate::kInvalidParameterValue,
+          "a password must be a bind parameter, because others can see statement texts",
+          "CREATE USER and ALTER USER take a literal.");
     }
     const bool is_array = node->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR &&
                           parameter != nullptr && parameter->is_list;

@@ -11,7 +11,6 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/bootstrap.h"
-#include "catalog/catalog_state.h"
 #include "tools/directory_server.h"
 #include "tools/flags.h"
 #include "tools/interruption.h"
@@ -62,7 +61,8 @@ absl::Status ResolveLakesFlag() {
 
 // Gives an error of the operation itself its exit code.
 absl::StatusOr<admin::Report> Classified(absl::StatusOr<admin::Report> report) {
-  if (admin::SqlStateOf(report.status()) != admin::kInvalidLakeSetting) {
+  const std::string state = admin::SqlStateOf(report.status());
+  if (state != admin::kInvalidLakeSetting && state != admin::kNoLake) {
     VARVE_RETURN_IF_ERROR(AsRefusal(AsUsageError(report.status())));
   }
   return report;
@@ -87,8 +87,7 @@ absl::StatusOr<admin::Report> RunInThisProcess(const admin::Call& call) {
                         .users = catalog,
                         .is_cancelled = CancellationOf(call),
                         .progress = [&](auto... state) { progress.Update(state...); }});
-  // A catalog without a lake has the same exit code for all commands.
-  return report.status() == CheckHasLake(*catalog->LatestState()) ? report : Classified(report);
+  return Classified(std::move(report));
 }
 
 absl::StatusOr<admin::Report> RunOnServer(const std::string& conninfo, const admin::Call& call) {

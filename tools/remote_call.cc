@@ -36,9 +36,9 @@ absl::Status ErrorOfCall(const PGresult* result) {
       {"22003", Code::kOutOfRange},      {"22", Code::kInvalidArgument},
       {"42704", Code::kNotFound},        {"3F000", Code::kNotFound},
       {"23505", Code::kAlreadyExists},   {"25", Code::kFailedPrecondition},
-      {"55", Code::kFailedPrecondition}, {"0A", Code::kUnimplemented},
-      {"42883", Code::kUnimplemented},   {"57P", Code::kUnavailable},
-      {"XX001", Code::kDataLoss}};
+      {"55", Code::kFailedPrecondition}, {admin::kNoLake, Code::kFailedPrecondition},
+      {"0A", Code::kUnimplemented},      {"42883", Code::kUnimplemented},
+      {"57P", Code::kUnavailable},       {"XX001", Code::kDataLoss}};
   const std::string_view state = DiagnosticOf(result, PG_DIAG_SQLSTATE);
   if (state.empty()) {
     return absl::UnavailableError(

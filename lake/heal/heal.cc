@@ -111,6 +111,9 @@ absl::StatusOr<HealingReport> Heal(Catalog* catalog, const HealingOptions& optio
   if (options.dry_run || report.acts.empty()) {
     return report;
   }
+  if (options.stop && options.stop()) {
+    return absl::CancelledError("healing was canceled; nothing was changed");
+  }
   rows.SetAudit(AuditOf(report));
   VARVE_ASSIGN_OR_RETURN(const RowTransaction::Result result, rows.Commit());
   report.csn = result.csn;

@@ -53,6 +53,8 @@ struct HealingOptions {
   std::map<std::string, std::string, std::less<>> choices;
   // Rows looked at so far.
   std::function<void(uint64_t rows)> on_progress;
+  // Asked before the commit; true ends the healing with Cancelled.
+  std::function<bool()> stop;
 };
 
 // Answers as people write them: "table:4=newer,inlined:1.2=give-up". InvalidArgument: one has no

@@ -10,6 +10,8 @@ import psycopg2
 
 from fixture import VARVE, LakeTest, varve
 
+MANY_ROWS = "INSERT INTO ducklake_tag SELECT 4, 60, 61, 'k' || n, '' FROM generate_series(1, 50000) n"
+
 
 class RequestsTest(LakeTest):
     def setUp(self):
@@ -104,9 +106,15 @@ class RequestsTest(LakeTest):
         self.assertEqual({(name[0], actor) for name, actor in self.server.sql("SELECT object, actor FROM varve.audit")},
                          {(user, f"{user}@127.0.0.1") for user in "abcdef"})
 
+    def test_a_statement_timeout_cancels_long_operations(self):
+        self.server.sql(MANY_ROWS)
+        before = self.server.sql("SHOW varve.csn")
+        for call in ("flush()", "repair('tag')", "heal()"):
+            self.assertEqual(self.server.sql(f"SET statement_timeout = 1; CALL varve.{call}"), "57014", call)
+        self.assertEqual(self.server.sql("SHOW varve.csn"), before)
+
     def test_ctrl_c_cancels_an_excision_that_can_then_be_resumed(self):
-        self.assertEqual(self.server.sql(
-            "INSERT INTO ducklake_tag SELECT 4, 60, 61, 'k' || n, '' FROM generate_series(1, 50000) n"), [])
+        self.assertEqual(self.server.sql(MANY_ROWS), [])
         flag = f"--catalog={self.catalog}"
         self.must("gc", "apply", "--keep-last=1", flag)
         before = self.server.sql("SHOW varve.csn")
