@@ -77,12 +77,10 @@ std::vector<Operation> PinOperations() {
        .layout = Layout::kLines,
        .help = {.arguments = "NAME",
                 .summary = "hold a snapshot back from retention, for good or for a time",
-                .details =
-                    "Without --at and --at-time the latest snapshot is pinned. A pin holds until "
-                    "'varve\n"
-                    "unpin'; with --for it is a lease, which ends by itself. Placing a lease again "
-                    "renews it:\n"
-                    "it holds the same snapshot, from now for that long."}},
+                .details = R"(
+Without --at and --at-time the latest snapshot is pinned. A pin holds until 'varve
+unpin'; with --for it is a lease, which ends by itself. Placing a lease again renews it:
+it holds the same snapshot, from now for that long.)"}},
       {.name = "unpin",
        .parameters = {kName},
        .role = Role::kMaintainer,

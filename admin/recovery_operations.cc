@@ -96,38 +96,32 @@ std::vector<Operation> RecoveryOperations() {
        .run = RunHeal,
        .verdict = HealVerdict,
        .help = {.summary = "mend what a client's bug, a crash or a clean-up has broken",
-                .details =
-                    "Mends what verify finds and what can be mended without losing anything: all "
-                    "of it in\n"
-                    "one commit, which makes no snapshot. Each act is told, and kept in the audit "
-                    "log. What\n"
-                    "only a person can decide is listed with its answers; --choose gives them.\n"
-                    "Exit code 1: something remains to be decided, or to be mended otherwise."}},
+                .details = R"(
+Mends what verify finds and what can be mended without losing anything: all of it in
+one commit, which makes no snapshot. Each act is told, and kept in the audit log. What
+only a person can decide is listed with its answers; --choose gives them.
+Exit code 1: something remains to be decided, or to be mended otherwise.)"}},
       UndoOperation(
           {.name = "undrop",
            .parameters = {kName},
            .run = RunUndo<What::kDropped>,
            .help = {.arguments = "NAME",
                     .summary = "bring back what was dropped: a table, view, macro or schema",
-                    .details = "Finds the last snapshot that showed something of this name, and "
-                               "restores it as it\n"
-                               "was then."}}),
+                    .details = R"(
+Finds the last snapshot that showed something of this name, and restores it as it
+was then.)"}}),
       UndoOperation(
           {.name = "restore",
            .parameters = {kName, to, to_time},
            .run = RunUndo<What::kTable>,
-           .help =
-               {.arguments = "TABLE --to=S",
-                .summary = "make a table, a schema or everything what it was at a snapshot",
-                .details =
-                    "A new snapshot is made; history stays as it is. TABLE is the name it had at\n"
-                    "snapshot S: a table that was renamed since gets its name back, one that was\n"
-                    "dropped is there again, with the schemas it was in. Files that are scheduled "
-                    "for\n"
-                    "deletion cannot be had back, nor rows out of files that were merged with "
-                    "later\n"
-                    "ones: then nothing is changed, and the first snapshot that is possible is "
-                    "named."}}),
+           .help = {.arguments = "TABLE --to=S",
+                    .summary = "make a table, a schema or everything what it was at a snapshot",
+                    .details = R"(
+A new snapshot is made; history stays as it is. TABLE is the name it had at
+snapshot S: a table that was renamed since gets its name back, one that was
+dropped is there again, with the schemas it was in. Files that are scheduled for
+deletion cannot be had back, nor rows out of files that were merged with later
+ones: then nothing is changed, and the first snapshot that is possible is named.)"}}),
       UndoOperation({.name = "restore_schema",
                      .parameters = {kName, to, to_time},
                      .run = RunUndo<What::kSchema>}),
@@ -150,25 +144,22 @@ std::vector<Operation> RecoveryOperations() {
        .run = RunRetract,
        .help = {.arguments = "SNAPSHOT|FILE",
                 .summary = "take one commit back, and keep the later ones",
-                .details = "The lake becomes what it would be had that transaction been rolled "
-                           "back, at every\n"
-                           "snapshot. FILE stands for the commit that added it: give the one that "
-                           "a client cannot\n"
-                           "open. If a later commit builds on it, that is named, and nothing is "
-                           "changed. No file\n"
-                           "is touched."}},
+                .details = R"(
+The lake becomes what it would be had that transaction been rolled back, at every
+snapshot. FILE stands for the commit that added it: give the one that a client cannot
+open. If a later commit builds on it, that is named, and nothing is changed. No file
+is touched.)"}},
       {.name = "relocate",
        .parameters = {{.name = "data_path", .is_positional = true, .is_required = true}, kDryRun},
        .role = Role::kWriter,
        .takes_commit_turn = true,
        .columns = ColumnsOf<Relocation>(),
        .run = RunRelocate,
-       .help =
-           {.arguments = "PATH",
-            .summary = "say where the lake's files lie, after they were moved",
-            .details =
-                "Changes the data path of the lake, and whole paths that lay below it, at every\n"
-                "snapshot. No file is touched: move or copy them yourself. Clients attach anew."}},
+       .help = {.arguments = "PATH",
+                .summary = "say where the lake's files lie, after they were moved",
+                .details = R"(
+Changes the data path of the lake, and whole paths that lay below it, at every
+snapshot. No file is touched: move or copy them yourself. Clients attach anew.)"}},
   };
 }
 

@@ -291,15 +291,11 @@ std::vector<Operation> RetentionOperations() {
        .run = RunGcPlan,
        .help = {.arguments = "plan|apply",
                 .summary = "give up old snapshots, so that 'excise' may remove what only they show",
-                .details = "'plan' says what would stop being readable, what holds snapshots back, "
-                           "and how many "
-                           "rows\n"
-                           "would become reclaimable; 'apply' does it. Nothing is deleted, readers "
-                           "at work keep "
-                           "what\n"
-                           "they see, and pinned snapshots stay readable. There is no way back. "
-                           "Without a flag the\n"
-                           "lake's setting expire_older_than says how old snapshots may grow."}},
+                .details = R"(
+'plan' says what would stop being readable, what holds snapshots back, and how many rows
+would become reclaimable; 'apply' does it. Nothing is deleted, readers at work keep what
+they see, and pinned snapshots stay readable. There is no way back. Without a flag the
+lake's setting expire_older_than says how old snapshots may grow.)"}},
       {.name = "gc_apply",
        .parameters = gc,
        .role = Role::kMaintainer,
@@ -318,16 +314,11 @@ std::vector<Operation> RetentionOperations() {
        .run = RunExcisePlan,
        .help = {.arguments = "plan|apply",
                 .summary = "physically remove what no retained snapshot shows",
-                .details = "'plan' counts the rows, 'apply' removes them: in steps, between which "
-                           "other commits "
-                           "go\n"
-                           "in, and audited. It may be interrupted at any moment; another one goes "
-                           "on with the "
-                           "rest.\n"
-                           "Data and delete files whose rows go are put into "
-                           "files_scheduled_for_deletion, unless "
-                           "a\n"
-                           "row that stays names the same file."}},
+                .details = R"(
+'plan' counts the rows, 'apply' removes them: in steps, between which other commits go
+in, and audited. It may be interrupted at any moment; another one goes on with the rest.
+Data and delete files whose rows go are put into files_scheduled_for_deletion, unless a
+row that stays names the same file.)"}},
       {.name = "excise_apply",
        .parameters = excise,
        .role = Role::kMaintainer,
@@ -351,12 +342,10 @@ std::vector<Operation> RetentionOperations() {
        .run = RunExpire,
        .help = {.arguments = "SNAPSHOT…",
                 .summary = "give up snapshots by id, and remove what only they show",
-                .details = "Removes the snapshots in one commit and then, like 'excise apply', "
-                           "everything that no\n"
-                           "retained snapshot shows. The last snapshot and pinned ones are "
-                           "refused; then nothing "
-                           "is\n"
-                           "done."}},
+                .details = R"(
+Removes the snapshots in one commit and then, like 'excise apply', everything that no
+retained snapshot shows. The last snapshot and pinned ones are refused; then nothing is
+done.)"}},
   };
 }
 

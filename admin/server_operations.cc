@@ -111,16 +111,12 @@ std::vector<Operation> ServerOperations() {
                   .run = RunUserAdd,
                   .help = {.arguments = "add|passwd|grant|drop|list [NAME]",
                            .summary = "say who may log in to 'varve serve', and what they may do",
-                           .details = "add, passwd     take the password from the terminal, or a "
-                                      "line of standard input\n"
-                                      "grant           changes the role, for one lake with --lake; "
-                                      "--role=none takes it away\n"
-                                      "drop, list\n"
-                                      "A reader reads; a writer writes, too; a maintainer also "
-                                      "pins and gives up snapshots; "
-                                      "an\n"
-                                      "admin does everything. Once there is a user, clients have "
-                                      "to log in as one."}}),
+                           .details = R"(
+add, passwd     take the password from the terminal, or a line of standard input
+grant           changes the role, for one lake with --lake; --role=none takes it away
+drop, list
+A reader reads; a writer writes, too; a maintainer also pins and gives up snapshots; an
+admin does everything. Once there is a user, clients have to log in as one.)"}}),
       UserChange({.name = "user_passwd",
                   .parameters = {kName, password},
                   .is_allowed_on_self = true,
@@ -144,13 +140,10 @@ std::vector<Operation> ServerOperations() {
        .columns = {{"role"}},
        .run = RunPromote,
        .layout = Layout::kLines,
-       .help = {.summary = "make a following server the one that writes",
-                .details = "Of servers that share a store ('varve serve --store=URL') one writes. "
-                           "This makes it\n"
-                           "the one asked, whether the other still runs or not. No commit that the "
-                           "store has is\n"
-                           "lost: with --commit=local, end the other one first. Its clients look "
-                           "for the new one."}},
+       .help = {.summary = "make a following server the one that writes", .details = R"(
+Of servers that share a store ('varve serve --store=URL') one writes. This makes it
+the one asked, whether the other still runs or not. No commit that the store has is
+lost: with --commit=local, end the other one first. Its clients look for the new one.)"}},
       {.name = "wait_for",
        .parameters = {{.name = "snapshot", .type = &kSnapshotId, .is_positional = true},
                       {"csn", &kCount},

@@ -211,13 +211,11 @@ std::vector<Operation> StorageOperations() {
        .run = RunFlush,
        .layout = Layout::kRows,
        .help = {.summary = "write what was committed since the last flush to a columnar file",
-                .details = "Rebuilds the MemRowSets from the change log and writes them to one "
-                           "file of level 1;\n"
-                           "'compact' merges such files into level 2. It may be killed at any "
-                           "moment: nothing is\n"
-                           "lost, and the next flush starts anew. The flushed part of the change "
-                           "log is cut, but\n"
-                           "for the newest commits of it."}},
+                .details = R"(
+Rebuilds the MemRowSets from the change log and writes them to one file of level 1;
+'compact' merges such files into level 2. It may be killed at any moment: nothing is
+lost, and the next flush starts anew. The flushed part of the change log is cut, but
+for the newest commits of it.)"}},
       {.name = "compact",
        .parameters =
            {relations,
@@ -232,17 +230,13 @@ std::vector<Operation> StorageOperations() {
        .help = {.arguments = "[RELATION…]",
                 .summary =
                     "make columnar files that are missing, and merge flushed ones into level 2",
-                .details =
-                    "Relations with rows that no columnar file has get theirs from the row store. "
-                    "Rewrites "
-                    "the ranges of level 2 of which about a quarter has changed, and leaves out\n"
-                    "versions that no retained snapshot shows. It may be killed at any moment: "
-                    "nothing\n"
-                    "is lost, and the next compaction starts anew. What was not flushed stays in "
-                    "memory:\n"
-                    "run 'flush' before. A relation with a damaged file is left out and named, the "
-                    "others\n"
-                    "are compacted, and the exit code is 7: 'repair' makes its files anew."}},
+                .details = R"(
+Relations with rows that no columnar file has get theirs from the row store. Rewrites
+the ranges of level 2 of which about a quarter has changed, and leaves out
+versions that no retained snapshot shows. It may be killed at any moment: nothing
+is lost, and the next compaction starts anew. What was not flushed stays in memory:
+run 'flush' before. A relation with a damaged file is left out and named, the others
+are compacted, and the exit code is 7: 'repair' makes its files anew.)"}},
       {.name = "repair",
        .parameters = {relations},
        .role = Role::kMaintainer,
@@ -251,14 +245,12 @@ std::vector<Operation> StorageOperations() {
        .run = RunRepair,
        .layout = Layout::kRows,
        .verdict = CompactionVerdict,
-       .help =
-           {.arguments = "[RELATION…]",
-            .summary = "find damaged columnar files, and make them anew from the row store",
-            .details =
-                "Without RELATION it reads every byte of all columnar files, names each that is "
-                "damaged,\n"
-                "and makes the files of the relations concerned anew, and those that are missing.\n"
-                "RELATION is made anew whether or not it needs it."}},
+       .help = {.arguments = "[RELATION…]",
+                .summary = "find damaged columnar files, and make them anew from the row store",
+                .details = R"(
+Without RELATION it reads every byte of all columnar files, names each that is damaged,
+and makes the files of the relations concerned anew, and those that are missing.
+RELATION is made anew whether or not it needs it.)"}},
       {.name = "migrate",
        .parameters = {{"to_version", &kText, "1.0|1.1",
                        "the version; DuckDB before 2.0 opens 1.0 only; default: 1.1", "to"},
@@ -270,12 +262,10 @@ std::vector<Operation> StorageOperations() {
        .columns = {{"version"}, {"count", TypeKind::kInt64}, {"changes"}},
        .run = RunMigrate,
        .layout = Layout::kReportIfRows,
-       .help =
-           {.summary = "bring the catalog to a newer version of DuckLake",
-            .details =
-                "What DuckLake's client does when it attaches a catalog with AUTOMATIC_MIGRATION,\n"
-                "and repairs of what older clients left wrong, in one commit. Snapshots stay as\n"
-                "they are. There is no way back."}},
+       .help = {.summary = "bring the catalog to a newer version of DuckLake", .details = R"(
+What DuckLake's client does when it attaches a catalog with AUTOMATIC_MIGRATION,
+and repairs of what older clients left wrong, in one commit. Snapshots stay as
+they are. There is no way back.)"}},
   };
 }
 

@@ -100,7 +100,11 @@ class CommandProcess : public sql::RunningStatement {
     line.insert(line.end(), words.begin(), words.end());
     std::vector<std::string> environment;
     KeepVariables(kLibraryVariables, &environment);
-    if (words.front() == "abandoned" || !ColumnarObjects::FilesOf(command_.catalog).empty()) {
+    const bool probes_files =
+        words.front() == "abandoned" || std::ranges::any_of(words, [](const std::string& word) {
+          return word.starts_with("--files=");
+        });
+    if (probes_files || !ColumnarObjects::FilesOf(command_.catalog).empty()) {
       KeepVariables(kStoreVariables, &environment);
     }
     const int error = Spawn(PointersTo(&line).data(), PointersTo(&environment).data());

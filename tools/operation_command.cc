@@ -83,7 +83,7 @@ Command OperationCommand(std::string_view name) {
     if (command.summary.empty()) {
       command.arguments = operation.help.arguments;
       command.summary = operation.help.summary;
-      command.details = operation.help.details;
+      command.details = Trimmed(operation.help.details);
     }
     AddFlagsOf(operation, &command);
     const admin::Parameter* const positional = operation.FindParameter("");

@@ -3,6 +3,7 @@
 #include <gflags/gflags.h>
 
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -68,24 +69,31 @@ absl::StatusOr<admin::Report> Classified(absl::StatusOr<admin::Report> report) {
   return report;
 }
 
-// While the result lives, the first Ctrl-C cancels the operation, if that is possible.
-std::function<bool()> CancellationOf(const admin::Call& call) {
-  if (!call.operation().is_cancellable || !call.needs_write_access()) {
-    return [] { return false; };
+// While it lives, the first Ctrl-C cancels the operation, if that is possible.
+class CallInterruption {
+ public:
+  explicit CallInterruption(const admin::Call& call) {
+    if (call.operation().is_cancellable && call.needs_write_access()) {
+      signal_.emplace();
+    }
   }
-  return [signal = std::make_shared<Interruption>()] { return signal->requested(); };
-}
+  bool operator()() const { return signal_.has_value() && signal_->requested(); }
+
+ private:
+  std::optional<Interruption> signal_;
+};
 
 absl::StatusOr<admin::Report> RunInThisProcess(const admin::Call& call) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, call.needs_write_access()
                                                                      ? OpenCatalogForWriting()
                                                                      : OpenCatalogForReading());
+  const CallInterruption interruption(call);
   Progress progress;
   absl::StatusOr<admin::Report> report =
       admin::Run(call, {.caller = admin::Caller::ThisProcess(),
                         .open_lake = [&] { return catalog; },
                         .users = catalog,
-                        .is_cancelled = CancellationOf(call),
+                        .is_cancelled = std::cref(interruption),
                         .progress = [&](auto... state) { progress.Update(state...); }});
   return Classified(std::move(report));
 }
@@ -95,7 +103,8 @@ absl::StatusOr<admin::Report> RunOnServer(const std::string& conninfo, const adm
     VARVE_RETURN_IF_ERROR(ChosenSyncMode().status());
     LogWarning("--sync does not apply: the server commits with its own setting");
   }
-  return Classified(CallOnServer(conninfo, call, CancellationOf(call)));
+  const CallInterruption interruption(call);
+  return Classified(CallOnServer(conninfo, call, std::cref(interruption)));
 }
 
 absl::StatusOr<admin::Report> RunOnDirectoryServer(const DirectoryServer& server,

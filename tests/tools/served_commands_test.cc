@@ -161,6 +161,7 @@ TEST_F(ServedCommands, HaveNoFlagsThatNameFiles) {
                                           "count",
                                           "dry-run",
                                           "explain",
+                                          "files",
                                           "format",
                                           "from",
                                           "from-snapshot",
