@@ -180,4 +180,10 @@ absl::StatusOr<std::vector<Action>> ParseChangesMade(std::string_view text) {
   return ChangesParser(text).Parse();
 }
 
+bool ListsInlinedFlush(std::string_view changes_made) {
+  const absl::StatusOr<std::vector<Action>> actions = ParseChangesMade(changes_made);
+  return actions.ok() &&
+         std::ranges::count(*actions, Operation::kFlushInlined, &Action::operation) > 0;
+}
+
 }  // namespace varve

@@ -35,4 +35,7 @@ std::string WriteChangesMade(std::span<const Action> actions);
 // was expected there.
 absl::StatusOr<std::vector<Action>> ParseChangesMade(std::string_view text);
 
+// Whether the text is valid and lists a flush of inlined rows.
+bool ListsInlinedFlush(std::string_view changes_made);
+
 }  // namespace varve

@@ -4,10 +4,37 @@
 #include <optional>
 #include <utility>
 
+#include "base/status.h"
 #include "base/strings.h"
 #include "catalog/duplicate_key.h"
 
 namespace varve {
+namespace {
+
+// What the edits drop or describe is unchanged in `base`, and the names they give are free.
+absl::Status CheckEditsApply(const RelationEdits& edits, const RelationDirectory& base) {
+  std::vector<RelationRef> leaving = edits.dropped;
+  std::vector<RelationRef> coming = edits.created;
+  for (const auto& [before, after] : edits.described) {
+    leaving.push_back(before);
+    coming.push_back(after);
+  }
+  for (const RelationRef& relation : leaving) {
+    if (base.FindById(relation->id) != relation) {
+      return absl::AbortedError(StrCat("could not serialize access due to concurrent update: ",
+                                       relation->name, " was altered by another transaction"));
+    }
+  }
+  for (const RelationRef& relation : coming) {
+    const RelationRef holder = base.FindByName(relation->name);
+    if (holder != nullptr && std::find(leaving.begin(), leaving.end(), holder) == leaving.end()) {
+      return DuplicateRelationError(relation->name);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
 
 bool IsStructural(const RelationSchema& relation, size_t column) {
   return relation.IsHandleColumn(column) || relation.begin_column == column ||
@@ -19,6 +46,7 @@ absl::StatusOr<std::shared_ptr<const RelationDirectory>> RelationEdits::Apply(
   if (empty()) {
     return base;
   }
+  VARVE_RETURN_IF_ERROR(CheckEditsApply(*this, *base));
   std::vector<RelationRef> relations;
   for (const RelationRef& relation : base->relations()) {
     const auto has_id = [&](const RelationRef& other) { return other->id == relation->id; };
@@ -28,20 +56,9 @@ absl::StatusOr<std::shared_ptr<const RelationDirectory>> RelationEdits::Apply(
     const auto description =
         std::find_if(described.begin(), described.end(),
                      [&](const Description& d) { return d.before->id == relation->id; });
-    if (description != described.end() && description->before != relation) {
-      return absl::AbortedError(StrCat("could not serialize access due to concurrent update: ",
-                                       relation->name, " was altered by another transaction"));
-    }
     relations.push_back(description != described.end() ? description->after : relation);
   }
-  for (const RelationRef& relation : created) {
-    for (const RelationRef& other : relations) {
-      if (EqualsIgnoreCase(other->name, relation->name)) {
-        return DuplicateRelationError(relation->name);
-      }
-    }
-    relations.push_back(relation);
-  }
+  relations.insert(relations.end(), created.begin(), created.end());
   return std::make_shared<const RelationDirectory>(std::move(relations));
 }
 

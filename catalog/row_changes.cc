@@ -128,7 +128,7 @@ bool RowChanges::Remove(const RelationRef& relation, std::string_view name, Snap
   return inserted;
 }
 
-void RowChanges::Empty(const RelationRef& relation) {
+void RowChanges::Empty(const RelationRef& relation, Csn csn) {
   OfRelation* const rows = Open(relation);
   for (auto it = rows->added.begin(); it != rows->added.end(); ++it) {
     if (it->second.is_there()) {
@@ -140,6 +140,7 @@ void RowChanges::Empty(const RelationRef& relation) {
   }
   if (rows->emptied == kNever) {
     rows->emptied = next_change_;
+    rows->emptied_base = csn;
     undo_.push_back({.change = next_change_++, .rows = rows, .kind = Kind::kEmpty});
   }
 }

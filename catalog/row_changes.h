@@ -50,8 +50,9 @@ class RowChanges {
     RelationRef relation;
     AddedRows added;
     RemovedVersions removed;
-    // Since this change every version of the base is removed, and whatever others add to it.
+    // Since this change every version of the base is removed.
     uint64_t emptied = kNever;
+    Csn emptied_base = 0;  // of the base at that change; later writes by others are conflicts
     // Rows there are with an id of the relation's unique column.
     absl::flat_hash_map<int64_t, uint32_t> unique_ids;
 
@@ -79,8 +80,8 @@ class RowChanges {
   // Removes the row or version of this name (RowVersion). `csn`: of the base, if it is one of its
   // versions. false: it was removed before.
   bool Remove(const RelationRef& relation, std::string_view name, SnapshotId begin, Csn csn);
-  // Removes all of them.
-  void Empty(const RelationRef& relation);
+  // Removes all of them. `csn`: of the base.
+  void Empty(const RelationRef& relation, Csn csn);
 
   // Undoes changes from the newest back to number `change`.
   void UndoFrom(uint64_t change);

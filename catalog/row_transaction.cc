@@ -27,6 +27,7 @@ absl::Status RowTransaction::Refresh() {
   if (latest.state() == state_->base.state()) {
     return absl::OkStatus();
   }
+  VARVE_RETURN_IF_ERROR(state_->CheckRelationsRemain(latest.relations()));
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const RelationDirectory> directory,
                          state_->edits.Apply(latest.state()->directory));
   state_->gaps.reset();  // it reads the old base
@@ -41,6 +42,15 @@ const ReadView& RowTransaction::base() const {
 }
 bool RowTransaction::has_changes() const {
   return !state_->rows.empty() || !state_->edits.empty();
+}
+std::vector<std::string> RowTransaction::ChangedRelations() const {
+  std::vector<std::string> names;
+  for (const auto& [id, changes] : state_->rows.relations()) {
+    if (!changes.empty()) {
+      names.push_back(changes.relation->name);
+    }
+  }
+  return names;
 }
 std::optional<SnapshotId> RowTransaction::last_snapshot() const {
   return state_->LastSnapshot();
@@ -97,6 +107,7 @@ absl::StatusOr<std::unique_ptr<RowScan>> RowTransaction::Scan(const RelationRef&
                                                               ScanOptions options,
                                                               std::optional<SnapshotId> at) const {
   VARVE_RETURN_IF_ERROR(state_->CheckRelation(relation));
+  state_->history.NoteScan(*relation, options);
   return state_->Scan(relation, std::move(options), at);
 }
 
@@ -104,6 +115,7 @@ absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> RowTransaction::ScanInPart
     const RelationRef& relation, ScanOptions options, std::optional<SnapshotId> at,
     size_t most) const {
   VARVE_RETURN_IF_ERROR(state_->CheckRelation(relation));
+  state_->history.NoteScan(*relation, options);
   return state_->ScanInParts(relation, std::move(options), at, most);
 }
 
@@ -250,12 +262,13 @@ void RowTransaction::RollbackTo(uint64_t savepoint) {
   bool has_undone_edits = false;
   while (!state.earlier_edits.empty() && state.earlier_edits.back().change >= savepoint) {
     state.edits = std::move(state.earlier_edits.back().edits);
+    state.directory = std::move(state.earlier_edits.back().directory);
     state.earlier_edits.pop_back();
     has_undone_edits = true;
   }
   if (has_undone_edits) {
-    // What remains of them applied to this base before.
-    state.directory = *state.edits.Apply(state.base.state()->directory);
+    // After a Refresh they may conflict with the base, which Commit then reports.
+    state.directory = state.edits.Apply(state.base.state()->directory).value_or(state.directory);
   }
 }
 

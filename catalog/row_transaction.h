@@ -75,6 +75,8 @@ class RowTransaction {
   const ReadView& base() const;
   // Whether there is anything to commit.
   bool has_changes() const;
+  // The names of the relations whose rows it has changed.
+  std::vector<std::string> ChangedRelations() const;
   // The last snapshot, its own included; nullopt: there is no lake yet, or none any more.
   std::optional<SnapshotId> last_snapshot() const;
 
@@ -176,9 +178,16 @@ class RowTransaction {
   // Entries for the audit log, written with the commit if there are changes.
   void SetAudit(std::vector<AuditEntry> entries);
 
+  // Replaces Commit where the caller removes the whole catalog: row transactions can no longer
+  // commit to it. Aborted: it has a relation or a row that this transaction has not dropped.
+  absl::Status SealCatalog();
+  // Undoes a successful SealCatalog, when the catalog could not be removed.
+  void UnsealCatalog();
+
   // Commits all changes as one; when it returns OK they are durable and visible. In any case the
   // transaction has ended: what remains is to destroy it. Errors:
-  //   Aborted             a version it changed or deleted was changed since, or another transaction
+  //   Aborted             a version it changed or deleted was changed since, a relation it dropped,
+  //                       truncated or altered was written to since, or another transaction
   //                       did what stands in the way ("could not serialize access due to concurrent
   //                       update": SQLSTATE 40001)
   //   AlreadyExists       a key it inserted was taken meanwhile, with a DuplicateKey

@@ -55,7 +55,10 @@ class RowTransactionCommit {
         removes_many_(CountRemoved(state->rows) >= kManyRemoved) {}
 
   absl::Status Run() {
+    VARVE_RETURN_IF_ERROR(state_.CheckNotSealed());
     VARVE_RETURN_IF_ERROR(CheckBuiltins());
+    VARVE_RETURN_IF_ERROR(state_.CheckRelationsRemain(commit_.directory()));
+    VARVE_RETURN_IF_ERROR(state_.CheckEmptiedAreUnchanged(commit_.base()));
     VARVE_RETURN_IF_ERROR(CheckAgainstRetractions(state_.rows, commit_));
     VARVE_RETURN_IF_ERROR(GuardExpiry(state_.rows, &commit_));
     if (state_.edits.gives_up_lake) {
@@ -80,6 +83,18 @@ class RowTransactionCommit {
   bool IsEmptied(RelationId relation) const {
     const RowChanges::OfRelation* const rows = state_.rows.Find(relation);
     return rows != nullptr && rows->emptied != RowChanges::kNever;
+  }
+
+  // Whether the handle at hand is the snapshot_changes row of a snapshot that this transaction
+  // expires, and another transaction may still read it (conflict_history.h).
+  bool IsHeldHistory(const RelationSchema& relation, std::string_view handle) const {
+    if (relation.id != kSnapshotChanges || !added_.empty()) {
+      return false;
+    }
+    const SnapshotId snapshot = removed_.front().begin;
+    const RowChanges::OfRelation* const snapshots = state_.rows.Find(kSnapshot);
+    return snapshots != nullptr && snapshots->Removes(handle, snapshot) &&
+           state_.history.IsHeldByOthers(snapshot);
   }
 
   absl::Status CheckBuiltins() const;
@@ -148,27 +163,22 @@ absl::Status RowTransactionCommit::EmptyRelations() {
 }
 
 absl::Status RowTransactionCommit::ChangeRelations() {
+  if (state_.edits.empty()) {
+    return absl::OkStatus();
+  }
+  VARVE_RETURN_IF_ERROR(
+      state_.edits.Apply(std::make_shared<const RelationDirectory>(commit_.directory())).status());
   for (const RelationRef& dropped : state_.edits.dropped) {
-    const RelationRef now = commit_.directory().FindById(dropped->id);
-    if (now != dropped) {
-      return ConcurrentUpdate(*dropped, "");
-    }
     VARVE_RETURN_IF_ERROR(commit_.DropRelation(dropped->name));
   }
   std::vector<RelationSchema> described;
   for (const auto& [before, after] : state_.edits.described) {
-    if (commit_.directory().FindById(before->id) != before) {
-      return ConcurrentUpdate(*before, "");
-    }
     described.push_back(*after);
   }
   if (!described.empty()) {
     VARVE_RETURN_IF_ERROR(commit_.DescribeRelations(std::move(described)));
   }
   for (const RelationRef& relation : state_.edits.created) {
-    if (commit_.directory().FindByName(relation->name) != nullptr) {
-      return DuplicateRelationError(relation->name);
-    }
     VARVE_ASSIGN_OR_RETURN(created_[relation->id], commit_.CreateRelation(*relation));
   }
   return absl::OkStatus();
@@ -185,9 +195,6 @@ absl::Status RowTransactionCommit::ApplyRelation(RowChanges::OfRelation* rows) {
   const auto created = created_.find(id);
   const RelationRef relation =
       created != created_.end() ? created->second : commit_.directory().FindById(id);
-  if (relation == nullptr) {
-    return ConcurrentUpdate(*rows->relation, "");
-  }
   auto added = rows->added.begin();
   auto removed = rows->emptied == RowChanges::kNever ? rows->removed.begin() : rows->removed.end();
   std::string handle;
@@ -293,6 +300,9 @@ absl::Status RowTransactionCommit::EraseRemoved(const RelationRef& relation,
 }
 
 absl::Status RowTransactionCommit::ApplyHandle(const RelationRef& relation, std::string handle) {
+  if (IsHeldHistory(*relation, handle)) {
+    return absl::OkStatus();
+  }
   if (removes_many_ && added_.empty()) {
     return EraseRemoved(relation, handle);
   }
@@ -344,7 +354,11 @@ absl::StatusOr<RowTransaction::Result> RowTransaction::State::Commit(
   Result result = {.csn = base.csn(), .last_snapshot = LastSnapshot().value_or(0)};
   if (rows.empty() && edits.empty()) {
     VARVE_RETURN_IF_ERROR(catalog->WaitForPublication(base));
+    history.Release();
     return result;
+  }
+  if (result.last_snapshot > base.last_snapshot()) {
+    VARVE_RETURN_IF_ERROR(history.CheckComplete(*base.state()));
   }
   if (std::any_of(edits.described.begin(), edits.described.end(),
                   [](const auto& edit) { return AddsToBuiltin(*edit.before, *edit.after); })) {
@@ -372,6 +386,7 @@ absl::StatusOr<RowTransaction::Result> RowTransaction::State::Commit(
     return DuplicateKeyError(*key);
   }
   VARVE_RETURN_IF_ERROR(status);
+  history.Release();
   return result;
 }
 

@@ -73,7 +73,8 @@ std::vector<std::optional<size_t>> SameColumns(const RelationSchema& relation) {
 absl::Status RowTransaction::State::SetEdits(RelationEdits next) {
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const RelationDirectory> now,
                          next.Apply(base.state()->directory));
-  earlier_edits.push_back({.change = rows.TakeNumber(), .edits = std::move(edits)});
+  earlier_edits.push_back(
+      {.change = rows.TakeNumber(), .edits = std::move(edits), .directory = directory});
   edits = std::move(next);
   directory = std::move(now);
   return absl::OkStatus();
@@ -117,7 +118,7 @@ absl::StatusOr<RelationRef> RowTransaction::State::Rebuild(
       VARVE_RETURN_IF_ERROR(Insert(rebuilt, row));
     }
   }
-  rows.Empty(relation);
+  rows.Empty(relation, base.csn());
   RelationEdits next = edits;
   next.Replace(base.state()->directory, relation, nullptr);
   next.created.push_back(rebuilt);
@@ -152,7 +153,7 @@ absl::StatusOr<RelationRef> RowTransaction::CreateRelation(
 
 absl::Status RowTransaction::DropRelation(const RelationRef& relation) {
   VARVE_RETURN_IF_ERROR(state_->CheckRelation(relation));
-  state_->rows.Empty(relation);
+  state_->rows.Empty(relation, state_->base.csn());
   if (relation->dynamic) {
     return state_->Replace(relation, nullptr);
   }
@@ -178,7 +179,7 @@ absl::Status RowTransaction::DropAllRelations() {
 
 absl::Status RowTransaction::Truncate(const RelationRef& relation) {
   VARVE_RETURN_IF_ERROR(state_->CheckRelation(relation));
-  state_->rows.Empty(relation);
+  state_->rows.Empty(relation, state_->base.csn());
   return absl::OkStatus();
 }
 

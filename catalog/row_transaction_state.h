@@ -12,6 +12,7 @@
 #include "catalog/audit.h"
 #include "catalog/catalog.h"
 #include "catalog/catalog_state.h"
+#include "catalog/conflict_history.h"
 #include "catalog/relation_edits.h"
 #include "catalog/row_changes.h"
 #include "catalog/row_transaction.h"
@@ -23,7 +24,11 @@ namespace varve {
 
 struct RowTransaction::State {
   State(Catalog* of, Base where)
-      : catalog(of), begins_at(where), base(Latest()), directory(base.state()->directory) {}
+      : catalog(of),
+        begins_at(where),
+        base(Latest()),
+        directory(base.state()->directory),
+        history(of, base.last_snapshot()) {}
 
   ReadView Latest() const {
     return begins_at == Base::kWritten ? catalog->Written() : catalog->Current();
@@ -35,10 +40,12 @@ struct RowTransaction::State {
   RowChanges rows;
   RelationEdits edits;
   std::shared_ptr<const RelationDirectory> directory;  // of the base, with the edits
+  ConflictHistory history;
   // What the edits were before a change, to undo it.
   struct EarlierEdits {
     uint64_t change = 0;
     RelationEdits edits;
+    std::shared_ptr<const RelationDirectory> directory;
   };
   std::vector<EarlierEdits> earlier_edits;
   RelationId next_relation = kFirstProvisionalRelation;
@@ -94,6 +101,14 @@ struct RowTransaction::State {
   absl::Status CheckId(const RelationRef& relation, std::string_view handle);
   // Whether a version of the base under the handle is a row of the transaction.
   absl::StatusOr<bool> HasBaseRow(const RelationRef& relation, std::string_view handle) const;
+
+  // --- Conflicts over whole relations (row_transaction_conflicts.cc); all fail with Aborted ---
+
+  // Every relation of the base whose rows it changed still takes those rows in `latest`.
+  absl::Status CheckRelationsRemain(const RelationDirectory& latest) const;
+  // Up to `latest`, nobody wrote to a relation after it dropped, truncated or rebuilt that one.
+  absl::Status CheckEmptiedAreUnchanged(const CatalogState& latest) const;
+  absl::Status CheckNotSealed() const;
 
   // --- The end ---
 

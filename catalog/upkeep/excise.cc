@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_queue.h"
+#include "catalog/conflict_history.h"
 #include "catalog/pins.h"
 #include "catalog/retained.h"
 #include "catalog/retention.pb.h"
@@ -234,6 +235,9 @@ absl::Status ExciseRun::PrepareStep(Commit* commit) {
 
 absl::Status ExciseRun::EraseOne(const Victim& victim, Commit* commit, RowCounts* erased_rows,
                                  proto::ExciseProgress* progress) {
+  if (victim.relation->id == kSnapshotChanges && IsHeldForConflicts(*catalog_, victim.begin)) {
+    return absl::OkStatus();
+  }
   if (victim.whole_relation) {
     const absl::Status status = commit->DropRelation(victim.relation->name);
     if (absl::IsNotFound(status)) {

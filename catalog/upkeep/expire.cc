@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_queue.h"
+#include "catalog/conflict_history.h"
 #include "catalog/retained.h"
 #include "catalog/view_registry.h"
 
@@ -58,8 +59,8 @@ std::vector<RelationId> RelationsOfSnapshots(const RelationDirectory& directory)
                                       : std::vector<RelationId>{kSnapshotChanges, kSnapshot};
 }
 
-absl::Status PrepareExpire(const std::vector<SnapshotId>& snapshots, absl::Time now, Commit* commit,
-                           RowCounts* erased_rows) {
+absl::Status PrepareExpire(const Catalog& catalog, const std::vector<SnapshotId>& snapshots,
+                           absl::Time now, Commit* commit, RowCounts* erased_rows) {
   VARVE_RETURN_IF_ERROR(CheckMayExpire(commit->base(), snapshots, now));
   AuditEntry entry{.time = now,
                    .actor = ThisActor(),
@@ -69,6 +70,9 @@ absl::Status PrepareExpire(const std::vector<SnapshotId>& snapshots, absl::Time 
   for (const RelationId id : RelationsOfSnapshots(commit->directory())) {
     const RelationRef relation = commit->directory().FindById(id);
     for (const SnapshotId snapshot : snapshots) {
+      if (id == kSnapshotChanges && IsHeldForConflicts(catalog, snapshot)) {
+        continue;
+      }
       std::string handle;
       AppendIntHandle(static_cast<int64_t>(snapshot), &handle);
       VARVE_ASSIGN_OR_RETURN(const bool erased,
@@ -126,10 +130,12 @@ absl::StatusOr<ExciseResult> Expire(Catalog* catalog, std::span<const SnapshotId
                                     const ExciseOptions& options) {
   VARVE_ASSIGN_OR_RETURN(const std::vector<SnapshotId> sorted, Sorted(snapshots));
   RowCounts erased;
-  const CommitRequest request{
-      .prepare =
-          [&](Commit& commit) { return PrepareExpire(sorted, absl::Now(), &commit, &erased); },
-      .reads_widely = true};
+  const CommitRequest request{.prepare =
+                                  [&](Commit& commit) {
+                                    return PrepareExpire(*catalog, sorted, absl::Now(), &commit,
+                                                         &erased);
+                                  },
+                              .reads_widely = true};
   VARVE_RETURN_IF_ERROR(catalog->Commit(request));
   VARVE_FAILPOINT("expire/after_snapshots");
   VARVE_ASSIGN_OR_RETURN(ExciseResult result, Excise(catalog, options));
