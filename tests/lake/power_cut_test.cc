@@ -21,6 +21,8 @@
 #include "base/strings.h"
 #include "store/row_store.h"
 #include "tests/catalog/support/catalog_fixture.h"
+#include "tests/catalog/support/catalog_text.h"
+#include "tests/lake/power_cut_rows.h"
 #include "tests/lake/support/lake_script.h"
 #include "tests/lake/transaction_script.h"
 #include "tests/store/support/fault_file_system.h"
@@ -61,6 +63,18 @@ std::vector<Step> WorkloadOfTransactions() {
   for (size_t step = 1; step <= kSteps; ++step) {
     steps.emplace_back([=](Catalog& catalog, int attempt) {
       return CommitScriptedTransaction(&catalog, step, Message(step, attempt));
+    });
+  }
+  return steps;
+}
+
+// Row transactions.
+std::vector<Step> WorkloadOfRows() {
+  std::vector<Step> steps;
+  for (size_t step = 1; step <= kSteps; ++step) {
+    steps.emplace_back([=](Catalog& catalog, int attempt) {
+      const std::string text = LakeScript(step).Text(step, Message(step, attempt));
+      return CommitAsRowTransaction(&catalog, ChangesOf(catalog.Current().relations(), text), step);
     });
   }
   return steps;
@@ -329,24 +343,29 @@ TEST_F(PowerCut, WhileEveryCallFailsFindsWholeCommits) {
   });
 }
 
-class PowerCutOfTransactions : public PowerCut {
+class PowerCutOfTransactions : public PowerCut,
+                               public ::testing::WithParamInterface<std::vector<Step> (*)()> {
  protected:
-  PowerCutOfTransactions() : PowerCut(WorkloadOfTransactions()) {}
+  PowerCutOfTransactions() : PowerCut(GetParam()()) {}
 };
+INSTANTIATE_TEST_SUITE_P(Transaction, PowerCutOfTransactions,
+                         ::testing::Values(&WorkloadOfTransactions));
+INSTANTIATE_TEST_SUITE_P(RowTransaction, PowerCutOfTransactions,
+                         ::testing::Values(&WorkloadOfRows));
 
-TEST_F(PowerCutOfTransactions, BeforeEachCallLosesNothingThatWasAcknowledged) {
+TEST_P(PowerCutOfTransactions, BeforeEachCallLosesNothingThatWasAcknowledged) {
   RunCases("power cut", [](uint64_t call) {
     return Case{.fault = {.at = call, .kind = Fault::Kind::kPowerCut},
                 .tail = call % 2 == 0 ? Tail::kTorn : Tail::kGone};
   });
 }
 
-TEST_F(PowerCutOfTransactions, AfterAnIoErrorOfEachCallFindsWholeCommits) {
+TEST_P(PowerCutOfTransactions, AfterAnIoErrorOfEachCallFindsWholeCommits) {
   RunCases("I/O error",
            [](uint64_t call) { return Case{.fault = {.at = call}, .closes = call % 2 == 0}; });
 }
 
-TEST_F(PowerCutOfTransactions, WhileTheDiskStaysFullFindsWholeCommits) {
+TEST_P(PowerCutOfTransactions, WhileTheDiskStaysFullFindsWholeCommits) {
   RunCases("disk full from then on", [](uint64_t call) {
     return Case{.fault = {.at = call, .kind = Fault::Kind::kNoSpace, .lasting = true},
                 .closes = call % 2 == 0};
