@@ -42,7 +42,7 @@ TextFault ParseFloat(std::string_view text, double* value) {
     unsigned_text.remove_prefix(1);
   }
   if (EqualsIgnoreCase(unsigned_text, "nan")) {
-    *value = std::numeric_limits<double>::quiet_NaN();
+    *value = std::copysign(std::numeric_limits<double>::quiet_NaN(), negative ? -1.0 : 1.0);
     return TextFault::kNone;
   }
   if (EqualsIgnoreCase(unsigned_text, "inf") || EqualsIgnoreCase(unsigned_text, "infinity")) {

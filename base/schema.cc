@@ -25,7 +25,16 @@ Schema::Schema(std::vector<ColumnSchema> columns) : columns_(std::move(columns))
 
 std::optional<size_t> Schema::Find(std::string_view name) const {
   const auto it = by_lower_name_.find(AsciiStrToLower(name));
-  return it == by_lower_name_.end() ? std::nullopt : std::optional<size_t>(it->second);
+  if (it == by_lower_name_.end()) {
+    return std::nullopt;
+  }
+  // Quoted names may differ in case alone; then the exact one is meant.
+  for (size_t i = it->second; i < columns_.size(); ++i) {
+    if (columns_[i].name == name) {
+      return i;
+    }
+  }
+  return it->second;
 }
 
 }  // namespace varve

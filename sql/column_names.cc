@@ -22,7 +22,7 @@ std::optional<size_t> ResolveColumn(const PgQuery__ColumnRef& reference, const T
   for (size_t i = 0; i < table.columns().size(); ++i) {
     if (table.columns()[i].name == name) return i;
   }
-  return name == "ctid" ? std::optional(kCtidColumn) : std::nullopt;
+  return NamesCtid(name) ? std::optional(kCtidColumn) : std::nullopt;
 }
 
 absl::Status CheckColumnExists(const PgQuery__ColumnRef& reference, const Table& table,

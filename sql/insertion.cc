@@ -7,6 +7,7 @@
 #include "sql/assigned_values.h"
 #include "sql/changed_rows.h"
 #include "sql/column_defaults.h"
+#include "sql/duckdb_inlined_insert.h"
 #include "sql/expression.h"
 #include "sql/query_planner.h"
 #include "sql/returning.h"
@@ -31,6 +32,7 @@ class Inserter {
     }
     VARVE_ASSIGN_OR_RETURN(table_, context_.names.FindWritable(*insert_.relation));
     VARVE_RETURN_IF_ERROR(table_->CheckWritable());
+    table_ = AdaptToDuckDbInsert(std::move(table_), insert_, *context_.statement.tree);
     VARVE_ASSIGN_OR_RETURN(
         columns_, TargetColumns(ListOf(insert_.n_cols, insert_.cols), *table_, context_.statement));
     returning_.emplace(ListOf(insert_.n_returning_list, insert_.returning_list), *insert_.relation,

@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/changes_made.h"
 #include "relations/inlined_names.h"
 #include "sql/ctid.h"
 #include "sql/explanation.h"
@@ -20,8 +21,10 @@ namespace varve::sql {
 namespace {
 
 std::vector<ResultColumn> ColumnsOf(const RelationSchema& relation,
-                                    const LakeTransactionRef& transaction) {
-  const SystemRelation description = DescribeRelation(relation, DescriptionOf(transaction));
+                                    const LakeTransactionRef& transaction,
+                                    InlinedColumns inlined_columns) {
+  const SystemRelation description =
+      DescribeRelation(relation, DescriptionOf(transaction, inlined_columns));
   std::vector<ResultColumn> columns;
   for (size_t i = 0; i < description.columns.size(); ++i) {
     columns.push_back({.name = description.columns[i].name,
@@ -194,11 +197,13 @@ absl::Status CheckWritable(const LakeTransaction& transaction) {
              : absl::OkStatus();
 }
 
-LakeDescription DescriptionOf(const LakeTransactionRef& transaction) {
+LakeDescription DescriptionOf(const LakeTransactionRef& transaction,
+                              InlinedColumns inlined_columns) {
   LakeDescription description{.name = transaction->lake->schema,
                               .number = transaction->lake->number};
   // A description may outlive the transaction it was made in, but is not asked then.
-  description.columns_of = [lake = transaction.get()](const RelationSchema& relation) {
+  description.columns_of = [lake = transaction.get(),
+                            inlined_columns](const RelationSchema& relation) {
     const std::optional<InlinedName> inlined = ParseInlinedName(relation.name);
     std::vector<SystemColumn> columns;
     for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
@@ -206,7 +211,9 @@ LakeDescription DescriptionOf(const LakeTransactionRef& transaction) {
       const ColumnSchema& column = relation.columns.column(i);
       SystemColumn& shown = columns.emplace_back(SystemColumn{
           .name = column.name, .type = PgTypeOf(column), .not_null = !column.nullable});
-      if (inlined.has_value() && !inlined->has_deletes() && i >= kInlinedSystemColumns) {
+      if (inlined.has_value() && !inlined->has_deletes() && i >= kInlinedSystemColumns &&
+          (inlined_columns == InlinedColumns::kDuckDb ||
+           column.declared_type != FormatType(shown.type))) {
         shown.type = PgTypeOfInlined(
             column, lake->HoldsText(inlined->table_id, *inlined->schema_version, column));
       }
@@ -247,8 +254,8 @@ const ShownVersions::Version* ShownVersions::Find(int64_t number) const {
 }
 
 LakeTable::LakeTable(LakeTransactionRef transaction, RelationRef relation,
-                     std::optional<SnapshotId> at)
-    : WritableTable(ColumnsOf(*relation, transaction)),
+                     std::optional<SnapshotId> at, InlinedColumns inlined_columns)
+    : WritableTable(ColumnsOf(*relation, transaction, inlined_columns)),
       transaction_(std::move(transaction)),
       relation_(std::move(relation)),
       at_(at) {
@@ -590,6 +597,10 @@ absl::Status LakeTable::Insert(std::span<const Datum> row) {
   if (relation_->id == kSnapshot) VARVE_RETURN_IF_ERROR(CheckSnapshotIsFree(row[0]));
   VARVE_ASSIGN_OR_RETURN(Row values, Store(row));
   if (relation_->id == kSnapshot) VARVE_RETURN_IF_ERROR(KeepTimeGoingForward(&values));
+  if (relation_->id == kSnapshotChanges) {
+    const Datum changes = values[*relation_->columns.Find("changes_made")];
+    transaction_->flushes_inlined |= !changes.is_null() && ListsInlinedFlush(changes.bytes());
+  }
   return WithSqlWords(transaction_->protected_rows.Insert(relation_, values.values()),
                       *transaction_->lake);
 }

@@ -63,8 +63,9 @@ struct LakeTransaction {
   bool is_read_only;
   CommitTurn::Token turn;  // once it writes a snapshot, or from its beginning
   TakeCommitTurn take_turn;
-  int64_t start_time = 0;   // what now() says, in microseconds
-  bool is_dropped = false;  // DROP SCHEMA: the lake goes when the transaction commits
+  int64_t start_time = 0;        // what now() says, in microseconds
+  bool is_dropped = false;       // DROP SCHEMA: the lake goes when the transaction commits
+  bool flushes_inlined = false;  // its snapshot says so
   absl::flat_hash_map<RelationId, ShownVersions> shown;
 
   // Whether a column of inlined rows is a varchar or json of its table.
@@ -80,16 +81,24 @@ absl::Status WithSqlWords(const absl::Status& status, const Lake& lake);
 // 25006 in a read-only transaction.
 absl::Status CheckWritable(const LakeTransaction& transaction);
 
-// How clients see the lake's relations. Columns of inlined rows have the types that DuckLake's
-// clients declare for them in PostgreSQL, whatever the catalog keeps them as.
-LakeDescription DescriptionOf(const LakeTransactionRef& transaction);
+// The types of the user's columns in tables of inlined rows.
+enum class InlinedColumns : uint8_t {
+  kDeclared,  // as a client declared them in PostgreSQL's types; without such a declaration,
+              // kDuckDb
+  kDuckDb,    // as DuckDB would declare them in PostgreSQL: texts as bytea, dates as varchar
+};
+
+// How clients see the lake's relations.
+LakeDescription DescriptionOf(const LakeTransactionRef& transaction,
+                              InlinedColumns inlined_columns = InlinedColumns::kDeclared);
 
 class LakeDefinitions;  // lake_definitions.h
 
 class LakeTable : public WritableTable {
  public:
   // `at`: the rows visible at that snapshot, which cannot be written; nullopt: all versions.
-  LakeTable(LakeTransactionRef transaction, RelationRef relation, std::optional<SnapshotId> at);
+  LakeTable(LakeTransactionRef transaction, RelationRef relation, std::optional<SnapshotId> at,
+            InlinedColumns inlined_columns = InlinedColumns::kDeclared);
 
   const RelationRef& relation() const { return relation_; }
   const LakeTransactionRef& transaction() const { return transaction_; }

@@ -13,6 +13,7 @@
 #include "sql/expression.h"
 #include "sql/query_planner.h"
 #include "sql/returning.h"
+#include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 #include "sql/values_join.h"
 
@@ -117,7 +118,7 @@ class RowFinder {
     node->column_ref = arena->Make(pg_query__column_ref__init);
     node->column_ref->location = -1;
     const char* table = name_.alias != nullptr ? name_.alias->aliasname : name_.relname;
-    PgQuery__Node* fields[] = {MakeString(arena, table), MakeString(arena, "ctid")};
+    PgQuery__Node* fields[] = {MakeString(arena, table), MakeString(arena, kSystemCtid)};
     node->column_ref->n_fields = 2;
     node->column_ref->fields = arena->List(fields);
     return node;

@@ -1,6 +1,7 @@
 #include "sql/new_table.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/status.h"
@@ -24,7 +25,26 @@ static std::optional<PgType> TypeOfSerial(const PgQuery__TypeName& type) {
   return std::nullopt;
 }
 
+absl::Status CheckColumnNames(const NewTable& table) {
+  std::set<std::string_view> names;
+  for (const ResultColumn& column : table.columns) {
+    VARVE_RETURN_IF_ERROR(CheckColumnName(column.name));
+    if (!names.insert(column.name).second) {
+      return MakeError(sqlstate::kDuplicateColumn,
+                       StrCat("column \"", column.name, "\" specified more than once"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+absl::Status CheckColumnName(std::string_view name) {
+  if (name != "ctid") return absl::OkStatus();
+  // PostgreSQL says "conflicts", which makes DuckLake retry.
+  return MakeError(sqlstate::kDuplicateColumn, "column name \"ctid\" is taken by a system column",
+                   "Rename the column. In DuckLake, data_inlining_row_limit = 0 also avoids this.");
+}
 
 absl::Status AddColumnsLike(const PgQuery__TableLikeClause& like, const DefinitionContext& context,
                             NewTable* table) {
@@ -130,6 +150,7 @@ absl::Status AddConstraint(const PgQuery__Constraint& constraint, NewTable* tabl
 absl::StatusOr<std::shared_ptr<WritableTable>> MakeTable(const PgQuery__RangeVar& name,
                                                          NewTable table, bool if_not_exists,
                                                          const DefinitionContext& context) {
+  VARVE_RETURN_IF_ERROR(CheckColumnNames(table));
   const std::string_view schema = TextOf(name.schemaname);
   const bool is_temporary = TextOf(name.relpersistence) == "t" || schema.starts_with("pg_temp");
   const auto exists = [&]() -> absl::Status {

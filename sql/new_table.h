@@ -48,4 +48,7 @@ absl::StatusOr<std::shared_ptr<WritableTable>> MakeTable(const PgQuery__RangeVar
                                                          NewTable table, bool if_not_exists,
                                                          const DefinitionContext& context);
 
+// 42701 for "ctid", by which DuckDB addresses rows. PostgreSQL's other system columns are free.
+absl::Status CheckColumnName(std::string_view name);
+
 }  // namespace varve::sql

@@ -75,8 +75,8 @@ PgQuery__Node* MakeSameRow(NodeArena* arena, std::string_view a, std::string_vie
   PgQuery__Node* name[] = {MakeString(arena, "=")};
   node->a_expr->n_name = 1;
   node->a_expr->name = arena->List(name);
-  node->a_expr->lexpr = MakeReference(arena, a, MakeString(arena, "ctid"));
-  node->a_expr->rexpr = MakeReference(arena, b, MakeString(arena, "ctid"));
+  node->a_expr->lexpr = MakeReference(arena, a, MakeString(arena, kSystemCtid));
+  node->a_expr->rexpr = MakeReference(arena, b, MakeString(arena, kSystemCtid));
   node->a_expr->location = -1;
   return node;
 }
@@ -172,7 +172,7 @@ absl::Status Returning::Finish(Modification* result) {
     sort->sort_by = arena.Make(pg_query__sort_by__init);
     sort->sort_by->sortby_dir = PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT;
     sort->sort_by->sortby_nulls = PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT;
-    sort->sort_by->node = MakeReference(&arena, own_name, MakeString(&arena, "ctid"));
+    sort->sort_by->node = MakeReference(&arena, own_name, MakeString(&arena, kSystemCtid));
     select->n_sort_clause = 1;
     select->sort_clause = arena.List(std::span(&sort, 1));
   }

@@ -16,11 +16,11 @@ absl::Status WrongDelivery() {
   return absl::InternalError("the statement does not deliver its result in this way");
 }
 
-class Running : public RunningStatement {
+class RunningBase : public RunningStatement {
  public:
-  Running(std::vector<ResultColumn> columns, StatementEnd end)
+  RunningBase(std::vector<ResultColumn> columns, StatementEnd end)
       : columns_(std::move(columns)), end_(std::move(end)) {}
-  ~Running() override {
+  ~RunningBase() override {
     if (end_) end_(absl::CancelledError("given up")).IgnoreError();
   }
 
@@ -47,9 +47,10 @@ class Running : public RunningStatement {
   StatementEnd end_;
 };
 
-class Nothing : public Running {
+class Nothing : public RunningBase {
  public:
-  Nothing(std::string tag, StatementEnd end) : Running({}, std::move(end)), tag_(std::move(tag)) {}
+  Nothing(std::string tag, StatementEnd end)
+      : RunningBase({}, std::move(end)), tag_(std::move(tag)) {}
   Delivery delivery() const override { return Delivery::kNothing; }
   absl::StatusOr<std::string> Finish() override {
     VARVE_RETURN_IF_ERROR(End(absl::OkStatus()));
@@ -60,12 +61,12 @@ class Nothing : public Running {
   std::string tag_;
 };
 
-class Rows : public Running {
+class Rows : public RunningBase {
  public:
   Rows(std::vector<ResultColumn> columns, std::unique_ptr<StatementScope> scope,
        std::unique_ptr<GeneralQuery> query, std::unique_ptr<BatchReader> rows, std::string tag,
        StatementEnd end)
-      : Running(std::move(columns), std::move(end)),
+      : RunningBase(std::move(columns), std::move(end)),
         scope_(std::move(scope)),
         query_(std::move(query)),
         rows_(std::move(rows)),
@@ -157,12 +158,12 @@ class CopyOut : public Rows {
   bool is_done_ = false;
 };
 
-class CopyIn : public Running {
+class CopyIn : public RunningBase {
  public:
   CopyIn(std::vector<ResultColumn> columns, std::unique_ptr<StatementScope> scope,
          std::shared_ptr<WritableTable> table, std::vector<size_t> places,
          const CopyOptions& options, StatementEnd end)
-      : Running(columns, std::move(end)),
+      : RunningBase(columns, std::move(end)),
         scope_(std::move(scope)),
         table_(std::move(table)),
         places_(std::move(places)),

@@ -118,6 +118,7 @@ absl::Status AlterTable(const PgQuery__AlterTableStmt& alter, const DefinitionCo
       case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn: {
         NewTable added;
         VARVE_RETURN_IF_ERROR(AddColumn(*command.def->column_def, context.statement, &added));
+        VARVE_RETURN_IF_ERROR(CheckColumnName(added.columns[0].name));
         if (relation->columns.Find(added.columns[0].name).has_value() &&
             !relation->IsAbsentColumn(*relation->columns.Find(added.columns[0].name))) {
           if (command.missing_ok) break;
@@ -193,6 +194,7 @@ absl::StatusOr<std::string> Rename(const PgQuery__RenameStmt& rename,
       return MakeError(sqlstate::kUndefinedColumn,
                        StrCat("column \"", TextOf(rename.subname), "\" does not exist"));
     }
+    VARVE_RETURN_IF_ERROR(CheckColumnName(rename.newname));
     VARVE_RETURN_IF_ERROR(
         rows.RenameColumn(table->relation(), TextOf(rename.subname), rename.newname).status());
     VARVE_RETURN_IF_ERROR(RenameDefault(table->transaction(), table->relation()->name,

@@ -128,7 +128,7 @@ class Substitution {
     for (const ResultColumn& column : table_.columns()) {
       if (column.name == name) return true;
     }
-    return name == "ctid";
+    return NamesCtid(name);
   }
 
   const NamedValues& values_;

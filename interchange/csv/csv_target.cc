@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
+#include "interchange/tables/exported_text.h"
 #include "interchange/tables/storage_types.h"
 
 namespace varve {
@@ -125,7 +126,7 @@ absl::Status CsvTarget::AddRow(std::span<const Datum> values) {
         if (types_[i].kind() == TypeKind::kBlob && dialect_.blob_text == BlobText::kEscaped) {
           AppendEscapedBytes(values[i].bytes(), &text_);
         } else {
-          AppendText(types_[i], values[i], &text_);
+          AppendExportedText(types_[i], values[i], &text_);
         }
         AppendCsvField(text_, &out);
         break;

@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "interchange/tables/declared_types.h"
+#include "interchange/tables/exported_text.h"
 #include "interchange/tables/storage_types.h"
 #include "store/durable_file.h"
 
@@ -133,7 +134,7 @@ absl::Status DuckDbTarget::AddRow(std::span<const Datum> values) {
       bytes = values[i].bytes();
     } else {
       text_.clear();
-      AppendText(types_[i], values[i], &text_);
+      AppendExportedText(types_[i], values[i], &text_);
       bytes = text_;
     }
     if (forms_[i] == DuckDbRows::Column::kText && !IsValidUtf8(bytes)) {

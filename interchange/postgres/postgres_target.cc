@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "interchange/tables/declared_types.h"
+#include "interchange/tables/exported_text.h"
 
 namespace varve {
 namespace {
@@ -127,7 +128,7 @@ absl::Status PostgresTarget::AddRow(std::span<const Datum> values) {
       AppendCopyText(values[i].bytes(), &buffer_);
     } else {
       text_.clear();
-      AppendText(types_[i], values[i], &text_);
+      AppendExportedText(types_[i], values[i], &text_);
       if (storages_[i].sql_type.starts_with("date") ||
           storages_[i].sql_type.starts_with("timestamp")) {
         RespellEra(&text_);

@@ -212,14 +212,14 @@ absl::StatusOr<Expression> Translator::TranslateColumn(const PgQuery__ColumnRef&
       if (of != nullptr && of != &relation) {
         continue;
       }
-      if (relation.source >= 0 && (name == "ctid" || name == "tableoid")) {
+      if (relation.source >= 0 && (NamesCtid(name) || name == "tableoid")) {
         Expression value;
         value.is_constant = false;
         value.location = column.location;
         const auto& columns =
             result_.sources[static_cast<size_t>(relation.source)].table->columns();
-        value.type = {name == "ctid" ? kTidOid : kOidOid};
-        value.sql = name == "ctid"
+        value.type = {NamesCtid(name) ? kTidOid : kOidOid};
+        value.sql = NamesCtid(name)
                         ? StrCat("t", relation.relation, ".ctid")
                         : StrCat("CAST(", columns.empty() ? 0 : columns[0].table, " AS BIGINT)");
         return value;

@@ -42,4 +42,12 @@ inline std::span<PgQuery__Node* const> ListOf(size_t count, PgQuery__Node* const
   return {nodes, count};
 }
 
+// Names the system column ctid in generated queries. Imported and older tables may have a column
+// "ctid" of their own; this name is longer than any identifier.
+inline constexpr std::string_view kSystemCtid =
+    "ctid (the system column, also where a column of the table has that name)";
+constexpr bool NamesCtid(std::string_view name) {
+  return name == "ctid" || name == kSystemCtid;
+}
+
 }  // namespace varve::sql

@@ -72,7 +72,7 @@ std::optional<size_t> FindUnit(std::string_view word) {
 enum class IntervalFault : uint8_t { kNone, kMalformed, kOutOfRange };
 
 struct Number {
-  int64_t whole = 0;
+  int128_t whole = 0;
   double fraction = 0;  // with the sign of the whole
   bool is_negative = false;
 };
@@ -140,7 +140,7 @@ class IntervalParser {
     if (in_.Take("-")) {  // years-months
       Number months;
       fault = TakeNumber(is_negative, &months);
-      if (fault != IntervalFault::kNone || std::abs(months.whole) > 11) {
+      if (fault != IntervalFault::kNone || months.whole > 11 || months.whole < -11) {
         return fault != IntervalFault::kNone ? fault : IntervalFault::kOutOfRange;
       }
       fault = Add(kYear, number);
@@ -199,11 +199,16 @@ class IntervalParser {
   IntervalFault TakeNumber(bool is_negative, Number* number) {
     number->is_negative = is_negative;
     const char behind = in_.PeekBehindDigits();
-    if (!in_.TakeDigits(behind == '.' ? 0 : 1, 18, &number->whole)) {
+    int64_t digits = 0;
+    if (!in_.TakeDigits(behind == '.' ? 0 : 1, 18, &digits)) {
       return IntervalFault::kMalformed;
     }
-    if (in_.PeekBehindDigits() != behind) {
-      return IntervalFault::kOutOfRange;  // more digits than any field has
+    number->whole = digits;
+    while (in_.TakeDigits(1, 1, &digits)) {  // microseconds can have 19
+      number->whole = number->whole * 10 + digits;
+      if (number->whole > std::numeric_limits<uint64_t>::max()) {
+        return IntervalFault::kOutOfRange;
+      }
     }
     number->fraction = TakeFraction();
     if (is_negative) {
@@ -267,7 +272,7 @@ class IntervalParser {
       return IntervalFault::kMalformed;
     }
     const int64_t scale = kUnits[unit].scale;
-    const int128_t whole = static_cast<int128_t>(number.whole) * scale;
+    const int128_t whole = number.whole * scale;
     const double fraction = number.fraction * static_cast<double>(scale);
     switch (kUnits[unit].field) {
       case Field::kMonths:
