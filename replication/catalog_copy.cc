@@ -293,9 +293,21 @@ absl::Status CatalogCopy::TakeOverIf(const std::function<absl::Status()>& may_tr
   });
 }
 
-absl::Status CatalogCopy::TakeOver() {
+absl::Status CatalogCopy::FollowFlushCleanup(SharedLog& log) {
+  return flush_cleanup_.Run(*catalog(),
+                            [&] { return log.CatchUp(/*looks_for_bases=*/false).status(); });
+}
+
+absl::Status CatalogCopy::AwaitFlushCleanup() {
+  VARVE_RETURN_IF_ERROR(CatchUp(/*looks_for_bases=*/false));
+  return AsFollower([this](SharedLog& log) { return FollowFlushCleanup(log); });
+}
+
+absl::Status CatalogCopy::TakeOver(bool is_planned) {
   std::optional<absl::Time> until;
-  return TakeOverIf([&] {
+  return TakeOverIf([&]() -> absl::Status {
+    // A flush that commits after this takes the slot, and so leads here again.
+    VARVE_RETURN_IF_ERROR(is_planned ? FollowFlushCleanup(*link_->log) : absl::OkStatus());
     if (!until.has_value()) {
       until = SteadyNow() + options_.patience;
       return absl::OkStatus();

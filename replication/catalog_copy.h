@@ -16,6 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
+#include "replication/flush_cleanup.h"
 #include "replication/log_link.h"
 #include "replication/shared_catalog_options.h"
 #include "replication/shared_commit_log.h"
@@ -41,7 +42,9 @@ class CatalogCopy {
   // `looks_for_bases`: also finds out whether the next slot is missing because it was removed.
   absl::Status CatchUp(bool looks_for_bases);
   // Asks a writer that is faster to make way (writer_sign.h).
-  absl::Status TakeOver();
+  // `is_planned`: the writer may be alive, and its clients get to finish a flush (flush_cleanup.h).
+  absl::Status TakeOver(bool is_planned = false);
+  absl::Status AwaitFlushCleanup();
   // Takes over from itself, and from nobody else: Aborted.
   absl::Status WriteOn();
   // Tries once more to open columnar files that could not be had.
@@ -84,6 +87,7 @@ class CatalogCopy {
   // Runs `work` with the link to itself, unless this is the writer.
   absl::Status AsFollower(const std::function<absl::Status(SharedLog&)>& work);
   absl::Status FollowAgain();
+  absl::Status FollowFlushCleanup(SharedLog& log);
   absl::Status TakeOverIf(const std::function<absl::Status()>& may_try);
 
   const SharedCatalogOptions options_;
@@ -92,6 +96,7 @@ class CatalogCopy {
   std::mutex role_mutex_;
   bool is_probed_ = false;
   bool asks_for_way_ = false;
+  FlushCleanupWait flush_cleanup_;
 
   mutable std::mutex mutex_;  // taken last; of what follows
   std::shared_ptr<SharedCommitLog> commit_log_;

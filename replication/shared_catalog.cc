@@ -126,7 +126,11 @@ bool SharedCatalog::has_to_reopen() const {
 
 absl::Status SharedCatalog::Promote() {
   VARVE_RETURN_IF_ERROR(copy_->LookForSuccessor());
-  return copy_->TakeOver();
+  return copy_->TakeOver(/*is_planned=*/true);
+}
+
+absl::Status SharedCatalog::AwaitFlushCleanup() {
+  return copy_->AwaitFlushCleanup();
 }
 
 absl::Status SharedCatalog::CatchUp() {

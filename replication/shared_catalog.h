@@ -68,6 +68,8 @@ class SharedCatalog {
 
   // Becomes the writer. Errors: those of SharedLog::TakeOver.
   absl::Status Promote();
+  // Waits, as Promote does, for clients of the writer to finish a flush (flush_cleanup.h).
+  absl::Status AwaitFlushCleanup();
   // Looks for new entries now; the writer, for a successor.
   absl::Status CatchUp();
   // Until all that the log has now is here, and a snapshot and a csn of the writer: so whoever has

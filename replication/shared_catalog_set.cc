@@ -176,6 +176,10 @@ ObjectCache::Counters SharedCatalogSet::columnar_cache() const {
 }
 
 absl::Status SharedCatalogSet::Promote() {
+  // The writer stops writing to all schemas when it loses public.
+  for (const auto& [uuid, other] : others()) {
+    other.shared->AwaitFlushCleanup().IgnoreError();  // Align reports a schema that cannot follow
+  }
   VARVE_RETURN_IF_ERROR(public_->Promote());
   const absl::Status aligned = Align();
   const Others all = others();

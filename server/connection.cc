@@ -364,6 +364,7 @@ absl::StatusOr<std::unique_ptr<sql::Session>> Connection::OpenSession(const Logi
       });
     }
   };
+  events.follow_ups = context_.follow_ups;
   login_ = request;
   login_.process = process_;
   login_.address = origin_.address;
@@ -386,6 +387,10 @@ void Connection::Cancel(int32_t process, int32_t key) {
 void Connection::NoteStatement(std::string_view text, absl::Duration took,
                                const absl::Status& outcome) {
   context_.log->Note(process_, text, took, outcome);
+  context_.follow_ups->NoteStatement(text);
+  if (!outcome.ok() && *context_.is_stepping_down) {
+    ends_when_idle_ = true;  // so that its retry finds the new writer
+  }
   const std::lock_guard lock(mutex_);
   last_statement_.assign(text.substr(0, kShownStatement));
 }

@@ -19,6 +19,7 @@
 #include <asio/ssl/stream.hpp>
 #include <asio/steady_timer.hpp>
 #include <asio/strand.hpp>
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -29,6 +30,7 @@
 #include "server/service.h"
 #include "server/statement_log.h"
 #include "server/threads.h"
+#include "sql/commit_follow_ups.h"
 
 namespace varve {
 
@@ -36,6 +38,9 @@ namespace varve {
 struct ConnectionContext {
   Service* service = nullptr;
   Clients* clients = nullptr;
+  sql::CommitFollowUps* follow_ups = nullptr;
+  // The server no longer writes, and keeps its connections only until a flush has finished.
+  const std::atomic<bool>* is_stepping_down = nullptr;
   Threads* threads = nullptr;
   const StatementLog* log = nullptr;
   asio::ssl::context* tls = nullptr;  // null: none is offered

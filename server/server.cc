@@ -3,9 +3,11 @@
 #include "base/log.h"
 #include "server/connection.h"
 // Connection's header chooses asio without boost.
+#include <algorithm>
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
+#include <atomic>
 #include <chrono>
 #include <utility>
 
@@ -66,6 +68,14 @@ absl::StatusOr<std::unique_ptr<asio::ssl::context>> MakeTls(const ServerOptions&
   return tls;
 }
 
+template <typename Condition>
+void SleepWhile(const Condition& condition, absl::Time deadline) {
+  constexpr absl::Duration kPause = absl::Milliseconds(20);
+  while (condition() && absl::Now() < deadline) {
+    absl::SleepFor(kPause);
+  }
+}
+
 }  // namespace
 
 struct Server::State {
@@ -88,10 +98,21 @@ struct Server::State {
   void Tick();
   void Take(tcp::socket socket);
   void Take(Connection::Socket socket, const ClientOrigin& origin);
+  bool HasUnfinishedFlush() const { return follow_ups.HasUnfinishedFlush(clients.size() > 0); }
+  void CloseConnectionsWhenIdle() const {
+    clients.ForEach([](Client& client) { client.CloseWhenIdle(); });
+  }
+  void ContinueStepDown() {
+    if (is_stepping_down && !HasUnfinishedFlush() && is_stepping_down.exchange(false)) {
+      CloseConnectionsWhenIdle();
+    }
+  }
 
   Service* const service;
   const ServerOptions options;
   Clients clients;
+  sql::CommitFollowUps follow_ups;
+  std::atomic<bool> is_stepping_down = false;
   const StatementLog log;
   std::unique_ptr<asio::ssl::context> tls;
   ConnectionContext context;
@@ -180,6 +201,7 @@ void Server::State::Tick() {
   ticker.async_wait([this](const std::error_code& stopped) {
     if (!stopped) {
       clients.EnforceLimits();
+      ContinueStepDown();
       Tick();
     }
   });
@@ -203,6 +225,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Service* service,
   });
   self->context = {.service = service,
                    .clients = &self->clients,
+                   .follow_ups = &self->follow_ups,
+                   .is_stepping_down = &self->is_stepping_down,
                    .threads = self->threads.get(),
                    .log = &self->log,
                    .tls = self->tls.get(),
@@ -214,7 +238,10 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Service* service,
       {.tell = [self](const Notification& notification) { self->clients.Tell(notification); },
        .sessions = [self] { return self->clients.Describe(); },
        .close_connections =
-           [self] { self->clients.ForEach([](Client& client) { client.CloseWhenIdle(); }); }});
+           [self] {
+             self->is_stepping_down = true;
+             self->ContinueStepDown();
+           }});
   self->Tick();
   self->Accept();
   if (const std::optional<Service::Directory> directory = service->directory()) {
@@ -249,17 +276,26 @@ size_t Server::connections() const {
 }
 
 void Server::Drain(absl::Duration patience) {
+  const absl::Time deadline = absl::Now() + patience;
+  sql::CommitFollowUps& follow_ups = state_->follow_ups;
+  // 1. Open transactions end; a client may need further connections for that, and for its retry.
+  const std::weak_ptr<const void> open = follow_ups.WatchOpenTransactions();
+  const bool had_open = !open.expired();
+  SleepWhile([&] { return !open.expired(); }, deadline);
+  constexpr absl::Duration kForRetries = absl::Seconds(2);
+  SleepWhile([&] { return had_open || (connections() > 0 && follow_ups.HasRecentCommit()); },
+             std::min(deadline, absl::Now() + kForRetries));
+  // 2. Flushes finish, also one that committed just before the deadline.
+  follow_ups.RefuseFlushes();
+  SleepWhile([&] { return state_->HasUnfinishedFlush(); }, deadline + patience);
+  // 3. Connections close.
   state_->owners.Close();
   asio::post(state_->acceptor.get_executor(), [state = state_.get()] {
     std::error_code ignored;
     state->acceptor.close(ignored);
   });
-  state_->clients.ForEach([](Client& client) { client.CloseWhenIdle(); });
-  const absl::Time deadline = absl::Now() + patience;
-  constexpr absl::Duration kPause = absl::Milliseconds(20);
-  while (state_->clients.size() > 0 && absl::Now() < deadline) {
-    absl::SleepFor(kPause);
-  }
+  state_->CloseConnectionsWhenIdle();
+  SleepWhile([&] { return connections() > 0; }, deadline);
   if (state_->clients.size() > 0) {
     LogWarning(
         StrCat(state_->clients.size(), " clients are still at work: their statements are stopped"));

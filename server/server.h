@@ -52,8 +52,9 @@ class Server {
   const std::string& address() const;
   size_t connections() const;
 
-  // Takes no more clients, closes those that are in no transaction, and waits for the others, at
-  // most this long; then stops what they run. Call once.
+  // Serves on until the open transactions and their follow-up queries (sql/commit_follow_ups.h)
+  // have ended. Then takes no more clients, and closes each one when it is in no transaction. Waits
+  // at most this long, or twice as long for a committed flush. Call once.
   void Drain(absl::Duration patience);
 
  private:

@@ -64,10 +64,12 @@ class Definer {
           VARVE_RETURN_IF_ERROR(DropSchema(StringOf(object), drop.missing_ok, cascade));
           break;
         case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
-          VARVE_RETURN_IF_ERROR(DropView(NameOf(*object), drop.missing_ok, cascade, context_));
+          VARVE_RETURN_IF_ERROR(
+              DropView(RelationNameOf(*object), drop.missing_ok, cascade, context_));
           break;
         case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
-          VARVE_RETURN_IF_ERROR(DropSequence(NameOf(*object), drop.missing_ok, cascade, context_));
+          VARVE_RETURN_IF_ERROR(
+              DropSequence(RelationNameOf(*object), drop.missing_ok, cascade, context_));
           break;
         case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX: break;
         default: return NotSupported("DROP of this kind of object");
@@ -104,18 +106,8 @@ class Definer {
   }
 
  private:
-  // The relation that a list of names means, as RangeVar has it.
-  static PgQuery__RangeVar NameOf(const PgQuery__Node& list) {
-    PgQuery__RangeVar name = PG_QUERY__RANGE_VAR__INIT;
-    const NodeList parts = ListOf(list.list->n_items, list.list->items);
-    name.relname = parts.back()->string->sval;
-    if (parts.size() > 1) name.schemaname = parts[parts.size() - 2]->string->sval;
-    name.location = -1;
-    return name;
-  }
-
   absl::Status DropTable(const PgQuery__Node& object, bool missing_ok, bool cascade) {
-    const PgQuery__RangeVar name = NameOf(object);
+    const PgQuery__RangeVar name = RelationNameOf(object);
     if (TextOf(name.schemaname).empty() && context_.temporary->erase(name.relname) > 0) {
       return absl::OkStatus();
     }
@@ -156,6 +148,15 @@ class Definer {
 
 absl::Status NotSupported(std::string_view what) {
   return MakeError(sqlstate::kFeatureNotSupported, StrCat(what, " is not supported"));
+}
+
+PgQuery__RangeVar RelationNameOf(const PgQuery__Node& list) {
+  PgQuery__RangeVar name = PG_QUERY__RANGE_VAR__INIT;
+  const NodeList parts = ListOf(list.list->n_items, list.list->items);
+  name.relname = parts.back()->string->sval;
+  if (parts.size() > 1) name.schemaname = parts[parts.size() - 2]->string->sval;
+  name.location = -1;
+  return name;
 }
 
 bool IsDefinition(const PgQuery__Node& statement) {

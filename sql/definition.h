@@ -48,4 +48,7 @@ absl::StatusOr<std::shared_ptr<WritableTable>> CreateTableFor(const PgQuery__Int
                                                               bool if_not_exists,
                                                               const DefinitionContext& context);
 
+// The relation that a list of names in a DROP statement means. Borrows from the list.
+PgQuery__RangeVar RelationNameOf(const PgQuery__Node& list);
+
 }  // namespace varve::sql

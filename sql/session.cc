@@ -154,6 +154,7 @@ SessionImplementation::Running SessionImplementation::Execute(StatementRef state
   Running running = parsed.node() == nullptr
                         ? RunGeneral(statement, is_last)
                         : Start(statement, *parsed.node(), std::move(parameters), is_last);
+  if (state_.pass != nullptr) state_.pass->SetIdle(true);
   if (!running.ok()) {
     Fail(running.status());
     return state_.WithReason(running.status());

@@ -34,6 +34,7 @@ struct Context;
 
 namespace varve::sql {
 
+class CommitFollowUps;
 class Database;
 
 // A statement that was parsed and, when it is first asked what it returns, planned.
@@ -96,6 +97,8 @@ struct SessionEvents {
   // Given: the session leaves it to its caller to wait for others that commit (WaitBefore,
   // WaitAfter), and calls this, from any thread, when that may be over. It should only pass it on.
   std::function<void()> wake = nullptr;
+  // Given: is told of transactions and commits. Outlives the session.
+  CommitFollowUps* follow_ups = nullptr;
 };
 
 struct SessionOptions {

@@ -14,12 +14,14 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/time.h"
+#include "sql/commit_follow_ups.h"
 #include "sql/running_statement.h"
 #include "sql/session.h"
 #include "sql/session_names.h"
 #include "sql/session_transaction.h"
 #include "sql/settings.h"
 #include "sql/syntax/syntax_tree.h"
+#include "sql/table_gate.h"
 
 namespace varve::sql {
 
@@ -81,7 +83,9 @@ struct SessionState {
     LakeRef lake;
     CommitTurn::Token turn;
   } turn_in_hand;
-  SessionTransaction::Written written;  // the last commit, until it was asked for
+  std::unique_ptr<TableGate::Pass> pass;  // of the transaction; null: none
+  CommitFollowUps::Token registration;    // of the transaction
+  SessionTransaction::Written written;    // the last commit, until it was asked for
   // Temporary tables as they were when the transaction began.
   struct SavedTable {
     std::shared_ptr<TemporaryTable> table;
@@ -101,6 +105,7 @@ struct SessionState {
   void Begin(const SessionTransaction::Options& how);
   SessionTransaction::Options DefaultTransaction() const;
   absl::Status Commit();
+  absl::Status CommitToLakes();  // the part of Commit that can fail
   void Rollback();
   void Note(const absl::Status& error);
   absl::StatusOr<std::string> RunTransactionStatement(const PgQuery__TransactionStmt& statement);
@@ -110,6 +115,10 @@ struct SessionState {
   // --- Waiting for others that commit (session_waits.cc) ---
   // The turn that was waited for before the statement, or one that is waited for now. 57014.
   absl::StatusOr<CommitTurn::Token> TakeTurn(const LakeRef& lake, absl::Duration longest);
+
+  // --- Waiting for DDL, or as DDL for writers (session_gate.cc). 57014. ---
+  absl::Status PassGateToRun(const PgQuery__Node& statement, const SessionNames& scope);
+  absl::Status PassGateToCommit();
 
   // --- SET, SHOW and their like (session_settings.cc) ---
   absl::StatusOr<std::string> RunSet(const PgQuery__VariableSetStmt& set);

@@ -44,6 +44,7 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
   VARVE_RETURN_IF_ERROR(state_.transaction->BeginStatement());
   std::unique_ptr<StatementScope> scope = MakeScope(
       statement, static_cast<const ParsedStatement&>(*statement).tree(), std::move(parameters));
+  VARVE_RETURN_IF_ERROR(state_.PassGateToRun(whole, *scope->names));
   VARVE_ASSIGN_OR_RETURN(const PgQuery__Node* rest, RunChangesInWith(whole, scope.get()));
   VARVE_ASSIGN_OR_RETURN(rest, RunLakeFunction(*rest, scope.get()));
   const PgQuery__Node& node = *rest;

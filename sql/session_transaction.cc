@@ -31,7 +31,9 @@ absl::Status SessionTransaction::SetOptions(const Options& options) {
 
 absl::Status SessionTransaction::BeginStatement() {
   if (has_begun_ && options_.isolation == Isolation::kReadCommitted) {
-    for (const auto& [schema, lake] : lakes_) VARVE_RETURN_IF_ERROR(lake->rows.Refresh());
+    for (const auto& [schema, lake] : lakes_) {
+      VARVE_RETURN_IF_ERROR(WithSqlWords(lake->rows.Refresh(), *lake->lake));
+    }
   }
   has_begun_ = true;
   return absl::OkStatus();
@@ -96,7 +98,10 @@ absl::Status SessionTransaction::DropSchema(std::string_view schema) {
 
 void SessionTransaction::AddSavepoint(std::string name) {
   Savepoint savepoint{.name = std::move(name)};
-  for (const auto& [schema, lake] : lakes_) savepoint.lakes[schema] = lake->rows.Savepoint();
+  for (const auto& [schema, lake] : lakes_) {
+    savepoint.lakes[schema] = lake->rows.Savepoint();
+    if (lake->is_dropped) savepoint.dropped_schemas.push_back(schema);
+  }
   savepoints_.push_back(std::move(savepoint));
 }
 
@@ -118,6 +123,7 @@ absl::Status SessionTransaction::RollbackTo(std::string_view name) {
     // A lake that was first touched since has nothing from before: 0 is its beginning.
     const auto marked = savepoint->lakes.find(schema);
     lake->rows.RollbackTo(marked == savepoint->lakes.end() ? 0 : marked->second);
+    lake->is_dropped = std::ranges::count(savepoint->dropped_schemas, schema) > 0;
   }
   savepoints_.erase(std::next(savepoint), savepoints_.end());
   return absl::OkStatus();
@@ -133,13 +139,14 @@ absl::Status SessionTransaction::Release(std::string_view name) {
   return absl::OkStatus();
 }
 
-absl::Status SessionTransaction::Commit() {
+absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
   LakeTransactionRef changed;
-  const auto goes = [](const LakeTransactionRef& lake) {
-    return lake->is_dropped && lake->lake->schema != kPublicSchema;
-  };
   for (const auto& [schema, lake] : lakes_) {
-    if (goes(lake)) continue;
+    if (lake->is_dropped && schema != kPublicSchema) {
+      VARVE_RETURN_IF_ERROR(WithSqlWords(lake->rows.SealCatalog(), *lake->lake));
+      sealed_.push_back(lake);
+      continue;
+    }
     if (!lake->rows.has_changes()) {
       lake->turn.reset();
       VARVE_RETURN_IF_ERROR(lake->rows.Commit().status());  // waits for what it has read
@@ -162,8 +169,8 @@ absl::Status SessionTransaction::Commit() {
       return prepared;
     }
     // The next one need not wait for the sync.
-    if (options_.wake) {
-      written_ = {.lake = lake, .publication = std::make_unique<Publication>(options_.wake)};
+    if (wake) {
+      written_ = {.lake = lake, .publication = std::make_unique<Publication>(wake)};
     }
     const absl::Status status =
         changed->rows
@@ -176,22 +183,27 @@ absl::Status SessionTransaction::Commit() {
     }
   }
   created_schemas_.clear();
-  for (const auto& [schema, lake] : lakes_) {
-    if (!goes(lake)) continue;
-    VARVE_RETURN_IF_ERROR(database_->DropLake(schema));
-    // Who still writes to it is refused from here on; what was committed to it meanwhile goes too.
-    lake->rows.Commit().status().IgnoreError();
-  }
   lakes_.clear();
+  return RemoveSealed();
+}
+
+absl::Status SessionTransaction::RemoveSealed() {
+  for (; !sealed_.empty(); sealed_.pop_back()) {
+    VARVE_RETURN_IF_ERROR(database_->DropLake(sealed_.back()->lake->schema));
+  }
   return absl::OkStatus();
 }
 
 void SessionTransaction::Rollback() {
   lakes_.clear();
-  for (const std::string& schema : created_schemas_) {
-    database_->DropLake(schema).IgnoreError();  // an empty folder may stay; it harms nobody
+  for (const LakeTransactionRef& lake : std::exchange(sealed_, {})) lake->rows.UnsealCatalog();
+  for (const std::string& schema : std::exchange(created_schemas_, {})) {
+    const LakeRef lake = database_->FindLake(schema);
+    if (lake == nullptr) continue;
+    RowTransaction empty(lake->catalog.get());
+    // An empty schema that stays harms nobody.
+    if (empty.SealCatalog().ok() && !database_->DropLake(schema).ok()) empty.UnsealCatalog();
   }
-  created_schemas_.clear();
 }
 
 }  // namespace varve::sql

@@ -32,8 +32,6 @@ class SessionTransaction {
     // turn before it reads, and has it for so long before it writes. Zero: it takes it then.
     absl::Duration reading_turn;
     TakeCommitTurn take_turn = nullptr;
-    // Given: Commit does not wait for the disk (SessionEvents::wake).
-    std::function<void()> wake = nullptr;
     std::function<void(std::string_view message)> warn = nullptr;
   };
   SessionTransaction(std::shared_ptr<Database> database, const Options& options);
@@ -55,7 +53,8 @@ class SessionTransaction {
   bool has_changes() const;
 
   // CREATE SCHEMA and DROP SCHEMA … CASCADE. A new schema is there for everybody at once, and goes
-  // again if the transaction fails; a dropped one goes when it commits.
+  // again if the transaction fails, unless others have created tables in it; a dropped one goes
+  // when it commits.
   absl::Status CreateSchema(std::string_view schema);
   absl::Status DropSchema(std::string_view schema);
 
@@ -66,7 +65,8 @@ class SessionTransaction {
 
   // Ends it. Errors: those of RowTransaction::Commit, as SQL says them. 0A000: it wrote in more
   // than one lake, whose commits cannot be one.
-  absl::Status Commit();
+  // Given `wake` (SessionEvents), it does not wait for the disk.
+  absl::Status Commit(const std::function<void()>& wake);
   void Rollback();
 
   // A commit that is written.
@@ -81,8 +81,11 @@ class SessionTransaction {
   struct Savepoint {
     std::string name;
     std::map<std::string, uint64_t, std::less<>> lakes;  // by schema
+    std::vector<std::string> dropped_schemas;
   };
   std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
+  // Removes the schemas in `sealed_`.
+  absl::Status RemoveSealed();
 
   std::shared_ptr<Database> database_;
   Options options_;
@@ -90,6 +93,7 @@ class SessionTransaction {
   std::map<std::string, LakeTransactionRef, std::less<>> lakes_;
   std::vector<Savepoint> savepoints_;
   std::vector<std::string> created_schemas_;
+  std::vector<LakeTransactionRef> sealed_;  // schemas about to be removed
   Written written_;
   bool has_begun_ = false;
 };

@@ -60,7 +60,9 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
   with.take_turn = [this](const LakeRef& lake, absl::Duration longest) {
     return TakeTurn(lake, longest);
   };
-  with.wake = options.events.wake;
+  if (options.events.follow_ups != nullptr) {
+    registration = options.events.follow_ups->RegisterTransaction();
+  }
   with.warn = [this](std::string_view message) {
     if (options.events.notice) options.events.notice("WARNING", "01000", message);
   };
@@ -71,6 +73,21 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
   for (const auto& [name, table] : temporary) saved_temporary[name] = {table, table->rows()};
 }
 
+absl::Status SessionState::CommitToLakes() {
+  VARVE_RETURN_IF_ERROR(PassGateToCommit());
+  CommitFollowUps* const follow_ups = options.events.follow_ups;
+  if (follow_ups != nullptr && transaction->has_changes()) {
+    if (std::ranges::any_of(transaction->lakes(),
+                            [](const auto& entry) { return entry.second->flushes_inlined; })) {
+      return follow_ups->RunFlush([this] { return transaction->Commit(/*wake=*/nullptr); });
+    }
+    follow_ups->NoteCommit();
+  }
+  // DDL leaves the gate only when the writers behind it can see its commit.
+  const bool is_exclusive = pass != nullptr && pass->access().is_exclusive;
+  return transaction->Commit(is_exclusive ? nullptr : options.events.wake);
+}
+
 absl::Status SessionState::Commit() {
   cursors.clear();
   // What clients say to a connection before they use it again tells nothing.
@@ -79,13 +96,15 @@ absl::Status SessionState::Commit() {
       transaction->has_changes() &&
       std::any_of(transaction->lakes().begin(), transaction->lakes().end(),
                   [](const auto& entry) { return entry.second->lake->turn->IsWanted(); });
-  const absl::Status status = transaction->Commit();
+  const absl::Status status = CommitToLakes();
   if (!status.ok()) {
     Note(status);
     Rollback();
     return status;
   }
   written = transaction->TakeWritten();
+  pass.reset();
+  registration.reset();
   turn_in_hand = {};
   transaction.reset();
   is_block = false;
@@ -108,6 +127,8 @@ void SessionState::Note(const absl::Status& error) {
 void SessionState::Rollback() {
   cursors.clear();
   if (transaction != nullptr) transaction->Rollback();
+  pass.reset();
+  registration.reset();
   turn_in_hand = {};
   transaction.reset();
   is_block = false;

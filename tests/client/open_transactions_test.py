@@ -1,0 +1,47 @@
+"""Neither a shutdown nor expiry damages the transaction that DuckDB has open."""
+
+import signal
+import time
+import unittest
+
+from harness import TIMEOUT_SECONDS, CommandError, Server
+
+EXPIRE_ALL = "CREATE SCHEMA later; CALL ducklake_expire_snapshots('lake', older_than => now())"
+
+
+class OpenTransactionsTest(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server())
+
+    def test_shutdown_lets_a_flush_drop_superseded_tables(self):
+        duck = self.server.attach()
+        duck.sql("CREATE TABLE t AS SELECT 1 AS i; ALTER TABLE t ADD j INT; INSERT INTO t VALUES (2, 2)")
+        duck.sql("BEGIN; CALL ducklake_flush_inlined_data('lake')")
+        self.server.process.send_signal(signal.SIGTERM)
+        while "to finish" not in self.server.log() and self.server.process.poll() is None:
+            time.sleep(0.01)
+        self.assertEqual(self.server.attach().sql("SELECT count(*) FROM t"), [(2,)])  # a pool may need new connections
+        duck.sql("COMMIT")
+        self.assertEqual(self.server.process.wait(TIMEOUT_SECONDS), 0)
+        self.server.start()
+        self.assertEqual(self.server.attach().sql("FROM t ORDER BY i"), [(1, None), (2, 2)])
+
+    def test_expiry_hides_no_conflict(self):
+        races = [("UPDATE t SET v = 1 WHERE id = 5", "UPDATE t SET v = 2 WHERE id = 5", 100),
+                 ("UPDATE t SET v = 1 WHERE id < 50", "UPDATE t SET v = 2 WHERE id < 50", 100),
+                 ("UPDATE t SET v = 1 WHERE id < 50", "DELETE FROM t", 0)]
+        for number, (late, early, count) in enumerate(races):
+            with self.subTest(late=late, early=early):
+                duck, rival = self.server.attach(f"lake{number}"), self.server.attach(f"lake{number}")
+                duck.sql(f"CREATE TABLE t AS SELECT range AS id, 0 AS v FROM range(100); BEGIN; {late}")
+                rival.sql(f"{early}; {EXPIRE_ALL}")
+                with self.assertRaisesRegex(CommandError, "conflict|run the transaction again"):
+                    duck.sql("COMMIT")
+                self.assertEqual(len(rival.sql("FROM t")), count)
+
+    def test_expiry_refuses_no_append(self):
+        duck, rival = self.server.attach(), self.server.attach()
+        duck.sql("CREATE TABLE t AS FROM range(100); BEGIN; INSERT INTO t FROM range(100)")
+        rival.sql(f"INSERT INTO t FROM range(100); {EXPIRE_ALL}")
+        duck.sql("COMMIT")
+        self.assertEqual(len(rival.sql("FROM t")), 300)
