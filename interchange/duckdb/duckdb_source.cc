@@ -45,6 +45,11 @@ std::string Projection(const SourceColumn& column, const std::string& stored) {
     // Its text alone would not tell a number from a text.
     return StrCat("CAST(CAST(", name, " AS JSON) AS VARCHAR)");
   }
+  if (stored == "TIMESTAMP WITH TIME ZONE") {
+    // Its own cast goes through ICU, which is off by a millisecond in far years.
+    return StrCat("CASE WHEN isfinite(", name, ") THEN CAST(make_timestamp(epoch_us(", name,
+                  ")) AS VARCHAR) || '+00' ELSE CAST(", name, " AS VARCHAR) END");
+  }
   switch (TypeFromDeclaration(column.declared_type).kind()) {
     case TypeKind::kInt8:
     case TypeKind::kInt16:
