@@ -55,6 +55,9 @@ if(VARVE_SQL)
     add_test(NAME tests/server/replay/${session}
       COMMAND varve_replay "${CMAKE_CURRENT_SOURCE_DIR}/server/replay/postgres/${session}.jsonl.zst")
   endforeach()
+  add_test(NAME tests/server/replay/replay_test
+    COMMAND python3 -m tests.server.replay.replay_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(tests/server/replay/replay_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>")
 endif()
 varve_test(tools_test "${CMAKE_CURRENT_SOURCE_DIR}/tools"
   PRECOMPILED varve_catalog_test_headers varve_interchange nlohmann_json::nlohmann_json
