@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "server/replies.h"
+#include "sql/no_effect.h"
 
 namespace varve {
 namespace {
@@ -88,10 +89,15 @@ absl::Status ClientProtocol::Begin(std::string* out) {
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<sql::Session> session,
                          reception_->OpenSession(login_.request(), side->Events()));
   for (const auto& [name, value] : login_.request().settings) {
+    if (StartsWithIgnoreCase(name, "transaction_")) {
+      return sql::RefuseFeature(StrCat("setting ", name, " at login"),
+                                StrCat("Use default_", name, "."));
+    }
     const absl::Status status = RunStatement(SetStatement(name, value), session.get());
     VARVE_RETURN_IF_ERROR(status);
     VARVE_RETURN_IF_ERROR(session->EndMessage(absl::OkStatus()));
   }
+  session->EndLogin();
   conversation_ = std::make_unique<Conversation>(std::move(session), std::move(side), options_,
                                                  reception_, activity_);
   conversation_->Greet(out);

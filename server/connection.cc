@@ -369,14 +369,20 @@ absl::StatusOr<std::unique_ptr<sql::Session>> Connection::OpenSession(const Logi
   login_.process = process_;
   login_.address = origin_.address;
   login_.peer = origin_.peer;
+  events.parameter_changed = [this, report = events.parameter_changed](std::string_view name,
+                                                                       std::string_view value) {
+    if (name == "application_name") {
+      const std::lock_guard lock(mutex_);
+      application_name_ = value;
+    }
+    report(name, value);
+  };
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<sql::Session> session,
                          context_.service->OpenSession(login_, std::move(events)));
   const std::lock_guard lock(mutex_);
   user_ = request.user;
   database_ = request.database;
-  if (const auto name = request.settings.find("application_name"); name != request.settings.end()) {
-    application_name_ = name->second;
-  }
+  application_name_ = session->Setting("application_name").value_or("");
   return session;
 }
 

@@ -134,7 +134,6 @@ class Connection : public Client,
   bool ends_when_idle_ = false;
   // What to do when the output is sent.
   ClientProtocol::Step next_ = ClientProtocol::Step::kNeedsInput;
-  std::optional<ClientProtocol> protocol_;
 
   // Set once the client is let in, for other threads.
   std::atomic<Conversation*> conversation_ = nullptr;
@@ -143,6 +142,9 @@ class Connection : public Client,
   std::string database_;
   std::string application_name_;
   std::string last_statement_;
+
+  // Last: its session may still change application_name_ while it is destroyed.
+  std::optional<ClientProtocol> protocol_;
 };
 
 }  // namespace varve

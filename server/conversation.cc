@@ -89,7 +89,7 @@ void Conversation::Greet(std::string* out) {
   side_->parameters.clear();
   MessageWriter(out).Begin('K').Int32(options_.process).Int32(options_.key).End();
   AppendReadyForQuery(session_->transaction_status(), out);
-  NoteTag("SET", "");
+  ReadSettings();
   activity_->Set(Activity::State::kIdle);
 }
 
@@ -487,24 +487,28 @@ void Conversation::CompleteStatement(absl::StatusOr<std::string> tag) {
   statement_.reset();
 }
 
+void Conversation::ReadSettings() {
+  format_settings_.reset();
+  statement_timeout_ = Milliseconds(session_->Setting("statement_timeout"));
+  idle_timeout_ = Milliseconds(session_->Setting("idle_session_timeout"));
+  idle_in_transaction_timeout_ =
+      Milliseconds(session_->Setting("idle_in_transaction_session_timeout"));
+}
+
 void Conversation::NoteTag(std::string_view tag, std::string_view text) {
   if (tag == "LISTEN" || tag == "UNLISTEN" || tag == "NOTIFY") {
     listening_.Note(tag, text);
-  } else if (tag == "SET" || tag == "RESET" || tag.starts_with("DISCARD") || tag == "ROLLBACK") {
-    format_settings_.reset();
-    statement_timeout_ = Milliseconds(session_->Setting("statement_timeout"));
-    idle_timeout_ = Milliseconds(session_->Setting("idle_session_timeout"));
-    idle_in_transaction_timeout_ =
-        Milliseconds(session_->Setting("idle_in_transaction_session_timeout"));
+  } else if (tag == "SAVEPOINT" || tag == "RELEASE" || tag == "ROLLBACK" || tag == "COMMIT") {
+    listening_.NoteTransactionControl(tag, text);
+  }
+  if (!side_->parameters.empty()) {
+    ReadSettings();
   }
   if (tag == "DISCARD ALL") {
     listening_.Clear();
   }
   if (tag == "DISCARD ALL" || tag == "DEALLOCATE ALL") {
     portals_.CloseStatements();
-  }
-  if (tag == "ROLLBACK") {
-    listening_.EndTransaction(/*committed=*/false);
   }
 }
 
@@ -514,6 +518,7 @@ const sql::FormatSettings& Conversation::format_settings() {
     const absl::StatusOr<sql::TimeZone> zone =
         sql::TimeZone::Parse(session_->Setting("TimeZone").value_or("UTC"));
     format_settings_->time_zone = zone.value_or(sql::TimeZone());
+    format_settings_->date_order = sql::DateOrderOf(session_->Setting("DateStyle").value_or(""));
     format_settings_->escape_bytea = session_->Setting("bytea_output") == "escape";
     format_settings_->extra_float_digits =
         ParseNumber<int32_t>(session_->Setting("extra_float_digits").value_or("")).value_or(1);
@@ -592,6 +597,9 @@ void Conversation::CompleteMessage(const absl::Status& ended) {
 }
 
 void Conversation::ReportParameters() {
+  if (!side_->parameters.empty()) {
+    ReadSettings();  // the end of a transaction may have restored some
+  }
   for (auto& [name, value] : std::exchange(side_->parameters, {})) {
     const auto known = reported_.find(name);
     if (known != reported_.end() && known->second != value) {  // it may have been taken back

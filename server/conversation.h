@@ -157,6 +157,7 @@ class Conversation {
   void CompleteMessage(const absl::Status& ended);
   void ReportParameters();
   const sql::FormatSettings& format_settings();
+  void ReadSettings();
 
   const std::unique_ptr<SideMessages> side_;
   const std::unique_ptr<sql::Session> session_;  // goes after everything that runs on it

@@ -1,5 +1,6 @@
 #include "server/login.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -203,8 +204,9 @@ absl::Status Login::TakeOptions(std::string_view options) {
     if (equals == std::string_view::npos) {
       return sql::MakeError(sql::sqlstate::kSyntaxError, StrCat("-c ", word, " requires a value"));
     }
-    request_.settings.insert_or_assign(std::string(word.substr(0, equals)),
-                                       std::string(word.substr(equals + 1)));
+    std::string name(word.substr(0, equals));
+    std::replace(name.begin(), name.end(), '-', '_');
+    request_.settings.insert_or_assign(std::move(name), std::string(word.substr(equals + 1)));
   }
   return absl::OkStatus();
 }

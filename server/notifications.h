@@ -27,6 +27,8 @@ class Listening {
  public:
   // A statement with one of these tags was executed: LISTEN, UNLISTEN, NOTIFY.
   void Note(std::string_view tag, std::string_view statement);
+  // Likewise: SAVEPOINT, RELEASE, ROLLBACK, COMMIT.
+  void NoteTransactionControl(std::string_view tag, std::string_view statement);
   // The transaction ended; returns what it tells others.
   std::vector<Notification> EndTransaction(bool committed);
   void Clear() { channels_.clear(); }
@@ -38,6 +40,16 @@ class Listening {
     bool listens;
     std::string channel;  // empty: all
   };
+  // How much of changes_ and told_ a rollback keeps.
+  struct Mark {
+    std::string savepoint;
+    size_t changes = 0;
+    size_t told = 0;
+  };
+  void RollbackTo(const Mark& mark);
+
+  Mark committed_;
+  std::vector<Mark> savepoints_;
   std::set<std::string, std::less<>> channels_;
   std::vector<Change> changes_;  // of the transaction
   std::vector<Notification> told_;

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "sql/changed_rows.h"
 #include "sql/syntax/nodes.h"
+#include "sql/table_constraints.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -69,6 +70,7 @@ class Assigner {
 
   absl::StatusOr<AssignedValues> Run(NodeList targets) && {
     VARVE_ASSIGN_OR_RETURN(set_.columns, TargetColumns(targets, table_, context_));
+    VARVE_ASSIGN_OR_RETURN(const auto generated, GeneratedColumnsOf(table_));
     for (size_t i = 0; i < targets.size(); ++i) {
       PgQuery__Node* value = targets[i]->res_target->val;
       if (value->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF) {
@@ -76,6 +78,8 @@ class Assigner {
       }
       if (value->node_case == PG_QUERY__NODE__NODE_SET_TO_DEFAULT) {
         VARVE_ASSIGN_OR_RETURN(value, DefaultOf(set_.columns[i]));
+      } else {
+        VARVE_RETURN_IF_ERROR(CheckAssignable(table_, generated, set_.columns[i]));
       }
       set_.values.push_back(value);
     }

@@ -79,4 +79,18 @@ absl::Status Assignment::ConvertAt(const ColumnBatch& batch, size_t at, size_t i
   return absl::OkStatus();
 }
 
+absl::StatusOr<int64_t> InsertResultOf(const GeneralQuery& query, const Row& parameters,
+                                       const StatementContext& context, WritableTable* table) {
+  int64_t count = 0;
+  Row row(table->columns().size());
+  VARVE_RETURN_IF_ERROR(ForEachBatch(query, parameters, context, [&](const ColumnBatch& batch) {
+    for (size_t r = 0; r < batch.num_rows(); ++r, ++count) {
+      for (size_t i = 0; i < row.size(); ++i) row.SetBorrowed(i, batch.column(i).at(r));
+      VARVE_RETURN_IF_ERROR(table->Insert(row.values()));
+    }
+    return absl::OkStatus();
+  }));
+  return count;
+}
+
 }  // namespace varve::sql

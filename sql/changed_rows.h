@@ -90,4 +90,8 @@ class Assignment {
   std::string scratch_;
 };
 
+// Inserts the rows of a query that has the table's columns, and returns their number.
+absl::StatusOr<int64_t> InsertResultOf(const GeneralQuery& query, const Row& parameters,
+                                       const StatementContext& context, WritableTable* table);
+
 }  // namespace varve::sql

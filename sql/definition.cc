@@ -7,8 +7,11 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/clause_check.h"
+#include "sql/comments.h"
 #include "sql/lake_definitions.h"
 #include "sql/new_table.h"
+#include "sql/no_effect.h"
 #include "sql/sequences.h"
 #include "sql/syntax/nodes.h"
 #include "sql/table_alteration.h"
@@ -56,6 +59,10 @@ class Definer {
   absl::StatusOr<std::string> Drop(const PgQuery__DropStmt& drop) {
     const bool cascade = drop.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
     for (const PgQuery__Node* object : ListOf(drop.n_objects, drop.objects)) {
+      if (object->node_case == PG_QUERY__NODE__NODE_LIST) {
+        VARVE_RETURN_IF_ERROR(
+            CheckSameDatabase(ListOf(object->list->n_items, object->list->items), context_));
+      }
       switch (drop.remove_type) {
         case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
           VARVE_RETURN_IF_ERROR(DropTable(*object, drop.missing_ok, cascade));
@@ -101,6 +108,10 @@ class Definer {
       VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<WritableTable> table,
                              context_.names.FindWritable(*node->range_var));
       VARVE_RETURN_IF_ERROR(table->Truncate());
+      const auto* const stored = dynamic_cast<const LakeTable*>(table.get());
+      if (truncate.restart_seqs && stored != nullptr) {
+        VARVE_RETURN_IF_ERROR(RestartSequencesOf(stored->transaction(), stored->name()));
+      }
     }
     return std::string("TRUNCATE TABLE");
   }
@@ -129,6 +140,7 @@ class Definer {
       return absl::OkStatus();
     }
     if (lake != nullptr && !cascade) {
+      VARVE_RETURN_IF_ERROR(KeepComment(lake, "", "", ""));  // its own comment is no dependent
       const std::vector<RelationRef>& relations = lake->rows.directory()->relations();
       if (std::any_of(relations.begin(), relations.end(),
                       [](const RelationRef& relation) { return !relation->absent; })) {
@@ -147,12 +159,20 @@ class Definer {
 }  // namespace
 
 absl::Status NotSupported(std::string_view what) {
-  return MakeError(sqlstate::kFeatureNotSupported, StrCat(what, " is not supported"));
+  return RefuseFeature(what, "docs/sql.md lists what differs from PostgreSQL.");
+}
+
+absl::Status CheckSameDatabase(NodeList parts, const DefinitionContext& context) {
+  return parts.size() < 3 ? absl::OkStatus()
+                          : CheckDatabaseName(StringOf(parts[0]), context.names.System()->database);
 }
 
 PgQuery__RangeVar RelationNameOf(const PgQuery__Node& list) {
+  return RelationNameOf(ListOf(list.list->n_items, list.list->items));
+}
+
+PgQuery__RangeVar RelationNameOf(NodeList parts) {
   PgQuery__RangeVar name = PG_QUERY__RANGE_VAR__INIT;
-  const NodeList parts = ListOf(list.list->n_items, list.list->items);
   name.relname = parts.back()->string->sval;
   if (parts.size() > 1) name.schemaname = parts[parts.size() - 2]->string->sval;
   name.location = -1;
@@ -206,8 +226,14 @@ absl::StatusOr<std::string> RunDefinition(const PgQuery__Node& statement,
       // The table must be there; an index is not needed.
       VARVE_RETURN_IF_ERROR(context.names.FindTable(*statement.index_stmt->relation).status());
       return std::string("CREATE INDEX");
-    case PG_QUERY__NODE__NODE_COMMENT_STMT: return std::string("COMMENT");
+    case PG_QUERY__NODE__NODE_COMMENT_STMT:
+      VARVE_RETURN_IF_ERROR(RunComment(*statement.comment_stmt, context));
+      return std::string("COMMENT");
     case PG_QUERY__NODE__NODE_VACUUM_STMT:
+      for (const PgQuery__Node* node :
+           ListOf(statement.vacuum_stmt->n_rels, statement.vacuum_stmt->rels)) {
+        VARVE_RETURN_IF_ERROR(context.names.FindTable(*node->vacuum_relation->relation).status());
+      }
       return std::string(statement.vacuum_stmt->is_vacuumcmd ? "VACUUM" : "ANALYZE");
     case PG_QUERY__NODE__NODE_REINDEX_STMT: return std::string("REINDEX");
     case PG_QUERY__NODE__NODE_GRANT_STMT:
@@ -221,6 +247,9 @@ absl::StatusOr<std::shared_ptr<WritableTable>> CreateTableFor(const PgQuery__Int
                                                               std::span<const ResultColumn> columns,
                                                               bool if_not_exists,
                                                               const DefinitionContext& context) {
+  if (into.n_col_names > columns.size()) {
+    return MakeError(sqlstate::kSyntaxError, "too many column names were specified");
+  }
   NewTable table{.name = into.rel->relname, .on_commit = OnCommitOf(into.on_commit)};
   for (size_t i = 0; i < columns.size(); ++i) {
     table.columns.push_back(

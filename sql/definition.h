@@ -1,8 +1,6 @@
 // CREATE, ALTER and DROP: relations, schemas, and what clients define beside them.
 //
-// A primary key is enforced. Other indexes and constraints are taken where they need nothing, since
-// every relation is ordered and scanned by columns; what would change the meaning of a lake is
-// refused with 0A000.
+// What is not implemented is refused with 0A000, unless no_effect.h lists it.
 //
 // Thread-safety: free functions.
 #pragma once
@@ -50,5 +48,9 @@ absl::StatusOr<std::shared_ptr<WritableTable>> CreateTableFor(const PgQuery__Int
 
 // The relation that a list of names in a DROP statement means. Borrows from the list.
 PgQuery__RangeVar RelationNameOf(const PgQuery__Node& list);
+PgQuery__RangeVar RelationNameOf(std::span<PgQuery__Node* const> parts);
+// 0A000 if the parts of a relation's name begin with another database.
+absl::Status CheckSameDatabase(std::span<PgQuery__Node* const> parts,
+                               const DefinitionContext& context);
 
 }  // namespace varve::sql

@@ -9,8 +9,10 @@
 #include "sql/column_defaults.h"
 #include "sql/duckdb_inlined_insert.h"
 #include "sql/expression.h"
+#include "sql/no_effect.h"
 #include "sql/query_planner.h"
 #include "sql/returning.h"
+#include "sql/table_constraints.h"
 #include "sql/values/literal.h"
 #include "sql/values/sql_error.h"
 
@@ -19,6 +21,11 @@ namespace varve::sql {
 namespace {
 
 using NodeList = std::span<PgQuery__Node* const>;
+
+bool IsPlainValues(const PgQuery__SelectStmt& select) {
+  return select.n_values_lists > 0 && select.n_sort_clause == 0 && select.limit_count == nullptr &&
+         select.limit_offset == nullptr && select.with_clause == nullptr;
+}
 
 class Inserter {
  public:
@@ -38,11 +45,20 @@ class Inserter {
     returning_.emplace(ListOf(insert_.n_returning_list, insert_.returning_list), *insert_.relation,
                        *table_, context_);
     defaults_.emplace(*table_, context_.statement);
+    if (insert_.on_conflict_clause != nullptr) {
+      VARVE_RETURN_IF_ERROR(CheckConflictTarget(*insert_.on_conflict_clause, *table_));
+    }
+    if (insert_.override != PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
+      VARVE_ASSIGN_OR_RETURN(generated_, GeneratedColumnsOf(*table_));
+    }
+    if (insert_.override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
+      return RefuseFeature("OVERRIDING USER VALUE", "Leave the identity columns out.");
+    }
     if (insert_.select_stmt == nullptr) {
       columns_.clear();  // DEFAULT VALUES
       VARVE_RETURN_IF_ERROR(defaults_->LeaveOut(columns_));
       VARVE_RETURN_IF_ERROR(AddNew(Row(table_->columns().size())));
-    } else if (insert_.select_stmt->select_stmt->n_values_lists > 0) {
+    } else if (IsPlainValues(*insert_.select_stmt->select_stmt)) {
       VARVE_RETURN_IF_ERROR(InsertValues(*insert_.select_stmt->select_stmt));
     } else {
       VARVE_RETURN_IF_ERROR(InsertQuery());
@@ -76,6 +92,7 @@ class Inserter {
           VARVE_RETURN_IF_ERROR(defaults_->Set(columns_[i], &row));
           continue;
         }
+        VARVE_RETURN_IF_ERROR(CheckAssignable(*table_, generated_, columns_[i]));
         const ResultColumn& column = table_->columns()[columns_[i]];
         VARVE_ASSIGN_OR_RETURN(const bool is_taken,
                                EvaluateFor(*items[i], column.type, column.name, context_.statement,
@@ -99,6 +116,7 @@ class Inserter {
       }
       Row row(table_->columns().size());
       for (size_t i = 0; i < constants.size(); ++i) {
+        VARVE_RETURN_IF_ERROR(CheckAssignable(*table_, generated_, columns_[i]));
         VARVE_RETURN_IF_ERROR(SetConstant(constants[i], columns_[i], &scratch, &row));
       }
       VARVE_RETURN_IF_ERROR(AddNew(std::move(row)));
@@ -169,6 +187,10 @@ class Inserter {
   }
 
   absl::Status InsertQuery() {
+    if (!context_.statement.tree->CutRowsOf(insert_).empty()) {
+      return RefuseFeature("ORDER BY, LIMIT or OFFSET after a long VALUES list",
+                           "Use INSERT ... SELECT * FROM (VALUES ...) AS v.");
+    }
     PgQuery__SelectStmt select = *insert_.select_stmt->select_stmt;
     if (insert_.with_clause != nullptr) select.with_clause = insert_.with_clause;
     VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<GeneralQuery> query,
@@ -186,6 +208,9 @@ class Inserter {
         Assignment assignment,
         Assignment::Make(query->columns(), ListOf(select.n_target_list, select.target_list),
                          *table_, columns_, context_.statement));
+    for (const size_t column : columns_) {
+      VARVE_RETURN_IF_ERROR(CheckAssignable(*table_, generated_, column));
+    }
     // All rows first: the query may read the table.
     std::vector<Row> rows;
     VARVE_RETURN_IF_ERROR(ForEachBatch(
@@ -310,6 +335,7 @@ class Inserter {
   const ModificationContext& context_;
   std::shared_ptr<WritableTable> table_;
   std::vector<size_t> columns_;
+  std::vector<size_t> generated_;
   std::optional<ColumnDefaults> defaults_;
   std::optional<Returning> returning_;
   Modification result_;

@@ -27,13 +27,14 @@ enum Column : size_t {
 constexpr size_t kColumnCount = kNextValue + 1;
 constexpr std::string_view kViewKind = "view";
 constexpr std::string_view kDefaultKind = "default";
+constexpr std::string_view kCommentKind = "comment";
 constexpr std::string_view kSequenceKind = "sequence";
 
 std::vector<ColumnSchema> ColumnsOfDefinitions() {
   return {{.name = "definition_id", .type = TypeKind::kInt64, .nullable = false},
           {.name = "kind", .type = TypeKind::kVarchar, .nullable = false},
           {.name = "relation_name", .type = TypeKind::kVarchar, .nullable = false},
-          {.name = "column_name", .type = TypeKind::kVarchar},  // of a default
+          {.name = "column_name", .type = TypeKind::kVarchar},
           {.name = "definition", .type = TypeKind::kVarchar, .nullable = false},
           {.name = "view_columns", .type = TypeKind::kVarchar},
           {.name = "view_search_path", .type = TypeKind::kVarchar},
@@ -74,7 +75,8 @@ absl::StatusOr<std::vector<ResultColumn>> ReadColumns(std::string_view text) {
 // "start 1 increment 1 minvalue 1 maxvalue 100 cycle"
 std::string WriteSequence(const SequenceDefinition& sequence) {
   return StrCat("start ", sequence.start, " increment ", sequence.increment, " minvalue ",
-                sequence.min, " maxvalue ", sequence.max, sequence.is_cyclic ? " cycle" : "");
+                sequence.min, " maxvalue ", sequence.max, sequence.is_cyclic ? " cycle" : "",
+                sequence.is_identity ? " identity" : "", sequence.is_always ? " always" : "");
 }
 
 void ReadSequence(std::string_view text, SequenceDefinition* sequence) {
@@ -93,6 +95,8 @@ void ReadSequence(std::string_view text, SequenceDefinition* sequence) {
                : word == "maxvalue"  ? &sequence->max
                                      : nullptr;
       sequence->is_cyclic = sequence->is_cyclic || word == "cycle";
+      sequence->is_identity = sequence->is_identity || word == "identity";
+      sequence->is_always = sequence->is_always || word == "always";
     }
   }
 }
@@ -155,6 +159,8 @@ class Editor {
       if ((*added)[kId].is_null()) added->Set(kId, Datum::Int64(last_id + 1));
       rows.push_back(*std::move(added));
     }
+    if (gone.empty() && rows.empty()) return absl::OkStatus();
+    VARVE_RETURN_IF_ERROR(CheckWritable(*transaction_));
     if (left + rows.size() == 0) return transaction_->rows.DropRelation(relation);
     for (const int64_t ctid : gone) VARVE_RETURN_IF_ERROR(table.Delete(ctid).status());
     for (const Row& row : rows) VARVE_RETURN_IF_ERROR(table.Insert(row.values()));
@@ -165,8 +171,30 @@ class Editor {
   const LakeTransactionRef& transaction_;
 };
 
-bool IsDefaultOf(const Row& row, std::string_view relation) {
-  return TextAt(row, kKind) == kDefaultKind && TextAt(row, kRelation) == relation;
+// A default or a comment.
+bool IsAttributeOf(const Row& row, std::string_view relation) {
+  return (TextAt(row, kKind) == kDefaultKind || TextAt(row, kKind) == kCommentKind) &&
+         TextAt(row, kRelation) == relation;
+}
+
+absl::Status KeepAttribute(const LakeTransactionRef& transaction, std::string_view kind,
+                           std::string_view relation, std::string_view column,
+                           std::string_view text) {
+  std::optional<Row> added;
+  if (!text.empty()) {
+    added.emplace(kColumnCount);
+    added->SetBytes(kKind, kind);
+    added->SetBytes(kRelation, relation);
+    added->SetBytes(kColumn, column);
+    added->SetBytes(kDefinition, text);
+  }
+  return Editor(transaction)
+      .Apply(
+          [&](const Row& row, std::optional<Row>* /*replaced*/) {
+            return TextAt(row, kKind) == kind && TextAt(row, kRelation) == relation &&
+                   TextAt(row, kColumn) == column;
+          },
+          std::move(added));
 }
 
 }  // namespace
@@ -195,9 +223,13 @@ absl::StatusOr<std::shared_ptr<const LakeDefinitions>> LakeDefinitions::Read(
           sequence.id = row[kId].int64_value();
           sequence.name = std::string(TextAt(row, kRelation));
           sequence.owner = std::string(TextAt(row, kOwner));
+          sequence.owner_column = std::string(TextAt(row, kColumn));
           ReadSequence(TextAt(row, kDefinition), &sequence);
           sequence.is_used_up = row[kNextValue].is_null();
           if (!sequence.is_used_up) sequence.next = row[kNextValue].int64_value();
+        } else if (TextAt(row, kKind) == kCommentKind) {
+          definitions->comments_[{std::string(TextAt(row, kRelation)),
+                                  std::string(TextAt(row, kColumn))}] = TextAt(row, kDefinition);
         } else if (TextAt(row, kKind) == kDefaultKind) {
           definitions->defaults_.push_back({.relation = std::string(TextAt(row, kRelation)),
                                             .column = std::string(TextAt(row, kColumn)),
@@ -243,41 +275,20 @@ std::string LakeDefinitions::DefaultOf(std::string_view relation, std::string_vi
   return "";
 }
 
-absl::StatusOr<LakeDescription> DescribeWithDefinitions(const LakeTransactionRef& transaction) {
-  LakeDescription description = DescriptionOf(transaction);
-  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const LakeDefinitions> definitions,
-                         LakeDefinitions::Read(transaction));
-  if (definitions->text().empty()) return description;
-  description.hidden_relation = kDefinitionsTable;
-  description.definitions = definitions->text();
-  description.columns_of = [stored = std::move(description.columns_of),
-                            definitions](const RelationSchema& relation) {
-    std::vector<SystemColumn> columns = stored(relation);
-    for (SystemColumn& column : columns) {
-      column.default_expression = definitions->DefaultOf(relation.name, column.name);
-    }
-    return columns;
-  };
-  for (const ViewDefinition& view : definitions->views()) {
-    SystemRelation& shown =
-        description.views.emplace_back(SystemRelation{.oid = OidOfView(description.number, view.id),
-                                                      .name = view.name,
-                                                      .kind = SystemRelationKind::kView,
-                                                      .definition = StrCat(" ", view.query, ";")});
-    for (const ResultColumn& column : view.columns) {
-      shown.columns.push_back({.name = column.name, .type = column.type});
+const SequenceDefinition* LakeDefinitions::IdentityOf(std::string_view relation,
+                                                      std::string_view column) const {
+  for (const SequenceDefinition& sequence : sequences_) {
+    if (sequence.is_identity && sequence.owner == relation && sequence.owner_column == column) {
+      return &sequence;
     }
   }
-  for (const SequenceDefinition& sequence : definitions->sequences()) {
-    description.views.push_back({.oid = OidOfView(description.number, sequence.id),
-                                 .name = sequence.name,
-                                 .kind = SystemRelationKind::kSequence,
-                                 .columns = {{.name = "last_value", .type = {kInt8Oid}},
-                                             {.name = "log_cnt", .type = {kInt8Oid}},
-                                             {.name = "is_called", .type = {kBoolOid}}},
-                                 .sequence = sequence});
-  }
-  return description;
+  return nullptr;
+}
+
+std::string LakeDefinitions::CommentOf(const std::string& relation,
+                                       const std::string& column) const {
+  const auto found = comments_.find({relation, column});
+  return found == comments_.end() ? "" : found->second;
 }
 
 absl::Status KeepView(const LakeTransactionRef& transaction, ViewDefinition view) {
@@ -299,7 +310,8 @@ absl::Status KeepView(const LakeTransactionRef& transaction, ViewDefinition view
 
 absl::Status ForgetView(const LakeTransactionRef& transaction, std::string_view name) {
   return Editor(transaction).Apply([&](const Row& row, std::optional<Row>* /*replaced*/) {
-    return TextAt(row, kKind) == kViewKind && TextAt(row, kRelation) == name;
+    return (TextAt(row, kKind) == kViewKind && TextAt(row, kRelation) == name) ||
+           IsAttributeOf(row, name);
   });
 }
 
@@ -310,48 +322,43 @@ absl::Status KeepSequence(const LakeTransactionRef& transaction,
   row.SetBytes(kRelation, sequence.name);
   row.SetBytes(kDefinition, WriteSequence(sequence));
   if (!sequence.owner.empty()) row.SetBytes(kOwner, sequence.owner);
+  if (!sequence.owner_column.empty()) row.SetBytes(kColumn, sequence.owner_column);
   if (!sequence.is_used_up) row.Set(kNextValue, Datum::Int64(sequence.next));
   if (sequence.id != 0) row.Set(kId, Datum::Int64(sequence.id));
   return Editor(transaction)
       .Apply(
           [&](const Row& other, std::optional<Row>* /*replaced*/) {
-            return TextAt(other, kKind) == kSequenceKind && other[kId].int64_value() == sequence.id;
+            return TextAt(other, kKind) == kSequenceKind &&
+                   TextAt(other, kRelation) == sequence.name;
           },
           std::move(row));
 }
 
 absl::Status ForgetSequence(const LakeTransactionRef& transaction, std::string_view name) {
   return Editor(transaction).Apply([&](const Row& row, std::optional<Row>* /*replaced*/) {
-    return TextAt(row, kKind) == kSequenceKind && TextAt(row, kRelation) == name;
+    return (TextAt(row, kKind) == kSequenceKind && TextAt(row, kRelation) == name) ||
+           IsAttributeOf(row, name);
   });
 }
 
 absl::Status KeepDefault(const LakeTransactionRef& transaction, std::string_view relation,
                          std::string_view column, std::string_view expression) {
-  std::optional<Row> added;
-  if (!expression.empty()) {
-    added.emplace(kColumnCount);
-    added->SetBytes(kKind, kDefaultKind);
-    added->SetBytes(kRelation, relation);
-    added->SetBytes(kColumn, column);
-    added->SetBytes(kDefinition, expression);
-  }
-  return Editor(transaction)
-      .Apply(
-          [&](const Row& row, std::optional<Row>* /*replaced*/) {
-            return IsDefaultOf(row, relation) && TextAt(row, kColumn) == column;
-          },
-          std::move(added));
+  return KeepAttribute(transaction, kDefaultKind, relation, column, expression);
+}
+
+absl::Status KeepComment(const LakeTransactionRef& transaction, std::string_view relation,
+                         std::string_view column, std::string_view text) {
+  return KeepAttribute(transaction, kCommentKind, relation, column, text);
 }
 
 absl::Status RenameOwner(const LakeTransactionRef& transaction, std::string_view relation,
                          std::string_view new_name) {
   return Editor(transaction).Apply([&](const Row& row, std::optional<Row>* replaced) {
-    const bool is_default = IsDefaultOf(row, relation);
-    if (!is_default && TextAt(row, kOwner) != relation) return false;
+    const bool is_attribute = IsAttributeOf(row, relation);
+    if (!is_attribute && TextAt(row, kOwner) != relation) return false;
     if (!new_name.empty()) {
       *replaced = row;
-      (*replaced)->SetBytes(is_default ? kRelation : kOwner, new_name);
+      (*replaced)->SetBytes(is_attribute ? kRelation : kOwner, new_name);
     }
     return true;
   });
@@ -360,7 +367,8 @@ absl::Status RenameOwner(const LakeTransactionRef& transaction, std::string_view
 absl::Status RenameDefault(const LakeTransactionRef& transaction, std::string_view relation,
                            std::string_view column, std::string_view new_name) {
   return Editor(transaction).Apply([&](const Row& row, std::optional<Row>* replaced) {
-    if (!IsDefaultOf(row, relation) || TextAt(row, kColumn) != column) return false;
+    const bool belongs = IsAttributeOf(row, relation) || TextAt(row, kOwner) == relation;
+    if (!belongs || TextAt(row, kColumn) != column) return false;
     if (!new_name.empty()) {
       *replaced = row;
       (*replaced)->SetBytes(kColumn, new_name);

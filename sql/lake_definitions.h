@@ -1,4 +1,4 @@
-// What a lake keeps for SQL beside its relations: views, sequences, and the defaults of columns.
+// What a lake keeps for SQL beside its relations: views, sequences, column defaults and comments.
 //
 // They are rows of a relation of the lake itself, varve_definition, which is made for the first of
 // them and goes with the last. So they belong to transactions, lie in checkpoints and exports, and
@@ -8,9 +8,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -30,9 +32,12 @@ struct ViewDefinition {
 struct SequenceDefinition : SystemSequence {
   int64_t id = 0;
   std::string name;
-  std::string owner;        // the table that it goes with; empty: none
-  int64_t next = 1;         // the number nobody has had
-  bool is_used_up = false;  // there is no next number
+  std::string owner;         // the table that it goes with; empty: none
+  int64_t next = 1;          // the number nobody has had
+  bool is_used_up = false;   // there is no next number
+  std::string owner_column;  // empty: none, or not recorded
+  bool is_identity = false;
+  bool is_always = false;  // GENERATED ALWAYS
 };
 
 struct DefaultDefinition {
@@ -55,6 +60,10 @@ class LakeDefinitions {
   bool HasName(std::string_view name) const;
   // Empty: the column has none.
   std::string DefaultOf(std::string_view relation, std::string_view column) const;
+  // nullptr: it is no identity column.
+  const SequenceDefinition* IdentityOf(std::string_view relation, std::string_view column) const;
+  // Without a column, the relation's; without either, the schema's. Empty: there is none.
+  std::string CommentOf(const std::string& relation, const std::string& column) const;
   // A default that calls the sequence; nullptr: none does.
   const DefaultDefinition* UserOf(std::string_view sequence) const;
   // Everything but the numbers of sequences in one text: the same text, the same definitions.
@@ -64,6 +73,7 @@ class LakeDefinitions {
   std::vector<ViewDefinition> views_;
   std::vector<SequenceDefinition> sequences_;
   std::vector<DefaultDefinition> defaults_;
+  std::map<std::pair<std::string, std::string>, std::string> comments_;
   std::string text_;
 };
 
@@ -79,6 +89,9 @@ absl::Status ForgetSequence(const LakeTransactionRef& transaction, std::string_v
 // An empty expression: no default.
 absl::Status KeepDefault(const LakeTransactionRef& transaction, std::string_view relation,
                          std::string_view column, std::string_view expression);
+// Names as for CommentOf. An empty text removes the comment.
+absl::Status KeepComment(const LakeTransactionRef& transaction, std::string_view relation,
+                         std::string_view column, std::string_view text);
 // What belongs to a relation follows it, or one of its columns, to another name; an empty one: it
 // is gone.
 absl::Status RenameOwner(const LakeTransactionRef& transaction, std::string_view relation,

@@ -8,8 +8,10 @@
 #include "base/strings.h"
 #include "sql/column_defaults.h"
 #include "sql/expression.h"
+#include "sql/no_effect.h"
 #include "sql/sequences.h"
 #include "sql/syntax/nodes.h"
+#include "sql/table_constraints.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -37,6 +39,10 @@ absl::Status CheckColumnNames(const NewTable& table) {
   return absl::OkStatus();
 }
 
+absl::Status CheckHasNoKey(const NewTable& table) {
+  return table.primary_key.empty() ? absl::OkStatus() : MultiplePrimaryKeys(table.name);
+}
+
 }  // namespace
 
 absl::Status CheckColumnName(std::string_view name) {
@@ -49,15 +55,29 @@ absl::Status CheckColumnName(std::string_view name) {
 absl::Status AddColumnsLike(const PgQuery__TableLikeClause& like, const DefinitionContext& context,
                             NewTable* table) {
   // Bits of TableLikeClause.options (PostgreSQL 15, parsenodes.h).
+  constexpr uint32_t kComments = 1U << 0;
   constexpr uint32_t kDefaults = 1U << 3;
+  constexpr uint32_t kIdentity = 1U << 5;
   constexpr uint32_t kIndexes = 1U << 6;
   VARVE_ASSIGN_OR_RETURN(const TableRef found, context.names.FindTable(*like.relation));
   const auto* const other = dynamic_cast<const WritableTable*>(found.get());
+  auto definitions = std::make_shared<const LakeDefinitions>();
+  if (const auto* const stored = dynamic_cast<const LakeTable*>(other)) {
+    VARVE_ASSIGN_OR_RETURN(definitions, LakeDefinitions::Read(stored->transaction()));
+  }
   for (size_t i = 0; i < found->columns().size(); ++i) {
     const ResultColumn& column = found->columns()[i];
     table->columns.push_back({.name = column.name, .type = column.type});
     table->not_null.push_back(other != nullptr && other->is_not_null(i));
     table->sequences.emplace_back();
+    if ((like.options & kComments) != 0) {
+      table->comments[column.name] = definitions->CommentOf(like.relation->relname, column.name);
+    }
+    const auto* const identity = definitions->IdentityOf(like.relation->relname, column.name);
+    if (identity != nullptr && (like.options & kIdentity) != 0) {
+      table->sequences.back() = Restarted(*identity);
+      table->sequences.back()->name.clear();
+    }
     std::string expression;
     if (other != nullptr && (like.options & kDefaults) != 0) {
       VARVE_ASSIGN_OR_RETURN(expression, other->default_expression(i));
@@ -109,7 +129,10 @@ absl::Status AddColumn(const PgQuery__ColumnDef& column, const StatementContext&
   for (const PgQuery__Node* node : ListOf(column.n_constraints, column.constraints)) {
     switch (node->constraint->contype) {
       case PG_QUERY__CONSTR_TYPE__CONSTR_NOTNULL: table->not_null.back() = true; break;
-      case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY: table->primary_key = {name}; break;
+      case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
+        VARVE_RETURN_IF_ERROR(CheckHasNoKey(*table));
+        table->primary_key = {name};
+        break;
       case PG_QUERY__CONSTR_TYPE__CONSTR_NULL: break;
       case PG_QUERY__CONSTR_TYPE__CONSTR_DEFAULT: {
         VARVE_ASSIGN_OR_RETURN(
@@ -123,6 +146,8 @@ absl::Status AddColumn(const PgQuery__ColumnDef& column, const StatementContext&
         VARVE_ASSIGN_OR_RETURN(
             table->sequences.back(),
             SequenceWith(ListOf(identity.n_options, identity.options), type.oid));
+        table->sequences.back()->is_identity = true;
+        table->sequences.back()->is_always = TextOf(identity.generated_when) == "a";
         break;
       }
       case PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED: return NotSupported("a generated column");
@@ -136,11 +161,12 @@ absl::Status AddConstraint(const PgQuery__Constraint& constraint, NewTable* tabl
   // DuckLake's tables have keys of their own, whatever is said of them.
   if (constraint.contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE &&
       RelationDirectory().FindByName(table->name) != nullptr) {
-    return absl::OkStatus();
+    return CheckMayIgnore("extra key on a DuckLake table");
   }
   if (constraint.contype != PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY) {
     return NotSupported("this constraint of a table");
   }
+  VARVE_RETURN_IF_ERROR(CheckHasNoKey(*table));
   for (const PgQuery__Node* key : ListOf(constraint.n_keys, constraint.keys)) {
     table->primary_key.emplace_back(StringOf(key));
   }
@@ -187,6 +213,13 @@ absl::StatusOr<std::shared_ptr<WritableTable>> MakeTable(const PgQuery__RangeVar
     context.temporary->emplace(table.name, made);
     return std::shared_ptr<WritableTable>(std::move(made));
   }
+  if (table.on_commit != TemporaryTable::OnCommit::kPreserveRows) {
+    return MakeError("42P16", "ON COMMIT can only be used on temporary tables");
+  }
+  if (schema.empty() && context.names.SessionFunction("current_schema", {})->is_null) {
+    return MakeError(sqlstate::kInvalidSchemaName, "no schema has been selected to create in",
+                     "No schema on search_path exists.");
+  }
   VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, context.names.FindLake(name));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const LakeDefinitions> definitions,
                          LakeDefinitions::Read(lake));
@@ -206,6 +239,9 @@ absl::StatusOr<std::shared_ptr<WritableTable>> MakeTable(const PgQuery__RangeVar
       lake->rows.CreateRelation(table.name, std::move(columns), table.primary_key));
   for (size_t i = 0; i < table.defaults.size(); ++i) {
     VARVE_RETURN_IF_ERROR(KeepDefaultOf(lake, relation->name, i, table));
+  }
+  for (const auto& [column, text] : table.comments) {
+    VARVE_RETURN_IF_ERROR(KeepComment(lake, relation->name, column, text));
   }
   return std::shared_ptr<WritableTable>(std::make_shared<LakeTable>(lake, relation, std::nullopt));
 }

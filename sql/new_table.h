@@ -4,6 +4,7 @@
 // Thread-safety: free functions.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -26,6 +27,7 @@ struct NewTable {
   std::vector<std::optional<SequenceDefinition>> sequences;  // of serial and identity columns
   std::vector<std::string> primary_key;
   TemporaryTable::OnCommit on_commit = TemporaryTable::OnCommit::kPreserveRows;
+  std::map<std::string, std::string> comments;  // by column
 };
 
 // Adds what a statement says of one column, or of the table. Errors: 0A000 for constraints that

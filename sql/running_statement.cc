@@ -5,7 +5,9 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/changed_rows.h"
 #include "sql/column_defaults.h"
+#include "sql/query_planner.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -162,11 +164,12 @@ class CopyIn : public RunningBase {
  public:
   CopyIn(std::vector<ResultColumn> columns, std::unique_ptr<StatementScope> scope,
          std::shared_ptr<WritableTable> table, std::vector<size_t> places,
-         const CopyOptions& options, StatementEnd end)
+         const CopyOptions& options, const PgQuery__SelectStmt* filter, StatementEnd end)
       : RunningBase(columns, std::move(end)),
         scope_(std::move(scope)),
         table_(std::move(table)),
         places_(std::move(places)),
+        filter_(filter),
         is_binary_(options.format == CopyFormat::kBinary),
         reader_(CopyReader::Make(table_->name(), CopyColumnsOf(columns), options, scope_->format)) {
     for (const ResultColumn& column : columns) types_.push_back(PhysicalOf(column.type));
@@ -196,6 +199,11 @@ class CopyIn : public RunningBase {
       defaults_.emplace(*table_, scope_->context);
       VARVE_RETURN_IF_ERROR(defaults_->LeaveOut(places_));
     }
+    std::shared_ptr<WritableTable> target = table_;
+    if (filter_ != nullptr) {
+      target = std::make_shared<TemporaryTable>(
+          TemporaryTable::Definition{.name = table_->name(), .columns = table_->columns()});
+    }
     Row row(table_->columns().size());
     for (size_t r = 0; r < batch_.num_rows(); ++r) {
       if (defaults_->has_left_out()) row = Row(table_->columns().size());
@@ -203,16 +211,33 @@ class CopyIn : public RunningBase {
       for (size_t i = 0; i < places_.size(); ++i) {
         row.SetBorrowed(places_[i], batch_.column(i).at(r));
       }
-      VARVE_RETURN_IF_ERROR(table_->Insert(row.values()));
-      ++count_;
+      VARVE_RETURN_IF_ERROR(target->Insert(row.values()));
+    }
+    if (filter_ == nullptr) {
+      count_ += batch_.num_rows();
+    } else if (batch_.num_rows() > 0) {
+      VARVE_RETURN_IF_ERROR(InsertMatching(target));
     }
     batch_.Reset(types_);
+    return absl::OkStatus();
+  }
+
+  absl::Status InsertMatching(const TableRef& received) {
+    StatementContext context = scope_->context;
+    const OverlaidNames names(*context.names, *filter_->from_clause[0]->range_var, received);
+    context.names = &names;
+    VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<GeneralQuery> query,
+                           PlanQuery(*filter_, context, {}));
+    VARVE_ASSIGN_OR_RETURN(const int64_t count,
+                           InsertResultOf(*query, Row(), context, table_.get()));
+    count_ += static_cast<uint64_t>(count);
     return absl::OkStatus();
   }
 
   std::unique_ptr<StatementScope> scope_;
   std::shared_ptr<WritableTable> table_;
   std::vector<size_t> places_;
+  const PgQuery__SelectStmt* filter_;
   std::optional<ColumnDefaults> defaults_;  // once there are rows
   bool is_binary_;
   std::unique_ptr<CopyReader> reader_;
@@ -259,11 +284,11 @@ std::unique_ptr<RunningStatement> RunCopyOut(std::unique_ptr<StatementScope> sco
 std::unique_ptr<RunningStatement> RunCopyIn(std::unique_ptr<StatementScope> scope,
                                             std::shared_ptr<WritableTable> table,
                                             std::vector<size_t> columns, const CopyOptions& options,
-                                            StatementEnd end) {
+                                            const PgQuery__SelectStmt* filter, StatementEnd end) {
   std::vector<ResultColumn> described;
   for (const size_t column : columns) described.push_back(table->columns()[column]);
   return std::make_unique<CopyIn>(std::move(described), std::move(scope), std::move(table),
-                                  std::move(columns), options, std::move(end));
+                                  std::move(columns), options, filter, std::move(end));
 }
 
 std::unique_ptr<BatchReader> TextRows(const std::vector<std::vector<std::string>>& rows,

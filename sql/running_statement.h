@@ -57,11 +57,12 @@ std::unique_ptr<RunningStatement> RunCopyOut(std::unique_ptr<StatementScope> sco
                                              std::unique_ptr<BatchReader> rows,
                                              const CopyOptions& options, StatementEnd end);
 
-// COPY … FROM STDIN into these columns of a table.
+// COPY … FROM STDIN into these columns of a table. `filter`: its WHERE as a query for all columns
+// of the table, in the scope's arena; null: none.
 std::unique_ptr<RunningStatement> RunCopyIn(std::unique_ptr<StatementScope> scope,
                                             std::shared_ptr<WritableTable> table,
                                             std::vector<size_t> columns, const CopyOptions& options,
-                                            StatementEnd end);
+                                            const PgQuery__SelectStmt* filter, StatementEnd end);
 
 // A few rows of text, as SHOW and EXPLAIN give them.
 std::unique_ptr<BatchReader> TextRows(const std::vector<std::vector<std::string>>& rows,

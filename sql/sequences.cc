@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/expression.h"
+#include "sql/sequence_options.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -195,77 +196,6 @@ class SessionSequences {
       std::make_shared<std::map<Oid, FoundSequence>>();
 };
 
-absl::Status Invalid(std::string message) {
-  return MakeError(sqlstate::kInvalidParameterValue, std::move(message));
-}
-
-std::optional<int64_t> NumberOf(const PgQuery__DefElem& option) {
-  if (option.arg == nullptr) return std::nullopt;
-  switch (option.arg->node_case) {
-    case PG_QUERY__NODE__NODE_INTEGER: return option.arg->integer->ival;
-    case PG_QUERY__NODE__NODE_FLOAT: return ParseNumber<int64_t>(TextOf(option.arg->float_->fval));
-    case PG_QUERY__NODE__NODE_BOOLEAN: return option.arg->boolean->boolval;
-    default: return std::nullopt;
-  }
-}
-
-absl::Status Apply(std::span<PgQuery__Node* const> options, SequenceDefinition* sequence) {
-  std::optional<int64_t> start;
-  std::optional<int64_t> next;  // RESTART
-  const int64_t least = sequence->min;
-  const int64_t most = sequence->max;
-  bool has_min = false;
-  bool has_max = false;
-  for (const PgQuery__Node* node : options) {
-    const PgQuery__DefElem& option = *node->def_elem;
-    const std::string_view name = TextOf(option.defname);
-    const std::optional<int64_t> number = NumberOf(option);
-    if (name == "increment" && number.has_value()) {
-      if (*number == 0) return Invalid("INCREMENT must not be zero");
-      sequence->increment = *number;
-    } else if (name == "start") {
-      start = number;
-    } else if (name == "restart") {
-      next = number.has_value() ? number : sequence->start;
-    } else if (name == "minvalue" && number.has_value()) {
-      sequence->min = *number;
-      has_min = true;
-    } else if (name == "maxvalue" && number.has_value()) {
-      sequence->max = *number;
-      has_max = true;
-    } else if (name == "cycle") {
-      sequence->is_cyclic = number.value_or(0) != 0;
-    }
-  }
-  if (sequence->id == 0) {
-    // A new one that falls ends at the least number of its type, and begins at -1.
-    if (sequence->increment < 0 && !has_min) sequence->min = -most - 1;
-    if (sequence->increment < 0 && !has_max) sequence->max = -1;
-    if (sequence->increment > 0 && !has_min) sequence->min = least;
-    sequence->start = sequence->increment > 0 ? sequence->min : sequence->max;
-  }
-  if (sequence->min >= sequence->max) {
-    return Invalid(
-        StrCat("MINVALUE (", sequence->min, ") must be less than MAXVALUE (", sequence->max, ")"));
-  }
-  if (start.has_value()) sequence->start = *start;
-  if (sequence->id == 0) next = sequence->start;
-  for (const int64_t value : {sequence->start, next.value_or(sequence->start)}) {
-    if (value < sequence->min || value > sequence->max) {
-      const bool is_low = value < sequence->min;
-      return Invalid(StrCat(value == sequence->start ? "START" : "RESTART", " value (", value,
-                            ") cannot be ",
-                            is_low ? "less than MINVALUE (" : "greater than MAXVALUE (",
-                            is_low ? sequence->min : sequence->max, ")"));
-    }
-  }
-  if (next.has_value()) {
-    sequence->next = *next;
-    sequence->is_used_up = false;
-  }
-  return absl::OkStatus();
-}
-
 absl::StatusOr<FoundSequence> FindSequence(const PgQuery__RangeVar& name,
                                            const DefinitionContext& context) {
   VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, context.names.FindLake(name));
@@ -304,7 +234,7 @@ absl::StatusOr<SequenceDefinition> SequenceWith(std::span<PgQuery__Node* const> 
   SequenceDefinition sequence;
   if (type == kInt4Oid) sequence.max = INT32_MAX;
   if (type == kInt2Oid) sequence.max = INT16_MAX;
-  VARVE_RETURN_IF_ERROR(Apply(options, &sequence));
+  VARVE_RETURN_IF_ERROR(ApplySequenceOptions(options, &sequence));
   return sequence;
 }
 
@@ -333,6 +263,8 @@ absl::Status CreateSequence(const PgQuery__CreateSeqStmt& create,
   VARVE_ASSIGN_OR_RETURN(SequenceDefinition sequence,
                          SequenceWith(ListOf(create.n_options, create.options), type));
   sequence.name = name.relname;
+  VARVE_RETURN_IF_ERROR(
+      ApplySequenceOwner(ListOf(create.n_options, create.options), lake, context, &sequence));
   lake->lake->sequences->Forget(sequence.name);
   return KeepSequence(lake, sequence);
 }
@@ -340,9 +272,12 @@ absl::Status CreateSequence(const PgQuery__CreateSeqStmt& create,
 absl::Status AlterSequence(const PgQuery__AlterSeqStmt& alter, const DefinitionContext& context) {
   VARVE_ASSIGN_OR_RETURN(FoundSequence found, FindSequence(*alter.sequence, context));
   if (found.lake == nullptr) return CheckMissing(*alter.sequence, alter.missing_ok, context);
+  VARVE_RETURN_IF_ERROR(CheckWritable(*found.lake));
   const LakeRef lake = found.lake->lake;
   VARVE_RETURN_IF_ERROR(ChangeSequence(&found, [&](SequenceDefinition* sequence) {
-    return Apply(ListOf(alter.n_options, alter.options), sequence);
+    VARVE_RETURN_IF_ERROR(
+        ApplySequenceOwner(ListOf(alter.n_options, alter.options), found.lake, context, sequence));
+    return ApplySequenceOptions(ListOf(alter.n_options, alter.options), sequence);
   }));
   lake->sequences->Forget(alter.sequence->relname);
   return absl::OkStatus();
@@ -374,15 +309,35 @@ absl::StatusOr<std::string> MakeSequenceOf(const LakeTransactionRef& lake, std::
                                            std::string_view column, SequenceDefinition sequence) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const LakeDefinitions> definitions,
                          LakeDefinitions::Read(lake));
-  const std::string base = StrCat(table, "_", column, "_seq");
+  const std::string base =
+      !sequence.name.empty() ? sequence.name : StrCat(table, "_", column, "_seq");
   sequence.name = base;
   for (int i = 1; definitions->HasName(sequence.name); ++i) sequence.name = StrCat(base, i);
   sequence.owner = std::string(table);
+  sequence.owner_column = std::string(column);
   lake->lake->sequences->Forget(sequence.name);
   VARVE_RETURN_IF_ERROR(KeepSequence(lake, sequence));
   const std::string name =
       StrCat(QuotedIfNeeded(lake->lake->schema), ".", QuotedIfNeeded(sequence.name));
   return StrCat("nextval(", QuoteSqlString(name), "::regclass)");
+}
+
+SequenceDefinition Restarted(SequenceDefinition sequence) {
+  sequence.id = 0;
+  sequence.next = sequence.start;
+  sequence.is_used_up = false;
+  return sequence;
+}
+
+absl::Status RestartSequencesOf(const LakeTransactionRef& lake, std::string_view table) {
+  VARVE_ASSIGN_OR_RETURN(const auto definitions, LakeDefinitions::Read(lake));
+  for (const SequenceDefinition& sequence : definitions->sequences()) {
+    if (sequence.owner != table) continue;
+    // With a new id it belongs to this transaction, and the committed one stays as it is.
+    VARVE_RETURN_IF_ERROR(KeepSequence(lake, Restarted(sequence)));
+    lake->lake->sequences->Forget(sequence.name);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace varve::sql

@@ -37,4 +37,10 @@ absl::StatusOr<SequenceDefinition> SequenceWith(std::span<PgQuery__Node* const> 
 absl::StatusOr<std::string> MakeSequenceOf(const LakeTransactionRef& lake, std::string_view table,
                                            std::string_view column, SequenceDefinition sequence);
 
+// The same sequence as if it had just been created.
+SequenceDefinition Restarted(SequenceDefinition sequence);
+
+// TRUNCATE … RESTART IDENTITY. A rollback undoes it.
+absl::Status RestartSequencesOf(const LakeTransactionRef& lake, std::string_view table);
+
 }  // namespace varve::sql

@@ -144,6 +144,8 @@ class Session {
   virtual TransactionStatus transaction_status() const = 0;
   // The value of a setting as SHOW gives it; nullopt: no such setting.
   virtual std::optional<std::string> Setting(std::string_view name) const = 0;
+  // The settings made so far become the defaults that RESET and DISCARD ALL return to.
+  virtual void EndLogin() {}
   // Stops the statement that runs (57014). From any thread.
   virtual void Cancel() = 0;
 };

@@ -120,7 +120,7 @@ Running SessionImplementation::RunCursor(const PgQuery__Node& node, const Statem
     return RunNothing("CLOSE CURSOR", EndOf(is_last));
   }
   const PgQuery__DeclareCursorStmt& declare = *node.declare_cursor_stmt;
-  if (!state_.is_block) {
+  if (!state_.is_block && (declare.options & Cursor::kHold) == 0) {
     return MakeError(sqlstate::kNoActiveSqlTransaction,
                      "DECLARE CURSOR can only be used in transaction blocks");
   }
@@ -128,11 +128,12 @@ Running SessionImplementation::RunCursor(const PgQuery__Node& node, const Statem
   if (state_.cursors.contains(name)) {
     return MakeError("42P03", StrCat("cursor \"", name, "\" already exists"));
   }
-  VARVE_ASSIGN_OR_RETURN(
-      std::unique_ptr<RunningStatement> rows,
-      RunSelect(*declare.query->select_stmt, MakeScope(scope.statement, scope.tree, Row()),
-                /*is_last=*/false));
-  state_.cursors[name].running = std::move(rows);
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<RunningStatement> rows,
+                         RunSelect(*declare.query->select_stmt,
+                                   MakeScope(scope.statement, scope.tree, scope.parameters),
+                                   /*is_last=*/false));
+  VARVE_ASSIGN_OR_RETURN(Cursor cursor, Cursor::Open(std::move(rows), declare.options));
+  state_.cursors.emplace(name, std::move(cursor));
   return RunNothing("DECLARE CURSOR", EndOf(is_last));
 }
 
@@ -142,38 +143,11 @@ Running SessionImplementation::Fetch(const PgQuery__FetchStmt& fetch, bool is_la
     return MakeError(sqlstate::kInvalidCursorName,
                      StrCat("cursor \"", TextOf(fetch.portalname), "\" does not exist"));
   }
-  if (fetch.direction != PG_QUERY__FETCH_DIRECTION__FETCH_FORWARD || fetch.how_many < 0) {
-    return MakeError("55000", "cursor can only scan forward",
-                     "SCROLL is not supported: run the query again.");
-  }
-  Cursor& cursor = found->second;
-  const std::span<const ResultColumn> columns = cursor.running->columns();
-  std::vector<PhysicalType> types;
-  for (const ResultColumn& column : columns) types.push_back(PhysicalOf(column.type));
-  ColumnBatch rows(types);
-  const auto wanted = static_cast<uint64_t>(fetch.how_many);
-  size_t taken = 0;
-  while (taken < wanted && !cursor.is_done) {
-    if (cursor.next_row == cursor.batch.num_rows()) {
-      VARVE_ASSIGN_OR_RETURN(const bool has_rows, cursor.running->Next(&cursor.batch));
-      cursor.next_row = 0;
-      cursor.is_done = !has_rows;
-      continue;
-    }
-    const size_t count =
-        std::min<uint64_t>(wanted - taken, cursor.batch.num_rows() - cursor.next_row);
-    if (!fetch.ismove) {
-      for (size_t i = 0; i < types.size(); ++i) {
-        rows.mutable_column(i).AppendRange(cursor.batch.column(i), cursor.next_row, count);
-      }
-    }
-    cursor.next_row += count;
-    taken += count;
-  }
+  VARVE_ASSIGN_OR_RETURN(ColumnBatch rows, found->second.Fetch(fetch));
+  const size_t taken = rows.num_rows();
   if (fetch.ismove) return RunNothing(StrCat("MOVE ", taken), EndOf(is_last));
-  rows.SetNumRows(taken);
-  return RunStoredRows({columns.begin(), columns.end()}, ReadBatch(std::move(rows)),
-                       StrCat("FETCH ", taken), EndOf(is_last));
+  return RunStoredRows(found->second.columns(), ReadBatch(std::move(rows)), StrCat("FETCH ", taken),
+                       EndOf(is_last));
 }
 
 }  // namespace varve::sql

@@ -7,6 +7,7 @@
 #include "sql/lake_function.h"
 #include "sql/query_planner.h"
 #include "sql/session_implementation.h"
+#include "sql/set_config.h"
 #include "sql/syntax/nodes.h"
 
 namespace varve::sql {
@@ -24,8 +25,10 @@ absl::Status SessionImplementation::Describe(std::vector<Oid> types, ParsedState
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_SELECT_STMT: {
       if (node.select_stmt->into_clause != nullptr) break;
+      VARVE_ASSIGN_OR_RETURN(const PgQuery__SelectStmt* const select,
+                             DescribeSetConfig(*node.select_stmt, scope.get(), &types));
       VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<GeneralQuery> query,
-                             PlanQuery(*node.select_stmt, scope->context, types));
+                             PlanQuery(*select, scope->context, types));
       take(query->columns());
       for (size_t i = 0; i < std::min(types.size(), query->parameters().size()); ++i) {
         if (types[i] == kNoType) types[i] = query->parameters()[i];
@@ -57,7 +60,7 @@ absl::Status SessionImplementation::Describe(std::vector<Oid> types, ParsedState
     }
     case PG_QUERY__NODE__NODE_FETCH_STMT: {
       const auto found = state_.cursors.find(TextOf(node.fetch_stmt->portalname));
-      if (found != state_.cursors.end()) take(found->second.running->columns());
+      if (found != state_.cursors.end()) take(found->second.columns());
       break;
     }
     default: break;

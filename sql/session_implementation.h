@@ -43,6 +43,7 @@ class SessionImplementation : public Session {
   std::optional<std::string> Setting(std::string_view name) const override {
     return state_.settings.Get(name);
   }
+  void EndLogin() override { state_.settings.EndLogin(); }
   void Cancel() override { state_.cancelled = true; }
 
  private:

@@ -170,6 +170,7 @@ FormatSettings SessionNames::Format() const {
     absl::StatusOr<TimeZone> parsed = TimeZone::Parse(zone);  // checked when it was set
     if (parsed.ok()) format.time_zone = *std::move(parsed);
   }
+  format.date_order = DateOrderOf(state_.settings->Get("datestyle").value_or(""));
   format.escape_bytea = state_.settings->Get("bytea_output") == "escape";
   format.extra_float_digits =
       ParseNumber<int32_t>(state_.settings->Get("extra_float_digits").value_or("1")).value_or(1);

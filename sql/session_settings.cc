@@ -1,9 +1,12 @@
 // SET, SHOW, RESET and DISCARD.
 #include <utility>
 
+#include "base/interval.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/no_effect.h"
 #include "sql/session_state.h"
+#include "sql/setting_rules.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 #include "sql/values/time_zone.h"
@@ -34,52 +37,94 @@ absl::StatusOr<std::string> ValueOf(std::span<PgQuery__Node* const> arguments) {
   return value;
 }
 
+// SET TIME ZONE INTERVAL '+02:00' counts east, while the same text without INTERVAL counts west.
+absl::StatusOr<std::string> ZoneOfInterval(std::string_view text) {
+  if (ParseNumber<int>(text).has_value()) return std::string(text);  // INTERVAL '2' HOUR
+  std::string scratch;
+  Datum value;
+  VARVE_RETURN_IF_ERROR(ParseValueText({kIntervalOid}, text, FormatSettings(), &scratch, &value));
+  const Interval interval = UnpackInterval(value.int128_value());
+  const absl::Duration offset = absl::Microseconds(interval.micros);
+  if (interval.months != 0 || interval.days != 0 || absl::AbsDuration(offset) >= absl::Hours(24)) {
+    return MakeError(sqlstate::kInvalidParameterValue, "a time zone interval must be under a day");
+  }
+  return TimeZone::Fixed(static_cast<int32_t>(absl::ToInt64Seconds(offset))).name();
+}
+
+// SET SESSION CHARACTERISTICS AS TRANSACTION.
+absl::Status SetDefaultModes(std::span<PgQuery__Node* const> nodes, bool local,
+                             Settings* settings) {
+  for (const PgQuery__Node* node : nodes) {
+    VARVE_ASSIGN_OR_RETURN(const std::string value, ValueOf(ListOf(1, &node->def_elem->arg)));
+    VARVE_RETURN_IF_ERROR(
+        settings->Set(StrCat("default_", TextOf(node->def_elem->defname)), value, local));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
-absl::StatusOr<std::string> SessionState::RunSet(const PgQuery__VariableSetStmt& set) {
+SessionState::SessionState(SessionOptions with)
+    : options(std::move(with)), settings(options.events.parameter_changed) {
+  if (!options.events.notice) return;
+  options.events.notice = [this, send = options.events.notice](std::string_view severity,
+                                                               std::string_view state,
+                                                               std::string_view message) {
+    if (IsNoticeWanted(severity, settings.Get("client_min_messages").value_or(""))) {
+      send(severity, state, message);
+    }
+  };
+}
+
+absl::Status SessionState::ChangeSetting(std::string_view name,
+                                         const std::optional<std::string>& value, bool local) {
+  if (!EqualsIgnoreCase(name, "transaction_isolation") &&
+      !EqualsIgnoreCase(name, "transaction_read_only")) {
+    return value.has_value() ? settings.Set(name, *value, local) : settings.Reset(name, local);
+  }
+  VARVE_RETURN_IF_ERROR(
+      settings.Set(name, value.value_or(*settings.Get(StrCat("default_", name))), /*local=*/true));
+  SessionTransaction::Options how = transaction->options();
+  how.isolation = IsolationNamed(*settings.Get("transaction_isolation"));
+  how.read_only = settings.Get("transaction_read_only") == "on";
+  return SetTransactionOptions(how);
+}
+
+absl::StatusOr<std::string> SessionState::RunSet(const PgQuery__VariableSetStmt& set,
+                                                 bool is_last) {
   const std::string_view name = TextOf(set.name);
+  const std::span<PgQuery__Node* const> nodes = ListOf(set.n_args, set.args);
+  const bool local = set.is_local != 0;
+  if ((local || name == "TRANSACTION") && !is_block && is_last && options.events.notice) {
+    options.events.notice(
+        "WARNING", sqlstate::kNoActiveSqlTransaction,
+        StrCat("SET ", local ? "LOCAL" : "TRANSACTION", " can only be used in transaction blocks"));
+  }
+  std::optional<std::string> value;
   switch (set.kind) {
     case PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL:
       settings.ResetAll();
       return std::string("RESET");
-    case PG_QUERY__VARIABLE_SET_KIND__VAR_RESET:
-    case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_DEFAULT:
-      VARVE_RETURN_IF_ERROR(settings.Reset(name));
-      return std::string(set.kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET ? "RESET" : "SET");
-    case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_MULTI: {
-      const std::span<PgQuery__Node* const> nodes = ListOf(set.n_args, set.args);
-      if (name == "SESSION CHARACTERISTICS") {
-        for (const PgQuery__Node* node : nodes) {
-          const std::string_view option = TextOf(node->def_elem->defname);
-          PgQuery__Node* value[] = {node->def_elem->arg};
-          VARVE_ASSIGN_OR_RETURN(const std::string text, ValueOf(value));
-          VARVE_RETURN_IF_ERROR(settings.Set(StrCat("default_", option), text, /*local=*/false));
-        }
-        return std::string("SET");
+    case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_MULTI:
+      if (name == "TRANSACTION SNAPSHOT") {
+        return RefuseFeature("SET TRANSACTION SNAPSHOT",
+                             "SET varve.snapshot reads a snapshot of the lake.");
       }
-      VARVE_RETURN_IF_ERROR(SetTransaction(nodes));
+      VARVE_RETURN_IF_ERROR(name == "TRANSACTION" ? SetTransaction(nodes)
+                                                  : SetDefaultModes(nodes, local, &settings));
       return std::string("SET");
+    case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_CURRENT: value = settings.Get(name); break;
+    case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE: {
+      VARVE_ASSIGN_OR_RETURN(value, ValueOf(nodes));
+      if (name == "timezone" && nodes[0]->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
+        VARVE_ASSIGN_OR_RETURN(value, ZoneOfInterval(*value));
+      }
+      break;
     }
-    default: break;
+    default: break;  // RESET, TO DEFAULT
   }
-  VARVE_ASSIGN_OR_RETURN(std::string value, ValueOf(ListOf(set.n_args, set.args)));
-  if (EqualsIgnoreCase(name, "timezone")) {
-    VARVE_ASSIGN_OR_RETURN(const TimeZone zone, TimeZone::Parse(value));
-    value = zone.name();
-  } else if (EqualsIgnoreCase(name, "varve.snapshot") && !value.empty() &&
-             !ParseNumber<uint64_t>(value).has_value()) {
-    return MakeError(sqlstate::kInvalidParameterValue,
-                     StrCat("invalid value for parameter \"varve.snapshot\": \"", value, "\""),
-                     "It is the number of a snapshot, or empty for the latest.");
-  }
-  const bool sets_mode = EqualsIgnoreCase(name, "transaction_read_only");
-  VARVE_RETURN_IF_ERROR(settings.Set(name, std::move(value), set.is_local != 0 || sets_mode));
-  if (sets_mode) {
-    SessionTransaction::Options how = transaction->options();
-    how.read_only = settings.Get(name) == "on";
-    VARVE_RETURN_IF_ERROR(SetTransactionOptions(how));
-  }
-  return std::string("SET");
+  VARVE_RETURN_IF_ERROR(ChangeSetting(name, value, local));
+  return std::string(set.kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET ? "RESET" : "SET");
 }
 
 std::vector<ResultColumn> SessionState::DescribeShow(const PgQuery__VariableShowStmt& show) const {
@@ -104,12 +149,6 @@ absl::StatusOr<std::unique_ptr<RunningStatement>> SessionState::RunShow(
     for (const SettingInfo& info : settings.All()) {
       rows.push_back({info.name, info.value, info.description});
     }
-  } else if (name == "transaction_isolation") {
-    rows.push_back({transaction->options().isolation == Isolation::kReadCommitted
-                        ? "read committed"
-                        : "repeatable read"});
-  } else if (name == "transaction_read_only") {
-    rows.push_back({transaction->options().read_only ? "on" : "off"});
   } else if (name == "varve.csn") {
     const PgQuery__RangeVar anywhere = PG_QUERY__RANGE_VAR__INIT;
     VARVE_ASSIGN_OR_RETURN(

@@ -15,6 +15,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/time.h"
 #include "sql/commit_follow_ups.h"
+#include "sql/cursor.h"
 #include "sql/running_statement.h"
 #include "sql/session.h"
 #include "sql/session_names.h"
@@ -56,14 +57,6 @@ class ParsedStatement : public Statement {
   std::vector<ResultColumn> columns_;
 };
 
-// A cursor of DECLARE, whose rows FETCH takes.
-struct Cursor {
-  std::unique_ptr<RunningStatement> running;
-  ColumnBatch batch;
-  size_t next_row = 0;
-  bool is_done = false;
-};
-
 struct SessionState {
   SessionOptions options;
   SessionNames::State names;
@@ -91,13 +84,19 @@ struct SessionState {
     std::shared_ptr<TemporaryTable> table;
     std::shared_ptr<const TemporaryTable::Rows> rows;
   };
-  std::map<std::string, SavedTable, std::less<>> saved_temporary;
+  using SavedTables = std::map<std::string, SavedTable, std::less<>>;
+  SavedTables saved_temporary;
+  // The session's part of each savepoint of the transaction.
+  struct Savepoint {
+    Settings::Savepoint settings;
+    SavedTables temporary;
+  };
+  std::vector<Savepoint> savepoints;
 
   std::atomic<bool> cancelled = false;
   absl::Time deadline = absl::InfiniteFuture();  // statement_timeout
 
-  explicit SessionState(SessionOptions with)
-      : options(std::move(with)), settings(options.events.parameter_changed) {}
+  explicit SessionState(SessionOptions with);
 
   // --- Transactions (session_transactions.cc) ---
   // Between transactions: the server may have come to write, or ceased to.
@@ -121,7 +120,10 @@ struct SessionState {
   absl::Status PassGateToCommit();
 
   // --- SET, SHOW and their like (session_settings.cc) ---
-  absl::StatusOr<std::string> RunSet(const PgQuery__VariableSetStmt& set);
+  absl::StatusOr<std::string> RunSet(const PgQuery__VariableSetStmt& set, bool is_last);
+  // nullopt: to its default. `local`: until the transaction ends.
+  absl::Status ChangeSetting(std::string_view name, const std::optional<std::string>& value,
+                             bool local);
   absl::StatusOr<std::unique_ptr<RunningStatement>> RunShow(const PgQuery__VariableShowStmt& show,
                                                             StatementEnd end);
   std::vector<ResultColumn> DescribeShow(const PgQuery__VariableShowStmt& show) const;

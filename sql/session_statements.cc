@@ -7,10 +7,12 @@
 #include "base/strings.h"
 #include "sql/changed_rows.h"
 #include "sql/changes_in_with.h"
+#include "sql/clause_check.h"
 #include "sql/explanation.h"
 #include "sql/lake_function.h"
 #include "sql/query_planner.h"
 #include "sql/session_implementation.h"
+#include "sql/set_config.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -21,6 +23,7 @@ using Running = absl::StatusOr<std::unique_ptr<RunningStatement>>;
 Running SessionImplementation::Start(const StatementRef& statement, const PgQuery__Node& whole,
                                      Row parameters, bool is_last) {
   VARVE_RETURN_IF_ERROR(CheckNotFailed(whole));
+  VARVE_RETURN_IF_ERROR(CheckClauses(whole, state_.options.database));
   if (whole.node_case == PG_QUERY__NODE__NODE_TRANSACTION_STMT) {
     VARVE_ASSIGN_OR_RETURN(std::string tag,
                            state_.RunTransactionStatement(*whole.transaction_stmt));
@@ -41,7 +44,10 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
     return RunNothing("CALL", EndOf(is_last));
   }
   if (state_.transaction == nullptr) state_.Begin(state_.DefaultTransaction());
-  VARVE_RETURN_IF_ERROR(state_.transaction->BeginStatement());
+  // SET is no query: the transaction's modes can still be changed.
+  if (whole.node_case != PG_QUERY__NODE__NODE_VARIABLE_SET_STMT) {
+    VARVE_RETURN_IF_ERROR(state_.transaction->BeginStatement());
+  }
   std::unique_ptr<StatementScope> scope = MakeScope(
       statement, static_cast<const ParsedStatement&>(*statement).tree(), std::move(parameters));
   VARVE_RETURN_IF_ERROR(state_.PassGateToRun(whole, *scope->names));
@@ -49,14 +55,17 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
   VARVE_ASSIGN_OR_RETURN(rest, RunLakeFunction(*rest, scope.get()));
   const PgQuery__Node& node = *rest;
   switch (node.node_case) {
-    case PG_QUERY__NODE__NODE_SELECT_STMT:
-      return RunSelect(*node.select_stmt, std::move(scope), is_last);
+    case PG_QUERY__NODE__NODE_SELECT_STMT: {
+      VARVE_ASSIGN_OR_RETURN(const PgQuery__SelectStmt* const select,
+                             RunSetConfig(*node.select_stmt, scope.get(), &state_));
+      return RunSelect(*select, std::move(scope), is_last);
+    }
     case PG_QUERY__NODE__NODE_INSERT_STMT:
     case PG_QUERY__NODE__NODE_UPDATE_STMT:
     case PG_QUERY__NODE__NODE_DELETE_STMT: return Modify(node, std::move(scope), is_last);
     case PG_QUERY__NODE__NODE_COPY_STMT: return RunCopy(*node.copy_stmt, std::move(scope), is_last);
     case PG_QUERY__NODE__NODE_VARIABLE_SET_STMT: {
-      VARVE_ASSIGN_OR_RETURN(std::string tag, state_.RunSet(*node.variable_set_stmt));
+      VARVE_ASSIGN_OR_RETURN(std::string tag, state_.RunSet(*node.variable_set_stmt, is_last));
       return RunNothing(std::move(tag), EndOf(is_last));
     }
     case PG_QUERY__NODE__NODE_VARIABLE_SHOW_STMT:
@@ -83,7 +92,7 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
     case PG_QUERY__NODE__NODE_LISTEN_STMT: return RunNothing("LISTEN", EndOf(is_last));
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT: return RunNothing("UNLISTEN", EndOf(is_last));
     case PG_QUERY__NODE__NODE_NOTIFY_STMT: return RunNothing("NOTIFY", EndOf(is_last));
-    // Commits are checked against each other; nobody has to wait for a lock.
+    // See no_effect.h.
     case PG_QUERY__NODE__NODE_LOCK_STMT: return RunNothing("LOCK TABLE", EndOf(is_last));
     case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
       return RunNothing("SET CONSTRAINTS", EndOf(is_last));
@@ -235,7 +244,15 @@ Running SessionImplementation::RunCopy(const PgQuery__CopyStmt& copy,
     std::vector<ResultColumn> described;
     for (const size_t column : columns) described.push_back(table->columns()[column]);
     VARVE_ASSIGN_OR_RETURN(const CopyOptions options, options_for(described));
-    return RunCopyIn(std::move(scope), std::move(table), std::move(columns), options,
+    PgQuery__SelectStmt* filter = nullptr;
+    if (copy.where_clause != nullptr) {
+      PgQuery__CopyStmt all_columns = copy;
+      all_columns.n_attlist = 0;
+      filter = QueryOfTable(all_columns, *table, &scope->arena);
+      filter->where_clause = copy.where_clause;
+      VARVE_RETURN_IF_ERROR(PlanQuery(*filter, scope->context, {}).status());
+    }
+    return RunCopyIn(std::move(scope), std::move(table), std::move(columns), options, filter,
                      EndOf(is_last));
   }
   const PgQuery__SelectStmt* select = nullptr;
@@ -268,16 +285,8 @@ Running SessionImplementation::FillTable(const PgQuery__SelectStmt& select,
   if (table == nullptr) return RunNothing("CREATE TABLE AS", EndOf(is_last));
   int64_t count = 0;
   if (!into.skip_data) {
-    Row row(table->columns().size());
-    VARVE_RETURN_IF_ERROR(ForEachBatch(*query, scope->parameters, scope->context,
-                                       [&](const ColumnBatch& batch) -> absl::Status {
-                                         for (size_t r = 0; r < batch.num_rows(); ++r, ++count) {
-                                           for (size_t i = 0; i < row.size(); ++i)
-                                             row.SetBorrowed(i, batch.column(i).at(r));
-                                           VARVE_RETURN_IF_ERROR(table->Insert(row.values()));
-                                         }
-                                         return absl::OkStatus();
-                                       }));
+    VARVE_ASSIGN_OR_RETURN(count,
+                           InsertResultOf(*query, scope->parameters, scope->context, table.get()));
   }
   return RunNothing(StrCat("SELECT ", count), EndOf(is_last));
 }

@@ -23,6 +23,12 @@ namespace varve::sql {
 
 enum class Isolation : uint8_t { kReadCommitted, kRepeatableRead };
 
+// As in PostgreSQL, "read uncommitted" reads what is committed. A serializable transaction is
+// checked like a repeatable one: every row it writes must be as it read it.
+inline Isolation IsolationNamed(std::string_view level) {
+  return level.starts_with("read ") ? Isolation::kReadCommitted : Isolation::kRepeatableRead;
+}
+
 class SessionTransaction {
  public:
   struct Options {
@@ -59,6 +65,7 @@ class SessionTransaction {
   absl::Status DropSchema(std::string_view schema);
 
   void AddSavepoint(std::string name);
+  size_t num_savepoints() const { return savepoints_.size(); }
   // 3B001: there is none of that name.
   absl::Status RollbackTo(std::string_view name);
   absl::Status Release(std::string_view name);

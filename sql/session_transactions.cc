@@ -4,6 +4,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/no_effect.h"
 #include "sql/session_state.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
@@ -21,12 +22,9 @@ absl::Status Apply(std::span<PgQuery__Node* const> nodes, SessionTransaction::Op
     if (option.arg == nullptr || option.arg->node_case != PG_QUERY__NODE__NODE_A_CONST) continue;
     const PgQuery__AConst& value = *option.arg->a_const;
     if (name == "transaction_isolation" && value.val_case == PG_QUERY__A__CONST__VAL_SVAL) {
-      // As in PostgreSQL, "read uncommitted" reads what is committed. A serializable transaction is
-      // checked like a repeatable one: every row it writes must be as it read it.
       const std::string_view level = TextOf(value.sval->sval);
-      how->isolation = level == "read committed" || level == "read uncommitted"
-                           ? Isolation::kReadCommitted
-                           : Isolation::kRepeatableRead;
+      if (level == "serializable") VARVE_RETURN_IF_ERROR(CheckMayIgnore("SERIALIZABLE"));
+      how->isolation = IsolationNamed(level);
     } else if (name == "transaction_read_only" && value.val_case == PG_QUERY__A__CONST__VAL_IVAL) {
       how->read_only = value.ival->ival != 0;
     }
@@ -34,13 +32,34 @@ absl::Status Apply(std::span<PgQuery__Node* const> nodes, SessionTransaction::Op
   return absl::OkStatus();
 }
 
+// For SHOW, current_setting and pg_settings.
+void PublishModes(const SessionTransaction::Options& how, Settings* settings) {
+  settings->SetDefault("transaction_isolation", how.isolation == Isolation::kReadCommitted
+                                                    ? "read committed"
+                                                    : "repeatable read");
+  settings->SetDefault("transaction_read_only", how.read_only ? "on" : "off");
+}
+
+SessionState::SavedTables SaveTemporary(const TemporaryTables& tables) {
+  SessionState::SavedTables saved;
+  for (const auto& [name, table] : tables) saved[name] = {table, table->rows()};
+  return saved;
+}
+
+TemporaryTables RestoreTemporary(const SessionState::SavedTables& saved_tables) {
+  TemporaryTables tables;
+  for (const auto& [name, saved] : saved_tables) {
+    saved.table->SetRows(saved.rows);
+    tables[name] = saved.table;
+  }
+  return tables;
+}
+
 }  // namespace
 
 SessionTransaction::Options SessionState::DefaultTransaction() const {
   const std::string level = settings.Get("default_transaction_isolation").value_or("");
-  return {.isolation = level == "repeatable read" || level == "serializable"
-                           ? Isolation::kRepeatableRead
-                           : Isolation::kReadCommitted,
+  return {.isolation = IsolationNamed(level),
           .read_only = options.read_only || settings.Get("default_transaction_read_only") == "on",
           .reading_turn = races.reading_turn()};
 }
@@ -69,8 +88,9 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
   transaction = std::make_unique<SessionTransaction>(names.database, with);
   is_failed = false;
   settings.BeginTransaction();
-  saved_temporary.clear();
-  for (const auto& [name, table] : temporary) saved_temporary[name] = {table, table->rows()};
+  PublishModes(with, &settings);
+  saved_temporary = SaveTemporary(temporary);
+  savepoints.clear();
 }
 
 absl::Status SessionState::CommitToLakes() {
@@ -89,7 +109,7 @@ absl::Status SessionState::CommitToLakes() {
 }
 
 absl::Status SessionState::Commit() {
-  cursors.clear();
+  std::erase_if(cursors, [](const auto& entry) { return !entry.second.is_held(); });
   // What clients say to a connection before they use it again tells nothing.
   const bool was_in_lake = !transaction->lakes().empty();
   const bool is_wanted =
@@ -102,6 +122,7 @@ absl::Status SessionState::Commit() {
     Rollback();
     return status;
   }
+  for (auto& [name, cursor] : cursors) cursor.MarkCommitted();
   written = transaction->TakeWritten();
   pass.reset();
   registration.reset();
@@ -125,8 +146,11 @@ void SessionState::Note(const absl::Status& error) {
 }
 
 void SessionState::Rollback() {
-  cursors.clear();
-  if (transaction != nullptr) transaction->Rollback();
+  std::erase_if(cursors, [](const auto& entry) { return !entry.second.is_committed(); });
+  if (transaction != nullptr) {
+    transaction->Rollback();
+    temporary = RestoreTemporary(saved_temporary);
+  }
   pass.reset();
   registration.reset();
   turn_in_hand = {};
@@ -134,11 +158,6 @@ void SessionState::Rollback() {
   is_block = false;
   is_failed = false;
   settings.EndTransaction(/*committed=*/false);
-  temporary.clear();
-  for (auto& [name, saved] : saved_temporary) {
-    saved.table->SetRows(saved.rows);
-    temporary[name] = saved.table;
-  }
 }
 
 absl::Status SessionState::SetTransaction(std::span<PgQuery__Node* const> nodes) {
@@ -156,7 +175,9 @@ absl::Status SessionState::SetTransactionOptions(const SessionTransaction::Optio
     return MakeError(sqlstate::kReadOnlySqlTransaction,
                      "cannot set transaction read-write mode: the catalog is open read-only");
   }
-  return transaction->SetOptions(how);
+  VARVE_RETURN_IF_ERROR(transaction->SetOptions(how));
+  PublishModes(how, &settings);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> SessionState::RunTransactionStatement(
@@ -164,6 +185,10 @@ absl::StatusOr<std::string> SessionState::RunTransactionStatement(
   const auto warn = [&](std::string_view state, std::string_view message) {
     if (options.events.notice) options.events.notice("WARNING", state, message);
   };
+  if (statement.chain && !is_block) {
+    return MakeError(sqlstate::kNoActiveSqlTransaction,
+                     "AND CHAIN can only be used in transaction blocks");
+  }
   switch (statement.kind) {
     case PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_BEGIN:
     case PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_START: {
@@ -174,8 +199,8 @@ absl::StatusOr<std::string> SessionState::RunTransactionStatement(
         // What a message did before its BEGIN belongs to the block.
         if (transaction == nullptr) Begin(DefaultTransaction());
         is_block = true;
-        VARVE_RETURN_IF_ERROR(SetTransaction(ListOf(statement.n_options, statement.options)));
       }
+      VARVE_RETURN_IF_ERROR(SetTransaction(ListOf(statement.n_options, statement.options)));
       return std::string(is_start ? "START TRANSACTION" : "BEGIN");
     }
     case PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_COMMIT: {
@@ -224,13 +249,19 @@ absl::StatusOr<std::string> SessionState::RunTransactionStatement(
       }
       if (is_new) {
         transaction->AddSavepoint(std::string(TextOf(statement.savepoint_name)));
+        savepoints.push_back({settings.Save(), SaveTemporary(temporary)});
         return std::string("SAVEPOINT");
       }
       if (is_release) {
         VARVE_RETURN_IF_ERROR(transaction->Release(TextOf(statement.savepoint_name)));
+        savepoints.resize(transaction->num_savepoints());
         return std::string("RELEASE");
       }
       VARVE_RETURN_IF_ERROR(transaction->RollbackTo(TextOf(statement.savepoint_name)));
+      savepoints.resize(transaction->num_savepoints());
+      settings.RollbackTo(savepoints.back().settings);
+      PublishModes(transaction->options(), &settings);
+      temporary = RestoreTemporary(savepoints.back().temporary);
       is_failed = false;
       return std::string("ROLLBACK");
     }

@@ -5,38 +5,40 @@
 #include <iterator>
 #include <utility>
 
+#include "base/status.h"
 #include "base/strings.h"
+#include "sql/no_effect.h"
+#include "sql/setting_rules.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
 
 namespace {
 
-enum class Kind : uint8_t { kText, kBool, kInteger, kDuration, kFixed };
+enum class Kind : uint8_t { kText, kBool, kLoginBool, kInteger, kDuration, kFixed };
 
 struct Known {
   std::string_view name;
   std::string_view value;
   Kind kind = Kind::kText;
-  bool reported = false;  // PostgreSQL 15, protocol, ParameterStatus
   std::string_view description = {};
 };
 
 // Names, values and kinds are those of PostgreSQL 15's pg_settings.
 constexpr std::array kKnown = std::to_array<Known>({
-    {"application_name", "", Kind::kText, true, "Name that the client gives itself."},
+    {"application_name", "", Kind::kText, "Name that the client gives itself."},
     {"bytea_output", "hex"},
     {"check_function_bodies", "on", Kind::kBool},
-    {"client_encoding", "UTF8", Kind::kText, true},
+    {"client_encoding", "UTF8"},
     {"client_min_messages", "notice"},
     {"constraint_exclusion", "partition"},
-    {"DateStyle", "ISO, MDY", Kind::kText, true},
+    {"DateStyle", "ISO, MDY"},
     {"default_table_access_method", "heap"},
     {"default_tablespace", ""},
     {"default_text_search_config", "pg_catalog.english"},
     {"default_transaction_deferrable", "off", Kind::kBool},
     {"default_transaction_isolation", "read committed"},
-    {"default_transaction_read_only", "off", Kind::kBool, true},
+    {"default_transaction_read_only", "off", Kind::kBool},
     {"enable_hashjoin", "on", Kind::kBool},
     {"enable_indexscan", "on", Kind::kBool},
     {"enable_seqscan", "on", Kind::kBool},
@@ -45,10 +47,10 @@ constexpr std::array kKnown = std::to_array<Known>({
     {"geqo", "on", Kind::kBool},
     {"idle_in_transaction_session_timeout", "0", Kind::kDuration},
     {"idle_session_timeout", "0", Kind::kDuration},
-    {"in_hot_standby", "off", Kind::kFixed, true},
-    {"integer_datetimes", "on", Kind::kFixed, true},
-    {"IntervalStyle", "postgres", Kind::kText, true},
-    {"is_superuser", "on", Kind::kFixed, true},
+    {"in_hot_standby", "off", Kind::kFixed},
+    {"integer_datetimes", "on", Kind::kFixed},
+    {"IntervalStyle", "postgres"},
+    {"is_superuser", "on", Kind::kFixed},
     {"jit", "off", Kind::kBool},
     {"lc_collate", "C.UTF-8", Kind::kFixed},
     {"lc_ctype", "C.UTF-8", Kind::kFixed},
@@ -64,21 +66,22 @@ constexpr std::array kKnown = std::to_array<Known>({
     {"role", "none", Kind::kFixed},
     {"row_security", "on", Kind::kBool},
     {"search_path", "\"$user\", public"},
-    {"server_encoding", "UTF8", Kind::kFixed, true},
-    {"server_version", "15.18", Kind::kFixed, true},
+    {"server_encoding", "UTF8", Kind::kFixed},
+    {"server_version", "15.18", Kind::kFixed},
     {"server_version_num", "150018", Kind::kFixed},
-    {"session_authorization", "varve", Kind::kText, true},
+    {"session_authorization", "varve"},
     {"session_replication_role", "origin"},
-    {"standard_conforming_strings", "on", Kind::kBool, true},
-    {"statement_timeout", "0", Kind::kDuration, false, "Most time a statement may take."},
+    {"standard_conforming_strings", "on", Kind::kBool},
+    {"statement_timeout", "0", Kind::kDuration, "Most time a statement may take."},
     {"synchronize_seqscans", "on", Kind::kBool},
     {"synchronous_commit", "on"},
     {"temp_buffers", "8MB"},
-    {"TimeZone", "UTC", Kind::kText, true},
+    {"TimeZone", "UTC"},
     {"transaction_deferrable", "off", Kind::kBool},
     {"transaction_isolation", "read committed"},
     {"transaction_read_only", "off", Kind::kBool},
-    {"varve.snapshot", "", Kind::kText, false, "Snapshot that statements read; empty: the latest."},
+    {"varve.create_lake", "on", Kind::kLoginBool, "Whether the login creates a missing lake."},
+    {"varve.snapshot", "", Kind::kText, "Snapshot that statements read; empty: the latest."},
     {"wal_level", "replica", Kind::kFixed},
     {"work_mem", "4MB"},
     {"xmloption", "content"},
@@ -96,18 +99,14 @@ std::optional<std::string> Normalised(Kind kind, std::string value) {
   const std::string lower = AsciiStrToLower(value);
   switch (kind) {
     case Kind::kBool:
-      if (lower == "on" || lower == "true" || lower == "yes" || lower == "1" || lower == "t") {
-        return "on";
-      }
-      if (lower == "off" || lower == "false" || lower == "no" || lower == "0" || lower == "f") {
-        return "off";
-      }
+    case Kind::kLoginBool:
+      if (const std::optional<bool> is_on = ParseSettingBool(value)) return *is_on ? "on" : "off";
       return std::nullopt;
     case Kind::kInteger:
       if (!ParseNumber<int64_t>(lower).has_value()) return std::nullopt;
       return value;
     case Kind::kDuration: {
-      const size_t digits = std::min(lower.find_first_not_of("-0123456789"), lower.size());
+      const size_t digits = std::min(lower.find_first_not_of("0123456789"), lower.size());
       const std::string_view unit =
           FromAbsl(absl::StripAsciiWhitespace(ToAbsl(lower).substr(digits)));
       constexpr std::string_view kUnits[] = {"", "us", "ms", "s", "min", "h", "d"};
@@ -115,7 +114,7 @@ std::optional<std::string> Normalised(Kind kind, std::string value) {
           std::find(std::begin(kUnits), std::end(kUnits), unit) == std::end(kUnits)) {
         return std::nullopt;
       }
-      return value;
+      return lower;
     }
     case Kind::kText:
     case Kind::kFixed: return value;
@@ -169,7 +168,7 @@ void Settings::Change(const std::string& key, std::string value) {
   if (entry.value == value) return;
   entry.value = std::move(value);
   const Known* known = FindKnown(key);
-  if (known != nullptr && known->reported && changed_) changed_(known->name, entry.value);
+  if (known != nullptr && changed_) changed_(known->name, entry.value);
 }
 
 absl::Status Settings::Set(std::string_view name, std::string value, bool local) {
@@ -179,8 +178,12 @@ absl::Status Settings::Set(std::string_view name, std::string value, bool local)
     return MakeError(sqlstate::kUndefinedObject,
                      StrCat("unrecognized configuration parameter \"", name, "\""));
   }
+  if (known == nullptr && key.starts_with("varve.")) {
+    return RefuseFeature(StrCat("setting \"", name, "\""),
+                         "The prefix \"varve\" is reserved. SHOW ALL lists the settings.");
+  }
   if (known != nullptr) {
-    if (known->kind == Kind::kFixed) {
+    if (known->kind == Kind::kFixed || (known->kind == Kind::kLoginBool && is_logged_in_)) {
       if (value == Get(key)) return absl::OkStatus();
       return MakeError("55P02", StrCat("parameter \"", known->name, "\" cannot be changed"));
     }
@@ -192,7 +195,7 @@ absl::Status Settings::Set(std::string_view name, std::string value, bool local)
               ? StrCat("parameter \"", known->name, "\" requires a Boolean value")
               : StrCat("invalid value for parameter \"", known->name, "\": \"", value, "\""));
     }
-    value = *std::move(normalised);
+    VARVE_ASSIGN_OR_RETURN(value, ApplySettingRule(known->name, *normalised, *Get(key)));
   }
   if (local) {
     if (!in_transaction_) return absl::OkStatus();  // no effect
@@ -204,17 +207,18 @@ absl::Status Settings::Set(std::string_view name, std::string value, bool local)
   return absl::OkStatus();
 }
 
-absl::Status Settings::Reset(std::string_view name) {
+absl::Status Settings::Reset(std::string_view name, bool local) {
   const auto found = Find(name);
-  if (found == values_.end()) {
-    return MakeError(sqlstate::kUndefinedObject,
-                     StrCat("unrecognized configuration parameter \"", name, "\""));
-  }
-  Change(found->first, std::string(found->second.initial));
-  return absl::OkStatus();
+  return Set(name, found == values_.end() ? "" : found->second.initial, local);
+}
+
+void Settings::EndLogin() {
+  for (auto& [key, value] : values_) value.initial = value.value;
+  is_logged_in_ = true;
 }
 
 void Settings::ResetAll() {
+  local_.clear();
   for (auto& [key, value] : values_) {
     Change(key, std::string(value.initial));
   }
@@ -230,13 +234,23 @@ void Settings::EndTransaction(bool committed) {
   if (!std::exchange(in_transaction_, false)) return;
   if (committed) {
     for (auto& [key, value] : local_) Change(key, value);
-  } else if (before_.has_value()) {
-    const Values before = *std::move(before_);
-    for (const auto& [key, value] : before) Change(key, value.value);
-    std::erase_if(values_, [&](const auto& entry) { return !before.contains(entry.first); });
+  } else {
+    RollbackTo({});
   }
   local_.clear();
   before_.reset();
+}
+
+Settings::Savepoint Settings::Save() const {
+  return before_.has_value() ? Savepoint{.values = values_, .local = local_} : Savepoint();
+}
+
+void Settings::RollbackTo(const Savepoint& savepoint) {
+  if (!before_.has_value()) return;
+  const Values& saved = savepoint.values.has_value() ? *savepoint.values : *before_;
+  for (const auto& [key, value] : saved) Change(key, value.value);
+  std::erase_if(values_, [&](const auto& entry) { return !saved.contains(entry.first); });
+  local_ = savepoint.local;
 }
 
 std::vector<SettingInfo> Settings::All() const {

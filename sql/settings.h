@@ -1,9 +1,7 @@
 // The settings of a session: SET, SET LOCAL, RESET, SHOW.
 //
-// Clients set many things that mean nothing here; they are taken, checked where PostgreSQL would
-// refuse them, and given back. What has an effect: varve.snapshot, search_path, TimeZone,
-// bytea_output, extra_float_digits, statement_timeout, default_transaction_isolation and
-// default_transaction_read_only; on a server also the two timeouts of idle sessions.
+// setting_rules.h decides which values are accepted. Names with a dot, outside of "varve.", are the
+// client's own variables.
 //
 // Thread-safety: none. Ownership: owns its values.
 #pragma once
@@ -32,7 +30,7 @@ absl::Duration DurationOfSetting(std::string_view value);
 
 class Settings {
  public:
-  // `changed` is told of settings that clients keep up to date with (ParameterStatus).
+  // `changed` is told of every change to a built-in setting.
   explicit Settings(std::function<void(std::string_view name, std::string_view value)> changed);
 
   // The value as SHOW gives it; nullopt: no such setting.
@@ -40,28 +38,38 @@ class Settings {
   // As the server starts with it; no transaction takes it back.
   void SetDefault(std::string_view name, std::string value);
   // `local`: until the transaction ends. Errors: 42704 (no such setting), 22023 (not such a value),
-  // 55P02 (not at run time).
+  // 55P02 (not at run time), 0A000 (it would have no effect).
   absl::Status Set(std::string_view name, std::string value, bool local);
-  absl::Status Reset(std::string_view name);
+  absl::Status Reset(std::string_view name, bool local = false);
   void ResetAll();
+  // The current values become those that Reset returns to.
+  void EndLogin();
 
   // A rollback takes back what was set since BeginTransaction; a commit only what is local.
   void BeginTransaction();
   void EndTransaction(bool committed);
 
-  std::vector<SettingInfo> All() const;
-
- private:
   struct Value {
     std::string value;
     std::string initial;
   };
   using Values = std::map<std::string, Value, std::less<>>;
+  struct Savepoint {
+    std::optional<Values> values;  // nullopt: as the transaction began
+    std::map<std::string, std::string, std::less<>> local;
+  };
+  Savepoint Save() const;
+  void RollbackTo(const Savepoint& savepoint);
+
+  std::vector<SettingInfo> All() const;
+
+ private:
   Values::const_iterator Find(std::string_view name) const;
   void Change(const std::string& key, std::string value);
 
   std::function<void(std::string_view, std::string_view)> changed_;
   Values values_;
+  bool is_logged_in_ = false;
   bool in_transaction_ = false;
   std::optional<Values> before_;                           // its first change
   std::map<std::string, std::string, std::less<>> local_;  // what a local value hides

@@ -6,6 +6,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/batch_bytes.h"
 
 namespace varve::sql {
 
@@ -13,15 +14,6 @@ namespace {
 
 // An answer larger than this is not worth its place.
 constexpr size_t kMostBytesOfOne = size_t{1} << 20;
-
-size_t SizeOf(const ColumnBatch& batch) {
-  size_t bytes = 0;
-  for (size_t i = 0; i < batch.num_columns(); ++i) {
-    const ColumnVector& column = batch.column(i);
-    bytes += column.heap_size() + column.size() * (FixedWidth(column.type()) + sizeof(size_t));
-  }
-  return bytes;
-}
 
 class AnswerReader : public BatchReader {
  public:
@@ -57,7 +49,7 @@ class KeepingReader : public BatchReader {
       answer_ = nullptr;
       return false;
     }
-    bytes_ += SizeOf(*batch);
+    bytes_ += BytesOfBatch(*batch);
     if (bytes_ > kMostBytesOfOne) {
       answer_ = nullptr;
     } else {
@@ -79,9 +71,10 @@ class KeepingReader : public BatchReader {
 bool SystemAnswers::IsKept(std::string_view query) {
   if (query.find("pg_") == std::string_view::npos) return false;
   // What depends on more than the schemas.
-  constexpr std::string_view kOthers[] = {"now(",    "current_", "setting",  "timestamp", "random",
-                                          "_pid",    "txid",     "activity", "_size(",    "varve.",
-                                          "nextval", "into ",    "INTO "};
+  constexpr std::string_view kOthers[] = {
+      "now(",    "current_", "setting",    "timestamp", "random", "_pid",
+      "txid",    "activity", "_size(",     "varve.",    "val(",   "VAL(",
+      "nextval", "setval",   "set_config", "into ",     "INTO "};
   return std::none_of(std::begin(kOthers), std::end(kOthers), [&](std::string_view other) {
     return query.find(other) != std::string_view::npos;
   });
@@ -105,7 +98,7 @@ SystemAnswers::AnswerRef SystemAnswers::Find(const std::string& key) const {
 
 void SystemAnswers::Keep(std::string key, AnswerRef answer) {
   size_t bytes = key.size();
-  for (const ColumnBatch& batch : answer->batches) bytes += SizeOf(batch);
+  for (const ColumnBatch& batch : answer->batches) bytes += BytesOfBatch(batch);
   const std::lock_guard<std::mutex> lock(mutex_);
   if (bytes_ + bytes > kMostBytes) {
     answers_.clear();

@@ -9,7 +9,9 @@
 #include "base/strings.h"
 #include "sql/column_defaults.h"
 #include "sql/new_table.h"
+#include "sql/no_effect.h"
 #include "sql/syntax/nodes.h"
+#include "sql/table_constraints.h"
 #include "sql/values/sql_error.h"
 #include "sql/view_definition.h"
 
@@ -114,6 +116,10 @@ absl::Status AlterTable(const PgQuery__AlterTableStmt& alter, const DefinitionCo
   RowTransaction& rows = table->transaction()->rows;
   for (const PgQuery__Node* node : ListOf(alter.n_cmds, alter.cmds)) {
     const PgQuery__AlterTableCmd& command = *node->alter_table_cmd;
+    // A read-only client may repeat ADD COLUMN IF NOT EXISTS of a finished migration.
+    if (command.subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn) {
+      VARVE_RETURN_IF_ERROR(CheckWritable(*table->transaction()));
+    }
     switch (command.subtype) {
       case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn: {
         NewTable added;
@@ -126,6 +132,7 @@ absl::Status AlterTable(const PgQuery__AlterTableStmt& alter, const DefinitionCo
                            StrCat("column \"", added.columns[0].name, "\" of relation \"",
                                   relation->name, "\" already exists"));
         }
+        VARVE_RETURN_IF_ERROR(CheckWritable(*table->transaction()));
         // Rows get their values before it is asked whether there are any.
         const bool is_not_null = added.not_null[0];
         VARVE_ASSIGN_OR_RETURN(
@@ -140,11 +147,21 @@ absl::Status AlterTable(const PgQuery__AlterTableStmt& alter, const DefinitionCo
           VARVE_ASSIGN_OR_RETURN(relation,
                                  SetNullable(&rows, relation, added.columns[0].name, false));
         }
+        if (!added.primary_key.empty()) {
+          VARVE_ASSIGN_OR_RETURN(relation,
+                                 AddPrimaryKey(table->transaction(), relation, added.primary_key));
+        }
         break;
       }
       case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn: {
         const bool is_there = relation->columns.Find(TextOf(command.name)).has_value();
         if (command.missing_ok && !is_there) break;
+        if (command.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE &&
+            !DropViewsOf(table->transaction(), "table", relation->name, /*cascade=*/false, context)
+                 .ok()) {
+          return RefuseFeature("DROP COLUMN ... CASCADE on a table that views read",
+                               "Drop the views that read the column, and leave out CASCADE.");
+        }
         VARVE_ASSIGN_OR_RETURN(relation, rows.DropColumn(relation, TextOf(command.name)));
         VARVE_RETURN_IF_ERROR(
             RenameDefault(table->transaction(), relation->name, TextOf(command.name), ""));
@@ -162,12 +179,28 @@ absl::Status AlterTable(const PgQuery__AlterTableStmt& alter, const DefinitionCo
                                             command, context));
         break;
       }
-      // A key is DuckLake's own, or was given when the table was made; the rest needs nothing.
-      case PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint:
-      case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint:
+      case PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint: {
+        NewTable added{.name = relation->name};
+        VARVE_RETURN_IF_ERROR(AddConstraint(*command.def->constraint, &added));
+        if (added.primary_key.empty()) break;
+        VARVE_ASSIGN_OR_RETURN(relation,
+                               AddPrimaryKey(table->transaction(), relation, added.primary_key));
+        break;
+      }
+      case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint: {
+        VARVE_ASSIGN_OR_RETURN(relation,
+                               DropConstraint(table->transaction(), relation, command, context));
+        break;
+      }
       case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics:
+        VARVE_RETURN_IF_ERROR(CheckMayIgnore("SET STATISTICS"));
+        break;
       case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStorage:
+        VARVE_RETURN_IF_ERROR(CheckMayIgnore("SET STORAGE"));
+        break;
       case PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn:
+        VARVE_RETURN_IF_ERROR(CheckMayIgnore("CLUSTER ON"));
+        break;
       case PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner: break;
       default: return NotSupported("this form of ALTER TABLE");
     }
@@ -188,6 +221,7 @@ absl::StatusOr<std::string> Rename(const PgQuery__RenameStmt& rename,
   VARVE_ASSIGN_OR_RETURN(const auto table,
                          FindLakeTable(*rename.relation, rename.missing_ok, context));
   if (table == nullptr) return std::string("ALTER TABLE");
+  VARVE_RETURN_IF_ERROR(CheckWritable(*table->transaction()));
   RowTransaction& rows = table->transaction()->rows;
   if (rename.rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN) {
     if (!table->relation()->columns.Find(TextOf(rename.subname)).has_value()) {

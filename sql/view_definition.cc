@@ -234,6 +234,7 @@ absl::Status RenameView(const PgQuery__RenameStmt& rename, const DefinitionConte
       found.definitions->HasName(rename.newname)) {
     return AlreadyExists(rename.newname);
   }
+  VARVE_RETURN_IF_ERROR(RenameOwner(found.lake, name.relname, rename.newname));
   ViewDefinition renamed = *found.view;
   renamed.name = rename.newname;
   return KeepView(found.lake, std::move(renamed));

@@ -76,14 +76,19 @@ absl::StatusOr<Expression> Translator::TranslateValueFunction(
   };
   const auto now_as = [&](Oid type) -> absl::StatusOr<Expression> {
     VARVE_ASSIGN_OR_RETURN(Expression now, call("now"));
+    if (function.typmod >= 0) {  // digits of the seconds' fraction
+      int64_t unit = 1;
+      for (int32_t digits = function.typmod; digits < 6; ++digits) unit *= 10;
+      now = ConstantOf({kTimestampTzOid}, Datum::Int64(names_->TransactionTime() / unit * unit));
+    }
     return CoerceTo(std::move(now), {type}, CastContext::kExplicit);
   };
   switch (function.op) {
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_DATE: return now_as(kDateOid);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIME:
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIME_N: return now_as(kTimeTzOid);
-    case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIMESTAMP:
-    case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIMESTAMP_N: return call("now");
+    case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIMESTAMP: return call("now");
+    case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIMESTAMP_N: return now_as(kTimestampTzOid);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_LOCALTIME:
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_LOCALTIME_N: return now_as(kTimeOid);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_LOCALTIMESTAMP:

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <cstdlib>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/clock.h"
@@ -62,7 +63,8 @@ struct Fields {
 class DatetimeParser {
  public:
   // `is_time`: digits alone are a time of day. Requires: lower case.
-  DatetimeParser(std::string_view text, bool is_time) : text_(text), is_time_(is_time) {}
+  DatetimeParser(std::string_view text, bool is_time, DateOrder order)
+      : text_(text), is_time_(is_time), order_(order) {}
 
   Fault Parse(Fields* fields) {
     while (SkipSpaces(), at_ < text_.size()) {
@@ -308,13 +310,16 @@ class DatetimeParser {
     if (numbers_.size() + (month_ == 0 ? 0 : 1) != 3) {
       return Fault::kMalformed;
     }
-    const bool year_first = numbers_[0].digits > 2;
+    const bool year_first =
+        numbers_[0].digits > 2 ||
+        (order_ == DateOrder::kYmd && (month_ == 0 || numbers_.back().digits <= 2));
     Number year = year_first ? numbers_[0] : numbers_.back();
     int64_t month = month_;
     int64_t day = year_first ? numbers_.back().value : numbers_[0].value;
     if (month_ == 0) {
       month = year_first ? numbers_[1].value : numbers_[0].value;
       day = year_first ? numbers_[2].value : numbers_[1].value;
+      if (!year_first && order_ == DateOrder::kDmy) std::swap(month, day);
     }
     if (year.digits <= 2 && !before_christ_) {
       year.value += year.value < 70 ? 2000 : 1900;
@@ -332,6 +337,7 @@ class DatetimeParser {
 
   std::string_view text_;
   bool is_time_;
+  DateOrder order_;
   size_t at_ = 0;
   std::vector<Number> numbers_;  // of the date, in their order
   int month_ = 0;                // given by name
@@ -397,9 +403,9 @@ std::optional<int64_t> SpecialTimestamp(std::string_view word, const DateTimeCon
 }
 
 absl::Status ParseFields(const PgType& type, std::string_view text, std::string_view lower,
-                         Fields* fields) {
+                         DateOrder order, Fields* fields) {
   const bool is_time = type.oid == kTimeOid || type.oid == kTimeTzOid;
-  const Fault fault = DatetimeParser(lower, is_time).Parse(fields);
+  const Fault fault = DatetimeParser(lower, is_time, order).Parse(fields);
   return fault == Fault::kNone ? absl::OkStatus() : ErrorOf(fault, type, text, *fields);
 }
 
@@ -423,7 +429,7 @@ absl::Status ParseDateTime(const PgType& type, std::string_view text,
     return absl::OkStatus();
   }
   Fields fields;
-  if (absl::Status status = ParseFields(type, text, lower, &fields); !status.ok()) {
+  if (absl::Status status = ParseFields(type, text, lower, context.order, &fields); !status.ok()) {
     return status;
   }
   if (type.oid == kTimeOid) {
@@ -466,7 +472,7 @@ absl::Status ParseTimeTz(const PgType& type, std::string_view text, const DateTi
                          TimeTz* value) {
   const std::string lower = AsciiStrToLower(FromAbsl(absl::StripAsciiWhitespace(ToAbsl(text))));
   Fields fields;
-  if (absl::Status status = ParseFields(type, text, lower, &fields); !status.ok()) {
+  if (absl::Status status = ParseFields(type, text, lower, context.order, &fields); !status.ok()) {
     return status;
   }
   if (!fields.micros.has_value()) {

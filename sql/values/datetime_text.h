@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "base/temporal.h"
+#include "sql/values/date_order.h"
 #include "sql/values/pg_type.h"
 #include "sql/values/time_zone.h"
 
@@ -41,6 +42,7 @@ void AppendPgTimeTz(const TimeTz& time, std::string* out);
 struct DateTimeContext {
   const TimeZone& zone;
   int64_t now = 0;  // microseconds since 1970, for "now", "today", "tomorrow" and "yesterday"
+  DateOrder order = DateOrder::kMdy;
 };
 
 // Sets `value` to the datum of a date, time, timestamp or timestamptz. Errors: 22007, 22008, 22009,

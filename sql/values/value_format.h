@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "base/datum.h"
+#include "sql/values/date_order.h"
 #include "sql/values/pg_type.h"
 #include "sql/values/time_zone.h"
 
@@ -25,7 +26,7 @@ namespace varve::sql {
 enum class WireFormat : int16_t { kText = 0, kBinary = 1 };
 
 // The settings of a session that change how values look. DateStyle is always ISO, IntervalStyle
-// always postgres; days before months is how "01/02/2026" is never read.
+// always postgres.
 struct FormatSettings {
   TimeZone time_zone;
   bool escape_bytea = false;       // bytea_output = escape
@@ -35,6 +36,7 @@ struct FormatSettings {
   // The oid behind the text of a regclass, regproc and the like, for binary results. Without it, or
   // where it gives 0, only numbers and names of types are known, and others become 0.
   std::function<Oid(Oid type, std::string_view name)> find_oid;
+  DateOrder date_order = DateOrder::kMdy;
 };
 
 // Append what the type's output function gives. Require: not NULL, the physical type of the type.

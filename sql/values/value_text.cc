@@ -381,8 +381,9 @@ absl::Status ParseValueText(const PgType& type, std::string_view text,
         case kTimeOid:
         case kTimestampOid:
         case kTimestampTzOid:
-          VARVE_RETURN_IF_ERROR(
-              ParseDateTime(type, text, {settings.time_zone, settings.transaction_time}, &number));
+          VARVE_RETURN_IF_ERROR(ParseDateTime(
+              type, text, {settings.time_zone, settings.transaction_time, settings.date_order},
+              &number));
           break;
         case kTidOid: VARVE_RETURN_IF_ERROR(ParseTid(type, text, &number)); break;
         default: VARVE_RETURN_IF_ERROR(ParseIntegerOf(type, text, &number));

@@ -1,0 +1,61 @@
+// How pg_catalog shows the definitions of a lake.
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "sql/lake_definitions.h"
+
+namespace varve::sql {
+
+absl::StatusOr<LakeDescription> DescribeWithDefinitions(const LakeTransactionRef& transaction) {
+  LakeDescription description = DescriptionOf(transaction);
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const LakeDefinitions> definitions,
+                         LakeDefinitions::Read(transaction));
+  if (definitions->text().empty()) return description;
+  description.hidden_relation = kDefinitionsTable;
+  description.definitions = definitions->text();
+  description.columns_of = [stored = std::move(description.columns_of),
+                            definitions](const RelationSchema& relation) {
+    std::vector<SystemColumn> columns = stored(relation);
+    for (SystemColumn& column : columns) {
+      column.default_expression = definitions->DefaultOf(relation.name, column.name);
+      column.comment = definitions->CommentOf(relation.name, column.name);
+    }
+    return columns;
+  };
+  for (const ViewDefinition& view : definitions->views()) {
+    SystemRelation& shown =
+        description.views.emplace_back(SystemRelation{.oid = OidOfView(description.number, view.id),
+                                                      .name = view.name,
+                                                      .kind = SystemRelationKind::kView,
+                                                      .definition = StrCat(" ", view.query, ";")});
+    for (const ResultColumn& column : view.columns) {
+      shown.columns.push_back({.name = column.name,
+                               .type = column.type,
+                               .comment = definitions->CommentOf(view.name, column.name)});
+    }
+  }
+  for (const SequenceDefinition& sequence : definitions->sequences()) {
+    description.views.push_back({.oid = OidOfView(description.number, sequence.id),
+                                 .name = sequence.name,
+                                 .kind = SystemRelationKind::kSequence,
+                                 .columns = {{.name = "last_value", .type = {kInt8Oid}},
+                                             {.name = "log_cnt", .type = {kInt8Oid}},
+                                             {.name = "is_called", .type = {kBoolOid}}},
+                                 .sequence = sequence});
+  }
+  for (const RelationRef& relation : transaction->rows.directory()->relations()) {
+    if (!relation->absent && !definitions->CommentOf(relation->name, "").empty()) {
+      description.views.push_back(DescribeRelation(*relation, description));
+    }
+  }
+  for (SystemRelation& shown : description.views) {
+    shown.comment = definitions->CommentOf(shown.name, "");
+  }
+  description.comment = definitions->CommentOf("", "");
+  return description;
+}
+
+}  // namespace varve::sql

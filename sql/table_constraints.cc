@@ -1,0 +1,154 @@
+#include "sql/table_constraints.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/duplicate_key.h"
+#include "relations/inlined_names.h"
+#include "sql/lake_definitions.h"
+#include "sql/no_effect.h"
+#include "sql/syntax/nodes.h"
+#include "sql/values/sql_error.h"
+
+namespace varve::sql {
+namespace {
+
+bool BelongsToDuckLake(const RelationSchema& relation) {
+  return !relation.dynamic || ParseInlinedName(relation.name).has_value();
+}
+
+std::string NoSuchConstraint(std::string_view name, std::string_view table) {
+  return StrCat("constraint \"", name, "\" of relation \"", table, "\" does not exist");
+}
+
+absl::StatusOr<std::vector<Row>> ReadWholeTable(const LakeTable& table) {
+  TableScan scan;
+  for (size_t i = 0; i < table.columns().size(); ++i) scan.columns.push_back(i);
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<BatchReader> reader, table.Scan(scan));
+  std::vector<Row> rows;
+  for (ColumnBatch batch;;) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, reader->Next(&batch));
+    if (!has_rows) return rows;
+    for (size_t r = 0; r < batch.num_rows(); ++r) {
+      Row& row = rows.emplace_back(scan.columns.size());
+      for (const size_t i : scan.columns) row.Set(i, batch.column(i).at(r));
+    }
+  }
+}
+
+// Rows are stored by their key, so another key needs another relation.
+absl::StatusOr<RelationRef> RewriteWithKey(const LakeTransactionRef& lake,
+                                           const RelationRef& relation,
+                                           const std::vector<std::string>& key) {
+  std::vector<ColumnSchema> columns = relation->columns.columns();
+  for (const std::string& name : key) {
+    const std::optional<size_t> column = relation->columns.Find(name);
+    if (!column.has_value()) {
+      return MakeError(sqlstate::kUndefinedColumn,
+                       StrCat("column \"", name, "\" named in key does not exist"));
+    }
+    columns[*column].nullable = false;
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::vector<Row> rows,
+                         ReadWholeTable(LakeTable(lake, relation, std::nullopt)));
+  VARVE_RETURN_IF_ERROR(lake->rows.DropRelation(relation));
+  VARVE_ASSIGN_OR_RETURN(RelationRef rewritten,
+                         lake->rows.CreateRelation(relation->name, std::move(columns), key));
+  LakeTable table(lake, rewritten, std::nullopt);
+  for (const Row& row : rows) VARVE_RETURN_IF_ERROR(table.Insert(row.values()));
+  return rewritten;
+}
+
+}  // namespace
+
+absl::Status MultiplePrimaryKeys(std::string_view table) {
+  return MakeError("42P16",
+                   StrCat("multiple primary keys for table \"", table, "\" are not allowed"));
+}
+
+absl::StatusOr<RelationRef> AddPrimaryKey(const LakeTransactionRef& lake,
+                                          const RelationRef& relation,
+                                          const std::vector<std::string>& key) {
+  const std::vector<std::string> existing = DeclaredKeyOf(*relation);
+  if (existing == key) return relation;  // a dump adds the keys that DuckLake's tables start with
+  if (!existing.empty()) return MultiplePrimaryKeys(relation->name);
+  if (!BelongsToDuckLake(*relation)) return RewriteWithKey(lake, relation, key);
+  VARVE_RETURN_IF_ERROR(CheckMayIgnore("extra key on a DuckLake table"));
+  return relation;
+}
+
+absl::StatusOr<RelationRef> DropConstraint(const LakeTransactionRef& lake,
+                                           const RelationRef& relation,
+                                           const PgQuery__AlterTableCmd& command,
+                                           const DefinitionContext& context) {
+  const std::string_view name = TextOf(command.name);
+  if (DeclaredKeyOf(*relation).empty() || name != StrCat(relation->name, "_pkey")) {
+    const std::string message = NoSuchConstraint(name, relation->name);
+    if (command.missing_ok == 0) {
+      return MakeError(sqlstate::kUndefinedObject, message,
+                       "A primary key is always named TABLE_pkey.");
+    }
+    context.Tell("00000", StrCat(message, ", skipping"));
+    return relation;
+  }
+  if (BelongsToDuckLake(*relation)) {
+    return RefuseFeature("dropping the key of a DuckLake table",
+                         "DuckLake's commits depend on it. DROP TABLE removes it with the table.");
+  }
+  return RewriteWithKey(lake, relation, {});
+}
+
+absl::Status CheckConflictTarget(const PgQuery__OnConflictClause& clause,
+                                 const WritableTable& table) {
+  if (clause.infer == nullptr) {
+    if (clause.action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_NOTHING ||
+        !table.primary_key().empty()) {
+      return absl::OkStatus();
+    }
+    return MakeError(sqlstate::kSyntaxError,
+                     "ON CONFLICT DO UPDATE requires inference specification or constraint name");
+  }
+  std::set<std::string_view> key;
+  for (const size_t column : table.primary_key()) key.insert(table.columns()[column].name);
+  if (const std::string_view name = TextOf(clause.infer->conname); !name.empty()) {
+    // The name that a key was declared with is not stored, and a table has only that constraint.
+    return key.empty() ? MakeError(sqlstate::kUndefinedObject, NoSuchConstraint(name, table.name()))
+                       : CheckMayIgnore("CONSTRAINT name");
+  }
+  std::set<std::string_view> target;
+  for (const PgQuery__Node* node : ListOf(clause.infer->n_index_elems, clause.infer->index_elems)) {
+    target.insert(TextOf(node->index_elem->name));
+  }
+  if (target == key) return absl::OkStatus();
+  return MakeError(
+      "42P10", "there is no unique or exclusion constraint matching the ON CONFLICT specification",
+      "Only the primary key can be the target.");
+}
+
+absl::StatusOr<std::vector<size_t>> GeneratedColumnsOf(const WritableTable& table) {
+  std::vector<size_t> generated;
+  const auto* const stored = dynamic_cast<const LakeTable*>(&table);
+  if (stored == nullptr) return generated;
+  VARVE_ASSIGN_OR_RETURN(const auto definitions, LakeDefinitions::Read(stored->transaction()));
+  for (size_t i = 0; i < table.columns().size(); ++i) {
+    const auto* const sequence = definitions->IdentityOf(table.name(), table.columns()[i].name);
+    if (sequence != nullptr && sequence->is_always) generated.push_back(i);
+  }
+  return generated;
+}
+
+absl::Status CheckAssignable(const WritableTable& table, std::span<const size_t> generated,
+                             size_t column) {
+  if (std::ranges::count(generated, column) == 0) return absl::OkStatus();
+  return MakeError("428C9",
+                   StrCat("column \"", table.columns()[column].name,
+                          "\" is GENERATED ALWAYS and can only be set to DEFAULT"),
+                   "In an INSERT, use OVERRIDING SYSTEM VALUE to override.");
+}
+
+}  // namespace varve::sql
