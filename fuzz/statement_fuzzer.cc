@@ -1,18 +1,21 @@
 // Statements in a session over a small lake, made of SQL's words, the catalog's names and whatever
 // libFuzzer puts between them: every byte below 0x80 is one of the words, the others are text up to
 // the next one. They are parsed, planned, described and run for a few rows; all they may do is to
-// be refused.
+// be refused. Long and deep statements come from kGrow (see Grow).
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/bootstrap.h"
 #include "sql/database.h"
+#include "sql/limits/limits.h"
 #include "sql/session.h"
 
 namespace varve::sql {
@@ -148,11 +151,70 @@ constexpr std::string_view kWords[] = {"SELECT",
                                        "oid"};
 static_assert(std::size(kWords) <= 0x80);
 
+// Recursive constructs, as the text before and after an operand.
+constexpr std::pair<std::string_view, std::string_view> kConstructs[] = {
+    {"(", ")"},
+    {"", "+1"},
+    {"1*(", ")"},
+    {"- ", ""},
+    {"NOT ", ""},
+    {"", "::text"},
+    {"", "||'x'"},
+    {"", " IS NULL"},
+    {"", " OR true"},
+    {"", ",1"},
+    {"", "[1]"},
+    {"", "->0"},
+    {"ARRAY[", "]"},
+    {"[", "]"},
+    {"ROW(", ")"},
+    {"abs(", ")"},
+    {"nullif(", ",0)"},
+    {"repeat(", ",9)"},
+    {"quote_literal(", ")"},
+    {"replace(", ",'x','xx')"},
+    {"(", ") BETWEEN false AND true"},
+    {"CASE ", " WHEN 0 THEN 0 WHEN 1 THEN 1 END"},
+    {"(SELECT ", ")"},
+    {"EXISTS (SELECT ", ")"},
+    {"* FROM (SELECT ", ") q"},
+    {"(WITH w AS (SELECT ", ") TABLE w)"},
+    {"", " UNION ALL SELECT 1"},
+    {"", " EXCEPT SELECT 2 UNION SELECT '1'"},
+    {"", " NATURAL JOIN (SELECT 1 a) q"},
+    {"GROUPING SETS (", ")"},
+    {"/*", "*/"}};
+constexpr size_t kDepths[] = {2, 10, 40, 250, 900, 1'990, 4'990, 100'000};
+// As text it would be a zero byte, which no statement may have.
+constexpr unsigned char kGrow = 0x80;
+
+// Nests the text from `operand` on. `choice`, the byte after kGrow, selects the depth and the
+// construct; the one beyond kConstructs repeats the operand itself.
+void Grow(unsigned char choice, size_t operand, std::string* text) {
+  constexpr size_t kLongestText = 1 << 20;
+  const std::string inner = text->substr(operand);
+  const size_t construct = choice / std::size(kDepths);
+  const auto [before, after] = construct < std::size(kConstructs)
+                                   ? kConstructs[construct]
+                                   : std::pair<std::string_view, std::string_view>("", inner);
+  const size_t room = kLongestText - std::min(text->size(), kLongestText);
+  const size_t depth =
+      std::min(kDepths[choice % std::size(kDepths)], room / (before.size() + after.size() + 1));
+  text->resize(operand);
+  for (size_t i = 0; i < depth; ++i) text->append(before);
+  text->append(inner);
+  for (size_t i = 0; i < depth; ++i) text->append(after);
+}
+
 std::string TextOf(std::string_view bytes) {
   std::string text;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < std::size(kWords)) {
+  size_t last_word = 0;
+  for (size_t i = 0; i < bytes.size(); ++i) {
+    const auto byte = static_cast<unsigned char>(bytes[i]);
+    if (byte == kGrow && i + 1 < bytes.size()) {
+      Grow(static_cast<unsigned char>(bytes[++i]), last_word, &text);
+    } else if (byte < std::size(kWords)) {
+      last_word = text.size();
       StrAppend(&text, " ", kWords[byte], " ");
     } else {
       text.push_back(static_cast<char>(byte & 0x7f));
@@ -162,6 +224,7 @@ std::string TextOf(std::string_view bytes) {
 }
 
 std::shared_ptr<Database> OpenLake() {
+  SetQueryMemoryLimit(uint64_t{64} << 20);
   std::string folder = std::filesystem::temp_directory_path() / "varve-fuzz-XXXXXX";
   if (::mkdtemp(folder.data()) == nullptr) {
     std::abort();
@@ -198,6 +261,15 @@ absl::Status Run(Session* session, const StatementRef& statement, bool is_last) 
   return running->Finish().status();
 }
 
+void RunMessage(Session* session, std::string_view text) {
+  const auto statements = session->Parse(text);
+  absl::Status status = statements.status();
+  for (size_t i = 0; status.ok() && i < statements->size(); ++i) {
+    status = Run(session, (*statements)[i], i + 1 == statements->size());
+  }
+  session->EndMessage(status).IgnoreError();  // it may say so again
+}
+
 }  // namespace
 }  // namespace varve::sql
 
@@ -206,11 +278,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   static const std::shared_ptr<Database> database = OpenLake();
   const std::string text = TextOf({reinterpret_cast<const char*>(data), size});
   const auto session = *Session::Open(database, {.read_only = size % 2 == 1});
-  const auto statements = session->Parse(text);
-  absl::Status status = statements.status();
-  for (size_t i = 0; status.ok() && i < statements->size(); ++i) {
-    status = Run(session.get(), (*statements)[i], i + 1 == statements->size());
-  }
-  session->EndMessage(status).IgnoreError();  // it may say so again
+  RunMessage(session.get(), "SET statement_timeout = 1000");
+  RunMessage(session.get(), text);
   return 0;
 }

@@ -13,6 +13,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "server/replies.h"
+#include "sql/limits/machine_resources.h"
 
 namespace varve {
 namespace {
@@ -160,7 +161,7 @@ bool Connection::ReadSoon() {
     return size > 0;
   };
   // To be woken takes longer than most clients think, so while a processor is free, this one looks.
-  static const size_t processors = std::thread::hardware_concurrency();
+  static const size_t processors = sql::AvailableProcessors();
   if (context_.threads->working() < processors) {
     const auto until = std::chrono::steady_clock::now() + kLooks;
     do {

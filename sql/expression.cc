@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/limits/limits.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/scalar_function.h"
 #include "sql/tables/system/object_names.h"
@@ -17,6 +18,9 @@
 namespace varve::sql {
 
 namespace {
+
+// Larger values are computed by the general engine, under its memory limit.
+constexpr int32_t kLargestComputedBytes = 16 << 10;
 
 class Evaluator {
  public:
@@ -90,7 +94,9 @@ class Evaluator {
   }
 
   absl::StatusOr<bool> Cast(const PgQuery__TypeCast& cast, PgType* type, Row* row, size_t place) {
+    VARVE_RETURN_IF_ERROR(CheckStack());
     VARVE_ASSIGN_OR_RETURN(const PgType target, ResolveType(*cast.type_name, context_));
+    if (target.oid == kBpcharOid && target.modifier > kLargestComputedBytes) return false;
     PgType from;
     VARVE_ASSIGN_OR_RETURN(const bool is_taken, Run(*cast.arg, &from, row, place));
     if (!is_taken) return false;
@@ -124,6 +130,7 @@ class Evaluator {
     }
     const std::string_view op = OperatorOf(expression);
     if (op != "-" && op != "+") return false;
+    VARVE_RETURN_IF_ERROR(CheckStack());
     VARVE_ASSIGN_OR_RETURN(const bool is_taken, Run(*expression.rexpr, type, row, place));
     if (!is_taken || op == "+") return is_taken;
     const Datum value = (*row)[place];
@@ -168,11 +175,17 @@ class Evaluator {
     }
     const std::span<const ScalarFunction> functions = FindScalarFunctions(name);
     if (functions.empty()) return false;
+    VARVE_RETURN_IF_ERROR(CheckStack());
     std::vector<PgType> types(call.n_args);
     Row arguments(call.n_args);
     for (size_t i = 0; i < call.n_args; ++i) {
       VARVE_ASSIGN_OR_RETURN(const bool is_taken, Run(*call.args[i], &types[i], &arguments, i));
       if (!is_taken) return false;
+      const Datum value = arguments[i];
+      if (!value.is_null() && value.physical() == PhysicalType::kBytes &&
+          value.bytes().size() > size_t{kLargestComputedBytes}) {
+        return false;
+      }
     }
     const ScalarFunction* function = Match(functions, types);
     if (function == nullptr) return false;
@@ -271,6 +284,7 @@ absl::StatusOr<PgType> ResolveType(const PgQuery__TypeName& name, const Statemen
       type.modifier =
           4 + ((modifiers[0] << 16) | (modifiers.size() > 1 ? modifiers[1] & 0x7FF : 0));
     } else if (type.oid == kVarcharOid || type.oid == kBpcharOid) {
+      VARVE_RETURN_IF_ERROR(CheckCharacterLength(modifiers[0]));
       type.modifier = 4 + modifiers[0];
     } else {
       type.modifier = modifiers[0];

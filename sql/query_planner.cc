@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "sql/limits/limits.h"
 #include "sql/native_query.h"
 #include "sql/row_streams.h"
 #include "sql/syntax/nodes.h"
@@ -103,6 +104,12 @@ const PgQuery__SelectStmt* WrappedQuery(const PgQuery__SelectStmt& select) {
       select.with_clause != nullptr) {
     return nullptr;
   }
+  for (const PgQuery__Node* node : ListOf(select.n_target_list, select.target_list)) {
+    const PgQuery__Node& value = *node->res_target->val;
+    if (value.node_case != PG_QUERY__NODE__NODE_COLUMN_REF || value.column_ref->n_fields != 1) {
+      return nullptr;
+    }
+  }
   const PgQuery__RangeSubselect& from = *select.from_clause[0]->range_subselect;
   const bool has_names = from.alias != nullptr && from.alias->n_colnames > 0;
   return has_names ? nullptr : from.subquery->select_stmt;
@@ -114,10 +121,8 @@ std::optional<std::vector<size_t>> PlacesOf(const PgQuery__SelectStmt& select,
   std::vector<size_t> places;
   for (const PgQuery__Node* node : ListOf(select.n_target_list, select.target_list)) {
     const PgQuery__Node& value = *node->res_target->val;
-    if (value.node_case != PG_QUERY__NODE__NODE_COLUMN_REF || value.column_ref->n_fields != 1) {
-      return std::nullopt;
-    }
     if (IsStar(*value.column_ref->fields[0])) {
+      if (places.size() + columns.size() > kMaxListEntries) return std::nullopt;
       for (size_t i = 0; i < columns.size(); ++i) places.push_back(i);
       continue;
     }

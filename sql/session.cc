@@ -39,6 +39,13 @@ absl::Status TransactionIsAborted() {
                    "block");
 }
 
+// Whether the error comes from a limit or a privilege, and so says nothing about the dialect.
+bool IsRefusal(const absl::Status& error) {
+  const std::string state = SqlErrorOf(error).state;
+  return state == sqlstate::kStatementTooComplex || state == sqlstate::kOutOfMemory ||
+         state == sqlstate::kQueryCanceled || state == sqlstate::kInsufficientPrivilege;
+}
+
 // Whether the text begins as queries of DuckDB do.
 bool MayBeGeneral(std::string_view text) {
   const SqlToken first = SqlLexer(text).Next();
@@ -79,12 +86,15 @@ SessionImplementation::~SessionImplementation() {
 absl::StatusOr<std::vector<StatementRef>> SessionImplementation::Parse(std::string_view text) {
   const auto kept = kept_.find(text);
   if (kept != kept_.end()) return kept->second;
+  const CancellationScope cancellation = StartTimeout();
   std::vector<StatementRef> statements;
   const absl::StatusOr<std::shared_ptr<const SyntaxTree>> tree = SyntaxTree::Parse(text);
   if (!tree.ok()) {
-    if (!MayBeGeneral(text)) return tree.status();
+    if (IsRefusal(tree.status()) || !MayBeGeneral(text)) return state_.WithReason(tree.status());
     absl::StatusOr<StatementRef> general = ParseGeneral(text);
-    if (!general.ok()) return tree.status();
+    if (!general.ok()) {
+      return IsRefusal(general.status()) ? state_.WithReason(general.status()) : tree.status();
+    }
     statements.push_back(*std::move(general));
     return statements;
   }
@@ -136,20 +146,20 @@ absl::StatusOr<StatementRef> SessionImplementation::Prepare(std::string_view tex
   types.resize(std::max(types.size(), CountParameters(text)), kNoType);
   const bool is_new = state_.transaction == nullptr;
   if (is_new) state_.Begin(state_.DefaultTransaction());
+  const CancellationScope cancellation = StartTimeout();
   const absl::Status status = Describe(std::move(types), prepared.get());
   if (is_new) {
     state_.Rollback();  // it only read
   } else if (!status.ok()) {
     Fail(status);
   }
-  VARVE_RETURN_IF_ERROR(status);
+  if (!status.ok()) return state_.WithReason(status);
   return prepared;
 }
 
 SessionImplementation::Running SessionImplementation::Execute(StatementRef statement,
                                                               Row parameters, bool is_last) {
-  state_.cancelled = false;
-  state_.deadline = Deadline();
+  const CancellationScope cancellation = StartTimeout();
   const ParsedStatement& parsed = Parsed(*statement);
   Running running = parsed.node() == nullptr
                         ? RunGeneral(statement, is_last)
@@ -198,6 +208,12 @@ absl::Time SessionImplementation::Deadline() const {
   const absl::Duration timeout =
       DurationOfSetting(state_.settings.Get("statement_timeout").value_or(""));
   return timeout == absl::ZeroDuration() ? absl::InfiniteFuture() : absl::Now() + timeout;
+}
+
+CancellationScope SessionImplementation::StartTimeout() {
+  state_.cancelled = false;
+  state_.deadline = Deadline();
+  return CancellationScope([this] { return !state_.CheckCancelled().ok(); });
 }
 
 absl::Status SessionImplementation::CheckNotFailed(const PgQuery__Node& node) const {

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "sql/definition.h"
+#include "sql/limits/cancellation.h"
 #include "sql/session.h"
 #include "sql/session_state.h"
 #include "sql/tables/constant.h"
@@ -52,6 +53,8 @@ class SessionImplementation : public Session {
   // The transaction cannot go on.
   void Fail(const absl::Status& error);
   absl::Time Deadline() const;
+  // Starts the statement timeout for parsing, describing or executing.
+  CancellationScope StartTimeout();
   // After an error only the end of the transaction block is taken.
   absl::Status CheckNotFailed(const PgQuery__Node& node) const;
   // What ends a statement: of the last one of a message, outside of a block, also its transaction.

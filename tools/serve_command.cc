@@ -14,6 +14,8 @@
 #include "server/lake_service.h"
 #include "server/server.h"
 #include "sql/general/general_engine.h"
+#include "sql/limits/limits.h"
+#include "sql/limits/machine_resources.h"
 #include "tools/command_process.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
@@ -35,8 +37,7 @@ DEFINE_string(commit_lag, "", "how far the store may be behind");
 DEFINE_bool(retract_abandoned, false, "retract commits whose clients have deleted their files");
 DEFINE_uint64(max_connections, varve::ServerOptions().max_connections, "clients at a time");
 DEFINE_uint64(max_message_mb, varve::ServerOptions().max_message >> 20, "longest statement");
-DEFINE_uint64(message_memory_mb, varve::ServerOptions().message_memory >> 20,
-              "memory for the statements of all clients");
+DEFINE_uint64(message_memory_mb, 0, "memory for the statements of all clients");
 DEFINE_string(statement_timeout, "", "longest time a statement may take");
 DEFINE_string(idle_transaction_timeout, "", "longest time a transaction may stand idle");
 DEFINE_string(login_timeout, "30s", "time a client has to log in");
@@ -99,7 +100,10 @@ absl::StatusOr<ServerOptions> ChosenServerOptions() {
   ServerOptions options{.listen = FLAGS_listen,
                         .max_connections = FLAGS_max_connections,
                         .max_message = FLAGS_max_message_mb << 20,
-                        .message_memory = FLAGS_message_memory_mb << 20,
+                        .message_memory = FLAGS_message_memory_mb != 0
+                                              ? FLAGS_message_memory_mb << 20
+                                              : std::min<uint64_t>(ServerOptions().message_memory,
+                                                                   sql::AvailableMemory() / 4),
                         .slow_statement = absl::Milliseconds(FLAGS_slow_ms),
                         .certificate = FLAGS_tls_certificate,
                         .private_key = FLAGS_tls_key};
@@ -224,6 +228,7 @@ absl::StatusOr<bool> Serve(LakeServiceOptions& lakes, const ServerOptions& serve
 }
 
 absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/) {
+  VARVE_RETURN_IF_ERROR(sql::ReserveThreadStacks());
   VARVE_RETURN_IF_ERROR(SetUpLog());
   VARVE_ASSIGN_OR_RETURN(const ServerOptions server_options, ChosenServerOptions());
   VARVE_ASSIGN_OR_RETURN(LakeServiceOptions lakes, ChosenLakes());
@@ -298,7 +303,7 @@ Command ServeCommand() {
            {"tls_key", "FILE", "the private key of the certificate"},
            {"max_connections", "N", "clients at a time; default: 1000"},
            {"max_message_mb", "N", "longest statement; default: 256"},
-           {"message_memory_mb", "N", "for the statements of all clients; default: 1024"},
+           {"message_memory_mb", "N", "for the statements of all clients; default: up to 1024"},
            {"query_memory_mb", "N", "for queries; default: a quarter of the machine's"},
            {"statement_timeout", "DURATION", "stop statements that take longer"},
            {"idle_transaction_timeout", "DURATION",

@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "sql/general/duckdb_values.h"
 #include "sql/general/expression.h"
+#include "sql/limits/query_guard.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -66,7 +67,8 @@ absl::Status Call(duckdb_data_chunk input, duckdb_vector output) {
     if (has_null && function.is_strict) {
       result.AppendNull();
     } else {
-      VARVE_RETURN_IF_ERROR(function.call(*run, arguments, &result));
+      const auto call = [&] { return function.call(*run, arguments, &result); };
+      VARVE_RETURN_IF_ERROR(function.uses_storage ? Unguarded(call) : call());
     }
   }
   CopyToDuckDb(library, result, 0, rows, function.result.oid, LongTexts::kCopied, output);
@@ -98,6 +100,7 @@ int64_t FunctionNumber(std::string_view key, const std::function<CalledFunction(
       return it->second;
     }
   }
+  const QueryGuard::Pause pause;  // the two containers must stay in step
   CalledFunction function = make();
   const std::lock_guard lock(all.mutex);
   const auto [it, is_new] = all.numbers.try_emplace(std::string(key), all.functions.size());

@@ -31,6 +31,8 @@ struct CalledFunction {
   bool is_strict = true;
   // Whether it answers from RunContext::system, which is dear to make.
   bool asks_system = false;
+  // Whether it may read or write the catalog, as nextval does.
+  bool uses_storage = false;
   // Appends one value to `result`.
   std::function<absl::Status(const RunContext& run, std::span<const Datum> arguments,
                              ColumnVector* result)>

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "sql/general/decimal.h"
 #include "sql/general/duckdb_values.h"
+#include "sql/limits/limits.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/scalar_function.h"
 #include "sql/values/sql_error.h"
@@ -265,7 +266,10 @@ absl::StatusOr<PgType> ResolveTypeName(const PgQuery__TypeName& name) {
     const int32_t first = modifiers[0];
     switch (type.oid) {
       case kVarcharOid:
-      case kBpcharOid: type.modifier = first + 4; break;
+      case kBpcharOid:
+        VARVE_RETURN_IF_ERROR(CheckCharacterLength(first));
+        type.modifier = first + 4;
+        break;
       case kNumericOid:
         type.modifier = (first << 16 | (modifiers.size() > 1 ? modifiers[1] & 0x7ff : 0)) + 4;
         break;

@@ -1,15 +1,16 @@
 #include "sql/general/duckdb_database.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <atomic>
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/general/allowed_functions.h"
+#include "sql/general/bounded_functions.h"
 #include "sql/general/called_functions.h"
 #include "sql/general/duckdb_values.h"
 #include "sql/general/scan_function.h"
+#include "sql/limits/limits.h"
+#include "sql/limits/query_guard.h"
 
 namespace varve::sql {
 namespace {
@@ -26,6 +27,7 @@ void FindTable(duckdb_replacement_scan_info info, const char* full_name, void* /
   if (names_in_use.names == nullptr) {
     return;
   }
+  const QueryGuard::Pause pause;
   std::string schema;
   std::string name = full_name;
   if (const size_t point = name.rfind('.'); point != std::string::npos) {
@@ -53,21 +55,10 @@ void FindTable(duckdb_replacement_scan_info info, const char* full_name, void* /
   names_in_use.run->sources.push_back({.table = *std::move(table)});
 }
 
-std::atomic<uint64_t> memory_limit = 0;  // in bytes; 0: nobody has said
-
-std::string MemoryLimit() {
-  if (memory_limit != 0) {
-    return StrCat(std::max<uint64_t>(memory_limit >> 20, 1), "MiB");
-  }
-  // A quarter of the machine's: the catalog lives beside it.
-  const int64_t bytes = int64_t{sysconf(_SC_PHYS_PAGES)} * sysconf(_SC_PAGESIZE);
-  return StrCat(std::max<int64_t>(bytes / 4 >> 20, 256), "MiB");
-}
-
 }  // namespace
 
 void GeneralEngine::LimitMemory(uint64_t bytes) {
-  memory_limit = bytes;
+  SetQueryMemoryLimit(bytes);
 }
 
 NamesForDuckDb::NamesForDuckDb(const QueryNames* names, RunContext* run) {
@@ -87,7 +78,7 @@ absl::StatusOr<DuckDbDatabase*> DuckDbDatabase::Open() {
   auto* opened = new DuckDbDatabase(*library);  // for as long as the process lives
   duckdb_config config = nullptr;
   library->create_config(&config);
-  const std::string memory = MemoryLimit();
+  const std::string memory = StrCat(std::max<uint64_t>(QueryMemoryLimit() >> 20, 1), "MiB");
   const std::string threads = std::to_string(TaskHelpers::Count() + 1);
   const std::pair<const char*, const char*> settings[] = {
       {"threads", threads.c_str()},
@@ -117,6 +108,7 @@ absl::StatusOr<DuckDbDatabase*> DuckDbDatabase::Open() {
   VARVE_ASSIGN_OR_RETURN(opened->connection_, opened->Connect());
   VARVE_RETURN_IF_ERROR(RegisterScanFunctions(*library, opened->connection_));
   VARVE_RETURN_IF_ERROR(RegisterCallers(*library, opened->connection_));
+  VARVE_RETURN_IF_ERROR(RegisterBoundedFunctions(*library, opened->connection_));
   duckdb_result result;
   // Times with a zone are printed and cut in UTC; other zones are Varve's to work out.
   library->query(opened->connection_, "SET GLOBAL TimeZone = 'UTC'", &result);
@@ -136,13 +128,15 @@ absl::StatusOr<duckdb_connection> DuckDbDatabase::Connect() {
 
 std::optional<PgType> DuckDbDatabase::TypeOfCall(std::string_view name,
                                                  std::span<const std::string> types) {
+  const QueryGuard::Pause pause;  // the connection is shared
+  if (!IsAllowedFunction(name)) {
+    return std::nullopt;
+  }
   std::string arguments;
   for (const std::string& type : types) {
     StrAppend(&arguments, arguments.empty() ? "" : ", ", "CAST(NULL AS ", type, ")");
   }
-  std::string quoted(name);
-  quoted.erase(std::remove(quoted.begin(), quoted.end(), '"'), quoted.end());
-  const std::string call = StrCat("SELECT \"", quoted, "\"(", arguments, ")");
+  const std::string call = StrCat("SELECT \"", name, "\"(", arguments, ")");
   const std::lock_guard lock(mutex_);
   const auto [known, is_new] = types_of_calls_.try_emplace(call);
   if (is_new) {

@@ -31,7 +31,7 @@ class DuckDbDatabase {
   absl::StatusOr<duckdb_connection> Connect();
 
   // What a function of DuckDB gives for arguments of these types (as DuckDB names them); nullopt:
-  // there is no such function.
+  // there is no such function, or it is not allowed.
   std::optional<PgType> TypeOfCall(std::string_view name, std::span<const std::string> types);
 
  private:

@@ -15,9 +15,26 @@ struct Wording {
   std::string_view message;  // empty: DuckDB's own
 };
 
+constexpr std::string_view kTooDeepToPlan =
+    "statement is too complex: its plan has more than 1000 levels";
+
 // The first that is found counts.
 constexpr auto kWordings = std::to_array<Wording>({
     {"Interrupted", sqlstate::kQueryCanceled, "canceling statement due to user request"},
+    {"canceling statement", sqlstate::kQueryCanceled, ""},
+    {"statement is too complex", sqlstate::kStatementTooComplex, ""},
+    {"Max expression depth", sqlstate::kStatementTooComplex, kTooDeepToPlan},
+    {"Maximum tree depth", sqlstate::kStatementTooComplex, kTooDeepToPlan},
+    {"memory exhausted", sqlstate::kStatementTooComplex, kTooDeepToPlan},
+    {"Maximum grouping set count", sqlstate::kStatementTooComplex, ""},
+    {"pattern too large", sqlstate::kStatementTooComplex, "regular expression is too complex"},
+    {"invalid repetition size", sqlstate::kStatementTooComplex,
+     "regular expression is too complex"},
+    {"requested length too large", sqlstate::kOutOfMemory, ""},
+    {"Cannot create a string of size", sqlstate::kOutOfMemory, "requested length too large"},
+    {"Lists larger than", sqlstate::kOutOfMemory, "requested length too large"},
+    {"Cannot resize vector", sqlstate::kOutOfMemory, "requested length too large"},
+    {"bad_alloc", sqlstate::kOutOfMemory, "out of memory"},
     {"Out of Memory", sqlstate::kOutOfMemory, "out of memory"},
     {"More than one row returned by a subquery", sqlstate::kCardinalityViolation,
      "more than one row returned by a subquery used as an expression"},

@@ -4,11 +4,25 @@
 #include <utility>
 
 #include "base/status.h"
+#include "sql/general/shared_operands.h"
 #include "sql/general/translator.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
+namespace {
+
+bool HasOnlyConstantArms(const PgQuery__CaseExpr& node) {
+  const auto is_constant = [](const PgQuery__Node* value) {
+    return value == nullptr || value->node_case == PG_QUERY__NODE__NODE_A_CONST;
+  };
+  return is_constant(node.defresult) &&
+         std::all_of(node.args, node.args + node.n_args, [&](const PgQuery__Node* arm) {
+           return is_constant(arm->case_when->expr) && is_constant(arm->case_when->result);
+         });
+}
+
+}  // namespace
 
 // --- Constants and parameters --------------------------------------------------------------------
 
@@ -45,6 +59,7 @@ absl::StatusOr<Expression> Translator::TranslateConstant(const PgQuery__AConst& 
       return ErrorAt(constant.location, sqlstate::kFeatureNotSupported,
                      "bit strings are not supported");
   }
+  budget_.AddLiteral(value.sql.size());
   value.location = constant.location;
   return value;
 }
@@ -54,7 +69,7 @@ absl::StatusOr<Expression> Translator::TranslateParameter(const PgQuery__ParamRe
   value.parameter = parameter.number;
   value.location = parameter.location;
   const auto place = static_cast<size_t>(parameter.number) - 1;
-  if (parameter.number < 1) {
+  if (parameter.number < 1 || parameter.number > UINT16_MAX) {
     return ErrorAt(parameter.location, sqlstate::kUndefinedParameter,
                    StrCat("there is no parameter $", parameter.number));
   }
@@ -151,8 +166,10 @@ absl::StatusOr<PgType> Translator::Unify(std::vector<Expression>* expressions,
 
 absl::StatusOr<Expression> Translator::TranslateCase(const PgQuery__CaseExpr& node, Scope* scope) {
   std::optional<Expression> subject;
+  SharedOperands shared;
   if (node.arg != nullptr) {
     VARVE_ASSIGN_OR_RETURN(subject, TranslateExpression(node.arg, scope));
+    if (node.n_args > 1 && HasOnlyConstantArms(node)) shared.Share({&*subject});
   }
   Expression result;
   std::vector<std::string> conditions;
@@ -185,7 +202,7 @@ absl::StatusOr<Expression> Translator::TranslateCase(const PgQuery__CaseExpr& no
               i < conditions.size() ? StrCat(" WHEN ", conditions[i], " THEN ") : " ELSE ",
               values[i].sql);
   }
-  result.sql += " END";
+  result.sql = shared.Around(std::move(result.sql) + " END");
   result.form = values[0].form;
   result.scale = values[0].scale;
   result.location = node.location;
@@ -313,7 +330,9 @@ absl::StatusOr<Expression> Translator::TranslateExpression(const PgQuery__Node* 
     same.ungrouped = nullptr;
     return same;
   }
+  VARVE_RETURN_IF_ERROR(budget_.Visit(node));
   absl::StatusOr<Expression> expression = TranslateNode(*node, scope);
+  if (expression.ok()) VARVE_RETURN_IF_ERROR(budget_.CheckLength(expression->sql));
   if (expression.ok() && expression->ungrouped != nullptr &&
       scope->groups.contains(expression->sql)) {
     expression->ungrouped = nullptr;  // grouped by as a whole

@@ -5,6 +5,8 @@
 #include "admin/operation.h"
 #include "base/status.h"
 #include "sql/general/translator.h"
+#include "sql/limits/limits.h"
+#include "sql/limits/query_guard.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -50,6 +52,7 @@ std::vector<ScopeColumn> Translator::ColumnsOf(std::span<const Output> outputs) 
 FromItem Translator::RelationOf(std::string sql, std::vector<ScopeColumn> columns,
                                 std::string_view name, const PgQuery__Alias* alias) {
   const int number = ++relations_;
+  budget_.AddColumns(columns.size());
   for (ScopeColumn& column : columns) {
     column.relation = number;
     column.merged.clear();
@@ -130,7 +133,7 @@ absl::StatusOr<FromItem> Translator::TranslateRelation(const PgQuery__RangeVar& 
       }
     }
   }
-  VARVE_ASSIGN_OR_RETURN(TableRef table, names_->FindTable(name));
+  VARVE_ASSIGN_OR_RETURN(TableRef table, Unguarded([&] { return names_->FindTable(name); }));
   if (table->view() != nullptr) {
     return TranslateView(table, name);
   }
@@ -141,6 +144,8 @@ absl::StatusOr<FromItem> Translator::TranslateRelation(const PgQuery__RangeVar& 
 absl::StatusOr<FromItem> Translator::TranslateView(const TableRef& view,
                                                    const PgQuery__RangeVar& name) {
   result_.views.push_back(view);
+  VARVE_RETURN_IF_ERROR(
+      CheckLimit(result_.views.size(), kMaxViewReferences, "references to views"));
   const QueryNames* const before = std::exchange(names_, view->view()->names);
   absl::StatusOr<Query> query = TranslateQuery(*view->view()->select, nullptr);
   names_ = before;
@@ -210,7 +215,8 @@ absl::StatusOr<FromItem> Translator::TranslateFunction(const PgQuery__RangeFunct
                          StrCat("varve.", name, " must be the only source of a SELECT or COPY"));
       }
       if (const std::optional<std::vector<std::string>> constants = ConstantsOf(call)) {
-        absl::StatusOr<TableRef> table = names_->FindTableFunction(schema, name, *constants);
+        absl::StatusOr<TableRef> table =
+            Unguarded([&] { return names_->FindTableFunction(schema, name, *constants); });
         if (table.ok()) {
           return ScanOf(*std::move(table), "", name, function.alias);
         }
@@ -423,6 +429,11 @@ absl::StatusOr<FromItem> Translator::TranslateJoin(const PgQuery__JoinExpr& join
 }
 
 absl::StatusOr<FromItem> Translator::TranslateFromItem(const PgQuery__Node& item, Scope* scope) {
+  VARVE_RETURN_IF_ERROR(budget_.Visit(&item));
+  if (item.node_case != PG_QUERY__NODE__NODE_JOIN_EXPR) {
+    VARVE_RETURN_IF_ERROR(
+        CheckLimit(++scope->joined_relations, kMaxJoinedRelations, "joined relations"));
+  }
   switch (item.node_case) {
     case PG_QUERY__NODE__NODE_RANGE_VAR: return TranslateRelation(*item.range_var, scope);
     case PG_QUERY__NODE__NODE_RANGE_SUBSELECT:

@@ -8,7 +8,10 @@
 #include "sql/general/function_rules.h"
 #include "sql/general/number_functions.h"
 #include "sql/general/pattern_text.h"
+#include "sql/general/shared_operands.h"
 #include "sql/general/translator.h"
+#include "sql/limits/limits.h"
+#include "sql/limits/query_guard.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/scalar_function.h"
 #include "sql/values/sql_error.h"
@@ -74,6 +77,16 @@ std::string Filled(std::string_view pattern, std::span<const std::string> argume
   return sql;
 }
 
+bool RepeatsArgument(std::string_view pattern) {
+  for (size_t at = pattern.find('$'); at != std::string_view::npos;
+       at = pattern.find('$', at + 1)) {
+    if (pattern.rfind(pattern.substr(at, 2)) != at) {
+      return true;
+    }
+  }
+  return false;
+}
+
 std::string ListOfTypes(std::span<const Expression> arguments) {
   std::string types;
   for (const Expression& argument : arguments) {
@@ -137,7 +150,9 @@ absl::StatusOr<std::optional<Expression>> Translator::CallByRule(std::string_vie
   }
   result.returns_set = result.returns_set || rule->returns_set;
   if (!rule->sql.empty()) {
-    result.sql = Filled(rule->sql, texts);
+    SharedOperands shared;
+    if (!rule->returns_set && RepeatsArgument(rule->sql)) shared.Share(texts);
+    result.sql = shared.Around(Filled(rule->sql, texts));
     result.form = IsArrayType(result.type.oid) ? Form::kList : Form::kPlain;
     return result;
   }
@@ -207,7 +222,11 @@ absl::StatusOr<std::optional<Expression>> Translator::CallSystem(
   const int64_t number =
       FunctionNumber(StrCat("system ", name, " ", best - ScalarFunctions().data()), [&] {
         CalledFunction function{
-            .result = {best->result}, .is_strict = best->is_strict, .asks_system = true};
+            .result = {best->result},
+            .is_strict = best->is_strict,
+            .asks_system = true,
+            .uses_storage = best->volatility == Volatility::kVolatile ||
+                            (best->result != kTextOid && best->result != kTextArrayOid)};
         for (const Oid type : best->arguments) {
           const bool is_any = type == kAnyOid || type == kAnyElementOid || type == kAnyArrayOid;
           function.arguments.push_back({is_any ? Oid{kTextOid} : type});
@@ -280,7 +299,7 @@ absl::StatusOr<Expression> Translator::CallFunction(std::string_view name,
     for (const Expression& argument : arguments) {
       texts.push_back(argument.literal.value_or(argument.sql));
     }
-    if (const auto value = names_->SessionFunction(name, texts)) {
+    if (const auto value = Unguarded([&] { return names_->SessionFunction(name, texts); })) {
       if (value->is_null) {
         found = NullOf(value->type);
       } else {
@@ -310,6 +329,7 @@ absl::StatusOr<Expression> Translator::CallFunction(std::string_view name,
 
 absl::StatusOr<Expression> Translator::TranslateCall(const PgQuery__FuncCall& call, Scope* scope) {
   const std::string_view name = FunctionOf(call);
+  VARVE_RETURN_IF_ERROR(CheckLimit(call.n_args, kMaxListEntries, "arguments"));
   bool is_aggregate = false;
   VARVE_ASSIGN_OR_RETURN(Expression aggregate,
                          TranslateAggregate(call, name, scope, &is_aggregate));

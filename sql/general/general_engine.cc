@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "base/interval.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -14,6 +15,7 @@
 #include "sql/general/duckdb_values.h"
 #include "sql/general/plan_cache.h"
 #include "sql/general/translator.h"
+#include "sql/limits/query_guard.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -95,16 +97,23 @@ class Rows : public BatchReader {
   absl::Status Start() {
     const DuckDbLibrary& library = plan_->library();
     duckdb_pending_result pending = nullptr;
-    const duckdb_state state = library.pending_prepared_streaming(plan_->statement(), &pending);
-    absl::Status status =
-        state == DuckDBSuccess ? Work(pending) : Failed(library.pending_error(pending));
-    run().EndHelp();  // the rows come one after the other
+    // DuckDB plans again once it knows the parameters.
+    absl::Status status = plan_->Guarded(Plan::Stage::kPlanning, [&] {
+      return library.pending_prepared_streaming(plan_->statement(), &pending) == DuckDBSuccess
+                 ? absl::OkStatus()
+                 : Failed(library.pending_error(pending));
+    });
     if (status.ok()) {
-      is_open_ = true;
-      if (library.execute_pending(pending, &result_) == DuckDBError) {
-        status = Failed(library.result_error(&result_));
-      }
+      status = plan_->Guarded(Plan::Stage::kExecution, [&]() -> absl::Status {
+        VARVE_RETURN_IF_ERROR(Work(pending));
+        run().EndHelp();  // the rows come one after the other
+        is_open_ = true;
+        return library.execute_pending(pending, &result_) == DuckDBSuccess
+                   ? absl::OkStatus()
+                   : Failed(library.result_error(&result_));
+      });
     }
+    has_failed_ = !status.ok();
     library.destroy_pending(&pending);
     run().Close();
     return status;
@@ -112,9 +121,15 @@ class Rows : public BatchReader {
 
   absl::StatusOr<bool> Next(ColumnBatch* batch) override {
     run().Open();
-    absl::StatusOr<bool> has_rows = Fetch(batch);
-    has_ended_ = !has_rows.value_or(true);
+    bool has_rows = true;
+    const absl::Status status = plan_->Guarded(Plan::Stage::kExecution, [&]() -> absl::Status {
+      VARVE_ASSIGN_OR_RETURN(has_rows, Fetch(batch));
+      return absl::OkStatus();
+    });
+    has_ended_ = !has_rows;
+    has_failed_ = has_failed_ || !status.ok();
     run().Close();
+    VARVE_RETURN_IF_ERROR(status);
     return has_rows;
   }
 
@@ -147,13 +162,13 @@ class Rows : public BatchReader {
         }
         return false;
       }
+      const absl::Cleanup destroy = [&] { library.destroy_data_chunk(&chunk); };
       const size_t rows = library.data_chunk_get_size(chunk);
       absl::Status status;
       for (size_t i = 0; i < types_.size() && status.ok(); ++i) {
         status = CopyFromDuckDb(library, library.data_chunk_get_vector(chunk, i), rows, types_[i],
                                 &batch->mutable_column(i));
       }
-      library.destroy_data_chunk(&chunk);
       VARVE_RETURN_IF_ERROR(status);
       if (rows > 0) {
         batch->SetNumRows(rows);
@@ -324,6 +339,7 @@ class TranslatedGeneralQuery : public GeneralQuery {
     }
     std::vector<ScanSource> sources;
     for (size_t i = 0; i < query_.sources.size(); ++i) {
+      VARVE_RETURN_IF_ERROR(CheckCancellation());
       sources.push_back(SourceOf(query_, i, {query_.parameters, &parameters}));
     }
     std::unique_ptr<Plan> plan = TakePlan();
@@ -421,16 +437,19 @@ class DuckDbEngine : public GeneralEngine {
   absl::StatusOr<std::unique_ptr<GeneralQuery>> Prepare(
       const PgQuery__SelectStmt& select, const QueryNames& names,
       std::span<const Oid> parameter_types) override {
-    absl::StatusOr<TranslatedQuery> translated =
-        Translator(names, parameter_types).Translate(select);
-    if (!translated.ok()) {
-      SqlError error = SqlErrorOf(translated.status());
+    Translator translator(names, parameter_types);
+    TranslatedQuery query;
+    const absl::Status status = QueryGuard::Run({}, [&]() -> absl::Status {
+      VARVE_ASSIGN_OR_RETURN(query, translator.Translate(select));
+      return absl::OkStatus();
+    });
+    if (!status.ok()) {
+      SqlError error = SqlErrorOf(status);
       if (error.position >= kFirstLocation) {
         error.position = names.PositionOf(error.position - kFirstLocation);
       }
       return error.ToStatus();
     }
-    TranslatedQuery query = *std::move(translated);
     std::string key = KeyOf(query);
     std::unique_ptr<Plan> plan = Plans().Take(key);
     if (plan == nullptr) {
@@ -452,11 +471,6 @@ class DuckDbEngine : public GeneralEngine {
     std::string query(text.substr(0, text.find_last_not_of("; \t\r\n") + 1));
     VARVE_ASSIGN_OR_RETURN(std::unique_ptr<Plan> plan, Plan::MakeOfText(database_, query, names));
     const DuckDbLibrary& library = plan->library();
-    if (library.prepared_statement_type(plan->statement()) != DUCKDB_STATEMENT_TYPE_SELECT) {
-      return MakeError(
-          sqlstate::kSyntaxError,
-          "this is no statement of PostgreSQL, and of DuckDB's only queries are taken");
-    }
     std::vector<ResultColumn> columns;
     std::string targets;
     std::string names_of_columns;

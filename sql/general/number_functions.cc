@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "sql/general/called_functions.h"
 #include "sql/general/decimal.h"
+#include "sql/limits/limits.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -16,6 +17,16 @@ namespace {
 
 absl::Status DivisionByZero() {
   return MakeError(sqlstate::kDivisionByZero, "division by zero");
+}
+
+// Products, quotients and roots take quadratic time. `numbers` are separated by blanks.
+absl::Status CheckFactors(std::string_view numbers) {
+  while (numbers.size() > kMaxFactorDigits) {
+    const size_t length = numbers.find(' ');
+    VARVE_RETURN_IF_ERROR(CheckLimit(length, kMaxFactorDigits, "digits in a numeric factor"));
+    numbers.remove_prefix(length + 1);
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<Decimal> Apply(char op, const Decimal& a, const Decimal& b) {
@@ -62,6 +73,10 @@ int64_t ArithmeticFunction(std::string_view op, Oid type) {
     if (type == kNumericOid) {
       function.call = [sign](const RunContext&, std::span<const Datum> arguments,
                              ColumnVector* result) {
+        if (sign != '+' && sign != '-') {
+          VARVE_RETURN_IF_ERROR(CheckFactors(arguments[0].bytes()));
+          VARVE_RETURN_IF_ERROR(CheckFactors(arguments[1].bytes()));
+        }
         VARVE_ASSIGN_OR_RETURN(const Decimal value,
                                Apply(sign, Decimal::Parse(arguments[0].bytes()),
                                      Decimal::Parse(arguments[1].bytes())));
@@ -112,6 +127,7 @@ int64_t NumericFunction(std::string_view name) {
                      : text.starts_with('-') ? Decimal::FromInt64(-1)
                                              : Decimal::FromInt64(1);
           } else {
+            VARVE_RETURN_IF_ERROR(CheckFactors(arguments[0].bytes()));
             VARVE_ASSIGN_OR_RETURN(answer, SquareRoot(value));
           }
           result->AppendBytes(answer.ToText());
@@ -162,6 +178,7 @@ int64_t NumericSpreadFunction(std::string_view name) {
         .result = {kNumericOid},
         .call = [is_sample, is_root](const RunContext&, std::span<const Datum> arguments,
                                      ColumnVector* result) {
+          VARVE_RETURN_IF_ERROR(CheckFactors(arguments[0].bytes()));
           // (n Σx² - (Σx)²) / (n (n - 1)), or n² below for all there are.
           int64_t count = 0;
           Decimal sum;

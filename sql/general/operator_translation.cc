@@ -3,10 +3,13 @@
 #include <algorithm>
 
 #include "base/status.h"
+#include "sql/general/bounded_functions.h"
 #include "sql/general/number_functions.h"
 #include "sql/general/operands.h"
 #include "sql/general/pattern_text.h"
+#include "sql/general/shared_operands.h"
 #include "sql/general/translator.h"
+#include "sql/limits/limits.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -99,6 +102,7 @@ absl::StatusOr<Expression> Translator::CompareRows(std::string_view op,
     return ErrorAt(location, sqlstate::kSyntaxError,
                    "unequal number of entries in row expressions");
   }
+  VARVE_RETURN_IF_ERROR(CheckLimit(left.n_args, kMaxNesting, "fields in a row comparison"));
   VARVE_ASSIGN_OR_RETURN(std::vector<Expression> a,
                          TranslateList(ListOf(left.n_args, left.args), scope));
   VARVE_ASSIGN_OR_RETURN(std::vector<Expression> b,
@@ -182,8 +186,11 @@ absl::StatusOr<Expression> Translator::Match(std::string_view op, Expression tex
   if (kind.starts_with("~~")) {
     // A backslash makes % and _ themselves, in PostgreSQL also unasked.
     const bool needs_escape = !constant.has_value() || constant->find('\\') != std::string::npos;
-    result.sql = StrCat("(", text.sql, " ", is_not, kind == "~~*" ? "ILIKE " : "LIKE ", pattern.sql,
-                        needs_escape ? " ESCAPE '\\')" : ")");
+    const bool is_simple = constant.has_value() && IsSimpleLikePattern(*constant);
+    const std::string_view function = kind == "~~*" ? (needs_escape ? "ilike_escape" : "~~*")
+                                                    : (needs_escape ? "like_escape" : "~~");
+    result.sql = StrCat("(", is_not, is_simple ? "system.main.\"" : "\"", function, "\"(", text.sql,
+                        ", ", pattern.sql, needs_escape ? ", '\\'))" : "))");
     return result;
   }
   if (constant.has_value()) {
@@ -285,9 +292,9 @@ absl::StatusOr<Expression> Translator::Operate(std::string_view op, Expression l
       right.sql = StrCat("('/' || array_to_string(", AsList(right).sql, ", '/'))");
     }
     Expression result = ResultOf(left, right, as_text ? Oid{kTextOid} : left.type.oid, location);
-    // Arrays count from 0 in both.
-    result.sql =
-        StrCat("(CAST(", left.sql, " AS JSON) ", as_text ? "->>" : "->", " ", right.sql, ")");
+    // Arrays count from 0 in both. DuckDB would bind each -> twice, first as a lambda.
+    result.sql = StrCat(as_text ? "json_extract_string" : "json_extract", "(CAST(", left.sql,
+                        " AS JSON), ", right.sql, ")");
     if (!as_text) {
       result.sql = StrCat("CAST(", result.sql, " AS VARCHAR)");
     }
@@ -438,10 +445,13 @@ absl::StatusOr<Expression> Translator::TranslateAnyOf(const PgQuery__AExpr& node
     }
     // ANY makes a subquery, which DuckDB does not take everywhere. A NULL among the elements makes
     // unknown what is not found.
+    SharedOperands shared;
+    if (!right.is_constant || left.sql.size() > right.sql.size()) shared.Share({&left, &right});
     result.sql = StrCat("CASE WHEN list_contains(", right.sql, ", ", left.sql, ") THEN ",
                         is_any ? "true" : "false", " WHEN len(", right.sql, ") = 0 OR (", left.sql,
                         " IS NOT NULL AND NOT list_contains(list_transform(", right.sql,
                         ", lambda e : e IS NULL), true)) THEN ", is_any ? "false" : "true", " END");
+    result.sql = shared.Around(std::move(result.sql));
     return result;
   }
   // Any other operator, element by element: the largest or smallest truth, unless a NULL hides it.
@@ -490,10 +500,12 @@ absl::StatusOr<Expression> Translator::TranslateOperator(const PgQuery__AExpr& n
     case PG_QUERY__A__EXPR__KIND__AEXPR_NOT_BETWEEN:
     case PG_QUERY__A__EXPR__KIND__AEXPR_BETWEEN_SYM:
     case PG_QUERY__A__EXPR__KIND__AEXPR_NOT_BETWEEN_SYM: {
-      VARVE_ASSIGN_OR_RETURN(const Expression low,
+      VARVE_ASSIGN_OR_RETURN(Expression low,
                              TranslateExpression(node.rexpr->list->items[0], scope));
-      VARVE_ASSIGN_OR_RETURN(const Expression high,
+      VARVE_ASSIGN_OR_RETURN(Expression high,
                              TranslateExpression(node.rexpr->list->items[1], scope));
+      SharedOperands shared;
+      shared.Share({&left, &low, &high});
       const bool is_symmetric = node.kind == PG_QUERY__A__EXPR__KIND__AEXPR_BETWEEN_SYM ||
                                 node.kind == PG_QUERY__A__EXPR__KIND__AEXPR_NOT_BETWEEN_SYM;
       const bool is_negated = node.kind == PG_QUERY__A__EXPR__KIND__AEXPR_NOT_BETWEEN ||
@@ -507,6 +519,7 @@ absl::StatusOr<Expression> Translator::TranslateOperator(const PgQuery__AExpr& n
         VARVE_ASSIGN_OR_RETURN(const Expression b, Compare("<=", left, low, node.location));
         result.sql = StrCat("(", result.sql, " OR (", a.sql, " AND ", b.sql, "))");
       }
+      result.sql = shared.Around(std::move(result.sql));
       if (is_negated) {
         result.sql = StrCat("(NOT ", result.sql, ")");
       }
@@ -527,6 +540,8 @@ absl::StatusOr<Expression> Translator::TranslateOperator(const PgQuery__AExpr& n
       if (left.is_unknown()) {
         VARVE_ASSIGN_OR_RETURN(left, CoerceTo(std::move(left), {kTextOid}));
       }
+      SharedOperands shared;
+      shared.Share({&left, &right});
       VARVE_ASSIGN_OR_RETURN(const Expression equal, Compare("=", left, right, node.location));
       // The result is of the type that = takes on its left side.
       const bool meets_larger = IsIntegerType(left.type.oid) && !right.is_unknown() &&
@@ -535,7 +550,8 @@ absl::StatusOr<Expression> Translator::TranslateOperator(const PgQuery__AExpr& n
         const Oid common = left.type.oid == kVarcharOid ? Oid{kTextOid} : right.type.oid;
         VARVE_ASSIGN_OR_RETURN(left, CoerceTo(std::move(left), {common}));
       }
-      left.sql = StrCat("CASE WHEN ", equal.sql, " THEN NULL ELSE ", left.sql, " END");
+      left.sql =
+          shared.Around(StrCat("CASE WHEN ", equal.sql, " THEN NULL ELSE ", left.sql, " END"));
       left.table = kNoType;
       left.attribute = 0;
       Combine(equal, &left);

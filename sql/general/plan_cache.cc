@@ -5,8 +5,13 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/general/allowed_queries.h"
 #include "sql/general/duckdb_error.h"
 #include "sql/general/expression.h"
+#include "sql/limits/limits.h"
+#include "sql/limits/query_guard.h"
+#include "sql/limits/statement_shape.h"
+#include "sql/values/sql_error.h"
 
 namespace varve::sql {
 namespace {
@@ -14,15 +19,52 @@ namespace {
 // A plan takes some 50 KB with its connection.
 constexpr size_t kMostPlans = 200;
 
+// DuckDB's optimizer takes cubic time in the depth of an expression and exponential time in that of
+// subqueries. Scans get their conditions without it (condition_placement.cc).
+bool IsTooDeepToOptimize(const StatementShape& shape) {
+  return shape.nesting > 300 || shape.subqueries > 16;
+}
+
 }  // namespace
 
+absl::Status Plan::Guarded(Stage stage, absl::FunctionRef<absl::Status()> work) {
+  const CancellationScope cancellation(run_.cancelled);
+  const QueryGuard::Options options{.interrupt = [this] { library().interrupt(connection_); },
+                                    .planned_bytes = stage == Stage::kPlanning ? sql_bytes_ : 0};
+  return QueryGuard::Run(options, [&] {
+    absl::Status status = work();
+    size_t& held = stage == Stage::kPlanning ? planning_bytes_ : execution_bytes_;
+    held = std::max(held, QueryGuard::current()->used_bytes());
+    return status;
+  });
+}
+
 absl::Status Plan::Prepare(const std::string& sql, bool is_own_text) {
+  VARVE_ASSIGN_OR_RETURN(const StatementShape shape, MeasureStatement(sql));
   VARVE_ASSIGN_OR_RETURN(connection_, database_->Connect());
-  if (library().prepare(connection_, sql.c_str(), &statement_) == DuckDBSuccess) {
-    return absl::OkStatus();
+  sql_bytes_ = sql.size();
+  if (is_own_text) {
+    VARVE_RETURN_IF_ERROR(
+        Guarded(Stage::kPlanning, [&] { return CheckDuckDbQuery(connection_, sql); }));
   }
-  const char* error = library().prepare_error(statement_);
-  return ErrorOfDuckDb(error == nullptr ? "" : error, &run_, is_own_text);
+  const auto prepare = [&] {
+    if (library().prepare(connection_, sql.c_str(), &statement_) == DuckDBSuccess) {
+      return absl::OkStatus();
+    }
+    const char* error = library().prepare_error(statement_);
+    return ErrorOfDuckDb(error == nullptr ? "" : error, &run_, is_own_text);
+  };
+  if (!IsTooDeepToOptimize(shape)) {
+    absl::Status status = Guarded(Stage::kPlanning, prepare);
+    if (status.ok() || SqlErrorOf(status).state != sqlstate::kStatementTooComplex) {
+      return status;
+    }
+    library().destroy_prepare(&statement_);
+  }
+  if (library().query(connection_, "PRAGMA disable_optimizer", nullptr) == DuckDBError) {
+    return TooComplex("it cannot be optimized");
+  }
+  return Guarded(Stage::kPlanning, prepare);
 }
 
 absl::StatusOr<std::unique_ptr<Plan>> Plan::Make(DuckDbDatabase* database, std::string_view sql,
@@ -66,11 +108,16 @@ std::unique_ptr<Plan> PlanCache::Take(const std::string& key) {
     return nullptr;
   }
   std::unique_ptr<Plan> plan = std::move(found->plan);
+  held_bytes_ -= plan->held_bytes();
   plans_.erase(found);
   return plan;
 }
 
 void PlanCache::Keep(const std::string& key, std::unique_ptr<Plan> plan) {
+  const size_t max_bytes = QueryMemoryLimit() / 4;
+  if (plan->held_bytes() > max_bytes) {
+    return;
+  }
   // What a run looked at is not kept with it.
   for (ScanSource& source : plan->run().sources) {
     source = {};
@@ -79,8 +126,10 @@ void PlanCache::Keep(const std::string& key, std::unique_ptr<Plan> plan) {
   plan->run().cancelled = nullptr;
   std::list<Kept> dropped;  // beyond the lock
   const std::lock_guard lock(mutex_);
+  held_bytes_ += plan->held_bytes();
   plans_.push_front({key, std::move(plan)});
-  if (plans_.size() > kMostPlans) {
+  while (plans_.size() > kMostPlans || held_bytes_ > max_bytes) {
+    held_bytes_ -= plans_.back().plan->held_bytes();
     dropped.splice(dropped.begin(), plans_, std::prev(plans_.end()));
   }
 }

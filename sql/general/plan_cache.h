@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "sql/general/duckdb_database.h"
 #include "sql/general/run_context.h"
@@ -38,6 +39,12 @@ class Plan {
   duckdb_connection connection() const { return connection_; }
   duckdb_prepared_statement statement() const { return statement_; }
   RunContext& run() { return run_; }
+  // An estimate. DuckDB keeps the hash tables of the last run with a plan.
+  size_t held_bytes() const { return sql_bytes_ + planning_bytes_ + execution_bytes_; }
+
+  // Runs calls into DuckDB under the statement's limits (query_guard.h).
+  enum class Stage : uint8_t { kPlanning, kExecution };
+  absl::Status Guarded(Stage stage, absl::FunctionRef<absl::Status()> work);
 
  private:
   explicit Plan(DuckDbDatabase* database) : database_(database) {}
@@ -47,13 +54,16 @@ class Plan {
   duckdb_connection connection_ = nullptr;
   duckdb_prepared_statement statement_ = nullptr;
   RunContext run_;
+  size_t sql_bytes_ = 0;
+  size_t planning_bytes_ = 0;
+  size_t execution_bytes_ = 0;
 };
 
 class PlanCache {
  public:
   // nullptr: none is kept under this key.
   std::unique_ptr<Plan> Take(const std::string& key);
-  // Drops the oldest where there are too many.
+  // Drops the oldest where there are too many, or they hold too much memory.
   void Keep(const std::string& key, std::unique_ptr<Plan> plan);
 
  private:
@@ -63,6 +73,7 @@ class PlanCache {
   };
   std::mutex mutex_;       // of what follows
   std::list<Kept> plans_;  // the last used first
+  size_t held_bytes_ = 0;
 };
 
 }  // namespace varve::sql

@@ -13,6 +13,7 @@
 #include "sql/general/duckdb_database.h"
 #include "sql/general/duckdb_values.h"
 #include "sql/general/run_context.h"
+#include "sql/limits/query_guard.h"
 #include "sql/tables/scan_conditions.h"
 #include "sql/values/sql_error.h"
 
@@ -98,6 +99,7 @@ struct PartScan {
 
 template <typename T>
 void Delete(void* value) {
+  const QueryGuard::Pause pause;
   delete static_cast<T*>(value);
 }
 
@@ -200,6 +202,7 @@ absl::StatusOr<std::unique_ptr<Scan>> Open(duckdb_init_info info, RunContext* ru
 }
 
 void Init(duckdb_init_info info) {
+  const QueryGuard::Pause pause;
   const auto& bound = *static_cast<const Bound*>(Library().init_get_bind_data(info));
   RunContext* const run = RunContext::Find(bound.run);
   if (run == nullptr || bound.source >= run->sources.size()) {
@@ -256,6 +259,7 @@ absl::Status Fill(Scan* scan, PartScan* part, duckdb_data_chunk chunk) {
 void Run(duckdb_function_info info, duckdb_data_chunk chunk) {
   auto* scan = static_cast<Scan*>(Library().function_get_init_data(info));
   auto* part = static_cast<PartScan*>(Library().function_get_local_init_data(info));
+  const QueryGuard::Pause pause;
   const RunContext::Visit visit(scan->run);
   const absl::Status status = Fill(scan, part, chunk);
   if (!status.ok()) {

@@ -95,6 +95,7 @@ struct Scope {
   bool has_aggregate = false;
   bool has_window = false;
   int aggregate_depth = 0;
+  size_t joined_relations = 0;
   std::vector<const PgQuery__WindowDef*> windows;
 };
 

@@ -5,6 +5,8 @@
 #include "base/status.h"
 #include "sql/general/column_name.h"
 #include "sql/general/translator.h"
+#include "sql/limits/limits.h"
+#include "sql/limits/query_guard.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -36,6 +38,7 @@ std::string_view PlainName(const PgQuery__Node& node) {
 std::string NumberParameters(std::string_view sql, std::vector<size_t>* bound) {
   std::string text;
   text.reserve(sql.size());
+  absl::flat_hash_map<size_t, size_t> numbers;
   bool is_quoted = false;
   for (size_t i = 0; i < sql.size(); ++i) {
     text.push_back(sql[i]);
@@ -47,11 +50,11 @@ std::string NumberParameters(std::string_view sql, std::vector<size_t>* bound) {
     while (i + 1 < sql.size() && sql[i + 1] >= '0' && sql[i + 1] <= '9') {
       number = number * 10 + static_cast<size_t>(sql[++i] - '0');
     }
-    auto known = std::find(bound->begin(), bound->end(), number - 1);
-    if (known == bound->end()) {
-      known = bound->insert(known, number - 1);
+    const auto [known, is_new] = numbers.try_emplace(number, bound->size() + 1);
+    if (is_new) {
+      bound->push_back(number - 1);
     }
-    StrAppend(&text, known - bound->begin() + 1);
+    StrAppend(&text, known->second);
   }
   return text;
 }
@@ -127,6 +130,11 @@ absl::StatusOr<Translator::Query> Translator::TranslateQuery(const PgQuery__Sele
   if (select.into_clause != nullptr) {
     return MakeError(sqlstate::kFeatureNotSupported, "SELECT … INTO is not allowed here");
   }
+  VARVE_RETURN_IF_ERROR(budget_.Visit(&select));
+  VARVE_RETURN_IF_ERROR(
+      CheckLimit(std::max({select.n_target_list, select.n_group_clause, select.n_sort_clause,
+                           select.n_distinct_clause, select.n_window_clause}),
+                 kMaxListEntries, "entries in a clause"));
   Scope scope = {.outer = outer};
   std::string with;
   if (select.with_clause != nullptr) {
@@ -139,6 +147,7 @@ absl::StatusOr<Translator::Query> Translator::TranslateQuery(const PgQuery__Sele
                                     : TranslateSelect(select, &scope, wanted);
   if (query.ok()) {
     query->sql.insert(0, with);
+    VARVE_RETURN_IF_ERROR(budget_.CheckLength(query->sql));
   }
   return query;
 }
@@ -174,6 +183,7 @@ absl::Status Translator::AddStar(const PgQuery__ColumnRef& star, Scope* scope,
     return ErrorAt(star.location, sqlstate::kSyntaxError,
                    "SELECT * with no tables specified is not valid");
   }
+  VARVE_RETURN_IF_ERROR(CheckLimit(outputs->size() + columns->size(), kMaxListEntries, "columns"));
   for (const ScopeColumn& column : *columns) {
     outputs->push_back({.name = column.name, .value = ReferenceTo(column, *scope, scope, nullptr)});
     outputs->back().value.ungrouped =
@@ -210,8 +220,10 @@ absl::StatusOr<std::vector<Translator::Output>> Translator::TranslateTargets(
 absl::StatusOr<std::string> Translator::TranslateGroup(const PgQuery__Node& node,
                                                        const PgQuery__SelectStmt& select,
                                                        Scope* scope) {
+  VARVE_RETURN_IF_ERROR(budget_.Visit(&node));
   if (node.node_case == PG_QUERY__NODE__NODE_GROUPING_SET) {
     const PgQuery__GroupingSet& set = *node.grouping_set;
+    VARVE_RETURN_IF_ERROR(CheckLimit(set.n_content, kMaxListEntries, "entries in a clause"));
     std::string sql;
     for (const PgQuery__Node* part : ListOf(set.n_content, set.content)) {
       VARVE_ASSIGN_OR_RETURN(const std::string text, TranslateGroup(*part, select, scope));
@@ -366,7 +378,7 @@ absl::StatusOr<std::string> Translator::TranslateOrder(const PgQuery__SelectStmt
 // Whether the primary key of the column's table is grouped by.
 bool Translator::GroupsByKey(const Scope& scope, const PgQuery__ColumnRef& column) {
   const auto reference = result_.references.find(&column);
-  const SystemContextRef system = names_->System();
+  const SystemContextRef system = Unguarded([&] { return names_->System(); });
   if (reference == result_.references.end() || system == nullptr) {
     return false;
   }

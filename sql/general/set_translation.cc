@@ -4,6 +4,7 @@
 
 #include "base/status.h"
 #include "sql/general/translator.h"
+#include "sql/limits/limits.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -16,6 +17,18 @@ std::string_view SetOperator(const PgQuery__SelectStmt& select) {
     case PG_QUERY__SET_OPERATION__SETOP_EXCEPT: return "EXCEPT";
     default: return "UNION";
   }
+}
+
+bool HasOrderOrLimit(const PgQuery__SelectStmt& select) {
+  return select.n_sort_clause > 0 || select.limit_count != nullptr ||
+         select.limit_offset != nullptr;
+}
+
+// Whether the left side is the same set operation without clauses of its own: a UNION b UNION c.
+bool ContinuesChain(const PgQuery__SelectStmt& select) {
+  const PgQuery__SelectStmt& left = *select.larg;
+  return left.op == select.op && left.all == select.all && left.with_clause == nullptr &&
+         !HasOrderOrLimit(left);
 }
 
 // "u.c0, u.c1"
@@ -33,6 +46,7 @@ std::string ColumnNames(size_t count, std::string_view relation = "") {
 
 absl::StatusOr<std::string> Translator::TranslateWith(const PgQuery__WithClause& with,
                                                       Scope* scope) {
+  VARVE_RETURN_IF_ERROR(CheckLimit(with.n_ctes, kMaxWithQueries, "queries in WITH"));
   std::string sql = with.recursive ? "WITH RECURSIVE " : "WITH ";
   for (const PgQuery__Node* node : ListOf(with.n_ctes, with.ctes)) {
     const PgQuery__CommonTableExpr& named = *node->common_table_expr;
@@ -95,6 +109,10 @@ absl::StatusOr<NamedQuery> Translator::TranslateRecursive(const PgQuery__CommonT
   }
   Scope inner = {.outer = scope, .queries = {query}};
   VARVE_ASSIGN_OR_RETURN(Query next, TranslateQuery(*select.rarg, &inner, types));
+  if (next.outputs.size() != types.size()) {
+    return MakeError(sqlstate::kSyntaxError,
+                     "each UNION query must have the same number of columns");
+  }
   VARVE_ASSIGN_OR_RETURN(next, FitArm(std::move(next), *select.rarg, &inner, types));
   StrAppend(sql, query.sql_name, "(", ColumnNames(query.columns.size()), ") AS (", first.sql,
             " UNION ", select.all ? "ALL " : "", next.sql, ")");
@@ -139,8 +157,21 @@ absl::StatusOr<Translator::Query> Translator::FitArm(Query query, const PgQuery_
 
 absl::StatusOr<Translator::Query> Translator::TranslateSetOperation(
     const PgQuery__SelectStmt& select, Scope* scope, Wanted wanted) {
+  std::vector<const PgQuery__SelectStmt*> chain = {&select};
+  while (ContinuesChain(*chain.back())) {
+    chain.push_back(chain.back()->larg);
+  }
+  VARVE_ASSIGN_OR_RETURN(Query query, TranslateQuery(*chain.back()->larg, scope));
+  for (size_t i = chain.size(); i-- > 0;) {
+    VARVE_ASSIGN_OR_RETURN(query,
+                           AddArm(std::move(query), *chain[i], scope, i == 0 ? wanted : Wanted()));
+  }
+  return query;
+}
+
+absl::StatusOr<Translator::Query> Translator::AddArm(Query left, const PgQuery__SelectStmt& select,
+                                                     Scope* scope, Wanted wanted) {
   const std::string_view op = SetOperator(select);
-  VARVE_ASSIGN_OR_RETURN(Query left, TranslateQuery(*select.larg, scope));
   VARVE_ASSIGN_OR_RETURN(Query right, TranslateQuery(*select.rarg, scope));
   if (left.outputs.size() != right.outputs.size()) {
     return MakeError(sqlstate::kSyntaxError,
@@ -156,15 +187,21 @@ absl::StatusOr<Translator::Query> Translator::TranslateSetOperation(
       VARVE_ASSIGN_OR_RETURN(types.emplace_back(), CommonType(both, op));
     }
   }
-  VARVE_ASSIGN_OR_RETURN(Query query, FitArm(std::move(left), *select.larg, scope, types));
+  Query query = std::move(left);
+  const bool keeps_types = std::equal(
+      types.begin(), types.end(), query.outputs.begin(),
+      [](const PgType& type, const Output& output) { return type.oid == output.value.type.oid; });
+  if (!keeps_types || !ContinuesChain(select)) {
+    VARVE_ASSIGN_OR_RETURN(query, FitArm(std::move(query), *select.larg, scope, types));
+  }
   VARVE_ASSIGN_OR_RETURN(const Query other, FitArm(std::move(right), *select.rarg, scope, types));
   for (size_t i = 0; i < types.size(); ++i) {
     query.outputs[i].value = NullOf(types[i]);
     query.outputs[i].value.is_constant = false;
   }
   query.tables = {};
-  query.sql = StrCat(query.sql, " ", op, select.all ? " ALL " : " ", other.sql);
-  if (select.n_sort_clause > 0 || select.limit_count != nullptr || select.limit_offset != nullptr) {
+  StrAppend(&query.sql, " ", op, select.all ? " ALL " : " ", other.sql);
+  if (HasOrderOrLimit(select)) {
     VARVE_ASSIGN_OR_RETURN(const std::string order,
                            TranslateOrder(select, scope, query.outputs, true));
     query.sql =

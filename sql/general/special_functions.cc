@@ -6,6 +6,7 @@
 #include "base/status.h"
 #include "sql/general/number_functions.h"
 #include "sql/general/pattern_text.h"
+#include "sql/general/shared_operands.h"
 #include "sql/general/translator.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
@@ -201,7 +202,10 @@ absl::StatusOr<std::optional<Expression>> Translator::CallRegex(std::string_view
   VARVE_ASSIGN_OR_RETURN(const std::string options, RegexOptions(flags));
   const std::string regex = RegexForDuckDb(*(*arguments)[1].literal);
   const std::string pattern = QuoteLiteral(regex);
-  VARVE_ASSIGN_OR_RETURN(const Expression text, CoerceTo((*arguments)[0], {kTextOid}));
+  VARVE_ASSIGN_OR_RETURN(Expression text, CoerceTo((*arguments)[0], {kTextOid}));
+  const bool extracts = name == "substring" || name == "regexp_substr";
+  SharedOperands shared;
+  if (extracts || (name == "regexp_match" && !is_global)) shared.Share({&text});
   Expression result;
   Combine(text, &result);
   result.type = {kTextOid};
@@ -219,9 +223,10 @@ absl::StatusOr<std::optional<Expression>> Translator::CallRegex(std::string_view
                         options, is_global ? "g')" : "')");
     return result;
   }
-  if (name == "substring" || name == "regexp_substr") {
+  if (extracts) {
     result.sql = StrCat("CASE WHEN ", found, " THEN regexp_extract(", text.sql, ", ", pattern, ", ",
                         groups > 0 ? 1 : 0, ", '", options, "') END");
+    result.sql = shared.Around(std::move(result.sql));
     return result;
   }
   if (name == "regexp_like") {
@@ -256,8 +261,9 @@ absl::StatusOr<std::optional<Expression>> Translator::CallRegex(std::string_view
   for (int group = groups > 0 ? 1 : 0; group <= groups; ++group) {
     StrAppend(&parts, parts.empty() ? "" : ", ", "regexp_extract(", text.sql, ", ", pattern, ", ",
               group, ", '", options, "')");
+    VARVE_RETURN_IF_ERROR(budget_.CheckLength(parts));
   }
-  result.sql = StrCat("CASE WHEN ", found, " THEN [", parts, "] END");
+  result.sql = shared.Around(StrCat("CASE WHEN ", found, " THEN [", parts, "] END"));
   if (name == "regexp_matches") {
     result.sql = StrCat("unnest(CASE WHEN ", found, " THEN [[", parts, "]] ELSE [] END)");
     result.returns_set = true;

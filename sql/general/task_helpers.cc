@@ -4,6 +4,9 @@
 #include <chrono>
 #include <thread>
 
+#include "sql/limits/machine_resources.h"
+#include "sql/limits/query_guard.h"
+
 namespace varve::sql {
 namespace {
 
@@ -18,8 +21,7 @@ constexpr std::chrono::microseconds kLongestPause(2'000);
 }  // namespace
 
 size_t TaskHelpers::Count() {
-  static const size_t processors = std::thread::hardware_concurrency();  // reads a file
-  return std::clamp<size_t>(processors, 1, kMostHelpers + 1) - 1;
+  return std::clamp<size_t>(AvailableProcessors(), 1, kMostHelpers + 1) - 1;
 }
 
 std::shared_ptr<void> TaskHelpers::Help() {
@@ -46,7 +48,11 @@ void TaskHelpers::Run() {
       begins_.wait(lock, [&] { return queries_ > 0; });
     }
     const auto begin = Clock::now();
-    library_.execute_tasks(database_, 1);
+    // DuckDB reports a failed allocation to the query that owns the task.
+    QueryGuard::Run({}, [this] {
+      library_.execute_tasks(database_, 1);
+      return absl::OkStatus();
+    }).IgnoreError();
     if (Clock::now() - begin >= kShortestTask) {
       pause = kShortestPause;
       continue;

@@ -9,6 +9,7 @@
 #include "sql/general/function_rules.h"
 #include "sql/general/number_format.h"
 #include "sql/general/pattern_text.h"
+#include "sql/limits/limits.h"
 #include "sql/tables/system/definition_text.h"
 #include "sql/values/sql_error.h"
 
@@ -189,6 +190,9 @@ absl::Status Format(const RunContext&, Arguments arguments, ColumnVector* result
             StrCat("unrecognized format() type specifier \"", std::string(1, pattern[i]), "\""),
             "For a single \"%\" use \"%%\".");
     }
+    if (width > kMaxValueBytes) {
+      return MakeError(sqlstate::kOutOfMemory, "requested length too large");
+    }
     if (value.size() < width) {
       value.insert(to_left ? value.size() : 0, width - value.size(), ' ');
     }
@@ -204,10 +208,11 @@ absl::Status Encode(const RunContext&, Arguments arguments, ColumnVector* result
   if (format == "hex") {
     result->AppendBytes(BytesToHexString(bytes));
   } else if (format == "base64") {
-    std::string text = absl::Base64Escape(ToAbsl(bytes));
+    const std::string digits = absl::Base64Escape(ToAbsl(bytes));
+    std::string text;
     // Lines of 76 characters.
-    for (size_t at = 76; at < text.size(); at += 77) {
-      text.insert(at, 1, '\n');
+    for (size_t at = 0; at < digits.size(); at += 76) {
+      StrAppend(&text, at == 0 ? "" : "\n", std::string_view(digits).substr(at, 76));
     }
     result->AppendBytes(text);
   } else if (format == "escape") {

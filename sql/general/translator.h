@@ -24,6 +24,7 @@
 #include "sql/general/expression.h"
 #include "sql/general/general_engine.h"
 #include "sql/general/scope.h"
+#include "sql/general/translation_budget.h"
 #include "sql/tables/scan_conditions.h"
 
 namespace varve::sql {
@@ -98,6 +99,9 @@ class Translator {
                                         Wanted wanted);
   absl::StatusOr<Query> TranslateSetOperation(const PgQuery__SelectStmt& select, Scope* scope,
                                               Wanted wanted);
+  // Applies one set operation to its translated left side.
+  absl::StatusOr<Query> AddArm(Query left, const PgQuery__SelectStmt& select, Scope* scope,
+                               Wanted wanted);
   absl::StatusOr<Query> FitArm(Query query, const PgQuery__SelectStmt& arm, Scope* scope,
                                Wanted wanted);
   absl::StatusOr<std::string> TranslateWith(const PgQuery__WithClause& with, Scope* scope);
@@ -249,6 +253,7 @@ class Translator {
 
   const QueryNames* names_;  // of the statement, or of the view at hand
   TypeContext types_;
+  TranslationBudget budget_;
   TranslatedQuery result_;
   std::deque<std::string> texts_;
   int relations_ = 0;  // how many there are so far, of any kind

@@ -8,6 +8,9 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/limits/cancellation.h"
+#include "sql/limits/limits.h"
+#include "sql/limits/statement_shape.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -161,14 +164,20 @@ absl::StatusOr<std::shared_ptr<const SyntaxTree>> SyntaxTree::Parse(std::string_
     tree->at_ = AtClauses(&cut).Cut();
     parsed = &cut;
   }
+  // A shorter text cannot reach any limit.
+  if (parsed->size() >= kMaxNesting) VARVE_RETURN_IF_ERROR(MeasureStatement(*parsed).status());
   PgQueryProtobufParseResult result = pg_query_parse_protobuf(parsed->c_str());
   const std::unique_ptr<PgQueryProtobufParseResult, ParseResultDeleter> free_result(&result);
   if (result.error != nullptr) {
+    if (std::string_view(result.error->message).starts_with("memory exhausted")) {
+      return TooComplex("the parser's stack is exhausted");
+    }
     // Counted from 1; 0: nowhere.
     const int32_t position =
         result.error->cursorpos > 0 ? tree->PositionOf(result.error->cursorpos - 1) : 0;
     return MakeErrorAt(position, sqlstate::kSyntaxError, result.error->message);
   }
+  if (text.size() > kLongText) VARVE_RETURN_IF_ERROR(CheckCancellation());
   tree->root_ = pg_query__parse_result__unpack(
       nullptr, result.parse_tree.len, reinterpret_cast<const uint8_t*>(result.parse_tree.data));
   if (tree->root_ == nullptr) {
