@@ -12,6 +12,17 @@
 namespace varve::sql {
 namespace {
 
+constexpr int kFoldedLevels = 64;
+
+// DuckDB's binder evaluates a constant operand again at every level above it, which takes quadratic
+// time. A volatile call hides that it is constant.
+void StopFolding(Expression* value) {
+  if (value->is_constant && !value->is_unknown() && !value->returns_set &&
+      value->sql.size() > size_t{kFoldedLevels}) {
+    value->sql = StrCat("(CASE WHEN random() >= 0 THEN ", value->sql, " END)");
+  }
+}
+
 bool HasOnlyConstantArms(const PgQuery__CaseExpr& node) {
   const auto is_constant = [](const PgQuery__Node* value) {
     return value == nullptr || value->node_case == PG_QUERY__NODE__NODE_A_CONST;
@@ -331,7 +342,10 @@ absl::StatusOr<Expression> Translator::TranslateExpression(const PgQuery__Node* 
     return same;
   }
   VARVE_RETURN_IF_ERROR(budget_.Visit(node));
+  const int depth = ++expression_depth_;
   absl::StatusOr<Expression> expression = TranslateNode(*node, scope);
+  --expression_depth_;
+  if (expression.ok() && depth % kFoldedLevels == 0) StopFolding(&*expression);
   if (expression.ok()) VARVE_RETURN_IF_ERROR(budget_.CheckLength(expression->sql));
   if (expression.ok() && expression->ungrouped != nullptr &&
       scope->groups.contains(expression->sql)) {

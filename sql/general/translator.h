@@ -261,6 +261,7 @@ class Translator {
   // of source -1: no columns of tables.
   std::vector<std::vector<ScanColumn>> scan_columns_;
   int named_queries_ = 0;
+  int expression_depth_ = 0;
   absl::flat_hash_set<const PgQuery__SubLink*> truths_;
   bool is_in_condition_ = false;  // of WHERE or ON, outside its subqueries
 };

@@ -18,6 +18,13 @@ constexpr uint64_t kBaseEffort = 10'000'000;
 constexpr uint64_t kEffortPerByte = 100;
 // Allocations that succeed after a refusal, so that the error can be handled.
 constexpr size_t kGraceAllocations = 20'000;
+// DuckDB's binder swallows errors while it folds constants. This deep in its recursion, far from
+// the code that cleans up, there is no grace.
+constexpr uintptr_t kDeepStackBytes = 64 << 10;
+
+uintptr_t StackPosition() {
+  return reinterpret_cast<uintptr_t>(__builtin_frame_address(0));
+}
 
 std::atomic<size_t> reserved_by_guards = 0;
 
@@ -40,6 +47,7 @@ absl::Status QueryGuard::Run(const Options& options, absl::FunctionRef<absl::Sta
 QueryGuard::QueryGuard(const Options& options)
     : options_(options),
       watch_(options.interrupt),
+      stack_start_(StackPosition()),
       stack_floor_(StackFloor()),
       budget_(QueryMemoryLimit() + kMemoryMargin) {}
 
@@ -59,7 +67,7 @@ QueryGuard::Breach QueryGuard::FindBreach(size_t bytes) {
   } else if (headroom() - bytes > 2 * kReservationStep) {
     Reserve(used_ + bytes);
   }
-  if (reinterpret_cast<uintptr_t>(__builtin_frame_address(0)) < stack_floor_) return Breach::kStack;
+  if (StackPosition() < stack_floor_) return Breach::kStack;
   if (options_.planned_bytes > 0 &&
       allocations_ > kBaseEffort + kEffortPerByte * options_.planned_bytes) {
     return Breach::kEffort;
@@ -69,15 +77,22 @@ QueryGuard::Breach QueryGuard::FindBreach(size_t bytes) {
 
 void QueryGuard::Check(size_t bytes) {
   if (until_check_ == 0) {
-    until_check_ = kCheckInterval;
-    allocations_ += kCheckInterval;
+    until_check_ = breach_ == Breach::kNone ? kCheckInterval : 1;
+    allocations_ += until_check_;
   }
   if (std::uncaught_exceptions() > 0) return;  // a destructor allocates during unwinding
+  if (grace_ > 0) {
+    if (options_.planned_bytes > 0 && StackPosition() + kDeepStackBytes < stack_start_) {
+      throw std::bad_alloc();
+    }
+    if (--grace_ > 0 && bytes <= headroom()) return;
+  }
   const Breach breach = FindBreach(bytes);
   if (breach == Breach::kNone) return;
   if (breach_ == Breach::kNone) breach_ = breach;
   Reserve(used_);
-  until_check_ = kGraceAllocations;
+  grace_ = kGraceAllocations;
+  until_check_ = 1;
   if (options_.interrupt) options_.interrupt();
   throw std::bad_alloc();
 }

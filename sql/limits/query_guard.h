@@ -76,12 +76,14 @@ class QueryGuard {
   const Options& options_;
   const Pause outer_;
   const CancellationWatch watch_;
+  const uintptr_t stack_start_;
   const uintptr_t stack_floor_;
   const uint64_t budget_;
   size_t used_ = 0;
   size_t reserved_ = kReservationStep;  // the first step is free: small queries share no counter
   size_t until_check_ = kCheckInterval;
   uint64_t allocations_ = 0;
+  size_t grace_ = 0;  // allocations until the next refusal
   Breach breach_ = Breach::kNone;
 };
 

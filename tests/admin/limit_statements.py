@@ -119,8 +119,9 @@ HUGE_VALUES = [
     "FROM t SELECT bit_count(bitstring('1', 2000000000))",
 ]
 
-# None ends within hours.
+# Each takes far longer than a second.
 ENDLESS = [
+    "FROM t SELECT " + ", ".join(["1" + "+1" * 900] * 10),
     "SELECT i FROM generate_series(1, 9000000000000000) i WHERE i < 300000 OR i % 7 = 8",
     "WITH RECURSIVE r(i) AS (SELECT 1 UNION ALL SELECT i FROM r) SELECT count(*) FROM r",
     "SELECT repeat('x', 4000000) LIKE '%' || repeat('_', 2000000) || 'y'",
