@@ -116,6 +116,13 @@ absl::Status Authorize(const Caller& caller, const Call& call) {
   return Authorize(caller, needed, operation.target);
 }
 
+absl::Status Authorize(const Caller& caller, const std::vector<UserEdit>& edits) {
+  const bool is_own_password = std::ranges::all_of(edits, [&](const UserEdit& edit) {
+    return edit.action == kSetPasswordAction && edit.name == caller.user;
+  });
+  return is_own_password ? absl::OkStatus() : Authorize(caller, Role::kAdmin, Target::kUsers);
+}
+
 absl::StatusOr<Report> Run(const Call& call, const Context& context) {
   const Operation& operation = call.operation();
   VARVE_RETURN_IF_ERROR(Authorize(context.caller, call));

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "admin/caller.h"
 #include "admin/operation.h"
 
 namespace varve {
@@ -60,16 +61,6 @@ class Call {
   std::vector<Argument> arguments_;
 };
 
-struct Caller {
-  std::string user;                 // authenticated by password; otherwise empty
-  std::string actor;                // for the audit log; empty: this process
-  std::optional<Role> lake_role;    // on the lake of the connection
-  std::optional<Role> server_role;  // on all lakes
-
-  // A process that has opened the catalog's files itself.
-  static Caller ThisProcess() { return {.lake_role = Role::kAdmin, .server_role = Role::kAdmin}; }
-};
-
 // Who calls, and what the operation may use.
 struct Context {
   Caller caller;
@@ -81,12 +72,16 @@ struct Context {
   std::function<void(std::string_view label, uint64_t done, uint64_t total, uint64_t rows)>
       progress = [](auto&&...) {};
   absl::Status write_refusal;  // if not OK, the answer to calls that need write access
+  std::optional<Role> default_role = Role::kWriter;  // of a user that is created without one
+  std::string database;  // of the connection; empty if the server has only one
 };
 
 // The one role check. PermissionDenied names the role that is needed.
 absl::Status Authorize(const Caller& caller, Role needed, Target target = Target::kLake);
 // The same with the role that the table declares for the call.
 absl::Status Authorize(const Caller& caller, const Call& call);
+// The same for changes of users: an admin makes any, and a user changes its own password.
+absl::Status Authorize(const Caller& caller, const std::vector<UserEdit>& edits);
 
 // Authorizes the call, and runs it in the caller's name.
 absl::StatusOr<Report> Run(const Call& call, const Context& context);

@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "admin/call.h"
+#include "admin/user_edits.h"
 #include "base/status.h"
+#include "base/strings.h"
 #include "replication/shared_catalog_set.h"
 
 namespace varve::admin {
@@ -11,37 +13,50 @@ namespace {
 
 constexpr absl::Duration kLongestWaitForSnapshot = absl::Seconds(30);
 
-constexpr ValueType kRole = {"role", "reader, writer, maintainer or admin",
-                             ValueType::Json::kString,
-                             [](std::string_view text) { return ParseRole(text).has_value(); }};
 constexpr ValueType kRoleOrNone = {
-    "role", kRole.expected, ValueType::Json::kString,
-    [](std::string_view text) { return text == "none" || kRole.accepts(text); }};
+    "role", "reader, writer, maintainer or admin", ValueType::Json::kString,
+    [](std::string_view text) { return text == "none" || ParseRole(text).has_value(); }};
 
-absl::StatusOr<Report> UserReport(const Call& call, const absl::Status& outcome) {
-  VARVE_RETURN_IF_ERROR(outcome);
-  return Report{.rows = {{call.Text("name")}}};
+absl::StatusOr<Report> RunUserEdit(const UserEdit& edit, const Context& context, Catalog* users) {
+  VARVE_RETURN_IF_ERROR(CommitUserEdits(users, {edit}, context.caller.lockout()));
+  return Report{.rows = {{edit.name}}};
 }
 
-absl::StatusOr<Report> RunUserAdd(const Call& call, const Context& /*context*/, Catalog* users) {
+absl::StatusOr<Report> RunUserAdd(const Call& call, const Context& context, Catalog* users) {
+  User user = {.name = call.Text("name")};
+  VARVE_ASSIGN_OR_RETURN(user.verifier, ToScramVerifier(call.Text("password")));
+  std::vector<std::string> warnings;
+  if (!call.Has("role")) {
+    warnings.push_back(GiveDefaultRole(context.default_role, call.Text("lake"), &user));
+  } else if (const std::optional<Role> role = ParseRole(call.Text("role"))) {
+    user.grants.push_back({.role = *role, .lake = call.Text("lake")});
+  }
+  VARVE_ASSIGN_OR_RETURN(Report report, RunUserEdit(AddUserEdit(user), context, users));
+  report.warnings = std::move(warnings);
+  return report;
+}
+
+absl::StatusOr<Report> RunUserPasswd(const Call& call, const Context& context, Catalog* users) {
   VARVE_ASSIGN_OR_RETURN(const ScramVerifier verifier, ToScramVerifier(call.Text("password")));
-  const UserGrant grant = {.role = ParseRole(call.Text("role")).value_or(Role::kWriter),
-                           .lake = call.Text("lake")};
-  return UserReport(call, AddUser(users, call.Text("name"), verifier, grant));
+  return RunUserEdit(PasswordEdit(call.Text("name"), verifier), context, users);
 }
 
-absl::StatusOr<Report> RunUserPasswd(const Call& call, const Context& /*context*/, Catalog* users) {
-  VARVE_ASSIGN_OR_RETURN(const ScramVerifier verifier, ToScramVerifier(call.Text("password")));
-  return UserReport(call, SetPassword(users, call.Text("name"), verifier));
+absl::StatusOr<Report> RunUserGrant(const Call& call, const Context& context, Catalog* users) {
+  const std::string name = call.Text("name");
+  const std::optional<Role> role = ParseRole(call.Text("role"));
+  VARVE_ASSIGN_OR_RETURN(Report report,
+                         RunUserEdit(RoleEdit(name, call.Text("lake"), role), context, users));
+  VARVE_ASSIGN_OR_RETURN(const Caller user, LoadCaller(*users, name, call.Text("lake")));
+  if (user.lake_role > role) {
+    report.warnings.push_back(StrCat("user '", name, "' keeps the role ",
+                                     kRoleNames[static_cast<size_t>(*user.lake_role)],
+                                     ", which it has on all lakes or through a group"));
+  }
+  return report;
 }
 
-absl::StatusOr<Report> RunUserGrant(const Call& call, const Context& /*context*/, Catalog* users) {
-  return UserReport(
-      call, SetGrant(users, call.Text("name"), call.Text("lake"), ParseRole(call.Text("role"))));
-}
-
-absl::StatusOr<Report> RunUserDrop(const Call& call, const Context& /*context*/, Catalog* users) {
-  return UserReport(call, DropUser(users, call.Text("name")));
+absl::StatusOr<Report> RunUserDrop(const Call& call, const Context& context, Catalog* users) {
+  return RunUserEdit(DropUserEdit(call.Text("name")), context, users);
 }
 
 absl::StatusOr<Report> RunUserList(const Call& /*call*/, const Context& /*context*/,
@@ -50,12 +65,18 @@ absl::StatusOr<Report> RunUserList(const Call& /*call*/, const Context& /*contex
   Report report;
   for (const User& user : all) {
     const std::string created = FormatTimestamp(user.created);
-    if (user.grants.empty()) {
+    if (user.grants.empty() && user.groups.empty() && user.privileges.empty()) {
       report.rows.push_back({user.name, "", "", created});
     }
     for (const UserGrant& grant : user.grants) {
       report.rows.push_back({user.name, std::string(kRoleNames[static_cast<size_t>(grant.role)]),
                              grant.lake, created});
+    }
+    for (const std::string& group : user.groups) {
+      report.rows.push_back({user.name, StrCat("member of ", group), "", created});
+    }
+    for (const PrivilegeGrant& grant : user.privileges) {
+      report.rows.push_back({user.name, grant.ToText(), grant.target.database, created});
     }
   }
   return report;
@@ -104,7 +125,7 @@ std::vector<Operation> ServerOperations() {
   return {
       UserChange({.name = "user_add",
                   .parameters = {kName,
-                                 {"role", &kRole, "ROLE",
+                                 {"role", &kRoleOrNone, "ROLE",
                                   "reader, writer, maintainer or admin; of a new user: writer"},
                                  lake,
                                  password},

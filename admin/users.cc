@@ -10,12 +10,10 @@
 #include "admin/users.pb.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "base/text.h"
 #include "catalog/audit.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit.h"
 #include "catalog/commit_queue.h"
-#include "relations/relation_directory.h"
 
 namespace varve {
 namespace {
@@ -24,7 +22,22 @@ constexpr std::string_view kKeyPrefix = "user/";
 
 std::string Serialize(const User& user) {
   proto::StoredUser stored;
-  stored.set_verifier(user.verifier.ToText());
+  if (user.has_password) stored.set_verifier(user.verifier.ToText());
+  stored.set_no_password(!user.has_password);
+  stored.set_no_login(!user.may_log_in);
+  stored.set_has_default_role(user.has_default_role);
+  for (const std::string& group : user.groups) stored.add_groups(group);
+  for (const PrivilegeGrant& grant : user.privileges) {
+    proto::StoredPrivileges* const entry = stored.add_privileges();
+    entry->set_database(grant.target.database);
+    entry->set_metadata_schema(grant.target.metadata_schema);
+    entry->set_label(grant.label);
+    entry->set_privileges(grant.privileges);
+    if (grant.target.object.has_value()) {
+      entry->set_object_id(grant.target.object->id);
+      entry->set_object_uuid(grant.target.object->uuid);
+    }
+  }
   for (const UserGrant& grant : user.grants) {
     proto::StoredGrant* const entry = stored.add_grants();
     entry->set_role(static_cast<uint32_t>(grant.role));
@@ -40,13 +53,24 @@ absl::StatusOr<User> Parse(std::string_view name, std::string_view value) {
   if (!stored.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
     return damaged;
   }
-  absl::StatusOr<ScramVerifier> verifier = ScramVerifier::Parse(stored.verifier());
+  absl::StatusOr<ScramVerifier> verifier =
+      stored.no_password() ? ScramVerifier() : ScramVerifier::Parse(stored.verifier());
   if (!verifier.ok()) {
     return damaged;
   }
   User user{.name = std::string(name),
             .verifier = *std::move(verifier),
-            .created = absl::FromUnixMicros(stored.created())};
+            .created = absl::FromUnixMicros(stored.created()),
+            .groups = {stored.groups().begin(), stored.groups().end()},
+            .has_default_role = stored.has_default_role(),
+            .has_password = !stored.no_password(),
+            .may_log_in = !stored.no_login()};
+  for (const proto::StoredPrivileges& entry : stored.privileges()) {
+    PrivilegeTarget target = {.database = entry.database(),
+                              .metadata_schema = entry.metadata_schema()};
+    if (entry.has_object_id()) target.object = LakeObject{entry.object_id(), entry.object_uuid()};
+    user.privileges.push_back({std::move(target), entry.label(), entry.privileges()});
+  }
   for (const proto::StoredGrant& grant : stored.grants()) {
     if (grant.role() >= std::size(kRoleNames)) {
       return damaged;
@@ -56,53 +80,27 @@ absl::StatusOr<User> Parse(std::string_view name, std::string_view value) {
   return user;
 }
 
-absl::Status CheckName(std::string_view name) {
-  const bool is_printable = std::none_of(
-      name.begin(), name.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20; });
-  if (name.empty() || name.size() > kMaxUserName || !IsValidUtf8(name) || !is_printable) {
-    return absl::InvalidArgumentError(StrCat("'", Shown(name, kMaxUserName).text,
-                                             "' is no name for a user: expected 1 to ",
-                                             kMaxUserName, " bytes of text"));
+absl::StatusOr<Users> ReadUsers(const CatalogState& state) {
+  Users users;
+  const std::unique_ptr<rocksdb::Iterator> it(
+      state.store->db().NewIterator(state.read_options(), state.store->family(Family::kDefault)));
+  for (it->Seek(ToSlice(kKeyPrefix)); it->Valid() && ToView(it->key()).starts_with(kKeyPrefix);
+       it->Next()) {
+    VARVE_ASSIGN_OR_RETURN(const User user,
+                           Parse(ToView(it->key()).substr(kKeyPrefix.size()), ToView(it->value())));
+    users.emplace(user.name, user);
   }
-  return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(FromRocksDb(it->status(), "reading the users"));
+  return users;
 }
 
-std::string DescribeGrant(Role role, std::string_view lake) {
-  return StrCat(kRoleNames[static_cast<size_t>(role)], lake.empty() ? "" : " of ", lake);
-}
-
-// Changes a user in one audited commit. `change` gets what is stored, if anything, and returns what
-// shall be, if anything, having filled in the audit entry's detail.
-using Change = std::function<absl::StatusOr<std::optional<User>>(std::optional<User> user,
-                                                                 std::string* detail)>;
-absl::Status ChangeUser(Catalog* catalog, std::string_view name, std::string_view action,
-                        const Change& change) {
-  return catalog->Commit({.prepare = [&](Commit& commit) -> absl::Status {
-    const std::string key = StrCat(kKeyPrefix, name);
-    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> stored, commit.GetDefault(key));
-    std::optional<User> user;
-    if (stored.has_value()) {
-      VARVE_ASSIGN_OR_RETURN(user, Parse(name, *stored));
-    }
-    std::string detail;
-    VARVE_ASSIGN_OR_RETURN(const std::optional<User> changed, change(std::move(user), &detail));
-    commit.PutDefault(
-        key, changed.has_value() ? std::optional<std::string>(Serialize(*changed)) : std::nullopt);
-    return AppendAudit(&commit, {.time = absl::Now(),
-                                 .actor = ThisActor(),
-                                 .action = std::string(action),
-                                 .object = std::string(name),
-                                 .detail = std::move(detail)});
-  }});
-}
-
-absl::Status NoSuchUser(const Catalog& catalog, std::string_view name) {
-  VARVE_ASSIGN_OR_RETURN(const std::vector<User> users, ListUsers(catalog));
-  std::vector<std::string_view> names;
-  for (const User& user : users) {
-    names.push_back(user.name);
-  }
-  return absl::NotFoundError(StrCat("there is no user '", name, "'", DidYouMean(name, names)));
+bool HasAdmin(const Users& users) {
+  return std::ranges::any_of(users, [&](const auto& entry) {
+    return entry.second.can_log_in() &&
+           std::ranges::any_of(WithGroups(users, entry.second), [](const User* holder) {
+             return holder->RoleOn("") == Role::kAdmin;
+           });
+  });
 }
 
 }  // namespace
@@ -124,78 +122,77 @@ std::optional<Role> User::RoleOn(std::string_view lake) const {
   return highest;
 }
 
-absl::Status AddUser(Catalog* catalog, std::string_view name, const ScramVerifier& verifier,
-                     const UserGrant& grant) {
-  VARVE_RETURN_IF_ERROR(CheckName(name));
-  return ChangeUser(
-      catalog, name, "add user",
-      [&](const std::optional<User>& user,
-          std::string* detail) -> absl::StatusOr<std::optional<User>> {
-        if (user.has_value()) {
-          return absl::AlreadyExistsError(StrCat("there is a user '", name, "' already"));
-        }
-        *detail = DescribeGrant(grant.role, grant.lake);
-        return User{.name = std::string(name),
-                    .verifier = verifier,
-                    .grants = {grant},
-                    .created = absl::Now()};
-      });
+bool RequiresLogin(const Users& users) {
+  return std::ranges::any_of(users, [](const auto& entry) { return entry.second.has_password; });
 }
 
-absl::Status SetPassword(Catalog* catalog, std::string_view name, const ScramVerifier& verifier) {
-  return ChangeUser(catalog, name, "set password",
-                    [&](std::optional<User> user,
-                        std::string* /*detail*/) -> absl::StatusOr<std::optional<User>> {
-                      if (!user.has_value()) {
-                        return NoSuchUser(*catalog, name);
-                      }
-                      user->verifier = verifier;
-                      return user;
-                    });
+std::vector<const User*> WithGroups(const Users& users, const User& user) {
+  std::vector<const User*> holders = {&user};
+  for (size_t i = 0; i < holders.size(); ++i) {
+    for (const std::string& name : holders[i]->groups) {
+      const auto group = users.find(name);
+      if (group != users.end() && std::ranges::count(holders, &group->second) == 0) {
+        holders.push_back(&group->second);
+      }
+    }
+  }
+  return holders;
 }
 
-absl::Status SetGrant(Catalog* catalog, std::string_view name, std::string_view lake,
-                      std::optional<Role> role) {
-  return ChangeUser(
-      catalog, name, "grant",
-      [&](std::optional<User> user, std::string* detail) -> absl::StatusOr<std::optional<User>> {
-        if (!user.has_value()) {
-          return NoSuchUser(*catalog, name);
-        }
-        std::erase_if(user->grants, [&](const UserGrant& grant) { return grant.lake == lake; });
-        if (role.has_value()) {
-          user->grants.push_back({.role = *role, .lake = std::string(lake)});
-        }
-        *detail = role.has_value() ? DescribeGrant(*role, lake)
-                                   : StrCat("nothing", lake.empty() ? "" : " of ", lake);
-        return user;
-      });
+absl::Status CheckNoLockout(const Users& before, const Users& after, Lockout lockout) {
+  if (HasAdmin(after)) return absl::OkStatus();
+  if (HasAdmin(before) && (lockout == Lockout::kPossible || RequiresLogin(after))) {
+    return absl::FailedPreconditionError(
+        "this would remove the last admin of all lakes; make another user an admin first");
+  }
+  if (lockout == Lockout::kPossible && !RequiresLogin(before) && RequiresLogin(after)) {
+    return absl::FailedPreconditionError(
+        "the first user must be an admin, or nobody could manage users: add SUPERUSER or "
+        "--role=admin");
+  }
+  return absl::OkStatus();
 }
 
-absl::Status DropUser(Catalog* catalog, std::string_view name) {
-  return ChangeUser(catalog, name, "drop user",
-                    [&](const std::optional<User>& user,
-                        std::string* /*detail*/) -> absl::StatusOr<std::optional<User>> {
-                      if (!user.has_value()) {
-                        return NoSuchUser(*catalog, name);
-                      }
-                      return std::nullopt;
-                    });
+absl::Status CommitUserEdits(Catalog* catalog, const std::vector<UserEdit>& edits,
+                             Lockout lockout) {
+  const auto prepare = [&](Commit& commit) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const Users before, ReadUsers(commit.base()));
+    Users after = before;
+    std::vector<AuditEntry> audit;
+    for (const UserEdit& edit : edits) {
+      const bool existed = after.contains(edit.name);
+      VARVE_RETURN_IF_ERROR(edit.apply(&after));
+      if (!existed && !after.contains(edit.name)) continue;
+      audit.push_back({.time = absl::Now(),
+                       .actor = ThisActor(),
+                       .action = edit.action,
+                       .object = edit.name,
+                       .detail = edit.detail});
+    }
+    VARVE_RETURN_IF_ERROR(CheckNoLockout(before, after, lockout));
+    for (const auto& [name, user] : before) {
+      if (!after.contains(name)) commit.PutDefault(StrCat(kKeyPrefix, name), std::nullopt);
+    }
+    for (const auto& [name, user] : after) {
+      std::string stored = Serialize(user);
+      if (!before.contains(name) || Serialize(before.at(name)) != stored) {
+        commit.PutDefault(StrCat(kKeyPrefix, name), std::move(stored));
+      }
+    }
+    return AppendAudit(&commit, audit);
+  };
+  return catalog->Commit({.prepare = prepare, .reads_widely = true});
+}
+
+absl::StatusOr<Users> LoadUsers(const Catalog& catalog) {
+  return ReadUsers(*catalog.LatestState());
 }
 
 absl::StatusOr<std::vector<User>> ListUsers(const Catalog& catalog) {
-  const std::shared_ptr<const CatalogState> state = catalog.LatestState();
-  std::vector<User> users;
-  const std::unique_ptr<rocksdb::Iterator> it(state->store->db().NewIterator(
-      state->read_options(), state->store->family(Family::kDefault)));
-  for (it->Seek(ToSlice(kKeyPrefix)); it->Valid() && ToView(it->key()).starts_with(kKeyPrefix);
-       it->Next()) {
-    VARVE_ASSIGN_OR_RETURN(User user,
-                           Parse(ToView(it->key()).substr(kKeyPrefix.size()), ToView(it->value())));
-    users.push_back(std::move(user));
-  }
-  VARVE_RETURN_IF_ERROR(FromRocksDb(it->status(), "reading the users"));
-  return users;
+  VARVE_ASSIGN_OR_RETURN(Users users, LoadUsers(catalog));
+  std::vector<User> list;
+  for (auto& [name, user] : users) list.push_back(std::move(user));
+  return list;
 }
 
 absl::StatusOr<std::optional<User>> FindUser(const Catalog& catalog, std::string_view name) {

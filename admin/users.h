@@ -8,13 +8,17 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "admin/privileges.h"
 #include "admin/scram.h"
 #include "catalog/catalog.h"
 
@@ -35,15 +39,47 @@ struct UserGrant {
   std::string lake;  // the database's name; empty: all
 };
 
+// A user or a group.
 struct User {
   std::string name;
   ScramVerifier verifier;
   std::vector<UserGrant> grants;  // one a lake
   absl::Time created;
+  std::vector<PrivilegeGrant> privileges;
+  std::set<std::string> groups;   // whose roles and privileges it also has
+  bool has_default_role = false;  // nobody chose `grants`
+  bool has_password = true;
+  bool may_log_in = true;
 
+  bool can_log_in() const { return has_password && may_log_in; }
   // The highest role on this lake; nullopt: none.
   std::optional<Role> RoleOn(std::string_view lake) const;
 };
+
+using Users = std::map<std::string, User, std::less<>>;
+
+// Whether clients have to log in: groups alone do not make them.
+bool RequiresLogin(const Users& users);
+// The user, and the groups that it is in directly or indirectly.
+std::vector<const User*> WithGroups(const Users& users, const User& user);
+
+// A change of one user, with its audit entry. user_edits.h makes them.
+struct UserEdit {
+  std::string action;
+  std::string name;
+  std::string detail;
+  std::function<absl::Status(Users*)> apply;
+};
+inline constexpr char kSetPasswordAction[] = "set password";
+
+// Whether the author of a change depends on an admin user. The owner of the files does not.
+enum class Lockout : uint8_t { kPossible, kImpossible };
+// FailedPrecondition if the change removes the last admin, or leaves its author without one.
+absl::Status CheckNoLockout(const Users& before, const Users& after, Lockout lockout);
+
+// Applies all edits in one commit, or none. Errors: theirs, and that of CheckNoLockout.
+absl::Status CommitUserEdits(Catalog* catalog, const std::vector<UserEdit>& edits,
+                             Lockout lockout = Lockout::kImpossible);
 
 // Longest name of a user, in bytes: that of PostgreSQL's names.
 inline constexpr size_t kMaxUserName = 63;
@@ -59,6 +95,7 @@ absl::Status SetGrant(Catalog* catalog, std::string_view name, std::string_view 
 absl::Status DropUser(Catalog* catalog, std::string_view name);
 
 // By name. DataLoss when one cannot be read.
+absl::StatusOr<Users> LoadUsers(const Catalog& catalog);
 absl::StatusOr<std::vector<User>> ListUsers(const Catalog& catalog);
 absl::StatusOr<std::optional<User>> FindUser(const Catalog& catalog, std::string_view name);
 

@@ -52,6 +52,12 @@ std::vector<std::string> RowTransaction::ChangedRelations() const {
   }
   return names;
 }
+const RowChanges& RowTransaction::row_changes() const {
+  return state_->rows;
+}
+const RelationEdits& RowTransaction::relation_edits() const {
+  return state_->edits;
+}
 std::optional<SnapshotId> RowTransaction::last_snapshot() const {
   return state_->LastSnapshot();
 }
@@ -203,6 +209,11 @@ absl::StatusOr<std::optional<Row>> RowTransaction::Read(const RelationRef& relat
       (changes != nullptr && changes->Removes(version.handle, version.begin))) {
     return std::nullopt;
   }
+  return ReadBase(relation, version);
+}
+
+absl::StatusOr<std::optional<Row>> RowTransaction::ReadBase(const RelationRef& relation,
+                                                            const RowVersion& version) const {
   VersionCursor cursor(*state_->base.state(), relation, VersionSet::kBoth, version.handle);
   VARVE_RETURN_IF_ERROR(cursor.Start());
   while (cursor.valid()) {

@@ -47,6 +47,8 @@ namespace varve {
 
 struct AuditEntry;
 class Publication;
+struct RelationEdits;
+class RowChanges;
 
 // Names a version of a row within its transaction: what a scan with_handles and with_intervals
 // gives for it. Valid until the version is changed or deleted; an updated row has a new name.
@@ -77,6 +79,9 @@ class RowTransaction {
   bool has_changes() const;
   // The names of the relations whose rows it has changed.
   std::vector<std::string> ChangedRelations() const;
+  // What it would commit.
+  const RowChanges& row_changes() const;
+  const RelationEdits& relation_edits() const;
   // The last snapshot, its own included; nullopt: there is no lake yet, or none any more.
   std::optional<SnapshotId> last_snapshot() const;
 
@@ -145,6 +150,9 @@ class RowTransaction {
   // it before, or it was never there.
   absl::StatusOr<std::optional<Row>> Read(const RelationRef& relation,
                                           const RowVersion& version) const;
+  // A version as the base has it, whatever the transaction did to it.
+  absl::StatusOr<std::optional<Row>> ReadBase(const RelationRef& relation,
+                                              const RowVersion& version) const;
 
   // Adds a row: a value for every column of the relation, NULL for absent ones. Errors:
   // AlreadyExists with a DuplicateKey; those of EncodeRow (a NULL or a type that cannot be there).

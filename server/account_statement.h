@@ -1,42 +1,4 @@
-// CREATE USER and its like, so that users can be changed while a server has their catalog.
-//
-//   CREATE USER ana PASSWORD '…' [IN ROLE reader]     ALTER USER ana PASSWORD '…'     DROP USER ana
-//   GRANT writer [ON DATABASE sales] TO ana           REVOKE writer [ON DATABASE sales] FROM ana
-//
-// psql's \password works: it sends the password as SCRAM keeps it.
-//
-// Thread-safety: free functions.
+// The released path of sql/account_statement.h.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <string_view>
-
-#include "absl/status/statusor.h"
-#include "admin/call.h"
-
-namespace varve {
-
-struct AccountStatement {
-  enum class Action : uint8_t { kCreate, kAlter, kDrop, kGrant, kRevoke };
-  Action action = Action::kCreate;
-  std::string user;
-  std::optional<ScramVerifier> verifier;
-  Role role = Role::kWriter;
-  std::string lake;  // empty: all
-  bool if_exists = false;
-
-  // What a client is told: "CREATE ROLE".
-  std::string_view tag() const;
-};
-
-// nullopt: it is another statement. Errors: 42601, 0A000 (an option that there is not), 22023 (the
-// password).
-absl::StatusOr<std::optional<AccountStatement>> ParseAccountStatement(std::string_view text);
-
-// Runs the operation that the statement stands for. Errors: those of admin::Run.
-absl::Status RunAccountStatement(const AccountStatement& statement, const admin::Context& context);
-// The same, with this process as the caller.
-absl::Status RunAccountStatement(const AccountStatement& statement, Catalog* catalog);
-
-}  // namespace varve
+#include "sql/account_statement.h"  // IWYU pragma: export

@@ -115,6 +115,20 @@ void Clients::ForEach(const std::function<void(Client&)>& visit) const {
   }
 }
 
+void Clients::Signal(int32_t process, sql::BackendSignal signal) const {
+  std::unique_lock lock(mutex_);
+  const auto found = entries_.find(process);
+  const std::shared_ptr<Client> client =
+      found == entries_.end() ? nullptr : found->second.client.lock();
+  lock.unlock();
+  if (client == nullptr) return;
+  if (signal == sql::BackendSignal::kTerminate) {
+    client->Close(protocol_state::kAdminShutdown,
+                  "terminating connection due to administrator command");
+  }
+  client->Cancel(Conversation::CancelReason::kUser);
+}
+
 void Clients::Tell(const Notification& notification) {
   ForEach([&](Client& client) { client.Deliver(notification); });
 }

@@ -60,6 +60,8 @@ class Clients {
 
   // Nothing happens unless process and key belong together.
   void Cancel(int32_t process, int32_t key);
+  // pg_cancel_backend and pg_terminate_backend, once they are authorized.
+  void Signal(int32_t process, sql::BackendSignal signal) const;
   // To everyone who listens.
   void Tell(const Notification& notification);
   // Ends what takes longer than it may. Call often.

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "server/replies.h"
@@ -62,6 +63,15 @@ std::string StateName(const Activity::Moment& moment) {
     case Activity::State::kIdleInTransaction: return "idle in transaction";
     default: return "idle";
   }
+}
+
+// Cuts CREATE USER and ALTER USER off before the password.
+std::string WithoutPassword(const std::string& statement) {
+  SqlLexer lexer(statement);
+  for (SqlToken token = lexer.Next(); token.kind != SqlToken::Kind::kEnd; token = lexer.Next()) {
+    if (token.IsWord("password")) return statement.substr(0, token.end);
+  }
+  return statement;
 }
 
 }  // namespace
@@ -279,6 +289,10 @@ void Connection::Deliver(const Notification& notification) {
     return;
   }
   Post([notification](Connection* self) {
+    if (!self->protocol_->conversation()->ListensTo(notification.channel) ||
+        !self->context_.service->MayReceive(self->login_, notification)) {
+      return;
+    }
     self->protocol_->conversation()->Deliver(notification, &self->out_);
     if (!self->out_.empty()) {
       self->SendAll();
@@ -334,7 +348,7 @@ sql::SystemSession Connection::Describe() const {
           .client_address = origin_.address,
           .client_port = origin_.port,
           .state = StateName(moment),
-          .query = last_statement_,
+          .query = WithoutPassword(last_statement_),
           .started = started_,
           .query_started = absl::Now() - moment.lasted};
 }
@@ -378,6 +392,7 @@ absl::StatusOr<std::unique_ptr<sql::Session>> Connection::OpenSession(const Logi
     }
     report(name, value);
   };
+  context_.service->Identify(&login_);
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<sql::Session> session,
                          context_.service->OpenSession(login_, std::move(events)));
   const std::lock_guard lock(mutex_);
@@ -403,7 +418,9 @@ void Connection::NoteStatement(std::string_view text, absl::Duration took,
 }
 
 void Connection::Tell(const Notification& notification) {
-  context_.clients->Tell(notification);
+  Notification sent = notification;
+  sent.database = login_.database;
+  context_.clients->Tell(sent);
 }
 
 std::optional<absl::StatusOr<std::string>> Connection::RunStatement(std::string_view text) {

@@ -96,6 +96,7 @@ class Conversation {
   void Greet(std::string* out);
   Step Advance(InputBuffer* in, std::string* out);
 
+  bool ListensTo(std::string_view channel) const { return listening_.Wants(channel); }
   // Tells the client what it listens for: at once when it is idle, else as soon as it will be.
   void Deliver(const Notification& notification, std::string* out);
 

@@ -8,7 +8,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/actor.h"
-#include "server/account_statement.h"
+#include "server/connection_authority.h"
 #include "server/replies.h"
 #include "sql/lake_function.h"
 #include "store/row_store.h"
@@ -95,8 +95,8 @@ std::shared_ptr<Catalog> LakeService::UsersCatalog() const {
 }
 
 bool LakeService::has_users() const {
-  const absl::StatusOr<std::vector<User>> users = ListUsers(*UsersCatalog());
-  return !users.ok() || !users->empty();  // what cannot be read lets nobody in
+  const absl::StatusOr<Users> users = LoadUsers(*UsersCatalog());
+  return !users.ok() || RequiresLogin(*users);  // what cannot be read lets nobody in
 }
 
 absl::StatusOr<std::optional<ScramVerifier>> LakeService::VerifierFor(const LoginRequest& request,
@@ -109,7 +109,8 @@ absl::StatusOr<std::optional<ScramVerifier>> LakeService::VerifierFor(const Logi
                           "there are no users yet: connect from the server's own machine");
   }
   VARVE_ASSIGN_OR_RETURN(std::optional<User> user, FindUser(*UsersCatalog(), request.user));
-  return user.has_value() ? std::move(user->verifier) : VerifierOfNobody(request.user);
+  return user.has_value() && user->can_log_in() ? std::move(user->verifier)
+                                                : VerifierOfNobody(request.user);
 }
 
 std::optional<Service::Directory> LakeService::directory() const {
@@ -130,24 +131,26 @@ absl::StatusOr<admin::Caller> LakeService::CallerOf(const LoginRequest& request)
                          .lake_role = role_on(request.database),
                          .server_role = role_on(kUsersFolder)};
   }
-  admin::Caller caller{.actor = StrCat(request.user, "@", request.address)};
-  if (!request.is_proven) {  // VerifierFor asked for no password
+  admin::Caller caller;
+  if (request.is_proven) {
+    VARVE_ASSIGN_OR_RETURN(caller, admin::LoadCaller(*UsersCatalog(), request.user,
+                                                     request.database, options_.default_role));
+    if (request.user_created.value_or(caller.user_created) != caller.user_created) caller = {};
+  } else {  // VerifierFor asked for no password
     caller.lake_role = caller.server_role = Role::kAdmin;
-    return caller;
+    caller.is_anonymous = !options_.trusts_this_machine;
   }
-  VARVE_ASSIGN_OR_RETURN(const std::optional<User> user, FindUser(*UsersCatalog(), request.user));
-  if (user.has_value()) {
-    caller.user = request.user;
-    caller.lake_role = user->RoleOn(request.database);
-    caller.server_role = user->RoleOn("");
-  }
+  caller.actor = StrCat(request.user, "@", request.address);
   return caller;
 }
 
 absl::StatusOr<admin::Context> LakeService::ContextOf(const LoginRequest& request) const {
   VARVE_ASSIGN_OR_RETURN(admin::Caller caller, CallerOf(request));
-  return admin::Context{
-      .caller = std::move(caller), .users = UsersCatalog(), .replication = shared_.get()};
+  return admin::Context{.caller = std::move(caller),
+                        .users = UsersCatalog(),
+                        .replication = shared_.get(),
+                        .default_role = options_.default_role,
+                        .database = only_ != nullptr ? "" : request.database};
 }
 
 absl::StatusOr<LakeService::Admission> LakeService::Admit(const LoginRequest& request) {
@@ -158,26 +161,26 @@ absl::StatusOr<LakeService::Admission> LakeService::Admit(const LoginRequest& re
         "'@' is reserved for branches and tags. Give the lake's name alone, as in dbname=lake.");
   }
   VARVE_ASSIGN_OR_RETURN(const admin::Caller caller, CallerOf(request));
-  const std::optional<Role> role = caller.lake_role;
-  if (request.peer.has_value() && !role.has_value()) {
+  const Role role = caller.RoleIn(kPublicSchema).value_or(Role::kReader);
+  if (request.peer.has_value() && !caller.may_connect()) {
     return sql::MakeError(sql::sqlstate::kInsufficientPrivilege,
                           "permission denied: you do not own the catalog's directory",
                           "Log in with --server=HOST:PORT.");
   }
-  if (!role.has_value()) {
+  if (!caller.may_connect()) {
     return sql::MakeError(sql::sqlstate::kInsufficientPrivilege,
                           StrCat("permission denied for database \"", request.database, "\""),
                           StrCat("'varve user grant ", request.user, "' gives it."));
   }
   if (request.peer.has_value() && request.database == kUsersFolder) {
-    return Admission{.database = users_, .role = *role};
+    return Admission{.database = users_, .role = role, .caller = caller};
   }
-  const bool makes = *role != Role::kReader && !request.peer.has_value() &&
+  const bool makes = caller.may_create_schemas() && !request.peer.has_value() &&
                      !HasLoginSetting(request, "default_transaction_read_only", "on") &&
                      !HasLoginSetting(request, admin::kCreateLakeSetting, "off");
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<sql::Database> database,
                          FindDatabase(request.database, makes));
-  return Admission{.database = std::move(database), .role = *role};
+  return Admission{.database = std::move(database), .role = role, .caller = caller};
 }
 
 absl::StatusOr<std::unique_ptr<sql::Session>> LakeService::OpenSession(const LoginRequest& request,
@@ -192,25 +195,23 @@ absl::StatusOr<std::unique_ptr<sql::Session>> LakeService::OpenSession(const Log
                             {.user = request.user,
                              .database = request.database,
                              .application_name = name == request.settings.end() ? "" : name->second,
-                             .read_only = admission.role == Role::kReader,
                              .backend_pid = request.process,
                              .client = StrCat(request.user, "@", request.address),
                              .events = std::move(events),
-                             .admin_context = admin_context});
+                             .admin_context = admin_context,
+                             .authority = std::make_shared<ConnectionAuthority>(
+                                 this, request, std::move(admission.caller))});
 }
 
-std::optional<absl::StatusOr<std::string>> LakeService::RunStatement(const LoginRequest& request,
-                                                                     std::string_view text) {
-  const absl::StatusOr<std::optional<AccountStatement>> statement = ParseAccountStatement(text);
-  if (!statement.ok()) {
-    return statement.status();
-  }
-  if (!statement->has_value()) {
-    return std::nullopt;
-  }
-  VARVE_ASSIGN_OR_RETURN(const admin::Context context, ContextOf(request));
-  VARVE_RETURN_IF_ERROR(RunAccountStatement(**statement, context));
-  return std::string((*statement)->tag());
+void LakeService::Identify(LoginRequest* request) const {
+  request->user_created = CallerOf(*request).value_or(admin::Caller()).user_created;
+}
+
+bool LakeService::MayReceive(const LoginRequest& request, const Notification& notification) const {
+  if (!IsSameLake(request.database, notification.database)) return false;
+  const admin::Caller caller = CallerOf(request).value_or(admin::Caller());
+  return notification.process == 0 ? caller.RightsIn(kPublicSchema).anywhere() != 0
+                                   : caller.may_connect();
 }
 
 absl::StatusOr<std::unique_ptr<sql::RunningStatement>> LakeService::StartCommand(
@@ -219,8 +220,12 @@ absl::StatusOr<std::unique_ptr<sql::RunningStatement>> LakeService::StartCommand
     return Service::StartCommand(request, std::move(command));
   }
   VARVE_ASSIGN_OR_RETURN(const Admission admission, Admit(request));  // it may have been taken back
-  command.catalog = sql::LakeOnSearchPath(*admission.database, command.search_path, request.user)
-                        ->catalog->path();
+  const sql::LakeRef lake =
+      sql::LakeOnSearchPath(*admission.database, command.search_path, request.user);
+  // The process reads the files, so nothing can be hidden from it.
+  VARVE_RETURN_IF_ERROR(
+      admin::Authorize({.lake_role = admission.caller.RoleIn(lake->schema)}, Role::kReader));
+  command.catalog = lake->catalog->path();
   return options_.run_command(std::move(command));
 }
 
@@ -250,7 +255,7 @@ absl::StatusOr<std::shared_ptr<sql::Database>> LakeService::FindDatabase(const s
       return opened.status();
     }
     database = *std::move(opened);
-    TakeIn(database.get());
+    TakeIn(database.get(), name);
   }
   return database;
 }
@@ -271,7 +276,8 @@ std::vector<std::string> LakeService::Lakes() const {
   return names;
 }
 
-std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> LakeService::OpenCatalogs() const {
+std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> LakeService::OpenCatalogs(
+    const LakeFilter& filter) const {
   std::map<std::string, std::shared_ptr<sql::Database>> databases;
   if (only_ != nullptr) {
     databases.emplace(kOnlyLake, only_);
@@ -282,6 +288,7 @@ std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> LakeService::OpenC
   std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> catalogs;
   for (const auto& [name, database] : databases) {
     for (const sql::LakeRef& lake : database->lakes()) {
+      if (filter && !filter(name, lake->schema)) continue;
       const bool is_first = lake->schema == kPublicSchema;
       catalogs.emplace_back(is_first ? name : StrCat(name, ".", lake->schema), lake->catalog);
     }
@@ -294,9 +301,14 @@ std::vector<sql::SystemSession> LakeService::Sessions() const {
   return offers_.sessions ? offers_.sessions() : std::vector<sql::SystemSession>();
 }
 
-void LakeService::TakeIn(sql::Database* database) {
+void LakeService::Signal(int32_t process, sql::BackendSignal signal) const {
+  const std::lock_guard lock(mutex_);
+  if (offers_.signal) offers_.signal(process, signal);
+}
+
+void LakeService::TakeIn(sql::Database* database, std::string_view name) {
   if (news_ != nullptr) {
-    news_->Watch(PublicCatalog(*database));
+    news_->Watch(PublicCatalog(*database), std::string(name));
     database->SetSessions(offers_.sessions);
   }
 }
@@ -304,8 +316,9 @@ void LakeService::TakeIn(sql::Database* database) {
 void LakeService::Attach(Offers offers) {
   const std::lock_guard lock(mutex_);
   offers_ = std::move(offers);
-  news_ = std::make_unique<SnapshotNews>([tell = offers_.tell](SnapshotId snapshot) {
-    tell({.channel = std::string(kSnapshotChannel), .payload = StrCat(snapshot)});
+  news_ = std::make_unique<SnapshotNews>([tell = offers_.tell](const std::string& lake,
+                                                               SnapshotId snapshot) {
+    tell({.channel = std::string(kSnapshotChannel), .payload = StrCat(snapshot), .database = lake});
   });
   if (shared_ != nullptr) {
     // Clients that came for the writer look for it again when they connect, and not before.
@@ -313,7 +326,7 @@ void LakeService::Attach(Offers offers) {
                         .demoted = offers_.close_connections});
   }
   if (only_ != nullptr) {
-    TakeIn(only_.get());
+    TakeIn(only_.get(), kOnlyLake);
   }
   const auto all = [this] {
     std::vector<std::shared_ptr<Catalog>> catalogs;

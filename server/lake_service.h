@@ -4,6 +4,7 @@
 // Thread-safety: any thread. Ownership: owns the catalogs; a session keeps its own open.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -43,6 +44,8 @@ struct LakeServiceOptions {
   bool retracts_abandoned = false;  // see abandonment_watch.h
   // Runs commands of the program that clients ask for; null: none are run.
   RunProgramCommand run_command;
+  // What a user that was created without a role has; nullopt: nothing.
+  std::optional<Role> default_role = Role::kWriter;
 };
 
 // Where the users of a folder of lakes are kept: a catalog of its own, which is no lake.
@@ -59,20 +62,32 @@ class LakeService : public Service {
   // A lake, and what a client may do with it.
   struct Admission {
     std::shared_ptr<sql::Database> database;
-    Role role = Role::kReader;
+    Role role = Role::kReader;  // to show; `caller` decides
+    admin::Caller caller;
   };
   // Opens the lake if need be, or makes it, unless the client only reads. Errors are told to it.
   absl::StatusOr<Admission> Admit(const LoginRequest& request);
+  // Where users are looked up.
+  std::shared_ptr<Catalog> UsersCatalog() const;
+  // Who the client is, with the roles that it has now.
+  absl::StatusOr<admin::Caller> CallerOf(const LoginRequest& request) const;
+  // Whether two database names mean the same lake.
+  bool IsSameLake(std::string_view a, std::string_view b) const {
+    return only_ != nullptr || a == b;
+  }
   // For the client's administrative operations, which sql::RunOperation runs.
   absl::StatusOr<admin::Context> ContextOf(const LoginRequest& request) const;
-  // The catalogs that are open, by the names of their lakes.
-  std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> OpenCatalogs() const;
+  // The catalogs that are open, by the names of their lakes; with a filter, those that it accepts.
+  using LakeFilter = std::function<bool(const std::string& lake, std::string_view schema)>;
+  std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> OpenCatalogs(
+      const LakeFilter& filter = nullptr) const;
 
   // nullptr: the catalog is this server's alone.
   const SharedCatalogSet* shared() const { return shared_.get(); }
 
   // Who is connected, to whichever lake.
   std::vector<sql::SystemSession> Sessions() const;
+  void Signal(int32_t process, sql::BackendSignal signal) const;
 
   bool has_users() const override;
   std::optional<Directory> directory() const override;
@@ -80,9 +95,8 @@ class LakeService : public Service {
                                                            bool is_local) override;
   absl::StatusOr<std::unique_ptr<sql::Session>> OpenSession(const LoginRequest& request,
                                                             sql::SessionEvents events) override;
-  // Those of account_statement.h.
-  std::optional<absl::StatusOr<std::string>> RunStatement(const LoginRequest& request,
-                                                          std::string_view text) override;
+  void Identify(LoginRequest* request) const override;
+  bool MayReceive(const LoginRequest& request, const Notification& notification) const override;
   absl::StatusOr<std::unique_ptr<sql::RunningStatement>> StartCommand(
       const LoginRequest& request, ProgramCommand command) override;
   void Attach(Offers offers) override;
@@ -91,15 +105,11 @@ class LakeService : public Service {
  private:
   explicit LakeService(const LakeServiceOptions& options) : options_(options) {}
 
-  // Where users are looked up.
-  std::shared_ptr<Catalog> UsersCatalog() const;
-  // Who the client is, with the roles that it has now.
-  absl::StatusOr<admin::Caller> CallerOf(const LoginRequest& request) const;
   // The lake of this name, which is opened if need be; `makes`: or made.
   absl::StatusOr<std::shared_ptr<sql::Database>> FindDatabase(const std::string& name, bool makes);
   absl::StatusOr<std::shared_ptr<sql::Database>> OpenDatabase(const std::string& path);
   // Requires: mutex_ is held.
-  void TakeIn(sql::Database* database);
+  void TakeIn(sql::Database* database, std::string_view name);
 
   const LakeServiceOptions options_;
   std::shared_ptr<SharedCatalogSet> shared_;

@@ -18,6 +18,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "admin/scram.h"
 #include "server/input_buffer.h"
 #include "sql/values/sql_error.h"
@@ -38,6 +39,8 @@ struct LoginRequest {
   std::string address;  // of its machine, if it has one
   // The client process, if it came through the Unix socket (admin/served_directory.h).
   std::optional<ucred> peer;
+  // Set by Service::Identify. A user with another creation time only has the same name.
+  std::optional<absl::Time> user_created;
 };
 
 // Who is let in, and how.

@@ -18,6 +18,7 @@ struct Notification {
   int32_t process = 0;  // whose; 0: the server's own
   std::string channel;
   std::string payload;
+  std::string database;  // in which it was sent
 };
 
 // On this channel the server tells each new snapshot; the payload is its number.

@@ -241,7 +241,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Service* service,
            [self] {
              self->is_stepping_down = true;
              self->ContinueStepDown();
-           }});
+           },
+       .signal = [self](int32_t process,
+                        sql::BackendSignal signal) { self->clients.Signal(process, signal); }});
   self->Tick();
   self->Accept();
   if (const std::optional<Service::Directory> directory = service->directory()) {

@@ -33,6 +33,14 @@ class Service {
   virtual absl::StatusOr<std::unique_ptr<sql::Session>> OpenSession(const LoginRequest& request,
                                                                     sql::SessionEvents events) = 0;
 
+  // Ties a connection's login to the user that has its name now.
+  virtual void Identify(LoginRequest* /*request*/) const {}
+  // Whether a listening client may get the notification.
+  virtual bool MayReceive(const LoginRequest& /*request*/,
+                          const Notification& /*notification*/) const {
+    return true;
+  }
+
   // The directory whose owner may connect without a password. A service that names one must check
   // LoginRequest::peer in OpenSession.
   struct Directory {
@@ -59,6 +67,7 @@ class Service {
     std::function<void(const Notification&)> tell;  // to everyone who listens
     std::function<std::vector<sql::SystemSession>()> sessions;
     std::function<void()> close_connections;  // each as soon as it is in no transaction
+    std::function<void(int32_t process, sql::BackendSignal signal)> signal;
   };
   virtual void Attach(Offers /*offers*/) {}
   virtual void Detach() {}

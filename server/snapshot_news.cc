@@ -16,6 +16,7 @@ struct SnapshotNews::Signal {
   struct Watched {
     std::shared_ptr<Catalog> catalog;
     SnapshotId told = 0;
+    std::string lake;
   };
   std::mutex mutex;
   std::condition_variable wake;
@@ -45,6 +46,11 @@ class SnapshotNews::Bell : public CommitListener {
 };
 
 SnapshotNews::SnapshotNews(Tell tell)
+    : SnapshotNews([tell = std::move(tell)](const std::string& /*lake*/, SnapshotId snapshot) {
+        tell(snapshot);
+      }) {}
+
+SnapshotNews::SnapshotNews(TellOfLake tell)
     : tell_(std::move(tell)), signal_(std::make_shared<Signal>()), thread_([this] { Run(); }) {}
 
 SnapshotNews::~SnapshotNews() {
@@ -61,7 +67,7 @@ SnapshotNews::~SnapshotNews() {
   }
 }
 
-void SnapshotNews::Watch(std::shared_ptr<Catalog> catalog) {
+void SnapshotNews::Watch(std::shared_ptr<Catalog> catalog, std::string lake) {
   catalog->listener<Bell>().Connect(signal_);
   const SnapshotId latest = catalog->LatestState()->last_snapshot;
   const std::lock_guard lock(signal_->mutex);
@@ -69,7 +75,8 @@ void SnapshotNews::Watch(std::shared_ptr<Catalog> catalog) {
       signal_->watched.begin(), signal_->watched.end(),
       [&](const Signal::Watched& one) { return one.catalog->path() == catalog->path(); });
   if (before == signal_->watched.end()) {
-    signal_->watched.push_back({.catalog = std::move(catalog), .told = latest});
+    signal_->watched.push_back(
+        {.catalog = std::move(catalog), .told = latest, .lake = std::move(lake)});
   } else {
     before->catalog.swap(catalog);  // it closes without the lock
   }
@@ -81,16 +88,16 @@ void SnapshotNews::Run() {
   std::unique_lock lock(signal_->mutex);
   while (!signal_->stopped) {
     signal_->has_rung = false;
-    std::vector<SnapshotId> news;
+    std::vector<std::pair<std::string, SnapshotId>> news;
     for (Signal::Watched& one : signal_->watched) {
       const SnapshotId latest = one.catalog->LatestState()->last_snapshot;
       for (; one.told < latest; ++one.told) {
-        news.push_back(one.told + 1);
+        news.emplace_back(one.lake, one.told + 1);
       }
     }
     lock.unlock();
-    for (const SnapshotId snapshot : news) {
-      tell_(snapshot);
+    for (const auto& [lake, snapshot] : news) {
+      tell_(lake, snapshot);
     }
     lock.lock();
     signal_->wake.wait(lock, [&] { return signal_->stopped || signal_->has_rung; });

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <thread>
 
 #include "catalog/catalog.h"
@@ -17,20 +18,23 @@ class SnapshotNews {
   // Called by the thread of the news, for one snapshot after the other.
   using Tell = std::function<void(SnapshotId snapshot)>;
   explicit SnapshotNews(Tell tell);
+  // The same, with the name that Watch was given.
+  using TellOfLake = std::function<void(const std::string& lake, SnapshotId snapshot)>;
+  explicit SnapshotNews(TellOfLake tell);
   ~SnapshotNews();
   SnapshotNews(const SnapshotNews&) = delete;
   SnapshotNews& operator=(const SnapshotNews&) = delete;
 
   // From the next snapshot on. A catalog that was opened anew takes the place of the one before,
   // and is told of from where that one was.
-  void Watch(std::shared_ptr<Catalog> catalog);
+  void Watch(std::shared_ptr<Catalog> catalog, std::string lake = "");
 
  private:
   struct Signal;
   class Bell;
   void Run();
 
-  const Tell tell_;
+  const TellOfLake tell_;
   const std::shared_ptr<Signal> signal_;
   std::thread thread_;
 };

@@ -194,7 +194,6 @@ bool IsDefinition(const PgQuery__Node& statement) {
     case PG_QUERY__NODE__NODE_COMMENT_STMT:
     case PG_QUERY__NODE__NODE_VACUUM_STMT:
     case PG_QUERY__NODE__NODE_REINDEX_STMT:
-    case PG_QUERY__NODE__NODE_GRANT_STMT:
     case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT: return true;
     default: return false;
   }
@@ -236,8 +235,6 @@ absl::StatusOr<std::string> RunDefinition(const PgQuery__Node& statement,
       }
       return std::string(statement.vacuum_stmt->is_vacuumcmd ? "VACUUM" : "ANALYZE");
     case PG_QUERY__NODE__NODE_REINDEX_STMT: return std::string("REINDEX");
-    case PG_QUERY__NODE__NODE_GRANT_STMT:
-      return std::string(statement.grant_stmt->is_grant ? "GRANT" : "REVOKE");
     case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT: return std::string("ALTER TABLE");
     default: return NotSupported("this statement");
   }

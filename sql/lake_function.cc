@@ -169,6 +169,9 @@ LakeRef LakeOnSearchPath(const Database& database, std::string_view search_path,
 
 absl::StatusOr<admin::Report> RunOperation(const admin::Call& call, admin::Context context,
                                            const Database& database, LakeRef lake) {
+  context.caller.lake_role = context.caller.RoleIn(call.Has(admin::kMetadataSchema.name)
+                                                       ? call.Text(admin::kMetadataSchema.name)
+                                                       : lake->schema);
   CommitTurn::Token turn;
   context.open_lake = [&]() -> absl::StatusOr<std::shared_ptr<Catalog>> {
     if (call.Has(admin::kMetadataSchema.name)) {

@@ -190,7 +190,14 @@ absl::Status WithSqlWords(const absl::Status& status, const Lake& lake) {
       .ToStatus();
 }
 
-absl::Status CheckWritable(const LakeTransaction& transaction) {
+absl::Status CheckWritable(const LakeTransaction& transaction, std::string_view table) {
+  if (!transaction.is_read_only &&
+      (transaction.permitted.rights().anywhere() & privilege::kWriting) == 0) {
+    return MakeError(sqlstate::kInsufficientPrivilege,
+                     table.empty()
+                         ? StrCat("permission denied for schema ", transaction.lake->schema)
+                         : StrCat("permission denied for table ", table));
+  }
   return transaction.is_read_only
              ? MakeError(sqlstate::kReadOnlySqlTransaction,
                          "cannot execute a statement that writes in a read-only transaction")
@@ -287,8 +294,8 @@ absl::StatusOr<std::string> LakeTable::default_expression(size_t column) const {
 }
 
 std::optional<Datum> LakeTable::Extreme(size_t column, bool is_max) const {
-  if (at_.has_value() || !is_max || relation_->id != kSnapshot ||
-      columns()[column].name != "snapshot_id") {
+  if (at_.has_value() || !is_max || !transaction_->permitted.may_read() ||
+      relation_->id != kSnapshot || columns()[column].name != "snapshot_id") {
     return std::nullopt;
   }
   const std::optional<SnapshotId> last = transaction_->rows.last_snapshot();
@@ -366,14 +373,14 @@ absl::StatusOr<std::unique_ptr<RowScan>> LakeTable::OpenScan(const TableScan& sc
                                                              Plan* plan) const {
   VARVE_ASSIGN_OR_RETURN(*plan, PlanScan(scan));
   absl::StatusOr<std::unique_ptr<RowScan>> rows =
-      transaction_->protected_rows.Scan(relation_, plan->options, plan->at);
+      transaction_->permitted.Scan(relation_, plan->options, plan->at);
   if (!at_.has_value() && scan.visible_at.has_value() && absl::IsNotFound(rows.status())) {
     // The snapshot is not there (any more), but the condition still means something.
     plan->options.rows = ScanRows::kRetainedVersions;
     plan->options.with_intervals = true;
     plan->options.limit.reset();
     plan->test_visible_at = scan.visible_at;
-    rows = transaction_->protected_rows.Scan(relation_, plan->options);
+    rows = transaction_->permitted.Scan(relation_, plan->options);
   }
   if (!rows.ok() || !plan->order.has_value()) return rows;
   if (plan->test_visible_at.has_value()) plan->order->limit.reset();
@@ -439,7 +446,7 @@ absl::StatusOr<std::vector<std::unique_ptr<BatchReader>>> LakeTable::ScanInParts
     return Table::ScanInParts(scan, most);
   }
   absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> parts =
-      transaction_->protected_rows.ScanInParts(relation_, std::move(plan.options), plan.at, most);
+      transaction_->permitted.ScanInParts(relation_, std::move(plan.options), plan.at, most);
   if (absl::IsNotFound(parts.status())) {
     return Table::ScanInParts(scan, most);  // the snapshot is not there: see OpenScan
   }
@@ -469,6 +476,7 @@ std::unique_ptr<BatchReader> LakeTable::ReaderOf(const TableScan& scan,
 }
 
 absl::StatusOr<std::vector<std::string>> LakeTable::ExplainScan(const TableScan& scan) const {
+  VARVE_RETURN_IF_ERROR(transaction_->permitted.CheckReadsAll("EXPLAIN"));  // it counts hidden rows
   Plan plan;
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<RowScan> rows, OpenScan(scan, &plan));
   ScanBatch batch;
@@ -514,7 +522,7 @@ absl::Status LakeTable::CheckWritable() const {
                      StrCat("cannot change ", relation_->name, " at snapshot ", *at_),
                      "Only the latest state can be changed; see \"varve restore\" for the past.");
   }
-  return sql::CheckWritable(*transaction_);
+  return sql::CheckWritable(*transaction_, relation_->name);
 }
 
 absl::StatusOr<Row> LakeTable::Store(std::span<const Datum> row) const {
@@ -631,9 +639,9 @@ absl::StatusOr<std::optional<Row>> LakeTable::Read(int64_t ctid) {
 absl::StatusOr<std::optional<Row>> LakeTable::ReadRow(int64_t ctid) const {
   const ShownVersions::Version* version = transaction_->shown[relation_->id].Find(ctid);
   if (version == nullptr) return std::nullopt;
-  VARVE_ASSIGN_OR_RETURN(
-      const std::optional<Row> stored_row,
-      transaction_->rows.Read(relation_, {.handle = version->handle, .begin = version->begin}));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Row> stored_row,
+                         transaction_->permitted.Read(
+                             relation_, {.handle = version->handle, .begin = version->begin}));
   if (!stored_row.has_value()) return std::nullopt;
   Row row(columns().size());
   std::string scratch;
@@ -674,6 +682,7 @@ absl::StatusOr<bool> LakeTable::Delete(int64_t ctid) {
 
 absl::Status LakeTable::Truncate() {
   VARVE_RETURN_IF_ERROR(CheckWritable());
+  VARVE_RETURN_IF_ERROR(transaction_->permitted.CheckReadsAll("TRUNCATE"));
   return transaction_->protected_rows.Truncate(relation_);
 }
 

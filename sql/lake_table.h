@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/row_transaction.h"
 #include "interchange/inlined_types.h"
+#include "lake/access/permitted_rows.h"
 #include "lake/protect/protected_rows.h"
 #include "sql/database.h"
 #include "sql/oldest_first.h"
@@ -57,8 +58,9 @@ struct LakeTransaction {
 
   LakeRef lake;
   RowTransaction rows;
-  // What statements scan, insert and delete through.
+  // Statements insert and delete through the first, and read through the second.
   ProtectedRows protected_rows{lake->catalog.get(), &rows};
+  PermittedRows permitted{&rows, &protected_rows};
   std::function<void(std::string_view message)> warn;  // sends the client a warning; may be null
   bool is_read_only;
   CommitTurn::Token turn;  // once it writes a snapshot, or from its beginning
@@ -78,8 +80,9 @@ using LakeTransactionRef = std::shared_ptr<LakeTransaction>;
 // changed.
 absl::Status WithSqlWords(const absl::Status& status, const Lake& lake);
 
-// 25006 in a read-only transaction.
-absl::Status CheckWritable(const LakeTransaction& transaction);
+// 25006 in a read-only transaction; 42501, which names `table` if given, for a user who may not
+// write at all.
+absl::Status CheckWritable(const LakeTransaction& transaction, std::string_view table = "");
 
 // The types of the user's columns in tables of inlined rows.
 enum class InlinedColumns : uint8_t {

@@ -51,6 +51,13 @@ absl::Status UsedUp(const SequenceDefinition& sequence) {
                                    is_rising ? sequence.max : sequence.min, ")"));
 }
 
+// Its own commit is not checked against the user's rights.
+absl::Status CheckMayChangeSequence(const FoundSequence& found, Privileges any_of) {
+  if ((found.lake->permitted.rights().everywhere & any_of) != 0) return absl::OkStatus();
+  return MakeError(sqlstate::kInsufficientPrivilege,
+                   StrCat("permission denied for sequence ", found.sequence.name));
+}
+
 using Change = std::function<absl::Status(SequenceDefinition*)>;
 
 // Changes a sequence in a commit of its own. false: none is committed under this name and id.
@@ -76,6 +83,7 @@ absl::StatusOr<bool> ChangeCommitted(const LakeRef& lake, const SequenceDefiniti
 
 // … or, if the transaction has made it, in that.
 absl::Status ChangeSequence(FoundSequence* found, const Change& change) {
+  VARVE_RETURN_IF_ERROR(CheckMayChangeSequence(*found, privilege::kUpdate));
   VARVE_ASSIGN_OR_RETURN(const bool is_committed,
                          ChangeCommitted(found->lake->lake, found->sequence, change));
   if (is_committed) return absl::OkStatus();
@@ -84,6 +92,7 @@ absl::Status ChangeSequence(FoundSequence* found, const Change& change) {
 }
 
 absl::StatusOr<int64_t> NextOf(FoundSequence* found) {
+  VARVE_RETURN_IF_ERROR(CheckMayChangeSequence(*found, privilege::kInsert | privilege::kUpdate));
   SequenceNumbers& numbers = *found->lake->lake->sequences;
   const std::string& name = found->sequence.name;
   if (const std::optional<int64_t> number = numbers.Take(name)) return *number;

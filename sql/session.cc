@@ -71,10 +71,12 @@ SessionImplementation::SessionImplementation(std::shared_ptr<Database> database,
                   .sequences = &state_.sequences,
                   .user = state_.options.user,
                   .database_name = state_.options.database,
-                  .backend_pid = state_.options.backend_pid};
+                  .backend_pid = state_.options.backend_pid,
+                  .authority = state_.options.authority};
   state_.settings.SetDefault("session_authorization", state_.options.user);
   state_.settings.SetDefault("application_name", state_.options.application_name);
   state_.NoteRole();
+  state_.RefreshCaller().IgnoreError();  // the first statement reports it
   state_.races = state_.names.database->lost_races().Of(state_.options.client);
 }
 
@@ -109,6 +111,7 @@ absl::StatusOr<std::vector<StatementRef>> SessionImplementation::Parse(std::stri
 }
 
 absl::StatusOr<StatementRef> SessionImplementation::ParseGeneral(std::string_view text) {
+  VARVE_RETURN_IF_ERROR(state_.RefreshCaller());
   VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());
   const bool is_new = state_.transaction == nullptr;
   if (is_new) state_.Begin(state_.DefaultTransaction());
@@ -140,6 +143,9 @@ absl::StatusOr<StatementRef> SessionImplementation::Prepare(std::string_view tex
   const ParsedStatement& parsed = Parsed(*statements[0]);
   if (parsed.node() == nullptr) return statements[0];
   VARVE_RETURN_IF_ERROR(CheckNotFailed(*parsed.node()));
+  if (parsed.node()->node_case != PG_QUERY__NODE__NODE_TRANSACTION_STMT) {
+    VARVE_RETURN_IF_ERROR(state_.RefreshCaller());
+  }
   // Another one than is kept: its description is its own.
   auto prepared = std::make_shared<ParsedStatement>(parsed);
   std::vector<Oid> types(parameter_types.begin(), parameter_types.end());
@@ -175,6 +181,7 @@ SessionImplementation::Running SessionImplementation::Execute(StatementRef state
 SessionImplementation::Running SessionImplementation::RunGeneral(const StatementRef& statement,
                                                                  bool is_last) {
   if (state_.is_failed) return TransactionIsAborted();
+  VARVE_RETURN_IF_ERROR(state_.RefreshCaller());
   if (state_.transaction == nullptr) state_.Begin(state_.DefaultTransaction());
   VARVE_RETURN_IF_ERROR(state_.transaction->BeginStatement());
   std::unique_ptr<StatementScope> scope = MakeScope(statement, SyntaxTree::Empty(), Row());

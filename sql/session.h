@@ -34,6 +34,7 @@ struct Context;
 
 namespace varve::sql {
 
+class Authority;
 class CommitFollowUps;
 class Database;
 
@@ -111,6 +112,8 @@ struct SessionOptions {
   SessionEvents events;
   // Replaces the context of each administrative operation; null: this process is the caller.
   std::function<absl::Status(admin::Context* context)> admin_context = nullptr;
+  // Decides on the rights, and on `read_only`; null: the session may do everything.
+  std::shared_ptr<Authority> authority = nullptr;
 };
 
 class Session {

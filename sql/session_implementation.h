@@ -6,6 +6,7 @@
 //   session_waits.cc        waiting for others that commit
 //   session_cursors.cc      PREPARE, EXECUTE, DECLARE, FETCH
 //   session_operations.cc   administrative operations
+//   session_users.cc        rights, CREATE USER, GRANT
 //
 // Thread-safety and ownership: as Session.
 #pragma once

@@ -1,6 +1,7 @@
 #include "sql/session_names.h"
 
 #include <algorithm>
+#include <functional>
 #include <span>
 #include <utility>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "lake/inspect/stored_bytes.h"
 #include "relations/relation_directory.h"
 #include "sql/lake_definitions.h"
+#include "sql/privilege_inquiry.h"
 #include "sql/sequences.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/system/system_tables.h"
@@ -58,8 +60,8 @@ absl::StatusOr<SnapshotId> SnapshotAtTime(const Catalog& catalog, std::string_vi
 }
 
 // The bytes of a lake's relation; 0: it has none of its own, as a view.
-int64_t SizeOf(const Database& database, Oid oid) {
-  for (const LakeRef& lake : database.lakes()) {
+int64_t SizeOf(const std::vector<LakeRef>& lakes, Oid oid) {
+  for (const LakeRef& lake : lakes) {
     const ReadView view = lake->catalog->Current();
     for (const RelationRef& relation : view.relations().relations()) {
       if (OidOfRelation(lake->number, relation->id) != oid) continue;
@@ -67,6 +69,14 @@ int64_t SizeOf(const Database& database, Oid oid) {
     }
   }
   return 0;
+}
+
+// Without the relations that are hidden from the user.
+SystemSchemaRef DescribePermitted(const LakeTransactionRef& lake) {
+  std::vector<RelationRef> shown = lake->rows.directory()->relations();
+  std::erase_if(shown,
+                [&](const RelationRef& relation) { return !lake->permitted.Shows(*relation); });
+  return DescribeLake(RelationDirectory(std::move(shown)), DescriptionOf(lake));
 }
 
 SystemSchemaRef DescribeTemporary(const TemporaryTables& tables) {
@@ -128,9 +138,18 @@ SystemContextRef SessionNames::System() const {
   context->user = state_.user;
   context->search_path = SessionPath();
   if (!state_.temporary->empty()) context->schemas.push_back(DescribeTemporary(*state_.temporary));
+  std::vector<LakeRef> readable;
   for (const LakeRef& lake : state_.database->lakes()) {
     const absl::StatusOr<LakeTransactionRef> transaction = transaction_->InLake(lake->schema);
     if (!transaction.ok() || *transaction == nullptr || (*transaction)->is_dropped) continue;
+    if (const LakeRights& rights = (*transaction)->permitted.rights(); !rights.reads_all()) {
+      if (rights.anywhere() != 0) {
+        context->schemas.push_back(DescribePermitted(*transaction));
+        has_found_others_ = true;  // the answer must not be cached
+      }
+      continue;
+    }
+    readable.push_back(lake);
     const absl::StatusOr<LakeDescription> description = DescribeWithDefinitions(*transaction);
     context->schemas.push_back(
         lake->description->Get((*transaction)->rows.directory(),
@@ -149,12 +168,18 @@ SystemContextRef SessionNames::System() const {
     return all;
   };
   context->sessions = [database = state_.database] { return database->Sessions(); };
-  context->database_size = [database = state_.database] {
+  if (state_.authority != nullptr) {
+    context->sessions = std::bind_front(&Authority::Sessions, state_.authority);
+    context->signal = std::bind_front(&Authority::Signal, state_.authority);
+    context->has_privilege = std::bind_front(HasPrivilege, std::cref(state_));
+    context->is_superuser = state_.caller->server_role == varve::Role::kAdmin;
+  }
+  context->database_size = [readable] {
     uint64_t bytes = 0;
-    for (const LakeRef& lake : database->lakes()) bytes += CatalogBytes(lake->catalog->Current());
+    for (const LakeRef& lake : readable) bytes += CatalogBytes(lake->catalog->Current());
     return static_cast<int64_t>(bytes);
   };
-  context->relation_size = [database = state_.database](Oid oid) { return SizeOf(*database, oid); };
+  context->relation_size = [readable](Oid oid) { return SizeOf(readable, oid); };
   context->sequences = SequencesOf(*state_.database, transaction_, state_.sequences);
   context->backend_pid = state_.backend_pid;
   context->server_started = state_.database->opened_at();
@@ -232,7 +257,7 @@ absl::StatusOr<std::shared_ptr<LakeTable>> SessionNames::FindInLake(
                          transaction_->InLake(is_current ? kPublicSchema : schema));
   if (lake == nullptr || lake->is_dropped) return nullptr;
   const RelationRef relation = lake->rows.FindRelation(name);
-  if (relation == nullptr) return nullptr;
+  if (relation == nullptr || !lake->permitted.Shows(*relation)) return nullptr;
   if (is_current && !at.has_value()) at = lake->rows.last_snapshot();
   return std::make_shared<LakeTable>(lake, relation, at);
 }
@@ -284,8 +309,18 @@ absl::StatusOr<TableRef> SessionNames::FindTable(const PgQuery__RangeVar& name) 
       if (at.has_value()) {
         VARVE_ASSIGN_OR_RETURN(view, lake->lake->catalog->At(*at));
       }
-      const TableRef found = FindVarveTable(
-          table, {.catalog = lake->lake->catalog, .view = std::move(view), .system = System()});
+      std::shared_ptr<const ObjectRights> objects;
+      if (!lake->permitted.rights().reads_all() && VarveSchema()->Find(table) != nullptr &&
+          !IsAboutSessions(table)) {
+        if (!lake->permitted.may_read() || !FiltersByRights(table)) {
+          return lake->permitted.CheckReadsAll(StrCat("varve.", table));
+        }
+        VARVE_ASSIGN_OR_RETURN(objects, lake->permitted.Objects());
+      }
+      const TableRef found = FindVarveTable(table, {.catalog = lake->lake->catalog,
+                                                    .view = std::move(view),
+                                                    .system = System(),
+                                                    .objects = std::move(objects)});
       if (found != nullptr) return found;
       continue;
     }
@@ -306,7 +341,7 @@ absl::Status SessionNames::UnknownTable(const PgQuery__RangeVar& name) const {
       transaction_->InLake(schema.empty() || schema == kCurrent ? kPublicSchema : schema);
   if (lake.ok() && *lake != nullptr) relations = (*lake)->rows.directory()->relations();
   for (const RelationRef& relation : relations) {
-    if (!relation->absent) names.push_back(relation->name);
+    if (!relation->absent && (*lake)->permitted.Shows(*relation)) names.push_back(relation->name);
   }
   const std::string_view nearest = NearestName(TextOf(name.relname), names);
   const std::string full = schema.empty() ? std::string(TextOf(name.relname))
@@ -344,6 +379,7 @@ absl::StatusOr<TableRef> SessionNames::FindTableFunction(
                                         StrCat("function ", name, " does not exist"));
   }
   VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(kPublicSchema));
+  VARVE_RETURN_IF_ERROR(lake->permitted.CheckReadsAll(StrCat("varve.", name)));
   return FindVarveTableFunction(
       name, arguments,
       {.catalog = lake->lake->catalog, .view = lake->rows.base(), .system = System()});

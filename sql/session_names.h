@@ -36,6 +36,8 @@ class SessionNames : public QueryNames {
     std::string user;
     std::string database_name;
     int32_t backend_pid = 0;
+    std::shared_ptr<const Authority> authority;  // null: all is allowed
+    CallerRef caller;                            // its latest answer
   };
 
   // Where names of a view's query are looked for: where they were when it was made.

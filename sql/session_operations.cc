@@ -40,11 +40,7 @@ void SendReportLines(const admin::Report& report, const SessionEvents& events) {
 absl::StatusOr<admin::Report> RunInSession(const SessionState& state, const admin::Call& call,
                                            bool is_wrapped) {
   const Database& database = *state.names.database;
-  admin::Context context{.caller = admin::Caller::ThisProcess(),
-                         .users = database.FindLake(kPublicSchema)->catalog};
-  if (state.options.admin_context) {
-    VARVE_RETURN_IF_ERROR(state.options.admin_context(&context));
-  }
+  VARVE_ASSIGN_OR_RETURN(admin::Context context, state.AdminContext());
   context.is_cancelled = [&] { return !state.CheckCancelled().ok(); };
   context.write_refusal = CheckOperationMayWrite(state, call.operation().name, is_wrapped);
   const LakeRef lake = LakeOnSearchPath(database, state.settings.Get("search_path").value_or(""),

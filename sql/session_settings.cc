@@ -78,6 +78,10 @@ SessionState::SessionState(SessionOptions with)
 
 absl::Status SessionState::ChangeSetting(std::string_view name,
                                          const std::optional<std::string>& value, bool local) {
+  if (value.has_value() &&
+      (EqualsIgnoreCase(name, "role") || EqualsIgnoreCase(name, "session_authorization"))) {
+    return CheckKeepsUser(name, *value);
+  }
   if (!EqualsIgnoreCase(name, "transaction_isolation") &&
       !EqualsIgnoreCase(name, "transaction_read_only")) {
     return value.has_value() ? settings.Set(name, *value, local) : settings.Reset(name, local);

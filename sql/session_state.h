@@ -14,6 +14,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/time.h"
+#include "admin/call.h"
 #include "sql/commit_follow_ups.h"
 #include "sql/cursor.h"
 #include "sql/running_statement.h"
@@ -118,6 +119,17 @@ struct SessionState {
   // --- Waiting for DDL, or as DDL for writers (session_gate.cc). 57014. ---
   absl::Status PassGateToRun(const PgQuery__Node& statement, const SessionNames& scope);
   absl::Status PassGateToCommit();
+
+  // --- Rights and users (session_users.cc) ---
+  // Takes over changed rights. 42501: the user may no longer use this database.
+  absl::Status RefreshCaller();
+  absl::StatusOr<admin::Context> AdminContext() const;
+  // 0A000 for SET ROLE, OWNER TO and their like, if they name somebody else.
+  absl::Status CheckKeepsUser(std::string_view setting, std::string_view value) const;
+  absl::Status CheckOwnership(const PgQuery__Node& statement) const;
+  absl::StatusOr<std::string> RunUserStatement(const PgQuery__Node& statement,
+                                               std::string_view text);
+  absl::Status CommitWithUserEdits();
 
   // --- SET, SHOW and their like (session_settings.cc) ---
   absl::StatusOr<std::string> RunSet(const PgQuery__VariableSetStmt& set, bool is_last);

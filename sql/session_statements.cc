@@ -24,11 +24,13 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
                                      Row parameters, bool is_last) {
   VARVE_RETURN_IF_ERROR(CheckNotFailed(whole));
   VARVE_RETURN_IF_ERROR(CheckClauses(whole, state_.options.database));
+  const absl::Status admitted = state_.RefreshCaller();
   if (whole.node_case == PG_QUERY__NODE__NODE_TRANSACTION_STMT) {
     VARVE_ASSIGN_OR_RETURN(std::string tag,
                            state_.RunTransactionStatement(*whole.transaction_stmt));
     return RunNothing(std::move(tag), EndOf(/*is_last=*/false));
   }
+  VARVE_RETURN_IF_ERROR(admitted);  // without rights, it can still end its transaction
   if (whole.node_case == PG_QUERY__NODE__NODE_DISCARD_STMT) {
     if (state_.is_block && whole.discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_ALL) {
       return MakeError(sqlstate::kActiveSqlTransaction,
@@ -50,6 +52,7 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
   }
   std::unique_ptr<StatementScope> scope = MakeScope(
       statement, static_cast<const ParsedStatement&>(*statement).tree(), std::move(parameters));
+  VARVE_RETURN_IF_ERROR(state_.CheckOwnership(whole));
   VARVE_RETURN_IF_ERROR(state_.PassGateToRun(whole, *scope->names));
   VARVE_ASSIGN_OR_RETURN(const PgQuery__Node* rest, RunChangesInWith(whole, scope.get()));
   VARVE_ASSIGN_OR_RETURN(rest, RunLakeFunction(*rest, scope.get()));
@@ -79,6 +82,16 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
       }
       return FillTable(*create.query->select_stmt, *create.into, create.if_not_exists != 0,
                        std::move(scope), is_last);
+    }
+    case PG_QUERY__NODE__NODE_CREATE_ROLE_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_ROLE_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_ROLE_SET_STMT:
+    case PG_QUERY__NODE__NODE_DROP_ROLE_STMT:
+    case PG_QUERY__NODE__NODE_GRANT_ROLE_STMT:
+    case PG_QUERY__NODE__NODE_GRANT_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_DEFAULT_PRIVILEGES_STMT: {
+      VARVE_ASSIGN_OR_RETURN(std::string tag, state_.RunUserStatement(node, statement->text()));
+      return RunNothing(std::move(tag), EndOf(is_last));
     }
     case PG_QUERY__NODE__NODE_EXPLAIN_STMT:
       return Explain(*node.explain_stmt, std::move(scope), is_last);

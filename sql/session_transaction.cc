@@ -6,6 +6,9 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/audit.h"
+#include "catalog/row_changes.h"
+#include "lake/access/commit_check.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -27,6 +30,18 @@ absl::Status SessionTransaction::SetOptions(const Options& options) {
   options_ = options;
   for (const auto& [schema, lake] : lakes_) lake->is_read_only = options.read_only;
   return absl::OkStatus();
+}
+
+bool SessionTransaction::SetCaller(CallerRef caller) {
+  caller_ = std::move(caller);
+  bool hides = false;
+  for (const auto& [schema, lake] : lakes_) {
+    const LakeRights rights =
+        caller_ == nullptr ? LakeRights::Unlimited() : caller_->RightsIn(schema);
+    hides |= !rights.reads_all() && rights != lake->permitted.rights();
+    lake->permitted.SetRights(rights);
+  }
+  return hides;
 }
 
 absl::Status SessionTransaction::BeginStatement() {
@@ -53,6 +68,7 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   LakeTransactionRef transaction =
       std::make_shared<LakeTransaction>(lake, options_.read_only, std::move(turn));
   transaction->take_turn = options_.take_turn;
+  if (caller_ != nullptr) transaction->permitted.SetRights(caller_->RightsIn(schema));
   transaction->warn = options_.warn;
   transaction->start_time = start_time_;
   lakes_.emplace(schema, transaction);
@@ -80,6 +96,10 @@ absl::Status SessionTransaction::CreateSchema(std::string_view schema) {
     }
     return MakeError(sqlstate::kDuplicateSchema, StrCat("schema \"", schema, "\" already exists"));
   }
+  if (caller_ != nullptr && !caller_->may_create_schemas()) {
+    return MakeError(sqlstate::kInsufficientPrivilege,
+                     "permission denied: CREATE SCHEMA needs CREATE on the database");
+  }
   VARVE_RETURN_IF_ERROR(database_->CreateLake(schema).status());
   created_schemas_.emplace_back(schema);
   return absl::OkStatus();
@@ -91,13 +111,17 @@ absl::Status SessionTransaction::DropSchema(std::string_view schema) {
     return MakeError(sqlstate::kInvalidSchemaName,
                      StrCat("schema \"", schema, "\" does not exist"));
   }
+  if (!transaction->permitted.rights().writes_all()) {
+    return MakeError(sqlstate::kInsufficientPrivilege,
+                     StrCat("permission denied for schema ", schema));
+  }
   VARVE_RETURN_IF_ERROR(transaction->rows.DropAllRelations());
   transaction->is_dropped = true;
   return absl::OkStatus();
 }
 
 void SessionTransaction::AddSavepoint(std::string name) {
-  Savepoint savepoint{.name = std::move(name)};
+  Savepoint savepoint{.name = std::move(name), .num_user_edits = user_edits_.size()};
   for (const auto& [schema, lake] : lakes_) {
     savepoint.lakes[schema] = lake->rows.Savepoint();
     if (lake->is_dropped) savepoint.dropped_schemas.push_back(schema);
@@ -125,6 +149,7 @@ absl::Status SessionTransaction::RollbackTo(std::string_view name) {
     lake->rows.RollbackTo(marked == savepoint->lakes.end() ? 0 : marked->second);
     lake->is_dropped = std::ranges::count(savepoint->dropped_schemas, schema) > 0;
   }
+  user_edits_.resize(savepoint->num_user_edits);
   savepoints_.erase(std::next(savepoint), savepoints_.end());
   return absl::OkStatus();
 }
@@ -139,10 +164,31 @@ absl::Status SessionTransaction::Release(std::string_view name) {
   return absl::OkStatus();
 }
 
+absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake) const {
+  VARVE_RETURN_IF_ERROR(lake->protected_rows.PrepareCommit());
+  if (caller_ == nullptr || caller_->user.empty()) return absl::OkStatus();  // an admin
+  VARVE_RETURN_IF_ERROR(CheckPrivileges(lake->rows, lake->permitted));
+  VARVE_RETURN_IF_ERROR(
+      CheckHistoryIsKept(*lake->lake->catalog, lake->rows, lake->permitted.rights()));
+  const RowChanges::OfRelation* const snapshots = lake->rows.row_changes().Find(kSnapshot);
+  if (snapshots != nullptr && snapshots->emptied != RowChanges::kNever) {
+    lake->rows.SetAudit({{.time = absl::Now(), .actor = caller_->actor, .action = "drop lake"}});
+  } else if (snapshots != nullptr && snapshots->removed.size() > snapshots->added.size()) {
+    lake->rows.SetAudit({{.time = absl::Now(),
+                          .actor = caller_->actor,
+                          .action = "expire",
+                          .rows = {{snapshots->relation->name, snapshots->removed.size()}},
+                          .detail = "by a client"}});
+  }
+  return absl::OkStatus();
+}
+
 absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
   LakeTransactionRef changed;
   for (const auto& [schema, lake] : lakes_) {
     if (lake->is_dropped && schema != kPublicSchema) {
+      VARVE_RETURN_IF_ERROR(
+          CheckHistoryIsKept(*lake->lake->catalog, lake->rows, lake->permitted.rights()));
       VARVE_RETURN_IF_ERROR(WithSqlWords(lake->rows.SealCatalog(), *lake->lake));
       sealed_.push_back(lake);
       continue;
@@ -164,9 +210,9 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
   }
   if (changed != nullptr) {
     const LakeRef lake = changed->lake;
-    if (absl::Status prepared = changed->protected_rows.PrepareCommit(); !prepared.ok()) {
+    if (absl::Status prepared = PrepareToCommit(changed.get()); !prepared.ok()) {
       Rollback();
-      return prepared;
+      return WithSqlWords(prepared, *lake);
     }
     // The next one need not wait for the sync.
     if (wake) {

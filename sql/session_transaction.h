@@ -16,6 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/commit_queue.h"
+#include "sql/authority.h"
 #include "sql/database.h"
 #include "sql/lake_table.h"
 
@@ -47,6 +48,13 @@ class SessionTransaction {
   const Options& options() const { return options_; }
   // SET TRANSACTION. 25001 once something was read, for what cannot be changed then.
   absl::Status SetOptions(const Options& options);
+
+  // Whose rights apply from now on; null: all is allowed. Returns whether it may have read
+  // something that is now hidden.
+  bool SetCaller(CallerRef caller);
+  // Changes of users, which the session stores after Commit.
+  const std::vector<UserEdit>& user_edits() const { return user_edits_; }
+  void AddUserEdit(UserEdit edit) { user_edits_.push_back(std::move(edit)); }
 
   // Before each statement: at READ COMMITTED it reads what is committed by now.
   absl::Status BeginStatement();
@@ -89,13 +97,18 @@ class SessionTransaction {
     std::string name;
     std::map<std::string, uint64_t, std::less<>> lakes;  // by schema
     std::vector<std::string> dropped_schemas;
+    size_t num_user_edits = 0;
   };
   std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
+  // Completes the changes in a lake, and checks them against the rights.
+  absl::Status PrepareToCommit(LakeTransaction* lake) const;
   // Removes the schemas in `sealed_`.
   absl::Status RemoveSealed();
 
   std::shared_ptr<Database> database_;
   Options options_;
+  CallerRef caller_;
+  std::vector<UserEdit> user_edits_;
   int64_t start_time_;
   std::map<std::string, LakeTransactionRef, std::less<>> lakes_;
   std::vector<Savepoint> savepoints_;

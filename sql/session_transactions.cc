@@ -86,6 +86,7 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
     if (options.events.notice) options.events.notice("WARNING", "01000", message);
   };
   transaction = std::make_unique<SessionTransaction>(names.database, with);
+  transaction->SetCaller(names.caller);
   is_failed = false;
   settings.BeginTransaction();
   PublishModes(with, &settings);
@@ -95,6 +96,8 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
 
 absl::Status SessionState::CommitToLakes() {
   VARVE_RETURN_IF_ERROR(PassGateToCommit());
+  if (transaction->has_changes()) VARVE_RETURN_IF_ERROR(RefreshCaller());
+  if (!transaction->user_edits().empty()) return CommitWithUserEdits();
   CommitFollowUps* const follow_ups = options.events.follow_ups;
   if (follow_ups != nullptr && transaction->has_changes()) {
     if (std::ranges::any_of(transaction->lakes(),

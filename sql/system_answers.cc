@@ -72,16 +72,18 @@ bool SystemAnswers::IsKept(std::string_view query) {
   if (query.find("pg_") == std::string_view::npos) return false;
   // What depends on more than the schemas.
   constexpr std::string_view kOthers[] = {
-      "now(",    "current_", "setting",    "timestamp", "random", "_pid",
-      "txid",    "activity", "_size(",     "varve.",    "val(",   "VAL(",
-      "nextval", "setval",   "set_config", "into ",     "INTO "};
+      "now(",   "current_",   "setting", "timestamp", "random",     "_pid",
+      "txid",   "activity",   "_size(",  "varve.",    "val(",       "nextval",
+      "setval", "set_config", "into ",   "_backend",  "_privilege", "has_role"};
+  const std::string lower = AsciiStrToLower(query);
   return std::none_of(std::begin(kOthers), std::end(kOthers), [&](std::string_view other) {
-    return query.find(other) != std::string_view::npos;
+    return lower.find(other) != std::string_view::npos;
   });
 }
 
 std::string SystemAnswers::KeyOf(std::string_view query, const SystemContext& context) {
-  std::string key = StrCat(context.database, "\n", context.user, "\n");
+  std::string key =
+      StrCat(context.database, "\n", context.user, context.is_superuser ? "\n+" : "\n-");
   for (const std::string& schema : context.search_path) StrAppend(&key, schema, ",");
   for (const SystemSchemaRef& schema : context.schemas) {
     StrAppend(&key, reinterpret_cast<uintptr_t>(schema.get()), ",");

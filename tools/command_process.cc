@@ -98,7 +98,7 @@ class CommandProcess : public sql::RunningStatement {
     }
     std::vector<std::string> line = {"varve", StrCat("--catalog=", command_.catalog)};
     line.insert(line.end(), words.begin(), words.end());
-    std::vector<std::string> environment;
+    std::vector<std::string> environment = {StrCat(kServedVariable, "=1")};
     KeepVariables(kLibraryVariables, &environment);
     const bool probes_files =
         words.front() == "abandoned" || std::ranges::any_of(words, [](const std::string& word) {

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
+#include <filesystem>
 
 #include "base/status.h"
 #include "base/strings.h"
@@ -15,7 +17,10 @@
 #include "tools/flags.h"
 #include "tools/server_flag.h"
 #ifdef VARVE_HAS_SQL
+#include "admin/served_directory.h"
+#include "admin/users.h"
 #include "sql/general/general_engine.h"
+#include "tools/served_command.h"
 #endif
 
 namespace varve {
@@ -42,6 +47,41 @@ HealthCheck CheckDuckDb() {
 }
 #endif
 
+// Lists the users who can write to every lake. Admins are expected to.
+void CheckUsers(const absl::StatusOr<std::shared_ptr<Catalog>>& catalog,
+                std::vector<HealthCheck>* checks) {
+  const absl::StatusOr<Users> users = catalog.ok() ? LoadUsers(**catalog) : catalog.status();
+  if (!users.ok()) {
+    checks->push_back({"users", Health::kWatch, std::string(MessageOf(users.status())), ""});
+    return;
+  }
+  std::vector<std::string> writers;
+  bool are_admins = true;
+  for (const auto& [name, user] : *users) {
+    std::optional<Role> role;
+    for (const User* holder : WithGroups(*users, user)) role = std::max(role, holder->RoleOn(""));
+    if (!user.can_log_in() || role < Role::kWriter) continue;
+    writers.push_back(StrCat(name, " (", kRoleNames[static_cast<size_t>(*role)],
+                             user.has_default_role ? " by default)" : ")"));
+    are_admins &= role == Role::kAdmin;
+  }
+  if (writers.empty()) return;
+  checks->push_back(
+      {"users", are_admins ? Health::kGood : Health::kWatch,
+       StrCat("can write everywhere: ", StrJoin(writers, ", ")),
+       are_admins ? "" : "if that is not intended: varve user grant NAME --role=none"});
+}
+
+// The users of the folder of lakes that a catalog is in. A server's clients are not told of them.
+void CheckUsersOfFolder(const std::string& catalog, std::vector<HealthCheck>* checks) {
+  const std::string path = StrCat(catalog, "/../", admin::kUsersFolder);
+  std::error_code error;
+  if (secure_getenv(kServedVariable) == nullptr && std::filesystem::exists(path, error) &&
+      !std::filesystem::equivalent(path, catalog, error)) {
+    CheckUsers(Catalog::Open(path, {.read_only = true}), checks);
+  }
+}
+
 // What keeps the catalog from being opened is a finding as well.
 std::vector<HealthCheck> CheckCatalog() {
   const absl::StatusOr<std::shared_ptr<Catalog>> catalog = OpenCatalogForReading();
@@ -57,6 +97,8 @@ std::vector<HealthCheck> CheckCatalog() {
              "varve verify reads all of it"}};
   }
   checks.insert(checks.end(), more->begin(), more->end());
+  CheckUsers(catalog, &checks);
+  CheckUsersOfFolder((*catalog)->path(), &checks);
   return checks;
 }
 
@@ -77,6 +119,7 @@ std::vector<HealthCheck> CheckSetAside() {
 
 absl::StatusOr<ExitCode> RunDoctor(const std::vector<std::string>& /*arguments*/) {
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
+  if (!FLAGS_lakes.empty()) FLAGS_catalog = StrCat(FLAGS_lakes, "/", admin::kUsersFolder);
   std::vector<HealthCheck> checks = CheckCatalog();
   for (HealthCheck& check : CheckSetAside()) {
     checks.push_back(std::move(check));
@@ -111,7 +154,11 @@ Command DoctorCommand() {
               "Takes a moment, also beside a server that has the catalog. 'watch' can wait,\n"
               "'bad' should not, and makes the exit code 1. Whether every row is right says\n"
               "'varve verify'.",
-          .flags = {kCatalogFlag, kServerFlag, kFormatFlag, kReadOnlyFlag},
+          .flags = {kCatalogFlag,
+                    {"lakes", "DIR", "check the users of this folder of lakes"},
+                    kServerFlag,
+                    kFormatFlag,
+                    kReadOnlyFlag},
           .served = Served::kReading,
           .run = RunDoctor};
 }

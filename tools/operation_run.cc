@@ -46,15 +46,18 @@ absl::Status CompleteRequest(OperationRequest* request) {
   return absl::OkStatus();
 }
 
-// --lakes stands for the catalog with the folder's users.
-absl::Status ResolveLakesFlag() {
-  if (FLAGS_lakes.empty()) {
+// --lakes stands for the catalog with the folder's users, which is created if it is missing.
+absl::Status ResolveLakesFlag(const admin::Operation& operation) {
+  if (!FLAGS_lakes.empty()) {
+    if (IsServed()) {
+      return UsageError("--lakes and --server exclude each other; give one of them");
+    }
+    FLAGS_catalog = StrCat(FLAGS_lakes, "/", admin::kUsersFolder);
+  }
+  if (operation.target != admin::Target::kUsers ||
+      std::filesystem::path(FLAGS_catalog).filename() != admin::kUsersFolder) {
     return absl::OkStatus();
   }
-  if (IsServed()) {
-    return UsageError("--lakes and --server exclude each other; give one of them");
-  }
-  FLAGS_catalog = StrCat(FLAGS_lakes, "/", admin::kUsersFolder);
   std::error_code error;
   return std::filesystem::exists(FLAGS_catalog, error) ? absl::OkStatus()
                                                        : CreateBlankCatalog(FLAGS_catalog);
@@ -143,7 +146,7 @@ absl::StatusOr<ExitCode> RunOperationCommand(const CommandLine& line) {
   VARVE_ASSIGN_OR_RETURN(OperationRequest request, RequestOf(line));
   VARVE_RETURN_IF_ERROR(CompleteRequest(&request));
   VARVE_ASSIGN_OR_RETURN(const admin::Call call, BindRequest(request));
-  VARVE_RETURN_IF_ERROR(ResolveLakesFlag());
+  VARVE_RETURN_IF_ERROR(ResolveLakesFlag(call.operation()));
   VARVE_ASSIGN_OR_RETURN(const admin::Report report, Dispatch(call));
   const admin::Operation& operation = call.operation();
   admin::Layout layout = operation.layout;

@@ -45,6 +45,8 @@ DEFINE_string(drain, "30s", "time for what runs when the server is asked to end"
 DEFINE_string(tls_certificate, "", "PEM file of the server's certificate");
 DEFINE_string(tls_key, "", "PEM file of its private key");
 DEFINE_bool(trust_this_machine, false, "ask clients of this machine for no password");
+DEFINE_string(default_role, "writer", "role of users that were created without one");
+DEFINE_bool(metrics_auth, false, "require a login for /metrics");
 DEFINE_string(log_level, "info", "what is logged");
 DEFINE_uint64(slow_ms, 1'000, "statements that take so long are logged");
 
@@ -136,6 +138,11 @@ absl::StatusOr<std::optional<absl::Duration>> ChosenCommitLag() {
 
 absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   LakeServiceOptions options{.lakes = FLAGS_lakes, .trusts_this_machine = FLAGS_trust_this_machine};
+  options.default_role = ParseRole(FLAGS_default_role);
+  if (FLAGS_default_role != "none" && options.default_role.value_or(Role::kAdmin) > Role::kWriter) {
+    return UsageError(
+        StrCat("--default-role=", FLAGS_default_role, ": expected none, reader or writer"));
+  }
   if (options.lakes.empty()) {
     VARVE_ASSIGN_OR_RETURN(options.catalog, CatalogPath());
   }
@@ -195,7 +202,7 @@ absl::StatusOr<bool> Serve(LakeServiceOptions& lakes, const ServerOptions& serve
   } else if (service->shared()->is_standby()) {
     LogInfo(StrCat("following ", lakes.store));
   }
-  const LakeSite site(service.get());
+  const LakeSite site(service.get(), {.authenticates_metrics = FLAGS_metrics_auth});
   std::unique_ptr<HttpServer> http;
   if (!FLAGS_http.empty()) {
     auto started_http = HttpServer::Start(
@@ -299,6 +306,8 @@ Command ServeCommand() {
            {"keep_last", "N", "keep the newest N snapshots, and remove what others show"},
            {"older_than", "DURATION", "give up snapshots older than this: 30d"},
            {"trust_this_machine", "", "ask clients on this machine for no password"},
+           {"default_role", "ROLE", "of users created without one: none, reader, writer"},
+           {"metrics_auth", "", "require a login for /metrics"},
            {"tls_certificate", "FILE", "offer TLS, and ask it of other machines"},
            {"tls_key", "FILE", "the private key of the certificate"},
            {"max_connections", "N", "clients at a time; default: 1000"},

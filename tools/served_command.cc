@@ -44,7 +44,7 @@ absl::Status CheckServed(const CommandLine& line) {
     VARVE_RETURN_IF_ERROR(CheckOnlyPlans(line));
   }
   for (const CommandLine::Flag& flag : line.flags) {
-    if (flag.name == "catalog" || flag.name == "server") {
+    if (flag.name == "catalog" || flag.name == "lakes" || flag.name == "server") {
       return UsageError(StrCat("--", flag.name, ": the lake is the one of the connection"));
     }
   }

@@ -20,6 +20,9 @@
 
 namespace varve {
 
+// Set in the environment of a command that a server runs for a client.
+inline constexpr char kServedVariable[] = "VARVE_SERVED";
+
 // Whether a server runs this: a command that reads, or plans, with no flag that names another
 // catalog. Usage errors say why not.
 absl::Status CheckServed(const CommandLine& line);

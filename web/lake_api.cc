@@ -1,6 +1,7 @@
 #include "web/lake_api.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <span>
 #include <string>
@@ -11,6 +12,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/upkeep/gc.h"
+#include "lake/access/object_rights.h"
 #include "lake/inspect/change_summary.h"
 #include "lake/inspect/health.h"
 #include "lake/inspect/listing.h"
@@ -62,6 +64,26 @@ absl::StatusOr<std::string> NameOf(const HttpRequest& request, std::string_view 
     return absl::InvalidArgumentError(StrCat(parameter, "= is missing"));
   }
   return *std::move(name);
+}
+
+// Whether the visitor may read the table or view that has a path at the view's snapshot.
+using TableFilter = std::function<bool(std::string_view path)>;
+absl::StatusOr<TableFilter> ReadableTables(const LakeVisit& visit, const ReadView& view) {
+  const LakeRights rights = visit.admission.caller.RightsIn(visit.lake->schema);
+  if (rights.reads_all()) return TableFilter([](std::string_view) { return true; });
+  VARVE_ASSIGN_OR_RETURN(ObjectRights objects, ObjectRights::Load(view, rights));
+  return TableFilter([objects = std::move(objects), at = view.snapshot()](std::string_view path) {
+    return objects.MaySelect(path, at);
+  });
+}
+
+// Comes before the lookup, whose errors would suggest the names of hidden tables.
+absl::Status CheckTableIsReadable(const LakeVisit& visit, const ReadView& view,
+                                  std::string_view path) {
+  VARVE_ASSIGN_OR_RETURN(const TableFilter is_readable, ReadableTables(visit, view));
+  return is_readable(path)
+             ? absl::OkStatus()
+             : absl::NotFoundError(StrCat("there is no table '", path, "'; give SCHEMA.TABLE"));
 }
 
 // --- In SQL: what schema varve has ---
@@ -186,7 +208,9 @@ JsonAnswer Tables(const LakeVisit& visit, const HttpRequest& request) {
   VARVE_ASSIGN_OR_RETURN(const std::vector<ViewListing> views, ListViews(view, ""));
   Json answer = {
       {"snapshot", view.snapshot()}, {"tables", Json::array()}, {"views", Json::array()}};
+  VARVE_ASSIGN_OR_RETURN(const TableFilter is_readable, ReadableTables(visit, view));
   for (const TableListing& table : tables) {
+    if (!is_readable(PathIn(table.schema, table.name))) continue;
     answer["tables"].push_back({{"path", PathIn(table.schema, table.name)},
                                 {"columns", table.columns},
                                 {"files", table.files},
@@ -194,6 +218,7 @@ JsonAnswer Tables(const LakeVisit& visit, const HttpRequest& request) {
                                 {"bytes", table.bytes}});
   }
   for (const ViewListing& listed : views) {
+    if (!is_readable(PathIn(listed.schema, listed.name))) continue;
     answer["views"].push_back({{"path", PathIn(listed.schema, listed.name)}, {"sql", listed.sql}});
   }
   return answer;
@@ -219,6 +244,7 @@ Json SizesOf(const std::vector<int64_t>& bytes) {
 JsonAnswer Table(const LakeVisit& visit, const HttpRequest& request) {
   VARVE_ASSIGN_OR_RETURN(const std::string name, NameOf(request, "name"));
   VARVE_ASSIGN_OR_RETURN(const ReadView view, ViewOf(visit, request));
+  VARVE_RETURN_IF_ERROR(CheckTableIsReadable(visit, view, name));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
   VARVE_ASSIGN_OR_RETURN(const TableName table, names->FindTable(name));
   const std::string path = PathText(table.path);
@@ -261,6 +287,7 @@ JsonAnswer Files(const LakeVisit& visit, const HttpRequest& request) {
   VARVE_ASSIGN_OR_RETURN(const ReadView view, ViewOf(visit, request));
   VARVE_ASSIGN_OR_RETURN(const uint64_t limit, LimitOf(request, kFewRows, kMostRows));
   VARVE_ASSIGN_OR_RETURN(const std::optional<uint64_t> offset, NumberOf(request, "offset"));
+  VARVE_RETURN_IF_ERROR(CheckTableIsReadable(visit, view, name));
   Json files = Json::array();
   uint64_t place = 0;
   const absl::Status listed = ListFiles(view, name, [&](const FileListing& file) {
@@ -367,16 +394,18 @@ struct Question {
   std::string_view name;
   JsonAnswer (*answer)(const LakeVisit&, const HttpRequest&);
   std::vector<std::string_view> parameters;
-  Role role = Role::kReader;  // who may ask
-  bool needs_lake = true;     // else a blank catalog has an answer as well
+  std::optional<Role> role = Role::kReader;  // who may ask
+  bool needs_lake = true;                    // else a blank catalog has an answer as well
 };
+// The answer leaves out hidden tables, so a privilege on any table suffices.
+constexpr std::optional<Role> kFiltered;
 const Question kQuestions[] = {
-    {"", Overview, {}, Role::kReader, false},
-    {"timeline", TimelineAnswer, {"limit"}},
-    {"snapshots", Snapshots, {"limit", "before"}},
-    {"tables", Tables, {"at"}},
-    {"table", Table, {"name", "at"}},
-    {"files", Files, {"table", "at", "limit", "offset"}},
+    {"", Overview, {}, kFiltered, false},
+    {"timeline", TimelineAnswer, {"limit"}, kFiltered},
+    {"snapshots", Snapshots, {"limit", "before"}, kFiltered},
+    {"tables", Tables, {"at"}, kFiltered},
+    {"table", Table, {"name", "at"}, kFiltered},
+    {"files", Files, {"table", "at", "limit", "offset"}, kFiltered},
     {"changes", Changes, {"from", "to"}},
     {"storage", Storage},
     {"health", HealthAnswer, {}, Role::kReader, false},
@@ -392,7 +421,12 @@ absl::StatusOr<Json> AnswerAbout(const LakeVisit& visit, std::string_view questi
                                  const HttpRequest& request) {
   for (const Question& known : kQuestions) {
     if (known.name == question) {
-      VARVE_RETURN_IF_ERROR(admin::Authorize({.lake_role = visit.admission.role}, known.role));
+      const admin::Caller& caller = visit.admission.caller;
+      if (known.role.has_value() ||
+          (caller.RightsIn(visit.lake->schema).anywhere() & privilege::kOnTables) == 0) {
+        VARVE_RETURN_IF_ERROR(admin::Authorize({.lake_role = caller.RoleIn(visit.lake->schema)},
+                                               known.role.value_or(Role::kReader)));
+      }
       if (known.needs_lake) {
         VARVE_RETURN_IF_ERROR(CheckHasLake(*visit.lake->catalog->LatestState()));
       }

@@ -111,19 +111,41 @@ HttpResponse LakeSite::Ready() const {
   HttpResponse response = {.body = "ready\n"};
   for (const auto& [name, catalog] : service_.OpenCatalogs()) {
     if (const absl::Status status = catalog->LatestState()->store->CheckWritable(); !status.ok()) {
+      if (options_.authenticates_metrics) {
+        return {.status = 503, .body = "a lake takes no commits\n"};
+      }
       return {.status = 503, .body = StrCat("lake ", name, ": ", MessageOf(status), "\n")};
     }
   }
   return response;
 }
 
-HttpResponse LakeSite::Metrics() const {
+admin::Caller LakeSite::CallerIn(LoginRequest login, const std::string& lake) const {
+  login.database = lake;
+  return service_.CallerOf(login).value_or(admin::Caller());
+}
+
+HttpResponse LakeSite::Metrics(const HttpRequest& request) const {
+  const std::string type = "text/plain; version=0.0.4; charset=utf-8";
   std::vector<NamedLake> lakes;
+  if (options_.authenticates_metrics) {
+    const absl::StatusOr<LoginRequest> login = LogIn(request, "");
+    if (!login.ok()) return ErrorResponse(login.status());
+    if (!CallerIn(*login, "").server_role.has_value()) {
+      const auto is_readable = [&](const std::string& lake, std::string_view schema) {
+        return CallerIn(*login, lake).RoleIn(schema).has_value();
+      };
+      for (const auto& [name, catalog] : service_.OpenCatalogs(is_readable)) {
+        lakes.push_back({.name = name, .view = catalog->Current()});
+      }
+      return {.type = type, .body = MetricsText(lakes)};
+    }
+  }
   for (const auto& [name, catalog] : service_.OpenCatalogs()) {
     lakes.push_back({.name = name, .view = catalog->Current()});
   }
   return {
-      .type = "text/plain; version=0.0.4; charset=utf-8",
+      .type = type,
       .body = StrCat(MetricsText(lakes), ServerMetricsText(service_.Sessions()),
                      service_.shared() == nullptr
                          ? ""
@@ -165,12 +187,15 @@ HttpResponse LakeSite::AnswerApi(const HttpRequest& request) const {
   if (!login.ok()) {
     return ErrorResponse(login.status());
   }
-  const std::vector<std::string> lakes = service_.Lakes();
+  std::vector<std::string> lakes = service_.Lakes();
   if (lake == "lakes" && path.empty()) {
+    std::erase_if(lakes,
+                  [&](const std::string& name) { return !CallerIn(*login, name).may_connect(); });
     const absl::Status checked = CheckQueryParameters(request, {});
     return checked.ok() ? JsonResponse(200, lakes) : ErrorResponse(checked);
   }
-  if (std::find(lakes.begin(), lakes.end(), lake) == lakes.end()) {
+  // Without rights, the answer is the same whether or not the lake exists.
+  if (std::ranges::count(lakes, lake) == 0 && CallerIn(*login, lake).may_connect()) {
     return Refuse(404, StrCat("there is no lake '", lake, "'; /api/lakes lists them"));
   }
   absl::StatusOr<LakeService::Admission> admission = service_.Admit(*login);
@@ -199,7 +224,7 @@ HttpResponse LakeSite::Answer(const HttpRequest& request) const {
       return Ready();
     }
     if (request.path == "/metrics") {
-      return Metrics();
+      return Metrics(request);
     }
     if (!request.is_from_this_machine) {
       return Refuse(403, "HTTP is not encrypted: come through a tunnel to the server's machine");

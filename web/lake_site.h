@@ -25,17 +25,25 @@ namespace varve {
 
 class LakeSite {
  public:
-  explicit LakeSite(LakeService* service) : service_(*service) {}
+  struct Options {
+    // /metrics needs a login and shows that user's lakes; /readyz names no lake.
+    bool authenticates_metrics;
+  };
+  explicit LakeSite(LakeService* service, Options options = {})
+      : service_(*service), options_(options) {}
   HttpResponse Answer(const HttpRequest& request) const;
 
  private:
   HttpResponse Ready() const;
-  HttpResponse Metrics() const;
+  HttpResponse Metrics(const HttpRequest& request) const;
+  // Without rights if they cannot be read.
+  admin::Caller CallerIn(LoginRequest login, const std::string& lake) const;
   HttpResponse AnswerApi(const HttpRequest& request) const;
   // Who asks for something of a lake. Errors: Unauthenticated, and those of LakeService.
   absl::StatusOr<LoginRequest> LogIn(const HttpRequest& request, const std::string& lake) const;
 
   LakeService& service_;
+  const Options options_;
 };
 
 }  // namespace varve

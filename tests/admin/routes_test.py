@@ -5,9 +5,15 @@ import re
 import shutil
 import unittest
 
+import psycopg2
+
 from fixture import PASSWORD, ROOT, LakeTest, varve
 
 ROLES = ["reader", "writer", "maintainer", "admin"]
+# Users besides those who have a role on all lakes.
+GRANTS = {f"{place}_{role}": f"{role} ON DATABASE {lake}"
+          for place, lake in [("own", "lake"), ("other", "rival")] for role in ROLES}
+GRANTS["one_schema"] = "ALL ON ALL TABLES IN SCHEMA sales"
 
 # Role, command, operation, arguments. Each step succeeds after those before it.
 LAKE_STEPS = [
@@ -86,15 +92,29 @@ class RoutesTest(LakeTest):
 
     def check_roles(self, call):
         """`call` returns whether the step was allowed, and fails on other errors."""
-        catalog = self.lake()
-        server = self.serve(f"--catalog={catalog}")
-        for role, *step in LAKE_STEPS + USER_STEPS:
+        catalog = self.lake("lakes/lake")
+        users = shutil.copytree(self.sample, catalog.with_name(".users"))
+        server = self.serve(f"--lakes={catalog.parent}")
+        for user, grant in GRANTS.items():
+            self.assertEqual(server.sql(f"CREATE USER {user} PASSWORD '{PASSWORD}'; GRANT {grant} TO {user}"), [])
+        for number, (role, *step) in enumerate(LAKE_STEPS + USER_STEPS):
+            sufficient = ROLES[ROLES.index(role):]
+            allowed = sufficient + [f"own_{name}" for name in sufficient if number < len(LAKE_STEPS)]
             entries = len(server.sql("SELECT actor FROM varve.audit"))
-            for lower in ROLES[:ROLES.index(role)]:
-                self.assertFalse(call(server, lower, *step), (lower, step))
-            self.assertTrue(call(server, role, *step), step)
-            self.assertLessEqual(set(server.sql("SELECT actor FROM varve.audit")[entries:]), {(f"{role}@127.0.0.1",)})
-        for listing in [("audit", "action"), ("audit", "object"), ("pins", "snapshot"), ("pins", "note")]:
+            for user in [*ROLES, *GRANTS]:
+                if user not in allowed:
+                    self.assertFalse(call(server, user, *step), (user, step))
+            least = f"own_{role}" if f"own_{role}" in allowed else role  # a step can succeed only once
+            self.assertTrue(call(server, least, *step), step)
+            self.assertLessEqual(set(server.sql("SELECT actor FROM varve.audit")[entries:]), {(f"{least}@127.0.0.1",)})
+        for user in [*ROLES[:-1], *GRANTS]:
+            self.assertFalse(call(server, user, "promote", "promote", {}), user)
+        changes = len(USER_STEPS) - 1  # all but the listing
+        self.assertEqual(self.listed("audit", "actor", users)[:changes], ["admin@127.0.0.1"] * changes)
+        for column in ("action", "object"):
+            self.assertEqual(self.listed("audit", column, users)[:changes] + self.listed("audit", column, catalog),
+                             self.listed("audit", column, self.reference))
+        for listing in [("pins", "snapshot"), ("pins", "note")]:
             self.assertEqual(self.listed(*listing, catalog), self.listed(*listing, self.reference))
 
     def test_every_operation_is_tested_and_documented(self):
@@ -137,14 +157,19 @@ class RoutesTest(LakeTest):
 
     def test_roles_with_the_server_flag(self):
         def call(server, user, command, *_):
-            done = varve(*command.split(), server.flag, environment={"PGUSER": user, "PGPASSWORD": PASSWORD})
+            done = varve(*command.split(), f"{server.flag}/lake",
+                         environment={"PGUSER": user, "PGPASSWORD": PASSWORD})
             self.assertTrue(done.returncode == 0 or "permission denied" in done.stderr, done)
             return done.returncode == 0
         self.check_roles(call)
 
     def test_roles_in_sql(self):
         def call(server, user, _, operation, arguments):
-            answer = server.sql(sql_call(operation, arguments), user=user)
+            try:
+                answer = server.sql(sql_call(operation, arguments), user=user)
+            except psycopg2.OperationalError as error:
+                self.assertIn("permission denied for database", str(error))
+                return False
             self.assertTrue(isinstance(answer, list) or answer == "42501", (operation, answer))
             return answer != "42501"
         self.check_roles(call)

@@ -37,7 +37,8 @@ struct FunctionFamily {
 
 std::span<const FunctionFamily> NameFunctions();        // name_functions.cc: regclass, quotes
 std::span<const FunctionFamily> DefinitionFunctions();  // definition_functions.cc: pg_get_…
-std::span<const FunctionFamily> ServerFunctions();      // server_functions.cc: version, privileges
+std::span<const FunctionFamily> ServerFunctions();      // server_functions.cc: version, sizes
+std::span<const FunctionFamily> UserFunctions();        // user_functions.cc: privileges, signals
 std::span<const FunctionFamily> ArrayFunctions();       // array_functions.cc
 
 }  // namespace varve::sql

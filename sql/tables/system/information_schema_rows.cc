@@ -281,6 +281,12 @@ void PrivilegeRows(const SystemContext& context, RowWriter* rows) {
     }
     for (const std::string_view privilege :
          {"INSERT", "SELECT", "UPDATE", "DELETE", "TRUNCATE", "REFERENCES", "TRIGGER"}) {
+      const PrivilegeInquiry inquiry = {.user = context.user,
+                                        .object = std::to_string(relation.oid),
+                                        .privileges = std::string(privilege)};
+      if (!context.is_superuser && !context.has_privilege(context, inquiry).value_or(false)) {
+        continue;
+      }
       rows->Begin();
       rows->Set("grantor", context.user);
       rows->Set("grantee", context.user);
@@ -288,7 +294,7 @@ void PrivilegeRows(const SystemContext& context, RowWriter* rows) {
       rows->Set("table_schema", schema.name());
       rows->Set("table_name", relation.name);
       rows->Set("privilege_type", privilege);
-      rows->Set("is_grantable", "YES");
+      rows->Set("is_grantable", YesOrNo(context.is_superuser));
       rows->Set("with_hierarchy", YesOrNo(privilege == "SELECT"));
     }
   });

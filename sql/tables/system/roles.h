@@ -18,6 +18,7 @@ struct Role {
   Oid oid = 0;
   std::string_view name;
   bool is_user = true;  // else one of PostgreSQL's own, which nobody logs in as
+  bool is_superuser = false;
 };
 
 inline std::vector<Role> RolesOf(const SystemContext& context) {
@@ -33,7 +34,7 @@ inline std::vector<Role> RolesOf(const SystemContext& context) {
                                              {4571, "pg_execute_server_program", false},
                                              {4200, "pg_signal_backend", false},
                                              {4544, "pg_checkpoint", false}});
-  std::vector<Role> roles = {{kSuperuser, context.user}};
+  std::vector<Role> roles = {{kSuperuser, context.user, true, context.is_superuser}};
   Oid oid = 16384;  // PostgreSQL's own objects are below
   for (const std::string& user : context.other_users) {
     roles.push_back({oid++, user});

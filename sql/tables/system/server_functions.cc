@@ -240,7 +240,7 @@ absl::Status EmptyText(const SystemContext&, Arguments, ColumnVector* result) {
   return absl::OkStatus();
 }
 
-// Whoever may connect may read what the system relations show; writing is refused where it happens.
+// Functions, types and the like have no privileges: whoever may connect may use them.
 constexpr auto kAllowed = ReturnBool<true>;
 
 }  // namespace
@@ -296,22 +296,6 @@ std::span<const FunctionFamily> ServerFunctions() {
       {"pg_relation_is_publishable", "6121 regclass, 0 oid", kBoolOid, ReturnBool<true>},
       {"row_security_active", "3298 oid, 3299 text", kBoolOid, ReturnBool<false>},
 
-      {"has_table_privilege",
-       "1926 text text, 1927 oid text, 1922 name text text, 1923 name oid text, 1925 oid oid text",
-       kBoolOid, kAllowed},
-      {"has_any_column_privilege", "3028 text text, 3029 oid text, 3024 name text text", kBoolOid,
-       kAllowed},
-      {"has_column_privilege",
-       "3020 text text text, 3021 text int2 text, 3022 oid text text, 3023 oid int2 text", kBoolOid,
-       kAllowed},
-      {"has_schema_privilege",
-       "2272 text text, 2273 oid text, 2268 name text text, 2269 name oid text", kBoolOid,
-       kAllowed},
-      {"has_database_privilege",
-       "2254 text text, 2255 oid text, 2250 name text text, 2251 name oid text", kBoolOid,
-       kAllowed},
-      {"has_sequence_privilege", "2185 text text, 2186 oid text, 2181 name text text", kBoolOid,
-       kAllowed},
       {"has_function_privilege", "2260 text text, 2261 oid text, 2256 name text text", kBoolOid,
        kAllowed},
       {"has_type_privilege", "3142 text text, 3143 oid text, 3138 name text text", kBoolOid,
@@ -320,8 +304,6 @@ std::span<const FunctionFamily> ServerFunctions() {
       {"has_tablespace_privilege", "2394 text text, 2395 oid text", kBoolOid, kAllowed},
       {"has_server_privilege", "3010 text text, 3011 oid text", kBoolOid, kAllowed},
       {"has_foreign_data_wrapper_privilege", "3004 text text, 3005 oid text", kBoolOid, kAllowed},
-      {"pg_has_role", "2709 name text, 2710 oid text, 2705 name name text, 2708 oid oid text",
-       kBoolOid, kAllowed},
   };
   return kFunctions;
 }

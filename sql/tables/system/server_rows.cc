@@ -40,13 +40,13 @@ void AddRole(const Role& role, RowWriter* rows) {
   rows->Begin();
   rows->Set("oid", role.oid);
   rows->Set("rolname", role.name);
-  rows->Set("rolsuper", role.oid == kSuperuser);
+  rows->Set("rolsuper", role.is_superuser);
   rows->Set("rolinherit", true);
-  rows->Set("rolcreaterole", role.oid == kSuperuser);
-  rows->Set("rolcreatedb", role.oid == kSuperuser);
+  rows->Set("rolcreaterole", role.is_superuser);
+  rows->Set("rolcreatedb", role.is_superuser);
   rows->Set("rolcanlogin", role.is_user);
-  rows->Set("rolreplication", role.oid == kSuperuser);
-  rows->Set("rolbypassrls", role.oid == kSuperuser);
+  rows->Set("rolreplication", role.is_superuser);
+  rows->Set("rolbypassrls", role.is_superuser);
   rows->Set("rolconnlimit", -1);
 }
 
@@ -69,10 +69,10 @@ void UserRows(const SystemContext& context, RowWriter* rows) {
       rows->Begin();
       rows->Set("usename", role.name);
       rows->Set("usesysid", role.oid);
-      rows->Set("usecreatedb", role.oid == kSuperuser);
-      rows->Set("usesuper", role.oid == kSuperuser);
-      rows->Set("userepl", role.oid == kSuperuser);
-      rows->Set("usebypassrls", role.oid == kSuperuser);
+      rows->Set("usecreatedb", role.is_superuser);
+      rows->Set("usesuper", role.is_superuser);
+      rows->Set("userepl", role.is_superuser);
+      rows->Set("usebypassrls", role.is_superuser);
       rows->Set("passwd", "********");
     }
   }

@@ -124,6 +124,17 @@ struct SystemSequences {
   std::function<absl::Status(Oid sequence, int64_t value, bool is_called)> set;
 };
 
+enum class BackendSignal : uint8_t { kCancel, kTerminate };
+
+// The arguments of has_table_privilege and its relatives.
+struct PrivilegeInquiry {
+  enum class Kind : uint8_t { kRelation, kNamespace, kDatabase, kRole };
+  Kind kind = Kind::kRelation;
+  std::string user;
+  std::string object;  // a name; of a relation or namespace also its oid in digits
+  std::string privileges;
+};
+
 struct SystemContext {
   std::string database = "lake";
   std::vector<std::string> other_databases;  // where one server has several
@@ -142,6 +153,11 @@ struct SystemContext {
   int32_t backend_pid = 0;
   int64_t transaction_id = 0;
   absl::Time server_started;
+  bool is_superuser = true;
+  // Null: the user has every privilege.
+  std::function<absl::StatusOr<bool>(const SystemContext&, const PrivilegeInquiry&)> has_privilege;
+  // Returns whether there is such a session. Null: there is none.
+  std::function<absl::StatusOr<bool>(int32_t pid, BackendSignal signal)> signal;
 };
 using SystemContextRef = std::shared_ptr<const SystemContext>;
 

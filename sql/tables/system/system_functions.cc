@@ -16,7 +16,8 @@ class AllFunctions {
  public:
   AllFunctions() {
     for (const std::span<const FunctionFamily> families :
-         {NameFunctions(), DefinitionFunctions(), ServerFunctions(), ArrayFunctions()}) {
+         {NameFunctions(), DefinitionFunctions(), ServerFunctions(), UserFunctions(),
+          ArrayFunctions()}) {
       for (const FunctionFamily& family : families) {
         Add(family);
       }

@@ -48,6 +48,14 @@ absl::Status SnapshotRows(const VarveContext& context, RowWriter* rows) {
             const Datum& value = row.values[column];
             return value.is_null() ? std::nullopt : std::optional(value.bytes());
           };
+          if (context.objects != nullptr) {
+            const auto shown =
+                context.objects->FilterChanges(text(made).value_or(""), id.int64_value());
+            if (!shown.is_whole) {
+              rows->Set("changes", ChangesInWords(shown.text, names));
+              return absl::OkStatus();
+            }
+          }
           if (wants_changes) {
             rows->Set("changes", ChangesInWords(text(made).value_or(""), names));
           }
@@ -60,6 +68,11 @@ absl::Status SnapshotRows(const VarveContext& context, RowWriter* rows) {
 
 absl::Status FileRows(const VarveContext& context, RowWriter* rows) {
   return ListFiles(context.view, "", [&](const FileListing& file) {
+    if (context.objects != nullptr &&
+        !context.objects->MaySelect(StrCat(file.schema, ".", PathText(Within({}, file.table))),
+                                    context.view.snapshot())) {
+      return absl::OkStatus();
+    }
     rows->Begin();
     rows->Set("schema_name", file.schema);
     rows->Set("table_name", file.table);

@@ -94,6 +94,14 @@ absl::StatusOr<SnapshotId> ParseSnapshot(std::string_view text) {
 
 }  // namespace
 
+bool IsAboutSessions(std::string_view table) {
+  return std::ranges::count(kSessionRows, table, &VarveRows::table) > 0;
+}
+
+bool FiltersByRights(std::string_view table) {
+  return table == "snapshots" || table == "files";
+}
+
 TableRef FindVarveTable(std::string_view name, const VarveContext& context) {
   const std::vector<VarveRows>& tables = All().tables;
   const auto table = std::find_if(tables.begin(), tables.end(),

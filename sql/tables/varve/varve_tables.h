@@ -22,6 +22,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
+#include "lake/access/object_rights.h"
 #include "sql/tables/system/system_context.h"
 #include "sql/tables/table.h"
 
@@ -33,7 +34,13 @@ struct VarveContext {
   std::shared_ptr<const Catalog> catalog;
   ReadView view;  // the snapshot that the session or AT says
   SystemContextRef system;
+  std::shared_ptr<const ObjectRights> objects;  // null: the user reads the whole lake
 };
+
+// Whether the table shows nothing of the lake.
+bool IsAboutSessions(std::string_view table);
+// Whether the table obeys VarveContext::objects.
+bool FiltersByRights(std::string_view table);
 
 // The table of this name, in small letters; null: there is none.
 TableRef FindVarveTable(std::string_view name, const VarveContext& context);

@@ -1,0 +1,36 @@
+// Privileges that GRANT gives, as opposed to the four built-in roles (docs/access-control.md).
+//
+// Thread-safety: values and free functions.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "lake/access/lake_rights.h"
+
+namespace varve {
+
+// A database, a metadata schema in it (a whole lake), or an object of that lake.
+struct PrivilegeTarget {
+  std::string database;         // empty: the server's only catalog, under any name
+  std::string metadata_schema;  // empty: the database itself
+  std::optional<LakeObject> object;
+
+  bool operator==(const PrivilegeTarget&) const = default;
+};
+
+struct PrivilegeGrant {
+  PrivilegeTarget target;
+  std::string label;  // "table sales.orders", as it was called when granted
+  Privileges privileges = 0;
+
+  // "select, insert on table sales.orders"
+  std::string ToText() const;
+  bool operator==(const PrivilegeGrant&) const = default;
+};
+
+// In any case of letters. TRUNCATE is DELETE, and TEMPORARY is CONNECT.
+std::optional<Privileges> ParsePrivilege(std::string_view name);
+
+}  // namespace varve

@@ -1,0 +1,36 @@
+// The changes that can be made to users and groups. CommitUserEdits (users.h) stores them.
+//
+// An edit of a missing user fails with NotFound, and names the nearest one.
+//
+// Thread-safety: free functions.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "admin/users.h"
+
+namespace varve {
+
+// Fails with InvalidArgument (the name) or AlreadyExists.
+UserEdit AddUserEdit(User user);
+UserEdit DropUserEdit(const std::string& name, bool if_exists = false);
+UserEdit PasswordEdit(const std::string& name, const ScramVerifier& verifier);
+UserEdit LoginEdit(const std::string& name, bool may_log_in);
+// Takes the role admin of all lakes away, if the user has it.
+UserEdit NoSuperuserEdit(const std::string& name);
+
+// A GRANT or REVOKE. The first one that names a user takes its default role away.
+UserEdit GrantEdit(const std::string& name, std::string detail,
+                   std::function<absl::Status(User*)> change);
+// Replaces the role on a lake (empty: on all lakes); no role takes it away.
+UserEdit RoleEdit(const std::string& name, const std::string& lake, std::optional<Role> role);
+// Fails with InvalidArgument if a group would contain itself.
+UserEdit MembershipEdit(const std::string& name, const std::string& group, bool is_member);
+
+// Gives a new user the role that nobody chose for it. Returns the warning for its creator.
+std::string GiveDefaultRole(std::optional<Role> role, const std::string& lake, User* user);
+
+}  // namespace varve

@@ -1,0 +1,69 @@
+// What a user may do in one lake. admin::Caller derives it from roles and privileges.
+//
+// Thread-safety: values.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace varve {
+
+// A set of the bits below. They are stored with users, so their values are fixed.
+using Privileges = uint32_t;
+
+namespace privilege {
+inline constexpr Privileges kSelect = 1 << 0;
+inline constexpr Privileges kInsert = 1 << 1;
+inline constexpr Privileges kUpdate = 1 << 2;
+inline constexpr Privileges kDelete = 1 << 3;
+inline constexpr Privileges kAlter = 1 << 4;
+inline constexpr Privileges kDrop = 1 << 5;
+inline constexpr Privileges kCreate = 1 << 6;
+inline constexpr Privileges kUsage = 1 << 7;
+inline constexpr Privileges kConnect = 1 << 8;
+
+inline constexpr Privileges kOnRows = kSelect | kInsert | kUpdate | kDelete;
+inline constexpr Privileges kOnTables = kOnRows | kAlter | kDrop;
+inline constexpr Privileges kWriting = (kOnTables & ~kSelect) | kCreate;
+inline constexpr Privileges kAll = kOnTables | kCreate | kUsage | kConnect;
+}  // namespace privilege
+
+// A schema, table or view. The UUID distinguishes it from an object of a recreated lake.
+struct LakeObject {
+  int64_t id = 0;
+  std::string uuid;
+
+  bool operator==(const LakeObject&) const = default;
+};
+
+struct LakeRights {
+  struct OnObject {
+    LakeObject object;
+    Privileges privileges = 0;  // of a schema: also on everything in it
+
+    bool operator==(const OnObject&) const = default;
+  };
+
+  Privileges everywhere = 0;
+  std::vector<OnObject> objects;
+  bool may_change_history = false;
+  bool may_drop_lake = false;
+
+  static LakeRights Unlimited() {
+    return {.everywhere = privilege::kAll, .may_change_history = true, .may_drop_lake = true};
+  }
+
+  bool reads_all() const { return (everywhere & privilege::kSelect) != 0; }
+  bool writes_all() const { return everywhere == privilege::kAll; }
+  // What is held on at least one object.
+  Privileges anywhere() const {
+    Privileges held = everywhere;
+    for (const OnObject& grant : objects) held |= grant.privileges;
+    return held;
+  }
+
+  bool operator==(const LakeRights&) const = default;
+};
+
+}  // namespace varve

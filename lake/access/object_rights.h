@@ -1,0 +1,94 @@
+// A user's privileges on each schema, table, view and macro that one state of a lake has ever had.
+// DuckLake numbers all four from one counter. Today's privileges also apply to the past.
+//
+// Thread-safety: immutable once loaded.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "base/name_path.h"
+#include "catalog/read_view.h"
+#include "lake/access/lake_rights.h"
+
+namespace varve {
+
+// The columns of a relation whose rows name objects.
+struct ObjectColumns {
+  RelationId relation;
+  std::string_view id, uuid, name, schema;
+};
+inline constexpr ObjectColumns kObjectColumns[] = {
+    {kSchema, "schema_id", "schema_uuid", "schema_name", "parent_schema_id"},
+    {kTable, "table_id", "table_uuid", "table_name", "schema_id"},
+    {kView, "view_id", "view_uuid", "view_name", "schema_id"},
+    {kMacro, "macro_id", "macro_uuid", "macro_name", "schema_id"}};
+
+// The column that says which object a row of a built-in relation belongs to (for
+// ducklake_name_mapping: which mapping). nullopt: its rows belong to the whole lake.
+std::optional<size_t> OwnerColumnOf(const RelationSchema& relation);
+
+class ObjectRights {
+ public:
+  static absl::StatusOr<ObjectRights> Load(const ReadView& view, const LakeRights& rights);
+
+  Privileges Of(int64_t id) const;
+  // Whether its name and definition are shown: the user has a privilege on it, or in it.
+  bool Shows(int64_t id) const;
+  // Whether the id is still unused, so that only the user's open transaction can have it.
+  bool IsUnused(int64_t id) const;
+  std::optional<int64_t> SchemaOf(int64_t id) const;
+  // Whether it is `outer`, or lies in that schema.
+  bool IsWithin(int64_t id, int64_t outer) const;
+  std::optional<int64_t> TableOfMapping(int64_t mapping) const;
+  // For messages. It does not name an object that is not shown.
+  std::string Describe(int64_t id) const;
+
+  // What had this path (PathText) at a snapshot. `kind`: kSchema, kMacro, or kTable, which also
+  // finds views.
+  std::optional<LakeObject> Find(RelationId kind, std::string_view path, SnapshotId at) const;
+  bool MaySelect(std::string_view table_path, SnapshotId at) const;
+
+  // Whether a table with inlined rows is the newest one of its table.
+  bool IsNewestInlined(int64_t table, int64_t schema_version) const;
+
+  // The part of a snapshot's changes_made that concerns objects that are shown.
+  struct ShownChanges {
+    std::string text;
+    bool is_whole = false;  // if not, the snapshot's author and message are withheld
+  };
+  ShownChanges FilterChanges(std::string_view changes_made, SnapshotId snapshot) const;
+
+ private:
+  struct Version {
+    RelationId kind = kTable;
+    LakeObject object;
+    std::string name;
+    std::optional<int64_t> schema;
+    SnapshotId begin = 0;
+    SnapshotId end = 0;
+  };
+
+  absl::Status LoadObjects(const ReadView& view);
+  // The schemas around an object, innermost first.
+  std::vector<const Version*> SchemasAround(const Version& version) const;
+  std::string PathOf(const Version& version) const;
+  void Resolve(const LakeRights& rights);
+
+  Privileges everywhere_ = 0;
+  int64_t next_id_ = 0;
+  std::map<int64_t, Version> newest_;
+  std::multimap<std::string, Version> by_path_;  // in lower case
+  std::map<int64_t, Privileges> privileges_;
+  std::set<int64_t> shown_;
+  std::map<int64_t, int64_t> mapping_tables_;
+  std::map<int64_t, int64_t> newest_inlined_;
+};
+
+}  // namespace varve

@@ -1,0 +1,74 @@
+#include "server/connection_authority.h"
+
+#include <algorithm>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "sql/values/sql_error.h"
+
+namespace varve {
+
+absl::StatusOr<sql::CallerRef> ConnectionAuthority::CurrentCaller() {
+  if (!login_.is_proven) return caller_;  // its rights do not come from a stored user
+  const std::shared_ptr<const CatalogState> state = service_.UsersCatalog()->LatestState();
+  if (users_state_.lock() != state) {
+    VARVE_ASSIGN_OR_RETURN(admin::Caller caller, service_.CallerOf(login_));
+    if (caller != *caller_) caller_ = std::make_shared<const admin::Caller>(std::move(caller));
+    users_state_ = state;
+  }
+  return caller_;
+}
+
+absl::StatusOr<admin::Caller> ConnectionAuthority::RightsOf(std::string_view user,
+                                                            std::string_view database) const {
+  if (user == login_.user) {
+    if (database == login_.database) return *caller_;
+    LoginRequest elsewhere = login_;
+    elsewhere.database = database;
+    return service_.CallerOf(elsewhere);
+  }
+  VARVE_RETURN_IF_ERROR(admin::Authorize(*caller_, Role::kAdmin, admin::Target::kUsers));
+  VARVE_ASSIGN_OR_RETURN(admin::Caller other, service_.CallerOf({.user = std::string(user),
+                                                                 .database = std::string(database),
+                                                                 .is_proven = true}));
+  if (other.user.empty()) {
+    return sql::MakeError(sql::sqlstate::kUndefinedObject,
+                          StrCat("role \"", user, "\" does not exist"));
+  }
+  return other;
+}
+
+std::vector<sql::SystemSession> ConnectionAuthority::Sessions() const {
+  std::vector<sql::SystemSession> sessions = service_.Sessions();
+  if (caller_->server_role == Role::kAdmin) return sessions;
+  std::erase_if(sessions, [&](const sql::SystemSession& session) {
+    return !service_.IsSameLake(session.database, login_.database);
+  });
+  for (sql::SystemSession& session : sessions) {
+    if (caller_->lake_role != Role::kAdmin && session.user != login_.user) {
+      session.query = "<insufficient privilege>";
+      session.client_address.clear();
+      session.client_port = -1;
+    }
+  }
+  return sessions;
+}
+
+absl::StatusOr<bool> ConnectionAuthority::Signal(int32_t pid, sql::BackendSignal signal) const {
+  const std::vector<sql::SystemSession> sessions = Sessions();
+  const auto target = std::ranges::find(sessions, pid, &sql::SystemSession::pid);
+  if (target == sessions.end()) return false;
+  VARVE_ASSIGN_OR_RETURN(
+      const admin::Caller owner,
+      service_.CallerOf({.user = target->user, .database = target->database, .is_proven = true}));
+  // PostgreSQL's rule, with the admin of a lake in the place of pg_signal_backend.
+  if (owner.server_role == Role::kAdmin || owner.user.empty()) {
+    VARVE_RETURN_IF_ERROR(admin::Authorize(*caller_, Role::kAdmin, admin::Target::kServer));
+  } else if (owner.user != caller_->user && !caller_->groups.contains(owner.user)) {
+    VARVE_RETURN_IF_ERROR(admin::Authorize(*caller_, Role::kAdmin));
+  }
+  service_.Signal(pid, signal);
+  return true;
+}
+
+}  // namespace varve

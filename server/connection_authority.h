@@ -1,0 +1,36 @@
+// The rights of one connection to a LakeService, kept up to date.
+//
+// Thread-safety: see sql::Authority. Ownership: the service outlives it.
+#pragma once
+
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "server/lake_service.h"
+#include "sql/authority.h"
+
+namespace varve {
+
+class ConnectionAuthority : public sql::Authority {
+ public:
+  ConnectionAuthority(const LakeService* service, LoginRequest login, admin::Caller caller)
+      : service_(*service),
+        login_(std::move(login)),
+        caller_(std::make_shared<const admin::Caller>(std::move(caller))) {}
+
+  absl::StatusOr<sql::CallerRef> CurrentCaller() override;
+  absl::StatusOr<admin::Caller> RightsOf(std::string_view user,
+                                         std::string_view database) const override;
+  std::vector<sql::SystemSession> Sessions() const override;
+  absl::StatusOr<bool> Signal(int32_t pid, sql::BackendSignal signal) const override;
+
+ private:
+  const LakeService& service_;
+  const LoginRequest login_;
+  sql::CallerRef caller_;
+  std::weak_ptr<const CatalogState> users_state_;  // that `caller_` is at least as new as
+};
+
+}  // namespace varve

@@ -1,0 +1,35 @@
+// What a session asks its server about rights and other connections. A session without one has
+// opened the catalog's files itself, and may do everything.
+//
+// Thread-safety: CurrentCaller is for the session's thread, between statements; the rest for any.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "admin/caller.h"
+#include "sql/tables/system/system_context.h"
+
+namespace varve::sql {
+
+using CallerRef = std::shared_ptr<const admin::Caller>;
+
+class Authority {
+ public:
+  virtual ~Authority() = default;
+
+  // Cheap. The pointer changes only when the rights have.
+  virtual absl::StatusOr<CallerRef> CurrentCaller() = 0;
+  // Errors: 42501 (only an admin may ask about another user), 42704.
+  virtual absl::StatusOr<admin::Caller> RightsOf(std::string_view user,
+                                                 std::string_view database) const = 0;
+  // The connections that the caller may know of.
+  virtual std::vector<SystemSession> Sessions() const = 0;
+  // false: it is not among Sessions. Errors: 42501.
+  virtual absl::StatusOr<bool> Signal(int32_t pid, BackendSignal signal) const = 0;
+};
+
+}  // namespace varve::sql

@@ -1,0 +1,163 @@
+// A session's rights, and the statements about users, privileges and ownership.
+
+#include <algorithm>
+#include <utility>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/actor.h"
+#include "sql/account_statement.h"
+#include "sql/grant_statement.h"
+#include "sql/lake_function.h"
+#include "sql/session_state.h"
+#include "sql/syntax/nodes.h"
+#include "sql/values/sql_error.h"
+
+namespace varve::sql {
+namespace {
+
+void WarnClient(const SessionState& state, std::string_view message) {
+  if (state.options.events.notice) state.options.events.notice("WARNING", "01000", message);
+}
+
+// The users as the open transaction would leave them.
+absl::StatusOr<Users> PendingUsers(const SessionState& state, const admin::Context& context) {
+  VARVE_ASSIGN_OR_RETURN(Users users, LoadUsers(*context.users));
+  for (const UserEdit& edit : state.transaction->user_edits()) {
+    VARVE_RETURN_IF_ERROR(edit.apply(&users));
+  }
+  return users;
+}
+
+// Validates the edits now. They are stored when the transaction commits.
+absl::Status StagePlan(const UserPlan& plan, const admin::Context& context,
+                       const SessionState& state) {
+  VARVE_RETURN_IF_ERROR(admin::Authorize(context.caller, plan.edits));
+  // A reader's transactions are all read-only, but it may change its password.
+  const bool is_reader = state.options.authority != nullptr && state.options.read_only;
+  if (state.is_standby || (state.transaction->options().read_only && !is_reader)) {
+    return MakeError(sqlstate::kReadOnlySqlTransaction,
+                     "cannot change users in a read-only transaction");
+  }
+  VARVE_ASSIGN_OR_RETURN(Users users, PendingUsers(state, context));
+  for (const UserEdit& edit : plan.edits) VARVE_RETURN_IF_ERROR(edit.apply(&users));
+  for (const UserEdit& edit : plan.edits) state.transaction->AddUserEdit(edit);
+  for (const std::string& warning : plan.warnings) WarnClient(state, warning);
+  return absl::OkStatus();
+}
+
+// Without users there are no rights to change, and a dump of PostgreSQL must still restore.
+absl::Status RefuseIfThereAreUsers(const absl::Status& refusal, const SessionState& state) {
+  if (refusal.ok()) return refusal;
+  VARVE_ASSIGN_OR_RETURN(const admin::Context context, state.AdminContext());
+  VARVE_ASSIGN_OR_RETURN(const Users users, PendingUsers(state, context));
+  if (!users.empty()) return refusal;
+  WarnClient(state, "owners and privileges are not stored while there are no users");
+  return absl::OkStatus();
+}
+
+absl::Status CheckNewOwner(const PgQuery__RoleSpec* owner, const SessionState& state) {
+  if (owner == nullptr || TextOf(owner->rolename).empty() ||
+      TextOf(owner->rolename) == state.options.user) {
+    return absl::OkStatus();  // pg_catalog shows the session's user as the owner of everything
+  }
+  return RefuseIfThereAreUsers(MakeError(sqlstate::kFeatureNotSupported, "objects have no owners",
+                                         "Use GRANT, and restore dumps with --no-owner."),
+                               state);
+}
+
+}  // namespace
+
+absl::Status SessionState::RefreshCaller() {
+  if (options.authority == nullptr) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const CallerRef caller, options.authority->CurrentCaller());
+  if (caller != names.caller) {
+    names.caller = caller;
+    options.read_only = caller->lake_role == varve::Role::kReader && caller->privileges.empty();
+    settings.SetDefault("is_superuser", caller->server_role == varve::Role::kAdmin ? "on" : "off");
+    if (transaction != nullptr && transaction->SetCaller(caller)) cursors.clear();
+  }
+  if (caller->may_connect()) return absl::OkStatus();
+  return MakeError(sqlstate::kInsufficientPrivilege,
+                   StrCat("permission denied for database \"", options.database, "\""),
+                   "The user was dropped, or its rights were revoked.");
+}
+
+absl::StatusOr<admin::Context> SessionState::AdminContext() const {
+  admin::Context context{.caller = admin::Caller::ThisProcess(),
+                         .users = names.database->FindLake(kPublicSchema)->catalog};
+  if (options.admin_context) VARVE_RETURN_IF_ERROR(options.admin_context(&context));
+  return context;
+}
+
+absl::Status SessionState::CheckKeepsUser(std::string_view setting, std::string_view value) const {
+  const bool sets_role = EqualsIgnoreCase(setting, "role");
+  if (value == options.user || (sets_role && value == "none")) return absl::OkStatus();
+  const absl::Status refusal =
+      MakeError(sqlstate::kFeatureNotSupported, "a session cannot change its user",
+                "Connect as that user. The privileges of groups apply without SET ROLE.");
+  return sets_role ? refusal : RefuseIfThereAreUsers(refusal, *this);
+}
+
+absl::Status SessionState::CheckOwnership(const PgQuery__Node& statement) const {
+  switch (statement.node_case) {
+    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
+      return CheckNewOwner(statement.alter_owner_stmt->newowner, *this);
+    case PG_QUERY__NODE__NODE_CREATE_SCHEMA_STMT:
+      return CheckNewOwner(statement.create_schema_stmt->authrole, *this);
+    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
+      for (const PgQuery__Node* command :
+           ListOf(statement.alter_table_stmt->n_cmds, statement.alter_table_stmt->cmds)) {
+        VARVE_RETURN_IF_ERROR(CheckNewOwner(command->alter_table_cmd->newowner, *this));
+      }
+      return absl::OkStatus();
+    case PG_QUERY__NODE__NODE_DROP_OWNED_STMT:
+    case PG_QUERY__NODE__NODE_REASSIGN_OWNED_STMT:
+      return MakeError(sqlstate::kFeatureNotSupported, "objects have no owners",
+                       "DROP USER also removes the user's privileges.");
+    default: return absl::OkStatus();
+  }
+}
+
+absl::StatusOr<std::string> SessionState::RunUserStatement(const PgQuery__Node& statement,
+                                                           std::string_view text) {
+  VARVE_ASSIGN_OR_RETURN(const admin::Context context, AdminContext());
+  VARVE_ASSIGN_OR_RETURN(const std::optional<AccountStatement> account,
+                         ParseAccountStatement(text));
+  if (account.has_value()) {
+    VARVE_RETURN_IF_ERROR(
+        StagePlan(PlanAccountStatement(*account, context.default_role), context, *this));
+    return std::string(account->tag());
+  }
+  const bool is_grant = statement.node_case == PG_QUERY__NODE__NODE_GRANT_STMT;
+  if (!is_grant && statement.node_case != PG_QUERY__NODE__NODE_ALTER_DEFAULT_PRIVILEGES_STMT) {
+    return MakeError(sqlstate::kFeatureNotSupported, "this form of the statement is not supported",
+                     "Use CREATE ROLE, DROP ROLE, GRANT role TO user, or REVOKE role FROM user.");
+  }
+  // Before names are looked up, which would tell what exists.
+  VARVE_RETURN_IF_ERROR(
+      admin::Authorize(context.caller, varve::Role::kAdmin, admin::Target::kUsers));
+  const LakeRef lake =
+      LakeOnSearchPath(*names.database, settings.Get("search_path").value_or(""), options.user);
+  const absl::StatusOr<UserPlan> plan =
+      PlanGrant(statement, {*names.database, context.database, *lake});
+  const absl::Status staged = plan.ok() ? StagePlan(*plan, context, *this) : plan.status();
+  VARVE_RETURN_IF_ERROR(RefuseIfThereAreUsers(staged, *this));
+  return std::string(!is_grant                        ? "ALTER DEFAULT PRIVILEGES"
+                     : statement.grant_stmt->is_grant ? "GRANT"
+                                                      : "REVOKE");
+}
+
+absl::Status SessionState::CommitWithUserEdits() {
+  VARVE_ASSIGN_OR_RETURN(const admin::Context context, AdminContext());
+  VARVE_RETURN_IF_ERROR(admin::Authorize(context.caller, transaction->user_edits()));
+  // The users may be in another catalog, so these are two commits. Check the second one first.
+  VARVE_ASSIGN_OR_RETURN(const Users before, LoadUsers(*context.users));
+  VARVE_ASSIGN_OR_RETURN(const Users after, PendingUsers(*this, context));
+  VARVE_RETURN_IF_ERROR(CheckNoLockout(before, after, context.caller.lockout()));
+  VARVE_RETURN_IF_ERROR(transaction->Commit(/*wake=*/nullptr));
+  const ActorScope actor(context.caller.actor);
+  return CommitUserEdits(context.users.get(), transaction->user_edits(), context.caller.lockout());
+}
+
+}  // namespace varve::sql

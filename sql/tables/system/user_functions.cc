@@ -1,0 +1,83 @@
+// Functions that depend on the user's rights: privilege inquiries, and signals to other sessions.
+
+#include <string>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "sql/tables/system/function_family.h"
+#include "sql/tables/system/object_names.h"
+
+namespace varve::sql {
+namespace {
+
+using InquiryKind = PrivilegeInquiry::Kind;
+
+std::string InquiredName(const SystemContext& context, InquiryKind kind, const Datum& name_or_oid) {
+  if (name_or_oid.physical() == PhysicalType::kBytes) return std::string(name_or_oid.bytes());
+  switch (kind) {
+    case InquiryKind::kRole: return NameOfRole(context, OidOf(name_or_oid));
+    case InquiryKind::kDatabase: return context.database;  // pg_database lists no other
+    default: return StrCat(OidOf(name_or_oid));
+  }
+}
+
+// Arguments: [user,] object, [column,] privileges. `kCount`: how many there are without the user.
+template <InquiryKind kKind, size_t kCount = 2>
+absl::Status Inquire(const SystemContext& context, Arguments arguments, ColumnVector* result) {
+  bool holds = true;
+  if (context.has_privilege != nullptr) {
+    const bool names_user = arguments.size() > kCount;
+    const PrivilegeInquiry inquiry = {
+        .kind = kKind,
+        .user = names_user ? InquiredName(context, InquiryKind::kRole, arguments[0]) : context.user,
+        .object = InquiredName(context, kKind, arguments[names_user ? 1 : 0]),
+        .privileges = std::string(arguments.back().bytes())};
+    VARVE_ASSIGN_OR_RETURN(holds, context.has_privilege(context, inquiry));
+  }
+  result->AppendBool(holds);
+  return absl::OkStatus();
+}
+
+template <BackendSignal kSignal>
+absl::Status SignalBackend(const SystemContext& context, Arguments arguments,
+                           ColumnVector* result) {
+  bool was_sent = false;
+  if (context.signal != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(
+        was_sent, context.signal(static_cast<int32_t>(arguments[0].int64_value()), kSignal));
+  }
+  result->AppendBool(was_sent);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::span<const FunctionFamily> UserFunctions() {
+  static constexpr FunctionFamily kFunctions[] = {
+      {"has_table_privilege",
+       "1926 text text, 1927 oid text, 1922 name text text, 1923 name oid text, 1925 oid oid text",
+       kBoolOid, Inquire<InquiryKind::kRelation>},
+      {"has_any_column_privilege", "3028 text text, 3029 oid text, 3024 name text text", kBoolOid,
+       Inquire<InquiryKind::kRelation>},
+      {"has_column_privilege",
+       "3020 text text text, 3021 text int2 text, 3022 oid text text, 3023 oid int2 text", kBoolOid,
+       Inquire<InquiryKind::kRelation, 3>},
+      {"has_schema_privilege",
+       "2272 text text, 2273 oid text, 2268 name text text, 2269 name oid text", kBoolOid,
+       Inquire<InquiryKind::kNamespace>},
+      {"has_database_privilege",
+       "2254 text text, 2255 oid text, 2250 name text text, 2251 name oid text", kBoolOid,
+       Inquire<InquiryKind::kDatabase>},
+      {"has_sequence_privilege", "2185 text text, 2186 oid text, 2181 name text text", kBoolOid,
+       Inquire<InquiryKind::kRelation>},
+      {"pg_has_role", "2709 name text, 2710 oid text, 2705 name name text, 2708 oid oid text",
+       kBoolOid, Inquire<InquiryKind::kRole>},
+      {"pg_cancel_backend", "2171 int4", kBoolOid, SignalBackend<BackendSignal::kCancel>,
+       Volatility::kVolatile},
+      {"pg_terminate_backend", "0 int4", kBoolOid, SignalBackend<BackendSignal::kTerminate>,
+       Volatility::kVolatile},
+  };
+  return kFunctions;
+}
+
+}  // namespace varve::sql
