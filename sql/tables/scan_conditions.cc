@@ -446,6 +446,9 @@ void Flatten(const PgQuery__Node& condition, std::vector<const PgQuery__Node*>* 
 
 // The highest begin that a term allows, if it says that alone.
 std::optional<int64_t> BeginAtMost(const Term& term) {
+  if (term.constants.size() != 1 || term.constants[0].physical() != PhysicalType::kInt64) {
+    return std::nullopt;
+  }
   if (term.op == Comparison::kLessOrEqual && term.constants[0].int64_value() >= 0) {
     return term.constants[0].int64_value();
   }
