@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "server/replies.h"
 #include "sql/no_effect.h"
+#include "sql/setting_rules.h"
 
 namespace varve {
 namespace {
@@ -92,6 +93,13 @@ absl::Status ClientProtocol::Begin(std::string* out) {
     if (StartsWithIgnoreCase(name, "transaction_")) {
       return sql::RefuseFeature(StrCat("setting ", name, " at login"),
                                 StrCat("Use default_", name, "."));
+    }
+    // Clients take this from their locale, and adopt the encoding that the server then reports.
+    if (EqualsIgnoreCase(name, "client_encoding") &&
+        !sql::ApplySettingRule("client_encoding", value, "UTF8").ok()) {
+      AppendNotice("WARNING", "01000",
+                   StrCat("client_encoding \"", value, "\" is not supported; using UTF8"), out);
+      continue;
     }
     const absl::Status status = RunStatement(SetStatement(name, value), session.get());
     VARVE_RETURN_IF_ERROR(status);

@@ -114,9 +114,13 @@ class NoEffectTest(ServerTest):
                 self.assertTrue(self.sql.hint)
 
     def test_a_login_with_a_setting_that_would_be_ignored_fails(self):
-        for setting in "client_encoding=LATIN1", "transaction_read_only=on", "varve.read_only=on":
+        for setting in "transaction_read_only=on", "varve.read_only=on":
             with self.subTest(setting), self.assertRaisesRegex(psycopg2.OperationalError, "not supported"):
                 self.connect(self.varve, options=f"-c {setting}")
+
+    def test_a_login_with_another_encoding_is_switched_to_utf8(self):
+        sql = self.connect(self.varve, options="-c client_encoding=WIN1252")
+        self.assertEqual(sql("SELECT current_setting('client_encoding'), length('ü')"), [("UTF8", 1)])
 
     def test_a_reader_cannot_make_its_session_writable(self):
         with Server() as server:
