@@ -56,11 +56,16 @@ absl::StatusOr<Restored> RestoreRows(Transaction::State* state, const RestorePoi
                                      const std::optional<NamedValue>& where = std::nullopt,
                                      const std::function<void(Row*)>& change = nullptr);
 
+struct RestoredFiles : Restored {
+  // No row of the table may keep a begin before the restore: inlined rows must be renewed, too.
+  bool renews_table = false;
+};
+
 // Restores the data files, delete files and inlined deletes of a table, whose columns are restored.
 // `table`: as it was. `bounds` take in the files that are back. FailedPrecondition when a file
 // cannot be had back.
-absl::StatusOr<Restored> RestoreFiles(Transaction::State* state, const RestorePoint& past,
-                                      const LiveObject& table, RestoredBounds* bounds);
+absl::StatusOr<RestoredFiles> RestoreFiles(Transaction::State* state, const RestorePoint& past,
+                                           const LiveObject& table, RestoredBounds* bounds);
 
 // Restores one table, view or macro. `then`: as it was; `schema_id`: what its schema of then has
 // become. Nothing is said of its name being free.

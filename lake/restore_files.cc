@@ -1,9 +1,13 @@
 // The files of a table, as they were at a snapshot.
 //
-// A data file that was there and is there stays, with its delete file brought back to what it was.
-// One that has come since ends. One that has ended since is registered again: a new id, the same
-// path, row ids, statistics, partition values and deletes. So is one that stays but from which rows
-// were deleted by inlined deletes since: those have no end, they cannot be taken back.
+// A data file that has come since ends. One that has ended since is registered again: a new id, the
+// same path, row ids, statistics, partition values and deletes. One that was there and is there
+// stays, unless
+// - inlined deletes were made since: those have no end, they cannot be taken back;
+// - it had deletes and has another delete file now: clients backdate the next delete file to the
+//   oldest delete in it, so that it would overlap the one that ends here;
+// - a merged or flushed file is registered again. Its rows carry their old snapshot numbers, and
+//   would show up twice in the history if a client merged it with a file from before the restore.
 
 #include <algorithm>
 #include <utility>
@@ -15,6 +19,7 @@
 #include "catalog/upkeep/file_paths.h"
 #include "lake/columns.h"
 #include "lake/files.h"
+#include "lake/flushed_deletes.h"
 #include "lake/inlined_relations.h"
 #include "lake/restore.h"
 #include "relations/row_reader.h"
@@ -43,22 +48,24 @@ absl::StatusOr<FilesById> FilesOf(const TransactionRows& rows, const RelationRef
   return files;
 }
 
+bool CarriesSnapshots(const Row& data_file) {
+  return IdOf(*BuiltinRelationById(kDataFile), data_file, "partial_max").has_value();
+}
+
 class FileRestore {
  public:
   FileRestore(Transaction::State* state, const RestorePoint& past, const LiveObject& table,
               RestoredBounds* bounds)
       : state_(*state), past_(past), table_(table), paths_(state, table.id), bounds_(*bounds) {}
 
-  absl::StatusOr<Restored> Run();
+  absl::StatusOr<RestoredFiles> Run();
 
  private:
   absl::Status Read();
   absl::Status ReadInlinedDeletes();
   absl::Status CheckPartial() const;
   absl::Status CheckScheduled();
-  bool Stays(int64_t file_id) const {
-    return then_.contains(file_id) && now_.contains(file_id) && !deleted_from_.contains(file_id);
-  }
+  bool Stays(int64_t file_id) const;
   static bool SameDeletes(const VersionedRow* a, const VersionedRow* b);
   static const VersionedRow* Find(const FilesById& files, int64_t id) {
     const auto found = files.find(id);
@@ -90,7 +97,7 @@ class FileRestore {
   absl::flat_hash_set<int64_t> deleted_from_;      // by inlined deletes made since
   absl::flat_hash_map<int64_t, int64_t> new_ids_;  // of files registered again, by their old ids
   RestoredBounds& bounds_;
-  Restored restored_;
+  RestoredFiles restored_;
 };
 
 absl::Status FileRestore::Read() {
@@ -128,7 +135,13 @@ absl::Status FileRestore::CheckPartial() const {
        {std::pair(kDataFile, &then_), std::pair(kDeleteFile, &deletes_then_)}) {
     const RelationSchema& schema = *state_.relation(relation);
     for (const auto& [id, row] : *files) {
-      const int64_t partial_max = IdOf(schema, row.values, "partial_max").value_or(0);
+      int64_t partial_max = IdOf(schema, row.values, "partial_max").value_or(0);
+      if (relation == kDeleteFile && partial_max == 0 && then_.contains(id) &&
+          CarriesSnapshots(then_.at(id).values)) {
+        VARVE_ASSIGN_OR_RETURN(const SnapshotId last,
+                               LastFlushedDelete(state_.rows.base(), row.values, past_.snapshot));
+        partial_max = static_cast<int64_t>(last);
+      }
       if (partial_max > needed) {
         needed = partial_max;
         path = TextOf(schema, row.values, "path");
@@ -159,7 +172,7 @@ absl::Status FileRestore::CheckScheduled() {
     }
   }
   for (const auto& [data_file, row] : deletes_then_) {
-    if (!Stays(data_file) || !SameDeletes(Find(deletes_now_, data_file), &row)) {
+    if (!Stays(data_file)) {
       wanted.push_back({&state_.relation(kDeleteFile), &row, "delete_file_id"});
     }
   }
@@ -198,6 +211,14 @@ absl::Status FileRestore::CheckScheduled() {
     }
   }
   return absl::OkStatus();
+}
+
+bool FileRestore::Stays(int64_t file_id) const {
+  const VersionedRow* const deletes = Find(deletes_then_, file_id);
+  const bool had_deletes = deletes != nullptr || inlined_then_.contains(file_id);
+  return !restored_.renews_table && then_.contains(file_id) && now_.contains(file_id) &&
+         !deleted_from_.contains(file_id) &&
+         (!had_deletes || SameDeletes(Find(deletes_now_, file_id), deletes));
 }
 
 bool FileRestore::SameDeletes(const VersionedRow* a, const VersionedRow* b) {
@@ -239,7 +260,7 @@ absl::Status FileRestore::EndFiles() {
 absl::Status FileRestore::KeepRowIdsTaken(const Row& file) {
   const RelationSchema& relation = *state_.relation(kDataFile);
   const std::optional<int64_t> start = IdOf(relation, file, "row_id_start");
-  if (!start.has_value() || !IdOf(relation, file, "partial_max").has_value()) {
+  if (!start.has_value() || !CarriesSnapshots(file)) {
     return absl::OkStatus();
   }
   VARVE_ASSIGN_OR_RETURN(const int64_t next, NextRowId(state_, table_.id));
@@ -256,8 +277,11 @@ absl::Status FileRestore::RegisterAgain(const VersionedRow& file, int64_t old_id
   VARVE_RETURN_IF_ERROR(KeepRowIdsTaken(file.values));
   Row row = file.values;
   // All of its rows are there from now on, of whatever snapshots they are.
-  for (const std::string_view column : {"begin_snapshot", "end_snapshot", "partial_max"}) {
+  for (const std::string_view column : {"begin_snapshot", "end_snapshot"}) {
     SetColumn(*relation, {column, Datum()}, &row);
+  }
+  if (CarriesSnapshots(row)) {
+    SetColumn(*relation, {"partial_max", Datum::Int64(kProvisionalSnapshot)}, &row);
   }
   SetColumn(*relation, {"data_file_id", Datum::Int64(id)}, &row);
   const Datum& relative = ColumnOf(*relation, row, "path_is_relative");
@@ -356,9 +380,12 @@ absl::Status FileRestore::CopyChildren() {
   return CopyChildrenOf(kFilePartitionValue, keys);
 }
 
-absl::StatusOr<Restored> FileRestore::Run() {
+absl::StatusOr<RestoredFiles> FileRestore::Run() {
   VARVE_RETURN_IF_ERROR(Read());
   VARVE_RETURN_IF_ERROR(CheckPartial());
+  restored_.renews_table = std::any_of(then_.begin(), then_.end(), [&](const auto& file) {
+    return !Stays(file.first) && CarriesSnapshots(file.second.values);
+  });
   VARVE_RETURN_IF_ERROR(CheckScheduled());
   VARVE_RETURN_IF_ERROR(EndFiles());
   for (const auto& [id, row] : then_) {
@@ -373,8 +400,6 @@ absl::StatusOr<Restored> FileRestore::Run() {
       if (deletes != nullptr) {
         VARVE_RETURN_IF_ERROR(RegisterDeletesAgain(*deletes, new_ids_.at(id)));
       }
-    } else if (deletes != nullptr && !SameDeletes(Find(deletes_now_, id), deletes)) {
-      VARVE_RETURN_IF_ERROR(RegisterDeletesAgain(*deletes, id));
     }
   }
   VARVE_RETURN_IF_ERROR(CopyChildren());
@@ -385,8 +410,8 @@ absl::StatusOr<Restored> FileRestore::Run() {
 
 }  // namespace
 
-absl::StatusOr<Restored> RestoreFiles(Transaction::State* state, const RestorePoint& past,
-                                      const LiveObject& table, RestoredBounds* bounds) {
+absl::StatusOr<RestoredFiles> RestoreFiles(Transaction::State* state, const RestorePoint& past,
+                                           const LiveObject& table, RestoredBounds* bounds) {
   return FileRestore(state, past, table, bounds).Run();
 }
 

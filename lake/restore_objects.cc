@@ -146,6 +146,17 @@ absl::StatusOr<Restored> RestoreColumns(Transaction::State* state, const Restore
   return restored;
 }
 
+absl::Status EndEveryInlinedRow(Transaction::State* state,
+                                const std::vector<RelationRef>& relations) {
+  for (const RelationRef& relation : relations) {
+    VARVE_ASSIGN_OR_RETURN(const std::vector<VersionedRow> rows, state->rows.Rows(relation, {}));
+    for (const VersionedRow& row : rows) {
+      VARVE_RETURN_IF_ERROR(state->rows.End(relation, HandleValues(*relation, row.values)));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Restored> RestoreInlinedRows(Transaction::State* state, const RestorePoint& past,
                                             int64_t table_id,
                                             const std::vector<RelationRef>& relations) {
@@ -246,7 +257,10 @@ absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
   VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> relations,
                          InlinedRelationsOf(*state, then.id));
   VARVE_ASSIGN_OR_RETURN(RestoredBounds bounds, RestoredBounds::Open(state, then.id));
-  VARVE_ASSIGN_OR_RETURN(const Restored files, RestoreFiles(state, past, then, &bounds));
+  VARVE_ASSIGN_OR_RETURN(const RestoredFiles files, RestoreFiles(state, past, then, &bounds));
+  if (files.renews_table) {
+    VARVE_RETURN_IF_ERROR(EndEveryInlinedRow(state, relations));
+  }
   VARVE_ASSIGN_OR_RETURN(const Restored inlined,
                          RestoreInlinedRows(state, past, then.id, relations));
   if (columns_came && now.has_value()) {  // of a dropped table all files have come back

@@ -194,7 +194,9 @@ absl::Status TransactionCommit::ResolveRow(const RelationRef& relation, Row* row
     const bool is_id = !relation->dynamic || relation->IsHandleColumn(i);
     if (is_id && !value.is_null() && value.physical() == PhysicalType::kInt64 &&
         IsProvisional(value.int64_value())) {
-      row->Set(i, Datum::Int64(ids_.Resolve(value.int64_value(), table_id)));
+      const int64_t id = value.int64_value();
+      row->Set(i, Datum::Int64(id == kProvisionalSnapshot ? static_cast<int64_t>(snapshot_)
+                                                          : ids_.Resolve(id, table_id)));
     }
   }
   return absl::OkStatus();

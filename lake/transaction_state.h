@@ -24,6 +24,9 @@
 
 namespace varve {
 
+// In a column other than a row's begin and end: the snapshot that the commit makes.
+inline constexpr int64_t kProvisionalSnapshot = kFirstProvisionalRowId + (int64_t{1} << 60);
+
 class LakeCache;
 
 // What a transaction knows of a relation of inlined rows that it writes to.

@@ -154,6 +154,7 @@ absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> ProtectedRows::ScanInParts
 absl::Status ProtectedRows::Insert(const RelationRef& relation, std::span<const Datum> row) {
   VARVE_RETURN_IF_ERROR(rows_.Insert(relation, row));
   released_.NoteInsert(*relation, row);
+  backdated_.NoteInsert(*relation, row);
   return absl::OkStatus();
 }
 
@@ -211,6 +212,7 @@ absl::Status ProtectedRows::DeleteUnretainedSnapshots(const RelationRef& relatio
 }
 
 absl::Status ProtectedRows::PrepareCommit() {
+  VARVE_RETURN_IF_ERROR(backdated_.Correct(&rows_));
   for (const RelationId id : expiring_) {
     const RelationRef relation = rows_.directory()->FindById(id);
     if (!relation->absent) VARVE_RETURN_IF_ERROR(DeleteUnretainedSnapshots(relation));

@@ -28,6 +28,7 @@
 #include "catalog/overlay_scan.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "lake/protect/backdated_deletes.h"
 #include "lake/protect/released_files.h"
 
 namespace varve {
@@ -76,6 +77,7 @@ class ProtectedRows {
   const Catalog& catalog_;
   RowTransaction& rows_;
   ReleasedFiles released_;
+  BackdatedDeletes backdated_;
   // Of ducklake_snapshot and ducklake_snapshot_changes, those that the client has deleted from in a
   // lake with a retention horizon. Such an expiry also removes what `varve gc` has expired.
   std::set<RelationId> expiring_;

@@ -420,6 +420,25 @@ TEST_F(TransactionRestore, AMergedFileIsNotTakenApart) {
   RestoreAndCompare(table, 3);
 }
 
+TEST_F(TransactionRestore, NothingOlderStaysBesideAMergedFileThatComesBack) {
+  const int64_t table = CommittedTable("t", "id int64");
+  const std::vector<int64_t> sources = {AddFiles(table, {"a"})[0], AddFiles(table, {"b"})[0]};
+  const DataFile merged = {
+      .path = "ab", .record_count = 20, .file_size_bytes = 200, .row_id_start = 0};
+  Must(tx().MergeFiles(table, sources, merged).status());
+  Commit();
+  AddFiles(table, {"c"});
+  Insert(table, {{"1"}});
+  for (const int64_t merged_id : {2, 4}) {
+    const SnapshotId then = Now();
+    EndFile(table, merged_id);
+    RestoreAndCompare(table, then);
+    const auto begins_now = HasSubstr(StrCat("| ", Now(), " | - |"));
+    EXPECT_THAT(Rows("data_file"), ElementsAre(begins_now, begins_now));
+    EXPECT_THAT(Rows("inlined_data_1_1"), ElementsAre(begins_now));
+  }
+}
+
 // --- Conflicts ---
 
 TEST_F(TransactionRestore, NothingThatOthersDoToTheTableMeanwhileIsLost) {

@@ -282,6 +282,7 @@ std::vector<VerifyCase> ObjectCases() {
         "column_name=a column_type=int32",
         "+ column table_id=9 column_id=1 begin_snapshot=6 column_order=1 "
         "column_name=a column_type=int32",
+        "+ schema_versions table_id=9 begin_snapshot=2 schema_version=2",
         "+ table_stats table_id=9 record_count=40 next_row_id=40 file_size_bytes=400",
         "+ data_file data_file_id=3 table_id=9 begin_snapshot=3 path=e.parquet "
         "file_format=parquet record_count=20 file_size_bytes=200 row_id_start=0",

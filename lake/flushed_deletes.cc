@@ -1,0 +1,69 @@
+#include "lake/flushed_deletes.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "base/status.h"
+#include "catalog/changes_made.h"
+#include "lake/definitions.h"
+#include "relations/row_reader.h"
+
+namespace varve {
+namespace {
+
+ScanOptions FromSnapshot(RelationId relation, SnapshotId first) {
+  const std::vector<Datum> bound = {Datum::Int64(static_cast<int64_t>(first))};
+  const Term term{.column = *BuiltinRelationById(relation)->columns.Find("snapshot_id"),
+                  .op = Comparison::kGreaterOrEqual,
+                  .constants = Row(bound)};
+  return {.rows = ScanRows::kAllVersions, .predicate = Predicate({term})};
+}
+
+// The first snapshot from `first` on by which the file had been written.
+absl::StatusOr<SnapshotId> WrittenBy(const ReadView& latest, int64_t file_id, SnapshotId first) {
+  VARVE_ASSIGN_OR_RETURN(RowReader rows,
+                         RowReader::Open(latest, latest.relations().FindById(kSnapshot),
+                                         {"next_file_id"}, FromSnapshot(kSnapshot, first)));
+  while (rows.valid() && rows.Int(0) <= file_id) VARVE_RETURN_IF_ERROR(rows.Next());
+  return rows.valid() ? rows.begin() : first;
+}
+
+bool MayDeleteInlinedRows(std::string_view changes_made, int64_t table_id) {
+  const absl::StatusOr<std::vector<Action>> actions = ParseChangesMade(changes_made);
+  return !actions.ok() || std::any_of(actions->begin(), actions->end(), [&](const Action& action) {
+    return action.operation == Operation::kInlinedDelete && action.id == table_id;
+  });
+}
+
+}  // namespace
+
+absl::StatusOr<SnapshotId> LastFlushedDelete(const ReadView& latest, const Row& file,
+                                             SnapshotId after) {
+  const auto number = [&](std::string_view column) {
+    return IdOf(*BuiltinRelationById(kDeleteFile), file, column).value_or(-1);
+  };
+  if (number("delete_count") == 1) return after;
+  VARVE_ASSIGN_OR_RETURN(SnapshotId last, WrittenBy(latest, number("delete_file_id"), after));
+  if (last == after) return after;
+
+  // An expired snapshot may have deleted rows. So may an undrop, which only says created_table.
+  const int64_t table_id = number("table_id");
+  absl::flat_hash_set<SnapshotId> without_deletes;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(latest, kSnapshotChanges, {"changes_made"}, FromSnapshot(kSnapshotChanges, after),
+                 [&](const RowReader& row) {
+                   if (row.begin() <= last && !MayDeleteInlinedRows(row.Text(0), table_id)) {
+                     without_deletes.insert(row.begin());
+                   }
+                 }));
+  VARVE_RETURN_IF_ERROR(ForEachRow(
+      latest, kTable, {}, {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table_id)}},
+      [&](const RowReader& row) { without_deletes.erase(row.begin()); }));
+  while (last > after && without_deletes.contains(last)) --last;
+  return last;
+}
+
+}  // namespace varve

@@ -1,0 +1,37 @@
+// The delete files that a client's transaction adds with a begin in the past: those of a repeated
+// DELETE, and of a flush of inlined deletes. Two cases would change what older snapshots show, and
+// are corrected before the commit:
+//
+// - The file begins before its data file, because it has taken over the snapshot numbers in a
+//   restored delete file. It is made to begin with the data file.
+// - A flush wrote it for a data file that has ended, and overlooked that file's delete file, which
+//   has ended too. With two delete files, clients read a data file twice. So the inlined deletes
+//   stay, and the old delete file loses its end, which makes the next flush merge the two.
+//
+// Thread-safety: one thread. Notes may outlive a rollback to a savepoint; they only cause look-ups.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "catalog/row_transaction.h"
+
+namespace varve {
+
+class BackdatedDeletes {
+ public:
+  // To be called for every row that the transaction inserts.
+  void NoteInsert(const RelationSchema& relation, std::span<const Datum> row);
+
+  // Two look-ups for each noted file, and a scan of its table's delete files if its data file has
+  // ended.
+  absl::Status Correct(RowTransaction* rows) const;
+
+ private:
+  std::vector<std::pair<int64_t, int64_t>> files_;  // table id and delete file id
+};
+
+}  // namespace varve

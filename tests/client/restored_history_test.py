@@ -1,0 +1,110 @@
+"""After a restore, the client's deletes, flushes and merges leave every snapshot as it was."""
+
+import unittest
+
+from harness import CommandError, Server
+
+FLUSH = "CALL ducklake_flush_inlined_data('lake')"
+MERGE = "CALL ducklake_merge_adjacent_files('lake')"
+REWRITE = "CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.1)"
+
+
+class RestoredHistoryTest(unittest.TestCase):
+    """Snapshot 1 has table t with a file of 100 rows. DuckDB inlines inserts and deletes of up to 10 rows."""
+
+    def setUp(self):
+        self.server = self.enterContext(Server())
+        self.duck = self.server.attach()
+        self.history = {}
+        self.sql("CREATE TABLE t AS FROM range(100) r(i)")
+
+    def read(self, snapshot):
+        return self.duck.sql(f"SELECT count(i), sum(i) FROM t AT (VERSION => {snapshot})")
+
+    def check_history(self):
+        self.assertEqual({snapshot: self.read(snapshot) for snapshot in self.history}, self.history)
+        self.server.varve("verify", "--files")
+
+    def record(self):
+        [(head,)] = self.duck.sql("SELECT max(snapshot_id) FROM lake.snapshots()")
+        return self.history.setdefault(head, self.read(head))
+
+    def sql(self, *statements):
+        for statement in statements:
+            self.duck.sql(statement)
+            self.record()
+
+    def insert(self, *ranges):
+        self.sql(*(f"INSERT INTO t FROM range{bounds}" for bounds in ranges))
+
+    def delete(self, *predicates):
+        self.sql(*(f"DELETE FROM t WHERE {predicate}" for predicate in predicates))
+
+    def restore(self, snapshot):
+        self.server.varve("restore", "t", f"--to={snapshot}")
+        self.assertEqual(self.record(), self.history[snapshot])
+
+    def drop_and_undrop(self):
+        before = self.record()
+        self.duck.sql("DROP TABLE t")
+        self.server.varve("undrop", "t")
+        self.assertEqual(self.record(), before)
+
+    def test_delete_after_undrop_of_repeated_deletes(self):
+        self.delete("i < 20", "i < 40")
+        self.drop_and_undrop()
+        self.delete("i < 60")
+        self.check_history()
+
+    def test_delete_after_a_delete_file_came_back(self):
+        self.delete("i < 20", "i < 40")
+        self.restore(1)
+        self.restore(3)
+        self.delete("i < 60")
+        self.check_history()
+
+    def test_flush_of_a_delete_from_before_the_undone_one(self):
+        self.delete("i = 1", "i < 40")
+        self.restore(2)
+        self.sql(FLUSH)
+        self.check_history()
+
+    def test_flush_of_deletes_from_before_the_drop(self):
+        self.delete("i < 20", "i = 50")
+        self.drop_and_undrop()
+        for _ in range(2):
+            self.sql(FLUSH)
+            self.check_history()
+        self.assertEqual(self.duck.sql("FROM __ducklake_metadata_lake.ducklake_inlined_delete_1"), [])
+
+    def test_flush_of_deletes_from_before_a_rewrite(self):
+        self.delete("i < 20", "i = 50")
+        self.sql(REWRITE, FLUSH)
+        self.check_history()
+
+    def test_flush_of_rows_from_before_the_drop(self):
+        self.insert((100, 103))
+        self.drop_and_undrop()
+        self.sql(FLUSH, MERGE)
+        self.check_history()
+
+    def test_merge_of_a_restored_merged_file_with_older_rows(self):
+        self.insert((100, 200))
+        self.sql(MERGE)
+        self.insert((200, 300), (300, 301))
+        for _ in range(2):
+            before = max(self.history)
+            self.delete("i = 5")
+            self.restore(before)
+        self.sql(FLUSH, MERGE)
+        self.check_history()
+
+    def test_restore_between_flushed_deletes_is_refused(self):
+        self.insert((100, 105))
+        self.delete("i = 101", "i = 102")
+        self.insert((200, 300))
+        self.sql(FLUSH)
+        with self.assertRaisesRegex(CommandError, "can be restored to 4 or a later one"):
+            self.restore(3)
+        self.restore(4)
+        self.check_history()
