@@ -59,7 +59,9 @@ def restore_table(lake, rng):
 def restore_schema(lake, rng):
     snapshot, past = pick_past(lake, rng)
     schema = pick(rng, past.schemas)
-    restore(lake, lake.model.now.with_schema_of(past, schema), "restore", f"--schema={schema}", f"--to={snapshot}")
+    # A schema that was brought back has a new id, and so counts as another one with the same name.
+    with may_refuse("exists already") if lake.model.was_brought_back(schema) else may_refuse():
+        restore(lake, lake.model.now.with_schema_of(past, schema), "restore", f"--schema={schema}", f"--to={snapshot}")
 
 
 @step(1)

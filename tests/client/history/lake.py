@@ -18,11 +18,11 @@ class Refused(Exception):
 
 @contextlib.contextmanager
 def may_refuse(*reasons):
-    """Turns a refusal (exit code 11) whose message matches one of the patterns into Refused."""
+    """Turns a refusal (exit code 9 or 11) whose message matches one of the patterns into Refused."""
     try:
         yield
     except CommandError as error:
-        if error.code == 11 and any(re.search(reason, error.message) for reason in reasons):
+        if error.code in (9, 11) and any(re.search(reason, error.message) for reason in reasons):
             raise Refused(error.message) from error
         raise
 

@@ -83,6 +83,10 @@ class Model:
     def excise(self):
         self.expire(range(self.floor))
 
+    def was_brought_back(self, schema):
+        present = [schema in state.schemas for state in self.states]
+        return present[-1] and not all(present[present.index(True):])
+
     def changes_definitions(self, snapshot):
         return self.states[snapshot].definitions() != self.states[snapshot - 1].definitions()
 

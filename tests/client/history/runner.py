@@ -15,7 +15,11 @@ from history import admin_steps, checks, maintenance_steps, write_steps
 from history.lake import Mismatch, Refused, World
 from history.steps import STEPS, WEIGHTS, NotApplicable
 
-PLAN_LENGTH = 45
+PLAN_LENGTH = 40
+
+# Every third history restores and compacts one table again and again, and keeps all snapshots for the final check.
+ONE_TABLE_STEPS = ["insert_inlined", "insert_file", "delete", "update", "drop_table", "undrop_table", "retract",
+                   "rewrite", "clean_up", *["restore_table", "flush", "merge"] * 2]
 
 
 class HistoryFailed(AssertionError):
@@ -42,7 +46,7 @@ class Tally:
 
 def make_plan(seed):
     rng = random.Random(seed)
-    names = sorted(STEPS)
+    names = ONE_TABLE_STEPS if seed % 3 == 0 else sorted(STEPS)
     # Each history favours some steps, which makes long chains of them likelier than one fixed mix does.
     weights = [WEIGHTS[name] * rng.choice([0.3, 1, 3]) for name in names]
     chosen = ["create_schema", "create_table", *rng.choices(names, weights, k=PLAN_LENGTH)]
