@@ -73,6 +73,7 @@ class FileRestore {
   }
 
   absl::Status EndFiles();
+  absl::Status EndLeftoverDeletes();
   absl::Status EndDeletes(int64_t data_file_id);
   absl::Status RegisterAgain(const VersionedRow& file, int64_t old_id);
   absl::Status RegisterDeletesAgain(const VersionedRow& deletes, int64_t data_file_id);
@@ -256,6 +257,15 @@ absl::Status FileRestore::EndFiles() {
   return absl::OkStatus();
 }
 
+// Clients that delete the last rows of a data file leave its delete file there. It may have the
+// path of one that comes back, also under the id that an earlier restore gave the data file.
+absl::Status FileRestore::EndLeftoverDeletes() {
+  for (const auto& [data_file, row] : deletes_now_) {
+    if (!now_.contains(data_file)) VARVE_RETURN_IF_ERROR(EndDeletes(data_file));
+  }
+  return absl::OkStatus();
+}
+
 // A file that holds its row ids itself may hold some beyond what its number of rows says.
 absl::Status FileRestore::KeepRowIdsTaken(const Row& file) {
   const RelationSchema& relation = *state_.relation(kDataFile);
@@ -391,10 +401,6 @@ absl::StatusOr<RestoredFiles> FileRestore::Run() {
   for (const auto& [id, row] : then_) {
     const VersionedRow* const deletes = Find(deletes_then_, id);
     if (!Stays(id)) {
-      if (!now_.contains(id)) {
-        // Clients that delete the last rows of a data file leave its delete file there.
-        VARVE_RETURN_IF_ERROR(EndDeletes(id));
-      }
       VARVE_RETURN_IF_ERROR(RegisterAgain(row, id));
       VARVE_RETURN_IF_ERROR(CopyInlinedDeletes(id, new_ids_.at(id)));
       if (deletes != nullptr) {
@@ -402,6 +408,7 @@ absl::StatusOr<RestoredFiles> FileRestore::Run() {
       }
     }
   }
+  if (restored_.came) VARVE_RETURN_IF_ERROR(EndLeftoverDeletes());
   VARVE_RETURN_IF_ERROR(CopyChildren());
   VARVE_RETURN_IF_ERROR(paths_.Check());
   paths_.Keep();

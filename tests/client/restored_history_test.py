@@ -63,6 +63,13 @@ class RestoredHistoryTest(unittest.TestCase):
         self.delete("i < 60")
         self.check_history()
 
+    def test_second_restore_after_all_rows_were_deleted(self):
+        self.delete("i < 20")
+        for _ in range(2):
+            self.delete("i >= 20")
+            self.restore(2)
+        self.check_history()
+
     def test_flush_of_a_delete_from_before_the_undone_one(self):
         self.delete("i = 1", "i < 40")
         self.restore(2)

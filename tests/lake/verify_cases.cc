@@ -277,16 +277,15 @@ std::vector<VerifyCase> ObjectCases() {
         "note outside-parent ducklake_delete_file | table_id=9 delete_file_id=5"}},
       {"OnlyFilesThatBeginAndEndInARestoredTableMaySpanItsGap",
        {"+ table table_id=9 begin_snapshot=2 end_snapshot=4 schema_id=1 table_name=x path=x/",
-        "+ table table_id=9 begin_snapshot=6 schema_id=1 table_name=x path=x/",
+        "+ table table_id=9 begin_snapshot=6 end_snapshot=8 schema_id=1 table_name=x path=x/",
         "+ column table_id=9 column_id=1 begin_snapshot=2 end_snapshot=4 column_order=1 "
         "column_name=a column_type=int32",
-        "+ column table_id=9 column_id=1 begin_snapshot=6 column_order=1 "
+        "+ column table_id=9 column_id=1 begin_snapshot=6 end_snapshot=8 column_order=1 "
         "column_name=a column_type=int32",
-        "+ schema_versions table_id=9 begin_snapshot=2 schema_version=2",
         "+ table_stats table_id=9 record_count=40 next_row_id=40 file_size_bytes=400",
-        "+ data_file data_file_id=3 table_id=9 begin_snapshot=3 path=e.parquet "
+        "+ data_file data_file_id=3 table_id=9 begin_snapshot=3 end_snapshot=8 path=e.parquet "
         "file_format=parquet record_count=20 file_size_bytes=200 row_id_start=0",
-        "+ data_file data_file_id=4 table_id=9 begin_snapshot=5 path=f.parquet "
+        "+ data_file data_file_id=4 table_id=9 begin_snapshot=5 end_snapshot=8 path=f.parquet "
         "file_format=parquet record_count=20 file_size_bytes=200 row_id_start=20"},
        {"error outside-parent ducklake_data_file | table_id=9 data_file_id=4"}},
       {"DataFileOfATableDroppedBefore",
