@@ -15,6 +15,7 @@ std::optional<FileRule> ReadDisabledRule() {
   constexpr const char* kVariable = "VARVE_TEST_DISABLE_FILE_RULE";
   constexpr std::pair<std::string_view, FileRule> kNames[] = {
       {"hide", FileRule::kHide}, {"keeper", FileRule::kKeeper}, {"skip", FileRule::kSkip}};
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): the program never changes its environment
   const char* const value = std::getenv(kVariable);
   if (value == nullptr || *value == '\0') return std::nullopt;
   for (const auto& [name, rule] : kNames) {

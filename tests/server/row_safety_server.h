@@ -5,7 +5,6 @@
 
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "base/strings.h"
@@ -17,11 +16,11 @@
 namespace varve {
 
 struct RowSafetyServer {
-  explicit RowSafetyServer(LakeServiceOptions options) {
+  explicit RowSafetyServer(const LakeServiceOptions& options) {
     if (!options.follows) {
       CopyNewCatalog(options.catalog);
     }
-    service = LakeService::Open(std::move(options)).value();
+    service = LakeService::Open(options).value();
     server = Server::Start(service.get(), {.listen = "127.0.0.1:0"}).value();
   }
 
