@@ -3,7 +3,7 @@
 import os
 import unittest
 
-from history.runner import HistoryFailed, Tally, make_plan, run
+from history.runner import MIXES, HistoryFailed, Tally, make_plan, run
 
 FIRST_SEED = int(os.environ.get("VARVE_TEST_SEED", 1))
 HISTORIES = int(os.environ.get("VARVE_TEST_HISTORIES", 20))
@@ -22,7 +22,7 @@ class RandomHistoryTest(unittest.TestCase):
 
     def assert_fails_without(self, rule, symptom):
         with self.assertRaises(HistoryFailed) as caught:
-            for seed in range(1, 41):
+            for seed in range(1, 100, len(MIXES)):  # the histories of pins and clones
                 plan = make_plan(seed)
                 run(plan, Tally(), {"VARVE_TEST_DISABLE_FILE_RULE": rule})
         self.assertRegex(caught.exception.reason, symptom)

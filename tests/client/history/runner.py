@@ -17,9 +17,18 @@ from history.steps import STEPS, WEIGHTS, NotApplicable
 
 PLAN_LENGTH = 40
 
-# Every third history restores and compacts one table again and again, and keeps all snapshots for the final check.
-ONE_TABLE_STEPS = ["insert_inlined", "insert_file", "delete", "update", "drop_table", "undrop_table", "retract",
-                   "rewrite", "clean_up", *["restore_table", "flush", "merge"] * 2]
+# Seeds take turns among these sets of steps. The narrow ones reach chains of steps that are rare in the full set.
+MIXES = [
+    sorted(STEPS),
+    # Files are replaced and deleted under pins and clones.
+    ["insert_inlined", "insert_file", "delete", "restore_table", "pin", "unpin", "restart", "merge", "clean_up",
+     "delete_orphans", "checkpoint", *["clone"] * 3],
+    sorted(STEPS),
+    # One table is restored and compacted repeatedly, and all snapshots stay for the final check.
+    ["insert_inlined", "insert_file", "delete", "update", "drop_table", "undrop_table", "retract", "rewrite",
+     "clean_up", *["restore_table", "flush", "merge"] * 2],
+    sorted(STEPS),
+]
 
 
 class HistoryFailed(AssertionError):
@@ -46,7 +55,7 @@ class Tally:
 
 def make_plan(seed):
     rng = random.Random(seed)
-    names = ONE_TABLE_STEPS if seed % 3 == 0 else sorted(STEPS)
+    names = MIXES[seed % len(MIXES)]
     # Each history favours some steps, which makes long chains of them likelier than one fixed mix does.
     weights = [WEIGHTS[name] * rng.choice([0.3, 1, 3]) for name in names]
     chosen = ["create_schema", "create_table", *rng.choices(names, weights, k=PLAN_LENGTH)]
