@@ -111,7 +111,7 @@ class Recorder(Server):
             return f"${{TIME {bisect.bisect(self.times, seconds)}}}" if transcript.is_recent(seconds) else match[0]
 
         text = body.replace(bytes(self.folder), transcript.ROOT.encode()).decode("latin-1")
-        return transcript.TIMESTAMP.sub(step_of, text)
+        return transcript.TIMESTAMP.sub(step_of, transcript.without_binary_times(text))
 
 
 def main(names):

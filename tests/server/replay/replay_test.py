@@ -51,7 +51,7 @@ class Replay:
             time.sleep(0.05)  # without a pause, the server would never find the connection idle
         if kind in ("Q", "P"):
             self.statements[connection] = text
-        text = re.sub(r"\$\{TIME (\d+)}", lambda match: self.times[int(match[1])], text)
+        text = re.sub(r"\$\{TIME (\d+)}", lambda match: self.times[int(match[1])], transcript.with_binary_times(text))
         body = text.encode("latin-1").replace(transcript.ROOT.encode(), bytes(self.server.folder))
         # A server that is stopping may close the connection. If an answer is due, expect() reports that.
         with contextlib.suppress(ConnectionError):

@@ -2,7 +2,7 @@
 
 A recording is a zstd-compressed file with one JSON array per line: a method of Replay (replay_test.py) and its
 arguments. Bytes are stored as Latin-1 text. ${ROOT} stands for the server's folder, and ${TIME n} for the time at
-which step n began.
+which step n began. ${NOW} is a clock reading in binary COPY data.
 """
 
 import json
@@ -15,6 +15,7 @@ from pathlib import Path
 
 RECORDINGS = Path(__file__).resolve().parent / "varve"
 ROOT = "${ROOT}"
+NOW = "${NOW}"
 TIMESTAMP = re.compile(r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(\.\d+)?(\+00(:00)?)?")
 UUID = re.compile(rb"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 # ReadyForQuery and CopyInResponse: the server now waits for the client.
@@ -55,11 +56,25 @@ def is_recent(seconds):
     return abs(seconds - time.time()) < 3600
 
 
+def is_recent_binary(value):
+    return len(value) == 8 and is_recent(int.from_bytes(value) / 1e6 + POSTGRES_EPOCH)
+
+
+def without_binary_times(text):
+    """Replaces the clock readings in binary COPY data, each a field of eight bytes, by ${NOW}."""
+    return re.sub("(?s)(?<=\0\0\0\x08).{8}",
+                  lambda field: NOW if is_recent_binary(field[0].encode("latin-1")) else field[0], text)
+
+
+def with_binary_times(text):
+    return text.replace(NOW, struct.pack("!q", int((time.time() - POSTGRES_EPOCH) * 1e6)).decode("latin-1"))
+
+
 def portable(value, root):
     """A value without what differs between runs: the folder, a catalog's UUID, and clock readings."""
     if UUID.fullmatch(value):
         return "${UUID}"
-    if len(value) == 8 and is_recent(int.from_bytes(value) / 1e6 + POSTGRES_EPOCH):
+    if is_recent_binary(value):
         return "${TIME}"
     text = value.replace(bytes(root), ROOT.encode()).decode("latin-1")
     return "${TIME}" if TIMESTAMP.fullmatch(text) and is_recent(seconds_of(text)) else text
