@@ -46,6 +46,7 @@ class AccessTest(LakeTest):
         served = varve("doctor", f"{self.server.flag}/lake", environment={"PGUSER": "ana", "PGPASSWORD": PASSWORD})
         self.assertIn("open files", served.stdout)
         self.assertNotIn("can write", served.stdout)
+        self.assertEqual(self.ana(f"COPY (SELECT varve.command('doctor', '{self.lakes}')) TO STDOUT"), "22023")
 
     def test_default_role_none_and_grants_after_a_restart(self):
         self.admin(f"CREATE ROLE team; CREATE USER ben PASSWORD '{PASSWORD}' IN ROLE team;"

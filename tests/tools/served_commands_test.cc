@@ -154,6 +154,7 @@ TEST_F(ServedCommands, HaveNoFlagsThatNameFiles) {
   const std::set<std::string> harmless = {"at",
                                           "at-time",
                                           "catalog",
+                                          "lakes",  // refused, as --catalog is
                                           "changes-retention",
                                           "clean-read",
                                           "columns",
