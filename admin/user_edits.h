@@ -5,6 +5,7 @@
 // Thread-safety: free functions.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -29,6 +30,9 @@ UserEdit GrantEdit(const std::string& name, std::string detail,
 UserEdit RoleEdit(const std::string& name, const std::string& lake, std::optional<Role> role);
 // Fails with InvalidArgument if a group would contain itself.
 UserEdit MembershipEdit(const std::string& name, const std::string& group, bool is_member);
+
+// Has grown when CommitUserEdits returns, for any catalog of this process.
+uint64_t UserCommitCount();
 
 // Gives a new user the role that nobody chose for it. Returns the warning for its creator.
 std::string GiveDefaultRole(std::optional<Role> role, const std::string& lake, User* user);

@@ -3,10 +3,12 @@
 #include <rocksdb/iterator.h>
 
 #include <algorithm>
+#include <atomic>
 #include <iterator>
 #include <memory>
 #include <utility>
 
+#include "admin/user_edits.h"
 #include "admin/users.pb.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -19,6 +21,8 @@ namespace varve {
 namespace {
 
 constexpr std::string_view kKeyPrefix = "user/";
+
+std::atomic<uint64_t> user_commit_count = 0;
 
 std::string Serialize(const User& user) {
   proto::StoredUser stored;
@@ -181,7 +185,13 @@ absl::Status CommitUserEdits(Catalog* catalog, const std::vector<UserEdit>& edit
     }
     return AppendAudit(&commit, audit);
   };
-  return catalog->Commit({.prepare = prepare, .reads_widely = true});
+  absl::Status status = catalog->Commit({.prepare = prepare, .reads_widely = true});
+  ++user_commit_count;
+  return status;
+}
+
+uint64_t UserCommitCount() {
+  return user_commit_count;
 }
 
 absl::StatusOr<Users> LoadUsers(const Catalog& catalog) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/user_edits.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/values/sql_error.h"
@@ -10,12 +11,16 @@ namespace varve {
 
 absl::StatusOr<sql::CallerRef> ConnectionAuthority::CurrentCaller() {
   if (!login_.is_proven) return caller_;  // its rights do not come from a stored user
+  // Only with a shared log can another process change the users.
+  const uint64_t commits = UserCommitCount();
+  if (service_.shared() == nullptr && user_commits_ == commits) return caller_;
   const std::shared_ptr<const CatalogState> state = service_.UsersCatalog()->LatestState();
   if (users_state_.lock() != state) {
     VARVE_ASSIGN_OR_RETURN(admin::Caller caller, service_.CallerOf(login_));
     if (caller != *caller_) caller_ = std::make_shared<const admin::Caller>(std::move(caller));
     users_state_ = state;
   }
+  user_commits_ = commits;
   return caller_;
 }
 

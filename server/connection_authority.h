@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -30,7 +31,9 @@ class ConnectionAuthority : public sql::Authority {
   const LakeService& service_;
   const LoginRequest login_;
   sql::CallerRef caller_;
-  std::weak_ptr<const CatalogState> users_state_;  // that `caller_` is at least as new as
+  // What `caller_` is at least as new as.
+  std::optional<uint64_t> user_commits_;
+  std::weak_ptr<const CatalogState> users_state_;
 };
 
 }  // namespace varve
