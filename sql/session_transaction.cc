@@ -165,11 +165,16 @@ absl::Status SessionTransaction::Release(std::string_view name) {
 }
 
 absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake) const {
+  const bool is_admin = caller_ == nullptr || caller_->user.empty();
+  if (is_admin) return lake->protected_rows.PrepareCommit();
+  const auto check_rights = [lake] {
+    VARVE_RETURN_IF_ERROR(CheckPrivileges(lake->rows, lake->permitted));
+    return CheckHistoryIsKept(*lake->lake->catalog, lake->rows, lake->permitted.rights());
+  };
+  // The server's corrections of a commit need no right, and may remove what was not allowed in it.
+  const bool is_allowed_as_sent = check_rights().ok();
   VARVE_RETURN_IF_ERROR(lake->protected_rows.PrepareCommit());
-  if (caller_ == nullptr || caller_->user.empty()) return absl::OkStatus();  // an admin
-  VARVE_RETURN_IF_ERROR(CheckPrivileges(lake->rows, lake->permitted));
-  VARVE_RETURN_IF_ERROR(
-      CheckHistoryIsKept(*lake->lake->catalog, lake->rows, lake->permitted.rights()));
+  if (!is_allowed_as_sent) VARVE_RETURN_IF_ERROR(check_rights());
   const RowChanges::OfRelation* const snapshots = lake->rows.row_changes().Find(kSnapshot);
   if (snapshots != nullptr && snapshots->emptied != RowChanges::kNever) {
     lake->rows.SetAudit({{.time = absl::Now(), .actor = caller_->actor, .action = "drop lake"}});

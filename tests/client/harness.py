@@ -42,10 +42,10 @@ def program(variable):
     return os.path.abspath(path)
 
 
-def varve(*arguments):
+def varve(*arguments, stdin=""):
     """Runs a varve command and returns its standard output."""
     words = [str(argument) for argument in arguments]
-    done = subprocess.run([program("VARVE"), *words], stdin=subprocess.DEVNULL, capture_output=True, text=True,
+    done = subprocess.run([program("VARVE"), *words], input=stdin, capture_output=True, text=True,
                           timeout=TIMEOUT_SECONDS)
     if done.returncode != 0:
         raise CommandError("varve " + " ".join(words), (done.stderr + done.stdout).strip(), done.returncode)
@@ -102,6 +102,7 @@ class Server:
         self.flags, self.environment = flags, environment or {}
         self.folder = self.port = self.process = None
         self.shells = []
+        self.login = ""
 
     def __enter__(self):
         self.folder = Path(tempfile.mkdtemp(prefix="varve-client-"))
@@ -154,7 +155,13 @@ class Server:
         return {path for path in self.data_path(lake).rglob("*") if path.is_file()}
 
     def conninfo(self, lake="lake"):
-        return f"host=127.0.0.1 port={self.port} dbname={lake}"
+        return f"host=127.0.0.1 port={self.port} dbname={lake}{self.login}"
+
+    def set_role(self, role):
+        """Gives shells this role on all lakes. Those attached before the first call stay admins."""
+        action = "grant" if self.login else "add"
+        varve("user", action, "client", f"--role={role}", f"--lakes={self.folder / 'lakes'}", stdin="pw\n")
+        self.login = " user=client password=pw"
 
     def attach(self, lake="lake", *options):
         """A new shell that has the lake, created if missing, attached as `lake` and in use. Options are ATTACH's."""

@@ -14,6 +14,7 @@ class RestoredHistoryTest(unittest.TestCase):
 
     def setUp(self):
         self.server = self.enterContext(Server())
+        self.server.set_role("writer")
         self.duck = self.server.attach()
         self.history = {}
         self.sql("CREATE TABLE t AS FROM range(100) r(i)")

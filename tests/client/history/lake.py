@@ -65,6 +65,12 @@ class Lake:
         self.note(statements)
         return self.duck.sql(statements)
 
+    def maintain(self, statements):
+        """Runs statements that need more than the role writer, which the shell has otherwise."""
+        self.server.set_role("maintainer")
+        self.sql(statements)
+        self.server.set_role("writer")
+
     def varve(self, *arguments):
         self.note(" ".join(map(str, ("varve", *arguments))))
         return self.server.varve(*arguments, lake=self.name)

@@ -21,13 +21,13 @@ def rewrite(lake, rng):
 @step(2)
 def client_expire_some(lake, rng):
     snapshots = sorted({pick(rng, lake.model.retained()[:-1]) for _ in range(3)})
-    lake.sql(f"CALL ducklake_expire_snapshots('lake', versions => {snapshots})")
+    lake.maintain(f"CALL ducklake_expire_snapshots('lake', versions => {snapshots})")
     lake.model.expire(snapshots)
 
 
 @step(2)
 def client_expire_all(lake, rng):
-    lake.sql("CALL ducklake_expire_snapshots('lake', older_than => now())")
+    lake.maintain("CALL ducklake_expire_snapshots('lake', older_than => now())")
     lake.model.expire(range(lake.model.head))
 
 
@@ -44,7 +44,7 @@ def delete_orphans(lake, rng):
 @step(4)
 def checkpoint(lake, rng):
     before = lake.model.head
-    lake.sql("CHECKPOINT")
+    lake.maintain("CHECKPOINT")
     lake.committed(lake.model.now)
     lake.model.expire(range(before))
     # Expiry runs after the flush, which may or may not have made a snapshot.

@@ -111,6 +111,7 @@ def run(plan, tally, environment=None):
     with Server(environment=environment) as server:
         varve("checkpoint", "restore", f"{empty_lake()}/checkpoint", f"--to={server.catalog()}")
         server.varve("relocate", f"{server.data_path()}/")
+        server.set_role("writer")
         world = World(server)
         world.add_lake("lake")
         try:
