@@ -52,7 +52,7 @@ class Replay:
         if kind in ("Q", "P"):
             self.statements[connection] = text
         text = re.sub(r"\$\{TIME (\d+)}", lambda match: self.times[int(match[1])], transcript.with_binary_times(text))
-        body = text.encode("latin-1").replace(transcript.ROOT.encode(), bytes(self.server.folder))
+        body = transcript.with_root(text.encode("latin-1"), self.server.folder)
         # A server that is stopping may close the connection. If an answer is due, expect() reports that.
         with contextlib.suppress(ConnectionError):
             self.connections[connection][0].sendall(transcript.frame(kind, body))

@@ -70,6 +70,16 @@ def with_binary_times(text):
     return text.replace(NOW, struct.pack("!q", int((time.time() - POSTGRES_EPOCH) * 1e6)).decode("latin-1"))
 
 
+def with_root(body, root):
+    """Fills in ${ROOT}. Where it begins a field of binary COPY data, the field's length follows the folder's."""
+    def field(match):
+        path = bytes(root) + match[1]
+        return struct.pack("!i", len(path)) + path
+
+    body = re.sub(rb"(?s)\0\0\0." + re.escape(ROOT.encode()) + rb"([ -~]*)", field, body)
+    return body.replace(ROOT.encode(), bytes(root))
+
+
 def portable(value, root):
     """A value without what differs between runs: the folder, a catalog's UUID, and clock readings."""
     if UUID.fullmatch(value):
