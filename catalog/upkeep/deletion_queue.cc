@@ -1,5 +1,6 @@
 #include "catalog/upkeep/deletion_queue.h"
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 
@@ -10,20 +11,27 @@
 
 namespace varve {
 
-std::optional<FileHolder> FindOldestHolder(const CatalogState& state, const ViewRegistry& views,
-                                           absl::Time now) {
-  FileHolder oldest{.csn = state.csn};
+std::vector<FileHolder> FindHolders(const CatalogState& state, const ViewRegistry& views,
+                                    absl::Time now) {
+  std::vector<FileHolder> holders;
   for (const auto& [name, pin] : *state.pins) {
-    if (!IsExpired(pin, now) && pin.csn < oldest.csn) {
-      oldest = {.csn = pin.csn,
-                .description = StrCat(pin.expires.has_value() ? "lease '" : "pin '", name,
-                                      "' on snapshot ", pin.snapshot)};
+    if (!IsExpired(pin, now) && pin.csn < state.csn) {
+      holders.push_back({.csn = pin.csn,
+                         .description = StrCat(pin.expires.has_value() ? "lease '" : "pin '", name,
+                                               "' on snapshot ", pin.snapshot)});
     }
   }
-  if (const Csn reader = views.OldestCsn().value_or(state.csn); reader < oldest.csn) {
-    oldest = {.csn = reader, .description = "a reader of this process"};
+  if (const Csn reader = views.OldestCsn().value_or(state.csn); reader < state.csn) {
+    holders.push_back({.csn = reader, .description = "a reader of this process"});
   }
-  return oldest.csn < state.csn ? std::optional(oldest) : std::nullopt;
+  return holders;
+}
+
+std::optional<FileHolder> FindOldestHolder(const CatalogState& state, const ViewRegistry& views,
+                                           absl::Time now) {
+  const std::vector<FileHolder> holders = FindHolders(state, views, now);
+  if (holders.empty()) return std::nullopt;
+  return *std::ranges::min_element(holders, {}, &FileHolder::csn);
 }
 
 absl::StatusOr<std::vector<QueuedFile>> ReadDeletionQueue(const CatalogState& state,

@@ -30,7 +30,10 @@ struct FileHolder {
   std::string description;  // "pin 'q3' on snapshot 130"
 };
 
-// The oldest of those that are older than the state; nullopt if there is none.
+// Those that are older than the state: pins and leases by name, then the oldest reader.
+std::vector<FileHolder> FindHolders(const CatalogState& state, const ViewRegistry& views,
+                                    absl::Time now);
+// The oldest of them; nullopt if there is none.
 std::optional<FileHolder> FindOldestHolder(const CatalogState& state, const ViewRegistry& views,
                                            absl::Time now);
 

@@ -12,10 +12,10 @@ namespace varve {
 
 absl::Status MayRemoveScheduled(const CatalogState& state, const ViewRegistry& views, Csn scheduled,
                                 absl::Time now) {
-  const std::optional<FileHolder> oldest = FindOldestHolder(state, views, now);
-  if (oldest.has_value() && oldest->csn < scheduled) {
+  for (const FileHolder& holder : FindHolders(state, views, now)) {
+    if (holder.csn >= scheduled) continue;
     return absl::FailedPreconditionError(
-        StrCat(oldest->description,
+        StrCat(holder.description,
                " is older than the commit that scheduled the file, and may still read it"));
   }
   return absl::OkStatus();
