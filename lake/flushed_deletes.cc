@@ -38,27 +38,43 @@ bool MayDeleteInlinedRows(std::string_view changes_made, int64_t table_id) {
   });
 }
 
+// The number of deletes in all of a table's delete files that are visible between two snapshots.
+absl::StatusOr<int64_t> CountDeletes(const ReadView& latest, int64_t table_id, SnapshotId first,
+                                     SnapshotId last) {
+  int64_t count = 0;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(latest, kDeleteFile, {"delete_count"},
+                 {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table_id)}},
+                 [&](const RowReader& row) {
+                   if (row.begin() <= last && row.end() > first) count += row.Int(0);
+                 }));
+  return count;
+}
+
 }  // namespace
 
-absl::StatusOr<SnapshotId> LastFlushedDelete(const ReadView& latest, const Row& file,
+absl::StatusOr<SnapshotId> LastFlushedDelete(const ReadView& latest, const FlushedDeletes& file,
                                              SnapshotId after) {
-  const auto number = [&](std::string_view column) {
-    return IdOf(*BuiltinRelationById(kDeleteFile), file, column).value_or(-1);
-  };
-  if (number("delete_count") == 1) return after;
-  VARVE_ASSIGN_OR_RETURN(SnapshotId last, WrittenBy(latest, number("delete_file_id"), after));
+  if (file.count == 1) return after;
+  VARVE_ASSIGN_OR_RETURN(SnapshotId last, WrittenBy(latest, file.id, after));
   if (last == after) return after;
 
   // An expired snapshot may have deleted rows. So may an undrop, which only says created_table.
-  const int64_t table_id = number("table_id");
+  const int64_t table_id = file.table_id;
   absl::flat_hash_set<SnapshotId> without_deletes;
-  VARVE_RETURN_IF_ERROR(
-      ForEachRow(latest, kSnapshotChanges, {"changes_made"}, FromSnapshot(kSnapshotChanges, after),
-                 [&](const RowReader& row) {
-                   if (row.begin() <= last && !MayDeleteInlinedRows(row.Text(0), table_id)) {
-                     without_deletes.insert(row.begin());
-                   }
-                 }));
+  int64_t earlier_deletes = 0;  // at least
+  VARVE_RETURN_IF_ERROR(ForEachRow(latest, kSnapshotChanges, {"changes_made"},
+                                   FromSnapshot(kSnapshotChanges, file.begin),
+                                   [&](const RowReader& row) {
+                                     if (row.begin() > last) return;
+                                     if (!MayDeleteInlinedRows(row.Text(0), table_id)) {
+                                       without_deletes.insert(row.begin());
+                                     } else if (row.begin() <= after) {
+                                       ++earlier_deletes;
+                                     }
+                                   }));
+  VARVE_ASSIGN_OR_RETURN(const int64_t stored, CountDeletes(latest, table_id, file.begin, after));
+  if (stored == earlier_deletes) return after;
   VARVE_RETURN_IF_ERROR(ForEachRow(
       latest, kTable, {}, {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table_id)}},
       [&](const RowReader& row) { without_deletes.erase(row.begin()); }));

@@ -4,14 +4,24 @@
 // Thread-safety: a free function on an immutable view.
 #pragma once
 
+#include <cstdint>
+
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
 
 namespace varve {
 
+// A row of ducklake_delete_file without partial_max, whose data file has one.
+struct FlushedDeletes {
+  int64_t id = 0;
+  int64_t table_id = 0;
+  SnapshotId begin = 0;
+  int64_t count = 0;
+};
+
 // The last snapshot after `after` whose deletes the file may hold; `after` if there is none.
-// `file` is a row of ducklake_delete_file without partial_max that is visible at `after`.
-absl::StatusOr<SnapshotId> LastFlushedDelete(const ReadView& latest, const Row& file,
+// Requires: the file is visible at `after`.
+absl::StatusOr<SnapshotId> LastFlushedDelete(const ReadView& latest, const FlushedDeletes& file,
                                              SnapshotId after);
 
 }  // namespace varve

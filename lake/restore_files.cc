@@ -139,8 +139,12 @@ absl::Status FileRestore::CheckPartial() const {
       int64_t partial_max = IdOf(schema, row.values, "partial_max").value_or(0);
       if (relation == kDeleteFile && partial_max == 0 && then_.contains(id) &&
           CarriesSnapshots(then_.at(id).values)) {
+        const FlushedDeletes file = {.id = IdOf(schema, row.values, "delete_file_id").value_or(-1),
+                                     .table_id = table_.id,
+                                     .begin = row.begin,
+                                     .count = IdOf(schema, row.values, "delete_count").value_or(0)};
         VARVE_ASSIGN_OR_RETURN(const SnapshotId last,
-                               LastFlushedDelete(state_.rows.base(), row.values, past_.snapshot));
+                               LastFlushedDelete(state_.rows.base(), file, past_.snapshot));
         partial_max = static_cast<int64_t>(last);
       }
       if (partial_max > needed) {
