@@ -77,6 +77,20 @@ class RestoredHistoryTest(unittest.TestCase):
         self.sql(FLUSH)
         self.check_history()
 
+    def test_state_between_flushed_deletes_is_neither_restored_nor_exported(self):
+        self.insert((100, 105))
+        self.delete("i = 100", "i = 101")
+        self.sql(FLUSH)
+        for command in (["restore", "t", "--to=3"], ["export", "--at=3", f"--to=csv:{self.server.folder}/out"]):
+            self.assertRaisesRegex(CommandError, "snapshots up to 4", self.server.varve, *command)
+        self.restore(4)
+
+    def test_clone_has_only_retained_snapshots(self):
+        self.insert((100, 200), (200, 300))
+        self.server.varve("gc", "apply", "--retain-from=2")
+        self.server.varve("clone", self.server.catalog("copy"), f"--data-path={self.server.data_path('copy')}/")
+        self.assertEqual(self.server.attach("copy").sql("SELECT snapshot_id FROM lake.snapshots()"), [(2,), (3,)])
+
     def test_flush_of_deletes_from_before_the_drop(self):
         self.delete("i < 20", "i = 50")
         self.drop_and_undrop()

@@ -103,4 +103,4 @@ class Model:
 
     def clone(self):
         """A clone has the retained history, and neither pins nor a change feed."""
-        return Model(list(self.states), set(self.expired))
+        return Model(list(self.states), set(range(self.head)) - set(self.retained()))
