@@ -5,7 +5,6 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "lake/flushed_deletes.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 
@@ -96,38 +95,22 @@ absl::Status ExportFilter::ReadColumns() {
 absl::Status ExportFilter::ReadFiles() {
   std::string merged;
   SnapshotId newest = snapshot_;
-  const auto note_merged = [&](const RowReader& row, int64_t partial_max) {
-    if (partial_max > static_cast<int64_t>(newest) && Holds(tables_, row.value(0))) {
-      newest = static_cast<SnapshotId>(partial_max);
-      merged = row.Text(1);
+  const auto note_merged = [&](const RowReader& row, size_t path, size_t partial_max) {
+    if (row.Int(partial_max) > static_cast<int64_t>(newest) && Holds(tables_, row.value(0))) {
+      newest = static_cast<SnapshotId>(row.Int(partial_max));
+      merged = row.Text(path);
     }
   };
-  absl::flat_hash_set<int64_t> partial_files;
   VARVE_RETURN_IF_ERROR(ForEachRow(
-      view_, kDataFile,
-      {"table_id", "path", "partial_max", "record_count", "file_size_bytes", "data_file_id"}, {},
+      view_, kDataFile, {"table_id", "path", "partial_max", "record_count", "file_size_bytes"}, {},
       [&](const RowReader& row) {
-        note_merged(row, row.Int(2));
-        if (!row.IsNull(2)) partial_files.insert(row.Int(5));
+        note_merged(row, 1, 2);
         Size& size = sizes_[row.Int(0)];
         size.rows += row.Int(3);
         size.bytes += row.Int(4);
       }));
-  const ReadView latest(view_.state(), view_.last_snapshot());
-  const auto note_deletes = [&](const RowReader& row) -> absl::Status {
-    note_merged(row, row.Int(2));
-    if (row.IsNull(2) && Holds(partial_files, row.value(3))) {
-      const FlushedDeletes file = {
-          .id = row.Int(4), .table_id = row.Int(0), .begin = row.begin(), .count = row.Int(5)};
-      VARVE_ASSIGN_OR_RETURN(const SnapshotId last, LastFlushedDelete(latest, file, snapshot_));
-      note_merged(row, static_cast<int64_t>(last));
-    }
-    return absl::OkStatus();
-  };
-  VARVE_RETURN_IF_ERROR(ForEachRow(
-      view_, kDeleteFile,
-      {"table_id", "path", "partial_max", "data_file_id", "delete_file_id", "delete_count"}, {},
-      note_deletes));
+  VARVE_RETURN_IF_ERROR(ForEachRow(view_, kDeleteFile, {"table_id", "path", "partial_max"}, {},
+                                   [&](const RowReader& row) { note_merged(row, 1, 2); }));
   return merged.empty() ? absl::OkStatus()
                         : absl::FailedPreconditionError(StrCat(
                               "the state at snapshot ", snapshot_, " cannot be exported: file ",

@@ -77,12 +77,11 @@ class RestoredHistoryTest(unittest.TestCase):
         self.sql(FLUSH)
         self.check_history()
 
-    def test_state_between_flushed_deletes_is_neither_restored_nor_exported(self):
+    def test_state_between_flushed_deletes_is_not_restored(self):
         self.insert((100, 105))
         self.delete("i = 100", "i = 101")
         self.sql(FLUSH)
-        for command in (["restore", "t", "--to=3"], ["export", "--at=3", f"--to=csv:{self.server.folder}/out"]):
-            self.assertRaisesRegex(CommandError, "snapshots up to 4", self.server.varve, *command)
+        self.assertRaisesRegex(CommandError, "snapshots up to 4", self.restore, 3)
         self.restore(4)
 
     def test_clone_has_only_retained_snapshots(self):
