@@ -29,9 +29,10 @@ size_t CommitQueue::Serve(const std::vector<Waiter*>& waiters,
   std::vector<Waiter*> added;
   size_t served = 0;
   for (Waiter* const waiter : waiters) {
-    const bool joins = waiter->request != nullptr &&
-                       (group.empty() || (!waiter->request->reads_widely && !group.closed() &&
-                                          group.bytes() < kMaxGroupBytes));
+    const bool joins =
+        waiter->request != nullptr &&
+        (group.empty() || (!waiter->request->reads_widely && !waiter->request->leads_group &&
+                           !group.closed() && group.bytes() < kMaxGroupBytes));
     if (!joins) {
       break;
     }

@@ -44,6 +44,9 @@ struct CommitRequest {
   std::function<void()> on_written = nullptr;
   // Given: Commit returns when the commit is written, or refused, and this tells the rest.
   Publication* publication = nullptr;
+  // It is put first in its group, so that the base has every earlier commit. Unlike `reads_widely`
+  // it does not wait for their sync, and may share it.
+  bool leads_group = false;
 };
 
 class CommitQueue {

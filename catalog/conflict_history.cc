@@ -152,6 +152,11 @@ void ConflictHistory::NoteScan(const RelationSchema& relation, const ScanOptions
   }
 }
 
+std::optional<SnapshotId> ConflictHistory::checked_since() const {
+  const std::lock_guard lock(mutex_);
+  return checked_since_;
+}
+
 absl::Status ConflictHistory::CheckComplete(const CatalogState& state) const {
   const std::lock_guard lock(mutex_);
   if (!checked_since_.has_value() || *checked_since_ >= state.last_snapshot) {

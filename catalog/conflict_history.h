@@ -48,6 +48,8 @@ class ConflictHistory {
   bool IsHeldByOthers(SnapshotId snapshot) const;
 
   void NoteScan(const RelationSchema& relation, const ScanOptions& options);
+  // N; nullopt: the transaction has made no such scan.
+  std::optional<SnapshotId> checked_since() const;
   // Rule 1, for scans of `state`. Aborted, without the words on which DuckLake retries.
   absl::Status CheckComplete(const CatalogState& state) const;
 

@@ -58,6 +58,9 @@ const RowChanges& RowTransaction::row_changes() const {
 const RelationEdits& RowTransaction::relation_edits() const {
   return state_->edits;
 }
+const ConflictHistory& RowTransaction::history() const {
+  return state_->history;
+}
 std::optional<SnapshotId> RowTransaction::last_snapshot() const {
   return state_->LastSnapshot();
 }
@@ -287,6 +290,10 @@ void RowTransaction::CloseGaps() {
   state_->closes_gaps = true;
 }
 
+void RowTransaction::AddCommitCheck(CommitCheck check) {
+  state_->checks.push_back(std::move(check));
+}
+
 void RowTransaction::SetAudit(std::vector<AuditEntry> entries) {
   state_->audit = std::move(entries);
 }
@@ -295,7 +302,7 @@ absl::StatusOr<RowTransaction::Result> RowTransaction::Commit(std::function<void
                                                               Publication* publication) {
   VARVE_RETURN_IF_ERROR(state_->CheckOpen());
   state_->ended = true;
-  return state_->Commit(std::move(on_written), publication);
+  return state_->Commit(this, std::move(on_written), publication);
 }
 
 }  // namespace varve

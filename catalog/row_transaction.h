@@ -46,6 +46,8 @@
 namespace varve {
 
 struct AuditEntry;
+class CommitView;
+class ConflictHistory;
 class Publication;
 struct RelationEdits;
 class RowChanges;
@@ -82,6 +84,8 @@ class RowTransaction {
   // What it would commit.
   const RowChanges& row_changes() const;
   const RelationEdits& relation_edits() const;
+  // What its scans tell of the client's conflict check.
+  const ConflictHistory& history() const;
   // The last snapshot, its own included; nullopt: there is no lake yet, or none any more.
   std::optional<SnapshotId> last_snapshot() const;
 
@@ -185,6 +189,11 @@ class RowTransaction {
 
   // Entries for the audit log, written with the commit if there are changes.
   void SetAudit(std::vector<AuditEntry> entries);
+
+  // Commit calls `check` under the commit lock, possibly on another thread, once its rows are known
+  // to apply. The view includes every earlier commit, published or not. An error fails the commit.
+  using CommitCheck = std::function<absl::Status(const CommitView& commit)>;
+  void AddCommitCheck(CommitCheck check);
 
   // Replaces Commit where the caller removes the whole catalog: row transactions can no longer
   // commit to it. Aborted: it has a relation or a row that this transaction has not dropped.

@@ -15,6 +15,7 @@
 #include "base/strings.h"
 #include "catalog/commit.h"
 #include "catalog/commit_queue.h"
+#include "catalog/commit_view.h"
 #include "catalog/duplicate_key.h"
 #include "catalog/restore_guard.h"
 #include "catalog/retraction_guard.h"
@@ -95,6 +96,11 @@ class RowTransactionCommit {
     const RowChanges::OfRelation* const snapshots = state_.rows.Find(kSnapshot);
     return snapshots != nullptr && snapshots->Removes(handle, snapshot) &&
            state_.history.IsHeldByOthers(snapshot);
+  }
+
+  // Commit checks read the rows after they are applied.
+  std::string TakePayload(AddedRow* row) const {
+    return state_.checks.empty() ? std::move(row->payload) : row->payload;
   }
 
   absl::Status CheckBuiltins() const;
@@ -278,7 +284,7 @@ absl::Status RowTransactionCommit::ApplyRemoved(VersionGroup* group) {
     if (version->end != row.interval.end || version->payload != row.payload) {
       version->changed = true;
       version->end = row.interval.end;
-      version->SetPayload(std::move(row.payload));
+      version->SetPayload(TakePayload(&row));
     }
     added_.erase(successor);
   }
@@ -321,7 +327,7 @@ absl::Status RowTransactionCommit::ApplyHandle(const RelationRef& relation, std:
           StrCat("snapshot ", row->interval.begin, " cannot be added: the last one is ",
                  commit_.last_snapshot(), ", and ids of snapshots only grow"));
     }
-    group->Insert(row->interval, std::move(row->payload));
+    group->Insert(row->interval, TakePayload(row));
   }
   return absl::OkStatus();
 }
@@ -347,10 +353,25 @@ absl::Status CheckExtraColumns(const RelationEdits& edits, const CatalogState& b
   return absl::OkStatus();
 }
 
+absl::Status RunCommitChecks(const RowTransaction* transaction,
+                             const std::vector<RowTransaction::CommitCheck>& checks,
+                             const Commit& commit) {
+  if (checks.empty()) {
+    return absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(auto relations,
+                         transaction->relation_edits().Apply(commit.base().directory));
+  const CommitView view(transaction, commit.base_state(), std::move(relations));
+  for (const RowTransaction::CommitCheck& check : checks) {
+    VARVE_RETURN_IF_ERROR(check(view));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<RowTransaction::Result> RowTransaction::State::Commit(
-    std::function<void()> on_written, Publication* publication) {
+    const RowTransaction* self, std::function<void()> on_written, Publication* publication) {
   Result result = {.csn = base.csn(), .last_snapshot = LastSnapshot().value_or(0)};
   if (rows.empty() && edits.empty()) {
     VARVE_RETURN_IF_ERROR(catalog->WaitForPublication(base));
@@ -376,11 +397,13 @@ absl::StatusOr<RowTransaction::Result> RowTransaction::State::Commit(
              commit.AcceptOverlaps(&result.overlapping_rows);
              VARVE_RETURN_IF_ERROR(CheckExtraColumns(edits, commit.base()));
              VARVE_RETURN_IF_ERROR(AppendAudit(&commit, audit));
-             return RowTransactionCommit(this, &commit).Run();
+             VARVE_RETURN_IF_ERROR(RowTransactionCommit(this, &commit).Run());
+             return RunCommitChecks(self, checks, commit);
            },
        .reads_widely = erases_widely || !edits.dropped.empty() || !edits.described.empty(),
        .on_written = std::move(on_written),
-       .publication = publication});
+       .publication = publication,
+       .leads_group = !checks.empty()});
   rows = RowChanges();
   if (const std::optional<DuplicateKey> key = DuplicateKeyOf(status); key.has_value()) {
     return DuplicateKeyError(*key);

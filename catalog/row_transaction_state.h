@@ -50,6 +50,7 @@ struct RowTransaction::State {
   std::vector<EarlierEdits> earlier_edits;
   RelationId next_relation = kFirstProvisionalRelation;
   std::vector<AuditEntry> audit;  // for the commit
+  std::vector<CommitCheck> checks;
   bool closes_gaps = false;
   bool ended = false;
 
@@ -112,7 +113,8 @@ struct RowTransaction::State {
 
   // --- The end ---
 
-  absl::StatusOr<Result> Commit(std::function<void()> on_written, Publication* publication);
+  absl::StatusOr<Result> Commit(const RowTransaction* self, std::function<void()> on_written,
+                                Publication* publication);
 };
 
 }  // namespace varve

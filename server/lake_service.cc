@@ -200,7 +200,8 @@ absl::StatusOr<std::unique_ptr<sql::Session>> LakeService::OpenSession(const Log
                              .events = std::move(events),
                              .admin_context = admin_context,
                              .authority = std::make_shared<ConnectionAuthority>(
-                                 this, request, std::move(admission.caller))});
+                                 this, request, std::move(admission.caller)),
+                             .guard = options_.guard});
 }
 
 void LakeService::Identify(LoginRequest* request) const {

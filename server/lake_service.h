@@ -15,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "admin/call.h"
+#include "lake/guard/guard_mode.h"
 #include "replication/shared_catalog_set.h"
 #include "server/abandonment_watch.h"
 #include "server/service.h"
@@ -46,6 +47,7 @@ struct LakeServiceOptions {
   RunProgramCommand run_command;
   // What a user that was created without a role has; nullopt: nothing.
   std::optional<Role> default_role = Role::kWriter;
+  GuardMode guard = GuardMode::kOff;
 };
 
 // Where the users of a folder of lakes are kept: a catalog of its own, which is no lake.

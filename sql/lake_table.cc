@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/changes_made.h"
+#include "lake/guard/violation.h"
 #include "relations/inlined_names.h"
 #include "sql/ctid.h"
 #include "sql/explanation.h"
@@ -178,6 +179,14 @@ constexpr size_t kInlinedSystemColumns = 3;  // row id, begin and end
 absl::Status WithSqlWords(const absl::Status& status, const Lake& lake) {
   if (absl::IsAborted(status)) {
     return MakeError(sqlstate::kSerializationFailure, std::string(MessageOf(status)));
+  }
+  if (std::optional<std::string> rule = ViolatedRule(status)) {
+    constexpr std::string_view kIntegrityConstraintViolation = "23000";
+    return SqlError{.state = std::string(kIntegrityConstraintViolation),
+                    .message = std::string(MessageOf(status)),
+                    .schema = lake.schema,
+                    .constraint = *std::move(rule)}
+        .ToStatus();
   }
   const std::optional<DuplicateKey> key = DuplicateKeyOf(status);
   if (!key.has_value()) return status;

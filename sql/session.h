@@ -25,6 +25,7 @@
 #include "absl/status/statusor.h"
 #include "base/column_batch.h"
 #include "base/row.h"
+#include "lake/guard/guard_mode.h"
 #include "sql/tables/table.h"
 #include "sql/values/pg_type.h"
 
@@ -114,6 +115,7 @@ struct SessionOptions {
   std::function<absl::Status(admin::Context* context)> admin_context = nullptr;
   // Decides on the rights, and on `read_only`; null: the session may do everything.
   std::shared_ptr<Authority> authority = nullptr;
+  GuardMode guard = GuardMode::kOff;
 };
 
 class Session {

@@ -9,6 +9,7 @@
 #include "catalog/audit.h"
 #include "catalog/row_changes.h"
 #include "lake/access/commit_check.h"
+#include "lake/guard/commit_guard.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -165,6 +166,7 @@ absl::Status SessionTransaction::Release(std::string_view name) {
 }
 
 absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake) const {
+  VARVE_RETURN_IF_ERROR(GuardCommit(*lake->lake->catalog, guard_, &lake->rows));
   const bool is_admin = caller_ == nullptr || caller_->user.empty();
   if (is_admin) return lake->protected_rows.PrepareCommit();
   const auto check_rights = [lake] {

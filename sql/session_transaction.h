@@ -16,6 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/commit_queue.h"
+#include "lake/guard/guard_mode.h"
 #include "sql/authority.h"
 #include "sql/database.h"
 #include "sql/lake_table.h"
@@ -52,6 +53,7 @@ class SessionTransaction {
   // Whose rights apply from now on; null: all is allowed. Returns whether it may have read
   // something that is now hidden.
   bool SetCaller(CallerRef caller);
+  void SetGuard(GuardMode mode) { guard_ = mode; }
   // Changes of users, which the session stores after Commit.
   const std::vector<UserEdit>& user_edits() const { return user_edits_; }
   void AddUserEdit(UserEdit edit) { user_edits_.push_back(std::move(edit)); }
@@ -108,6 +110,7 @@ class SessionTransaction {
   std::shared_ptr<Database> database_;
   Options options_;
   CallerRef caller_;
+  GuardMode guard_ = GuardMode::kOff;
   std::vector<UserEdit> user_edits_;
   int64_t start_time_;
   std::map<std::string, LakeTransactionRef, std::less<>> lakes_;

@@ -97,6 +97,7 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
 absl::Status SessionState::CommitToLakes() {
   VARVE_RETURN_IF_ERROR(PassGateToCommit());
   if (transaction->has_changes()) VARVE_RETURN_IF_ERROR(RefreshCaller());
+  transaction->SetGuard(options.guard);
   if (!transaction->user_edits().empty()) return CommitWithUserEdits();
   CommitFollowUps* const follow_ups = options.events.follow_ups;
   if (follow_ups != nullptr && transaction->has_changes()) {

@@ -35,6 +35,7 @@ DEFINE_uint64(columnar_cache_mb, varve::LakeServiceOptions().columnar_cache_byte
 DEFINE_string(commit, "shared", "when a commit is acknowledged");
 DEFINE_string(commit_lag, "", "how far the store may be behind");
 DEFINE_bool(retract_abandoned, false, "retract commits whose clients have deleted their files");
+DEFINE_string(guard, "refuse", "what to do about commits that would damage a lake");
 DEFINE_uint64(max_connections, varve::ServerOptions().max_connections, "clients at a time");
 DEFINE_uint64(max_message_mb, varve::ServerOptions().max_message >> 20, "longest statement");
 DEFINE_uint64(message_memory_mb, 0, "memory for the statements of all clients");
@@ -151,6 +152,11 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
         StrCat("a server has a copy of its own: varve serve --catalog=DIRECTORY --store=",
                options.catalog));
   }
+  const std::optional<GuardMode> guard = ParseGuardMode(FLAGS_guard);
+  if (!guard.has_value()) {
+    return UsageError(StrCat("--guard=", FLAGS_guard, ": expected refuse, log or off"));
+  }
+  options.guard = *guard;
   options.store = FLAGS_store;
   options.follows = FLAGS_follow;
   options.retracts_abandoned = FLAGS_retract_abandoned;
@@ -303,6 +309,7 @@ Command ServeCommand() {
            {"listen", "HOST:PORT", "default: 127.0.0.1:5477"},
            {"http", "HOST:PORT", "also show the lake in a browser there, and its metrics"},
            kSyncFlag,
+           {"guard", "refuse|log|off", "commits that would damage a lake; default: refuse"},
            {"keep_last", "N", "keep the newest N snapshots, and remove what others show"},
            {"older_than", "DURATION", "give up snapshots older than this: 30d"},
            {"trust_this_machine", "", "ask clients on this machine for no password"},

@@ -1,0 +1,250 @@
+#include "catalog/commit_view.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/container/inlined_vector.h"
+#include "base/key_codec.h"
+#include "base/status.h"
+#include "catalog/relation_edits.h"
+#include "relations/handle.h"
+#include "store/store_format.h"
+#include "tiers/memory_format.h"
+
+namespace varve {
+namespace {
+
+StoredVersion AsVersion(const RowChanges::AddedRows::value_type& added) {
+  const auto& [name, row] = added;
+  return {
+      .handle = name, .begin = row.interval.begin, .end = row.interval.end, .payload = row.payload};
+}
+
+// Reads the version with this key (RowChanges::VersionKey); its payload lies in `buffer`.
+absl::StatusOr<StoredVersion> ReadRemovedVersion(const CatalogState& state,
+                                                 const RelationSchema& relation,
+                                                 std::string_view version_key,
+                                                 std::string* buffer) {
+  const std::string_view handle = HandleOfVersionKey(version_key);
+  const SnapshotId begin = BeginOfVersionKey(version_key);
+  for (const Family family : {Family::kLive, Family::kEnded}) {
+    const bool is_live = family == Family::kLive;
+    const std::string key =
+        is_live ? LiveKey(relation.id, handle) : EndedKey(relation.id, handle, begin);
+    const rocksdb::Status status =
+        state.store->db().Get(state.read_options(), state.store->family(family), key, buffer);
+    if (status.IsNotFound()) continue;
+    VARVE_RETURN_IF_ERROR(FromRocksDb(status, "reading a changed row"));
+    StoredVersion version;
+    if (!(is_live ? ParseLive : ParseEnded)(key, *buffer, &version)) {
+      return MalformedPair(relation, key);
+    }
+    version.handle = handle;
+    if (!relation.begin_column.has_value() || version.begin == begin) return version;
+  }
+  return absl::AbortedError("could not serialize access due to concurrent update");
+}
+
+// Takes the version that `old` was updated to out of the written ones of its handle.
+std::optional<StoredVersion> TakeSuccessor(const StoredVersion& old,
+                                           std::vector<StoredVersion>* written) {
+  auto found = std::find_if(written->begin(), written->end(), [&](const StoredVersion& version) {
+    return version.begin == old.begin && version.payload == old.payload;
+  });
+  if (found == written->end())
+    found = std::ranges::find(*written, old.begin, &StoredVersion::begin);
+  if (found == written->end()) return std::nullopt;
+  const StoredVersion successor = *found;
+  written->erase(found);
+  return successor;
+}
+
+}  // namespace
+
+const VisitedRow& VisitedRow::Reset(const StoredVersion& version) {
+  version_ = version;
+  has_key_ = false;
+  has_values_ = false;
+  return *this;
+}
+
+int64_t VisitedRow::Key(size_t position) const {
+  if (!std::exchange(has_key_, true)) {
+    status_.Update(
+        DecodeHandle(*relation_, HandleWithoutOrdinal(*relation_, version_.handle), &key_));
+  }
+  return !status_.ok() || key_.key[position].is_null() ? -1 : key_.key[position].int64_value();
+}
+
+const std::vector<Datum>& VisitedRow::values() const {
+  if (!std::exchange(has_values_, true)) {
+    values_.resize(relation_->columns.num_columns());
+    status_.Update(view_->DecoderOf(relation_).Decode(
+        HandleWithoutOrdinal(*relation_, version_.handle), version_.begin, version_.end,
+        version_.payload, &scratch_, values_));
+    if (!status_.ok()) std::ranges::fill(values_, Datum());
+  }
+  return values_;
+}
+
+CommitView::CommitView(const RowTransaction* transaction,
+                       std::shared_ptr<const CatalogState> before,
+                       std::shared_ptr<const RelationDirectory> relations_after)
+    : transaction_(transaction),
+      before_(std::move(before)),
+      relations_after_(std::move(relations_after)),
+      last_snapshot_after_(
+          std::max(before_->last_snapshot, transaction->last_snapshot().value_or(0))) {}
+
+CommitView::CommitView(const RowTransaction* transaction)
+    : CommitView(transaction, transaction->base().state(), transaction->directory()) {}
+
+const RowDecoder& CommitView::DecoderOf(const RelationRef& relation) const {
+  const auto found = decoders_.find(relation.get());
+  if (found != decoders_.end()) return found->second;
+  return decoders_.try_emplace(relation.get(), relation, AllColumns(*relation)).first->second;
+}
+
+const RowChanges::OfRelation* CommitView::ChangesOf(RelationId relation) const {
+  const RowChanges::OfRelation* const changes = transaction_->row_changes().Find(relation);
+  return changes == nullptr || changes->empty() || relations_after_->FindById(relation) == nullptr
+             ? nullptr
+             : changes;
+}
+
+std::vector<RelationRef> CommitView::ChangedRelations() const {
+  std::vector<RelationRef> changed;
+  for (const auto& [id, changes] : transaction_->row_changes().relations()) {
+    if (Changes(id)) changed.push_back(relations_after_->FindById(id));
+  }
+  return changed;
+}
+
+bool CommitView::Changes(RelationId relation) const {
+  return ChangesOf(relation) != nullptr;
+}
+
+bool CommitView::Empties(RelationId relation) const {
+  const RowChanges::OfRelation* const changes = transaction_->row_changes().Find(relation);
+  return changes != nullptr && changes->emptied != RowChanges::kNever;
+}
+
+absl::Status CommitView::ForEachChange(RelationId relation, ChangeVisitor visit) const {
+  const RowChanges::OfRelation* const changes = ChangesOf(relation);
+  if (changes == nullptr) return absl::OkStatus();
+  const RelationRef schema = relations_after_->FindById(relation);
+  VisitedRow before(this, schema);
+  VisitedRow after(this, schema);
+  auto added = changes->added.begin();
+  auto removed = Empties(relation) ? changes->removed.end() : changes->removed.begin();
+  const auto visit_inserts_below = [&](std::optional<std::string_view> handle) -> absl::Status {
+    for (; added != changes->added.end() && (!handle || added->first < *handle); ++added) {
+      if (!added->second.is_there()) continue;
+      VARVE_RETURN_IF_ERROR(after.Outcome(visit(nullptr, &after.Reset(AsVersion(*added)))));
+    }
+    return absl::OkStatus();
+  };
+  std::vector<StoredVersion> written;
+  std::string buffer;
+  while (removed != changes->removed.end()) {
+    const std::string_view handle =
+        HandleWithoutOrdinal(*schema, HandleOfVersionKey(removed->first));
+    VARVE_RETURN_IF_ERROR(visit_inserts_below(handle));
+    written.clear();
+    for (; added != changes->added.end() && added->first.starts_with(handle); ++added) {
+      if (added->second.is_there()) written.push_back(AsVersion(*added));
+    }
+    for (; removed != changes->removed.end() && removed->first.starts_with(handle); ++removed) {
+      VARVE_ASSIGN_OR_RETURN(const StoredVersion old,
+                             ReadRemovedVersion(*before_, *schema, removed->first, &buffer));
+      const std::optional<StoredVersion> next = TakeSuccessor(old, &written);
+      if (next && next->end == old.end && next->payload == old.payload) continue;
+      const absl::Status status = visit(&before.Reset(old), next ? &after.Reset(*next) : nullptr);
+      VARVE_RETURN_IF_ERROR(before.Outcome(after.Outcome(status)));
+    }
+    for (const StoredVersion& version : written) {
+      VARVE_RETURN_IF_ERROR(after.Outcome(visit(nullptr, &after.Reset(version))));
+    }
+  }
+  return visit_inserts_below(std::nullopt);
+}
+
+absl::Status CommitView::ForEachWritten(RelationId relation, Visitor visit) const {
+  const RowChanges::OfRelation* const changes = ChangesOf(relation);
+  if (changes == nullptr) return absl::OkStatus();
+  VisitedRow row(this, relations_after_->FindById(relation));
+  for (const auto& added : changes->added) {
+    if (!added.second.is_there()) continue;
+    VARVE_RETURN_IF_ERROR(row.Outcome(visit(row.Reset(AsVersion(added)))));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CommitView::ForEachRemovedKey(RelationId relation, Visitor visit) const {
+  const RowChanges::OfRelation* const changes = ChangesOf(relation);
+  if (changes == nullptr || Empties(relation)) return absl::OkStatus();
+  VisitedRow row(this, relations_after_->FindById(relation));
+  for (const auto& [key, removed] : changes->removed) {
+    row.Reset({.handle = HandleOfVersionKey(key), .begin = BeginOfVersionKey(key)});
+    VARVE_RETURN_IF_ERROR(row.Outcome(visit(row)));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CommitView::ForEachRowInRange(Side side, RelationId relation, std::string_view lower,
+                                           std::string_view upper, VersionSet versions,
+                                           Visitor visit) const {
+  const RelationRef schema = relations(side).FindById(relation);
+  if (schema == nullptr) return absl::OkStatus();
+  const RowChanges::OfRelation* const changes =
+      side == Side::kAfter ? ChangesOf(relation) : nullptr;
+  VisitedRow row(this, schema);
+  if (relation < kFirstProvisionalRelation && (changes == nullptr || !Empties(relation))) {
+    VersionCursor cursor(*before_, schema, versions, lower, upper);
+    VARVE_RETURN_IF_ERROR(cursor.Start());
+    while (cursor.valid()) {
+      const StoredVersion& version = cursor.version();
+      if (changes == nullptr || !changes->Removes(version.handle, version.begin)) {
+        VARVE_RETURN_IF_ERROR(row.Outcome(visit(row.Reset(version))));
+      }
+      VARVE_RETURN_IF_ERROR(cursor.Next());
+    }
+  }
+  if (changes == nullptr) return absl::OkStatus();
+  for (auto added = changes->added.lower_bound(lower);
+       added != changes->added.end() && (upper.empty() || added->first < upper); ++added) {
+    row.Reset(AsVersion(*added));
+    if (added->second.is_there() &&
+        versions != (row.is_live() ? VersionSet::kEnded : VersionSet::kLive)) {
+      VARVE_RETURN_IF_ERROR(row.Outcome(visit(row)));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CommitView::ForEachRow(Side side, RelationId relation, KeyPrefix key,
+                                    VersionSet versions, Visitor visit) const {
+  const RelationRef schema = relations(side).FindById(relation);
+  if (schema == nullptr || key.size() == 0) {
+    return ForEachRowInRange(side, relation, "", "", versions, visit);
+  }
+  absl::InlinedVector<Datum, 4> values;
+  for (const int64_t value : key) values.push_back(Datum::Int64(value));
+  std::string prefix;
+  VARVE_RETURN_IF_ERROR(AppendHandlePrefix(*schema, values, &prefix));
+  return ForEachRowInRange(side, relation, prefix, PrefixSuccessor(prefix), versions, visit);
+}
+
+absl::StatusOr<bool> CommitView::AnyRow(Side side, RelationId relation, KeyPrefix key,
+                                        VersionSet versions,
+                                        absl::FunctionRef<bool(const VisitedRow&)> matches) const {
+  const absl::Status status = ForEachRow(side, relation, key, versions, [&](const VisitedRow& row) {
+    return matches(row) ? absl::CancelledError() : absl::OkStatus();
+  });
+  if (absl::IsCancelled(status)) return true;
+  VARVE_RETURN_IF_ERROR(status);
+  return false;
+}
+
+}  // namespace varve

@@ -1,0 +1,45 @@
+// The violations that the commit guard has found since a catalog was opened, by rule.
+//
+// Thread-safety: any thread. Ownership: the catalog's (Catalog::listener).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+#include <string_view>
+
+#include "absl/time/clock.h"
+#include "catalog/commit_listener.h"
+#include "lake/guard/guard_mode.h"
+
+namespace varve {
+
+class ViolationCounts : public CommitListener {
+ public:
+  struct OfRule {
+    int64_t refused = 0;
+    int64_t allowed = 0;  // in GuardMode::kLog
+    absl::Time last_time;
+    std::string last_message;
+  };
+
+  void Add(const std::string& rule, GuardMode mode, std::string_view message) {
+    const std::lock_guard lock(mutex_);
+    OfRule& counts = by_rule_[rule];
+    ++(mode == GuardMode::kRefuse ? counts.refused : counts.allowed);
+    counts.last_time = absl::Now();
+    counts.last_message = message;
+  }
+
+  std::map<std::string, OfRule> ByRule() const {
+    const std::lock_guard lock(mutex_);
+    return by_rule_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<std::string, OfRule> by_rule_;
+};
+
+}  // namespace varve
