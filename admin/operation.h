@@ -36,7 +36,7 @@ struct Parameter {
 
 inline constexpr Parameter kName = {.name = "name", .is_positional = true, .is_required = true};
 inline constexpr Parameter kDryRun = {"dry_run", &kBoolean, "",
-                                      "say what would be done, and do nothing"};
+                                      "preview the changes without applying them"};
 // Every operation on a lake has it: DuckLake's METADATA_SCHEMA.
 inline constexpr Parameter kMetadataSchema = {"metadata_schema"};
 

@@ -65,22 +65,19 @@ std::vector<Operation> PinOperations() {
   return {
       {.name = "pin",
        .parameters = {kName,
-                      {"snapshot", &kSnapshotId, "S", "as it stood at snapshot S", "at"},
+                      {"snapshot", &kSnapshotId, "S", "use snapshot S; default: the latest", "at"},
                       {"at_time", &kTime, "TIME",
-                       "as it stood at a time: '2026-11-30 08:40:00+00'"},
-                      {"lease", &kDuration, "DURATION", "a lease for this long: 2h, 30m, 1d12h",
-                       "for"},
-                      {"note", &kText, "TEXT", "why, for who lists the pins"}},
+                       "use the snapshot as of TIME: '2026-11-30 08:40:00+00'"},
+                      {"lease", &kDuration, "DURATION",
+                       "create a lease of this duration: 2h, 30m, 1d12h", "for"},
+                      {"note", &kText, "TEXT", "a comment shown by 'varve pins'"}},
        .role = Role::kMaintainer,
        .columns = columns,
        .run = RunPin,
        .layout = Layout::kLines,
-       .help = {.arguments = "NAME",
-                .summary = "hold a snapshot back from retention, for good or for a time",
-                .details = R"(
-Without --at and --at-time the latest snapshot is pinned. A pin holds until 'varve
-unpin'; with --for it is a lease, which ends by itself. Placing a lease again renews it:
-it holds the same snapshot, from now for that long.)"}},
+       .help = {.arguments = "NAME", .summary = "protect a snapshot from expiry", .details = R"(
+A pin lasts until 'varve unpin'. With --for it is a lease, which expires by itself.
+Repeating the command renews a lease from now, for the same snapshot.)"}},
       {.name = "unpin",
        .parameters = {kName},
        .role = Role::kMaintainer,

@@ -68,7 +68,7 @@ absl::StatusOr<Report> RunRelocate(const Call& call, const Context& /*context*/,
 // Adds what undrop and the three restores have in common.
 Operation UndoOperation(Operation operation) {
   operation.parameters.push_back(
-      {kDryRun.name, &kBoolean, "", "say how many rows would come back and go, and do nothing"});
+      {kDryRun.name, &kBoolean, "", "preview the number of rows added and ended"});
   operation.role = Role::kWriter;
   operation.takes_commit_turn = true;
   operation.columns = ColumnsOf<UndoReport>();
@@ -80,14 +80,14 @@ Operation UndoOperation(Operation operation) {
 
 std::vector<Operation> RecoveryOperations() {
   using What = UndoRequest::What;
-  const Parameter to = {"to_snapshot", &kSnapshotId, "S", "the snapshot to go back to", "to"};
+  const Parameter to = {"to_snapshot", &kSnapshotId, "S", "the snapshot to restore", "to"};
   const Parameter to_time = {"to_time", &kTime, "TIME",
-                             "the same by its time: '2026-11-30 08:40:00+00'"};
+                             "the point in time to restore: '2026-11-30 08:40:00+00'"};
   return {
       {.name = "heal",
        .parameters = {kDryRun,
                       {"choose", &kText, "QUESTION=ANSWER,…",
-                       "answers to what was listed to be decided"}},
+                       "resolve the repairs listed as 'to decide'"}},
        .role = Role::kWriter,
        .access = Access::kWriteUnlessDryRun,
        .takes_commit_turn = true,
@@ -95,33 +95,30 @@ std::vector<Operation> RecoveryOperations() {
        .columns = ColumnsOf<HealingReport>(),
        .run = RunHeal,
        .verdict = HealVerdict,
-       .help = {.summary = "mend what a client's bug, a crash or a clean-up has broken",
-                .details = R"(
-Mends what verify finds and what can be mended without losing anything: all of it in
-one commit, which makes no snapshot. Each act is told, and kept in the audit log. What
-only a person can decide is listed with its answers; --choose gives them.
-Exit code 1: something remains to be decided, or to be mended otherwise.)"}},
-      UndoOperation(
-          {.name = "undrop",
-           .parameters = {kName},
-           .run = RunUndo<What::kDropped>,
-           .help = {.arguments = "NAME",
-                    .summary = "bring back what was dropped: a table, view, macro or schema",
-                    .details = R"(
-Finds the last snapshot that showed something of this name, and restores it as it
-was then.)"}}),
+       .help = {.summary = "repair inconsistent catalog rows", .details = R"(
+Repairs the findings of 'varve verify' that can be fixed without data loss, in one
+commit that creates no snapshot. Each repair is printed and recorded in the audit
+log. Ambiguous repairs are listed with their options; select one with --choose.
+Exit code 1: findings or decisions remain.)"}},
+      UndoOperation({.name = "undrop",
+                     .parameters = {kName},
+                     .run = RunUndo<What::kDropped>,
+                     .help = {.arguments = "NAME",
+                              .summary = "recover a dropped table, view, macro or schema",
+                              .details = R"(
+Restores the object from the last snapshot that contained it.)"}}),
       UndoOperation(
           {.name = "restore",
            .parameters = {kName, to, to_time},
            .run = RunUndo<What::kTable>,
            .help = {.arguments = "TABLE --to=S",
-                    .summary = "make a table, a schema or everything what it was at a snapshot",
+                    .summary = "restore a table, a schema or the whole lake to a snapshot",
                     .details = R"(
-A new snapshot is made; history stays as it is. TABLE is the name it had at
-snapshot S: a table that was renamed since gets its name back, one that was
-dropped is there again, with the schemas it was in. Files that are scheduled for
-deletion cannot be had back, nor rows out of files that were merged with later
-ones: then nothing is changed, and the first snapshot that is possible is named.)"}}),
+Creates a new snapshot and leaves history unchanged. TABLE is the name at snapshot S.
+Renames and drops are reverted, including drops of parent schemas. The restore fails
+without changes if a file is scheduled for deletion or was merged with later rows;
+for a merged file, the error names the first restorable snapshot.
+To restore a backup, see 'varve checkpoint'.)"}}),
       UndoOperation({.name = "restore_schema",
                      .parameters = {kName, to, to_time},
                      .run = RunUndo<What::kSchema>}),
@@ -132,9 +129,8 @@ ones: then nothing is changed, and the first snapshot that is possible is named.
                        .type = &kSnapshotOrFile,
                        .is_positional = true,
                        .is_required = true},
-                      {"rows_only", &kBoolean, "",
-                       "tables that it created, altered or dropped stay so"},
-                      {"of_table", &kText, "NAME", "only what it did to the rows of this table",
+                      {"rows_only", &kBoolean, "", "retract data changes and keep DDL"},
+                      {"of_table", &kText, "NAME", "retract only this table's data changes",
                        "table"},
                       kDryRun},
        .role = Role::kWriter,
@@ -143,12 +139,11 @@ ones: then nothing is changed, and the first snapshot that is possible is named.
        .columns = ColumnsOf<RetractionReport>(),
        .run = RunRetract,
        .help = {.arguments = "SNAPSHOT|FILE",
-                .summary = "take one commit back, and keep the later ones",
+                .summary = "remove one commit from history and keep later ones",
                 .details = R"(
-The lake becomes what it would be had that transaction been rolled back, at every
-snapshot. FILE stands for the commit that added it: give the one that a client cannot
-open. If a later commit builds on it, that is named, and nothing is changed. No file
-is touched.)"}},
+Changes all snapshots as if the transaction had been rolled back. FILE selects the
+commit that added that file, such as one that a client cannot open. Fails without
+changes if a later commit depends on it. Data files are untouched.)"}},
       {.name = "relocate",
        .parameters = {{.name = "data_path", .is_positional = true, .is_required = true}, kDryRun},
        .role = Role::kWriter,
@@ -156,10 +151,10 @@ is touched.)"}},
        .columns = ColumnsOf<Relocation>(),
        .run = RunRelocate,
        .help = {.arguments = "PATH",
-                .summary = "say where the lake's files lie, after they were moved",
+                .summary = "update the data path after moving the lake's files",
                 .details = R"(
-Changes the data path of the lake, and whole paths that lay below it, at every
-snapshot. No file is touched: move or copy them yourself. Clients attach anew.)"}},
+Changes the data path, and absolute paths under it, at every snapshot. Move or copy
+the files yourself, and reattach the clients.)"}},
   };
 }
 

@@ -267,20 +267,19 @@ std::vector<Operation> RetentionOperations() {
   const std::vector<Parameter> gc = {
       {"keep_last", &kSnapshotCount, "N", "keep the newest N snapshots"},
       {"older_than", &kDuration, "DURATION",
-       "give up snapshots older than 30d, 12h, 1d12h; the last one stays"},
+       "expire snapshots older than this (30d, 1d12h), except the latest"},
       {"retain_from", &kSnapshotId, "S", "keep snapshot S and those after it"},
       {"changes_retention", &kFeedRetention, "N|DURATION",
-       "also cut the change feed: keep the last N commits, or 30d; default: all"}};
+       "truncate the change feed to N commits or a duration; default: all"}};
   const Parameter step_rows = {"step_rows", &kCount, "N",
                                "remove at most N rows in one commit; default: 10000"};
-  const Parameter compact = {
-      "compact", &kBoolean, "",
-      "at the end rewrite the store's files, so that the bytes are gone, too"};
-  const std::vector<Parameter> excise = {step_rows,
-                                         compact,
-                                         {"now", &kBoolean, "",
-                                          "rewrite the columnar files at the end, so that none has "
-                                          "a row that was removed; else the next compactions do"}};
+  const Parameter compact = {"compact", &kBoolean, "",
+                             "then compact the row store to erase the rows from disk"};
+  const std::vector<Parameter> excise = {
+      step_rows,
+      compact,
+      {"now", &kBoolean, "",
+       "then rewrite the affected columnar files; default: leave it to compaction"}};
   const std::vector<Column> counts = {{"relation"}, {"rows", TypeKind::kInt64}};
   return {
       {.name = "gc_plan",
@@ -290,12 +289,12 @@ std::vector<Operation> RetentionOperations() {
        .columns = {{"relation"}, {"becoming_reclaimable", TypeKind::kInt64}},
        .run = RunGcPlan,
        .help = {.arguments = "plan|apply",
-                .summary = "give up old snapshots, so that 'excise' may remove what only they show",
+                .summary = "expire old snapshots by a retention policy",
                 .details = R"(
-'plan' says what would stop being readable, what holds snapshots back, and how many rows
-would become reclaimable; 'apply' does it. Nothing is deleted, readers at work keep what
-they see, and pinned snapshots stay readable. There is no way back. Without a flag the
-lake's setting expire_older_than says how old snapshots may grow.)"}},
+'plan' previews the expired snapshots, the holds on them and the reclaimable rows.
+'apply' raises the retention horizon, which cannot be undone. Active readers and
+pinned snapshots are unaffected, and no rows are deleted until 'varve excise'. The
+default policy is the lake's expire_older_than option.)"}},
       {.name = "gc_apply",
        .parameters = gc,
        .role = Role::kMaintainer,
@@ -313,12 +312,11 @@ lake's setting expire_older_than says how old snapshots may grow.)"}},
        .columns = counts,
        .run = RunExcisePlan,
        .help = {.arguments = "plan|apply",
-                .summary = "physically remove what no retained snapshot shows",
+                .summary = "delete catalog rows that no retained snapshot needs",
                 .details = R"(
-'plan' counts the rows, 'apply' removes them: in steps, between which other commits go
-in, and audited. It may be interrupted at any moment; another one goes on with the rest.
-Data and delete files whose rows go are put into files_scheduled_for_deletion, unless a
-row that stays names the same file.)"}},
+'plan' counts the rows. 'apply' deletes them in steps, between which other commits
+proceed, and writes an audit entry. The next run resumes an interrupted one. Data and
+delete files are scheduled for deletion unless a remaining row has the same path.)"}},
       {.name = "excise_apply",
        .parameters = excise,
        .role = Role::kMaintainer,
@@ -341,11 +339,10 @@ row that stays names the same file.)"}},
        .columns = counts,
        .run = RunExpire,
        .help = {.arguments = "SNAPSHOT…",
-                .summary = "give up snapshots by id, and remove what only they show",
+                .summary = "expire snapshots by id and delete their catalog rows",
                 .details = R"(
-Removes the snapshots in one commit and then, like 'excise apply', everything that no
-retained snapshot shows. The last snapshot and pinned ones are refused; then nothing is
-done.)"}},
+Expires the snapshots atomically, then deletes rows like 'excise apply'. Fails
+without changes if one of them is pinned or is the latest.)"}},
   };
 }
 

@@ -121,23 +121,25 @@ Operation UserChange(Operation operation) {
 
 std::vector<Operation> ServerOperations() {
   const Parameter password = {.name = "password", .type = &kPassword, .is_required = true};
-  const Parameter lake = {"lake", &kText, "NAME", "for this lake alone; default: for all"};
+  const Parameter lake = {"lake", &kText, "NAME",
+                          "grant the role on this lake only; default: all lakes"};
   return {
       UserChange({.name = "user_add",
                   .parameters = {kName,
                                  {"role", &kRoleOrNone, "ROLE",
-                                  "reader, writer, maintainer or admin; of a new user: writer"},
+                                  "reader, writer, maintainer or admin; default for add: writer"},
                                  lake,
                                  password},
                   .run = RunUserAdd,
                   .help = {.arguments = "add|passwd|grant|drop|list [NAME]",
-                           .summary = "say who may log in to 'varve serve', and what they may do",
+                           .summary = "manage users for authentication and access control",
                            .details = R"(
-add, passwd     take the password from the terminal, or a line of standard input
-grant           changes the role, for one lake with --lake; --role=none takes it away
-drop, list
-A reader reads; a writer writes, too; a maintainer also pins and gives up snapshots; an
-admin does everything. Once there is a user, clients have to log in as one.)"}}),
+add, passwd     prompt for the password, or read a line from standard input
+grant           set the role, for one lake with --lake; --role=none revokes it
+drop, list      remove a user; show users and their grants
+A reader can read, a writer can also write, a maintainer can also pin and expire
+snapshots, and an admin can do everything. Once a user exists, clients must
+authenticate.)"}}),
       UserChange({.name = "user_passwd",
                   .parameters = {kName, password},
                   .is_allowed_on_self = true,
@@ -161,10 +163,10 @@ admin does everything. Once there is a user, clients have to log in as one.)"}})
        .columns = {{"role"}},
        .run = RunPromote,
        .layout = Layout::kLines,
-       .help = {.summary = "make a following server the one that writes", .details = R"(
-Of servers that share a store ('varve serve --store=URL') one writes. This makes it
-the one asked, whether the other still runs or not. No commit that the store has is
-lost: with --commit=local, end the other one first. Its clients look for the new one.)"}},
+       .help = {.summary = "make a follower the writer (manual failover)", .details = R"(
+Applies to replicated servers ('varve serve --store=URL'), whether or not the old
+writer is running. Its clients reconnect to the new one. No commit in the store is
+lost. With --commit=local, stop the old writer first to upload its pending commits.)"}},
       {.name = "wait_for",
        .parameters = {{.name = "snapshot", .type = &kSnapshotId, .is_positional = true},
                       {"csn", &kCount},

@@ -201,7 +201,7 @@ std::vector<Operation> StorageOperations() {
   return {
       {.name = "flush",
        .parameters = {{"keep_changes", &kCount, "N",
-                       "so many of the flushed commits stay in the change feed; default: 10000"}},
+                       "flushed commits to keep in the change feed; default: 10000"}},
        .role = Role::kMaintainer,
        .is_cancellable = true,
        .columns = {{"flushed_csn", TypeKind::kInt64},
@@ -210,17 +210,14 @@ std::vector<Operation> StorageOperations() {
                    kElapsed},
        .run = RunFlush,
        .layout = Layout::kRows,
-       .help = {.summary = "write what was committed since the last flush to a columnar file",
-                .details = R"(
-Rebuilds the MemRowSets from the change log and writes them to one file of level 1;
-'compact' merges such files into level 2. It may be killed at any moment: nothing is
-lost, and the next flush starts anew. The flushed part of the change log is cut, but
-for the newest commits of it.)"}},
+       .help = {.summary = "write recent catalog changes to a columnar file", .details = R"(
+Writes the changes since the last flush to one level 1 file and truncates the change
+log. 'compact' merges such files into level 2. It is safe to interrupt. A server
+flushes automatically.)"}},
       {.name = "compact",
-       .parameters =
-           {relations,
-            {"full", &kBoolean, "",
-             "every range with flushed rows, and every one with ended rows, however few"}},
+       .parameters = {relations,
+                      {"full", &kBoolean, "",
+                       "rewrite every range that has flushed or ended rows"}},
        .role = Role::kMaintainer,
        .is_cancellable = true,
        .columns = summary,
@@ -228,15 +225,12 @@ for the newest commits of it.)"}},
        .layout = Layout::kRows,
        .verdict = CompactionVerdict,
        .help = {.arguments = "[RELATION…]",
-                .summary =
-                    "make columnar files that are missing, and merge flushed ones into level 2",
+                .summary = "merge the catalog's columnar files and build missing ones",
                 .details = R"(
-Relations with rows that no columnar file has get theirs from the row store. Rewrites
-the ranges of level 2 of which about a quarter has changed, and leaves out
-versions that no retained snapshot shows. It may be killed at any moment: nothing
-is lost, and the next compaction starts anew. What was not flushed stays in memory:
-run 'flush' before. A relation with a damaged file is left out and named, the others
-are compacted, and the exit code is 7: 'repair' makes its files anew.)"}},
+Builds missing files from the row store, and rewrites each level 2 range once about a
+quarter of it has changed, dropping expired versions. Run 'flush' first to include
+recent changes. It is safe to interrupt. A server compacts automatically.
+Exit code 7: a relation with a corrupt file was skipped; run 'varve repair'.)"}},
       {.name = "repair",
        .parameters = {relations},
        .role = Role::kMaintainer,
@@ -246,14 +240,14 @@ are compacted, and the exit code is 7: 'repair' makes its files anew.)"}},
        .layout = Layout::kRows,
        .verdict = CompactionVerdict,
        .help = {.arguments = "[RELATION…]",
-                .summary = "find damaged columnar files, and make them anew from the row store",
+                .summary = "rebuild corrupt columnar files from the row store",
                 .details = R"(
-Without RELATION it reads every byte of all columnar files, names each that is damaged,
-and makes the files of the relations concerned anew, and those that are missing.
-RELATION is made anew whether or not it needs it.)"}},
+Checks all columnar files, and rebuilds relations with corrupt or missing files. With
+RELATION, rebuilds only those relations, unconditionally. For inconsistent rows, see
+'varve heal'.)"}},
       {.name = "migrate",
        .parameters = {{"to_version", &kText, "1.0|1.1",
-                       "the version; DuckDB before 2.0 opens 1.0 only; default: 1.1", "to"},
+                       "target version; DuckDB before 2.0 needs 1.0; default: 1.1", "to"},
                       kDryRun},
        .role = Role::kMaintainer,
        .dry_run_role = Role::kReader,
@@ -262,10 +256,9 @@ RELATION is made anew whether or not it needs it.)"}},
        .columns = {{"version"}, {"count", TypeKind::kInt64}, {"changes"}},
        .run = RunMigrate,
        .layout = Layout::kReportIfRows,
-       .help = {.summary = "bring the catalog to a newer version of DuckLake", .details = R"(
-What DuckLake's client does when it attaches a catalog with AUTOMATIC_MIGRATION,
-and repairs of what older clients left wrong, in one commit. Snapshots stay as
-they are. There is no way back.)"}},
+       .help = {.summary = "upgrade the catalog to a newer DuckLake version", .details = R"(
+Migrates like AUTOMATIC_MIGRATION in ATTACH and repairs known errors of older
+clients, in one atomic commit. Snapshots are kept. It cannot be undone.)"}},
   };
 }
 

@@ -79,8 +79,8 @@ absl::StatusOr<ExitCode> RunAudit(const std::vector<std::string>& /*arguments*/)
 
 Command AuditCommand() {
   return {.name = "audit",
-          .summary = "list who pinned, gave up, removed or restored what, newest first",
-          .details = "csv and json also have the rows removed of each relation.",
+          .summary = "print the audit log, newest first",
+          .details = "CSV and JSON output add the rows removed per relation.",
           .flags = {kCatalogFlag,
                     kServerFlag,
                     kReadOnlyFlag,

@@ -180,22 +180,20 @@ Command ChangesCommand() {
   return {
       .name = "changes",
       .arguments = "[RELATION]",
-      .summary = "show what commits did to rows, in the order they were made",
+      .summary = "print the change feed: row changes in commit order",
       .details =
-          "Commits are numbered: each has a csn. Shown are those after --from up to and including\n"
-          "--to; the number at the end is where to go on from. A snapshot stands for the commit\n"
-          "that made it. Rows are inserted, ended, updated (overwritten in place) and erased; of\n"
-          "an erased one the key and the begin are known. Of a commit that changes other "
-          "relations\n"
-          "too, RELATION shows its own rows. Exit code 4: what is asked for has expired, or came\n"
-          "with an import, which leaves no changes.",
+          "Prints the commits after --from, up to and including --to, by commit sequence number\n"
+          "(csn). To resume, pass the last csn to --from. Rows are inserted, ended, updated in\n"
+          "place or erased; an erased row shows only its key and begin snapshot. RELATION\n"
+          "restricts the output to that relation.\n"
+          "Exit code 4: the changes were truncated, or predate the import of the catalog.",
       .flags = {kCatalogFlag,
                 kServerFlag,
                 {"from", "CSN", "after this commit; default: where the feed begins"},
                 {"to", "CSN", "up to this commit; default: the last one"},
                 {"from_snapshot", "S1", "after the commit that made snapshot S1"},
                 {"to_snapshot", "S2", "up to the commit that made snapshot S2"},
-                {"limit", "N", "stop behind the commit with the N-th change"},
+                {"limit", "N", "stop after the commit that contains the Nth change"},
                 kFormatFlag,
                 kReadOnlyFlag},
       .max_arguments = 1,

@@ -142,19 +142,19 @@ Command CheckpointCommand() {
   return {
       .name = "checkpoint",
       .arguments = "create|verify|restore DIR",
-      .summary = "make, check and restore copies of the whole catalog",
+      .summary = "create, verify or restore a backup of the catalog",
       .details =
-          "create makes a checkpoint at DIR, as one commit left the catalog, while others read it\n"
-          "and write to it. Files that never change are hard links where the file system allows.\n"
-          "verify proves every byte of a checkpoint and checks the catalog in it.\n"
-          "restore makes a catalog of a checkpoint at --to; the checkpoint stays as it is.\n"
-          "Columnar files that are damaged or missing are made anew.\n"
-          "Nothing may be at DIR, or at --to, yet.",
-      .flags = {{"catalog", "PATH", "create: the catalog; without it, the variable VARVE_CATALOG"},
-                {"slot", "N", "create: as it stood after slot N of its store's log"},
-                {"to", "PATH", "restore: where the catalog goes"},
+          "'create' takes a consistent online backup at DIR, using hard links where possible.\n"
+          "The lake's data files are not included.\n"
+          "'verify' checks the backup's checksums and invariants.\n"
+          "'restore' recreates the catalog at --to, rebuilds corrupt or missing columnar files,\n"
+          "and leaves the backup unchanged.\n"
+          "The target of 'create' or 'restore' must not exist.",
+      .flags = {{"catalog", "PATH", "create: the catalog to back up; default: $VARVE_CATALOG"},
+                {"slot", "N", "create: the state at log position N (point-in-time recovery)"},
+                {"to", "PATH", "restore: the target directory or store URL"},
                 {"copy", "", "create, restore: copy files instead of linking them"},
-                {"format", "table|csv|json|markdown", "verify: how findings are printed"}},
+                {"format", "table|csv|json|markdown", "verify: output format"}},
       .min_arguments = 2,
       .max_arguments = 2,
       .run = RunCheckpoint};

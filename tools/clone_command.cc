@@ -48,15 +48,13 @@ Command CloneCommand() {
   return {
       .name = "clone",
       .arguments = "PATH",
-      .summary = "make a second lake that goes on from this one, beside it",
+      .summary = "create an independent lake that shares this one's data files",
       .details =
-          "The clone has the whole history, a uuid and a data path of its own. It reads the files\n"
-          "that are there, and never gives one of them up; what this lake gives up, the clone\n"
-          "loses: 'varve pin' keeps it. For a backup, see 'varve checkpoint'. Of a lake whose log "
-          "is in\n"
-          "a store, --slot=N makes one of what it was after that slot.",
+          "The clone has the retained history and its own UUID and data path. It never deletes\n"
+          "this lake's files. Run 'varve pin' first, or this lake's clean-up can delete files\n"
+          "that the clone needs. For a backup, see 'varve checkpoint'.",
       .flags = {kCatalogFlag,
-                {"data_path", "PATH", "where the clone keeps its files; default: PATH.files/"},
+                {"data_path", "PATH", "location of the clone's new files; default: PATH.files/"},
                 kSlotFlag,
                 kReadOnlyFlag},
       .min_arguments = 1,

@@ -140,11 +140,11 @@ std::string ManText(std::string_view text) {
 std::string ForMan() {
   std::string text =
       StrCat(".TH VARVE 1 \"\" \"varve ", VARVE_VERSION,
-             "\"\n.SH NAME\nvarve \\- the versioned catalog of DuckLake lakehouses\n"
+             "\"\n.SH NAME\nvarve \\- a catalog server for DuckLake\n"
              ".SH SYNOPSIS\n.B varve\n.I COMMAND\n[\\fIARGUMENTS\\fR] [\\fIFLAGS\\fR]\n"
              ".SH DESCRIPTION\nKeeps every schema, table, column and data file of a lake with the "
              "snapshots at which it began and ended,\nserves them to DuckDB, and reads, compares, "
-             "restores, checks and mends them.\n.SH COMMANDS\n");
+             "restores, checks and repairs them.\n.SH COMMANDS\n");
   for (const Command& command : Commands()) {
     StrAppend(&text, ".SS \"varve ", command.name, command.arguments.empty() ? "" : " ",
               ManText(Escaped(command.arguments, "\"", "\"")), "\"\n", ManText(command.summary),
@@ -161,7 +161,7 @@ std::string ForMan() {
   StrAppend(&text,
             ".SH ENVIRONMENT\n.TP\nVARVE_CATALOG\nthe catalog, where \\-\\-catalog is not "
             "given\n.TP\nVARVE_DUCKDB_LIBRARY\nDuckDB's library, where it is not beside the "
-            "program\n.TP\nPGUSER, PGPASSWORD\nwho one is on a server\n.SH \"EXIT STATUS\"\n");
+            "program\n.TP\nPGUSER, PGPASSWORD\ncredentials for a server\n.SH \"EXIT STATUS\"\n");
   for (const ExitCodeMeaning& code : kExitCodes) {
     StrAppend(&text, ".TP\n", static_cast<int>(code.code), "\n", ManText(code.meaning), "\n");
   }
@@ -196,10 +196,10 @@ absl::StatusOr<ExitCode> RunCompletion(const std::vector<std::string>& arguments
 Command CompletionCommand() {
   return {.name = "completion",
           .arguments = "bash|zsh|fish|man",
-          .summary = "print what a shell needs to complete commands, or the manual page",
+          .summary = "print a shell completion script or the man page",
           .details =
-              "For the shell one is in:  source <(varve completion bash)\n"
-              "'make install' and the Debian package put all four in their places.",
+              "For the current shell:  source <(varve completion bash)\n"
+              "'make install' and the Debian package install all four.",
           .min_arguments = 1,
           .max_arguments = 1,
           .run = RunCompletion};

@@ -166,16 +166,15 @@ Command DiffCommand() {
       .arguments = "--from=S1 [--to=S2] [RELATION]",
       .summary = "show the rows added, removed and changed between two snapshots",
       .details =
-          "Rows are matched by key. Tables mark them +, - and ~; a changed row shows the columns\n"
-          "that differ. csv and json give the key and the columns before and after as JSON "
-          "objects.\n"
-          "Without RELATION all are compared, save the snapshots themselves and relations that\n"
-          "have no past. --from may be later than --to. The exit code is 0 either way.",
+          "Rows are matched by key and marked + (added), - (removed) or ~ (changed). CSV and\n"
+          "JSON give the key and the old and new values as JSON objects. Without RELATION,\n"
+          "snapshots and unversioned relations are omitted. --from may be later than --to. The\n"
+          "exit code is 0 whether or not there are differences.",
       .flags = {kCatalogFlag,
                 kServerFlag,
-                {"from", "S1", "the snapshot to compare with"},
-                {"to", "S2", "the snapshot compared; default: the latest"},
-                {"path", "auto|feed|scan", "by the change feed, by scanning, or what is cheaper"},
+                {"from", "S1", "the first snapshot"},
+                {"to", "S2", "the second snapshot; default: the latest"},
+                {"path", "auto|feed|scan", "use the change feed or a scan; auto picks the cheaper"},
                 kFormatFlag,
                 kReadOnlyFlag},
       .max_arguments = 1,

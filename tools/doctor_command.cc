@@ -148,19 +148,19 @@ absl::StatusOr<ExitCode> RunDoctor(const std::vector<std::string>& /*arguments*/
 }  // namespace
 
 Command DoctorCommand() {
-  return {.name = "doctor",
-          .summary = "look after disk, clock, versions, damaged files and forgotten pins",
-          .details =
-              "Takes a moment, also beside a server that has the catalog. 'watch' can wait,\n"
-              "'bad' should not, and makes the exit code 1. Whether every row is right says\n"
-              "'varve verify'.",
-          .flags = {kCatalogFlag,
-                    {"lakes", "DIR", "check the users of this folder of lakes"},
-                    kServerFlag,
-                    kFormatFlag,
-                    kReadOnlyFlag},
-          .served = Served::kReading,
-          .run = RunDoctor};
+  return {
+      .name = "doctor",
+      .summary = "check disk space, clocks, versions, columnar files and old pins",
+      .details =
+          "A quick health check that also works while a server runs. 'watch' is a warning; 'bad'\n"
+          "needs action and gives exit code 1. To check every row, use 'varve verify'.",
+      .flags = {kCatalogFlag,
+                {"lakes", "DIR", "check the users of this folder of lakes"},
+                kServerFlag,
+                kFormatFlag,
+                kReadOnlyFlag},
+      .served = Served::kReading,
+      .run = RunDoctor};
 }
 
 }  // namespace varve

@@ -30,17 +30,17 @@ struct ExitCodeMeaning {
 
 inline constexpr ExitCodeMeaning kExitCodes[] = {
     {kExitOk, "success"},
-    {kExitFindings, "verify or doctor found something wrong, or heal left something"},
+    {kExitFindings, "verify, doctor or abandoned found a problem, or heal left one"},
     {kExitUsage, "usage: unknown command, flag or column, malformed value or predicate"},
     {kExitNoRow, "get: no row has this key"},
-    {kExitNotFound, "not there: no catalog, snapshot, relation, table or input of that name"},
-    {kExitBadInput, "the input of an import was refused"},
+    {kExitNotFound, "not found: no catalog, snapshot, relation, table or input of that name"},
+    {kExitBadInput, "import rejected its input"},
     {kExitBusy, "busy: the catalog is in use by another process, or a database cannot be reached"},
-    {kExitDamaged, "the catalog is damaged"},
-    {kExitFailure, "reading, writing or something else failed"},
-    {kExitExists, "the target exists already"},
-    {kExitUnsupported, "a catalog is of a format or version this program does not know"},
-    {kExitRefused, "refused: the state of the catalog does not allow it now"},
+    {kExitDamaged, "the catalog is corrupt"},
+    {kExitFailure, "I/O error or other failure"},
+    {kExitExists, "the target already exists"},
+    {kExitUnsupported, "unsupported catalog format or version"},
+    {kExitRefused, "refused: not allowed in the catalog's current state"},
 };
 
 // An error of how the program was called.

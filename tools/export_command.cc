@@ -70,25 +70,22 @@ Command ExportCommand() {
   return {
       .name = "export",
       .arguments = "--to=TARGET",
-      .summary = "write the catalog out, at a snapshot or with its whole history",
+      .summary = "export the catalog at a snapshot or with its whole history",
       .details =
-          "TARGET is csv:DIR, sqlite:FILE, duckdb:FILE, or postgres:CONNINFO, optionally with\n"
-          "?schema=NAME; nothing may be there yet. Importing an export with --history gives the\n"
-          "same catalog, row for row. Without it the state at one snapshot is written, as if all\n"
-          "others had been expired.\n"
-          "The export is the same lake in another form, with the same files: use one of the two.\n"
-          "With --data-path it is a clone: a lake of its own, beside this one (see 'clone').",
+          "TARGET is csv:DIR, sqlite:FILE, duckdb:FILE or postgres:CONNINFO[?schema=NAME], and\n"
+          "must be new. Importing an export with --history reproduces the catalog. Otherwise one\n"
+          "snapshot is exported, as if all others had expired.\n"
+          "The export shares the lake's data files, so write to only one of the two, or make it\n"
+          "a clone with --data-path (see 'varve clone').",
       .flags = {kCatalogFlag,
-                {"to", "TARGET", "where the catalog goes"},
+                {"to", "TARGET", "the export target"},
                 kAtFlag,
                 kAtTimeFlag,
                 {"history", "", "every version of every row"},
-                {"for", "duckdb",
-                 "CSV files with the types and texts of a DuckDB file, for IMPORT DATABASE"},
-                {"data_path", "PATH",
-                 "make it a clone, which keeps its files there; else it is the same lake"},
+                {"for", "duckdb", "write CSV for DuckDB's IMPORT DATABASE"},
+                {"data_path", "PATH", "export a clone that writes new files to PATH"},
                 {"ducklake_version", "1.0",
-                 "for clients that open nothing newer (DuckDB before 2.0); default: the catalog's"},
+                 "1.0 for DuckDB before 2.0; default: the catalog's version"},
                 kReadOnlyFlag},
       .run = RunExport};
 }

@@ -132,19 +132,18 @@ Command FilesCommand() {
   return {
       .name = "files",
       .arguments = "TABLE",
-      .summary = "list the data files of a table that can have certain rows",
+      .summary = "list a table's data files, pruned by a predicate",
       .details =
           "TABLE is table, schema.table, outer.inner.table or \"Odd schema\".\"odd.table\".\n"
-          "PREDICATE is that of scan, about the table's columns. By the statistics of columns,\n"
-          "files are left out that have no row that satisfies it; whether the others do have\n"
-          "one only their rows can tell. Terms about several columns are joined by 'and'.\n"
-          "Beside each file stands its delete file. Of files that hold rows or deletes of later\n"
-          "snapshots, too, those up to the snapshot in rows_up_to and deletes_up_to count.",
+          "PREDICATE uses the table's columns, with the syntax of 'varve scan'. Files are pruned\n"
+          "by statistics and partitions, so a listed file may still have no matching row. Each\n"
+          "is listed with its delete file. If rows_up_to or deletes_up_to is set, ignore the\n"
+          "file's rows or deletes from later snapshots.",
       .flags = {kCatalogFlag,
                 kServerFlag,
                 kAtFlag,
                 kAtTimeFlag,
-                {"where", "PREDICATE", "files that can have rows: \"a between 1 and 5\""},
+                {"where", "PREDICATE", "only files that may match: \"a between 1 and 5\""},
                 kFormatFlag,
                 kReadOnlyFlag},
       .min_arguments = 1,

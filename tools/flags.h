@@ -34,21 +34,18 @@ namespace varve {
 
 // How commands describe these flags in their help.
 inline constexpr CommandFlag kCatalogFlag = {
-    "catalog", "PATH",
-    "directory of the catalog, or the store of its log; without it, the variable VARVE_CATALOG"};
-inline constexpr CommandFlag kFormatFlag = {"format", "table|csv|json|markdown",
-                                            "how results are printed"};
-inline constexpr CommandFlag kAtFlag = {"at", "S", "as it stood at snapshot S"};
-inline constexpr CommandFlag kAtTimeFlag = {"at_time", "TIME",
-                                            "as it stood at a time: '2026-11-30 08:40:00+00'"};
+    "catalog", "PATH", "catalog directory or store URL; default: $VARVE_CATALOG"};
+inline constexpr CommandFlag kFormatFlag = {"format", "table|csv|json|markdown", "output format"};
+inline constexpr CommandFlag kAtFlag = {"at", "S", "use snapshot S; default: the latest"};
+inline constexpr CommandFlag kAtTimeFlag = {
+    "at_time", "TIME", "use the snapshot as of TIME: '2026-11-30 08:40:00+00'"};
 inline constexpr CommandFlag kReadOnlyFlag = {
-    "read_only", "", "take no lock and write nothing: what this command does anyway"};
+    "read_only", "", "take no lock and write nothing (always true of this command)"};
 inline constexpr CommandFlag kSlotFlag = {
-    "slot", "N", "of a store's log: as it stood after slot N ('varve log --slots')"};
+    "slot", "N", "point-in-time recovery to log position N ('varve log --slots')"};
 inline constexpr CommandFlag kSyncFlag = {
     "sync", "always|interval|off",
-    "when a commit is on disk: before it is acknowledged, soon, or "
-    "when the system likes"};
+    "durability: sync each commit (default), every 100 ms, or leave it to the OS"};
 
 // The path given by --catalog or VARVE_CATALOG. Usage error when neither is.
 absl::StatusOr<std::string> CatalogPath();

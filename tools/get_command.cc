@@ -106,9 +106,9 @@ Command GetCommand() {
       .arguments = "RELATION KEY…",
       .summary = "print one row by its key",
       .details =
-          "KEY… are the values of the key columns in key order (docs/cli.md lists them); NULL or\n"
-          "\\N stands for NULL. A data or delete file is found by its id alone, too. Where equal\n"
-          "keys occur the first row is printed. Exit code 3: there is no such row.",
+          "KEY… are the key columns' values, in the order listed in docs/cli.md. Write NULL as\n"
+          "NULL or \\N. For a data or delete file, the id alone is enough. If the key has\n"
+          "duplicates, the first row is printed. Exit code 3: no row matches.",
       .flags = {kCatalogFlag, kServerFlag, kAtFlag, kAtTimeFlag, kFormatFlag, kReadOnlyFlag},
       .min_arguments = 2,
       .max_arguments = 16,

@@ -53,7 +53,7 @@ absl::StatusOr<ExitCode> RunHelp(const std::vector<std::string>& arguments) {
 
 std::string ProgramHelp() {
   std::string text =
-      "varve: a versioned DuckLake catalog that can be read at any snapshot\n\n"
+      "varve: a catalog server for DuckLake\n\n"
       "usage: varve COMMAND [ARGUMENTS] [FLAGS]\n\ncommands:\n";
   size_t width = 0;
   for (const Command& command : Commands()) {
@@ -62,11 +62,11 @@ std::string ProgramHelp() {
   for (const Command& command : Commands()) {
     StrAppend(&text, "  ", Padded(command.name, width), "  ", command.summary, "\n");
   }
-  StrAppend(
-      &text,
-      "\n'varve help COMMAND' shows its arguments and flags; 'varve --version' the versions.\n"
-      "The catalog is --catalog=PATH or the variable VARVE_CATALOG; one that a server has is\n"
-      "--server=HOST:PORT.\n");
+  StrAppend(&text,
+            "\n"
+            "'varve help COMMAND' shows arguments and flags; 'varve --version' shows versions.\n"
+            "Select a catalog with --catalog=PATH or VARVE_CATALOG, or a server with\n"
+            "--server=HOST:PORT.\n");
 #ifndef VARVE_HAS_SQL
   StrAppend(&text,
             "This program was built without SQL: sql, serve, promote and user are missing.\n");
@@ -112,7 +112,7 @@ std::string VersionText() {
 Command HelpCommand() {
   return {.name = "help",
           .arguments = "[COMMAND]",
-          .summary = "show this list, or how a command is used",
+          .summary = "list the commands, or describe one",
           .max_arguments = 1,
           .run = RunHelp};
 }

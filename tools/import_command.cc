@@ -104,21 +104,18 @@ Command ImportCommand() {
   return {
       .name = "import",
       .arguments = "--from=SOURCE",
-      .summary = "bring a whole DuckLake catalog in",
+      .summary = "import a DuckLake catalog with its history",
       .details =
-          "SOURCE is csv:DIR (one ducklake_….csv a table, as PostgreSQL's COPY or DuckDB's EXPORT\n"
-          "DATABASE write them), sqlite:FILE, duckdb:FILE, or postgres:CONNINFO, optionally with\n"
-          "?schema=NAME.\n"
-          "The catalog appears at its path when all of it is in; if anything is wrong, nothing "
-          "does.\n"
-          "Then its columnar files are made, for fast scans; were that to fail, 'compact' makes "
-          "them.",
+          "SOURCE is postgres:CONNINFO[?schema=NAME], sqlite:FILE, duckdb:FILE or csv:DIR (one\n"
+          "ducklake_….csv per table, from PostgreSQL's COPY or DuckDB's EXPORT DATABASE).\n"
+          "The import is atomic, and data files stay in place. It then builds the columnar\n"
+          "files; if that step fails, run 'varve compact'.",
       .flags = {kCatalogFlag,
-                {"from", "SOURCE", "where the catalog comes from"},
-                {"heal", "", "mend what is broken in it: see 'varve heal'"},
-                {"choose", "QUESTION=ANSWER,…", "answers to what only a person can decide"},
+                {"from", "SOURCE", "the catalog to import"},
+                {"heal", "", "repair inconsistent rows; see 'varve heal'"},
+                {"choose", "QUESTION=ANSWER,…", "resolve the repairs listed as 'to decide'"},
                 {"keep_anomalies", "",
-                 "take duplicate keys and overlapping intervals where no key is declared"}},
+                 "accept duplicate keys and overlapping intervals where no key is declared"}},
       .run = RunImport};
 }
 

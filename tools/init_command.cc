@@ -12,7 +12,7 @@
 #include "tools/store_copy.h"
 
 DEFINE_string(data_path, "", "where the lake keeps its files");
-DEFINE_bool(encrypted, false, "the lake encrypts its files");
+DEFINE_bool(encrypted, false, "have clients encrypt the data files");
 
 namespace varve {
 namespace {
@@ -34,16 +34,14 @@ absl::StatusOr<ExitCode> RunInit(const std::vector<std::string>& /*arguments*/) 
 }  // namespace
 
 Command InitCommand() {
-  return {
-      .name = "init",
-      .summary = "make an empty catalog with the bootstrap rows of DuckLake",
-      .details = "Nothing may be at the path yet.",
-      .flags = {kCatalogFlag,
-                {"data_path", "PATH", "where the lake keeps its files; default: CATALOG.files/"},
-                {"encrypted", "", "the lake encrypts its files"},
-                {"ducklake_version", "1.0|1.1",
-                 "of the catalog; DuckDB before 2.0 opens 1.0 only; default: 1.1"}},
-      .run = RunInit};
+  return {.name = "init",
+          .summary = "create a catalog with an empty lake",
+          .details = "The path must not exist.",
+          .flags = {kCatalogFlag,
+                    {"data_path", "PATH", "location of the data files; default: CATALOG.files/"},
+                    {"encrypted", "", "have clients encrypt the data files"},
+                    {"ducklake_version", "1.0|1.1", "DuckDB before 2.0 needs 1.0; default: 1.1"}},
+          .run = RunInit};
 }
 
 }  // namespace varve

@@ -196,15 +196,14 @@ Command InspectCommand() {
   return {
       .name = "inspect",
       .arguments = "FILE",
-      .summary = "show what a columnar file holds, and how",
+      .summary = "describe the contents and encodings of a columnar file",
       .details =
-          "FILE is one of the directory 'columnar' of a catalog. Prints level, kind and commit of\n"
-          "the file, its tables, which statistics are missing or malformed, and for each column\n"
-          "how its packs are encoded and what they take. Inlined tables are named in the catalog\n"
-          "alone; here they are relation_id=N, a number of Varve's, not DuckLake's table_id. What "
-          "is\n"
-          "beside the table goes to standard error in csv and json.",
-      .flags = {{"packs", "", "for each pack its handles, flags and bounds instead"}, kFormatFlag},
+          "FILE is in a catalog's 'columnar' directory. Prints its level, kind, commit, tables,\n"
+          "missing or malformed statistics, and each column's encodings and size. Inlined tables\n"
+          "appear as relation_id=N, which is Varve's id and not DuckLake's table_id. With CSV\n"
+          "and JSON, the summary goes to standard error.",
+      .flags = {{"packs", "", "list the keys, flags and bounds of each pack (row group) instead"},
+                kFormatFlag},
       .min_arguments = 1,
       .max_arguments = 1,
       .run = RunInspect};

@@ -94,14 +94,14 @@ Command LogCommand() {
       .name = "log",
       .summary = "list the snapshots, newest first",
       .details =
-          "Shows of each snapshot its id, time, author, message and changes. With --slots and a\n"
-          "store as the catalog, the slots of its log instead: each holds some commits, and\n"
-          "'varve clone --slot=N' makes the lake as it stood after one.",
+          "Prints each snapshot's id, time, author, message and changes. With --slots and a\n"
+          "store URL as --catalog, lists the log positions available for point-in-time recovery\n"
+          "with 'varve clone --slot=N' or 'varve checkpoint create --slot=N'.",
       .flags = {kCatalogFlag,
                 kServerFlag,
                 kFormatFlag,
                 {"limit", "N", "the newest N only"},
-                {"slots", "", "the slots of the store's log: time, last snapshot, takeovers"},
+                {"slots", "", "list log positions: time, latest snapshot, failovers"},
                 kReadOnlyFlag},
       .served = Served::kReading,
       .run = RunLog};

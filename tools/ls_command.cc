@@ -166,12 +166,12 @@ Command LsCommand() {
       .arguments = "schemas|tables|views|macros|columns|tags|files [NAME]",
       .summary = "list schemas, tables, views, macros, columns, tags or files by name",
       .details =
-          "NAME narrows the list to a schema with the schemas in it, and for columns and files to\n"
-          "a table: table, schema.table, outer.inner.table or \"Odd schema\".\"odd.table\", in "
-          "any\n"
-          "case. Sizes are rounded in tables and exact in csv and json. Rows do not count deleted\n"
-          "ones and count inlined ones; a merged file that holds rows of later snapshots counts "
-          "whole.",
+          "NAME restricts the list to a schema and its nested schemas or, for columns and files,\n"
+          "to a table: table, schema.table, outer.inner.table or \"Odd schema\".\"odd.table\". "
+          "Names\n"
+          "are case-insensitive. Sizes are exact in CSV and JSON. Row counts include inlined\n"
+          "rows and exclude deleted ones; a merged file counts in full even if it holds rows of\n"
+          "later snapshots.",
       .flags = {kCatalogFlag, kServerFlag, kAtFlag, kAtTimeFlag, kFormatFlag, kReadOnlyFlag},
       .min_arguments = 1,
       .max_arguments = 2,

@@ -21,15 +21,15 @@ absl::StatusOr<ExitCode> RunMetrics(const std::vector<std::string>& /*arguments*
 }  // namespace
 
 Command MetricsCommand() {
-  return {.name = "metrics",
-          .summary = "print metrics of the tiers, in the text form of Prometheus",
-          .details =
-              "Gauges say what the catalog holds now; counters and histograms say what this\n"
-              "process has done, which for this program is next to nothing: they are those that a\n"
-              "process which keeps the catalog open counts up.",
-          .flags = {kCatalogFlag, kServerFlag, kReadOnlyFlag},
-          .served = Served::kReading,
-          .run = RunMetrics};
+  return {
+      .name = "metrics",
+      .summary = "print storage metrics in Prometheus text format",
+      .details =
+          "Gauges describe the catalog's current state. Counters and histograms cover only this\n"
+          "command's process; for a server's, scrape its /metrics endpoint.",
+      .flags = {kCatalogFlag, kServerFlag, kReadOnlyFlag},
+      .served = Served::kReading,
+      .run = RunMetrics};
 }
 
 }  // namespace varve

@@ -36,7 +36,8 @@ void AddFlagsOf(const admin::Operation& operation, Command* command) {
     AddFlag(kSyncFlag, command);
   }
   if (operation.target == admin::Target::kUsers) {
-    AddFlag({"lakes", "DIR", "the users of this folder of lakes, instead of --catalog"}, command);
+    AddFlag({"lakes", "DIR", "manage the users of this directory of lakes, instead of --catalog"},
+            command);
   }
   for (const admin::Parameter& parameter : operation.parameters) {
     if (!parameter.help.empty()) {

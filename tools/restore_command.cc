@@ -38,7 +38,7 @@ absl::StatusOr<const admin::Operation*> ChooseRestore(CommandLine* line) {
 Command RestoreCommand() {
   Command command = OperationCommand("restore");
   command.flags.insert(std::ranges::find(command.flags, admin::kDryRun.name, &CommandFlag::name),
-                       {{"schema", "NAME", "restore a schema with all that was in it, not a table"},
+                       {{"schema", "NAME", "restore this schema and its contents"},
                         {"all", "", "restore all schemas"}});
   command.choose_operation = ChooseRestore;
   return command;

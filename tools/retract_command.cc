@@ -49,12 +49,12 @@ Command AbandonedCommand() {
   return {.name = "abandoned",
           .summary = "list commits whose clients have deleted their files",
           .details =
-              "DuckDB does that when it gets no answer to a commit, though it may have been made.\n"
-              "Looks for one file of each commit in the change feed, on this machine or in s3://.\n"
-              "Exit code 1: there are some; 'varve retract' takes them back.",
+              "DuckDB deletes its new files after an unknown commit outcome, even if the commit\n"
+              "succeeded. This checks the files of each commit in the change feed, on disk or in\n"
+              "s3://. Exit code 1: abandoned commits exist; remove them with 'varve retract'.",
           .flags = {kCatalogFlag,
                     kServerFlag,
-                    {"from", "S", "the first snapshot to look at"},
+                    {"from", "S", "the first snapshot to check"},
                     kFormatFlag,
                     kReadOnlyFlag},
           .served = Served::kReading,

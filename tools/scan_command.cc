@@ -214,29 +214,25 @@ Command ScanCommand() {
       .arguments = "RELATION",
       .summary = "print the rows of a relation",
       .details =
-          "RELATION is any unambiguous name: ducklake_data_file, data_file, data_f.\n"
-          "PREDICATE joins comparisons of columns with constants by 'and': =, <>, <, <=, >, >=,\n"
-          "is [not] null, between … and …, [not] in (…). Texts and times stand in single quotes.\n"
-          "The memory path first rebuilds the MemRowSets from the change log; it answers for\n"
-          "relations that were empty where the log begins and were never flushed. The columnar\n"
-          "path does so with what was not flushed, and answers for relations that are all in\n"
-          "columnar files and memory; 'auto' takes it for large relations.",
+          "RELATION is a catalog table and can be abbreviated: ducklake_data_file, data_f.\n"
+          "PREDICATE compares columns with constants, joined by 'and': =, <>, <, <=, >, >=, is\n"
+          "[not] null, between … and …, [not] in (…). Single-quote strings and times.\n"
+          "--path=memory needs a relation whose rows are all in the change log and unflushed.\n"
+          "--path=columnar needs complete columnar files; 'auto' uses it for large relations.\n"
+          "Both first load the unflushed changes into memory.",
       .flags = {kCatalogFlag,
                 kServerFlag,
                 kAtFlag,
                 kAtTimeFlag,
-                {"history", "",
-                 "every version that a retained snapshot shows, with its begin and end"},
+                {"history", "", "all retained versions, with their begin and end snapshots"},
                 {"columns", "a,b", "these columns only, in this order"},
-                {"where", "PREDICATE", "rows that satisfy it: \"a = 1 and b < 'x'\""},
+                {"where", "PREDICATE", "filter rows: \"a = 1 and b < 'x'\""},
                 {"limit", "N", "the first N rows only"},
                 {"count", "", "the number of rows only"},
-                {"path", "auto|row|memory|columnar",
-                 "what answers; every path gives the same rows"},
-                {"clean_read", "on|off",
-                 "read columnar packs without handle, version and end where all is visible"},
-                {"order", "key|any", "rows by their keys, the default, or as it is cheapest"},
-                {"explain", "", "print what the scan did, not its rows"},
+                {"path", "auto|row|memory|columnar", "read path; all return the same rows"},
+                {"clean_read", "on|off", "skip version checks in fully visible packs (row groups)"},
+                {"order", "key|any", "key order (default), or the cheapest order"},
+                {"explain", "", "print scan statistics instead of rows"},
                 kFormatFlag,
                 kReadOnlyFlag},
       .min_arguments = 1,

@@ -277,55 +277,51 @@ absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/)
 Command ServeCommand() {
   return {
       .name = "serve",
-      .summary = "serve lakes to DuckDB and all that speaks PostgreSQL's protocol",
+      .summary = "run the catalog server for DuckDB and other PostgreSQL clients",
       .details =
-          "Clients attach the lake as if it were kept in PostgreSQL:\n"
+          "DuckDB attaches the lake as a PostgreSQL catalog:\n"
           "  ATTACH 'ducklake:postgres:host=127.0.0.1 port=5477 dbname=lake' AS lake\n"
-          "    (DATA_PATH 'data/');\n"
-          "A catalog that is missing is made; a client creates its lake in it. With --lakes the\n"
-          "database's name chooses one of the folder. Clients on this machine need no password as\n"
-          "long as the catalog has no users ('varve user'); others are not served until it has.\n"
-          "It flushes and compacts in the background, prints a line that begins with 'ready:'\n"
-          "when clients can connect, and ends on SIGTERM when they are done.",
+          "    (DATA_PATH '/var/tmp/lake-data/');\n"
+          "For a lake you want to keep, use a permanent absolute path or a bucket URL.\n"
+          "A missing catalog is created. With --lakes, the database name selects the lake. Until\n"
+          "a user exists ('varve user'), only local clients are served, without authentication.\n"
+          "The server prints 'ready:' once it accepts connections, flushes and compacts in the\n"
+          "background, and shuts down gracefully on SIGTERM.",
       .flags =
           {kCatalogFlag,
            {"lakes", "DIR", "serve every lake in this folder, instead of --catalog"},
-           {"store", "URL",
-            "keep the log of commits in s3://BUCKET/PREFIX or file:DIRECTORY, where other\n"
-            "servers follow it; --catalog is this one's copy, and may be lost"},
-           {"follow", "", "follow the server that writes to the store"},
-           {"new_log", "", "move a lake that has had a log to this store, which is empty"},
+           {"store", "URL", "replicate the commit log to s3://BUCKET/PREFIX or file:DIRECTORY"},
+           {"follow", "", "start as a follower (read replica)"},
+           {"new_log", "", "move a replicated lake to this empty store"},
            {"take_over_after", "DURATION",
-            "write when a sign of life of it is overdue for so long; default: 'varve promote'"},
+            "fail over when the writer's heartbeat is overdue by DURATION; default: never"},
            {"columnar_cache_mb", "N",
-            "of columnar files in the store, keep N MB here of what was read; 0: copy them\n"
-            "whole at the start; default: 1024"},
+            "cache for columnar files in the store; 0: download all; default: 1024"},
            {"commit", "shared|local",
-            "when a commit is acknowledged: once the store has it, or once this disk has it"},
-           {"commit_lag", "DURATION",
-            "with --commit=local: how far the store may be behind; default: 1m"},
+            "synchronous (shared, the default) or asynchronous (local) replication"},
+           {"commit_lag", "DURATION", "with --commit=local: maximum replication lag; default: 1m"},
            {"retract_abandoned", "",
-            "after a takeover or a restart, retract what 'varve abandoned' finds"},
-           {"listen", "HOST:PORT", "default: 127.0.0.1:5477"},
-           {"http", "HOST:PORT", "also show the lake in a browser there, and its metrics"},
+            "after a failover or restart, retract the commits 'varve abandoned' finds"},
+           {"listen", "HOST:PORT", "address for clients; default: 127.0.0.1:5477"},
+           {"http", "HOST:PORT", "address for the web interface, HTTP API and metrics"},
            kSyncFlag,
            {"guard", "refuse|log|off", "commits that would damage a lake; default: refuse"},
-           {"keep_last", "N", "keep the newest N snapshots, and remove what others show"},
-           {"older_than", "DURATION", "give up snapshots older than this: 30d"},
-           {"trust_this_machine", "", "ask clients on this machine for no password"},
-           {"default_role", "ROLE", "of users created without one: none, reader, writer"},
+           {"keep_last", "N", "expire all but the newest N snapshots, every hour"},
+           {"older_than", "DURATION", "expire snapshots older than this (30d), every hour"},
+           {"trust_this_machine", "", "skip authentication for local clients"},
+           {"default_role", "ROLE", "for users without a role: none, reader, writer"},
            {"metrics_auth", "", "require a login for /metrics"},
-           {"tls_certificate", "FILE", "offer TLS, and ask it of other machines"},
+           {"tls_certificate", "FILE", "enable TLS and require it for remote clients"},
            {"tls_key", "FILE", "the private key of the certificate"},
-           {"max_connections", "N", "clients at a time; default: 1000"},
-           {"max_message_mb", "N", "longest statement; default: 256"},
-           {"message_memory_mb", "N", "for the statements of all clients; default: up to 1024"},
-           {"query_memory_mb", "N", "for queries; default: a quarter of the machine's"},
-           {"statement_timeout", "DURATION", "stop statements that take longer"},
+           {"max_connections", "N", "connection limit; default: 1000"},
+           {"max_message_mb", "N", "statement size limit; default: 256"},
+           {"message_memory_mb", "N", "total memory for large statements; default: up to 1024"},
+           {"query_memory_mb", "N", "query memory; default: a quarter of available memory"},
+           {"statement_timeout", "DURATION", "cancel statements that run longer"},
            {"idle_transaction_timeout", "DURATION",
-            "close connections whose transaction stands idle for longer"},
-           {"login_timeout", "DURATION", "time to log in; default: 30s"},
-           {"drain", "DURATION", "time for clients to finish at the end; default: 30s"},
+            "close connections that are idle in a transaction for longer"},
+           {"login_timeout", "DURATION", "authentication timeout; default: 30s"},
+           {"drain", "DURATION", "grace period for clients at shutdown; default: 30s"},
            {"log_level", "LEVEL", "trace, debug, info, warn, error, off; default: info"},
            {"slow_ms", "N", "log statements that take N ms or more; 0: none; default: 1000"}},
       .run = RunServe};

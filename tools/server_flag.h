@@ -20,7 +20,7 @@ namespace varve {
 
 inline constexpr CommandFlag kServerFlag = {
     "server", "HOST:PORT[/LAKE]",
-    "the server that has the catalog, instead of --catalog; who you are: PGUSER, PGPASSWORD"};
+    "run on this server instead of --catalog; credentials: PGUSER, PGPASSWORD"};
 
 // Whether --server was given.
 bool IsServed();

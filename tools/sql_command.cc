@@ -199,20 +199,19 @@ absl::StatusOr<ExitCode> RunSql(const std::vector<std::string>& /*arguments*/) {
 Command SqlCommand() {
   return {
       .name = "sql",
-      .summary = "ask and change the catalog in SQL, at any snapshot",
+      .summary = "query or modify the catalog in SQL",
       .details =
-          "Without -c and -f it reads standard input; at a terminal that is a prompt, where \\?\n"
-          "lists what there is beside SQL. Relations are called as DuckLake calls them; schema\n"
-          "varve has snapshots, files, changes(from, to) and more. AT (VERSION => 12) after a\n"
-          "relation reads it as it was.\n"
-          "COPY … TO 'x.csv' and 'x.parquet' write files here, COPY … FROM 'x.csv' reads them.\n"
-          "It reads beside a process that writes; to write, no other may have the catalog open,\n"
-          "unless that is a server: then the server runs the statements.",
+          "Without -c or -f, reads standard input or opens a prompt, where \\? lists the\n"
+          "meta-commands. Tables have their DuckLake names, and schema varve adds snapshots,\n"
+          "files, changes(from, to) and more. For time travel, add AT (VERSION => 12).\n"
+          "COPY reads local CSV files, and writes local CSV and Parquet files.\n"
+          "If a server has the catalog open, it runs the statements. Otherwise writes fail while\n"
+          "another process has the catalog open for writing.",
       .flags = {kCatalogFlag,
                 kServerFlag,
-                {"c", "STATEMENT", "run this, or several with semicolons between them"},
+                {"c", "STATEMENT", "run these statements, separated by semicolons"},
                 {"f", "FILE", "run a script; -: standard input"},
-                {"query_memory_mb", "N", "for queries; default: a quarter of the machine's"},
+                {"query_memory_mb", "N", "query memory; default: a quarter of available memory"},
                 kFormatFlag,
                 kSyncFlag},
       .run = RunSql};

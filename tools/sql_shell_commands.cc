@@ -53,15 +53,14 @@ const std::vector<SqlShell::ShellCommand>& SqlShell::Commands() {
        &SqlShell::ListTables},
       {"\\dn", "", "schemas", &SqlShell::ListSchemas},
       {"\\l", "", "lakes of this catalog", &SqlShell::ListLakes},
-      {".at", "[S | TIME]", "read as it stood at a snapshot or time; alone: the latest again",
-       &SqlShell::TravelTo},
-      {"\\format", "table|csv|json|markdown", "how results are printed", &SqlShell::SetFormat},
-      {"\\x", "[on|off]", "a line for each value, for wide rows", &SqlShell::SetRecords},
-      {"\\timing", "[on|off]", "how long statements take", &SqlShell::SetTiming},
-      {"\\o", "[FILE]", "results go to a file; alone: to the terminal again", &SqlShell::SetOutput},
+      {".at", "[S | TIME]", "read at a snapshot or time; default: the latest", &SqlShell::TravelTo},
+      {"\\format", "table|csv|json|markdown", "output format", &SqlShell::SetFormat},
+      {"\\x", "[on|off]", "expanded output: one line per value", &SqlShell::SetRecords},
+      {"\\timing", "[on|off]", "show statement times", &SqlShell::SetTiming},
+      {"\\o", "[FILE]", "write results to FILE; default: the terminal", &SqlShell::SetOutput},
       {"\\i", "FILE", "run a script", &SqlShell::RunScript},
       {"\\?", "", "this list", &SqlShell::ShowHelp},
-      {"\\q", "", "leave; Ctrl-D does, too", &SqlShell::Quit}};
+      {"\\q", "", "quit (also Ctrl-D)", &SqlShell::Quit}};
   return commands;
 }
 

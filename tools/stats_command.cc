@@ -198,20 +198,18 @@ Command StatsCommand() {
   return {
       .name = "stats",
       .arguments = "[relations|families|memory|tiers]",
-      .summary = "count rows, versions and bytes: relations, families, MemRowSets, columnar files",
+      .summary = "print storage statistics: rows, versions and bytes",
       .details =
-          "history_amplification is the number of versions there are for each visible row;\n"
-          "scan_amplification is the number Varve reads for it. Without an argument a table shows\n"
-          "all parts, csv and json show the relations. MemRowSets are rebuilt from the change log\n"
-          "for it, as a process that keeps the catalog open has them. Of columnar files "
-          "clean_share\n"
-          "is the part of level 2's packs that are read without handle, version and end. The last\n"
-          "row of MemRowSets and of columnar files is their sum.",
+          "Without an argument, table output has all sections, and CSV and JSON have\n"
+          "'relations'. history_amplification is the number of versions stored per visible row,\n"
+          "and scan_amplification the number read. clean_share is the fraction of level 2 packs\n"
+          "(row groups) read without version checks. 'memory' first rebuilds the MemRowSets from\n"
+          "the change log. 'memory' and 'tiers' end with a total.",
       .flags = {kCatalogFlag,
                 kServerFlag,
                 kAtFlag,
                 kAtTimeFlag,
-                {"memrowset_budget_mb", "N", "MiB that MemRowSets may take; default: 256"},
+                {"memrowset_budget_mb", "N", "MemRowSet budget in MiB; default: 256"},
                 kFormatFlag,
                 kReadOnlyFlag},
       .max_arguments = 1,

@@ -47,21 +47,20 @@ absl::StatusOr<ExitCode> RunVerify(const std::vector<std::string>& /*arguments*/
 }  // namespace
 
 Command VerifyCommand() {
-  return {
-      .name = "verify",
-      .summary = "check every invariant of the catalog, of the row store and of columnar files",
-      .details =
-          "Prints what it finds: a broken invariant is an error, something odd that real catalogs\n"
-          "hold is a note. Exit code 1: there are errors.",
-      .flags =
-          {kCatalogFlag,
-           kServerFlag,
-           kFormatFlag,
-           kReadOnlyFlag,
-           {"files", "",
-            "also report rows whose data or delete files are missing (local paths and s3://)"}},
-      .served = Served::kReading,
-      .run = RunVerify};
+  return {.name = "verify",
+          .summary = "check the integrity of the catalog and its storage",
+          .details =
+              "An error is a violated invariant, and a note is an anomaly that real catalogs\n"
+              "contain. See docs/verify-rules.md. Exit code 1: errors were found.",
+          .flags =
+              {kCatalogFlag,
+               kServerFlag,
+               kFormatFlag,
+               kReadOnlyFlag,
+               {"files", "",
+                "also report rows whose data or delete files are missing (local paths and s3://)"}},
+          .served = Served::kReading,
+          .run = RunVerify};
 }
 
 }  // namespace varve
