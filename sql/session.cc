@@ -75,6 +75,7 @@ SessionImplementation::SessionImplementation(std::shared_ptr<Database> database,
                   .authority = state_.options.authority};
   state_.settings.SetDefault("session_authorization", state_.options.user);
   state_.settings.SetDefault("application_name", state_.options.application_name);
+  state_.settings.SetDefault("varve.guard", std::string(GuardModeName(state_.options.guard)));
   state_.NoteRole();
   state_.RefreshCaller().IgnoreError();  // the first statement reports it
   state_.races = state_.names.database->lost_races().Of(state_.options.client);

@@ -55,6 +55,19 @@ TemporaryTables RestoreTemporary(const SessionState::SavedTables& saved_tables) 
   return tables;
 }
 
+// Checked at each commit, because a login can set it too, and roles change.
+absl::StatusOr<GuardMode> GuardModeOf(const SessionState& session) {
+  const GuardMode mode = ParseGuardMode(session.settings.Get("varve.guard").value_or(""))
+                             .value_or(session.options.guard);
+  const CallerRef& caller = session.names.caller;
+  if (mode < session.options.guard && caller != nullptr && caller->lake_role != Role::kAdmin) {
+    return MakeError(sqlstate::kInsufficientPrivilege,
+                     "permission denied: only an admin can commit with varve.guard lowered",
+                     "RESET varve.guard and run the transaction again.");
+  }
+  return mode;
+}
+
 }  // namespace
 
 SessionTransaction::Options SessionState::DefaultTransaction() const {
@@ -97,7 +110,10 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
 absl::Status SessionState::CommitToLakes() {
   VARVE_RETURN_IF_ERROR(PassGateToCommit());
   if (transaction->has_changes()) VARVE_RETURN_IF_ERROR(RefreshCaller());
-  transaction->SetGuard(options.guard);
+  if (transaction->has_changes()) {
+    VARVE_ASSIGN_OR_RETURN(const GuardMode guard, GuardModeOf(*this));
+    transaction->SetGuard(guard);
+  }
   if (!transaction->user_edits().empty()) return CommitWithUserEdits();
   CommitFollowUps* const follow_ups = options.events.follow_ups;
   if (follow_ups != nullptr && transaction->has_changes()) {

@@ -6,6 +6,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/guard/guard_mode.h"
 #include "sql/no_effect.h"
 #include "sql/values/sql_error.h"
 #include "sql/values/time_zone.h"
@@ -120,6 +121,12 @@ StoredValue SnapshotRule(const SettingChange& change) {
   return std::string(change.value);
 }
 
+StoredValue GuardModeRule(const SettingChange& change) {
+  std::string name = AsciiStrToLower(change.value);
+  if (!ParseGuardMode(name).has_value()) return change.Invalid("Use refuse, log or off.");
+  return name;
+}
+
 struct SettingRule {
   std::string_view name;
   StoredValue (*apply)(const SettingChange& change) = AnyValueRule;
@@ -147,6 +154,7 @@ constexpr SettingRule kSettingRules[] = {
     {"transaction_isolation", IsolationRule},
     {"transaction_read_only"},
     {"varve.create_lake"},
+    {"varve.guard", GuardModeRule},
     {"varve.snapshot", SnapshotRule},
 };
 

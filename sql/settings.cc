@@ -81,6 +81,7 @@ constexpr std::array kKnown = std::to_array<Known>({
     {"transaction_isolation", "read committed"},
     {"transaction_read_only", "off", Kind::kBool},
     {"varve.create_lake", "on", Kind::kLoginBool, "Whether the login creates a missing lake."},
+    {"varve.guard", "off", Kind::kText, "What the commit guard does: refuse, log or off."},
     {"varve.snapshot", "", Kind::kText, "Snapshot that statements read; empty: the latest."},
     {"wal_level", "replica", Kind::kFixed},
     {"work_mem", "4MB"},

@@ -85,8 +85,9 @@ absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(Notice notice
   }
   VARVE_ASSIGN_OR_RETURN(
       connection->session_,
-      sql::Session::Open(connection->database_,
-                         {.application_name = "varve sql", .events = EventsOf(std::move(notice))}));
+      sql::Session::Open(connection->database_, {.application_name = "varve sql",
+                                                 .events = EventsOf(std::move(notice)),
+                                                 .guard = GuardMode::kRefuse}));
   VARVE_RETURN_IF_ERROR(connection->Run(StrCat("SET ", kReadOnlySetting, " = on")));
   return connection;
 }

@@ -387,6 +387,7 @@ JsonAnswer RowsOf(const LakeVisit& visit, const HttpRequest& /*request*/) {
   return Query(visit, query);
 }
 constexpr char kPinRows[] = "SELECT * FROM varve.pins";
+constexpr char kGuardRows[] = "SELECT * FROM varve.guard";
 constexpr char kAuditRows[] = "SELECT * FROM varve.audit";
 constexpr char kSessionRows[] = "SELECT * FROM varve.sessions";
 
@@ -411,6 +412,7 @@ const Question kQuestions[] = {
     {"health", HealthAnswer, {}, Role::kReader, false},
     {"retention", Retention, {"keep_last"}},
     {"pins", RowsOf<kPinRows>},
+    {"guard", RowsOf<kGuardRows>},
     {"audit", RowsOf<kAuditRows>},
     {"sessions", RowsOf<kSessionRows>, {}, Role::kAdmin, false},  // with the statements of others
 };

@@ -136,13 +136,13 @@ HttpResponse LakeSite::Metrics(const HttpRequest& request) const {
         return CallerIn(*login, lake).RoleIn(schema).has_value();
       };
       for (const auto& [name, catalog] : service_.OpenCatalogs(is_readable)) {
-        lakes.push_back({.name = name, .view = catalog->Current()});
+        lakes.push_back({.name = name, .view = catalog->Current(), .catalog = catalog});
       }
       return {.type = type, .body = MetricsText(lakes)};
     }
   }
   for (const auto& [name, catalog] : service_.OpenCatalogs()) {
-    lakes.push_back({.name = name, .view = catalog->Current()});
+    lakes.push_back({.name = name, .view = catalog->Current(), .catalog = catalog});
   }
   return {
       .type = type,

@@ -8,16 +8,23 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "catalog/conflict_history.h"
 #include "catalog/relation_edits.h"
 #include "lake/access/row_delta.h"
+#include "lake/guard/client_commit.h"
+#include "lake/guard/conflict_rules.h"
+#include "lake/guard/flush_rules.h"
 #include "lake/guard/violation.h"
-#include "lake/guard/violation_counts.h"
+#include "lake/inspect/violation_counts.h"
 
 namespace varve {
 namespace {
 
-absl::Status CheckGuardRules(const Catalog& /*catalog*/, const CommitView& /*commit*/) {
-  return absl::OkStatus();
+absl::Status CheckGuardRules(const Catalog& /*catalog*/, const CommitView& commit) {
+  VARVE_ASSIGN_OR_RETURN(const bool is_clean_up, IsFlushCleanUp(commit));
+  if (is_clean_up) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(CheckFlushIsWhole(commit));
+  return CheckConflictsSinceBase(commit);
 }
 
 bool NeedsGuard(const RowTransaction& transaction) {
@@ -29,22 +36,40 @@ bool NeedsGuard(const RowTransaction& transaction) {
          });
 }
 
+void RecordViolation(const Catalog& catalog, std::string_view rule, bool is_refused,
+                     std::string_view what) {
+  catalog.listener<ViolationCounts>().Add(rule, is_refused, what);
+  LogWarning(StrCat(catalog.path(), ": guard rule ", rule,
+                    is_refused ? " refused" : " would refuse", " a commit: ", what));
+}
+
+// RowTransaction::Commit refuses this in every mode; it is asked here to be counted.
+absl::Status CheckHistoryRule(const Catalog& catalog, const RowTransaction& transaction) {
+  const CatalogState& base = *transaction.base().state();
+  if (transaction.last_snapshot() <= base.last_snapshot) return absl::OkStatus();
+  absl::Status status = transaction.history().CheckComplete(base);
+  if (absl::IsAborted(status)) {
+    RecordViolation(catalog, kHistoryRule, /*is_refused=*/true, MessageOf(status));
+  }
+  return status;
+}
+
 absl::Status JudgeCommit(const Catalog& catalog, GuardMode mode, const CommitView& commit) {
   absl::Status status = CheckGuardRules(catalog, commit);
   const std::optional<std::string> rule = ViolatedRule(status);
   if (!rule.has_value()) return status;
-  const bool refuses = mode == GuardMode::kRefuse;
-  catalog.listener<ViolationCounts>().Add(*rule, mode, MessageOf(status));
-  LogWarning(StrCat(catalog.path(), ": guard rule ", *rule, refuses ? " refused" : " would refuse",
-                    " a commit after snapshot ", commit.before()->last_snapshot, ": ",
-                    MessageOf(status)));
-  return refuses ? RefusalFor(status) : absl::OkStatus();
+  RecordViolation(catalog, *rule, mode == GuardMode::kRefuse, MessageOf(status));
+  if (mode == GuardMode::kLog) return absl::OkStatus();
+  // Rows that are invalid now may have been right at the client's base.
+  return RefusalFor(IsOvertaken(commit) ? StaleCommit(*rule, MessageOf(status)) : status);
 }
 
 }  // namespace
 
 absl::Status GuardCommit(const Catalog& catalog, GuardMode mode, RowTransaction* transaction) {
   if (mode == GuardMode::kOff || !NeedsGuard(*transaction)) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(CheckHistoryRule(catalog, *transaction));
+  if (mode == GuardMode::kRefuse) VARVE_RETURN_IF_ERROR(CompleteFlush(transaction));
   transaction->AddCommitCheck(
       [&catalog, mode](const CommitView& commit) { return JudgeCommit(catalog, mode, commit); });
   return absl::OkStatus();

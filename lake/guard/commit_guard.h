@@ -15,7 +15,8 @@
 
 namespace varve {
 
-// Subjects the transaction's commit to the rules. Call once, after its last statement.
+// Subjects the transaction's commit to the rules; kRefuse also completes a flush (flush_rules.h).
+// Call once, after its last statement.
 absl::Status GuardCommit(const Catalog& catalog, GuardMode mode, RowTransaction* transaction);
 
 }  // namespace varve

@@ -1,5 +1,6 @@
 #include "lake/inspect/metrics_text.h"
 
+#include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
@@ -9,10 +10,12 @@
 #include <system_error>
 #include <vector>
 
+#include "catalog/catalog.h"
 #include "catalog/catalog_state.h"
 #include "lake/inspect/catalog_stats.h"
 #include "lake/inspect/stored_bytes.h"
 #include "lake/inspect/tier_stats.h"
+#include "lake/inspect/violation_counts.h"
 #include "tiers/tier_metrics.h"
 
 namespace varve {
@@ -35,6 +38,12 @@ class Gauges {
       labels.emplace("level", level);
     }
     prometheus::BuildGauge().Name(name).Help(help).Register(registry_).Add(labels).Set(
+        static_cast<double>(value));
+  }
+  void Count(const std::string& name, const std::string& help, prometheus::Labels labels,
+             int64_t value) {
+    labels.insert(labels_.begin(), labels_.end());
+    prometheus::BuildCounter().Name(name).Help(help).Register(registry_).Add(labels).Increment(
         static_cast<double>(value));
   }
   std::vector<prometheus::MetricFamily> Collect() const { return registry_.Collect(); }
@@ -95,6 +104,15 @@ void SetLake(const ReadView& view, Gauges* gauges) {
   }
 }
 
+void SetViolations(const Catalog& catalog, Gauges* gauges) {
+  for (const auto& [rule, counts] : catalog.listener<ViolationCounts>().ByRule()) {
+    gauges->Count("varve_guard_refused_total", "Commits that the guard refused.", {{"rule", rule}},
+                  counts.refused);
+    gauges->Count("varve_guard_allowed_total", "Violations that the guard only logged.",
+                  {{"rule", rule}}, counts.allowed);
+  }
+}
+
 }  // namespace
 
 std::string MetricsText(std::span<const NamedLake> lakes) {
@@ -102,6 +120,7 @@ std::string MetricsText(std::span<const NamedLake> lakes) {
   for (const NamedLake& lake : lakes) {
     gauges.Describe(lake.name);
     SetLake(lake.view, &gauges);
+    if (lake.catalog != nullptr) SetViolations(*lake.catalog, &gauges);
   }
   std::vector<prometheus::MetricFamily> families = TierRegistry().Collect();
   std::vector<prometheus::MetricFamily> of_lakes = gauges.Collect();

@@ -3,6 +3,7 @@
 // Thread-safety: free functions.
 #pragma once
 
+#include <memory>
 #include <span>
 #include <string>
 
@@ -10,9 +11,12 @@
 
 namespace varve {
 
+class Catalog;
+
 struct NamedLake {
   std::string name;  // the label `lake` of its metrics; empty: they have none
   ReadView view;
+  std::shared_ptr<const Catalog> catalog = nullptr;  // given: with the counts of its commit guard
 };
 
 // What the process has done with tiers (tiers/tier_metrics.h), then what each catalog holds: files,

@@ -260,7 +260,7 @@ async function showRetention() {
 }
 
 async function showStorage() {
-  const [storage, checks] = await Promise.all([ask('storage'), ask('health')]);
+  const [storage, checks, violations] = await Promise.all([ask('storage'), ask('health'), ask('guard')]);
   const clean = (r) => r.packs ? `${Math.round(100 * r.clean_packs / r.packs)} %` : '';
   return [grid([['', (c) => c.about], ['health', (c) => c.health], ['found', (c) => c.found],
     ['what to do', (c) => c.advice]], checks),
@@ -271,7 +271,11 @@ async function showStorage() {
     ['ended rows', (r) => count(r.ended_rows), true], ['in memory', (r) => count(r.memory_rows), true],
     ['size', (r) => size(r.bytes), true], ['read clean', clean, true],
     ['state', (r) => r.damage || (r.complete ? '' : 'answered by the row store')]], storage.relations,
-  'There are no columnar files yet: the row store answers.')];
+  'There are no columnar files yet: the row store answers.'),
+  make('h2', {}, 'Commit guard'),
+  grid([['rule', (v) => v.rule], ['refused', (v) => count(v.refused), true],
+    ['only logged', (v) => count(v.allowed), true], ['last seen', (v) => v.last_time],
+    ['last message', (v) => v.last_message]], violations, 'No violation was found since the lake was opened.')];
 }
 
 async function showSessions() {

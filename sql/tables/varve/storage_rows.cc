@@ -124,7 +124,8 @@ absl::Status MemoryRows(const VarveContext& context, RowWriter* rows) {
 
 // From the text that Prometheus scrapes: `name{label="value",…} number`, comments with #.
 absl::Status MetricRows(const VarveContext& context, RowWriter* rows) {
-  const std::string text = MetricsText(context.view);
+  const NamedLake lake = {.name = "", .view = context.view, .catalog = context.catalog};
+  const std::string text = MetricsText(std::span(&lake, 1));
   std::string_view rest = text;
   while (!rest.empty()) {
     const std::string_view line = rest.substr(0, rest.find('\n'));

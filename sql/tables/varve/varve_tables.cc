@@ -6,6 +6,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/inspect/violation_counts.h"
 #include "sql/tables/system/rows_table.h"
 #include "sql/tables/system/system_relations.h"
 #include "sql/tables/varve/varve_rows.h"
@@ -52,6 +53,22 @@ constexpr auto kSessionRows = std::to_array<VarveRows>(
       "timestamptz: connected transaction_began statement_began",
       SessionRows}});
 
+absl::Status GuardRows(const VarveContext& context, RowWriter* rows) {
+  for (const auto& [rule, counts] : context.catalog->listener<ViolationCounts>().ByRule()) {
+    rows->Begin();
+    rows->Set("rule", rule);
+    rows->Set("refused", counts.refused);
+    rows->Set("allowed", counts.allowed);
+    rows->Set("last_time", counts.last_time);
+    rows->Set("last_message", counts.last_message);
+  }
+  return absl::OkStatus();
+}
+
+constexpr VarveRows kGuardRows = {
+    "guard", "text: rule; int8: refused allowed; timestamptz: last_time; text: last_message",
+    GuardRows};
+
 constexpr std::string_view kChanges = "changes";
 
 struct AllTables {
@@ -60,6 +77,7 @@ struct AllTables {
          {HistoryRows(), StorageRows(), std::span<const VarveRows>(kSessionRows)}) {
       tables.insert(tables.end(), rows.begin(), rows.end());
     }
+    tables.push_back(kGuardRows);
     std::vector<SystemRelation> relations;
     for (const VarveRows& table : tables) {
       relations.push_back(

@@ -11,7 +11,6 @@
 
 #include "absl/time/clock.h"
 #include "catalog/commit_listener.h"
-#include "lake/guard/guard_mode.h"
 
 namespace varve {
 
@@ -19,15 +18,15 @@ class ViolationCounts : public CommitListener {
  public:
   struct OfRule {
     int64_t refused = 0;
-    int64_t allowed = 0;  // in GuardMode::kLog
+    int64_t allowed = 0;  // only logged
     absl::Time last_time;
     std::string last_message;
   };
 
-  void Add(const std::string& rule, GuardMode mode, std::string_view message) {
+  void Add(std::string_view rule, bool is_refused, std::string_view message) {
     const std::lock_guard lock(mutex_);
-    OfRule& counts = by_rule_[rule];
-    ++(mode == GuardMode::kRefuse ? counts.refused : counts.allowed);
+    OfRule& counts = by_rule_[std::string(rule)];
+    ++(is_refused ? counts.refused : counts.allowed);
     counts.last_time = absl::Now();
     counts.last_message = message;
   }

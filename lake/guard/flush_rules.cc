@@ -1,0 +1,153 @@
+#include "lake/guard/flush_rules.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/relation_edits.h"
+#include "lake/guard/client_commit.h"
+#include "lake/guard/violation.h"
+#include "relations/inlined_names.h"
+
+namespace varve {
+namespace {
+
+// A new delete file that has taken in the inlined deletes of its data file up to a snapshot.
+struct FlushTarget {
+  RelationRef inlined;
+  int64_t table = 0;
+  int64_t data_file = 0;
+  SnapshotId up_to = 0;
+  bool is_certain = false;  // false: a DELETE of the same transaction has written the file
+};
+
+// A DELETE's file has no partial_max, or one after the base. It begins in the past only where it
+// replaces another.
+absl::StatusOr<std::vector<FlushTarget>> FindFlushTargets(const CommitView& commit) {
+  std::vector<FlushTarget> targets;
+  if (!commit.Changes(kDeleteFile) || !commit.adds_snapshot()) return targets;
+  VARVE_ASSIGN_OR_RETURN(const auto flushed, ListedObjects(commit, Operation::kFlushInlined));
+  const bool is_retry = IsOvertaken(commit);
+  if (!is_retry && flushed.empty()) return targets;
+  const SnapshotId base = ClientBase(commit);
+  absl::flat_hash_set<int64_t> replaced;  // their ids are lower, so they are visited first
+  const auto note = [&](const VisitedRow& file) {
+    const int64_t table = file.Key(0);
+    const RelationRef inlined =
+        commit.relations(CommitView::Side::kBefore).FindByName(InlinedDeleteName(table));
+    if (inlined == nullptr || !inlined->begin_column.has_value()) return;
+    const int64_t data_file = file.Int("data_file_id");
+    const int64_t partial_max = file.Int("partial_max");
+    const SnapshotId newest = partial_max < 0 ? kNoEnd : static_cast<SnapshotId>(partial_max);
+    const bool is_listed = flushed.contains(table);
+    const bool is_backdated = file.begin() <= base && !replaced.contains(data_file);
+    if (newest <= base ? is_retry || is_listed : is_retry && (is_listed || is_backdated)) {
+      targets.push_back({.inlined = inlined,
+                         .table = table,
+                         .data_file = data_file,
+                         .up_to = std::min(newest, base),
+                         .is_certain = newest <= base});
+    }
+  };
+  VARVE_RETURN_IF_ERROR(
+      commit.ForEachChange(kDeleteFile, [&](const VisitedRow* before, const VisitedRow* after) {
+        if (before != nullptr) {
+          replaced.insert(before->Int("data_file_id"));
+        } else {
+          note(*after);
+        }
+        return absl::OkStatus();
+      }));
+  return targets;
+}
+
+absl::Status ForEachLeftover(const CommitView& commit, const FlushTarget& target,
+                             CommitView::Visitor visit) {
+  return commit.ForEachRow(CommitView::Side::kAfter, target.inlined->id, {target.data_file},
+                           VersionSet::kLive, [&](const VisitedRow& row) {
+                             return row.begin() <= target.up_to ? visit(row) : absl::OkStatus();
+                           });
+}
+
+absl::StatusOr<bool> IsEmptyAndSuperseded(const CommitView& commit, const InlinedName& name) {
+  if (!name.schema_version.has_value()) return false;
+  const RelationRef rows = commit.relations(CommitView::Side::kBefore)
+                               .FindByName(InlinedDataName(name.table_id, *name.schema_version));
+  if (rows != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows,
+                           commit.AnyRow(CommitView::Side::kBefore, rows->id, {}, VersionSet::kLive,
+                                         [](const VisitedRow&) { return true; }));
+    if (has_rows) return false;
+  }
+  return commit.AnyRow(CommitView::Side::kAfter, kInlinedDataTables, {name.table_id},
+                       VersionSet::kLive,
+                       [&](const VisitedRow& row) { return row.Key(1) > *name.schema_version; });
+}
+
+}  // namespace
+
+absl::Status CompleteFlush(RowTransaction* transaction) {
+  if (transaction->row_changes().Find(kDeleteFile) == nullptr) return absl::OkStatus();
+  const CommitView commit(transaction);
+  VARVE_ASSIGN_OR_RETURN(const std::vector<FlushTarget> targets, FindFlushTargets(commit));
+  for (const FlushTarget& target : targets) {
+    if (!target.is_certain) continue;
+    VARVE_RETURN_IF_ERROR(ForEachLeftover(commit, target, [&](const VisitedRow& row) {
+      return transaction->Delete(target.inlined,
+                                 {.handle = row.version().handle, .begin = row.begin()});
+    }));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckFlushIsWhole(const CommitView& commit) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<FlushTarget> targets, FindFlushTargets(commit));
+  for (const FlushTarget& target : targets) {
+    VARVE_RETURN_IF_ERROR(ForEachLeftover(commit, target, [&](const VisitedRow&) {
+      return StaleCommit("whole-flush",
+                         StrCat("the flush leaves inlined deletes of data file ", target.data_file,
+                                " of table ", target.table, " beside its new delete file"));
+    }));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> IsFlushCleanUp(const CommitView& commit) {
+  const RelationEdits& edits = commit.transaction().relation_edits();
+  if (commit.adds_snapshot() || !edits.created.empty() || !edits.described.empty() ||
+      commit.Empties(kInlinedDataTables)) {
+    return false;
+  }
+  for (const RelationRef& relation : commit.ChangedRelations()) {
+    if (relation->id != kInlinedDataTables ||
+        !commit.transaction().row_changes().Find(relation->id)->added.empty()) {
+      return false;
+    }
+  }
+  std::vector<InlinedName> removed;
+  VARVE_RETURN_IF_ERROR(commit.ForEachRemovedKey(kInlinedDataTables, [&](const VisitedRow& row) {
+    removed.push_back({.table_id = row.Key(0), .schema_version = row.Key(1)});
+    return absl::OkStatus();
+  }));
+  for (const RelationRef& relation : edits.dropped) {
+    const std::optional<InlinedName> name = ParseInlinedName(relation->name);
+    if (!name.has_value() || !name->schema_version.has_value()) return false;
+    VARVE_ASSIGN_OR_RETURN(const bool is_listed,
+                           commit.AnyRow(CommitView::Side::kAfter, kInlinedDataTables,
+                                         {name->table_id, *name->schema_version}, VersionSet::kLive,
+                                         [](const VisitedRow&) { return true; }));
+    if (is_listed) return false;
+    removed.push_back(*name);
+  }
+  for (const InlinedName& name : removed) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_unused, IsEmptyAndSuperseded(commit, name));
+    if (!is_unused) return false;
+  }
+  return true;
+}
+
+}  // namespace varve

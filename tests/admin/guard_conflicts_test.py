@@ -1,0 +1,253 @@
+"""The commit guard's conflict rules and modes, with the statements that DuckDB sends."""
+
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import psycopg2
+from fixture import LakeTest
+
+BASE = 3
+
+
+class Change:
+    """The statements of one snapshot, in which {s} is its id."""
+
+    def __init__(self, listed, sql, schema_versions=0):
+        self.listed, self.sql, self.schema_versions = listed, sql, schema_versions
+
+    def __add__(self, other):
+        return Change(f"{self.listed},{other.listed}", f"{self.sql}; {other.sql}",
+                      max(self.schema_versions, other.schema_versions))
+
+    def at(self, snapshot):
+        """Ids of new files and objects are the snapshot's with one more digit."""
+        return f"""
+            INSERT INTO ducklake_snapshot SELECT {snapshot}, now(), schema_version + {self.schema_versions},
+                {snapshot + 1}0, {snapshot + 1}0 FROM ducklake_snapshot WHERE snapshot_id = {snapshot - 1};
+            {self.sql.format(s=snapshot)};
+            INSERT INTO ducklake_snapshot_changes (snapshot_id, changes_made) VALUES ({snapshot}, '{self.listed}')"""
+
+
+def end(relation, where="true"):
+    return f"UPDATE ducklake_{relation} SET end_snapshot = {{s}} WHERE end_snapshot IS NULL AND {where}"
+
+
+def table_row(name):
+    return (f"INSERT INTO ducklake_table VALUES (1, '{'1' * 32}', {{s}}, NULL, 0, '{name}', 't/', true);"
+            "INSERT INTO ducklake_schema_versions SELECT {s}, max(schema_version), 1 FROM ducklake_snapshot")
+
+
+def column_row(column, nullable=True):
+    return ("INSERT INTO ducklake_column (column_id, begin_snapshot, table_id, column_order, column_name, column_type,"
+            f" nulls_allowed) VALUES ({column}, {{s}}, 1, {column}, 'c{column}', 'int32', {nullable})")
+
+
+def insert(digit=0, has_null=False):
+    return Change("inserted_into_table:1", f"""
+        INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative, file_format,
+            record_count, file_size_bytes, row_id_start)
+        VALUES ({{s}}{digit}, 1, {{s}}, '{{s}}{digit}.parquet', true, 'parquet', 100, 1, {{s}}{digit}00);
+        UPDATE ducklake_table_stats SET record_count = record_count + 100, file_size_bytes = file_size_bytes + 1,
+            next_row_id = {{s}}{digit + 1}00;
+        UPDATE ducklake_table_column_stats SET contains_null = {has_null}""")
+
+
+def delete_inline(file, row=5):
+    return Change("inlined_delete:1", f"INSERT INTO ducklake_inlined_delete_1 VALUES ({file}, {row}, {{s}})")
+
+
+def delete_by_file(file, count=20, begin="{s}", partial_max="NULL"):
+    return Change("deleted_from_table:1", f"""INSERT INTO ducklake_delete_file VALUES
+        ({{s}}9, 1, {begin}, NULL, {file}, '{{s}}9.parquet', true, 'parquet', {count}, 1, 1, NULL, {partial_max})""")
+
+
+def rewrite(file):
+    return Change("rewrite_delete:1", f"{end('data_file', f'data_file_id = {file}')}; {insert().sql}")
+
+
+CREATE = Change('created_table:"main"."unique_visitors"', f"""{table_row('unique_visitors')}; {column_row(1)};
+    INSERT INTO ducklake_table_stats VALUES (1, 0, 0, 0);
+    INSERT INTO ducklake_table_column_stats (table_id, column_id, contains_null) VALUES (1, 1, false);
+    CREATE TABLE ducklake_inlined_delete_1 (file_id BIGINT, row_id BIGINT, begin_snapshot BIGINT)""", 1)
+RENAME = Change('created_table:"main"."conflicts"', f"{end('table')}; {table_row('conflicts')}", 1)
+DROP = Change("dropped_table:1", "; ".join(map(end, ("table", "column", "data_file", "delete_file"))), 1)
+ADD_COLUMN = Change("altered_table:1", column_row(2), 1)
+SET_NOT_NULL = Change("altered_table:1", f"{end('column')}; {column_row(1, nullable=False)}", 1)
+RETRIED_FLUSH = delete_by_file(20, count=1, begin=BASE, partial_max=BASE)
+FLUSH = Change(RETRIED_FLUSH.listed, f"DELETE FROM ducklake_inlined_delete_1; {RETRIED_FLUSH.sql}")
+
+
+class GuardTest(LakeTest):
+    """Table 1 has the data files 20 and 21. Snapshot BASE deletes row 0 of the first one inline."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.sample = Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "sample"
+        cls.must("init", "--ducklake-version=1.0", f"--catalog={cls.sample}")
+        changes = enumerate((CREATE, insert(0) + insert(1), delete_inline(20, row=0)), 1)
+        cls.must("sql", f"--catalog={cls.sample}", "-c",
+                 "".join(f"BEGIN; {change.at(snapshot)}; COMMIT;" for snapshot, change in changes))
+
+    def start(self, *rivals, flags=()):
+        self.catalog = f"--catalog={self.lake(Path(tempfile.mkdtemp(dir=self.folder)) / 'lake')}"
+        self.server = self.serve(self.catalog, *flags)
+        for snapshot, rival in enumerate(rivals, BASE + 1):
+            with self.server.cursor() as cursor:
+                cursor.execute(rival.at(snapshot))
+
+    def retry(self, change, base=BASE, first="", **login):
+        """Commits work that was done at `base`, as a client does after a lost race. Returns the error, or None."""
+        with self.server.cursor(**login) as cursor:
+            cursor.execute(f"""BEGIN ISOLATION LEVEL REPEATABLE READ; {first};
+                SELECT snapshot_id, changes_made FROM ducklake_snapshot_changes WHERE snapshot_id > {base};
+                SELECT max(snapshot_id) + 1 FROM ducklake_snapshot""")
+            try:
+                cursor.execute(change.at(cursor.fetchone()[0]))
+                cursor.execute("COMMIT")
+            except psycopg2.Error as error:
+                return error
+        return None
+
+    def counts(self):
+        return self.server.sql("SELECT rule, refused, allowed FROM varve.guard")
+
+    def inlined_deletes(self):
+        return self.server.sql("SELECT file_id, row_id FROM ducklake_inlined_delete_1 ORDER BY 1, 2")
+
+    def assert_refused(self, change, rule):
+        snapshots = self.server.sql("SELECT snapshot_id FROM ducklake_snapshot")
+        error = self.retry(change)
+        self.assertRegex(str(error), "^nothing was committed: .*; run the transaction again")
+        self.assertNotRegex(str(error), "conflict|concurrent|unique|primary key")
+        self.assertEqual(error.pgcode, "40001")
+        self.assertEqual(self.counts(), [(rule, 1, 0)])
+        self.assertEqual(self.server.sql("SELECT snapshot_id FROM ducklake_snapshot"), snapshots)
+
+    def test_harmful_pairs_are_refused(self):
+        for mine, rival, rule in [(rewrite(21), delete_inline(21), "same-file"),
+                                  (delete_inline(21), rewrite(21), "same-file"),
+                                  (delete_inline(21), delete_by_file(21), "same-file"),
+                                  (delete_by_file(21), delete_inline(21), "same-file"),
+                                  (RETRIED_FLUSH, FLUSH, "same-file"),
+                                  (RENAME, ADD_COLUMN, "rename"),
+                                  (RENAME, DROP, "rename"),
+                                  (SET_NOT_NULL, insert(has_null=True), "not-null"),
+                                  (delete_by_file(20, begin=BASE, partial_max=BASE + 1), RENAME, "whole-flush")]:
+            with self.subTest(mine=mine.listed, rival=rival.listed):
+                self.start(rival)
+                self.assert_refused(mine, rule)
+
+    def test_harmless_pairs_commit(self):
+        for mine, rival in [(rewrite(21), delete_inline(20)), (delete_inline(20), delete_by_file(21)),
+                            (delete_inline(20), FLUSH), (DROP, delete_by_file(21)), (RENAME, insert()),
+                            (insert(), RENAME), (SET_NOT_NULL, insert())]:
+            with self.subTest(mine=mine.listed, rival=rival.listed):
+                self.start(rival)
+                self.assertIsNone(self.retry(mine))
+                self.assertEqual(self.counts(), [])
+
+    def test_only_snapshots_after_the_base_are_rivals(self):
+        self.start(insert(), delete_inline(21), insert())
+        self.assert_refused(rewrite(21), "same-file")
+        self.assertIsNone(self.retry(rewrite(21), base=BASE + 2))
+
+    def test_a_retried_flush_erases_the_deletes_it_has_seen(self):
+        self.start(delete_inline(20, row=7))
+        self.assertIsNone(self.retry(RETRIED_FLUSH))
+        self.assertEqual(self.inlined_deletes(), [(20, 7)])
+
+    def test_a_retried_delete_is_not_taken_for_a_flush(self):
+        self.start(delete_by_file(20), RENAME)
+        again = delete_by_file(20, count=40, begin=BASE + 1, partial_max=BASE + 2)
+        self.assertIsNone(self.retry(again, base=BASE + 1, first="DELETE FROM ducklake_delete_file"))
+        self.assertEqual(self.inlined_deletes(), [(20, 0)])
+
+    def test_the_clean_up_after_a_flush_commits(self):
+        def inlined_table(version, columns):
+            name = f"ducklake_inlined_data_1_{version}"
+            return (f"CREATE TABLE {name} (row_id BIGINT, begin_snapshot BIGINT, end_snapshot BIGINT, {columns});"
+                    f"INSERT INTO ducklake_inlined_data_tables VALUES (1, '{name}', {version});")
+
+        self.start(ADD_COLUMN)
+        self.assertEqual(self.server.sql("SET varve.guard = off;" + inlined_table(1, "c1 INT")
+                                         + inlined_table(2, "c1 INT, c2 INT")), [])
+        self.assertEqual(self.server.sql("DELETE FROM ducklake_inlined_data_tables WHERE schema_version = 1"), [])
+        self.assertEqual(self.server.sql("DROP TABLE ducklake_inlined_data_1_1"), [])
+
+    def test_a_native_commit_is_a_rival(self):
+        self.start()
+        self.must("restore", "main.unique_visitors", "--to=1", self.catalog)
+        self.assert_refused(delete_inline(21), "same-file")
+
+    def test_rivals_are_known_after_a_crash(self):
+        self.start(delete_inline(21))
+        self.server.kill()
+        self.server = self.serve(self.catalog)
+        self.assert_refused(rewrite(21), "same-file")
+        self.assertIsNone(self.retry(rewrite(20)))
+
+    def test_rivals_are_known_after_a_failover(self):
+        store = f"--store=file:{self.folder}/store"
+        self.start(delete_inline(21), flags=[store])
+        follower = self.serve(f"--catalog={self.folder}/follower", store, "--follow")
+        self.server.kill()
+        self.server = follower
+        self.must("promote", follower.flag)
+        self.assert_refused(rewrite(21), "same-file")
+        self.assertIsNone(self.retry(rewrite(20)))
+
+    def test_an_expired_rival_refuses(self):
+        self.start(delete_inline(21), insert())
+        self.assertEqual(self.server.sql(f"DELETE FROM ducklake_snapshot WHERE snapshot_id = {BASE + 1};"
+                                         f"DELETE FROM ducklake_snapshot_changes WHERE snapshot_id = {BASE + 1}"), [])
+        self.assert_refused(rewrite(21), "history")
+
+    def test_a_truncated_change_feed_refuses_only_what_may_conflict(self):
+        self.start(delete_inline(21), insert())
+        self.must("gc", "apply", "--retain-from=0", "--changes-retention=1", self.catalog)
+        self.assert_refused(rewrite(20), "history")
+        self.assertIsNone(self.retry(rewrite(20), base=BASE + 1))
+
+    def test_one_of_many_simultaneous_deletes_commits(self):
+        def delete(_):
+            while (error := self.retry(delete_inline(21))) and error.pgcode == "23505":
+                pass
+            return error.pgcode if error else "committed"
+
+        for flags in ([], [f"--store=file:{self.folder}/store"]):
+            with self.subTest(flags), ThreadPoolExecutor(6) as clients:
+                self.start(flags=flags)
+                self.assertCountEqual(clients.map(delete, range(6)), ["committed"] + ["40001"] * 5)
+                self.assertEqual(self.inlined_deletes(), [(20, 0), (21, 5)])
+
+    def test_log_and_off_commit_the_rows_as_sent(self):
+        for mode, counts in [("log", [("whole-flush", 0, 1)]), ("off", [])]:
+            with self.subTest(mode):
+                self.start(RENAME, flags=[f"--guard={mode}"])
+                self.assertIsNone(self.retry(RETRIED_FLUSH))
+                self.assertEqual(self.inlined_deletes(), [(20, 0)])
+                self.assertEqual(self.counts(), counts)
+
+    def test_only_an_admin_lowers_the_mode(self):
+        self.start(delete_inline(21))
+        for role in ("admin", "writer"):
+            self.must("user", "add", role, f"--role={role}", self.catalog)
+        self.assertEqual(self.server.sql("SET varve.guard = maybe"), "22023")
+        self.assertEqual(self.server.sql("SET varve.guard = off; RESET ALL; SHOW varve.guard"), [("refuse",)])
+        lower = "SET LOCAL varve.guard = off"
+        self.assertEqual(self.retry(rewrite(21), first=lower, user="writer").pgcode, "42501")
+        self.assertIsNone(self.retry(rewrite(21), first=lower))
+
+    def test_refusals_show_in_metrics_and_on_the_page(self):
+        self.start(delete_inline(21))
+        self.assert_refused(rewrite(21), "same-file")
+        self.assertEqual(self.server.sql("SELECT labels, value FROM varve.metrics "
+                                         "WHERE name = 'varve_guard_refused_total'"), [('rule="same-file"', 1)])
+        _, (shown,) = self.server.api("lake/guard")
+        self.assertEqual(shown["last_message"], "snapshot 4 changed the deletes of data file 21 of table 1")
+
+
+if __name__ == "__main__":
+    unittest.main()
