@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 
 #include "base/strings.h"
 #include "base/text.h"
@@ -51,6 +52,9 @@ constexpr auto kOtherTypes = std::to_array<std::string_view>({
     "map",
     "variant",
     "geometry",
+});
+
+constexpr auto kGeometryKinds = std::to_array<std::string_view>({
     "point",
     "linestring",
     "polygon",
@@ -60,6 +64,15 @@ constexpr auto kOtherTypes = std::to_array<std::string_view>({
     "linestring z",
     "geometrycollection",
 });
+
+// From src/common/ducklake_types.cpp of DuckLake; timestamptz_ns came with 1.1.
+constexpr auto kClientOnlyTypes =
+    std::to_array<std::string_view>({"time_ns", "timestamptz_ns", "decimal", "unknown"});
+
+bool IsAmongTypes(std::span<const std::string_view> names, std::string_view type) {
+  return std::ranges::any_of(names,
+                             [&](std::string_view name) { return EqualsIgnoreCase(name, type); });
+}
 
 // nullopt: not one of kScalarTypes, nor a decimal.
 std::optional<Type> ScalarType(std::string_view name) {
@@ -75,9 +88,17 @@ std::optional<Type> ScalarType(std::string_view name) {
 }  // namespace
 
 bool IsDuckLakeType(std::string_view ducklake_type) {
-  return HasBounds(ducklake_type) ||
-         std::any_of(kOtherTypes.begin(), kOtherTypes.end(),
-                     [&](std::string_view name) { return EqualsIgnoreCase(name, ducklake_type); });
+  return HasBounds(ducklake_type) || IsAmongTypes(kOtherTypes, ducklake_type) ||
+         IsAmongTypes(kGeometryKinds, ducklake_type);
+}
+
+bool IsClientColumnType(std::string_view ducklake_type) {
+  if (StartsWithIgnoreCase(ducklake_type, "decimal(")) {  // only in lower case, and with a scale
+    return ducklake_type.starts_with("decimal(") && ducklake_type.ends_with(')') &&
+           std::ranges::count(ducklake_type, ',') == 1 && HasBounds(ducklake_type);
+  }
+  return HasBounds(ducklake_type) || IsAmongTypes(kOtherTypes, ducklake_type) ||
+         IsAmongTypes(kClientOnlyTypes, ducklake_type);
 }
 
 Type TypeOfColumn(std::string_view ducklake_type) {

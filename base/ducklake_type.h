@@ -18,6 +18,9 @@ namespace varve {
 
 // Whether it is a type of DuckLake 1.0, nested ones by their bare name.
 bool IsDuckLakeType(std::string_view ducklake_type);
+// Whether DuckLake's client, of 1.0 or 1.1, can load a column of this type. It has types that the
+// specification lacks (time_ns), and knows no kind of geometry (point) as a type.
+bool IsClientColumnType(std::string_view ducklake_type);
 // The type of a column's values; VARCHAR for nested types and names unknown here.
 Type TypeOfColumn(std::string_view ducklake_type);
 // Whether values of the type have an order, so that bounds say something.
