@@ -40,5 +40,6 @@ std::span<const FunctionFamily> DefinitionFunctions();  // definition_functions.
 std::span<const FunctionFamily> ServerFunctions();      // server_functions.cc: version, sizes
 std::span<const FunctionFamily> UserFunctions();        // user_functions.cc: privileges, signals
 std::span<const FunctionFamily> ArrayFunctions();       // array_functions.cc
+std::span<const FunctionFamily> HashFunctions();        // hash_functions.cc
 
 }  // namespace varve::sql
