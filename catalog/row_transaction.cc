@@ -13,6 +13,28 @@
 #include "store/version_cursor.h"
 
 namespace varve {
+namespace {
+
+// An end before the begin is refused only at the commit. A client that was overtaken writes such
+// ends, and has to hear first that its snapshot's id is taken.
+absl::Status EncodeWithAnyEnd(const RelationSchema& relation, std::span<const Datum> row,
+                              EncodedRow* encoded) {
+  absl::Status status = EncodeRow(relation, row, encoded);
+  if (status.ok() || !relation.end_column.has_value() || *relation.end_column >= row.size()) {
+    return status;
+  }
+  std::vector<Datum> live(row.begin(), row.end());
+  const Datum end = std::exchange(live[*relation.end_column], Datum());
+  if (end.is_null() || end.physical() != PhysicalType::kInt64 || end.int64_value() < 0) {
+    return status;
+  }
+  VARVE_RETURN_IF_ERROR(EncodeRow(relation, live, encoded));
+  encoded->interval.end = static_cast<SnapshotId>(end.int64_value());
+  return absl::OkStatus();
+}
+
+}  // namespace
+
 RowTransaction::RowTransaction(Catalog* catalog, Base base)
     : state_(std::make_unique<State>(catalog, base)) {}
 RowTransaction::~RowTransaction() = default;
@@ -234,7 +256,7 @@ absl::StatusOr<std::optional<Row>> RowTransaction::ReadBase(const RelationRef& r
 
 absl::Status RowTransaction::State::Insert(const RelationRef& relation,
                                            std::span<const Datum> row) {
-  VARVE_RETURN_IF_ERROR(EncodeRow(*relation, row, &encoded));
+  VARVE_RETURN_IF_ERROR(EncodeWithAnyEnd(*relation, row, &encoded));
   VARVE_RETURN_IF_ERROR(CheckKey(relation, encoded.handle));
   rows.Add(relation, encoded.handle, encoded.interval, encoded.payload);
   return absl::OkStatus();

@@ -48,6 +48,17 @@ absl::Status ConcurrentUpdate(const RelationSchema& relation, std::string_view h
              HandleToText(relation, handle), " was changed by another transaction"));
 }
 
+absl::Status CheckEndFollowsBegin(const RelationSchema& relation, std::string_view handle,
+                                  SnapshotInterval interval) {
+  if (interval.begin <= interval.end) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      StrCat(relation.name, " ", HandleToText(relation, handle), ": column ",
+             relation.columns.column(*relation.end_column).name, " is ", interval.end,
+             ", before the begin ", interval.begin));
+}
+
 class RowTransactionCommit {
  public:
   RowTransactionCommit(RowTransaction::State* state, Commit* commit)
@@ -57,8 +68,8 @@ class RowTransactionCommit {
 
   absl::Status Run() {
     VARVE_RETURN_IF_ERROR(state_.CheckNotSealed());
-    VARVE_RETURN_IF_ERROR(CheckBuiltins());
     VARVE_RETURN_IF_ERROR(state_.CheckRelationsRemain(commit_.directory()));
+    VARVE_RETURN_IF_ERROR(CheckBuiltins());
     VARVE_RETURN_IF_ERROR(state_.CheckEmptiedAreUnchanged(commit_.base()));
     VARVE_RETURN_IF_ERROR(CheckAgainstRetractions(state_.rows, commit_));
     VARVE_RETURN_IF_ERROR(GuardExpiry(state_.rows, &commit_));
@@ -70,7 +81,7 @@ class RowTransactionCommit {
     for (auto& [id, rows] : *state_.rows.mutable_relations()) {
       VARVE_RETURN_IF_ERROR(ApplyRelation(&rows));
     }
-    return absl::OkStatus();
+    return inverted_;
   }
 
  private:
@@ -121,6 +132,8 @@ class RowTransactionCommit {
   Commit& commit_;
   const bool removes_many_;
   absl::flat_hash_map<RelationId, RelationRef> created_;  // by the id of the transaction
+  // Names the first row that ends before it begins. A duplicate key is reported before it.
+  absl::Status inverted_;
   // Of the handle at hand.
   std::vector<AddedRow*> added_;
   std::vector<Removed> removed_;
@@ -226,6 +239,7 @@ absl::Status RowTransactionCommit::ApplyRelation(RowChanges::OfRelation* rows) {
     for (; added != rows->added.end() && handle_added() == handle; ++added) {
       if (added->second.is_there()) {
         added_.push_back(&added->second);
+        inverted_.Update(CheckEndFollowsBegin(*relation, handle, added->second.interval));
       }
     }
     removed_.clear();

@@ -31,6 +31,11 @@ absl::Status RelationConflict(const RelationSchema& relation, std::string_view v
 }  // namespace
 
 absl::Status RowTransaction::State::CheckRelationsRemain(const RelationDirectory& latest) const {
+  for (const auto& [before, after] : edits.described) {
+    if (before->absent && !after->absent && !latest.FindById(before->id)->absent) {
+      return DuplicateRelationError(after->name);
+    }
+  }
   for (const auto& [id, changes] : rows.relations()) {
     const RelationRef before = base.relations().FindById(id);
     if (before == nullptr || changes.empty()) {

@@ -106,6 +106,7 @@ struct RowTransaction::State {
   // --- Conflicts over whole relations (row_transaction_conflicts.cc); all fail with Aborted ---
 
   // Every relation of the base whose rows it changed still takes those rows in `latest`.
+  // AlreadyExists: another transaction has created one of DuckLake's that this one creates.
   absl::Status CheckRelationsRemain(const RelationDirectory& latest) const;
   // Up to `latest`, nobody wrote to a relation after it dropped, truncated or rebuilt that one.
   absl::Status CheckEmptiedAreUnchanged(const CatalogState& latest) const;

@@ -7,7 +7,6 @@
 #include "base/coding.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "relations/unseen_versions.h"
 
 namespace varve {
 namespace {
@@ -157,10 +156,10 @@ absl::StatusOr<SnapshotInterval> IntervalOfRow(const RelationSchema& relation,
     return interval;
   }
   const int64_t end = row[*relation.end_column].int64_value();
-  if (end < begin.int64_value() || (end == begin.int64_value() && !MayBeUnseen(relation.id))) {
-    return absl::InvalidArgumentError(StrCat(
-        "column ", relation.columns.column(*relation.end_column).name, " is ", end,
-        ", not after the begin ", interval.begin, "; a version lives for at least one snapshot"));
+  if (end < begin.int64_value()) {
+    return absl::InvalidArgumentError(StrCat("column ",
+                                             relation.columns.column(*relation.end_column).name,
+                                             " is ", end, ", before the begin ", interval.begin));
   }
   interval.end = static_cast<SnapshotId>(end);
   return interval;

@@ -134,11 +134,9 @@ absl::Status VersionGroup::Load(const StoreSnapshot& rows, SnapshotId from) {
   if (relation_->versioning != Versioning::kInterval) {
     return absl::OkStatus();
   }
-  SnapshotId first_end = from == kNoEnd ? kNoEnd : from + 1;
+  SnapshotId first_end = from;  // a version that begins and ends there is one of those named
   if (relation_->declared_key || relation_->unique_column.has_value()) {
     first_end = 0;
-  } else if (MayEndWhereItBegins(relation_->id)) {
-    first_end = from;  // a version that begins and ends there is one of those named
   }
   if (first_end < ended_loaded_from_) {
     VARVE_RETURN_IF_ERROR(LoadEnded(rows, first_end));

@@ -11,7 +11,6 @@
 #include "lake/heal/healing.h"
 #include "relations/handle.h"
 #include "relations/inlined_names.h"
-#include "relations/unseen_versions.h"
 
 namespace varve {
 namespace {
@@ -217,7 +216,7 @@ absl::Status SettleRelation(Healing* healing, const RelationRef& relation) {
           VARVE_RETURN_IF_ERROR(settle());
         }
         if (relation->versioning == Versioning::kInterval && row.end() <= row.begin()) {
-          return row.end() == row.begin() && MayBeUnseen(relation->id)
+          return row.end() == row.begin()
                      ? absl::OkStatus()
                      : healing->Remove(Rule::kEmptyLifetime, FaultyRow::Of(relation, row),
                                        "no snapshot shows it");

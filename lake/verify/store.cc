@@ -9,7 +9,6 @@
 #include "catalog/catalog_state.h"
 #include "lake/verify/checks.h"
 #include "relations/handle.h"
-#include "relations/unseen_versions.h"
 #include "store/row_store.h"
 #include "store/store_format.h"
 
@@ -218,10 +217,7 @@ class RelationCheck {
                    StrCat("interval ", interval, " reaches beyond the last snapshot, ",
                           state.last_snapshot));
     }
-    if (version.end == version.begin && MayBeUnseen(relation_->id)) {
-      return;
-    }
-    if (version.end <= version.begin) {
+    if (version.end < version.begin) {
       run_->Report(Rule::kEmptyLifetime, relation_->name, Key(version),
                    StrCat("interval ", interval, " is empty; no snapshot shows the row"));
     } else {
@@ -236,6 +232,11 @@ class RelationCheck {
     if (handle != previous_handle_ || relation_->versioning != Versioning::kInterval) {
       previous_handle_.assign(handle);
       seen_.clear();
+      unseen_.clear();
+    }
+    if (version.end == version.begin) {
+      unseen_.push_back(version.begin);
+      return;
     }
     const bool has_ordinal = handle.size() != version.handle.size();
     const size_t first = has_ordinal || seen_.empty() ? 0 : seen_.size() - 1;
@@ -248,7 +249,10 @@ class RelationCheck {
                             interval, " overlap; some snapshot shows the row twice"));
       }
     }
-    if (has_ordinal && !overlaps) {
+    // A version that no snapshot shows takes a place, too.
+    const bool is_displaced = std::ranges::any_of(
+        unseen_, [&](SnapshotId begin) { return version.begin <= begin && begin < version.end; });
+    if (has_ordinal && !overlaps && !is_displaced) {
       run_->ReportAs(relation_->repeats ? Severity::kNote : Severity::kError, Rule::kRepeatedKey,
                      relation_->name, Key(version),
                      "another row has the same key columns; this one is kept apart by its ordinal");
@@ -295,8 +299,9 @@ class RelationCheck {
   std::vector<size_t> mandatory_;
   std::vector<size_t> counters_;
   std::string encoded_;
-  std::string previous_handle_;  // without its ordinal
-  std::vector<Lifetime> seen_;   // of that handle, as they came
+  std::string previous_handle_;     // without its ordinal
+  std::vector<Lifetime> seen_;      // of that handle, as they came
+  std::vector<SnapshotId> unseen_;  // begins of its versions that end there
 };
 
 // Relation numbers in keys that the directory does not know. One finding a number and family.

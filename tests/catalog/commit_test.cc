@@ -229,7 +229,6 @@ TEST_F(CommitTest, TheLastSnapshotIsNeverDeleted) {
 TEST_F(CommitTest, AnIntervalThatIsNoneIsRefused) {
   ExpectRefused("insert view 9 | - | -", absl::StatusCode::kInvalidArgument, "begin_snapshot");
   ExpectRefused("insert view 9 | - | -1", absl::StatusCode::kInvalidArgument, "begin_snapshot");
-  ExpectRefused("insert view 9 | - | 3 | 3", absl::StatusCode::kInvalidArgument, "end_snapshot");
   ExpectRefused("insert view 9 | - | 3 | 2", absl::StatusCode::kInvalidArgument, "end_snapshot");
   ExpectRefused("end table 4 @ 3", absl::StatusCode::kInvalidArgument, "3");
   ExpectRefused("end table 4 @ 2", absl::StatusCode::kInvalidArgument, "table_id=4");

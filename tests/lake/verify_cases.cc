@@ -65,10 +65,6 @@ std::vector<VerifyCase> StoreCases() {
                              HandleOf(kFilesScheduledForDeletion, "data_file_id=7"), 0),
                     value);
        }},
-      {"EndAtBegin",
-       {},
-       {"error empty-interval ducklake_tag | object_id=3 key=k"},
-       [](RawStore* store) { store->PutTag("object_id=3 key=k", 8, 8); }},
       {"EndBeforeBegin",
        {},
        {"error empty-interval ducklake_tag | object_id=3 key=k"},
