@@ -144,11 +144,9 @@ absl::Status CheckClause(const PgQuery__Node& node) {
     }
     case PG_QUERY__NODE__NODE_VIEW_STMT:
       return CheckWithOptions(ListOf(node.view_stmt->n_options, node.view_stmt->options));
-    case PG_QUERY__NODE__NODE_INDEX_STMT:
-      return CheckMayIgnore(node.index_stmt->unique != 0 ? "CREATE UNIQUE INDEX" : "CREATE INDEX");
-    case PG_QUERY__NODE__NODE_DROP_STMT:
-      return IgnoreIf(node.drop_stmt->remove_type == PG_QUERY__OBJECT_TYPE__OBJECT_INDEX,
-                      "DROP INDEX");
+    case PG_QUERY__NODE__NODE_DO_STMT:
+      return RefuseFeature("DO",
+                           "There is no PL/pgSQL. Send the block's statements in a transaction.");
     case PG_QUERY__NODE__NODE_VACUUM_STMT:
       return CheckMayIgnore(node.vacuum_stmt->is_vacuumcmd != 0 ? "VACUUM" : "ANALYZE");
     case PG_QUERY__NODE__NODE_REINDEX_STMT: return CheckMayIgnore("REINDEX");

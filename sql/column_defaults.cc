@@ -44,10 +44,7 @@ absl::StatusOr<DefaultExpression> DefaultExpression::Parse(std::string_view text
   return expression;
 }
 
-absl::StatusOr<std::string> DefaultTextOf(const PgQuery__Node& expression,
-                                          const ResultColumn& column,
-                                          const StatementContext& context) {
-  if (IsNullConstant(expression)) return std::string();
+absl::StatusOr<std::string> DeparseExpression(const PgQuery__Node& expression) {
   NodeArena arena;
   PgQuery__Node* targets[] = {MakeTarget(&arena, const_cast<PgQuery__Node*>(&expression))};
   PgQuery__Node* select = MakeNode(&arena, PG_QUERY__NODE__NODE_SELECT_STMT);
@@ -56,6 +53,14 @@ absl::StatusOr<std::string> DefaultTextOf(const PgQuery__Node& expression,
   select->select_stmt->target_list = arena.List(targets);
   VARVE_ASSIGN_OR_RETURN(std::string text, Deparse(*select));
   text.erase(0, std::string_view("SELECT ").size());
+  return text;
+}
+
+absl::StatusOr<std::string> DefaultTextOf(const PgQuery__Node& expression,
+                                          const ResultColumn& column,
+                                          const StatementContext& context) {
+  if (IsNullConstant(expression)) return std::string();
+  VARVE_ASSIGN_OR_RETURN(std::string text, DeparseExpression(expression));
   if (HasSubquery(text)) {
     return MakeError(sqlstate::kFeatureNotSupported, "cannot use subquery in DEFAULT expression");
   }

@@ -27,6 +27,9 @@ struct DefaultExpression {
   static absl::StatusOr<DefaultExpression> Parse(std::string_view text);
 };
 
+// What DefaultExpression::Parse takes.
+absl::StatusOr<std::string> DeparseExpression(const PgQuery__Node& expression);
+
 // The text that a table keeps of an expression for a column. Errors: what cannot be a default
 // (0A000: a column, a subquery), or is of another type (42804, 22P02).
 absl::StatusOr<std::string> DefaultTextOf(const PgQuery__Node& expression,

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "sql/clause_check.h"
 #include "sql/comments.h"
+#include "sql/index_statements.h"
 #include "sql/lake_definitions.h"
 #include "sql/new_table.h"
 #include "sql/no_effect.h"
@@ -78,7 +79,9 @@ class Definer {
           VARVE_RETURN_IF_ERROR(
               DropSequence(RelationNameOf(*object), drop.missing_ok, cascade, context_));
           break;
-        case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX: break;
+        case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
+          VARVE_RETURN_IF_ERROR(DropIndex(RelationNameOf(*object), context_));
+          break;
         default: return NotSupported("DROP of this kind of object");
       }
     }
@@ -222,8 +225,7 @@ absl::StatusOr<std::string> RunDefinition(const PgQuery__Node& statement,
     case PG_QUERY__NODE__NODE_RENAME_STMT: return Rename(*statement.rename_stmt, context);
     case PG_QUERY__NODE__NODE_TRUNCATE_STMT: return definer.Truncate(*statement.truncate_stmt);
     case PG_QUERY__NODE__NODE_INDEX_STMT:
-      // The table must be there; an index is not needed.
-      VARVE_RETURN_IF_ERROR(context.names.FindTable(*statement.index_stmt->relation).status());
+      VARVE_RETURN_IF_ERROR(CreateIndex(*statement.index_stmt, context));
       return std::string("CREATE INDEX");
     case PG_QUERY__NODE__NODE_COMMENT_STMT:
       VARVE_RETURN_IF_ERROR(RunComment(*statement.comment_stmt, context));

@@ -1,4 +1,5 @@
 // How pg_catalog shows the definitions of a lake.
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -8,6 +9,25 @@
 #include "sql/lake_definitions.h"
 
 namespace varve::sql {
+namespace {
+
+void DescribeIndex(const UniqueIndexDefinition& index, uint32_t lake, SystemRelation* table) {
+  SystemKey key{.oid = OidOfView(lake, index.id),
+                .name = index.name,
+                .is_primary = index.kind == UniqueIndexDefinition::Kind::kPrimaryKey,
+                .is_constraint = index.kind != UniqueIndexDefinition::Kind::kIndex,
+                .condition = index.condition.empty() ? "" : StrCat("(", index.condition, ")")};
+  key.nulls_are_distinct = index.nulls_are_distinct || key.is_primary;
+  for (const std::string& name : index.columns) {
+    const auto column = std::ranges::find(table->columns, name, &SystemColumn::name);
+    if (column == table->columns.end()) return;
+    column->not_null |= key.is_primary;
+    key.columns.push_back(static_cast<int16_t>(column - table->columns.begin() + 1));
+  }
+  table->keys.push_back(std::move(key));
+}
+
+}  // namespace
 
 absl::StatusOr<LakeDescription> DescribeWithDefinitions(const LakeTransactionRef& transaction) {
   LakeDescription description = DescriptionOf(transaction);
@@ -47,9 +67,16 @@ absl::StatusOr<LakeDescription> DescribeWithDefinitions(const LakeTransactionRef
                                  .sequence = sequence});
   }
   for (const RelationRef& relation : transaction->rows.directory()->relations()) {
-    if (!relation->absent && !definitions->CommentOf(relation->name, "").empty()) {
-      description.views.push_back(DescribeRelation(*relation, description));
+    const bool has_index = std::ranges::count(definitions->indexes(), relation->name,
+                                              &UniqueIndexDefinition::table) > 0;
+    if (relation->absent || (!has_index && definitions->CommentOf(relation->name, "").empty())) {
+      continue;
     }
+    SystemRelation table = DescribeRelation(*relation, description);
+    for (const UniqueIndexDefinition& index : definitions->indexes()) {
+      if (index.table == table.name) DescribeIndex(index, description.number, &table);
+    }
+    description.views.push_back(std::move(table));
   }
   for (SystemRelation& shown : description.views) {
     shown.comment = definitions->CommentOf(shown.name, "");

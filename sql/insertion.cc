@@ -7,6 +7,7 @@
 #include "sql/assigned_values.h"
 #include "sql/changed_rows.h"
 #include "sql/column_defaults.h"
+#include "sql/conflict_target.h"
 #include "sql/duckdb_inlined_insert.h"
 #include "sql/expression.h"
 #include "sql/no_effect.h"
@@ -46,7 +47,7 @@ class Inserter {
                        *table_, context_);
     defaults_.emplace(*table_, context_.statement);
     if (insert_.on_conflict_clause != nullptr) {
-      VARVE_RETURN_IF_ERROR(CheckConflictTarget(*insert_.on_conflict_clause, *table_));
+      VARVE_RETURN_IF_ERROR(CheckConflictTarget(*insert_.on_conflict_clause, table_.get()));
     }
     if (insert_.override != PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
       VARVE_ASSIGN_OR_RETURN(generated_, GeneratedColumnsOf(*table_));
@@ -239,7 +240,7 @@ class Inserter {
     const absl::Status status = table_->Insert(row.values());
     if (!status.ok() && insert_.on_conflict_clause != nullptr &&
         SqlErrorOf(status).state == sqlstate::kUniqueViolation) {
-      return SettleConflict(row);
+      return SettleConflict(row, status);
     }
     VARVE_RETURN_IF_ERROR(status);
     ++result_.rows;
@@ -247,9 +248,12 @@ class Inserter {
   }
 
   // ON CONFLICT: the row that is there already stays, or is changed.
-  absl::Status SettleConflict(const Row& row) {
+  absl::Status SettleConflict(const Row& row, const absl::Status& violation) {
     const PgQuery__OnConflictClause& clause = *insert_.on_conflict_clause;
+    VARVE_ASSIGN_OR_RETURN(const std::optional<int64_t> in_index,
+                           FindIndexConflict(clause, table_.get(), row, violation));
     if (clause.action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_NOTHING) return absl::OkStatus();
+    if (in_index.has_value()) return UpdateOnConflict(*in_index, row);
     TableScan scan{.columns = {kCtidColumn}};
     for (const size_t column : table_->primary_key()) {
       Row constants(1);
@@ -264,7 +268,11 @@ class Inserter {
       return MakeError(sqlstate::kSerializationFailure,
                        "could not serialize access due to concurrent update");
     }
-    const int64_t ctid = batch.column(0).int64s()[0];
+    return UpdateOnConflict(batch.column(0).int64s()[0], row);
+  }
+
+  absl::Status UpdateOnConflict(int64_t ctid, const Row& row) {
+    const PgQuery__OnConflictClause& clause = *insert_.on_conflict_clause;
     VARVE_ASSIGN_OR_RETURN(std::optional<Row> old, table_->Read(ctid));
     if (!old.has_value()) {
       return MakeError(sqlstate::kCardinalityViolation,

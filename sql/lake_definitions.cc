@@ -1,6 +1,7 @@
 #include "sql/lake_definitions.h"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/commit_view.h"
 
 namespace varve::sql {
 
@@ -29,6 +31,9 @@ constexpr std::string_view kViewKind = "view";
 constexpr std::string_view kDefaultKind = "default";
 constexpr std::string_view kCommentKind = "comment";
 constexpr std::string_view kSequenceKind = "sequence";
+// In the order of UniqueIndexDefinition::Kind.
+constexpr std::array<std::string_view, 3> kIndexKinds = {"unique index", "unique constraint",
+                                                         "primary key"};
 
 std::vector<ColumnSchema> ColumnsOfDefinitions() {
   return {{.name = "definition_id", .type = TypeKind::kInt64, .nullable = false},
@@ -38,7 +43,7 @@ std::vector<ColumnSchema> ColumnsOfDefinitions() {
           {.name = "definition", .type = TypeKind::kVarchar, .nullable = false},
           {.name = "view_columns", .type = TypeKind::kVarchar},
           {.name = "view_search_path", .type = TypeKind::kVarchar},
-          {.name = "owner_relation", .type = TypeKind::kVarchar},  // of a sequence
+          {.name = "owner_relation", .type = TypeKind::kVarchar},  // of a sequence or an index
           {.name = "next_value", .type = TypeKind::kInt64}};       // of a sequence
 }
 
@@ -121,6 +126,37 @@ absl::Status ForEachDefinition(const LakeTable& table, const Visit& visit) {
 
 std::string_view TextAt(const Row& row, size_t column) {
   return row[column].is_null() ? std::string_view() : row[column].bytes();
+}
+
+bool IsUniqueIndex(const Row& row) {
+  return std::ranges::count(kIndexKinds, TextAt(row, kKind)) > 0;
+}
+
+// ("a", "b") NULLS NOT DISTINCT WHERE c IS NULL
+std::string WriteUniqueIndex(const UniqueIndexDefinition& index) {
+  std::vector<std::string> columns;
+  for (const std::string& column : index.columns) columns.push_back(QuoteSqlName(column));
+  return StrCat("(", StrJoin(columns, ", "), ")",
+                index.nulls_are_distinct ? "" : " NULLS NOT DISTINCT",
+                index.condition.empty() ? "" : " WHERE ", index.condition);
+}
+
+UniqueIndexDefinition ReadUniqueIndex(const Row& row) {
+  UniqueIndexDefinition index{
+      .id = row[kId].int64_value(),
+      .kind = static_cast<UniqueIndexDefinition::Kind>(
+          std::ranges::find(kIndexKinds, TextAt(row, kKind)) - kIndexKinds.begin()),
+      .name = std::string(TextAt(row, kRelation)),
+      .table = std::string(TextAt(row, kOwner))};
+  const std::string_view text = TextAt(row, kDefinition);
+  SqlLexer lexer(text);
+  SqlToken token = lexer.Next();
+  for (; token.kind != SqlToken::Kind::kEnd && !token.IsWord("where"); token = lexer.Next()) {
+    if (token.kind == SqlToken::Kind::kQuotedName) index.columns.push_back(token.text);
+    if (token.IsWord("nulls")) index.nulls_are_distinct = false;
+  }
+  if (token.IsWord("where")) index.condition = Trimmed(text.substr(token.end));
+  return index;
 }
 
 // A definition is changed by another one in its place.
@@ -227,6 +263,8 @@ absl::StatusOr<std::shared_ptr<const LakeDefinitions>> LakeDefinitions::Read(
           ReadSequence(TextAt(row, kDefinition), &sequence);
           sequence.is_used_up = row[kNextValue].is_null();
           if (!sequence.is_used_up) sequence.next = row[kNextValue].int64_value();
+        } else if (IsUniqueIndex(row)) {
+          definitions->indexes_.push_back(ReadUniqueIndex(row));
         } else if (TextAt(row, kKind) == kCommentKind) {
           definitions->comments_[{std::string(TextAt(row, kRelation)),
                                   std::string(TextAt(row, kColumn))}] = TextAt(row, kDefinition);
@@ -253,8 +291,13 @@ const SequenceDefinition* LakeDefinitions::FindSequence(std::string_view name) c
   return found == sequences_.end() ? nullptr : &*found;
 }
 
+const UniqueIndexDefinition* LakeDefinitions::FindIndex(std::string_view name) const {
+  const auto found = std::ranges::find(indexes_, name, &UniqueIndexDefinition::name);
+  return found == indexes_.end() ? nullptr : &*found;
+}
+
 bool LakeDefinitions::HasName(std::string_view name) const {
-  return FindView(name) != nullptr || FindSequence(name) != nullptr;
+  return FindView(name) != nullptr || FindSequence(name) != nullptr || FindIndex(name) != nullptr;
 }
 
 const DefaultDefinition* LakeDefinitions::UserOf(std::string_view sequence) const {
@@ -338,6 +381,44 @@ absl::Status ForgetSequence(const LakeTransactionRef& transaction, std::string_v
   return Editor(transaction).Apply([&](const Row& row, std::optional<Row>* /*replaced*/) {
     return (TextAt(row, kKind) == kSequenceKind && TextAt(row, kRelation) == name) ||
            IsAttributeOf(row, name);
+  });
+}
+
+absl::StatusOr<std::vector<StoredUniqueIndex>> ReadUniqueIndexes(const CommitView& commit) {
+  constexpr CommitView::Side kAfter = CommitView::Side::kAfter;
+  std::vector<StoredUniqueIndex> indexes;
+  const RelationRef relation = commit.relations(kAfter).FindByName(kDefinitionsTable);
+  if (relation == nullptr || relation->columns.num_columns() != kColumnCount) return indexes;
+  VARVE_RETURN_IF_ERROR(
+      commit.ForEachRow(kAfter, relation->id, {}, VersionSet::kLive, [&](const VisitedRow& stored) {
+        if (std::ranges::count(kIndexKinds, stored.Text(size_t{kKind})) > 0) {
+          indexes.push_back({ReadUniqueIndex(Row(stored.values())), stored.version().csn});
+        }
+        return absl::OkStatus();
+      }));
+  std::ranges::sort(indexes, {}, [](const StoredUniqueIndex& i) { return i.definition.id; });
+  return indexes;
+}
+
+absl::Status KeepUniqueIndex(const LakeTransactionRef& transaction,
+                             const UniqueIndexDefinition& index) {
+  Row row(kColumnCount);
+  row.SetBytes(kKind, kIndexKinds[static_cast<size_t>(index.kind)]);
+  row.SetBytes(kRelation, index.name);
+  row.SetBytes(kOwner, index.table);
+  row.SetBytes(kDefinition, WriteUniqueIndex(index));
+  if (index.id != 0) row.Set(kId, Datum::Int64(index.id));
+  return Editor(transaction)
+      .Apply(
+          [&](const Row& other, std::optional<Row>* /*replaced*/) {
+            return IsUniqueIndex(other) && TextAt(other, kRelation) == index.name;
+          },
+          std::move(row));
+}
+
+absl::Status ForgetUniqueIndex(const LakeTransactionRef& transaction, std::string_view name) {
+  return Editor(transaction).Apply([&](const Row& row, std::optional<Row>* /*replaced*/) {
+    return IsUniqueIndex(row) && TextAt(row, kRelation) == name;
   });
 }
 

@@ -1,4 +1,5 @@
-// What a lake keeps for SQL beside its relations: views, sequences, column defaults and comments.
+// What a lake keeps for SQL beside its relations: views, sequences, unique indexes, column defaults
+// and comments.
 //
 // They are rows of a relation of the lake itself, varve_definition, which is made for the first of
 // them and goes with the last. So they belong to transactions, lie in checkpoints and exports, and
@@ -18,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "interchange/tables/source.h"
 #include "sql/lake_table.h"
+#include "sql/unique_index.h"
 
 namespace varve::sql {
 
@@ -56,7 +58,9 @@ class LakeDefinitions {
   const ViewDefinition* FindView(std::string_view name) const;
   const std::vector<SequenceDefinition>& sequences() const { return sequences_; }
   const SequenceDefinition* FindSequence(std::string_view name) const;
-  // Whether a view or a sequence has the name, which no relation can have then.
+  const std::vector<UniqueIndexDefinition>& indexes() const { return indexes_; }
+  const UniqueIndexDefinition* FindIndex(std::string_view name) const;
+  // Whether a view, a sequence or an index has the name, which no relation can have then.
   bool HasName(std::string_view name) const;
   // Empty: the column has none.
   std::string DefaultOf(std::string_view relation, std::string_view column) const;
@@ -72,10 +76,18 @@ class LakeDefinitions {
  private:
   std::vector<ViewDefinition> views_;
   std::vector<SequenceDefinition> sequences_;
+  std::vector<UniqueIndexDefinition> indexes_;
   std::vector<DefaultDefinition> defaults_;
   std::map<std::pair<std::string, std::string>, std::string> comments_;
   std::string text_;
 };
+
+struct StoredUniqueIndex {
+  UniqueIndexDefinition definition;
+  Csn defined_at = 0;  // the commit that last wrote it; 0: this one
+};
+// The indexes after a commit, whatever the user's rights.
+absl::StatusOr<std::vector<StoredUniqueIndex>> ReadUniqueIndexes(const CommitView& commit);
 
 // What clients see of a lake: DescriptionOf with its views and defaults.
 absl::StatusOr<LakeDescription> DescribeWithDefinitions(const LakeTransactionRef& transaction);
@@ -86,6 +98,9 @@ absl::Status ForgetView(const LakeTransactionRef& transaction, std::string_view 
 absl::Status KeepSequence(const LakeTransactionRef& transaction,
                           const SequenceDefinition& sequence);
 absl::Status ForgetSequence(const LakeTransactionRef& transaction, std::string_view name);
+absl::Status KeepUniqueIndex(const LakeTransactionRef& transaction,
+                             const UniqueIndexDefinition& index);
+absl::Status ForgetUniqueIndex(const LakeTransactionRef& transaction, std::string_view name);
 // An empty expression: no default.
 absl::Status KeepDefault(const LakeTransactionRef& transaction, std::string_view relation,
                          std::string_view column, std::string_view expression);

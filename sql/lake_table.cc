@@ -11,9 +11,11 @@
 #include "lake/guard/violation.h"
 #include "relations/inlined_names.h"
 #include "sql/ctid.h"
+#include "sql/ctid_filter.h"
 #include "sql/explanation.h"
 #include "sql/lake_definitions.h"
 #include "sql/tables/system/system_context.h"
+#include "sql/unique_keys.h"
 #include "sql/values/catalog_value.h"
 #include "sql/values/sql_error.h"
 
@@ -121,57 +123,6 @@ class LakeReader : public BatchReader {
   std::vector<uint32_t> selection_;
 };
 
-// Clients that read a table in parts ask for ranges of ctids, the last one without an end.
-bool CoversAllCtids(const Term& term) {
-  if (term.constants.size() != 1 || term.constants[0].is_null()) return false;
-  const int64_t ctid = term.constants[0].int64_value();
-  constexpr int64_t kAboveAll = int64_t{1} << 40;
-  switch (term.op) {
-    case Comparison::kGreater:
-    case Comparison::kGreaterOrEqual: return ctid < CtidOfPlace(0);
-    case Comparison::kLess:
-    case Comparison::kLessOrEqual: return ctid > kAboveAll;
-    default: return false;
-  }
-}
-
-// Keeps rows whose last column, a ctid, passes the tests, and takes that column away.
-class CtidFilter : public BatchReader {
- public:
-  CtidFilter(std::unique_ptr<BatchReader> rows, std::vector<Term> tests,
-             std::optional<uint64_t> limit)
-      : rows_(std::move(rows)), tests_(std::move(tests)), left_(limit.value_or(~uint64_t{0})) {}
-
-  absl::StatusOr<bool> Next(ColumnBatch* batch) override {
-    std::vector<uint32_t> selection;
-    while (left_ > 0) {
-      VARVE_ASSIGN_OR_RETURN(const bool has_rows, rows_->Next(batch));
-      if (!has_rows) break;
-      selection.clear();
-      const size_t last = batch->num_columns() - 1;
-      for (uint32_t row = 0; row < batch->num_rows() && selection.size() < left_; ++row) {
-        const Datum ctid = batch->column(last).at(row);
-        if (std::all_of(tests_.begin(), tests_.end(),
-                        [&](const Term& test) { return Predicate::TermMatches(test, ctid); })) {
-          selection.push_back(row);
-        }
-      }
-      if (selection.empty()) continue;
-      batch->Select(selection);
-      batch->DropColumnsFrom(last);
-      left_ -= selection.size();
-      return true;
-    }
-    batch->Clear();
-    return false;
-  }
-
- private:
-  std::unique_ptr<BatchReader> rows_;
-  std::vector<Term> tests_;
-  uint64_t left_;
-};
-
 constexpr size_t kInlinedSystemColumns = 3;  // row id, begin and end
 
 }  // namespace
@@ -211,6 +162,15 @@ absl::Status CheckWritable(const LakeTransaction& transaction, std::string_view 
              ? MakeError(sqlstate::kReadOnlySqlTransaction,
                          "cannot execute a statement that writes in a read-only transaction")
              : absl::OkStatus();
+}
+
+absl::Status NotNullViolation(const std::string& table, const std::string& column) {
+  return SqlError{.state = std::string(sqlstate::kNotNullViolation),
+                  .message = StrCat("null value in column \"", column, "\" of relation \"", table,
+                                    "\" violates not-null constraint"),
+                  .table = table,
+                  .column = column}
+      .ToStatus();
 }
 
 LakeDescription DescriptionOf(const LakeTransactionRef& transaction,
@@ -307,6 +267,7 @@ std::optional<Datum> LakeTable::Extreme(size_t column, bool is_max) const {
       relation_->id != kSnapshot || columns()[column].name != "snapshot_id") {
     return std::nullopt;
   }
+  if (transaction_->reads != nullptr) transaction_->reads->Add(*relation_);
   const std::optional<SnapshotId> last = transaction_->rows.last_snapshot();
   return last.has_value() ? Datum::Int64(static_cast<int64_t>(*last)) : Datum();
 }
@@ -363,6 +324,7 @@ absl::StatusOr<LakeTable::Plan> LakeTable::PlanScan(const TableScan& scan) const
       plan.at = std::min(*plan.at, transaction_->rows.last_snapshot().value_or(0));
     }
   }
+  if (transaction_->reads != nullptr) transaction_->reads->Add(*relation_, plan.options);
   return plan;
 }
 
@@ -539,15 +501,7 @@ absl::StatusOr<Row> LakeTable::Store(std::span<const Datum> row) const {
   std::string scratch;
   for (size_t i = 0; i < row.size(); ++i) {
     if (row[i].is_null()) {
-      if (!stored(i).nullable) {
-        return SqlError{
-            .state = std::string(sqlstate::kNotNullViolation),
-            .message = StrCat("null value in column \"", columns()[i].name, "\" of relation \"",
-                              relation_->name, "\" violates not-null constraint"),
-            .table = relation_->name,
-            .column = columns()[i].name}
-            .ToStatus();
-      }
+      if (!stored(i).nullable) return NotNullViolation(relation_->name, columns()[i].name);
       continue;
     }
     if (is_shown_as_stored_[i]) {
@@ -618,8 +572,27 @@ absl::Status LakeTable::Insert(std::span<const Datum> row) {
     const Datum changes = values[*relation_->columns.Find("changes_made")];
     transaction_->flushes_inlined |= !changes.is_null() && ListsInlinedFlush(changes.bytes());
   }
-  return WithSqlWords(transaction_->protected_rows.Insert(relation_, values.values()),
-                      *transaction_->lake);
+  return WriteRow(values, nullptr,
+                  [&] { return transaction_->protected_rows.Insert(relation_, values.values()); });
+}
+
+absl::StatusOr<UniqueKeys*> LakeTable::unique_keys() {
+  if (unique_keys_ == nullptr) {
+    VARVE_ASSIGN_OR_RETURN(UniqueKeys keys, UniqueKeys::Of(&transaction_->rows, relation_));
+    unique_keys_ = std::make_shared<UniqueKeys>(std::move(keys));
+  }
+  return unique_keys_.get();
+}
+
+absl::Status LakeTable::WriteRow(const Row& values, const RowVersion* replaced,
+                                 absl::FunctionRef<absl::Status()> write) {
+  VARVE_ASSIGN_OR_RETURN(UniqueKeys* const keys, unique_keys());
+  const absl::Status status = keys->Write(values.values(), replaced, write);
+  // To learn that a key is taken is to read, and the transaction may go on.
+  if (absl::IsAlreadyExists(status) && transaction_->reads != nullptr) {
+    transaction_->reads->Add(*relation_);
+  }
+  return WithSqlWords(status, *transaction_->lake);
 }
 
 // A scan with other conditions on ctids: every row gets one, and is tested.
@@ -638,7 +611,7 @@ absl::StatusOr<std::unique_ptr<BatchReader>> LakeTable::ScanByCtid(const TableSc
   rest.limit.reset();
   rest.columns.push_back(kCtidColumn);
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> rows, Scan(rest));
-  return std::make_unique<CtidFilter>(std::move(rows), std::move(tests), scan.limit);
+  return FilterByCtid(std::move(rows), std::move(tests), scan.limit);
 }
 
 absl::StatusOr<std::optional<Row>> LakeTable::Read(int64_t ctid) {
@@ -668,10 +641,11 @@ absl::StatusOr<bool> LakeTable::Update(int64_t ctid, std::span<const Datum> row)
   const ShownVersions::Version* version = transaction_->shown[relation_->id].Find(ctid);
   if (version == nullptr) return false;
   VARVE_ASSIGN_OR_RETURN(const Row values, Store(row));
-  const absl::Status status = transaction_->rows.Update(
-      relation_, {.handle = version->handle, .begin = version->begin}, values.values());
+  const RowVersion old{.handle = version->handle, .begin = version->begin};
+  const absl::Status status = WriteRow(
+      values, &old, [&] { return transaction_->rows.Update(relation_, old, values.values()); });
   if (absl::IsNotFound(status)) return false;
-  VARVE_RETURN_IF_ERROR(WithSqlWords(status, *transaction_->lake));
+  VARVE_RETURN_IF_ERROR(status);
   return true;
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "catalog/row_transaction.h"
 #include "interchange/inlined_types.h"
@@ -20,6 +21,7 @@
 #include "lake/protect/protected_rows.h"
 #include "sql/database.h"
 #include "sql/oldest_first.h"
+#include "sql/read_set.h"
 #include "sql/writable_table.h"
 
 namespace varve::sql {
@@ -58,6 +60,8 @@ struct LakeTransaction {
 
   LakeRef lake;
   RowTransaction rows;
+  const Csn first_base = rows.base().csn();
+  std::unique_ptr<ReadSet> reads;  // null unless it is SERIALIZABLE
   // Statements insert and delete through the first, and read through the second.
   ProtectedRows protected_rows{lake->catalog.get(), &rows};
   PermittedRows permitted{&rows, &protected_rows};
@@ -84,6 +88,9 @@ absl::Status WithSqlWords(const absl::Status& status, const Lake& lake);
 // write at all.
 absl::Status CheckWritable(const LakeTransaction& transaction, std::string_view table = "");
 
+// 23502.
+absl::Status NotNullViolation(const std::string& table, const std::string& column);
+
 // The types of the user's columns in tables of inlined rows.
 enum class InlinedColumns : uint8_t {
   kDeclared,  // as a client declared them in PostgreSQL's types; without such a declaration,
@@ -96,6 +103,7 @@ LakeDescription DescriptionOf(const LakeTransactionRef& transaction,
                               InlinedColumns inlined_columns = InlinedColumns::kDeclared);
 
 class LakeDefinitions;  // lake_definitions.h
+class UniqueKeys;       // unique_keys.h
 
 class LakeTable : public WritableTable {
  public:
@@ -123,6 +131,11 @@ class LakeTable : public WritableTable {
   absl::StatusOr<bool> Delete(int64_t ctid) override;
   absl::Status Truncate() override;
 
+  // A row as the relation stores it.
+  absl::StatusOr<Row> Store(std::span<const Datum> row) const;
+  // Owned by this table, which serves one statement.
+  absl::StatusOr<UniqueKeys*> unique_keys();
+
  private:
   // What a scan asks the relation for.
   struct Plan {
@@ -141,10 +154,11 @@ class LakeTable : public WritableTable {
   absl::StatusOr<std::unique_ptr<BatchReader>> ScanByCtid(const TableScan& scan) const;
   absl::StatusOr<std::optional<Row>> ReadRow(int64_t ctid) const;
   absl::Status CheckWritable() const override;
+  // UniqueKeys::Write, with errors as SQL says them.
+  absl::Status WriteRow(const Row& values, const RowVersion* replaced,
+                        absl::FunctionRef<absl::Status()> write);
   absl::Status CheckSnapshotIsFree(const Datum& id);
   absl::Status KeepTimeGoingForward(Row* snapshot) const;
-  // A row as the relation stores it.
-  absl::StatusOr<Row> Store(std::span<const Datum> row) const;
   const ColumnSchema& stored(size_t column) const {
     return relation_->columns.column(stored_columns_[column]);
   }
@@ -156,6 +170,7 @@ class LakeTable : public WritableTable {
   std::vector<bool> is_shown_as_stored_;
   std::vector<size_t> primary_key_;
   mutable std::shared_ptr<const LakeDefinitions> definitions_;  // once they are asked for
+  std::shared_ptr<UniqueKeys> unique_keys_;                     // likewise
 };
 
 }  // namespace varve::sql

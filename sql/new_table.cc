@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "sql/column_defaults.h"
 #include "sql/expression.h"
+#include "sql/index_statements.h"
 #include "sql/no_effect.h"
 #include "sql/sequences.h"
 #include "sql/syntax/nodes.h"
@@ -41,6 +42,18 @@ absl::Status CheckColumnNames(const NewTable& table) {
 
 absl::Status CheckHasNoKey(const NewTable& table) {
   return table.primary_key.empty() ? absl::OkStatus() : MultiplePrimaryKeys(table.name);
+}
+
+// `columns`: those that it is declared on, unless it lists some.
+void AddUniqueConstraint(const PgQuery__Constraint& constraint, std::vector<std::string> columns,
+                         NewTable* table) {
+  for (const PgQuery__Node* key : ListOf(constraint.n_keys, constraint.keys)) {
+    columns.emplace_back(StringOf(key));
+  }
+  table->indexes.push_back({.kind = UniqueIndexDefinition::Kind::kConstraint,
+                            .name = std::string(TextOf(constraint.conname)),
+                            .columns = std::move(columns),
+                            .nulls_are_distinct = constraint.nulls_not_distinct == 0});
 }
 
 }  // namespace
@@ -88,6 +101,12 @@ absl::Status AddColumnsLike(const PgQuery__TableLikeClause& like, const Definiti
     for (const size_t column : other->primary_key()) {
       table->primary_key.push_back(found->columns()[column].name);
     }
+    for (UniqueIndexDefinition index : definitions->indexes()) {
+      if (index.table != other->name()) continue;
+      index.id = 0;
+      index.name.clear();
+      table->indexes.push_back(std::move(index));
+    }
   }
   return absl::OkStatus();
 }
@@ -133,6 +152,9 @@ absl::Status AddColumn(const PgQuery__ColumnDef& column, const StatementContext&
         VARVE_RETURN_IF_ERROR(CheckHasNoKey(*table));
         table->primary_key = {name};
         break;
+      case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE:
+        AddUniqueConstraint(*node->constraint, {name}, table);
+        break;
       case PG_QUERY__CONSTR_TYPE__CONSTR_NULL: break;
       case PG_QUERY__CONSTR_TYPE__CONSTR_DEFAULT: {
         VARVE_ASSIGN_OR_RETURN(
@@ -158,10 +180,9 @@ absl::Status AddColumn(const PgQuery__ColumnDef& column, const StatementContext&
 }
 
 absl::Status AddConstraint(const PgQuery__Constraint& constraint, NewTable* table) {
-  // DuckLake's tables have keys of their own, whatever is said of them.
-  if (constraint.contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE &&
-      RelationDirectory().FindByName(table->name) != nullptr) {
-    return CheckMayIgnore("extra key on a DuckLake table");
+  if (constraint.contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE) {
+    AddUniqueConstraint(constraint, {}, table);
+    return absl::OkStatus();
   }
   if (constraint.contype != PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY) {
     return NotSupported("this constraint of a table");
@@ -197,6 +218,7 @@ absl::StatusOr<std::shared_ptr<WritableTable>> MakeTable(const PgQuery__RangeVar
                     [](const auto& sequence) { return sequence.has_value(); })) {
       return NotSupported("a serial or identity column of a temporary table");
     }
+    if (!table.indexes.empty()) return NotSupported("UNIQUE on a temporary table");
     std::vector<size_t> key;
     for (const std::string& column : table.primary_key) {
       key.push_back(std::find_if(table.columns.begin(), table.columns.end(),
@@ -237,11 +259,23 @@ absl::StatusOr<std::shared_ptr<WritableTable>> MakeTable(const PgQuery__RangeVar
   VARVE_ASSIGN_OR_RETURN(
       const RelationRef relation,
       lake->rows.CreateRelation(table.name, std::move(columns), table.primary_key));
+  // A table of DuckLake keeps its own key, beside the one that is declared.
+  if (!relation->dynamic && relation->declared_key && !table.primary_key.empty() &&
+      table.primary_key != DeclaredKeyOf(*relation)) {
+    table.indexes.push_back(
+        {.kind = UniqueIndexDefinition::Kind::kConstraint, .columns = table.primary_key});
+  }
   for (size_t i = 0; i < table.defaults.size(); ++i) {
     VARVE_RETURN_IF_ERROR(KeepDefaultOf(lake, relation->name, i, table));
   }
   for (const auto& [column, text] : table.comments) {
     VARVE_RETURN_IF_ERROR(KeepComment(lake, relation->name, column, text));
+  }
+  if (!table.primary_key.empty() && !relation->dynamic && !relation->declared_key) {
+    VARVE_RETURN_IF_ERROR(AddPrimaryKey(lake, relation, table.primary_key).status());
+  }
+  for (UniqueIndexDefinition& index : table.indexes) {
+    VARVE_RETURN_IF_ERROR(AddUniqueIndex(lake, relation, std::move(index)).status());
   }
   return std::shared_ptr<WritableTable>(std::make_shared<LakeTable>(lake, relation, std::nullopt));
 }

@@ -28,6 +28,7 @@ struct NewTable {
   std::vector<std::string> primary_key;
   TemporaryTable::OnCommit on_commit = TemporaryTable::OnCommit::kPreserveRows;
   std::map<std::string, std::string> comments;  // by column
+  std::vector<UniqueIndexDefinition> indexes;
 };
 
 // Adds what a statement says of one column, or of the table. Errors: 0A000 for constraints that

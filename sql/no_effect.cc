@@ -17,7 +17,8 @@ struct NoEffect {
 constexpr NoEffect kNoEffect[] = {
     // These cannot change a result or a right.
     {"VACUUM, ANALYZE, CHECKPOINT", "Varve flushes, compacts and keeps statistics by itself."},
-    {"CREATE INDEX, DROP INDEX, REINDEX, INCLUDE, CLUSTER ON", "Scans use no secondary indexes."},
+    {"CREATE INDEX, DROP INDEX, REINDEX, INCLUDE, CLUSTER ON",
+     "Scans use no secondary indexes; only unique ones are stored."},
     {"TABLESPACE, USING heap, COMPRESSION, SET STORAGE, SET STATISTICS, COPY FREEZE, SET "
      "default_tablespace",
      "They tune PostgreSQL's storage."},
@@ -32,9 +33,10 @@ constexpr NoEffect kNoEffect[] = {
     {"EXPLAIN verbose, EXPLAIN costs, EXPLAIN settings, EXPLAIN buffers, EXPLAIN wal, EXPLAIN "
      "timing, EXPLAIN summary",
      "They select details of PostgreSQL's plans; Varve prints its own report."},
+    {"SET transaction_deferrable, SET default_transaction_deferrable",
+     "A transaction that only reads one lake never fails to serialize."},
     {"SET CONSTRAINTS ALL", "No constraint is deferrable."},
-    {"CONSTRAINT name",
-     "The constraint holds under any name; a primary key is always named TABLE_pkey."},
+    {"CONSTRAINT name", "Only UNIQUE keeps its name; a primary key is always named TABLE_pkey."},
     {"WITH security_barrier, WITH security_invoker, SET row_security",
      "A view reads with its caller's rights, and there are no row policies."},
     {"SET check_function_bodies, SET session_replication_role, SET default_text_search_config, SET "
@@ -45,9 +47,6 @@ constexpr NoEffect kNoEffect[] = {
     // These can change results. Clients depend on sending them, so they are not refused.
     {"LOCK TABLE, FOR UPDATE or SHARE, SET lock_timeout",
      "No lock is taken: other transactions can change what was only read."},
-    {"SERIALIZABLE, SET transaction_deferrable, SET default_transaction_deferrable",
-     "The transaction runs as REPEATABLE READ, which allows write skew."},
-    {"CREATE UNIQUE INDEX, extra key on a DuckLake table", "Duplicates are not rejected."},
 };
 
 }  // namespace

@@ -47,6 +47,9 @@ std::optional<GateRequest> GateRequestOf(const PgQuery__Node& node) {
     case PG_QUERY__NODE__NODE_DELETE_STMT: request.Add(node.delete_stmt->relation); break;
     case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT: request.Add(node.alter_table_stmt->relation); break;
     case PG_QUERY__NODE__NODE_RENAME_STMT: request.Add(node.rename_stmt->relation); break;
+    case PG_QUERY__NODE__NODE_INDEX_STMT:
+      if (node.index_stmt->unique != 0) request.Add(node.index_stmt->relation);
+      break;
     case PG_QUERY__NODE__NODE_TRUNCATE_STMT:
       for (const PgQuery__Node* table :
            ListOf(node.truncate_stmt->n_relations, node.truncate_stmt->relations)) {

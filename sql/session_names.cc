@@ -321,8 +321,9 @@ absl::StatusOr<TableRef> SessionNames::FindTable(const PgQuery__RangeVar& name) 
                                                     .view = std::move(view),
                                                     .system = System(),
                                                     .objects = std::move(objects)});
-      if (found != nullptr) return found;
-      continue;
+      if (found == nullptr) continue;
+      if (lake->reads != nullptr && !IsAboutSessions(table)) lake->reads->AddWholeLake();
+      return found;
     }
     VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<LakeTable> found,
                            FindInLake(candidate, table, at));
@@ -380,6 +381,7 @@ absl::StatusOr<TableRef> SessionNames::FindTableFunction(
   }
   VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(kPublicSchema));
   VARVE_RETURN_IF_ERROR(lake->permitted.CheckReadsAll(StrCat("varve.", name)));
+  if (lake->reads != nullptr) lake->reads->AddWholeLake();
   return FindVarveTableFunction(
       name, arguments,
       {.catalog = lake->lake->catalog, .view = lake->rows.base(), .system = System()});

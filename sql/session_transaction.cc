@@ -10,6 +10,8 @@
 #include "catalog/row_changes.h"
 #include "lake/access/commit_check.h"
 #include "lake/guard/commit_guard.h"
+#include "sql/serializable_commit.h"
+#include "sql/unique_keys.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -29,8 +31,19 @@ absl::Status SessionTransaction::SetOptions(const Options& options) {
                      "transaction read-write mode must be set before any query");
   }
   options_ = options;
-  for (const auto& [schema, lake] : lakes_) lake->is_read_only = options.read_only;
+  for (const auto& [schema, lake] : lakes_) {
+    lake->is_read_only = options.read_only;
+    TrackReads(lake.get());
+  }
   return absl::OkStatus();
+}
+
+void SessionTransaction::TrackReads(LakeTransaction* lake) const {
+  if (options_.isolation != Isolation::kSerializable) {
+    lake->reads.reset();
+  } else if (lake->reads == nullptr) {
+    lake->reads = std::make_unique<ReadSet>();
+  }
 }
 
 bool SessionTransaction::SetCaller(CallerRef caller) {
@@ -72,6 +85,7 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   if (caller_ != nullptr) transaction->permitted.SetRights(caller_->RightsIn(schema));
   transaction->warn = options_.warn;
   transaction->start_time = start_time_;
+  TrackReads(transaction.get());
   lakes_.emplace(schema, transaction);
   return transaction;
 }
@@ -166,6 +180,7 @@ absl::Status SessionTransaction::Release(std::string_view name) {
 }
 
 absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake) const {
+  VARVE_RETURN_IF_ERROR(CheckUniqueKeysAtCommit(&lake->rows, lake->first_base));
   VARVE_RETURN_IF_ERROR(GuardCommit(*lake->lake->catalog, guard_, &lake->rows));
   const bool is_admin = caller_ == nullptr || caller_->user.empty();
   if (is_admin) return lake->protected_rows.PrepareCommit();
@@ -191,6 +206,7 @@ absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake) const {
 }
 
 absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
+  VARVE_ASSIGN_OR_RETURN(const std::unique_lock<std::mutex> across_lakes, ValidateReads(lakes_));
   LakeTransactionRef changed;
   for (const auto& [schema, lake] : lakes_) {
     if (lake->is_dropped && schema != kPublicSchema) {
@@ -232,7 +248,7 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
             .status();
     if (!status.ok()) {
       Rollback();
-      return WithSqlWords(status, *lake);
+      return WithSqlWords(PreferSerializationFailure(status, *changed), *lake);
     }
   }
   created_schemas_.clear();

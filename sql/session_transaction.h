@@ -23,12 +23,16 @@
 
 namespace varve::sql {
 
-enum class Isolation : uint8_t { kReadCommitted, kRepeatableRead };
+enum class Isolation : uint8_t { kReadCommitted, kRepeatableRead, kSerializable };
 
-// As in PostgreSQL, "read uncommitted" reads what is committed. A serializable transaction is
-// checked like a repeatable one: every row it writes must be as it read it.
+// As in PostgreSQL, "read uncommitted" reads what is committed.
 inline Isolation IsolationNamed(std::string_view level) {
+  if (level == "serializable") return Isolation::kSerializable;
   return level.starts_with("read ") ? Isolation::kReadCommitted : Isolation::kRepeatableRead;
+}
+inline std::string NameOfIsolation(Isolation level) {
+  if (level == Isolation::kSerializable) return "serializable";
+  return level == Isolation::kReadCommitted ? "read committed" : "repeatable read";
 }
 
 class SessionTransaction {
@@ -104,6 +108,8 @@ class SessionTransaction {
   std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
   // Completes the changes in a lake, and checks them against the rights.
   absl::Status PrepareToCommit(LakeTransaction* lake) const;
+  // Gives the lake a read set if the isolation level needs one.
+  void TrackReads(LakeTransaction* lake) const;
   // Removes the schemas in `sealed_`.
   absl::Status RemoveSealed();
 

@@ -4,7 +4,6 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "sql/no_effect.h"
 #include "sql/session_state.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
@@ -23,7 +22,6 @@ absl::Status Apply(std::span<PgQuery__Node* const> nodes, SessionTransaction::Op
     const PgQuery__AConst& value = *option.arg->a_const;
     if (name == "transaction_isolation" && value.val_case == PG_QUERY__A__CONST__VAL_SVAL) {
       const std::string_view level = TextOf(value.sval->sval);
-      if (level == "serializable") VARVE_RETURN_IF_ERROR(CheckMayIgnore("SERIALIZABLE"));
       how->isolation = IsolationNamed(level);
     } else if (name == "transaction_read_only" && value.val_case == PG_QUERY__A__CONST__VAL_IVAL) {
       how->read_only = value.ival->ival != 0;
@@ -34,9 +32,7 @@ absl::Status Apply(std::span<PgQuery__Node* const> nodes, SessionTransaction::Op
 
 // For SHOW, current_setting and pg_settings.
 void PublishModes(const SessionTransaction::Options& how, Settings* settings) {
-  settings->SetDefault("transaction_isolation", how.isolation == Isolation::kReadCommitted
-                                                    ? "read committed"
-                                                    : "repeatable read");
+  settings->SetDefault("transaction_isolation", NameOfIsolation(how.isolation));
   settings->SetDefault("transaction_read_only", how.read_only ? "on" : "off");
 }
 

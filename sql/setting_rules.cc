@@ -56,9 +56,6 @@ StoredValue MessageLevelRule(const SettingChange& change) {
 }
 
 StoredValue IsolationRule(const SettingChange& change) {
-  if (EqualsIgnoreCase(change.value, "serializable")) {
-    VARVE_RETURN_IF_ERROR(CheckMayIgnore("SERIALIZABLE"));
-  }
   return ChoiceRule(change,
                     {"serializable", "repeatable read", "read committed", "read uncommitted"});
 }

@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/column_defaults.h"
+#include "sql/index_statements.h"
 #include "sql/new_table.h"
 #include "sql/no_effect.h"
 #include "sql/syntax/nodes.h"
@@ -79,10 +80,23 @@ absl::Status CheckIsTable(const PgQuery__RangeVar& name, const DefinitionContext
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const LakeDefinitions> definitions,
                          LakeDefinitions::Read(*lake));
   if (!definitions->HasName(name.relname)) return absl::OkStatus();
-  const bool is_view = definitions->FindView(name.relname) != nullptr;
-  return MakeError(
-      sqlstate::kWrongObjectType, StrCat("\"", name.relname, "\" is not a table"),
-      is_view ? "Use DROP VIEW to remove a view." : "Use DROP SEQUENCE to remove a sequence.");
+  std::string hint = "Use DROP SEQUENCE to remove a sequence.";
+  if (definitions->FindView(name.relname) != nullptr) hint = "Use DROP VIEW to remove a view.";
+  if (definitions->FindIndex(name.relname) != nullptr) hint = "Use DROP INDEX to remove an index.";
+  return MakeError(sqlstate::kWrongObjectType, StrCat("\"", name.relname, "\" is not a table"),
+                   std::move(hint));
+}
+
+// The primary key and the unique constraints of `added`.
+absl::StatusOr<RelationRef> AddKeys(const LakeTransactionRef& lake, RelationRef relation,
+                                    const NewTable& added) {
+  if (!added.primary_key.empty()) {
+    VARVE_ASSIGN_OR_RETURN(relation, AddPrimaryKey(lake, relation, added.primary_key));
+  }
+  for (const UniqueIndexDefinition& index : added.indexes) {
+    VARVE_ASSIGN_OR_RETURN(relation, AddUniqueIndex(lake, relation, index));
+  }
+  return relation;
 }
 
 }  // namespace
@@ -147,10 +161,7 @@ absl::Status AlterTable(const PgQuery__AlterTableStmt& alter, const DefinitionCo
           VARVE_ASSIGN_OR_RETURN(relation,
                                  SetNullable(&rows, relation, added.columns[0].name, false));
         }
-        if (!added.primary_key.empty()) {
-          VARVE_ASSIGN_OR_RETURN(relation,
-                                 AddPrimaryKey(table->transaction(), relation, added.primary_key));
-        }
+        VARVE_ASSIGN_OR_RETURN(relation, AddKeys(table->transaction(), relation, added));
         break;
       }
       case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn: {
@@ -162,6 +173,8 @@ absl::Status AlterTable(const PgQuery__AlterTableStmt& alter, const DefinitionCo
           return RefuseFeature("DROP COLUMN ... CASCADE on a table that views read",
                                "Drop the views that read the column, and leave out CASCADE.");
         }
+        VARVE_RETURN_IF_ERROR(
+            RenameIndexedColumn(table->transaction(), *relation, TextOf(command.name), ""));
         VARVE_ASSIGN_OR_RETURN(relation, rows.DropColumn(relation, TextOf(command.name)));
         VARVE_RETURN_IF_ERROR(
             RenameDefault(table->transaction(), relation->name, TextOf(command.name), ""));
@@ -182,9 +195,7 @@ absl::Status AlterTable(const PgQuery__AlterTableStmt& alter, const DefinitionCo
       case PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint: {
         NewTable added{.name = relation->name};
         VARVE_RETURN_IF_ERROR(AddConstraint(*command.def->constraint, &added));
-        if (added.primary_key.empty()) break;
-        VARVE_ASSIGN_OR_RETURN(relation,
-                               AddPrimaryKey(table->transaction(), relation, added.primary_key));
+        VARVE_ASSIGN_OR_RETURN(relation, AddKeys(table->transaction(), relation, added));
         break;
       }
       case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint: {
@@ -231,6 +242,8 @@ absl::StatusOr<std::string> Rename(const PgQuery__RenameStmt& rename,
     VARVE_RETURN_IF_ERROR(CheckColumnName(rename.newname));
     VARVE_RETURN_IF_ERROR(
         rows.RenameColumn(table->relation(), TextOf(rename.subname), rename.newname).status());
+    VARVE_RETURN_IF_ERROR(RenameIndexedColumn(table->transaction(), *table->relation(),
+                                              TextOf(rename.subname), rename.newname));
     VARVE_RETURN_IF_ERROR(RenameDefault(table->transaction(), table->relation()->name,
                                         TextOf(rename.subname), rename.newname));
   } else {

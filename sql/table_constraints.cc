@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/duplicate_key.h"
 #include "relations/inlined_names.h"
+#include "sql/index_statements.h"
 #include "sql/lake_definitions.h"
 #include "sql/no_effect.h"
 #include "sql/syntax/nodes.h"
@@ -20,10 +20,6 @@ namespace {
 
 bool BelongsToDuckLake(const RelationSchema& relation) {
   return !relation.dynamic || ParseInlinedName(relation.name).has_value();
-}
-
-std::string NoSuchConstraint(std::string_view name, std::string_view table) {
-  return StrCat("constraint \"", name, "\" of relation \"", table, "\" does not exist");
 }
 
 absl::StatusOr<std::vector<Row>> ReadWholeTable(const LakeTable& table) {
@@ -41,7 +37,12 @@ absl::StatusOr<std::vector<Row>> ReadWholeTable(const LakeTable& table) {
   }
 }
 
-// Rows are stored by their key, so another key needs another relation.
+}  // namespace
+
+std::string NoSuchConstraint(std::string_view name, std::string_view table) {
+  return StrCat("constraint \"", name, "\" of relation \"", table, "\" does not exist");
+}
+
 absl::StatusOr<RelationRef> RewriteWithKey(const LakeTransactionRef& lake,
                                            const RelationRef& relation,
                                            const std::vector<std::string>& key) {
@@ -64,8 +65,6 @@ absl::StatusOr<RelationRef> RewriteWithKey(const LakeTransactionRef& lake,
   return rewritten;
 }
 
-}  // namespace
-
 absl::Status MultiplePrimaryKeys(std::string_view table) {
   return MakeError("42P16",
                    StrCat("multiple primary keys for table \"", table, "\" are not allowed"));
@@ -78,8 +77,14 @@ absl::StatusOr<RelationRef> AddPrimaryKey(const LakeTransactionRef& lake,
   if (existing == key) return relation;  // a dump adds the keys that DuckLake's tables start with
   if (!existing.empty()) return MultiplePrimaryKeys(relation->name);
   if (!BelongsToDuckLake(*relation)) return RewriteWithKey(lake, relation, key);
-  VARVE_RETURN_IF_ERROR(CheckMayIgnore("extra key on a DuckLake table"));
-  return relation;
+  constexpr auto kPrimaryKey = UniqueIndexDefinition::Kind::kPrimaryKey;
+  VARVE_ASSIGN_OR_RETURN(const auto definitions, LakeDefinitions::Read(lake));
+  for (const UniqueIndexDefinition& index : definitions->indexes()) {
+    if (index.kind == kPrimaryKey && index.table == relation->name) {
+      return MultiplePrimaryKeys(relation->name);
+    }
+  }
+  return AddUniqueIndex(lake, relation, {.kind = kPrimaryKey, .columns = key});
 }
 
 absl::StatusOr<RelationRef> DropConstraint(const LakeTransactionRef& lake,
@@ -87,6 +92,13 @@ absl::StatusOr<RelationRef> DropConstraint(const LakeTransactionRef& lake,
                                            const PgQuery__AlterTableCmd& command,
                                            const DefinitionContext& context) {
   const std::string_view name = TextOf(command.name);
+  VARVE_ASSIGN_OR_RETURN(const auto definitions, LakeDefinitions::Read(lake));
+  const UniqueIndexDefinition* const index = definitions->FindIndex(name);
+  if (index != nullptr && index->table == relation->name &&
+      index->kind != UniqueIndexDefinition::Kind::kIndex) {
+    VARVE_RETURN_IF_ERROR(ForgetUniqueIndex(lake, name));
+    return relation;
+  }
   if (DeclaredKeyOf(*relation).empty() || name != StrCat(relation->name, "_pkey")) {
     const std::string message = NoSuchConstraint(name, relation->name);
     if (command.missing_ok == 0) {
@@ -101,33 +113,6 @@ absl::StatusOr<RelationRef> DropConstraint(const LakeTransactionRef& lake,
                          "DuckLake's commits depend on it. DROP TABLE removes it with the table.");
   }
   return RewriteWithKey(lake, relation, {});
-}
-
-absl::Status CheckConflictTarget(const PgQuery__OnConflictClause& clause,
-                                 const WritableTable& table) {
-  if (clause.infer == nullptr) {
-    if (clause.action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_NOTHING ||
-        !table.primary_key().empty()) {
-      return absl::OkStatus();
-    }
-    return MakeError(sqlstate::kSyntaxError,
-                     "ON CONFLICT DO UPDATE requires inference specification or constraint name");
-  }
-  std::set<std::string_view> key;
-  for (const size_t column : table.primary_key()) key.insert(table.columns()[column].name);
-  if (const std::string_view name = TextOf(clause.infer->conname); !name.empty()) {
-    // The name that a key was declared with is not stored, and a table has only that constraint.
-    return key.empty() ? MakeError(sqlstate::kUndefinedObject, NoSuchConstraint(name, table.name()))
-                       : CheckMayIgnore("CONSTRAINT name");
-  }
-  std::set<std::string_view> target;
-  for (const PgQuery__Node* node : ListOf(clause.infer->n_index_elems, clause.infer->index_elems)) {
-    target.insert(TextOf(node->index_elem->name));
-  }
-  if (target == key) return absl::OkStatus();
-  return MakeError(
-      "42P10", "there is no unique or exclusion constraint matching the ON CONFLICT specification",
-      "Only the primary key can be the target.");
 }
 
 absl::StatusOr<std::vector<size_t>> GeneratedColumnsOf(const WritableTable& table) {

@@ -16,6 +16,13 @@ namespace varve::sql {
 // 42P16.
 absl::Status MultiplePrimaryKeys(std::string_view table);
 
+std::string NoSuchConstraint(std::string_view name, std::string_view table);
+
+// Copies a user's table into a new relation, which stores its rows by `key`, and returns that.
+absl::StatusOr<RelationRef> RewriteWithKey(const LakeTransactionRef& lake,
+                                           const RelationRef& relation,
+                                           const std::vector<std::string>& key);
+
 // Both return the relation as it is afterwards. A user's table is rewritten.
 // Errors: 23505 or 23502 if its rows violate the key; 42P16 if it has another one.
 absl::StatusOr<RelationRef> AddPrimaryKey(const LakeTransactionRef& lake,
@@ -26,10 +33,6 @@ absl::StatusOr<RelationRef> DropConstraint(const LakeTransactionRef& lake,
                                            const RelationRef& relation,
                                            const PgQuery__AlterTableCmd& command,
                                            const DefinitionContext& context);
-
-// The target of ON CONFLICT must be the primary key. Errors: 42601, 42704, 42P10.
-absl::Status CheckConflictTarget(const PgQuery__OnConflictClause& clause,
-                                 const WritableTable& table);
 
 // The columns that are GENERATED ALWAYS AS IDENTITY.
 absl::StatusOr<std::vector<size_t>> GeneratedColumnsOf(const WritableTable& table);

@@ -52,11 +52,15 @@ std::string IndexDefinition(const FoundRelation& relation, bool names_schema) {
   return StrCat("CREATE ", relation.index->is_unique ? "UNIQUE " : "", "INDEX ",
                 QuoteName(relation.index->name), " ON ",
                 names_schema ? StrCat(QuoteName(relation.schema->name()), ".") : std::string(),
-                QuoteName(relation.relation->name), " USING btree ", ColumnsOf(relation));
+                QuoteName(relation.relation->name), " USING btree ", ColumnsOf(relation),
+                relation.index->nulls_are_distinct ? "" : " NULLS NOT DISTINCT",
+                relation.index->condition.empty() ? "" : " WHERE ", relation.index->condition);
 }
 
 std::string ConstraintDefinition(const FoundRelation& relation) {
-  return StrCat(relation.index->is_primary ? "PRIMARY KEY " : "UNIQUE ", ColumnsOf(relation));
+  return StrCat(relation.index->is_primary ? "PRIMARY KEY " : "UNIQUE ",
+                relation.index->nulls_are_distinct ? "" : "NULLS NOT DISTINCT ",
+                ColumnsOf(relation));
 }
 
 }  // namespace varve::sql

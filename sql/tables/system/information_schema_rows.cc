@@ -217,13 +217,13 @@ void TableConstraintRows(const SystemContext& context, RowWriter* rows) {
     rows->Set("is_deferrable", "NO");
     rows->Set("initially_deferred", "NO");
     rows->Set("enforced", "YES");
-    if (type == "UNIQUE") {
-      rows->Set("nulls_distinct", "YES");
-    }
   };
   ForEachConstraint(context, [&](const SystemSchema& schema, const SystemRelation& relation,
                                  const SystemKey& key) {
     add(schema, relation, key.name, key.is_primary ? "PRIMARY KEY" : "UNIQUE");
+    if (!key.is_primary) {
+      rows->Set("nulls_distinct", key.nulls_are_distinct ? "YES" : "NO");
+    }
   });
   ForEachNotNull(
       context, [&](const SystemSchema& schema, const SystemRelation& relation, const SystemColumn&,

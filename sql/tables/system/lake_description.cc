@@ -98,7 +98,7 @@ SystemRelation DescribeRelation(const RelationSchema& relation, const LakeDescri
 SystemSchemaRef DescribeLake(const RelationDirectory& relations, const LakeDescription& lake) {
   std::vector<SystemRelation> described = lake.views;
   for (const RelationRef& relation : relations.relations()) {
-    // A table with a comment comes already described.
+    // A table with a comment or an index comes already described.
     const bool is_described =
         std::ranges::count(lake.views, relation->name, &SystemRelation::name) > 0;
     if (!is_described && !relation->absent && relation->name != lake.hidden_relation) {

@@ -208,6 +208,8 @@ void IndexRows(const SystemContext& context, RowWriter* rows) {
                rows->Set("indnatts", key.columns.size());
                rows->Set("indnkeyatts", key.columns.size());
                rows->Set("indisunique", key.is_unique);
+               rows->Set("indnullsnotdistinct", !key.nulls_are_distinct);
+               if (!key.condition.empty()) rows->Set("indpred", key.condition);
                rows->Set("indisprimary", key.is_primary);
                rows->Set("indimmediate", true);
                rows->Set("indisvalid", true);

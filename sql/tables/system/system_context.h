@@ -43,6 +43,8 @@ struct SystemKey {
   bool is_primary = false;
   bool is_unique = true;
   bool is_constraint = true;  // false: made by CREATE INDEX
+  bool nulls_are_distinct = true;
+  std::string condition;  // of a partial index
 };
 
 // As pg_class.relkind has them.

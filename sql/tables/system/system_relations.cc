@@ -96,18 +96,11 @@ const SystemKey* FindKey(const SystemRelation& relation, Oid oid) {
 }
 
 FoundRelation FindIndex(const SystemSchema& schema, Oid oid) {
-  if (schema.oid() != kPgCatalogOid) {
-    // What belongs to a relation has the oids after its own.
-    const std::vector<SystemRelation>& relations = schema.relations();
-    const auto after =
-        std::upper_bound(relations.begin(), relations.end(), oid,
-                         [](Oid o, const SystemRelation& relation) { return o < relation.oid; });
-    if (after == relations.begin()) {
-      return {};
+  // A lake's primary key has the oid after that of its table.
+  if (const SystemRelation* table = schema.Find(oid - 1); table != nullptr) {
+    if (const SystemKey* key = FindKey(*table, oid); key != nullptr) {
+      return {&schema, table, key};
     }
-    const SystemRelation& relation = *std::prev(after);
-    const SystemKey* key = FindKey(relation, oid);
-    return key == nullptr ? FoundRelation{} : FoundRelation{&schema, &relation, key};
   }
   for (const SystemRelation& relation : schema.relations()) {
     if (const SystemKey* key = FindKey(relation, oid); key != nullptr) {

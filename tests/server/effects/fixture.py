@@ -19,7 +19,7 @@ class Session:
     def __init__(self, conninfo, **login):
         self.connection = psycopg2.connect(conninfo, **login)
         self.connection.autocommit = True
-        self.hint = None
+        self.hint = self.error = None
 
     def __call__(self, text):
         """The rows of the last statement, or the SQLSTATE. COPY takes its lines from behind " <<< "."""
@@ -34,6 +34,7 @@ class Session:
             if error.pgcode is None:
                 raise
             self.hint = error.diag.message_hint
+            self.error = error.diag.message_primary, error.diag.message_detail, error.diag.constraint_name
             return error.pgcode
         return cursor.fetchall() if cursor.description else []
 
@@ -74,3 +75,28 @@ class ServerTest(unittest.TestCase):
         session = Session(conninfo, **{"dbname": self.database} | login)
         self.addCleanup(session.connection.close)
         return session
+
+
+class ComparedTest(ServerTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.postgres = cls.enterClassContext(postgres())
+
+    def setUp(self):
+        super().setUp()
+        self.assertEqual(self.connect(self.postgres, dbname="postgres")(f"CREATE DATABASE {self.database}"), [])
+
+    def same(self, script, **login):
+        """Sends both servers the messages, which end at a line break or " | "."""
+        def outcome(session, text):
+            connection = session.connection
+            connection.notices.clear()
+            connection.notifies.clear()
+            return (session(text), [notice.split(":")[0] for notice in connection.notices],
+                    [notification.payload for notification in connection.notifies])
+
+        ours, theirs = self.connect(self.varve, **login), self.connect(self.postgres, **login)
+        for text in script.strip().replace(" | ", "\n").splitlines():
+            with self.subTest(text.strip()):
+                self.assertEqual(outcome(ours, text), outcome(theirs, text))

@@ -12,7 +12,6 @@ ROOT = Path(__file__).parents[3]
 
 EXAMPLES = {
     "CREATE INDEX": "CREATE INDEX i ON t (a)",
-    "CREATE UNIQUE INDEX": "CREATE UNIQUE INDEX i ON t (a)",
     "DROP INDEX": "DROP INDEX i",
     "REINDEX": "REINDEX TABLE t",
     "INCLUDE": "CREATE TABLE u (a int, b int, PRIMARY KEY (a) INCLUDE (b))",
@@ -31,9 +30,6 @@ EXAMPLES = {
     "WITH security_invoker": "CREATE VIEW u WITH (security_invoker) AS SELECT 1",
     "LOCK TABLE": "LOCK TABLE t",
     "FOR UPDATE or SHARE": "SELECT * FROM t FOR UPDATE",
-    "SERIALIZABLE": "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE",
-    "extra key on a DuckLake table": "CREATE TABLE ducklake_table_stats (table_id bigint, record_count bigint, "
-                                     "next_row_id bigint, file_size_bytes bigint, UNIQUE (table_id))",
 }
 PATTERNS = {"SET": "SET {0} = 0; SET {0} = 1", "WITH": "CREATE TABLE u (a int) WITH ({} = 10)",
             "EXPLAIN": "EXPLAIN ({}) SELECT 1"}
@@ -72,7 +68,18 @@ CREATE TABLE u USING columnar AS SELECT 1
 CREATE VIEW u WITH (check_option = local) AS SELECT 1
 CREATE VIEW u WITH (security_invoker = false) AS SELECT 1
 ALTER TABLE t ADD CHECK (a > 0)
-ALTER TABLE t ADD UNIQUE (a)
+ALTER TABLE t ADD UNIQUE (a) DEFERRABLE
+ALTER TABLE t ADD c int UNIQUE DEFERRABLE
+CREATE UNIQUE INDEX ON t (lower(b))
+CREATE UNIQUE INDEX ON t (b text_pattern_ops)
+CREATE UNIQUE INDEX ON t USING hash (a)
+CREATE UNIQUE INDEX ON t (a) WHERE a % 2 = 0
+CREATE UNIQUE INDEX ON t (a) WHERE a > 0 OR b IS NULL
+CREATE TABLE u (a interval UNIQUE)
+CREATE TABLE u (a numeric UNIQUE)
+CREATE TEMP TABLE u (a int UNIQUE)
+CREATE TEMP TABLE u (a int); CREATE UNIQUE INDEX ON u (a)
+DO $$ BEGIN NULL; END $$
 ALTER TABLE t ADD FOREIGN KEY (a) REFERENCES t
 ALTER TABLE t ADD PRIMARY KEY USING INDEX i
 CREATE VIEW v AS TABLE t; ALTER TABLE t DROP b CASCADE

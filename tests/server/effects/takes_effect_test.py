@@ -3,33 +3,10 @@
 import subprocess
 from pathlib import Path
 
-from tests.server.effects.fixture import ServerTest, postgres
+from tests.server.effects.fixture import ComparedTest
 
 
-class TakesEffectTest(ServerTest):
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.postgres = cls.enterClassContext(postgres())
-
-    def setUp(self):
-        super().setUp()
-        self.assertEqual(self.connect(self.postgres, dbname="postgres")(f"CREATE DATABASE {self.database}"), [])
-
-    def same(self, script, **login):
-        """Sends both servers the messages, which end at a line break or " | "."""
-        def outcome(session, text):
-            connection = session.connection
-            connection.notices.clear()
-            connection.notifies.clear()
-            return (session(text), [notice.split(":")[0] for notice in connection.notices],
-                    [notification.payload for notification in connection.notifies])
-
-        ours, theirs = self.connect(self.varve, **login), self.connect(self.postgres, **login)
-        for text in script.strip().replace(" | ", "\n").splitlines():
-            with self.subTest(text.strip()):
-                self.assertEqual(outcome(ours, text), outcome(theirs, text))
-
+class TakesEffectTest(ComparedTest):
     def test_login_settings_are_the_defaults(self):
         show = "SHOW search_path | SHOW statement_timeout | SHOW my.tenant | CREATE TABLE public.t (a int)"
         change = "SET search_path = x; SET my.tenant = b; SET default_transaction_read_only = off"
@@ -69,6 +46,11 @@ class TakesEffectTest(ServerTest):
             COMMIT AND CHAIN | {show} | SET transaction_read_only = off | ROLLBACK | {show}
             BEGIN | SET transaction_isolation = 'repeatable read' | BEGIN READ ONLY | {show} | COMMIT
             SET default_transaction_isolation = 'REPEATABLE READ' | {show} | COMMIT AND CHAIN | ROLLBACK AND CHAIN""")
+
+    def test_hashtext(self):
+        self.same("""
+            SELECT hashtext('public'), hashtext(''), hashtext(NULL), hashtext('main'::varchar)::int4
+            SELECT i, hashtext(left(repeat('aü€z', 20), i)), hashtext(repeat('x', i)) FROM generate_series(0, 60) i""")
 
     def test_read_only_covers_ddl(self):
         self.same("""

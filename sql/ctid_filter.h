@@ -1,0 +1,22 @@
+// Conditions on ctid that a scan cannot answer by itself.
+//
+// Thread-safety: as BatchReader.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "sql/tables/table.h"
+
+namespace varve::sql {
+
+// Clients that read a table in parts ask for ranges of ctids, the last one without an end.
+bool CoversAllCtids(const Term& term);
+
+// Keeps rows whose last column, a ctid, passes the tests, and takes that column away.
+std::unique_ptr<BatchReader> FilterByCtid(std::unique_ptr<BatchReader> rows,
+                                          std::vector<Term> tests, std::optional<uint64_t> limit);
+
+}  // namespace varve::sql
