@@ -14,20 +14,11 @@ namespace varve {
 namespace {
 
 constexpr auto kSteps = std::to_array<absl::Status (*)(Healing*)>({
-    SettleVersions,
-    FindSchemasAgain,
-    KeepWithinParents,
-    RemoveOrphans,
-    SettleInlinedTables,
-    TellNamesApart,
-    CompleteSnapshots,
-    CorrectSchemaVersions,
-    CompleteSettings,
-    CorrectCounts,
-    ForgetWrongBounds,
-    WidenTableBounds,
-    CountTables,
-    TellFileIdsApart,
+    SettleDeletes,        SettleRepeatedPaths,   SettleErasedFiles,   UndoRenamesOfDroppedTables,
+    SettleInlinedLayouts, SettleColumns,         SettleVersions,      FindSchemasAgain,
+    KeepWithinParents,    RemoveOrphans,         SettleInlinedTables, TellNamesApart,
+    CompleteSnapshots,    CorrectSchemaVersions, CompleteSettings,    CorrectCounts,
+    ForgetWrongBounds,    WidenTableBounds,      CountTables,         TellFileIdsApart,
     RaiseNextIds,
 });
 
@@ -69,6 +60,24 @@ std::vector<AuditEntry> AuditOf(const HealingReport& report) {
   return entries;
 }
 
+std::map<std::string, uint64_t> UnaskedErrors(const Faults& faults, const HealingReport& report) {
+  std::map<std::string, uint64_t> errors = faults.errors();
+  for (const HealingQuestion& question : report.questions) {
+    errors.erase(std::string(InfoOf(question.rule).name));
+  }
+  return errors;
+}
+
+// Up to the first comma outside parentheses: a type such as decimal(10,2) is one answer.
+std::string_view FirstChoice(std::string_view text) {
+  size_t end = text.find(',');
+  const size_t close = text.find(')', std::min(text.find('('), text.size()));
+  if (text.find('(') < end && close != std::string_view::npos) {
+    end = text.find(',', close);
+  }
+  return text.substr(0, end);
+}
+
 }  // namespace
 
 std::string TextOf(const HealingAct& act) {
@@ -87,7 +96,7 @@ absl::StatusOr<std::map<std::string, std::string, std::less<>>> ParseChoices(
     std::string_view text) {
   std::map<std::string, std::string, std::less<>> choices;
   while (!text.empty()) {
-    const std::string_view choice = text.substr(0, text.find(','));
+    const std::string_view choice = FirstChoice(text);
     text.remove_prefix(std::min(choice.size() + 1, text.size()));
     const size_t equals = choice.find('=');
     if (equals == std::string_view::npos) {
@@ -108,6 +117,9 @@ absl::StatusOr<HealingReport> Heal(Catalog* catalog, const HealingOptions& optio
   report.left = faults.incurable();
   Healing healing(&rows, faults, options, &report);
   VARVE_RETURN_IF_ERROR(RunSteps(&healing));
+  if (report.acts.empty()) {
+    report.left = UnaskedErrors(faults, report);
+  }
   if (options.dry_run || report.acts.empty()) {
     return report;
   }
@@ -119,10 +131,7 @@ absl::StatusOr<HealingReport> Heal(Catalog* catalog, const HealingOptions& optio
   report.csn = result.csn;
   VARVE_ASSIGN_OR_RETURN(const Faults left,
                          Faults::Find(catalog->Current(), {.on_progress = options.on_progress}));
-  report.left = left.errors();
-  for (const HealingQuestion& question : report.questions) {
-    report.left.erase(std::string(InfoOf(question.rule).name));
-  }
+  report.left = UnaskedErrors(left, report);
   return report;
 }
 

@@ -2,8 +2,8 @@
 //
 // What verify finds, and what can be mended without losing anything, is mended by one rule for each
 // kind of fault: all of it in one commit, which makes no snapshot, with an entry in the audit log.
-// Data files stay, and every snapshot that could be read shows the same rows. What a person has to
-// decide is asked instead, with the choices there are (docs/verify-rules.md).
+// Files in storage stay, and every snapshot that was read right shows the same rows. What a person
+// has to decide is asked instead, with the choices there are (docs/verify-rules.md).
 //
 // Thread-safety: free functions; any thread. Others may read and write meanwhile.
 #pragma once

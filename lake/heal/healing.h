@@ -126,6 +126,9 @@ class Healing {
   // Names were given that may be taken.
   void MarkNames() { has_new_names_ = true; }
   bool has_new_names() const { return has_new_names_; }
+  // Its orphans are the evidence for a question that has no answer yet.
+  void KeepOrphansOf(RelationId relation) { kept_orphans_.insert(relation); }
+  bool KeepsOrphansOf(RelationId relation) const { return kept_orphans_.contains(relation); }
   // Ids were given out.
   bool has_new_ids() const { return next_catalog_id_.has_value() || next_file_id_.has_value(); }
 
@@ -141,6 +144,7 @@ class Healing {
   std::string wrong_answer_;
   absl::flat_hash_set<int64_t> shortened_;
   absl::flat_hash_set<std::pair<int64_t, int64_t>> bounds_;
+  absl::flat_hash_set<RelationId> kept_orphans_;
   bool has_new_names_ = false;
   std::optional<int64_t> next_catalog_id_;
   std::optional<int64_t> next_file_id_;
@@ -152,6 +156,14 @@ absl::StatusOr<int64_t> HighestFileId(const Healing& healing);
 
 // --- The steps, in their order. Each leaves alone what it cannot mend. ---
 
+// Deletes and data files that are lost or there twice (files.cc).
+absl::Status SettleDeletes(Healing* healing);
+absl::Status SettleRepeatedPaths(Healing* healing);
+absl::Status SettleErasedFiles(Healing* healing);
+// Definitions that do not fit the rows, or that no client can load (definitions.cc).
+absl::Status UndoRenamesOfDroppedTables(Healing* healing);
+absl::Status SettleInlinedLayouts(Healing* healing);
+absl::Status SettleColumns(Healing* healing);
 // Versions that some snapshot shows together, and keys that stand twice (versions.cc).
 absl::Status SettleVersions(Healing* healing);
 // What lies outside the life of the object that it belongs to (parents.cc).

@@ -119,6 +119,9 @@ absl::Status ForgetLostInlinedTables(Healing* healing) {
 absl::Status RemoveOrphans(Healing* healing) {
   const std::vector<RelationRef> relations = healing->directory().relations();
   for (const RelationRef& relation : relations) {
+    if (healing->KeepsOrphansOf(relation->id)) {
+      continue;
+    }
     VARVE_RETURN_IF_ERROR(
         RemoveFaulty(healing, Rule::kOrphan, relation, "what it belongs to does not exist"));
   }

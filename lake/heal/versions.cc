@@ -2,6 +2,7 @@
 // when they change an object twice in one transaction: the version before is not ended, or the one
 // between stays.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "lake/heal/healing.h"
+#include "lake/verify/commit_history.h"
 #include "relations/handle.h"
 #include "relations/inlined_names.h"
 
@@ -20,6 +22,7 @@ struct Version {
   SnapshotId end = kNoEnd;
   std::string identity;  // of the object, where it has one beside its id
   int64_t weight = 0;    // of two that begin together the heavier one stays
+  int64_t file_id = 0;   // of a delete file
 };
 
 std::string_view EndColumn(const RelationSchema& relation) {
@@ -231,22 +234,62 @@ absl::Status SettleRelation(Healing* healing, const RelationRef& relation) {
   return settle();
 }
 
+// Clients end or erase the delete file that they have seen. So if two commits each left a live
+// one, neither file has the other's deletes.
+bool AreRivals(const CommitHistory& history, const std::vector<Version>& live) {
+  const CommitHistory::Writer first = history.WriterOf(live.front().file_id);
+  const CommitHistory::Writer last = history.WriterOf(live.back().file_id);
+  return !first.is_known() || first.latest != last.latest;
+}
+
+// `live`: by id.
+absl::Status SettleRivalDeleteFiles(Healing* healing, std::pair<int64_t, int64_t> data_file,
+                                    const std::vector<Version>& live) {
+  const auto effect = [](const Version& kept) {
+    return StrCat("keeps ", kept.identity, "; delete the rows of the others again");
+  };
+  const std::optional<std::string> answer = healing->Ask(
+      {.name = StrCat("delete-files:", data_file.first, ".", data_file.second),
+       .rule = Rule::kDeleteFilesOverlap,
+       .what = StrCat("data file ", data_file.second, " of table ", data_file.first, " has ",
+                      live.size(), " live delete files, and each may have deletes of its own"),
+       .choices = {{"older", effect(live.front())}, {"newer", effect(live.back())}}});
+  if (!answer.has_value()) {
+    return absl::OkStatus();
+  }
+  const Version& kept = *answer == "older" ? live.front() : live.back();
+  const std::string why = "another delete file was chosen to be kept";
+  for (const Version& other : live) {
+    if (other.row.begin < kept.row.begin) {
+      VARVE_RETURN_IF_ERROR(healing->Change(Rule::kDeleteFilesOverlap, other.row,
+                                            {{"end_snapshot", SnapshotDatum(kept.row.begin)}},
+                                            why));
+    } else if (&other != &kept) {
+      VARVE_RETURN_IF_ERROR(healing->Remove(Rule::kDeleteFilesOverlap, other.row, why));
+    }
+  }
+  return absl::OkStatus();
+}
+
 // A new delete file of a data file takes the place of the one before.
 absl::Status SettleDeleteFiles(Healing* healing, const RelationRef& relation) {
   std::vector<std::pair<std::pair<int64_t, int64_t>, Version>> files;  // by table and data file
   VARVE_RETURN_IF_ERROR(healing->ForEach(
-      relation, {"table_id", "data_file_id", "delete_count"}, [&](const RowReader& row) {
+      relation, {"table_id", "data_file_id", "delete_count", "delete_file_id", "path"},
+      [&](const RowReader& row) {
         if (row.begin() < row.end()) {
           files.emplace_back(std::pair(row.Int(0, -1), row.Int(1, -1)),
                              Version{.row = FaultyRow::Of(relation, row),
                                      .end = row.end(),
-                                     .identity = {},
-                                     .weight = row.Int(2)});
+                                     .identity = std::string(row.Text(4)),
+                                     .weight = row.Int(2),
+                                     .file_id = row.Int(3)});
         }
       }));
   std::stable_sort(files.begin(), files.end(), [](const auto& a, const auto& b) {
     return std::pair(a.first, a.second.row.begin) < std::pair(b.first, b.second.row.begin);
   });
+  VARVE_ASSIGN_OR_RETURN(const CommitHistory history, CommitHistory::Read(healing->base()));
   for (size_t first = 0; first < files.size();) {
     size_t end = first + 1;
     SnapshotId reach = files[first].second.end;
@@ -257,7 +300,13 @@ absl::Status SettleDeleteFiles(Healing* healing, const RelationRef& relation) {
       reach = std::max(reach, files[end].second.end);
       cluster.push_back(files[end].second);
     }
-    if (cluster.size() > 1) {
+    std::vector<Version> live;
+    std::ranges::copy_if(cluster, std::back_inserter(live),
+                         [](const Version& file) { return IsCurrent(file.end); });
+    std::ranges::sort(live, {}, &Version::file_id);
+    if (live.size() > 1 && AreRivals(history, live)) {
+      VARVE_RETURN_IF_ERROR(SettleRivalDeleteFiles(healing, files[first].first, live));
+    } else if (cluster.size() > 1) {
       VARVE_RETURN_IF_ERROR(SettleCluster(healing, Rule::kDeleteFilesOverlap, std::move(cluster)));
     }
     first = end;

@@ -38,6 +38,16 @@ absl::Status CheckLayouts(VerifyRun* run);
 absl::Status CheckInlined(VerifyRun* run);
 absl::Status CheckInlinedSchemas(VerifyRun* run);
 absl::Status CheckInlinedBounds(VerifyRun* run);
+absl::Status CheckInlinedLayouts(VerifyRun* run);
+
+// Types and NOT NULL constraints (column_definitions.cc).
+absl::Status CheckColumnTypes(VerifyRun* run);
+absl::Status CheckNotNullColumns(VerifyRun* run);
+
+// Lost and repeated deletes (deletes.cc), and data files (live_files.cc).
+absl::Status CheckDeletes(VerifyRun* run);
+absl::Status CheckRepeatedPaths(VerifyRun* run);
+absl::Status CheckErasedFiles(VerifyRun* run);
 
 // Table by table: columns, files, statistics (tables.cc and the checks it calls).
 absl::Status CheckTables(VerifyRun* run);

@@ -69,28 +69,6 @@ absl::Status CheckRowIds(VerifyRun* run, const RelationRef& relation, int64_t ta
   return absl::OkStatus();
 }
 
-// Expiry drops data files and leaves inlined deletes against them behind: a note.
-absl::Status CheckDeletedFiles(VerifyRun* run, const RelationRef& relation) {
-  VARVE_ASSIGN_OR_RETURN(
-      RowReader rows,
-      OpenVersions(*run, relation, {relation->columns.column(relation->handle[0]).name}));
-  const RelationRef files = run->view().relations().FindById(kDataFile);
-  std::optional<int64_t> previous;
-  while (rows.valid()) {
-    const std::optional<int64_t> file = rows.IntOrNull(0);
-    if (file.has_value() && file != previous) {
-      VARVE_ASSIGN_OR_RETURN(const bool exists, UniqueIdExists(*run, *files, *file));
-      if (!exists) {
-        run->Report(Rule::kOrphan, relation->name, rows.Key(),
-                    StrCat("data file ", *file, " does not exist"));
-      }
-    }
-    previous = file;
-    VARVE_RETURN_IF_ERROR(rows.Next());
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::Status CheckInlined(VerifyRun* run) {
@@ -116,8 +94,6 @@ absl::Status CheckInlined(VerifyRun* run) {
                     "ducklake_inlined_data_tables does not list it; no client reads its rows");
       }
       VARVE_RETURN_IF_ERROR(CheckRowIds(run, relation, name->table_id));
-    } else {
-      VARVE_RETURN_IF_ERROR(CheckDeletedFiles(run, relation));
     }
   }
   return absl::OkStatus();

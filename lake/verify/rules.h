@@ -75,6 +75,7 @@ enum class Rule : uint8_t {
   kLiveRowsMissing,
   kInlinedDeleteWithoutFile,
   kInlinedDeleteRepeated,
+  kRewriteMissedDeletes,
   kDeleteFilesOverlap,
   kDeleteCountAboveRecords,
   kPartialMaxOutOfRange,

@@ -69,6 +69,9 @@ TEST_P(HealRuleTest, MendsWhatVerifySaysItMends) {
   for (const std::string& finding : c.findings) {
     const RuleInfo& rule = RuleOf(finding);
     const bool is_note = finding.starts_with("note ") && rule.severity == Severity::kError;
+    if (rule.rule == Rule::kOrphan && !report->questions.empty()) {
+      continue;  // it may be the evidence for the question
+    }
     if (!is_note && rule.cure == Cure::kHeal) {
       EXPECT_THAT(left, Not(Contains(finding)));
     } else if (rule.cure == Cure::kNone || is_note) {

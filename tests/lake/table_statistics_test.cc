@@ -110,6 +110,12 @@ TEST(TableStatistics, EveryTypeOfDuckLakeIsKnown) {
                                       "decimal(3,4)", "int64[]", "list(int64)", "double"}) {
     EXPECT_FALSE(IsDuckLakeType(type)) << type;
   }
+  for (const std::string_view type : {"INT64", "decimal(12,2)", "time_ns", "timestamptz_ns"}) {
+    EXPECT_TRUE(IsClientColumnType(type)) << type;
+  }
+  for (const std::string_view type : {"", "bigint", "point", "decimal(12)", "DECIMAL(12,2)"}) {
+    EXPECT_FALSE(IsClientColumnType(type)) << type;
+  }
   EXPECT_EQ(TypeOfColumn("decimal(12,2)"), Type::Decimal(12, 2));
   EXPECT_EQ(TypeOfColumn("int8"), Type(TypeKind::kInt8));
   EXPECT_EQ(TypeOfColumn("struct"), Type(TypeKind::kVarchar));
