@@ -26,11 +26,11 @@ TIMEOUT_SECONDS = 300
 
 
 class CommandError(Exception):
-    """A statement or a varve command failed. `code` is the command's exit code, None for a statement."""
+    """A statement or a varve command failed. A command also has its exit `code` and its standard `output`."""
 
-    def __init__(self, command, message, code=None):
+    def __init__(self, command, message, code=None, output=""):
         super().__init__(f"{command}\n{message}")
-        self.message, self.code = message, code
+        self.message, self.code, self.output = message, code, output
 
 
 def program(variable):
@@ -48,7 +48,8 @@ def varve(*arguments, stdin=""):
     done = subprocess.run([program("VARVE"), *words], input=stdin, capture_output=True, text=True,
                           timeout=TIMEOUT_SECONDS)
     if done.returncode != 0:
-        raise CommandError("varve " + " ".join(words), (done.stderr + done.stdout).strip(), done.returncode)
+        raise CommandError("varve " + " ".join(words), (done.stderr + done.stdout).strip(), done.returncode,
+                           done.stdout)
     return done.stdout
 
 

@@ -1,0 +1,1 @@
+"""Races two operations of real clients and judges the lake that they leave (../README.md)."""
