@@ -6,6 +6,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/dropped_relations.h"
 #include "store/row_store.h"
 #include "store/store_format.h"
 
@@ -102,22 +103,6 @@ FeedKind KindOf(const ChangeRecord& record, const RelationSchema& relation) {
   return has_end ? FeedKind::kEnded : FeedKind::kUpdated;
 }
 
-// The relations dropped since the feed's begin, by number.
-absl::StatusOr<absl::flat_hash_map<RelationId, RelationRef>> LoadDropped(
-    const CatalogState& state) {
-  absl::flat_hash_map<RelationId, RelationRef> dropped;
-  const std::unique_ptr<rocksdb::Iterator> it(
-      state.store->db().NewIterator(state.read_options(), state.store->family(Family::kDefault)));
-  for (it->Seek(ToSlice(kDroppedKeyPrefix));
-       it->Valid() && ToView(it->key()).starts_with(kDroppedKeyPrefix); it->Next()) {
-    VARVE_ASSIGN_OR_RETURN(RelationSchema relation, ParseRelation(ToView(it->value())));
-    const RelationId id = relation.id;
-    dropped[id] = std::make_shared<RelationSchema>(std::move(relation));
-  }
-  VARVE_RETURN_IF_ERROR(FromRocksDb(it->status(), "reading the dropped relations"));
-  return dropped;
-}
-
 }  // namespace
 
 std::string_view FeedKindName(FeedKind kind) {
@@ -196,7 +181,7 @@ absl::StatusOr<const ChangeReader::Decoding*> ChangeReader::DecodingOf(RelationI
   Decoding decoding{.relation = view_.relations().FindById(relation), .decoder = nullptr};
   if (decoding.relation == nullptr) {
     if (!dropped_loaded_) {
-      VARVE_ASSIGN_OR_RETURN(dropped_, LoadDropped(*view_.state()));
+      VARVE_ASSIGN_OR_RETURN(dropped_, LoadDroppedRelations(*view_.state()));
       dropped_loaded_ = true;
     }
     const auto it = dropped_.find(relation);

@@ -14,6 +14,7 @@
 #include "base/strings.h"
 #include "lake/inspect/stored_bytes.h"
 #include "relations/relation_directory.h"
+#include "sql/flushed_tables.h"
 #include "sql/lake_definitions.h"
 #include "sql/privilege_inquiry.h"
 #include "sql/sequences.h"
@@ -72,8 +73,12 @@ int64_t SizeOf(const std::vector<LakeRef>& lakes, Oid oid) {
 }
 
 // Without the relations that are hidden from the user.
-SystemSchemaRef DescribePermitted(const LakeTransactionRef& lake) {
+SystemSchemaRef DescribePermitted(const LakeTransactionRef& lake,
+                                  const RelationRef& flushed = nullptr) {
   std::vector<RelationRef> shown = lake->rows.directory()->relations();
+  if (flushed != nullptr) {
+    shown.insert(std::ranges::upper_bound(shown, flushed->id, {}, &RelationSchema::id), flushed);
+  }
   std::erase_if(shown,
                 [&](const RelationRef& relation) { return !lake->permitted.Shows(*relation); });
   return DescribeLake(RelationDirectory(std::move(shown)), DescriptionOf(lake));
@@ -142,6 +147,11 @@ SystemContextRef SessionNames::System() const {
   for (const LakeRef& lake : state_.database->lakes()) {
     const absl::StatusOr<LakeTransactionRef> transaction = transaction_->InLake(lake->schema);
     if (!transaction.ok() || *transaction == nullptr || (*transaction)->is_dropped) continue;
+    if (const RelationRef flushed = FlushedTableAskedFor(*transaction, *tree_)) {
+      context->schemas.push_back(DescribePermitted(*transaction, flushed));
+      has_found_others_ = true;
+      continue;
+    }
     if (const LakeRights& rights = (*transaction)->permitted.rights(); !rights.reads_all()) {
       if (rights.anywhere() != 0) {
         context->schemas.push_back(DescribePermitted(*transaction));
@@ -330,6 +340,10 @@ absl::StatusOr<TableRef> SessionNames::FindTable(const PgQuery__RangeVar& name) 
     if (found != nullptr) return TableRef(found);
     VARVE_ASSIGN_OR_RETURN(const TableRef view, FindView(candidate, table, at));
     if (view != nullptr) return view;
+    VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(candidate));
+    if (lake == nullptr) continue;
+    VARVE_ASSIGN_OR_RETURN(const TableRef flushed, FindFlushedTable(lake, table));
+    if (flushed != nullptr) return flushed;
   }
   return UnknownTable(name);
 }

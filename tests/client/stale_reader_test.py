@@ -1,0 +1,40 @@
+"""An attached client goes on after another one has flushed, and so dropped, an inlined table that it knows."""
+
+import unittest
+
+from harness import Server
+
+ROWS = [(1, "one", None), (2, "two", 2)]
+
+
+class StaleReaderTest(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server())
+        self.writer = self.server.attach()
+        self.reader = self.server.attach()
+        self.writer.sql("CREATE TABLE other (a INT); CREATE TABLE t (a INT, s TEXT); INSERT INTO t VALUES (1, 'one'); "
+                        "ALTER TABLE t ADD b INT; INSERT INTO t VALUES (2, 'two', 2)")
+
+    def flush_after(self, query):
+        self.reader.sql(query)
+        self.writer.sql("CALL ducklake_flush_inlined_data('lake')")
+
+    def test_it_has_read_the_table(self):
+        self.flush_after("FROM t")
+        self.assertEqual(self.reader.sql("FROM t ORDER BY a"), ROWS)
+        self.assertEqual(self.reader.sql("SELECT count(*) FROM t"), [(2,)])
+
+    def test_it_has_only_loaded_the_schema(self):
+        self.flush_after("FROM other")
+        self.assertEqual(self.reader.sql("FROM t ORDER BY a"), ROWS)
+
+    def test_after_a_restart(self):
+        self.flush_after("FROM t")
+        self.server.stop()
+        self.server.start()
+        self.assertEqual(self.reader.sql("FROM t ORDER BY a"), ROWS)
+
+    def test_it_writes_and_flushes(self):
+        self.flush_after("FROM t")
+        self.reader.sql("UPDATE t SET b = 1 WHERE a = 1; CALL ducklake_flush_inlined_data('lake'); CHECKPOINT")
+        self.assertEqual(self.writer.sql("SELECT a, b FROM t ORDER BY a"), [(1, 1), (2, 2)])
