@@ -1,72 +1,89 @@
 #include "server/abandonment_watch.h"
 
-#include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "lake/retract/abandoned_commits.h"
+#include "lake/inspect/abandoned_count.h"
+#include "lake/retract/abandonment_report.h"
 #include "lake/retract/retraction.h"
 
 namespace varve {
 namespace {
 
-constexpr absl::Duration kBetweenWatches = absl::Milliseconds(250);
-// Linux gives up a silent connection after 2 hours and 11 minutes (tcp(7)).
-constexpr absl::Duration kLongestWatchPause = absl::Hours(3);
-// Each client has at most one commit without an answer.
-constexpr SnapshotId kWatchedSnapshots = 256;
+constexpr absl::Duration kBetweenWatches = absl::Milliseconds(200);
+
+void RecordDoubts(const Catalog& catalog) {
+  const std::optional<DoubtRecord> record = catalog.listener<CommitsInDoubt>().Record(catalog);
+  if (!record.has_value()) return;
+  if (const absl::Status written = WriteDoubtRecord(catalog.path(), *record); !written.ok()) {
+    LogWarning(StrCat("recording the commits in doubt: ", MessageOf(written)));
+  }
+}
+
+// Returns the abandonment if it remains.
+std::optional<Abandonment> RetractAbandoned(Catalog* catalog, Abandonment abandonment) {
+  const absl::StatusOr<RetractionReport> report = Retract(catalog, abandonment.snapshot);
+  if (!report.ok()) {
+    abandonment.obstacle = MessageOf(report.status());
+    return abandonment;
+  }
+  LogWarning(StrCat(catalog->path(), ": ", HealthOf(abandonment, catalog->path()).found,
+                    ": retracted, as snapshot ", *report->snapshot));
+  return std::nullopt;
+}
 
 }  // namespace
 
-AbandonmentWatch::AbandonmentWatch(
-    std::function<std::vector<std::shared_ptr<Catalog>>()> catalogs) {
-  task_.Start("looking for abandoned commits", kBetweenWatches,
-              [this, catalogs = std::move(catalogs)] { return Run(catalogs()); });
+AbandonmentWatch::AbandonmentWatch(Options options) : options_(std::move(options)) {
+  task_.Start("looking for abandoned commits", kBetweenWatches, [this] { return Run(); });
 }
 
-absl::Status AbandonmentWatch::Run(const std::vector<std::shared_ptr<Catalog>>& catalogs) {
-  std::erase_if(watched_, [](const auto& entry) { return entry.first.expired(); });
-  // All are noted before any is looked at, which takes its time.
-  for (const std::shared_ptr<Catalog>& catalog : catalogs) {
-    const SnapshotId last = catalog->Current().last_snapshot();
-    Watched& watched = watched_.try_emplace(catalog, Watched{.followed = last}).first->second;
-    if (!catalog->takes_commits()) {
-      watched = {.followed = last};
-    } else if (!watched.leads_from.has_value()) {
-      watched.leads_from = catalog->Current().last_snapshot();  // it may have caught up just now
-    }
-  }
+AbandonmentWatch::~AbandonmentWatch() {
+  is_stopped_ = true;
+  task_.Stop();
+  for (const std::shared_ptr<Catalog>& catalog : options_.catalogs()) RecordDoubts(*catalog);
+}
+
+absl::Status AbandonmentWatch::Run() {
   absl::Status status;
-  for (const std::shared_ptr<Catalog>& catalog : catalogs) {
-    Watched& watched = watched_[catalog];
-    if (watched.leads_from.value_or(0) > 0 && SteadyNow() >= watched.next_look) {
-      status.Update(Look(catalog.get(), watched));
-      watched.next_look =
-          watched.pause > kLongestWatchPause ? absl::InfiniteFuture() : SteadyNow() + watched.pause;
-      watched.pause *= 2;
+  for (const std::shared_ptr<Catalog>& catalog : options_.catalogs()) {
+    auto& doubts = catalog->listener<CommitsInDoubt>();
+    if (options_.retracts) doubts.DistrustRecord();
+    for (const CommitsInDoubt::Check& check : doubts.DueChecks()) {
+      if (is_stopped_) return absl::OkStatus();
+      // It is checked once it is durable.
+      if (check.snapshot > catalog->LatestState()->last_snapshot) continue;
+      status.Update(Check(catalog.get(), check));
     }
+    catalog->listener<AbandonedCount>().commits = doubts.Abandoned().size();
   }
   return is_stopped_ ? absl::OkStatus() : status;
 }
 
-absl::Status AbandonmentWatch::Look(Catalog* catalog, const Watched& watched) {
-  const AbandonedCommitSearch search{
-      .first = watched.followed - std::min(watched.followed, kWatchedSnapshots),
-      .last = *watched.leads_from,
-      .exists = [this](const std::string& path) {
+absl::Status AbandonmentWatch::Check(Catalog* catalog, const CommitsInDoubt::Check& check) {
+  auto& doubts = catalog->listener<CommitsInDoubt>();
+  const absl::StatusOr<std::optional<Abandonment>> checked =
+      CheckAbandonment(catalog, check.snapshot, [this](const std::string& path) {
         return is_stopped_ ? absl::CancelledError("the server ends") : files_.Exists(path);
-      }};
-  return FindAbandonedCommits(catalog->Current(), search, [&](const AbandonedCommit& abandoned) {
-    const absl::StatusOr<RetractionReport> report = Retract(catalog, abandoned.snapshot);
-    LogWarning(StrCat(catalog->path(), ": the files of snapshot ", abandoned.snapshot,
-                      " are gone (", abandoned.path, "): ",
-                      report.ok() ? StrCat("retracted, as snapshot ", *report->snapshot)
-                                  : std::string(MessageOf(report.status()))));
-    return absl::OkStatus();
-  });
+      });
+  if (!checked.ok()) {
+    doubts.NoteCheckFailed(check);
+    return checked.status();
+  }
+  std::optional<Abandonment> found = *checked;
+  if (options_.retracts && found.has_value() && found->obstacle.empty()) {
+    found = RetractAbandoned(catalog, *std::move(found));
+  }
+  if (doubts.NoteChecked(*catalog, check, found) && found.has_value()) {
+    RecordDoubts(*catalog);
+    const HealthCheck health = HealthOf(*found, catalog->path());
+    LogWarning(StrCat(catalog->path(), ": ", health.found, ": ", health.advice));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace varve

@@ -1,23 +1,20 @@
-// Retracts the commits that clients abandoned when the last writer of a catalog went away
-// (lake/retract/abandoned_commits.h).
+// Looks for the files of commits in doubt (lake/retract/commits_in_doubt.h), and reports or
+// retracts those that their clients have abandoned.
 //
-// They are among the last ones before this server began to write, be it by a takeover or a restart.
-// A client deletes its files when it gives up its connection: at once if the writer's process died,
-// after hours if its machine did and the client waits for TCP's keepalive. So those commits are
-// looked at again and again, after pauses that double.
+// A client deletes its files when it gives up its connection: at once if that is reset, after
+// hours if the client waits for TCP's keepalive. So each commit is checked again and again, after
+// pauses that double.
 //
-// Thread-safety: any thread. Ownership: owns its thread; holds catalogs only while it looks.
+// Thread-safety: any thread. Ownership: owns its thread; holds catalogs only while it checks.
 #pragma once
 
 #include <atomic>
 #include <functional>
-#include <map>
 #include <memory>
-#include <optional>
 #include <vector>
 
-#include "absl/time/time.h"
 #include "catalog/catalog.h"
+#include "lake/retract/commits_in_doubt.h"
 #include "objects/file_probe.h"
 #include "replication/periodic_task.h"
 
@@ -25,27 +22,25 @@ namespace varve {
 
 class AbandonmentWatch {
  public:
-  // `catalogs` is asked now and then which there are, those that follow included.
-  explicit AbandonmentWatch(std::function<std::vector<std::shared_ptr<Catalog>>()> catalogs);
-  ~AbandonmentWatch() { is_stopped_ = true; }
+  struct Options {
+    // Asked now and then which there are, those that follow included.
+    std::function<std::vector<std::shared_ptr<Catalog>>()> catalogs;
+    bool retracts = false;
+  };
+  explicit AbandonmentWatch(Options options);
+  // Records what is still in doubt, for the next start.
+  ~AbandonmentWatch();
   AbandonmentWatch(const AbandonmentWatch&) = delete;
   AbandonmentWatch& operator=(const AbandonmentWatch&) = delete;
 
  private:
-  // The other writer's last snapshot lies between the two.
-  struct Watched {
-    SnapshotId followed = 0;  // the last one when it was last seen to follow, or first seen
-    std::optional<SnapshotId> leads_from;         // … when it was first seen to write
-    absl::Time next_look = absl::InfinitePast();  // by SteadyNow
-    absl::Duration pause = absl::Seconds(1);
-  };
-  absl::Status Run(const std::vector<std::shared_ptr<Catalog>>& catalogs);
-  absl::Status Look(Catalog* catalog, const Watched& watched);
+  absl::Status Run();
+  absl::Status Check(Catalog* catalog, const CommitsInDoubt::Check& check);
 
-  std::map<std::weak_ptr<Catalog>, Watched, std::owner_less<>> watched_;
+  const Options options_;
   FileProbe files_;
   std::atomic<bool> is_stopped_ = false;
-  PeriodicTask task_;  // ends first
+  PeriodicTask task_;
 };
 
 }  // namespace varve

@@ -259,6 +259,7 @@ std::optional<Conversation::Step> Conversation::TakeCopyData(InputBuffer* in) {
 
 std::optional<Conversation::Step> Conversation::Handle(char type, std::string_view body) {
   if (type == 'X') {
+    session_->NoteTerminate();
     return Step::kEnds;
   }
   if (stream_ != nullptr) {

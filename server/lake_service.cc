@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/actor.h"
+#include "lake/retract/commits_in_doubt.h"
 #include "server/connection_authority.h"
 #include "server/replies.h"
 #include "sql/lake_function.h"
@@ -23,6 +24,11 @@ constexpr std::string_view kOnlyLake = "lake";
 
 std::shared_ptr<Catalog> PublicCatalog(const sql::Database& database) {
   return database.FindLake(kPublicSchema)->catalog;
+}
+
+// Before retention or a client can remove what the previous writer's last commits replaced.
+void NoteRoleOf(const Catalog& catalog) {
+  catalog.listener<CommitsInDoubt>().NoteRole(catalog);
 }
 
 // LAKE@REF is for branches and tags. A client that means one must never get the lake itself.
@@ -311,6 +317,7 @@ void LakeService::TakeIn(sql::Database* database, std::string_view name) {
   if (news_ != nullptr) {
     news_->Watch(PublicCatalog(*database), std::string(name));
     database->SetSessions(offers_.sessions);
+    for (const sql::LakeRef& lake : database->lakes()) NoteRoleOf(*lake->catalog);
   }
 }
 
@@ -332,6 +339,7 @@ void LakeService::Attach(Offers offers) {
   const auto all = [this] {
     std::vector<std::shared_ptr<Catalog>> catalogs;
     for (auto& [name, catalog] : OpenCatalogs()) {
+      NoteRoleOf(*catalog);
       catalogs.push_back(std::move(catalog));
     }
     return catalogs;
@@ -342,9 +350,8 @@ void LakeService::Attach(Offers offers) {
     std::erase_if(catalogs, [](const auto& catalog) { return !catalog->takes_commits(); });
     return catalogs;
   });
-  if (options_.retracts_abandoned) {
-    abandonments_ = std::make_unique<AbandonmentWatch>(all);
-  }
+  abandonments_ = std::make_unique<AbandonmentWatch>(
+      AbandonmentWatch::Options{.catalogs = all, .retracts = options_.retracts_abandoned});
 }
 
 void LakeService::Detach() {

@@ -83,6 +83,7 @@ SessionImplementation::SessionImplementation(std::shared_ptr<Database> database,
 
 SessionImplementation::~SessionImplementation() {
   if (state_.transaction != nullptr) state_.Rollback();
+  state_.receipt.NoteSessionEnd(*state_.names.database);
   state_.names.database->lost_races().NoteEnded(state_.options.client, state_.races);
 }
 
@@ -168,6 +169,7 @@ SessionImplementation::Running SessionImplementation::Execute(StatementRef state
                                                               Row parameters, bool is_last) {
   const CancellationScope cancellation = StartTimeout();
   const ParsedStatement& parsed = Parsed(*statement);
+  state_.receipt.NoteStatement(parsed.text());
   Running running = parsed.node() == nullptr
                         ? RunGeneral(statement, is_last)
                         : Start(statement, *parsed.node(), std::move(parameters), is_last);

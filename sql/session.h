@@ -146,6 +146,9 @@ class Session {
   // block. Every message ends so, also one that failed while it was parsed.
   virtual absl::Status EndMessage(const absl::Status& outcome) = 0;
 
+  // The client has said that it closes the connection, so it has read every answer.
+  virtual void NoteTerminate() {}
+
   virtual TransactionStatus transaction_status() const = 0;
   // The value of a setting as SHOW gives it; nullopt: no such setting.
   virtual std::optional<std::string> Setting(std::string_view name) const = 0;

@@ -41,6 +41,7 @@ class SessionImplementation : public Session {
   absl::Status EndMessage(const absl::Status& outcome) override;
   std::unique_ptr<Wait> WaitBefore(const Statement& statement) override;
   std::unique_ptr<Wait> WaitAfter() override;
+  void NoteTerminate() override { state_.receipt.NoteTerminate(); }
   TransactionStatus transaction_status() const override;
   std::optional<std::string> Setting(std::string_view name) const override {
     return state_.settings.Get(name);

@@ -16,6 +16,7 @@
 #include "absl/time/time.h"
 #include "admin/call.h"
 #include "sql/commit_follow_ups.h"
+#include "sql/commit_receipt.h"
 #include "sql/cursor.h"
 #include "sql/running_statement.h"
 #include "sql/session.h"
@@ -72,6 +73,7 @@ struct SessionState {
   bool is_failed = false;
   bool is_standby = false;  // as the database was when the transaction began
   CommitRaces races;
+  CommitReceipt receipt;
   // A turn that was waited for before the statement that takes it.
   struct TurnInHand {
     LakeRef lake;

@@ -109,6 +109,8 @@ absl::Status SessionState::CommitToLakes() {
   if (transaction->has_changes()) {
     VARVE_ASSIGN_OR_RETURN(const GuardMode guard, GuardModeOf(*this));
     transaction->SetGuard(guard);
+    VARVE_RETURN_IF_ERROR(PassCommitsInDoubt(this, /*refuses=*/guard == GuardMode::kRefuse));
+    if (options.events.follow_ups != nullptr) receipt.NoteCommitting(*transaction);
   }
   if (!transaction->user_edits().empty()) return CommitWithUserEdits();
   CommitFollowUps* const follow_ups = options.events.follow_ups;
@@ -132,7 +134,7 @@ absl::Status SessionState::Commit() {
       transaction->has_changes() &&
       std::any_of(transaction->lakes().begin(), transaction->lakes().end(),
                   [](const auto& entry) { return entry.second->lake->turn->IsWanted(); });
-  const absl::Status status = CommitToLakes();
+  const absl::Status status = receipt.NoteOutcome(CommitToLakes());
   if (!status.ok()) {
     Note(status);
     Rollback();
@@ -159,6 +161,7 @@ absl::Status SessionState::Commit() {
 
 void SessionState::Note(const absl::Status& error) {
   if (SqlErrorOf(error).constraint == "ducklake_snapshot_pkey") races.NoteLost();
+  receipt.NoteError(*names.database);
 }
 
 void SessionState::Rollback() {

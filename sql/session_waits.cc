@@ -1,6 +1,7 @@
 // Waiting for others that commit, where the session's caller has something better to do.
 #include <utility>
 
+#include "base/strings.h"
 #include "sql/session_implementation.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
@@ -30,7 +31,7 @@ class PublicationWait : public Wait {
   explicit PublicationWait(SessionTransaction::Written written) : written_(std::move(written)) {}
   absl::StatusOr<bool> IsOver() override {
     if (!written_.publication->IsOver()) return false;
-    VARVE_RETURN_IF_ERROR(written_.publication->status());
+    VARVE_RETURN_IF_ERROR(WithoutRetryWords(written_.publication->status()));
     return true;
   }
 
@@ -64,6 +65,11 @@ absl::StatusOr<CommitTurn::Token> SessionState::TakeTurn(const LakeRef& lake,
 // it as it runs.
 std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& statement) {
   const std::string_view text = statement.text();
+  if (state_.options.events.wake && !state_.is_failed && EqualsIgnoreCase(text, "COMMIT")) {
+    state_.cancelled = false;
+    state_.deadline = Deadline();
+    return WaitForCommitsInDoubt(&state_);
+  }
   if (!state_.options.events.wake || state_.is_failed || state_.turn_in_hand.turn != nullptr ||
       text.find("ducklake_") == std::string_view::npos) {
     return nullptr;

@@ -100,10 +100,10 @@ class CommandProcess : public sql::RunningStatement {
     line.insert(line.end(), words.begin(), words.end());
     std::vector<std::string> environment = {StrCat(kServedVariable, "=1")};
     KeepVariables(kLibraryVariables, &environment);
-    const bool probes_files =
-        words.front() == "abandoned" || std::ranges::any_of(words, [](const std::string& word) {
-          return word.starts_with("--files=");
-        });
+    const bool probes_files = words.front() == "abandoned" || words.front() == "doctor" ||
+                              std::ranges::any_of(words, [](const std::string& word) {
+                                return word.starts_with("--files=");
+                              });
     if (probes_files || !ColumnarObjects::FilesOf(command_.catalog).empty()) {
       KeepVariables(kStoreVariables, &environment);
     }

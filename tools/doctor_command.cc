@@ -9,7 +9,11 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/catalog_state.h"
 #include "lake/inspect/health.h"
+#include "lake/retract/abandonment_report.h"
+#include "lake/retract/doubt_record.h"
+#include "objects/file_probe.h"
 #include "objects/object_store.h"
 #include "replication/set_aside.h"
 #include "tools/commands.h"
@@ -82,6 +86,21 @@ void CheckUsersOfFolder(const std::string& catalog, std::vector<HealthCheck>* ch
   }
 }
 
+// The newest first, which is the order to retract them in.
+absl::Status CheckLastCommits(Catalog* catalog, std::vector<HealthCheck>* checks) {
+  if (!CheckHasLake(*catalog->LatestState()).ok()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> suspects,
+                         SuspectSnapshots(catalog->Current(), ReadDoubtRecord(catalog->path())));
+  FileProbe files;
+  const FileExists exists = [&](const std::string& path) { return files.Exists(path); };
+  for (auto snapshot = suspects.rbegin(); snapshot != suspects.rend(); ++snapshot) {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Abandonment> found,
+                           CheckAbandonment(catalog, *snapshot, exists));
+    if (found.has_value()) checks->push_back(HealthOf(*found, catalog->path()));
+  }
+  return absl::OkStatus();
+}
+
 // What keeps the catalog from being opened is a finding as well.
 std::vector<HealthCheck> CheckCatalog() {
   const absl::StatusOr<std::shared_ptr<Catalog>> catalog = OpenCatalogForReading();
@@ -97,6 +116,10 @@ std::vector<HealthCheck> CheckCatalog() {
              "varve verify reads all of it"}};
   }
   checks.insert(checks.end(), more->begin(), more->end());
+  if (const absl::Status checked = CheckLastCommits(catalog->get(), &checks); !checked.ok()) {
+    checks.push_back(
+        {"abandoned commits", Health::kWatch, StrCat("not checked: ", MessageOf(checked)), ""});
+  }
   CheckUsers(catalog, &checks);
   CheckUsersOfFolder((*catalog)->path(), &checks);
   return checks;
@@ -150,7 +173,7 @@ absl::StatusOr<ExitCode> RunDoctor(const std::vector<std::string>& /*arguments*/
 Command DoctorCommand() {
   return {
       .name = "doctor",
-      .summary = "check disk space, clocks, versions, columnar files and old pins",
+      .summary = "check disk space, clocks, versions, columnar files, pins and last commits",
       .details =
           "A quick health check that also works while a server runs. 'watch' is a warning; 'bad'\n"
           "needs action and gives exit code 1. To check every row, use 'varve verify'.",

@@ -301,7 +301,7 @@ Command ServeCommand() {
             "synchronous (shared, the default) or asynchronous (local) replication"},
            {"commit_lag", "DURATION", "with --commit=local: maximum replication lag; default: 1m"},
            {"retract_abandoned", "",
-            "after a failover or restart, retract the commits 'varve abandoned' finds"},
+            "retract commits whose clients lost the answer and deleted their files"},
            {"listen", "HOST:PORT", "address for clients; default: 127.0.0.1:5477"},
            {"http", "HOST:PORT", "address for the web interface, HTTP API and metrics"},
            kSyncFlag,

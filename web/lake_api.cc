@@ -19,6 +19,7 @@
 #include "lake/inspect/stored_bytes.h"
 #include "lake/inspect/table_history.h"
 #include "lake/inspect/tier_stats.h"
+#include "lake/retract/commits_in_doubt.h"
 #include "relations/relation_directory.h"
 #include "relations/row_reader.h"
 #include "sql/session.h"
@@ -370,8 +371,11 @@ JsonAnswer Retention(const LakeVisit& visit, const HttpRequest& request) {
 }
 
 JsonAnswer HealthAnswer(const LakeVisit& visit, const HttpRequest& /*request*/) {
-  VARVE_ASSIGN_OR_RETURN(const std::vector<HealthCheck> checks,
-                         CheckHealth(visit.lake->catalog->Current()));
+  const Catalog& catalog = *visit.lake->catalog;
+  VARVE_ASSIGN_OR_RETURN(std::vector<HealthCheck> checks, CheckHealth(catalog.Current()));
+  for (const Abandonment& abandonment : catalog.listener<CommitsInDoubt>().Abandoned()) {
+    checks.push_back(HealthOf(abandonment, catalog.path()));
+  }
   Json answer = Json::array();
   for (const HealthCheck& check : checks) {
     answer.push_back({{"about", check.about},

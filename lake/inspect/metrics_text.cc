@@ -12,6 +12,7 @@
 
 #include "catalog/catalog.h"
 #include "catalog/catalog_state.h"
+#include "lake/inspect/abandoned_count.h"
 #include "lake/inspect/catalog_stats.h"
 #include "lake/inspect/stored_bytes.h"
 #include "lake/inspect/tier_stats.h"
@@ -105,6 +106,9 @@ void SetLake(const ReadView& view, Gauges* gauges) {
 }
 
 void SetViolations(const Catalog& catalog, Gauges* gauges) {
+  gauges->Set("varve_abandoned_commits",
+              "Commits whose files are gone, and that are not retracted.",
+              catalog.listener<AbandonedCount>().commits);
   for (const auto& [rule, counts] : catalog.listener<ViolationCounts>().ByRule()) {
     gauges->Count("varve_guard_refused_total", "Commits that the guard refused.", {{"rule", rule}},
                   counts.refused);

@@ -19,8 +19,6 @@
 namespace varve {
 namespace {
 
-// How DuckDB begins the names of the files that it writes. Others it never deletes on a failure.
-constexpr std::string_view kNameOfClientsFile = "ducklake-";
 // So many files are asked for, of each table and in all, to see whether any can be found.
 constexpr int kWitnessesOfTable = 2;
 constexpr int kMostWitnesses = 64;
@@ -174,8 +172,7 @@ absl::Status FindAbandonedCommits(
     std::vector<std::string> paths;
     VARVE_RETURN_IF_ERROR(ForEachAddedFile(view, csn - 1, csn, [&](const AddedFile& file) {
       snapshot = file.snapshot;
-      return LastPartOf(file.path).starts_with(kNameOfClientsFile) ? files.AppendPath(file, &paths)
-                                                                   : absl::OkStatus();
+      return IsClientFile(file.path) ? files.AppendPath(file, &paths) : absl::OkStatus();
     }));
     VARVE_ASSIGN_OR_RETURN(const bool is_there, IsAnyThere(search, files, &paths));
     has_witness = has_witness || is_there;
@@ -184,6 +181,11 @@ absl::Status FindAbandonedCommits(
     }
     if (!has_witness) {
       VARVE_ASSIGN_OR_RETURN(std::vector<std::string> sample, files.Sample());
+      std::erase_if(sample,
+                    [&](const std::string& path) { return std::ranges::count(paths, path); });
+      if (sample.empty() && paths[0].find("://") == std::string::npos) {
+        sample.push_back(paths[0].substr(0, paths[0].size() - LastPartOf(paths[0]).size()));
+      }
       VARVE_ASSIGN_OR_RETURN(has_witness, IsAnyThere(search, files, &sample));
     }
     if (!has_witness) {
@@ -195,6 +197,24 @@ absl::Status FindAbandonedCommits(
         visit({.snapshot = snapshot, .files = paths.size(), .path = paths.front()}));
   }
   return absl::OkStatus();
+}
+
+bool IsClientFile(std::string_view path) {
+  return LastPartOf(path).starts_with("ducklake-");
+}
+
+absl::StatusOr<std::set<SnapshotId>> SnapshotsWithClientFiles(const ReadView& view,
+                                                              SnapshotId first) {
+  VARVE_ASSIGN_OR_RETURN(const Csn begin, FeedBegin(*view.state()));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Csn> from,
+                         LastCsnUpTo(view, std::max<SnapshotId>(first, 1) - 1));
+  std::set<SnapshotId> snapshots;
+  VARVE_RETURN_IF_ERROR(
+      ForEachAddedFile(view, from.value_or(begin), view.csn(), [&](const AddedFile& file) {
+        if (IsClientFile(file.path) && file.snapshot > 0) snapshots.insert(file.snapshot);
+        return absl::OkStatus();
+      }));
+  return snapshots;
 }
 
 absl::StatusOr<SnapshotId> SnapshotThatAdded(const ReadView& view, std::string_view path) {

@@ -6,14 +6,15 @@
 //
 // A commit counts as abandoned when, of the files that DuckDB wrote for it below the lake's data
 // path and that the lake still names, all are missing, while a file of another commit is found
-// there. So neither one lost file among others nor a data path that cannot be seen from here makes
-// one.
+// there (in a lake without other files: their directory). So neither one lost file among others
+// nor a data path that cannot be seen from here makes one.
 //
 // Thread-safety: free functions; any thread.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -28,18 +29,27 @@ struct AbandonedCommit {
   std::string path;  // of one of them
 };
 
+// Whether a file is there, by its whole path.
+using FileExists = std::function<absl::StatusOr<bool>(const std::string& path)>;
+
 struct AbandonedCommitSearch {
   // The snapshots to look at, [first, last], as far as the change feed has them.
   SnapshotId first = 0;
   SnapshotId last = kNoEnd;
-  // Whether a file is there, by its whole path. Asked once for a commit whose files are.
-  std::function<absl::StatusOr<bool>(const std::string& path)> exists;
+  FileExists exists;  // asked once for a commit whose files are there
 };
 
 // Calls `visit` for each, the newest first: the order to retract them in. Errors: those of `exists`
 // and `visit`; FailedPrecondition (files are missing, and none is found).
 absl::Status FindAbandonedCommits(const ReadView& view, const AbandonedCommitSearch& search,
                                   const std::function<absl::Status(const AbandonedCommit&)>& visit);
+
+// Whether it is named like the files that DuckDB writes. Others it never deletes on a failure.
+bool IsClientFile(std::string_view path);
+
+// The snapshots from `first` on whose commits added such a file, as far as the feed has them.
+absl::StatusOr<std::set<SnapshotId>> SnapshotsWithClientFiles(const ReadView& view,
+                                                              SnapshotId first);
 
 // The snapshot of the commit that added a data or delete file, which may begin at an earlier one.
 // `path`: the whole, or its last parts. Errors: NotFound (not as far as the change feed goes back),

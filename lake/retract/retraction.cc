@@ -19,6 +19,7 @@
 #include "lake/definitions.h"
 #include "lake/retract/abandoned_commits.h"
 #include "lake/retract/chosen_edits.h"
+#include "lake/retract/commits_in_doubt.h"
 #include "lake/retract/dependents.h"
 #include "lake/retract/revived_statistics.h"
 #include "relations/inlined_names.h"
@@ -123,6 +124,7 @@ class Retraction {
     if (!options_.dry_run) {
       VARVE_RETURN_IF_ERROR(catalog->Commit(
           {.prepare = [this](Commit& commit) { return Apply(&commit); }, .reads_widely = true}));
+      catalog->listener<CommitsInDoubt>().NoteRetracted(snapshot_);
     }
     return std::move(report_);
   }

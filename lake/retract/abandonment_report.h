@@ -1,0 +1,31 @@
+// An abandoned commit (abandoned_commits.h) and its remedy, in the same words for the log, the
+// page and `varve doctor`.
+//
+// Thread-safety: a value type and free functions.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "catalog/catalog.h"
+#include "lake/inspect/health.h"
+#include "lake/retract/abandoned_commits.h"
+
+namespace varve {
+
+struct Abandonment {
+  SnapshotId snapshot = 0;
+  std::string path;      // of a missing file
+  std::string obstacle;  // why it cannot be retracted; empty: it can
+
+  bool operator==(const Abandonment&) const = default;
+};
+
+// nullopt: the commit is not abandoned. Changes nothing. Errors: those of FindAbandonedCommits.
+absl::StatusOr<std::optional<Abandonment>> CheckAbandonment(Catalog* catalog, SnapshotId snapshot,
+                                                            const FileExists& exists);
+
+HealthCheck HealthOf(const Abandonment& abandonment, const std::string& catalog_path);
+
+}  // namespace varve

@@ -1,0 +1,135 @@
+// The commits of a served catalog whose clients may not have got the answer, and so may delete
+// their files (abandoned_commits.h). Until that is settled, they must stay retractable: dependent
+// commits (dependents.h) wait, and retention keeps what they replaced.
+//
+//   unanswered ── the client goes on ──► forgotten; a flush only after its follow-up queries
+//       │
+//       │ the connection breaks or stays silent; the commit is a previous writer's
+//       ▼
+//   in doubt ── its files stay ──► forgotten after some hours; dependents wait only at first
+//       │
+//       ▼
+//   abandoned: dependents are refused until it is retracted
+//
+// This class asks no storage. The server does, and reports here (server/abandonment_watch.h).
+//
+// Thread-safety: any thread. Ownership: the catalog's (Catalog::listener); each `catalog` argument
+// is that one.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "catalog/catalog.h"
+#include "catalog/commit_listener.h"
+#include "catalog/row_transaction.h"
+#include "lake/retract/abandonment_report.h"
+#include "lake/retract/doubt_record.h"
+
+namespace varve {
+
+class Dependents;
+
+class CommitsInDoubt : public CommitListener {
+ public:
+  using Clock = std::chrono::steady_clock;
+  using Id = uint64_t;
+
+  // Takes over the previous writer's last commits if the catalog has begun to take commits, and
+  // forgets all if it has ceased to. Otherwise cheap.
+  void NoteRole(const Catalog& catalog);
+
+  // --- For the session that commits ---
+
+  struct Committer {
+    // Only DuckDB is known to send a statement right after the answer. Nobody waits for others.
+    bool is_duckdb = false;
+    bool flushes = false;
+  };
+  // Call before the commit. nullopt: it adds no file that a client would delete.
+  std::optional<Id> Add(const Catalog& catalog, const RowTransaction& transaction, Committer who);
+  void NoteFailed(Id id);
+  void NoteAnswered(Id id);
+  // DuckDB has finished the first transaction after its flush.
+  void NoteFollowedUp(Id id);
+  void NoteDisconnected(Id id);
+  // A query has failed that may be the follow-up of any recent flush.
+  void NoteFailedFollowUp();
+
+  // --- For sessions that commit later ---
+
+  // The unsettled commits that the transaction builds on.
+  absl::StatusOr<std::vector<Id>> FindDependencies(const RowTransaction& transaction);
+  // If so, calls `wake` when one is answered. Other ends of the wait have to be polled for.
+  bool MustWaitFor(std::span<const Id> ids, const std::function<void()>& wake);
+  // The snapshot of one that is abandoned, and can be retracted.
+  std::optional<SnapshotId> FindAbandoned(std::span<const Id> ids) const;
+
+  // --- For the server ---
+
+  struct Check {
+    Id id = 0;
+    SnapshotId snapshot = 0;
+    Clock::time_point begun;
+  };
+  // The commits whose files are to be looked for now, the newest first.
+  std::vector<Check> DueChecks();
+  // Also puts in doubt those last commits of the previous writer that it has recorded as settled.
+  void DistrustRecord();
+  // `found`: nullopt if it is not abandoned. Returns whether that is news.
+  bool NoteChecked(const Catalog& catalog, const Check& check, std::optional<Abandonment> found);
+  // The storage cannot be asked, so waiting is of no use.
+  void NoteCheckFailed(const Check& check);
+  void NoteRetracted(SnapshotId snapshot);
+
+  // The newest first.
+  std::vector<Abandonment> Abandoned() const;
+  // For the next start. nullopt: there is nothing to record.
+  std::optional<DoubtRecord> Record(const Catalog& catalog) const;
+
+ private:
+  enum class Stage : uint8_t { kUnanswered, kFollowUp, kInDoubt };
+  struct Entry {
+    SnapshotId snapshot = 0;
+    Stage stage = Stage::kUnanswered;
+    Committer who;
+    bool may_define = true;  // false: it is known to change no definition
+    Clock::time_point added = Clock::now();
+    // Dependents wait until then; in doubt, until a check that began then.
+    std::optional<Clock::time_point> held_until;
+    std::shared_ptr<const void> retention;  // a reader from before the commit (view_registry.h)
+    Clock::time_point retained_until;       // at least
+    Clock::time_point next_check;
+    Clock::duration pause{};
+    std::optional<Abandonment> abandonment;
+    std::shared_ptr<const Dependents> dependents;  // of no commit yet; null: not read yet
+    std::vector<std::function<void()>> waiters;
+
+    bool Holds(Clock::time_point now) const;
+    bool Refuses() const { return abandonment.has_value() && abandonment->obstacle.empty(); }
+    void Doubt();
+    void Release();
+    void ScheduleCheck(Clock::time_point checked);
+  };
+  absl::Status Inherit(const Catalog& catalog);
+  // Does nothing if the entry is gone. `change` returns whether it stays.
+  void Update(Id id, const std::function<bool(Entry&)>& change);
+
+  std::mutex role_mutex_;  // taken before mutex_
+  std::atomic<bool> is_writer_ = false;
+  mutable std::mutex mutex_;  // of what follows
+  std::map<Id, Entry> entries_;
+  std::vector<SnapshotId> recorded_as_settled_;
+  Id next_id_ = 1;
+};
+
+}  // namespace varve

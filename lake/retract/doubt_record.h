@@ -1,0 +1,37 @@
+// What a server knew of its commits in doubt when it stopped, or last found one abandoned. It is a
+// text file in the catalog's directory:
+//
+//   doubt 17
+//   settled 40      all other snapshots up to this one were answered
+//
+// The record is a hint. Without it, all of the last commits are in doubt after a start.
+//
+// Thread-safety: a value type and free functions.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "catalog/read_view.h"
+
+namespace varve {
+
+struct DoubtRecord {
+  SnapshotId settled_up_to = 0;
+  std::set<SnapshotId> in_doubt;
+
+  bool IsSettled(SnapshotId snapshot) const {
+    return snapshot <= settled_up_to && !in_doubt.contains(snapshot);
+  }
+};
+
+// Empty if there is none. Reading ends at a malformed line.
+DoubtRecord ReadDoubtRecord(const std::string& catalog_path);
+absl::Status WriteDoubtRecord(const std::string& catalog_path, const DoubtRecord& record);
+
+// Those that the record has in doubt, and those of the last 256 that added a client's files.
+absl::StatusOr<std::set<SnapshotId>> SuspectSnapshots(const ReadView& view,
+                                                      const DoubtRecord& record);
+
+}  // namespace varve

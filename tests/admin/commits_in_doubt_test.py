@@ -1,0 +1,287 @@
+"""Commits whose answers are lost, and readers beside a flush, with the statements that DuckDB sends."""
+
+import os
+import resource
+import shlex
+import socket
+import subprocess
+import tempfile
+import time
+import unittest
+from functools import partial
+from pathlib import Path
+from unittest import mock
+
+import psycopg2
+from fixture import LakeTest, varve
+from guard_conflicts_test import CREATE, Change, delete_inline, end
+
+BEGIN = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ"
+RETRY_WORDS = "(?i)conflict|concurrent|unique|primary key"
+DOUBTFUL = 3  # the snapshot, which adds data file 30
+
+INSERT = Change("inserted_into_table:1", """
+    INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative, file_format,
+        record_count, file_size_bytes, row_id_start)
+    VALUES ({s}0, 1, {s}, 'ducklake-{s}.parquet', true, 'parquet', 100, 1, {s}00);
+    UPDATE ducklake_table_stats SET record_count = record_count + 100, file_size_bytes = file_size_bytes + 1,
+        next_row_id = {s}00 + 100""")
+FLUSH = Change("inline_flush:1", INSERT.sql)
+OVERWRITE = Change("deleted_from_table:1", end("data_file")) + INSERT
+DEPENDENT = delete_inline(30)
+FOLLOW_UP = "SELECT table_name FROM ducklake_inlined_data_tables"
+
+
+class DoubtTest(LakeTest):
+    """Table 1 has data file 20, of snapshot 2."""
+
+    @classmethod
+    def setUpClass(cls):
+        pass
+
+    def setUp(self):
+        super().setUp()
+        self.path = self.folder / "unique lake"
+        self.catalog = f"--catalog={self.path}"
+        self.files = self.folder / "data/main/t"
+        self.files.mkdir(parents=True)
+        self.must("init", "--ducklake-version=1.0", f"--data-path={self.folder}/data/", self.catalog)
+
+    def start(self, *flags):
+        self.server = self.serve(self.catalog, *flags)
+        for change in (CREATE, INSERT):
+            self.commit(change).close()
+
+    def file(self, snapshot):
+        return self.files / f"ducklake-{snapshot}.parquet"
+
+    def connect(self):
+        connection = psycopg2.connect(host="127.0.0.1", port=self.server.port, dbname="lake", user="admin")
+        self.addCleanup(connection.close)
+        connection.autocommit = True
+        return connection
+
+    def commit(self, change, begin=BEGIN):
+        """Returns the connection, which has sent nothing since COMMIT."""
+        connection = self.connect()
+        cursor = connection.cursor()
+        cursor.execute(f"{begin}; SELECT max(snapshot_id) + 1 FROM ducklake_snapshot")
+        snapshot, = cursor.fetchone()
+        self.file(snapshot).write_text("x")
+        cursor.execute(change.at(snapshot))
+        cursor.execute("COMMIT")
+        return connection
+
+    @staticmethod
+    def cut(connection):
+        with socket.socket(fileno=os.dup(connection.fileno())) as same:
+            same.shutdown(socket.SHUT_RDWR)
+
+    def abandon(self, change=INSERT, **how):
+        connection = self.commit(change, **how)
+        self.file(self.server.sql("SELECT max(snapshot_id) FROM ducklake_snapshot")[0][0]).unlink()
+        self.cut(connection)
+
+    def await_true(self, condition):
+        deadline = time.monotonic() + 120
+        while not (result := condition()):
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.05)
+        return result
+
+    def advice(self):
+        return [check["advice"] for check in self.server.api("lake/health")[1] if check["about"] == "abandoned commit"]
+
+    def live_files(self):
+        return [file for file, in self.server.sql(
+            "SELECT data_file_id FROM ducklake_data_file WHERE end_snapshot IS NULL ORDER BY 1")]
+
+    def assert_dependent_is_refused(self):
+        with self.assertRaisesRegex(psycopg2.Error, f"^nothing was committed.*'varve retract {DOUBTFUL}'") as caught:
+            self.commit(DEPENDENT)
+        self.assertEqual(caught.exception.pgcode, "55000")
+        self.assertNotRegex(str(caught.exception), RETRY_WORDS)
+
+
+class LostAnswerTest(DoubtTest):
+    def test_a_running_server_retracts(self):
+        self.start("--retract-abandoned")
+        self.abandon(OVERWRITE)
+        self.await_true(lambda: self.live_files() == [20])
+        self.must("verify", "--files", self.catalog)
+
+    def test_the_only_file_of_a_lake_is_missed(self):
+        self.server = self.serve(self.catalog, "--retract-abandoned")
+        self.commit(CREATE).close()
+        self.abandon()
+        self.await_true(lambda: self.live_files() == [])
+
+    def test_by_default_the_command_is_named_and_it_works(self):
+        self.start()
+        self.abandon()
+        command, = self.await_true(self.advice)
+        self.assertEqual(shlex.split(command), ["varve", "retract", str(DOUBTFUL), self.catalog])
+        doctor = varve("doctor", self.catalog)
+        self.assertEqual(doctor.returncode, 1)
+        self.assertIn(command, doctor.stdout)
+        self.await_true(
+            lambda: self.server.sql("SELECT value FROM varve.metrics WHERE name = 'varve_abandoned_commits'") == [(1,)])
+        self.assertEqual(self.live_files(), [20, 30])
+        self.must(*shlex.split(command)[1:])
+        self.assertEqual((self.live_files(), self.advice()), ([20], []))
+        self.assertNotIn("abandoned", varve("doctor", self.catalog).stdout)
+
+    def test_other_clients_are_checked_too(self):
+        self.start()
+        self.abandon(begin="BEGIN")
+        self.await_true(self.advice)
+
+    def test_answered_commits_are_not_checked(self):
+        self.start()
+        self.commit(INSERT).close()
+        connection = self.commit(INSERT)
+        connection.cursor().execute("DISCARD ALL")
+        self.cut(connection)
+        for snapshot in (3, 4):
+            self.file(snapshot).unlink()
+        self.commit(DEPENDENT + delete_inline(40)).close()
+        self.abandon()
+        command, = self.await_true(self.advice)
+        self.assertIn("retract 6 ", command)
+
+    def test_a_dependent_commit_waits_for_a_silent_client(self):
+        self.start()
+        self.commit(INSERT)
+        self.file(DOUBTFUL).unlink()
+        self.assert_dependent_is_refused()
+
+    def test_a_dependent_commit_goes_on_if_the_files_stay(self):
+        self.start()
+        self.cut(self.commit(INSERT))
+        self.commit(DEPENDENT)
+        self.assertEqual(self.advice(), [])
+
+    def test_only_dependent_commits_are_refused(self):
+        self.start()
+        self.abandon()
+        self.commit(INSERT).close()
+        self.commit(delete_inline(20)).close()
+        self.assert_dependent_is_refused()
+        self.assertEqual(self.server.sql("UPDATE ducklake_data_file SET footer_size = 1 WHERE data_file_id = 30"), "55000")
+        self.must("retract", DOUBTFUL, self.catalog)
+
+    def test_a_guard_that_only_logs_refuses_nothing(self):
+        self.start("--guard=log")
+        self.abandon()
+        self.await_true(self.advice)
+        self.commit(DEPENDENT).close()
+        self.await_true(lambda: "snapshot 4 builds on it" in self.advice()[0])
+
+    def test_retention_keeps_what_it_replaced(self):
+        self.start()
+        self.abandon(OVERWRITE)
+        self.await_true(self.advice)
+        self.must("gc", "apply", "--keep-last=1", self.catalog)
+        self.must("excise", "apply", self.catalog)
+        self.must("retract", DOUBTFUL, self.catalog)
+        self.assertEqual(self.live_files(), [20])
+
+    def test_a_flush_is_in_doubt_if_its_follow_up_breaks(self):
+        self.start()
+        connection = self.commit(FLUSH)
+        connection.cursor().execute("DISCARD ALL")
+        self.file(DOUBTFUL).unlink()
+        self.cut(connection)
+        self.await_true(self.advice)
+
+    def test_a_flush_is_in_doubt_if_its_follow_up_fails_on_another_connection(self):
+        self.start()
+        self.commit(FLUSH).cursor().execute("DISCARD ALL")
+        self.file(DOUBTFUL).unlink()
+        self.assertEqual(self.server.sql(f"{BEGIN}; {FOLLOW_UP}; SELECT 1 / 0"), "22012")
+        self.await_true(self.advice)
+
+    def test_a_failed_write_has_no_word_that_makes_duckdb_retry(self):
+        with mock.patch("subprocess.Popen", partial(subprocess.Popen, restore_signals=False)):  # ignores SIGXFSZ
+            self.start()
+        resource.prlimit(self.server.process.pid, resource.RLIMIT_FSIZE, (0, 0))
+        with self.assertRaisesRegex(psycopg2.Error, "^it is not known whether the commit was made") as caught:
+            self.commit(INSERT)
+        self.assertNotRegex(str(caught.exception), RETRY_WORDS)
+
+
+class NewWriterTest(DoubtTest):
+    def test_after_a_kill_nothing_builds_on_the_last_commits(self):
+        self.start()
+        self.commit(OVERWRITE)
+        self.server.kill()
+        self.file(DOUBTFUL).unlink()
+        self.server = self.serve(self.catalog, "--keep-last=1")
+        self.assert_dependent_is_refused()
+        self.must("retract", DOUBTFUL, self.catalog)
+        self.assertEqual(self.live_files(), [20])
+
+    def test_after_a_failover(self):
+        store = f"--store=file:{self.enterContext(tempfile.TemporaryDirectory())}"
+        self.start(store)
+        follower = self.serve(f"--catalog={self.folder}/follower", store, "--follow")
+        self.commit(INSERT)
+        self.server.kill()
+        self.file(DOUBTFUL).unlink()
+        self.server = follower
+        self.must("promote", follower.flag)
+        self.assert_dependent_is_refused()
+
+    def test_a_shutdown_settles_only_what_was_answered(self):
+        self.start()
+        self.cut(self.commit(INSERT))
+        self.commit(INSERT).close()
+        self.server.process.terminate()
+        self.server.process.wait()
+        for snapshot in (3, 4):
+            self.file(snapshot).unlink()
+        self.server = self.serve(self.catalog)
+        self.commit(delete_inline(40)).close()
+        self.assert_dependent_is_refused()
+
+    def test_an_abandoned_commit_is_remembered_beyond_the_last_256(self):
+        self.start()
+        self.abandon()
+        self.await_true(Path(self.path, "commits-in-doubt").exists)
+        for _ in range(260):
+            self.commit(INSERT).close()
+        self.server.kill()
+        self.assertIn(f"varve retract {DOUBTFUL} ", varve("doctor", self.catalog).stdout)
+        self.server = self.serve(self.catalog, "--retract-abandoned")
+        self.await_true(lambda: 30 not in self.live_files())
+
+
+class FlushedTableTest(DoubtTest):
+    OLD, NEW = "ducklake_inlined_data_1_1", "ducklake_inlined_data_1_2"
+
+    def setUp(self):
+        super().setUp()
+        self.start("--guard=off")
+        for name in (self.OLD, self.NEW):
+            self.server.sql(f"CREATE TABLE {name} (row_id BIGINT, begin_snapshot BIGINT, end_snapshot BIGINT, c1 INT)")
+        self.assertEqual(self.server.sql(f"DROP TABLE {self.OLD}"), [])
+
+    def test_it_reads_as_empty_and_takes_no_rows(self):
+        self.assertEqual(self.server.sql(f"SELECT row_id, c1 FROM public.{self.OLD} WHERE begin_snapshot <= 2"), [])
+        self.assertEqual(self.server.sql(f"DELETE FROM {self.OLD} WHERE begin_snapshot <= 2"), [])
+        self.assertEqual(self.server.sql(f"INSERT INTO {self.OLD} VALUES (1, 2, NULL, 1)"), "42P01")
+
+    def test_only_duckdb_finds_its_columns(self):
+        query = f"""SELECT pg_namespace.oid AS {{}}, attname FROM pg_class JOIN pg_attribute ON pg_class.oid = attrelid
+                    JOIN pg_namespace ON relnamespace = pg_namespace.oid WHERE attnum > 3 AND relname='{self.OLD}'"""
+        self.assertEqual([name for _, name in self.server.sql(query.format("namespace_id"))], ["c1"])
+        self.assertEqual(self.server.sql(query.format("oid")), [])
+
+    def test_other_missing_tables_are_errors(self):
+        self.assertEqual(self.server.sql("SELECT * FROM ducklake_inlined_data_1_0"), "42P01")
+        self.server.sql(f"DROP TABLE {self.NEW}")
+        self.assertEqual(self.server.sql(f"SELECT * FROM {self.NEW}"), "42P01")
+
+
+if __name__ == "__main__":
+    unittest.main()
