@@ -3,6 +3,7 @@
 import os
 import unittest
 
+from history import concurrent
 from history.runner import MIXES, HistoryFailed, Tally, make_plan, run
 
 FIRST_SEED = int(os.environ.get("VARVE_TEST_SEED", 1))
@@ -36,3 +37,18 @@ class RandomHistoryTest(unittest.TestCase):
 
     def test_expiry_fails_unless_it_skips_held_rows(self):
         self.assert_fails_without("skip", r"\b(pin|lease|clone)\d|Failed to load DuckLake")
+
+
+class ConcurrentHistoryTest(unittest.TestCase):
+    def test_lakes_survive_lost_answers(self):
+        tally = Tally()
+        for seed in range(FIRST_SEED, FIRST_SEED + HISTORIES):
+            with self.subTest(seed=seed):
+                concurrent.run(concurrent.make_plan(seed), tally)
+        print(f"\n{tally}")
+
+    def test_tables_become_unreadable_unless_the_server_retracts(self):
+        with self.assertRaises(HistoryFailed) as caught:
+            for seed in range(1, 100):
+                concurrent.run(concurrent.make_plan(seed), Tally(), flags=())
+        self.assertRegex(caught.exception.reason, MISSING_FILE)

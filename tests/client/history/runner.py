@@ -8,6 +8,7 @@ import functools
 import random
 import re
 import tempfile
+import time
 from collections import Counter
 
 from harness import CommandError, Server, varve
@@ -48,7 +49,8 @@ class Tally:
         self.done, self.refused = Counter(), Counter()
 
     def __str__(self):
-        rows = [("step", "done", "refused"), *((name, self.done[name], self.refused[name]) for name in sorted(STEPS)),
+        names = sorted(self.done | self.refused)
+        rows = [("step", "done", "refused"), *((name, self.done[name], self.refused[name]) for name in names),
                 ("total", self.done.total(), self.refused.total())]
         return "\n".join(f"{name:20}{done:>6}{refused:>9}" for name, done, refused in rows)
 
@@ -77,6 +79,20 @@ def take_step(world, name, rng, tally):
         checks.check_rows(each, each.model.pinned())
 
 
+def await_no_file_left_over(lake):
+    """A server that was killed holds files until it has checked its last commits."""
+    deadline = time.monotonic() + 30
+    while True:
+        try:
+            return checks.check_no_file_left_over(lake)
+        except Mismatch:
+            if time.monotonic() > deadline:
+                raise
+        time.sleep(0.5)
+        maintenance_steps.clean_up(lake, None)
+        maintenance_steps.delete_orphans(lake, None)
+
+
 def wind_up(lake):
     """Releases all pins and expires all history; then only the live tables' files may be left."""
     lake.reattach()
@@ -90,7 +106,7 @@ def wind_up(lake):
         last_step(lake, None)
     checks.check_snapshots(lake)
     checks.check_rows(lake, [])
-    checks.check_no_file_left_over(lake)
+    await_no_file_left_over(lake)
     lake.varve("verify", "--files", "--format=csv")
 
 
@@ -106,11 +122,15 @@ def empty_lake():
     return folder.name
 
 
+def create_lake(server):
+    varve("checkpoint", "restore", f"{empty_lake()}/checkpoint", f"--to={server.catalog()}")
+    server.varve("relocate", f"{server.data_path()}/")
+
+
 def run(plan, tally, environment=None):
     """Runs a plan on a new server, which gets `environment`. Raises HistoryFailed."""
     with Server(environment=environment) as server:
-        varve("checkpoint", "restore", f"{empty_lake()}/checkpoint", f"--to={server.catalog()}")
-        server.varve("relocate", f"{server.data_path()}/")
+        create_lake(server)
         server.set_role("writer")
         world = World(server)
         world.add_lake("lake")
