@@ -14,17 +14,19 @@
 #include "lake/guard/client_commit.h"
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/flush_rules.h"
+#include "lake/guard/invariants.h"
 #include "lake/guard/violation.h"
 #include "lake/inspect/violation_counts.h"
 
 namespace varve {
 namespace {
 
-absl::Status CheckGuardRules(const Catalog& /*catalog*/, const CommitView& commit) {
+absl::Status CheckGuardRules(const Catalog& catalog, const CommitView& commit) {
   VARVE_ASSIGN_OR_RETURN(const bool is_clean_up, IsFlushCleanUp(commit));
   if (is_clean_up) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckFlushIsWhole(commit));
-  return CheckConflictsSinceBase(commit);
+  VARVE_RETURN_IF_ERROR(CheckConflictsSinceBase(commit));
+  return CheckInvariants(catalog, commit);
 }
 
 bool NeedsGuard(const RowTransaction& transaction) {

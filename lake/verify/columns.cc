@@ -13,10 +13,6 @@ std::string ColumnKey(const TableContext& table, int64_t column) {
   return StrCat("table_id=", table.table, " column_id=", column);
 }
 
-bool IsSameColumn(const CheckedColumn& a, const CheckedColumn& b) {
-  return a.parent == b.parent && a.name == b.name && a.type == b.type;
-}
-
 // Ids of columns are never used again, except by the same column, restored: see ReuseCheck of
 // objects.cc, also for why only a gap that some snapshot shows counts.
 void CheckReuse(VerifyRun* run, const RowReader& rows, const TableContext& table) {

@@ -4,21 +4,11 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/verify/name_clashes.h"
+#include "lake/verify/predicates.h"
 #include "lake/verify/tables.h"
 
 namespace varve {
 namespace {
-
-// A flushed file begins with its oldest row. If the table was dropped and restored since, the file
-// spans the gap, where no client looks for it.
-bool BeginsAndEndsInside(Lifetime file, const std::vector<Lifetime>& table) {
-  const auto is_inside = [&](SnapshotId snapshot) {
-    return std::any_of(table.begin(), table.end(), [&](const Lifetime& lifetime) {
-      return lifetime.begin <= snapshot && snapshot < lifetime.end;
-    });
-  };
-  return is_inside(file.begin) && is_inside(file.end - 1);
-}
 
 // Clients leave what they wrote to a table in the transaction that dropped it: such a file begins
 // where its table ends.
@@ -28,11 +18,8 @@ void CheckInsideTable(VerifyRun* run, const RowReader& rows, const TableContext&
   if (BeginsAndEndsInside(LifetimeOf(rows), lifetimes)) {
     return;
   }
-  const bool came_with_the_drop =
-      std::any_of(lifetimes.begin(), lifetimes.end(),
-                  [&](const Lifetime& lifetime) { return lifetime.end == rows.begin(); });
   CheckInsideParent(run, rows, "table", rows.IntOrNull(0), tables,
-                    came_with_the_drop ? Severity::kNote : Severity::kError);
+                    CameWithTheDrop(rows.begin(), lifetimes) ? Severity::kNote : Severity::kError);
 }
 
 // partial_max is the highest snapshot whose rows a merged file holds; the file begins at the
@@ -48,11 +35,8 @@ void CheckPartialMax(VerifyRun* run, const RowReader& rows, std::optional<int64_
   }
 }
 
-void CheckFormat(VerifyRun* run, const RowReader& rows, std::optional<std::string_view> format,
-                 std::initializer_list<std::string_view> known) {
-  if (format.has_value() && std::none_of(known.begin(), known.end(), [&](std::string_view name) {
-        return EqualsIgnoreCase(*format, name);
-      })) {
+void CheckFormat(VerifyRun* run, const RowReader& rows, std::optional<std::string_view> format) {
+  if (format.has_value() && !IsKnownFormat(rows.relation().id, *format)) {
     run->Report(Rule::kUnknownFormat, rows.relation().name, rows.Key(),
                 StrCat("format '", *format, "' is none that DuckLake 1.0 reads"));
   }
@@ -65,11 +49,8 @@ void CheckRowIds(VerifyRun* run, const RowReader& rows, const TableContext& tabl
   if (!start.has_value() || !table.next_row_id.has_value()) {
     return;
   }
-  const RelationRef relation = run->view().relations().FindById(kDataFile);
-  const bool one_id_a_row = !rows.IntOrNull(6).has_value() &&
-                            !relation->IsAbsentColumn(*relation->columns.Find("partial_max"));
-  const int64_t records = rows.IntOrNull(2).value_or(0);
-  const int64_t end = *start + (one_id_a_row ? records : std::min<int64_t>(records, 1));
+  const int64_t end = RowIdEnd(rows.relation(), *start, rows.IntOrNull(2).value_or(0),
+                               rows.IntOrNull(6).has_value());
   if (end > *table.next_row_id) {
     run->Report(Rule::kRowIdBeyondNext, rows.relation().name, rows.Key(),
                 StrCat("row ids up to ", end - 1, " are not below next_row_id of the table, ",
@@ -158,7 +139,7 @@ absl::Status CheckDataFiles(VerifyRun* run, RowReader* rows, TableContext* table
     CheckRowIds(run, *rows, *table);
     CheckReferences(run, *rows, *table);
     CheckPartialMax(run, *rows, rows->IntOrNull(6));
-    CheckFormat(run, *rows, rows->TextOrNull(8), {"parquet"});
+    CheckFormat(run, *rows, rows->TextOrNull(8));
     const int64_t id = rows->IntOrNull(1).value_or(-1);
     if (IsCurrent(rows->end()) && rows->IntOrNull(7).has_value()) {
       orders.Add("", StrCat(*rows->IntOrNull(7)), id, *rows);
@@ -182,7 +163,7 @@ absl::Status CheckDeleteFiles(VerifyRun* run, RowReader* rows, const TableContex
   while (IsOf(*rows, table.table)) {
     CheckInsideTable(run, *rows, table);
     CheckPartialMax(run, *rows, rows->IntOrNull(4));
-    CheckFormat(run, *rows, rows->TextOrNull(5), {"parquet", "puffin"});
+    CheckFormat(run, *rows, rows->TextOrNull(5));
     if (const std::optional<int64_t> data_file = rows->IntOrNull(2); data_file.has_value()) {
       CheckAgainstDataFile(run, *rows, *data_file, table);
       files.push_back({*data_file, LifetimeOf(*rows), rows->Key()});

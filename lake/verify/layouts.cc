@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "lake/partition_transform.h"
 #include "lake/verify/checks.h"
+#include "lake/verify/predicates.h"
 
 namespace varve {
 namespace {
@@ -20,11 +21,10 @@ absl::StatusOr<KeyTexts> CheckTransforms(VerifyRun* run) {
   KeyTexts keys;
   VARVE_ASSIGN_OR_RETURN(RowReader rows, OpenBuiltin(*run, kPartitionColumn,
                                                      {"transform", "partition_id", "column_id"}));
-  const bool has_epochs = run->view().relations().has_ducklake_1_1();
   while (rows.valid()) {
     if (const auto text = rows.TextOrNull(0); text.has_value()) {
       const auto transform = PartitionTransform::Parse(*text);
-      if (!transform.has_value() || (transform->is_epoch() && !has_epochs)) {
+      if (!IsKnownTransform(*text, run->view().relations())) {
         run->Report(Rule::kUnknownTransform, rows.relation().name, rows.Key(),
                     transform.has_value()
                         ? StrCat("clients of this catalog do not know transform '", *text,

@@ -11,6 +11,7 @@
 #include "lake/verify/checks.h"
 #include "lake/verify/name_clashes.h"
 #include "lake/verify/object_lifetimes.h"
+#include "lake/verify/predicates.h"
 
 namespace varve {
 namespace {
@@ -50,7 +51,7 @@ class ReuseCheck {
 
 void CheckDirectoryPath(VerifyRun* run, const RowReader& row,
                         std::optional<std::string_view> path) {
-  if (path.has_value() && !path->ends_with('/') && !path->ends_with('\\')) {
+  if (path.has_value() && !IsDirectoryPath(*path)) {
     run->Report(Rule::kPathNotADirectory, row.relation().name, row.Key(),
                 StrCat("path '", *path, "' does not end in '/'"));
   }

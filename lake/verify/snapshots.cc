@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <array>
 #include <map>
 #include <optional>
 
@@ -8,67 +7,10 @@
 #include "lake/inlined_columns.h"
 #include "lake/verify/checks.h"
 #include "lake/verify/object_lifetimes.h"
+#include "lake/verify/predicates.h"
 
 namespace varve {
 namespace {
-
-// What a snapshot says it did, as far as the schema version depends on it.
-struct ChangesMade {
-  bool schema = false;  // schemas, tables or views were created, altered or dropped
-  bool macros = false;
-  bool inlined_rows = false;  // were inserted
-};
-
-// The words of changes_made that DuckLake 1.0 reads; it refuses a catalog with any other.
-constexpr std::array kSchemaTokens = {"created_schema", "dropped_schema", "created_table",
-                                      "dropped_table",  "altered_table",  "created_view",
-                                      "dropped_view",   "altered_view"};
-constexpr std::array kMacroTokens = {"created_scalar_macro", "created_table_macro",
-                                     "dropped_scalar_macro", "dropped_table_macro"};
-constexpr std::array kDataTokens = {"inserted_into_table", "deleted_from_table", "inlined_insert",
-                                    "inlined_delete",      "inline_flush",       "flushed_inlined",
-                                    "compacted_table",     "merge_adjacent",     "rewrite_delete"};
-
-template <typename Tokens>
-bool IsOneOf(std::string_view token, const Tokens& tokens) {
-  return std::any_of(tokens.begin(), tokens.end(), [&](std::string_view candidate) {
-    return EqualsIgnoreCase(token, candidate);
-  });
-}
-
-// Parses `token:value,token:value`, where values may be quoted names. Returns what is wrong, or "".
-std::string ParseChangesMade(std::string_view text, ChangesMade* changes) {
-  while (!text.empty()) {
-    const size_t colon = text.find(':');
-    const std::string_view token = text.substr(0, colon);
-    if (colon == std::string_view::npos) {
-      return StrCat("'", token, "' has no ':' and value");
-    }
-    if (IsOneOf(token, kSchemaTokens)) {
-      changes->schema = true;
-    } else if (IsOneOf(token, kMacroTokens)) {
-      changes->macros = true;
-    } else if (EqualsIgnoreCase(token, "inlined_insert")) {
-      changes->inlined_rows = true;
-    } else if (!IsOneOf(token, kDataTokens)) {
-      return StrCat("'", token, "' is no kind of change DuckLake 1.0 knows");
-    }
-    size_t end = colon + 1;
-    bool quoted = false;
-    while (end < text.size() && (quoted || text[end] != ',')) {
-      quoted = quoted != (text[end] == '"');
-      ++end;
-    }
-    if (end == colon + 1) {
-      return StrCat("'", token, "' has no value");
-    }
-    if (quoted) {
-      return StrCat("the name after '", token, "' has no closing quote");
-    }
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return "";
-}
 
 struct SnapshotRow {
   SnapshotId id = 0;
@@ -151,7 +93,7 @@ absl::StatusOr<std::optional<ChangesMade>> TakeChanges(VerifyRun* run, const Sna
   std::optional<ChangesMade> made;
   if (const std::optional<std::string_view> text = changes->TextOrNull(1); text.has_value()) {
     made.emplace();
-    if (std::string problem = ParseChangesMade(*text, &*made); !problem.empty()) {
+    if (std::string problem = SummarizeChanges(*text, &*made); !problem.empty()) {
       run->Report(Rule::kChangesMalformed, changes->relation().name, changes->Key(),
                   StrCat("changes_made: ", problem));
       made.reset();
@@ -159,10 +101,6 @@ absl::StatusOr<std::optional<ChangesMade>> TakeChanges(VerifyRun* run, const Sna
   }
   VARVE_RETURN_IF_ERROR(changes->Next());
   return made;
-}
-
-bool IsDirectory(std::string_view path) {
-  return path.ends_with('/') || path.ends_with('\\');
 }
 
 }  // namespace
@@ -259,13 +197,13 @@ absl::Status CheckMetadata(VerifyRun* run) {
     has_version = has_version || (key == "version" && !scope.has_value());
     if (key == "data_path" && !scope.has_value()) {
       has_data_path = true;
-      if (!IsDirectory(rows.TextOrNull(1).value_or(""))) {
+      if (!IsDirectoryPath(rows.TextOrNull(1).value_or(""))) {
         run->Report(
             Rule::kPathNotADirectory, relation, rows.Key(),
             StrCat("data_path '", rows.TextOrNull(1).value_or(""), "' does not end in '/'"));
       }
     }
-    if (scope.has_value() && *scope != "schema" && *scope != "table") {
+    if (scope.has_value() && !IsSettingScope(*scope)) {
       run->Report(Rule::kMetadataScope, relation, rows.Key(),
                   StrCat("scope '", *scope, "' is neither NULL, 'schema' nor 'table'"));
     } else if (scope.has_value() != rows.IntOrNull(3).has_value()) {

@@ -29,48 +29,22 @@ std::optional<std::string> Own(MaybeBound text) {
   return text.has_value() ? std::optional<std::string>(*text) : std::nullopt;
 }
 
-// Bounds were written while the column had one of its types, and which one is not said: the texts
-// are read by each type all of them are values of. An order is proven only if every reading has it.
-std::vector<Row> ReadByColumnTypes(std::span<const CheckedColumn> versions,
-                                   std::span<const MaybeBound> texts) {
-  std::vector<Row> readings;
-  for (size_t i = 0; i < versions.size(); ++i) {
-    if (i > 0 && versions[i].type == versions[i - 1].type) {
-      continue;
-    }
-    if (const std::optional<Type> type = BoundType(versions[i].type); type.has_value()) {
-      if (std::optional<Row> values = ParseBounds(*type, texts); values.has_value()) {
-        readings.push_back(*std::move(values));
-      }
-    }
+BoundReader ReaderOf(std::span<const CheckedColumn> versions) {
+  BoundReader reader;
+  for (const CheckedColumn& version : versions) {
+    reader.AddType(version.type);
   }
-  return readings;
-}
-
-template <typename Proof>
-bool IsProven(const std::vector<Row>& readings, const Proof& proof) {
-  return !readings.empty() && std::all_of(readings.begin(), readings.end(), proof);
-}
-
-bool HasOrderedType(std::span<const CheckedColumn> versions) {
-  return std::any_of(versions.begin(), versions.end(), [](const CheckedColumn& version) {
-    return BoundType(version.type).has_value();
-  });
+  return reader;
 }
 
 void CheckBounds(VerifyRun* run, const RowReader& rows, std::span<const CheckedColumn> versions,
                  MaybeBound min, MaybeBound max) {
-  // Where a column was of a type without order, its bounds may be those of that type.
-  if (!HasOrderedType(versions)) {
-    return;
-  }
-  const MaybeBound texts[] = {min, max};
-  const std::vector<Row> readings = ReadByColumnTypes(versions, texts);
-  if (readings.empty()) {
+  const std::optional<Rule> broken = ReaderOf(versions).BrokenRule({.min = min, .max = max});
+  if (broken == Rule::kBoundNotOfType) {
     run->Report(Rule::kBoundNotOfType, rows.relation().name, rows.Key(),
                 StrCat("bounds '", min.value_or("NULL"), "' and '", max.value_or("NULL"),
                        "' are no values of the column's type, ", versions.back().type));
-  } else if (IsProven(readings, [](const Row& v) { return IsSurelyAbove(v[0], v[1]); })) {
+  } else if (broken == Rule::kBoundsReversed) {
     run->Report(Rule::kBoundsReversed, rows.relation().name, rows.Key(),
                 StrCat("min_value '", *min, "' is above max_value '", *max, "'"));
   }
@@ -234,10 +208,7 @@ bool IsLive(std::span<const CheckedColumn> versions) {
 
 bool LieOutside(std::span<const CheckedColumn> versions, const BoundTexts& bounds,
                 const BoundTexts& of_table) {
-  const MaybeBound texts[] = {bounds.min, bounds.max, of_table.min, of_table.max};
-  return IsProven(ReadByColumnTypes(versions, texts), [](const Row& v) {
-    return IsSurelyAbove(v[2], v[0]) || IsSurelyAbove(v[1], v[3]);
-  });
+  return ReaderOf(versions).LieOutside(bounds, of_table);
 }
 
 absl::Status CheckColumnStats(VerifyRun* run, RowReader* of_table, RowReader* of_files,

@@ -8,57 +8,13 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "lake/verify/checks.h"
+#include "lake/verify/predicates.h"
 #include "relations/handle.h"
 #include "store/row_store.h"
 #include "store/store_format.h"
 
 namespace varve {
 namespace {
-
-// Columns a reader cannot do without, beyond those the relation itself requires.
-const absl::flat_hash_map<RelationId, std::vector<std::string_view>>& MandatoryColumns() {
-  static const auto& columns = *new absl::flat_hash_map<RelationId, std::vector<std::string_view>>{
-      {kSnapshot, {"snapshot_time", "schema_version", "next_catalog_id", "next_file_id"}},
-      {kSchema, {"schema_name"}},
-      {kTable, {"schema_id", "table_name"}},
-      {kView, {"schema_id", "view_name", "sql"}},
-      {kTag, {"object_id", "key"}},
-      {kColumnTag, {"table_id", "column_id", "key"}},
-      {kViewColumnTag, {"view_id", "column_name", "key"}},
-      {kDataFile, {"table_id", "path", "record_count", "file_size_bytes"}},
-      {kFileColumnStats, {"table_id", "column_id", "data_file_id"}},
-      {kFileVariantStats, {"table_id", "column_id", "data_file_id", "variant_path"}},
-      {kDeleteFile, {"table_id", "data_file_id", "path", "delete_count"}},
-      {kColumn, {"table_id", "column_id", "column_order", "column_name", "column_type"}},
-      {kTableStats, {"next_row_id"}},
-      {kTableColumnStats, {"table_id", "column_id"}},
-      {kPartitionInfo, {"table_id"}},
-      {kPartitionColumn, {"partition_id", "partition_key_index", "column_id", "transform"}},
-      {kFilePartitionValue, {"table_id", "partition_key_index", "data_file_id"}},
-      {kFilesScheduledForDeletion, {"path", "schedule_start"}},
-      {kInlinedDataTables, {"table_id", "table_name", "schema_version"}},
-      {kColumnMapping, {"table_id", "type"}},
-      {kNameMapping, {"mapping_id", "column_id", "source_name", "target_field_id"}},
-      {kSchemaVersions, {"schema_version"}},
-      {kMacro, {"schema_id", "macro_name"}},
-      {kMacroImpl, {"macro_id", "impl_id", "sql", "type"}},
-      {kMacroParameters, {"macro_id", "impl_id", "column_id", "parameter_name"}},
-      {kSortInfo, {"table_id"}},
-      {kSortExpression, {"sort_id", "sort_key_index", "expression"}},
-  };
-  return columns;
-}
-
-// Sizes and counters: clients read them without a sign.
-constexpr std::array kCounters = {"record_count",   "file_size_bytes",   "footer_size",
-                                  "row_id_start",   "delete_count",      "value_count",
-                                  "null_count",     "column_size_bytes", "next_row_id",
-                                  "schema_version", "next_file_id",      "next_catalog_id"};
-
-bool IsCounter(const RelationSchema& relation, std::string_view column) {
-  return !relation.dynamic &&
-         std::find(kCounters.begin(), kCounters.end(), column) != kCounters.end();
-}
 
 // One family's pairs of one relation.
 class PairWalk {
@@ -104,17 +60,9 @@ class RelationCheck {
       : run_(run),
         relation_(std::move(relation)),
         decoder_(relation_, AllColumns(*relation_)),
-        values_(relation_->columns.num_columns()) {
-    for (size_t i = 0; i < relation_->columns.num_columns(); ++i) {
-      const ColumnSchema& column = relation_->columns.column(i);
-      if (!relation_->IsAbsentColumn(i) && (!column.nullable || IsMandatory(column.name))) {
-        mandatory_.push_back(i);
-      }
-      if (IsCounter(*relation_, column.name)) {
-        counters_.push_back(i);
-      }
-    }
-  }
+        values_(relation_->columns.num_columns()),
+        mandatory_(MandatoryColumnsOf(*relation_)),
+        counters_(CounterColumnsOf(*relation_)) {}
 
   absl::Status Run() {
     const CatalogState& state = *run_->view().state();
@@ -146,12 +94,6 @@ class RelationCheck {
   }
 
  private:
-  bool IsMandatory(std::string_view column) const {
-    const auto it = MandatoryColumns().find(relation_->id);
-    return it != MandatoryColumns().end() &&
-           std::find(it->second.begin(), it->second.end(), column) != it->second.end();
-  }
-
   void Damaged(std::string_view key, std::string_view what) {
     run_->Report(Rule::kCorruption, relation_->name, key,
                  StrCat(what, "; checks that need this relation are left out"));

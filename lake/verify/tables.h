@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "lake/verify/object_lifetimes.h"
 #include "lake/verify/run.h"
+#include "lake/verify/value_bounds.h"
 
 namespace varve {
 
@@ -29,6 +30,10 @@ struct CheckedColumn {
   bool begins_as_null = false;
   Lifetime lifetime;
 };
+
+inline bool IsSameColumn(const CheckedColumn& a, const CheckedColumn& b) {
+  return a.parent == b.parent && a.name == b.name && a.type == b.type;
+}
 
 struct FileVersion {
   int64_t id = 0;
@@ -61,11 +66,6 @@ inline bool IsOf(const RowReader& rows, int64_t table) {
   return rows.valid() && rows.IntOrNull(0) == table;
 }
 
-// The bounds of a column as texts; NULL: unknown.
-struct BoundTexts {
-  std::optional<std::string_view> min;
-  std::optional<std::string_view> max;
-};
 // Whether values within `bounds` surely lie outside those of their table. Which of its types the
 // column had when a bound was written is not said: every reading must have it so.
 bool LieOutside(std::span<const CheckedColumn> versions, const BoundTexts& bounds,

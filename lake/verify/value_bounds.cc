@@ -1,5 +1,6 @@
 #include "lake/verify/value_bounds.h"
 
+#include <algorithm>
 #include <cmath>
 #include <string>
 
@@ -12,6 +13,19 @@ bool IsNan(const Datum& value) {
   return !value.is_null() && value.physical() == PhysicalType::kFloat64 &&
          std::isnan(value.float64_value());
 }
+
+// A pair of bounds as values of one type.
+struct BoundValues {
+  bool Parse(const Type& type, const BoundTexts& texts) {
+    return (!texts.min.has_value() || ParseBound(type, *texts.min, &min_bytes, &min).ok()) &&
+           (!texts.max.has_value() || ParseBound(type, *texts.max, &max_bytes, &max).ok());
+  }
+
+  Datum min;
+  Datum max;
+  std::string min_bytes;
+  std::string max_bytes;
+};
 
 }  // namespace
 
@@ -58,6 +72,43 @@ std::pair<std::string_view, std::string_view> RangeOfNumbers(const Type& type) {
     case TypeKind::kUInt128: return {"0", "340282366920938463463374607431768211455"};
     default: return {};
   }
+}
+
+void BoundReader::AddType(std::string_view ducklake_type) {
+  const std::optional<Type> type = BoundType(ducklake_type);
+  if (type.has_value() && std::ranges::count(types_, *type) == 0) {
+    types_.push_back(*type);
+  }
+}
+
+std::optional<Rule> BoundReader::BrokenRule(const BoundTexts& bounds) const {
+  std::optional<Rule> broken;
+  for (const Type& type : types_) {
+    BoundValues values;
+    if (!values.Parse(type, bounds)) {
+      broken = broken.value_or(Rule::kBoundNotOfType);
+    } else if (IsSurelyAbove(values.min, values.max)) {
+      broken = Rule::kBoundsReversed;
+    } else {
+      return std::nullopt;
+    }
+  }
+  return broken;
+}
+
+bool BoundReader::LieOutside(const BoundTexts& inner, const BoundTexts& outer) const {
+  bool is_proven = false;
+  for (const Type& type : types_) {
+    BoundValues in;
+    BoundValues out;
+    if (in.Parse(type, inner) && out.Parse(type, outer)) {
+      is_proven = IsSurelyAbove(out.min, in.min) || IsSurelyAbove(in.max, out.max);
+      if (!is_proven) {
+        return false;
+      }
+    }
+  }
+  return is_proven;
 }
 
 }  // namespace varve

@@ -8,9 +8,11 @@
 #include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/row.h"
 #include "base/type.h"
+#include "lake/verify/rules.h"
 
 namespace varve {
 
@@ -30,5 +32,28 @@ bool IsSurelyAbove(const Datum& low, const Datum& high);
 // The least and the greatest number of a type, as text; empty: it is no type of whole numbers. As
 // bounds they say nothing, and unlike NULLs clients keep them.
 std::pair<std::string_view, std::string_view> RangeOfNumbers(const Type& type);
+
+// The bounds of a column as texts; NULL: unknown.
+struct BoundTexts {
+  std::optional<std::string_view> min;
+  std::optional<std::string_view> max;
+};
+
+// Compares the bounds of one column. They were written while it had one of its types, and which one
+// is not said: the texts are read by each type all of them are values of. An order is proven only
+// if every reading has it.
+class BoundReader {
+ public:
+  // Types without a BoundType are passed over.
+  void AddType(std::string_view ducklake_type);
+
+  // kBoundNotOfType, kBoundsReversed or none.
+  std::optional<Rule> BrokenRule(const BoundTexts& bounds) const;
+  // Whether values within `inner` surely lie outside `outer`.
+  bool LieOutside(const BoundTexts& inner, const BoundTexts& outer) const;
+
+ private:
+  std::vector<Type> types_;
+};
 
 }  // namespace varve

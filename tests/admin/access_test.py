@@ -13,7 +13,8 @@ from fixture import PASSWORD, LakeTest, varve
 DENIED = "42501"
 WRITE = "CREATE TABLE IF NOT EXISTS x (a int); INSERT INTO x VALUES (1)"
 SNAPSHOT = """INSERT INTO ducklake_snapshot SELECT snapshot_id + 1, now(), schema_version, next_catalog_id,
-              next_file_id FROM ducklake_snapshot ORDER BY snapshot_id DESC LIMIT 1;"""
+              next_file_id FROM ducklake_snapshot ORDER BY snapshot_id DESC LIMIT 1;
+              INSERT INTO ducklake_snapshot_changes (snapshot_id) SELECT max(snapshot_id) FROM ducklake_snapshot;"""
 
 
 class AccessTest(LakeTest):

@@ -73,8 +73,9 @@ CREATE = Change('created_table:"main"."unique_visitors"', f"""{table_row('unique
     CREATE TABLE ducklake_inlined_delete_1 (file_id BIGINT, row_id BIGINT, begin_snapshot BIGINT)""", 1)
 RENAME = Change('created_table:"main"."conflicts"', f"{end('table')}; {table_row('conflicts')}", 1)
 DROP = Change("dropped_table:1", "; ".join(map(end, ("table", "column", "data_file", "delete_file"))), 1)
-ADD_COLUMN = Change("altered_table:1", column_row(2), 1)
-SET_NOT_NULL = Change("altered_table:1", f"{end('column')}; {column_row(1, nullable=False)}", 1)
+SCHEMA_VERSION = "INSERT INTO ducklake_schema_versions SELECT {s}, max(schema_version), 1 FROM ducklake_snapshot"
+ADD_COLUMN = Change("altered_table:1", f"{column_row(2)}; {SCHEMA_VERSION}", 1)
+SET_NOT_NULL = Change("altered_table:1", f"{end('column')}; {column_row(1, nullable=False)}; {SCHEMA_VERSION}", 1)
 RETRIED_FLUSH = delete_by_file(20, count=1, begin=BASE, partial_max=BASE)
 FLUSH = Change(RETRIED_FLUSH.listed, f"DELETE FROM ducklake_inlined_delete_1; {RETRIED_FLUSH.sql}")
 

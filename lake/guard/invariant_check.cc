@@ -1,0 +1,120 @@
+#include "lake/guard/invariant_check.h"
+
+#include <algorithm>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/changes_made.h"
+#include "lake/guard/violation.h"
+
+namespace varve {
+
+std::vector<Breach> InvariantCheck::Evaluate(LakeSide* lake, const VisitedRow& row,
+                                             RowInvariant invariant) {
+  invariant(lake, row);
+  std::vector<Breach> found = lake->TakeBreaches();
+  for (Breach& breach : found) breach.is_past = !row.is_live();
+  return found;
+}
+
+void InvariantCheck::Require(Invariant invariant) {
+  if (is_done()) return;
+  invariant(&after_);
+  std::vector<Breach> found = after_.TakeBreaches();
+  if (found.empty()) return;
+  invariant(&before_);
+  RefuseNew(std::move(found), before_.TakeBreaches());
+}
+
+void InvariantCheck::Require(const VisitedRow& row, RowInvariant invariant) {
+  if (is_done()) return;
+  std::vector<Breach> found = Evaluate(&after_, row, invariant);
+  if (found.empty()) return;
+  std::vector<Breach> known;
+  before_.ForEachWithKeyOf(row, [&](const VisitedRow& old) {
+    for (Breach& breach : Evaluate(&before_, old, invariant)) known.push_back(std::move(breach));
+  });
+  RefuseNew(std::move(found), known);
+}
+
+void InvariantCheck::RefuseNew(std::vector<Breach> found, const std::vector<Breach>& known) {
+  for (Breach& breach : found) {
+    const bool is_known = std::ranges::any_of(known, [&](const Breach& old) {
+      return old.rule == breach.rule && old.what == breach.what && (breach.is_past || !old.is_past);
+    });
+    if (!is_known) Refuse(std::move(breach));
+  }
+}
+
+void InvariantCheck::RefuseErasure(const VisitedRow& erased, RowInvariant invariant) {
+  if (is_done() || !Evaluate(&before_, erased, invariant).empty()) return;
+  Refuse({.rule = kErasedRowRule,
+          .what = StrCat(RowLabel(erased), " is erased, but a retained snapshot still needs it")});
+}
+
+void InvariantCheck::Refuse(Breach breach) {
+  if (is_done()) return;
+  if (IsBeingLoaded()) {
+    is_exempt_ = true;
+    return;
+  }
+  const bool is_yet_to_be_loaded =
+      breach.missing != 0 && OnlyInserts() && !after_.Has(breach.missing);
+  if (!is_yet_to_be_loaded) violation_ = std::move(breach);
+}
+
+bool InvariantCheck::OnlyInserts() const {
+  const RowTransaction& transaction = commit_.transaction();
+  return !commit_.adds_snapshot() && transaction.relation_edits().dropped.empty() &&
+         std::ranges::all_of(transaction.row_changes().relations(), [](const auto& entry) {
+           return entry.second.removed.empty() && entry.second.emptied == RowChanges::kNever;
+         });
+}
+
+// A dump is restored one relation or row at a time, in any order, and with whatever damage it has.
+// It shows in relations that are empty though no lake can do without them.
+bool InvariantCheck::IsBeingLoaded() {
+  const auto is_empty = [&](RelationId relation) {
+    return !before_.relations().FindById(relation)->absent && !before_.Has(relation);
+  };
+  if (is_empty(kSnapshot) || is_empty(kMetadata) || is_empty(kSchema)) return true;
+  if (!OnlyInserts()) return false;
+  return is_empty(kSnapshotChanges) || is_empty(kTable) || is_empty(kColumn) ||
+         is_empty(kSchemaVersions) || (is_empty(kTableStats) && !is_empty(kDataFile));
+}
+
+absl::Status InvariantCheck::Outcome() const {
+  VARVE_RETURN_IF_ERROR(before_.status());
+  VARVE_RETURN_IF_ERROR(after_.status());
+  if (!violation_.has_value()) return absl::OkStatus();
+  return (violation_->rule == kLiveFileRule ? StaleCommit : InvalidCommit)(violation_->rule,
+                                                                           violation_->what);
+}
+
+bool InvariantCheck::MovesRowsOf(int64_t table) {
+  if (!moved_.has_value()) {
+    moved_.emplace();
+    after_.ForEachWritten(kSnapshotChanges, [&](const VisitedRow& row) {
+      for (const Action& action :
+           ParseChangesMade(row.Text("changes_made")).value_or(std::vector<Action>())) {
+        if (TouchesFiles(action.operation) && action.operation != Operation::kDelete &&
+            action.operation != Operation::kInlinedDelete) {
+          moved_->insert(action.id);
+        }
+      }
+    });
+  }
+  return moved_->contains(table);
+}
+
+bool InvariantCheck::AddsFilesTo(int64_t table) {
+  if (!with_new_files_.has_value()) {
+    with_new_files_.emplace();
+    after_.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
+      if (file.Key(1) >= before_.counters().next_file_id) with_new_files_->insert(file.Key(0));
+    });
+  }
+  return with_new_files_->contains(table);
+}
+
+}  // namespace varve

@@ -1,0 +1,18 @@
+// The invariants of the rows that a commit changes: the errors of `varve verify`, and the rules
+// live-file, one-delete-file and visible-row-erased (docs/commit-guard.md).
+//
+// Cost: look-ups by key for each changed row. A commit that takes something away from rows it does
+// not change (it narrows a table's bounds, lowers next_row_id, erases a mapping) also reads those.
+//
+// Thread-safety: requires the commit lock.
+#pragma once
+
+#include "absl/status/status.h"
+#include "catalog/catalog.h"
+#include "catalog/commit_view.h"
+
+namespace varve {
+
+absl::Status CheckInvariants(const Catalog& catalog, const CommitView& commit);
+
+}  // namespace varve
