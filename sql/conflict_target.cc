@@ -73,20 +73,25 @@ absl::StatusOr<Arbiters> InferArbiters(const PgQuery__InferClause& infer,
       "Name the columns of the primary key or of a unique index, and repeat its WHERE clause.");
 }
 
+absl::StatusOr<std::vector<const UniqueIndex*>> UniqueIndexesOf(WritableTable* table) {
+  auto* const stored = dynamic_cast<LakeTable*>(table);
+  if (stored == nullptr) return std::vector<const UniqueIndex*>();
+  VARVE_ASSIGN_OR_RETURN(const UniqueKeys* const keys, stored->unique_keys());
+  return keys->indexes();
+}
+
 absl::StatusOr<Arbiters> ArbitersOf(const PgQuery__OnConflictClause& clause, WritableTable* table) {
   if (clause.infer == nullptr) {
     if (!table->primary_key().empty()) return Arbiters{.has_primary_key = true};
     return MakeError(sqlstate::kSyntaxError,
                      "ON CONFLICT DO UPDATE requires inference specification or constraint name");
   }
-  std::vector<const UniqueIndex*> indexes;
-  if (auto* const stored = dynamic_cast<LakeTable*>(table)) {
-    VARVE_ASSIGN_OR_RETURN(const UniqueKeys* const keys, stored->unique_keys());
-    indexes = keys->indexes();
-  }
+  VARVE_ASSIGN_OR_RETURN(const std::vector<const UniqueIndex*> indexes, UniqueIndexesOf(table));
   const std::string_view name = TextOf(clause.infer->conname);
+  // NOLINTBEGIN(clang-analyzer-core.NonNullParamChecker): it takes a failed cast for a null table
   return name.empty() ? InferArbiters(*clause.infer, *table, indexes)
                       : ArbitersNamed(name, *table, indexes);
+  // NOLINTEND(clang-analyzer-core.NonNullParamChecker)
 }
 
 bool SkipsAnyConflict(const PgQuery__OnConflictClause& clause) {

@@ -39,6 +39,13 @@ bool IsRelationNameTaken(const LakeTransaction& lake, const LakeDefinitions& def
          TableOfPrimaryKey(lake, name) != nullptr;
 }
 
+absl::Status ConstraintNeedsIndex(std::string_view name, std::string_view table) {
+  return MakeError(sqlstate::kDependentObjectsStillExist,
+                   StrCat("cannot drop index ", name, " because constraint ", name, " on table ",
+                          table, " requires it"),
+                   "Use ALTER TABLE ... DROP CONSTRAINT.");
+}
+
 // "t_a_b_key". As in PostgreSQL, the longer part is cut until the name fits.
 std::string DefaultIndexName(const UniqueIndexDefinition& index, int attempt) {
   constexpr size_t kLongestName = 63;
@@ -103,16 +110,12 @@ absl::Status DropIndex(const PgQuery__RangeVar& name, const DefinitionContext& c
   if (!lake.ok()) return CheckMayIgnore("DROP INDEX");
   VARVE_ASSIGN_OR_RETURN(const auto definitions, LakeDefinitions::Read(*lake));
   const UniqueIndexDefinition* const index = definitions->FindIndex(name.relname);
-  if (index != nullptr && index->kind == IndexKind::kIndex) {
-    return ForgetUniqueIndex(*lake, index->name);
+  if (index != nullptr) {
+    return index->kind == IndexKind::kIndex ? ForgetUniqueIndex(*lake, index->name)
+                                            : ConstraintNeedsIndex(index->name, index->table);
   }
-  const RelationRef keyed = TableOfPrimaryKey(**lake, name.relname);
-  if (index != nullptr || keyed != nullptr) {
-    return MakeError(
-        sqlstate::kDependentObjectsStillExist,
-        StrCat("cannot drop index ", name.relname, " because constraint ", name.relname,
-               " on table ", index != nullptr ? index->table : keyed->name, " requires it"),
-        "Use ALTER TABLE ... DROP CONSTRAINT.");
+  if (const RelationRef keyed = TableOfPrimaryKey(**lake, name.relname)) {
+    return ConstraintNeedsIndex(name.relname, keyed->name);
   }
   if (IsRelationNameTaken(**lake, *definitions, name.relname)) {
     return MakeError(sqlstate::kWrongObjectType, StrCat("\"", name.relname, "\" is not an index"));

@@ -9,7 +9,7 @@ namespace varve::sql {
 namespace {
 
 absl::Status CheckReadsNow(const LakeTransaction& lake) {
-  return lake.reads->CheckUnchanged(lake.first_base, lake.lake->catalog->Written().state());
+  return lake.reads->CheckUnchanged(lake.rows.base().csn(), lake.lake->catalog->Written().state());
 }
 
 }  // namespace
@@ -22,7 +22,7 @@ absl::StatusOr<std::unique_lock<std::mutex>> ValidateReads(
     if (lake->reads == nullptr || (lake->reads->empty() && !lake->rows.has_changes())) continue;
     used.push_back(lake);
     lake->rows.AddCommitCheck([lake](const CommitView& commit) {
-      return lake->reads->CheckUnchanged(lake->first_base, commit.before());
+      return lake->reads->CheckUnchanged(lake->rows.base().csn(), commit.before());
     });
   }
   if (used.size() < 2) return std::unique_lock<std::mutex>();

@@ -25,10 +25,12 @@ def random_step(pick, table, new_key):
 
     return pick.choice([
         (f"SELECT v FROM {table} WHERE k = {key}", lambda tables: [(v,) for k, v in tables[table].items() if k == key]),
-        (f"SELECT count(*) FROM {table} WHERE v = {value}", lambda tables: [(list(tables[table].values()).count(value),)]),
+        (f"SELECT count(*) FROM {table} WHERE v = {value}",
+         lambda tables: [(list(tables[table].values()).count(value),)]),
         (f"UPDATE {table} SET v = 1 - v WHERE k = {key}", update),
         (f"DELETE FROM {table} WHERE k = {key} AND v = {value}", delete),
-        (f"INSERT INTO {table} VALUES ({new_key}, {value})", lambda tables: tables[table].update({new_key: value}) or [])])
+        (f"INSERT INTO {table} VALUES ({new_key}, {value})",
+         lambda tables: tables[table].update({new_key: value}) or [])])
 
 
 def has_serial_order(committed, final):
@@ -68,7 +70,8 @@ class SerializableTest(ComparedTest):
             if text == "COMMIT":
                 committed.append(seen[sql])
                 del pending[sql]
-        return len(committed), has_serial_order(committed, {table: dict(self.sql(f"TABLE {table}")) for table in TABLES})
+        final = {table: dict(self.sql(f"TABLE {table}")) for table in TABLES}
+        return len(committed), has_serial_order(committed, final)
 
     def test_seeded_interleavings(self):
         self.sql("CREATE SCHEMA other")

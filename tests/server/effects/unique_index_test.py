@@ -40,7 +40,8 @@ class UniqueIndexTest(ComparedTest):
 
     def test_types(self):
         for type_name, first, second in [
-                ("float8", "0", "-0"), ("float4", "NaN", "NaN"), ("numeric(5,2)", "1.5", "1.50"), ("char(3)", "a", "a "),
+                ("float8", "0", "-0"), ("float4", "NaN", "NaN"), ("numeric(5,2)", "1.5", "1.50"),
+                ("char(3)", "a", "a "), ("int", "1", "01"), ("time", "1:00", "01:00:00"),
                 ("timestamptz", "2026-01-01 01:00+01", "2026-01-01 00:00Z"), ("bool", "t", "yes"), ("bytea", "a", "a"),
                 ("date", "2026-01-01", "2026-1-1"), ("uuid", "a" * 32, "A" * 32), ("text", "a", "A")]:
             self.same(f"""CREATE TABLE t (a {type_name} UNIQUE) | INSERT INTO t VALUES ('{first}')
@@ -77,8 +78,10 @@ class UniqueIndexTest(ComparedTest):
         self.same("""
             CREATE TABLE t (k int PRIMARY KEY, a int UNIQUE, b int, gone bool); INSERT INTO t VALUES (1, 1, 1, false)
             CREATE UNIQUE INDEX p ON t (b) WHERE NOT gone | INSERT INTO t VALUES (2, 1) ON CONFLICT DO NOTHING
-            INSERT INTO t VALUES (2, 1) ON CONFLICT (a) DO NOTHING | INSERT INTO t VALUES (2, 1) ON CONFLICT (k) DO NOTHING
-            INSERT INTO t VALUES (1, 2) ON CONFLICT (a) DO NOTHING | INSERT INTO t VALUES (1, 1) ON CONFLICT (a) DO NOTHING
+            INSERT INTO t VALUES (2, 1) ON CONFLICT (a) DO NOTHING
+            INSERT INTO t VALUES (2, 1) ON CONFLICT (k) DO NOTHING
+            INSERT INTO t VALUES (1, 2) ON CONFLICT (a) DO NOTHING
+            INSERT INTO t VALUES (1, 1) ON CONFLICT (a) DO NOTHING
             INSERT INTO t VALUES (2, 1, 5) ON CONFLICT (a) DO UPDATE SET b = excluded.b RETURNING *
             INSERT INTO t VALUES (2, 1) ON CONFLICT ON CONSTRAINT t_a_key DO UPDATE SET b = t.b + 1 RETURNING *
             INSERT INTO t VALUES (2, 2, 6, false) ON CONFLICT (b) DO NOTHING
@@ -95,7 +98,8 @@ class UniqueIndexTest(ComparedTest):
                 a, b, c, rows = pick.randrange(60), pick.choice([0, 1, "NULL"]), pick.randrange(3), pick.choice([1, 25])
                 insert = f"INSERT INTO t SELECT {a} + i, {b}::int, {c} FROM generate_series(1, {rows}) i"
                 script.append(pick.choice([
-                    insert, f"{insert} ON CONFLICT DO NOTHING", f"UPDATE t SET c = {c} WHERE a BETWEEN {a} AND {a + rows}",
+                    insert, f"{insert} ON CONFLICT DO NOTHING",
+                    f"UPDATE t SET c = {c} WHERE a BETWEEN {a} AND {a + rows}",
                     f"{insert} ON CONFLICT (a, b) WHERE c IN (1, 0) DO UPDATE SET c = 2",
                     f"DELETE FROM t WHERE a BETWEEN {a} AND {a + 20}", "BEGIN", "COMMIT", "COMMIT"]))
             with self.subTest(seed=seed):
@@ -146,6 +150,14 @@ class UniqueIndexTest(ComparedTest):
         self.assertEqual(sql("INSERT INTO ducklake_table_stats VALUES (2, 1)"), "23505")
         self.assertEqual(sql("INSERT INTO ducklake_table_stats VALUES (2, NULL)"), "23502")
         self.assertEqual(sql(f"UPDATE ducklake_table SET end_snapshot = 0; {new_table(2, 't')}"), [])
+
+    def test_export_and_import_keep_the_index(self):
+        sql, _ = self.lake()
+        self.assertEqual(sql(f"{LIVE_NAMES}; {new_table(1, 't')}"), [])
+        files, copy = f"csv:{self.server.folder}/{self.database}.csv", "copy" + self.database
+        self.server.varve("export", "--history", f"--to={files}", lake="lake" + self.database)
+        self.server.varve("import", f"--from={files}", lake=copy)
+        self.assertEqual(self.connect(self.varve, dbname=copy)(new_table(2, "t")), "23505")
 
     def test_a_promoted_follower_enforces_the_index(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
