@@ -71,7 +71,10 @@ absl::Status JudgeCommit(const Catalog& catalog, GuardMode mode, const CommitVie
 absl::Status GuardCommit(const Catalog& catalog, GuardMode mode, RowTransaction* transaction) {
   if (mode == GuardMode::kOff || !NeedsGuard(*transaction)) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckHistoryRule(catalog, *transaction));
-  if (mode == GuardMode::kRefuse) VARVE_RETURN_IF_ERROR(CompleteFlush(transaction));
+  if (mode == GuardMode::kRefuse) {
+    VARVE_RETURN_IF_ERROR(CompleteFlush(transaction));
+    VARVE_RETURN_IF_ERROR(DropRedundantDeletes(transaction));
+  }
   transaction->AddCommitCheck(
       [&catalog, mode](const CommitView& commit) { return JudgeCommit(catalog, mode, commit); });
   return absl::OkStatus();

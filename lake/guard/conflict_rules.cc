@@ -13,6 +13,7 @@
 #include "lake/guard/client_commit.h"
 #include "lake/guard/file_actions.h"
 #include "lake/guard/violation.h"
+#include "relations/inlined_names.h"
 
 namespace varve {
 namespace {
@@ -39,6 +40,31 @@ absl::StatusOr<bool> ForbidsPossibleNulls(const CommitView& commit, const Visite
 bool IsFlushBesideInlinedDelete(Operation a, Operation b) {
   return (a == Operation::kFlushInlined && b == Operation::kInlinedDelete) ||
          (b == Operation::kFlushInlined && a == Operation::kInlinedDelete);
+}
+
+absl::StatusOr<bool> ListsOnlyDeletes(const CommitView& commit, SnapshotId snapshot) {
+  const auto is_delete = [](const Action& action) {
+    return action.operation == Operation::kDelete || action.operation == Operation::kInlinedDelete;
+  };
+  return commit.AnyRow(
+      CommitView::Side::kAfter, kSnapshotChanges, {static_cast<int64_t>(snapshot)},
+      VersionSet::kLive, [&](const VisitedRow& row) {
+        const Footprint listed =
+            Footprint::FromChangesMade(row.Text("changes_made")).value_or(Footprint());
+        return !listed.empty() && std::ranges::all_of(listed.actions(), is_delete);
+      });
+}
+
+// Whether a commit after the client's base has ended the file by deleting all of its rows.
+absl::StatusOr<bool> WasDeletedWhole(const CommitView& commit, int64_t table, int64_t file) {
+  SnapshotId end = kNoEnd;
+  VARVE_RETURN_IF_ERROR(commit.ForEachRow(CommitView::Side::kBefore, kDataFile, {table, file},
+                                          VersionSet::kEnded, [&](const VisitedRow& row) {
+                                            end = row.end();
+                                            return absl::OkStatus();
+                                          }));
+  if (IsCurrent(end) || end <= ClientBase(commit)) return false;
+  return ListsOnlyDeletes(commit, end);
 }
 
 Footprint FootprintOfAction(Action action) {
@@ -141,6 +167,11 @@ class ConflictSearch {
           !FootprintOfAction(mine).ConflictWith(FootprintOfAction(theirs)).has_value()) {
         continue;
       }
+      if (mine.operation == Operation::kCompactTable &&
+          theirs.operation == Operation::kInlinedDelete) {
+        VARVE_ASSIGN_OR_RETURN(const bool agree, BothOnlyDelete(rival));
+        if (agree) continue;
+      }
       const bool is_gone = theirs.operation == Operation::kCompactTable;
       return StaleCommit(
           "same-file",
@@ -148,6 +179,13 @@ class ConflictSearch {
                  " data file ", theirs.files.front(), " of table ", mine.id));
     }
     return absl::OkStatus();
+  }
+
+  // Then ending a file agrees with the rival's inlined deletes: the rows are gone either way.
+  absl::StatusOr<bool> BothOnlyDelete(SnapshotId rival) const {
+    VARVE_ASSIGN_OR_RETURN(const bool theirs, ListsOnlyDeletes(commit_, rival));
+    if (!theirs) return false;
+    return ListsOnlyDeletes(commit_, commit_.last_snapshot(CommitView::Side::kAfter));
   }
 
   const CommitView& commit_;
@@ -158,6 +196,30 @@ class ConflictSearch {
 };
 
 }  // namespace
+
+absl::Status DropRedundantDeletes(RowTransaction* transaction) {
+  const CommitView commit(transaction);
+  if (!IsOvertaken(commit)) return absl::OkStatus();
+  const SnapshotId snapshot = commit.last_snapshot(CommitView::Side::kAfter);
+  VARVE_ASSIGN_OR_RETURN(const bool only_deletes, ListsOnlyDeletes(commit, snapshot));
+  if (!only_deletes) return absl::OkStatus();
+  for (const RelationRef& relation : commit.ChangedRelations()) {
+    const std::optional<InlinedName> name = ParseInlinedName(relation->name);
+    if (!name.has_value() || !name->has_deletes() || !relation->begin_column.has_value()) continue;
+    std::vector<std::string> handles;
+    VARVE_RETURN_IF_ERROR(
+        commit.ForEachWritten(relation->id, [&](const VisitedRow& row) -> absl::Status {
+          VARVE_ASSIGN_OR_RETURN(const bool is_gone,
+                                 WasDeletedWhole(commit, name->table_id, row.Key(0)));
+          if (is_gone && row.begin() == snapshot) handles.emplace_back(row.version().handle);
+          return absl::OkStatus();
+        }));
+    for (const std::string& handle : handles) {
+      VARVE_RETURN_IF_ERROR(transaction->Delete(relation, {.handle = handle, .begin = snapshot}));
+    }
+  }
+  return absl::OkStatus();
+}
 
 absl::Status CheckConflictsSinceBase(const CommitView& commit) {
   return IsOvertaken(commit) ? ConflictSearch(&commit).Run() : absl::OkStatus();

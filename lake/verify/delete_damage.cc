@@ -120,8 +120,8 @@ class DeleteDamageSearch {
                       });
   }
 
-  // A transaction that compacts does nothing else, so the files that end and begin with it hold
-  // the same rows. All sources are known only while the snapshot before it is retained.
+  // The files that end and begin with a rewrite hold the same rows, unless it also inserts. All
+  // sources are known only while the snapshot before it is retained.
   absl::Status CheckRewrites() {
     std::map<SnapshotId, StaleRewrite> candidates;
     for (const auto& [id, file] : files_) {
@@ -138,7 +138,7 @@ class DeleteDamageSearch {
       rewrite.surplus_rows = SurplusRows(rewrite);
       if (rewrite.surplus_rows <= 0 || !retained_.Contains(snapshot - 1)) continue;
       VARVE_ASSIGN_OR_RETURN(const ListedOperations listed, Listed(snapshot));
-      if (!listed.Has(Operation::kRewriteDelete)) continue;
+      if (!listed.Has(Operation::kRewriteDelete) || listed.Has(Operation::kInsert)) continue;
       rewrite.is_reversible = IsReversible(rewrite);
       stale_sources_.insert(rewrite.sources.begin(), rewrite.sources.end());
       damage_.rewrites.push_back(std::move(rewrite));

@@ -67,6 +67,10 @@ def rewrite(file):
     return Change("rewrite_delete:1", f"{end('data_file', f'data_file_id = {file}')}; {insert().sql}")
 
 
+def delete_whole(file):
+    return Change("deleted_from_table:1", end("data_file", f"data_file_id = {file}"))
+
+
 CREATE = Change('created_table:"main"."unique_visitors"', f"""{table_row('unique_visitors')}; {column_row(1)};
     INSERT INTO ducklake_table_stats VALUES (1, 0, 0, 0);
     INSERT INTO ducklake_table_column_stats (table_id, column_id, contains_null) VALUES (1, 1, false);
@@ -131,6 +135,10 @@ class GuardTest(LakeTest):
                                   (delete_inline(21), rewrite(21), "same-file"),
                                   (delete_inline(21), delete_by_file(21), "same-file"),
                                   (delete_by_file(21), delete_inline(21), "same-file"),
+                                  (delete_inline(21) + insert(), delete_whole(21), "same-file"),
+                                  (delete_inline(21), delete_whole(21) + insert(), "same-file"),
+                                  (delete_whole(21) + insert(), delete_inline(21), "same-file"),
+                                  (delete_whole(21), delete_inline(21) + insert(), "same-file"),
                                   (RETRIED_FLUSH, FLUSH, "same-file"),
                                   (RENAME, ADD_COLUMN, "rename"),
                                   (RENAME, DROP, "rename"),
@@ -143,11 +151,16 @@ class GuardTest(LakeTest):
     def test_harmless_pairs_commit(self):
         for mine, rival in [(rewrite(21), delete_inline(20)), (delete_inline(20), delete_by_file(21)),
                             (delete_inline(20), FLUSH), (DROP, delete_by_file(21)), (RENAME, insert()),
-                            (insert(), RENAME), (SET_NOT_NULL, insert())]:
+                            (insert(), RENAME), (SET_NOT_NULL, insert()), (delete_whole(21), delete_inline(21))]:
             with self.subTest(mine=mine.listed, rival=rival.listed):
                 self.start(rival)
                 self.assertIsNone(self.retry(mine))
                 self.assertEqual(self.counts(), [])
+
+    def test_a_delete_from_a_file_that_a_rival_deleted_whole_is_dropped(self):
+        self.start(delete_whole(21))
+        self.assertIsNone(self.retry(delete_inline(20) + delete_inline(21) + delete_inline(21, row=6)))
+        self.assertEqual(self.inlined_deletes(), [(20, 0), (20, 5)])
 
     def test_only_snapshots_after_the_base_are_rivals(self):
         self.start(insert(), delete_inline(21), insert())
@@ -180,7 +193,7 @@ class GuardTest(LakeTest):
     def test_a_native_commit_is_a_rival(self):
         self.start()
         self.must("restore", "main.unique_visitors", "--to=1", self.catalog)
-        self.assert_refused(delete_inline(21), "same-file")
+        self.assert_refused(delete_inline(21) + insert(), "same-file")
 
     def test_rivals_are_known_after_a_crash(self):
         self.start(delete_inline(21))

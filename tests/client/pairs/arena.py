@@ -43,8 +43,8 @@ class Outcome:
 
     def __str__(self):
         reason = self.refusal[self.refusal.find("nothing was committed"):] if self.is_refused_by_guard else ""
-        details = [self.damage, *self.rules, reason]
-        return f"{self.pair}: {self.verdict}" + "".join(f" | {' '.join(text.split())[:200]}" for text in details if text)
+        details = [" ".join(text.split())[:200] for text in (self.damage, *self.rules, reason) if text]
+        return " | ".join([f"{self.pair}: {self.verdict}", *details])
 
 
 def difference(found, expected):
