@@ -24,8 +24,8 @@ namespace {
 absl::Status CheckGuardRules(const Catalog& catalog, const CommitView& commit) {
   VARVE_ASSIGN_OR_RETURN(const bool is_clean_up, IsFlushCleanUp(commit));
   if (is_clean_up) return absl::OkStatus();
-  VARVE_RETURN_IF_ERROR(CheckFlushIsWhole(commit));
   VARVE_RETURN_IF_ERROR(CheckConflictsSinceBase(commit));
+  VARVE_RETURN_IF_ERROR(CheckFlushIsWhole(commit));
   return CheckInvariants(catalog, commit);
 }
 
