@@ -143,6 +143,7 @@ std::optional<CommitsInDoubt::Id> CommitsInDoubt::Add(const Catalog& catalog,
   if (!commit.adds_snapshot() || !AddsClientFiles(commit)) return std::nullopt;
   Entry entry{.snapshot = commit.last_snapshot(CommitView::Side::kAfter),
               .who = who,
+              .is_inherited = false,
               .may_define = ChangesDefinitions(transaction)};
   if (who.is_duckdb) {
     const ReadView& base = transaction.base();
@@ -331,7 +332,9 @@ std::optional<DoubtRecord> CommitsInDoubt::Record(const Catalog& catalog) const 
   const std::lock_guard lock(mutex_);
   if (!is_writer_ || !catalog.takes_commits() || next_id_ == 1) return std::nullopt;
   for (const auto& [id, entry] : entries_) {
-    if (entry.stage == Stage::kInDoubt || entry.held_until.has_value()) {
+    // An inherited one that has passed its first checks is not passed on for ever.
+    if (entry.held_until.has_value() || entry.abandonment.has_value() ||
+        (entry.stage == Stage::kInDoubt && !entry.is_inherited)) {
       record.in_doubt.insert(entry.snapshot);
     }
   }

@@ -102,7 +102,8 @@ class CommitsInDoubt : public CommitListener {
     SnapshotId snapshot = 0;
     Stage stage = Stage::kUnanswered;
     Committer who;
-    bool may_define = true;  // false: it is known to change no definition
+    bool is_inherited = true;  // from a previous writer
+    bool may_define = true;    // false: it is known to change no definition
     Clock::time_point added = Clock::now();
     // Dependents wait until then; in doubt, until a check that began then.
     std::optional<Clock::time_point> held_until;
