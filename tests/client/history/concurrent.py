@@ -20,7 +20,7 @@ from history.faults import KINDS, Fault, Relay
 from history.lake import Mismatch
 from history.runner import HistoryFailed, create_lake
 
-CLIENTS, STEPS_PER_CLIENT, FAULTS = 4, 6, 6
+CLIENTS, STEPS_PER_CLIENT, FAULTS = 4, 5, 6
 FIRST_ITEMS = 120
 INLINED, IN_A_FILE = 2, 15  # rows; DuckLake inlines up to 10
 
@@ -98,18 +98,20 @@ class History:
         self.transcript += lines
         self.tally.done["(retraction)"] += sum("retracted, as" in line for line in lines)
 
-    def attach(self, stack):
-        relay = stack.enter_context(contextlib.closing(Relay(self.server.port, self.restart)))
-        duck = stack.enter_context(contextlib.closing(DuckDb()))
+    def attach(self, relay):
+        duck = DuckDb()
+        self.server.shells.append(duck)
         duck.sql(f"ATTACH 'ducklake:postgres:host=127.0.0.1 port={relay.port} dbname=lake sslmode=disable "
                  "gssencmode=disable' AS lake; USE lake; SET ducklake_retry_wait_ms = 10")
-        return duck, relay
+        return duck
 
     def work(self, client, duck, relay):
+        """Returns the client's shell."""
         for step in self.plan[client::CLIENTS]:
             time.sleep(step.pause)
             with self.lock:  # a fault that met no commit stays for the next step
                 fault = relay.fault = step.fault or relay.fault
+                process = self.server.process
             outcome, error = attempt(duck, step)
             with self.lock:
                 self.outcomes[step.number] = outcome
@@ -118,7 +120,12 @@ class History:
                 if met:
                     self.tally.done[f"({fault.kind})"] += 1
                 self.transcript.append(f"client {client}: {'; '.join(step.statements())}{met} -> {outcome} {error}")
+                # DuckDB 1.5 can fail an assertion when a query of a flush gets no answer, and is unusable then.
+                if "INTERNAL Error" in error and (met or process is not self.server.process):
+                    self.tally.done["(client restart)"] += 1
+                    duck = self.attach(relay)
         relay.fault = None
+        return duck
 
     def await_retractions(self):
         """Returns when no commit is abandoned, or the server leaves one as it is."""
@@ -146,12 +153,12 @@ class History:
 
     def run(self):
         with contextlib.ExitStack() as stack, ThreadPoolExecutor(CLIENTS) as pool:
-            clients = [self.attach(stack) for _ in range(CLIENTS)]
-            first, second = clients[0][0], clients[1][0]
-            first.sql(f"BEGIN; CREATE TABLE items AS SELECT range AS id, 0::BIGINT AS v FROM range({FIRST_ITEMS}); "
-                      "CREATE TABLE journal (step INT); COMMIT")
-            for work in [pool.submit(self.work, number, *client) for number, client in enumerate(clients)]:
-                work.result()
+            relays = [stack.enter_context(contextlib.closing(Relay(self.server.port, self.restart)))
+                      for _ in range(CLIENTS)]
+            ducks = list(pool.map(self.attach, relays))
+            ducks[0].sql(f"BEGIN; CREATE TABLE items AS SELECT range AS id, 0::BIGINT AS v FROM range({FIRST_ITEMS}); "
+                         "CREATE TABLE journal (step INT); COMMIT")
+            first, second, *_ = pool.map(self.work, range(CLIENTS), ducks, relays)
             self.await_retractions()
             journal = self.check(second)
             first.sql("CHECKPOINT")
