@@ -113,6 +113,7 @@ class History:
                 fault = relay.fault = step.fault or relay.fault
                 process = self.server.process
             outcome, error = attempt(duck, step)
+            relay.steps += 1
             with self.lock:
                 self.outcomes[step.number] = outcome
                 (self.tally.done if outcome == "done" else self.tally.refused)[step.name] += 1

@@ -23,6 +23,7 @@ class Relay:
     def __init__(self, server_port, kill_server):
         self.server_port, self.kill_server = server_port, kill_server
         self.fault = None
+        self.steps = 0  # that the client has finished; a follow-up is not cut in a later one
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.port = self.listener.getsockname()[1]
         threading.Thread(target=self._accept, daemon=True).start()
@@ -45,24 +46,33 @@ class Relay:
                 is_commit = query.endswith(b"COMMIT\0")
                 if has_snapshot and is_commit and self.fault:
                     fault, self.fault = self.fault, None
-                    self._break(fault, query, client, server)
-                    return
+                    if self._break(fault, query, client, server):
+                        return
+                    has_snapshot = False
+                    continue
                 has_snapshot = b"ducklake_snapshot VALUES" in query or (has_snapshot and b"BEGIN" not in query)
                 server.sendall(query)
 
     def _break(self, fault, commit, client, server):
+        """Returns whether the connection is to be closed."""
+        step = self.steps
         if fault.kind != "cut commit":
             server.sendall(commit)
         if fault.kind.endswith("answer"):
             server.recv(1 << 16)
         if fault.kind == "cut follow-up":
-            for _, query in zip(range(fault.messages), queries(client, server)):
+            for passed, query in enumerate(queries(client, server)):
+                if self.steps == step and passed == fault.messages:
+                    break
                 server.sendall(query)
+                if self.steps != step:
+                    return False
         if fault.kind.startswith("kill"):
             self.kill_server()
         if fault.kind != "drop answer":
             server.close()
         time.sleep(fault.delay)
+        return True
 
 
 def queries(client, server):
