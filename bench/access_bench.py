@@ -19,6 +19,7 @@ from psycopg2.extensions import cursor as Cursor
 
 SAMPLE = Path(__file__).resolve().parents[1] / "golden/data/ducklake-small"
 STATEMENTS_PER_ROUND = 20
+# The rows are not those of a sound lake, so the server runs without the commit guard.
 WORKLOADS = {
     "read": "SELECT * FROM ducklake_snapshot WHERE snapshot_id = 50",
     "commit": """BEGIN; INSERT INTO ducklake_snapshot VALUES ({0}, now(), 1000, 1000, {0}000 + 1);
@@ -35,7 +36,7 @@ def connect(varve: str, has_users: bool) -> Iterator[Cursor]:
         subprocess.run([varve, "import", f"--from=csv:{SAMPLE}", catalog], check=True, capture_output=True)
         if has_users:
             subprocess.run([varve, "user", "add", "bench", "--role=writer", catalog], input=b"pw\n", check=True)
-        with subprocess.Popen([varve, "serve", catalog, "--listen=127.0.0.1:0", "--sync=off"],
+        with subprocess.Popen([varve, "serve", catalog, "--listen=127.0.0.1:0", "--sync=off", "--guard=off"],
                               stdout=subprocess.PIPE, text=True) as server:
             try:
                 assert server.stdout is not None

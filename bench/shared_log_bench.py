@@ -31,7 +31,8 @@ ADD_FILES = "INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snaps
 class Server(servers.Server):
     def __init__(self, varve, folder, name, endpoint, *options):
         port, self.http = servers.free_ports(2)
-        super().__init__(varve, folder, servers.ThisMachine(), name, port, endpoint, f"--http=127.0.0.1:{self.http}", *options)
+        super().__init__(varve, folder, servers.ThisMachine(), name, port, endpoint, f"--http=127.0.0.1:{self.http}",
+                         "--guard=off", *options)  # the rows are not those of a sound lake
 
     @contextlib.contextmanager
     def cursor(self):

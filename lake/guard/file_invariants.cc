@@ -66,7 +66,7 @@ void RequireFileId(InvariantCheck* check, const VisitedRow& file) {
                          [&](const VisitedRow& row) { check->Require(row, InspectScheduledFile); });
 }
 
-void InspectReferences(LakeSide* lake, const VisitedRow& file) {
+void InspectPartitioning(LakeSide* lake, const VisitedRow& file) {
   const int64_t table = file.Key(0);
   const Datum& partitioning = file.Value(FileColumns().partition_id);
   if (!partitioning.is_null() && lake->TableOfPartitioning(partitioning.int64_value()) != table) {
@@ -74,12 +74,28 @@ void InspectReferences(LakeSide* lake, const VisitedRow& file) {
                  StrCat("partition_id of ", RowLabel(file), " is no partitioning of the table"),
                  kPartitionInfo);
   }
+}
+
+void InspectMapping(LakeSide* lake, const VisitedRow& file) {
   const Datum& mapping = file.Value(FileColumns().mapping_id);
   if (!mapping.is_null() && !lake->HasMapping(mapping.int64_value())) {
     lake->Report(Rule::kDanglingReference,
                  StrCat("mapping_id of ", RowLabel(file), " is not in ducklake_column_mapping"),
                  kColumnMapping);
   }
+}
+
+void InspectReferences(LakeSide* lake, const VisitedRow& file) {
+  InspectPartitioning(lake, file);
+  InspectMapping(lake, file);
+}
+
+// DuckDB writes no row for a partitioning that one transaction sets, uses and replaces. It reads
+// the file as one without partition values.
+bool HasNewPartitioning(InvariantCheck* check, const VisitedRow& file) {
+  const int64_t id = file.Int(FileColumns().partition_id);
+  return id >= check->before().counters().next_catalog_id &&
+         id < check->after().counters().next_catalog_id;
 }
 
 void InspectPath(LakeSide* lake, const VisitedRow& file) {
@@ -238,8 +254,12 @@ void OnDataFile(InvariantCheck* check, const ChangedRow& change) {
     const VisitedRow& file = *change.after;
     check->Require(file, InspectFileInTable);
     RequireFileId(check, file);
-    check->Require(file, InspectReferences);
-    if (!check->MovesRowsOf(table)) check->Require(file, InspectRowIdsOfFile);
+    check->after().NoteFile(file);
+    check->Require(file, InspectMapping);
+    if (!check->MovesRowsOf(table)) {
+      if (!HasNewPartitioning(check, file)) check->Require(file, InspectPartitioning);
+      check->Require(file, InspectRowIdsOfFile);
+    }
     if (!IsImportedFile(check, change)) check->Require(file, InspectPath);
     if (change.before != nullptr) RequireStatsOfFile(check, file);
   }

@@ -5,6 +5,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/changes_made.h"
+#include "catalog/relation_edits.h"
 #include "lake/guard/violation.h"
 
 namespace varve {

@@ -52,8 +52,7 @@ bool ReplacesRowsOf(InvariantCheck* check, int64_t table);
 // statistics_invariants.cc
 void OnTableStats(InvariantCheck* check, const ChangedRow& change);
 void OnTableColumnStats(InvariantCheck* check, const ChangedRow& change);
-// All rows of ducklake_file_column_stats that the commit writes.
-absl::Status OnFileStats(InvariantCheck* check);
+void OnFileStats(InvariantCheck* check, const ChangedRow& change);
 // For a data file that was changed, and statistics that may not have been.
 void RequireStatsOfFile(InvariantCheck* check, const VisitedRow& file);
 void InspectTableBounds(LakeSide* lake, const VisitedRow& stats);

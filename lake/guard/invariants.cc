@@ -17,7 +17,7 @@
 namespace varve {
 namespace {
 
-// Rows that only pass through: nothing depends on them, so their old values need not be read.
+// No invariant depends on these rows, so their old values need not be read.
 bool IsLeafRelation(RelationId relation) {
   switch (relation) {
     case kFileColumnStats:
@@ -137,6 +137,7 @@ class RelationPass {
       case kDeleteFile: OnDeleteFile(&check_, change); break;
       case kFilesScheduledForDeletion: OnScheduledFile(&check_, change); break;
       case kColumnMapping: OnMapping(&check_, change); break;
+      case kFileColumnStats: OnFileStats(&check_, change); break;
       case kTableStats: OnTableStats(&check_, change); break;
       case kTableColumnStats: OnTableColumnStats(&check_, change); break;
       case kInlinedDataTables: OnInlinedListing(&check_, change); break;
@@ -199,10 +200,7 @@ absl::Status CheckChangedRows(InvariantCheck* check, bool with_contents) {
       VARVE_RETURN_IF_ERROR(RelationPass(check, relation.get(), is_partial).Run());
     }
   }
-  if (with_contents && !is_partial) {
-    VARVE_RETURN_IF_ERROR(OnFileStats(check));
-    CheckDroppedRelations(check);
-  }
+  if (with_contents && !is_partial) CheckDroppedRelations(check);
   return check->Outcome();
 }
 
@@ -213,6 +211,7 @@ absl::Status CheckInvariants(const Catalog& catalog, const CommitView& commit) {
   ReverseIndex& index = catalog.listener<ReverseIndex>();
   InvariantCheck check(&commit, &index);
   absl::Status status = CheckChangedRows(&check, /*with_contents=*/true);
+  if (status.ok()) check.after().StageNewFiles();
   if (status.ok() || check.after().Has(kTable) || check.before().Has(kTable)) return status;
   // No client reads the files of a lake without tables.
   InvariantCheck definitions(&commit, &index);

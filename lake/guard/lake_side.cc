@@ -238,22 +238,27 @@ const std::map<int64_t, ColumnFacts>& LakeSide::Columns(int64_t table) {
     column->second.rules_out_nulls = row.Value(contains_null) == Datum::Bool(false);
   };
   ForEach(kTableColumnStats, {table}, add_bounds, VersionSet::kLive);
+  for (auto& [id, column] : columns) {
+    column.has_range = column.reader.Read({.min = column.min, .max = column.max}, &column.range);
+  }
   return columns;
 }
 
-std::optional<FileFacts> LakeSide::File(int64_t table, int64_t data_file) {
+void LakeSide::NoteFile(const VisitedRow& data_file) {
   static const size_t record_count = BuiltinColumn(kDataFile, "record_count");
-  const auto note = [&](const VisitedRow& row) {
-    files_[{row.Key(0), row.Key(1)}] = {.is_live = row.is_live(),
-                                        .record_count = row.Int(record_count)};
-  };
-  if (files_.empty()) ForEachWritten(kDataFile, note);
-  const auto [entry, is_new] = files_.try_emplace({table, data_file});
-  if (is_new) {
-    ForEach(kDataFile, {table, data_file}, note);
-    return files_[{table, data_file}];
-  }
-  return entry->second;
+  files_[{data_file.Key(0), data_file.Key(1)}] = {.is_live = data_file.is_live(),
+                                                  .record_count = data_file.Int(record_count)};
+}
+
+std::optional<FileFacts> LakeSide::File(int64_t table, int64_t data_file) {
+  const auto known = files_.find({table, data_file});
+  if (known != files_.end()) return known->second;
+  ForEach(kDataFile, {table, data_file}, [&](const VisitedRow& row) { NoteFile(row); });
+  return files_[{table, data_file}];
+}
+
+void LakeSide::StageNewFiles() {
+  if (indexed_.contains(kDataFile)) index_.Stage(commit_, std::move(written_));
 }
 
 int64_t LakeSide::Highest(RelationId relation, int64_t key, std::string_view column) {

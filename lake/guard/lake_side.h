@@ -51,6 +51,8 @@ struct ColumnFacts {
   std::optional<std::string> min;
   std::optional<std::string> max;
   bool rules_out_nulls = false;
+  bool has_range = false;
+  BoundValues range;  // min and max
 };
 
 struct FileFacts {
@@ -117,10 +119,15 @@ class LakeSide {
   std::optional<int64_t> NextRowId(int64_t table);
   const std::map<int64_t, ColumnFacts>& Columns(int64_t table);
   std::optional<FileFacts> File(int64_t table, int64_t data_file);
+  // Saves File the look-up of a row at hand.
+  void NoteFile(const VisitedRow& data_file);
   // -1: there is none.
   int64_t LastSchemaVersionOf(int64_t table);
   int64_t TableOfPartitioning(int64_t partition_id);
   bool HasMapping(int64_t mapping_id);
+
+  // Gives the index the data files that the commit adds. Call last, if the commit is allowed.
+  void StageNewFiles();
 
   // --- Breaches ---
 

@@ -1,6 +1,8 @@
 #include "lake/guard/reverse_index.h"
 
+#include <algorithm>
 #include <array>
+#include <iterator>
 #include <limits>
 
 #include "absl/hash/hash.h"
@@ -16,6 +18,9 @@ namespace {
 // Beyond either limit the index starts empty again.
 constexpr size_t kMaxIndexEntries = 16'000'000;
 constexpr Csn kMaxCommitsBehind = 100'000;
+
+constexpr RelationId kIndexedRelations[] = {kSchema,     kTable,         kView,  kDataFile,
+                                            kDeleteFile, kPartitionInfo, kMacro, kSortInfo};
 
 struct IndexedColumns {
   size_t owner = 0;
@@ -88,6 +93,38 @@ void IndexEntries::Find(const IndexProbe& probe, std::vector<int64_t>* ids) cons
   }
 }
 
+void IndexEntries::Merge(const IndexEntries& other,
+                         const absl::flat_hash_set<std::pair<RelationId, int64_t>>& wanted) {
+  for (const auto& [owner, terms] : other.by_owner_) {
+    if (!wanted.contains(owner)) continue;
+    by_owner_[owner].insert(terms.begin(), terms.end());
+    size_ += terms.size();
+  }
+}
+
+void ReverseIndex::Stage(const CommitView& commit, IndexEntries written) {
+  staged_.reset();
+  const RowChanges& rows = commit.transaction().row_changes();
+  const bool only_appends = std::ranges::all_of(kIndexedRelations, [&](RelationId relation) {
+    return !commit.Changes(relation) || (relation == kDataFile && !commit.Empties(relation) &&
+                                         rows.Find(relation)->removed.empty());
+  });
+  if (!only_appends || !commit.adds_snapshot()) return;
+  const RowChanges::AddedRow& snapshot = rows.Find(kSnapshot)->added.rbegin()->second;
+  staged_ = {.entries = std::move(written), .snapshot_payload = snapshot.payload};
+}
+
+absl::StatusOr<bool> ReverseIndex::WasCommitted(const CommitView& commit,
+                                                const Staged& staged) const {
+  const CatalogState& state = *commit.before();
+  if (state.csn != csn_ + 1) return false;
+  return commit.AnyRow(
+      CommitView::Side::kBefore, kSnapshot, {static_cast<int64_t>(state.last_snapshot)},
+      VersionSet::kLive, [&](const VisitedRow& row) {
+        return row.version().csn == state.csn && row.version().payload == staged.snapshot_payload;
+      });
+}
+
 absl::Status ReverseIndex::Find(const CommitView& commit, const IndexProbe& probe,
                                 std::vector<int64_t>* ids) {
   if (csn_ != commit.before()->csn) VARVE_RETURN_IF_ERROR(CatchUp(commit));
@@ -117,6 +154,7 @@ absl::Status ReverseIndex::CatchUp(const CommitView& commit) {
                           entries_.size() <= kMaxIndexEntries;
   const absl::Status status = can_follow ? ApplyChanges(commit) : absl::OutOfRangeError("");
   csn_ = csn;
+  staged_.reset();
   if (!status.ok()) {
     entries_ = IndexEntries();
     loaded_.clear();
@@ -125,12 +163,16 @@ absl::Status ReverseIndex::CatchUp(const CommitView& commit) {
 }
 
 absl::Status ReverseIndex::ApplyChanges(const CommitView& commit) {
+  if (staged_.has_value() && WasCommitted(commit, *staged_).value_or(false)) {
+    entries_.Merge(staged_->entries, loaded_);
+    return absl::OkStatus();
+  }
   const ReadView view(commit.before(), commit.before()->last_snapshot);
-  VARVE_ASSIGN_OR_RETURN(const auto feed,
-                         Changes(view, csn_, view.csn(),
-                                 {.relations = {kSchema, kTable, kView, kDataFile, kDeleteFile,
-                                                kPartitionInfo, kMacro, kSortInfo},
-                                  .with_before = true}));
+  VARVE_ASSIGN_OR_RETURN(
+      const auto feed,
+      Changes(view, csn_, view.csn(),
+              {.relations = {std::begin(kIndexedRelations), std::end(kIndexedRelations)},
+               .with_before = true}));
   ChangeBatch batch;
   while (true) {
     VARVE_ASSIGN_OR_RETURN(const bool has_rows, feed->Next(&batch));

@@ -11,7 +11,7 @@
 
 #include <cstdint>
 #include <optional>
-#include <string_view>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -43,6 +43,9 @@ class IndexEntries {
   void Apply(const RelationSchema& relation, int sign, absl::FunctionRef<Datum(size_t)> value_at);
   // Appends the ids of the candidates.
   void Find(const IndexProbe& probe, std::vector<int64_t>* ids) const;
+  // Takes in those of `other` whose relation and owner are `wanted`.
+  void Merge(const IndexEntries& other,
+             const absl::flat_hash_set<std::pair<RelationId, int64_t>>& wanted);
   size_t size() const { return size_; }
 
  private:
@@ -55,12 +58,22 @@ class ReverseIndex : public CommitListener {
  public:
   // Appends the ids of the candidates among the rows before the commit.
   absl::Status Find(const CommitView& commit, const IndexProbe& probe, std::vector<int64_t>* ids);
+  // `written`: the entries of the commit's data files. If it only appends them, and is the one
+  // commit before the next Find, they save reading it from the change feed.
+  void Stage(const CommitView& commit, IndexEntries written);
 
  private:
+  // A commit can still fail after it is checked. Its snapshot row tells whether it did.
+  struct Staged {
+    IndexEntries entries;
+    std::string snapshot_payload;
+  };
+  absl::StatusOr<bool> WasCommitted(const CommitView& commit, const Staged& staged) const;
   absl::Status CatchUp(const CommitView& commit);
   absl::Status ApplyChanges(const CommitView& commit);
 
   Csn csn_ = 0;
+  std::optional<Staged> staged_;
   IndexEntries entries_;
   // Relation and table for files; relation and -1 for the others, which are read whole.
   absl::flat_hash_set<std::pair<RelationId, int64_t>> loaded_;

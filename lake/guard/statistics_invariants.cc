@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/status.h"
 #include "base/strings.h"
 #include "lake/guard/invariant_parts.h"
 
@@ -49,13 +48,17 @@ void InspectFileStats(LakeSide* lake, const VisitedRow& stats, bool with_table_b
   const std::optional<FileFacts> file = lake->File(table, stats.Int(at.file));
   if (column == nullptr || !file.has_value()) return;
   const BoundTexts bounds = BoundsAt(stats, at.file_min);
-  InspectBoundPair(lake, stats, *column, bounds);
   const int64_t nulls = stats.Int(at.null_count);
   if (!column->is_field && file->record_count >= 0 &&
       std::max(stats.Int(at.value_count), nulls) > file->record_count) {
     lake->Report(Rule::kStatsCountAboveRecords,
                  StrCat(RowLabel(stats), " counts more values than the file has rows"));
   }
+  if (column->has_range && (nulls <= 0 || !column->rules_out_nulls) &&
+      column->reader.LieSoundlyWithin(bounds, column->range)) {
+    return;
+  }
+  InspectBoundPair(lake, stats, *column, bounds);
   if (with_table_bounds && file->is_live && ExceedsTableBounds(*column, bounds, nulls > 0)) {
     lake->Report(Rule::kTableBoundsTooNarrow,
                  StrCat(RowLabel(stats), " lies outside ducklake_table_column_stats"));
@@ -141,11 +144,9 @@ void OnTableColumnStats(InvariantCheck* check, const ChangedRow& change) {
   }
 }
 
-absl::Status OnFileStats(InvariantCheck* check) {
-  return check->commit().ForEachWritten(kFileColumnStats, [&](const VisitedRow& stats) {
-    RequireFileStats(check, stats, !check->MovesRowsOf(stats.Int(ColumnsOfStats().table)));
-    return absl::OkStatus();
-  });
+void OnFileStats(InvariantCheck* check, const ChangedRow& change) {
+  const VisitedRow& stats = *change.after;
+  RequireFileStats(check, stats, !check->MovesRowsOf(stats.Int(ColumnsOfStats().table)));
 }
 
 void RequireStatsOfFile(InvariantCheck* check, const VisitedRow& file) {

@@ -14,19 +14,6 @@ bool IsNan(const Datum& value) {
          std::isnan(value.float64_value());
 }
 
-// A pair of bounds as values of one type.
-struct BoundValues {
-  bool Parse(const Type& type, const BoundTexts& texts) {
-    return (!texts.min.has_value() || ParseBound(type, *texts.min, &min_bytes, &min).ok()) &&
-           (!texts.max.has_value() || ParseBound(type, *texts.max, &max_bytes, &max).ok());
-  }
-
-  Datum min;
-  Datum max;
-  std::string min_bytes;
-  std::string max_bytes;
-};
-
 }  // namespace
 
 std::optional<Type> BoundType(std::string_view ducklake_type) {
@@ -74,11 +61,26 @@ std::pair<std::string_view, std::string_view> RangeOfNumbers(const Type& type) {
   }
 }
 
+bool BoundValues::Parse(const Type& type, const BoundTexts& texts) {
+  return (!texts.min.has_value() || ParseBound(type, *texts.min, &min_bytes, &min).ok()) &&
+         (!texts.max.has_value() || ParseBound(type, *texts.max, &max_bytes, &max).ok());
+}
+
 void BoundReader::AddType(std::string_view ducklake_type) {
   const std::optional<Type> type = BoundType(ducklake_type);
   if (type.has_value() && std::ranges::count(types_, *type) == 0) {
     types_.push_back(*type);
   }
+}
+
+bool BoundReader::Read(const BoundTexts& bounds, BoundValues* values) const {
+  return !types_.empty() && values->Parse(types_.back(), bounds);
+}
+
+bool BoundReader::LieSoundlyWithin(const BoundTexts& inner, const BoundValues& outer) const {
+  BoundValues in;
+  return Read(inner, &in) && !IsSurelyAbove(in.min, in.max) && !IsSurelyAbove(outer.min, in.min) &&
+         !IsSurelyAbove(in.max, outer.max);
 }
 
 std::optional<Rule> BoundReader::BrokenRule(const BoundTexts& bounds) const {

@@ -6,6 +6,7 @@
 #include <initializer_list>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -39,6 +40,17 @@ struct BoundTexts {
   std::optional<std::string_view> max;
 };
 
+// The same as values of one type. They borrow from the texts and from this object, so do not move
+// it.
+struct BoundValues {
+  bool Parse(const Type& type, const BoundTexts& texts);
+
+  Datum min;
+  Datum max;
+  std::string min_bytes;
+  std::string max_bytes;
+};
+
 // Compares the bounds of one column. They were written while it had one of its types, and which one
 // is not said: the texts are read by each type all of them are values of. An order is proven only
 // if every reading has it.
@@ -51,6 +63,11 @@ class BoundReader {
   std::optional<Rule> BrokenRule(const BoundTexts& bounds) const;
   // Whether values within `inner` surely lie outside `outer`.
   bool LieOutside(const BoundTexts& inner, const BoundTexts& outer) const;
+
+  // A shortcut for many bounds within one pair, which Read parses once; false: it cannot.
+  bool Read(const BoundTexts& bounds, BoundValues* values) const;
+  // If true, `inner` breaks no rule and does not lie outside.
+  bool LieSoundlyWithin(const BoundTexts& inner, const BoundValues& outer) const;
 
  private:
   std::vector<Type> types_;

@@ -111,7 +111,8 @@ MERGE = (snapshot("merge_adjacent:2", files=9) + data_file(9, 100, begin=2) + fi
 EXPIRE = erase("snapshot", "snapshot_id < 4") + erase("snapshot_changes", "snapshot_id < 4")
 
 MISTAKES = {
-    "snapshot-without-changes": [DATA + erase("snapshot_changes", "snapshot_id = 5"), "TRUNCATE ducklake_snapshot_changes"],
+    "snapshot-without-changes": [DATA + erase("snapshot_changes", "snapshot_id = 5"),
+                                 "TRUNCATE ducklake_snapshot_changes"],
     "changes-malformed": [snapshot("unique:2"), change("snapshot_changes", "changes_made = 'inlined_insert'")],
     "next-id-order": [snapshot("", files=-1), snapshot("", objects=-1),
                       change("snapshot", "next_file_id = 99", "snapshot_id = 2")],
@@ -193,7 +194,8 @@ HARMLESS = {
     "insert": INSERT + data_file(9, 302) + file_stats(9, 1, 500) + change("table_column_stats", "max_value = '500'"),
     "import a file again": INSERT + data_file(9, 302, path="1", mapping=3),
     "register an ended file again": DATA + data_file(9, 0, path="0"),
-    "update an inlined row": DATA + end("inlined_data_2_1", "row_id = 300") + add("inlined_data_2_1", "300, 5, NULL, 1, ''"),
+    "update an inlined row": DATA + end("inlined_data_2_1", "row_id = 300")
+    + add("inlined_data_2_1", "300, 5, NULL, 1, ''"),
     "replace a delete file": DATA + erase("delete_file") + schedule(4) + delete_file(9, 2, begin=3, partial_max=5),
     "end a delete file": DATA + end("delete_file") + delete_file(9, 2),
     "delete a file's last rows": DATA + end("data_file", "data_file_id = 2"),
@@ -208,7 +210,8 @@ HARMLESS = {
     "a table macro beside a scalar one": DDL + add("macro", "1, 9, 'm', 5, NULL")
     + add("macro_impl", "9, 0, 'duckdb', 'SELECT 1', 'table'"),
     "narrow the bounds to the live rows": change("table_column_stats", "min_value = '100'"),
-    "relocate": change("metadata", "value = 's3://b/'", "key = 'data_path'") + change("data_file", "path = 'x/' || path"),
+    "relocate": change("metadata", "value = 's3://b/'", "key = 'data_path'")
+    + change("data_file", "path = 'x/' || path"),
     "raise a counter": change("snapshot", "next_file_id = 99", "snapshot_id = 4"),
 }
 
@@ -315,6 +318,15 @@ class InvariantsTest(GuardedLakeTest):
         self.assertEqual(self.commit(DATA + delete_file(9, 1, begin=6)), "one-delete-file")
         self.assertEqual(self.commit(DATA + data_file(9, begin=6, path="moved")), "path-repeated")
         self.assertIsNone(self.commit(DATA + delete_file(9, 2, begin=6) + data_file(10, begin=6, path="2")))
+
+    def test_a_path_is_known_right_after_its_commit(self):
+        self.start()
+        self.assertIsNone(self.commit(DATA + data_file(9)))
+        self.assertEqual(self.commit(DATA + data_file(10, begin=6, path="9")), "path-repeated")
+        # Passes the guard, and then fails for its begin. Another commit takes its place.
+        self.assertRaises(psycopg2.Error, self.commit, DATA + data_file(10, begin=40))
+        self.commit(DATA + data_file(10, begin=6, path="other"), guard="off")
+        self.assertEqual(self.commit(DATA + data_file(11, begin=7, path="other")), "path-repeated")
 
     def test_rows_may_come_before_their_snapshot(self):
         self.start()
