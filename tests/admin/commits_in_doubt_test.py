@@ -167,7 +167,8 @@ class LostAnswerTest(DoubtTest):
         self.commit(INSERT).close()
         self.commit(delete_inline(20)).close()
         self.assert_dependent_is_refused()
-        self.assertEqual(self.server.sql("UPDATE ducklake_data_file SET footer_size = 1 WHERE data_file_id = 30"), "55000")
+        without_snapshot = "UPDATE ducklake_data_file SET footer_size = 1 WHERE data_file_id = 30"
+        self.assertEqual(self.server.sql(without_snapshot), "55000")
         self.must("retract", DOUBTFUL, self.catalog)
 
     def test_a_guard_that_only_logs_refuses_nothing(self):

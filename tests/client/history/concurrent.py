@@ -144,7 +144,7 @@ class History:
             rows = 0 if step.name in MAINTENANCE else step.journal_rows
             outcome = self.outcomes[step.number]
             if journal[step.number] not in {"done": [rows], "refused": [0], "unknown": [0, rows]}[outcome]:
-                raise Mismatch(f"step {step.number} is {outcome}, and has {journal[step.number]} of {rows} journal rows")
+                raise Mismatch(f"step {step.number} is {outcome}, with {journal[step.number]} of {rows} journal rows")
             if journal[step.number]:
                 step.apply(items)
         expected, found = Counter(items.items()), Counter(duck.sql("SELECT id, v FROM items"))
