@@ -295,9 +295,10 @@ absl::Status RowTransactionCommit::ApplyRemoved(VersionGroup* group) {
       continue;
     }
     AddedRow& row = **successor;
-    if (version->end != row.interval.end || version->payload != row.payload) {
-      version->changed = true;
-      version->end = row.interval.end;
+    // An update to the same values is a write too: clients use it to make others conflict.
+    version->changed = true;
+    version->end = row.interval.end;
+    if (version->payload != row.payload) {
       version->SetPayload(TakePayload(&row));
     }
     added_.erase(successor);

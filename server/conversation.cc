@@ -115,8 +115,10 @@ Conversation::Step Conversation::Advance(InputBuffer* in, std::string* out) {
     if (wait_ != nullptr) {
       const absl::StatusOr<bool> is_over = wait_->IsOver();
       if (is_over.ok() && !*is_over) {
-        return Step::kWaits;
+        // A wait for a lock has no end of its own, and others wait for this session's locks.
+        return waits_for_lock_ && surroundings_->HasClientGone() ? Step::kEnds : Step::kWaits;
       }
+      waits_for_lock_ = false;
       wait_.reset();
       std::exchange(then_, nullptr)(is_over.status());
       continue;
@@ -247,14 +249,18 @@ std::optional<Conversation::Step> Conversation::TakeCopyData(InputBuffer* in) {
     return Step::kNeedsInput;
   }
   // Without a COPY they are what a client sent before it read of an error.
-  const absl::Status status =
-      stream_ == nullptr ? absl::OkStatus() : stream_->running().Write(piece);
+  if (stream_ != nullptr) {
+    WriteCopyData(piece);
+  }
   copy_left_ -= piece.size();
   in->Consume(piece.size());
-  if (!status.ok()) {
-    Fail(status);
-  }
   return std::nullopt;
+}
+
+void Conversation::WriteCopyData(std::string_view bytes) {
+  if (const absl::Status status = stream_->running().Write(bytes); !status.ok()) {
+    RepeatOrFail(status, [this] { WriteCopyData(""); });
+  }
 }
 
 std::optional<Conversation::Step> Conversation::Handle(char type, std::string_view body) {
@@ -380,18 +386,39 @@ absl::Status Conversation::Start(const sql::StatementRef& statement, Row paramet
     return absl::OkStatus();
   }
   statement_ = statement;
-  std::unique_ptr<sql::Wait> wait = session_->WaitBefore(*statement);
-  if (wait == nullptr) {
-    return StartNow(std::move(parameters), is_last);
+  Attempt(std::make_shared<const Row>(std::move(parameters)), is_last);
+  return absl::OkStatus();
+}
+
+void Conversation::Attempt(const std::shared_ptr<const Row>& parameters, bool is_last) {
+  const auto start = [this, parameters, is_last](const absl::Status& outcome) {
+    if (!outcome.ok()) {
+      Fail(outcome);
+    } else if (const absl::Status status = StartNow(*parameters, is_last); !status.ok()) {
+      RepeatOrFail(status, [this, parameters, is_last] { Attempt(parameters, is_last); });
+    }
+  };
+  if (std::unique_ptr<sql::Wait> wait = session_->WaitBefore(*statement_)) {
+    Await(std::move(wait), start);
+  } else {
+    start(absl::OkStatus());
   }
-  const auto kept = std::make_shared<Row>(std::move(parameters));
-  Await(std::move(wait), [this, kept, is_last](const absl::Status& outcome) {
-    const absl::Status status = outcome.ok() ? StartNow(std::move(*kept), is_last) : outcome;
-    if (!status.ok()) {
-      Fail(status);
+}
+
+void Conversation::RepeatOrFail(const absl::Status& error, std::function<void()> again) {
+  std::unique_ptr<sql::Wait> wait = session_->WaitForLock();
+  if (wait == nullptr) {
+    Fail(error);
+    return;
+  }
+  waits_for_lock_ = true;
+  Await(std::move(wait), [this, again = std::move(again)](const absl::Status& outcome) {
+    if (outcome.ok()) {
+      again();
+    } else {
+      Fail(outcome);
     }
   });
-  return absl::OkStatus();
 }
 
 void Conversation::Await(std::unique_ptr<sql::Wait> wait, Then then) {
@@ -457,7 +484,11 @@ void Conversation::FinishStatement(bool is_paused) {
     return;
   }
   absl::StatusOr<std::string> tag = stream_->running().Finish();
-  std::unique_ptr<sql::Wait> wait = tag.ok() ? session_->WaitAfter() : nullptr;
+  if (!tag.ok()) {
+    RepeatOrFail(tag.status(), [this] { FinishStatement(/*is_paused=*/false); });
+    return;
+  }
+  std::unique_ptr<sql::Wait> wait = session_->WaitAfter();
   if (wait == nullptr) {
     CompleteStatement(std::move(tag));
     return;
@@ -530,7 +561,7 @@ const sql::FormatSettings& Conversation::format_settings() {
 void Conversation::Fail(const absl::Status& status) {
   sql::SqlError error = sql::SqlErrorOf(status);
   const CancelReason reason = cancelled_.exchange(CancelReason::kNone);
-  if (error.state == sql::sqlstate::kQueryCanceled && stream_ != nullptr) {
+  if (error.state == sql::sqlstate::kQueryCanceled && statement_ != nullptr) {
     if (reason == CancelReason::kTimeout) {
       error.message = "canceling statement due to statement timeout";
     } else if (reason == CancelReason::kShutdown) {

@@ -81,7 +81,7 @@ class Conversation {
   enum class Step : uint8_t {
     kNeedsInput,
     kHasOutput,  // enough to be sent first; call again afterwards
-    kWaits,  // for others that commit; call again when the session's `wake` says so, and sometimes
+    kWaits,      // for other sessions; call again when the session's `wake` says so, and sometimes
     kEnds,
   };
 
@@ -138,7 +138,12 @@ class Conversation {
   // --- Running statements ---
   void StartNextOfQuery();
   absl::Status Start(const sql::StatementRef& statement, Row parameters, bool is_last);
+  // Waits for what the session asks, and starts `statement_`; again after each lock that it meets.
+  void Attempt(const std::shared_ptr<const Row>& parameters, bool is_last);
   absl::Status StartNow(Row parameters, bool is_last);
+  // After an error of the session: calls `again` once the lock that it has met is free, or fails.
+  void RepeatOrFail(const absl::Status& error, std::function<void()> again);
+  void WriteCopyData(std::string_view bytes);
   // What is to be done when the wait is over; until then nothing else happens.
   using Then = std::function<void(const absl::Status& outcome)>;
   void Await(std::unique_ptr<sql::Wait> wait, Then then);
@@ -169,6 +174,7 @@ class Conversation {
 
   std::unique_ptr<sql::Wait> wait_;  // null: it waits for nobody
   Then then_;
+  bool waits_for_lock_ = false;
 
   // Of the message that is being read.
   size_t copy_left_ = 0;  // bytes of CopyData that have not come yet

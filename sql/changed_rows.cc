@@ -1,6 +1,7 @@
 #include "sql/changed_rows.h"
 
 #include "base/status.h"
+#include "sql/expression.h"
 #include "sql/query_planner.h"
 #include "sql/values/literal.h"
 
@@ -30,6 +31,31 @@ PgQuery__Node* MakeTable(NodeArena* arena, const PgQuery__RangeVar& name) {
   PgQuery__Node* node = MakeNode(arena, PG_QUERY__NODE__NODE_RANGE_VAR);
   node->range_var = arena->Copy(name);
   return node;
+}
+
+PgQuery__Node* MakeInteger(NodeArena* arena, int32_t value) {
+  PgQuery__Node* node = MakeNode(arena, PG_QUERY__NODE__NODE_A_CONST);
+  node->a_const = arena->Make(pg_query__a__const__init);
+  node->a_const->val_case = PG_QUERY__A__CONST__VAL_IVAL;
+  node->a_const->ival = arena->Make(pg_query__integer__init);
+  node->a_const->ival->ival = value;
+  return node;
+}
+
+PgQuery__Node* MakeColumn(NodeArena* arena, std::initializer_list<std::string_view> name) {
+  std::vector<PgQuery__Node*> fields;
+  for (const std::string_view part : name) fields.push_back(MakeString(arena, part));
+  PgQuery__Node* node = MakeNode(arena, PG_QUERY__NODE__NODE_COLUMN_REF);
+  node->column_ref = arena->Make(pg_query__column_ref__init);
+  node->column_ref->location = -1;
+  node->column_ref->n_fields = fields.size();
+  node->column_ref->fields = arena->List(fields);
+  return node;
+}
+
+PgQuery__Node* MakeCtid(NodeArena* arena, const PgQuery__RangeVar& table) {
+  return MakeColumn(arena,
+                    {table.alias != nullptr ? table.alias->aliasname : table.relname, kSystemCtid});
 }
 
 PgQuery__SelectStmt* MakeSelect(NodeArena* arena) {
@@ -77,6 +103,46 @@ absl::Status Assignment::ConvertAt(const ColumnBatch& batch, size_t at, size_t i
                                      &scratch_, &converted));
   values->Set(place, converted);
   return absl::OkStatus();
+}
+
+absl::Status EvaluateAnyFor(PgQuery__Node* expression, Oid type, const StatementContext& context,
+                            const ParameterValues& parameters, Row* values, size_t place) {
+  VARVE_ASSIGN_OR_RETURN(const bool is_taken,
+                         EvaluateFor(*expression, {type}, "", context, parameters, values, place));
+  if (is_taken) return absl::OkStatus();
+  NodeArena arena;
+  PgQuery__SelectStmt* select = MakeSelect(&arena);
+  PgQuery__Node* targets[] = {MakeTarget(&arena, expression)};
+  select->n_target_list = 1;
+  select->target_list = arena.List(targets);
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<GeneralQuery> query,
+                         PlanQuery(*select, context, parameters.types));
+  return ForEachBatch(
+      *query, *parameters.values, context, [&](const ColumnBatch& batch) -> absl::Status {
+        std::string scratch;
+        Datum value;
+        VARVE_RETURN_IF_ERROR(ConvertValue(query->columns()[0].type, batch.column(0).at(0), {type},
+                                           CastContext::kAssignment, *context.format, &scratch,
+                                           &value));
+        values->Set(place, value);
+        return absl::OkStatus();
+      });
+}
+
+absl::StatusOr<ColumnBatch> ReadWholeResult(const GeneralQuery& query, const Row& parameters,
+                                            const StatementContext& context) {
+  std::vector<PhysicalType> types;
+  for (const ResultColumn& column : query.columns()) types.push_back(PhysicalOf(column.type));
+  ColumnBatch all(types);
+  VARVE_RETURN_IF_ERROR(ForEachBatch(query, parameters, context, [&](const ColumnBatch& batch) {
+    const size_t total = all.num_rows() + batch.num_rows();
+    for (size_t i = 0; i < types.size(); ++i) {
+      all.mutable_column(i).AppendRange(batch.column(i), 0, batch.num_rows());
+    }
+    all.SetNumRows(total);
+    return absl::OkStatus();
+  }));
+  return all;
 }
 
 absl::StatusOr<int64_t> InsertResultOf(const GeneralQuery& query, const Row& parameters,

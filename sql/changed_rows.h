@@ -4,6 +4,7 @@
 // Thread-safety: none.
 #pragma once
 
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <span>
@@ -58,6 +59,10 @@ PgQuery__Node* MakeNode(NodeArena* arena, PgQuery__Node__NodeCase node_case);
 PgQuery__Node* MakeString(NodeArena* arena, std::string_view text);
 PgQuery__Node* MakeTarget(NodeArena* arena, PgQuery__Node* value);
 PgQuery__Node* MakeTable(NodeArena* arena, const PgQuery__RangeVar& name);
+PgQuery__Node* MakeInteger(NodeArena* arena, int32_t value);
+PgQuery__Node* MakeColumn(NodeArena* arena, std::initializer_list<std::string_view> name);
+// The system column of a table in FROM.
+PgQuery__Node* MakeCtid(NodeArena* arena, const PgQuery__RangeVar& table);
 // SELECT without anything in it.
 PgQuery__SelectStmt* MakeSelect(NodeArena* arena);
 
@@ -89,6 +94,14 @@ class Assignment {
   const FormatSettings* format_ = nullptr;
   std::string scratch_;
 };
+
+// As EvaluateFor, but runs a query for an expression that needs one.
+absl::Status EvaluateAnyFor(PgQuery__Node* expression, Oid type, const StatementContext& context,
+                            const ParameterValues& parameters, Row* values, size_t place);
+
+// All rows of a query in one batch.
+absl::StatusOr<ColumnBatch> ReadWholeResult(const GeneralQuery& query, const Row& parameters,
+                                            const StatementContext& context);
 
 // Inserts the rows of a query that has the table's columns, and returns their number.
 absl::StatusOr<int64_t> InsertResultOf(const GeneralQuery& query, const Row& parameters,

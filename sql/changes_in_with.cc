@@ -68,15 +68,10 @@ class ChangesInWith {
   ChangesInWith(StatementScope* scope, std::vector<Oid>* types) : scope_(scope), types_(types) {}
 
   absl::StatusOr<const PgQuery__Node*> Run(const PgQuery__Node& statement) {
+    if (!HasChangesInWith(statement)) return &statement;
     PgQuery__WithClause* const with = WithOf(statement);
-    const auto is_change = [](const PgQuery__Node* named) {
-      return IsChange(*named->common_table_expr->ctequery);
-    };
-    if (with == nullptr || std::none_of(with->ctes, with->ctes + with->n_ctes, is_change)) {
-      return &statement;
-    }
     for (PgQuery__Node* named : ListOf(with->n_ctes, with->ctes)) {
-      if (is_change(named)) {
+      if (IsChange(*named->common_table_expr->ctequery)) {
         VARVE_RETURN_IF_ERROR(RunOne(*named->common_table_expr, *with));
       } else {
         queries_.push_back(named);
@@ -172,6 +167,14 @@ class ChangesInWith {
 };
 
 }  // namespace
+
+bool HasChangesInWith(const PgQuery__Node& statement) {
+  const PgQuery__WithClause* const with = WithOf(statement);
+  return with != nullptr &&
+         std::ranges::any_of(ListOf(with->n_ctes, with->ctes), [](const PgQuery__Node* named) {
+           return IsChange(*named->common_table_expr->ctequery);
+         });
+}
 
 absl::StatusOr<const PgQuery__Node*> RunChangesInWith(const PgQuery__Node& statement,
                                                       StatementScope* scope,

@@ -17,6 +17,8 @@
 
 namespace varve::sql {
 
+bool HasChangesInWith(const PgQuery__Node& statement);
+
 // Runs them and returns the rest of the statement, which is all of it if there are none. `types`:
 // the statement is only described; gets what was found out of its parameters.
 absl::StatusOr<const PgQuery__Node*> RunChangesInWith(const PgQuery__Node& statement,

@@ -67,7 +67,6 @@ absl::Status CheckClause(const PgQuery__CollateClause& collate) {
 }
 
 absl::Status CheckClause(const PgQuery__SelectStmt& select) {
-  VARVE_RETURN_IF_ERROR(IgnoreIf(select.n_locking_clause > 0, "FOR UPDATE or SHARE"));
   const auto is_set = [](const PgQuery__Node* node) {
     return node->node_case == PG_QUERY__NODE__NODE_GROUPING_SET;
   };
@@ -151,7 +150,6 @@ absl::Status CheckClause(const PgQuery__Node& node) {
       return CheckMayIgnore(node.vacuum_stmt->is_vacuumcmd != 0 ? "VACUUM" : "ANALYZE");
     case PG_QUERY__NODE__NODE_REINDEX_STMT: return CheckMayIgnore("REINDEX");
     case PG_QUERY__NODE__NODE_CHECK_POINT_STMT: return CheckMayIgnore("CHECKPOINT");
-    case PG_QUERY__NODE__NODE_LOCK_STMT: return CheckMayIgnore("LOCK TABLE");
     case PG_QUERY__NODE__NODE_DISCARD_STMT:
       return IgnoreIf(node.discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_PLANS,
                       "DISCARD PLANS");
@@ -208,17 +206,39 @@ void PushSubclauses(const ProtobufCMessage& message,
   }
 }
 
+void NoteLocking(const ProtobufCMessage& message, StatementLocking* locking) {
+  locking->locks_rows |= message.descriptor == &pg_query__locking_clause__descriptor;
+  locking->has_subquery |= message.descriptor == &pg_query__sub_link__descriptor;
+  locking->calls_advisory |=
+      message.descriptor == &pg_query__func_call__descriptor &&
+      FunctionOf(MemberAt<PgQuery__FuncCall>(message)).starts_with("pg_advisory_");
+}
+
 }  // namespace
 
-absl::Status CheckClauses(const PgQuery__Node& statement, std::string_view database) {
+absl::StatusOr<StatementLocking> CheckClauses(const PgQuery__Node& statement,
+                                              std::string_view database) {
+  StatementLocking locking;
   std::vector<const ProtobufCMessage*> pending = {&statement.base};
   while (!pending.empty()) {
     const ProtobufCMessage& message = *pending.back();
     pending.pop_back();
     VARVE_RETURN_IF_ERROR(CheckMessage(message, database));
+    NoteLocking(message, &locking);
     PushSubclauses(message, &pending);
   }
-  return absl::OkStatus();
+  return locking;
+}
+
+bool CallsWindowFunction(const PgQuery__Node* expression) {
+  std::vector<const ProtobufCMessage*> pending = {&expression->base};
+  while (!pending.empty()) {
+    const ProtobufCMessage& message = *pending.back();
+    pending.pop_back();
+    if (message.descriptor == &pg_query__window_def__descriptor) return true;
+    if (message.descriptor != &pg_query__select_stmt__descriptor) PushSubclauses(message, &pending);
+  }
+  return false;
 }
 
 absl::Status CheckDatabaseName(std::string_view named, std::string_view database) {

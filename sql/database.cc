@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/bootstrap.h"
+#include "sql/locks/lock_table.h"
 
 namespace varve::sql {
 
@@ -24,6 +25,9 @@ absl::StatusOr<std::shared_ptr<Database>> Database::Open(const std::string& path
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<CatalogSet> catalogs, OpenCatalogSet(path, open));
   return std::make_shared<Database>(std::move(catalogs));
 }
+
+Database::Database(std::shared_ptr<CatalogSet> catalogs)
+    : locks_(std::make_shared<LockTable>()), catalogs_(std::move(catalogs)) {}
 
 std::shared_ptr<CatalogSet> Database::catalogs() const {
   const std::lock_guard<std::mutex> lock(mutex_);

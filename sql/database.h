@@ -27,6 +27,8 @@
 
 namespace varve::sql {
 
+class LockTable;  // sql/locks/lock_table.h
+
 struct Lake {
   std::string schema;   // as clients call it
   uint32_t number = 0;  // system_context.h: for oids
@@ -49,7 +51,7 @@ class Database {
   // Errors: those of Catalog::Open, of the lake at fault.
   static absl::StatusOr<std::shared_ptr<Database>> Open(const std::string& path,
                                                         const DatabaseOptions& options);
-  explicit Database(std::shared_ptr<CatalogSet> catalogs) : catalogs_(std::move(catalogs)) {}
+  explicit Database(std::shared_ptr<CatalogSet> catalogs);
 
   // Whether another process writes, and this one follows it.
   bool is_standby() const { return catalogs()->is_standby(); }
@@ -67,6 +69,7 @@ class Database {
   absl::Status DropLake(std::string_view schema);
 
   absl::Time opened_at() const { return opened_at_; }
+  const std::shared_ptr<LockTable>& locks() const { return locks_; }
   LostRaces& lost_races() { return lost_races_; }
   const std::shared_ptr<SystemAnswers>& system_answers() const { return system_answers_; }
 
@@ -81,6 +84,7 @@ class Database {
 
   const absl::Time opened_at_ = absl::Now();
   const std::shared_ptr<SystemAnswers> system_answers_ = std::make_shared<SystemAnswers>();
+  const std::shared_ptr<LockTable> locks_;
   LostRaces lost_races_;
   std::mutex change_mutex_;   // held while a lake comes or goes, which no reader waits for
   mutable std::mutex mutex_;  // of what follows

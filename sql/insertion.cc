@@ -240,6 +240,7 @@ class Inserter {
     const absl::Status status = table_->Insert(row.values());
     if (!status.ok() && insert_.on_conflict_clause != nullptr &&
         SqlErrorOf(status).state == sqlstate::kUniqueViolation) {
+      VARVE_RETURN_IF_ERROR(table_->CheckConflictIsVisible());
       return SettleConflict(row, status);
     }
     VARVE_RETURN_IF_ERROR(status);
@@ -281,7 +282,9 @@ class Inserter {
                        "duplicate constrained values.");
     }
     VARVE_ASSIGN_OR_RETURN(const std::optional<Row> changed, Changed(clause, *old, row));
-    if (!changed.has_value()) return absl::OkStatus();
+    if (!changed.has_value()) {  // as in PostgreSQL, the row is locked all the same
+      return table_->Lock(ctid, lock_mode::kForNoKeyUpdate, IfLocked::kWait).status();
+    }
     VARVE_RETURN_IF_ERROR(table_->Update(ctid, changed->values()).status());
     ++result_.rows;
     return returning_->is_wanted() ? returning_->Add(changed->values()) : absl::OkStatus();

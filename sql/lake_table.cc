@@ -14,6 +14,7 @@
 #include "sql/ctid_filter.h"
 #include "sql/explanation.h"
 #include "sql/lake_definitions.h"
+#include "sql/serializable_commit.h"
 #include "sql/tables/system/system_context.h"
 #include "sql/unique_keys.h"
 #include "sql/values/catalog_value.h"
@@ -128,7 +129,7 @@ constexpr size_t kInlinedSystemColumns = 3;  // row id, begin and end
 }  // namespace
 
 absl::Status WithSqlWords(const absl::Status& status, const Lake& lake) {
-  if (absl::IsAborted(status)) {
+  if (absl::IsAborted(status) && SqlErrorOf(status).state != kDeadlockDetected) {
     return MakeError(sqlstate::kSerializationFailure, std::string(MessageOf(status)));
   }
   if (std::optional<std::string> rule = ViolatedRule(status)) {
@@ -587,7 +588,14 @@ absl::StatusOr<UniqueKeys*> LakeTable::unique_keys() {
 absl::Status LakeTable::WriteRow(const Row& values, const RowVersion* replaced,
                                  absl::FunctionRef<absl::Status()> write) {
   VARVE_ASSIGN_OR_RETURN(UniqueKeys* const keys, unique_keys());
-  const absl::Status status = keys->Write(values.values(), replaced, write);
+  RowLocks& locks = transaction_->row_locks;
+  const auto checked = [&] { return keys->Write(values.values(), replaced, &locks, write); };
+  absl::Status status = replaced == nullptr
+                            ? locks.Insert(relation_, values.values(), checked)
+                            : locks.Update(relation_, *replaced, values.values(), checked);
+  if (!locks.CheckConflictIsVisible().ok()) {
+    status = PreferSerializationFailure(status, *transaction_);
+  }
   // To learn that a key is taken is to read, and the transaction may go on.
   if (absl::IsAlreadyExists(status) && transaction_->reads != nullptr) {
     transaction_->reads->Add(*relation_);
@@ -653,14 +661,25 @@ absl::StatusOr<bool> LakeTable::Delete(int64_t ctid) {
   VARVE_RETURN_IF_ERROR(CheckWritable());
   const ShownVersions::Version* version = transaction_->shown[relation_->id].Find(ctid);
   if (version == nullptr) return false;
-  const absl::StatusOr<std::optional<std::string>> skipped = transaction_->protected_rows.Delete(
-      relation_, {.handle = version->handle, .begin = version->begin});
+  const RowVersion old{.handle = version->handle, .begin = version->begin};
+  VARVE_RETURN_IF_ERROR(transaction_->row_locks.LockToDelete(relation_, old));
+  VARVE_ASSIGN_OR_RETURN(UniqueKeys* const keys, unique_keys());
+  VARVE_RETURN_IF_ERROR(keys->LockToDelete(old, &transaction_->row_locks));
+  const absl::StatusOr<std::optional<std::string>> skipped =
+      transaction_->protected_rows.Delete(relation_, old);
   if (absl::IsNotFound(skipped.status())) return false;
   VARVE_RETURN_IF_ERROR(skipped.status());
   if (skipped->has_value() && transaction_->warn) {
     transaction_->warn(StrCat("a row of ", relation_->name, " was not deleted: ", **skipped));
   }
   return !skipped->has_value();
+}
+
+absl::StatusOr<bool> LakeTable::Lock(int64_t ctid, LockModes mode, IfLocked if_locked) const {
+  const ShownVersions::Version* version = transaction_->shown[relation_->id].Find(ctid);
+  if (version == nullptr) return false;
+  return transaction_->row_locks.Lock(
+      relation_, {.handle = version->handle, .begin = version->begin}, mode, if_locked);
 }
 
 absl::Status LakeTable::Truncate() {

@@ -20,6 +20,7 @@
 #include "lake/access/permitted_rows.h"
 #include "lake/protect/protected_rows.h"
 #include "sql/database.h"
+#include "sql/locks/row_locks.h"
 #include "sql/oldest_first.h"
 #include "sql/read_set.h"
 #include "sql/writable_table.h"
@@ -65,6 +66,7 @@ struct LakeTransaction {
   // Statements insert and delete through the first, and read through the second.
   ProtectedRows protected_rows{lake->catalog.get(), &rows};
   PermittedRows permitted{&rows, &protected_rows};
+  RowLocks row_locks{lake->catalog.get(), lake->schema, &rows};
   std::function<void(std::string_view message)> warn;  // sends the client a warning; may be null
   bool is_read_only;
   CommitTurn::Token turn;  // once it writes a snapshot, or from its beginning
@@ -130,6 +132,10 @@ class LakeTable : public WritableTable {
   absl::StatusOr<bool> Update(int64_t ctid, std::span<const Datum> row) override;
   absl::StatusOr<bool> Delete(int64_t ctid) override;
   absl::Status Truncate() override;
+  absl::StatusOr<bool> Lock(int64_t ctid, LockModes mode, IfLocked if_locked) const override;
+  absl::Status CheckConflictIsVisible() const override {
+    return transaction_->row_locks.CheckConflictIsVisible();
+  }
 
   // A row as the relation stores it.
   absl::StatusOr<Row> Store(std::span<const Datum> row) const;

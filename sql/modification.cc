@@ -48,7 +48,7 @@ class RowFinder {
     // Constants need no query.
     Row constants(set.columns.size());
     std::vector<size_t> asked;
-    std::vector<PgQuery__Node*> targets = {MakeTarget(&arena, CtidOf(&arena))};
+    std::vector<PgQuery__Node*> targets = {MakeTarget(&arena, MakeCtid(&arena, name_))};
     for (size_t i = 0; i < set.columns.size(); ++i) {
       const ResultColumn& column = table_.columns()[set.columns[i]];
       VARVE_ASSIGN_OR_RETURN(
@@ -103,7 +103,7 @@ class RowFinder {
   absl::StatusOr<std::unique_ptr<GeneralQuery>> Plan(NodeArena* arena, NodeList from,
                                                      PgQuery__Node* where,
                                                      PgQuery__WithClause* with, bool with_others) {
-    std::vector<PgQuery__Node*> targets = {MakeTarget(arena, CtidOf(arena))};
+    std::vector<PgQuery__Node*> targets = {MakeTarget(arena, MakeCtid(arena, name_))};
     if (with_others) {
       const std::vector<PgQuery__Node*> others = TargetsOfJoined(from, arena);
       targets.insert(targets.end(), others.begin(), others.end());
@@ -113,17 +113,6 @@ class RowFinder {
   }
 
  private:
-  PgQuery__Node* CtidOf(NodeArena* arena) const {
-    PgQuery__Node* node = MakeNode(arena, PG_QUERY__NODE__NODE_COLUMN_REF);
-    node->column_ref = arena->Make(pg_query__column_ref__init);
-    node->column_ref->location = -1;
-    const char* table = name_.alias != nullptr ? name_.alias->aliasname : name_.relname;
-    PgQuery__Node* fields[] = {MakeString(arena, table), MakeString(arena, kSystemCtid)};
-    node->column_ref->n_fields = 2;
-    node->column_ref->fields = arena->List(fields);
-    return node;
-  }
-
   PgQuery__SelectStmt* MakeQuery(NodeArena* arena, NodeList targets, NodeList from,
                                  NodeList subqueries, PgQuery__Node* where,
                                  PgQuery__WithClause* with) const {

@@ -14,8 +14,8 @@ struct NoEffect {
   std::string_view reason;
 };
 
+// None can change a result or a right.
 constexpr NoEffect kNoEffect[] = {
-    // These cannot change a result or a right.
     {"VACUUM, ANALYZE, CHECKPOINT", "Varve flushes, compacts and keeps statistics by itself."},
     {"CREATE INDEX, DROP INDEX, REINDEX, INCLUDE, CLUSTER ON",
      "Scans use no secondary indexes; only unique ones are stored."},
@@ -43,10 +43,6 @@ constexpr NoEffect kNoEffect[] = {
      "xmloption",
      "There are no SQL functions, triggers, text search or XML."},
     {"SET escape_string_warning", "It applies only when standard_conforming_strings is off."},
-
-    // These can change results. Clients depend on sending them, so they are not refused.
-    {"LOCK TABLE, FOR UPDATE or SHARE, SET lock_timeout",
-     "No lock is taken: other transactions can change what was only read."},
 };
 
 }  // namespace

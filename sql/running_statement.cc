@@ -180,19 +180,29 @@ class CopyIn : public RunningBase {
   bool is_binary_copy() const override { return is_binary_; }
 
   absl::Status Write(std::string_view bytes) override {
-    const absl::Status read = reader_->Read(bytes, &batch_);
-    return Settle(read.ok() ? Insert() : read);
+    return InsertAfter(is_waiting_ ? absl::OkStatus() : reader_->Read(bytes, &batch_));
   }
 
   absl::StatusOr<std::string> Finish() override {
-    const absl::Status read = reader_->Finish(&batch_);
-    VARVE_RETURN_IF_ERROR(Settle(read.ok() ? Insert() : read));
+    VARVE_RETURN_IF_ERROR(InsertAfter(is_waiting_ ? absl::OkStatus() : reader_->Finish(&batch_)));
     VARVE_RETURN_IF_ERROR(End(absl::OkStatus()));
     return StrCat("COPY ", count_);
   }
 
  private:
-  absl::Status Settle(const absl::Status& status) { return status.ok() ? status : End(status); }
+  // A batch that meets a lock is kept for the same call to come again.
+  absl::Status InsertAfter(const absl::Status& read) {
+    if (!read.ok()) return End(read);
+    const uint64_t count = count_;
+    const absl::Status status = scope_->run_attempts([&] {
+      count_ = count;
+      return Insert();
+    });
+    is_waiting_ = !status.ok() && scope_->names->is_waiting_for_lock();
+    if (!status.ok()) return is_waiting_ ? status : End(status);
+    batch_.Reset(types_);
+    return absl::OkStatus();
+  }
 
   absl::Status Insert() {
     if (!defaults_.has_value()) {
@@ -218,7 +228,6 @@ class CopyIn : public RunningBase {
     } else if (batch_.num_rows() > 0) {
       VARVE_RETURN_IF_ERROR(InsertMatching(target));
     }
-    batch_.Reset(types_);
     return absl::OkStatus();
   }
 
@@ -244,6 +253,7 @@ class CopyIn : public RunningBase {
   std::vector<PhysicalType> types_;
   ColumnBatch batch_;
   uint64_t count_ = 0;
+  bool is_waiting_ = false;
 };
 
 std::vector<ResultColumn> ColumnsOf(const GeneralQuery& query) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "sql/general/general_engine.h"
 #include "sql/modification.h"
 #include "sql/session.h"
@@ -31,6 +32,10 @@ struct StatementScope {
   Row parameters;
   // Asked before each batch.
   std::function<absl::Status()> check_cancelled;
+  // Whether reading its result may meet a lock, and so must be done before Execute returns.
+  bool result_may_wait = false;
+  // SessionState::RunAttempts, for what is written after Execute.
+  std::function<absl::Status(absl::FunctionRef<absl::Status()> work)> run_attempts;
 };
 
 // Called once with the outcome, OK or not, of everything the statement did; may return another

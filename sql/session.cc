@@ -65,10 +65,17 @@ absl::StatusOr<std::unique_ptr<Session>> Session::Open(std::shared_ptr<Database>
 SessionImplementation::SessionImplementation(std::shared_ptr<Database> database,
                                              SessionOptions options)
     : state_(std::move(options)) {
+  const auto warn = [this](std::string_view message) {
+    if (state_.options.events.notice) state_.options.events.notice("WARNING", "01000", message);
+  };
+  state_.locks.emplace(database->locks(), SessionLocks::Options{.pid = state_.options.backend_pid,
+                                                                .wake = state_.options.events.wake,
+                                                                .warn = warn});
   state_.names = {.database = std::move(database),
                   .settings = &state_.settings,
                   .temporary = &state_.temporary,
                   .sequences = &state_.sequences,
+                  .locks = &*state_.locks,
                   .user = state_.options.user,
                   .database_name = state_.options.database,
                   .backend_pid = state_.options.backend_pid,
@@ -157,9 +164,9 @@ absl::StatusOr<StatementRef> SessionImplementation::Prepare(std::string_view tex
   const CancellationScope cancellation = StartTimeout();
   const absl::Status status = Describe(std::move(types), prepared.get());
   if (is_new) {
-    state_.Rollback();  // it only read
-  } else if (!status.ok()) {
-    Fail(status);
+    state_.Rollback();                                        // it only read
+  } else if (!status.ok() && !state_.locks->must_repeat()) {  // PREPARE may meet a lock
+    state_.Fail(status);
   }
   if (!status.ok()) return state_.WithReason(status);
   return prepared;
@@ -170,15 +177,17 @@ SessionImplementation::Running SessionImplementation::Execute(StatementRef state
   const CancellationScope cancellation = StartTimeout();
   const ParsedStatement& parsed = Parsed(*statement);
   state_.receipt.NoteStatement(parsed.text());
-  Running running = parsed.node() == nullptr
-                        ? RunGeneral(statement, is_last)
-                        : Start(statement, *parsed.node(), std::move(parameters), is_last);
-  if (state_.pass != nullptr) state_.pass->SetIdle(true);
-  if (!running.ok()) {
-    Fail(running.status());
-    return state_.WithReason(running.status());
-  }
-  return running;
+  std::unique_ptr<RunningStatement> running;
+  const absl::Status status = state_.RunAttempts([&] {
+    Running attempt = parsed.node() == nullptr
+                          ? RunGeneral(statement, is_last)
+                          : Start(statement, *parsed.node(), parameters, is_last);
+    if (attempt.ok() && !state_.locks->must_repeat()) running = *std::move(attempt);
+    return attempt.status();
+  });
+  if (status.ok()) return running;
+  if (!state_.locks->is_queued()) state_.Fail(status);
+  return state_.WithReason(status);
 }
 
 SessionImplementation::Running SessionImplementation::RunGeneral(const StatementRef& statement,
@@ -197,7 +206,7 @@ SessionImplementation::Running SessionImplementation::RunGeneral(const Statement
 }
 
 absl::Status SessionImplementation::EndMessage(const absl::Status& outcome) {
-  if (!outcome.ok()) Fail(outcome);
+  if (!outcome.ok()) state_.Fail(outcome);
   if (state_.transaction == nullptr || state_.is_block) return absl::OkStatus();
   if (!state_.is_failed) return state_.Commit();
   state_.Rollback();
@@ -209,20 +218,17 @@ TransactionStatus SessionImplementation::transaction_status() const {
   return state_.is_failed ? TransactionStatus::kFailed : TransactionStatus::kOpen;
 }
 
-void SessionImplementation::Fail(const absl::Status& error) {
-  state_.Note(error);
-  if (state_.transaction != nullptr) state_.is_failed = true;
-}
-
-absl::Time SessionImplementation::Deadline() const {
+void SessionImplementation::StartClock() {
+  if (state_.locks->must_repeat()) return;
   const absl::Duration timeout =
       DurationOfSetting(state_.settings.Get("statement_timeout").value_or(""));
-  return timeout == absl::ZeroDuration() ? absl::InfiniteFuture() : absl::Now() + timeout;
+  state_.cancelled = false;
+  state_.deadline =
+      timeout == absl::ZeroDuration() ? absl::InfiniteFuture() : absl::Now() + timeout;
 }
 
 CancellationScope SessionImplementation::StartTimeout() {
-  state_.cancelled = false;
-  state_.deadline = Deadline();
+  StartClock();
   return CancellationScope([this] { return !state_.CheckCancelled().ok(); });
 }
 
@@ -241,8 +247,9 @@ absl::Status SessionImplementation::CheckNotFailed(const PgQuery__Node& node) co
 
 StatementEnd SessionImplementation::EndOf(bool is_last) {
   return [this, is_last](const absl::Status& outcome) -> absl::Status {
+    if (state_.locks->must_repeat()) return outcome;  // only an attempt ends
     if (!outcome.ok()) {
-      Fail(outcome);
+      state_.Fail(outcome);
       return state_.WithReason(outcome);
     }
     if (is_last && !state_.is_block && state_.transaction != nullptr && !state_.is_failed) {
@@ -262,6 +269,9 @@ std::unique_ptr<StatementScope> SessionImplementation::MakeScope(
   scope->format = scope->names->Format();
   scope->parameters = std::move(parameters);
   scope->check_cancelled = [this] { return state_.CheckCancelled(); };
+  scope->run_attempts = [this](absl::FunctionRef<absl::Status()> work) {
+    return state_.RunAttempts(work);
+  };
   scope->context = {.tree = scope->tree.get(),
                     .names = scope->names.get(),
                     .format = &scope->format,

@@ -96,7 +96,7 @@ struct SessionEvents {
   std::function<void(std::string_view severity, std::string_view state, std::string_view message)>
       notice;
   std::function<void(std::string_view name, std::string_view value)> parameter_changed;
-  // Given: the session leaves it to its caller to wait for others that commit (WaitBefore,
+  // Given: the session leaves it to its caller to wait for others (WaitBefore, WaitForLock,
   // WaitAfter), and calls this, from any thread, when that may be over. It should only pass it on.
   std::function<void()> wake = nullptr;
   // Given: is told of transactions and commits. Outlives the session.
@@ -138,6 +138,10 @@ class Session {
                                                                     bool is_last) = 0;
   // What has to be waited for before Execute, though it may find more; null: nothing.
   virtual std::unique_ptr<Wait> WaitBefore(const Statement& /*statement*/) { return nullptr; }
+  // After an error of Execute, or of Write or Finish of a COPY FROM. Not null: the call has only
+  // met a lock, and is to be made again when the wait is over, Write without bytes. Where the wait
+  // ends with an error, the statement has failed.
+  virtual std::unique_ptr<Wait> WaitForLock() { return nullptr; }
   // What the commit made by Finish or EndMessage has to wait for before anybody hears of it; null:
   // nothing. Where the wait ends with an error, the commit has failed.
   virtual std::unique_ptr<Wait> WaitAfter() { return nullptr; }

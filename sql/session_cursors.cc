@@ -8,40 +8,13 @@
 #include "base/strings.h"
 #include "sql/changed_rows.h"
 #include "sql/expression.h"
-#include "sql/query_planner.h"
 #include "sql/session_implementation.h"
 #include "sql/syntax/nodes.h"
-#include "sql/values/literal.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
 
 using Running = absl::StatusOr<std::unique_ptr<RunningStatement>>;
-
-namespace {
-
-// Works out an expression that needs a query: EXECUTE a(1 + 1).
-absl::Status AskFor(PgQuery__Node* expression, Oid type, const StatementContext& context,
-                    Row* values, size_t place) {
-  NodeArena arena;
-  PgQuery__SelectStmt* select = MakeSelect(&arena);
-  PgQuery__Node* targets[] = {MakeTarget(&arena, expression)};
-  select->n_target_list = 1;
-  select->target_list = arena.List(targets);
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<GeneralQuery> query,
-                         PlanQuery(*select, context, {}));
-  return ForEachBatch(*query, Row(), context, [&](const ColumnBatch& batch) -> absl::Status {
-    std::string scratch;
-    Datum value;
-    VARVE_RETURN_IF_ERROR(ConvertValue(query->columns()[0].type, batch.column(0).at(0), {type},
-                                       CastContext::kAssignment, *context.format, &scratch,
-                                       &value));
-    values->Set(place, value);
-    return absl::OkStatus();
-  });
-}
-
-}  // namespace
 
 Running SessionImplementation::RunPrepared(const PgQuery__Node& node, const StatementScope& scope,
                                            bool is_last) {
@@ -89,21 +62,16 @@ Running SessionImplementation::RunPrepared(const PgQuery__Node& node, const Stat
   }
   Row values(types.size());
   for (size_t i = 0; i < types.size(); ++i) {
-    VARVE_ASSIGN_OR_RETURN(
-        const bool is_taken,
-        EvaluateFor(*execute.params[i], {types[i]}, "", scope.context,
-                    {.types = scope.statement->parameters(), .values = &scope.parameters}, &values,
-                    i));
-    if (!is_taken) {
-      VARVE_RETURN_IF_ERROR(AskFor(execute.params[i], types[i], scope.context, &values, i));
-    }
+    VARVE_RETURN_IF_ERROR(EvaluateAnyFor(
+        execute.params[i], types[i], scope.context,
+        {.types = scope.statement->parameters(), .values = &scope.parameters}, &values, i));
   }
   return Start(statement, *static_cast<const ParsedStatement&>(*statement).node(),
                std::move(values), is_last);
 }
 
-Running SessionImplementation::RunCursor(const PgQuery__Node& node, const StatementScope& scope,
-                                         bool is_last) {
+Running SessionImplementation::RunCursor(const PgQuery__Node& node,
+                                         std::unique_ptr<StatementScope> scope, bool is_last) {
   if (node.node_case == PG_QUERY__NODE__NODE_FETCH_STMT) return Fetch(*node.fetch_stmt, is_last);
   if (node.node_case == PG_QUERY__NODE__NODE_CLOSE_PORTAL_STMT) {
     const std::string_view name = TextOf(node.close_portal_stmt->portalname);
@@ -128,11 +96,11 @@ Running SessionImplementation::RunCursor(const PgQuery__Node& node, const Statem
   if (state_.cursors.contains(name)) {
     return MakeError("42P03", StrCat("cursor \"", name, "\" already exists"));
   }
+  const int32_t options = declare.options;  // the statement may be the scope's
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<RunningStatement> rows,
-                         RunSelect(*declare.query->select_stmt,
-                                   MakeScope(scope.statement, scope.tree, scope.parameters),
+                         RunSelect(*declare.query->select_stmt, std::move(scope),
                                    /*is_last=*/false));
-  VARVE_ASSIGN_OR_RETURN(Cursor cursor, Cursor::Open(std::move(rows), declare.options));
+  VARVE_ASSIGN_OR_RETURN(Cursor cursor, Cursor::Open(std::move(rows), options));
   state_.cursors.emplace(name, std::move(cursor));
   return RunNothing("DECLARE CURSOR", EndOf(is_last));
 }

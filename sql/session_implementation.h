@@ -4,6 +4,7 @@
 //   session_statements.cc   running each kind
 //   session_description.cc  what a statement will return, without running it
 //   session_waits.cc        waiting for others that commit
+//   session_attempts.cc     waiting for locks
 //   session_cursors.cc      PREPARE, EXECUTE, DECLARE, FETCH
 //   session_operations.cc   administrative operations
 //   session_users.cc        rights, CREATE USER, GRANT
@@ -20,6 +21,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sql/clause_check.h"
 #include "sql/definition.h"
 #include "sql/limits/cancellation.h"
 #include "sql/session.h"
@@ -40,6 +42,7 @@ class SessionImplementation : public Session {
                                                             bool is_last) override;
   absl::Status EndMessage(const absl::Status& outcome) override;
   std::unique_ptr<Wait> WaitBefore(const Statement& statement) override;
+  std::unique_ptr<Wait> WaitForLock() override;
   std::unique_ptr<Wait> WaitAfter() override;
   void NoteTerminate() override { state_.receipt.NoteTerminate(); }
   TransactionStatus transaction_status() const override;
@@ -52,9 +55,8 @@ class SessionImplementation : public Session {
  private:
   using Running = absl::StatusOr<std::unique_ptr<RunningStatement>>;
 
-  // The transaction cannot go on.
-  void Fail(const absl::Status& error);
-  absl::Time Deadline() const;
+  // Forgets an earlier cancellation and sets the deadline, unless a statement starts again.
+  void StartClock();
   // Starts the statement timeout for parsing, describing or executing.
   CancellationScope StartTimeout();
   // After an error only the end of the transaction block is taken.
@@ -69,6 +71,12 @@ class SessionImplementation : public Session {
 
   Running Start(const StatementRef& statement, const PgQuery__Node& whole, Row parameters,
                 bool is_last);
+  Running RunLock(const PgQuery__LockStmt& lock, const StatementScope& scope, bool is_last);
+  // Moves on to the state that the statement reads, and runs the parts of it that come first: its
+  // locks, its changes in WITH and its operation. Returns the rest.
+  absl::StatusOr<const PgQuery__Node*> RunFirstParts(const PgQuery__Node& whole,
+                                                     const StatementLocking& locking,
+                                                     StatementScope* scope);
   Running RunSelect(const PgQuery__SelectStmt& select, std::unique_ptr<StatementScope> scope,
                     bool is_last);
   // Runs the operation that the statement selects from, if any. Returns the rest of the statement.
@@ -84,7 +92,7 @@ class SessionImplementation : public Session {
   Running Explain(const PgQuery__ExplainStmt& explain, std::unique_ptr<StatementScope> scope,
                   bool is_last);
   Running RunPrepared(const PgQuery__Node& node, const StatementScope& scope, bool is_last);
-  Running RunCursor(const PgQuery__Node& node, const StatementScope& scope, bool is_last);
+  Running RunCursor(const PgQuery__Node& node, std::unique_ptr<StatementScope> scope, bool is_last);
   Running Fetch(const PgQuery__FetchStmt& fetch, bool is_last);
 
   // What PostgreSQL's grammar refuses and DuckDB takes.

@@ -191,6 +191,7 @@ SystemContextRef SessionNames::System() const {
   };
   context->relation_size = [readable](Oid oid) { return SizeOf(readable, oid); };
   context->sequences = SequencesOf(*state_.database, transaction_, state_.sequences);
+  context->locks = state_.locks;
   context->backend_pid = state_.backend_pid;
   context->server_started = state_.database->opened_at();
   system_ = std::move(context);
@@ -292,7 +293,20 @@ absl::StatusOr<TableRef> SessionNames::FindView(std::string_view schema, std::st
   return ViewTable::Make(*view, lake->lake->number, std::move(tree), std::move(names));
 }
 
+absl::Status SessionNames::Lock(const LakeTable& table, LockModes mode, IfLocked if_locked) const {
+  if (state_.locks == nullptr) return absl::OkStatus();
+  return state_.locks->TakeTable(table.transaction()->lake->schema, table.name(), mode, if_locked);
+}
+
 absl::StatusOr<TableRef> SessionNames::FindTable(const PgQuery__RangeVar& name) const {
+  VARVE_ASSIGN_OR_RETURN(TableRef found, FindWithoutLock(name));
+  if (const auto* const stored = dynamic_cast<const LakeTable*>(found.get())) {
+    VARVE_RETURN_IF_ERROR(Lock(*stored, lock_mode::kRead));
+  }
+  return found;
+}
+
+absl::StatusOr<TableRef> SessionNames::FindWithoutLock(const PgQuery__RangeVar& name) const {
   const std::string_view schema = TextOf(name.schemaname);
   const std::string_view table = TextOf(name.relname);
   // Views are made of what outlives a session.
@@ -368,7 +382,7 @@ absl::Status SessionNames::UnknownTable(const PgQuery__RangeVar& name) const {
 
 absl::StatusOr<std::shared_ptr<WritableTable>> SessionNames::FindWritable(
     const PgQuery__RangeVar& name) const {
-  VARVE_ASSIGN_OR_RETURN(const TableRef found, FindTable(name));
+  VARVE_ASSIGN_OR_RETURN(const TableRef found, FindWithoutLock(name));
   // Tables are made for this statement, or the session's own.
   auto table = std::dynamic_pointer_cast<const WritableTable>(found);
   if (found->view() != nullptr) {
@@ -380,6 +394,11 @@ absl::StatusOr<std::shared_ptr<WritableTable>> SessionNames::FindWritable(
     return MakeErrorAt(PositionOf(name.location), sqlstate::kWrongObjectType,
                        StrCat("cannot change \"", TextOf(name.relname), "\""),
                        "It shows what Varve knows and has no rows of its own.");
+  }
+  // Who may not write is refused by the statement, and holds nobody up.
+  if (const auto* const stored = dynamic_cast<const LakeTable*>(table.get());
+      stored != nullptr && table->CheckWritable().ok()) {
+    VARVE_RETURN_IF_ERROR(Lock(*stored, lock_mode::kRowExclusive));
   }
   return std::const_pointer_cast<WritableTable>(table);
 }

@@ -33,6 +33,7 @@ class SessionNames : public QueryNames {
     const Settings* settings = nullptr;
     const TemporaryTables* temporary = nullptr;
     SequenceValues* sequences = nullptr;
+    SessionLocks* locks = nullptr;  // null: nothing is locked
     std::string user;
     std::string database_name;
     int32_t backend_pid = 0;
@@ -52,6 +53,7 @@ class SessionNames : public QueryNames {
                std::optional<InView> view = std::nullopt)
       : state_(*state), transaction_(transaction), tree_(tree), view_(std::move(view)) {}
 
+  // This and FindWritable lock the table for reading or writing. Errors: also those of Lock.
   absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override;
   absl::StatusOr<TableRef> FindTableFunction(std::string_view schema, std::string_view name,
                                              std::span<const std::string> arguments) const override;
@@ -62,6 +64,11 @@ class SessionNames : public QueryNames {
 
   // For INSERT, UPDATE, DELETE, COPY FROM. Errors: 42809 for what cannot be written.
   absl::StatusOr<std::shared_ptr<WritableTable>> FindWritable(const PgQuery__RangeVar& name) const;
+  absl::StatusOr<TableRef> FindWithoutLock(const PgQuery__RangeVar& name) const;
+  // Errors: those of SessionLocks::TakeTable.
+  absl::Status Lock(const LakeTable& table, LockModes mode,
+                    IfLocked if_locked = IfLocked::kWait) const;
+  bool is_waiting_for_lock() const { return state_.locks != nullptr && state_.locks->is_queued(); }
   // The schema that a new relation goes to, and what a name in it is looked up in.
   absl::StatusOr<LakeTransactionRef> FindLake(const PgQuery__RangeVar& name) const;
 

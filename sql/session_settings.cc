@@ -179,6 +179,7 @@ std::string SessionState::Discard(const PgQuery__DiscardStmt& discard) {
       temporary.clear();
       prepared.clear();
       cursors.clear();
+      locks->ReleaseAllAdvisory();
       sequences = {};
       return "DISCARD ALL";
     case PG_QUERY__DISCARD_MODE__DISCARD_PLANS: return "DISCARD PLANS";

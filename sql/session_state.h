@@ -13,18 +13,19 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "admin/call.h"
 #include "sql/commit_follow_ups.h"
 #include "sql/commit_receipt.h"
 #include "sql/cursor.h"
+#include "sql/locks/session_locks.h"
 #include "sql/running_statement.h"
 #include "sql/session.h"
 #include "sql/session_names.h"
 #include "sql/session_transaction.h"
 #include "sql/settings.h"
 #include "sql/syntax/syntax_tree.h"
-#include "sql/table_gate.h"
 
 namespace varve::sql {
 
@@ -61,6 +62,7 @@ class ParsedStatement : public Statement {
 
 struct SessionState {
   SessionOptions options;
+  std::optional<SessionLocks> locks;  // there from the session's constructor on
   SessionNames::State names;
   Settings settings;
   TemporaryTables temporary;
@@ -79,9 +81,8 @@ struct SessionState {
     LakeRef lake;
     CommitTurn::Token turn;
   } turn_in_hand;
-  std::unique_ptr<TableGate::Pass> pass;  // of the transaction; null: none
-  CommitFollowUps::Token registration;    // of the transaction
-  SessionTransaction::Written written;    // the last commit, until it was asked for
+  CommitFollowUps::Token registration;  // of the transaction
+  SessionTransaction::Written written;  // the last commit, until it was asked for
   // Temporary tables as they were when the transaction began.
   struct SavedTable {
     std::shared_ptr<TemporaryTable> table;
@@ -89,10 +90,13 @@ struct SessionState {
   };
   using SavedTables = std::map<std::string, SavedTable, std::less<>>;
   SavedTables saved_temporary;
+  // Only for a statement that may change them before it meets a lock.
+  std::optional<SavedTables> temporary_before_attempt;
   // The session's part of each savepoint of the transaction.
   struct Savepoint {
     Settings::Savepoint settings;
     SavedTables temporary;
+    size_t locks = 0;
   };
   std::vector<Savepoint> savepoints;
 
@@ -110,6 +114,10 @@ struct SessionState {
   absl::Status CommitToLakes();  // the part of Commit that can fail
   void Rollback();
   void Note(const absl::Status& error);
+  // The transaction cannot go on. As in PostgreSQL, the locks since its last savepoint go at once.
+  void Fail(const absl::Status& error);
+  SavedTables SaveTemporary() const;
+  void RestoreTemporary(const SavedTables& saved_tables);
   absl::StatusOr<std::string> RunTransactionStatement(const PgQuery__TransactionStmt& statement);
   absl::Status SetTransaction(std::span<PgQuery__Node* const> nodes);
   absl::Status SetTransactionOptions(const SessionTransaction::Options& how);
@@ -118,9 +126,11 @@ struct SessionState {
   // The turn that was waited for before the statement, or one that is waited for now. 57014.
   absl::StatusOr<CommitTurn::Token> TakeTurn(const LakeRef& lake, absl::Duration longest);
 
-  // --- Waiting for DDL, or as DDL for writers (session_gate.cc). 57014. ---
-  absl::Status PassGateToRun(const PgQuery__Node& statement, const SessionNames& scope);
-  absl::Status PassGateToCommit();
+  // --- Waiting for locks (session_attempts.cc) ---
+  // Calls `work` until it has met no busy lock and no changed row, and undoes the other calls. With
+  // SessionEvents::wake it returns an error instead of waiting, and is to be called again after
+  // Session::WaitForLock.
+  absl::Status RunAttempts(absl::FunctionRef<absl::Status()> work);
 
   // --- Rights and users (session_users.cc) ---
   // Takes over changed rights. 42501: the user may no longer use this database.

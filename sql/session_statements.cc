@@ -10,20 +10,34 @@
 #include "sql/clause_check.h"
 #include "sql/explanation.h"
 #include "sql/lake_function.h"
+#include "sql/locking_clauses.h"
 #include "sql/query_planner.h"
 #include "sql/session_implementation.h"
 #include "sql/set_config.h"
 #include "sql/syntax/nodes.h"
+#include "sql/table_locks.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
 
 using Running = absl::StatusOr<std::unique_ptr<RunningStatement>>;
 
+namespace {
+
+absl::StatusOr<std::unique_ptr<BatchReader>> OpenResult(const GeneralQuery& query,
+                                                        const StatementScope& scope) {
+  if (!scope.result_may_wait) return query.Open(scope.parameters, scope.context.is_cancelled);
+  VARVE_ASSIGN_OR_RETURN(ColumnBatch rows, ReadWholeResult(query, scope.parameters, scope.context));
+  return ReadBatch(std::move(rows));
+}
+
+}  // namespace
+
 Running SessionImplementation::Start(const StatementRef& statement, const PgQuery__Node& whole,
                                      Row parameters, bool is_last) {
   VARVE_RETURN_IF_ERROR(CheckNotFailed(whole));
-  VARVE_RETURN_IF_ERROR(CheckClauses(whole, state_.options.database));
+  VARVE_ASSIGN_OR_RETURN(const StatementLocking locking,
+                         CheckClauses(whole, state_.options.database));
   const absl::Status admitted = state_.RefreshCaller();
   if (whole.node_case == PG_QUERY__NODE__NODE_TRANSACTION_STMT) {
     VARVE_ASSIGN_OR_RETURN(std::string tag,
@@ -46,16 +60,13 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
     return RunNothing("CALL", EndOf(is_last));
   }
   if (state_.transaction == nullptr) state_.Begin(state_.DefaultTransaction());
-  // SET is no query: the transaction's modes can still be changed.
-  if (whole.node_case != PG_QUERY__NODE__NODE_VARIABLE_SET_STMT) {
-    VARVE_RETURN_IF_ERROR(state_.transaction->BeginStatement());
-  }
   std::unique_ptr<StatementScope> scope = MakeScope(
       statement, static_cast<const ParsedStatement&>(*statement).tree(), std::move(parameters));
-  VARVE_RETURN_IF_ERROR(state_.CheckOwnership(whole));
-  VARVE_RETURN_IF_ERROR(state_.PassGateToRun(whole, *scope->names));
-  VARVE_ASSIGN_OR_RETURN(const PgQuery__Node* rest, RunChangesInWith(whole, scope.get()));
-  VARVE_ASSIGN_OR_RETURN(rest, RunLakeFunction(*rest, scope.get()));
+  if (whole.node_case == PG_QUERY__NODE__NODE_LOCK_STMT) {
+    return RunLock(*whole.lock_stmt, *scope, is_last);
+  }
+  VARVE_ASSIGN_OR_RETURN(const PgQuery__Node* const rest,
+                         RunFirstParts(whole, locking, scope.get()));
   const PgQuery__Node& node = *rest;
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_SELECT_STMT: {
@@ -100,13 +111,12 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
     case PG_QUERY__NODE__NODE_DEALLOCATE_STMT: return RunPrepared(node, *scope, is_last);
     case PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT:
     case PG_QUERY__NODE__NODE_FETCH_STMT:
-    case PG_QUERY__NODE__NODE_CLOSE_PORTAL_STMT: return RunCursor(node, *scope, is_last);
+    case PG_QUERY__NODE__NODE_CLOSE_PORTAL_STMT: return RunCursor(node, std::move(scope), is_last);
     // What these mean is the connection's business (server/notifications.h).
     case PG_QUERY__NODE__NODE_LISTEN_STMT: return RunNothing("LISTEN", EndOf(is_last));
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT: return RunNothing("UNLISTEN", EndOf(is_last));
     case PG_QUERY__NODE__NODE_NOTIFY_STMT: return RunNothing("NOTIFY", EndOf(is_last));
     // See no_effect.h.
-    case PG_QUERY__NODE__NODE_LOCK_STMT: return RunNothing("LOCK TABLE", EndOf(is_last));
     case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
       return RunNothing("SET CONSTRAINTS", EndOf(is_last));
     case PG_QUERY__NODE__NODE_CHECK_POINT_STMT: return RunNothing("CHECKPOINT", EndOf(is_last));
@@ -122,6 +132,38 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
   }
   VARVE_ASSIGN_OR_RETURN(std::string tag, RunDefinition(node, DefinitionOf(*scope)));
   return RunNothing(std::move(tag), EndOf(is_last));
+}
+
+Running SessionImplementation::RunLock(const PgQuery__LockStmt& lock, const StatementScope& scope,
+                                       bool is_last) {
+  if (!state_.is_block && is_last && !state_.transaction->has_begun()) {
+    return MakeError(sqlstate::kNoActiveSqlTransaction,
+                     "LOCK TABLE can only be used in transaction blocks");
+  }
+  VARVE_RETURN_IF_ERROR(state_.transaction->Refresh());
+  VARVE_RETURN_IF_ERROR(RunLockTable(lock, *scope.names, state_.is_standby));
+  return RunNothing("LOCK TABLE", EndOf(is_last));
+}
+
+absl::StatusOr<const PgQuery__Node*> SessionImplementation::RunFirstParts(
+    const PgQuery__Node& whole, const StatementLocking& locking, StatementScope* scope) {
+  // SET is no query: the transaction's modes can still be changed.
+  if (whole.node_case == PG_QUERY__NODE__NODE_VARIABLE_SET_STMT) return &whole;
+  VARVE_RETURN_IF_ERROR(state_.CheckOwnership(whole));
+  VARVE_RETURN_IF_ERROR(LockForDefinition(whole, *scope->names, state_.transaction.get()));
+  VARVE_RETURN_IF_ERROR(state_.transaction->BeginStatement());
+  // Others have all their locks before they change a temporary table. Saving costs a copy of it.
+  if (locking.calls_advisory || locking.has_subquery || HasChangesInWith(whole)) {
+    state_.temporary_before_attempt = state_.SaveTemporary();
+  }
+  scope->result_may_wait = locking.calls_advisory;
+  const PgQuery__Node* rest = &whole;
+  if (locking.locks_rows) {
+    VARVE_ASSIGN_OR_RETURN(rest, RunLockingClauses(whole, scope));
+    if (state_.locks->must_repeat()) return state_.locks->Repeat();
+  }
+  VARVE_ASSIGN_OR_RETURN(rest, RunChangesInWith(*rest, scope));
+  return RunLakeFunction(*rest, scope);
 }
 
 DefinitionContext SessionImplementation::DefinitionOf(const StatementScope& scope) {
@@ -153,8 +195,7 @@ Running SessionImplementation::RunSelect(const PgQuery__SelectStmt& select,
   }
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<GeneralQuery> query,
                          PlanQuery(select, scope->context, scope->statement->parameters()));
-  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> rows,
-                         query->Open(scope->parameters, scope->context.is_cancelled));
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> rows, OpenResult(*query, *scope));
   if (!key.empty() && !scope->names->has_found_others()) {
     rows = KeepWhileReading(std::move(rows), {query->columns().begin(), query->columns().end()},
                             std::move(key), scope->names->System(), answers);
@@ -282,8 +323,7 @@ Running SessionImplementation::RunCopy(const PgQuery__CopyStmt& copy,
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<GeneralQuery> query,
                          PlanQuery(*select, scope->context, {}));
   VARVE_ASSIGN_OR_RETURN(const CopyOptions options, options_for(query->columns()));
-  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> rows,
-                         query->Open(scope->parameters, scope->context.is_cancelled));
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> rows, OpenResult(*query, *scope));
   return RunCopyOut(std::move(scope), std::move(query), std::move(rows), options, EndOf(is_last));
 }
 

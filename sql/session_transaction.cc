@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "catalog/audit.h"
 #include "catalog/row_changes.h"
+#include "interchange/tables/source.h"
 #include "lake/access/commit_check.h"
 #include "lake/guard/commit_guard.h"
 #include "sql/serializable_commit.h"
@@ -58,12 +59,18 @@ bool SessionTransaction::SetCaller(CallerRef caller) {
   return hides;
 }
 
-absl::Status SessionTransaction::BeginStatement() {
-  if (has_begun_ && options_.isolation == Isolation::kReadCommitted) {
-    for (const auto& [schema, lake] : lakes_) {
-      VARVE_RETURN_IF_ERROR(WithSqlWords(lake->rows.Refresh(), *lake->lake));
-    }
+absl::Status SessionTransaction::Refresh() {
+  const bool rereads = options_.isolation == Isolation::kReadCommitted;
+  if (options_.locks != nullptr) options_.locks->set_rereads(rereads);
+  if (has_begun_ && !rereads) return absl::OkStatus();
+  for (const auto& [schema, lake] : lakes_) {
+    VARVE_RETURN_IF_ERROR(WithSqlWords(lake->rows.Refresh(), *lake->lake));
   }
+  return absl::OkStatus();
+}
+
+absl::Status SessionTransaction::BeginStatement() {
+  VARVE_RETURN_IF_ERROR(Refresh());
   has_begun_ = true;
   return absl::OkStatus();
 }
@@ -81,6 +88,7 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   VARVE_RETURN_IF_ERROR(lake->catalog->Refresh());
   LakeTransactionRef transaction =
       std::make_shared<LakeTransaction>(lake, options_.read_only, std::move(turn));
+  transaction->row_locks.Enable(options_.locks, kDefinitionsTable);
   transaction->take_turn = options_.take_turn;
   if (caller_ != nullptr) transaction->permitted.SetRights(caller_->RightsIn(schema));
   transaction->warn = options_.warn;
@@ -135,13 +143,27 @@ absl::Status SessionTransaction::DropSchema(std::string_view schema) {
   return absl::OkStatus();
 }
 
-void SessionTransaction::AddSavepoint(std::string name) {
+SessionTransaction::Savepoint SessionTransaction::Mark(std::string name) const {
   Savepoint savepoint{.name = std::move(name), .num_user_edits = user_edits_.size()};
   for (const auto& [schema, lake] : lakes_) {
     savepoint.lakes[schema] = lake->rows.Savepoint();
     if (lake->is_dropped) savepoint.dropped_schemas.push_back(schema);
   }
-  savepoints_.push_back(std::move(savepoint));
+  return savepoint;
+}
+
+void SessionTransaction::Restore(const Savepoint& savepoint) {
+  for (const auto& [schema, lake] : lakes_) {
+    // A lake that was first touched since has nothing from before: 0 is its beginning.
+    const auto marked = savepoint.lakes.find(schema);
+    lake->rows.RollbackTo(marked == savepoint.lakes.end() ? 0 : marked->second);
+    lake->is_dropped = std::ranges::count(savepoint.dropped_schemas, schema) > 0;
+  }
+  user_edits_.resize(savepoint.num_user_edits);
+}
+
+void SessionTransaction::AddSavepoint(std::string name) {
+  savepoints_.push_back(Mark(std::move(name)));
 }
 
 std::vector<SessionTransaction::Savepoint>::iterator SessionTransaction::FindSavepoint(
@@ -158,13 +180,7 @@ absl::Status SessionTransaction::RollbackTo(std::string_view name) {
     return MakeError(sqlstate::kInvalidSavepoint,
                      StrCat("savepoint \"", name, "\" does not exist"));
   }
-  for (const auto& [schema, lake] : lakes_) {
-    // A lake that was first touched since has nothing from before: 0 is its beginning.
-    const auto marked = savepoint->lakes.find(schema);
-    lake->rows.RollbackTo(marked == savepoint->lakes.end() ? 0 : marked->second);
-    lake->is_dropped = std::ranges::count(savepoint->dropped_schemas, schema) > 0;
-  }
-  user_edits_.resize(savepoint->num_user_edits);
+  Restore(*savepoint);
   savepoints_.erase(std::next(savepoint), savepoints_.end());
   return absl::OkStatus();
 }
@@ -238,14 +254,17 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
       return WithSqlWords(prepared, *lake);
     }
     // The next one need not wait for the sync.
-    if (wake) {
+    SessionLocks* const locks = options_.locks;
+    const bool releases_early = locks != nullptr && locks->may_release_early();
+    if (wake && releases_early) {
       written_ = {.lake = lake, .publication = std::make_unique<Publication>(wake)};
     }
+    auto on_written = [locks, releases_early, turn = std::move(changed->turn)]() mutable {
+      if (releases_early) locks->owner().EndTransaction();
+      turn.reset();
+    };
     const absl::Status status =
-        changed->rows
-            .Commit([turn = std::move(changed->turn)]() mutable { turn.reset(); },
-                    written_.publication.get())
-            .status();
+        changed->rows.Commit(std::move(on_written), written_.publication.get()).status();
     if (!status.ok()) {
       Rollback();
       return WithSqlWords(PreferSerializationFailure(status, *changed), *lake);

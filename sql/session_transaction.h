@@ -45,6 +45,7 @@ class SessionTransaction {
     absl::Duration reading_turn;
     TakeCommitTurn take_turn = nullptr;
     std::function<void(std::string_view message)> warn = nullptr;
+    SessionLocks* locks = nullptr;  // outlives the transaction; null: it takes none
   };
   SessionTransaction(std::shared_ptr<Database> database, const Options& options);
 
@@ -64,6 +65,14 @@ class SessionTransaction {
 
   // Before each statement: at READ COMMITTED it reads what is committed by now.
   absl::Status BeginStatement();
+  // The same for a statement that only locks: it does not fix the state of a REPEATABLE READ
+  // transaction.
+  absl::Status Refresh();
+  bool has_begun() const { return has_begun_; }
+
+  // A savepoint of the session's own, for a statement that starts again.
+  void MarkAttempt() { attempt_ = Mark(""); }
+  void UndoAttempt() { Restore(attempt_); }
 
   // The transaction in a lake, begun when it is first asked for. nullptr: no such schema.
   absl::StatusOr<LakeTransactionRef> InLake(std::string_view schema);
@@ -86,7 +95,8 @@ class SessionTransaction {
 
   // Ends it. Errors: those of RowTransaction::Commit, as SQL says them. 0A000: it wrote in more
   // than one lake, whose commits cannot be one.
-  // Given `wake` (SessionEvents), it does not wait for the disk.
+  // Given `wake` (SessionEvents), it does not wait for the disk, unless its locks must outlast
+  // that.
   absl::Status Commit(const std::function<void()>& wake);
   void Rollback();
 
@@ -105,6 +115,8 @@ class SessionTransaction {
     std::vector<std::string> dropped_schemas;
     size_t num_user_edits = 0;
   };
+  Savepoint Mark(std::string name) const;
+  void Restore(const Savepoint& savepoint);
   std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
   // Completes the changes in a lake, and checks them against the rights.
   absl::Status PrepareToCommit(LakeTransaction* lake) const;
@@ -121,6 +133,7 @@ class SessionTransaction {
   int64_t start_time_;
   std::map<std::string, LakeTransactionRef, std::less<>> lakes_;
   std::vector<Savepoint> savepoints_;
+  Savepoint attempt_;
   std::vector<std::string> created_schemas_;
   std::vector<LakeTransactionRef> sealed_;  // schemas about to be removed
   Written written_;

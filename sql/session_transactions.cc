@@ -36,21 +36,6 @@ void PublishModes(const SessionTransaction::Options& how, Settings* settings) {
   settings->SetDefault("transaction_read_only", how.read_only ? "on" : "off");
 }
 
-SessionState::SavedTables SaveTemporary(const TemporaryTables& tables) {
-  SessionState::SavedTables saved;
-  for (const auto& [name, table] : tables) saved[name] = {table, table->rows()};
-  return saved;
-}
-
-TemporaryTables RestoreTemporary(const SessionState::SavedTables& saved_tables) {
-  TemporaryTables tables;
-  for (const auto& [name, saved] : saved_tables) {
-    saved.table->SetRows(saved.rows);
-    tables[name] = saved.table;
-  }
-  return tables;
-}
-
 // Checked at each commit, because a login can set it too, and roles change.
 absl::StatusOr<GuardMode> GuardModeOf(const SessionState& session) {
   const GuardMode mode = ParseGuardMode(session.settings.Get("varve.guard").value_or(""))
@@ -71,6 +56,20 @@ SessionTransaction::Options SessionState::DefaultTransaction() const {
   return {.isolation = IsolationNamed(level),
           .read_only = options.read_only || settings.Get("default_transaction_read_only") == "on",
           .reading_turn = races.reading_turn()};
+}
+
+SessionState::SavedTables SessionState::SaveTemporary() const {
+  SavedTables saved;
+  for (const auto& [name, table] : temporary) saved[name] = {table, table->rows()};
+  return saved;
+}
+
+void SessionState::RestoreTemporary(const SavedTables& saved_tables) {
+  temporary.clear();
+  for (const auto& [name, saved] : saved_tables) {
+    saved.table->SetRows(saved.rows);
+    temporary[name] = saved.table;
+  }
 }
 
 void SessionState::NoteRole() {
@@ -94,17 +93,17 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
   with.warn = [this](std::string_view message) {
     if (options.events.notice) options.events.notice("WARNING", "01000", message);
   };
+  with.locks = &*locks;
   transaction = std::make_unique<SessionTransaction>(names.database, with);
   transaction->SetCaller(names.caller);
   is_failed = false;
   settings.BeginTransaction();
   PublishModes(with, &settings);
-  saved_temporary = SaveTemporary(temporary);
+  saved_temporary = SaveTemporary();
   savepoints.clear();
 }
 
 absl::Status SessionState::CommitToLakes() {
-  VARVE_RETURN_IF_ERROR(PassGateToCommit());
   if (transaction->has_changes()) VARVE_RETURN_IF_ERROR(RefreshCaller());
   if (transaction->has_changes()) {
     VARVE_ASSIGN_OR_RETURN(const GuardMode guard, GuardModeOf(*this));
@@ -121,9 +120,7 @@ absl::Status SessionState::CommitToLakes() {
     }
     follow_ups->NoteCommit();
   }
-  // DDL leaves the gate only when the writers behind it can see its commit.
-  const bool is_exclusive = pass != nullptr && pass->access().is_exclusive;
-  return transaction->Commit(is_exclusive ? nullptr : options.events.wake);
+  return transaction->Commit(options.events.wake);
 }
 
 absl::Status SessionState::Commit() {
@@ -142,7 +139,7 @@ absl::Status SessionState::Commit() {
   }
   for (auto& [name, cursor] : cursors) cursor.MarkCommitted();
   written = transaction->TakeWritten();
-  pass.reset();
+  locks->EndTransaction();
   registration.reset();
   turn_in_hand = {};
   transaction.reset();
@@ -164,13 +161,25 @@ void SessionState::Note(const absl::Status& error) {
   receipt.NoteError(*names.database);
 }
 
+void SessionState::Fail(const absl::Status& error) {
+  Note(error);
+  locks->EndAttempts();
+  if (transaction == nullptr) return;
+  is_failed = true;
+  if (savepoints.empty()) {
+    locks->EndTransaction();
+  } else {
+    locks->owner().RollbackTo(savepoints.back().locks);
+  }
+}
+
 void SessionState::Rollback() {
   std::erase_if(cursors, [](const auto& entry) { return !entry.second.is_committed(); });
   if (transaction != nullptr) {
     transaction->Rollback();
-    temporary = RestoreTemporary(saved_temporary);
+    RestoreTemporary(saved_temporary);
   }
-  pass.reset();
+  locks->EndTransaction();
   registration.reset();
   turn_in_hand = {};
   transaction.reset();
@@ -268,7 +277,7 @@ absl::StatusOr<std::string> SessionState::RunTransactionStatement(
       }
       if (is_new) {
         transaction->AddSavepoint(std::string(TextOf(statement.savepoint_name)));
-        savepoints.push_back({settings.Save(), SaveTemporary(temporary)});
+        savepoints.push_back({settings.Save(), SaveTemporary(), locks->owner().Savepoint()});
         return std::string("SAVEPOINT");
       }
       if (is_release) {
@@ -280,7 +289,8 @@ absl::StatusOr<std::string> SessionState::RunTransactionStatement(
       savepoints.resize(transaction->num_savepoints());
       settings.RollbackTo(savepoints.back().settings);
       PublishModes(transaction->options(), &settings);
-      temporary = RestoreTemporary(savepoints.back().temporary);
+      RestoreTemporary(savepoints.back().temporary);
+      locks->owner().RollbackTo(savepoints.back().locks);
       is_failed = false;
       return std::string("ROLLBACK");
     }

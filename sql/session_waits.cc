@@ -66,8 +66,7 @@ absl::StatusOr<CommitTurn::Token> SessionState::TakeTurn(const LakeRef& lake,
 std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& statement) {
   const std::string_view text = statement.text();
   if (state_.options.events.wake && !state_.is_failed && EqualsIgnoreCase(text, "COMMIT")) {
-    state_.cancelled = false;
-    state_.deadline = Deadline();
+    StartClock();
     return WaitForCommitsInDoubt(&state_);
   }
   if (!state_.options.events.wake || state_.is_failed || state_.turn_in_hand.turn != nullptr ||
@@ -93,8 +92,7 @@ std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& stateme
   const absl::Duration reading = state_.races.reading_turn();
   const bool reads_first = open == nullptr && reading > absl::ZeroDuration();
   if (!writes_snapshot && !reads_first) return nullptr;
-  state_.cancelled = false;
-  state_.deadline = Deadline();
+  StartClock();
   auto wait = std::make_unique<TurnWait>(
       &state_, SessionState::TurnInHand{
                    .lake = lake,

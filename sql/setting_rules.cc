@@ -145,6 +145,7 @@ constexpr SettingRule kSettingRules[] = {
     {"lc_monetary", LocaleRule},
     {"lc_numeric", LocaleRule},
     {"lc_time", LocaleRule},
+    {"lock_timeout"},
     {"search_path"},
     {"statement_timeout"},
     {"TimeZone", TimeZoneRule},

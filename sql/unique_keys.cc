@@ -76,26 +76,36 @@ absl::Status CheckPrimaryKeyHasValues(const UniqueIndex& index, std::span<const 
   return absl::OkStatus();
 }
 
-// Rows with one of `keys` that commits after `since` wrote. OutOfRange: no longer known.
-absl::StatusOr<std::vector<Row>> RivalsSince(const ReadView& latest, Csn since,
-                                             const UniqueIndex& index, const KeySet& keys) {
+// Visits the rows with a key that commits after `since` wrote. OutOfRange: no longer known.
+absl::Status ForEachRival(
+    const ReadView& latest, Csn since, const UniqueIndex& index,
+    absl::FunctionRef<void(std::string key, std::span<const Datum> row)> visit) {
   VARVE_ASSIGN_OR_RETURN(
       const std::unique_ptr<ChangeReader> feed,
       Changes(latest, since, latest.csn(), {.relations = {index.relation()->id}}));
-  std::vector<Row> rivals;
   std::vector<Datum> row(index.relation()->columns.num_columns());
   for (ChangeBatch changes;;) {
     VARVE_ASSIGN_OR_RETURN(const bool has_changes, feed->Next(&changes));
-    if (!has_changes) return rivals;
+    if (!has_changes) return absl::OkStatus();
     for (size_t r = 0; r < changes.num_rows(); ++r) {
       if (changes.kinds[r] == FeedKind::kErased) continue;
       for (size_t i = 0; i < std::min(row.size(), changes.columns.num_columns()); ++i) {
         row[i] = changes.columns.column(i).at(r);
       }
-      const std::optional<std::string> key = index.KeyOf(row);
-      if (key.has_value() && keys.contains(*key)) rivals.emplace_back(row);
+      if (std::optional<std::string> key = index.KeyOf(row)) visit(*std::move(key), row);
     }
   }
+}
+
+// Those of them with one of `keys`.
+absl::StatusOr<std::vector<Row>> RivalsSince(const ReadView& latest, Csn since,
+                                             const UniqueIndex& index, const KeySet& keys) {
+  std::vector<Row> rivals;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRival(latest, since, index, [&](std::string key, std::span<const Datum> row) {
+        if (keys.contains(key)) rivals.emplace_back(row);
+      }));
+  return rivals;
 }
 
 // `defined_at`: as in StoredUniqueIndex.
@@ -215,31 +225,92 @@ absl::StatusOr<std::optional<UniqueKeys::Holder>> UniqueKeys::LookUp(Keys* keys,
   return holder == keys->holders.end() ? std::nullopt : std::optional(holder->second);
 }
 
-absl::Status UniqueKeys::CheckRow(std::span<const Datum> row, const std::optional<Row>& old) {
+absl::StatusOr<bool> UniqueKeys::IsTakenSinceBase(Keys* keys, const ReadView& latest,
+                                                  const std::string& key,
+                                                  std::span<const Datum> row) {
+  const Csn since = std::max(std::exchange(keys->rivals_until, latest.csn()), rows_->base().csn());
+  if (since < latest.csn()) {
+    const absl::Status read = ForEachRival(latest, since, keys->index,
+                                           [&](std::string rival, std::span<const Datum> /*row*/) {
+                                             keys->rivals.insert(std::move(rival));
+                                           });
+    if (!absl::IsOutOfRange(read)) VARVE_RETURN_IF_ERROR(read);  // then the commit finds it
+  }
+  if (!keys->rivals.contains(key)) return false;
+  bool is_taken = false;
+  const std::vector<Row> like = {Row(row)};
+  VARVE_RETURN_IF_ERROR(ForEachKeyedRow(
+      latest, keys->index, like,
+      [&](std::string found, std::span<const Datum> /*row*/, const RowVersion& /*version*/) {
+        is_taken |= found == key;
+        return absl::OkStatus();
+      }));
+  return is_taken;
+}
+
+absl::Status UniqueKeys::CheckRow(std::span<const Datum> row, const std::optional<Row>& old,
+                                  RowLocks* locks) {
   for (Keys& keys : keys_) {
-    VARVE_RETURN_IF_ERROR(CheckPrimaryKeyHasValues(keys.index, row));
-    const std::optional<std::string> key = keys.index.KeyOf(row);
-    if (!key.has_value() || (old.has_value() && key == keys.index.KeyOf(old->values()))) continue;
+    const UniqueIndex& index = keys.index;
+    const auto lock = [&](const std::string& key) {
+      return locks->LockIndexKey(*index.relation(), index.definition().id, key);
+    };
+    VARVE_RETURN_IF_ERROR(CheckPrimaryKeyHasValues(index, row));
+    const std::optional<std::string> key = index.KeyOf(row);
+    const std::optional<std::string> old_key =
+        old.has_value() ? index.KeyOf(old->values()) : std::nullopt;
+    if (key == old_key) continue;
+    if (old_key.has_value()) VARVE_RETURN_IF_ERROR(lock(*old_key).status());
+    if (!key.has_value()) continue;
+    VARVE_ASSIGN_OR_RETURN(const bool is_newly_locked, lock(*key));
+    if (is_newly_locked) keys.newly_locked = key;
     VARVE_ASSIGN_OR_RETURN(const std::optional<Holder> holder, LookUp(&keys, *key, row));
-    if (holder.has_value()) return keys.index.Violation(row);
+    if (holder.has_value()) return index.Violation(row);
+    const ReadView* const latest = is_newly_locked ? locks->WrittenSinceBase() : nullptr;
+    if (latest == nullptr) continue;
+    VARVE_ASSIGN_OR_RETURN(const bool is_taken, IsTakenSinceBase(&keys, *latest, *key, row));
+    if (is_taken) return locks->LoseKey(index.Violation(row));
+  }
+  return absl::OkStatus();
+}
+
+void UniqueKeys::UnlockNewKeys(RowLocks* locks) {
+  for (const Keys& keys : keys_) {
+    if (!keys.newly_locked.has_value()) continue;
+    locks->UnlockIndexKey(*keys.index.relation(), keys.index.definition().id, *keys.newly_locked);
+  }
+}
+
+absl::Status UniqueKeys::LockToDelete(const RowVersion& version, RowLocks* locks) {
+  if (keys_.empty()) return absl::OkStatus();
+  const RelationRef& relation = keys_.front().index.relation();
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Row> row, rows_->Read(relation, version));
+  for (const Keys& keys : keys_) {
+    if (const auto key = row.has_value() ? keys.index.KeyOf(row->values()) : std::nullopt) {
+      VARVE_RETURN_IF_ERROR(
+          locks->LockIndexKey(*relation, keys.index.definition().id, *key).status());
+    }
   }
   return absl::OkStatus();
 }
 
 absl::Status UniqueKeys::Write(std::span<const Datum> row, const RowVersion* replaced,
-                               absl::FunctionRef<absl::Status()> write) {
+                               RowLocks* locks, absl::FunctionRef<absl::Status()> write) {
   if (keys_.empty()) return write();
   std::optional<Row> old;
   if (replaced != nullptr) {
     VARVE_ASSIGN_OR_RETURN(old, rows_->Read(keys_.front().index.relation(), *replaced));
   }
-  absl::Status checked = CheckRow(row, old);
+  for (Keys& keys : keys_) keys.newly_locked.reset();
+  const absl::Status checked = CheckRow(row, old, locks);
   // As in PostgreSQL, a violation of the primary key is reported first.
   const uint64_t before = rows_->Savepoint();
-  VARVE_RETURN_IF_ERROR(write());
-  if (!checked.ok()) {
+  absl::Status status = write();
+  status.Update(checked);
+  if (!status.ok()) {
     rows_->RollbackTo(before);
-    return checked;
+    UnlockNewKeys(locks);
+    return status;
   }
   for (Keys& keys : keys_) {
     if (const auto key = old.has_value() ? keys.index.KeyOf(old->values()) : std::nullopt) {

@@ -11,9 +11,11 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "catalog/row_transaction.h"
+#include "sql/locks/row_locks.h"
 #include "sql/unique_index.h"
 
 namespace varve::sql {
@@ -35,9 +37,11 @@ class UniqueKeys {
                                                    std::span<const Datum> row);
 
   // Calls `write`, which inserts `row`, in the place of `replaced` if given. Errors: those of
-  // `write`; AlreadyExists with a DuplicateKey, and the write is undone.
-  absl::Status Write(std::span<const Datum> row, const RowVersion* replaced,
+  // `write` and `locks`; AlreadyExists with a DuplicateKey, and the write is undone.
+  absl::Status Write(std::span<const Datum> row, const RowVersion* replaced, RowLocks* locks,
                      absl::FunctionRef<absl::Status()> write);
+  // Makes those who insert one of the row's keys wait for this transaction.
+  absl::Status LockToDelete(const RowVersion& version, RowLocks* locks);
 
  private:
   struct Keys {
@@ -46,10 +50,17 @@ class UniqueKeys {
     Csn base = 0;              // that `holders` was read at
     bool is_complete = false;  // it has every key
     size_t lookups = 0;
+    // Keys that commits after the base have written, up to `rivals_until`.
+    absl::flat_hash_set<std::string> rivals;
+    Csn rivals_until = 0;
+    std::optional<std::string> newly_locked;  // for the row at hand
   };
   absl::StatusOr<std::optional<Holder>> LookUp(Keys* keys, const std::string& key,
                                                std::span<const Datum> row);
-  absl::Status CheckRow(std::span<const Datum> row, const std::optional<Row>& old);
+  absl::StatusOr<bool> IsTakenSinceBase(Keys* keys, const ReadView& latest, const std::string& key,
+                                        std::span<const Datum> row);
+  absl::Status CheckRow(std::span<const Datum> row, const std::optional<Row>& old, RowLocks* locks);
+  void UnlockNewKeys(RowLocks* locks);
 
   RowTransaction* rows_ = nullptr;
   std::vector<Keys> keys_;

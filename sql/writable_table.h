@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/row.h"
+#include "sql/locks/lock_modes.h"
 #include "sql/tables/table.h"
 
 namespace varve::sql {
@@ -39,6 +40,13 @@ class WritableTable : public Table {
   virtual absl::StatusOr<bool> Update(int64_t ctid, std::span<const Datum> row) = 0;
   virtual absl::StatusOr<bool> Delete(int64_t ctid) = 0;
   virtual absl::Status Truncate() = 0;
+
+  // Of a table that other sessions can change; see RowLocks, whose errors all changes may have.
+  virtual absl::StatusOr<bool> Lock(int64_t /*ctid*/, LockModes /*mode*/,
+                                    IfLocked /*if_locked*/) const {
+    return true;
+  }
+  virtual absl::Status CheckConflictIsVisible() const { return absl::OkStatus(); }
 
  protected:
   using Table::Table;

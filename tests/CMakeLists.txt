@@ -97,6 +97,11 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
       COMMAND /usr/bin/python3 -B -m unittest tests.server.effects.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(tests/server/effects/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
   endforeach()
+  foreach(name interleavings waits)
+    add_test(NAME tests/server/locks/${name}_test
+      COMMAND /usr/bin/python3 -B -m unittest tests.server.locks.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+    set_tests_properties(tests/server/locks/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
+  endforeach()
   add_test(NAME tests/capi/install_test
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/capi/install_test.sh" "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}"
       "${PROJECT_SOURCE_DIR}/build/third_party/duckdb/libduckdb.so")

@@ -9,7 +9,7 @@ order='base mvcc columnar/encoding columnar relations store store/load tiers
   interchange/tables interchange/csv interchange/postgres interchange/sqlite interchange/duckdb interchange/heal interchange interchange/checkpoint
   compat objects replication admin
   capi
-  sql/values sql/limits sql/syntax sql/tables sql/tables/system sql/tables/varve sql/general sql server web tools'
+  sql/values sql/limits sql/locks sql/syntax sql/tables sql/tables/system sql/tables/varve sql/general sql server web tools'
 # These see all of them, and none of them sees these. But tests/<room> sees no room above.
 outside='tests golden bench fuzz examples'
 

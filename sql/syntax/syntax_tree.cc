@@ -3,6 +3,7 @@
 #include <pg_query.h>
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/sql_lexer.h"
@@ -234,6 +235,11 @@ int32_t SyntaxTree::PositionOf(int32_t location) const {
     if (cut.place <= static_cast<size_t>(location)) place += cut.rows.size();
   }
   return CharactersIn(text_, place) + 1;
+}
+
+ProtobufCMessage* NodeArena::CopyMessage(const ProtobufCMessage& message) {
+  const size_t size = message.descriptor->sizeof_message;
+  return static_cast<ProtobufCMessage*>(std::memcpy(arena_.Allocate(size), &message, size));
 }
 
 char* NodeArena::Text(std::string_view text) {

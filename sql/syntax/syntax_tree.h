@@ -83,6 +83,8 @@ class NodeArena {
   Message* Copy(const Message& message) {
     return new (arena_.Allocate(sizeof(Message))) Message(message);
   }
+  // The same for a message of any type.
+  ProtobufCMessage* CopyMessage(const ProtobufCMessage& message);
   char* Text(std::string_view text);
   PgQuery__Node** List(std::span<PgQuery__Node* const> nodes);
 

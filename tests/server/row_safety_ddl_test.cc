@@ -5,6 +5,7 @@
 #include <array>
 #include <atomic>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -30,8 +31,9 @@ constexpr auto kRivalWrites =
     std::to_array<RivalWrite>({{"INSERT INTO t VALUES (3, 30)", "1 10 2 20 3 30"},
                                {"UPDATE t SET v = 11 WHERE id = 1", "1 11 2 20"},
                                {"DELETE FROM t WHERE id = 1", "2 20"}});
-// The second form first moves on to the latest state, as READ COMMITTED does.
-constexpr std::array kCommitForms = {"COMMIT", "SELECT 1; COMMIT"};
+// Locks order DDL and writers, but cannot help one whose snapshot is older than the other's commit.
+constexpr char kBeginStale[] =
+    "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT id FROM t WHERE false";
 
 // The parameter: whether the server writes to a shared log.
 class ConcurrentDdlTest : public ::testing::TestWithParam<bool> {
@@ -67,14 +69,12 @@ TEST_P(ConcurrentDdlTest, DdlFailsWhenAWriterCommitsFirst) {
   statements.emplace_back("TRUNCATE t");
   for (const std::string& ddl : statements) {
     for (const RivalWrite& write : kRivalWrites) {
-      for (const char* commit : kCommitForms) {
-        SCOPED_TRACE(StrCat(ddl, " / ", write.sql, " / ", commit));
-        ASSERT_EQ(OutcomeOf(ddl_, "BEGIN;" + ddl), "");
-        ASSERT_EQ(OutcomeOf(writer_, write.sql), "");
-        EXPECT_EQ(OutcomeOf(ddl_, commit), "40001");
-        EXPECT_EQ(Rows(), write.rows);
-        Reset();
-      }
+      SCOPED_TRACE(StrCat(ddl, " / ", write.sql));
+      ASSERT_EQ(OutcomeOf(ddl_, kBeginStale), "");
+      ASSERT_EQ(OutcomeOf(writer_, write.sql), "");
+      EXPECT_EQ(OutcomeOf(ddl_, ddl + "; COMMIT"), "40001");
+      EXPECT_EQ(Rows(), write.rows);
+      Reset();
     }
   }
 }
@@ -82,23 +82,22 @@ TEST_P(ConcurrentDdlTest, DdlFailsWhenAWriterCommitsFirst) {
 TEST_P(ConcurrentDdlTest, AWriterFailsWhenDdlCommitsFirst) {
   for (const char* ddl : kReplacingDdl) {
     for (const RivalWrite& write : kRivalWrites) {
-      for (const char* commit : kCommitForms) {
-        SCOPED_TRACE(StrCat(ddl, " / ", write.sql, " / ", commit));
-        ASSERT_EQ(OutcomeOf(writer_, StrCat("BEGIN;", write.sql)), "");
-        ASSERT_EQ(OutcomeOf(ddl_, ddl), "");
-        EXPECT_EQ(OutcomeOf(writer_, commit), "40001");
-        Reset();
-      }
+      SCOPED_TRACE(StrCat(ddl, " / ", write.sql));
+      ASSERT_EQ(OutcomeOf(writer_, kBeginStale), "");
+      ASSERT_EQ(OutcomeOf(ddl_, ddl), "");
+      EXPECT_EQ(OutcomeOf(writer_, StrCat(write.sql, "; COMMIT")),
+                std::string_view(ddl).starts_with("DROP SCHEMA") ? "42P01" : "40001");
+      Reset();
     }
   }
 }
 
 TEST_P(ConcurrentDdlTest, RenamesAndEarlierTruncatesKeepAnInsert) {
-  ASSERT_EQ(OutcomeOf(writer_, "BEGIN; INSERT INTO t VALUES (3, 30)"), "");
+  ASSERT_EQ(OutcomeOf(writer_, kBeginStale), "");
   ASSERT_EQ(OutcomeOf(ddl_, "TRUNCATE t; ALTER TABLE t RENAME spare TO other"), "");
-  ASSERT_EQ(OutcomeOf(ddl_, "BEGIN; ALTER TABLE t RENAME TO u"), "");
-  EXPECT_EQ(OutcomeOf(writer_, "COMMIT"), "");
-  EXPECT_EQ(OutcomeOf(ddl_, "COMMIT; SELECT id, v, other FROM u"), "3 30 0");
+  ASSERT_EQ(OutcomeOf(ddl_, "ALTER TABLE t RENAME TO u"), "");
+  EXPECT_EQ(OutcomeOf(writer_, "INSERT INTO t VALUES (3, 30); COMMIT"), "");
+  EXPECT_EQ(OutcomeOf(ddl_, "SELECT id, v, other FROM u"), "3 30 0");
 }
 
 TEST_P(ConcurrentDdlTest, WritesToOtherTablesAreNoConflict) {
@@ -137,7 +136,7 @@ TEST_P(ConcurrentDdlTest, AutocommitDdlSucceedsAmongBusyWritersAndKeepsTheirRows
       const std::string insert = StrCat("INSERT INTO s.t VALUES (", next_id++, ", 0)");
       const std::string outcome =
           OutcomeOf(client, in_block ? "BEGIN;" + insert + "; COMMIT" : insert);
-      EXPECT_TRUE(outcome.empty() || (in_block && outcome == "40001")) << outcome;
+      EXPECT_EQ(outcome, "");
       acknowledged += outcome.empty() ? 1 : 0;
     }
   };
@@ -159,17 +158,13 @@ TEST_P(ConcurrentDdlTest, AutocommitDdlSucceedsAmongBusyWritersAndKeepsTheirRows
   EXPECT_EQ(OutcomeOf(ddl_, "SELECT count(*) FROM t"), StrCat(acknowledged.load()));
 }
 
-TEST_P(ConcurrentDdlTest, OfTwoSimultaneousCommitsExactlyOneSucceeds) {
+TEST_P(ConcurrentDdlTest, SimultaneousBlocksBothSucceed) {
   for (int round = 0; round < 30; ++round) {
-    ASSERT_EQ(OutcomeOf(ddl_, "BEGIN; ALTER TABLE t ADD c int"), "");
-    ASSERT_EQ(OutcomeOf(writer_, "BEGIN; INSERT INTO t VALUES (3, 30)"), "");
-    std::string altered;
-    std::string inserted;
-    std::thread alter([&] { altered = OutcomeOf(ddl_, "COMMIT"); });
-    std::thread([&] { inserted = OutcomeOf(writer_, "COMMIT"); }).join();
+    std::thread alter(
+        [&] { EXPECT_EQ(OutcomeOf(ddl_, "BEGIN; ALTER TABLE t ADD c int; COMMIT"), ""); });
+    EXPECT_EQ(OutcomeOf(writer_, "BEGIN; INSERT INTO t VALUES (3, 30); COMMIT"), "");
     alter.join();
-    EXPECT_EQ(altered + inserted, "40001");
-    EXPECT_EQ(Rows(), inserted.empty() ? "1 10 2 20 3 30" : "1 10 2 20");
+    EXPECT_EQ(Rows(), "1 10 2 20 3 30");
     Reset();
   }
 }

@@ -32,7 +32,7 @@ class Schemas : public SessionFixture {
 
 TEST_F(Schemas, SeveralAreDroppedInOneTransaction) {
   const std::unique_ptr<Session> writer = NewSession();
-  RunOn(writer.get(), "BEGIN; INSERT INTO a.t VALUES (1)");
+  RunOn(writer.get(), "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT * FROM a.t");
   EXPECT_THAT(Run("BEGIN; DROP SCHEMA a CASCADE; DROP SCHEMA IF EXISTS b CASCADE; "
                   "INSERT INTO t VALUES (7)"),
               ElementsAre("BEGIN", "DROP SCHEMA", "DROP SCHEMA", "INSERT 0 1"));
@@ -42,7 +42,8 @@ TEST_F(Schemas, SeveralAreDroppedInOneTransaction) {
   EXPECT_THAT(Run("COMMIT"), ElementsAre("COMMIT"));
   EXPECT_THAT(Names(), ElementsAre("SELECT 0"));
   EXPECT_THAT(Run("SELECT i FROM t"), ElementsAre("7", "SELECT 1"));
-  EXPECT_THAT(RunOn(writer.get(), "COMMIT"), ElementsAre(StartsWith("ERROR")))
+  EXPECT_THAT(RunOn(writer.get(), "INSERT INTO a.t VALUES (1); COMMIT"),
+              ElementsAre("INSERT 0 1", StartsWith("ERROR")))
       << "what is written to a schema that is gone is not lost unsaid";
 }
 

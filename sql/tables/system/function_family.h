@@ -39,6 +39,7 @@ std::span<const FunctionFamily> NameFunctions();        // name_functions.cc: re
 std::span<const FunctionFamily> DefinitionFunctions();  // definition_functions.cc: pg_get_…
 std::span<const FunctionFamily> ServerFunctions();      // server_functions.cc: version, sizes
 std::span<const FunctionFamily> UserFunctions();        // user_functions.cc: privileges, signals
+std::span<const FunctionFamily> LockFunctions();        // lock_functions.cc: advisory locks
 std::span<const FunctionFamily> ArrayFunctions();       // array_functions.cc
 std::span<const FunctionFamily> HashFunctions();        // hash_functions.cc
 

@@ -11,7 +11,6 @@
 namespace varve::sql {
 namespace {
 
-constexpr Oid kFirstDatabase = 5;  // as the first that PostgreSQL makes
 constexpr Oid kDefaultTablespace = 1663;
 constexpr int kUtf8 = 6;
 
@@ -192,6 +191,7 @@ std::span<const SystemRows> ServerRows() {
       {"pg_user", UserRows},
       {"pg_settings", SettingRows},
       {"pg_stat_activity", ActivityRows},
+      {"pg_locks", LockRows},
       {"pg_am", AccessMethodRows},
       {"pg_collation", CollationRows},
       {"pg_tablespace", TablespaceRows},

@@ -27,6 +27,8 @@
 
 namespace varve::sql {
 
+class SessionLocks;  // sql/locks/session_locks.h
+
 struct SystemColumn {
   std::string name;
   PgType type;
@@ -160,6 +162,7 @@ struct SystemContext {
   std::function<absl::StatusOr<bool>(const SystemContext&, const PrivilegeInquiry&)> has_privilege;
   // Returns whether there is such a session. Null: there is none.
   std::function<absl::StatusOr<bool>(int32_t pid, BackendSignal signal)> signal;
+  SessionLocks* locks = nullptr;  // borrowed for the statement; null: there is no session
 };
 using SystemContextRef = std::shared_ptr<const SystemContext>;
 

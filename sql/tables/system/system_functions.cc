@@ -17,7 +17,7 @@ class AllFunctions {
   AllFunctions() {
     for (const std::span<const FunctionFamily> families :
          {NameFunctions(), DefinitionFunctions(), ServerFunctions(), UserFunctions(),
-          ArrayFunctions(), HashFunctions()}) {
+          ArrayFunctions(), HashFunctions(), LockFunctions()}) {
       for (const FunctionFamily& family : families) {
         Add(family);
       }

@@ -11,6 +11,8 @@
 
 namespace varve::sql {
 
+inline constexpr Oid kFirstDatabase = 5;  // as the first that PostgreSQL makes
+
 using MakeSystemRows = void (*)(const SystemContext& context, RowWriter* rows);
 
 struct SystemRows {
@@ -26,6 +28,9 @@ std::span<const SystemRows> InformationSchemaRows();  // information_schema_rows
 
 // time_zone_rows.cc: pg_timezone_names.
 void TimeZoneRows(const SystemContext& context, RowWriter* rows);
+
+// lock_functions.cc: pg_locks.
+void LockRows(const SystemContext& context, RowWriter* rows);
 
 // nullptr: the relation has no rows.
 MakeSystemRows FindSystemRows(Oid schema, std::string_view relation);

@@ -28,8 +28,6 @@ EXAMPLES = {
     "CONSTRAINT name": "CREATE TABLE u (a int CONSTRAINT k PRIMARY KEY)",
     "WITH security_barrier": "CREATE VIEW u WITH (security_barrier) AS SELECT 1",
     "WITH security_invoker": "CREATE VIEW u WITH (security_invoker) AS SELECT 1",
-    "LOCK TABLE": "LOCK TABLE t",
-    "FOR UPDATE or SHARE": "SELECT * FROM t FOR UPDATE",
 }
 PATTERNS = {"SET": "SET {0} = 0; SET {0} = 1", "WITH": "CREATE TABLE u (a int) WITH ({} = 10)",
             "EXPLAIN": "EXPLAIN ({}) SELECT 1"}

@@ -108,16 +108,16 @@ class UniqueIndexTest(ComparedTest):
     def test_the_second_of_two_writers_of_a_key_fails(self):
         first, second = self.sql, self.connect(self.varve)
         first("CREATE TABLE t (a int UNIQUE, b int)")
-        for key, level in enumerate(["READ COMMITTED", "REPEATABLE READ"]):
-            second(f"BEGIN ISOLATION LEVEL {level}; INSERT INTO t VALUES ({key}), ({key + 10})")
-            self.assertEqual(first(f"INSERT INTO t VALUES ({key})"), [])
-            self.assertEqual(second("SELECT 1; COMMIT"), "23505")
-            self.assertEqual(second.error[2], "t_a_key")
-        second("BEGIN; INSERT INTO t VALUES (5), (6)")
+        second("BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE t")
+        self.assertEqual(first("INSERT INTO t VALUES (1)"), [])
+        self.assertEqual(second("INSERT INTO t VALUES (1), (11); COMMIT"), "23505")
+        self.assertEqual(second.error[2], "t_a_key")
+        second("ROLLBACK")
+        second("BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE t")
         first("INSERT INTO t VALUES (5), (7)")
         first("DELETE FROM t WHERE a = 5")
-        self.assertEqual(second("DELETE FROM t WHERE a = 7; INSERT INTO t VALUES (7); COMMIT"), [])
-        self.assertEqual(first("SELECT a FROM t ORDER BY a"), [(0,), (1,), (5,), (6,), (7,)])
+        self.assertEqual(second("INSERT INTO t VALUES (5), (6); COMMIT"), [])
+        self.assertEqual(first("SELECT a FROM t ORDER BY a"), [(1,), (5,), (6,), (7,)])
 
     def test_a_writer_that_began_before_the_index_cannot_violate_it(self):
         creator, writer = self.lake()

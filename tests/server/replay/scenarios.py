@@ -199,9 +199,9 @@ def ddl_during_insert(server):
     (execute, duck), (write, _) = plain_session(server), plain_session(server)
     execute("CREATE TABLE notes (i int PRIMARY KEY)")
     for value, ddl in enumerate(["ALTER TABLE notes ADD COLUMN remark text", "TRUNCATE notes", "DROP TABLE notes"]):
-        duck.sql("BEGIN")
-        execute(ddl)
+        duck.sql("BEGIN; FROM pg.ducklake_metadata")  # its snapshot is older than the insert
         write(f"INSERT INTO notes VALUES ({value})")
+        execute(ddl)
         with check.assertRaisesRegex(CommandError, "could not serialize|conflict"):
             duck.sql("COMMIT")
     check.assertEqual(duck.sql("FROM postgres_query('pg', 'SELECT count(*) FROM notes')"), [(3,)])
