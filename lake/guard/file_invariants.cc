@@ -295,7 +295,7 @@ void OnDeleteFile(InvariantCheck* check, const ChangedRow& change) {
 }
 
 void OnScheduledFile(InvariantCheck* check, const ChangedRow& change) {
-  check->Require(*change.after, InspectScheduledFile);
+  check->Require(change.row(), InspectScheduledFile);
 }
 
 // Clients take the id from next_file_id, the specification from next_catalog_id.

@@ -7,6 +7,7 @@
 // Thread-safety: requires the commit lock. Ownership: borrows the view and the index.
 #pragma once
 
+#include <cassert>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -29,7 +30,10 @@ struct ChangedRow {
   const VisitedRow* before = nullptr;
   const VisitedRow* after = nullptr;
 
-  const VisitedRow& row() const { return after != nullptr ? *after : *before; }
+  const VisitedRow& row() const {
+    assert(before != nullptr || after != nullptr);
+    return after != nullptr ? *after : *before;
+  }
   // Whether the row only got an end, or an earlier one.
   bool only_ends() const {
     return before != nullptr && after != nullptr && after->end() < before->end() &&

@@ -145,7 +145,7 @@ void OnTableColumnStats(InvariantCheck* check, const ChangedRow& change) {
 }
 
 void OnFileStats(InvariantCheck* check, const ChangedRow& change) {
-  const VisitedRow& stats = *change.after;
+  const VisitedRow& stats = change.row();
   RequireFileStats(check, stats, !check->MovesRowsOf(stats.Int(ColumnsOfStats().table)));
 }
 
