@@ -28,6 +28,11 @@ bool IsLeafRelation(RelationId relation) {
   }
 }
 
+// A row that one commit adds and ends. No reader meets it.
+bool IsNeverVisible(const ChangedRow& change) {
+  return change.before == nullptr && change.after->begin() == change.after->end();
+}
+
 // The changes of one relation.
 class RelationPass {
  public:
@@ -59,7 +64,7 @@ class RelationPass {
 
  private:
   absl::Status Visit(const ChangedRow& change) {
-    if (check_.is_done()) return absl::OkStatus();
+    if (check_.is_done() || IsNeverVisible(change)) return absl::OkStatus();
     if (change.after != nullptr && !change.only_ends()) {
       check_.Require(*change.after, [&](LakeSide* lake, const VisitedRow& row) {
         InspectColumnValues(lake, row);
@@ -212,7 +217,7 @@ absl::Status CheckInvariants(const Catalog& catalog, const CommitView& commit) {
   InvariantCheck check(&commit, &index);
   absl::Status status = CheckChangedRows(&check, /*with_contents=*/true);
   if (status.ok()) check.after().StageNewFiles();
-  if (status.ok() || check.after().Has(kTable) || check.before().Has(kTable)) return status;
+  if (status.ok() || check.after().HasTables() || check.before().HasTables()) return status;
   // No client reads the files of a lake without tables.
   InvariantCheck definitions(&commit, &index);
   return CheckChangedRows(&definitions, /*with_contents=*/false);

@@ -92,6 +92,10 @@ bool LakeSide::HasHandle(RelationId relation, std::string_view handle) {
   return found;
 }
 
+bool LakeSide::HasTables() {
+  return Any(kTable, {}, [](const VisitedRow& table) { return table.begin() < table.end(); });
+}
+
 bool LakeSide::HasFile(RelationId relation, int64_t id) {
   const RowChanges::OfRelation* const changes = commit_.transaction().row_changes().Find(relation);
   if (side_ == Side::kAfter && changes != nullptr) {

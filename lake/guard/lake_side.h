@@ -94,6 +94,8 @@ class LakeSide {
   bool Any(RelationId relation, KeyPrefix key, Predicate matches,
            VersionSet versions = VersionSet::kBoth);
   bool Has(RelationId relation, KeyPrefix key = {}, VersionSet versions = VersionSet::kBoth);
+  // Whether a table is or was visible.
+  bool HasTables();
   // Whether kDataFile or kDeleteFile has a row with this id, in any table.
   bool HasFile(RelationId relation, int64_t id);
   // … or with this id or a higher one. Looks only at files from before the commit.

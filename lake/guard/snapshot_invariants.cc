@@ -31,7 +31,7 @@ void InspectStep(LakeSide* lake, SnapshotId previous, SnapshotId snapshot) {
   };
   if (!lake->Any(kSnapshotChanges, {static_cast<int64_t>(snapshot)}, summarize,
                  VersionSet::kLive) &&
-      lake->Has(kTable)) {  // clients look there for conflicts on tables
+      lake->HasTables()) {  // clients look there for conflicts on tables
     lake->Report(Rule::kSnapshotWithoutChanges,
                  StrCat("snapshot ", snapshot, " has no row in ducklake_snapshot_changes"));
   }
