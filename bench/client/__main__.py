@@ -1,0 +1,73 @@
+"""Times what a client waits for on Varve and on PostgreSQL, with and without indexes, and prints Markdown tables."""
+
+import argparse
+import contextlib
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+from . import lakes, operations
+from .clients import Connection
+from .comparison import Comparison
+from .servers import Postgres
+from .workbench import Workbench
+
+SCENARIOS = ("imported", "grown", "busy", "tables", "inlined")
+MANY_TABLES = 10_000
+INLINED_ROWS = 1_000_000
+SNAPSHOTS_PER_COMMIT = 10
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="python3 -m bench.client", description=__doc__)
+    parser.add_argument("--varve", required=True, help="the program")
+    parser.add_argument("--duckdb", required=True, help="a DuckDB shell with the ducklake and postgres extensions")
+    parser.add_argument("--postgres", required=True, type=Path, help="the folder of PostgreSQL's programs")
+    parser.add_argument("--files", type=int, nargs="+", default=[50_000], help="in each of the two large tables")
+    parser.add_argument("--scenarios", nargs="+", choices=SCENARIOS, default=SCENARIOS)
+    parser.add_argument("--only", default="", help="a regular expression for the operations")
+    parser.add_argument("--peers", type=int, choices=(0, 1, 2), default=2,
+                        help="0: Varve alone; 1: and the indexed PostgreSQL; 2: and the stock one")
+    parser.add_argument("--serve-flag", action="append", default=[], help="for varve serve; can be repeated")
+    parser.add_argument("--keep", type=Path, help="a folder that keeps the generated lakes for later runs")
+    return parser.parse_args()
+
+
+def compare_large_lakes(bench: Workbench, options: argparse.Namespace, files: int) -> None:
+    name, history = f"files_{files}", lakes.History(files)
+    for scenario, title, run in (("imported", "imported", operations.everything),
+                                 ("grown", "grown through the server", operations.read_and_write),
+                                 ("busy", "with a concurrent writer", operations.write_during_bulk_changes)):
+        if scenario in options.scenarios:
+            bench.generate(name, 200, lambda _: history.commits(lakes.SNAPSHOTS))
+            with bench.serve(name, history.commits(SNAPSHOTS_PER_COMMIT) if scenario == "grown" else None) as catalogs:
+                run(Comparison(f"{files:,} files, {title}", catalogs, options.only))
+
+
+def add_many_tables(connection: Connection) -> Iterator[str]:
+    (next_id, version), = connection.run("SELECT max(next_catalog_id), max(schema_version) FROM ducklake_snapshot")
+    return lakes.many_tables(next_id, version + 1, MANY_TABLES)
+
+
+def main() -> None:
+    options = parse_options()
+    with contextlib.ExitStack() as cleanup:
+        folder = (options.keep or Path(cleanup.enter_context(tempfile.TemporaryDirectory()))).absolute()
+        folder.mkdir(exist_ok=True)
+        folder.chmod(0o755)  # PostgreSQL may run as another user
+        postgres = cleanup.enter_context(contextlib.closing(Postgres(options.postgres.absolute(), folder / "postgres")))
+        bench = Workbench(options, folder, postgres)
+        for files in options.files:
+            compare_large_lakes(bench, options, files)
+        if "tables" in options.scenarios:
+            bench.generate("many_tables", 50, add_many_tables)
+            with bench.serve("many_tables") as catalogs:
+                operations.with_many_tables(Comparison(f"{MANY_TABLES:,} tables", catalogs, options.only))
+        if "inlined" in options.scenarios:
+            bench.generate("inlined_rows", 10, lambda _: [lakes.inlined_rows(INLINED_ROWS)])
+            with bench.serve("inlined_rows") as catalogs:
+                operations.with_inlined_rows(Comparison(f"{INLINED_ROWS:,} inlined rows", catalogs, options.only))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,71 @@
+"""Runs an operation on each catalog in turn, checks that the results agree, and prints a row of Markdown."""
+
+import contextlib
+import re
+import statistics
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+from .clients import Connection, DuckDb
+from .servers import Postgres, Varve
+
+
+class Catalog:
+    """A lake on one server, and its clients."""
+
+    def __init__(self, server: Varve | Postgres, conninfo: str, duckdb: str, data_path: Path,
+                 cleanup: contextlib.ExitStack) -> None:
+        self.server = server
+        self._duckdb, self._conninfo, self._data_path, self._cleanup = duckdb, conninfo, data_path, cleanup
+        self.duck = self.new_duck()
+        self.connection = cleanup.enter_context(contextlib.closing(Connection(conninfo)))
+
+    def new_duck(self) -> DuckDb:
+        return self._cleanup.enter_context(contextlib.closing(DuckDb(self._duckdb, self._conninfo, self._data_path)))
+
+
+# Gets the catalog and the number of the round, and returns what must be the same on all catalogs.
+Operation = Callable[[Catalog, int], object]
+
+
+def figure(value: float) -> str:
+    return f"{value:,.0f}" if value >= 100 else f"{value:.1f}" if value >= 10 else f"{value:.2f}"
+
+
+class Comparison:
+    """`catalogs`: Varve, then the indexed and the stock PostgreSQL as far as they take part."""
+
+    def __init__(self, title: str, catalogs: list[Catalog], only: str) -> None:
+        self.catalogs, self._only = catalogs, only
+        print(f"\n| {title} | Varve | indexed | stock | speedup | Varve CPU | indexed CPU |\n|---{'|--:' * 6}|")
+
+    def wants(self, label: str) -> bool:
+        return re.search(self._only, label) is not None
+
+    def time(self, label: str, rounds: int, operation: Operation) -> None:
+        """Prints the medians of the client's time and of the server's processor time, in milliseconds."""
+        if not self.wants(label):
+            return
+        waited: list[list[float]] = [[] for _ in self.catalogs]
+        used: list[list[float]] = [[] for _ in self.catalogs]
+        for number in range(rounds):
+            results = []
+            for turn in range(len(self.catalogs)):
+                place = (number + turn) % len(self.catalogs)
+                catalog = self.catalogs[place]
+                cpu, start = catalog.server.cpu_seconds(), time.perf_counter()
+                results.append(operation(catalog, number))
+                waited[place].append(time.perf_counter() - start)
+                used[place].append(catalog.server.cpu_seconds() - cpu)
+            if any(result != results[0] for result in results):
+                raise RuntimeError(f"{label}: the results differ: {[str(result)[:300] for result in results]}")
+        self.print_row(label, [statistics.median(s) for s in waited], [statistics.median(s) for s in used])
+
+    @staticmethod
+    def print_row(label: str, waited: list[float], used: list[float]) -> None:
+        def cells(seconds: list[float], count: int) -> list[str]:
+            return ([figure(1000 * value) for value in seconds] + [""] * count)[:count]
+
+        speedup = figure(waited[1] / waited[0]) if len(waited) > 1 else ""
+        print("|", " | ".join([label, *cells(waited, 3), speedup, *cells(used, 2)]), "|", flush=True)

@@ -1,0 +1,60 @@
+"""File-list queries in the forms that clients send whole, as DuckDB 2.0 does.
+
+That client writes one CTE for the statistics of each filtered column, and joins it to the files or tests membership.
+"""
+
+from .lakes import LAST_SNAPSHOT, TIME_COLUMN
+
+FILE_COLUMNS = ("data.data_file_id, data.path, data.path_is_relative, data.file_size_bytes, data.footer_size, "
+                "data.row_id_start, data.begin_snapshot, data.partial_max, data.mapping_id, "
+                "del.path AS delete_path, del.file_size_bytes AS delete_size, del.format AS delete_format")
+
+
+def _visible(prefix: str, snapshot: int) -> str:
+    return (f"{snapshot} >= {prefix}begin_snapshot "
+            f"AND ({snapshot} < {prefix}end_snapshot OR {prefix}end_snapshot IS NULL)")
+
+
+def _file_list(table: int, column: int, join: str, condition: str, snapshot: int) -> str:
+    return f"""WITH stats AS MATERIALIZED (
+          SELECT data_file_id, min_value, max_value, value_count FROM "public".ducklake_file_column_stats
+          WHERE column_id = {column} AND table_id = {table})
+        SELECT {FILE_COLUMNS} FROM "public".ducklake_data_file data {join}
+        LEFT JOIN (SELECT * FROM "public".ducklake_delete_file
+          WHERE table_id = {table} AND {_visible("", snapshot)}) del ON del.data_file_id = data.data_file_id
+        WHERE data.table_id = {table} AND {_visible("data.", snapshot)} AND {condition}"""
+
+
+def _may_match(prefix: str, bound: str, test: str) -> str:
+    return (f"({prefix}value_count IS NULL OR {prefix}value_count > 0) "
+            f"AND ({prefix}{bound} IS NULL OR ({test}))")
+
+
+def _joined(table: int, column: int, bound: str, test: str, snapshot: int) -> str:
+    return _file_list(table, column, "LEFT JOIN stats ON stats.data_file_id = data.data_file_id",
+                      f"(stats.data_file_id IS NULL OR ({_may_match('stats.', bound, test)}))", snapshot)
+
+
+def by_integer(table: int, below: int, snapshot: int = LAST_SNAPSHOT) -> str:
+    return _joined(table, 1, "min_value", f"stats.min_value::BIGINT < {below}", snapshot)
+
+
+def by_membership(table: int, below: int) -> str:
+    matching = _may_match("", "min_value", f"min_value::BIGINT < {below}")
+    return _file_list(table, 1, "", "(data.data_file_id NOT IN (SELECT data_file_id FROM stats) OR data.data_file_id "
+                      f"IN (SELECT data_file_id FROM stats WHERE {matching}))", LAST_SNAPSHOT)
+
+
+def by_timestamp(table: int, before: str) -> str:
+    """The client casts a bound only after it has checked its form and its day of the month."""
+    text = "stats.min_value"
+    year, month, day = (f"substring({text} FROM {at} FOR {width})::INTEGER" for at, width in ((1, 4), (6, 2), (9, 2)))
+    form = (r"^[0-9]{4}-(0[1-9]|1[0-2])-([0][1-9]|[12][0-9]|3[01])"
+            r"( ([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,6})?)?$")
+    is_leap = f"mod({year}, 4) = 0 AND (mod({year}, 100) <> 0 OR mod({year}, 400) = 0)"
+    days = (f"(CASE WHEN {month} = 2 THEN CASE WHEN {is_leap} THEN 29 ELSE 28 END "
+            f"WHEN {month} IN (4, 6, 9, 11) THEN 30 ELSE 31 END)")
+    cast = (f"(CASE WHEN {text} ~ '{form}' THEN CASE WHEN {year} > 0 AND {day} <= {days} THEN {text}::TIMESTAMP END "
+            f"WHEN {text} IN ('infinity', '-infinity') THEN {text}::TIMESTAMP END)")
+    return _joined(table, TIME_COLUMN, "min_value",
+                   f"COALESCE({cast}, '-infinity'::TIMESTAMP) < '{before}'::TIMESTAMP", LAST_SNAPSHOT)

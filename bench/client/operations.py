@@ -1,0 +1,138 @@
+"""The operations that are timed. Those labelled SQL go to the catalog directly; the others through DuckDB."""
+
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+
+from . import file_lists
+from .comparison import Catalog, Comparison, Operation
+from .lakes import BIG, COLUMNS, SMALL
+
+WRITERS = 8
+EXPIRE = "SELECT count(*) > 0 FROM ducklake_expire_snapshots('lake', older_than => now())"
+FLUSH = "SELECT count(*) FROM ducklake_flush_inlined_data('lake')"
+DROP = "DROP TABLE lake.other"
+LARGE_RANGE = "SELECT sum(c1) FROM lake.big {} WHERE c0 < 50"
+
+
+def duck(sql: str) -> Operation:
+    """{n} is the number of the round."""
+    return lambda catalog, number: catalog.duck.run(sql.format(n=number))
+
+
+def query(sql_of_round: Callable[[int], str]) -> Operation:
+    return lambda catalog, number: sorted(catalog.connection.run(sql_of_round(number)))
+
+
+def attach_and_query(catalog: Catalog, _: int) -> object:
+    return catalog.duck.run(f"DETACH lake; {catalog.duck.attach}; SELECT sum(c1) FROM lake.small")
+
+
+def read_tables(run: Comparison) -> None:
+    run.time("attach and first query", 7, attach_and_query)
+    run.time("range query, small table", 21, duck("SELECT sum(c1) FROM lake.small WHERE c0 < 50"))
+    run.time("SQL: columns of a table by name", 41, query(lambda n: (
+        "SELECT c.column_name FROM ducklake_column c JOIN ducklake_table t USING (table_id) "
+        f"WHERE t.table_name = 't{n}' AND c.end_snapshot IS NULL ORDER BY c.column_order")))
+    run.time("list all tables", 3, duck("SELECT count(*) FROM (SHOW ALL TABLES) WHERE database = 'lake'"))
+
+
+def read_files(run: Comparison) -> None:
+    run.time("range query, large table", 7, duck(LARGE_RANGE.format("")))
+    run.time("range query, large table, in the past", 7, duck(LARGE_RANGE.format("AT (VERSION => 5000)")))
+    run.time("SQL: file list, small table", 41, query(lambda n: file_lists.by_integer(SMALL, 200_000 + n)))
+    run.time("SQL: pruned file list", 7, query(lambda n: file_lists.by_integer(BIG, 200_000 + n)))
+    run.time("SQL: pruned file list, in the past", 7, query(lambda n: file_lists.by_integer(BIG, 200_000 + n, 5000)))
+    run.time("SQL: pruned file list, by IN", 3, query(lambda n: file_lists.by_membership(BIG, 200_000 + n)))
+    run.time("SQL: pruned file list, by a timestamp", 3,
+             query(lambda n: file_lists.by_timestamp(BIG, f"2020-01-02 03:2{n}:00")))
+
+
+def write_a_little(run: Comparison) -> None:
+    run.time("insert one row", 61, duck("INSERT INTO lake.small (c0) VALUES (-1 - {n})"))
+    run.time("insert one file", 41, duck(f"INSERT INTO lake.t9 SELECT {COLUMNS} FROM range(100) r(i)"))
+    run.time("update one row", 21, duck("UPDATE lake.small SET c1 = 1 WHERE c0 = -1 - {n}"))
+    run.time("create a table", 9, duck("CREATE TABLE lake.new{n} (a INT, b TEXT)"))
+
+
+def write_concurrently(run: Comparison) -> None:
+    label = f"{WRITERS} writers, 20 one-row inserts each"
+    if not run.wants(label):
+        return
+    writers = {catalog: [catalog.new_duck() for _ in range(WRITERS)] for catalog in run.catalogs}
+    failures = dict.fromkeys(run.catalogs, 0)
+
+    def write(catalog: Catalog, writer: int) -> int:
+        insert = f"INSERT INTO lake.t{writer} (c0) VALUES (1)"
+        return sum("Error" in writers[catalog][writer].attempt(insert) for _ in range(20))
+
+    def write_all(catalog: Catalog, _: int) -> None:
+        with ThreadPoolExecutor(WRITERS) as pool:
+            failures[catalog] += sum(pool.map(write, [catalog] * WRITERS, range(WRITERS)))
+
+    run.time(label, 5, write_all)
+    print("| … failed commits |", " | ".join(map(str, failures.values())), "|")
+
+
+def read_and_write(run: Comparison) -> None:
+    read_files(run)
+    write_a_little(run)
+
+
+def everything(run: Comparison) -> None:
+    read_tables(run)
+    read_and_write(run)
+    run.time("insert 1,000 files", 3, duck(
+        "CREATE TABLE lake.p{n} AS FROM lake.small LIMIT 0; ALTER TABLE lake.p{n} SET PARTITIONED BY (c0); "
+        f"INSERT INTO lake.p{{n}} SELECT {COLUMNS} FROM range(1000) r(i)"))
+    write_concurrently(run)
+    run.time("flush inlined data", 1, duck(FLUSH))
+    run.time("expire all old snapshots", 1, duck(EXPIRE))
+    run.time("range query, large table, after expiry", 5, duck(LARGE_RANGE.format("")))
+    run.time("drop a large table", 1, duck(DROP))
+    run.time("expire the dropped table", 1, duck(EXPIRE))
+
+
+def with_many_tables(run: Comparison) -> None:
+    read_tables(run)
+    write_a_little(run)
+
+
+def with_inlined_rows(run: Comparison) -> None:
+    run.time("sum of a column", 5, duck("SELECT sum(c1) FROM lake.small"))
+    write_a_little(run)
+    run.time("flush inlined data", 1, duck(FLUSH))
+
+
+def longest_wait(catalog: Catalog, statement: str) -> float:
+    """Of one-row inserts, half a second apart, while another client runs the statement."""
+    writer = catalog.new_duck()
+    done = threading.Event()
+
+    def insert() -> float:
+        start = time.perf_counter()
+        writer.run("INSERT INTO lake.small (c0) VALUES (1)")
+        return time.perf_counter() - start
+
+    def keep_inserting() -> float:
+        longest = insert()
+        while not done.wait(0.5):
+            longest = max(longest, insert())
+        return longest
+
+    insert()  # loads the catalog
+    with ThreadPoolExecutor(1) as pool:
+        waited = pool.submit(keep_inserting)
+        try:
+            catalog.duck.run(statement)
+        finally:
+            done.set()
+        return waited.result()
+
+
+def write_during_bulk_changes(run: Comparison) -> None:
+    for what, statement in (("the drop", DROP), ("the expiry", EXPIRE)):
+        label = f"longest one-row insert during {what}"
+        if run.wants(label):
+            run.print_row(label, [longest_wait(catalog, statement) for catalog in run.catalogs], [])
