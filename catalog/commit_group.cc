@@ -32,6 +32,9 @@
 namespace varve {
 namespace {
 
+// To keep more for the next commit of a group costs more than a write of its own.
+constexpr size_t kMostHandlesPassedOn = 1'000;
+
 absl::Status BatchStatus(const rocksdb::Status& status) {
   return FromRocksDb(status, "collecting a commit");
 }
@@ -59,10 +62,13 @@ absl::Status CommitGroup::Add(const PrepareCommit& prepare) {
   for (auto& [key, value] : commit.defaults_) {
     defaults_[key] = std::move(value);
   }
-  for (std::unique_ptr<VersionGroup>& group : commit.groups_) {
-    group->TakeAsStored(next_.csn);
-    std::string key = LiveKey(group->relation()->id, group->handle());
-    settled_[std::move(key)] = std::move(group);
+  closed_ = closed_ || commit.groups_.size() > kMostHandlesPassedOn;
+  if (!closed_) {
+    for (std::unique_ptr<VersionGroup>& group : commit.groups_) {
+      group->TakeAsStored(next_.csn);
+      std::string key = LiveKey(group->relation()->id, group->handle());
+      settled_[std::move(key)] = std::move(group);
+    }
   }
   std::move(commit.changes_.begin(), commit.changes_.end(), std::back_inserter(changes_));
   if (commit.footprint_ != nullptr) {
@@ -255,7 +261,9 @@ absl::Status Commit::WriteIndex() {
     }
   }
   // Only now: nothing of a refused commit may remain in the group.
-  for (const std::string& key : index_deletes_) {
+  std::vector<std::string> deletes(index_deletes_.begin(), index_deletes_.end());
+  std::ranges::sort(deletes);  // a memtable takes keys faster in order
+  for (const std::string& key : deletes) {
     if (!index_puts_.contains(key)) {
       batch().Delete(family(Family::kLive), key).PermitUncheckedError();
       group_->index_[key] = std::nullopt;

@@ -24,6 +24,23 @@ std::string StoredKey(RelationId relation, std::string_view handle,
                                  : EndedKey(relation, handle, interval.begin);
 }
 
+absl::Status WriteErasure(const RowStore& store, const RelationSchema& relation,
+                          const std::string& key, const StoredVersion& version,
+                          rocksdb::WriteBatch* batch, ChangeRecorder* recorder,
+                          absl::flat_hash_set<std::string>* index_deletes) {
+  batch->Delete(store.family(IsCurrent(version.end) ? Family::kLive : Family::kEnded), key)
+      .PermitUncheckedError();
+  const PreImage before = {.csn = version.csn, .end = version.end, .payload = version.payload};
+  recorder->RecordErase(relation.id, version.handle, version.begin, &before);
+  if (relation.unique_column.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<int64_t> id, UniqueIdOf(relation, version.handle));
+    if (id.has_value()) {
+      index_deletes->insert(IndexKey(relation.id, *id));
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::optional<StoredVersion>> Commit::FindStored(
@@ -62,22 +79,16 @@ absl::StatusOr<bool> Commit::EraseStored(const RelationRef& relation, std::strin
     VARVE_RETURN_IF_ERROR(CheckSnapshotMayGo(begin));
   }
   NoteChanged(relation->id);
-  batch()
-      .Delete(family(IsCurrent(end) ? Family::kLive : Family::kEnded), key)
-      .PermitUncheckedError();
-  const PreImage before = {.csn = version->csn, .end = end, .payload = version->payload};
-  recorder_.RecordErase(relation->id, handle, begin, &before);
-  if (relation->unique_column.has_value()) {
-    VARVE_ASSIGN_OR_RETURN(const std::optional<int64_t> id, UniqueIdOf(*relation, handle));
-    if (id.has_value()) {
-      index_deletes_.insert(IndexKey(relation->id, *id));
-    }
-  }
+  VARVE_RETURN_IF_ERROR(
+      WriteErasure(*base().store, *relation, key, *version, &batch(), &recorder_, &index_deletes_));
   return true;
 }
 
 absl::StatusOr<bool> Commit::EraseSeen(const RelationRef& relation, std::string_view handle,
                                        SnapshotId begin, Csn seen) {
+  if (!is_first()) {
+    return absl::InternalError("stored versions are changed behind other commits of a group");
+  }
   closes_group_ = true;
   rocksdb::PinnableSlice value;
   for (const Family place : {Family::kLive, Family::kEnded}) {
@@ -89,15 +100,26 @@ absl::StatusOr<bool> Commit::EraseSeen(const RelationRef& relation, std::string_
     if (status.IsNotFound()) {
       continue;
     }
-    VARVE_RETURN_IF_ERROR(FromRocksDb(status, StrCat("reading ", relation->name)));
+    if (!status.ok()) {
+      return FromRocksDb(status, StrCat("reading ", relation->name));
+    }
     StoredVersion version;
-    if (!(place == Family::kLive ? ParseLive(key, ToView(value), &version)
-                                 : ParseEnded(key, ToView(value), &version))) {
+    if (!(place == Family::kLive ? ParseLive : ParseEnded)(key, ToView(value), &version)) {
       return MalformedPair(*relation, key);
     }
-    if (version.begin == begin) {
-      return version.csn <= seen ? EraseStored(relation, handle, begin, version.end) : false;
+    if (version.begin != begin) {
+      continue;
     }
+    if (version.csn > seen) {
+      return false;
+    }
+    if (relation->id == kSnapshot) {
+      VARVE_RETURN_IF_ERROR(CheckSnapshotMayGo(begin));
+    }
+    NoteChanged(relation->id);
+    VARVE_RETURN_IF_ERROR(WriteErasure(*base().store, *relation, key, version, &batch(), &recorder_,
+                                       &index_deletes_));
+    return true;
   }
   return false;
 }

@@ -10,6 +10,7 @@
 #include "catalog/relation_edits.h"
 #include "relations/handle.h"
 #include "store/store_format.h"
+#include "store/version_seeker.h"
 #include "tiers/memory_format.h"
 
 namespace varve {
@@ -21,29 +22,17 @@ StoredVersion AsVersion(const RowChanges::AddedRows::value_type& added) {
       .handle = name, .begin = row.interval.begin, .end = row.interval.end, .payload = row.payload};
 }
 
-// Reads the version with this key (RowChanges::VersionKey); its payload lies in `buffer`.
-absl::StatusOr<StoredVersion> ReadRemovedVersion(const CatalogState& state,
+// Valid until the seeker's next use.
+absl::StatusOr<StoredVersion> ReadRemovedVersion(VersionSeeker* stored,
                                                  const RelationSchema& relation,
-                                                 std::string_view version_key,
-                                                 std::string* buffer) {
-  const std::string_view handle = HandleOfVersionKey(version_key);
-  const SnapshotId begin = BeginOfVersionKey(version_key);
-  for (const Family family : {Family::kLive, Family::kEnded}) {
-    const bool is_live = family == Family::kLive;
-    const std::string key =
-        is_live ? LiveKey(relation.id, handle) : EndedKey(relation.id, handle, begin);
-    const rocksdb::Status status =
-        state.store->db().Get(state.read_options(), state.store->family(family), key, buffer);
-    if (status.IsNotFound()) continue;
-    VARVE_RETURN_IF_ERROR(FromRocksDb(status, "reading a changed row"));
-    StoredVersion version;
-    if (!(is_live ? ParseLive : ParseEnded)(key, *buffer, &version)) {
-      return MalformedPair(relation, key);
-    }
-    version.handle = handle;
-    if (!relation.begin_column.has_value() || version.begin == begin) return version;
+                                                 std::string_view version_key) {
+  VARVE_ASSIGN_OR_RETURN(
+      const StoredVersion* const version,
+      stored->Find(relation, HandleOfVersionKey(version_key), BeginOfVersionKey(version_key)));
+  if (version == nullptr) {
+    return absl::AbortedError("could not serialize access due to concurrent update");
   }
-  return absl::AbortedError("could not serialize access due to concurrent update");
+  return *version;
 }
 
 // Takes the version that `old` was updated to out of the written ones of its handle.
@@ -146,7 +135,7 @@ absl::Status CommitView::ForEachChange(RelationId relation, ChangeVisitor visit)
     return absl::OkStatus();
   };
   std::vector<StoredVersion> written;
-  std::string buffer;
+  VersionSeeker stored(*before_);
   while (removed != changes->removed.end()) {
     const std::string_view handle =
         HandleWithoutOrdinal(*schema, HandleOfVersionKey(removed->first));
@@ -157,7 +146,7 @@ absl::Status CommitView::ForEachChange(RelationId relation, ChangeVisitor visit)
     }
     for (; removed != changes->removed.end() && removed->first.starts_with(handle); ++removed) {
       VARVE_ASSIGN_OR_RETURN(const StoredVersion old,
-                             ReadRemovedVersion(*before_, *schema, removed->first, &buffer));
+                             ReadRemovedVersion(&stored, *schema, removed->first));
       const std::optional<StoredVersion> next = TakeSuccessor(old, &written);
       if (next && next->end == old.end && next->payload == old.payload) continue;
       const absl::Status status = visit(&before.Reset(old), next ? &after.Reset(*next) : nullptr);

@@ -16,6 +16,16 @@ namespace {
 // Row numbers are given at commit; until then a row stands behind all there are.
 constexpr int64_t kFirstOwnRowNumber = int64_t{1} << 62;
 
+// What a version of the base is removed under. Relations without begin have 0. Valid until the
+// thread's next call.
+std::string_view RemovalKey(const RelationSchema& relation, std::string_view handle,
+                            SnapshotId begin) {
+  thread_local std::string key;
+  key.clear();
+  AppendVersionKey(handle, relation.begin_column.has_value() ? begin : 0, &key);
+  return key;
+}
+
 }  // namespace
 
 bool RowChanges::IsOwnName(const RelationSchema& relation, std::string_view name) {
@@ -23,13 +33,6 @@ bool RowChanges::IsOwnName(const RelationSchema& relation, std::string_view name
   uint32_t marked = 0;
   return ordinal.size() == kOrdinalSize && GetBigEndian(&ordinal, &marked) &&
          (marked & ~kOrdinalMark) > kMaxOrdinal;
-}
-
-std::string RowChanges::VersionKey(const RelationSchema& relation, std::string_view handle,
-                                   SnapshotId begin) {
-  std::string key;
-  AppendVersionKey(handle, relation.begin_column.has_value() ? begin : 0, &key);
-  return key;
 }
 
 bool RowChanges::OfRelation::Removes(std::string_view handle, SnapshotId begin,
@@ -40,8 +43,8 @@ bool RowChanges::OfRelation::Removes(std::string_view handle, SnapshotId begin,
   if (removed.empty()) {
     return false;
   }
-  const auto it = removed.find(VersionKey(*relation, handle, begin));
-  return it != removed.end() && it->second.removed < before;
+  const RemovedVersion* const version = removed.Find(RemovalKey(*relation, handle, begin));
+  return version != nullptr && version->removed < before;
 }
 
 bool RowChanges::OfRelation::HasRow(std::string_view handle) const {
@@ -66,7 +69,9 @@ bool RowChanges::empty() const {
 
 RowChanges::OfRelation* RowChanges::Open(const RelationRef& relation) {
   OfRelation& rows = relations_[relation->id];
-  rows.relation = relation;  // its description may have changed
+  if (rows.relation != relation) {
+    rows.relation = relation;  // its description may have changed
+  }
   return &rows;
 }
 
@@ -119,11 +124,13 @@ bool RowChanges::Remove(const RelationRef& relation, std::string_view name, Snap
   if (rows->emptied != kNever) {
     return false;
   }
-  const auto [it, inserted] = rows->removed.try_emplace(
-      VersionKey(*relation, name, begin), RemovedVersion{.removed = next_change_, .seen = csn});
+  const auto [it, inserted] = rows->removed.Insert(RemovalKey(*relation, name, begin),
+                                                   {.removed = next_change_, .seen = csn});
   if (inserted) {
-    undo_.push_back(
-        {.change = next_change_++, .rows = rows, .removed = it, .kind = Kind::kRemoveVersion});
+    undo_.push_back({.change = next_change_++,
+                     .rows = rows,
+                     .removed = it->first,
+                     .kind = Kind::kRemoveVersion});
   }
   return inserted;
 }
@@ -157,7 +164,7 @@ void RowChanges::UndoFrom(uint64_t change) {
         undo.added->second.removed = kNever;
         Count(undo.rows, undo.added->first, 1);
         break;
-      case Kind::kRemoveVersion: undo.rows->removed.erase(undo.removed); break;
+      case Kind::kRemoveVersion: undo.rows->removed.Erase(undo.removed); break;
       case Kind::kEmpty: undo.rows->emptied = kNever; break;
     }
   }

@@ -13,13 +13,14 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <limits>
 #include <map>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "catalog/version_map.h"
 #include "mvcc/visibility.h"
 #include "relations/payload_codec.h"
 #include "relations/relation.h"
@@ -43,8 +44,8 @@ class RowChanges {
     uint64_t removed = 0;
     Csn seen = 0;  // of the base that the transaction read it from
   };
-  using AddedRows = std::map<std::string, AddedRow, std::less<>>;              // by name
-  using RemovedVersions = std::map<std::string, RemovedVersion, std::less<>>;  // by version key
+  using AddedRows = std::map<std::string, AddedRow, std::less<>>;  // by name
+  using RemovedVersions = VersionMap<RemovedVersion>;
 
   struct OfRelation {
     RelationRef relation;
@@ -88,9 +89,6 @@ class RowChanges {
 
   // Whether a row is the transaction's own, by its name.
   static bool IsOwnName(const RelationSchema& relation, std::string_view name);
-  // What a version of the base is removed under. Relations without begin have 0.
-  static std::string VersionKey(const RelationSchema& relation, std::string_view handle,
-                                SnapshotId begin);
 
  private:
   enum class Kind : uint8_t { kAdd, kRemoveOwn, kRemoveVersion, kEmpty };
@@ -98,7 +96,7 @@ class RowChanges {
     uint64_t change = 0;
     OfRelation* rows = nullptr;
     AddedRows::iterator added;
-    RemovedVersions::iterator removed;
+    std::string_view removed;  // its key
     Kind kind = Kind::kAdd;
   };
 
@@ -106,7 +104,7 @@ class RowChanges {
   static void Count(OfRelation* rows, std::string_view name, int change);
 
   std::map<RelationId, OfRelation> relations_;
-  std::vector<Undo> undo_;
+  std::deque<Undo> undo_;
   uint64_t next_change_ = 1;
   uint32_t names_ = 0;  // given so far
 };

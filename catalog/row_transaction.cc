@@ -52,7 +52,8 @@ absl::Status RowTransaction::Refresh() {
   VARVE_RETURN_IF_ERROR(state_->CheckRelationsRemain(latest.relations()));
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const RelationDirectory> directory,
                          state_->edits.Apply(latest.state()->directory));
-  state_->gaps.reset();  // it reads the old base
+  state_->gaps.reset();  // these two read the old base
+  state_->reader.versions.reset();
   state_->base = std::move(latest);
   state_->directory = std::move(directory);
   state_->retained.reset();
@@ -239,25 +240,33 @@ absl::StatusOr<std::optional<Row>> RowTransaction::Read(const RelationRef& relat
 
 absl::StatusOr<std::optional<Row>> RowTransaction::ReadBase(const RelationRef& relation,
                                                             const RowVersion& version) const {
-  VersionCursor cursor(*state_->base.state(), relation, VersionSet::kBoth, version.handle);
-  VARVE_RETURN_IF_ERROR(cursor.Start());
-  while (cursor.valid()) {
-    const StoredVersion& stored = cursor.version();
-    // Handles that only begin alike have an ordinal.
-    if (stored.handle == version.handle &&
-        (!relation->begin_column.has_value() || stored.begin == version.begin)) {
-      return DecodeRow(relation, stored.handle, {.begin = stored.begin, .end = stored.end},
-                       stored.payload);
-    }
-    VARVE_RETURN_IF_ERROR(cursor.Next());
+  const std::lock_guard lock(state_->reader_mutex);
+  State::BaseReader& reader = state_->reader;
+  if (!reader.versions.has_value()) {
+    reader.versions.emplace(*state_->base.state());
   }
-  return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(const StoredVersion* const stored,
+                         reader.versions->Find(*relation, version.handle, version.begin));
+  if (stored == nullptr) {
+    return std::nullopt;
+  }
+  if (reader.relation != relation) {
+    reader.relation = relation;
+    reader.decoder.emplace(relation, AllColumns(*relation));
+    reader.values.resize(relation->columns.num_columns());
+  }
+  VARVE_RETURN_IF_ERROR(reader.decoder->Decode(stored->handle, stored->begin, stored->end,
+                                               stored->payload, &reader.scratch, reader.values));
+  return Row(reader.values);
 }
 
-absl::Status RowTransaction::State::Insert(const RelationRef& relation,
-                                           std::span<const Datum> row) {
+absl::Status RowTransaction::State::Insert(const RelationRef& relation, std::span<const Datum> row,
+                                           std::optional<std::string_view> replaced) {
   VARVE_RETURN_IF_ERROR(EncodeWithAnyEnd(*relation, row, &encoded));
-  VARVE_RETURN_IF_ERROR(CheckKey(relation, encoded.handle));
+  // A declared key has one row, so the key of the replaced one is free.
+  if (!relation->declared_key || replaced != encoded.handle) {
+    VARVE_RETURN_IF_ERROR(CheckKey(relation, encoded.handle));
+  }
   rows.Add(relation, encoded.handle, encoded.interval, encoded.payload);
   return absl::OkStatus();
 }
@@ -279,7 +288,7 @@ absl::Status RowTransaction::Update(const RelationRef& relation, const RowVersio
                                     std::span<const Datum> row) {
   const uint64_t before = state_->rows.next_change();
   VARVE_RETURN_IF_ERROR(Delete(relation, version));
-  absl::Status inserted = state_->Insert(relation, row);
+  absl::Status inserted = state_->Insert(relation, row, version.handle);
   if (!inserted.ok()) {
     state_->rows.UndoFrom(before);
   }

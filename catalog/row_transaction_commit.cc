@@ -22,6 +22,7 @@
 #include "catalog/row_transaction_state.h"
 #include "relations/handle.h"
 #include "store/version_cursor.h"
+#include "store/version_seeker.h"
 #include "tiers/memory_format.h"
 #include "tiers/memory_set.h"
 
@@ -64,7 +65,8 @@ class RowTransactionCommit {
   RowTransactionCommit(RowTransaction::State* state, Commit* commit)
       : state_(*state),
         commit_(*commit),
-        removes_many_(CountRemoved(state->rows) >= kManyRemoved) {}
+        removes_many_(CountRemoved(state->rows) >= kManyRemoved),
+        stored_(commit->base()) {}
 
   absl::Status Run() {
     VARVE_RETURN_IF_ERROR(state_.CheckNotSealed());
@@ -124,6 +126,8 @@ class RowTransactionCommit {
   absl::Status EraseRemoved(const RelationRef& relation, const std::string& handle);
   // The versions of the handle, to put the rows at hand among them.
   absl::StatusOr<VersionGroup*> OpenGroup(const RelationRef& relation, std::string handle);
+  // The same where the one version of a declared key is updated and keeps its begin.
+  absl::StatusOr<VersionGroup*> OpenUpdatedKey(const RelationRef& relation, std::string handle);
   // Takes the removed versions out, or changes them into added ones that begin where they do; those
   // are no longer at hand then.
   absl::Status ApplyRemoved(VersionGroup* group);
@@ -131,12 +135,14 @@ class RowTransactionCommit {
   RowTransaction::State& state_;
   Commit& commit_;
   const bool removes_many_;
+  VersionSeeker stored_;
   absl::flat_hash_map<RelationId, RelationRef> created_;  // by the id of the transaction
   // Names the first row that ends before it begins. A duplicate key is reported before it.
   absl::Status inverted_;
   // Of the handle at hand.
   std::vector<AddedRow*> added_;
   std::vector<Removed> removed_;
+  DecodedHandle decoded_;
 };
 
 // Rows that were written for other columns than there are now would say something else.
@@ -244,9 +250,8 @@ absl::Status RowTransactionCommit::ApplyRelation(RowChanges::OfRelation* rows) {
     }
     removed_.clear();
     for (; removed != rows->removed.end() && handle_removed() == handle; ++removed) {
-      DecodedHandle decoded;
-      VARVE_RETURN_IF_ERROR(DecodeHandle(*relation, HandleOfVersionKey(removed->first), &decoded));
-      removed_.push_back({.ordinal = decoded.ordinal,
+      VARVE_RETURN_IF_ERROR(DecodeHandle(*relation, HandleOfVersionKey(removed->first), &decoded_));
+      removed_.push_back({.ordinal = decoded_.ordinal,
                           .begin = BeginOfVersionKey(removed->first),
                           .seen = removed->second.seen});
     }
@@ -265,6 +270,10 @@ absl::StatusOr<VersionGroup*> RowTransactionCommit::OpenGroup(const RelationRef&
   if (IsEmptied(relation->id)) {
     return commit_.NewGroup(relation, std::move(handle));
   }
+  if (removes_many_ && relation->declared_key && removed_.size() == 1 && added_.size() == 1 &&
+      removed_.front().begin == added_.front()->interval.begin) {
+    return OpenUpdatedKey(relation, std::move(handle));
+  }
   SnapshotId from = kNoEnd;
   for (const AddedRow* const row : added_) {
     from = std::min(from, row->interval.begin);
@@ -274,6 +283,24 @@ absl::StatusOr<VersionGroup*> RowTransactionCommit::OpenGroup(const RelationRef&
   }
   return removed_.empty() ? commit_.GroupToInsert(relation, std::move(handle), from)
                           : commit_.Group(relation, std::move(handle), from);
+}
+
+// A commit that removes many is the first of its group, so the store has the latest version.
+absl::StatusOr<VersionGroup*> RowTransactionCommit::OpenUpdatedKey(const RelationRef& relation,
+                                                                   std::string handle) {
+  VARVE_ASSIGN_OR_RETURN(const StoredVersion* const version,
+                         stored_.Find(*relation, handle, removed_.front().begin));
+  if (version == nullptr) {
+    return ConcurrentUpdate(*relation, handle);
+  }
+  VersionGroup* const group = commit_.NewGroup(relation, std::move(handle));
+  group->mutable_versions()->push_back({.begin = version->begin,
+                                        .end = version->end,
+                                        .csn = version->csn,
+                                        .payload = std::string(version->payload),
+                                        .stored = true,
+                                        .stored_end = version->end});
+  return group;
 }
 
 absl::Status RowTransactionCommit::ApplyRemoved(VersionGroup* group) {

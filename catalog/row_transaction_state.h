@@ -19,6 +19,7 @@
 #include "mvcc/retention.h"
 #include "relations/payload_codec.h"
 #include "store/handle_gaps.h"
+#include "store/version_seeker.h"
 
 namespace varve {
 
@@ -56,6 +57,16 @@ struct RowTransaction::State {
 
   std::optional<HandleGaps> gaps;  // of the base
   EncodedRow encoded;              // of the last row inserted: buffers that are used again
+  // For ReadBase, which scans on several threads may call.
+  struct BaseReader {
+    std::optional<VersionSeeker> versions;
+    RelationRef relation;  // the one read last, which the rest is for
+    std::optional<RowDecoder> decoder;
+    DecodedHandle scratch;
+    std::vector<Datum> values;
+  };
+  std::mutex reader_mutex;
+  BaseReader reader;
   // What the base retains: found out by the first scan that needs it.
   std::mutex retained_mutex;
   std::shared_ptr<const RetainedSnapshots> retained;
@@ -96,7 +107,9 @@ struct RowTransaction::State {
                                                     ScanOptions options);
   // For scans of several versions of a relation of the base.
   absl::StatusOr<std::shared_ptr<const RetainedSnapshots>> Retained(const RelationSchema& relation);
-  absl::Status Insert(const RelationRef& relation, std::span<const Datum> row);
+  // `replaced`: the handle of the row that it takes the place of, if any.
+  absl::Status Insert(const RelationRef& relation, std::span<const Datum> row,
+                      std::optional<std::string_view> replaced = std::nullopt);
   // AlreadyExists when the key of a row that is to be inserted is there.
   absl::Status CheckKey(const RelationRef& relation, std::string_view handle);
   absl::Status CheckId(const RelationRef& relation, std::string_view handle);

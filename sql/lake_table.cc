@@ -8,9 +8,9 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/changes_made.h"
+#include "catalog/row_changes.h"
 #include "lake/guard/violation.h"
 #include "relations/inlined_names.h"
-#include "sql/ctid.h"
 #include "sql/ctid_filter.h"
 #include "sql/explanation.h"
 #include "sql/lake_definitions.h"
@@ -124,6 +124,17 @@ class LakeReader : public BatchReader {
   std::vector<uint32_t> selection_;
 };
 
+// In order, and each once.
+std::vector<int64_t> CtidsNamedBy(const Term& names) {
+  std::vector<int64_t> ctids;
+  for (const Datum& name : names.constants.values()) {
+    if (!name.is_null()) ctids.push_back(name.int64_value());
+  }
+  std::ranges::sort(ctids);
+  ctids.erase(std::unique(ctids.begin(), ctids.end()), ctids.end());
+  return ctids;
+}
+
 constexpr size_t kInlinedSystemColumns = 3;  // row id, begin and end
 
 }  // namespace
@@ -213,21 +224,6 @@ bool LakeTransaction::HoldsText(int64_t table_id, int64_t schema_version,
   }
   const std::string type = inlined_types->TypeOf(table_id, schema_version, column.name);
   return type == "VARCHAR" || type == "JSON";
-}
-
-int64_t ShownVersions::NumberOf(std::string_view handle, SnapshotId begin) {
-  const auto found = numbers_.find(std::pair(handle, begin));
-  if (found != numbers_.end()) return found->second;
-  versions_.push_back(std::make_unique<const Version>(Version{std::string(handle), begin}));
-  const int64_t number = CtidOfPlace(versions_.size() - 1);
-  numbers_.emplace(std::pair(std::string_view(versions_.back()->handle), begin), number);
-  return number;
-}
-
-const ShownVersions::Version* ShownVersions::Find(int64_t number) const {
-  const int64_t place = PlaceOfCtid(number);
-  return place >= 0 && static_cast<size_t>(place) < versions_.size() ? versions_[place].get()
-                                                                     : nullptr;
 }
 
 LakeTable::LakeTable(LakeTransactionRef transaction, RelationRef relation,
@@ -359,30 +355,36 @@ absl::StatusOr<std::unique_ptr<RowScan>> LakeTable::OpenScan(const TableScan& sc
   return OldestFirst(*std::move(rows), *plan->order);
 }
 
-// Rows named by their ctids, found one by one.
+// Rows named by their ctids, found one by one. `names` is one of the scan's terms.
 absl::StatusOr<std::unique_ptr<BatchReader>> LakeTable::ReadNamed(const Term& names,
-                                                                  TableScan scan) const {
+                                                                  const TableScan& scan) const {
   std::vector<PhysicalType> types;
   for (const size_t column : scan.columns) {
     types.push_back(column == kCtidColumn ? PhysicalType::kInt64
                                           : PhysicalOf(columns()[column].type));
   }
+  const bool needs_values = scan.terms.size() > 1 || std::ranges::count(scan.columns, kCtidColumn) <
+                                                         std::ssize(scan.columns);
   ColumnBatch batch(types);
   size_t count = 0;
-  const auto matches = [&](const Row& row, int64_t ctid) {
-    return std::all_of(scan.terms.begin(), scan.terms.end(), [&](const Term& term) {
-      return Predicate::TermMatches(
-          term, term.column == kCtidColumn ? Datum::Int64(ctid) : row[term.column]);
-    });
-  };
-  for (size_t i = 0; i < names.constants.size() && count < scan.limit.value_or(~uint64_t{0}); ++i) {
-    if (names.constants[i].is_null()) continue;
-    const int64_t ctid = names.constants[i].int64_value();
-    VARVE_ASSIGN_OR_RETURN(const std::optional<Row> row, ReadRow(ctid));
-    if (!row.has_value() || !matches(*row, ctid)) continue;
+  for (const int64_t ctid : CtidsNamedBy(names)) {
+    if (count == scan.limit) break;
+    std::optional<Row> row;
+    if (needs_values) {
+      VARVE_ASSIGN_OR_RETURN(row, ReadRow(ctid));
+    } else {
+      VARVE_ASSIGN_OR_RETURN(const bool is_there, HasRow(ctid));
+      if (is_there) row.emplace();
+    }
+    const auto value_of = [&](size_t column) {
+      return column == kCtidColumn ? Datum::Int64(ctid) : (*row)[column];
+    };
+    const auto matches = [&](const Term& term) {
+      return &term == &names || Predicate::TermMatches(term, value_of(term.column));
+    };
+    if (!row.has_value() || !std::ranges::all_of(scan.terms, matches)) continue;
     for (size_t c = 0; c < scan.columns.size(); ++c) {
-      batch.mutable_column(c).Append(scan.columns[c] == kCtidColumn ? Datum::Int64(ctid)
-                                                                    : (*row)[scan.columns[c]]);
+      batch.mutable_column(c).Append(value_of(scan.columns[c]));
     }
     ++count;
   }
@@ -600,7 +602,7 @@ absl::Status LakeTable::WriteRow(const Row& values, const RowVersion* replaced,
   if (absl::IsAlreadyExists(status) && transaction_->reads != nullptr) {
     transaction_->reads->Add(*relation_);
   }
-  return WithSqlWords(status, *transaction_->lake);
+  return status.ok() ? status : WithSqlWords(status, *transaction_->lake);
 }
 
 // A scan with other conditions on ctids: every row gets one, and is tested.
@@ -627,12 +629,14 @@ absl::StatusOr<std::optional<Row>> LakeTable::Read(int64_t ctid) {
 }
 
 absl::StatusOr<std::optional<Row>> LakeTable::ReadRow(int64_t ctid) const {
-  const ShownVersions::Version* version = transaction_->shown[relation_->id].Find(ctid);
-  if (version == nullptr) return std::nullopt;
-  VARVE_ASSIGN_OR_RETURN(const std::optional<Row> stored_row,
-                         transaction_->permitted.Read(
-                             relation_, {.handle = version->handle, .begin = version->begin}));
-  if (!stored_row.has_value()) return std::nullopt;
+  const std::optional<RowVersion> version = transaction_->shown[relation_->id].Find(ctid);
+  if (!version.has_value()) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(std::optional<Row> stored_row,
+                         transaction_->permitted.Read(relation_, *version));
+  if (!stored_row.has_value() || (stored_row->size() == columns().size() &&
+                                  std::ranges::count(is_shown_as_stored_, false) == 0)) {
+    return stored_row;
+  }
   Row row(columns().size());
   std::string scratch;
   for (size_t i = 0; i < columns().size(); ++i) {
@@ -644,12 +648,27 @@ absl::StatusOr<std::optional<Row>> LakeTable::ReadRow(int64_t ctid) const {
   return row;
 }
 
+absl::StatusOr<bool> LakeTable::HasRow(int64_t ctid) const {
+  const std::optional<RowVersion> version = transaction_->shown[relation_->id].Find(ctid);
+  if (!version.has_value()) return false;
+  const RowTransaction& rows = transaction_->rows;
+  if (rows.base().csn() != transaction_->first_base ||
+      !transaction_->permitted.rights().reads_all() ||
+      RowChanges::IsOwnName(*relation_, version->handle)) {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Row> row, ReadRow(ctid));
+    return row.has_value();
+  }
+  // This very base has shown the row.
+  const RowChanges::OfRelation* const changes = rows.row_changes().Find(relation_->id);
+  return changes == nullptr || !changes->Removes(version->handle, version->begin);
+}
+
 absl::StatusOr<bool> LakeTable::Update(int64_t ctid, std::span<const Datum> row) {
   VARVE_RETURN_IF_ERROR(CheckWritable());
-  const ShownVersions::Version* version = transaction_->shown[relation_->id].Find(ctid);
-  if (version == nullptr) return false;
+  const std::optional<RowVersion> version = transaction_->shown[relation_->id].Find(ctid);
+  if (!version.has_value()) return false;
   VARVE_ASSIGN_OR_RETURN(const Row values, Store(row));
-  const RowVersion old{.handle = version->handle, .begin = version->begin};
+  const RowVersion& old = *version;
   const absl::Status status = WriteRow(
       values, &old, [&] { return transaction_->rows.Update(relation_, old, values.values()); });
   if (absl::IsNotFound(status)) return false;
@@ -659,9 +678,9 @@ absl::StatusOr<bool> LakeTable::Update(int64_t ctid, std::span<const Datum> row)
 
 absl::StatusOr<bool> LakeTable::Delete(int64_t ctid) {
   VARVE_RETURN_IF_ERROR(CheckWritable());
-  const ShownVersions::Version* version = transaction_->shown[relation_->id].Find(ctid);
-  if (version == nullptr) return false;
-  const RowVersion old{.handle = version->handle, .begin = version->begin};
+  const std::optional<RowVersion> version = transaction_->shown[relation_->id].Find(ctid);
+  if (!version.has_value()) return false;
+  const RowVersion& old = *version;
   VARVE_RETURN_IF_ERROR(transaction_->row_locks.LockToDelete(relation_, old));
   VARVE_ASSIGN_OR_RETURN(UniqueKeys* const keys, unique_keys());
   VARVE_RETURN_IF_ERROR(keys->LockToDelete(old, &transaction_->row_locks));
@@ -676,10 +695,9 @@ absl::StatusOr<bool> LakeTable::Delete(int64_t ctid) {
 }
 
 absl::StatusOr<bool> LakeTable::Lock(int64_t ctid, LockModes mode, IfLocked if_locked) const {
-  const ShownVersions::Version* version = transaction_->shown[relation_->id].Find(ctid);
-  if (version == nullptr) return false;
-  return transaction_->row_locks.Lock(
-      relation_, {.handle = version->handle, .begin = version->begin}, mode, if_locked);
+  const std::optional<RowVersion> version = transaction_->shown[relation_->id].Find(ctid);
+  if (!version.has_value()) return false;
+  return transaction_->row_locks.Lock(relation_, *version, mode, if_locked);
 }
 
 absl::Status LakeTable::Truncate() {

@@ -23,27 +23,10 @@
 #include "sql/locks/row_locks.h"
 #include "sql/oldest_first.h"
 #include "sql/read_set.h"
+#include "sql/shown_versions.h"
 #include "sql/writable_table.h"
 
 namespace varve::sql {
-
-// Versions of rows that a transaction has shown, by number: what ctid stands for, since a handle
-// does not fit its 48 bits. PostgreSQL's numbers begin at (0,1).
-class ShownVersions {
- public:
-  struct Version {
-    std::string handle;
-    SnapshotId begin = 0;
-  };
-  // The same number for the same version.
-  int64_t NumberOf(std::string_view handle, SnapshotId begin);
-  // nullptr: never shown.
-  const Version* Find(int64_t number) const;
-
- private:
-  std::vector<std::unique_ptr<const Version>> versions_;  // place i: the i-th number
-  absl::flat_hash_map<std::pair<std::string_view, SnapshotId>, int64_t> numbers_;
-};
 
 // Waits for the turn to commit to the lake, which is lost after `longest`. 57014: cancelled.
 using TakeCommitTurn =
@@ -156,9 +139,12 @@ class LakeTable : public WritableTable {
   absl::StatusOr<std::unique_ptr<RowScan>> OpenScan(const TableScan& scan, Plan* plan) const;
   std::unique_ptr<BatchReader> ReaderOf(const TableScan& scan, std::unique_ptr<RowScan> rows,
                                         std::optional<SnapshotId> test_visible_at) const;
-  absl::StatusOr<std::unique_ptr<BatchReader>> ReadNamed(const Term& names, TableScan scan) const;
+  absl::StatusOr<std::unique_ptr<BatchReader>> ReadNamed(const Term& names,
+                                                         const TableScan& scan) const;
   absl::StatusOr<std::unique_ptr<BatchReader>> ScanByCtid(const TableScan& scan) const;
   absl::StatusOr<std::optional<Row>> ReadRow(int64_t ctid) const;
+  // Whether ReadRow would find the row; mostly without reading it.
+  absl::StatusOr<bool> HasRow(int64_t ctid) const;
   absl::Status CheckWritable() const override;
   // UniqueKeys::Write, with errors as SQL says them.
   absl::Status WriteRow(const Row& values, const RowVersion* replaced,

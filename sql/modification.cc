@@ -1,6 +1,7 @@
 #include "sql/modification.h"
 
 #include <algorithm>
+#include <deque>
 #include <numeric>
 #include <optional>
 #include <utility>
@@ -26,7 +27,12 @@ using NodeList = std::span<PgQuery__Node* const>;
 // Rows to change, found before any is changed.
 struct FoundRows {
   std::vector<int64_t> ctids;
-  std::vector<Row> values;  // of each, what it is set to; empty for DELETE
+  // What they are set to; empty for DELETE. Rows that get only constants share an entry.
+  struct Values {
+    size_t end = 0;  // of the rows that get them, in `ctids`
+    Row row;
+  };
+  std::deque<Values> values;
   // For RETURNING: what was joined to each.
   std::vector<JoinedTable> joined;
   std::vector<Row> others;
@@ -88,12 +94,17 @@ class RowFinder {
       }
       if (set.columns.empty()) return absl::OkStatus();
       VARVE_RETURN_IF_ERROR(CheckRowCounts(batch, 1 + asked.size(), set.row_counts.size()));
+      if (asked.empty()) {
+        found->values.push_back({.end = found->ctids.size(), .row = constants});
+        return absl::OkStatus();
+      }
+      const size_t first = found->ctids.size() - batch.num_rows();
       for (size_t r = 0; r < batch.num_rows(); ++r) {
         Row values = constants;
         for (size_t i = 0; i < asked.size(); ++i) {
           VARVE_RETURN_IF_ERROR(assignment.ConvertAt(batch, i + 1, i, r, &values, asked[i]));
         }
-        found->values.push_back(std::move(values));
+        found->values.push_back({.end = first + r + 1, .row = std::move(values)});
       }
       return absl::OkStatus();
     });
@@ -196,8 +207,9 @@ absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
   for (size_t i = 0; i < found.ctids.size(); ++i) {
     VARVE_ASSIGN_OR_RETURN(std::optional<Row> row, table->Read(found.ctids[i]));
     if (!row.has_value()) continue;  // changed by this statement already
+    while (found.values.front().end <= i) found.values.pop_front();
     for (size_t c = 0; c < set.columns.size(); ++c) {
-      row->Set(set.columns[c], found.values[i][c]);
+      row->SetBorrowed(set.columns[c], found.values.front().row[c]);
     }
     VARVE_ASSIGN_OR_RETURN(const bool is_changed, table->Update(found.ctids[i], row->values()));
     if (!is_changed) continue;

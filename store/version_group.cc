@@ -1,6 +1,7 @@
 #include "store/version_group.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/key_codec.h"
 #include "base/status.h"
@@ -125,8 +126,9 @@ absl::Status VersionGroup::LoadEnded(const StoreSnapshot& rows, SnapshotId first
 }
 
 absl::Status VersionGroup::Load(const StoreSnapshot& rows, SnapshotId from) {
-  if (!live_loaded_) {
-    live_loaded_ = true;
+  // A declared key has one version at most.
+  const auto is_complete = [this] { return relation_->declared_key && !WasEmpty(); };
+  if (!std::exchange(live_loaded_, true) && !is_complete()) {
     VARVE_RETURN_IF_ERROR(LoadLive(rows));
   } else if (only_first_live_ && accepts_overlaps_) {
     VARVE_RETURN_IF_ERROR(LoadAllLive(rows));
@@ -139,7 +141,7 @@ absl::Status VersionGroup::Load(const StoreSnapshot& rows, SnapshotId from) {
     first_end = 0;
   }
   if (first_end < ended_loaded_from_) {
-    VARVE_RETURN_IF_ERROR(LoadEnded(rows, first_end));
+    VARVE_RETURN_IF_ERROR(is_complete() ? absl::OkStatus() : LoadEnded(rows, first_end));
     ended_loaded_from_ = first_end;
   }
   // What the store has comes in key order, then what is new in the order it came.

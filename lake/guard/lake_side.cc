@@ -107,7 +107,13 @@ bool LakeSide::HasFile(RelationId relation, int64_t id) {
   const rocksdb::Status found = state.store->db().Get(
       state.read_options(), state.store->family(Family::kLive), IndexKey(relation, id), &handle);
   if (!found.IsNotFound()) status_.Update(FromRocksDb(found, "reading the ids of files"));
-  return found.ok() && HasHandle(relation, handle);
+  if (!found.ok()) return false;
+  // A file has one version, which an expiry removes before it schedules the file.
+  if (side_ == Side::kAfter && changes != nullptr) {
+    const auto removed = changes->removed.lower_bound(handle);
+    if (removed != changes->removed.end() && removed->first.starts_with(handle)) return false;
+  }
+  return HasHandle(relation, handle);
 }
 
 bool LakeSide::KeepsFileFrom(RelationId relation, int64_t id) {

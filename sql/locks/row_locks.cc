@@ -12,6 +12,7 @@
 #include "sql/values/sql_error.h"
 #include "store/handle_gaps.h"
 #include "store/version_cursor.h"
+#include "store/version_seeker.h"
 
 namespace varve::sql {
 namespace {
@@ -36,18 +37,13 @@ uint64_t RowFingerprint(const RelationSchema& relation, const RowVersion& versio
              : absl::HashOf(version.handle, relation.begin_column.has_value() ? version.begin : 0);
 }
 
-// The commit that wrote a version; nullopt: the state does not have it. `begin` nullopt: any.
+// The commit that wrote the first version of a handle; nullopt: the state has none.
 absl::StatusOr<std::optional<Csn>> WriterOf(const ReadView& view, const RelationRef& relation,
-                                            std::string_view handle,
-                                            std::optional<SnapshotId> begin) {
+                                            std::string_view handle) {
   VersionCursor cursor(*view.state(), relation, VersionSet::kBoth, handle);
   VARVE_RETURN_IF_ERROR(cursor.Start());
   while (cursor.valid()) {
-    const StoredVersion& stored = cursor.version();
-    if (stored.handle == handle &&
-        (!relation->begin_column.has_value() || stored.begin == begin.value_or(stored.begin))) {
-      return std::optional(stored.csn);
-    }
+    if (cursor.version().handle == handle) return std::optional(cursor.version().csn);
     VARVE_RETURN_IF_ERROR(cursor.Next());
   }
   return std::optional<Csn>();
@@ -66,7 +62,8 @@ bool IsDuplicatePrimaryKey(const absl::Status& status) {
 }  // namespace
 
 struct RowLocks::Latest {
-  explicit Latest(ReadView written) : view(std::move(written)), gaps(*view.state()) {}
+  explicit Latest(ReadView written)
+      : view(std::move(written)), gaps(*view.state()), versions(*view.state()) {}
 
   absl::StatusOr<bool> IsKeyFree(const RelationSchema& relation, std::string_view handle) {
     if (!relation.unique_column.has_value()) return gaps.IsFree(relation, handle);
@@ -76,6 +73,7 @@ struct RowLocks::Latest {
 
   ReadView view;
   HandleGaps gaps;
+  VersionSeeker versions;
 };
 
 RowLocks::RowLocks(Catalog* catalog, std::string_view schema, const RowTransaction* rows)
@@ -115,15 +113,14 @@ RowLocks::Latest* RowLocks::FindLatest() {
 
 absl::StatusOr<RowLocks::Change> RowLocks::ChangeOf(const RelationRef& relation,
                                                     const RowVersion& version) {
-  const Latest* const latest =
-      RowChanges::IsOwnName(*relation, version.handle) ? nullptr : FindLatest();
+  Latest* const latest = RowChanges::IsOwnName(*relation, version.handle) ? nullptr : FindLatest();
   if (latest == nullptr) return Change::kNone;
-  VARVE_ASSIGN_OR_RETURN(std::optional<Csn> writer,
-                         WriterOf(latest->view, relation, version.handle, version.begin));
-  if (writer.has_value()) return *writer > rows_.base().csn() ? Change::kUpdated : Change::kNone;
+  VARVE_ASSIGN_OR_RETURN(const StoredVersion* const now,
+                         latest->versions.Find(*relation, version.handle, version.begin));
+  if (now != nullptr) return now->csn > rows_.base().csn() ? Change::kUpdated : Change::kNone;
   // Scans also show computed rows, which no state has.
-  VARVE_ASSIGN_OR_RETURN(writer, WriterOf(rows_.base(), relation, version.handle, version.begin));
-  return writer.has_value() ? Change::kDeleted : Change::kNone;
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Row> before, rows_.ReadBase(relation, version));
+  return before.has_value() ? Change::kDeleted : Change::kNone;
 }
 
 absl::Status RowLocks::CheckRowIsCurrent(const RelationRef& relation, const RowVersion& version,
@@ -216,7 +213,7 @@ absl::Status RowLocks::CheckKeyIsCurrent(const RelationRef& relation, const absl
   if (is_free && written.ok()) return written;
   if (!is_free && !written.ok()) {
     VARVE_ASSIGN_OR_RETURN(const std::optional<Csn> writer,
-                           WriterOf(latest->view, relation, handle_, std::nullopt));
+                           WriterOf(latest->view, relation, handle_));
     if (writer.value_or(0) <= rows_.base().csn()) return written;
   }
   return LoseKey(is_free ? ConcurrentChange("delete") : DuplicateKeyError(*relation, handle_));

@@ -1,0 +1,56 @@
+// An ordered map from version keys (tiers/memory_format.h) for millions of versions: the keys lie
+// in an arena, and one that sorts last is added without a search.
+//
+// Thread-safety: as a standard container. Ownership: a key's bytes stay until the map goes, also
+// after Erase; iterators last until the next change.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "absl/container/btree_map.h"
+#include "base/arena.h"
+
+namespace varve {
+
+template <typename Value>
+class VersionMap {
+ public:
+  using Entries = absl::btree_map<std::string_view, Value>;
+  using Iterator = typename Entries::const_iterator;
+
+  bool empty() const { return entries_.empty(); }
+  size_t size() const { return entries_.size(); }
+  Iterator begin() const { return entries_.begin(); }
+  Iterator end() const { return entries_.end(); }
+  Iterator lower_bound(std::string_view key) const {
+    return empty() || entries_.rbegin()->first < key ? end() : entries_.lower_bound(key);
+  }
+
+  // nullptr: there is none.
+  const Value* Find(std::string_view key) const {
+    const Iterator found = lower_bound(key);
+    return found != end() && found->first == key ? &found->second : nullptr;
+  }
+
+  // The entry with this key, and whether it is new.
+  std::pair<Iterator, bool> Insert(std::string_view key, const Value& value) {
+    const Iterator place = lower_bound(key);
+    if (place != end() && place->first == key) return {place, false};
+    if (keys_ == nullptr) keys_ = std::make_unique<Arena>(ArenaOptions{.first_chunk_bytes = 512});
+    auto* const bytes = static_cast<char*>(keys_->Allocate(key.size(), /*alignment=*/1));
+    std::ranges::copy(key, bytes);
+    return {entries_.insert(place, {std::string_view(bytes, key.size()), value}), true};
+  }
+
+  void Erase(std::string_view key) { entries_.erase(key); }
+
+ private:
+  std::unique_ptr<Arena> keys_;
+  Entries entries_;
+};
+
+}  // namespace varve

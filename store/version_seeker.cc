@@ -1,0 +1,70 @@
+#include "store/version_seeker.h"
+
+#include "base/coding.h"
+#include "base/status.h"
+
+namespace varve {
+namespace {
+
+constexpr size_t kPointReadsFirst = 16;
+constexpr size_t kStepsPerSeek = 16;  // these cost about the same
+// A miss must not walk through all that a bulk change has deleted.
+constexpr uint64_t kMostTombstonesSkipped = 32;
+
+}  // namespace
+
+bool VersionSeeker::Advance(Family family, Lane* lane) {
+  if (++lane->lookups <= kPointReadsFirst) return false;
+  if (lane->it == nullptr) {
+    rocksdb::ReadOptions options = rows_.read_options();
+    options.max_skippable_internal_keys = kMostTombstonesSkipped;
+    lane->it.reset(rows_.store->db().NewIterator(options, rows_.store->family(family)));
+  }
+  rocksdb::Iterator& it = *lane->it;
+  const bool is_ahead = key_ >= lane->from;
+  lane->from = key_;
+  for (size_t step = 0; is_ahead && step < kStepsPerSeek && it.Valid(); ++step) {
+    if (ToView(it.key()) >= key_) return true;
+    it.Next();
+  }
+  it.Seek(key_);
+  return it.status().ok();
+}
+
+absl::StatusOr<std::optional<std::string_view>> VersionSeeker::Lookup(Family family) {
+  Lane& lane = family == Family::kLive ? live_ : ended_;
+  if (Advance(family, &lane)) {
+    if (!lane.it->Valid() || ToView(lane.it->key()) != key_) return std::nullopt;
+    return ToView(lane.it->value());
+  }
+  const rocksdb::Status status =
+      rows_.store->db().Get(rows_.read_options(), rows_.store->family(family), key_, &value_);
+  if (status.IsNotFound()) return std::nullopt;
+  VARVE_RETURN_IF_ERROR(FromRocksDb(status, "reading a row"));
+  return value_;
+}
+
+absl::StatusOr<const StoredVersion*> VersionSeeker::Find(const RelationSchema& relation,
+                                                         std::string_view handle,
+                                                         SnapshotId begin) {
+  for (const bool is_live : {last_was_live_, !last_was_live_}) {
+    if (!is_live && relation.versioning != Versioning::kInterval) continue;
+    key_.clear();
+    AppendRelationPrefix(relation.id, &key_);
+    key_.append(handle);
+    if (!is_live) PutBigEndian(&key_, begin);
+    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string_view> value,
+                           Lookup(is_live ? Family::kLive : Family::kEnded));
+    if (!value.has_value()) continue;
+    if (!(is_live ? ParseLive : ParseEnded)(key_, *value, &version_)) {
+      return MalformedPair(relation, key_);
+    }
+    if (!relation.begin_column.has_value() || version_.begin == begin) {
+      last_was_live_ = is_live;
+      return &version_;
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace varve
