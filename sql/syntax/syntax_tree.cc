@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cstring>
+#include <exception>
+#include <optional>
 #include <utility>
 
 #include "base/sql_lexer.h"
@@ -12,6 +14,8 @@
 #include "sql/limits/cancellation.h"
 #include "sql/limits/limits.h"
 #include "sql/limits/statement_shape.h"
+#include "sql/syntax/long_lists.h"
+#include "sql/syntax/message_walk.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -145,6 +149,61 @@ struct ParseResultDeleter {
   }
 };
 
+// The root of a tree, with the memory of all its nodes.
+struct OwningRoot : PgQuery__ParseResult {
+  Arena unpacked{{.first_chunk_bytes = 1 << 10}};
+  std::optional<NodeArena> added;
+};
+
+constexpr size_t kLongText = 512;
+
+absl::StatusOr<std::unique_ptr<OwningRoot>> ParseWhole(const std::string& text,
+                                                       const SyntaxTree& tree) {
+  PgQueryProtobufParseResult result = pg_query_parse_protobuf(text.c_str());
+  const std::unique_ptr<PgQueryProtobufParseResult, ParseResultDeleter> free_result(&result);
+  if (result.error != nullptr) {
+    if (std::string_view(result.error->message).starts_with("memory exhausted")) {
+      return TooComplex("the parser's stack is exhausted");
+    }
+    // Counted from 1; 0: nowhere.
+    const int32_t position =
+        result.error->cursorpos > 0 ? tree.PositionOf(result.error->cursorpos - 1) : 0;
+    return MakeErrorAt(position, sqlstate::kSyntaxError, result.error->message);
+  }
+  if (text.size() > kLongText) VARVE_RETURN_IF_ERROR(CheckCancellation());
+  auto root = std::make_unique<OwningRoot>();
+  ProtobufCAllocator allocator = {
+      .alloc = [](void* arena, size_t size) noexcept -> void* {
+        try {
+          return static_cast<Arena*>(arena)->Allocate(std::max<size_t>(size, 1));
+        } catch (const std::exception&) {
+          return nullptr;
+        }
+      },
+      .free = [](void* /*arena*/, void* /*block*/) {},
+      .allocator_data = &root->unpacked};
+  const PgQuery__ParseResult* const unpacked = pg_query__parse_result__unpack(
+      &allocator, result.parse_tree.len, reinterpret_cast<const uint8_t*>(result.parse_tree.data));
+  if (unpacked == nullptr) {
+    return MakeError(sqlstate::kOutOfMemory, "the statement's tree could not be read");
+  }
+  static_cast<PgQuery__ParseResult&>(*root) = *unpacked;
+  return root;
+}
+
+// nullptr: the text has no long lists, or only ParseWhole can tell what it means.
+std::unique_ptr<OwningRoot> ParseAroundLongLists(const std::string& text, const SyntaxTree& tree) {
+  if (text.size() <= kLongText) return nullptr;
+  std::string blanked;
+  const std::vector<LongList> lists = BlankLongLists(text, &blanked);
+  if (lists.empty()) return nullptr;
+  std::unique_ptr<OwningRoot> root = ParseWhole(blanked, tree).value_or(nullptr);
+  if (root == nullptr || !RestoreLongLists(text, lists, root.get(), &root->added.emplace())) {
+    return nullptr;
+  }
+  return root;
+}
+
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<const SyntaxTree>> SyntaxTree::Parse(std::string_view text) {
@@ -153,7 +212,6 @@ absl::StatusOr<std::shared_ptr<const SyntaxTree>> SyntaxTree::Parse(std::string_
   }
   std::shared_ptr<SyntaxTree> tree(new SyntaxTree());
   tree->text_ = std::string(text);
-  constexpr size_t kLongText = 512;
   if (text.size() > kLongText) {
     tree->cuts_ = CutLongValues(tree->text_, &tree->shortened_);
   }
@@ -167,23 +225,11 @@ absl::StatusOr<std::shared_ptr<const SyntaxTree>> SyntaxTree::Parse(std::string_
   }
   // A shorter text cannot reach any limit.
   if (parsed->size() >= kMaxNesting) VARVE_RETURN_IF_ERROR(MeasureStatement(*parsed).status());
-  PgQueryProtobufParseResult result = pg_query_parse_protobuf(parsed->c_str());
-  const std::unique_ptr<PgQueryProtobufParseResult, ParseResultDeleter> free_result(&result);
-  if (result.error != nullptr) {
-    if (std::string_view(result.error->message).starts_with("memory exhausted")) {
-      return TooComplex("the parser's stack is exhausted");
-    }
-    // Counted from 1; 0: nowhere.
-    const int32_t position =
-        result.error->cursorpos > 0 ? tree->PositionOf(result.error->cursorpos - 1) : 0;
-    return MakeErrorAt(position, sqlstate::kSyntaxError, result.error->message);
+  std::unique_ptr<OwningRoot> root = ParseAroundLongLists(*parsed, *tree);
+  if (root == nullptr) {
+    VARVE_ASSIGN_OR_RETURN(root, ParseWhole(*parsed, *tree));
   }
-  if (text.size() > kLongText) VARVE_RETURN_IF_ERROR(CheckCancellation());
-  tree->root_ = pg_query__parse_result__unpack(
-      nullptr, result.parse_tree.len, reinterpret_cast<const uint8_t*>(result.parse_tree.data));
-  if (tree->root_ == nullptr) {
-    return MakeError(sqlstate::kOutOfMemory, "the statement's tree could not be read");
-  }
+  tree->root_ = root.release();
   return tree;
 }
 
@@ -193,7 +239,7 @@ const std::shared_ptr<const SyntaxTree>& SyntaxTree::Empty() {
 }
 
 SyntaxTree::~SyntaxTree() {
-  if (root_ != nullptr) pg_query__parse_result__free_unpacked(root_, nullptr);
+  delete static_cast<OwningRoot*>(root_);
 }
 
 std::span<PgQuery__RawStmt* const> SyntaxTree::statements() const {
@@ -256,41 +302,13 @@ PgQuery__Node** NodeArena::List(std::span<PgQuery__Node* const> nodes) {
   return list;
 }
 
-namespace {
-
-template <typename T>
-const T& FieldAt(const ProtobufCMessage& message, unsigned offset) {
-  return *reinterpret_cast<const T*>(reinterpret_cast<const char*>(&message) + offset);
-}
-
-// Goes over the fields of any message by what protobuf-c says of its type.
-void FindTableNames(const ProtobufCMessage& message, std::vector<const PgQuery__RangeVar*>* names) {
-  const ProtobufCMessageDescriptor& type = *message.descriptor;
-  if (&type == &pg_query__range_var__descriptor) {
-    names->push_back(reinterpret_cast<const PgQuery__RangeVar*>(&message));
-    return;
-  }
-  for (const ProtobufCFieldDescriptor& field : std::span(type.fields, type.n_fields)) {
-    if (field.type != PROTOBUF_C_TYPE_MESSAGE) continue;
-    if (field.label == PROTOBUF_C_LABEL_REPEATED) {
-      const auto count = FieldAt<size_t>(message, field.quantifier_offset);
-      const auto* const items = FieldAt<const ProtobufCMessage* const*>(message, field.offset);
-      for (size_t i = 0; i < count; ++i) FindTableNames(*items[i], names);
-      continue;
-    }
-    const bool is_of_another = (field.flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 &&
-                               FieldAt<uint32_t>(message, field.quantifier_offset) != field.id;
-    const auto* const item =
-        is_of_another ? nullptr : FieldAt<const ProtobufCMessage*>(message, field.offset);
-    if (item != nullptr) FindTableNames(*item, names);
-  }
-}
-
-}  // namespace
-
 std::vector<const PgQuery__RangeVar*> TableNamesIn(const PgQuery__Node& node) {
   std::vector<const PgQuery__RangeVar*> names;
-  FindTableNames(node.base, &names);
+  WalkMessages(node.base, [&](const ProtobufCMessage& message) {
+    if (message.descriptor != &pg_query__range_var__descriptor) return true;
+    names.push_back(reinterpret_cast<const PgQuery__RangeVar*>(&message));
+    return false;
+  });
   return names;
 }
 
