@@ -1,23 +1,62 @@
 #include "store/handle_gaps.h"
 
+#include "base/key_codec.h"
 #include "base/status.h"
 #include "store/store_format.h"
 
 namespace varve {
 
+namespace {
+
+// Otherwise each key that comes out of order walks through all that a bulk change has deleted.
+constexpr uint64_t kMostTombstonesPerSeek = 32;
+
+// Whether an iterator that gave up among tombstones has passed every key with this prefix.
+bool GaveUpBehind(rocksdb::Iterator* it, std::string_view prefix) {
+  std::string stop;
+  return it->GetProperty("rocksdb.iterator.internal-key", &stop).ok() && stop > prefix &&
+         !stop.starts_with(prefix);
+}
+
+absl::StatusOr<bool> HasNoKeyWith(const StoreSnapshot& rows, Family family,
+                                  std::string_view prefix) {
+  const std::string upper = PrefixSuccessor(prefix);
+  const rocksdb::Slice upper_slice(upper);
+  rocksdb::ReadOptions options = rows.read_options();
+  options.iterate_upper_bound = &upper_slice;
+  const std::unique_ptr<rocksdb::Iterator> it(
+      rows.store->db().NewIterator(options, rows.store->family(family)));
+  it->Seek(ToSlice(prefix));
+  VARVE_RETURN_IF_ERROR(FromRocksDb(it->status(), "looking for free keys"));
+  return !it->Valid();
+}
+
+}  // namespace
+
 absl::StatusOr<bool> HandleGaps::HasNone(Family family, std::string_view key) {
   Gap& gap = gaps_[static_cast<size_t>(family)];
   if (gap.it == nullptr) {
-    gap.it.reset(rows_.store->db().NewIterator(rows_.read_options(), rows_.store->family(family)));
+    rocksdb::ReadOptions options = rows_.read_options();
+    options.max_skippable_internal_keys = kMostTombstonesPerSeek;
+    gap.it.reset(rows_.store->db().NewIterator(options, rows_.store->family(family)));
   }
-  const bool is_in_gap =
-      !gap.from.empty() && key >= gap.from && (!gap.it->Valid() || key <= ToView(gap.it->key()));
-  if (!is_in_gap) {
-    gap.from.assign(key);
-    gap.it->Seek(ToSlice(key));
-    VARVE_RETURN_IF_ERROR(FromRocksDb(gap.it->status(), "looking for free keys"));
+  rocksdb::Iterator& it = *gap.it;
+  if (!gap.from.empty() && key >= gap.from) {
+    if (it.Valid() && key <= ToView(it.key())) {
+      return !ToView(it.key()).starts_with(key);
+    }
+    if (!it.Valid() &&
+        (it.status().ok() || (it.status().IsIncomplete() && GaveUpBehind(&it, key)))) {
+      return true;
+    }
   }
-  return !gap.it->Valid() || !ToView(gap.it->key()).starts_with(key);
+  gap.from.assign(key);
+  it.Seek(ToSlice(key));
+  if (it.status().IsIncomplete()) {
+    return GaveUpBehind(&it, key) ? true : HasNoKeyWith(rows_, family, key);
+  }
+  VARVE_RETURN_IF_ERROR(FromRocksDb(it.status(), "looking for free keys"));
+  return !it.Valid() || !ToView(it.key()).starts_with(key);
 }
 
 absl::StatusOr<bool> HandleGaps::IsFree(const RelationSchema& relation, std::string_view handle) {

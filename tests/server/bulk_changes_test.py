@@ -73,6 +73,27 @@ class BulkChangesTest(LakeTest):
             f"{update} end_snapshot = NULL WHERE", f"{update} begin_snapshot = 2, end_snapshot = 5 WHERE",
             "DELETE FROM ducklake_data_file WHERE", f"{update} end_snapshot = 3 WHERE"))
 
+    def test_keys_among_deleted_ones_are_told_free_or_taken(self):
+        server, _ = self.start()
+        self.fill(server)
+        kept = self.random.sample(range(1, ROWS + 1), 20)
+        self.ask(server, f"DELETE FROM t WHERE id NOT IN ({listed(kept)})")
+        with server.cursor() as cursor:
+            for _ in range(40):  # one key with many tombstones
+                cursor.execute(f"UPDATE t SET id = -id WHERE abs(id) = {kept[0]}")
+                cursor.execute("INSERT INTO t (id) VALUES (0)")
+                cursor.execute("DELETE FROM t WHERE id = 0")
+            free = sorted(set(range(ROWS + 1)) - set(kept))
+            for keys in (free, free[::-1], self.random.sample(free, len(free))):
+                cursor.execute(f"BEGIN; INSERT INTO t (id) VALUES {', '.join(f'({key})' for key in keys)}")
+                for key in kept:
+                    with self.assertRaises(psycopg2.errors.UniqueViolation):
+                        cursor.execute(f"SAVEPOINT s; INSERT INTO t (id) VALUES ({key})")
+                    cursor.execute("ROLLBACK TO s")
+                cursor.execute("COMMIT")
+                cursor.execute("DELETE FROM t WHERE v IS NULL")
+                self.assertEqual(cursor.rowcount, len(free))
+
     def test_a_rival_fails_the_whole_change(self):
         server, _ = self.start()
         self.fill(server)
