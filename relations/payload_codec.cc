@@ -257,6 +257,7 @@ int RowDecoder::SlotOfField(uint64_t field) const {
 absl::Status RowDecoder::Decode(std::string_view handle, SnapshotId begin, SnapshotId end,
                                 std::string_view payload, DecodedHandle* scratch,
                                 std::span<Datum> values) const {
+  std::fill_n(values.begin(), columns_.size(), Datum::Null());  // a payload leaves NULLs out
   if (!handle_slots_.empty()) {
     VARVE_RETURN_IF_ERROR(DecodeHandle(*relation_, handle, scratch));
     for (const auto& [position, slot] : handle_slots_) {
@@ -275,14 +276,6 @@ absl::Status RowDecoder::Decode(std::string_view handle, SnapshotId begin, Snaps
 
 absl::Status RowDecoder::DecodePayload(std::string_view handle, std::string_view payload,
                                        std::span<Datum> values) const {
-  for (const int slot : slot_of_field_) {
-    if (slot >= 0) {
-      values[static_cast<size_t>(slot)] = Datum::Null();
-    }
-  }
-  for (const auto& [field, slot] : sparse_fields_) {
-    values[static_cast<size_t>(slot)] = Datum::Null();
-  }
   while (!payload.empty()) {
     uint64_t tag = 0;
     WireValue raw;

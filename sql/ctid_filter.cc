@@ -60,6 +60,16 @@ bool CoversAllCtids(const Term& term) {
   }
 }
 
+std::vector<int64_t> CtidsNamedBy(const Term& names) {
+  std::vector<int64_t> ctids;
+  for (const Datum& name : names.constants.values()) {
+    if (!name.is_null()) ctids.push_back(name.int64_value());
+  }
+  std::ranges::sort(ctids);
+  ctids.erase(std::unique(ctids.begin(), ctids.end()), ctids.end());
+  return ctids;
+}
+
 std::unique_ptr<BatchReader> FilterByCtid(std::unique_ptr<BatchReader> rows,
                                           std::vector<Term> tests, std::optional<uint64_t> limit) {
   return std::make_unique<CtidFilter>(std::move(rows), std::move(tests), limit);

@@ -15,6 +15,9 @@ namespace varve::sql {
 // Clients that read a table in parts ask for ranges of ctids, the last one without an end.
 bool CoversAllCtids(const Term& term);
 
+// Those of `ctid = …` or `ctid IN (…)`, in order and each once.
+std::vector<int64_t> CtidsNamedBy(const Term& names);
+
 // Keeps rows whose last column, a ctid, passes the tests, and takes that column away.
 std::unique_ptr<BatchReader> FilterByCtid(std::unique_ptr<BatchReader> rows,
                                           std::vector<Term> tests, std::optional<uint64_t> limit);

@@ -124,17 +124,6 @@ class LakeReader : public BatchReader {
   std::vector<uint32_t> selection_;
 };
 
-// In order, and each once.
-std::vector<int64_t> CtidsNamedBy(const Term& names) {
-  std::vector<int64_t> ctids;
-  for (const Datum& name : names.constants.values()) {
-    if (!name.is_null()) ctids.push_back(name.int64_value());
-  }
-  std::ranges::sort(ctids);
-  ctids.erase(std::unique(ctids.begin(), ctids.end()), ctids.end());
-  return ctids;
-}
-
 constexpr size_t kInlinedSystemColumns = 3;  // row id, begin and end
 
 }  // namespace

@@ -18,6 +18,12 @@ absl::Status Unknown(const RelationSchema& relation, const ChangeRecord& record)
                                     record.begin, ", which it does not describe"));
 }
 
+// What a drop does to each of a table's files. Requires: the record has a pre-image.
+bool OnlyEnds(const ChangeRecord& record) {
+  return record.kind == ChangeKind::kUpdate && record.before->end == kNoEnd &&
+         record.end != kNoEnd && record.before->payload == record.payload;
+}
+
 }  // namespace
 
 RelationMemory::RelationMemory(RelationRef relation)
@@ -128,6 +134,13 @@ absl::Status MemoryWriter::ApplyRecord(Csn csn, const ChangeRecord& record,
     VARVE_RETURN_IF_ERROR(memory.format.Decode(record.handle, record.begin, record.before->end,
                                                record.before->payload, &scratch_, cells_));
     VARVE_RETURN_IF_ERROR(memory.rows->InsertPreImage(record.before->csn, probe, cells_));
+    if (OnlyEnds(record) && memory.format.end_cell().has_value()) {
+      RowChangeListEncoder encoder(&change_);
+      encoder.SetToUpdate();
+      encoder.AddColumn(memory.format.schema()->column(*memory.format.end_cell()).field,
+                        Datum::Int64(static_cast<int64_t>(record.end)));
+      return memory.rows->Mutate(csn, probe, encoder.list());
+    }
   }
   if (record.kind == ChangeKind::kErase) {
     const absl::Status status = memory.rows->Mutate(csn, probe, RowChangeList::Delete());
