@@ -3,6 +3,7 @@
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <openssl/x509.h>
+#include <algorithm>
 #include <asio/buffer.hpp>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
@@ -19,13 +20,24 @@
 namespace varve {
 namespace {
 
-// Buffers above this are given back when their content was sent.
+// Buffers above this are given back when the client pauses.
 constexpr size_t kKeptOutput = size_t{64} << 10;
 constexpr size_t kShownStatement = 1'000;
+// A thread spins for a request only after this many in a row have come at once. DuckDB thinks for
+// longer between most of its requests, and spinning for those is a fifth of the server's work.
+constexpr int kPromptBeforeSpinning = 8;
 constexpr std::chrono::microseconds kLooks(50);
-constexpr int kSoonMilliseconds = 1;
+constexpr std::chrono::microseconds kPrompt(100);  // with the time it takes to be woken
+constexpr int kSoonMilliseconds = 5;
+// What others have posted to the connection has its turn after this time at the latest.
+constexpr std::chrono::milliseconds kLongestHold(50);
 constexpr std::chrono::milliseconds kBetweenLooks(100);  // while it waits for others that commit
-constexpr int kMostReadSoon = 64;
+
+void ReleaseLargeBuffer(std::string* sent) {
+  if (sent->capacity() > kKeptOutput) {
+    std::string().swap(*sent);
+  }
+}
 
 int32_t RandomKey() {
   int32_t key = 0;
@@ -155,8 +167,10 @@ bool Connection::ReadSoon() {
   if (is_reading_ || tls_.has_value() || conversation_ == nullptr || !in_.bytes().empty()) {
     return false;
   }
-  // What others have posted has its turn now and then.
-  if (++read_soon_ > kMostReadSoon) {
+  const auto start = std::chrono::steady_clock::now();
+  if (++read_soon_ == 1) {
+    held_since_ = start;
+  } else if (start - held_since_ > kLongestHold) {
     read_soon_ = 0;
     return false;
   }
@@ -170,17 +184,19 @@ bool Connection::ReadSoon() {
     in_.Add(size);
     return size > 0;
   };
-  // To be woken takes longer than most clients think, so while a processor is free, this one looks.
+  // To be woken takes longer than some clients think, so while a processor is free, this one looks.
   static const size_t processors = sql::AvailableProcessors();
-  if (context_.threads->working() < processors) {
-    const auto until = std::chrono::steady_clock::now() + kLooks;
+  if (prompt_requests_ == kPromptBeforeSpinning && context_.threads->working() < processors) {
     do {
       if (read()) {
         return true;
       }
-    } while (std::chrono::steady_clock::now() < until);
+    } while (std::chrono::steady_clock::now() - start < kLooks);
   }
-  if (socket_.HasInput(kSoonMilliseconds) && read()) {
+  const bool has_read = socket_.HasInput(kSoonMilliseconds) && read();
+  const bool was_prompt = has_read && std::chrono::steady_clock::now() - start < kPrompt;
+  prompt_requests_ = was_prompt ? std::min(prompt_requests_ + 1, kPromptBeforeSpinning) : 0;
+  if (has_read) {
     return true;
   }
   read_soon_ = 0;
@@ -200,6 +216,8 @@ void Connection::Drive() {
                 "terminating connection due to administrator command");
         }
         if (!ReadSoon()) {
+          ReleaseLargeBuffer(&out_);
+          ReleaseLargeBuffer(&sending_);
           Read();
           return;
         }
@@ -235,9 +253,6 @@ bool Connection::SendAll() {
   }
   if (sent == out_.size()) {
     out_.clear();
-    if (out_.capacity() > kKeptOutput && next_ == ClientProtocol::Step::kNeedsInput) {
-      out_.shrink_to_fit();
-    }
     return true;
   }
   is_sending_ = true;

@@ -130,7 +130,9 @@ class Connection : public Client,
   bool is_sending_ = false;
   bool is_reading_ = false;
   bool is_stopped_ = false;
-  int read_soon_ = 0;  // times in a row
+  int read_soon_ = 0;                                 // times in a row
+  std::chrono::steady_clock::time_point held_since_;  // the first of those
+  int prompt_requests_ = 0;                           // in a row
   bool ends_when_idle_ = false;
   // What to do when the output is sent.
   ClientProtocol::Step next_ = ClientProtocol::Step::kNeedsInput;
