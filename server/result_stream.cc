@@ -1,6 +1,9 @@
 #include "server/result_stream.h"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/status.h"
@@ -17,6 +20,24 @@ std::vector<sql::EncodedColumn> EncodedColumns(std::span<const sql::ResultColumn
     encoded.push_back({.type = columns[i].type, .format = FormatOf(formats, i)});
   }
   return encoded;
+}
+
+// A message CopyData for each row: clients rely on that.
+void AppendCopyMessages(std::string_view rows, std::span<const size_t> ends, std::string* out) {
+  if (ends.empty()) {
+    return;
+  }
+  const size_t old_size = out->size();
+  out->resize(old_size + ends.back() + ends.size() * (1 + sizeof(uint32_t)));
+  char* to = out->data() + old_size;
+  size_t begin = 0;
+  for (const size_t end : ends) {
+    const uint32_t length = htonl(static_cast<uint32_t>(sizeof(uint32_t) + end - begin));
+    *to++ = 'd';
+    std::memcpy(to, &length, sizeof(length));
+    to = std::copy_n(rows.data() + begin, end - begin, to + sizeof(length));
+    begin = end;
+  }
 }
 
 }  // namespace
@@ -86,14 +107,7 @@ absl::StatusOr<ResultStream::Pause> ResultStream::SendCopyData(size_t enough, st
     copy_data_.clear();
     copy_ends_.clear();
     VARVE_ASSIGN_OR_RETURN(const bool has_rows, running_->NextCopyData(&copy_data_, &copy_ends_));
-    size_t begin = 0;
-    for (const size_t end : copy_ends_) {  // clients rely on a row a message
-      MessageWriter(out)
-          .Begin('d')
-          .Bytes(std::string_view(copy_data_).substr(begin, end - begin))
-          .End();
-      begin = end;
-    }
+    AppendCopyMessages(copy_data_, copy_ends_, out);
     if (!has_rows) {
       return Pause::kEnd;
     }
