@@ -16,6 +16,7 @@
 #include "sql/limits/statement_shape.h"
 #include "sql/syntax/long_lists.h"
 #include "sql/syntax/message_walk.h"
+#include "sql/syntax/tree_templates.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -153,6 +154,7 @@ struct ParseResultDeleter {
 struct OwningRoot : PgQuery__ParseResult {
   Arena unpacked{{.first_chunk_bytes = 1 << 10}};
   std::optional<NodeArena> added;
+  std::vector<char> copied;  // from a template
 };
 
 constexpr size_t kLongText = 512;
@@ -204,6 +206,23 @@ std::unique_ptr<OwningRoot> ParseAroundLongLists(const std::string& text, const 
   return root;
 }
 
+absl::StatusOr<std::unique_ptr<OwningRoot>> RootOf(const std::string& text,
+                                                   const SyntaxTree& tree) {
+  static TreeTemplates& templates = *new TreeTemplates;
+  auto root = std::make_unique<OwningRoot>();
+  if (const PgQuery__ParseResult* const copy = templates.Instantiate(text, &root->copied)) {
+    static_cast<PgQuery__ParseResult&>(*root) = *copy;
+    return root;
+  }
+  // A shorter text cannot reach any limit.
+  if (text.size() >= kMaxNesting) VARVE_RETURN_IF_ERROR(MeasureStatement(text).status());
+  root = ParseAroundLongLists(text, tree);
+  if (root != nullptr) return root;
+  VARVE_ASSIGN_OR_RETURN(root, ParseWhole(text, tree));
+  templates.Keep(text, *root);
+  return root;
+}
+
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<const SyntaxTree>> SyntaxTree::Parse(std::string_view text) {
@@ -223,12 +242,7 @@ absl::StatusOr<std::shared_ptr<const SyntaxTree>> SyntaxTree::Parse(std::string_
     tree->at_ = AtClauses(&cut).Cut();
     parsed = &cut;
   }
-  // A shorter text cannot reach any limit.
-  if (parsed->size() >= kMaxNesting) VARVE_RETURN_IF_ERROR(MeasureStatement(*parsed).status());
-  std::unique_ptr<OwningRoot> root = ParseAroundLongLists(*parsed, *tree);
-  if (root == nullptr) {
-    VARVE_ASSIGN_OR_RETURN(root, ParseWhole(*parsed, *tree));
-  }
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<OwningRoot> root, RootOf(*parsed, *tree));
   tree->root_ = root.release();
   return tree;
 }
