@@ -4,6 +4,7 @@
 #include <array>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_split.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -211,10 +212,19 @@ const PgTypeInfo* FindDeclared(Declaration* declaration) {
   return FindPgType(name);
 }
 
+// ParsePgType for the types of stored columns, which every statement asks for again.
+std::optional<PgType> ParseColumnType(const std::string& declaration) {
+  constexpr size_t kMostKept = 256;
+  thread_local absl::flat_hash_map<std::string, std::optional<PgType>> kept;
+  if (const auto found = kept.find(declaration); found != kept.end()) return found->second;
+  if (kept.size() == kMostKept) kept.clear();
+  const absl::StatusOr<PgType> type = ParsePgType(declaration);
+  return kept[declaration] = type.ok() ? std::optional(*type) : std::nullopt;
+}
+
 PgType TypeOfStorage(const TargetColumn& column, bool plain_inlined_types) {
-  const absl::StatusOr<PgType> type =
-      ParsePgType(PostgresStorage(column, plain_inlined_types).sql_type);
-  return type.ok() ? *type : PgType{.oid = kVarcharOid};
+  return ParseColumnType(PostgresStorage(column, plain_inlined_types).sql_type)
+      .value_or(PgType{.oid = kVarcharOid});
 }
 
 }  // namespace
@@ -313,9 +323,9 @@ std::optional<int32_t> SecondDigits(const PgType& type) {
 
 PgType PgTypeOf(const ColumnSchema& column) {
   if (!column.declared_type.empty()) {
-    const absl::StatusOr<PgType> declared = ParsePgType(column.declared_type);
+    const std::optional<PgType> declared = ParseColumnType(column.declared_type);
     // An array's text may be that of DuckDB, "[1, 2]", which is none of PostgreSQL's arrays.
-    if (declared.ok() && FindPgType(declared->oid)->element == kNoType &&
+    if (declared.has_value() && FindPgType(declared->oid)->element == kNoType &&
         PhysicalOf(*declared) == column.type.physical()) {
       return *declared;
     }
