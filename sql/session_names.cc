@@ -19,7 +19,9 @@
 #include "sql/privilege_inquiry.h"
 #include "sql/sequences.h"
 #include "sql/syntax/nodes.h"
+#include "sql/tables/system/lake_description.h"
 #include "sql/tables/system/system_tables.h"
+#include "sql/tables/system/table_listing.h"
 #include "sql/tables/varve/varve_tables.h"
 #include "sql/values/sql_error.h"
 #include "sql/values/value_format.h"
@@ -72,16 +74,28 @@ int64_t SizeOf(const std::vector<LakeRef>& lakes, Oid oid) {
   return 0;
 }
 
-// Without the relations that are hidden from the user.
-SystemSchemaRef DescribePermitted(const LakeTransactionRef& lake,
+// Empty unless the text is just DuckDB's query for the columns of one table.
+std::string_view OnlyTableAskedFor(const SyntaxTree& tree) {
+  if (tree.statements().size() != 1) return {};
+  return RecognizeTableListing(tree.TextOf(*tree.statements()[0])).value_or(TableListing()).table;
+}
+
+// Without the relations that are hidden from the user. `only`: as DescribeLakeWithOnly, if given.
+SystemSchemaRef DescribePermitted(const LakeTransactionRef& lake, std::string_view only,
                                   const RelationRef& flushed = nullptr) {
-  std::vector<RelationRef> shown = lake->rows.directory()->relations();
-  if (flushed != nullptr) {
-    shown.insert(std::ranges::upper_bound(shown, flushed->id, {}, &RelationSchema::id), flushed);
+  const RelationDirectory& all = *lake->rows.directory();
+  std::vector<RelationRef> shown;
+  if (only.empty()) {
+    shown = all.relations();
+  } else if (const RelationRef named = all.FindByName(only)) {
+    shown.push_back(named);
   }
+  if (flushed != nullptr) shown.push_back(flushed);
   std::erase_if(shown,
                 [&](const RelationRef& relation) { return !lake->permitted.Shows(*relation); });
-  return DescribeLake(RelationDirectory(std::move(shown)), DescriptionOf(lake));
+  const RelationDirectory permitted(std::move(shown));
+  return only.empty() ? DescribeLake(permitted, DescriptionOf(lake))
+                      : DescribeLakeWithOnly(only, permitted, DescriptionOf(lake));
 }
 
 SystemSchemaRef DescribeTemporary(const TemporaryTables& tables) {
@@ -138,6 +152,8 @@ std::vector<std::string> SessionNames::SchemasOf(std::string_view search_path) c
 
 SystemContextRef SessionNames::System() const {
   if (system_ != nullptr) return system_;
+  // After each definition, describing all relations would take time for every one of them.
+  const std::string_view only = state_.temporary->empty() ? OnlyTableAskedFor(*tree_) : "";
   auto context = std::make_shared<SystemContext>();
   context->database = state_.database_name;
   context->user = state_.user;
@@ -148,22 +164,23 @@ SystemContextRef SessionNames::System() const {
     const absl::StatusOr<LakeTransactionRef> transaction = transaction_->InLake(lake->schema);
     if (!transaction.ok() || *transaction == nullptr || (*transaction)->is_dropped) continue;
     if (const RelationRef flushed = FlushedTableAskedFor(*transaction, *tree_)) {
-      context->schemas.push_back(DescribePermitted(*transaction, flushed));
+      context->schemas.push_back(DescribePermitted(*transaction, only, flushed));
       has_found_others_ = true;
       continue;
     }
     if (const LakeRights& rights = (*transaction)->permitted.rights(); !rights.reads_all()) {
       if (rights.anywhere() != 0) {
-        context->schemas.push_back(DescribePermitted(*transaction));
+        context->schemas.push_back(DescribePermitted(*transaction, only));
         has_found_others_ = true;  // the answer must not be cached
       }
       continue;
     }
     readable.push_back(lake);
-    const absl::StatusOr<LakeDescription> description = DescribeWithDefinitions(*transaction);
-    context->schemas.push_back(
-        lake->description->Get((*transaction)->rows.directory(),
-                               description.ok() ? *description : DescriptionOf(*transaction)));
+    const LakeDescription description =
+        DescribeWithDefinitions(*transaction).value_or(DescriptionOf(*transaction));
+    const std::shared_ptr<const RelationDirectory>& relations = (*transaction)->rows.directory();
+    context->schemas.push_back(only.empty() ? lake->description->Get(relations, description)
+                                            : DescribeLakeWithOnly(only, *relations, description));
   }
   context->setting = [settings = state_.settings](std::string_view name) {
     return settings->Get(name);

@@ -1,7 +1,12 @@
 // What clients see of a lake's relations.
 
-#include <algorithm>
+#include "sql/tables/system/lake_description.h"
 
+#include <algorithm>
+#include <iterator>
+#include <span>
+
+#include "absl/container/flat_hash_set.h"
 #include "base/strings.h"
 #include "catalog/duplicate_key.h"
 #include "sql/tables/system/system_context.h"
@@ -32,6 +37,23 @@ std::vector<SystemColumn> ColumnsOf(const RelationSchema& relation) {
     }
   }
   return columns;
+}
+
+SystemSchemaRef SchemaOfLake(const LakeDescription& lake, std::vector<SystemRelation> described,
+                             std::span<const RelationRef> relations) {
+  // A table with a comment or an index comes already described.
+  absl::flat_hash_set<std::string> skipped = {std::string(lake.hidden_relation)};
+  for (const SystemRelation& relation : described) skipped.insert(relation.name);
+  for (const RelationRef& relation : relations) {
+    if (!relation->absent && !skipped.contains(relation->name)) {
+      described.push_back(DescribeRelation(*relation, lake));
+    }
+  }
+  const bool is_public = lake.name == "public";
+  const Oid oid = is_public ? kPublicSchemaOid : OidOfRelation(lake.number, 0);
+  auto schema = std::make_shared<SystemSchema>(oid, lake.name, std::move(described));
+  schema->comment = lake.comment.empty() && is_public ? "standard public schema" : lake.comment;
+  return schema;
 }
 
 }  // namespace
@@ -96,20 +118,16 @@ SystemRelation DescribeRelation(const RelationSchema& relation, const LakeDescri
 }
 
 SystemSchemaRef DescribeLake(const RelationDirectory& relations, const LakeDescription& lake) {
-  std::vector<SystemRelation> described = lake.views;
-  for (const RelationRef& relation : relations.relations()) {
-    // A table with a comment or an index comes already described.
-    const bool is_described =
-        std::ranges::count(lake.views, relation->name, &SystemRelation::name) > 0;
-    if (!is_described && !relation->absent && relation->name != lake.hidden_relation) {
-      described.push_back(DescribeRelation(*relation, lake));
-    }
-  }
-  const bool is_public = lake.name == "public";
-  const Oid oid = is_public ? kPublicSchemaOid : OidOfRelation(lake.number, 0);
-  auto schema = std::make_shared<SystemSchema>(oid, lake.name, std::move(described));
-  schema->comment = lake.comment.empty() && is_public ? "standard public schema" : lake.comment;
-  return schema;
+  return SchemaOfLake(lake, lake.views, relations.relations());
+}
+
+SystemSchemaRef DescribeLakeWithOnly(std::string_view name, const RelationDirectory& relations,
+                                     const LakeDescription& lake) {
+  std::vector<SystemRelation> described;
+  std::ranges::copy_if(lake.views, std::back_inserter(described),
+                       [&](const SystemRelation& view) { return view.name == name; });
+  const RelationRef relation = relations.FindByName(name);
+  return SchemaOfLake(lake, std::move(described), {&relation, relation != nullptr ? 1U : 0U});
 }
 
 SystemSchemaRef LakeDescriptionCache::Get(const std::shared_ptr<const RelationDirectory>& relations,

@@ -1,5 +1,7 @@
 // Rows of pg_type, pg_proc and what else describes types and functions.
 
+#include "sql/tables/system/type_rows.h"
+
 #include <algorithm>
 #include <map>
 #include <vector>
@@ -118,9 +120,7 @@ void AddType(const SystemType& type, Oid schema, Oid relation, RowWriter* rows) 
 
 void TypeRows(const SystemContext& context, RowWriter* rows) {
   for (const SystemType& type : SystemTypes()) {
-    const SystemType* element = FindSystemType(type.element);
-    const bool is_domain = type.type == 'd' || (element != nullptr && element->type == 'd');
-    AddType(type, is_domain ? kInformationSchemaOid : kPgCatalogOid, 0, rows);
+    AddType(type, SchemaOfType(type).oid(), 0, rows);
   }
   const std::array<SystemFunction, 4> of_records = FindSystemType(Oid{kRecordOid})->functions;
   const std::array<SystemFunction, 4> of_arrays = FindSystemType(Oid{kTextArrayOid})->functions;
@@ -251,6 +251,12 @@ void LanguageRows(const SystemContext&, RowWriter* rows) {
 }
 
 }  // namespace
+
+const SystemSchema& SchemaOfType(const SystemType& type) {
+  const SystemType* element = FindSystemType(type.element);
+  const bool is_domain = type.type == 'd' || (element != nullptr && element->type == 'd');
+  return is_domain ? InformationSchema() : PgCatalogSchema();
+}
 
 Oid OperatorClassOf(Oid type) {
   if (type == kVarcharOid) {
