@@ -29,6 +29,11 @@ def attach_and_query(catalog: Catalog, _: int) -> object:
     return catalog.duck.run(f"DETACH lake; {catalog.duck.attach}; SELECT sum(c1) FROM lake.small")
 
 
+def create_and_drop(catalog: Catalog, _: int) -> None:
+    catalog.connection.run("CREATE TABLE scratch (a bigint, b text)")
+    catalog.connection.run("DROP TABLE scratch")
+
+
 def read_tables(run: Comparison) -> None:
     run.time("attach and first query", 7, attach_and_query)
     run.time("range query, small table", 21, duck("SELECT sum(c1) FROM lake.small WHERE c0 < 50"))
@@ -54,6 +59,7 @@ def write_a_little(run: Comparison) -> None:
     run.time("insert one file", 41, duck(f"INSERT INTO lake.t9 SELECT {COLUMNS} FROM range(100) r(i)"))
     run.time("update one row", 21, duck("UPDATE lake.small SET c1 = 1 WHERE c0 = -1 - {n}"))
     run.time("create a table", 9, duck("CREATE TABLE lake.new{n} (a INT, b TEXT)"))
+    run.time("SQL: create and drop a relation", 21, create_and_drop)
 
 
 def write_concurrently(run: Comparison) -> None:
