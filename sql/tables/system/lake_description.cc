@@ -9,6 +9,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/strings.h"
 #include "catalog/duplicate_key.h"
+#include "catalog/relation_edits.h"
 #include "sql/tables/system/system_context.h"
 
 namespace varve::sql {
@@ -59,6 +60,8 @@ SystemSchemaRef SchemaOfLake(const LakeDescription& lake, std::vector<SystemRela
 }  // namespace
 
 Oid OidOfRelation(uint32_t lake_number, RelationId relation, uint32_t part) {
+  // Those that an open transaction has made lie between stored relations and views.
+  if (relation >= kFirstProvisionalRelation) relation += kRelationsPerLake / 2;
   return kFirstOid +
          (lake_number * kRelationsPerLake + relation % kRelationsPerLake) * kPartsPerRelation +
          part;
