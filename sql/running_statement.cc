@@ -1,5 +1,6 @@
 #include "sql/running_statement.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -138,13 +139,16 @@ class CopyOut : public Rows {
 
   absl::StatusOr<bool> NextCopyData(std::string* bytes, std::vector<size_t>* ends) override {
     if (is_done_) return false;
-    VARVE_ASSIGN_OR_RETURN(const bool has_rows, Next(&batch_));
-    if (has_rows) {
-      writer_.Append(batch_, bytes, ends);
-    } else {
-      writer_.Finish(bytes, ends);
-      is_done_ = true;
+    if (next_row_ == batch_.num_rows()) {
+      next_row_ = 0;
+      VARVE_ASSIGN_OR_RETURN(const bool has_rows, Next(&batch_));
+      if (!has_rows) {
+        writer_.Finish(bytes, ends);
+        is_done_ = true;
+        return true;
+      }
     }
+    writer_.Append(TakeRows(), bytes, ends);
     return true;
   }
 
@@ -154,9 +158,28 @@ class CopyOut : public Rows {
   }
 
  private:
+  // The next rows of the batch: few enough to stay in the processor's cache while they are encoded
+  // and put into messages.
+  const ColumnBatch& TakeRows() {
+    constexpr size_t kMostRows = 512;
+    const size_t count = std::min(kMostRows, batch_.num_rows() - next_row_);
+    const size_t first = std::exchange(next_row_, next_row_ + count);
+    if (count == batch_.num_rows()) return batch_;
+    std::vector<PhysicalType> types;
+    for (size_t i = 0; i < batch_.num_columns(); ++i) types.push_back(batch_.column(i).type());
+    part_.Reset(types);
+    for (size_t i = 0; i < types.size(); ++i) {
+      part_.mutable_column(i).AppendRange(batch_.column(i), first, count);
+    }
+    part_.SetNumRows(count);
+    return part_;
+  }
+
   bool is_binary_;
   CopyWriter writer_;
   ColumnBatch batch_;
+  size_t next_row_ = 0;  // of the batch
+  ColumnBatch part_;
   bool is_done_ = false;
 };
 
