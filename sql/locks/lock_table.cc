@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/time/clock.h"
+
 namespace varve::sql {
 
 LockModes LockTable::Holding::ModesOf(const std::optional<uint64_t>& row) const {
@@ -18,13 +20,20 @@ LockTable::Object* LockTable::FindOrAdd(const LockName& name) {
   return objects_.emplace(own_name, std::move(object)).first->second.get();
 }
 
+LockTable::Claim LockTable::ClaimOf(Object* object, const LockRequest& request) {
+  return {.object = object,
+          .row = request.row,
+          .modes = request.modes,
+          .passes_stalled = request.passes_stalled};
+}
+
 bool LockTable::AnyBlocker(const Owner& owner, const Claim& claim, BlockerTest test) {
   const LockModes conflicts = ConflictsOf(claim.modes);
   for (const Holding* holding : claim.object->holdings) {
-    if (holding->owner != &owner && (holding->ModesOf(claim.row) & conflicts) != 0 &&
-        test(holding->owner, /*is_holder=*/true)) {
-      return true;
-    }
+    if (holding->owner == &owner || (holding->ModesOf(claim.row) & conflicts) == 0) continue;
+    const bool is_passed =
+        claim.passes_stalled && holding->owner->stalls_at_ <= absl::ToUnixMicros(absl::Now());
+    if (!is_passed && test(holding->owner, /*is_holder=*/true)) return true;
   }
   // As in PostgreSQL, a row that its holders allow is not refused because others wait for it.
   bool is_earlier = !claim.row.has_value() && !claim.skips_queue;
@@ -156,8 +165,7 @@ LockTable::Owner::Outcome LockTable::Owner::Acquire(const LockRequest& request, 
   const bool is_reserved = queued_.has_value() && queued_->is_reserved &&
                            queued_->object == object && queued_->row == request.row &&
                            (request.modes & ~queued_->modes) == 0;
-  if (!is_reserved &&
-      IsBlocked(*this, {.object = object, .row = request.row, .modes = request.modes})) {
+  if (!is_reserved && IsBlocked(*this, ClaimOf(object, request))) {
     return may_queue ? Enqueue(request) : Outcome::kBusy;
   }
   Hold(object, request);
@@ -168,7 +176,7 @@ LockTable::Owner::Outcome LockTable::Owner::Acquire(const LockRequest& request, 
 LockTable::Owner::Outcome LockTable::Owner::Enqueue(const LockRequest& request) {
   Dequeue();
   Object* const object = table_->FindOrAdd(request.name);
-  queued_ = Claim{.object = object, .row = request.row, .modes = request.modes};
+  queued_ = ClaimOf(object, request);
   object->queue.push_back(this);
   // Only a new wait can close a cycle, so its owner is the victim.
   if (const std::vector<WaitEdge> cycle = FindCycle(this, Obstacles::kHolders); !cycle.empty()) {
@@ -205,6 +213,7 @@ void LockTable::Owner::Hold(Object* object, const LockRequest& request) {
 
 bool LockTable::Owner::AwaitGrant(absl::Duration patience) {
   std::unique_lock lock(table_->mutex_);
+  if (queued_.has_value() && queued_->passes_stalled) table_->Advance(queued_->object);
   const auto is_over = [this] { return !queued_.has_value() || queued_->is_reserved; };
   return patience == absl::ZeroDuration()
              ? is_over()

@@ -7,8 +7,8 @@
 // Nothing here blocks but Owner::AwaitGrant. A request that has to wait joins its object's queue.
 // When its time has come the lock is reserved for it, and its owner is woken and asks again.
 //
-// Invariants: no two owners hold or have reserved conflicting modes; an owner is in at most one
-// queue; the waits form no cycle.
+// Invariants: no two owners hold or have reserved conflicting modes, unless one has passed the
+// other while that had stalled; an owner is in at most one queue; the waits form no cycle.
 //
 // Thread-safety: any thread, under one mutex. Ownership: shared by its owners.
 #pragma once
@@ -60,6 +60,7 @@ struct LockRequest {
   std::optional<uint64_t> row;  // a fingerprint; nullopt: the object itself
   LockModes modes = 0;
   bool is_for_session = false;  // it outlives the transaction; not for rows
+  bool passes_stalled = false;  // holders that have stalled do not block it
 };
 
 // A line of pg_locks.
@@ -109,6 +110,7 @@ class LockTable {
     Object* object = nullptr;
     std::optional<uint64_t> row;
     LockModes modes = 0;
+    bool passes_stalled = false;
     bool is_reserved = false;
     bool skips_queue = false;  // its place in the queue would be a deadlock
   };
@@ -122,6 +124,7 @@ class LockTable {
 
   // All of these require that `mutex_` is held.
   Object* FindOrAdd(const LockName& name);
+  static Claim ClaimOf(Object* object, const LockRequest& request);
   static bool AnyBlocker(const Owner& owner, const Claim& claim, BlockerTest test);
   static bool IsBlocked(const Owner& owner, const Claim& claim);
   // Reserves the lock for those who need wait no longer, and removes an object that is unused.
@@ -168,6 +171,9 @@ class LockTable::Owner {
   // Gives up the queued request, reserved or not.
   void LeaveQueue();
 
+  // From `time` on it counts as stalled. Nobody is woken then: a waiter notices in AwaitGrant.
+  void StallAt(absl::Time time) { stalls_at_ = absl::ToUnixMicros(time); }
+
   void Release(const LockRequest& request);
   // For RollbackTo, which releases what the transaction has acquired since.
   size_t Savepoint();
@@ -196,6 +202,7 @@ class LockTable::Owner {
   const int32_t pid_;
   const std::function<void()> wake_;
   std::vector<int32_t> cycle_;
+  std::atomic<int64_t> stalls_at_ = absl::ToUnixMicros(absl::InfiniteFuture());
   // Under the table's mutex:
   std::condition_variable reserved_;
   absl::flat_hash_map<const Object*, std::unique_ptr<Holding>> holdings_;

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/values/sql_error.h"
@@ -11,6 +12,9 @@ namespace varve::sql {
 namespace {
 
 constexpr size_t kMaxAdvisoryLocks = 100'000;  // of one session
+
+// As long as a stalled client keeps the commit turn.
+constexpr absl::Duration kIdleUntilStalled = absl::Seconds(2);
 
 // DuckDB retries a commit whose error contains the word "concurrent".
 absl::Status DeadlockError(const std::vector<int32_t>& cycle) {
@@ -42,6 +46,7 @@ SessionLocks::SessionLocks(std::shared_ptr<LockTable> table, Options options)
       warn_(std::move(options.warn)) {}
 
 void SessionLocks::BeginAttempt() {
+  owner_.StallAt(absl::InfiniteFuture());
   is_in_attempt_ = true;
   must_repeat_ = false;
   is_queued_ = false;
@@ -56,6 +61,8 @@ absl::Status SessionLocks::Repeat() {
 
 void SessionLocks::EndAttempts() {
   if (std::exchange(has_queued_, false)) owner_.LeaveQueue();
+  // Only a transaction that expects serialization failures may lose a row it has written.
+  if (!rereads_ && !has_explicit_locks_) owner_.StallAt(absl::Now() + kIdleUntilStalled);
   is_in_attempt_ = false;
   must_repeat_ = false;
   is_queued_ = false;

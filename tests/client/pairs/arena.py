@@ -6,7 +6,6 @@ import csv
 import os
 import shutil
 import signal
-from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import dataclass, field
 
 from harness import CommandError, DuckDb, Server
@@ -24,7 +23,7 @@ class Damage(Exception):
 @dataclass
 class Outcome:
     pair: str
-    refusal: str = ""  # the error of the overtaken commit, or of a rival that waited for it
+    refusal: str = ""  # the error of the overtaken commit
     damage: str = ""  # what a reader found wrong
     rules: list = field(default_factory=list)  # those that verify reports as errors
 
@@ -91,36 +90,21 @@ class Arena:
         return self.shells[role]
 
     def race(self, pair):
-        """The first operation begins, the second commits, the first commits. Then the lake is read and verified.
-
-        If the second has to wait for rows that the first has locked, the first commits before it."""
+        """The first operation begins, the second commits, the first commits. Then the lake is read and verified."""
         overtaken, rival = operations_of(pair)
         self._next_lake()
         outcome = Outcome(pair)
         shell = self.attach("overtaken")
         shell.sql(f"BEGIN; {overtaken.sql}")
-        with ThreadPoolExecutor(1) as pool:
-            if rival.command:
-                rivalry = pool.submit(self.server.varve, *rival.command, lake=self.lake)
-            else:
-                rivalry = pool.submit(self.attach("rival").sql, rival.sql)
-            while not wait([rivalry], timeout=0.2).done and not self._has_lock_waiter():
-                pass
-            has_waited = not rivalry.done()
-            committed = [overtaken]
-            try:
-                shell.sql("COMMIT")
-            except CommandError as error:
-                outcome.refusal, committed = error.message, []
-            try:
-                rivalry.result()
-                committed.insert(len(committed) if has_waited else 0, rival)
-            except CommandError as error:
-                if not has_waited:
-                    raise
-                outcome.refusal = error.message
-                if not rival.keeps_history:  # only its expiry has failed, which comes last
-                    committed.insert(0, rival)
+        if rival.command:
+            self.server.varve(*rival.command, lake=self.lake)
+        else:
+            self.attach("rival").sql(rival.sql)
+        try:
+            shell.sql("COMMIT")
+        except CommandError as error:
+            outcome.refusal = error.message
+        committed = [rival] if outcome.refusal else [rival, overtaken]
         self.legal = legal_outcomes(START, [operation.change for operation in committed])
         outcome.damage = self.damage(reads_past=all(operation.keeps_history for operation in committed))
         outcome.rules = self.broken_rules()
@@ -197,9 +181,6 @@ class Arena:
         expected = [(len(lake.rows), sum(row["v"] > 2000 for row in lake.rows.values()))]
         if found != expected:
             raise Damage(f"counts {found} instead of {expected}")
-
-    def _has_lock_waiter(self):
-        return bool(self.report("sql", "-c", "SELECT pid FROM pg_locks WHERE NOT granted"))
 
     def _detach(self, role):
         if role in self.shells:

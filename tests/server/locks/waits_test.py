@@ -105,6 +105,27 @@ class WaitsTest(ServerTest):
         self.b("COMMIT")
         self.assertEqual(self.a("SELECT count(*) FROM t"), [(2,)])
 
+    def test_an_idle_writer_of_a_lake_is_passed_only_under_snapshot_isolation(self):
+        self.sql("CREATE TABLE ducklake_inlined_delete_1 (file_id bigint, row_id bigint, begin_snapshot bigint);"
+                 "CREATE TABLE ducklake_inlined_delete_2 (LIKE ducklake_inlined_delete_1);"
+                 "CREATE TABLE ducklake_inlined_delete_3 (LIKE ducklake_inlined_delete_1)")
+        for table in 1, 2, 3:
+            self.sql(f"INSERT INTO ducklake_inlined_delete_{table} VALUES (1, 1, 0)")
+        begin, delete = "BEGIN ISOLATION LEVEL REPEATABLE READ;", "DELETE FROM ducklake_inlined_delete_{}".format
+        locker = Client(self.varve, dbname=self.database)
+        self.addCleanup(locker.connection.close)
+        locker(f"{begin} SELECT * FROM ducklake_inlined_delete_3 FOR UPDATE; {delete(3)}")
+        self.c(f"BEGIN; {delete(2)}")
+        self.a(f"{begin} {delete(1)}; DELETE FROM t")
+
+        self.assertEqual(self.b(f"{begin} {delete(1)}"), "DELETE 1")  # by now all three have stalled
+        for text in delete(2), delete(3), "DELETE FROM t":
+            self.assertEqual(self.b(f"SAVEPOINT s; SET LOCAL lock_timeout = 1; {text}"),
+                             "55P03 canceling statement due to lock timeout")
+            self.b("ROLLBACK TO s")
+        self.assertEqual(self.b("COMMIT"), "COMMIT")
+        self.assertRegex(self.a("COMMIT"), "^40001 could not serialize access due to concurrent update")
+
     def test_locks_stay_in_their_lake(self):
         self.sql(f"CREATE SCHEMA s; SET search_path = s; {TABLE}")
         self.a("BEGIN; LOCK t; SELECT pg_advisory_lock(1)")
