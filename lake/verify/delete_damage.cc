@@ -138,7 +138,8 @@ class DeleteDamageSearch {
       rewrite.surplus_rows = SurplusRows(rewrite);
       if (rewrite.surplus_rows <= 0 || !retained_.Contains(snapshot - 1)) continue;
       VARVE_ASSIGN_OR_RETURN(const ListedOperations listed, Listed(snapshot));
-      if (!listed.Has(Operation::kRewriteDelete) || listed.Has(Operation::kInsert)) continue;
+      const bool adds_rows = listed.Has(Operation::kInsert) || listed.Has(Operation::kFlushInlined);
+      if (!listed.Has(Operation::kRewriteDelete) || adds_rows) continue;
       rewrite.is_reversible = IsReversible(rewrite);
       stale_sources_.insert(rewrite.sources.begin(), rewrite.sources.end());
       damage_.rewrites.push_back(std::move(rewrite));

@@ -351,7 +351,7 @@ const std::vector<WriteOperation>& Operations() {
       {"rewrite f5",
        {{.kind = kCompact, .object = "orders", .files = {"f5"}}},
        [](T& t, const Lake& l) {
-         DataFile rewritten = NewFile(kRowsOfFile - 1);
+         DataFile rewritten = NewFile(kRowsOfFile - 2);
          rewritten.row_id_start = l.rows.at("f5");
          return t.RewriteFile(l.orders, l.files.at("f5"), rewritten).status();
        }},

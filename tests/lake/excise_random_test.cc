@@ -380,6 +380,9 @@ class ExciseRandom : public CatalogFixture {
 
     std::vector<std::string> errors;
     const auto summary = Verify(catalog_->Current(), {}, [&](const Finding& finding) {
+      if (finding.rule == "path-repeated") {
+        return;  // AddFile repeats paths on purpose
+      }
       if (finding.severity == Severity::kError || finding.rule == "orphan") {
         errors.push_back(
             StrCat(finding.rule, " ", finding.relation, " ", finding.key, ": ", finding.message));

@@ -296,7 +296,7 @@ void LakeModel::ApplyToFiles(const LakeOperation& o) {
       if (source->row.contains("partition_id")) {
         more["partition_id"] = source->row.at("partition_id");
       }
-      CountInTable(o.object, o.files[0].record_count - NumberOf(source->row, "record_count"), 0,
+      CountInTable(o.object, 0, 0,  // deleted rows stay counted
                    o.files[0].file_size_bytes - NumberOf(source->row, "file_size_bytes"));
       DataFile rewritten = o.files[0];
       rewritten.partition_values = PartitionValues(o.ids[0]);

@@ -251,11 +251,16 @@ RandomLake::Operation RandomLake::DrawCompaction(int64_t table, const Rows& file
       with_deletes.insert(NumberOf(row, "data_file_id"));
     }
   }
+  std::map<int64_t, int64_t> deleted_rows;
+  for (const LakeRow& row : ReadOf(kDeleteFile, table)) {
+    deleted_rows[NumberOf(row, "data_file_id")] += NumberOf(row, "delete_count");
+  }
   const RelationRef relation =
       transaction_->base().relations().FindByName(StrCat("ducklake_inlined_delete_", table));
   if (relation != nullptr) {
     for (const LakeRow& row : ReadRows(*transaction_, relation)) {
       with_deletes.insert(NumberOf(row, "file_id"));
+      ++deleted_rows[NumberOf(row, "file_id")];
     }
   }
   if (inlined_touched_.contains(-table - 1)) {
@@ -270,13 +275,13 @@ RandomLake::Operation RandomLake::DrawCompaction(int64_t table, const Rows& file
     return std::nullopt;
   }
   if (with_deletes.contains(first_id) || OneIn(3)) {
-    if (records == 0) {
+    const int64_t remaining = records - deleted_rows[first_id];
+    if (remaining <= 0) {
       return std::nullopt;
     }
     o.kind = Kind::kRewriteFile;
     o.ids = {first_id};
-    o.files = {RandomFile(table, records, true)};
-    // How many rows remain is known only roughly from here; all is always possible.
+    o.files = {RandomFile(table, remaining, true)};
     return o;
   }
   // Files of one partition, of the same columns.
