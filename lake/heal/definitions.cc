@@ -19,6 +19,14 @@ struct RegisteredInlinedTable {
   bool has_rows = false;
 };
 
+// Then rows were compared with the wrong definitions. What is left after the columns are repaired
+// is for the next run.
+bool HasAmbiguousColumns(const Healing& healing) {
+  const RelationRef columns = healing.Find(kColumn);
+  return healing.faults().Has(Rule::kOverlappingIntervals, *columns) ||
+         healing.faults().Has(Rule::kNameRepeated, *columns);
+}
+
 // Those that exist, oldest first.
 absl::StatusOr<std::vector<RegisteredInlinedTable>> InlinedTablesOf(const Healing& healing,
                                                                     int64_t table) {
@@ -160,7 +168,9 @@ absl::Status UndoRenamesOfDroppedTables(Healing* healing) {
 
 absl::Status SettleInlinedLayouts(Healing* healing) {
   const RelationRef registry = healing->Find(kInlinedDataTables);
-  if (!healing->faults().Has(Rule::kInlinedColumnsDiffer)) return absl::OkStatus();
+  if (!healing->faults().Has(Rule::kInlinedColumnsDiffer) || HasAmbiguousColumns(*healing)) {
+    return absl::OkStatus();
+  }
   std::vector<int64_t> tables;
   VARVE_RETURN_IF_ERROR(healing->ForEach(registry, {"table_id"}, [&](const RowReader& row) {
     if (healing->faults().Has(Rule::kInlinedColumnsDiffer, *registry, row.handle()) &&
@@ -186,7 +196,7 @@ absl::Status SettleColumns(Healing* healing) {
                               VARVE_RETURN_IF_ERROR(SettleType(healing, column, row));
                             }
                             const bool has_nulls =
-                                IsCurrent(row.end()) &&
+                                IsCurrent(row.end()) && !HasAmbiguousColumns(*healing) &&
                                 faults.Has(Rule::kNullInNotNullColumn, *columns, row.handle());
                             return has_nulls ? SettleNulls(healing, column, row) : absl::OkStatus();
                           });

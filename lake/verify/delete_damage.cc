@@ -223,16 +223,9 @@ class DeleteDamageSearch {
   absl::Status CheckLiveFile(const FileWithDeletes& file) {
     if (file.delete_files.size() != 1) return absl::OkStatus();  // two are another finding
     const DeleteFileFacts& delete_file = file.delete_files.front();
-    InlinedDeleteRange deletes = file.InlinedBetween(0, delete_file.partial_max.value_or(0));
-    std::optional<RepeatedDeletes::Evidence> evidence;
-    if (deletes.count > 0) {
-      VARVE_ASSIGN_OR_RETURN(evidence, EvidenceOfRepetition(file, delete_file, deletes));
-    }
-    if (evidence != RepeatedDeletes::Evidence::kCertain && file.records.has_value() &&
-        delete_file.count <= *file.records && file.deleted_rows() > *file.records) {
-      evidence = RepeatedDeletes::Evidence::kLikely;
-      deletes = file.InlinedBetween(0, kNoEnd);
-    }
+    const InlinedDeleteRange deletes = file.InlinedBetween(0, delete_file.partial_max.value_or(0));
+    if (deletes.count == 0) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const auto evidence, EvidenceOfRepetition(file, delete_file, deletes));
     if (evidence.has_value()) {
       damage_.repeated.push_back(
           {.deletes = deletes, .delete_file = delete_file.id, .evidence = *evidence});

@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "lake/shared_paths.h"
 #include "lake/verify/checks.h"
+#include "lake/verify/commit_history.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -61,8 +62,9 @@ absl::StatusOr<absl::flat_hash_map<int64_t, absl::int128>> CountStoredRows(const
   return rows;
 }
 
-// A file that only its column statistics still name.
-absl::StatusOr<std::optional<int64_t>> FindErasedFile(const ReadView& view, int64_t table) {
+// A file that a retained snapshot wrote, and that only its column statistics still name.
+absl::StatusOr<std::optional<int64_t>> FindErasedFile(const ReadView& view,
+                                                      const CommitHistory& history, int64_t table) {
   const ScanOptions of_table = {.rows = ScanRows::kAllVersions,
                                 .key_prefix = {Datum::Int64(table)}};
   absl::flat_hash_set<int64_t> files;
@@ -71,7 +73,10 @@ absl::StatusOr<std::optional<int64_t>> FindErasedFile(const ReadView& view, int6
   std::optional<int64_t> erased;
   VARVE_RETURN_IF_ERROR(
       ForEachRow(view, kFileColumnStats, {"data_file_id"}, of_table, [&](const RowReader& row) {
-        if (!erased.has_value() && !files.contains(row.Int(0, -1))) erased = row.IntOrNull(0);
+        const int64_t file = row.Int(0, -1);
+        if (!erased.has_value() && !files.contains(file) && history.WriterOf(file).is_known()) {
+          erased = row.IntOrNull(0);
+        }
       }));
   return erased;
 }
@@ -103,6 +108,7 @@ absl::Status CheckRepeatedPaths(VerifyRun* run) {
 absl::Status CheckErasedFiles(VerifyRun* run) {
   VARVE_ASSIGN_OR_RETURN(const auto tables, TablesWithCompleteHistory(*run));
   if (tables.empty()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const CommitHistory history, CommitHistory::Read(run->view()));
   VARVE_ASSIGN_OR_RETURN(auto stored, CountStoredRows(*run));
   return ForEachRow(
       run->view(), kTableStats, {"table_id", "record_count"}, {.with_handles = true},
@@ -110,7 +116,7 @@ absl::Status CheckErasedFiles(VerifyRun* run) {
         const int64_t table = row.Int(0, -1);
         if (!tables.contains(table) || stored[table] >= row.Int(1)) return absl::OkStatus();
         VARVE_ASSIGN_OR_RETURN(const std::optional<int64_t> erased,
-                               FindErasedFile(run->view(), table));
+                               FindErasedFile(run->view(), history, table));
         if (erased.has_value()) {
           run->Report(
               Rule::kLiveRowsMissing, row.relation().name, row.Key(),

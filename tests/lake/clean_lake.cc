@@ -81,7 +81,8 @@ constexpr std::string_view kCleanLake = R"(
 
 TextCatalog CleanLake() {
   TextCatalog lake;
-  lake.Declare("ducklake_inlined_data_2_6", {"row_id", "begin_snapshot", "end_snapshot", "id"});
+  lake.Declare("ducklake_inlined_data_2_6",
+               {"row_id", "begin_snapshot", "end_snapshot", "id", "b:varchar", "l:varchar"});
   lake.Declare("ducklake_inlined_delete_2", {"file_id", "row_id", "begin_snapshot"});
   lake.AddRows(kCleanLake);
   return lake;

@@ -404,7 +404,8 @@ std::vector<VerifyCase> FileCases() {
        {"error null-in-not-null-column ducklake_column | table_id=2 column_id=2"}},
       {"NullsThatMayAllBeDeleted",
        {"= column column_id=2 : nulls_allowed=false",
-        "= delete_file delete_file_id=2 : delete_count=9"},
+        "= delete_file delete_file_id=2 : delete_count=9",
+        "= inlined_data_2_6 begin_snapshot=10 : b=c"},
        {}},
       {"NullInAnInlinedRow",
        {"= column column_id=1 : nulls_allowed=false", "= inlined_data_2_6 row_id=150 : id=NULL"},
@@ -413,7 +414,9 @@ std::vector<VerifyCase> FileCases() {
        {"= column column_id=1 : nulls_allowed=false", "= inlined_data_2_6 row_id=151 : id=NULL"},
        {}},
       {"InlinedTableLacksColumns",
-       {"+ schema_versions begin_snapshot=9 schema_version=6 table_id=2"},
+       {"+ schema_versions begin_snapshot=9 schema_version=6 table_id=2",
+        "+ column table_id=2 column_id=5 begin_snapshot=9 column_order=5 column_name=x "
+        "column_type=int32"},
        {"error inlined-columns-differ ducklake_inlined_data_tables | table_id=2 schema_version=6"}},
       {"PathLiveTwice",
        {"= data_file data_file_id=1 : path=a.parquet"},
@@ -440,7 +443,7 @@ std::vector<VerifyCase> FileCases() {
         "= data_file data_file_id=0 : end_snapshot=10",
         "= delete_file delete_file_id=2 : end_snapshot=10",
         "+ data_file data_file_id=3 table_id=2 begin_snapshot=10 path=r.parquet "
-        "file_format=parquet record_count=93",
+        "file_format=parquet record_count=93 file_size_bytes=9",
         "+ inlined_delete_2 file_id=3 row_id=0 begin_snapshot=12",
         "- table_column_stats table_id=2"},
        {"error rewrite-missed-deletes ducklake_data_file | table_id=2 data_file_id=3"}},
@@ -491,7 +494,8 @@ std::vector<VerifyCase> FileCases() {
        {"= data_file data_file_id=0 : end_snapshot=12",
         "= delete_file delete_file_id=2 : end_snapshot=12",
         "= table_column_stats column_id=1 : min_value=0",
-        "= table_column_stats column_id=2 : contains_null=false"},
+        "= table_column_stats column_id=2 : contains_null=false",
+        "= inlined_data_2_6 begin_snapshot=10 : b=c"},
        {"note past-outside-bounds ducklake_file_column_stats | table_id=2 column_id=1 "
         "data_file_id=0",
         "note past-outside-bounds ducklake_file_column_stats | "
