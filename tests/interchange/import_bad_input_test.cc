@@ -174,7 +174,7 @@ TEST_F(ImportBadInput, NullWhereAValueIsNeeded) {
 }
 
 TEST_F(ImportBadInput, AnIntervalThatEndsBeforeItBegins) {
-  EXPECT_THAT(ErrorAfterEdit("ducklake_table", "2,1,\\N,0", "2,1,1,0"),
+  EXPECT_THAT(ErrorAfterEdit("ducklake_table", "2,1,\\N,0", "2,1,0,0"),
               StartsWith("ducklake_table.csv line 2"));
 }
 

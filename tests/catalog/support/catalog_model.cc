@@ -167,12 +167,7 @@ bool CatalogModel::InsertRow(Relation* relation, const Row& row, bool overwrite)
   }
   if (schema.end_column.has_value() && !row[*schema.end_column].is_null()) {
     const std::optional<SnapshotId> end = SnapshotOf(row[*schema.end_column]);
-    // Rows that come and go within one snapshot: of what describes how tables lie, and files of
-    // tables that are dropped at once.
-    const bool may_be_empty = schema.id == kPartitionInfo || schema.id == kSortInfo ||
-                              schema.id == kColumn || schema.id == kDataFile ||
-                              schema.id == kDeleteFile;
-    if (!end.has_value() || *end < version.begin || (*end == version.begin && !may_be_empty)) {
+    if (!end.has_value() || *end < version.begin) {
       return false;
     }
     version.end = *end;
