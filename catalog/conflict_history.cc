@@ -78,9 +78,9 @@ struct TransactionBasesListener : CommitListener {
   const std::shared_ptr<TransactionBases> bases = std::make_shared<TransactionBases>();
 };
 
-// N, if the scan's only bound is `begin > N`.
-std::optional<SnapshotId> ScannedSince(const RelationSchema& relation, const ScanOptions& options) {
-  std::optional<SnapshotId> since;
+// N, if the scan's only bound is `begin > N`; `since` if it has none.
+std::optional<SnapshotId> ScannedSince(const RelationSchema& relation, const ScanOptions& options,
+                                       std::optional<SnapshotId> since) {
   for (const Term& term : options.predicate.terms()) {
     if (term.column == relation.begin_column && term.op == Comparison::kGreater &&
         !term.constants[0].is_null() && term.constants[0].int64_value() >= 0) {
@@ -134,7 +134,7 @@ void ConflictHistory::NoteScan(const RelationSchema& relation, const ScanOptions
   if (relation.id != kSnapshotChanges && relation.id != kDeleteFile) {
     return;
   }
-  const std::optional<SnapshotId> since = ScannedSince(relation, options);
+  const std::optional<SnapshotId> since = ScannedSince(relation, options, retried_base_);
   if (!since.has_value()) {
     return;
   }

@@ -7,6 +7,8 @@
 //   ducklake_delete_file      WHERE begin_snapshot > N   if both deleted from the same table; it
 //                                                        reads the data files ended since N, too
 //
+// DuckLake 1.1 may apply these conditions itself. Then N is known only from its first try.
+//
 // It takes a missing row for "no conflict". Two rules follow:
 //
 // 1. A transaction that made such a scan cannot commit a snapshot if rows may have been missing,
@@ -47,6 +49,8 @@ class ConflictHistory {
   // IsHeldForConflicts without this transaction's own hold.
   bool IsHeldByOthers(SnapshotId snapshot) const;
 
+  // N for scans without a condition. Call it before any scan.
+  void AssumeRetryOf(SnapshotId base) { retried_base_ = base; }
   void NoteScan(const RelationSchema& relation, const ScanOptions& options);
   // N; nullopt: the transaction has made no such scan.
   std::optional<SnapshotId> checked_since() const;
@@ -56,6 +60,7 @@ class ConflictHistory {
  private:
   std::shared_ptr<TransactionBases> bases_;
   std::optional<SnapshotId> held_;
+  std::optional<SnapshotId> retried_base_;
   mutable std::mutex mutex_;                 // of what follows
   std::optional<SnapshotId> checked_since_;  // N
   bool checked_files_ = false;

@@ -80,6 +80,10 @@ const RowChanges& RowTransaction::row_changes() const {
 const RelationEdits& RowTransaction::relation_edits() const {
   return state_->edits;
 }
+void RowTransaction::AssumeRetryOf(SnapshotId base) {
+  state_->history.AssumeRetryOf(base);
+}
+
 const ConflictHistory& RowTransaction::history() const {
   return state_->history;
 }

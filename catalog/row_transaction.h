@@ -86,6 +86,8 @@ class RowTransaction {
   const RelationEdits& relation_edits() const;
   // What its scans tell of the client's conflict check.
   const ConflictHistory& history() const;
+  // The client's last transaction, which began at `base`, has lost the race for a snapshot id.
+  void AssumeRetryOf(SnapshotId base);
   // The last snapshot, its own included; nullopt: there is no lake yet, or none any more.
   std::optional<SnapshotId> last_snapshot() const;
 

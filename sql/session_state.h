@@ -75,6 +75,7 @@ struct SessionState {
   bool is_failed = false;
   bool is_standby = false;  // as the database was when the transaction began
   CommitRaces races;
+  SessionTransaction::ClientBases lost_bases;  // between a lost race and the end of its retries
   CommitReceipt receipt;
   // A turn that was waited for before the statement that takes it.
   struct TurnInHand {

@@ -94,6 +94,12 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   transaction->warn = options_.warn;
   transaction->start_time = start_time_;
   TrackReads(transaction.get());
+  if (const auto retried = options_.retried.find(schema); retried != options_.retried.end()) {
+    transaction->rows.AssumeRetryOf(retried->second);
+    client_bases_.insert(*retried);
+  } else {
+    client_bases_.emplace(schema, transaction->rows.base().last_snapshot());
+  }
   lakes_.emplace(schema, transaction);
   return transaction;
 }

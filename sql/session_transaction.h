@@ -37,6 +37,9 @@ inline std::string NameOfIsolation(Isolation level) {
 
 class SessionTransaction {
  public:
+  // By schema, the snapshot at which the client began its work.
+  using ClientBases = std::map<std::string, SnapshotId, std::less<>>;
+
   struct Options {
     Isolation isolation = Isolation::kReadCommitted;
     bool read_only = false;
@@ -46,6 +49,7 @@ class SessionTransaction {
     TakeCommitTurn take_turn = nullptr;
     std::function<void(std::string_view message)> warn = nullptr;
     SessionLocks* locks = nullptr;  // outlives the transaction; null: it takes none
+    ClientBases retried;            // of the transaction before, if that lost a race for a snapshot
   };
   SessionTransaction(std::shared_ptr<Database> database, const Options& options);
 
@@ -78,6 +82,8 @@ class SessionTransaction {
   absl::StatusOr<LakeTransactionRef> InLake(std::string_view schema);
   // Those it is in so far.
   const std::map<std::string, LakeTransactionRef, std::less<>>& lakes() const { return lakes_; }
+  // Also after it has ended.
+  const ClientBases& client_bases() const { return client_bases_; }
 
   bool has_changes() const;
 
@@ -132,6 +138,7 @@ class SessionTransaction {
   std::vector<UserEdit> user_edits_;
   int64_t start_time_;
   std::map<std::string, LakeTransactionRef, std::less<>> lakes_;
+  ClientBases client_bases_;
   std::vector<Savepoint> savepoints_;
   Savepoint attempt_;
   std::vector<std::string> created_schemas_;

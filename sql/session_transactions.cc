@@ -94,6 +94,7 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
     if (options.events.notice) options.events.notice("WARNING", "01000", message);
   };
   with.locks = &*locks;
+  with.retried = lost_bases;
   transaction = std::make_unique<SessionTransaction>(names.database, with);
   transaction->SetCaller(names.caller);
   is_failed = false;
@@ -144,7 +145,10 @@ absl::Status SessionState::Commit() {
   turn_in_hand = {};
   transaction.reset();
   is_block = false;
-  if (was_in_lake) races.NoteWon(is_wanted);
+  if (was_in_lake) {
+    races.NoteWon(is_wanted);
+    lost_bases.clear();
+  }
   settings.EndTransaction(/*committed=*/true);
   for (auto it = temporary.begin(); it != temporary.end();) {
     if (it->second->on_commit() == TemporaryTable::OnCommit::kDeleteRows) {
@@ -157,7 +161,11 @@ absl::Status SessionState::Commit() {
 }
 
 void SessionState::Note(const absl::Status& error) {
-  if (SqlErrorOf(error).constraint == "ducklake_snapshot_pkey") races.NoteLost();
+  const bool has_lost = SqlErrorOf(error).constraint == "ducklake_snapshot_pkey";
+  if (has_lost) races.NoteLost();
+  if (transaction != nullptr && !is_failed) {
+    lost_bases = has_lost ? transaction->client_bases() : SessionTransaction::ClientBases();
+  }
   receipt.NoteError(*names.database);
 }
 
@@ -176,6 +184,7 @@ void SessionState::Fail(const absl::Status& error) {
 void SessionState::Rollback() {
   std::erase_if(cursors, [](const auto& entry) { return !entry.second.is_committed(); });
   if (transaction != nullptr) {
+    if (!is_failed && !transaction->lakes().empty()) lost_bases.clear();  // the client gives up
     transaction->Rollback();
     RestoreTemporary(saved_temporary);
   }

@@ -115,6 +115,21 @@ class GuardTest(LakeTest):
                 return error
         return None
 
+    def retry_without_base(self, change, rival, gives_up=False):
+        """Loses the race to `rival`, then reads all changes, as DuckLake 1.1 does. Returns the error, or None."""
+        begin = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT snapshot_id, changes_made FROM ducklake_snapshot_changes"
+        with self.server.cursor() as cursor:
+            cursor.execute(begin)
+            self.server.sql(rival.at(BASE + 1))
+            self.assertRaises(psycopg2.errors.UniqueViolation, cursor.execute, change.at(BASE + 1))
+            for text in "ROLLBACK", "SELECT 1", "DISCARD ALL", *([begin, "ROLLBACK"] if gives_up else []), begin:
+                cursor.execute(text)
+            try:
+                cursor.execute(f"{change.at(BASE + 2)}; COMMIT")
+            except psycopg2.Error as error:
+                return error
+        return None
+
     def counts(self):
         return self.server.sql("SELECT rule, refused, allowed FROM varve.guard")
 
@@ -147,6 +162,12 @@ class GuardTest(LakeTest):
             with self.subTest(mine=mine.listed, rival=rival.listed):
                 self.start(rival)
                 self.assert_refused(mine, rule)
+
+    def test_a_retry_that_names_no_base_has_that_of_its_first_try(self):
+        self.start()
+        self.assertRegex(str(self.retry_without_base(delete_inline(21), delete_by_file(21))), "rule same-file")
+        self.start()
+        self.assertIsNone(self.retry_without_base(delete_inline(21), delete_by_file(21), gives_up=True))
 
     def test_harmless_pairs_commit(self):
         for mine, rival in [(rewrite(21), delete_inline(20)), (delete_inline(20), delete_by_file(21)),
