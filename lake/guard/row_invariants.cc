@@ -73,6 +73,7 @@ void InspectValues(LakeSide* lake, const VisitedRow& row) {
       break;
     }
     case kSnapshotChanges:
+      if (row.begin() > lake->last_snapshot()) break;  // it describes no snapshot yet
       if (ChangesMade made; !SummarizeChanges(row.Text("changes_made"), &made).empty()) {
         lake->Report(Rule::kChangesMalformed,
                      StrCat("changes_made of snapshot ", row.begin(),

@@ -14,6 +14,12 @@ bool IsNan(const Datum& value) {
          std::isnan(value.float64_value());
 }
 
+// A file that is added to a table may have finer timestamps than its column. Clients round them.
+bool AreFinerTimestamps(const Type& type, const BoundTexts& bounds) {
+  return (type.kind() == TypeKind::kTimestampS || type.kind() == TypeKind::kTimestampMs) &&
+         BoundValues().Parse(Type(TypeKind::kTimestamp), bounds);
+}
+
 }  // namespace
 
 std::optional<Type> BoundType(std::string_view ducklake_type) {
@@ -88,6 +94,7 @@ std::optional<Rule> BoundReader::BrokenRule(const BoundTexts& bounds) const {
   for (const Type& type : types_) {
     BoundValues values;
     if (!values.Parse(type, bounds)) {
+      if (AreFinerTimestamps(type, bounds)) return std::nullopt;
       broken = broken.value_or(Rule::kBoundNotOfType);
     } else if (IsSurelyAbove(values.min, values.max)) {
       broken = Rule::kBoundsReversed;

@@ -192,6 +192,9 @@ MISTAKES = {
 
 HARMLESS = {
     "insert": INSERT + data_file(9, 302) + file_stats(9, 1, 500) + change("table_column_stats", "max_value = '500'"),
+    "finer bounds than the column": ALTER + column(9, "at", "timestamp_s")
+    + add("table_column_stats", "2, 9, true, NULL, '2020-01-01 00:00:00.123', '2020-01-01 00:00:01.5', NULL"),
+    "changes ahead of their snapshot": add("snapshot_changes", "5, 'later', NULL, NULL, NULL"),
     "import a file again": INSERT + data_file(9, 302, path="1", mapping=3),
     "register an ended file again": DATA + data_file(9, 0, path="0"),
     "update an inlined row": DATA + end("inlined_data_2_1", "row_id = 300")
