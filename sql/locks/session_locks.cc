@@ -6,6 +6,7 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "relations/inlined_names.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -70,12 +71,17 @@ void SessionLocks::EndAttempts() {
   calls_before_.clear();
 }
 
+void SessionLocks::NoteHeld(const LockRequest& request) {
+  if (!IsExplicit(request)) return;
+  (request.modes == lock_mode::kDefinition ? has_redefined_ : has_explicit_locks_) = true;
+}
+
 absl::StatusOr<SessionLocks::Taken> SessionLocks::Take(const LockRequest& request, bool waits) {
   using Outcome = LockTable::Owner::Outcome;
   if (is_queued_) return Repeat();
   switch (owner_.Acquire(request, waits && is_in_attempt_)) {
-    case Outcome::kHeldAlready: has_explicit_locks_ |= IsExplicit(request); return Taken::kAlready;
-    case Outcome::kAcquired: has_explicit_locks_ |= IsExplicit(request); return Taken::kNow;
+    case Outcome::kHeldAlready: NoteHeld(request); return Taken::kAlready;
+    case Outcome::kAcquired: NoteHeld(request); return Taken::kNow;
     case Outcome::kQueued: is_queued_ = has_queued_ = true; return Repeat();
     case Outcome::kDeadlock: must_repeat_ = false; return DeadlockError(owner_.cycle());
     case Outcome::kBusy: break;
@@ -88,9 +94,13 @@ absl::StatusOr<SessionLocks::Taken> SessionLocks::Take(const LockRequest& reques
 absl::Status SessionLocks::TakeTable(std::string_view schema, std::string_view table,
                                      LockModes mode, IfLocked if_locked) {
   if (!is_in_attempt_) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const Taken taken,
-                         Take({.name = {.schema = schema, .table = table}, .modes = mode},
-                              if_locked == IfLocked::kWait));
+  // DuckDB's expiry drops tables of inlined rows; see also RowLocks::RequestFor.
+  const bool is_write = mode == lock_mode::kRowExclusive || mode == lock_mode::kDefinition;
+  const LockRequest request = {
+      .name = {.schema = schema, .table = table},
+      .modes = mode,
+      .passes_stalled = is_write && !rereads_ && ParseInlinedName(table).has_value()};
+  VARVE_ASSIGN_OR_RETURN(const Taken taken, Take(request, if_locked == IfLocked::kWait));
   if (taken == Taken::kNot) {
     return MakeError(kLockNotAvailable,
                      StrCat("could not obtain lock on relation \"", table, "\""));
@@ -104,6 +114,7 @@ absl::Status SessionLocks::TakeTable(std::string_view schema, std::string_view t
 void SessionLocks::EndTransaction() {
   owner_.EndTransaction();
   has_explicit_locks_ = false;
+  has_redefined_ = false;
   transaction_advisory_ = 0;
 }
 

@@ -59,7 +59,7 @@ class SessionLocks {
   // Whether the locks may go as soon as the commit has its place in the log. Those of plain writes
   // may, because the next to take them looks at what is written. Who follows any other lock expects
   // its next query to see the commit.
-  bool may_release_early() const { return !has_explicit_locks_; }
+  bool may_release_early() const { return !has_explicit_locks_ && !has_redefined_; }
   void EndTransaction();
 
   // --- Advisory locks ---
@@ -81,6 +81,7 @@ class SessionLocks {
   using AdvisoryCall = std::pair<Advisory, bool /*is_release*/>;
   bool SkipsRepeatedCall(const AdvisoryCall& call);
   void NoteCall(const AdvisoryCall& call);
+  void NoteHeld(const LockRequest& request);
 
   LockTable::Owner owner_;
   const std::function<void(std::string_view message)> warn_;
@@ -95,6 +96,7 @@ class SessionLocks {
   std::multiset<AdvisoryCall> calls_before_;
 
   bool has_explicit_locks_ = false;
+  bool has_redefined_ = false;  // it holds the lock of a DDL statement
   size_t transaction_advisory_ = 0;
   std::map<Advisory, uint64_t> session_advisory_;  // how often each is held
 };

@@ -116,7 +116,7 @@ class WaitsTest(ServerTest):
         self.addCleanup(locker.connection.close)
         locker(f"{begin} SELECT * FROM ducklake_inlined_delete_3 FOR UPDATE; {delete(3)}")
         self.c(f"BEGIN; {delete(2)}")
-        self.a(f"{begin} {delete(1)}; DELETE FROM t")
+        self.a(f"{begin} {delete(1)}; DELETE FROM t; DROP TABLE ducklake_inlined_delete_1")
 
         self.assertEqual(self.b(f"{begin} {delete(1)}"), "DELETE 1")  # by now all three have stalled
         for text in delete(2), delete(3), "DELETE FROM t":
@@ -124,7 +124,7 @@ class WaitsTest(ServerTest):
                              "55P03 canceling statement due to lock timeout")
             self.b("ROLLBACK TO s")
         self.assertEqual(self.b("COMMIT"), "COMMIT")
-        self.assertRegex(self.a("COMMIT"), "^40001 could not serialize access due to concurrent update")
+        self.assertRegex(self.a("COMMIT"), "^40001 could not serialize access")
 
     def test_locks_stay_in_their_lake(self):
         self.sql(f"CREATE SCHEMA s; SET search_path = s; {TABLE}")
