@@ -1,6 +1,7 @@
 #include "lake/verify/value_bounds.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <string>
 
@@ -14,10 +15,14 @@ bool IsNan(const Datum& value) {
          std::isnan(value.float64_value());
 }
 
-// A file that is added to a table may have finer timestamps than its column. Clients round them.
-bool AreFinerTimestamps(const Type& type, const BoundTexts& bounds) {
-  return (type.kind() == TypeKind::kTimestampS || type.kind() == TypeKind::kTimestampMs) &&
-         BoundValues().Parse(Type(TypeKind::kTimestamp), bounds);
+// A file that is added to a table may have another kind of timestamp. Clients cast its bounds.
+bool AreOtherTimestamps(const Type& type, const BoundTexts& bounds) {
+  constexpr std::array kKinds = {TypeKind::kTimestamp, TypeKind::kTimestampTz,
+                                 TypeKind::kTimestampS, TypeKind::kTimestampMs,
+                                 TypeKind::kTimestampNs};
+  return std::ranges::count(kKinds, type.kind()) > 0 &&
+         std::ranges::any_of(
+             kKinds, [&](TypeKind other) { return BoundValues().Parse(Type(other), bounds); });
 }
 
 }  // namespace
@@ -94,7 +99,7 @@ std::optional<Rule> BoundReader::BrokenRule(const BoundTexts& bounds) const {
   for (const Type& type : types_) {
     BoundValues values;
     if (!values.Parse(type, bounds)) {
-      if (AreFinerTimestamps(type, bounds)) return std::nullopt;
+      if (AreOtherTimestamps(type, bounds)) return std::nullopt;
       broken = broken.value_or(Rule::kBoundNotOfType);
     } else if (IsSurelyAbove(values.min, values.max)) {
       broken = Rule::kBoundsReversed;
