@@ -95,9 +95,8 @@ class Commit {
   absl::StatusOr<bool> EraseStored(const RelationRef& relation, std::string_view handle,
                                    SnapshotId begin, SnapshotId end);
 
-  // The same of a version that is known by its begin, unless a commit after `seen` has written it.
-  absl::StatusOr<bool> EraseSeen(const RelationRef& relation, std::string_view handle,
-                                 SnapshotId begin, Csn seen);
+  // The same of a version that the caller has read from base(): nothing is read again.
+  absl::Status EraseFound(const RelationSchema& relation, const StoredVersion& version);
 
   // Gives one stored version another payload, named and with the same requirements as for
   // EraseStored: for rewriting many rows. NotFound when the store does not hold it.

@@ -24,23 +24,6 @@ std::string StoredKey(RelationId relation, std::string_view handle,
                                  : EndedKey(relation, handle, interval.begin);
 }
 
-absl::Status WriteErasure(const RowStore& store, const RelationSchema& relation,
-                          const std::string& key, const StoredVersion& version,
-                          rocksdb::WriteBatch* batch, ChangeRecorder* recorder,
-                          absl::flat_hash_set<std::string>* index_deletes) {
-  batch->Delete(store.family(IsCurrent(version.end) ? Family::kLive : Family::kEnded), key)
-      .PermitUncheckedError();
-  const PreImage before = {.csn = version.csn, .end = version.end, .payload = version.payload};
-  recorder->RecordErase(relation.id, version.handle, version.begin, &before);
-  if (relation.unique_column.has_value()) {
-    VARVE_ASSIGN_OR_RETURN(const std::optional<int64_t> id, UniqueIdOf(relation, version.handle));
-    if (id.has_value()) {
-      index_deletes->insert(IndexKey(relation.id, *id));
-    }
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::StatusOr<std::optional<StoredVersion>> Commit::FindStored(
@@ -75,53 +58,32 @@ absl::StatusOr<bool> Commit::EraseStored(const RelationRef& relation, std::strin
   if (!version.has_value()) {
     return false;
   }
-  if (relation->id == kSnapshot) {
-    VARVE_RETURN_IF_ERROR(CheckSnapshotMayGo(begin));
-  }
-  NoteChanged(relation->id);
-  VARVE_RETURN_IF_ERROR(
-      WriteErasure(*base().store, *relation, key, *version, &batch(), &recorder_, &index_deletes_));
+  VARVE_RETURN_IF_ERROR(EraseFound(*relation, *version));
   return true;
 }
 
-absl::StatusOr<bool> Commit::EraseSeen(const RelationRef& relation, std::string_view handle,
-                                       SnapshotId begin, Csn seen) {
+absl::Status Commit::EraseFound(const RelationSchema& relation, const StoredVersion& version) {
   if (!is_first()) {
     return absl::InternalError("stored versions are changed behind other commits of a group");
   }
   closes_group_ = true;
-  rocksdb::PinnableSlice value;
-  for (const Family place : {Family::kLive, Family::kEnded}) {
-    const std::string key = place == Family::kLive ? LiveKey(relation->id, handle)
-                                                   : EndedKey(relation->id, handle, begin);
-    value.Reset();
-    const rocksdb::Status status =
-        base().store->db().Get(base().read_options(), family(place), key, &value);
-    if (status.IsNotFound()) {
-      continue;
-    }
-    if (!status.ok()) {
-      return FromRocksDb(status, StrCat("reading ", relation->name));
-    }
-    StoredVersion version;
-    if (!(place == Family::kLive ? ParseLive : ParseEnded)(key, ToView(value), &version)) {
-      return MalformedPair(*relation, key);
-    }
-    if (version.begin != begin) {
-      continue;
-    }
-    if (version.csn > seen) {
-      return false;
-    }
-    if (relation->id == kSnapshot) {
-      VARVE_RETURN_IF_ERROR(CheckSnapshotMayGo(begin));
-    }
-    NoteChanged(relation->id);
-    VARVE_RETURN_IF_ERROR(WriteErasure(*base().store, *relation, key, version, &batch(), &recorder_,
-                                       &index_deletes_));
-    return true;
+  if (relation.id == kSnapshot) {
+    VARVE_RETURN_IF_ERROR(CheckSnapshotMayGo(version.begin));
   }
-  return false;
+  NoteChanged(relation.id);
+  batch()
+      .Delete(family(IsCurrent(version.end) ? Family::kLive : Family::kEnded),
+              StoredKey(relation.id, version.handle, {.begin = version.begin, .end = version.end}))
+      .PermitUncheckedError();
+  const PreImage before = {.csn = version.csn, .end = version.end, .payload = version.payload};
+  recorder_.RecordErase(relation.id, version.handle, version.begin, &before);
+  if (relation.unique_column.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<int64_t> id, UniqueIdOf(relation, version.handle));
+    if (id.has_value()) {
+      index_deletes_.insert(IndexKey(relation.id, *id));
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Commit::OverwriteStored(const RelationRef& relation, std::string_view handle,

@@ -338,11 +338,12 @@ absl::Status RowTransactionCommit::EraseRemoved(const RelationRef& relation,
   for (const Removed& removed : removed_) {
     std::string name = handle;
     AppendOrdinal(removed.ordinal, &name);
-    VARVE_ASSIGN_OR_RETURN(const bool was_there,
-                           commit_.EraseSeen(relation, name, removed.begin, removed.seen));
-    if (!was_there) {
+    VARVE_ASSIGN_OR_RETURN(const StoredVersion* const version,
+                           stored_.Find(*relation, name, removed.begin));
+    if (version == nullptr || version->csn > removed.seen) {
       return ConcurrentUpdate(*relation, handle);
     }
+    VARVE_RETURN_IF_ERROR(commit_.EraseFound(*relation, *version));
   }
   return absl::OkStatus();
 }
