@@ -111,8 +111,10 @@ void InspectKey(LakeSide* lake, const VisitedRow& row) {
   lake->ForEachWithKeyOf(row, compare, meets_only_live ? VersionSet::kLive : VersionSet::kBoth);
   if (!is_repeated) return;
   if (is_versioned) {
+    const std::string_view hint =
+        row.relation().id == kTable ? "; DuckDB must rename it in a transaction of its own" : "";
     lake->Report(Rule::kOverlappingIntervals,
-                 StrCat(RowLabel(row), " has two versions at one snapshot"));
+                 StrCat(RowLabel(row), " has two versions at one snapshot", hint));
   } else {
     lake->Report(Rule::kRepeatedKey, StrCat(RowLabel(row), " is there twice"));
   }
