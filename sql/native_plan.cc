@@ -14,6 +14,13 @@ namespace varve::sql {
 
 namespace {
 
+// The place of a column in a scan, which reads each one once.
+size_t SlotInScan(size_t column, TableScan* scan) {
+  const size_t slot = std::ranges::find(scan->columns, column) - scan->columns.begin();
+  if (slot == scan->columns.size()) scan->columns.push_back(column);
+  return slot;
+}
+
 // Columns of a scan as the query asks for them, with constants between them.
 class OutputRows : public BatchReader {
  public:
@@ -188,6 +195,10 @@ class NativeQuery : public GeneralQuery {
         .status();
   }
 
+  PgType TypeOfColumn(size_t column) const {
+    return column == kCtidColumn ? PgType{kTidOid} : plan_->table->columns()[column].type;
+  }
+
   bool IsAggregate() const { return plan_->outputs.front().kind >= NativeOutput::Kind::kCount; }
 
   absl::StatusOr<std::unique_ptr<BatchReader>> Aggregate(TableScan scan, bool never) const {
@@ -204,10 +215,7 @@ class NativeQuery : public GeneralQuery {
         is_known = extreme.has_value();
         if (is_known) row.Set(i, *extreme);
       }
-      if (!output.counts_rows) {
-        slots[i] = scan.columns.size();
-        scan.columns.push_back(output.column);
-      }
+      if (!output.counts_rows) slots[i] = SlotInScan(output.column, &scan);
     }
     if (is_known) return ReadOneRow(types_, std::move(row));
     std::vector<int64_t> counts(types_.size(), 0);
@@ -260,20 +268,16 @@ class NativeQuery : public GeneralQuery {
                                                     std::optional<uint64_t> limit,
                                                     const ParameterValues& parameters) const {
     std::vector<OutputRows::Column> outputs;
-    std::vector<PhysicalType> scanned;
     bool is_plain = true;
     Row constants(types_.size());
     for (size_t i = 0; i < types_.size(); ++i) {
       const NativeOutput& output = plan_->outputs[i];
       OutputRows::Column column;
       if (output.kind == NativeOutput::Kind::kColumn) {
-        column.slot = scan.columns.size();
-        column.from = output.column == kCtidColumn ? PgType{kTidOid}
-                                                   : plan_->table->columns()[output.column].type;
+        column.slot = SlotInScan(output.column, &scan);
+        column.from = TypeOfColumn(output.column);
         column.cast = output.cast;
-        is_plain = is_plain && !output.cast.has_value();
-        scan.columns.push_back(output.column);
-        scanned.push_back(PhysicalOf(column.from));
+        is_plain = is_plain && !output.cast.has_value() && column.slot == i;
       } else {
         VARVE_RETURN_IF_ERROR(EvaluateOutput(i, parameters, &constants));
         is_plain = false;
@@ -283,14 +287,10 @@ class NativeQuery : public GeneralQuery {
     std::vector<SortKey> keys;
     const size_t wanted = scan.columns.size();
     for (const SortKey& key : plan_->sort) {
-      const auto found = std::find(scan.columns.begin(), scan.columns.end(), key.column);
-      keys.push_back(
-          {static_cast<size_t>(found - scan.columns.begin()), key.descending, key.nulls_first});
-      if (found == scan.columns.end()) {
-        scan.columns.push_back(key.column);
-        scanned.push_back(PhysicalOf(plan_->table->columns()[key.column].type));
-      }
+      keys.push_back({SlotInScan(key.column, &scan), key.descending, key.nulls_first});
     }
+    std::vector<PhysicalType> scanned;
+    for (const size_t column : scan.columns) scanned.push_back(PhysicalOf(TypeOfColumn(column)));
     VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> rows, ScanTable(scan));
     if (!keys.empty()) {
       rows = SortRows(std::move(rows), std::move(keys), std::move(scanned), wanted);
