@@ -20,6 +20,13 @@ ParentVisibility::ParentVisibility(ReadView view, const ScanRequest& children)
   }
   load_columns_ = {parent_->handle.back()};
   group_.resize(key_positions_.size() - 1);
+  std::vector<Term> terms;
+  for (const Term& term : children.options.predicate.terms()) {
+    if (term.column == children.relation->parent_handle.back()) {
+      terms.push_back({.column = load_columns_[0], .op = term.op, .constants = term.constants});
+    }
+  }
+  wanted_ids_ = Predicate(std::move(terms));
 }
 
 absl::Status ParentVisibility::LoadGroup() {
@@ -40,6 +47,7 @@ absl::Status ParentVisibility::ReadGroup() {
   ScanOptions options;
   options.columns = load_columns_;
   options.key_prefix = group_;
+  options.predicate = wanted_ids_;
   options.rows = rows_;
   options.with_intervals = with_intervals_;
   // To merge the numbers alone takes less than to have the scan merge its versions.

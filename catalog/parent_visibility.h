@@ -58,6 +58,7 @@ class ParentVisibility {
   std::shared_ptr<const RetainedSnapshots> retained_;  // for kRetainedVersions
   std::vector<size_t> key_positions_;  // where the parent's key stands in the child's handle
   std::vector<size_t> load_columns_;
+  Predicate wanted_ids_;      // what the children's predicate says of the parents' last key column
   std::vector<Datum> group_;  // leading key of the loaded group: integers, never borrowed bytes
   std::vector<Datum> loaded_group_;
   bool loaded_ = false;
