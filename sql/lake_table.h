@@ -98,6 +98,7 @@ class LakeTable : public WritableTable {
 
   const RelationRef& relation() const { return relation_; }
   const LakeTransactionRef& transaction() const { return transaction_; }
+  std::optional<SnapshotId> at() const { return at_; }
 
   bool is_versioned() const override;
   absl::StatusOr<std::unique_ptr<BatchReader>> Scan(const TableScan& scan) const override;

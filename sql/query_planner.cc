@@ -6,6 +6,10 @@
 #include <vector>
 
 #include "base/status.h"
+#include "catalog/row_changes.h"
+#include "sql/expression.h"
+#include "sql/joins/join_query.h"
+#include "sql/lake_table.h"
 #include "sql/limits/limits.h"
 #include "sql/native_query.h"
 #include "sql/row_streams.h"
@@ -65,7 +69,7 @@ class ProjectedQuery : public GeneralQuery {
   std::vector<ResultColumn> columns_;
 };
 
-// What a scan answers, unless the values of its parameters turn out to need the general engine.
+// What is answered natively, unless its parameters or rows turn out to need the general engine.
 class ScanOrGeneral : public GeneralQuery {
  public:
   ScanOrGeneral(std::unique_ptr<GeneralQuery> scan, const PgQuery__SelectStmt& select,
@@ -77,21 +81,69 @@ class ScanOrGeneral : public GeneralQuery {
       const Row& parameters, std::function<bool()> cancelled) const override {
     absl::StatusOr<std::unique_ptr<BatchReader>> rows = scan_->Open(parameters, cancelled);
     if (!absl::IsUnimplemented(rows.status())) return rows;
-    VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());
-    VARVE_ASSIGN_OR_RETURN(general_,
-                           engine->Prepare(select_, *context_.names, scan_->parameters()));
+    VARVE_RETURN_IF_ERROR(PrepareGeneral());
     return general_->Open(parameters, std::move(cancelled));
   }
   absl::StatusOr<std::vector<std::string>> Explain(const Row& parameters) const override {
-    return scan_->Explain(parameters);
+    absl::StatusOr<std::vector<std::string>> lines = scan_->Explain(parameters);
+    if (!absl::IsUnimplemented(lines.status())) return lines;
+    VARVE_RETURN_IF_ERROR(PrepareGeneral());
+    return general_->Explain(parameters);
   }
 
  private:
+  absl::Status PrepareGeneral() const {
+    VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());
+    VARVE_ASSIGN_OR_RETURN(general_,
+                           engine->Prepare(select_, *context_.names, scan_->parameters()));
+    return absl::OkStatus();
+  }
+
   std::unique_ptr<GeneralQuery> scan_;
   const PgQuery__SelectStmt& select_;
   const StatementContext& context_;
   mutable std::unique_ptr<GeneralQuery> general_;  // kept for its readers
 };
+
+// The transaction's base, if that has exactly the rows that the table shows.
+const ReadView* DirectViewOf(const LakeTable& table) {
+  const LakeTransaction& transaction = *table.transaction();
+  const RelationId id = table.relation()->id;
+  const RowChanges::OfRelation* const changes = transaction.rows.row_changes().Find(id);
+  // SERIALIZABLE must note every row that is read.
+  const bool is_same = transaction.reads == nullptr && (changes == nullptr || changes->empty()) &&
+                       transaction.rows.base().relations().FindById(id) == table.relation();
+  return is_same ? &transaction.rows.base() : nullptr;
+}
+
+absl::StatusOr<std::optional<JoinTable>> FindJoinTable(const PgQuery__RangeVar& name,
+                                                       const QueryNames& names) {
+  // Other tables are not worth finding twice.
+  if (!TextOf(name.relname).starts_with("ducklake_")) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(const TableRef found, names.FindTable(name));
+  const auto table = std::dynamic_pointer_cast<const LakeTable>(found);
+  // What a user with table rights is denied depends on a scan's terms, and a join adds some.
+  if (table == nullptr || table->relation()->dynamic ||
+      !table->transaction()->permitted.rights().reads_all()) {
+    return std::nullopt;
+  }
+  return JoinTable{
+      .rows = table, .relation = table->relation(), .at = table->at(), .direct_view = [table] {
+        return DirectViewOf(*table);
+      }};
+}
+
+JoinContext JoinContextOf(const StatementContext& context) {
+  return {
+      .tree = context.tree,
+      .format = context.format,
+      .find_table =
+          [&](const PgQuery__RangeVar& name) { return FindJoinTable(name, *context.names); },
+      .resolve_type = [&](const PgQuery__TypeName& name) { return ResolveType(name, context); },
+      .evaluate =
+          [&](const PgQuery__Node& node, const ParameterValues& parameters, PgType* type, Row* row,
+              size_t place) { return Evaluate(node, context, parameters, type, row, place); }};
+}
 
 // The query that a SELECT of nothing but columns stands around; nullptr: it is another one.
 const PgQuery__SelectStmt* WrappedQuery(const PgQuery__SelectStmt& select) {
@@ -163,6 +215,9 @@ absl::StatusOr<std::unique_ptr<GeneralQuery>> PlanQuery(const PgQuery__SelectStm
   }
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<GeneralQuery> scan,
                          PlanNatively(select, context, parameter_types));
+  if (scan == nullptr) {
+    VARVE_ASSIGN_OR_RETURN(scan, PlanJoin(select, JoinContextOf(context), parameter_types));
+  }
   if (scan != nullptr) return std::make_unique<ScanOrGeneral>(std::move(scan), select, context);
   VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());
   return engine->Prepare(select, *context.names, parameter_types);

@@ -1,0 +1,19 @@
+// Finds out whether a SELECT is a native join (join_query.h), and what it reads.
+//
+// Thread-safety: a free function. Ownership: see JoinPlan.
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "absl/status/statusor.h"
+#include "sql/joins/join_plan.h"
+
+namespace varve::sql {
+
+// nullopt: it is another kind of query. Errors: those of finding and locking its tables.
+absl::StatusOr<std::optional<JoinPlan>> MakeJoinPlan(const PgQuery__SelectStmt& select,
+                                                     const JoinContext& context,
+                                                     std::span<const Oid> parameter_types);
+
+}  // namespace varve::sql

@@ -1,0 +1,198 @@
+#include "sql/joins/join_query.h"
+
+#include <algorithm>
+#include <numeric>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/status.h"
+#include "sql/joins/join_planner.h"
+#include "sql/joins/join_rows.h"
+#include "sql/joins/source_loader.h"
+#include "sql/limits/cancellation.h"
+
+namespace varve::sql {
+namespace {
+
+// Row numbers and sort keys that a join may hold, and combinations that it may try.
+constexpr size_t kMostHeldValues = size_t{4} << 20;
+constexpr size_t kMostCombinations = size_t{4} << 20;
+constexpr size_t kCombinationsBetweenChecks = 4096;
+constexpr size_t kJoinedBatchRows = 1024;
+
+// The result of a join, as a row number of every source for each of its rows.
+struct JoinedRows {
+  std::vector<SourceRows> sources;
+  std::vector<uint32_t> numbers;
+  std::vector<uint32_t> order;  // of the result's rows
+};
+
+class Joiner {
+ public:
+  Joiner(const JoinPlan& plan, const Row& constants, JoinedRows* result)
+      : plan_(plan), result_(*result), evaluator_(plan, constants, result->sources) {
+    for (const JoinPlan::Order& order : plan.order) {
+      sort_keys_.emplace_back(PhysicalOf(order.expression.type));
+    }
+  }
+
+  absl::Status Run() && {
+    for (uint32_t row = 0; row < result_.sources.front().batch.num_rows(); ++row) {
+      evaluator_.current().front() = row;
+      VARVE_RETURN_IF_ERROR(Extend(1));
+    }
+    if (evaluator_.has_failed()) return LeaveToGeneralEngine("a cast fails");
+    result_.order.resize(result_.numbers.size() / plan_.sources.size());
+    std::iota(result_.order.begin(), result_.order.end(), 0);
+    if (!plan_.order.empty()) {
+      std::ranges::stable_sort(result_.order,
+                               [&](uint32_t a, uint32_t b) { return Precedes(a, b); });
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  bool AllHold(const std::vector<JoinExpression>& conditions) {
+    return std::ranges::all_of(
+        conditions, [&](const JoinExpression& condition) { return evaluator_.IsTrue(condition); });
+  }
+
+  absl::Status Count() {
+    if (++combinations_ % kCombinationsBetweenChecks != 0) return absl::OkStatus();
+    const size_t rows = result_.numbers.size() / plan_.sources.size();
+    size_t held = result_.numbers.size();
+    for (const ColumnVector& keys : sort_keys_) held += rows + keys.heap_size() / sizeof(int64_t);
+    if (combinations_ > kMostCombinations || held > kMostHeldValues) {
+      return LeaveToGeneralEngine("it has too many rows");
+    }
+    return CheckCancellation();
+  }
+
+  // Joins the current rows of the sources before this one with all others.
+  absl::Status Extend(size_t source) {
+    if (source == plan_.sources.size()) return Finish();
+    const JoinSource& joined = plan_.sources[source];
+    if (joined.role == JoinSource::Role::kMember) return Extend(source + 1);
+    bool has_partner = false;
+    for (const auto& [hash, row] : evaluator_.CandidatesOf(source)) {
+      VARVE_RETURN_IF_ERROR(Count());
+      evaluator_.current()[source] = row;
+      if (!evaluator_.HasKeys(source, row) || !AllHold(joined.on)) continue;
+      has_partner = true;
+      VARVE_RETURN_IF_ERROR(Extend(source + 1));
+    }
+    if (has_partner || joined.role != JoinSource::Role::kLeft) return absl::OkStatus();
+    evaluator_.current()[source] = kNoPartner;
+    return Extend(source + 1);
+  }
+
+  absl::Status Finish() {
+    if (AllHold(plan_.conditions)) {
+      const std::vector<uint32_t>& current = evaluator_.current();
+      result_.numbers.insert(result_.numbers.end(), current.begin(), current.end());
+      for (size_t i = 0; i < sort_keys_.size(); ++i) {
+        sort_keys_[i].Append(evaluator_.ValueOf(plan_.order[i].expression, &scratch_));
+      }
+    }
+    return Count();
+  }
+
+  bool Precedes(uint32_t a, uint32_t b) const {
+    for (size_t i = 0; i < sort_keys_.size(); ++i) {
+      const ColumnVector& keys = sort_keys_[i];
+      const JoinPlan::Order& by = plan_.order[i];
+      if (keys.is_null(a) != keys.is_null(b)) return keys.is_null(a) == by.nulls_first;
+      const ValueOrder order = OrderOfValues(by.expression.type.oid, keys.at(a), keys.at(b));
+      if (order == ValueOrder::kLess || order == ValueOrder::kGreater) {
+        return (order == ValueOrder::kLess) != by.descending;
+      }
+    }
+    return false;
+  }
+
+  const JoinPlan& plan_;
+  JoinedRows& result_;
+  JoinEvaluator evaluator_;
+  std::vector<ColumnVector> sort_keys_;
+  std::string scratch_;
+  size_t combinations_ = 0;
+};
+
+class JoinedReader : public BatchReader {
+ public:
+  JoinedReader(const JoinPlan& plan, JoinedRows rows)
+      : outputs_(plan.outputs), rows_(std::move(rows)) {
+    for (const ResultColumn& column : plan.columns) types_.push_back(PhysicalOf(column.type));
+  }
+
+  absl::StatusOr<bool> Next(ColumnBatch* batch) override {
+    batch->Reset(types_);
+    const size_t count = std::min(kJoinedBatchRows, rows_.order.size() - next_);
+    for (size_t i = 0; i < outputs_.size(); ++i) {
+      const auto [source, column] = outputs_[i];
+      ColumnVector& values = batch->mutable_column(i);
+      for (const size_t row : std::span(rows_.order).subspan(next_, count)) {
+        const uint32_t number = rows_.numbers[row * rows_.sources.size() + source];
+        values.Append(rows_.sources[source].at(column, number));
+      }
+    }
+    batch->SetNumRows(count);
+    next_ += count;
+    return count > 0;
+  }
+
+ private:
+  std::vector<JoinColumn> outputs_;
+  std::vector<PhysicalType> types_;
+  JoinedRows rows_;
+  size_t next_ = 0;
+};
+
+class JoinQuery : public GeneralQuery {
+ public:
+  explicit JoinQuery(JoinPlan plan) : plan_(std::move(plan)) {}
+
+  std::span<const ResultColumn> columns() const override { return plan_.columns; }
+  std::span<const Oid> parameters() const override { return plan_.parameters; }
+
+  absl::StatusOr<std::unique_ptr<BatchReader>> Open(
+      const Row& parameters, std::function<bool()> cancelled) const override {
+    const CancellationScope scope(std::move(cancelled));
+    VARVE_ASSIGN_OR_RETURN(JoinedRows rows, Run(parameters, nullptr));
+    return std::make_unique<JoinedReader>(plan_, std::move(rows));
+  }
+
+  absl::StatusOr<std::vector<std::string>> Explain(const Row& parameters) const override {
+    std::vector<std::string> lines = {"Native join of these scans"};
+    VARVE_RETURN_IF_ERROR(Run(parameters, &lines).status());
+    return lines;
+  }
+
+ private:
+  absl::StatusOr<JoinedRows> Run(const Row& parameters,
+                                 std::vector<std::string>* explanation) const {
+    const std::optional<Row> constants = EvaluateConstants(plan_, &parameters);
+    if (!constants.has_value()) return LeaveToGeneralEngine("a parameter is missing or invalid");
+    JoinedRows rows;
+    VARVE_ASSIGN_OR_RETURN(rows.sources, LoadSources(plan_, parameters, *constants, explanation));
+    VARVE_RETURN_IF_ERROR(Joiner(plan_, *constants, &rows).Run());
+    return rows;
+  }
+
+  JoinPlan plan_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<GeneralQuery>> PlanJoin(const PgQuery__SelectStmt& select,
+                                                       const JoinContext& context,
+                                                       std::span<const Oid> parameter_types) {
+  VARVE_ASSIGN_OR_RETURN(std::optional<JoinPlan> plan,
+                         MakeJoinPlan(select, context, parameter_types));
+  if (!plan.has_value()) return nullptr;
+  return std::make_unique<JoinQuery>(*std::move(plan));
+}
+
+}  // namespace varve::sql

@@ -1,0 +1,205 @@
+#include "sql/joins/join_rows.h"
+
+#include <algorithm>
+#include <compare>
+#include <tuple>
+
+#include "sql/joins/checked_cast.h"
+#include "sql/values/literal.h"
+#include "tiers/statistics_keys.h"
+
+namespace varve::sql {
+namespace {
+
+// A single key is its own hash, so rows in key order need no sorting.
+uint64_t HashWithKey(uint64_t hash, const Datum& key) {
+  return hash * 0x9e37'79b9'7f4a'7c15 + static_cast<uint64_t>(key.int64_value());
+}
+
+// Of canonical texts (numeric_text.h).
+std::strong_ordering CompareNumericTexts(std::string_view a, std::string_view b) {
+  const auto rank = [](std::string_view text) {
+    if (text == "NaN") return 3;
+    const int magnitude = text.ends_with("Infinity") ? 2 : 1;
+    return text.starts_with('-') ? -magnitude : magnitude;
+  };
+  const auto digits = [](std::string_view text) {
+    const size_t point = std::min(text.find('.'), text.size());
+    const std::string_view fraction = text.substr(point);
+    return std::tuple(point, text.substr(0, point),
+                      fraction.substr(0, fraction.find_last_not_of(".0") + 1));
+  };
+  if (rank(a) != rank(b)) return rank(a) <=> rank(b);
+  return rank(a) < 0 ? digits(b) <=> digits(a) : digits(a) <=> digits(b);
+}
+
+}  // namespace
+
+void SourceRows::BuildIndex(std::span<const JoinKey> keys) {
+  index.clear();
+  if (keys.empty()) return;
+  index.reserve(batch.num_rows());
+  for (uint32_t row = 0; row < batch.num_rows(); ++row) {
+    if (std::ranges::any_of(keys, [&](JoinKey key) { return column(key.column).is_null(row); })) {
+      continue;
+    }
+    uint64_t hash = 0;
+    for (const JoinKey& key : keys) hash = HashWithKey(hash, at(key.column, row));
+    index.emplace_back(hash, row);
+  }
+  if (!std::ranges::is_sorted(index)) std::ranges::sort(index);
+}
+
+std::optional<Row> EvaluateConstants(const JoinPlan& plan, const Row* parameters) {
+  const JoinContext& context = plan.context;
+  Row values(plan.constants.size());
+  std::string scratch;
+  for (size_t i = 0; i < values.size(); ++i) {
+    const auto& [node, type] = plan.constants[i];
+    PgType from;
+    if (!context.evaluate(*node, {plan.parameters, parameters}, &from, &values, i)
+             .value_or(false)) {
+      return std::nullopt;
+    }
+    if (values[i].is_null()) continue;
+    Datum value;
+    // A numeric literal is still as it was written.
+    const absl::Status status =
+        from.oid == kUnknownOid || from.oid == kNumericOid
+            ? ParseValueText(type, values[i].bytes(), *context.format, &scratch, &value)
+            : ConvertValue(from, values[i], type, CastContext::kExplicit, *context.format, &scratch,
+                           &value);
+    if (!status.ok()) return std::nullopt;
+    values.Set(i, value);
+  }
+  return values;
+}
+
+ValueOrder OrderOfValues(Oid type, const Datum& a, const Datum& b) {
+  if (a.is_null() || b.is_null()) return ValueOrder::kNull;
+  const std::strong_ordering order =
+      type == kNumericOid ? CompareNumericTexts(a.bytes(), b.bytes())
+                          : CompareDatums(WithoutNegativeZero(a), WithoutNegativeZero(b));
+  if (order == 0) return ValueOrder::kEqual;
+  return order < 0 ? ValueOrder::kLess : ValueOrder::kGreater;
+}
+
+Datum JoinEvaluator::ValueOf(const JoinExpression& expression, std::string* scratch) {
+  using Kind = JoinExpression::Kind;
+  switch (expression.kind) {
+    case Kind::kColumn:
+      return every_column_ != nullptr ? *every_column_ : ColumnValue(expression.column);
+    case Kind::kConstant: return constants_[expression.constant];
+    case Kind::kCast:
+    case Kind::kCheckedCast: return Cast(expression, scratch);
+    case Kind::kCoalesce:
+      for (const JoinExpression& operand : expression.operands) {
+        const Datum value = ValueOf(operand, scratch);
+        if (!value.is_null()) return value;
+      }
+      return {};
+    default: {
+      const std::optional<bool> truth = Test(expression);
+      return truth.has_value() ? Datum::Bool(*truth) : Datum();
+    }
+  }
+}
+
+Datum JoinEvaluator::Cast(const JoinExpression& cast, std::string* scratch) {
+  const JoinExpression& operand = cast.operands.front();
+  std::string operand_scratch;
+  const Datum value = ValueOf(operand, &operand_scratch);
+  if (value.is_null() || (cast.kind == JoinExpression::Kind::kCheckedCast &&
+                          !PassesCheck(value.bytes(), cast.type.oid, cast.takes_infinity))) {
+    return {};
+  }
+  Datum result;
+  if (!ConvertValue(operand.type, value, cast.type, CastContext::kExplicit, *plan_.context.format,
+                    scratch, &result)
+           .ok()) {
+    has_failed_ = true;
+    return {};
+  }
+  return result;
+}
+
+ValueOrder JoinEvaluator::Compare(const JoinExpression& left, const JoinExpression& right) {
+  std::string left_scratch;
+  std::string right_scratch;
+  return OrderOfValues(left.type.oid, ValueOf(left, &left_scratch), ValueOf(right, &right_scratch));
+}
+
+ValueOrder JoinEvaluator::OrderFor(const Datum& value, const JoinExpression& left,
+                                   const JoinExpression& right) {
+  every_column_ = &value;
+  const ValueOrder order = Compare(left, right);
+  every_column_ = nullptr;
+  return std::exchange(has_failed_, false) ? ValueOrder::kError : order;
+}
+
+std::optional<bool> JoinEvaluator::Test(const JoinExpression& condition) {
+  using Kind = JoinExpression::Kind;
+  const std::vector<JoinExpression>& operands = condition.operands;
+  std::string scratch;
+  switch (condition.kind) {
+    case Kind::kCompare: {
+      const ValueOrder order = Compare(operands[0], operands[1]);
+      if (order == ValueOrder::kNull) return std::nullopt;
+      return OutcomeOf(order, condition.op) == outcome::kTrue;
+    }
+    case Kind::kAnd:
+    case Kind::kOr: {
+      const bool deciding = condition.kind == Kind::kOr;
+      bool has_null = false;
+      for (const JoinExpression& operand : operands) {
+        const std::optional<bool> truth = Test(operand);
+        if (truth == deciding) return deciding;
+        has_null = has_null || !truth.has_value();
+      }
+      return has_null ? std::nullopt : std::optional(!deciding);
+    }
+    case Kind::kNot: {
+      const std::optional<bool> truth = Test(operands[0]);
+      return truth.has_value() ? std::optional(!*truth) : std::nullopt;
+    }
+    case Kind::kIsTrue: return IsTrue(operands[0]);
+    case Kind::kIsNull: return ValueOf(operands[0], &scratch).is_null();
+    case Kind::kMember: return TestMember(condition.column.source);
+    default: {
+      const Datum value = ValueOf(condition, &scratch);
+      return value.is_null() ? std::nullopt : std::optional(value.bool_value());
+    }
+  }
+}
+
+std::optional<bool> JoinEvaluator::TestMember(size_t source) const {
+  for (const auto& [hash, row] : CandidatesOf(source)) {
+    if (HasKeys(source, row)) return true;
+  }
+  const SourceRows& rows = sources_[source];
+  if (!plan_.sources[source].tells_null || rows.batch.num_rows() == 0) return false;
+  const bool has_null = rows.index.size() < rows.batch.num_rows() ||
+                        ColumnValue(plan_.sources[source].keys.front().outer).is_null();
+  return has_null ? std::nullopt : std::optional(false);
+}
+
+std::span<const SourceRows::Entry> JoinEvaluator::CandidatesOf(size_t source) const {
+  uint64_t hash = 0;
+  for (const JoinKey& key : plan_.sources[source].keys) {
+    const Datum value = ColumnValue(key.outer);
+    if (value.is_null()) return {};
+    hash = HashWithKey(hash, value);
+  }
+  const std::vector<SourceRows::Entry>& index = sources_[source].index;
+  const auto first = std::lower_bound(index.begin(), index.end(), SourceRows::Entry(hash, 0));
+  return {first, std::find_if(first, index.end(),
+                              [&](const SourceRows::Entry& entry) { return entry.first != hash; })};
+}
+
+bool JoinEvaluator::HasKeys(size_t source, uint32_t row) const {
+  return std::ranges::all_of(plan_.sources[source].keys, [&](const JoinKey& key) {
+    return sources_[source].at(key.column, row) == ColumnValue(key.outer);
+  });
+}
+
+}  // namespace varve::sql

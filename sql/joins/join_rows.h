@@ -1,0 +1,81 @@
+// The rows that a join has read, and the evaluation of its expressions over them.
+//
+// Thread-safety: one thread. Ownership: an evaluator borrows the plan, the constants and the rows.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/column_batch.h"
+#include "base/row.h"
+#include "lake/pruning/statistics_condition.h"
+#include "sql/joins/join_plan.h"
+
+namespace varve::sql {
+
+// In place of a row of a source: the NULLs of a left join without a partner.
+inline constexpr uint32_t kNoPartner = std::numeric_limits<uint32_t>::max();
+
+struct SourceRows {
+  using Entry = std::pair<uint64_t, uint32_t>;  // the hash of a row's keys, and the row
+
+  ColumnBatch batch;
+  std::vector<size_t> slot_of;  // by column of the table: its place in the batch, if it was read
+  std::vector<Entry> index;     // sorted; without rows that have a NULL key
+
+  const ColumnVector& column(size_t of_table) const { return batch.column(slot_of[of_table]); }
+  Datum at(size_t of_table, uint32_t row) const {
+    return row == kNoPartner ? Datum() : column(of_table).at(row);
+  }
+  void BuildIndex(std::span<const JoinKey> keys);
+};
+
+// The values of the plan's constants; nullopt: one of them is not a value of its type.
+std::optional<Row> EvaluateConstants(const JoinPlan& plan, const Row* parameters);
+
+// As SQL compares two values of a type.
+ValueOrder OrderOfValues(Oid type, const Datum& a, const Datum& b);
+
+class JoinEvaluator {
+ public:
+  JoinEvaluator(const JoinPlan& plan, const Row& constants, std::span<const SourceRows> sources)
+      : plan_(plan), constants_(constants), sources_(sources), current_(sources.size()) {}
+
+  // The row of each source that columns are taken from.
+  std::vector<uint32_t>& current() { return current_; }
+  // Whether a cast has failed. Its value was NULL.
+  bool has_failed() const { return has_failed_; }
+
+  // Bytes may point into `scratch`.
+  Datum ValueOf(const JoinExpression& expression, std::string* scratch);
+  bool IsTrue(const JoinExpression& condition) { return Test(condition) == true; }
+  // How an expression compares with another if every column in them has this value.
+  ValueOrder OrderFor(const Datum& value, const JoinExpression& left, const JoinExpression& right);
+
+  // Entries of the source's index that may have the keys of the current rows, and whether one has.
+  std::span<const SourceRows::Entry> CandidatesOf(size_t source) const;
+  bool HasKeys(size_t source, uint32_t row) const;
+
+ private:
+  Datum ColumnValue(JoinColumn place) const {
+    return sources_[place.source].at(place.column, current_[place.source]);
+  }
+  std::optional<bool> Test(const JoinExpression& condition);
+  std::optional<bool> TestMember(size_t source) const;
+  ValueOrder Compare(const JoinExpression& left, const JoinExpression& right);
+  Datum Cast(const JoinExpression& cast, std::string* scratch);
+
+  const JoinPlan& plan_;
+  const Row& constants_;
+  std::span<const SourceRows> sources_;
+  std::vector<uint32_t> current_;
+  const Datum* every_column_ = nullptr;  // during OrderFor
+  bool has_failed_ = false;
+};
+
+}  // namespace varve::sql

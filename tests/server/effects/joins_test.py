@@ -1,0 +1,290 @@
+"""Native joins and file pruning give the rows and errors of the general engine and of PostgreSQL."""
+
+import datetime
+import io
+import random
+import re
+import shutil
+import tempfile
+import unittest
+from collections import Counter
+from pathlib import Path
+
+from bench.client import file_lists
+from tests.admin.fixture import PASSWORD, ROOT, Server, varve
+from tests.server.effects.fixture import Session, postgres
+
+TABLE, FIRST_FILE, FILES, LAST_SNAPSHOT = 100, 1000, 17_000, 93  # a column's statistics fill at least one pack
+NULL = r"\N"
+DAY = datetime.datetime(2020, 1, 1)
+DATE_FORM = "^[0-9]{4}-(0[1-9]|1[0-2])-([0][1-9]|[12][0-9]|3[01])"
+TIME_FORM = r" ([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,6})?"
+FORMS = {"date": DATE_FORM + "$", "timestamp": f"{DATE_FORM}({TIME_FORM})?$",
+         "timestamptz": DATE_FORM + TIME_FORM + "(Z|[+-](0[0-9]|1[0-5])(:[0-5][0-9])?)$"}
+ODD_TIMES = ["infinity", "-infinity", "2021-02-30", "2020-02-29", "0000-01-01", "0044-03-15 (BC)", "12000-01-01",
+             "2020-01-01 24:00:00", "2020-01-01 10:00:00.1234567", "2020-01-01 10:00:00+05:30", "never"]
+
+# By column id: DuckLake's type, the types that queries cast to, the text of a number, and unusual texts.
+COLUMNS = {
+    1: ("int64", ["bigint", "integer", "numeric", "double precision"], lambda n: str(n * 10 - 500), []),
+    2: ("int16", ["smallint", "bigint", "real"], lambda n: str(n * 7919 % FILES), ["+5", " 7", "007", "-0"]),
+    3: ("float64", ["double precision"], lambda n: str(n / 4 - 20), ["nan", "inf", "-inf", "-0.0", "0.1", "1e+20"]),
+    4: ("decimal(12,2)", ["decimal(12,2)", "decimal(12,1)"], lambda n: f"{n / 4 - 20:.2f}", ["1.5", "-0.001"]),
+    5: ("date", ["date"], lambda n: str((DAY + datetime.timedelta(days=n)).date()), ODD_TIMES),
+    6: ("timestamptz", ["timestamptz"], lambda n: f"{DAY + datetime.timedelta(hours=n)}+00", ODD_TIMES),
+    7: ("varchar", ["text"], lambda n: f"name-of-row-{n:06}", ["", "é", "name-of-row-"]),
+    8: ("int64", ["bigint"], str, []),  # one bound is no number
+    9: ("float32", ["real"], lambda n: f"{n / 10:.1f}", ["nan", "inf"]),
+    10: ("timestamp", ["timestamp"], lambda n: str(DAY + datetime.timedelta(minutes=n)), ODD_TIMES),
+}
+
+
+def statistics_of(number, rng):
+    """Unusual rows are among the first files only, so that later packs can be skipped."""
+    for column, (kind, _, text, odd) in COLUMNS.items():
+        low, high, count, nan = text(number), text(number + 3), 10, "f" if "float" in kind else NULL
+        copies = 1
+        if number < 400 and rng.random() < 0.2:
+            low, high = (rng.choice([bound, NULL, *odd]) for bound in (low, high))
+            count, nan, copies = rng.choice([10, 0, NULL]), rng.choice(["t", "f", NULL]), rng.choice([0, 1, 1, 2])
+        if (column, number) == (8, 9001):
+            low = "oops"
+        for copy in range(copies):
+            yield [FIRST_FILE + number, TABLE, column, 9, count, 0, text(5000) if copy else low, high, nan, NULL]
+
+
+def write_lake(folder):
+    """The sample lake with one more table."""
+    rng = random.Random(1)
+    rows = {"table": [[TABLE, "01a22b99-c198-7bf4-b3b0-000000000000", 4, NULL, 1, "wide", "wide/", "t"]],
+            "column": [[column, 4, NULL, TABLE, column, f"c{column}", kind, NULL, NULL, "t", *[NULL] * 3]
+                       for column, (kind, *_) in COLUMNS.items()],
+            "data_file": [], "delete_file": [], "file_column_stats": [], "file_partition_value": []}
+    for number in range(FILES):
+        file, begin = FIRST_FILE + number, 10 + number * 70 // FILES
+        end = begin + 5 if number % 10 == 0 else NULL
+        rows["data_file"].append([file, TABLE, begin, end, NULL, f"{file}.parquet", "t", "parquet", 10, 99, 9,
+                                  number * 10, *[NULL] * 4])
+        if number % 10 == 4:
+            rows["delete_file"].append([file + 100_000, TABLE, begin + 1, NULL, file, f"{file}-delete.parquet", "t",
+                                        "parquet", 1, 99, 9, NULL, NULL])
+        rows["file_partition_value"].append([file, TABLE, 0, number % 4])
+        rows["file_column_stats"] += statistics_of(number, rng)
+    shutil.copytree(ROOT / "golden/data/ducklake-small", folder)
+    for name, added in rows.items():
+        with open(folder / f"ducklake_{name}.csv", "a", encoding="utf-8") as file:
+            file.writelines(",".join(value if value == NULL else f'"{value}"' for value in row) + "\n" for row in added)
+
+
+def visible(prefix, snapshot):
+    return (f"{snapshot} >= {prefix}begin_snapshot "
+            f"AND ({snapshot} < {prefix}end_snapshot OR {prefix}end_snapshot IS NULL)")
+
+
+def checked_cast(text, kind, takes_infinity):
+    year, month, day = (f"substring({text} FROM {at} FOR {size})::INTEGER" for at, size in ((1, 4), (6, 2), (9, 2)))
+    days = (f"CASE WHEN {month} = 2 THEN CASE WHEN mod({year}, 4) = 0 AND (mod({year}, 100) <> 0 OR mod({year}, 400) "
+            f"= 0) THEN 29 ELSE 28 END WHEN {month} IN (4, 6, 9, 11) THEN 30 ELSE 31 END")
+    infinity = f"WHEN {text} IN ('infinity', '-infinity') THEN {text}::{kind}" if takes_infinity else ""
+    return (f"CASE WHEN {text} ~ '{FORMS[kind]}' THEN CASE WHEN {year} > 0 AND {day} <= {days} THEN {text}::{kind} END "
+            f"{infinity} END")
+
+
+class FileLists:
+    """Random file lists in many spellings. No cast in them fails."""
+
+    def __init__(self, seed):
+        self.rng = random.Random(seed)
+
+    def comparison(self, column, prefix):
+        rng, (_, casts, text, _) = self.rng, COLUMNS[column]
+        kind = rng.choice(casts)
+        number = rng.choice([rng.randrange(400), rng.randrange(400), rng.randrange(FILES)])
+
+        def bound(name):
+            if kind in FORMS:
+                cast = checked_cast(prefix + name, kind, rng.random() < 0.5)
+                return rng.choice([cast, f"COALESCE({cast}, '{'-' * (name == 'min_value')}infinity'::{kind})"])
+            return f'({prefix}{name} COLLATE "C")' if kind == "text" else f"{prefix}{name}::{kind}"
+
+        constant = f"'{text(number)}'::{kind}" if kind in (*FORMS, "text") else text(number)
+        low, high = bound("min_value"), bound("max_value")
+        return rng.choice([f"{low} < {constant}", f"{constant} >= {low}", f"{constant} BETWEEN {low} AND {high}",
+                           f"{high} = {constant}", f"NOT ({high} > {constant})",
+                           f"({low} IS DISTINCT FROM {constant}) IS FALSE",
+                           f"({high} >= {constant} OR {prefix}contains_nan) AND {low} <= {constant}"])
+
+    def test(self, column, prefix):
+        test = self.comparison(column, prefix)
+        if self.rng.random() < 0.3:
+            test = f"({test}) {self.rng.choice(['AND', 'OR'])} ({self.comparison(column, prefix)})"
+        return self.rng.choice([f"({test})", f"({prefix}value_count IS NULL OR {prefix}value_count > 0) AND "
+                                             f"({prefix}min_value IS NULL OR {prefix}max_value IS NULL OR ({test}))"])
+
+    def use(self, column):
+        """A CTE or None, a join, and a condition."""
+        rng, name = self.rng, f"s{column}"
+        body = f"SELECT * FROM ducklake_file_column_stats WHERE column_id = {column} AND {TABLE} = table_id"
+        cte = f"{name} AS {rng.choice(['', 'MATERIALIZED', 'NOT MATERIALIZED'])} ({body})"
+        cte, item = rng.choice([(cte, name), (None, f"({body}) {name}")])
+        key = rng.choice([f"{name}.data_file_id = f.data_file_id", f"f.data_file_id = {name}.data_file_id"])
+        test, ids = self.test(column, f"{name}."), f"SELECT data_file_id FROM {item}"
+        return rng.choice([
+            (cte, f"LEFT JOIN {item} ON {key}", f"({name}.data_file_id IS NULL OR {test})"),
+            (cte, f"JOIN {item} ON {key}", test),
+            (cte, "", f"(f.data_file_id NOT IN ({ids}) OR f.data_file_id IN ({ids} WHERE {test}))"),
+            (cte, "", f"EXISTS (SELECT 1 FROM {item} WHERE {key} AND {test})"),
+            (cte, "", f"NOT EXISTS (SELECT FROM {item} WHERE {key} AND NOT ({test}))"),
+            (cte, "", f"f.data_file_id IN ({ids} WHERE {test}) AND f.data_file_id IN ({ids} WHERE value_count > 0)"),
+            (None, f"LEFT JOIN ducklake_file_column_stats {name} ON {key} AND {name}.table_id = f.table_id "
+                   f"AND {name}.column_id = {column}", test)])
+
+    def query(self):
+        rng = self.rng
+        snapshot = rng.choice([LAST_SNAPSHOT, LAST_SNAPSHOT, rng.randrange(10, 90)])
+        ctes, joins, conditions = zip(*map(self.use, rng.sample(sorted(COLUMNS.keys() - {8}), rng.choice([1, 1, 2]))))
+        conditions += (f"f.table_id = {TABLE}", rng.choice([visible("f.", snapshot)] * 4 + ["f.end_snapshot IS NULL"]))
+        if rng.random() < 0.2:
+            conditions += (f"f.data_file_id IN (SELECT data_file_id FROM ducklake_file_partition_value WHERE table_id "
+                           f"= {TABLE} AND partition_key_index = 0 AND partition_value IN ('0', '3'))",)
+        named = ", ".join(filter(None, ctes))
+        return (f"{'WITH ' * bool(named)}{named} SELECT f.data_file_id, d.path FROM ducklake_data_file f "
+                f"{' '.join(joins)} LEFT JOIN (SELECT * FROM ducklake_delete_file WHERE table_id = {TABLE} AND "
+                f"{visible('', snapshot)}) d ON d.data_file_id = f.data_file_id "
+                f"WHERE {' AND '.join(rng.sample(conditions, len(conditions)))}")
+
+
+class JoinsTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        write_lake(folder / "csv")
+        imported = varve("import", f"--from=csv:{folder}/csv", f"--catalog={folder}/lake", "--keep-anomalies")
+        assert imported.returncode == 0, imported
+        cls.server = Server(f"--catalog={folder}/lake", "--guard=off")
+        cls.addClassCleanup(cls.server.kill)
+        cls.ours = Session(f"host=127.0.0.1 port={cls.server.port} dbname=lake user=admin password={PASSWORD}")
+        cls.theirs = Session(cls.enterClassContext(postgres()), dbname="postgres")
+        for session in (cls.ours, cls.theirs):
+            cls.addClassCleanup(session.connection.close)
+        tables = re.findall(r"CREATE TABLE .*?;", (folder / "csv/schema.sql").read_text(), re.DOTALL)
+        assert cls.theirs("".join(tables)) == [], cls.theirs.error
+        for name in ("table", "column", "data_file", "delete_file", "file_column_stats", "file_partition_value",
+                     "metadata"):
+            with open(folder / f"csv/ducklake_{name}.csv", encoding="utf-8") as file:
+                cls.theirs.connection.cursor().copy_expert(
+                    f"COPY ducklake_{name} ({file.readline()}) FROM STDIN (FORMAT csv, NULL '{NULL}')", file)
+        assert cls.theirs("CREATE INDEX ON ducklake_file_column_stats (column_id, data_file_id); ANALYZE") == []
+
+    def both(self, statements):
+        self.assertEqual((self.ours(statements), self.theirs(statements)), ([], []), self.ours.error)
+
+    def plan(self, query):
+        return "\n".join(line for line, in self.ours(f"EXPLAIN {query}"))
+
+    def same(self, query):
+        """Returns the rows, or the SQLSTATE."""
+        answers = [self.ours(query), self.ours(f"SELECT * FROM ({query}) general OFFSET 0"), self.theirs(query)]
+        native, general, expected = (a if isinstance(a, str) or "ORDER BY" in query else Counter(a) for a in answers)
+        self.assertTrue(native == expected, f"differs from PostgreSQL: {query}\n{str(answers[0])[:200]}")
+        self.assertTrue(native == general, f"differs from the general engine: {query}\n{str(answers[1])[:200]}")
+        return answers[0]
+
+    def check_random(self, seed, count):
+        """Returns how many of the queries were pruned."""
+        lists, pruned = FileLists(seed), 0
+        for _ in range(count):
+            query = lists.query()
+            with self.subTest():
+                self.assertIsInstance(self.same(query), list, query)
+                plan = self.plan(query)
+                self.assertIn("Native join", plan, query)
+                pruned += "Pruning" in plan
+        return pruned
+
+    def test_random_file_lists(self):
+        self.assertGreater(self.check_random(seed=1, count=80), 70)
+
+    def test_client_forms_skip_packs(self):
+        for query in (file_lists.by_integer(TABLE, 900, 50), file_lists.by_membership(TABLE, 900),
+                      file_lists.by_timestamp(TABLE, "2020-01-01 03:20:00")):
+            rows = self.same(query)
+            plan = self.plan(f"SELECT path FROM ({query}) AS q")
+            self.assertRegex(plan, r"packs: \d read, [1-9] skipped")
+            self.assertLess(int(re.search(r"files: (\d+) of", plan)[1]), len(rows) + 50)
+            copied = io.StringIO()
+            self.ours.connection.cursor().copy_expert(f"COPY (SELECT path FROM ({query}) AS q) TO STDOUT", copied)
+            self.assertCountEqual(copied.getvalue().split(), [row[1] for row in rows])
+
+    def test_failing_casts_are_neither_lost_nor_invented(self):
+        for listed in (file_lists.by_integer(TABLE, 5), file_lists.by_membership(TABLE, 5)):
+            self.assertEqual(self.same(listed.replace("column_id = 1", "column_id = 8")), "22P02")
+            self.assertEqual(self.same(listed.replace("BIGINT", "SMALLINT")), "22003")
+        before_the_bad_file = file_lists.by_integer(TABLE, 5, 20).replace("column_id = 1", "column_id = 8")
+        self.assertEqual(Counter(self.ours(before_the_bad_file)), Counter(self.theirs(before_the_bad_file)))
+
+    def test_own_changes_and_rows_in_memory(self):
+        self.both(f"""BEGIN;
+            UPDATE ducklake_file_column_stats SET min_value = '-7' WHERE column_id = 1 AND data_file_id = 16001;
+            UPDATE ducklake_file_column_stats SET min_value = NULL WHERE data_file_id IN (1501, 12001);
+            DELETE FROM ducklake_file_column_stats WHERE data_file_id = 15001;
+            INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path)
+              VALUES (50000, {TABLE}, {LAST_SNAPSHOT}, 'new.parquet')""")
+        for ending, is_pruned in (("COMMIT", False), ("SET search_path = public", True)):
+            found = {row[0] for row in self.same(file_lists.by_integer(TABLE, 0))}
+            self.assertLessEqual({16001, 12001, 15001, 50000}, found)
+            self.assertEqual(self.check_random(seed=2, count=10) > 0, is_pruned)
+            self.both(ending)
+
+    def test_time_travel_clause(self):
+        query = ("SELECT f.path FROM ducklake_data_file {0} f JOIN ducklake_file_column_stats {0} s USING "
+                 f"(table_id, data_file_id) WHERE table_id = {TABLE} AND column_id = 1 AND min_value::int < 99").format
+        self.assertCountEqual(self.ours(query("AT (VERSION => 12)")),
+                              self.theirs(f"{query('')} AND {visible('f.', 12)}"))
+        self.assertIn("Pruning", self.plan(query("AT (VERSION => 12)")))
+
+    def test_parameters(self):
+        query = file_lists.by_integer(TABLE, 777, 88).replace("777", "$1").replace("88", "$2")
+        self.both(f"PREPARE listed AS {query.replace(f'= {TABLE}', '= $3')}")
+        for values in (f"900, 50, {TABLE}", f"NULL, 93, {TABLE}", f"5, NULL, {TABLE}", "9000, 20, 5"):
+            self.assertCountEqual(self.ours(f"EXECUTE listed({values})"), self.theirs(f"EXECUTE listed({values})"))
+
+    def test_small_joins(self):
+        tables = "ducklake_column c JOIN ducklake_table t"
+        for query in (
+                f"SELECT column_name FROM {tables} USING (table_id) WHERE t.table_name = 'orders' "
+                "AND c.end_snapshot IS NULL ORDER BY c.column_order, 1",
+                "SELECT c.*, table_name FROM ducklake_table t, ducklake_column c WHERE c.table_id = t.table_id",
+                "SELECT c.column_id, p.column_id FROM ducklake_column c LEFT JOIN ducklake_column p ON p.table_id = "
+                "c.table_id AND p.column_id = c.parent_column AND p.begin_snapshot <= c.begin_snapshot",
+                "SELECT table_id FROM ducklake_table WHERE table_id NOT IN (SELECT parent_column FROM ducklake_column)",
+                "SELECT table_id FROM ducklake_column WHERE parent_column NOT IN (SELECT table_id FROM ducklake_table)",
+                "SELECT table_id FROM ducklake_column WHERE parent_column NOT IN "
+                "(SELECT table_id FROM ducklake_table WHERE table_name = 'none')",
+                "SELECT f.data_file_id FROM ducklake_data_file f LEFT JOIN ducklake_file_column_stats s ON "
+                "s.data_file_id = f.data_file_id AND s.column_id = 3 AND s.table_id = f.table_id WHERE f.table_id = "
+                f"{TABLE} AND f.data_file_id < 1400 ORDER BY s.max_value::float8 DESC NULLS LAST, 1"):
+            self.same(query)
+            self.assertIn("Native join", self.plan(query), query)
+        for query, error in ((f"SELECT table_id FROM {tables} ON c.table_id = t.table_id", "42702"),
+                             (f"SELECT t.nothing FROM {tables} USING (table_id)", "42703"),
+                             (f"SELECT column_id FROM {tables} USING (table_id) WHERE column_id = 'x'", "22P02"),
+                             ("SELECT path FROM ducklake_table JOIN ducklake_nothing USING (table_id)", "42P01")):
+            self.assertEqual(self.same(query), error)
+
+    def test_scans_that_may_show_keeper_rows_are_not_planned_natively(self):
+        query = "SELECT d.path FROM ducklake_table t JOIN ducklake_delete_file d USING (table_id)"
+        self.assertIn("DuckDB", self.plan(query))
+        self.assertIn("Native join", self.plan(f"{query} WHERE {visible('d.', 50)}"))
+
+    def test_a_column_can_be_selected_twice(self):
+        for targets in ("min(key), max(key), count(key)", "key, key", "key, value, key::text, key"):
+            self.same(f"SELECT {targets} FROM ducklake_metadata")
+        self.same("SELECT value, value FROM ducklake_metadata ORDER BY key, value")
+
+    def test_table_rights(self):
+        self.assertEqual(self.ours(f"CREATE USER admin SUPERUSER PASSWORD '{PASSWORD}'; CREATE USER ana PASSWORD "
+                                   f"'{PASSWORD}'; GRANT SELECT ON sales.customers TO ana"), [])
+        self.assertEqual(self.server.sql(file_lists.by_integer(TABLE, 900), user="ana"), [])
+        granted = file_lists.by_integer(4, 900)
+        self.assertCountEqual(self.server.sql(granted, user="ana"), self.theirs(granted))
