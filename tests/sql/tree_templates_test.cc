@@ -72,8 +72,8 @@ TEST(TreeTemplatesTest, CopiesEqualWhatTheParserMakes) {
            "TABLE t123456789012345678901234567890123456789012345678901234567890123456789 LIMIT 1",
            "WITH w1(a) AS (VALUES (1), (NULL), (true)) UPDATE t1 SET a = 'x' FROM w1 WHERE a = 1",
            "BEGIN READ ONLY; INSERT INTO t_1 VALUES (1, 'a'); DELETE FROM ONLY t2 WHERE a IN (1)",
-           "COPY (SELECT * FROM t1 WHERE a = '1' ORDER BY 1 FETCH FIRST 2 ROWS ONLY) TO STDOUT "
-           "(DELIMITER 'x'); COMMIT PREPARED 'a'",
+           "COPY (SELECT * FROM t1 WHERE a = '1' ORDER BY 1) TO STDOUT (DELIMITER 'x')",
+           "SELECT 1 FETCH FIRST 2 ROWS ONLY; COMMIT PREPARED 'a'",
        }) {
     TreeTemplates templates;
     KeepTreeOf(text, &templates);
