@@ -60,8 +60,8 @@ absl::StatusOr<std::shared_ptr<const CatalogState>> ReadState(std::shared_ptr<Ro
 
 absl::Status CheckHasLake(const CatalogState& state) {
   std::string missing;
-  for (const RelationRef& relation : state.directory->relations()) {
-    if (!relation->dynamic && relation->absent && relation->since.empty()) {
+  for (const RelationRef& relation : state.directory->builtins()) {
+    if (relation->absent && relation->since.empty()) {
       missing = StrCat("it has no ", relation->name);
       break;
     }

@@ -54,15 +54,12 @@ absl::Status Commit::DropRelation(std::string_view name) {
   if (!is_first()) {
     return absl::InternalError("a relation is dropped behind other commits of a group");
   }
-  std::vector<RelationRef> relations = next_.directory->relations();
-  const auto it = std::find_if(relations.begin(), relations.end(), [&](const RelationRef& r) {
-    return r->dynamic && EqualsIgnoreCase(r->name, name);
-  });
-  if (it == relations.end()) {
+  const RelationRef relation = next_.directory->FindByName(name);
+  if (relation == nullptr || !relation->dynamic) {
     return absl::NotFoundError(
         StrCat("there is no dynamic relation '", name, "' to drop; built-in relations stay"));
   }
-  const RelationId id = (*it)->id;
+  const RelationId id = relation->id;
   const std::string begin = RelationPrefix(id);
   const std::string end = RelationPrefix(id + 1);
   for (const Family rows : {Family::kLive, Family::kEnded}) {
@@ -71,10 +68,9 @@ absl::Status Commit::DropRelation(std::string_view name) {
   }
   PutDefault(RelationKey(id), std::nullopt);
   // The change feed may still have to read its rows.
-  PutDefault(DroppedRelationKey(next_.csn, id), SerializeRelation(**it));
+  PutDefault(DroppedRelationKey(next_.csn, id), SerializeRelation(*relation));
   recorder_.DropRelation(id);
-  relations.erase(it);
-  next_.directory = std::make_shared<const RelationDirectory>(std::move(relations));
+  next_.directory = next_.directory->With({}, {&id, 1});
   return absl::OkStatus();
 }
 
@@ -83,19 +79,12 @@ absl::Status Commit::DescribeRelations(std::vector<RelationSchema> relations) {
     return absl::InternalError("relations are described behind other commits of a group");
   }
   closes_group_ = true;
-  absl::flat_hash_map<RelationId, RelationRef> described;
+  std::vector<RelationRef> described;
   for (RelationSchema& relation : relations) {
     PutDefault(RelationKey(relation.id), SerializeRelation(relation));
-    const RelationId id = relation.id;
-    described.emplace(id, std::make_shared<const RelationSchema>(std::move(relation)));
+    described.push_back(std::make_shared<const RelationSchema>(std::move(relation)));
   }
-  std::vector<RelationRef> all = next_.directory->relations();
-  for (RelationRef& relation : all) {
-    if (const auto it = described.find(relation->id); it != described.end()) {
-      relation = it->second;
-    }
-  }
-  next_.directory = std::make_shared<const RelationDirectory>(std::move(all));
+  next_.directory = next_.directory->With(described);
   return absl::OkStatus();
 }
 
@@ -110,10 +99,8 @@ absl::StatusOr<RelationRef> Commit::CreateRelation(RelationSchema relation) {
   VARVE_ASSIGN_OR_RETURN(relation.id, Counter<RelationId>(kNextRelationKey));
   PutDefault(std::string(kNextRelationKey), std::to_string(relation.id + 1));
   PutDefault(RelationKey(relation.id), SerializeRelation(relation));
-  std::vector<RelationRef> relations = next_.directory->relations();
-  relations.push_back(std::make_shared<RelationSchema>(std::move(relation)));
-  RelationRef created = relations.back();
-  next_.directory = std::make_shared<const RelationDirectory>(std::move(relations));
+  RelationRef created = std::make_shared<RelationSchema>(std::move(relation));
+  next_.directory = next_.directory->With({&created, 1});
   return created;
 }
 

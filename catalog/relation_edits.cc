@@ -47,23 +47,20 @@ absl::StatusOr<std::shared_ptr<const RelationDirectory>> RelationEdits::Apply(
     return base;
   }
   VARVE_RETURN_IF_ERROR(CheckEditsApply(*this, *base));
-  std::vector<RelationRef> relations;
-  for (const RelationRef& relation : base->relations()) {
-    const auto has_id = [&](const RelationRef& other) { return other->id == relation->id; };
-    if (std::any_of(dropped.begin(), dropped.end(), has_id)) {
-      continue;
-    }
-    const auto description =
-        std::find_if(described.begin(), described.end(),
-                     [&](const Description& d) { return d.before->id == relation->id; });
-    relations.push_back(description != described.end() ? description->after : relation);
-  }
-  relations.insert(relations.end(), created.begin(), created.end());
-  return std::make_shared<const RelationDirectory>(std::move(relations));
+  std::vector<RelationRef> put = created;
+  for (const Description& description : described) put.push_back(description.after);
+  std::vector<RelationId> removed;
+  for (const RelationRef& relation : dropped) removed.push_back(relation->id);
+  return base->With(put, removed);
 }
 
 void RelationEdits::Replace(const std::shared_ptr<const RelationDirectory>& base,
                             const RelationRef& before, RelationRef after) {
+  if (before == nullptr) {
+    created.push_back(std::move(after));
+    return;
+  }
+  gives_up_lake |= before->id == kSnapshot && after->absent;
   const auto is_it = [&](const RelationRef& relation) { return relation->id == before->id; };
   if (const auto own = std::find_if(created.begin(), created.end(), is_it); own != created.end()) {
     if (after == nullptr) {

@@ -37,7 +37,8 @@ struct RelationEdits {
   absl::StatusOr<std::shared_ptr<const RelationDirectory>> Apply(
       const std::shared_ptr<const RelationDirectory>& base) const;
 
-  // Notes that a relation is another one now. `after` null: it is dropped (dynamic ones).
+  // Notes that a relation is another one now. Of dynamic ones, `before` null: it is created;
+  // `after` null: it is dropped.
   void Replace(const std::shared_ptr<const RelationDirectory>& base, const RelationRef& before,
                RelationRef after);
 };

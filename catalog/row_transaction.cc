@@ -302,19 +302,8 @@ uint64_t RowTransaction::Savepoint() const {
 }
 
 void RowTransaction::RollbackTo(uint64_t savepoint) {
-  State& state = *state_;
-  state.rows.UndoFrom(savepoint);
-  bool has_undone_edits = false;
-  while (!state.earlier_edits.empty() && state.earlier_edits.back().change >= savepoint) {
-    state.edits = std::move(state.earlier_edits.back().edits);
-    state.directory = std::move(state.earlier_edits.back().directory);
-    state.earlier_edits.pop_back();
-    has_undone_edits = true;
-  }
-  if (has_undone_edits) {
-    // After a Refresh they may conflict with the base, which Commit then reports.
-    state.directory = state.edits.Apply(state.base.state()->directory).value_or(state.directory);
-  }
+  state_->rows.UndoFrom(savepoint);
+  state_->UndoEditsFrom(savepoint);
 }
 
 void RowTransaction::CloseGaps() {

@@ -169,9 +169,7 @@ absl::Status RowTransactionCommit::EmptyRelations() {
   for (const auto& entry : state_.rows.relations()) {
     const RelationId id = entry.first;
     const RelationRef relation = commit_.directory().FindById(id);
-    const bool is_dropped = std::any_of(
-        state_.edits.dropped.begin(), state_.edits.dropped.end(),
-        [&](const RelationRef& dropped) { return dropped->id == id; });  // with its rows
+    const bool is_dropped = state_.directory->FindById(id) == nullptr;  // with its rows
     if (!IsEmptied(id) || relation == nullptr || is_dropped) {
       continue;
     }

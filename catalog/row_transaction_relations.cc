@@ -70,20 +70,29 @@ std::vector<std::optional<size_t>> SameColumns(const RelationSchema& relation) {
 
 }  // namespace
 
-absl::Status RowTransaction::State::SetEdits(RelationEdits next) {
-  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const RelationDirectory> now,
-                         next.Apply(base.state()->directory));
-  earlier_edits.push_back(
-      {.change = rows.TakeNumber(), .edits = std::move(edits), .directory = directory});
-  edits = std::move(next);
-  directory = std::move(now);
-  return absl::OkStatus();
+void RowTransaction::State::Replace(const RelationRef& before, const RelationRef& after) {
+  edit_steps.push_back({.change = rows.TakeNumber(),
+                        .before = before,
+                        .after = after,
+                        .directory_before = directory});
+  edits.Replace(base.state()->directory, before, after);
+  directory =
+      after != nullptr ? directory->With({&after, 1}) : directory->With({}, {&before->id, 1});
 }
 
-absl::Status RowTransaction::State::Replace(const RelationRef& before, RelationRef after) {
-  RelationEdits next = edits;
-  next.Replace(base.state()->directory, before, std::move(after));
-  return SetEdits(std::move(next));
+void RowTransaction::State::UndoEditsFrom(uint64_t change) {
+  const auto first = std::ranges::lower_bound(edit_steps, change, {}, &EditStep::change);
+  if (first == edit_steps.end()) {
+    return;
+  }
+  directory = first->directory_before;
+  edit_steps.erase(first, edit_steps.end());
+  edits = {};
+  for (const EditStep& step : edit_steps) {
+    edits.Replace(base.state()->directory, step.before, step.after);
+  }
+  // After a Refresh they may conflict with the base, which Commit then reports.
+  directory = edits.Apply(base.state()->directory).value_or(directory);
 }
 
 absl::StatusOr<RelationRef> RowTransaction::State::Rebuild(
@@ -119,10 +128,8 @@ absl::StatusOr<RelationRef> RowTransaction::State::Rebuild(
     }
   }
   rows.Empty(relation, base.csn());
-  RelationEdits next = edits;
-  next.Replace(base.state()->directory, relation, nullptr);
-  next.created.push_back(rebuilt);
-  VARVE_RETURN_IF_ERROR(SetEdits(std::move(next)));
+  Replace(relation, nullptr);
+  Replace(nullptr, rebuilt);
   return rebuilt;
 }
 
@@ -138,16 +145,14 @@ absl::StatusOr<RelationRef> RowTransaction::CreateRelation(
     VARVE_ASSIGN_OR_RETURN(RelationSchema schema,
                            MakeDynamicRelation(std::move(name), std::move(columns), primary_key));
     schema.id = state_->next_relation++;
-    RelationEdits next = state_->edits;
-    next.created.push_back(std::make_shared<const RelationSchema>(std::move(schema)));
-    RelationRef created = next.created.back();
-    VARVE_RETURN_IF_ERROR(state_->SetEdits(std::move(next)));
+    RelationRef created = std::make_shared<const RelationSchema>(std::move(schema));
+    state_->Replace(nullptr, created);
     return created;
   }
   VARVE_ASSIGN_OR_RETURN(RelationSchema schema,
                          DeclaredBuiltin(*BuiltinRelationById(absent->id), std::move(columns)));
   RelationRef created = std::make_shared<const RelationSchema>(std::move(schema));
-  VARVE_RETURN_IF_ERROR(state_->Replace(absent, created));
+  state_->Replace(absent, created);
   return created;
 }
 
@@ -155,15 +160,13 @@ absl::Status RowTransaction::DropRelation(const RelationRef& relation) {
   VARVE_RETURN_IF_ERROR(state_->CheckRelation(relation));
   state_->rows.Empty(relation, state_->base.csn());
   if (relation->dynamic) {
-    return state_->Replace(relation, nullptr);
+    state_->Replace(relation, nullptr);
+    return absl::OkStatus();
   }
   RelationSchema absent = *BuiltinRelationById(relation->id);
   absent.absent = true;
-  RelationEdits next = state_->edits;
-  next.gives_up_lake |= relation->id == kSnapshot;
-  next.Replace(state_->base.state()->directory, relation,
-               std::make_shared<const RelationSchema>(std::move(absent)));
-  return state_->SetEdits(std::move(next));
+  state_->Replace(relation, std::make_shared<const RelationSchema>(std::move(absent)));
+  return absl::OkStatus();
 }
 
 absl::Status RowTransaction::DropAllRelations() {
@@ -206,7 +209,7 @@ absl::StatusOr<RelationRef> RowTransaction::AddColumn(const RelationRef& relatio
     altered.absent_columns[*absent] = false;
   }
   RelationRef after = std::make_shared<const RelationSchema>(std::move(altered));
-  VARVE_RETURN_IF_ERROR(state_->Replace(relation, after));
+  state_->Replace(relation, after);
   return after;
 }
 
@@ -229,7 +232,7 @@ absl::StatusOr<RelationRef> RowTransaction::DropColumn(const RelationRef& relati
   altered.absent_columns.resize(relation->columns.num_columns(), false);
   altered.absent_columns[place] = true;
   RelationRef after = std::make_shared<const RelationSchema>(std::move(altered));
-  VARVE_RETURN_IF_ERROR(state_->Replace(relation, after));
+  state_->Replace(relation, after);
   return after;
 }
 
@@ -265,7 +268,7 @@ absl::StatusOr<RelationRef> RowTransaction::RenameColumn(const RelationRef& rela
     return state_->Rebuild(relation, relation->name, std::move(columns), SameColumns(*relation));
   }
   RelationRef after = std::make_shared<const RelationSchema>(*std::move(renamed));
-  VARVE_RETURN_IF_ERROR(state_->Replace(relation, after));
+  state_->Replace(relation, after);
   return after;
 }
 
@@ -285,7 +288,7 @@ absl::StatusOr<RelationRef> RowTransaction::RenameRelation(const RelationRef& re
                            SameColumns(*relation));
   }
   RelationRef after = std::make_shared<const RelationSchema>(*std::move(renamed));
-  VARVE_RETURN_IF_ERROR(state_->Replace(relation, after));
+  state_->Replace(relation, after);
   return after;
 }
 

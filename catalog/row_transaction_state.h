@@ -42,13 +42,14 @@ struct RowTransaction::State {
   RelationEdits edits;
   std::shared_ptr<const RelationDirectory> directory;  // of the base, with the edits
   ConflictHistory history;
-  // What the edits were before a change, to undo it.
-  struct EarlierEdits {
+  // The steps that made the edits, to undo the last ones.
+  struct EditStep {
     uint64_t change = 0;
-    RelationEdits edits;
-    std::shared_ptr<const RelationDirectory> directory;
+    RelationRef before;
+    RelationRef after;
+    std::shared_ptr<const RelationDirectory> directory_before;
   };
-  std::vector<EarlierEdits> earlier_edits;
+  std::vector<EditStep> edit_steps;
   RelationId next_relation = kFirstProvisionalRelation;
   std::vector<AuditEntry> audit;  // for the commit
   std::vector<CommitCheck> checks;
@@ -80,9 +81,9 @@ struct RowTransaction::State {
 
   // --- Relations ---
 
-  absl::Status SetEdits(RelationEdits next);
-  // The relation is another one from now on. `after` null: it is dropped (dynamic ones).
-  absl::Status Replace(const RelationRef& before, RelationRef after);
+  // As RelationEdits::Replace.
+  void Replace(const RelationRef& before, const RelationRef& after);
+  void UndoEditsFrom(uint64_t change);
   // The relation's rows go into a new one with these columns, which takes its place. `sources`: for
   // each column the one of `relation` whose values it gets, if any.
   absl::StatusOr<RelationRef> Rebuild(const RelationRef& relation, std::string name,

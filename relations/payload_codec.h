@@ -24,12 +24,6 @@
 
 namespace varve {
 
-// Clients end a partitioning, a sort order or a column that they made in the same transaction,
-// instead of leaving it out: no snapshot shows such a row.
-constexpr bool MayEndWhereItBegins(RelationId relation) {
-  return relation == kPartitionInfo || relation == kSortInfo || relation == kColumn;
-}
-
 struct EncodedRow {
   std::string handle;         // without ordinal; empty where a row number is the handle
   SnapshotInterval interval;  // by the begin and end columns; [0, kNoEnd) for rows without
@@ -38,7 +32,7 @@ struct EncodedRow {
 
 // Checks a row and encodes it, into buffers that may be used again. `row` has a value for every
 // column. InvalidArgument: a value that is missing, of another type than its column's, or no key;
-// a NULL or negative begin; an end before the begin, or at it but for MayEndWhereItBegins.
+// a NULL or negative begin; an end before the begin.
 absl::Status EncodeRow(const RelationSchema& relation, std::span<const Datum> row,
                        EncodedRow* encoded);
 

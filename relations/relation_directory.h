@@ -1,9 +1,13 @@
 // The relations of one catalog state: built-in ones with their extra columns, and dynamic ones.
 //
+// Directories share what they have in common: lookups and changes take logarithmic time, and only
+// relations() and Resolve go through all relations.
+//
 // Thread-safety: immutable once built. A read view holds the directory that belongs to it.
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,8 +24,14 @@ class RelationDirectory {
   // built-in replaces it).
   explicit RelationDirectory(std::vector<RelationRef> stored = {});
 
-  // All relations: built-in by id, then dynamic by id.
-  const std::vector<RelationRef>& relations() const { return relations_; }
+  // This directory without the dynamic relations `removed`, and with `put`, each of which replaces
+  // the relation of its id if there is one.
+  std::shared_ptr<const RelationDirectory> With(std::span<const RelationRef> put,
+                                                std::span<const RelationId> removed = {}) const;
+
+  // All relations: built-in by id, then dynamic by id. Listed at the first call.
+  const std::vector<RelationRef>& relations() const;
+  const std::vector<RelationRef>& builtins() const;
 
   // Whether the catalog has what DuckLake 1.1 brought: nested schemas, exact bounds, remarks on
   // columns of views.
@@ -34,15 +44,16 @@ class RelationDirectory {
   // nullptr when there is none.
   RelationRef FindById(RelationId id) const;
   RelationRef FindByName(std::string_view full_name) const;  // case-insensitive
+  // The dynamic relations whose names begin so, in any case.
+  std::vector<RelationRef> FindByPrefix(std::string_view prefix) const;
 
   // Finds what a user means: "ducklake_data_file", "data_file", or any unambiguous beginning of
   // either. The error names the nearest names.
   absl::StatusOr<RelationRef> Resolve(std::string_view name) const;
 
  private:
-  std::vector<RelationRef> relations_;
-  absl::flat_hash_map<RelationId, size_t> by_id_;
-  absl::flat_hash_map<std::string, size_t> by_lower_name_;
+  struct Contents;
+  std::shared_ptr<const Contents> contents_;
 };
 
 // The candidate closest to `word` by edit distance (case and exchanged neighbours count little), or

@@ -30,8 +30,9 @@ absl::StatusOr<RelationRef> FindFlushedRelation(const LakeTransaction& lake,
       lake.rows.FindRelation(name) != nullptr) {
     return nullptr;
   }
-  const bool is_superseded =
-      std::ranges::any_of(lake.rows.directory()->relations(), [&](const RelationRef& relation) {
+  const std::string_view of_table = name.substr(0, name.rfind('_') + 1);
+  const bool is_superseded = std::ranges::any_of(
+      lake.rows.directory()->FindByPrefix(of_table), [&](const RelationRef& relation) {
         const std::optional<InlinedName> other = ParseInlinedName(relation->name);
         return other.has_value() && other->table_id == wanted->table_id &&
                other->schema_version > wanted->schema_version;

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <map>
+#include <random>
+
 #include "base/strings.h"
 
 namespace varve {
@@ -105,6 +109,55 @@ TEST(UnknownColumnMessage, SuggestsOrLists) {
   EXPECT_EQ(UnknownColumnMessage(*relation, "colour"),
             "unknown column 'colour' of ducklake_partition_info; its columns are partition_id, "
             "table_id, begin_snapshot, end_snapshot");
+}
+
+void ExpectDynamic(const RelationDirectory& directory,
+                   const std::map<RelationId, RelationRef>& dynamic) {
+  std::vector<RelationRef> all = directory.builtins();
+  std::vector<RelationRef> with_prefix;
+  for (const auto& [id, relation] : dynamic) {
+    all.push_back(relation);
+    if (StartsWithIgnoreCase(relation->name, "t1")) with_prefix.push_back(relation);
+    EXPECT_EQ(directory.FindById(id), relation);
+    EXPECT_EQ(directory.FindByName(AsciiStrToLower(relation->name)), relation);
+  }
+  EXPECT_EQ(directory.relations(), all);
+  EXPECT_EQ(RelationDirectory(all).relations(), all);
+  EXPECT_TRUE(std::ranges::is_permutation(directory.FindByPrefix("T1"), with_prefix));
+}
+
+TEST(RelationDirectoryTest, RandomChangesEqualAMapAndLeaveEarlierDirectoriesAlone) {
+  std::mt19937 random(30);
+  std::map<RelationId, RelationRef> model;
+  auto directory = std::make_shared<const RelationDirectory>();
+  std::vector<std::pair<decltype(directory), decltype(model)>> earlier;
+  for (int step = 0; step < 1000; ++step) {
+    const auto id = static_cast<RelationId>(kFirstDynamicRelation + random() % 100);
+    const RelationRef before = std::exchange(model[id], nullptr);
+    if (random() % 3 == 0) {
+      model.erase(id);
+      directory = directory->With({}, {&id, 1});
+      EXPECT_EQ(directory->FindById(id), nullptr);
+    } else {
+      model[id] = Dynamic(id, StrCat(step % 2 == 0 ? "t" : "T", step));
+      directory = directory->With({&model[id], 1});
+    }
+    if (before != nullptr) EXPECT_EQ(directory->FindByName(before->name), nullptr);
+    earlier.emplace_back(directory, model);
+  }
+  for (const auto& [version, dynamic] : earlier) ExpectDynamic(*version, dynamic);
+  EXPECT_TRUE(directory->HasBuiltinsOf(RelationDirectory()));
+}
+
+TEST(RelationDirectoryTest, RelationsExchangeNamesAndBuiltinsAreReplacedInOneChange) {
+  const RelationDirectory before({Dynamic(1030, "a"), Dynamic(1031, "b")});
+  const std::vector<RelationRef> put = {
+      Dynamic(1030, "b"), Dynamic(1031, "a"),
+      std::make_shared<const RelationSchema>(*before.FindById(kSnapshot))};
+  const std::shared_ptr<const RelationDirectory> after = before.With(put);
+  ExpectDynamic(*after, {{1030, put[0]}, {1031, put[1]}});
+  EXPECT_EQ(after->FindByName("ducklake_snapshot"), put[2]);
+  EXPECT_FALSE(after->HasBuiltinsOf(before));
 }
 
 }  // namespace
