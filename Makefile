@@ -1,4 +1,4 @@
-# make build | test | test-client | demo | install | deb | bench | lint | format | test-asan | test-tsan | fuzz | soak
+# make build | test | test-client | demo | install | deb | bench | bench-client | lint | format | test-asan | test-tsan | fuzz | soak
 #
 # Each target does all it needs on a fresh Debian 12: packages, configuration, build, run.
 
@@ -19,7 +19,7 @@ BENCH ?= .
 # How long the soak test runs, in minutes.
 SOAK_MINUTES ?= 10
 
-.PHONY: build install deb test test-client test-asan test-tsan fuzz soak demo bench lint format packages test-packages
+.PHONY: build install deb test test-client test-asan test-tsan fuzz soak demo bench bench-client lint format packages test-packages
 .DEFAULT_GOAL := build
 
 packages:
@@ -108,6 +108,15 @@ bench: packages
 	@mkdir -p build/bench
 	@build/release/bin/varve_bench --benchmark_filter='$(BENCH)' --benchmark_out=build/bench/figures.json --benchmark_out_format=json
 	@! grep -q '"Compare/' build/bench/figures.json || bench/report.py build/bench/figures.json build/bench
+
+# A real DuckDB on Varve and on PostgreSQL (docs/benchmarks.md).
+bench-client: packages
+	@test -n "$(DUCKDB)" && test -x "$(POSTGRES)/postgres" || { \
+	  echo "bench-client needs a DuckDB shell with the ducklake and postgres extensions, and PostgreSQL's programs:" \
+	    "make bench-client DUCKDB=/path/to/duckdb POSTGRES=/path/to/postgresql/bin" >&2; exit 2; }
+	$(call build,release,varve)
+	@/usr/bin/python3 -B -m bench.client --varve="$(CURDIR)/build/release/bin/varve" --duckdb="$(DUCKDB)" \
+	  --postgres="$(POSTGRES)" $(BENCH_FLAGS)
 
 lint: packages
 	$(call build,checked,varve_generated)

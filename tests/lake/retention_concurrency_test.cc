@@ -46,7 +46,7 @@ class RetentionConcurrency : public CatalogFixture {
                "\n insert snapshot_changes ", n, " | altered_table:1,inserted_into_table:1\n");
     if (n == 1) {
       StrAppend(&text, "create ducklake_inlined_data_1_1 row_id bigint, begin_snapshot bigint, ",
-                "end_snapshot bigint, a bigint\n",
+                "end_snapshot bigint, a bigint, b bigint\n",
                 "insert inlined_data_tables 1 | ducklake_inlined_data_1_1 | 1\n");
       StrAppend(&text, "insert column 1 | 1 | - | 1 | 1 | a | int64\n",
                 "insert column 2 | 1 | - | 1 | 2 | b | int64\n",
@@ -56,7 +56,7 @@ class RetentionConcurrency : public CatalogFixture {
     }
     StrAppend(&text, "insert table 1 | - | ", n, " | - | 0 | t", n, " | t/ | true\n");
     StrAppend(&text, "put table_stats 1 | ", n, " | 1000 | 1\n");
-    StrAppend(&text, "insert ducklake_inlined_data_1_1 0 | ", n, " | - | ", n, "\n");
+    StrAppend(&text, "insert ducklake_inlined_data_1_1 0 | ", n, " | - | ", n, " | -\n");
     StrAppend(&text, "insert data_file ", 2 * n, " | 1 | ", n, " | - | - | f", n,
               " | true | parquet | 1 | 1\n");
     for (int column = 1; column <= 2; ++column) {
