@@ -1,4 +1,4 @@
-// How a SELECT is answered: by one scan or a native join where that will do, else by the general engine.
+// How a SELECT is answered: by one scan or a native join if possible, else by the general engine.
 //
 // Thread-safety: free functions. Ownership: as GeneralQuery; a query borrows the statement's tree
 // and context.
