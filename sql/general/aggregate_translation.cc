@@ -318,7 +318,7 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
         StrCat("('[' || ", apply("string_agg", StrCat("coalesce(", value, ", 'null'), ", between)),
                " || ']')");
   } else if (name == "array_agg") {
-    result.type = {FindPgType(type)->array};
+    VARVE_ASSIGN_OR_RETURN(result.type, ArrayTypeOf(type, call.location));
     result.form = Form::kList;
     result.sql = apply("list", Plain(first).sql);
   } else if (name == "bool_and" || name == "every" || name == "bool_or") {

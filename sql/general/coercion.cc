@@ -1,6 +1,7 @@
 #include "sql/general/coercion.h"
 
 #include <algorithm>
+#include <cassert>
 #include <memory>
 #include <utility>
 
@@ -431,6 +432,20 @@ Expression Plain(Expression expression) {
   }
   expression.form = Form::kPlain;
   return expression;
+}
+
+absl::StatusOr<PgType> ArrayTypeOf(Oid element, int32_t location) {
+  if (IsArrayType(element)) {
+    return ErrorAt(location, sqlstate::kFeatureNotSupported,
+                   "arrays of arrays are not supported here");
+  }
+  const PgTypeInfo* const info = FindPgType(element);
+  assert(info != nullptr);
+  if (info->array == kNoType) {
+    return ErrorAt(location, sqlstate::kUndefinedObject,
+                   StrCat("could not find array type for data type ", FormatType({element})));
+  }
+  return PgType{info->array};
 }
 
 Expression AsList(Expression array) {

@@ -48,6 +48,8 @@ absl::StatusOr<Expression> Coerce(Expression expression, const PgType& to, CastC
 Expression Plain(Expression expression);
 // … numbers as DOUBLE, whatever they are.
 std::string AsDouble(const Expression& number);
+// The type of an array of such elements. Errors: 0A000 for an array; 42704 if there is none.
+absl::StatusOr<PgType> ArrayTypeOf(Oid element, int32_t location);
 // An array as a list. Requires: an array.
 Expression AsList(Expression array);
 // What a regclass and the like, or an oid, is by number. Requires: IsOidType or an integer.

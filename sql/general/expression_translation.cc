@@ -232,12 +232,7 @@ absl::StatusOr<Expression> Translator::TranslateArray(const PgQuery__AArrayExpr&
                    "Explicitly cast to the desired type, for example ARRAY[]::integer[].");
   }
   VARVE_ASSIGN_OR_RETURN(const PgType type, Unify(&elements, "ARRAY"));
-  const PgTypeInfo* info = FindPgType(type.oid);
-  if (info->array == kNoType || IsArrayType(type.oid)) {
-    return ErrorAt(array.location, sqlstate::kFeatureNotSupported,
-                   "arrays of arrays are not supported here");
-  }
-  result.type = {info->array};
+  VARVE_ASSIGN_OR_RETURN(result.type, ArrayTypeOf(type.oid, array.location));
   result.form = Form::kList;
   result.sql = "[";
   for (Expression& element : elements) {

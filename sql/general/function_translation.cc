@@ -145,7 +145,10 @@ absl::StatusOr<std::optional<Expression>> Translator::CallByRule(std::string_vie
   switch (rule->result) {
     case kLikeFirst: break;
     case kElementOfFirst: result.type = {FindPgType(result.type.oid)->element}; break;
-    case kArrayOfFirst: result.type = {FindPgType(result.type.oid)->array}; break;
+    case kArrayOfFirst: {
+      VARVE_ASSIGN_OR_RETURN(result.type, ArrayTypeOf(result.type.oid, location));
+      break;
+    }
     default: result.type = {rule->result}; break;
   }
   result.returns_set = result.returns_set || rule->returns_set;

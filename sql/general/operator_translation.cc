@@ -423,7 +423,8 @@ absl::StatusOr<Expression> Translator::TranslateAnyOf(const PgQuery__AExpr& node
   if (right.is_unknown()) {
     const Oid element =
         left.is_unknown() || left.type.oid == kVarcharOid ? Oid{kTextOid} : left.type.oid;
-    VARVE_ASSIGN_OR_RETURN(right, CoerceTo(std::move(right), {FindPgType(element)->array}));
+    VARVE_ASSIGN_OR_RETURN(const PgType array, ArrayTypeOf(element, node.location));
+    VARVE_ASSIGN_OR_RETURN(right, CoerceTo(std::move(right), array));
   }
   if (!IsArrayType(right.type.oid)) {
     return ErrorAt(node.location, sqlstate::kWrongObjectType,

@@ -86,11 +86,7 @@ absl::StatusOr<Expression> Translator::TranslateSubLink(const PgQuery__SubLink& 
       return value;
     case PG_QUERY__SUB_LINK_TYPE__ARRAY_SUBLINK: {
       const Oid element = value.is_unknown() ? Oid{kTextOid} : value.type.oid;
-      result.type = {FindPgType(element)->array};
-      if (result.type.oid == kNoType) {
-        return ErrorAt(link.location, sqlstate::kUndefinedObject,
-                       StrCat("could not find array type for data type ", FormatType({element})));
-      }
+      VARVE_ASSIGN_OR_RETURN(result.type, ArrayTypeOf(element, link.location));
       result.form = Form::kList;
       value.sql = "a.c0";
       result.sql = StrCat("ARRAY(SELECT ", Plain(value).sql, " FROM (", query.sql, ") AS a)");
