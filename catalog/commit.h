@@ -63,6 +63,9 @@ class Commit {
 
   // --- Rows ---
 
+  // The handles that it has read or changed so far, except by the methods on stored versions below.
+  const std::vector<std::unique_ptr<VersionGroup>>& groups() const { return groups_; }
+
   // Adds a version: `row` has a value for every column, its begin and end among them. Errors:
   // those of EncodeRow.
   absl::Status Insert(const RelationRef& relation, std::span<const Datum> row);

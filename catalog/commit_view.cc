@@ -89,6 +89,12 @@ CommitView::CommitView(const RowTransaction* transaction,
 CommitView::CommitView(const RowTransaction* transaction)
     : CommitView(transaction, transaction->base().state(), transaction->directory()) {}
 
+CommitView::CommitView(const std::shared_ptr<const CatalogState>& state)
+    : transaction_(nullptr),
+      before_(state),
+      relations_after_(state->directory),
+      last_snapshot_after_(state->last_snapshot) {}
+
 const RowDecoder& CommitView::DecoderOf(const RelationRef& relation) const {
   const auto found = decoders_.find(relation.get());
   if (found != decoders_.end()) return found->second;
@@ -96,6 +102,7 @@ const RowDecoder& CommitView::DecoderOf(const RelationRef& relation) const {
 }
 
 const RowChanges::OfRelation* CommitView::ChangesOf(RelationId relation) const {
+  if (transaction_ == nullptr) return nullptr;
   const RowChanges::OfRelation* const changes = transaction_->row_changes().Find(relation);
   return changes == nullptr || changes->empty() || relations_after_->FindById(relation) == nullptr
              ? nullptr
@@ -104,6 +111,7 @@ const RowChanges::OfRelation* CommitView::ChangesOf(RelationId relation) const {
 
 std::vector<RelationRef> CommitView::ChangedRelations() const {
   std::vector<RelationRef> changed;
+  if (transaction_ == nullptr) return changed;
   for (const auto& [id, changes] : transaction_->row_changes().relations()) {
     if (Changes(id)) changed.push_back(relations_after_->FindById(id));
   }
@@ -115,6 +123,7 @@ bool CommitView::Changes(RelationId relation) const {
 }
 
 bool CommitView::Empties(RelationId relation) const {
+  if (transaction_ == nullptr) return false;
   const RowChanges::OfRelation* const changes = transaction_->row_changes().Find(relation);
   return changes != nullptr && changes->emptied != RowChanges::kNever;
 }

@@ -93,6 +93,8 @@ class CommitView {
              std::shared_ptr<const RelationDirectory> relations_after);
   // Against the state that the transaction reads.
   explicit CommitView(const RowTransaction* transaction);
+  // A state without changes, for code that reads both. Such a view has no transaction().
+  explicit CommitView(const std::shared_ptr<const CatalogState>& state);
 
   // For row_changes() and relation_edits(). Its scans read its base, which may precede before().
   const RowTransaction& transaction() const { return *transaction_; }

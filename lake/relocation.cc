@@ -9,6 +9,7 @@
 #include "catalog/audit.h"
 #include "catalog/ref_state.h"
 #include "catalog/row_transaction.h"
+#include "lake/commit_pipeline.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -81,12 +82,15 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
   if (dry_run) {
     return relocation;
   }
-  rows.SetAudit(
-      {{.time = absl::Now(),
-        .actor = ThisActor(),
-        .action = "relocate",
-        .object = relocation.to,
-        .detail = StrCat("from ", relocation.from, ", ", relocation.paths, " whole paths")}});
+  const AuditEntry entry{
+      .time = absl::Now(),
+      .actor = ThisActor(),
+      .action = "relocate",
+      .object = relocation.to,
+      .detail = StrCat("from ", relocation.from, ", ", relocation.paths, " whole paths")};
+  VARVE_RETURN_IF_ERROR(RunCommitPipeline(
+      *catalog, {.origin = CommitOrigin::kRelocate, .audit = [&] { return std::vector{entry}; }},
+      &rows));
   VARVE_RETURN_IF_ERROR(rows.Commit().status());
   return relocation;
 }

@@ -222,9 +222,9 @@ absl::StatusOr<CommitResult> Transaction::Commit(const CommitMessage& message) {
   absl::Status status;
   if (!state.rows.empty() || !state.footprint.get().empty() || !state.statistics.empty()) {
     // What reads more than the handles it writes needs the base to be the whole truth: dropping
-    // what others have added meanwhile, the uniqueness of names.
+    // what others have added meanwhile, the uniqueness of names, the pipeline of a restore.
     const bool reads_widely = state.footprint.get().ChangesSchema() ||
-                              !state.dropped_tables.empty() ||
+                              !state.dropped_tables.empty() || !state.restored_from.empty() ||
                               !state.rows.dynamic().dropped.empty();
     const auto prepare = [&](varve::Commit& commit) -> absl::Status {
       VARVE_ASSIGN_OR_RETURN(result, PrepareTransaction(&state, message, &commit));

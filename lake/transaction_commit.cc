@@ -8,6 +8,7 @@
 //   6. names       that it gave must still be free
 //   7. statistics  deltas are applied to what the statistics are by now
 //   8. snapshot    its row, its changes, the schema versions
+//   9. pipeline    a restore passes the commit pipeline
 
 #include <algorithm>
 #include <array>
@@ -19,7 +20,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/recent_commits.h"
-#include "catalog/restore_guard.h"
+#include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
 #include "lake/inlined_relations.h"
 #include "lake/lake_cache.h"
@@ -542,9 +543,6 @@ absl::Status TransactionCommit::WriteSnapshot() {
 absl::StatusOr<CommitResult> TransactionCommit::Run() {
   VARVE_RETURN_IF_ERROR(SettleInlinedRelations(&state_));
   VARVE_RETURN_IF_ERROR(CheckConflicts());
-  if (!state_.restored_from.empty()) {
-    VARVE_RETURN_IF_ERROR(GuardRestore(state_.rows.base().csn(), &commit_));
-  }
   VARVE_RETURN_IF_ERROR(ResolveIds());
   VARVE_RETURN_IF_ERROR(ChangeRelations());
   VARVE_RETURN_IF_ERROR(EndWithDropped());
@@ -553,7 +551,13 @@ absl::StatusOr<CommitResult> TransactionCommit::Run() {
   VARVE_RETURN_IF_ERROR(ApplyStatistics());
   if (makes_snapshot_) {
     VARVE_RETURN_IF_ERROR(WriteSnapshot());
-    VARVE_RETURN_IF_ERROR(AppendAudit(&commit_, state_.audit));
+  }
+  if (makes_snapshot_ && !state_.restored_from.empty()) {
+    VARVE_RETURN_IF_ERROR(RunCommitPipeline(state_.catalog,
+                                            {.origin = CommitOrigin::kRestore,
+                                             .restores_from = state_.rows.base().csn(),
+                                             .audit = [this] { return state_.audit; }},
+                                            &commit_));
   }
   return CommitResult{.snapshot = snapshot_, .csn = commit_.csn(), .ids = std::move(ids_)};
 }

@@ -6,11 +6,9 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/audit.h"
-#include "catalog/row_changes.h"
 #include "interchange/tables/source.h"
 #include "lake/access/commit_check.h"
-#include "lake/guard/commit_guard.h"
+#include "lake/commit_pipeline.h"
 #include "sql/dump_session.h"
 #include "sql/serializable_commit.h"
 #include "sql/unique_keys.h"
@@ -248,33 +246,19 @@ absl::Status SessionTransaction::Release(std::string_view name) {
 }
 
 absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake) const {
-  VARVE_RETURN_IF_ERROR(CheckUniqueKeysAtCommit(&lake->rows, lake->first_base));
+  PendingCommit pending{.guard = guard_, .statements = &lake->protected_rows};
+  pending.check_constraints = [lake] {
+    return CheckUniqueKeysAtCommit(&lake->rows, lake->first_base);
+  };
   if (is_restoring_) {
     VARVE_ASSIGN_OR_RETURN(const bool is_piece, FillsRestoredLake(*lake));
-    if (is_piece) return lake->protected_rows.PrepareCommit();
+    if (is_piece) pending.origin = CommitOrigin::kDump;
   }
-  VARVE_RETURN_IF_ERROR(GuardCommit(*lake->lake->catalog, guard_, &lake->rows));
-  const bool is_admin = caller_ == nullptr || caller_->user.empty();
-  if (is_admin) return lake->protected_rows.PrepareCommit();
-  const auto check_rights = [lake] {
-    VARVE_RETURN_IF_ERROR(CheckPrivileges(lake->rows, lake->permitted));
-    return CheckHistoryIsKept(*lake->lake->catalog, lake->rows, lake->permitted.rights());
-  };
-  // The server's corrections of a commit need no right, and may remove what was not allowed in it.
-  const bool is_allowed_as_sent = check_rights().ok();
-  VARVE_RETURN_IF_ERROR(lake->protected_rows.PrepareCommit());
-  if (!is_allowed_as_sent) VARVE_RETURN_IF_ERROR(check_rights());
-  const RowChanges::OfRelation* const snapshots = lake->rows.row_changes().Find(kSnapshot);
-  if (snapshots != nullptr && snapshots->emptied != RowChanges::kNever) {
-    lake->rows.SetAudit({{.time = absl::Now(), .actor = caller_->actor, .action = "drop lake"}});
-  } else if (snapshots != nullptr && snapshots->removed.size() > snapshots->added.size()) {
-    lake->rows.SetAudit({{.time = absl::Now(),
-                          .actor = caller_->actor,
-                          .action = "expire",
-                          .rows = {{snapshots->relation->name, snapshots->removed.size()}},
-                          .detail = "by a client"}});
+  if (caller_ != nullptr && !caller_->user.empty()) {
+    pending.permitted = &lake->permitted;
+    pending.actor = caller_->actor;
   }
-  return absl::OkStatus();
+  return RunCommitPipeline(*lake->lake->catalog, pending, &lake->rows);
 }
 
 absl::Status SessionTransaction::CommitEarly(LakeTransaction* lake) {

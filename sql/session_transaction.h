@@ -133,7 +133,7 @@ class SessionTransaction {
   Savepoint Mark(std::string name) const;
   void Restore(const Savepoint& savepoint);
   std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
-  // Completes the changes in a lake, and checks them against the rights.
+  // Runs the commit pipeline on the changes in a lake.
   absl::Status PrepareToCommit(LakeTransaction* lake) const;
   // Of a schema that it has created, ahead of the commit that decides.
   absl::Status CommitEarly(LakeTransaction* lake);

@@ -21,12 +21,12 @@
 namespace varve {
 namespace {
 
-absl::Status CheckGuardRules(const Catalog& catalog, const CommitView& commit) {
+absl::Status CheckGuardRules(const CommitView& commit, ReverseIndex* index) {
   VARVE_ASSIGN_OR_RETURN(const bool is_clean_up, IsFlushCleanUp(commit));
   if (is_clean_up) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckConflictsSinceBase(commit));
   VARVE_RETURN_IF_ERROR(CheckFlushIsWhole(commit));
-  return CheckInvariants(catalog, commit);
+  return CheckInvariants(commit, index);
 }
 
 bool NeedsGuard(const RowTransaction& transaction) {
@@ -57,7 +57,7 @@ absl::Status CheckHistoryRule(const Catalog& catalog, const RowTransaction& tran
 }
 
 absl::Status JudgeCommit(const Catalog& catalog, GuardMode mode, const CommitView& commit) {
-  absl::Status status = CheckGuardRules(catalog, commit);
+  absl::Status status = CheckGuardRules(commit, &catalog.listener<ReverseIndex>());
   const std::optional<std::string> rule = ViolatedRule(status);
   if (!rule.has_value()) return status;
   RecordViolation(catalog, *rule, mode == GuardMode::kRefuse, MessageOf(status));
@@ -71,13 +71,16 @@ absl::Status JudgeCommit(const Catalog& catalog, GuardMode mode, const CommitVie
 absl::Status GuardCommit(const Catalog& catalog, GuardMode mode, RowTransaction* transaction) {
   if (mode == GuardMode::kOff || !NeedsGuard(*transaction)) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckHistoryRule(catalog, *transaction));
-  if (mode == GuardMode::kRefuse) {
-    VARVE_RETURN_IF_ERROR(CompleteFlush(transaction));
-    VARVE_RETURN_IF_ERROR(DropRedundantDeletes(transaction));
-  }
   transaction->AddCommitCheck(
       [&catalog, mode](const CommitView& commit) { return JudgeCommit(catalog, mode, commit); });
   return absl::OkStatus();
+}
+
+absl::Status PreviewGuard(GuardMode mode, const RowTransaction& transaction) {
+  if (mode != GuardMode::kRefuse || !NeedsGuard(transaction)) return absl::OkStatus();
+  ReverseIndex index;  // the catalog's needs the commit lock
+  const absl::Status status = CheckGuardRules(CommitView(&transaction), &index);
+  return ViolatedRule(status).has_value() ? RefusalFor(status) : status;
 }
 
 }  // namespace varve

@@ -15,8 +15,10 @@
 
 namespace varve {
 
-// Subjects the transaction's commit to the rules; kRefuse also completes a flush (flush_rules.h).
-// Call once, after its last statement.
+// Subjects the transaction's commit to the rules. Call once, after its last change.
 absl::Status GuardCommit(const Catalog& catalog, GuardMode mode, RowTransaction* transaction);
+
+// The refusal that a commit would get if no other came first. Nothing is logged or counted.
+absl::Status PreviewGuard(GuardMode mode, const RowTransaction& transaction);
 
 }  // namespace varve

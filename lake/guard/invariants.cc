@@ -218,15 +218,14 @@ absl::Status CheckChangedRows(InvariantCheck* check, bool with_contents) {
 
 }  // namespace
 
-absl::Status CheckInvariants(const Catalog& catalog, const CommitView& commit) {
+absl::Status CheckInvariants(const CommitView& commit, ReverseIndex* index) {
   if (ChangesBuiltinRelations(commit)) return absl::OkStatus();
-  ReverseIndex& index = catalog.listener<ReverseIndex>();
-  InvariantCheck check(&commit, &index);
+  InvariantCheck check(&commit, index);
   absl::Status status = CheckChangedRows(&check, /*with_contents=*/true);
   if (status.ok()) check.after().StageNewFiles();
   if (status.ok() || check.after().HasTables() || check.before().HasTables()) return status;
   // No client reads the files of a lake without tables.
-  InvariantCheck definitions(&commit, &index);
+  InvariantCheck definitions(&commit, index);
   return CheckChangedRows(&definitions, /*with_contents=*/false);
 }
 

@@ -4,15 +4,15 @@
 // Cost: look-ups by key for each changed row. A commit that takes something away from rows it does
 // not change (it narrows a table's bounds, lowers next_row_id, erases a mapping) also reads those.
 //
-// Thread-safety: requires the commit lock.
+// Thread-safety: as the index.
 #pragma once
 
 #include "absl/status/status.h"
-#include "catalog/catalog.h"
 #include "catalog/commit_view.h"
+#include "lake/guard/reverse_index.h"
 
 namespace varve {
 
-absl::Status CheckInvariants(const Catalog& catalog, const CommitView& commit);
+absl::Status CheckInvariants(const CommitView& commit, ReverseIndex* index);
 
 }  // namespace varve

@@ -12,6 +12,7 @@
 #include "catalog/commit_view.h"
 #include "catalog/write_notes.h"
 #include "lake/access/object_rights.h"
+#include "lake/commit_pipeline.h"
 #include "lake/heal/healing.h"
 #include "relations/inlined_names.h"
 
@@ -169,7 +170,8 @@ absl::StatusOr<HealingReport> Heal(Catalog* catalog, const HealingOptions& optio
   if (options.stop && options.stop()) {
     return absl::CancelledError("healing was canceled; nothing was changed");
   }
-  rows.SetAudit(AuditOf(report));
+  VARVE_RETURN_IF_ERROR(RunCommitPipeline(
+      *catalog, {.origin = CommitOrigin::kHeal, .audit = [&] { return AuditOf(report); }}, &rows));
   VARVE_RETURN_IF_ERROR(NoteRepairsForBranches(&rows));
   VARVE_ASSIGN_OR_RETURN(const RowTransaction::Result result, rows.Commit());
   report.csn = result.csn;

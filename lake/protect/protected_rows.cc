@@ -222,12 +222,15 @@ absl::Status ProtectedRows::DeleteUnretainedSnapshots(const RelationRef& relatio
                     });
 }
 
-absl::Status ProtectedRows::PrepareCommit() {
-  VARVE_RETURN_IF_ERROR(backdated_.Correct(&rows_));
+absl::Status ProtectedRows::CompleteExpiry() {
   for (const RelationId id : expiring_) {
     const RelationRef relation = rows_.directory()->FindById(id);
     if (!relation->absent) VARVE_RETURN_IF_ERROR(DeleteUnretainedSnapshots(relation));
   }
+  return absl::OkStatus();
+}
+
+absl::Status ProtectedRows::UnscheduleNeededFiles() {
   return IsEnabled(FileRule::kHide) ? released_.UnscheduleNeeded(&rows_) : absl::OkStatus();
 }
 

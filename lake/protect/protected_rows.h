@@ -54,8 +54,10 @@ class ProtectedRows {
   // Hidden rows of the deletion queue stay.
   absl::Status Truncate(const RelationRef& relation);
 
-  // To be called just before RowTransaction::Commit.
-  absl::Status PrepareCommit();
+  // Steps of the commit pipeline (lake/commit_pipeline.h).
+  absl::Status CorrectBackdatedDeletes() { return backdated_.Correct(&rows_); }
+  absl::Status CompleteExpiry();
+  absl::Status UnscheduleNeededFiles();
 
  private:
   // Who holds files and snapshots, decided once for each base state: the scans that make up a

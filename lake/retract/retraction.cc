@@ -14,8 +14,8 @@
 #include "catalog/commit_queue.h"
 #include "catalog/footprint.h"
 #include "catalog/name_index.h"
-#include "catalog/restore_guard.h"
 #include "catalog/retraction_guard.h"
+#include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
 #include "lake/retract/abandoned_commits.h"
 #include "lake/retract/chosen_edits.h"
@@ -122,8 +122,9 @@ class Retraction {
     VARVE_RETURN_IF_ERROR(Choose(view, all));
     VARVE_RETURN_IF_ERROR(CheckUpTo(view));
     if (!options_.dry_run) {
-      VARVE_RETURN_IF_ERROR(catalog->Commit(
-          {.prepare = [this](Commit& commit) { return Apply(&commit); }, .reads_widely = true}));
+      VARVE_RETURN_IF_ERROR(
+          catalog->Commit({.prepare = [&](Commit& commit) { return Apply(catalog, &commit); },
+                           .reads_widely = true}));
       catalog->listener<CommitsInDoubt>().NoteRetracted(snapshot_);
     }
     return std::move(report_);
@@ -138,7 +139,7 @@ class Retraction {
   absl::Status CheckUpTo(const ReadView& view);
   absl::Status RefuseFor(const ReadView& view, const Dependents::Dependent& dependent) const;
 
-  absl::Status Apply(Commit* commit);
+  absl::Status Apply(Catalog* catalog, Commit* commit);
   // The relations of inlined rows that the commit made for its own definitions.
   absl::StatusOr<std::set<std::string>> DropOwnRelations(Commit* commit) const;
   absl::StatusOr<std::string> ChangesMade(const ReadView& view) const;
@@ -253,7 +254,7 @@ absl::Status Retraction::RefuseFor(const ReadView& view,
   return absl::FailedPreconditionError(why);
 }
 
-absl::Status Retraction::Apply(Commit* commit) {
+absl::Status Retraction::Apply(Catalog* catalog, Commit* commit) {
   const ReadView view(commit->base_state(), commit->last_snapshot());
   VARVE_RETURN_IF_ERROR(CheckUpTo(view));
   commit->AcceptOverlaps(&overlaps_);  // those that a client had written before
@@ -266,7 +267,6 @@ absl::Status Retraction::Apply(Commit* commit) {
   VARVE_RETURN_IF_ERROR(statistics_.Apply(view, commit));
   VARVE_RETURN_IF_ERROR(AddSnapshot(view, commit));
   NoteRetraction(commit);
-  VARVE_RETURN_IF_ERROR(GuardRestore(view.csn(), commit));
   AuditEntry entry{.time = absl::Now(),
                    .actor = ThisActor(),
                    .action = "retract",
@@ -277,7 +277,11 @@ absl::Status Retraction::Apply(Commit* commit) {
       entry.rows[relation] = versions.removed;
     }
   }
-  return AppendAudit(commit, entry);
+  return RunCommitPipeline(catalog,
+                           {.origin = CommitOrigin::kRetract,
+                            .restores_from = view.csn(),
+                            .audit = [&] { return std::vector{entry}; }},
+                           commit);
 }
 
 absl::StatusOr<std::set<std::string>> Retraction::DropOwnRelations(Commit* commit) const {

@@ -12,8 +12,8 @@
 #include "catalog/ref_state.h"
 #include "catalog/restore_guard.h"
 #include "catalog/row_transaction.h"
-#include "lake/access/commit_check.h"
-#include "lake/guard/commit_guard.h"
+#include "lake/access/permitted_rows.h"
+#include "lake/commit_pipeline.h"
 #include "lake/retract/merge_action.h"
 #include "refs/branch_doubts.h"
 #include "refs/lifecycle.h"
@@ -109,14 +109,6 @@ absl::Status ConflictError(const MergePlan& plan) {
                                         plan.sides.ref->name, " --replace'"));
 }
 
-absl::Status CheckMergeRights(const Catalog& main, const LakeRights& rights, RowTransaction* rows) {
-  const ProtectedRows protected_rows(&main, rows);
-  PermittedRows permitted(rows, &protected_rows);
-  permitted.SetRights(rights);
-  VARVE_RETURN_IF_ERROR(CheckPrivileges(*rows, permitted));
-  return CheckHistoryIsKept(main, *rows, rights);
-}
-
 // Whether main or the branch is no longer as the plan has read it.
 absl::StatusOr<bool> IsOutdated(const MergeSides& sides, const CatalogState& main) {
   if (!ListsRef(*main.refs, *sides.ref)) return true;
@@ -127,8 +119,6 @@ absl::StatusOr<bool> IsOutdated(const MergeSides& sides, const CatalogState& mai
 
 absl::Status RetireBranch(const MergePlan& plan, DeleteFileCopies* copies, Commit* commit) {
   const MergeSides& sides = plan.sides;
-  VARVE_ASSIGN_OR_RETURN(const bool has_restored, HasRestored(*sides.branch.state()));
-  if (has_restored) VARVE_RETURN_IF_ERROR(GuardRestore(sides.main.csn(), commit));
   VARVE_RETURN_IF_ERROR(ScheduleDiscardedFiles(commit, copies->originals()));
   VARVE_RETURN_IF_ERROR(RemoveRef(commit, *sides.ref));
   // If the write fails from here on, the commit may yet turn out to be there.
@@ -136,40 +126,57 @@ absl::Status RetireBranch(const MergePlan& plan, DeleteFileCopies* copies, Commi
   return absl::OkStatus();
 }
 
+AuditEntry AuditOfMerge(const MergePlan& plan) {
+  AuditEntry entry{.time = absl::Now(),
+                   .actor = ThisActor(),
+                   .action = std::string(kMergeAction),
+                   .object = plan.sides.ref->name,
+                   .detail = StrCat(kHeadDetail, plan.report.head)};
+  if (plan.report.first_snapshot <= plan.report.last_snapshot) {
+    entry.first_snapshot = plan.report.first_snapshot;
+    entry.last_snapshot = plan.report.last_snapshot;
+  }
+  return entry;
+}
+
+absl::Status StageMerge(const Catalog& main, const MergeRequest& request, const MergePlan& plan,
+                        bool is_dry_run, RowTransaction* rows) {
+  VARVE_RETURN_IF_ERROR(StageChanges(plan.sides, plan.changes, plan.shifts, rows));
+  const ProtectedRows protected_rows(&main, rows);
+  PermittedRows permitted(rows, &protected_rows);
+  permitted.SetRights(request.rights);
+  PendingCommit pending{
+      .origin = CommitOrigin::kMerge,
+      .guard = request.guard,
+      .is_dry_run = is_dry_run,
+      .permitted = &permitted,
+      .stage_server_rows = [&] { return StageOwnGarbage(plan.changes, plan.shifts, rows); },
+      .audit = [&] { return std::vector{AuditOfMerge(plan)}; }};
+  VARVE_ASSIGN_OR_RETURN(const bool has_restored, HasRestored(*plan.sides.branch.state()));
+  if (has_restored) pending.restores_from = plan.sides.main.csn();
+  return RunCommitPipeline(main, pending, rows);
+}
+
 absl::Status CommitMerge(const Catalog& main, const MergeRequest& request, MergePlan* plan,
                          RowTransaction* rows) {
   const MergeSides& sides = plan->sides;
-  const uint64_t empty = rows->Savepoint();
-  VARVE_RETURN_IF_ERROR(StageChanges(sides, plan->changes, plan->shifts, rows));
-  VARVE_RETURN_IF_ERROR(CheckMergeRights(main, request.rights, rows));
-  if (request.dry_run) return absl::OkStatus();
+  if (request.dry_run) return StageMerge(main, request, *plan, /*is_dry_run=*/true, rows);
   DeleteFileCopies copies(request.delete_files);
-  if (!plan->stamped.empty()) {  // only now: no file is written for a caller without the rights
+  if (!plan->stamped.empty()) {  // no file is written for a merge that will be refused
+    const uint64_t empty = rows->Savepoint();
+    VARVE_RETURN_IF_ERROR(StageMerge(main, request, *plan, /*is_dry_run=*/true, rows));
+    rows->RollbackTo(empty);
     const auto files = std::ranges::find(plan->changes.relations, kDeleteFile,
                                          [](const ChangedRelation& one) { return one.schema->id; });
     VARVE_RETURN_IF_ERROR(copies.Write(sides, plan->stamped, &*files));
-    rows->RollbackTo(empty);
-    VARVE_RETURN_IF_ERROR(StageChanges(sides, plan->changes, plan->shifts, rows));
   }
-  VARVE_RETURN_IF_ERROR(StageOwnGarbage(plan->changes, plan->shifts, rows));
-  plan->changes = {};  // makes room for the commit
-
   rows->AddCommitCheck([&](const CommitView& commit) -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(const bool is_outdated, IsOutdated(sides, *commit.before()));
     return is_outdated ? absl::AbortedError("the lake has changed") : absl::OkStatus();
   });
-  VARVE_RETURN_IF_ERROR(GuardCommit(main, request.guard, rows));
+  VARVE_RETURN_IF_ERROR(StageMerge(main, request, *plan, /*is_dry_run=*/false, rows));
+  plan->changes = {};  // makes room for the commit
   rows->AddCommitStep([&](Commit& commit) { return RetireBranch(*plan, &copies, &commit); });
-  AuditEntry entry{.time = absl::Now(),
-                   .actor = ThisActor(),
-                   .action = std::string(kMergeAction),
-                   .object = sides.ref->name,
-                   .detail = StrCat(kHeadDetail, plan->report.head)};
-  if (plan->report.first_snapshot <= plan->report.last_snapshot) {
-    entry.first_snapshot = plan->report.first_snapshot;
-    entry.last_snapshot = plan->report.last_snapshot;
-  }
-  rows->SetAudit({std::move(entry)});
   return rows->Commit().status();
 }
 

@@ -1,0 +1,226 @@
+// The table of the commit pipeline, and the loop that runs it.
+
+#include <array>
+#include <cassert>
+#include <initializer_list>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "base/status.h"
+#include "catalog/relation_edits.h"
+#include "catalog/restore_guard.h"
+#include "catalog/row_changes.h"
+#include "lake/access/commit_check.h"
+#include "lake/commit/staged_commit.h"
+#include "lake/commit/step_switch.h"
+#include "lake/commit_pipeline.h"
+#include "lake/guard/commit_guard.h"
+#include "lake/guard/conflict_rules.h"
+#include "lake/guard/flush_rules.h"
+#include "lake/protect/protected_rows.h"
+
+namespace varve {
+namespace {
+
+// One commit on its way through the table.
+struct PipelineRun {
+  const Catalog& catalog;
+  const PendingCommit& pending;
+  RowTransaction* rows;
+  Commit* commit;  // null unless the origin holds the commit lock
+  bool is_authorized = false;
+};
+
+enum class Stage : uint8_t {
+  kCorrect,    // changes the rows that the user has sent
+  kAuthorize,  // judges them by the user's rights
+  kDerive,     // adds what the server maintains, which needs no right
+  kValidate,   // refuses the commit if it would damage the lake
+  kAudit,
+};
+constexpr auto kStageNames =
+    std::to_array<std::string_view>({"correct", "authorize", "derive", "validate", "audit"});
+
+constexpr auto kOriginNames = std::to_array<std::string_view>(
+    {"client", "dump", "merge", "restore", "retract", "heal", "relocate"});
+
+class Origins {
+ public:
+  constexpr Origins(std::initializer_list<CommitOrigin> origins) {
+    for (const CommitOrigin origin : origins) bits_ |= 1U << static_cast<unsigned>(origin);
+  }
+  constexpr bool Has(CommitOrigin origin) const {
+    return (bits_ >> static_cast<unsigned>(origin) & 1U) != 0;
+  }
+
+ private:
+  unsigned bits_ = 0;
+};
+
+struct CommitStep {
+  Stage stage;
+  std::string_view name;
+  Origins origins;
+  absl::Status (*run)(PipelineRun& run);
+  // With the guard in mode log or off, a client's commit skips it.
+  bool needs_guard = false;
+};
+
+// --- The steps that are more than one call ---
+
+absl::Status Authorize(PipelineRun& run) {
+  const PermittedRows* const permitted = run.pending.permitted;
+  if (permitted == nullptr || run.is_authorized) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(CheckPrivileges(*run.rows, *permitted));
+  return CheckHistoryIsKept(run.catalog, *run.rows, permitted->rights());
+}
+
+// The corrections that follow need no right, but they may also remove what was not allowed. So a
+// commit passes if it is allowed before or after them.
+absl::Status AuthorizeAsSent(PipelineRun& run) {
+  run.is_authorized = Authorize(run).ok();
+  return absl::OkStatus();
+}
+
+absl::Status Validate(PipelineRun& run) {
+  return run.pending.is_dry_run ? PreviewGuard(run.pending.guard, *run.rows)
+                                : GuardCommit(run.catalog, run.pending.guard, run.rows);
+}
+
+absl::Status ExcludeExpiry(PipelineRun& run) {
+  if (!run.pending.restores_from.has_value() || run.pending.is_dry_run) return absl::OkStatus();
+  const Csn base = *run.pending.restores_from;
+  if (run.commit != nullptr) return GuardRestore(base, run.commit);
+  run.rows->AddCommitStep([base](Commit& commit) { return GuardRestore(base, &commit); });
+  return absl::OkStatus();
+}
+
+// A user who removes snapshots is recorded; other commits of clients are in the lake's history.
+std::vector<AuditEntry> AuditOfClient(const PipelineRun& run) {
+  const RowChanges::OfRelation* const snapshots = run.rows->row_changes().Find(kSnapshot);
+  if (run.pending.permitted == nullptr || snapshots == nullptr) return {};
+  if (snapshots->emptied != RowChanges::kNever) {
+    return {{.time = absl::Now(), .actor = run.pending.actor, .action = "drop lake"}};
+  }
+  if (snapshots->removed.size() <= snapshots->added.size()) return {};
+  return {{.time = absl::Now(),
+           .actor = run.pending.actor,
+           .action = "expire",
+           .rows = {{snapshots->relation->name, snapshots->removed.size()}},
+           .detail = "by a client"}};
+}
+
+absl::Status Audit(PipelineRun& run) {
+  if (run.pending.is_dry_run) return absl::OkStatus();
+  std::vector<AuditEntry> entries = run.pending.audit ? run.pending.audit() : AuditOfClient(run);
+  if (run.commit != nullptr) return AppendAudit(run.commit, entries);
+  run.rows->SetAudit(std::move(entries));
+  return absl::OkStatus();
+}
+
+// --- The table ---
+
+using enum CommitOrigin;
+
+constexpr auto kCommitSteps = std::to_array<CommitStep>({
+    {.stage = Stage::kCorrect,
+     .name = "whole-flush",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return CompleteFlush(run.rows); },
+     .needs_guard = true},
+    {.stage = Stage::kCorrect,
+     .name = "redundant-deletes",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return DropRedundantDeletes(run.rows); },
+     .needs_guard = true},
+    {.stage = Stage::kAuthorize,
+     .name = "rights-as-sent",
+     .origins = {kClient},
+     .run = AuthorizeAsSent},
+    {.stage = Stage::kCorrect,
+     .name = "backdated-deletes",
+     .origins = {kClient, kDump},
+     .run = [](PipelineRun& run) { return run.pending.statements->CorrectBackdatedDeletes(); }},
+    {.stage = Stage::kCorrect,
+     .name = "unretained-snapshots",
+     .origins = {kClient, kDump},
+     .run = [](PipelineRun& run) { return run.pending.statements->CompleteExpiry(); }},
+    {.stage = Stage::kCorrect,
+     .name = "needed-files",
+     .origins = {kClient, kDump},
+     .run = [](PipelineRun& run) { return run.pending.statements->UnscheduleNeededFiles(); }},
+
+    {.stage = Stage::kAuthorize, .name = "rights", .origins = {kClient, kMerge}, .run = Authorize},
+
+    {.stage = Stage::kDerive,
+     .name = "branch-garbage",
+     .origins = {kMerge},
+     .run = [](PipelineRun& run) { return run.pending.stage_server_rows(); }},
+
+    {.stage = Stage::kValidate,
+     .name = "unique-indexes",
+     .origins = {kClient, kDump},
+     .run = [](PipelineRun& run) { return run.pending.check_constraints(); }},
+    {.stage = Stage::kValidate, .name = "guard", .origins = {kClient, kMerge}, .run = Validate},
+    {.stage = Stage::kValidate,
+     .name = "concurrent-expiry",
+     .origins = {kMerge, kRestore, kRetract},
+     .run = ExcludeExpiry},
+
+    {.stage = Stage::kAudit,
+     .name = "audit",
+     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kRelocate},
+     .run = Audit},
+});
+
+bool Applies(const CommitStep& step, const PipelineRun& run) {
+  const PendingCommit& pending = run.pending;
+  if (!step.origins.Has(pending.origin)) return false;
+  if (step.needs_guard && pending.origin == kClient &&
+      (pending.guard != GuardMode::kRefuse || run.rows->relation_edits().gives_up_lake)) {
+    return false;
+  }
+  const bool changes_rows = step.stage == Stage::kCorrect || step.stage == Stage::kDerive;
+  return !changes_rows || !IsSwitchedOff(step.name);
+}
+
+absl::Status RunCommitSteps(PipelineRun run) {
+  const PendingCommit& pending = run.pending;
+  assert((pending.origin == kClient || pending.origin == kDump) ==
+         (pending.statements != nullptr && pending.check_constraints != nullptr));
+  assert((pending.origin == kMerge) == (pending.stage_server_rows != nullptr));
+  for (const CommitStep& step : kCommitSteps) {
+    if (Applies(step, run)) VARVE_RETURN_IF_ERROR(step.run(run));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status RunCommitPipeline(const Catalog& catalog, const PendingCommit& pending,
+                               RowTransaction* rows) {
+  return RunCommitSteps({.catalog = catalog, .pending = pending, .rows = rows, .commit = nullptr});
+}
+
+absl::Status RunCommitPipeline(Catalog* catalog, const PendingCommit& pending, Commit* commit) {
+  RowTransaction rows(catalog, ReadView(commit->base_state(), commit->base().last_snapshot));
+  VARVE_RETURN_IF_ERROR(MirrorCommit(*commit, &rows));
+  const uint64_t staged = rows.Savepoint();
+  VARVE_RETURN_IF_ERROR(
+      RunCommitSteps({.catalog = *catalog, .pending = pending, .rows = &rows, .commit = commit}));
+  return CopyCorrections(rows, staged, commit);
+}
+
+std::vector<CommitStepInfo> ListCommitSteps() {
+  std::vector<CommitStepInfo> listed;
+  for (const CommitStep& step : kCommitSteps) {
+    CommitStepInfo& info = listed.emplace_back(
+        CommitStepInfo{.stage = kStageNames[static_cast<size_t>(step.stage)], .name = step.name});
+    for (size_t i = 0; i < kOriginNames.size(); ++i) {
+      if (step.origins.Has(static_cast<CommitOrigin>(i))) info.origins.push_back(kOriginNames[i]);
+    }
+  }
+  return listed;
+}
+
+}  // namespace varve

@@ -1,0 +1,90 @@
+#include "lake/commit/staged_commit.h"
+
+#include <algorithm>
+#include <cassert>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "catalog/row_changes.h"
+#include "relations/handle.h"
+
+namespace varve {
+namespace {
+
+absl::Status MirrorRelations(const Commit& commit, RowTransaction* rows) {
+  const RelationDirectory& before = *commit.base().directory;
+  if (&before == &commit.directory()) return absl::OkStatus();
+  for (const RelationRef& relation : before.relations()) {
+    if (commit.directory().FindById(relation->id) == nullptr) {
+      VARVE_RETURN_IF_ERROR(rows->DropRelation(relation));
+    }
+  }
+  for (const RelationRef& relation : commit.directory().relations()) {
+    if (before.FindById(relation->id) == nullptr) {
+      VARVE_RETURN_IF_ERROR(
+          rows->CreateRelation(relation->name, relation->columns.columns(), {}).status());
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MirrorGroup(const VersionGroup& group, RowTransaction* rows) {
+  const RelationRef relation = rows->FindRelation(group.relation()->name);
+  if (relation == nullptr) return absl::OkStatus();
+  for (const GroupVersion& version : group.versions()) {
+    if (version.stored && (version.erased || version.changed)) {
+      const std::string handle = group.HandleOf(version);
+      VARVE_RETURN_IF_ERROR(rows->Delete(relation, {.handle = handle, .begin = version.begin}));
+    }
+  }
+  for (const GroupVersion& version : group.versions()) {
+    if (!version.erased && (version.changed || !version.stored)) {
+      VARVE_ASSIGN_OR_RETURN(const Row row, group.RowOf(version));
+      VARVE_RETURN_IF_ERROR(rows->Insert(relation, row.values()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CopyRow(const RelationRef& relation, std::string_view name,
+                     const RowChanges::AddedRow& row, Commit* commit) {
+  VARVE_ASSIGN_OR_RETURN(
+      VersionGroup* const group,
+      commit->Group(relation, std::string(HandleWithoutOrdinal(*relation, name)), 0));
+  std::vector<GroupVersion>& versions = *group->mutable_versions();
+  const auto same = std::ranges::find_if(versions, [&](const GroupVersion& version) {
+    return !version.erased && version.begin == row.interval.begin;
+  });
+  if (same == versions.end()) {
+    group->Insert(row.interval, row.payload);
+  } else {
+    assert(same->end == row.interval.end);
+    same->changed = true;
+    same->SetPayload(row.payload);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status MirrorCommit(const Commit& commit, RowTransaction* rows) {
+  assert(commit.is_first() && rows->base().csn() == commit.base().csn && !rows->has_changes());
+  VARVE_RETURN_IF_ERROR(MirrorRelations(commit, rows));
+  for (const auto& group : commit.groups()) VARVE_RETURN_IF_ERROR(MirrorGroup(*group, rows));
+  return absl::OkStatus();
+}
+
+absl::Status CopyCorrections(const RowTransaction& rows, uint64_t savepoint, Commit* commit) {
+  for (const auto& [id, changes] : rows.row_changes().relations()) {
+    const RelationRef relation = commit->directory().FindByName(changes.relation->name);
+    for (const auto& [name, row] : changes.added) {
+      if (row.is_there() && row.added >= savepoint) {
+        VARVE_RETURN_IF_ERROR(CopyRow(relation, name, row, commit));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace varve

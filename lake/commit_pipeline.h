@@ -1,0 +1,79 @@
+// The steps between the changes that a writer has staged and their commit: one ordered table for
+// every origin (docs/architecture.md, "The commit pipeline").
+//
+// This header stands below all origins. The table, in commit/pipeline.cc, stands above all steps.
+//
+// Thread-safety: as the transaction or the commit.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "catalog/audit.h"
+#include "catalog/catalog.h"
+#include "catalog/commit.h"
+#include "catalog/row_transaction.h"
+
+namespace varve {
+
+enum class GuardMode : uint8_t;
+class PermittedRows;
+class ProtectedRows;
+
+enum class CommitOrigin : uint8_t {
+  kClient,
+  kDump,  // a piece of a restored dump, which only fills empty tables
+  kMerge,
+  kRestore,
+  kRetract,
+  kHeal,
+  kRelocate,
+};
+
+// What the steps need to know of a commit besides its rows. Pointers are borrowed.
+struct PendingCommit {
+  CommitOrigin origin = CommitOrigin::kClient;
+  GuardMode guard = {};
+  // Every step reports what it would refuse, but the caller will not commit.
+  bool is_dry_run = false;
+
+  // The rights of the user who commits; null: all is allowed.
+  const PermittedRows* permitted = nullptr;
+  std::string actor;  // that user, for the audit log
+
+  // Required of kClient and kDump: the rows that the statements went through, and a function that
+  // subjects the commit to the session's unique indexes.
+  ProtectedRows* statements = nullptr;
+  std::function<absl::Status()> check_constraints;
+
+  // Stages rows that the origin adds in the server's name, once the user's are authorized.
+  std::function<absl::Status()> stage_server_rows;
+  // Set if it brings back rows of the past: the commit at which it read them.
+  std::optional<Csn> restores_from;
+  // Called after all corrections.
+  std::function<std::vector<AuditEntry>()> audit;
+};
+
+// Runs the steps of the origin. Call it once, after the last change and just before
+// RowTransaction::Commit, which runs the parts that need the commit lock.
+absl::Status RunCommitPipeline(const Catalog& catalog, const PendingCommit& pending,
+                               RowTransaction* rows);
+
+// The same for an origin that stages its changes under the commit lock.
+// Requires: the commit is the first of its group.
+absl::Status RunCommitPipeline(Catalog* catalog, const PendingCommit& pending, Commit* commit);
+
+// A row of the table, as the manual lists it.
+struct CommitStepInfo {
+  std::string_view stage;
+  std::string_view name;
+  std::vector<std::string_view> origins;
+};
+std::vector<CommitStepInfo> ListCommitSteps();
+
+}  // namespace varve
