@@ -1,15 +1,18 @@
-"""Random histories lose no row and leave no file, and each of the server's file rules is needed for that."""
+"""Random histories get right answers and leave no file, and each file rule and correction is needed for that."""
 
 import os
+import random
 import unittest
 
 from history import concurrent
+from history.checks import Effort
 from history.runner import MIXES, HistoryFailed, Tally, make_plan, run
 
 FIRST_SEED = int(os.environ.get("VARVE_TEST_SEED", 1))
 HISTORIES = int(os.environ.get("VARVE_TEST_HISTORIES", 20))
 
 MISSING_FILE = "Cannot open file|file-missing"
+WRONG_ANSWER = "wrong (scan|filter|extremes)"
 
 
 class RandomHistoryTest(unittest.TestCase):
@@ -37,6 +40,43 @@ class RandomHistoryTest(unittest.TestCase):
 
     def test_expiry_fails_unless_it_skips_held_rows(self):
         self.assert_fails_without("skip", r"\b(pin|lease|clone)\d|Failed to load DuckLake")
+
+
+class CorrectionTest(unittest.TestCase):
+    """Each test names the steps that need one correction of commits. Seeds vary their columns and rows."""
+
+    def assert_fails_without(self, correction, symptom, steps):
+        effort = Effort(sample=6)
+        with self.assertRaises(HistoryFailed) as caught:
+            for rng in map(random.Random, range(1, 100)):
+                plan = [(name, rng.getrandbits(32)) for name in steps.split()]
+                run(plan, Tally(), {"VARVE_TEST_DISABLE_STEP": correction}, effort)
+        self.assertRegex(caught.exception.reason, symptom)
+        run(plan, Tally(), effort=effort)  # the same history passes with the correction
+
+    def test_answers_are_wrong_with_the_statistics_of_clients(self):
+        self.assert_fails_without("statistics", WRONG_ANSWER, "create_table insert_file delete delete rewrite")
+
+    def test_the_past_loses_rows_unless_bounds_cover_it(self):
+        self.assert_fails_without("cover-bounds", WRONG_ANSWER, "create_table insert_file delete delete rewrite")
+
+    def test_extremes_are_deleted_values_unless_the_count_is_raised(self):
+        self.assert_fails_without("inexact-count", "wrong extremes", "create_table insert_file delete delete rewrite")
+
+    def test_widened_columns_need_their_bounds_converted(self):
+        self.assert_fails_without("widened-types", WRONG_ANSWER, "stop_inlining create_table insert_file widen_column")
+
+    def test_row_ids_repeat_unless_the_next_one_is_raised(self):
+        self.assert_fails_without("next-row-id", "row.id",
+                                  "create_table insert_file drop_table purge_statistics undrop_table insert_file")
+
+    def test_deletion_vectors_erase_the_past_unless_their_rows_are_ended(self):
+        self.assert_fails_without("deletion-vectors", "wrong scan|changing the history",
+                                  "start_deletion_vectors stop_inlining create_table delete delete")
+
+    def test_tags_need_the_replaced_files(self):
+        self.assert_fails_without("replaced-files", "cannot be tagged|later snapshots|wrong count",
+                                  "stop_inlining create_table insert_file insert_file merge create_tag create_tag")
 
 
 class ConcurrentHistoryTest(unittest.TestCase):

@@ -4,26 +4,35 @@ import argparse
 import sys
 
 from history import concurrent
-from history.runner import HistoryFailed, Tally, make_plan, run, shrink
+from history.checks import Effort
+from history.runner import PLAN_LENGTH, HistoryFailed, Tally, make_plan, run, shrink
 
 
 def main():
     parser = argparse.ArgumentParser(prog="python3 -m history", description=__doc__)
     parser.add_argument("--seed", type=int, default=1, help="the seed of the first history")
     parser.add_argument("--count", type=int, default=1, help="how many histories to run")
+    parser.add_argument("--length", type=int, default=PLAN_LENGTH, help="how many steps a history draws")
+    parser.add_argument("--sample", type=int, default=Effort.sample,
+                        help="how many tables of any snapshot or ref are asked after a step, besides the changed ones")
+    parser.add_argument("--filters", type=int, default=Effort.filters,
+                        help="how many queries with a WHERE clause each of these tables gets")
     parser.add_argument("--shrink", action="store_true", help="reduce a failing history before printing it")
     parser.add_argument("--concurrent", action="store_true", help="four clients at once, with kills and cuts")
     options = parser.parse_args()
     if options.concurrent and options.shrink:
         parser.error("concurrent histories depend on timing and cannot be shrunk")
-    tally, failed = Tally(), []
+    tally, failed, effort = Tally(), [], Effort(options.sample, options.filters)
     for seed in range(options.seed, options.seed + options.count):
-        plan = (concurrent.make_plan if options.concurrent else make_plan)(seed)
         try:
-            (concurrent.run if options.concurrent else run)(plan, tally)
+            if options.concurrent:
+                concurrent.run(concurrent.make_plan(seed), tally)
+            else:
+                plan = make_plan(seed, options.length)
+                run(plan, tally, effort=effort)
         except HistoryFailed as failure:
             failed.append(seed)
-            print(f"== seed {seed}\n{shrink(plan, failure) if options.shrink else failure}", flush=True)
+            print(f"== seed {seed}\n{shrink(plan, failure, effort) if options.shrink else failure}", flush=True)
     print(f"{tally}\n{options.count - len(failed)} of {options.count} histories passed")
     if failed:
         sys.exit(f"failed seeds: {failed}")

@@ -4,6 +4,8 @@ import json
 import signal
 import time
 
+from harness import CommandError
+from history import checks
 from history.lake import Mismatch, may_refuse, must_refuse
 from history.model import Pin
 from history.steps import NotApplicable, pick, pick_table, step
@@ -36,9 +38,16 @@ def pick_dropped(lake, rng, objects):
     return item, model.states[last[item]]
 
 
+def is_name_shared(model, table_id, path):
+    """Whether another table has had the name. Restoring a replaced table needs more than one command."""
+    return any(table.path == path for state in model.states for i, table in state.tables.items() if i != table_id)
+
+
 @step(8)
 def undrop_table(lake, rng):
     i, past = pick_dropped(lake, rng, lambda state: state.tables)
+    if is_name_shared(lake.model, i, past.tables[i].path):
+        raise NotApplicable
     restore(lake, lake.model.now.with_table(i, past.tables[i]), "undrop", past.tables[i].path)
 
 
@@ -52,6 +61,8 @@ def undrop_schema(lake, rng):
 def restore_table(lake, rng):
     snapshot, past = pick_past(lake, rng)
     i, table = pick_table(rng, past)
+    if is_name_shared(lake.model, i, table.path):
+        raise NotApplicable
     restore(lake, lake.model.now.with_table(i, table), "restore", table.path, f"--to={snapshot}")
 
 
@@ -149,6 +160,19 @@ def expire(lake, rng):
         lake.varve("expire", snapshot)
     lake.model.expire([snapshot])
     lake.model.excise()
+
+
+@step(2)
+def heal(lake, rng):
+    """Changes no answer. The exit code is 1 while notes remain, so verify decides."""
+    try:
+        lake.varve("heal")
+    except CommandError as error:
+        if error.code != 1:
+            raise
+    lake.varve("verify", "--format=csv")
+    for table_id in lake.model.now.tables:
+        checks.check_answers(lake, rng, lake.model.head, table_id)
 
 
 @step(2)

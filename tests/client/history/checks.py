@@ -1,38 +1,112 @@
 """Comparisons of a lake with its model. Each raises Mismatch."""
 
 from collections import Counter
+from dataclasses import dataclass
 from pathlib import Path
 
+from history import client_faults, questions
 from history.lake import Mismatch
+from history.questions import Questions
+
+SNAPSHOT_COLUMNS = ("snapshot_id", "begin_snapshot", "end_snapshot", "partial_max")
+
+
+@dataclass(frozen=True)
+class Effort:
+    """How much is asked after each step."""
+
+    sample: int = 2  # tables at other snapshots or on other refs, besides those that the step changed
+    filters: int = 2  # queries with a WHERE clause, for each table
+
+
+def difference(expected, found):
+    if not isinstance(expected, Counter):
+        return f"expected {expected}, found {found}"
+    missing, extra = expected - found, found - expected
+    return (f"{missing.total()} missing {sorted(missing, key=str)[:3]}, "
+            f"{extra.total()} unexpected {sorted(extra, key=str)[:3]}")
 
 
 def compare(what, expected, found):
-    missing, extra = Counter(expected) - Counter(found), Counter(found) - Counter(expected)
-    if missing or extra:
-        raise Mismatch(f"{what}: {missing.total()} missing {sorted(missing)[:3]}, "
-                       f"{extra.total()} unexpected {sorted(extra)[:3]}")
+    if Counter(expected) != Counter(found):
+        raise Mismatch(f"{what}: {difference(Counter(expected), Counter(found))}")
 
 
-def row_text(table, row):
-    """The row as DuckDB prints a struct, with the names of its columns."""
-    values = dict(row)
-    return "{" + ", ".join(f"'{name}': {values.get(column, 'NULL')}" for column, name in table.columns.items()) + "}"
+def ask(lake, shell, asked):
+    """Sends the questions in one transaction, which saves the client most of its queries of the catalog."""
+    answers = shell.sql("; ".join(["BEGIN", *(question.query for question in asked), "COMMIT"]))
+    for question, answer in zip(asked, answers, strict=True):
+        for (part, expected), found in zip(question.expected.items(), question.read(answer), strict=True):
+            if found != expected:
+                reader = "" if shell is lake.duck else ", newly attached"
+                raise Mismatch(f"wrong {question.kind} on {lake.name}{reader}: {part}: {difference(expected, found)}\n"
+                               f"{question.query}")
+
+
+def questions_about(lake, snapshot, table_id):
+    table = lake.model.states[snapshot].tables[table_id]
+    return Questions(table, table.path if snapshot == lake.model.head else f"{table.path} AT (VERSION => {snapshot})")
+
+
+def check_row_ids(lake, table_id, about):
+    """A row keeps the id that it was first seen with, at every snapshot."""
+    if client_faults.spoils_row_ids(lake.model, table_id):
+        return
+    for key, row_id in about.row_ids.items():
+        known = lake.model.row_ids.setdefault((table_id, key), row_id)
+        if row_id != known:
+            raise Mismatch(f"changed row id on {lake.name}: k = {key} had {known}, and has {row_id} in {about.source}")
+
+
+def check_answers(lake, rng, snapshot, table_id, shell=None):
+    """Asks one table at one snapshot about all its rows and columns."""
+    about = questions_about(lake, snapshot, table_id)
+    conditions = [condition for i in about.table.columns for condition in about.conditions(rng, i)
+                  if not client_faults.spoils_conditions(lake.model, snapshot, table_id, i)]
+    asked = [about.scan(conditions), *(about.filter_around(rng, conditions) for _ in range(lake.world.effort.filters))]
+    # In the past DuckDB scans for these, so there one column stands for all.
+    columns = about.leaves if snapshot == lake.model.head else [rng.choice(list(about.leaves))]
+    ask(lake, shell or lake.duck, [*asked, about.count(), *map(about.extremes, columns)])
+    check_row_ids(lake, table_id, about)
+
+
+def check_changes(lake, rng, last, table_id):
+    """Asks for the changes of a few snapshots up to `last`. Each of them needs its predecessor."""
+    model, first, length = lake.model, last + 1, rng.choice([1, 3, 10])
+    retained = set(model.retained())
+    while last - first + 1 < length and first - 2 in retained and table_id in model.states[first - 1].tables:
+        first -= 1
+    if first <= last and not client_faults.spoils_changes(lake, first, last):
+        ask(lake, lake.duck, [questions.table_changes(model, table_id, first, last)])
 
 
 def check_rows(lake, snapshots):
-    """Reads the list of tables, and every table now and at the given snapshots, in one statement."""
-    model = lake.model
-    queries = ["SELECT 'schema', schema_name FROM duckdb_schemas() WHERE database_name = 'lake'",
-               "SELECT 'table', schema_name || '.' || table_name FROM duckdb_tables() WHERE database_name = 'lake'"]
-    expected = [("schema", schema) for schema in model.now.schemas]
-    expected += [("table", table.path) for table in model.now.tables.values()]
-    for snapshot in sorted({model.head, *snapshots}):
-        at = "" if snapshot == model.head else f" AT (VERSION => {snapshot})"
-        for table in model.states[snapshot].tables.values():
-            label = f"{table.path} at {snapshot}"
-            queries.append(f"SELECT '{label}', t::VARCHAR FROM {table.path} t{at}")
-            expected += [(label, row_text(table, row)) for row in table.rows]
-    compare(f"rows of {lake.name}", expected, lake.duck.sql(" UNION ALL ".join(queries)))
+    """Reads every table at the given snapshots."""
+    tables = [(i, questions_about(lake, snapshot, i)) for snapshot in snapshots
+              for i in lake.model.states[snapshot].tables]
+    ask(lake, lake.duck, [about.scan([]) for _, about in tables])
+    for i, about in tables:
+        check_row_ids(lake, i, about)
+
+
+def check_names(lake):
+    now = lake.model.now
+    found = lake.duck.sql("SELECT schema_name FROM duckdb_schemas() WHERE database_name = 'lake' UNION ALL "
+                          "SELECT schema_name || '.' || table_name FROM duckdb_tables() WHERE database_name = 'lake'")
+    compare(f"names of {lake.name}", [*now.schemas, *(table.path for table in now.tables.values())],
+            [name for name, in found])
+
+
+def check_nothing_later(tag):
+    """No relation of a tag's catalog names a snapshot after the tag's."""
+    columns = tag.query_catalog("SELECT table_name::text, column_name::text FROM information_schema.columns "
+                                f"WHERE table_schema = 'public' AND column_name IN {SNAPSHOT_COLUMNS}")
+    if not columns:
+        raise Mismatch(f"no relations are listed on {tag.name}")
+    later = tag.query_catalog(" UNION ALL ".join(f"SELECT '{relation}.{column}' AS place FROM {relation} "
+                                                 f"WHERE {column} > {tag.fork}" for relation, column in columns))
+    if later:
+        raise Mismatch(f"later snapshots on {tag.name}: {sorted({place for place, in later})}")
 
 
 def check_snapshots(lake):

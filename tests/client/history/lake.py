@@ -1,10 +1,11 @@
 """A served lake with its DuckDB shell and its model: what steps act on."""
 
 import contextlib
+import functools
 import itertools
 import re
 
-from harness import CommandError
+from harness import CommandError, DuckDb
 from history.model import Model
 
 
@@ -34,11 +35,17 @@ def must_refuse(*reasons):
     raise Mismatch(f"expected a refusal: {' or '.join(reasons)}")
 
 
+def allow_encryption(shell):
+    """Without the httpfs extension, DuckDB writes encrypted files only with this setting."""
+    shell.sql("SET force_mbedtls_unsafe = 'true'")
+
+
 class World:
     """The lakes of one history, each after its origin, and the transcript of what was done to them."""
 
-    def __init__(self, server):
-        self.server = server
+    def __init__(self, server, effort):
+        self.server, self.effort = server, effort
+        self.is_encrypted = False
         self.lakes = []
         self.transcript = []
         self.serials = itertools.count(1)
@@ -48,11 +55,21 @@ class World:
         self.lakes.append(lake)
         return lake
 
+    def lakes_and_refs(self):
+        return [each for lake in self.lakes for each in (lake, *lake.refs.values())]
+
+    @functools.cached_property
+    def spare_shell(self):
+        self.server.shells.append(DuckDb())
+        return self.server.shells[-1]
+
 
 class Lake:
     def __init__(self, world, name, model):
         self.world, self.server, self.name, self.model = world, world.server, name, model
         self.duck = self.server.attach(name)
+        if world.is_encrypted:
+            allow_encryption(self.duck)
         self.refs = {}  # name -> Ref
 
     def serial(self):
@@ -82,9 +99,17 @@ class Lake:
         self.duck.sql(f"USE memory; DETACH lake; "
                       f"ATTACH 'ducklake:postgres:{self.server.conninfo(self.name)}' AS lake; USE lake")
 
+    @contextlib.contextmanager
+    def visit(self, user="client"):
+        """A shell that has just attached the lake, and so has cached nothing."""
+        shell = self.world.spare_shell
+        shell.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(self.name)} user={user}' AS lake; USE lake")
+        yield shell
+        shell.sql("USE memory; DETACH lake")
+
     def query_catalog(self, query):
-        """Runs a query without string literals on the server."""
-        return self.duck.sql(f"FROM system.main.postgres_query('__ducklake_metadata_lake', '{query}')")
+        """Runs a query on the server."""
+        return self.duck.sql(f"FROM system.main.postgres_query('__ducklake_metadata_lake', $${query}$$)")
 
     def snapshots(self):
         return {snapshot for snapshot, in self.query_catalog("SELECT snapshot_id FROM ducklake_snapshot")}

@@ -3,21 +3,56 @@
 Tables and columns are identified by numbers that survive renames. Table and State are never changed in place.
 """
 
+import functools
 from dataclasses import dataclass, field, replace
 
 KEY, VALUE = -1, 0  # the columns that every table has
+INLINING_LIMIT = 10  # DuckLake's default, for inserts and deletes
+
+
+@dataclass(frozen=True)
+class Column:
+    name: str
+    type: str
+    parent: int | None = None  # the struct of which it is a field
+    initial: object = None  # the value of rows that were written without the column
+    default: object = None  # the value that an INSERT gives it
 
 
 @dataclass(frozen=True)
 class Table:
     schema: str
     name: str
-    columns: dict  # column id -> name
-    rows: frozenset = frozenset()  # each a tuple of (column id, value); an absent column is NULL
+    columns: dict  # column id -> Column
+    rows: frozenset = frozenset()  # each a tuple of (column id, value)
+    partitioned_by: int | None = None  # a column id
+    sorted_by: int | None = None
 
     @property
     def path(self):
         return f"{self.schema}.{self.name}"
+
+    def children(self, parent=None):
+        """The fields of a struct, or the top-level columns."""
+        return {i: column for i, column in self.columns.items() if column.parent == parent}
+
+    def column_path(self, column_id):
+        column = self.columns[column_id]
+        return column.name if column.parent is None else f"{self.column_path(column.parent)}.{column.name}"
+
+    def with_column(self, column_id, **changes):
+        return replace(self, columns=self.columns | {column_id: replace(self.columns[column_id], **changes)})
+
+    @functools.cached_property
+    def records(self):
+        """What a reader sees: for each key, the value of every column."""
+        records = {}
+        for stored in map(dict, self.rows):
+            record = records[stored[KEY]] = {}
+            for i, column in self.columns.items():
+                is_in_null = column.parent is not None and record[column.parent] is None
+                record[i] = None if is_in_null else stored.get(i, column.initial)
+        return records
 
 
 @dataclass(frozen=True)
@@ -42,7 +77,7 @@ class State:
         return State(self.schemas | {schema}, self.without_schema(schema).tables | tables)
 
     def definitions(self):
-        return self.schemas, {i: (table.path, table.columns) for i, table in self.tables.items()}
+        return self.schemas, {i: replace(table, rows=frozenset()) for i, table in self.tables.items()}
 
 
 def merge_states(base, main, branch):
@@ -75,6 +110,10 @@ class Model:
     floor: int = 0
     pins: dict = field(default_factory=dict)  # name -> Pin
     retractable: list = field(default_factory=list)  # snapshots
+    row_ids: dict = field(default_factory=dict)  # (table id, key) -> the row id that was first seen
+    merged_while_sorted: set = field(default_factory=set)  # table ids
+    granted: set | None = None  # the ids of the tables that the guest may read; None before the first grant
+    cleaned_up_at: int = 0  # the head when files were last deleted
 
     @property
     def head(self):
@@ -100,6 +139,9 @@ class Model:
     def excise(self):
         self.expire(range(self.floor))
 
+    def merge_files(self):
+        self.merged_while_sorted |= {i for i, table in self.now.tables.items() if table.sorted_by is not None}
+
     def was_brought_back(self, schema):
         present = [schema in state.schemas for state in self.states]
         return present[-1] and not all(present[present.index(True):])
@@ -120,9 +162,12 @@ class Model:
 
     def clone(self):
         """A clone has the retained history, and neither pins nor a change feed."""
-        return Model(list(self.states), set(range(self.head)) - set(self.retained()))
+        return Model(list(self.states), set(range(self.head)) - set(self.retained()),
+                     row_ids=dict(self.row_ids), merged_while_sorted=set(self.merged_while_sorted),
+                     cleaned_up_at=self.head)
 
     def fork(self, snapshot):
         """A ref has the history up to its snapshot, whatever main expires or unpins later."""
         return Model(self.states[:snapshot + 1], set(self.expired), self.floor,
-                     {name: pin for name, pin in self.pins.items() if pin.snapshot <= snapshot})
+                     {name: pin for name, pin in self.pins.items() if pin.snapshot <= snapshot},
+                     row_ids=dict(self.row_ids), merged_while_sorted=set(self.merged_while_sorted))

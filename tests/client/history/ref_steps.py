@@ -3,7 +3,7 @@
 import contextlib
 
 from harness import CommandError
-from history import admin_steps, checks, maintenance_steps, write_steps
+from history import admin_steps, alter_steps, checks, maintenance_steps, write_steps
 from history.lake import Mismatch, Ref, may_refuse
 from history.model import merge_states
 from history.steps import NotApplicable, pick, step
@@ -11,8 +11,9 @@ from history.steps import NotApplicable, pick, step
 MAX_REFS = 3
 
 WRITES = [*[write_steps.insert_file, write_steps.insert_inlined, write_steps.delete] * 3, write_steps.update,
-          write_steps.create_table, write_steps.drop_table, write_steps.rename_table, write_steps.add_column,
-          write_steps.drop_column, write_steps.create_schema, write_steps.drop_schema]
+          write_steps.create_table, write_steps.drop_table, write_steps.add_file, write_steps.create_schema,
+          write_steps.drop_schema, alter_steps.rename_table, alter_steps.add_column, alter_steps.drop_column,
+          alter_steps.widen_column, alter_steps.transaction]
 MAINTENANCE = [maintenance_steps.flush, maintenance_steps.merge, maintenance_steps.rewrite, maintenance_steps.clean_up,
                maintenance_steps.delete_orphans]
 RECOVERY = [admin_steps.restore_table, admin_steps.undrop_table, admin_steps.retract]
@@ -28,6 +29,7 @@ def create(lake, kind, snapshot, *flags):
     name = f"{kind}{lake.serial()}"
     lake.varve(kind, "create", name, *flags)
     lake.refs[name] = Ref(lake, kind, name, snapshot)
+    return lake.refs[name]
 
 
 def drop(lake, name):
@@ -40,10 +42,13 @@ def create_branch(lake, rng):
     create(lake, "branch", lake.model.head)
 
 
-@step(1.5)
+@step(3)
 def create_tag(lake, rng):
-    snapshot = pick(rng, lake.model.retained()[-3:])
-    create(lake, "tag", snapshot, f"--at={snapshot}")
+    """The files that a later commit has replaced are needed for the tag, and a clean-up deletes them."""
+    snapshot = pick(rng, lake.model.retained()[-rng.choice([3, 8, 100]):])
+    with may_refuse("cannot be tagged") if snapshot < lake.model.cleaned_up_at else may_refuse():
+        tag = create(lake, "tag", snapshot, f"--at={snapshot}")
+    checks.check_nothing_later(tag)
 
 
 @step(1.5)
@@ -53,7 +58,7 @@ def replace_ref(lake, rng):
     lake.varve(ref.kind, "create", ref.ref_name, "--replace")
     ref.start_at(lake.model.head)
     with contextlib.suppress(CommandError):
-        checks.check_rows(ref, [])
+        checks.check_rows(ref, [ref.model.head])
     ref.reattach()
 
 

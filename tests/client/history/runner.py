@@ -12,11 +12,18 @@ import time
 from collections import Counter
 
 from harness import CommandError, Server, varve
-from history import admin_steps, checks, maintenance_steps, ref_steps, write_steps
+from history import access_steps, admin_steps, checks, maintenance_steps, ref_steps, write_steps  # noqa: F401
+from history.checks import Effort
 from history.lake import Mismatch, Refused, World
+from history.model import State
 from history.steps import STEPS, WEIGHTS, NotApplicable
 
-PLAN_LENGTH = 40
+PLAN_LENGTH = 30
+CHANGES_SHARE = 0.2  # of the tables asked, those that are also asked for their changes
+NEW_SHELL_SHARE = 0.1  # of the sampled tables, those that a newly attached shell asks
+
+# Steps that may begin a plan, with the share of plans that they begin.
+SETTINGS = {"encrypt": 0.15, "stop_inlining": 0.2, "start_deletion_vectors": 0.25}
 
 # Seeds take turns among these sets of steps. The narrow ones reach chains of steps that are rare in the full set.
 MIXES = [
@@ -24,7 +31,10 @@ MIXES = [
     # Files are replaced and deleted under pins and clones.
     ["insert_inlined", "insert_file", "delete", "restore_table", "pin", "unpin", "restart", "merge", "clean_up",
      "delete_orphans", "checkpoint", *["clone"] * 3],
-    sorted(STEPS),
+    # Columns change while files and inlined rows have their older forms.
+    ["insert_inlined", "insert_file", "add_file", "delete", "update", "add_column", "add_field", "set_default",
+     "rename_column", "drop_column", "partition", "sort", "start_inlining", "stop_inlining", "flush", "merge",
+     "rewrite", "checkpoint", "restore_table", "retract", "heal", "create_tag", *["transaction", "widen_column"] * 2],
     # One table is restored and compacted repeatedly, and all snapshots stay for the final check.
     ["insert_inlined", "insert_file", "delete", "update", "drop_table", "undrop_table", "retract", "rewrite",
      "clean_up", *["restore_table", "flush", "merge"] * 2],
@@ -33,6 +43,13 @@ MIXES = [
     ["insert_inlined", "insert_file", "delete", "create_table", "checkpoint", "restart", "compact_columns",
      "create_tag", "replace_ref", "drop_ref", "maintain_branch", "checkpoint_branch", "recover_on_branch",
      *["write_on_branch", "merge_branch"] * 2, *["create_branch"] * 4],
+    # The past is tagged and pinned while deletes and compactions rewrite it.
+    ["insert_inlined", "insert_file", "delete", "update", "transaction", "flush", "merge", "rewrite", "clean_up", "gc",
+     "excise", "pin", "heal", "start_deletion_vectors", "stop_deletion_vectors", *["create_tag", "drop_ref"] * 3],
+    # Tables are granted, and then renamed, replaced, dropped and brought back.
+    ["insert_inlined", "insert_file", "delete", "create_table", "rename_table", "undrop_table", "undrop_schema",
+     "drop_schema", "restore_all", "create_tag", "create_branch", "checkpoint", "read_as_guest",
+     *["grant", "revoke", "replace_table", "drop_table", "purge_statistics"] * 2],
 ]
 
 
@@ -59,17 +76,52 @@ class Tally:
         return "\n".join(f"{name:20}{done:>6}{refused:>9}" for name, done, refused in rows)
 
 
-def make_plan(seed):
+def make_plan(seed, length=PLAN_LENGTH):
     rng = random.Random(seed)
     names = MIXES[seed % len(MIXES)]
     # Each history favours some steps, which makes long chains of them likelier than one fixed mix does.
     weights = [WEIGHTS[name] * rng.choice([0.3, 1, 3]) for name in names]
-    chosen = ["create_schema", "create_table", *rng.choices(names, weights, k=PLAN_LENGTH)]
+    settings = [name for name, share in SETTINGS.items() if rng.random() < share]
+    chosen = [*settings, "create_schema", "create_table", *rng.choices(names, weights, k=length)]
     return [(name, rng.getrandbits(32)) for name in chosen]
+
+
+def check_changed(lake, rng, before):
+    """Asks the tables that differ from the state `before`, or one table after a commit that must change none."""
+    model = lake.model
+    checks.check_snapshots(lake)
+    if model.now.definitions() != before.definitions():
+        checks.check_names(lake)
+    tables = sorted(model.now.tables)
+    changed = [i for i in tables if model.now.tables[i] != before.tables.get(i)]
+    for i in changed or rng.sample(tables, min(1, len(tables))):
+        checks.check_answers(lake, rng, model.head, i)
+        if rng.random() < CHANGES_SHARE:
+            checks.check_changes(lake, rng, model.head, i)
+
+
+def check_sample(world, rng):
+    """Asks some tables of any lake or ref. The present, the pins and the other snapshots are equally likely."""
+    weights = {}
+    for lake in world.lakes_and_refs():
+        model = lake.model
+        for snapshots in ([model.head], sorted(model.pinned()), model.retained()[:-1]):
+            tables = [(lake, snapshot, i) for snapshot in snapshots for i in model.states[snapshot].tables]
+            weights |= {table: weights.get(table, 0) + 1 / len(tables) for table in tables}
+    drawn = sorted(weights, key=lambda table: rng.expovariate(weights[table]))
+    for lake, snapshot, i in drawn[:world.effort.sample]:
+        if rng.random() < NEW_SHELL_SHARE:
+            with lake.visit() as shell:
+                checks.check_answers(lake, rng, snapshot, i, shell)
+        else:
+            checks.check_answers(lake, rng, snapshot, i)
+        if rng.random() < CHANGES_SHARE:
+            checks.check_changes(lake, rng, snapshot, i)
 
 
 def take_step(world, name, rng, tally):
     lake = world.lakes[int(rng.random() * len(world.lakes))]
+    before = {each: (each.model.head, each.model.now) for each in world.lakes_and_refs()}
     try:
         STEPS[name](lake, rng)
         tally.done[name] += 1
@@ -78,12 +130,13 @@ def take_step(world, name, rng, tally):
     except Refused as refusal:
         lake.note(f"refused: {refusal}")
         tally.refused[name] += 1
-    checks.check_snapshots(lake)
-    for each in world.lakes:
-        checks.check_rows(each, each.model.pinned())
-        for ref in each.refs.values():
-            checks.check_snapshots(ref)
-            checks.check_rows(ref, [])
+    for each in world.lakes_and_refs():
+        head, state = before.get(each, (None, State()))
+        if each.model.head != head:
+            check_changed(each, rng, state)
+        elif each in (lake, *lake.refs.values()):
+            checks.check_snapshots(each)
+    check_sample(world, rng)
 
 
 def await_no_file_left_over(lake):
@@ -104,6 +157,8 @@ def wind_up(lake):
     """Releases all refs and pins and expires all history; then only the live tables' files may be left."""
     for name, ref in list(lake.refs.items()):
         ref.reattach()
+        if ref.kind == "tag":
+            checks.check_nothing_later(ref)
         checks.check_rows(ref, ref.model.retained())
         ref.varve("verify", "--files", "--format=csv")
         ref_steps.drop(lake, name)
@@ -117,7 +172,8 @@ def wind_up(lake):
                       maintenance_steps.delete_orphans, admin_steps.reattach):
         last_step(lake, None)
     checks.check_snapshots(lake)
-    checks.check_rows(lake, [])
+    checks.check_names(lake)
+    checks.check_rows(lake, [lake.model.head])
     await_no_file_left_over(lake)
     lake.varve("verify", "--files", "--format=csv")
 
@@ -139,12 +195,12 @@ def create_lake(server):
     server.varve("relocate", f"{server.data_path()}/")
 
 
-def run(plan, tally, environment=None):
+def run(plan, tally, environment=None, effort=Effort()):
     """Runs a plan on a new server, which gets `environment`. Raises HistoryFailed."""
     with Server("--write-delete-files", environment=environment) as server:
         create_lake(server)
         server.set_role("writer")
-        world = World(server)
+        world = World(server, effort)
         world.add_lake("lake")
         try:
             for name, seed in plan:
@@ -157,14 +213,14 @@ def run(plan, tally, environment=None):
             raise HistoryFailed(error, world.transcript) from None
 
 
-def shrink(plan, failure):
+def shrink(plan, failure, effort):
     """Leaves out steps as long as the symptom stays, and returns the failure of the shortest plan found."""
     size = len(plan) // 2
     while size > 0:
         for start in reversed(range(0, len(plan), size)):
             shorter = plan[:start] + plan[start + size:]
             try:
-                run(shorter, Tally())
+                run(shorter, Tally(), effort=effort)
             except HistoryFailed as other:
                 if other.symptom() == failure.symptom():
                     plan, failure = shorter, other

@@ -1,0 +1,121 @@
+"""The faults of DuckDB that no catalog can mend, and what histories leave out because of each.
+
+docs/compatibility.md lists them under the same names. $VARVE_TEST_CLIENT_FAULT names one that is not to be left out.
+"""
+
+import functools
+import os
+import re
+
+from harness import DuckDb
+from history.model import INLINING_LIMIT, KEY
+
+# The lines of DuckDB that have each fault. A line that is not listed is asked everything.
+LINES = {
+    "alter-after-inlined-insert": ("1.5", "2.0"),
+    "new-field-altered": ("1.5", "2.0"),
+    "default-lost-after-widening": ("1.5", "2.0"),
+    "update-of-new-rows": ("1.5", "2.0"),
+    "rewrite-beside-inlined-rows": ("1.5", "2.0"),
+    "sort-column-changed": ("1.5", "2.0"),
+    "past-of-widened-column": ("1.5", "2.0"),
+    "sorted-merge-row-ids": ("1.5", "2.0"),
+    "first-delete-misdated": ("1.5", "2.0"),
+    "inlined-deletes-of-ended-file": ("1.5", "2.0"),
+    "changes-repeated": ("1.5", "2.0"),
+}
+
+
+@functools.cache
+def client_line():
+    shell = DuckDb()
+    [(version,)] = shell.sql("SELECT version()")
+    shell.close()
+    return ".".join(version.removeprefix("v").split(".")[:2])
+
+
+def has(fault):
+    return client_line() in LINES[fault] and fault != os.environ.get("VARVE_TEST_CLIENT_FAULT")
+
+
+def field_names(table):
+    return {i: column.name for i, column in table.columns.items() if column.parent is not None}
+
+
+def widened(change):
+    """The columns whose type a change has changed, as they were before."""
+    return [column for i, column in change.before.columns.items()
+            if change.after.columns.get(i, column).type != column.type]
+
+
+def is_alter_after_inlined_insert(change, earlier):
+    changes_fields = (change.before.children() == change.after.children()
+                      and field_names(change.before) != field_names(change.after))
+    return ((changes_fields or change.name in ("partition", "sort"))
+            and any(0 < len(each.after.rows - each.before.rows) <= INLINING_LIMIT for each in earlier))
+
+
+def is_new_field_altered(change, earlier):
+    return any(column.parent is not None and i not in earlier[0].before.columns
+               and change.after.columns.get(i) != column for i, column in change.before.columns.items())
+
+
+def is_default_lost_after_widening(change, earlier):
+    return change.name == "update" and any(column.initial is not None for each in earlier for column in widened(each))
+
+
+def is_update_of_new_rows(change, earlier):
+    return change.name == "update" and any(dict(row)[KEY] not in earlier[0].before.records
+                                           for row in change.before.rows - change.after.rows)
+
+
+def spoils_change(change, earlier):
+    """Whether a Change goes wrong after the earlier ones of its transaction."""
+    tests = {"alter-after-inlined-insert": is_alter_after_inlined_insert, "new-field-altered": is_new_field_altered,
+             "default-lost-after-widening": is_default_lost_after_widening, "update-of-new-rows": is_update_of_new_rows}
+    return bool(earlier) and any(has(fault) and test(change, earlier) for fault, test in tests.items())
+
+
+def explains_failed_rewrite(message):
+    return has("rewrite-beside-inlined-rows") and bool(re.search("inlined-data aggregates.*column", message))
+
+
+def spoils_compaction(model):
+    """Whether a table has had its sort column in another place, with another type, or not at all."""
+    def place(table, column_id):
+        columns = table.children()
+        return (list(columns).index(column_id), columns[column_id].type) if column_id in columns else None
+
+    return has("sort-column-changed") and any(
+        place(state.tables[i], table.sorted_by) != place(table, table.sorted_by)
+        for i, table in model.now.tables.items() for state in model.states if i in state.tables)
+
+
+def spoils_conditions(model, snapshot, table_id, column_id):
+    """Whether a column had another type at the snapshot than it has now."""
+    column, table = model.states[snapshot].tables[table_id].columns[column_id], model.now.tables.get(table_id)
+    return has("past-of-widened-column") and bool(table) and table.columns.get(column_id, column).type != column.type
+
+
+def spoils_row_ids(model, table_id):
+    return has("sorted-merge-row-ids") and table_id in model.merged_while_sorted
+
+
+def spoils_changes(lake, first, last):
+    """Whether the files that snapshots `first` to `last` begin or end make table_changes wrong."""
+    queries = []
+    if has("first-delete-misdated"):
+        queries.append("SELECT d.begin_snapshot FROM ducklake_delete_file d JOIN ducklake_data_file f "
+                       "USING (data_file_id) WHERE d.partial_max IS NULL AND f.partial_max IS NOT NULL")
+    if has("inlined-deletes-of-ended-file"):
+        relations = lake.query_catalog("SELECT table_name::text FROM information_schema.tables "
+                                       "WHERE table_name LIKE 'ducklake_inlined_delete_%'")
+        queries += [f"SELECT end_snapshot FROM ducklake_data_file JOIN {relation} ON file_id = data_file_id "
+                    "WHERE end_snapshot IS NOT NULL" for relation, in relations]
+    return bool(queries) and any(first <= snapshot <= last
+                                 for snapshot, in lake.query_catalog(" UNION ALL ".join(queries)))
+
+
+def spoils_changes_of_row(changes):
+    """Whether table_changes pairs wrongly, given what it lists for one row in one snapshot."""
+    return has("changes-repeated") and len(set(changes)) > 2
