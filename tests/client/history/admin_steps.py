@@ -15,12 +15,13 @@ MAX_LAKES = 3
 
 # These depend on which rows share a file, which the model does not know.
 MERGED_SINCE = "was merged since and holds rows"
+INLINED_TOO_WIDE = "have a client flush them first"
 BUILT_UPON = "builds on it"
 CLEANED_UP_SINCE = "such as a clean-up, has changed|was dropped since"
 
 
 def restore(lake, state, *arguments):
-    with may_refuse(MERGED_SINCE):
+    with may_refuse(MERGED_SINCE, INLINED_TOO_WIDE):
         lake.varve(*arguments)
     lake.committed(state)
 

@@ -1,10 +1,9 @@
 """The faults of DuckDB that no catalog can mend, and what histories leave out because of each.
 
-docs/compatibility.md lists them under the same names. $VARVE_TEST_CLIENT_FAULT names one that is not to be left out.
+docs/compatibility.md lists them under the same names. ../client_faults_test.py shows each without Varve.
 """
 
 import functools
-import os
 import re
 
 from harness import DuckDb
@@ -35,7 +34,7 @@ def client_line():
 
 
 def has(fault):
-    return client_line() in LINES[fault] and fault != os.environ.get("VARVE_TEST_CLIENT_FAULT")
+    return client_line() in LINES[fault]
 
 
 def field_names(table):

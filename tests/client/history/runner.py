@@ -32,9 +32,10 @@ MIXES = [
     ["insert_inlined", "insert_file", "delete", "restore_table", "pin", "unpin", "restart", "merge", "clean_up",
      "delete_orphans", "checkpoint", *["clone"] * 3],
     # Columns change while files and inlined rows have their older forms.
-    ["insert_inlined", "insert_file", "add_file", "delete", "update", "add_column", "add_field", "set_default",
+    ["insert_inlined", "insert_file", "add_file", "delete", "update", "set_default",
      "rename_column", "drop_column", "partition", "sort", "start_inlining", "stop_inlining", "flush", "merge",
-     "rewrite", "checkpoint", "restore_table", "retract", "heal", "create_tag", *["transaction", "widen_column"] * 2],
+     "rewrite", "checkpoint", "restore_table", "retract", "heal", "create_tag",
+     *["transaction", "widen_column", "add_column", "add_field"] * 2],
     # One table is restored and compacted repeatedly, and all snapshots stay for the final check.
     ["insert_inlined", "insert_file", "delete", "update", "drop_table", "undrop_table", "retract", "rewrite",
      "clean_up", *["restore_table", "flush", "merge"] * 2],
@@ -49,7 +50,7 @@ MIXES = [
     # Tables are granted, and then renamed, replaced, dropped and brought back.
     ["insert_inlined", "insert_file", "delete", "create_table", "rename_table", "undrop_table", "undrop_schema",
      "drop_schema", "restore_all", "create_tag", "create_branch", "checkpoint", "read_as_guest",
-     *["grant", "revoke", "replace_table", "drop_table", "purge_statistics"] * 2],
+     *["replace_table", "drop_table", "purge_statistics"] * 3, *["grant", "revoke"] * 8],
 ]
 
 

@@ -14,7 +14,7 @@ MAX_TABLES = 3
 def new_column(lake, rng, parent=None):
     """A column by its id, followed by its fields if it is a struct."""
     i = lake.serial()
-    if parent is None and rng.random() < 0.2:
+    if parent is None and rng.random() < 0.25:
         return {i: Column(f"c{i}", STRUCT)} | new_column(lake, rng, i) | new_column(lake, rng, i)
     return {i: Column(f"c{i}", values.draw_type(rng), parent)}
 

@@ -1,0 +1,68 @@
+"""DuckDB has each fault that random histories leave out with a catalog in a file too, so none of them is Varve's.
+
+A failure here means that history/client_faults.py and docs/compatibility.md list the wrong versions for a fault.
+"""
+
+import contextlib
+import tempfile
+import unittest
+
+from harness import CommandError, DuckDb
+from history import client_faults
+
+FILE = "CREATE TABLE t AS SELECT range::INT AS i, 0 AS j FROM range(100);"
+MORE = "INSERT INTO t SELECT range, 0 FROM range(100, 200);"
+INLINED = "INSERT INTO t VALUES (100, 0);"
+FLUSH = "CALL ducklake_flush_inlined_data('lake');"
+MERGE = "CALL ducklake_merge_adjacent_files('lake');"
+REWRITE = "CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.01);"
+
+# For each fault: the statements that follow FILE, which end in a query of one value, and the right value.
+CASES = {
+    "alter-after-inlined-insert": (
+        f"BEGIN; {INLINED} ALTER TABLE t SET PARTITIONED BY (j); COMMIT; SELECT count(*) FROM t", 101),
+    "new-field-altered": (
+        "BEGIN; ALTER TABLE t ADD COLUMN s STRUCT(a INT); ALTER TABLE t ALTER s TYPE STRUCT(a BIGINT); COMMIT;"
+        "SELECT count(*) FROM t", 100),
+    "default-lost-after-widening": (
+        "ALTER TABLE t ADD COLUMN x INT DEFAULT 5; BEGIN; ALTER TABLE t ALTER x TYPE BIGINT; UPDATE t SET j = 1;"
+        "COMMIT; SELECT count(x) FROM t", 100),
+    "update-of-new-rows": (
+        f"BEGIN; {MORE} UPDATE t SET j = 1 WHERE i >= 150; COMMIT; SELECT max(rowid) < 1000 FROM t", True),
+    "rewrite-beside-inlined-rows": (
+        f"{INLINED} ALTER TABLE t ADD COLUMN x INT; DELETE FROM t WHERE i < 20; {REWRITE} SELECT count(*) FROM t", 81),
+    "sort-column-changed": (
+        f"{INLINED} ALTER TABLE t ALTER i TYPE DOUBLE; ALTER TABLE t SET SORTED BY (i); {FLUSH}"
+        "SELECT count(*) FROM t", 101),
+    "past-of-widened-column": (
+        "ALTER TABLE t ALTER i TYPE BIGINT; SELECT count(*) FROM t AT (VERSION => 1) WHERE i >= 50", 50),
+    "sorted-merge-row-ids": (
+        f"{MORE} ALTER TABLE t SET SORTED BY (i DESC); {MERGE} SELECT rowid FROM t WHERE i = 0", 0),
+    "first-delete-misdated": (
+        f"{MORE} {MERGE} DELETE FROM t WHERE i < 50; SELECT min(snapshot_id) FROM table_changes('t', 4, 4)", 4),
+    "inlined-deletes-of-ended-file": (
+        f"DELETE FROM t WHERE i < 5; {REWRITE}"
+        "SELECT count(*) FROM table_changes('t', 3, 3) WHERE change_type = 'delete'", 0),
+    "changes-repeated": (
+        "BEGIN; UPDATE t SET j = 1; UPDATE t SET j = 2 WHERE i < 50; COMMIT;"
+        "SELECT count(*) FROM table_changes('t', 2, 2) WHERE i = 0 AND j = 2", 1),
+}
+
+
+def answer(statements):
+    """The last value that the statements return in a new lake, or their error."""
+    with tempfile.TemporaryDirectory() as folder, contextlib.closing(DuckDb()) as duck:
+        duck.sql(f"ATTACH 'ducklake:{folder}/catalog' AS lake; USE lake; {FILE}")
+        try:
+            return duck.sql(statements)[-1][0]
+        except CommandError as error:
+            return error.message
+
+
+class ClientFaultsTest(unittest.TestCase):
+    def test_the_client_has_exactly_the_listed_faults(self):
+        self.assertEqual(CASES.keys(), client_faults.LINES.keys())
+        for fault, (statements, right) in CASES.items():
+            with self.subTest(fault):
+                found = answer(statements)
+                self.assertEqual(found != right, client_faults.has(fault), f"expected {right}, found {found}")
