@@ -32,7 +32,7 @@ CASES = {
     "rewrite-beside-inlined-rows": (
         f"{INLINED} ALTER TABLE t ADD COLUMN x INT; DELETE FROM t WHERE i < 20; {REWRITE} SELECT count(*) FROM t", 81),
     "sort-column-changed": (
-        f"{INLINED} ALTER TABLE t ALTER i TYPE DOUBLE; ALTER TABLE t SET SORTED BY (i); {FLUSH}"
+        f"{INLINED} ALTER TABLE t ADD COLUMN x INT; ALTER TABLE t SET SORTED BY (x); {FLUSH}"
         "SELECT count(*) FROM t", 101),
     "past-of-widened-column": (
         "ALTER TABLE t ALTER i TYPE BIGINT; SELECT count(*) FROM t AT (VERSION => 1) WHERE i >= 50", 50),

@@ -10,13 +10,21 @@ def check_guest(lake, rng):
     """On main and a ref, now and at one past snapshot, the guest reads the granted tables and no others."""
     granted = lake.model.granted
     for each in [lake, *rng.sample(list(lake.refs.values()), min(1, len(lake.refs)))]:
-        with each.visit("guest") as shell:
-            for snapshot in {each.model.head, rng.choice(each.model.retained())}:
-                for i, table in each.model.states[snapshot].tables.items():
-                    if i in granted:
-                        checks.check_answers(each, rng, snapshot, i, shell)
-                    else:
-                        check_hidden(each, shell, f"SELECT count(*) FROM {table.path} AT (VERSION => {snapshot})")
+        try:
+            with each.visit("guest") as shell:
+                for snapshot in {each.model.head, rng.choice(each.model.retained())}:
+                    check_tables(each, rng, shell, snapshot, granted)
+        except CommandError as error:
+            if granted or "permission denied" not in error.message:  # Without any grant, ATTACH is refused.
+                raise
+
+
+def check_tables(lake, rng, shell, snapshot, granted):
+    for i, table in lake.model.states[snapshot].tables.items():
+        if i in granted:
+            checks.check_answers(lake, rng, snapshot, i, shell)
+        else:
+            check_hidden(lake, shell, f"SELECT count(*) FROM {table.path} AT (VERSION => {snapshot})")
 
 
 def check_hidden(lake, shell, query):
@@ -34,11 +42,8 @@ def grant(lake, rng):
     i, table = pick_table(rng, lake.model.now)
     if all(each.model.granted is None for each in lake.world.lakes):
         lake.varve("sql", "-c", "CREATE USER guest PASSWORD 'pw'")
-    if lake.model.granted is None:
-        lake.varve("sql", "-c", "GRANT USAGE ON SCHEMA main TO guest")  # to connect when no table is granted
-        lake.model.granted = set()
     lake.varve("sql", "-c", f"GRANT SELECT ON {table.path} TO guest")
-    lake.model.granted.add(i)
+    lake.model.granted = {i, *(lake.model.granted or ())}
     check_guest(lake, rng)
 
 

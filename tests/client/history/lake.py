@@ -104,8 +104,10 @@ class Lake:
         """A shell that has just attached the lake, and so has cached nothing."""
         shell = self.world.spare_shell
         shell.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(self.name)} user={user}' AS lake; USE lake")
-        yield shell
-        shell.sql("USE memory; DETACH lake")
+        try:
+            yield shell
+        finally:
+            shell.sql("USE memory; DETACH lake")
 
     def query_catalog(self, query):
         """Runs a query on the server."""
