@@ -27,6 +27,9 @@ CASES = {
     "default-lost-after-widening": (
         "ALTER TABLE t ADD COLUMN x INT DEFAULT 5; BEGIN; ALTER TABLE t ALTER x TYPE BIGINT; UPDATE t SET j = 1;"
         "COMMIT; SELECT count(x) FROM t", 100),
+    "inlined-floats-widened": (
+        "ALTER TABLE t ADD COLUMN x FLOAT; BEGIN; INSERT INTO t VALUES (100, 0, 0.3);"
+        "ALTER TABLE t ALTER x TYPE DOUBLE; COMMIT; SELECT sum(x) FROM t", 0.30000001192092896),
     "update-of-new-rows": (
         f"BEGIN; {MORE} UPDATE t SET j = 1 WHERE i >= 150; COMMIT; SELECT max(rowid) < 1000 FROM t", True),
     "rewrite-beside-inlined-rows": (

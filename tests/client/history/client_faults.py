@@ -14,6 +14,7 @@ LINES = {
     "alter-after-inlined-insert": ("1.5", "2.0"),
     "new-field-altered": ("1.5", "2.0"),
     "default-lost-after-widening": ("1.5", "2.0"),
+    "inlined-floats-widened": ("1.5", "2.0"),
     "update-of-new-rows": ("1.5", "2.0"),
     "rewrite-beside-inlined-rows": ("1.5", "2.0"),
     "sort-column-changed": ("1.5", "2.0"),
@@ -47,11 +48,18 @@ def widened(change):
             if change.after.columns.get(i, column).type != column.type]
 
 
+def inlines(changes):
+    return any(0 < len(change.after.rows - change.before.rows) <= INLINING_LIMIT for change in changes)
+
+
 def is_alter_after_inlined_insert(change, earlier):
     changes_fields = (change.before.children() == change.after.children()
                       and field_names(change.before) != field_names(change.after))
-    return ((changes_fields or change.name in ("partition", "sort"))
-            and any(0 < len(each.after.rows - each.before.rows) <= INLINING_LIMIT for each in earlier))
+    return (changes_fields or change.name in ("partition", "sort")) and inlines(earlier)
+
+
+def is_inlined_floats_widened(change, earlier):
+    return any(column.type == "FLOAT" for column in widened(change)) and inlines(earlier)
 
 
 def is_new_field_altered(change, earlier):
@@ -71,7 +79,8 @@ def is_update_of_new_rows(change, earlier):
 def spoils_change(change, earlier):
     """Whether a Change goes wrong after the earlier ones of its transaction."""
     tests = {"alter-after-inlined-insert": is_alter_after_inlined_insert, "new-field-altered": is_new_field_altered,
-             "default-lost-after-widening": is_default_lost_after_widening, "update-of-new-rows": is_update_of_new_rows}
+             "default-lost-after-widening": is_default_lost_after_widening, "update-of-new-rows": is_update_of_new_rows,
+             "inlined-floats-widened": is_inlined_floats_widened}
     return bool(earlier) and any(has(fault) and test(change, earlier) for fault, test in tests.items())
 
 
@@ -80,10 +89,10 @@ def explains_failed_rewrite(message):
 
 
 def spoils_compaction(model):
-    """Whether a table has had its sort column in another place, with another type, or not at all."""
+    """Whether a table has had its sort column in another place, or not at all."""
     def place(table, column_id):
-        columns = table.children()
-        return (list(columns).index(column_id), columns[column_id].type) if column_id in columns else None
+        columns = list(table.children())
+        return columns.index(column_id) if column_id in columns else None
 
     return has("sort-column-changed") and any(
         place(state.tables[i], table.sorted_by) != place(table, table.sorted_by)
