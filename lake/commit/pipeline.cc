@@ -17,6 +17,7 @@
 #include "lake/guard/commit_guard.h"
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/flush_rules.h"
+#include "lake/protect/delete_history.h"
 #include "lake/protect/protected_rows.h"
 
 namespace varve {
@@ -141,6 +142,10 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "backdated-deletes",
      .origins = {kClient, kDump},
      .run = [](PipelineRun& run) { return run.pending.statements->CorrectBackdatedDeletes(); }},
+    {.stage = Stage::kCorrect,
+     .name = "deletion-vectors",
+     .origins = {kClient, kMerge},
+     .run = [](PipelineRun& run) { return KeepDeleteHistory(run.rows); }},
     {.stage = Stage::kCorrect,
      .name = "unretained-snapshots",
      .origins = {kClient, kDump},

@@ -186,7 +186,7 @@ void OnDeleteFileErased(InvariantCheck* check, const VisitedRow& deletes) {
   LakeSide& lake = check->after();
   if (!lake.IsShownInside(LifetimeOf(deletes), lake.TableLifetimes(table)) ||
       !lake.IsShownInside(LifetimeOf(deletes), lake.Lifetimes(kDataFile, {table, data_file})) ||
-      HasDeleteFile(&lake, table, data_file)) {
+      DeleteFilesCover(&lake, table, data_file, LifetimeOf(deletes))) {
     return;
   }
   check->RefuseErasure(deletes, [](LakeSide* before, const VisitedRow& row) {
@@ -235,10 +235,15 @@ void RequireLiveFile(InvariantCheck* check, int64_t table, int64_t data_file) {
   }
 }
 
-bool HasDeleteFile(LakeSide* lake, int64_t table, int64_t data_file) {
-  bool found = false;
-  ForEachDeleteFileOf(lake, table, data_file, [&](const VisitedRow&) { found = true; });
-  return found;
+bool DeleteFilesCover(LakeSide* lake, int64_t table, int64_t data_file, Lifetime interval) {
+  std::vector<Lifetime> covered;
+  ForEachDeleteFileOf(lake, table, data_file,
+                      [&](const VisitedRow& row) { covered.push_back(LifetimeOf(row)); });
+  std::ranges::sort(covered, {}, &Lifetime::begin);
+  return std::ranges::none_of(lake->Lifetimes(kDataFile, {table, data_file}), [&](Lifetime file) {
+    return lake->IsShownOutside(
+        {std::max(interval.begin, file.begin), std::min(interval.end, file.end)}, covered);
+  });
 }
 
 bool ReplacesRowsOf(InvariantCheck* check, int64_t table) {

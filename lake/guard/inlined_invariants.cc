@@ -130,7 +130,7 @@ void OnInlinedDelete(InvariantCheck* check, int64_t table, const ChangedRow& cha
     return;
   }
   // A flush has put it into a delete file, or a compaction has left the row out.
-  if (HasDeleteFile(&after, table, data_file) ||
+  if (DeleteFilesCover(&after, table, data_file, LifetimeOf(*change.before)) ||
       !after.IsShownInside(LifetimeOf(*change.before),
                            after.Lifetimes(kDataFile, {table, data_file}))) {
     return;

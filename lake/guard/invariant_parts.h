@@ -45,7 +45,8 @@ void InspectRowIdsOfFile(LakeSide* lake, const VisitedRow& file);
 void RequireFileReferences(InvariantCheck* check, int64_t table);
 // For a new delete. Rule live-file.
 void RequireLiveFile(InvariantCheck* check, int64_t table, int64_t data_file);
-bool HasDeleteFile(LakeSide* lake, int64_t table, int64_t data_file);
+// Whether each retained snapshot of the interval that shows the data file has a delete file of it.
+bool DeleteFilesCover(LakeSide* lake, int64_t table, int64_t data_file, Lifetime interval);
 // Whether the commit writes a data file of the table, or lists a flush or a compaction of it.
 bool ReplacesRowsOf(InvariantCheck* check, int64_t table);
 
