@@ -11,6 +11,7 @@
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/gc.h"
 #include "catalog/upkeep/maintenance.h"
+#include "catalog/upkeep/prune_replacements.h"
 #include "refs/lifecycle.h"
 
 namespace varve {
@@ -19,6 +20,15 @@ namespace {
 constexpr auto kBetweenLooks = std::chrono::seconds(5);
 // How often snapshots are given up, and what only they showed is removed.
 constexpr absl::Duration kBetweenRetentions = absl::Hours(1);
+// How often the rows of replaced files that are gone are removed.
+constexpr absl::Duration kBetweenPrunings = absl::Minutes(5);
+
+void PruneReplacementsOf(Catalog* catalog) {
+  if (!catalog->takes_commits()) return;
+  if (const absl::Status status = PruneReplacements(catalog, absl::Now()); !status.ok()) {
+    LogWarning(StrCat("replaced files of ", catalog->path(), ": ", MessageOf(status)));
+  }
+}
 
 }  // namespace
 
@@ -86,12 +96,17 @@ void Upkeep::ApplyRetention(Catalog* catalog) {
 void Upkeep::Run() {
   const bool has_retention = options_.keep_last.has_value() || options_.older_than.has_value();
   absl::Time next_retention = absl::Now();
+  absl::Time next_pruning = absl::Now();
   while (!IsStopped()) {
     TakeIn();
     for (const Kept& kept : kept_) {
       if (const absl::Status status = MaintainRefs(kept.catalog.get()); !status.ok()) {
         LogWarning(StrCat("branches and tags of ", kept.catalog->path(), ": ", MessageOf(status)));
       }
+    }
+    if (absl::Now() >= next_pruning) {
+      for (const Kept& kept : kept_) PruneReplacementsOf(kept.catalog.get());
+      next_pruning = absl::Now() + kBetweenPrunings;
     }
     if (has_retention && absl::Now() >= next_retention) {
       for (const Kept& kept : kept_) {

@@ -16,6 +16,7 @@
 #include "catalog/retained.h"
 #include "catalog/retention.pb.h"
 #include "catalog/upkeep/file_paths.h"
+#include "catalog/upkeep/prune_replacements.h"
 #include "catalog/view_registry.h"
 
 namespace varve {
@@ -337,7 +338,7 @@ absl::StatusOr<ExciseResult> ExciseRun::Close() {
 }
 
 absl::Status CompactStore(const RowStore& store) {
-  for (const Family family : {Family::kLive, Family::kEnded}) {
+  for (const Family family : {Family::kLive, Family::kEnded, Family::kDefault}) {
     rocksdb::CompactRangeOptions options;
     options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
     VARVE_RETURN_IF_ERROR(FromRocksDb(
@@ -375,6 +376,7 @@ absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& optio
   }
   VARVE_RETURN_IF_ERROR(status);
   VARVE_ASSIGN_OR_RETURN(ExciseResult result, run.Close());
+  VARVE_RETURN_IF_ERROR(ExciseReplacements(catalog, absl::Now()));
   if (options.compact) {
     VARVE_RETURN_IF_ERROR(CompactStore(catalog->store()));
   }

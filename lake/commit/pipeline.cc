@@ -19,6 +19,7 @@
 #include "lake/guard/flush_rules.h"
 #include "lake/protect/delete_history.h"
 #include "lake/protect/protected_rows.h"
+#include "lake/protect/replaced_files.h"
 
 namespace varve {
 namespace {
@@ -161,6 +162,13 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "branch-garbage",
      .origins = {kMerge},
      .run = [](PipelineRun& run) { return run.pending.stage_server_rows(); }},
+    {.stage = Stage::kDerive,
+     .name = "replaced-files",
+     .origins = {kClient, kMerge},
+     .run =
+         [](PipelineRun& run) {
+           return run.pending.is_dry_run ? absl::OkStatus() : KeepReplacedFiles(run.rows);
+         }},
 
     {.stage = Stage::kValidate,
      .name = "unique-indexes",

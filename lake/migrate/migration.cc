@@ -10,6 +10,7 @@
 #include "catalog/audit.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_queue.h"
+#include "catalog/replacements.h"
 #include "lake/migrate/steps.h"
 #include "relations/payload_codec.h"
 
@@ -120,6 +121,7 @@ absl::StatusOr<MigrationReport> MigrateCatalog(Catalog* catalog, std::string_vie
   const auto prepare = [&](Commit& commit) -> absl::Status {
     const ReadView view(commit.base_state(), commit.last_snapshot());
     VARVE_ASSIGN_OR_RETURN(report, Run(view, to, &commit));
+    VARVE_RETURN_IF_ERROR(DropAllReplacements(&commit));  // their rows are not migrated
     report.csn = commit.csn();
     return AppendAudit(&commit, {.time = absl::Now(),
                                  .actor = ThisActor(),

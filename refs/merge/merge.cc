@@ -18,6 +18,7 @@
 #include "refs/branch_doubts.h"
 #include "refs/lifecycle.h"
 #include "refs/merge/conflicts.h"
+#include "refs/merge/replacements.h"
 #include "refs/merge/row_counts.h"
 #include "refs/merge/staging.h"
 #include "refs/merge/stamped_files.h"
@@ -120,6 +121,7 @@ absl::StatusOr<bool> IsOutdated(const MergeSides& sides, const CatalogState& mai
 absl::Status RetireBranch(const MergePlan& plan, DeleteFileCopies* copies, Commit* commit) {
   const MergeSides& sides = plan.sides;
   VARVE_RETURN_IF_ERROR(ScheduleDiscardedFiles(commit, copies->originals()));
+  VARVE_RETURN_IF_ERROR(CarryReplacements(sides, plan.shifts, commit));
   VARVE_RETURN_IF_ERROR(RemoveRef(commit, *sides.ref));
   // If the write fails from here on, the commit may yet turn out to be there.
   copies->Keep();

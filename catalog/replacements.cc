@@ -1,0 +1,146 @@
+#include "catalog/replacements.h"
+
+#include <cassert>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/coding.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "relations/payload_codec.h"
+#include "store/refs/ref_batches.h"
+
+namespace varve {
+namespace {
+
+constexpr std::string_view kReplacementPrefix = "replacement/";
+constexpr std::string_view kErasedPrefix = "erased/";
+
+std::string ReplacementKey(std::string_view prefix, std::initializer_list<uint64_t> numbers) {
+  std::string key(prefix);
+  for (const uint64_t number : numbers) PutBigEndian(&key, number);
+  return key;
+}
+
+std::string ReplacementKey(std::string_view prefix, const proto::Replacement& replacement) {
+  assert(!replacement.replacing().empty());
+  return ReplacementKey(prefix,
+                        {static_cast<uint64_t>(replacement.table_id()), replacement.last_snapshot(),
+                         static_cast<uint64_t>(replacement.replacing(0).id())});
+}
+
+absl::Status MalformedReplacement() {
+  return absl::DataLossError("the record of a replaced file is malformed");
+}
+
+absl::StatusOr<std::vector<proto::Replacement>> ReadReplacementsFrom(const StoreSnapshot& store,
+                                                                     std::string_view prefix,
+                                                                     std::string_view from) {
+  std::vector<proto::Replacement> replacements;
+  const auto parse = [&](std::string_view /*key*/, std::string_view value) -> absl::StatusOr<bool> {
+    proto::Replacement& replacement = replacements.emplace_back();
+    if (!replacement.ParseFromArray(value.data(), static_cast<int>(value.size())) ||
+        replacement.replacing().empty()) {
+      return MalformedReplacement();
+    }
+    return true;
+  };
+  VARVE_RETURN_IF_ERROR(ForEachWithPrefix(store, Family::kDefault, prefix, parse, from));
+  return replacements;
+}
+
+absl::StatusOr<RelationRef> RelationOfErased(const RelationDirectory& relations,
+                                             const proto::ErasedRelation& erased) {
+  if (erased.has_description()) {
+    VARVE_ASSIGN_OR_RETURN(RelationSchema relation, ParseRelation(erased.description()));
+    return std::make_shared<const RelationSchema>(std::move(relation));
+  }
+  RelationRef builtin = relations.FindById(erased.builtin());
+  if (builtin == nullptr || builtin->dynamic) return MalformedReplacement();
+  return builtin;
+}
+
+}  // namespace
+
+void PutReplacement(Commit* commit, const proto::Replacement& replacement,
+                    const proto::ErasedRows& rows) {
+  commit->PutDefault(ReplacementKey(kReplacementPrefix, replacement),
+                     replacement.SerializeAsString());
+  commit->PutDefault(ReplacementKey(kErasedPrefix, replacement), rows.SerializeAsString());
+}
+
+void DropReplacement(Commit* commit, const proto::Replacement& replacement) {
+  commit->PutDefault(ReplacementKey(kReplacementPrefix, replacement), std::nullopt);
+  commit->PutDefault(ReplacementKey(kErasedPrefix, replacement), std::nullopt);
+}
+
+absl::Status DropAllReplacements(Commit* commit) {
+  assert(commit->is_first());
+  VARVE_ASSIGN_OR_RETURN(const auto replacements, ReadReplacements(commit->base()));
+  for (const proto::Replacement& replacement : replacements) DropReplacement(commit, replacement);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<proto::Replacement>> ReadReplacements(const StoreSnapshot& store) {
+  return ReadReplacementsFrom(store, kReplacementPrefix, "");
+}
+
+absl::StatusOr<std::vector<proto::Replacement>> ReadReplacementsAfter(const StoreSnapshot& store,
+                                                                      int64_t table,
+                                                                      SnapshotId snapshot) {
+  const auto id = static_cast<uint64_t>(table);
+  return ReadReplacementsFrom(store, ReplacementKey(kReplacementPrefix, {id}),
+                              ReplacementKey(kReplacementPrefix, {id, snapshot}));
+}
+
+absl::StatusOr<proto::ErasedRows> ReadErasedRows(const StoreSnapshot& store,
+                                                 const proto::Replacement& replacement) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
+                         store.GetDefault(ReplacementKey(kErasedPrefix, replacement)));
+  if (!bytes.has_value()) {
+    return absl::NotFoundError(
+        StrCat("the rows of replaced files of table ", replacement.table_id(), " are gone"));
+  }
+  proto::ErasedRows rows;
+  if (!rows.ParseFromString(*bytes)) return MalformedReplacement();
+  return rows;
+}
+
+proto::ErasedRelation DescribeErased(const RelationSchema& relation) {
+  proto::ErasedRelation erased;
+  if (relation.dynamic) {
+    erased.set_description(SerializeRelation(relation));
+  } else {
+    erased.set_builtin(relation.id);
+  }
+  return erased;
+}
+
+void AddErasedVersion(const StoredVersion& version, proto::ErasedRelation* erased) {
+  proto::ErasedVersion* const added = erased->add_versions();
+  added->set_handle(std::string(version.handle));
+  added->set_begin(version.begin);
+  added->set_end(version.end);
+  added->set_payload(std::string(version.payload));
+}
+
+absl::StatusOr<std::vector<RowsOfRelation>> DecodeErasedRows(const RelationDirectory& relations,
+                                                             const proto::ErasedRows& erased) {
+  std::vector<RowsOfRelation> decoded;
+  for (const proto::ErasedRelation& entry : erased.relations()) {
+    RowsOfRelation& rows = decoded.emplace_back();
+    VARVE_ASSIGN_OR_RETURN(rows.relation, RelationOfErased(relations, entry));
+    for (const proto::ErasedVersion& version : entry.versions()) {
+      VARVE_ASSIGN_OR_RETURN(
+          Row row, DecodeRow(rows.relation, version.handle(),
+                             {.begin = version.begin(), .end = version.end()}, version.payload()));
+      rows.rows.push_back(std::move(row));
+    }
+  }
+  return decoded;
+}
+
+}  // namespace varve

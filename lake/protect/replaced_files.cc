@@ -1,0 +1,224 @@
+#include "lake/protect/replaced_files.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/time/clock.h"
+#include "base/status.h"
+#include "catalog/commit_view.h"
+#include "catalog/replacements.h"
+#include "lake/protect/erased_rows.h"
+#include "relations/handle.h"
+#include "relations/inlined_names.h"
+
+namespace varve {
+namespace {
+
+proto::FileName NameOfFile(const VisitedRow& file) {
+  proto::FileName name;
+  name.set_relation(file.relation().id);
+  name.set_id(file.Key(1));
+  name.set_begin(file.begin());
+  name.set_path(std::string(file.Text("path")));
+  name.set_is_relative(file.Value("path_is_relative") != Datum::Bool(false));
+  return name;
+}
+
+struct ReplacementDraft {
+  proto::Replacement replacement;
+  std::map<RelationId, proto::ErasedRelation> erased;
+  // Rows of the replacing data files less the erased ones; modulo 2^64, as clients choose them.
+  uint64_t surplus = 0;
+
+  proto::ErasedRelation& Of(const RelationSchema& relation) {
+    if (!erased.contains(relation.id)) erased.emplace(relation.id, DescribeErased(relation));
+    return erased.at(relation.id);
+  }
+  void Add(const VisitedRow& row) {
+    const RelationSchema& relation = row.relation();
+    AddErasedVersion(row.version(), &Of(relation));
+    if (relation.dynamic) replacement.set_has_inlined_rows(true);
+    if (relation.id == kDataFile || relation.id == kDeleteFile) {
+      *replacement.add_replaced() = NameOfFile(row);
+    }
+  }
+};
+
+using FinishedReplacements = std::vector<std::pair<proto::Replacement, proto::ErasedRows>>;
+
+class ReplacementFinder {
+ public:
+  explicit ReplacementFinder(const RowTransaction* rows)
+      : commit_(rows), last_(rows->base().last_snapshot()) {}
+
+  absl::StatusOr<FinishedReplacements> Run() {
+    for (const RelationId relation : {kDataFile, kDeleteFile}) {
+      VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(relation, [&](const VisitedRow& file) {
+        NoteWritten(file);
+        return absl::OkStatus();
+      }));
+    }
+    FinishedReplacements finished;
+    if (of_rows_.empty() && of_deletes_.empty()) return finished;
+    // Relations come by id, so data files precede what belongs to them.
+    for (const RelationRef& relation : commit_.ChangedRelations()) {
+      VARVE_RETURN_IF_ERROR(ReadErased(*relation));
+    }
+    for (auto& [table, draft] : of_rows_) {
+      if (!HoldsAllRows(draft)) continue;
+      if (draft.replacement.has_inlined_rows()) VARVE_RETURN_IF_ERROR(AddListings(table, &draft));
+      Finish(table, &draft, &finished);
+    }
+    for (auto& [table, draft] : of_deletes_) Finish(table, &draft, &finished);
+    return finished;
+  }
+
+ private:
+  void NoteWritten(const VisitedRow& file) {
+    const RelationSchema& relation = file.relation();
+    if (file.begin() > last_) return;
+    const bool is_update =
+        commit_.transaction()
+            .row_changes()
+            .Find(relation.id)
+            ->Removes(HandleWithoutOrdinal(relation, file.version().handle), file.begin());
+    if (is_update) return;
+    if (relation.id == kDataFile) {
+      replacing_files_.insert(file.Key(1));
+      ReplacementDraft& draft = of_rows_[file.Key(0)];
+      *draft.replacement.add_replacing() = NameOfFile(file);
+      draft.surplus += static_cast<uint64_t>(file.Int("record_count"));
+    } else if (!replacing_files_.contains(file.Int("data_file_id"))) {
+      files_with_new_deletes_.insert(file.Int("data_file_id"));
+      *of_deletes_[file.Key(0)].replacement.add_replacing() = NameOfFile(file);
+    }
+  }
+
+  absl::Status ReadErased(const RelationSchema& relation) {
+    const auto for_each = [&](absl::FunctionRef<void(const VisitedRow&)> visit) {
+      return ForEachErasedRow(commit_, relation.id, visit);
+    };
+    if (relation.id == kDataFile) {
+      return for_each([&](const VisitedRow& file) {
+        if (AddRows(file.Key(0), file, file.Int("record_count"))) erased_files_.insert(file.Key(1));
+      });
+    }
+    if (relation.id == kDeleteFile || relation.parent == kDataFile) {
+      return for_each(
+          [&](const VisitedRow& row) { AddPart(row.Key(0), row.Int("data_file_id"), row); });
+    }
+    const std::optional<InlinedName> inlined = ParseInlinedName(relation.name);
+    if (!inlined.has_value() || !relation.begin_column.has_value()) return absl::OkStatus();
+    return for_each([&](const VisitedRow& row) {
+      if (inlined->has_deletes()) {
+        AddPart(inlined->table_id, row.Key(0), row);
+      } else {
+        AddRows(inlined->table_id, row, 1);
+      }
+    });
+  }
+
+  // Of a data file or an inlined row. False: nothing replaces it.
+  bool AddRows(int64_t table, const VisitedRow& row, int64_t count) {
+    const auto draft = of_rows_.find(table);
+    if (draft == of_rows_.end()) return false;
+    draft->second.Add(row);
+    draft->second.surplus -= static_cast<uint64_t>(count);
+    return true;
+  }
+
+  // Of a row that belongs to a data file.
+  void AddPart(int64_t table, int64_t data_file, const VisitedRow& row) {
+    const bool is_delete = row.relation().versioning != Versioning::kViaParent;
+    if (erased_files_.contains(data_file)) {
+      of_rows_[table].Add(row);
+    } else if (is_delete && files_with_new_deletes_.contains(data_file)) {
+      of_deletes_[table].Add(row);
+    }
+  }
+
+  // If not, putting the erased rows back would give another table. The files of a merged branch
+  // also hold rows of its own snapshots.
+  bool HoldsAllRows(const ReplacementDraft& draft) const {
+    const bool has_several_snapshots = commit_.last_snapshot(CommitView::Side::kAfter) > last_ + 1;
+    return draft.surplus == 0 || (has_several_snapshots && static_cast<int64_t>(draft.surplus) > 0);
+  }
+
+  // After a flush, DuckDB drops all but the newest of a table's inlined tables. A reader needs
+  // those with rows, and a writer the newest of its time.
+  absl::Status AddListings(int64_t table, ReplacementDraft* draft) const {
+    const RelationDirectory& relations = commit_.relations(CommitView::Side::kBefore);
+    return commit_.ForEachRow(
+        CommitView::Side::kBefore, kInlinedDataTables, {table}, VersionSet::kLive,
+        [&](const VisitedRow& listing) {
+          if (const auto listed = relations.FindByName(listing.Text("table_name"))) {
+            draft->Add(listing);
+            draft->Of(*listed);
+          }
+          return absl::OkStatus();
+        });
+  }
+
+  void Finish(int64_t table, ReplacementDraft* draft, FinishedReplacements* finished) const {
+    proto::Replacement& replacement = draft->replacement;
+    if (draft->erased.empty() || replacement.replacing().empty()) return;
+    replacement.set_table_id(table);
+    replacement.set_first_snapshot(
+        std::ranges::min_element(replacement.replacing(), {}, &proto::FileName::begin)->begin());
+    replacement.set_last_snapshot(last_);
+    replacement.set_time(absl::ToUnixMicros(absl::Now()));
+    proto::ErasedRows rows;
+    for (auto& [id, relation] : draft->erased) *rows.add_relations() = std::move(relation);
+    finished->emplace_back(std::move(replacement), std::move(rows));
+  }
+
+  const CommitView commit_;
+  const SnapshotId last_;  // before the commit
+  // By table.
+  std::map<int64_t, ReplacementDraft> of_rows_;
+  std::map<int64_t, ReplacementDraft> of_deletes_;
+  // Ids of data files.
+  absl::flat_hash_set<int64_t> replacing_files_;
+  absl::flat_hash_set<int64_t> erased_files_;
+  absl::flat_hash_set<int64_t> files_with_new_deletes_;
+};
+
+bool MayEraseContents(const RowChanges& changes) {
+  return std::ranges::any_of(changes.relations(), [](const auto& entry) {
+    const auto& [id, rows] = entry;
+    return (id == kDataFile || id == kDeleteFile || rows.relation->dynamic) &&
+           (!rows.removed.empty() || rows.emptied != RowChanges::kNever);
+  });
+}
+
+// The kept rows fit neither another lake nor another version of DuckLake.
+bool OutdatesReplacements(const RelationEdits& edits) {
+  return edits.gives_up_lake ||
+         std::ranges::any_of(edits.described, [](const RelationEdits::Description& edit) {
+           return !edit.before->dynamic && !edit.before->absent;
+         });
+}
+
+}  // namespace
+
+absl::Status KeepReplacedFiles(RowTransaction* rows) {
+  if (OutdatesReplacements(rows->relation_edits())) {
+    rows->AddCommitStep([](Commit& commit) { return DropAllReplacements(&commit); });
+    return absl::OkStatus();
+  }
+  if (!MayEraseContents(rows->row_changes()) || !KeepsItsLake(*rows)) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(FinishedReplacements found, ReplacementFinder(rows).Run());
+  if (found.empty()) return absl::OkStatus();
+  rows->AddCommitStep([found = std::move(found)](Commit& commit) {
+    for (const auto& [replacement, erased] : found) PutReplacement(&commit, replacement, erased);
+    return absl::OkStatus();
+  });
+  return absl::OkStatus();
+}
+
+}  // namespace varve

@@ -1,0 +1,56 @@
+#include "refs/merge/replacements.h"
+
+#include <utility>
+#include <vector>
+
+#include "base/status.h"
+#include "catalog/replacements.h"
+#include "relations/payload_codec.h"
+
+namespace varve {
+namespace {
+
+absl::StatusOr<proto::ErasedRelation> ShiftErased(const Shifts& shifts, RowsOfRelation erased) {
+  const ChangedRelation relation{.schema = erased.relation,
+                                 .inlined = ParseInlinedName(erased.relation->name),
+                                 .is_created = true};
+  RelationSchema on_main = *erased.relation;
+  on_main.name = shifts.NameOf(relation);
+  proto::ErasedRelation shifted = DescribeErased(on_main);
+  EncodedRow encoded;
+  for (Row& row : erased.rows) {
+    VARVE_ASSIGN_OR_RETURN(const Row moved, shifts.Apply(relation, std::move(row)));
+    VARVE_RETURN_IF_ERROR(EncodeRow(on_main, moved.values(), &encoded));
+    AddErasedVersion({.handle = encoded.handle,
+                      .begin = encoded.interval.begin,
+                      .end = encoded.interval.end,
+                      .payload = encoded.payload},
+                     &shifted);
+  }
+  return shifted;
+}
+
+}  // namespace
+
+absl::Status CarryReplacements(const MergeSides& sides, const Shifts& shifts, Commit* commit) {
+  if (sides.has_diverged()) return absl::OkStatus();
+  const CatalogState& branch = *sides.branch.state();
+  VARVE_ASSIGN_OR_RETURN(std::vector<proto::Replacement> replacements, ReadReplacements(branch));
+  for (proto::Replacement& replacement : replacements) {
+    VARVE_ASSIGN_OR_RETURN(const proto::ErasedRows erased, ReadErasedRows(branch, replacement));
+    VARVE_ASSIGN_OR_RETURN(std::vector<RowsOfRelation> relations,
+                           DecodeErasedRows(*branch.directory, erased));
+    proto::ErasedRows shifted;
+    for (RowsOfRelation& relation : relations) {
+      VARVE_ASSIGN_OR_RETURN(*shifted.add_relations(), ShiftErased(shifts, std::move(relation)));
+    }
+    replacement.set_table_id(shifts.Of(Counter::kCatalogId)(replacement.table_id()));
+    for (auto* const files : {replacement.mutable_replacing(), replacement.mutable_replaced()}) {
+      for (proto::FileName& file : *files) file.set_id(shifts.Of(Counter::kFileId)(file.id()));
+    }
+    PutReplacement(commit, replacement, shifted);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace varve
