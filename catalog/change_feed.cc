@@ -273,10 +273,30 @@ absl::StatusOr<bool> ChangeReader::Next(ChangeBatch* batch) {
   return true;
 }
 
+namespace {
+
+// A tag has main's feed up to its fork, to rebuild its memory from. Whether that tells of later
+// snapshots than the tag's by commit `csn`.
+absl::StatusOr<bool> PassesTaggedSnapshot(const ReadView& view, Csn csn) {
+  const std::shared_ptr<const Ref>& ref = view.state()->ref;
+  if (ref == nullptr || !ref->is_tag) return false;
+  VARVE_ASSIGN_OR_RETURN(const std::optional<SnapshotId> last,
+                         LastSnapshotAt(view, std::min(csn, ref->fork)));
+  return last > ref->snapshot;
+}
+
+}  // namespace
+
 absl::StatusOr<std::unique_ptr<ChangeReader>> Changes(const ReadView& view, Csn from, Csn to,
                                                       ChangeFeedOptions options) {
   VARVE_RETURN_IF_ERROR(CheckOptions(view, options));
   VARVE_RETURN_IF_ERROR(CheckWindow(view, from, to));
+  VARVE_ASSIGN_OR_RETURN(const bool is_later, PassesTaggedSnapshot(view, to));
+  if (is_later && from < to) {
+    const Ref& tag = *view.state()->ref;
+    return absl::OutOfRangeError(StrCat("the changes of ", tag.Label(), " end with snapshot ",
+                                        tag.snapshot, "; ask for those up to that snapshot"));
+  }
   return std::unique_ptr<ChangeReader>(new ChangeReader(view, from, to, std::move(options)));
 }
 
@@ -335,6 +355,8 @@ absl::StatusOr<std::optional<Csn>> LastCsnBelow(const ReadView& view, SnapshotId
 
 absl::StatusOr<std::optional<Csn>> LastCsnUpTo(const ReadView& view, SnapshotId snapshot) {
   const CatalogState& state = *view.state();
+  VARVE_ASSIGN_OR_RETURN(const bool is_cut_off, PassesTaggedSnapshot(view, view.csn()));
+  if (is_cut_off) return std::nullopt;
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> whole, state.GetDefault(kWholeSinceKey));
   VARVE_ASSIGN_OR_RETURN(const std::optional<Csn> csn, LastCsnBelow(view, snapshot));
   const bool is_whole =

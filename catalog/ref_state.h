@@ -36,7 +36,8 @@ absl::StatusOr<std::shared_ptr<const CatalogState>> ReadForkState(const CatalogS
 // The ref's last commit. It counts its own, from its fork on.
 absl::StatusOr<Csn> HeadCsnOf(const StoreSnapshot& main, const Ref& ref);
 
-// The latest snapshot that the state shows: a tag can name an earlier one than its fork had.
+// The latest snapshot that the state shows. It is the last one, except in a tag that release
+// 9244bd1 made of an earlier snapshot: that has all rows of its fork.
 SnapshotId HeadSnapshotOf(const CatalogState& state);
 
 // FailedPrecondition, naming the refs, if the state has any or is a ref's. `action`: "migrate".

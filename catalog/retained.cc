@@ -18,6 +18,11 @@
 namespace varve {
 namespace {
 
+// A tag never changes, so the leases that it has inherited do not end.
+absl::Time LeaseClock(const CatalogState& state, absl::Time now) {
+  return state.ref != nullptr && state.ref->is_tag ? state.ref->created : now;
+}
+
 bool Holds(const Pin& pin, SnapshotId snapshot, absl::Time now) {
   return pin.snapshot == snapshot && !IsExpired(pin, now);
 }
@@ -85,6 +90,7 @@ std::string_view HolderOf(const PinSet& pins, SnapshotId snapshot, absl::Time no
 }
 
 bool IsRetained(const CatalogState& state, SnapshotId snapshot, absl::Time now) {
+  now = LeaseClock(state, now);
   const SnapshotId head = HeadSnapshotOf(state);
   if (snapshot > head && snapshot <= state.last_snapshot) {
     return false;  // later than the one that a tag shows
@@ -115,6 +121,7 @@ absl::StatusOr<RetainedSnapshots> FindRetained(const CatalogState& state,
   if (state.draft_reach.has_value()) {
     return RetainedSnapshots::All();  // what its rows belong to is not there yet
   }
+  now = LeaseClock(state, now);
   std::vector<SnapshotId> pinned;
   for (const auto& [name, pin] : *state.pins) {
     if (!IsExpired(pin, now)) {
@@ -124,6 +131,7 @@ absl::StatusOr<RetainedSnapshots> FindRetained(const CatalogState& state,
   std::sort(pinned.begin(), pinned.end());
   std::vector<SnapshotId> retained(held.begin(), held.end());
   retained.push_back(state.last_snapshot);
+  retained.push_back(HeadSnapshotOf(state));
   VersionCursor cursor(state, state.directory->FindById(kSnapshot), VersionSet::kLive, "");
   VARVE_RETURN_IF_ERROR(cursor.Start());
   while (cursor.valid()) {
@@ -140,6 +148,7 @@ absl::StatusOr<RetainedSnapshots> FindRetained(const CatalogState& state,
 
 absl::StatusOr<NearestSnapshots> NearestRetained(const CatalogState& state, SnapshotId snapshot,
                                                  absl::Time now) {
+  now = LeaseClock(state, now);
   SnapshotIterator snapshots(state);
   NearestSnapshots nearest;
   VARVE_ASSIGN_OR_RETURN(nearest.below, snapshots.AtOrBelow(snapshot));

@@ -3,7 +3,7 @@
 //
 // A snapshot is retained while its row exists and it is the last one, at or above the floor
 // `retain_from`, or held by a pin or by a lease that has not expired. What a reader of this process
-// holds is retained whether its row exists or not.
+// holds is retained whether its row exists or not. A tag retains what main did when it was made.
 //
 // Thread-safety: free functions.
 #pragma once

@@ -112,7 +112,8 @@ absl::StatusOr<uint64_t> DiscardRef(Commit* commit, const Ref& ref, std::string_
   return files;
 }
 
-absl::StatusOr<std::shared_ptr<const Ref>> AddRef(Commit* commit, const RefRequest& request) {
+absl::StatusOr<std::shared_ptr<const Ref>> AddRef(const Catalog& main, Commit* commit,
+                                                  const RefRequest& request) {
   const CatalogState& fork = commit->base();
   const absl::Time now = absl::Now();
   VARVE_RETURN_IF_ERROR(CheckHasLake(fork));
@@ -138,8 +139,8 @@ absl::StatusOr<std::shared_ptr<const Ref>> AddRef(Commit* commit, const RefReque
     return absl::ResourceExhaustedError(
         StrCat("a lake can have at most ", kMaxRefs, " branches and tags; drop one first"));
   }
+  VARVE_RETURN_IF_ERROR(StartRef(main, commit, *ref));
   VARVE_RETURN_IF_ERROR(fork.store->SetFormat(kFormatWithRefs));
-  VARVE_RETURN_IF_ERROR(StartRef(commit, *ref));
   commit->PutDefault(StrCat(kRefKeyPrefix, ref->name), SerializeRef(*ref));
   commit->SetRefs(std::move(refs));
   VARVE_RETURN_IF_ERROR(AppendAudit(commit, AuditOfRef(*ref, "create", "")));
@@ -194,7 +195,7 @@ absl::StatusOr<std::shared_ptr<const Ref>> CreateRef(Catalog* main, const RefReq
   std::shared_ptr<const Ref> created;
   const auto prepare = [&](Commit& commit) -> absl::Status {
     if (old != nullptr) VARVE_RETURN_IF_ERROR(DiscardRef(&commit, *old, "replaced").status());
-    VARVE_ASSIGN_OR_RETURN(created, AddRef(&commit, request));
+    VARVE_ASSIGN_OR_RETURN(created, AddRef(*main, &commit, request));
     return absl::OkStatus();
   };
   // The next manifest must know of the ref.

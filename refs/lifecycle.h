@@ -31,7 +31,8 @@ struct RefRequest {
 };
 
 // Errors: InvalidArgument (the name or the lifetime), AlreadyExists, NotFound (the snapshot is not
-// retained), ResourceExhausted (kMaxRefs), FailedPrecondition (there is no lake).
+// retained), ResourceExhausted (kMaxRefs), FailedPrecondition (there is no lake; the files of the
+// snapshot are gone, see tag_files.h).
 absl::StatusOr<std::shared_ptr<const Ref>> CreateRef(Catalog* main, const RefRequest& request);
 
 // Discards the ref, and schedules the files that clients wrote for it for deletion. Returns their

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/status.h"
 #include "base/strings.h"
@@ -14,6 +15,8 @@
 #include "catalog/refs.pb.h"
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/manifest_edits.h"
+#include "refs/tag_cut.h"
+#include "refs/tag_files.h"
 #include "store/refs/ref_batches.h"
 #include "store/refs/ref_format.h"
 #include "store/store_format.h"
@@ -83,22 +86,53 @@ absl::Status SwitchOffAutoCompact(Commit* start) {
   return start->Put(metadata, row.values());
 }
 
+// Makes `snapshot` the last one of a state, whose later rows the next commit must remove. Returns
+// the keys of the pins that go.
+std::vector<std::string> RewindState(SnapshotId snapshot, CatalogState* state) {
+  std::vector<std::string> later_pins;
+  auto pins = std::make_shared<PinSet>();
+  for (const auto& [name, pin] : *state->pins) {
+    if (pin.snapshot <= snapshot) {
+      pins->emplace(name, pin);
+    } else {
+      later_pins.push_back(StrCat(kPinKeyPrefix, name));
+    }
+  }
+  state->pins = std::move(pins);
+  state->last_snapshot = snapshot;
+  state->retain_from = std::min(state->retain_from, snapshot);
+  return later_pins;
+}
+
 }  // namespace
 
-absl::Status StartRef(Commit* commit, const Ref& ref) {
-  VARVE_ASSIGN_OR_RETURN(const proto::RetiredCounters retired, ReadRetired(*commit, ref));
+absl::Status StartRef(const Catalog& main, Commit* commit, const Ref& ref) {
+  VARVE_ASSIGN_OR_RETURN(proto::RetiredCounters taken, ReadRetired(*commit, ref));
+  const ReadView at_fork(commit->base_state(), commit->base().last_snapshot);
   // The ref has written nothing yet, so main's state is the ref's.
   auto fork = std::make_shared<CatalogState>(commit->base());
   fork->refs = std::make_shared<const RefSet>();
   proto::ColumnarManifest manifest = fork->columnar->manifest();
   RemoveEmptyFiles(&manifest);
+  const std::vector<std::string> later_pins = RewindState(ref.snapshot, fork.get());
+  uint64_t overlaps = 0;  // clients write some, and the tag has those that main has
   CommitGroup group(fork);
-  VARVE_RETURN_IF_ERROR(group.Add([&](Commit& start) {
+  VARVE_RETURN_IF_ERROR(group.Add([&](Commit& start) -> absl::Status {
     start.PutDefault(std::string(kThisRefKey), SerializeRef(ref));
     start.PutDefault(std::string(kColumnarManifestKey), manifest.SerializeAsString());
     start.PutDefault(std::string(kChangesFromKey), StrCat(ref.flushed_csn));
     if (!ref.is_tag) VARVE_RETURN_IF_ERROR(SwitchOffAutoCompact(&start));
-    return RaiseCounters(retired, ref.snapshot, &start);
+    if (ref.snapshot < at_fork.last_snapshot()) {
+      start.SetRetainFrom(fork->retain_from);
+      for (const std::string& key : later_pins) start.PutDefault(key, std::nullopt);
+      start.AcceptOverlaps(&overlaps);
+      VARVE_ASSIGN_OR_RETURN(const RevivedFiles files,
+                             ClaimFilesOfTag(main, *commit, ref.snapshot));
+      VARVE_ASSIGN_OR_RETURN(const int64_t highest_file_id,
+                             CutAtSnapshot(at_fork, ref.snapshot, files, &start));
+      taken.set_next_file_id(std::max(taken.next_file_id(), highest_file_id));
+    }
+    return RaiseCounters(taken, ref.snapshot, &start);
   }));
   StartLog log(commit, ref.fork);
   return group.Write(&log).status();

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "catalog/catalog.h"
 #include "catalog/commit.h"
 #include "catalog/ref_set.h"
 
@@ -20,8 +21,9 @@ namespace varve {
 // It is not merged.
 inline constexpr std::string_view kAutoCompactOption = "auto_compact";
 
-// Adds the ref's first commit to main's, whose base is the fork.
-absl::Status StartRef(Commit* commit, const Ref& ref);
+// Adds the ref's first commit to `commit` of `main`, whose base is the fork. A tag of an earlier
+// snapshot is cut off there (tag_cut.h). Errors: those of ClaimFilesOfTag.
+absl::Status StartRef(const Catalog& main, Commit* commit, const Ref& ref);
 
 // Requires: the base of the commit lists the ref.
 absl::Status RetireCounters(Commit* commit, const Ref& ref);

@@ -25,8 +25,8 @@ absl::StatusOr<ExitCode> RunClone(const std::vector<std::string>& arguments) {
   if (const auto state = catalog->LatestState(); HeadSnapshotOf(*state) != state->last_snapshot) {
     return AsRefusal(absl::FailedPreconditionError(StrCat(
         "cannot clone ", state->ref->Label(),
-        ": it was made of an earlier snapshot; clone the lake, then run 'varve restore --all --to=",
-        state->ref->snapshot, "' on the clone")));
+        ": an earlier release made it, and it has rows of later snapshots; run 'varve tag create ",
+        state->ref->name, " --replace --at=", state->ref->snapshot, "' first")));
   }
   Progress progress;
   CloneOptions options;

@@ -1,5 +1,6 @@
 #include "lake/protect/protected_rows.h"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <string_view>
@@ -33,6 +34,16 @@ class HidingOverlay : public ScanOverlay {
  private:
   const std::function<bool(const RowVersion&)> hides_;
 };
+
+// A clean-up reads the paths of the deletion queue, and the ids by which it removes the rows. A
+// search for orphans reads no ids, and must find the files listed.
+bool ListsFilesToDelete(const RelationSchema& queue, const ScanOptions& options) {
+  const auto reads = [&](std::string_view column) {
+    return !options.columns.has_value() ||
+           std::ranges::count(*options.columns, *queue.columns.Find(column)) > 0;
+  };
+  return reads("path") && reads("data_file_id");
+}
 
 bool HasRowPerSnapshot(const RelationSchema& relation) {
   return relation.id == kSnapshot || relation.id == kSnapshotChanges;
@@ -85,6 +96,12 @@ ProtectedRows::Holders ProtectedRows::FindHolders() const {
   return *holders_;
 }
 
+bool ProtectedRows::BeginCleanUp() const {
+  const std::lock_guard<std::mutex> lock(holders_mutex_);
+  if (clean_up_ == nullptr) clean_up_ = catalog_.listener<CleanUps>().Begin(rows_.base().csn());
+  return clean_up_ != nullptr;
+}
+
 bool ProtectedRows::Alters(const RelationSchema& relation, const ScanOptions& options) const {
   const CatalogState& base = *rows_.base().state();
   switch (relation.id) {
@@ -99,12 +116,12 @@ bool ProtectedRows::Alters(const RelationSchema& relation, const ScanOptions& op
 }
 
 absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
-    const RelationRef& relation) const {
+    const RelationRef& relation, const ScanOptions& options) const {
   const Holders holders = FindHolders();
   const Catalog* const main = catalog_.main();
   switch (relation->id) {
     case kFilesScheduledForDeletion: {
-      if (main != nullptr) {
+      if (main != nullptr || (ListsFilesToDelete(*relation, options) && !BeginCleanUp())) {
         return std::make_unique<HidingOverlay>([](const RowVersion& /*row*/) { return true; });
       }
       VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, holders.oldest));
@@ -141,7 +158,7 @@ absl::StatusOr<std::unique_ptr<RowScan>> ProtectedRows::Scan(const RelationRef& 
                                                              std::optional<SnapshotId> at) const {
   options = WithUnretainedRows(std::move(options));
   if (!Alters(*relation, options)) return rows_.Scan(relation, std::move(options), at);
-  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ScanOverlay> overlay, OverlayOf(relation));
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ScanOverlay> overlay, OverlayOf(relation, options));
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<RowScan> stored,
                          rows_.Scan(relation, OverlayScan::BaseOptions(options, *overlay), at));
   VARVE_ASSIGN_OR_RETURN(ScanRequest request,

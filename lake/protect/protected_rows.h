@@ -32,6 +32,7 @@
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "lake/protect/backdated_deletes.h"
+#include "lake/protect/clean_ups.h"
 #include "lake/protect/released_files.h"
 
 namespace varve {
@@ -72,7 +73,10 @@ class ProtectedRows {
   // Whether the scan may differ from that of the transaction.
   bool Alters(const RelationSchema& relation, const ScanOptions& options) const;
   // Requires: Alters.
-  absl::StatusOr<std::unique_ptr<ScanOverlay>> OverlayOf(const RelationRef& relation) const;
+  absl::StatusOr<std::unique_ptr<ScanOverlay>> OverlayOf(const RelationRef& relation,
+                                                         const ScanOptions& options) const;
+  // False: the transaction is too old to be shown any scheduled file (clean_ups.h).
+  bool BeginCleanUp() const;
   ScanOptions WithUnretainedRows(ScanOptions options) const;
 
   absl::StatusOr<std::optional<std::string>> ReasonToSkip(const RelationRef& relation,
@@ -88,6 +92,7 @@ class ProtectedRows {
   std::set<RelationId> expiring_;
   mutable std::mutex holders_mutex_;
   mutable std::optional<Holders> holders_;
+  mutable CleanUps::Token clean_up_;  // under holders_mutex_
 };
 
 }  // namespace varve

@@ -52,6 +52,9 @@ absl::Status CheckErasedFiles(VerifyRun* run);
 // Table by table: columns, files, statistics (tables.cc and the checks it calls).
 absl::Status CheckTables(VerifyRun* run);
 
+// The tags of main, or the tag that is checked (tags.cc).
+absl::Status CheckTags(VerifyRun* run);
+
 absl::Status CheckFilesExist(VerifyRun* run);  // only with VerifyOptions::file_exists
 
 }  // namespace varve

@@ -90,6 +90,7 @@ constexpr RuleInfo kRules[] = {
     {Rule::kColumnarRowMissing, "columnar-row-missing", kErr, Harm::kWrongRows, Cure::kRepair},
     {Rule::kColumnarRowUnknown, "columnar-row-unknown", kErr, Harm::kWrongRows, Cure::kRepair},
     {Rule::kColumnarRowDiffers, "columnar-row-differs", kErr, Harm::kWrongRows, Cure::kRepair},
+    {Rule::kTagHasLaterRows, "tag-has-later-rows", kErr, Harm::kWrongRows, Cure::kNone},
     {Rule::kFileMissing, "file-missing", kErr, Harm::kRefused, Cure::kNone},
 };
 

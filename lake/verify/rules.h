@@ -97,6 +97,8 @@ enum class Rule : uint8_t {
   kColumnarRowMissing,
   kColumnarRowUnknown,
   kColumnarRowDiffers,
+  // Tags.
+  kTagHasLaterRows,
   // Storage.
   kFileMissing,
 };

@@ -67,6 +67,7 @@ absl::StatusOr<VerifySummary> Verify(const ReadView& view, const VerifyOptions& 
        {kTable, kView, kColumn, kColumnTag, kDataFile, kDeleteFile, kFileColumnStats,
         kFileVariantStats, kFilePartitionValue, kTableStats, kTableColumnStats, kPartitionInfo,
         kColumnMapping}},
+      {CheckTags, {}},
       {CheckFilesExist, {kMetadata, kSchema, kTable, kDataFile, kDeleteFile}},
   };
   for (const Part& part : parts) {

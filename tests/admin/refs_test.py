@@ -90,13 +90,15 @@ class RefsTest(LakeTest):
         self.assertEqual(self.refs(), [("b", "branch", HEAD), ("t", "tag", 60)])
         self.assertEqual(self.server.api("lake/create_branch", {"name": "b"})[0], 409)
 
-    def test_a_clone_of_a_ref_is_whole_or_refused(self):
+    def test_a_clone_of_a_ref_is_whole(self):
         self.must("branch", "create", "b", self.flag)
         self.must("undrop", "gone.t", "--ref=b", self.flag)
         self.must("clone", self.folder / "clone", "--ref=b", self.flag)
         self.assertEqual(self.listed("log", "id", self.folder / "clone")[0], HEAD + 1)
         self.must("tag", "create", "t", "--at=60", self.flag)
-        self.refused(11, "restore --all --to=60", "clone", self.folder / "old", "--ref=t", self.flag)
+        self.must("clone", self.folder / "old", "--ref=t", self.flag)
+        self.assertEqual(self.listed("log", "id", self.folder / "old")[0], 60)
+        self.must("verify", f"--catalog={self.folder / 'old'}")
 
     def test_http_finds_a_ref_with_slashes(self):
         self.start()

@@ -184,5 +184,26 @@ class Format2Test(SampleTest):
         self.assert_branch_is_served("--catalog=fresh", f"--store={LOG}")
 
 
+class EarlierTagTest(SampleTest):
+    """A tag of snapshot 1 that has the rows of snapshot 3. A lease that has ended retained it (make_tag_sample.sh)."""
+
+    release = "9244bd1-tag"
+
+    def test_it_keeps_its_rows(self):
+        with self.serve("--catalog=catalog") as conninfo:
+            rows = self.psql(f"{conninfo} dbname=lake@q3", "SELECT snapshot_id FROM ducklake_snapshot",
+                             "SELECT record_count FROM ducklake_data_file WHERE begin_snapshot <= 1")
+            self.assertEqual(rows.stdout, "1\n100\n")
+
+    def test_verify_reports_it_on_main_and_on_the_tag(self):
+        for ref in ("main", "q3"):
+            done = self.varve("verify", f"--ref={ref}", "--format=csv", check=False)
+            self.assertEqual([row["rule"] for row in csv_rows(done.stdout) if row["severity"] == "error"],
+                             ["tag-has-later-rows"])
+        self.assertIn("--replace --at=1", self.varve("clone", "copy", "--ref=q3", check=False).stderr)
+        self.varve("tag", "drop", "q3")
+        self.varve("verify")
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -56,7 +56,8 @@ TEST(VerifyRules, EveryRuleIsBrokenBySomeTest) {
       "columnar-manifest", "columnar-damaged", "columnar-file-missing", "pack-statistics-wrong",
       "pack-statistics-missing", "columnar-row-repeated", "columnar-row-missing",
       "columnar-row-unknown", "columnar-row-differs"});
-  broken.insert("file-missing");  // by tests/server/file_safety_test.cc
+  broken.insert("file-missing");        // by tests/server/file_safety_test.cc
+  broken.insert("tag-has-later-rows");  // by tests/compat/stored_test.py
   for (const RuleInfo& info : AllRules()) {
     EXPECT_TRUE(broken.contains(std::string(info.name))) << info.name;
   }

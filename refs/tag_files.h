@@ -1,0 +1,18 @@
+// Finds the files of a new tag, and takes those that are scheduled for deletion from the clean-ups.
+//
+// Thread-safety: free functions; they need main's commit lock.
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "catalog/catalog.h"
+#include "catalog/commit.h"
+#include "lake/protect/revived_files.h"
+
+namespace varve {
+
+// For the commit of `main` that creates a tag of `snapshot`. FailedPrecondition: the files are
+// gone, and the message names a snapshot that can be tagged; or a clean-up may be deleting them.
+absl::StatusOr<RevivedFiles> ClaimFilesOfTag(const Catalog& main, const Commit& commit,
+                                             SnapshotId snapshot);
+
+}  // namespace varve
