@@ -21,6 +21,9 @@ REWRITE = "CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.01);"
 CASES = {
     "alter-after-inlined-insert": (
         f"BEGIN; {INLINED} ALTER TABLE t SET PARTITIONED BY (j); COMMIT; SELECT count(*) FROM t", 101),
+    "struct-between-inlined-inserts": (
+        f"BEGIN; {INLINED} ALTER TABLE t ADD COLUMN s STRUCT(a INT); INSERT INTO t VALUES (101, 0, {{a: 1}}); COMMIT;"
+        "SELECT count(*) FROM t", 102),
     "new-field-altered": (
         "BEGIN; ALTER TABLE t ADD COLUMN s STRUCT(a INT); ALTER TABLE t ALTER s TYPE STRUCT(a BIGINT); COMMIT;"
         "SELECT count(*) FROM t", 100),
@@ -37,6 +40,7 @@ CASES = {
     "sort-column-changed": (
         f"{INLINED} ALTER TABLE t ADD COLUMN x INT; ALTER TABLE t SET SORTED BY (x); {FLUSH}"
         "SELECT count(*) FROM t", 101),
+    "constant-rounded": ("ALTER TABLE t ALTER i TYPE DOUBLE; SELECT count(*) FROM t WHERE i = 10.4", 0),
     "past-of-widened-column": (
         "ALTER TABLE t ALTER i TYPE BIGINT; SELECT count(*) FROM t AT (VERSION => 1) WHERE i >= 50", 50),
     "sorted-merge-row-ids": (

@@ -59,7 +59,7 @@ def widen_column(lake, rng, table):
     wider, default = rng.choice(TYPES[column.type].wider), column.default
     if column.type == "FLOAT" and default is not None:
         default = float(f"{default:.6g}")  # The default of later inserts is the text that the user wrote.
-    table = table.with_column(i, type=wider, default=default)
+    table = table.with_column(i, type=wider, default=default, former_types=(*column.former_types, column.type))
     top = column.parent or i
     return f"ALTER TABLE {table.path} ALTER {table.columns[top].name} TYPE {type_text(table, top)}", table
 

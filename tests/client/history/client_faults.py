@@ -8,16 +8,19 @@ import re
 
 from harness import DuckDb
 from history.model import INLINING_LIMIT, KEY
+from history.values import TYPES
 
 # The lines of DuckDB that have each fault. A line that is not listed is asked everything.
 LINES = {
     "alter-after-inlined-insert": ("1.5", "2.0"),
+    "struct-between-inlined-inserts": ("1.5", "2.0"),
     "new-field-altered": ("1.5", "2.0"),
     "default-lost-after-widening": ("1.5", "2.0"),
     "inlined-floats-widened": ("1.5", "2.0"),
     "update-of-new-rows": ("1.5", "2.0"),
     "rewrite-beside-inlined-rows": ("1.5", "2.0"),
     "sort-column-changed": ("1.5", "2.0"),
+    "constant-rounded": ("1.5", "2.0"),
     "past-of-widened-column": ("1.5", "2.0"),
     "sorted-merge-row-ids": ("1.5", "2.0"),
     "first-delete-misdated": ("1.5", "2.0"),
@@ -58,6 +61,11 @@ def is_alter_after_inlined_insert(change, earlier):
     return (changes_fields or change.name in ("partition", "sort")) and inlines(earlier)
 
 
+def is_struct_between_inlined_inserts(change, earlier):
+    return inlines([change]) and any(field_names(each.after).keys() > field_names(each.before).keys()
+                                     and inlines(earlier[:position]) for position, each in enumerate(earlier))
+
+
 def is_inlined_floats_widened(change, earlier):
     return any(column.type == "FLOAT" for column in widened(change)) and inlines(earlier)
 
@@ -78,9 +86,14 @@ def is_update_of_new_rows(change, earlier):
 
 def spoils_change(change, earlier):
     """Whether a Change goes wrong after the earlier ones of its transaction."""
-    tests = {"alter-after-inlined-insert": is_alter_after_inlined_insert, "new-field-altered": is_new_field_altered,
-             "default-lost-after-widening": is_default_lost_after_widening, "update-of-new-rows": is_update_of_new_rows,
-             "inlined-floats-widened": is_inlined_floats_widened}
+    tests = {
+        "alter-after-inlined-insert": is_alter_after_inlined_insert,
+        "struct-between-inlined-inserts": is_struct_between_inlined_inserts,
+        "new-field-altered": is_new_field_altered,
+        "default-lost-after-widening": is_default_lost_after_widening,
+        "inlined-floats-widened": is_inlined_floats_widened,
+        "update-of-new-rows": is_update_of_new_rows,
+    }
     return bool(earlier) and any(has(fault) and test(change, earlier) for fault, test in tests.items())
 
 
@@ -103,6 +116,11 @@ def spoils_conditions(model, snapshot, table_id, column_id):
     """Whether a column had another type at the snapshot than it has now."""
     column, table = model.states[snapshot].tables[table_id].columns[column_id], model.now.tables.get(table_id)
     return has("past-of-widened-column") and bool(table) and table.columns.get(column_id, column).type != column.type
+
+
+def spoils_constant(column, constant):
+    """Whether a WHERE clause compares the rows of older files with another constant."""
+    return has("constant-rounded") and any(TYPES[former].round(constant) != constant for former in column.former_types)
 
 
 def spoils_row_ids(model, table_id):

@@ -17,6 +17,7 @@ class Column:
     parent: int | None = None  # the struct of which it is a field
     initial: object = None  # the value of rows that were written without the column
     default: object = None  # the value that an INSERT gives it
+    former_types: tuple = ()  # which files may still have
 
 
 @dataclass(frozen=True)

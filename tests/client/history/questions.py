@@ -32,6 +32,7 @@ class Question:
 class Condition:
     text: str
     keys: frozenset  # of the rows that meet it
+    suits_where: bool = True
 
 
 def split_rows(text):
@@ -64,7 +65,8 @@ class Questions:
 
     def conditions(self, rng, column_id):
         """Bounds that are too narrow lose the extreme values, so those are the constants, with one other value."""
-        name, type_name = self.table.column_path(column_id), self.table.columns[column_id].type
+        column = self.table.columns[column_id]
+        name, type_name = self.table.column_path(column_id), column.type
         groups = self.keys_by_value(column_id)
         nulls = frozenset(groups.pop(None, ()))
         conditions = [Condition(f"{name} IS NULL", nulls),
@@ -81,7 +83,8 @@ class Questions:
             tests.append((">" if other > round(other, 1) else "<", round(other, 1)))
         for symbol, constant in dict.fromkeys(tests):
             keys = frozenset().union(*(groups[value] for value in present if COMPARISONS[symbol](value, constant)))
-            conditions.append(Condition(f"{name} {symbol} {values.literal(type_name, constant)}::{type_name}", keys))
+            conditions.append(Condition(f"{name} {symbol} {values.literal(type_name, constant)}::{type_name}", keys,
+                                        not client_faults.spoils_constant(column, constant)))
         return conditions
 
     def scan(self, conditions):
@@ -115,6 +118,7 @@ class Questions:
 
     def filter_around(self, rng, conditions):
         """Joins conditions that one row meets. That row is lost if any of them makes DuckDB skip its file."""
+        conditions = [condition for condition in conditions if condition.suits_where]
         first = rng.choice(conditions)
         if not first.keys:
             return self.filter([first])

@@ -22,10 +22,15 @@ class Type:
     make: Callable  # a value, from an integer between -999 and 999
     parse: Callable
     wider: tuple = ()
+    round: Callable = lambda value: value  # the value that a cast from a wider type gives
 
 
 def single_precision(number):
     return struct.unpack("f", struct.pack("f", number))[0]
+
+
+def round_to_integer(number):
+    return number if number == NAN else round(number)
 
 
 def make_double(number):
@@ -46,17 +51,19 @@ def make_text(number):
 
 
 TYPES = {
-    "SMALLINT": Type(int, int, ("INTEGER", "BIGINT")),
-    "INTEGER": Type(lambda number: number * 1001, int, ("BIGINT", "DOUBLE")),
+    "SMALLINT": Type(int, int, ("INTEGER", "BIGINT"), round_to_integer),
+    "INTEGER": Type(lambda number: number * 1001, int, ("BIGINT", "DOUBLE"), round_to_integer),
     "BIGINT": Type(lambda number: number << 32 * (number % 2), int, ("HUGEINT",)),
     # Parquet files store a HUGEINT as a double, which holds these values exactly.
     "HUGEINT": Type(lambda number: number << 70 * (number % 3 == 0), int),
     "FLOAT": Type(lambda number: single_precision(make_double(number)),
-                  lambda text: single_precision(parse_double(text)), ("DOUBLE",)),
+                  lambda text: single_precision(parse_double(text)), ("DOUBLE",), single_precision),
     "DOUBLE": Type(make_double, parse_double),
-    "DECIMAL(9,2)": Type(lambda number: Decimal(number) / 100, Decimal, ("DECIMAL(18,4)",)),
+    "DECIMAL(9,2)": Type(lambda number: Decimal(number) / 100, Decimal, ("DECIMAL(18,4)",),
+                         lambda value: round(value, 2)),
     "DECIMAL(18,4)": Type(lambda number: Decimal(number) / 10000, Decimal),
-    "DATE": Type(make_date, datetime.fromisoformat, ("TIMESTAMP",)),
+    "DATE": Type(make_date, datetime.fromisoformat, ("TIMESTAMP",),
+                 lambda value: datetime(value.year, value.month, value.day)),
     "TIMESTAMP": Type(lambda number: make_date(number) + timedelta(seconds=number), datetime.fromisoformat),
     "VARCHAR": Type(make_text, str),
 }
