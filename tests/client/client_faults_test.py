@@ -50,6 +50,9 @@ CASES = {
     "inlined-deletes-of-ended-file": (
         f"DELETE FROM t WHERE i < 5; {REWRITE}"
         "SELECT count(*) FROM table_changes('t', 3, 3) WHERE change_type = 'delete'", 0),
+    "changes-of-replaced-vector": (
+        "CALL lake.set_option('write_deletion_vectors', true); DELETE FROM t WHERE i < 20; DELETE FROM t WHERE i < 50;"
+        "SELECT count(*) FROM table_changes('t', 2, 3) WHERE snapshot_id = 3", 30),
     "changes-repeated": (
         "BEGIN; UPDATE t SET j = 1; UPDATE t SET j = 2 WHERE i < 50; COMMIT;"
         "SELECT count(*) FROM table_changes('t', 2, 2) WHERE i = 0 AND j = 2", 1),

@@ -61,6 +61,12 @@ class PastTest(unittest.TestCase):
                        "CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.1)", "CHECKPOINT", "CHECKPOINT")
         self.assert_past_and_tags()
 
+    def test_a_flush_after_the_layout_has_changed(self):
+        self.run_steps("INSERT INTO t VALUES (100), (101)", "ALTER TABLE t SET PARTITIONED BY (i)",
+                       "ALTER TABLE t ADD COLUMN j INT DEFAULT 7", "ALTER TABLE t SET SORTED BY (i DESC)",
+                       "CALL ducklake_flush_inlined_data('lake')")
+        self.assert_past_and_tags()
+
     def test_a_second_delete_that_another_commit_overtakes(self):
         self.run_steps("DELETE FROM t WHERE i < 20")
         slow = self.server.attach()

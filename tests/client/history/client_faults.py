@@ -25,6 +25,7 @@ LINES = {
     "sorted-merge-row-ids": ("1.5", "2.0"),
     "first-delete-misdated": ("1.5", "2.0"),
     "inlined-deletes-of-ended-file": ("1.5", "2.0"),
+    "changes-of-replaced-vector": ("1.5",),
     "changes-repeated": ("1.5", "2.0"),
 }
 
@@ -133,9 +134,16 @@ def spoils_changes(lake, first, last):
     if has("first-delete-misdated"):
         queries.append("SELECT d.begin_snapshot FROM ducklake_delete_file d JOIN ducklake_data_file f "
                        "USING (data_file_id) WHERE d.partial_max IS NULL AND f.partial_max IS NOT NULL")
+    relations = lake.query_catalog("SELECT table_name::text FROM information_schema.tables "
+                                   "WHERE table_name LIKE 'ducklake_inlined_delete_%'")
+    if has("changes-of-replaced-vector"):
+        pairs = ("ducklake_delete_file a JOIN ducklake_delete_file b "
+                 "ON a.data_file_id = b.data_file_id AND a.end_snapshot = b.begin_snapshot")
+        queries.append(f"SELECT b.begin_snapshot FROM {pairs} "
+                       f"WHERE a.begin_snapshot >= {first} OR b.partial_max IS NOT NULL")
+        queries += [f"SELECT d.begin_snapshot FROM {pairs} JOIN {relation} d ON d.file_id = a.data_file_id "
+                    f"WHERE b.begin_snapshot <= {last}" for relation, in relations]
     if has("inlined-deletes-of-ended-file"):
-        relations = lake.query_catalog("SELECT table_name::text FROM information_schema.tables "
-                                       "WHERE table_name LIKE 'ducklake_inlined_delete_%'")
         queries += [f"SELECT end_snapshot FROM ducklake_data_file JOIN {relation} ON file_id = data_file_id "
                     "WHERE end_snapshot IS NOT NULL" for relation, in relations]
     return bool(queries) and any(first <= snapshot <= last
