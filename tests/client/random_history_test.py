@@ -2,6 +2,7 @@
 
 import os
 import random
+import re
 import unittest
 
 from history import concurrent
@@ -47,12 +48,15 @@ class CorrectionTest(unittest.TestCase):
 
     def assert_fails_without(self, correction, symptom, steps):
         effort = Effort(sample=6)
-        with self.assertRaises(HistoryFailed) as caught:
-            for rng in map(random.Random, range(1, 100)):
-                plan = [(name, rng.getrandbits(32)) for name in steps.split()]
+        for rng in map(random.Random, range(1, 30)):
+            plan = [(name, rng.getrandbits(32)) for name in steps.split()]
+            try:
                 run(plan, Tally(), {"VARVE_TEST_DISABLE_STEP": correction}, effort)
-        self.assertRegex(caught.exception.reason, symptom)
-        run(plan, Tally(), effort=effort)  # the same history passes with the correction
+            except HistoryFailed as failure:
+                if re.search(symptom, failure.reason):
+                    run(plan, Tally(), effort=effort)  # the same history passes with the correction
+                    return
+        self.fail(f"without {correction}, no history fails with: {symptom}")
 
     def test_answers_are_wrong_with_the_statistics_of_clients(self):
         self.assert_fails_without("statistics", WRONG_ANSWER, "create_table insert_file delete delete rewrite")

@@ -98,7 +98,8 @@ def rename_table(lake, rng, table):
 def partition(lake, rng, table):
     if table.partitioned_by is not None and rng.random() < 0.5:
         return f"ALTER TABLE {table.path} RESET PARTITIONED BY", replace(table, partitioned_by=None)
-    i = pick(rng, (scalar_columns(table).keys() - {VALUE} | {KEY}) - {table.partitioned_by})
+    by_bucket = not table.rows or rng.random() < 0.15  # It is refused for a table with rows.
+    i = pick(rng, ({KEY} if by_bucket else scalar_columns(table).keys() - {VALUE}) - {table.partitioned_by})
     name, is_date = table.columns[i].name, table.columns[i].type in ("DATE", "TIMESTAMP")
     key = "bucket(2, k)" if i == KEY else f"year({name})" if is_date else name
     return f"ALTER TABLE {table.path} SET PARTITIONED BY ({key})", replace(table, partitioned_by=i)

@@ -76,7 +76,9 @@ def check_changes(lake, rng, last, table_id):
     retained = set(model.retained())
     while last - first + 1 < length and first - 2 in retained and table_id in model.states[first - 1].tables:
         first -= 1
-    if first <= last and not client_faults.spoils_changes(lake, first, last):
+    while first <= last and client_faults.spoils_changes(lake, first, last):
+        first = max(first + 1, last)  # The last snapshot alone may be free of the fault.
+    if first <= last:
         ask(lake, lake.duck, [questions.table_changes(model, table_id, first, last)])
 
 
