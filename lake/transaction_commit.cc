@@ -26,6 +26,7 @@
 #include "lake/lake_cache.h"
 #include "lake/transaction_state.h"
 #include "relations/handle.h"
+#include "relations/ownership.h"
 #include "relations/payload_codec.h"
 #include "relations/row_reader.h"
 
@@ -272,29 +273,23 @@ absl::Status TransactionCommit::EndLive(RelationId id, std::vector<Datum> prefix
 }
 
 absl::Status TransactionCommit::EndWithDropped() {
-  for (const int64_t table_id : state_.dropped_tables) {
-    if (IsProvisional(table_id)) {
-      continue;
+  const auto end_parts = [&](RelationId kind, int64_t object) -> absl::Status {
+    if (IsProvisional(object)) return absl::OkStatus();
+    const Datum id = Datum::Int64(object);
+    for (const Ownership& part : VersionedPartsOf(kind)) {
+      if (part.is_keyed_by_owner) {
+        VARVE_RETURN_IF_ERROR(EndLive(part.relation, {id}, Predicate()));
+        continue;
+      }
+      const Term term{.column = *OwnerColumnOf(*BuiltinRelationById(part.relation)),
+                      .op = Comparison::kEqual,
+                      .constants = Row(std::array{id})};
+      VARVE_RETURN_IF_ERROR(EndLive(part.relation, {}, Predicate({term})));
     }
-    const Datum id = Datum::Int64(table_id);
-    for (const RelationId relation : {kColumn, kColumnTag, kDataFile, kDeleteFile, kTag}) {
-      VARVE_RETURN_IF_ERROR(EndLive(relation, {id}, Predicate()));
-    }
-    for (const RelationId relation : {kPartitionInfo, kSortInfo}) {
-      Term term{.column = *BuiltinRelationById(relation)->columns.Find("table_id"),
-                .op = Comparison::kEqual,
-                .constants = Row(std::array{id})};
-      std::vector<Term> terms;
-      terms.push_back(std::move(term));
-      VARVE_RETURN_IF_ERROR(EndLive(relation, {}, Predicate(std::move(terms))));
-    }
-  }
-  for (const int64_t view_id : state_.dropped_views) {
-    if (!IsProvisional(view_id)) {
-      VARVE_RETURN_IF_ERROR(EndLive(kTag, {Datum::Int64(view_id)}, Predicate()));
-      VARVE_RETURN_IF_ERROR(EndLive(kViewColumnTag, {Datum::Int64(view_id)}, Predicate()));
-    }
-  }
+    return absl::OkStatus();
+  };
+  for (const int64_t table : state_.dropped_tables) VARVE_RETURN_IF_ERROR(end_parts(kTable, table));
+  for (const int64_t view : state_.dropped_views) VARVE_RETURN_IF_ERROR(end_parts(kView, view));
   return absl::OkStatus();
 }
 
@@ -303,18 +298,8 @@ absl::StatusOr<bool> TransactionCommit::EndsWithDropped(
   if (state_.dropped_tables.empty() && state_.dropped_views.empty()) {
     return false;
   }
-  std::optional<size_t> column;
-  switch (relation->id) {
-    case kColumn:
-    case kColumnTag:
-    case kDataFile:
-    case kDeleteFile:
-    case kPartitionInfo:
-    case kSortInfo: column = relation->columns.Find("table_id"); break;
-    case kTag: column = relation->columns.Find("object_id"); break;
-    case kViewColumnTag: column = relation->columns.Find("view_id"); break;
-    default: return false;
-  }
+  if (!IsVersionedPart(relation->id)) return false;
+  const std::optional<size_t> column = OwnerColumnOf(*relation);
   for (const GroupVersion& version : change.group.versions()) {
     VARVE_ASSIGN_OR_RETURN(const Row row, change.group.RowOf(version));
     if (!row[*column].is_null() && (IsDropped(row[*column].int64_value()) ||

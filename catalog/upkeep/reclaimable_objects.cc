@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "catalog/upkeep/reclaim_walk.h"
 #include "relations/inlined_names.h"
+#include "relations/ownership.h"
 #include "relations/payload_codec.h"
 
 namespace varve {
@@ -25,9 +26,28 @@ struct Part {
   RelationId relation = 0;
   RelationId rows = 0;
 };
-constexpr Part kPartsOfTables[] = {{kPartitionInfo, kPartitionColumn},
-                                   {kSortInfo, kSortExpression},
-                                   {kColumnMapping, kNameMapping}};
+
+std::vector<Part> PartsWithOwnIds() {
+  std::vector<Part> parts;
+  for (const Ownership& part : PartsOf(kTable)) {
+    if (part.is_keyed_by_owner) continue;
+    for (const RelationId details : DetailsOf(part.relation))
+      parts.push_back({part.relation, details});
+  }
+  return parts;
+}
+
+// The other relations that define a table, whose keys begin with its id. Its own rows go last.
+std::vector<RelationId> DefinitionsKeyedByTable() {
+  std::vector<RelationId> relations;
+  for (const Ownership& part : PartsOf(kTable)) {
+    if (part.is_keyed_by_owner && BuiltinRelationById(part.relation)->definition) {
+      relations.insert(relations.begin(), part.relation);
+    }
+  }
+  relations.push_back(kTable);
+  return relations;
+}
 
 // Rows of an object that is gone, all in one unit.
 class ObjectEmitter {
@@ -128,24 +148,25 @@ absl::Status WalkTables(ReclaimWalk* walk, const OptionsOfGone& options) {
       inlined[*table].push_back(relation);
     }
   }
+  const std::vector<Part> with_own_ids = PartsWithOwnIds();
+  const std::vector<RelationId> definitions = DefinitionsKeyedByTable();
   std::vector<IdsByTable> parts;
-  for (const Part& part : kPartsOfTables) {
+  for (const Part& part : with_own_ids) {
     VARVE_ASSIGN_OR_RETURN(parts.emplace_back(), FindPartsOfGoneTables(walk, part.relation));
   }
   for (const auto& [table, by] : walk->gone_tables()) {
     ObjectEmitter emit(walk, by);
     for (size_t i = 0; i < parts.size(); ++i) {
       for (const int64_t part : parts[i][table]) {
-        VARVE_RETURN_IF_ERROR(emit.Rows(kPartsOfTables[i].rows, part));
-        VARVE_RETURN_IF_ERROR(emit.Rows(kPartsOfTables[i].relation, part));
+        VARVE_RETURN_IF_ERROR(emit.Rows(with_own_ids[i].rows, part));
+        VARVE_RETURN_IF_ERROR(emit.Rows(with_own_ids[i].relation, part));
       }
     }
     VARVE_RETURN_IF_ERROR(emit.Options(options.Of("table", table)));
     for (const RelationRef& relation : inlined[table]) {
       VARVE_RETURN_IF_ERROR(emit.Relation(relation));
     }
-    for (const RelationId relation : {kInlinedDataTables, kTableColumnStats, kTableStats,
-                                      kColumnTag, kColumn, kSchemaVersions, kTable}) {
+    for (const RelationId relation : definitions) {
       VARVE_RETURN_IF_ERROR(emit.Rows(relation, table));
     }
   }
@@ -221,7 +242,7 @@ absl::Status WalkInlinedRows(ReclaimWalk* walk) {
 }
 
 absl::Status WalkObjects(ReclaimWalk* walk) {
-  for (const Part& part : kPartsOfTables) {
+  for (const Part& part : PartsWithOwnIds()) {
     VARVE_RETURN_IF_ERROR(WalkOrphans(walk, part.rows, part.relation));
   }
   for (const RelationId of_table : {kInlinedDataTables, kTableColumnStats, kTableStats}) {
@@ -230,14 +251,15 @@ absl::Status WalkObjects(ReclaimWalk* walk) {
   VARVE_RETURN_IF_ERROR(WalkInlinedOrphans(walk));
   VARVE_ASSIGN_OR_RETURN(const OptionsOfGone options, OptionsOfGone::Find(walk));
   VARVE_RETURN_IF_ERROR(WalkTables(walk, options));
-  for (const RelationId part : {kMacroImpl, kMacroParameters}) {
+  for (const RelationId part : DetailsOf(kMacro)) {
     VARVE_RETURN_IF_ERROR(WalkOrphans(walk, part, kMacro));
   }
   for (const auto& [macro, by] : walk->gone_macros()) {
     ObjectEmitter emit(walk, by);
-    for (const RelationId relation : {kMacroImpl, kMacroParameters, kMacro}) {
+    for (const RelationId relation : DetailsOf(kMacro)) {
       VARVE_RETURN_IF_ERROR(emit.Rows(relation, macro));
     }
+    VARVE_RETURN_IF_ERROR(emit.Rows(kMacro, macro));
   }
   // Later ones first: they may lie in earlier ones.
   const GoneObjects& schemas = walk->gone_schemas();

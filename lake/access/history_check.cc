@@ -19,6 +19,7 @@
 #include "lake/access/commit_check.h"
 #include "lake/access/row_delta.h"
 #include "relations/inlined_names.h"
+#include "relations/ownership.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -135,9 +136,10 @@ class HistoryCheck {
   // The row that this one is a part of, if any.
   static std::optional<RowKey> ParentOf(const RowDelta& delta) {
     const RelationSchema& relation = *delta.relation;
-    if (relation.id == kNameMapping) return RowKey(kColumnMapping, delta.Int("mapping_id"));
-    if (relation.versioning != Versioning::kViaParent) return std::nullopt;
-    return RowKey(relation.parent, delta.Int(relation.parent_handle.back()));
+    const std::optional<RelationId> whole = WholeOf(relation.id);
+    if (!whole.has_value()) return std::nullopt;
+    const RelationSchema& parent = *BuiltinRelationById(*whole);
+    return RowKey(*whole, delta.Int(parent.columns.column(parent.handle.back()).name));
   }
 
   void Note(const RowDelta& delta) {
@@ -169,11 +171,8 @@ class HistoryCheck {
       case kDeleteFile:
         count(deletes_[delta.Int("data_file_id")], delta.Int("delete_count"));
         break;
-      case kPartitionInfo:
-      case kSortInfo:
-      case kMacro:
-      case kColumnMapping: break;
-      default: return;
+      default:
+        if (DetailsOf(relation.id).empty()) return;
     }
     (is_erased ? erased_ : added_).emplace(relation.id, delta.Int(relation.handle.back()));
   }

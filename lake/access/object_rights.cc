@@ -30,24 +30,6 @@ RelationId KindCreatedBy(Operation operation) {
 
 }  // namespace
 
-std::optional<size_t> OwnerColumnOf(const RelationSchema& relation) {
-  switch (relation.id) {
-    case kSnapshot:
-    case kSnapshotChanges:
-    case kFilesScheduledForDeletion: return std::nullopt;
-    case kMetadata: return relation.columns.Find("scope_id");
-    case kSchema: return relation.columns.Find("schema_id");
-    case kTag: return relation.columns.Find("object_id");
-    case kNameMapping: return relation.columns.Find("mapping_id");
-    case kView:
-    case kViewColumnTag: return relation.columns.Find("view_id");
-    case kMacro:
-    case kMacroImpl:
-    case kMacroParameters: return relation.columns.Find("macro_id");
-    default: return relation.columns.Find("table_id").value();
-  }
-}
-
 absl::StatusOr<ObjectRights> ObjectRights::Load(const ReadView& view, const LakeRights& rights) {
   ObjectRights loaded;
   VARVE_RETURN_IF_ERROR(loaded.LoadObjects(view));
@@ -67,7 +49,7 @@ absl::StatusOr<ObjectRights> ObjectRights::Load(const ReadView& view, const Lake
 
 absl::Status ObjectRights::LoadObjects(const ReadView& view) {
   std::vector<Version> versions;
-  for (const ObjectColumns& of : kObjectColumns) {
+  for (const ObjectColumns& of : ObjectRelations()) {
     VARVE_RETURN_IF_ERROR(ForEachRow(
         view, of.relation, {of.id, of.uuid, of.name, of.schema}, {.rows = ScanRows::kAllVersions},
         [&](const RowReader& row) {

@@ -16,23 +16,9 @@
 #include "base/name_path.h"
 #include "catalog/read_view.h"
 #include "lake/access/lake_rights.h"
+#include "relations/ownership.h"
 
 namespace varve {
-
-// The columns of a relation whose rows name objects.
-struct ObjectColumns {
-  RelationId relation;
-  std::string_view id, uuid, name, schema;
-};
-inline constexpr ObjectColumns kObjectColumns[] = {
-    {kSchema, "schema_id", "schema_uuid", "schema_name", "parent_schema_id"},
-    {kTable, "table_id", "table_uuid", "table_name", "schema_id"},
-    {kView, "view_id", "view_uuid", "view_name", "schema_id"},
-    {kMacro, "macro_id", "macro_uuid", "macro_name", "schema_id"}};
-
-// The column that says which object a row of a built-in relation belongs to (for
-// ducklake_name_mapping: which mapping). nullopt: its rows belong to the whole lake.
-std::optional<size_t> OwnerColumnOf(const RelationSchema& relation);
 
 class ObjectRights {
  public:

@@ -12,6 +12,7 @@
 #include "lake/access/commit_check.h"
 #include "lake/access/row_delta.h"
 #include "relations/inlined_names.h"
+#include "relations/ownership.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -171,10 +172,9 @@ class PrivilegeCheck {
     if (id >= next_id_) return NeedsWriter(*delta.relation);
     // The client cannot know that a hidden object has the name.
     const RelationId kind = delta.relation->id;
-    const std::string_view name =
-        delta.Text(std::ranges::find(kObjectColumns, kind, &ObjectColumns::relation)->name);
+    const std::string_view name = delta.Text(ObjectColumnsOf(kind).name);
     bool is_taken = false;
-    for (const ObjectColumns& of : kObjectColumns) {
+    for (const ObjectColumns& of : ObjectRelations()) {
       const RelationRef relation = rows_.directory()->FindById(of.relation);
       if (relation->absent || of.relation == kSchema ||
           (of.relation == kMacro) != (kind == kMacro)) {

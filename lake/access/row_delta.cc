@@ -5,6 +5,7 @@
 #include "base/status.h"
 #include "catalog/commit_view.h"
 #include "relations/inlined_names.h"
+#include "relations/ownership.h"
 
 namespace varve {
 namespace {
@@ -60,6 +61,10 @@ bool HoldsTableContents(const RelationSchema& relation) {
   return relation.dynamic ? IsLakeRelation(relation)
                           : relation.id == kDataFile || relation.id == kDeleteFile ||
                                 relation.parent == kDataFile;
+}
+
+bool IsPartOfDefinition(const RelationSchema& relation) {
+  return IsVersionedPart(relation.id) && !HoldsTableContents(relation);
 }
 
 }  // namespace varve

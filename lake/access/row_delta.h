@@ -41,5 +41,7 @@ absl::StatusOr<std::vector<RowDelta>> RowDeltasOf(
 bool IsLakeRelation(const RelationSchema& relation);
 // Files, their statistics and inlined rows, as opposed to definitions.
 bool HoldsTableContents(const RelationSchema& relation);
+// What altering a table or view changes: columns, tags, partitionings and sort orders.
+bool IsPartOfDefinition(const RelationSchema& relation);
 
 }  // namespace varve

@@ -8,6 +8,7 @@
 #include "lake/guard/invariant_parts.h"
 #include "lake/verify/predicates.h"
 #include "relations/id_columns.h"
+#include "relations/ownership.h"
 
 namespace varve {
 namespace {
@@ -115,7 +116,7 @@ void InspectObject(LakeSide* lake, const VisitedRow& object) {
 void InspectAttachment(LakeSide* lake, const VisitedRow& row) {
   const RelationId relation = row.relation().id;
   const bool is_layout = relation == kPartitionInfo || relation == kSortInfo;
-  const int64_t id = is_layout ? row.Int("table_id") : row.Key(0);
+  const int64_t id = row.Int(OwnershipOf(relation).column);
   const bool is_of_view =
       relation == kViewColumnTag || (relation == kTag && lake->Has(kView, {id}));
   const RelationId parent = is_of_view ? kView : kTable;
@@ -134,27 +135,23 @@ void InspectAttachment(LakeSide* lake, const VisitedRow& row) {
 void RequireNoDependents(InvariantCheck* check, RelationId relation, int64_t id,
                          VersionSet versions) {
   LakeSide& lake = check->after();
-  const auto require = [&](InvariantCheck::RowInvariant invariant) {
-    return [=](const VisitedRow& row) { check->Require(row, invariant); };
-  };
   if (relation == kSchema) {
     for (const NamedRelation& named : kNamedRelations) {
-      lake.ForEachCandidate({.relation = named.relation, .owner = id},
-                            require(InspectPlaceInSchema));
+      lake.ForEachCandidate({.relation = named.relation, .owner = id}, [&](const VisitedRow& row) {
+        check->Require(row, InspectPlaceInSchema);
+      });
     }
-  } else if (relation == kView) {
-    for (const RelationId tags : {kTag, kViewColumnTag}) {
-      lake.ForEach(tags, {id}, require(InspectAttachment), versions);
-    }
-  } else if (relation == kTable) {
-    for (const RelationId tags : {kTag, kColumnTag}) {
-      lake.ForEach(tags, {id}, require(InspectAttachment), versions);
-    }
-    for (const RelationId layouts : {kPartitionInfo, kSortInfo}) {
-      lake.ForEachCandidate({.relation = layouts, .owner = id}, require(InspectAttachment));
-    }
-    for (const RelationId files : {kDataFile, kDeleteFile}) {
-      lake.ForEach(files, {id}, require(InspectFileInTable), versions);
+  }
+  for (const Ownership& part : VersionedPartsOf(relation)) {
+    if (part.relation == kColumn) continue;  // RequireSoundColumns checks them together
+    const bool is_file = part.relation == kDataFile || part.relation == kDeleteFile;
+    const auto visit = [&](const VisitedRow& row) {
+      check->Require(row, is_file ? InspectFileInTable : InspectAttachment);
+    };
+    if (part.is_keyed_by_owner) {
+      lake.ForEach(part.relation, {id}, visit, versions);
+    } else {
+      lake.ForEachCandidate({.relation = part.relation, .owner = id}, visit);
     }
   }
 }
@@ -195,7 +192,7 @@ void OnPart(InvariantCheck* check, const ChangedRow& change) {
   const RelationSchema& relation = change.before->relation();
   const int64_t id = change.before->Key(0);
   LakeSide& lake = check->after();
-  const RelationId whole = relation.id == kNameMapping ? kColumnMapping : relation.parent;
+  const RelationId whole = *WholeOf(relation.id);
   const auto is_shown = [&](const VisitedRow& row) { return lake.IsShown(LifetimeOf(row)); };
   if (!lake.Has(relation.id, {id}) && lake.Any(whole, {id}, is_shown)) {
     check->RefuseErasure(*change.before, InspectValues);

@@ -6,10 +6,10 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
-#include "lake/access/object_rights.h"
 #include "relations/handle.h"
 #include "relations/id_columns.h"
 #include "relations/inlined_names.h"
+#include "relations/ownership.h"
 
 namespace varve {
 namespace {

@@ -13,6 +13,7 @@
 #include "lake/heal/healing.h"
 #include "lake/verify/object_lifetimes.h"
 #include "relations/handle.h"
+#include "relations/ownership.h"
 
 namespace varve {
 namespace {
@@ -312,10 +313,9 @@ absl::Status KeepWithinParents(Healing* healing) {
   ObjectLifetimes schemas;
   VARVE_RETURN_IF_ERROR(AddLifetimes(*healing, kSchema, "schema_id", &schemas));
   schemas.Normalize();
-  VARVE_RETURN_IF_ERROR(
-      KeepWithinOwners(healing, {kSchema, "parent_schema_id", "schema"}, schemas));
-  for (const RelationId object : {kTable, kView, kMacro}) {
-    VARVE_RETURN_IF_ERROR(KeepWithinOwners(healing, {object, "schema_id", "schema"}, schemas));
+  for (const ObjectColumns& object : ObjectRelations()) {
+    VARVE_RETURN_IF_ERROR(
+        KeepWithinOwners(healing, {object.relation, object.schema, "schema"}, schemas));
   }
   // As they are now.
   ObjectLifetimes tables;
@@ -328,11 +328,14 @@ absl::Status KeepWithinParents(Healing* healing) {
     lifetimes->Normalize();
   }
   VARVE_RETURN_IF_ERROR(AskAboutFiles(healing, tables));
-  for (const RelationId relation :
-       {kColumn, kColumnTag, kPartitionInfo, kSortInfo, kDataFile, kDeleteFile}) {
-    VARVE_RETURN_IF_ERROR(KeepWithinOwners(healing, {relation, "table_id", "table"}, tables));
+  for (const auto& [kind, lifetimes] : {std::pair(kTable, &tables), std::pair(kView, &views)}) {
+    for (const Ownership& part : VersionedPartsOf(kind)) {
+      if (part.relation == kTag) continue;  // it has owners of both kinds
+      VARVE_RETURN_IF_ERROR(KeepWithinOwners(
+          healing, {part.relation, part.column, BuiltinRelationById(kind)->short_name()},
+          *lifetimes));
+    }
   }
-  VARVE_RETURN_IF_ERROR(KeepWithinOwners(healing, {kViewColumnTag, "view_id", "view"}, views));
   VARVE_RETURN_IF_ERROR(KeepWithinOwners(healing, {kTag, "object_id", "object"}, tagged));
   VARVE_RETURN_IF_ERROR(
       KeepWithinRows(healing, {kColumn, "parent_column", kColumn, "column_id", "column"}));

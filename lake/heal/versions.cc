@@ -15,6 +15,7 @@
 #include "lake/verify/commit_history.h"
 #include "relations/handle.h"
 #include "relations/inlined_names.h"
+#include "relations/ownership.h"
 
 namespace varve {
 namespace {
@@ -25,7 +26,7 @@ struct Version {
   std::string identity;   // of the object, where it has one beside its id
   int64_t weight = 0;     // of two that begin together the heavier one stays
   int64_t file_id = 0;    // of a delete file
-  int64_t owner = 0;      // IdentityKind::owner
+  int64_t owner = 0;      // the object that is left alone meanwhile
   std::string type = {};  // of a column
 };
 
@@ -86,18 +87,14 @@ absl::Status SettleCluster(Healing* healing, Rule rule, std::vector<Version> ver
 struct IdentityKind {
   RelationId relation;
   std::string_view column;
-  std::string_view noun;   // of that column, in a question
-  std::string_view owner;  // the column with the object that is left alone meanwhile
-  bool may_keep_older;     // of the parts of others, such as a macro's body, the last ones stay
+  std::string_view noun;  // of that column, in a question
+  bool may_keep_older;    // of the parts of others, such as a macro's body, the last ones stay
 };
 constexpr IdentityKind kIdentityKinds[] = {
-    {kTable, "table_uuid", "UUID", "table_id", true},
-    {kView, "view_uuid", "UUID", "view_id", true},
-    {kColumn, "column_name", "name", "table_id", true},
-    {kMacro, "macro_name", "name", "macro_id", false},
-    {kPartitionInfo, "table_id", "table", "table_id", false},
-    {kSortInfo, "table_id", "table", "table_id", false},
-    {kColumnMapping, "table_id", "table", "table_id", false}};
+    {kTable, "table_uuid", "UUID", true},         {kView, "view_uuid", "UUID", true},
+    {kColumn, "column_name", "name", true},       {kMacro, "macro_name", "name", false},
+    {kPartitionInfo, "table_id", "table", false}, {kSortInfo, "table_id", "table", false},
+    {kColumnMapping, "table_id", "table", false}};
 
 // nullptr: its rows are no objects.
 const IdentityKind* IdentityKindOf(const RelationSchema& relation) {
@@ -422,7 +419,8 @@ absl::Status HoldUndecidedOf(Healing* healing, const IdentityKind& kind) {
   if (!healing->faults().Has(rule, *relation)) return absl::OkStatus();
   std::map<std::string, std::vector<Version>> objects;
   VARVE_RETURN_IF_ERROR(healing->ForEach(
-      relation, {kind.column, kind.owner, "column_type"}, [&](const RowReader& row) {
+      relation, {kind.column, OwnershipOf(kind.relation).column, "column_type"},
+      [&](const RowReader& row) {
         if (row.begin() < row.end() && healing->faults().Has(rule, *relation, row.handle())) {
           objects[std::string(HandleWithoutOrdinal(*relation, row.handle()))].push_back(
               {.row = FaultyRow::Of(relation, row),

@@ -12,6 +12,7 @@
 #include "catalog/name_index.h"
 #include "lake/inspect/diff.h"
 #include "relations/inlined_names.h"
+#include "relations/ownership.h"
 
 namespace varve {
 namespace {
@@ -110,16 +111,11 @@ class Summary {
 
 absl::Status Summary::Collect() {
   std::vector<RelationRef> relations;
-  for (const RelationId id : {kSchema, kTable, kView, kMacro, kMacroImpl, kColumn, kDataFile,
-                              kDeleteFile, kPartitionInfo, kSortInfo, kTag, kColumnTag}) {
-    if (RelationRef relation = to_.relations().FindById(id); relation != nullptr) {
-      relations.push_back(std::move(relation));
-    }
-  }
   for (const RelationRef& relation : to_.relations().relations()) {
-    if (relation->dynamic && ParseInlinedName(relation->name).has_value()) {
-      relations.push_back(relation);
-    }
+    const bool is_summarized = relation->dynamic ? ParseInlinedName(relation->name).has_value()
+                                                 : relation->versioning == Versioning::kInterval ||
+                                                       relation->id == kMacroImpl;
+    if (is_summarized) relations.push_back(relation);
   }
   return DiffRelations(
       from_, to_, relations, {},
@@ -127,8 +123,8 @@ absl::Status Summary::Collect() {
 }
 
 absl::Status Summary::Note(const RelationSchema& relation, const RowDiff& diff) {
-  const auto of = [&](std::string_view id_column) -> Object& {
-    return objects_[IntIn(relation, LastRow(diff), id_column)];
+  const auto owner = [&]() -> Object& {
+    return objects_[IntIn(relation, LastRow(diff), OwnershipOf(relation.id).column)];
   };
   const auto count = [&](std::string_view column, Turnover* turnover) {
     turnover->Note(diff, diff.before.has_value() ? IntIn(relation, *diff.before, column) : 0,
@@ -138,15 +134,16 @@ absl::Status Summary::Note(const RelationSchema& relation, const RowDiff& diff) 
     case kSchema:
     case kTable:
     case kView:
-    case kMacro: of(NamedRelationOf(relation.id).id_column).definition = diff; break;
-    case kMacroImpl: of("macro_id").parts.emplace_back("definition changed"); break;
+    case kMacro: owner().definition = diff; break;
+    case kMacroImpl: owner().parts.emplace_back("definition changed"); break;
     case kColumn: NoteColumn(relation, diff); break;
-    case kDataFile: count("record_count", &of("table_id").files); break;
-    case kDeleteFile: count("delete_count", &of("table_id").deletes); break;
+    case kDataFile: count("record_count", &owner().files); break;
+    case kDeleteFile: count("delete_count", &owner().deletes); break;
     case kPartitionInfo:
-    case kSortInfo: of("table_id").has_other_layout = true; break;
-    case kTag: of("object_id").has_other_remarks = true; break;
-    case kColumnTag: of("table_id").has_other_remarks = true; break;
+    case kSortInfo: owner().has_other_layout = true; break;
+    case kTag:
+    case kViewColumnTag:
+    case kColumnTag: owner().has_other_remarks = true; break;
     default:
       if (const std::optional<InlinedName> name = ParseInlinedName(relation.name)) {
         Object& table = objects_[name->table_id];

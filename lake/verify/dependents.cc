@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "lake/verify/checks.h"
 #include "lake/verify/object_lifetimes.h"
+#include "relations/ownership.h"
 
 namespace varve {
 namespace {
@@ -130,8 +131,10 @@ absl::Status CheckDependents(VerifyRun* run) {
   VARVE_RETURN_IF_ERROR(ReadLifetimes(*run, kTable, "table_id", &tables));
   tables.Normalize();
   VARVE_RETURN_IF_ERROR(CheckTags(run, tables));
-  VARVE_RETURN_IF_ERROR(CheckOwnedByTables(run, kPartitionInfo, tables));
-  VARVE_RETURN_IF_ERROR(CheckOwnedByTables(run, kSortInfo, tables));
+  for (const Ownership& part : VersionedPartsOf(kTable)) {
+    if (part.is_keyed_by_owner) continue;  // those are checked table by table
+    VARVE_RETURN_IF_ERROR(CheckOwnedByTables(run, part.relation, tables));
+  }
   VARVE_RETURN_IF_ERROR(CheckViewColumnTags(run));
   VARVE_RETURN_IF_ERROR(CheckLayouts(run));
   VARVE_RETURN_IF_ERROR(CheckMacroParts(run));

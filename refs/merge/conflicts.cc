@@ -9,8 +9,8 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "lake/access/object_rights.h"
 #include "refs/merge/statistics.h"
+#include "relations/ownership.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -60,7 +60,7 @@ class ConflictFinder {
   // The branch's snapshots come after main's head, so every name that the branch ever gave must be
   // free there.
   absl::Status CompareNames(const BranchChanges& changes) {
-    for (const ObjectColumns& of : kObjectColumns) {
+    for (const ObjectColumns& of : ObjectRelations()) {
       for (const ChangedVersion& version : changes.Of(of.relation).versions) {
         if (!version.after.has_value()) continue;
         VARVE_RETURN_IF_ERROR(LoadNamesOfMain());
@@ -114,7 +114,7 @@ class ConflictFinder {
 
   absl::Status LoadNamesOfMain() {
     if (std::exchange(has_names_, true)) return absl::OkStatus();
-    for (const ObjectColumns& of : kObjectColumns) {
+    for (const ObjectColumns& of : ObjectRelations()) {
       VARVE_ASSIGN_OR_RETURN(
           RowReader rows,
           RowReader::Open(sides_.main, sides_.main.relations().FindById(of.relation),

@@ -1,29 +1,16 @@
 #include "refs/merge/object_changes.h"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 
 #include "base/name_path.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "lake/access/object_rights.h"
 #include "lake/access/row_delta.h"
+#include "relations/ownership.h"
 
 namespace varve {
 namespace {
-
-bool IsPartOfDefinition(RelationId relation) {
-  switch (relation) {
-    case kColumn:
-    case kTag:
-    case kColumnTag:
-    case kViewColumnTag:
-    case kPartitionInfo:
-    case kSortInfo: return true;
-    default: return false;
-  }
-}
 
 // Which kinds of an object's rows the branch has written.
 struct WrittenParts {
@@ -40,7 +27,7 @@ std::map<int64_t, WrittenParts> FindWrittenParts(const BranchChanges& changes) {
       if (!owner.has_value()) continue;
       WrittenParts& parts = objects[*owner];
       if (!version.after.has_value()) continue;
-      parts.definition |= IsPartOfDefinition(relation.schema->id);
+      parts.definition |= IsPartOfDefinition(*relation.schema);
       parts.contents |= HoldsTableContents(*relation.schema);
     }
   }
@@ -102,7 +89,7 @@ absl::StatusOr<ObjectChanges> ReadObjectChanges(const MergeSides& sides,
 }
 
 Naming NamingOf(RelationId relation, const Row& row) {
-  const ObjectColumns& of = *std::ranges::find(kObjectColumns, relation, &ObjectColumns::relation);
+  const ObjectColumns& of = ObjectColumnsOf(relation);
   const ChangedRelation columns{.schema = BuiltinRelationById(relation)};
   return {.relation = relation,
           .id = columns.Int(row, of.id).value_or(-1),
@@ -113,7 +100,7 @@ Naming NamingOf(RelationId relation, const Row& row) {
 }
 
 absl::StatusOr<std::optional<Naming>> LastNaming(const ReadView& view, int64_t object) {
-  for (const ObjectColumns& of : kObjectColumns) {
+  for (const ObjectColumns& of : ObjectRelations()) {
     VARVE_ASSIGN_OR_RETURN(const auto version, LastVersion(view, of.relation, object));
     if (version.has_value()) return NamingOf(of.relation, version->values);
   }

@@ -1,5 +1,6 @@
 #include "catalog/name_index.h"
 
+#include "relations/ownership.h"
 #include "tests/catalog/support/catalog_fixture.h"
 
 namespace varve {
@@ -194,6 +195,16 @@ TEST_F(NameIndexTest, CirclesEndSomewhere) {
   EXPECT_FALSE(index->IsOrLiesIn(3, 4));
   EXPECT_EQ(index->Schemas().size(), 6U);
   EXPECT_EQ(index->SelectTables("#1.two.three.t")->size(), 1U);
+}
+
+TEST(NamedRelationsTest, AgreeWithTheDeclaredObjects) {
+  ASSERT_EQ(kNamedRelations.size(), ObjectRelations().size());
+  for (const NamedRelation& named : kNamedRelations) {
+    const ObjectColumns& declared = ObjectColumnsOf(named.relation);
+    EXPECT_EQ(named.id_column, declared.id);
+    EXPECT_EQ(named.name_column, declared.name);
+    EXPECT_EQ(named.schema_column, declared.schema);
+  }
 }
 
 }  // namespace
