@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/clock.h"
@@ -175,6 +176,21 @@ absl::Status ConflictHistory::CheckComplete(const CatalogState& state) const {
       StrCat("nothing was committed: the transaction began at snapshot ", base,
              " and cannot be checked against later commits, because snapshot ", missing,
              " has expired; run the transaction again"));
+}
+
+void ConflictHistory::NoteFilesToRemove(uint64_t change, std::vector<int64_t> data_files) {
+  files_to_remove_[change] = std::move(data_files);
+}
+
+std::vector<int64_t> ConflictHistory::files_to_remove() const {
+  std::vector<int64_t> all;
+  for (const auto& [change, files] : files_to_remove_)
+    all.insert(all.end(), files.begin(), files.end());
+  return all;
+}
+
+void ConflictHistory::UndoFrom(uint64_t change) {
+  files_to_remove_.erase(files_to_remove_.lower_bound(change), files_to_remove_.end());
 }
 
 bool IsHeldForConflicts(const Catalog& catalog, SnapshotId snapshot) {

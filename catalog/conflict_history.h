@@ -20,9 +20,12 @@
 // Ownership: may outlive the catalog.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "catalog/catalog.h"
@@ -57,12 +60,19 @@ class ConflictHistory {
   // Rule 1, for scans of `state`. Aborted, without the words on which DuckLake retries.
   absl::Status CheckComplete(const CatalogState& state) const;
 
+  // The data files that statements were to end or erase without finding them all. The commit guard
+  // checks whether a rival has taken them. `change`: the statement's number (row_changes.h).
+  void NoteFilesToRemove(uint64_t change, std::vector<int64_t> data_files);
+  std::vector<int64_t> files_to_remove() const;
+  void UndoFrom(uint64_t change);
+
  private:
   std::shared_ptr<TransactionBases> bases_;
   std::optional<SnapshotId> held_;
   std::optional<SnapshotId> retried_base_;
-  mutable std::mutex mutex_;                 // of what follows
-  std::optional<SnapshotId> checked_since_;  // N
+  std::map<uint64_t, std::vector<int64_t>> files_to_remove_;  // by change
+  mutable std::mutex mutex_;                                  // of what follows
+  std::optional<SnapshotId> checked_since_;                   // N
   bool checked_files_ = false;
 };
 

@@ -88,6 +88,10 @@ void RowTransaction::AssumeRetryOf(SnapshotId base) {
   state_->history.AssumeRetryOf(base);
 }
 
+void RowTransaction::NoteFilesToRemove(std::vector<int64_t> data_files) {
+  state_->history.NoteFilesToRemove(state_->rows.TakeNumber(), std::move(data_files));
+}
+
 const ConflictHistory& RowTransaction::history() const {
   return state_->history;
 }
@@ -311,6 +315,7 @@ uint64_t RowTransaction::Savepoint() const {
 void RowTransaction::RollbackTo(uint64_t savepoint) {
   state_->rows.UndoFrom(savepoint);
   state_->UndoEditsFrom(savepoint);
+  state_->history.UndoFrom(savepoint);
 }
 
 void RowTransaction::CloseGaps() {

@@ -91,6 +91,8 @@ class RowTransaction {
   const ConflictHistory& history() const;
   // The client's last transaction, which began at `base`, has lost the race for a snapshot id.
   void AssumeRetryOf(SnapshotId base);
+  // A statement was to end or erase these data files, and did not find them all.
+  void NoteFilesToRemove(std::vector<int64_t> data_files);
   // The last snapshot, its own included; nullopt: there is no lake yet, or none any more.
   std::optional<SnapshotId> last_snapshot() const;
 

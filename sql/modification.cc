@@ -12,6 +12,7 @@
 #include "sql/assigned_values.h"
 #include "sql/changed_rows.h"
 #include "sql/expression.h"
+#include "sql/file_removals.h"
 #include "sql/parameter_types.h"
 #include "sql/query_planner.h"
 #include "sql/returning.h"
@@ -348,6 +349,10 @@ absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
     VARVE_RETURN_IF_ERROR(finder.Find(
         {}, row.where, nullptr, {.columns = set.columns, .values = row.values}, false, &found));
   }
+  NoteMissedFiles(
+      *table,
+      {.where = update.where_clause, .assigned = set.columns, .matched_rows = found.ctids.size()},
+      ParametersOf(context));
   Modification result;
   Returning returning(ListOf(update.n_returning_list, update.returning_list), *update.relation,
                       *table, context);
@@ -380,6 +385,8 @@ absl::StatusOr<Modification> RunDelete(const PgQuery__DeleteStmt& deletion,
                             .Find(ListOf(deletion.n_using_clause, deletion.using_clause),
                                   deletion.where_clause, deletion.with_clause, {},
                                   deletion.n_returning_list > 0, &found));
+  NoteMissedFiles(*table, {.where = deletion.where_clause, .matched_rows = found.ctids.size()},
+                  ParametersOf(context));
   Modification result;
   Returning returning(ListOf(deletion.n_returning_list, deletion.returning_list),
                       *deletion.relation, *table, context);

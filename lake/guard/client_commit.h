@@ -1,13 +1,8 @@
-// What a DuckLake client's commit says about itself.
+// Where a DuckLake client's commit stands among the others.
 //
 // Thread-safety: as the view.
 #pragma once
 
-#include <cstdint>
-
-#include "absl/container/flat_hash_set.h"
-#include "absl/status/statusor.h"
-#include "catalog/action.h"
 #include "catalog/commit_view.h"
 
 namespace varve {
@@ -18,9 +13,5 @@ SnapshotId ClientBase(const CommitView& commit);
 
 // Whether it adds a snapshot, and others have been added since ClientBase.
 bool IsOvertaken(const CommitView& commit);
-
-// The objects for which its changes_made lists the operation.
-absl::StatusOr<absl::flat_hash_set<int64_t>> ListedObjects(const CommitView& commit,
-                                                           Operation operation);
 
 }  // namespace varve

@@ -2,21 +2,26 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "base/key_codec.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/footprint.h"
+#include "catalog/conflict_history.h"
+#include "catalog/snapshot_counters.h"
 #include "lake/guard/client_commit.h"
-#include "lake/guard/file_actions.h"
+#include "lake/guard/commit_effects.h"
 #include "lake/guard/violation.h"
 #include "relations/inlined_names.h"
+#include "store/version_cursor.h"
+#include "store/version_seeker.h"
 
 namespace varve {
 namespace {
+
+constexpr std::string_view kSameFileRule = "same-file";
 
 bool HoldsFalse(const Datum& value) {
   return value == Datum::Bool(false);
@@ -35,70 +40,106 @@ absl::StatusOr<bool> ForbidsPossibleNulls(const CommitView& commit, const Visite
   return !was_not_null && !has_no_nulls;
 }
 
-// A flush moves deletes that the other commit has seen, so the two name no row twice. The matrix
-// refuses the pair, which would starve flushes in a table with frequent small deletes.
+// A flush moves deletes that the other commit has seen, so the two name no row twice. Refusing
+// the pair would starve flushes in a table with frequent small deletes.
 bool IsFlushBesideInlinedDelete(Operation a, Operation b) {
   return (a == Operation::kFlushInlined && b == Operation::kInlinedDelete) ||
          (b == Operation::kFlushInlined && a == Operation::kInlinedDelete);
 }
 
-absl::StatusOr<bool> ListsOnlyDeletes(const CommitView& commit, SnapshotId snapshot) {
-  const auto is_delete = [](const Action& action) {
-    return action.operation == Operation::kDelete || action.operation == Operation::kInlinedDelete;
-  };
-  return commit.AnyRow(
-      CommitView::Side::kAfter, kSnapshotChanges, {static_cast<int64_t>(snapshot)},
-      VersionSet::kLive, [&](const VisitedRow& row) {
-        const Footprint listed =
-            Footprint::FromChangesMade(row.Text("changes_made")).value_or(Footprint());
-        return !listed.empty() && std::ranges::all_of(listed.actions(), is_delete);
-      });
+bool IsMissingFromFeed(const absl::Status& status) {
+  return absl::IsOutOfRange(status) || absl::IsNotFound(status);
 }
 
-// Whether a commit after the client's base has ended the file by deleting all of its rows.
-absl::StatusOr<bool> WasDeletedWhole(const CommitView& commit, int64_t table, int64_t file) {
-  SnapshotId end = kNoEnd;
-  VARVE_RETURN_IF_ERROR(commit.ForEachRow(CommitView::Side::kBefore, kDataFile, {table, file},
-                                          VersionSet::kEnded, [&](const VisitedRow& row) {
-                                            end = row.end();
-                                            return absl::OkStatus();
-                                          }));
-  if (IsCurrent(end) || end <= ClientBase(commit)) return false;
-  return ListsOnlyDeletes(commit, end);
+// Whether a rival has ended the file by deleting all of its rows.
+bool WasDeletedWhole(const std::vector<CommitEffects>& rivals, int64_t data_file) {
+  return std::ranges::any_of(rivals, [&](const CommitEffects& rival) {
+    return rival.only_deletes && rival.Removes(data_file);
+  });
 }
 
-Footprint FootprintOfAction(Action action) {
-  Footprint footprint;
-  footprint.Add(std::move(action));
-  return footprint;
+// `others` and the files of the actions, sorted.
+std::vector<int64_t> DataFilesOf(const CommitEffects& effects, std::vector<int64_t> others = {}) {
+  for (const Action& action : effects.file_actions) {
+    others.insert(others.end(), action.files.begin(), action.files.end());
+  }
+  std::ranges::sort(others);
+  return others;
+}
+
+// The data files that statements were to end or erase, and that were no longer live. Such a
+// statement matches no row, so the commit would succeed without doing what it was meant to.
+absl::StatusOr<std::vector<int64_t>> FindMissedFiles(const CommitView& commit) {
+  std::vector<int64_t> missed;
+  const std::vector<int64_t> named = commit.transaction().history().files_to_remove();
+  if (named.empty()) return missed;
+  VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
+                         ReadCounters(commit.before(), commit.before()->last_snapshot));
+  const RelationRef files = commit.relations(CommitView::Side::kBefore).FindById(kDataFile);
+  VersionSeeker ids(*commit.before());
+  for (const int64_t file : named) {
+    if (file >= counters.next_file_id) continue;  // only this commit can have added it
+    VARVE_ASSIGN_OR_RETURN(const auto handle, ids.HandleOfId(kDataFile, file));
+    if (handle.has_value()) {
+      VersionCursor live(*commit.before(), files, VersionSet::kLive, std::string(*handle));
+      VARVE_RETURN_IF_ERROR(live.Start());
+      if (live.valid()) continue;
+    }
+    missed.push_back(file);
+  }
+  return missed;
 }
 
 class ConflictSearch {
  public:
-  explicit ConflictSearch(const CommitView* commit)
-      : commit_(*commit), previous_(ClientBase(*commit)) {}
+  explicit ConflictSearch(const CommitView* commit) : commit_(*commit) {}
 
   absl::Status Run() {
-    VARVE_ASSIGN_OR_RETURN(file_actions_, FileActionsOf(commit_));
-    VARVE_RETURN_IF_ERROR(CollectRenames(kTable, Operation::kRenameTable));
-    VARVE_RETURN_IF_ERROR(CollectRenames(kView, Operation::kRenameView));
-    VARVE_RETURN_IF_ERROR(CollectNotNulls());
-    if (file_actions_.empty() && definitions_.empty() && !sets_not_null_) return absl::OkStatus();
-    // ConflictHistory has made sure that none of these rows has expired.
-    std::string first;
-    AppendIntHandle(static_cast<int64_t>(previous_ + 1), &first);
-    return commit_.ForEachRowInRange(CommitView::Side::kBefore, kSnapshotChanges, first, "",
-                                     VersionSet::kLive,
-                                     [this](const VisitedRow& row) { return CheckRival(row); });
+    VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> missed, FindMissedFiles(commit_));
+    if (IsOvertaken(commit_)) VARVE_RETURN_IF_ERROR(ReadBothSides(missed));
+    for (const CommitEffects& rival : rivals_) {
+      VARVE_RETURN_IF_ERROR(CheckDefinitions(rival));
+      VARVE_RETURN_IF_ERROR(CheckFlushes(rival));
+      for (const Action& mine : mine_.file_actions) VARVE_RETURN_IF_ERROR(CheckFiles(mine, rival));
+    }
+    for (const int64_t file : missed) {
+      if (mine_.only_deletes && WasDeletedWhole(rivals_, file)) continue;
+      return StaleCommit(
+          kSameFileRule,
+          StrCat("data file ", file,
+                 " is to be removed, but another commit has compacted or removed it"));
+    }
+    return absl::OkStatus();
   }
 
  private:
-  // The rename of a dropped object looks like a creation, so both count: no rival knows a new id.
-  absl::Status CollectRenames(RelationId relation, Operation rename) {
-    return commit_.ForEachWritten(relation, [&](const VisitedRow& row) {
-      if (row.is_live()) {
-        definitions_.Add({.operation = rename, .id = row.Key(0), .name = StrCat(row.Key(0))});
-      }
+  // Leaves `rivals_` empty if the commit does nothing that one could conflict with.
+  absl::Status ReadBothSides(const std::vector<int64_t>& missed) {
+    VARVE_ASSIGN_OR_RETURN(mine_, EffectsOf(commit_));
+    VARVE_RETURN_IF_ERROR(CollectRenames(kTable));
+    VARVE_RETURN_IF_ERROR(CollectRenames(kView));
+    VARVE_RETURN_IF_ERROR(CollectNotNulls());
+    const std::vector<int64_t> files = DataFilesOf(mine_, missed);
+    const bool flushes = std::ranges::any_of(
+        mine_.objects, [](const auto& entry) { return entry.second.is_flushed(); });
+    if (files.empty() && !flushes && renamed_.empty() && without_nulls_.empty())
+      return absl::OkStatus();
+    absl::StatusOr<std::vector<CommitEffects>> rivals = EffectsOfRivals(commit_, files);
+    if (IsMissingFromFeed(rivals.status())) {
+      return StaleCommit(kHistoryRule, StrCat("the commits after snapshot ", ClientBase(commit_),
+                                              " may have changed the same files or tables, and the "
+                                              "change feed no longer has them"));
+    }
+    VARVE_ASSIGN_OR_RETURN(rivals_, std::move(rivals));
+    return absl::OkStatus();
+  }
+
+  // The rename of an object that a rival has dropped ends no row, so any new version of an existing
+  // object counts.
+  absl::Status CollectRenames(RelationId relation) {
+    return commit_.ForEachWritten(relation, [&](const VisitedRow& row) -> absl::Status {
+      VARVE_ASSIGN_OR_RETURN(const bool exists, Exists(relation, row.Key(0)));
+      if (exists && row.is_live()) renamed_.emplace(relation, row.Key(0));
       return absl::OkStatus();
     });
   }
@@ -106,93 +147,74 @@ class ConflictSearch {
   absl::Status CollectNotNulls() {
     return commit_.ForEachWritten(kColumn, [&](const VisitedRow& column) -> absl::Status {
       VARVE_ASSIGN_OR_RETURN(const bool is_at_risk, ForbidsPossibleNulls(commit_, column));
-      if (is_at_risk) {
-        definitions_.RelyOnNoInsert({.operation = Operation::kAlterTable, .id = column.Key(0)});
-        sets_not_null_ = true;
-      }
+      if (!is_at_risk) return absl::OkStatus();
+      VARVE_ASSIGN_OR_RETURN(const bool exists, Exists(kTable, column.Key(0)));
+      if (exists) without_nulls_.insert(column.Key(0));
       return absl::OkStatus();
     });
   }
 
-  absl::Status CheckRival(const VisitedRow& changes) {
-    const SnapshotId rival = changes.begin();
-    if (rival > commit_.before()->last_snapshot) return absl::OkStatus();  // written ahead
-    const Footprint listed =
-        Footprint::FromChangesMade(changes.Text("changes_made")).value_or(Footprint());
-    VARVE_RETURN_IF_ERROR(CheckDefinitions(listed, rival));
-    for (const Action& mine : file_actions_) {
-      const auto may_meet = [&](const Action& theirs) {
-        return theirs.id == mine.id && TouchesFiles(theirs.operation);
-      };
-      if (listed.empty() || std::ranges::any_of(listed.actions(), may_meet)) {
-        VARVE_RETURN_IF_ERROR(CheckFiles(mine, rival));
-      }
+  absl::StatusOr<bool> Exists(RelationId relation, int64_t id) const {
+    return commit_.AnyRow(CommitView::Side::kBefore, relation, {id}, VersionSet::kBoth,
+                          [](const VisitedRow&) { return true; });
+  }
+
+  // Two renames need no rule here: the invariants check names and schemas.
+  absl::Status CheckDefinitions(const CommitEffects& rival) const {
+    for (const auto& [relation, id] : renamed_) {
+      const ObjectEffect theirs = rival.Of(id);
+      if (!theirs.is_dropped() && !theirs.is_altered) continue;
+      return StaleCommit("rename", StrCat(BuiltinRelationById(relation)->short_name(), " ", id,
+                                          " was ", theirs.is_dropped() ? "dropped" : "altered",
+                                          " by snapshot ", rival.snapshot));
     }
-    previous_ = rival;
+    for (const int64_t table : without_nulls_) {
+      if (!rival.Of(table).gains_rows) continue;
+      return StaleCommit("not-null",
+                         StrCat("snapshot ", rival.snapshot, " inserted rows into table ", table,
+                                " that were not checked for NULL"));
+    }
     return absl::OkStatus();
   }
 
-  absl::Status CheckDefinitions(const Footprint& listed, SnapshotId rival) const {
-    Footprint by_id;  // names and schemas are checked by invariants
-    for (const Action& theirs : listed.actions()) {
-      if (!IsCreation(theirs.operation) && theirs.operation != Operation::kDropSchema) {
-        by_id.Add(theirs);
-      }
-    }
-    const std::optional<Conflict> conflict = definitions_.ConflictWith(by_id);
-    if (!conflict.has_value()) return absl::OkStatus();
-    const std::string object = ObjectText(conflict->theirs);
-    if (IsRename(conflict->mine.operation)) {
+  // The new file would repeat rows that the rival has flushed, or bring back those it has deleted.
+  absl::Status CheckFlushes(const CommitEffects& rival) const {
+    for (const auto& [table, mine] : mine_.objects) {
+      const ObjectEffect theirs = rival.Of(table);
+      if (!mine.is_flushed() || !(theirs.is_flushed() || theirs.loses_inlined_rows)) continue;
       return StaleCommit(
-          "rename",
-          StrCat(object, " was ", IsDrop(conflict->theirs.operation) ? "dropped" : "altered",
-                 " by snapshot ", rival));
+          kSameFileRule,
+          StrCat("snapshot ", rival.snapshot, " flushed or deleted inlined rows of table ", table));
     }
-    return StaleCommit("not-null", StrCat("snapshot ", rival, " inserted rows into ", object,
-                                          " that were not checked for NULL"));
+    return absl::OkStatus();
   }
 
-  absl::Status CheckFiles(const Action& mine, SnapshotId rival) const {
-    const ReadView latest(commit_.before(), commit_.before()->last_snapshot);
-    const absl::StatusOr<std::vector<Action>> actions =
-        FileActionsBetween(latest, previous_, rival, mine);
-    if (absl::IsOutOfRange(actions.status()) || absl::IsNotFound(actions.status())) {
-      return StaleCommit(kHistoryRule,
-                         StrCat("snapshot ", rival, " may have changed the same files of table ",
-                                mine.id, ", and its list of files has expired"));
-    }
-    VARVE_RETURN_IF_ERROR(actions.status());
-    for (const Action& theirs : *actions) {
-      if (IsFlushBesideInlinedDelete(mine.operation, theirs.operation) ||
-          !FootprintOfAction(mine).ConflictWith(FootprintOfAction(theirs)).has_value()) {
+  absl::Status CheckFiles(const Action& mine, const CommitEffects& rival) const {
+    for (const Action& theirs : rival.file_actions) {
+      if (theirs.id != mine.id || IsFlushBesideInlinedDelete(mine.operation, theirs.operation)) {
         continue;
       }
-      if (mine.operation == Operation::kCompactTable &&
-          theirs.operation == Operation::kInlinedDelete) {
-        VARVE_ASSIGN_OR_RETURN(const bool agree, BothOnlyDelete(rival));
-        if (agree) continue;
-      }
+      const auto shared = std::ranges::find_if(
+          theirs.files, [&](int64_t file) { return std::ranges::binary_search(mine.files, file); });
+      // If both only delete, the rows of a file that this commit ends are gone either way.
+      const bool agree = mine.operation == Operation::kCompactTable &&
+                         theirs.operation == Operation::kInlinedDelete && mine_.only_deletes &&
+                         rival.only_deletes;
+      if (shared == theirs.files.end() || agree) continue;
       const bool is_gone = theirs.operation == Operation::kCompactTable;
-      return StaleCommit(
-          "same-file",
-          StrCat("snapshot ", rival, is_gone ? " compacted or removed" : " changed the deletes of",
-                 " data file ", theirs.files.front(), " of table ", mine.id));
+      return StaleCommit(kSameFileRule,
+                         StrCat("snapshot ", rival.snapshot,
+                                is_gone ? " compacted or removed" : " changed the deletes of",
+                                " data file ", *shared, " of table ", mine.id));
     }
     return absl::OkStatus();
-  }
-
-  // Then ending a file agrees with the rival's inlined deletes: the rows are gone either way.
-  absl::StatusOr<bool> BothOnlyDelete(SnapshotId rival) const {
-    VARVE_ASSIGN_OR_RETURN(const bool theirs, ListsOnlyDeletes(commit_, rival));
-    if (!theirs) return false;
-    return ListsOnlyDeletes(commit_, commit_.last_snapshot(CommitView::Side::kAfter));
   }
 
   const CommitView& commit_;
-  SnapshotId previous_;  // the last snapshot that is known not to conflict
-  std::vector<Action> file_actions_;
-  Footprint definitions_;
-  bool sets_not_null_ = false;
+  CommitEffects mine_;
+  std::vector<CommitEffects> rivals_;
+  std::set<std::pair<RelationId, int64_t>> renamed_;  // tables and views
+  std::set<int64_t> without_nulls_;                   // tables in which it sets NOT NULL
 };
 
 }  // namespace
@@ -200,29 +222,36 @@ class ConflictSearch {
 absl::Status DropRedundantDeletes(RowTransaction* transaction) {
   const CommitView commit(transaction);
   if (!IsOvertaken(commit)) return absl::OkStatus();
-  const SnapshotId snapshot = commit.last_snapshot(CommitView::Side::kAfter);
-  VARVE_ASSIGN_OR_RETURN(const bool only_deletes, ListsOnlyDeletes(commit, snapshot));
-  if (!only_deletes) return absl::OkStatus();
-  for (const RelationRef& relation : commit.ChangedRelations()) {
+  std::vector<RelationRef> deletes = commit.ChangedRelations();
+  std::erase_if(deletes, [](const RelationRef& relation) {
     const std::optional<InlinedName> name = ParseInlinedName(relation->name);
-    if (!name.has_value() || !name->has_deletes() || !relation->begin_column.has_value()) continue;
+    return !name.has_value() || !name->has_deletes() || !relation->begin_column.has_value();
+  });
+  if (deletes.empty()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const CommitEffects mine, EffectsOf(commit));
+  if (!mine.only_deletes) return absl::OkStatus();
+  const absl::StatusOr<std::vector<CommitEffects>> rivals =
+      EffectsOfRivals(commit, DataFilesOf(mine));
+  if (IsMissingFromFeed(rivals.status())) return absl::OkStatus();  // the history rule refuses it
+  VARVE_RETURN_IF_ERROR(rivals.status());
+  for (const RelationRef& relation : deletes) {
     std::vector<std::string> handles;
-    VARVE_RETURN_IF_ERROR(
-        commit.ForEachWritten(relation->id, [&](const VisitedRow& row) -> absl::Status {
-          VARVE_ASSIGN_OR_RETURN(const bool is_gone,
-                                 WasDeletedWhole(commit, name->table_id, row.Key(0)));
-          if (is_gone && row.begin() == snapshot) handles.emplace_back(row.version().handle);
-          return absl::OkStatus();
-        }));
+    VARVE_RETURN_IF_ERROR(commit.ForEachWritten(relation->id, [&](const VisitedRow& row) {
+      if (row.begin() == mine.snapshot && WasDeletedWhole(*rivals, row.Key(0))) {
+        handles.emplace_back(row.version().handle);
+      }
+      return absl::OkStatus();
+    }));
     for (const std::string& handle : handles) {
-      VARVE_RETURN_IF_ERROR(transaction->Delete(relation, {.handle = handle, .begin = snapshot}));
+      VARVE_RETURN_IF_ERROR(
+          transaction->Delete(relation, {.handle = handle, .begin = mine.snapshot}));
     }
   }
   return absl::OkStatus();
 }
 
 absl::Status CheckConflictsSinceBase(const CommitView& commit) {
-  return IsOvertaken(commit) ? ConflictSearch(&commit).Run() : absl::OkStatus();
+  return commit.adds_snapshot() ? ConflictSearch(&commit).Run() : absl::OkStatus();
 }
 
 }  // namespace varve

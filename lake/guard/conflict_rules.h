@@ -1,10 +1,11 @@
 // The conflicts that DuckLake clients miss: same-file, rename, not-null and history.
 //
-// The conflict matrix (catalog/footprint.h) decides. It is asked only about what damages a lake: it
-// also refuses harmless pairs that clients commit today, such as an insert after a rename.
+// Both sides are judged by their rows (commit_effects.h). Only pairs that damage a lake are
+// refused. The conflict matrix of native transactions (catalog/footprint.h) also refuses harmless
+// pairs that clients commit today, such as an insert after a rename.
 //
-// Cost: nothing unless the commit was overtaken; then one row per snapshot since its base, and the
-// changes of those that deleted from or compacted one of its tables.
+// Cost: nothing unless the commit was overtaken. If it also deletes, compacts, renames or sets NOT
+// NULL, the files, inlined rows and definitions that were changed since its base are read once.
 //
 // Thread-safety: as the view.
 #pragma once

@@ -180,6 +180,20 @@ void OnDataFileErased(InvariantCheck* check, const VisitedRow& file) {
   }
 }
 
+// A compaction or a delete that was planned before another commit ended the file. It would bring
+// back rows that the other commit has deleted, or show moved rows twice.
+void RefuseSecondRemoval(InvariantCheck* check, const ChangedRow& change) {
+  if (change.before == nullptr || change.before->is_live() || !check->commit().adds_snapshot())
+    return;
+  const bool is_stale = change.after == nullptr ? change.before->end() > ClientBase(check->commit())
+                                                : check->after().IsNew(change.after->end());
+  if (!is_stale) return;
+  check->Refuse(
+      {.rule = kLiveFileRule,
+       .what = StrCat("data file ", change.before->Key(1), " of table ", change.before->Key(0),
+                      " is removed, but snapshot ", change.before->end(), " has ended it")});
+}
+
 void OnDeleteFileErased(InvariantCheck* check, const VisitedRow& deletes) {
   const int64_t table = deletes.Key(0);
   const int64_t data_file = deletes.Int("data_file_id");
@@ -247,12 +261,12 @@ bool DeleteFilesCover(LakeSide* lake, int64_t table, int64_t data_file, Lifetime
 }
 
 bool ReplacesRowsOf(InvariantCheck* check, int64_t table) {
-  return check->commit().adds_snapshot() &&
-         (check->MovesRowsOf(table) || check->AddsFilesTo(table));
+  return check->commit().adds_snapshot() && check->AddsFilesTo(table);
 }
 
 void OnDataFile(InvariantCheck* check, const ChangedRow& change) {
   if (change.only_ends()) return;
+  RefuseSecondRemoval(check, change);
   const int64_t table = change.row().Key(0);
   const int64_t id = change.row().Key(1);
   if (change.after == nullptr) {

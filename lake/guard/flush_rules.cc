@@ -25,12 +25,30 @@ struct FlushTarget {
   bool is_certain = false;  // false: a DELETE of the same transaction has written the file
 };
 
+// The tables that lose inlined rows or deletes, or get a data file with rows of older snapshots.
+absl::StatusOr<absl::flat_hash_set<int64_t>> FindFlushedTables(const CommitView& commit) {
+  absl::flat_hash_set<int64_t> tables;
+  for (const auto& [id, changes] : commit.transaction().row_changes().relations()) {
+    const std::optional<InlinedName> name = ParseInlinedName(changes.relation->name);
+    // An update removes one row and adds one.
+    if (name.has_value() && changes.removed.size() > changes.added.size()) {
+      tables.insert(name->table_id);
+    }
+  }
+  const SnapshotId base = ClientBase(commit);
+  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
+    if (file.is_live() && file.begin() <= base) tables.insert(file.Key(0));
+    return absl::OkStatus();
+  }));
+  return tables;
+}
+
 // A DELETE's file has no partial_max, or one after the base. It begins in the past only where it
 // replaces another.
 absl::StatusOr<std::vector<FlushTarget>> FindFlushTargets(const CommitView& commit) {
   std::vector<FlushTarget> targets;
   if (!commit.Changes(kDeleteFile) || !commit.adds_snapshot()) return targets;
-  VARVE_ASSIGN_OR_RETURN(const auto flushed, ListedObjects(commit, Operation::kFlushInlined));
+  VARVE_ASSIGN_OR_RETURN(const auto flushed, FindFlushedTables(commit));
   const bool is_retry = IsOvertaken(commit);
   if (!is_retry && flushed.empty()) return targets;
   const SnapshotId base = ClientBase(commit);
@@ -43,9 +61,9 @@ absl::StatusOr<std::vector<FlushTarget>> FindFlushTargets(const CommitView& comm
     const int64_t data_file = file.Int("data_file_id");
     const int64_t partial_max = file.Int("partial_max");
     const SnapshotId newest = partial_max < 0 ? kNoEnd : static_cast<SnapshotId>(partial_max);
-    const bool is_listed = flushed.contains(table);
+    const bool is_flushed = flushed.contains(table);
     const bool is_backdated = file.begin() <= base && !replaced.contains(data_file);
-    if (newest <= base ? is_retry || is_listed : is_retry && (is_listed || is_backdated)) {
+    if (newest <= base ? is_retry || is_flushed : is_retry && (is_flushed || is_backdated)) {
       targets.push_back({.inlined = inlined,
                          .table = table,
                          .data_file = data_file,

@@ -117,7 +117,7 @@ void OnInlinedRow(InvariantCheck* check, int64_t table, const ChangedRow& change
   check->Require(*change.after, [&](LakeSide* lake, const VisitedRow& row) {
     InspectInlinedRowId(lake, table, row);
     // Rows that get a new column's default are not in its statistics.
-    if (!check->commit().Changes(kColumn)) InspectInlinedBounds(lake, table, row);
+    if (!check->ChangesColumnsOf(table)) InspectInlinedBounds(lake, table, row);
   });
 }
 

@@ -2,13 +2,39 @@
 
 #include <algorithm>
 
+#include "absl/container/flat_hash_map.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/changes_made.h"
 #include "catalog/relation_edits.h"
 #include "lake/guard/violation.h"
+#include "relations/inlined_names.h"
 
 namespace varve {
+namespace {
+
+// The tables from which the commit takes data files or inlined rows, each with the highest first
+// row id of the files that it ends, or -1.
+absl::flat_hash_map<int64_t, int64_t> TablesThatLoseRows(const CommitView& commit,
+                                                         LakeSide* after) {
+  absl::flat_hash_map<int64_t, int64_t> tables;
+  for (const auto& [id, changes] : commit.transaction().row_changes().relations()) {
+    if (changes.removed.empty() && changes.emptied == RowChanges::kNever) continue;
+    const std::optional<InlinedName> name = ParseInlinedName(changes.relation->name);
+    if (name.has_value() && !name->has_deletes()) tables.emplace(name->table_id, -1);
+  }
+  after->ForEachRemovedKey(kDataFile,
+                           [&](const VisitedRow& file) { tables.emplace(file.Key(0), -1); });
+  if (tables.empty()) return tables;
+  after->ForEachWritten(kDataFile, [&](const VisitedRow& file) {
+    const auto table = tables.find(file.Key(0));
+    if (!file.is_live() && table != tables.end()) {
+      table->second = std::max(table->second, file.Int("row_id_start"));
+    }
+  });
+  return tables;
+}
+
+}  // namespace
 
 std::vector<Breach> InvariantCheck::Evaluate(LakeSide* lake, const VisitedRow& row,
                                              RowInvariant invariant) {
@@ -92,30 +118,45 @@ absl::Status InvariantCheck::Outcome() const {
                                                                            violation_->what);
 }
 
+void InvariantCheck::FindNewFiles() {
+  if (with_new_files_.has_value()) return;
+  with_new_files_.emplace();
+  const absl::flat_hash_map<int64_t, int64_t> losing = TablesThatLoseRows(commit_, &after_);
+  const bool has_several_snapshots = after_.last_snapshot() > before_.last_snapshot() + 1;
+  after_.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
+    const int64_t table = file.Key(0);
+    if (file.Key(1) < before_.counters().next_file_id) return;
+    with_new_files_->insert(table);
+    // A branch may have flushed or compacted rows of its own, which main has never had.
+    if (has_several_snapshots && !file.Value("partial_max").is_null()) moved_.insert(table);
+    const auto lost = losing.find(table);
+    if (lost == losing.end() || !commit_.adds_snapshot()) return;
+    // A flushed or merged file begins with its oldest row. A rewritten one keeps its row ids.
+    const int64_t first_row = file.Int("row_id_start");
+    if (!after_.IsNew(file.begin()) || first_row <= lost->second ||
+        first_row < before_.NextRowId(table).value_or(0)) {
+      moved_.insert(table);
+    }
+  });
+}
+
 bool InvariantCheck::MovesRowsOf(int64_t table) {
-  if (!moved_.has_value()) {
-    moved_.emplace();
-    after_.ForEachWritten(kSnapshotChanges, [&](const VisitedRow& row) {
-      for (const Action& action :
-           ParseChangesMade(row.Text("changes_made")).value_or(std::vector<Action>())) {
-        if (TouchesFiles(action.operation) && action.operation != Operation::kDelete &&
-            action.operation != Operation::kInlinedDelete) {
-          moved_->insert(action.id);
-        }
-      }
-    });
-  }
-  return moved_->contains(table);
+  FindNewFiles();
+  return moved_.contains(table);
 }
 
 bool InvariantCheck::AddsFilesTo(int64_t table) {
-  if (!with_new_files_.has_value()) {
-    with_new_files_.emplace();
-    after_.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
-      if (file.Key(1) >= before_.counters().next_file_id) with_new_files_->insert(file.Key(0));
-    });
-  }
+  FindNewFiles();
   return with_new_files_->contains(table);
+}
+
+bool InvariantCheck::ChangesColumnsOf(int64_t table) {
+  if (!with_changed_columns_.has_value()) {
+    with_changed_columns_.emplace();
+    after_.ForEachWritten(
+        kColumn, [&](const VisitedRow& row) { with_changed_columns_->insert(row.Key(0)); });
+  }
+  return with_changed_columns_->contains(table);
 }
 
 }  // namespace varve

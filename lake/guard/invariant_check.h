@@ -72,16 +72,18 @@ class InvariantCheck {
   bool IsFirstVisit(RelationId relation, int64_t id) {
     return visited_.emplace(relation, id).second;
   }
-  // Whether the commit lists a flush or a compaction of the table. The files that it writes hold
-  // old rows, and inherit what was wrong with those.
+  // Whether the commit flushes or compacts the table: it takes rows out of their place, and writes
+  // files that hold old rows. These files inherit what was wrong with the rows.
   bool MovesRowsOf(int64_t table);
   bool AddsFilesTo(int64_t table);
+  bool ChangesColumnsOf(int64_t table);
 
  private:
   void RefuseNew(std::vector<Breach> found, const std::vector<Breach>& known);
   std::vector<Breach> Evaluate(LakeSide* lake, const VisitedRow& row, RowInvariant invariant);
   bool OnlyInserts() const;
   bool IsBeingLoaded();
+  void FindNewFiles();
 
   const CommitView& commit_;
   LakeSide before_;
@@ -89,8 +91,10 @@ class InvariantCheck {
   std::optional<Breach> violation_;
   bool is_exempt_ = false;
   absl::flat_hash_set<std::pair<RelationId, int64_t>> visited_;
-  std::optional<absl::flat_hash_set<int64_t>> moved_;
+  // Sets of tables, each made when it is first needed.
   std::optional<absl::flat_hash_set<int64_t>> with_new_files_;
+  absl::flat_hash_set<int64_t> moved_;  // made with `with_new_files_`
+  std::optional<absl::flat_hash_set<int64_t>> with_changed_columns_;
 };
 
 }  // namespace varve

@@ -47,7 +47,7 @@ void RequireFileReferences(InvariantCheck* check, int64_t table);
 void RequireLiveFile(InvariantCheck* check, int64_t table, int64_t data_file);
 // Whether each retained snapshot of the interval that shows the data file has a delete file of it.
 bool DeleteFilesCover(LakeSide* lake, int64_t table, int64_t data_file, Lifetime interval);
-// Whether the commit writes a data file of the table, or lists a flush or a compaction of it.
+// Whether the commit adds a snapshot and a data file of the table, which may hold erased rows.
 bool ReplacesRowsOf(InvariantCheck* check, int64_t table);
 
 // statistics_invariants.cc

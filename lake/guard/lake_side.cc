@@ -37,6 +37,13 @@ void LakeSide::ForEachWritten(RelationId relation, Visitor visit) {
   }));
 }
 
+void LakeSide::ForEachRemovedKey(RelationId relation, Visitor visit) {
+  status_.Update(commit_.ForEachRemovedKey(relation, [&](const VisitedRow& row) {
+    visit(row);
+    return absl::OkStatus();
+  }));
+}
+
 void LakeSide::ForEachFrom(RelationId relation, int64_t first, Visitor visit) {
   const Datum key[] = {Datum::Int64(first)};
   std::string lower;

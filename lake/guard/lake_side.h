@@ -79,6 +79,8 @@ class LakeSide {
                VersionSet versions = VersionSet::kBoth);
   // Rows that the commit inserts or updates; none before it.
   void ForEachWritten(RelationId relation, Visitor visit);
+  // Rows that the commit deletes or updates, of which only the key is known.
+  void ForEachRemovedKey(RelationId relation, Visitor visit);
   // Rows whose first key column is at least `first`.
   void ForEachFrom(RelationId relation, int64_t first, Visitor visit);
   // Rows with the key of `row`, which may be of the other side.

@@ -21,6 +21,9 @@ class Change:
         return Change(f"{self.listed},{other.listed}", f"{self.sql}; {other.sql}",
                       max(self.schema_versions, other.schema_versions))
 
+    def listed_as(self, words):
+        return Change(words, self.sql, self.schema_versions)
+
     def at(self, snapshot):
         """Ids of new files and objects are the snapshot's with one more digit."""
         return f"""
@@ -71,6 +74,14 @@ def delete_whole(file):
     return Change("deleted_from_table:1", end("data_file", f"data_file_id = {file}"))
 
 
+def merge(where):
+    """Replaces one data file by another with the same rows."""
+    return Change("merge_adjacent:1", f"""DELETE FROM ducklake_data_file WHERE {where};
+        INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative, file_format,
+            record_count, file_size_bytes, row_id_start)
+        VALUES ({{s}}5, 1, 2, '{{s}}5.parquet', true, 'parquet', 100, 1, 2100)""")
+
+
 CREATE = Change('created_table:"main"."unique_visitors"', f"""{table_row('unique_visitors')}; {column_row(1)};
     INSERT INTO ducklake_table_stats VALUES (1, 0, 0, 0);
     INSERT INTO ducklake_table_column_stats (table_id, column_id, contains_null) VALUES (1, 1, false);
@@ -80,6 +91,10 @@ DROP = Change("dropped_table:1", "; ".join(map(end, ("table", "column", "data_fi
 SCHEMA_VERSION = "INSERT INTO ducklake_schema_versions SELECT {s}, max(schema_version), 1 FROM ducklake_snapshot"
 ADD_COLUMN = Change("altered_table:1", f"{column_row(2)}; {SCHEMA_VERSION}", 1)
 SET_NOT_NULL = Change("altered_table:1", f"{end('column')}; {column_row(1, nullable=False)}; {SCHEMA_VERSION}", 1)
+MERGE = merge("data_file_id IN (21)")
+REWRITE_BY_ID = Change("rewrite_delete:1",
+                       "UPDATE ducklake_data_file SET end_snapshot = {s} WHERE data_file_id = 21") + insert()
+FLUSH_OF_ROWS = merge("false").listed_as("inline_flush:1")
 RETRIED_FLUSH = delete_by_file(20, count=1, begin=BASE, partial_max=BASE)
 FLUSH = Change(RETRIED_FLUSH.listed, f"DELETE FROM ducklake_inlined_delete_1; {RETRIED_FLUSH.sql}")
 
@@ -145,23 +160,53 @@ class GuardTest(LakeTest):
         self.assertEqual(self.counts(), [(rule, 1, 0)])
         self.assertEqual(self.server.sql("SELECT snapshot_id FROM ducklake_snapshot"), snapshots)
 
-    def test_harmful_pairs_are_refused(self):
-        for mine, rival, rule in [(rewrite(21), delete_inline(21), "same-file"),
-                                  (delete_inline(21), rewrite(21), "same-file"),
-                                  (delete_inline(21), delete_by_file(21), "same-file"),
-                                  (delete_by_file(21), delete_inline(21), "same-file"),
-                                  (delete_inline(21) + insert(), delete_whole(21), "same-file"),
-                                  (delete_inline(21), delete_whole(21) + insert(), "same-file"),
-                                  (delete_whole(21) + insert(), delete_inline(21), "same-file"),
-                                  (delete_whole(21), delete_inline(21) + insert(), "same-file"),
-                                  (RETRIED_FLUSH, FLUSH, "same-file"),
-                                  (RENAME, ADD_COLUMN, "rename"),
-                                  (RENAME, DROP, "rename"),
-                                  (SET_NOT_NULL, insert(has_null=True), "not-null"),
-                                  (delete_by_file(20, begin=BASE, partial_max=BASE + 1), RENAME, "whole-flush")]:
-            with self.subTest(mine=mine.listed, rival=rival.listed):
-                self.start(rival)
-                self.assert_refused(mine, rule)
+    def test_harmful_pairs_are_refused_whatever_they_list(self):
+        pairs = [(rewrite(21), delete_inline(21), "same-file"),
+                 (delete_inline(21), rewrite(21), "same-file"),
+                 (delete_inline(21), delete_by_file(21), "same-file"),
+                 (delete_by_file(21), delete_inline(21), "same-file"),
+                 (delete_inline(21) + insert(), delete_whole(21), "same-file"),
+                 (delete_inline(21), delete_whole(21) + insert(), "same-file"),
+                 (delete_whole(21) + insert(), delete_inline(21), "same-file"),
+                 (delete_whole(21), delete_inline(21) + insert(), "same-file"),
+                 (delete_whole(21), MERGE, "same-file"),
+                 (delete_whole(21), rewrite(21), "same-file"),
+                 (rewrite(21), delete_whole(21), "same-file"),
+                 (MERGE, MERGE, "same-file"),
+                 (MERGE, delete_whole(21), "live-file"),
+                 (REWRITE_BY_ID, delete_whole(21), "live-file"),
+                 (RETRIED_FLUSH, FLUSH, "same-file"),
+                 (FLUSH_OF_ROWS, FLUSH_OF_ROWS, "same-file"),
+                 (RENAME, ADD_COLUMN, "rename"),
+                 (RENAME, DROP, "rename"),
+                 (SET_NOT_NULL, insert(has_null=True), "not-null"),
+                 (delete_by_file(20, begin=BASE, partial_max=BASE + 1), RENAME, "whole-flush")]
+        for mine, rival, rule in pairs:
+            for words in (None, "deleted_from_table:9,dropped_scalar_macro:9"):
+                with self.subTest(mine=mine.listed, rival=rival.listed, words=words):
+                    self.start(rival.listed_as(words or rival.listed))
+                    self.assert_refused(mine.listed_as(words or mine.listed), rule)
+
+    def test_a_statement_that_misses_its_file_is_refused_in_any_form(self):
+        self.start(MERGE)
+        for where in ("data_file_id IN (20, 21)", "21 = data_file_id", "table_id = 1 AND data_file_id = '21'",
+                      "data_file_id = ANY (ARRAY[21])", "data_file_id = ANY ('{{20,21}}')",
+                      "(data_file_id = 20 OR data_file_id = 21::bigint)"):
+            for base in (BASE, BASE + 1):
+                with self.subTest(where=where, base=base):
+                    error = self.retry(Change("deleted_from_table:1", end("data_file", where)), base=base)
+                    self.assertRegex(str(error), "data file 21 .*rule same-file")
+        undone = f"SAVEPOINT s; {end('data_file', 'data_file_id = 21')}; ROLLBACK TO s; {insert().sql}"
+        self.assertIsNone(self.retry(Change("inserted_into_table:1", undone)))
+
+    def test_a_merged_branch_is_a_rival_like_any_other(self):
+        self.start()
+        self.server.sql("CALL varve.create_branch('b')")
+        for snapshot, change in enumerate((delete_inline(21), insert()), BASE + 1):
+            self.assertEqual(self.server.sql(change.at(snapshot), lake="lake@b"), [])
+        self.must("merge", "b", self.catalog)
+        self.assert_refused(rewrite(21), "same-file")
+        self.assertIsNone(self.retry(rewrite(20)))
 
     def test_a_retry_that_names_no_base_has_that_of_its_first_try(self):
         self.start()
@@ -172,7 +217,9 @@ class GuardTest(LakeTest):
     def test_harmless_pairs_commit(self):
         for mine, rival in [(rewrite(21), delete_inline(20)), (delete_inline(20), delete_by_file(21)),
                             (delete_inline(20), FLUSH), (DROP, delete_by_file(21)), (RENAME, insert()),
-                            (insert(), RENAME), (SET_NOT_NULL, insert()), (delete_whole(21), delete_inline(21))]:
+                            (insert(), RENAME), (SET_NOT_NULL, insert()), (delete_whole(21), delete_inline(21)),
+                            (delete_whole(21), delete_whole(21)), (delete_whole(20), MERGE),
+                            (FLUSH_OF_ROWS, MERGE), (FLUSH_OF_ROWS, insert())]:
             with self.subTest(mine=mine.listed, rival=rival.listed):
                 self.start(rival)
                 self.assertIsNone(self.retry(mine))
@@ -244,6 +291,7 @@ class GuardTest(LakeTest):
         self.must("gc", "apply", "--retain-from=0", "--changes-retention=1", self.catalog)
         self.assert_refused(rewrite(20), "history")
         self.assertIsNone(self.retry(rewrite(20), base=BASE + 1))
+        self.assertIsNone(self.retry(insert()))
 
     def test_one_of_many_simultaneous_deletes_commits(self):
         def delete(_):

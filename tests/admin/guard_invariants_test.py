@@ -151,6 +151,7 @@ MISTAKES = {
     "file-id-shared": [INSERT + data_file(4, 302), DATA + delete_file(1, 1),
                        INSERT + data_file(9, 302) + delete_file(9, 1)],
     "row-id-beyond-next": [DATA + data_file(9, 302), change("table_stats", "next_row_id = 301"),
+                           snapshot("compacted_table:2", files=9) + data_file(9, 302),
                            DATA + add("inlined_data_2_1", "302, 5, NULL, 1, 'c'")],
     "outside-parent": [DDL + end("schema", "schema_id = 1"), DDL + end("view"), DATA + data_file(9, table=77),
                        DATA + data_file(9, table=3), erase("schema", "schema_id = 1"), "TRUNCATE ducklake_table",
@@ -184,6 +185,8 @@ MISTAKES = {
                               add("inlined_data_tables", "2, 'ducklake_inlined_data_2_2', 2")],
     "visible-row-erased": [erase("data_file", "data_file_id = 1"), erase("data_file", "data_file_id = 0"),
                            "TRUNCATE ducklake_data_file", DATA + erase("data_file", "data_file_id = 1"),
+                           snapshot("merge_adjacent:2") + erase("data_file", "data_file_id = 1"),
+                           snapshot("inline_flush:2") + erase("inlined_data_2_1"),
                            erase("delete_file"), erase("column", "column_name = 'v'"), erase("macro_impl"),
                            erase("name_mapping"), erase("partition_column"), erase("inlined_data_tables"),
                            erase("inlined_data_2_1", "row_id = 300"), "TRUNCATE ducklake_inlined_data_2_1",
@@ -276,6 +279,9 @@ class InvariantsTest(GuardedLakeTest):
         for damage, write in [
                 (change("table_column_stats", "max_value = '7'"), MERGE),
                 (change("table_stats", "next_row_id = 1"), MERGE),
+                (change("table_stats", "next_row_id = 1"), MERGE.replace("merge_adjacent", "inserted_into_table")),
+                (change("table_stats", "next_row_id = 1"), DATA + end("data_file", "data_file_id = 1")
+                 + data_file(9, 100)),
                 (erase("table_stats"), DATA + add("table_stats", "2, 100, 100, 9") + data_file(9)),
                 (change("table", "path = 't'"), ALTER + end("table")
                  + add("table", f"2, {UUID}, 5, NULL, 1, 'renamed', 't', true")),
