@@ -4,6 +4,7 @@
 
 #include "base/status.h"
 #include "catalog/commit_view.h"
+#include "lake/access/float_widening.h"
 #include "relations/inlined_names.h"
 #include "relations/ownership.h"
 
@@ -24,16 +25,22 @@ absl::Status AppendDeltas(const CommitView& commit, const RelationRef& relation,
   const auto append = [&](RowDelta::Kind kind, const VisitedRow* row) {
     if (row != nullptr) deltas->push_back({kind, relation, Row(row->values())});
   };
-  return commit.ForEachChange(relation->id, [&](const VisitedRow* before, const VisitedRow* after) {
-    if (before == nullptr || after == nullptr ||
-        !IsSameOrEnded(*relation, before->values(), after->values())) {
-      append(RowDelta::Kind::kAdded, after);
-      append(RowDelta::Kind::kErased, before);
-    } else if (before->end() != after->end()) {
-      append(RowDelta::Kind::kEnded, after);
-    }
-    return absl::OkStatus();
-  });
+  FloatWidening widening(&commit);
+  return commit.ForEachChange(
+      relation->id, [&](const VisitedRow* before, const VisitedRow* after) -> absl::Status {
+        if (relation->id == kFileColumnStats && before != nullptr && after != nullptr) {
+          VARVE_ASSIGN_OR_RETURN(const bool is_same_bound, widening.Explains(*before, *after));
+          if (is_same_bound) return absl::OkStatus();
+        }
+        if (before == nullptr || after == nullptr ||
+            !IsSameOrEnded(*relation, before->values(), after->values())) {
+          append(RowDelta::Kind::kAdded, after);
+          append(RowDelta::Kind::kErased, before);
+        } else if (before->end() != after->end()) {
+          append(RowDelta::Kind::kEnded, after);
+        }
+        return absl::OkStatus();
+      });
 }
 
 }  // namespace

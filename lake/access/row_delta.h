@@ -32,7 +32,8 @@ struct RowDelta {
   int64_t end() const { return Int(*relation->end_column); }
 };
 
-// Of the relations that remain and are `wanted`. Rows that were truncated are not listed.
+// Of the relations that remain and are `wanted`. Rows that were truncated are not listed, nor
+// are bounds that only follow their column from FLOAT to DOUBLE (float_widening.h).
 // Errors: Aborted (another transaction has removed a changed row).
 absl::StatusOr<std::vector<RowDelta>> RowDeltasOf(
     const RowTransaction& rows, const std::function<bool(const RelationSchema&)>& wanted);
