@@ -1,6 +1,7 @@
 #include "sql/grant_statement.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "lake/access/object_rights.h"
 #include "refs/ref_name.h"
 #include "sql/public_grants.h"
+#include "sql/revoked_objects.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -35,15 +37,42 @@ std::string_view NamedLike(std::string_view model, std::string_view database) {
   return database;
 }
 
-// Whether `inner` is `outer` or lies in it. `objects`: of the lake that `outer` may be a part of.
-bool TargetContains(const PrivilegeTarget& outer, const PrivilegeTarget& inner,
-                    const ObjectRights& objects) {
-  if (!GrantCovers(outer.database, inner.database)) return false;
-  if (outer.metadata_schema.empty()) return true;
-  if (outer.metadata_schema != inner.metadata_schema) return false;
-  if (!outer.object.has_value() || outer.object == inner.object) return true;
-  return inner.object.has_value() && objects.Has(*inner.object) && objects.Has(*outer.object) &&
-         objects.IsWithin(inner.object->id, outer.object->id);
+// What a statement grants or revokes on one of the objects that it lists.
+struct ListedGrant {
+  PrivilegeGrant grant;
+  // Set if a REVOKE names a schema or table of the lake. They take the place of the target's
+  // object.
+  std::shared_ptr<const NameBearers> bearers = nullptr;
+};
+
+// Whether `outer` covers the database and the metadata schema of `inner`.
+bool CoversLakeOf(const PrivilegeTarget& outer, const PrivilegeTarget& inner) {
+  return GrantCovers(outer.database, inner.database) &&
+         (outer.metadata_schema.empty() || outer.metadata_schema == inner.metadata_schema);
+}
+
+// How the target of a grant relates to that of a REVOKE.
+enum class Overlap : uint8_t { kNone, kSame, kNarrower, kWider };
+
+Overlap OverlapOf(const PrivilegeTarget& held, const ListedGrant& revoked) {
+  const PrivilegeTarget& target = revoked.grant.target;
+  if (revoked.bearers == nullptr) {
+    if (held == target) return Overlap::kSame;
+    if (CoversLakeOf(target, held)) return Overlap::kNarrower;
+    return !held.object.has_value() && CoversLakeOf(held, target) ? Overlap::kWider
+                                                                  : Overlap::kNone;
+  }
+  if (!held.object.has_value())
+    return CoversLakeOf(held, target) ? Overlap::kWider : Overlap::kNone;
+  const NameBearers& bearers = *revoked.bearers;
+  const bool is_named = bearers.named.Contains(*held.object);
+  const bool is_inside = bearers.inside.Contains(*held.object);
+  if (CoversLakeOf(target, held)) {
+    if (is_named) return Overlap::kSame;
+    if (is_inside) return Overlap::kNarrower;
+  }
+  const bool overlaps = is_named || is_inside || bearers.around.Contains(*held.object);
+  return overlaps && CoversLakeOf(held, target) ? Overlap::kWider : Overlap::kNone;
 }
 
 absl::Status AddPrivileges(const PrivilegeGrant& grant, User* user) {
@@ -56,8 +85,8 @@ absl::Status AddPrivileges(const PrivilegeGrant& grant, User* user) {
   return absl::OkStatus();
 }
 
-absl::Status RemovePrivileges(const PrivilegeGrant& revoked, const ObjectRights& objects,
-                              User* user) {
+absl::Status RemovePrivileges(const ListedGrant& listed, User* user) {
+  const PrivilegeGrant& revoked = listed.grant;
   const PrivilegeTarget& target = revoked.target;
   // Without CONNECT or USAGE nothing inside can be used.
   const bool closes = (revoked.privileges & (privilege::kConnect | privilege::kUsage)) != 0;
@@ -75,9 +104,10 @@ absl::Status RemovePrivileges(const PrivilegeGrant& revoked, const ObjectRights&
     }
   }
   for (PrivilegeGrant& held : user->privileges) {
-    if (TargetContains(target, held.target, objects)) {
-      held.privileges &= ~(held.target == target ? inside | revoked.privileges : inside);
-    } else if (TargetContains(held.target, target, objects) &&
+    const Overlap overlap = OverlapOf(held.target, listed);
+    if (overlap == Overlap::kSame || overlap == Overlap::kNarrower) {
+      held.privileges &= ~(overlap == Overlap::kSame ? inside | revoked.privileges : inside);
+    } else if (overlap == Overlap::kWider &&
                (held.privileges & inside & privilege::kOnTables) != 0) {
       return WiderGrantRemains(*user, held.ToText());
     }
@@ -93,20 +123,28 @@ std::string AuditDetail(bool is_grant, std::string_view what, std::string_view d
 class GrantPlanner {
  public:
   GrantPlanner(const GrantScope& scope, ObjectRights objects, SnapshotId snapshot)
-      : scope_(scope),
-        objects_(std::make_shared<const ObjectRights>(std::move(objects))),
-        snapshot_(snapshot) {}
+      : scope_(scope), objects_(std::move(objects)), snapshot_(snapshot) {}
 
   absl::StatusOr<UserPlan> Grant(const PgQuery__GrantStmt& grant) const {
     VARVE_ASSIGN_OR_RETURN(const Privileges privileges, PrivilegesOf(grant));
-    std::vector<PrivilegeGrant> targets;
+    std::vector<ListedGrant> targets;
+    std::vector<ListedName> names;
     for (const PgQuery__Node* object : ListOf(grant.n_objects, grant.objects)) {
-      VARVE_ASSIGN_OR_RETURN(
-          PrivilegeGrant target,
-          grant.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE ? OnDatabase(StringOf(object))
-          : object->node_case == PG_QUERY__NODE__NODE_RANGE_VAR   ? OnTable(*object->range_var)
-                                                                  : OnSchema(StringOf(object)));
-      targets.push_back(std::move(target));
+      if (grant.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE) {
+        VARVE_ASSIGN_OR_RETURN(PrivilegeGrant target, OnDatabase(StringOf(object)));
+        targets.push_back({std::move(target)});
+      } else if (object->node_case == PG_QUERY__NODE__NODE_RANGE_VAR) {
+        names.push_back(NameOfTable(*object->range_var));
+      } else if (scope_.database.FindLake(StringOf(object)) != nullptr) {
+        targets.push_back({OnMetadataSchema(StringOf(object))});
+      } else {
+        names.push_back(NameOfSchema(StringOf(object)));
+      }
+    }
+    if (!grant.is_grant) VARVE_RETURN_IF_ERROR(FindBearers(scope_, names));
+    for (ListedName& name : names) {
+      VARVE_ASSIGN_OR_RETURN(targets.emplace_back(),
+                             grant.is_grant ? OnLiveObject(name) : OnBearers(std::move(name)));
     }
     return Plan(grant, privileges, std::move(targets), /*is_default=*/false);
   }
@@ -129,14 +167,14 @@ class GrantPlanner {
       }
     }
     if (schemas.empty()) schemas.push_back(scope_.lake.schema);
-    std::vector<PrivilegeGrant> targets;
+    std::vector<ListedGrant> targets;
     for (const std::string_view schema : schemas) {
-      VARVE_ASSIGN_OR_RETURN(PrivilegeGrant target, OnSchema(schema));
-      if (target.target.object.has_value()) {
+      if (scope_.database.FindLake(schema) == nullptr) {
+        VARVE_RETURN_IF_ERROR(OnLiveObject(NameOfSchema(schema)).status());
         return UnsupportedGrant("ALTER DEFAULT PRIVILEGES in a schema of the lake",
                                 "GRANT ... ON ALL TABLES IN SCHEMA also covers future tables.");
       }
-      targets.push_back(std::move(target));
+      targets.push_back({OnMetadataSchema(schema)});
     }
     VARVE_ASSIGN_OR_RETURN(
         UserPlan plan, Plan(*alter.action, privileges, std::move(targets), /*is_default=*/true));
@@ -198,41 +236,62 @@ class GrantPlanner {
                           StrCat("database ", name)};
   }
 
-  absl::StatusOr<PrivilegeGrant> OnSchema(std::string_view name) const {
-    PrivilegeTarget target = {std::string(scope_.database_name), std::string(name)};
-    if (scope_.database.FindLake(name) == nullptr) {
-      target.metadata_schema = scope_.lake.schema;
-      target.object = objects_->Find(kSchema, PathText(Within({}, name)), snapshot_);
-      if (!target.object.has_value()) {
-        target.object = objects_->Find(kSchema, name, snapshot_);  // nested
-      }
-      if (!target.object.has_value()) {
-        return MakeError(sqlstate::kInvalidSchemaName,
-                         StrCat("schema \"", name, "\" does not exist"));
-      }
-    }
-    return PrivilegeGrant{std::move(target), StrCat("schema ", name)};
+  PrivilegeGrant OnMetadataSchema(std::string_view name) const {
+    return {{std::string(scope_.database_name), std::string(name)}, StrCat("schema ", name)};
   }
 
-  absl::StatusOr<PrivilegeGrant> OnTable(const PgQuery__RangeVar& name) const {
+  // The second path is that of a nested schema.
+  static ListedName NameOfSchema(std::string_view name) {
+    return {.kind = kSchema,
+            .last_part = std::string(name),
+            .paths = {PathText(Within({}, name)), std::string(name)},
+            .label = StrCat("schema ", name)};
+  }
+
+  static ListedName NameOfTable(const PgQuery__RangeVar& name) {
     NamePath path;
     if (!TextOf(name.catalogname).empty()) path.emplace_back(TextOf(name.catalogname));
     path.emplace_back(TextOf(name.schemaname).empty() ? "main" : TextOf(name.schemaname));
     path.emplace_back(TextOf(name.relname));
-    const std::string text = PathText(path);
-    if (const std::optional<LakeObject> table = objects_->Find(kTable, text, snapshot_)) {
-      return PrivilegeGrant{{std::string(scope_.database_name), scope_.lake.schema, table},
-                            StrCat("table ", text)};
+    return {.kind = kTable,
+            .last_part = path.back(),
+            .paths = {PathText(path)},
+            .label = StrCat("table ", PathText(path))};
+  }
+
+  absl::StatusOr<ListedGrant> OnLiveObject(const ListedName& name) const {
+    for (const std::string& path : name.paths) {
+      if (const std::optional<LakeObject> object = objects_.Find(name.kind, path, snapshot_)) {
+        return ListedGrant{
+            {{std::string(scope_.database_name), scope_.lake.schema, object}, name.label}};
+      }
     }
-    if (scope_.lake.catalog->Current().relations().FindByName(path.back()) != nullptr) {
+    return NoSuchObject(name);
+  }
+
+  // The target has an object only to tell it from the whole metadata schema.
+  absl::StatusOr<ListedGrant> OnBearers(ListedName name) const {
+    if (name.bearers.named.empty()) return NoSuchObject(name);
+    return ListedGrant{
+        {{std::string(scope_.database_name), scope_.lake.schema, LakeObject()}, name.label},
+        std::make_shared<const NameBearers>(std::move(name.bearers))};
+  }
+
+  absl::Status NoSuchObject(const ListedName& name) const {
+    if (name.kind == kSchema) {
+      return MakeError(sqlstate::kInvalidSchemaName,
+                       StrCat("schema \"", name.last_part, "\" does not exist"));
+    }
+    if (scope_.lake.catalog->Current().relations().FindByName(name.last_part) != nullptr) {
       return UnsupportedGrant("a privilege on a single table of the metadata schema",
                               "Grant on ALL TABLES IN SCHEMA, or on a table of the lake.");
     }
-    return MakeError(sqlstate::kUndefinedTable, StrCat("relation \"", text, "\" does not exist"));
+    return MakeError(sqlstate::kUndefinedTable,
+                     StrCat("relation \"", name.paths.front(), "\" does not exist"));
   }
 
   absl::StatusOr<UserPlan> Plan(const PgQuery__GrantStmt& grant, Privileges privileges,
-                                std::vector<PrivilegeGrant> targets, bool is_default) const {
+                                std::vector<ListedGrant> targets, bool is_default) const {
     if (grant.grant_option || grant.grantor != nullptr) {
       return UnsupportedGrant("GRANT OPTION or GRANTED BY", "Only admins grant privileges.");
     }
@@ -245,19 +304,20 @@ class GrantPlanner {
         return UnsupportedGrant("CURRENT_USER as a grantee",
                                 "Name a user, or a group made by CREATE ROLE.");
       }
-      for (PrivilegeGrant& target : targets) {
+      for (ListedGrant& listed : targets) {
+        PrivilegeGrant& target = listed.grant;
         target.privileges = privileges;
         if (!is_public) {
           plan.edits.push_back(GrantEdit(
               grantee.rolename, AuditDetail(is_grant, target.ToText(), target.target.database),
-              [is_grant, target, objects = objects_](User* user) {
-                return is_grant ? AddPrivileges(target, user)
-                                : RemovePrivileges(target, *objects, user);
+              [is_grant, listed](User* user) {
+                return is_grant ? AddPrivileges(listed.grant, user)
+                                : RemovePrivileges(listed, user);
               }));
         } else if (is_grant) {
           VARVE_RETURN_IF_ERROR(GrantToPublic(target, is_default, &plan));
         } else {
-          RevokeFromPublic(target, is_default, &plan);
+          RevokeFromPublic(listed, is_default, &plan);
         }
       }
     }
@@ -293,22 +353,23 @@ class GrantPlanner {
     return absl::OkStatus();
   }
 
-  void RevokeFromPublic(const PrivilegeGrant& revoked, bool is_default, UserPlan* plan) const {
+  void RevokeFromPublic(const ListedGrant& listed, bool is_default, UserPlan* plan) const {
+    const PrivilegeGrant& revoked = listed.grant;
     const auto holder = scope_.users.find(kPublicGrantee);
     if (is_default && holder != scope_.users.end() &&
         (!holder->second.later_tables.empty() || !holder->second.privileges.empty())) {
       plan->warnings.emplace_back(kAppliesToExisting);
     }
     plan->edits.push_back(PublicGrantEdit(
-        AuditDetail(false, revoked.ToText(), revoked.target.database),
-        [revoked, objects = objects_](User* everybody) {
-          return RemovePrivileges({revoked.target, revoked.label, Withhold(revoked, everybody)},
-                                  *objects, everybody);
+        AuditDetail(false, revoked.ToText(), revoked.target.database), [listed](User* everybody) {
+          ListedGrant remaining = listed;
+          remaining.grant.privileges = Withhold(listed.grant, everybody);
+          return RemovePrivileges(remaining, everybody);
         }));
   }
 
   const GrantScope& scope_;
-  std::shared_ptr<const ObjectRights> objects_;
+  const ObjectRights objects_;
   SnapshotId snapshot_;
 };
 

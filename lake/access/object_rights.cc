@@ -66,7 +66,39 @@ absl::Status ObjectRights::LoadObjects(const ReadView& view) {
   for (const Version& version : versions) {
     by_path_.emplace(AsciiStrToLower(PathOf(version)), version);
   }
+  FindSchemasByUuid();
   return absl::OkStatus();
+}
+
+// A UUID that a careless writer has given to several different objects identifies none of them.
+void ObjectRights::FindSchemasByUuid() {
+  for (const auto& [id, version] : newest_) {
+    if (version.kind == kSchema && !version.object.uuid.empty()) {
+      schemas_by_uuid_[version.object.uuid].push_back(id);
+    }
+  }
+  for (const auto& [id, version] : newest_) {
+    const auto schemas = schemas_by_uuid_.find(version.object.uuid);
+    if (schemas != schemas_by_uuid_.end() &&
+        (version.kind != kSchema ||
+         PathOf(version) != PathOf(newest_.at(schemas->second.front())))) {
+      schemas_by_uuid_.erase(schemas);
+    }
+  }
+}
+
+std::vector<int64_t> ObjectRights::IdsOf(const LakeObject& object) const {
+  if (const auto schemas = schemas_by_uuid_.find(object.uuid); schemas != schemas_by_uuid_.end()) {
+    return schemas->second;
+  }
+  const auto found = newest_.find(object.id);
+  if (found == newest_.end() || found->second.object != object) return {};
+  return {object.id};
+}
+
+void ObjectRights::AddTo(const LakeObject& object, ObjectSet* set) const {
+  set->Add(object);
+  if (schemas_by_uuid_.contains(object.uuid)) set->AddSchema(object.uuid);
 }
 
 std::vector<const ObjectRights::Version*> ObjectRights::SchemasAround(
@@ -90,7 +122,7 @@ void ObjectRights::Resolve(const LakeRights& rights) {
   everywhere_ = rights.everywhere & ~(privilege::kUsage | privilege::kConnect);
   std::map<int64_t, Privileges> granted;
   for (const auto& [object, privileges] : rights.objects) {
-    if (Has(object)) granted[object.id] |= privileges;
+    for (const int64_t id : IdsOf(object)) granted[id] |= privileges;
   }
   for (const auto& [id, version] : newest_) {
     const std::vector<const Version*> schemas = SchemasAround(version);
@@ -129,17 +161,6 @@ std::optional<int64_t> ObjectRights::SchemaOf(int64_t id) const {
   return found == newest_.end() ? std::nullopt : found->second.schema;
 }
 
-bool ObjectRights::IsWithin(int64_t id, int64_t outer) const {
-  const auto is_outer = [&](const Version* schema) { return schema->object.id == outer; };
-  return id == outer ||
-         (newest_.contains(id) && std::ranges::any_of(SchemasAround(newest_.at(id)), is_outer));
-}
-
-bool ObjectRights::Has(const LakeObject& object) const {
-  const auto found = newest_.find(object.id);
-  return found != newest_.end() && found->second.object == object;
-}
-
 std::optional<int64_t> ObjectRights::TableOfMapping(int64_t mapping) const {
   const auto found = mapping_tables_.find(mapping);
   return found == mapping_tables_.end() ? std::nullopt : std::optional(found->second);
@@ -163,6 +184,25 @@ std::optional<LakeObject> ObjectRights::Find(RelationId kind, std::string_view p
     if (version.kind == kind && version.begin <= at && at < version.end) return version.object;
   }
   return std::nullopt;
+}
+
+void ObjectRights::AddBearers(RelationId kind, std::string_view path, NameBearers* bearers) const {
+  std::set<int64_t> named;
+  for (auto [it, end] = by_path_.equal_range(AsciiStrToLower(path)); it != end; ++it) {
+    const LakeObject& object = it->second.object;
+    if (it->second.kind != kind) continue;
+    named.insert(object.id);
+    AddTo(object, &bearers->named);
+    for (const Version* schema : SchemasAround(newest_.at(object.id))) {
+      AddTo(schema->object, &bearers->around);
+    }
+  }
+  if (kind != kSchema) return;
+  const auto is_named = [&](const Version* schema) { return named.contains(schema->object.id); };
+  for (const auto& [other_path, version] : by_path_) {
+    if (std::ranges::any_of(SchemasAround(version), is_named))
+      AddTo(version.object, &bearers->inside);
+  }
 }
 
 bool ObjectRights::MaySelect(std::string_view table_path, SnapshotId at) const {

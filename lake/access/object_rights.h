@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -19,6 +20,30 @@
 #include "relations/ownership.h"
 
 namespace varve {
+
+// Objects, as grants name them.
+class ObjectSet {
+ public:
+  void Add(const LakeObject& object) { objects_.emplace(object.id, object.uuid); }
+  // Adds the schema with this UUID, under any id.
+  void AddSchema(const std::string& uuid) { schemas_.insert(uuid); }
+
+  bool empty() const { return objects_.empty(); }
+  bool Contains(const LakeObject& object) const {
+    return objects_.contains({object.id, object.uuid}) || schemas_.contains(object.uuid);
+  }
+
+ private:
+  std::set<std::pair<int64_t, std::string>> objects_;
+  std::set<std::string> schemas_;
+};
+
+// The objects that have had one name at any time, and those whose privileges overlap with theirs.
+struct NameBearers {
+  ObjectSet named;
+  ObjectSet inside;  // what the schemas among them have ever contained
+  ObjectSet around;  // the schemas whose privileges apply to them
+};
 
 class ObjectRights {
  public:
@@ -30,10 +55,6 @@ class ObjectRights {
   // Whether the id is still unused, so that only the user's open transaction can have it.
   bool IsUnused(int64_t id) const;
   std::optional<int64_t> SchemaOf(int64_t id) const;
-  // Whether it is `outer`, or lies in that schema.
-  bool IsWithin(int64_t id, int64_t outer) const;
-  // Whether its id stands for it here. Each branch gives main's future ids to its own objects.
-  bool Has(const LakeObject& object) const;
   std::optional<int64_t> TableOfMapping(int64_t mapping) const;
   // For messages. It does not name an object that is not shown.
   std::string Describe(int64_t id) const;
@@ -41,6 +62,8 @@ class ObjectRights {
   // What had this path (PathText) at a snapshot. `kind`: kSchema, kMacro, or kTable, which also
   // finds views.
   std::optional<LakeObject> Find(RelationId kind, std::string_view path, SnapshotId at) const;
+  // Adds what had the path at any snapshot. `kind` is as for Find.
+  void AddBearers(RelationId kind, std::string_view path, NameBearers* bearers) const;
   bool MaySelect(std::string_view table_path, SnapshotId at) const;
 
   // Whether a table with inlined rows is the newest one of its table.
@@ -67,12 +90,19 @@ class ObjectRights {
   // The schemas around an object, innermost first.
   std::vector<const Version*> SchemasAround(const Version& version) const;
   std::string PathOf(const Version& version) const;
+  void FindSchemasByUuid();
+  // The ids that a grant on the object applies to here. Each branch gives main's future ids to its
+  // own objects, so an id alone says nothing.
+  std::vector<int64_t> IdsOf(const LakeObject& object) const;
+  void AddTo(const LakeObject& object, ObjectSet* set) const;
   void Resolve(const LakeRights& rights);
 
   Privileges everywhere_ = 0;
   int64_t next_id_ = 0;
   std::map<int64_t, Version> newest_;
   std::multimap<std::string, Version> by_path_;  // in lower case
+  // A schema that is undropped or restored keeps its UUID, but needs a new id.
+  std::map<std::string, std::vector<int64_t>> schemas_by_uuid_;
   std::map<int64_t, Privileges> privileges_;
   std::set<int64_t> shown_;
   std::map<int64_t, int64_t> mapping_tables_;
