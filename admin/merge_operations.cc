@@ -50,10 +50,12 @@ std::string ConflictCount(const MergeReport& report) {
 absl::StatusOr<Report> RunBranchDiff(const Call& call, const Context& context, Catalog* main) {
   const std::string name = call.Text(kName.name);
   VARVE_ASSIGN_OR_RETURN(const MergeReport diff,
-                         DiffBranch(main, name, context.delete_files != nullptr));
+                         DiffBranch(main, name, context.delete_files != nullptr, context.guard));
+  const auto changed = std::ranges::count_if(
+      diff.objects, [](const BranchChange& object) { return object.kind != "branch"; });
   Report report{.conclusion = {StrCat("branch '", name, "' is at snapshot ", diff.head, ": ",
-                                      Counted(diff.objects.size(), "changed object"), ", ",
-                                      ConflictCount(diff))}};
+                                      Counted(static_cast<uint64_t>(changed), "changed object"),
+                                      ", ", ConflictCount(diff))}};
   for (const BranchChange& object : diff.objects) report.rows.push_back(DiffRow(object, diff.head));
   return report;
 }

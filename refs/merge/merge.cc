@@ -18,6 +18,7 @@
 #include "refs/branch_doubts.h"
 #include "refs/lifecycle.h"
 #include "refs/merge/conflicts.h"
+#include "refs/merge/lost_files.h"
 #include "refs/merge/replacements.h"
 #include "refs/merge/row_counts.h"
 #include "refs/merge/staging.h"
@@ -47,6 +48,7 @@ absl::StatusOr<MergePlan> PlanMerge(const RowTransaction& main, std::string_view
   VARVE_ASSIGN_OR_RETURN(ObjectChanges objects, ReadObjectChanges(sides, changes));
   VARVE_RETURN_IF_ERROR(CountChangedRows(sides, changes, &objects));
   VARVE_RETURN_IF_ERROR(FindConflicts(sides, changes, shifts, main, &objects));
+  VARVE_RETURN_IF_ERROR(FindLostFiles(sides, changes, &objects));
   std::vector<size_t> stamped = FindStampedFiles(sides, changes, can_rewrite, &objects);
 
   const SnapshotId head = sides.branch.last_snapshot();
@@ -251,9 +253,17 @@ absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& reque
 }
 
 absl::StatusOr<MergeReport> DiffBranch(Catalog* main, std::string_view branch,
-                                       bool can_write_delete_files) {
-  VARVE_ASSIGN_OR_RETURN(MergePlan plan,
-                         PlanMerge(RowTransaction(main), branch, can_write_delete_files));
+                                       bool can_write_delete_files, GuardMode guard) {
+  RowTransaction rows(main);
+  VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanMerge(rows, branch, can_write_delete_files));
+  if (plan.report.has_conflicts()) return std::move(plan.report);
+  const MergeRequest request{.branch = std::string(branch), .dry_run = true, .guard = guard};
+  absl::Status status = CheckConditions(plan.sides, request);
+  if (status.ok()) status = CommitMerge(*main, request, &plan, &rows);
+  if (!status.ok()) {
+    plan.report.objects.push_back(
+        {.name = request.branch, .kind = "branch", .conflict = std::string(MessageOf(status))});
+  }
   return std::move(plan.report);
 }
 

@@ -47,8 +47,10 @@ struct MergeReport {
 // PermissionDenied, those of the commit guard, Aborted (main never stood still).
 absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& request);
 
-// What a merge would report now, whoever may run it.
+// What a merge would report now, whoever may run it. If the merge as a whole would be refused, as
+// by the commit guard, the last object is the branch itself, with the reason as its conflict.
 absl::StatusOr<MergeReport> DiffBranch(Catalog* main, std::string_view branch,
-                                       bool can_write_delete_files);
+                                       bool can_write_delete_files,
+                                       GuardMode guard = GuardMode::kRefuse);
 
 }  // namespace varve

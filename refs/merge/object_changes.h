@@ -18,7 +18,7 @@ namespace varve {
 
 struct BranchChange {
   std::string name;       // "sales.orders"; the last one that it has on the branch
-  std::string_view kind;  // "table", "view", "macro", "schema" or "option"
+  std::string_view kind;  // "table", "view", "macro", "schema", "option" or "branch"
   Acts branch;
   Acts main;             // since the fork
   std::string conflict;  // why it cannot be merged; empty if it can
