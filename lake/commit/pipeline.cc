@@ -11,6 +11,7 @@
 #include "catalog/restore_guard.h"
 #include "catalog/row_changes.h"
 #include "lake/access/commit_check.h"
+#include "lake/commit/inlined_schema_version.h"
 #include "lake/commit/staged_commit.h"
 #include "lake/commit/step_switch.h"
 #include "lake/commit_pipeline.h"
@@ -158,6 +159,11 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
 
     {.stage = Stage::kAuthorize, .name = "rights", .origins = {kClient, kMerge}, .run = Authorize},
 
+    {.stage = Stage::kDerive,
+     .name = "inlined-schema-version",
+     .origins = {kClient, kMerge},
+     .run = [](PipelineRun& run) { return AddInlinedSchemaVersions(run.rows); },
+     .needs_guard = true},
     {.stage = Stage::kDerive,
      .name = "branch-garbage",
      .origins = {kMerge},

@@ -81,9 +81,12 @@ void InspectHighestIds(LakeSide* lake) {
 }
 
 void InspectSchemaVersionRow(LakeSide* lake, const VisitedRow& row) {
-  const int64_t expected =
-      lake->CountersAt(row.begin()).value_or(SnapshotCounters()).schema_version;
-  if (expected >= 0 && expected != row.Key(1)) {
+  const auto version_at = [&](SnapshotId snapshot) {
+    return lake->CountersAt(snapshot).value_or(SnapshotCounters()).schema_version;
+  };
+  const int64_t expected = version_at(row.begin());
+  if (expected >= 0 && expected != row.Key(1) &&
+      !MayBeginAt(row.Key(1), row.begin() == 0 ? -1 : version_at(row.begin() - 1), expected)) {
     lake->Report(Rule::kSchemaVersionsMismatch,
                  StrCat(RowLabel(row), " names a snapshot with another schema_version"));
   }

@@ -85,33 +85,6 @@ absl::StatusOr<std::map<int64_t, SnapshotId>> VersionBegins(const Healing& heali
   return begins;
 }
 
-// Inlined tables are read with the columns that their table had when their schema version began.
-absl::Status FindLostVersions(Healing* healing, const RelationRef& versions) {
-  const RelationRef registry = healing->Find(kInlinedDataTables);
-  if (registry == nullptr || !healing->faults().Has(Rule::kInlinedSchemaLost, *registry)) {
-    return absl::OkStatus();
-  }
-  absl::flat_hash_set<std::pair<int64_t, int64_t>> known;
-  VARVE_RETURN_IF_ERROR(healing->ForEach(
-      versions, {"table_id", "schema_version"},
-      [&](const RowReader& row) { known.emplace(row.Int(0, -1), row.Int(1, -1)); }));
-  VARVE_ASSIGN_OR_RETURN(const auto begins, VersionBegins(*healing));
-  return healing->ForEach(
-      registry, {"table_id", "schema_version"}, [&](const RowReader& row) -> absl::Status {
-        const auto begin = begins.find(row.Int(1, -1));
-        if (!healing->faults().Has(Rule::kInlinedSchemaLost, *registry, row.handle()) ||
-            known.contains({row.Int(0, -1), row.Int(1, -1)}) || begin == begins.end()) {
-          return absl::OkStatus();
-        }
-        return healing->Add(Rule::kInlinedSchemaLost, versions,
-                            {{"table_id", row.value(0)},
-                             {"schema_version", row.value(1)},
-                             {"begin_snapshot", SnapshotDatum(begin->second)}},
-                            "inlined rows of this schema version are read with the columns of its "
-                            "first snapshot");
-      });
-}
-
 // The schema version of each snapshot.
 absl::StatusOr<std::map<SnapshotId, int64_t>> VersionsOfSnapshots(const Healing& healing) {
   std::map<SnapshotId, int64_t> versions;
@@ -119,6 +92,43 @@ absl::StatusOr<std::map<SnapshotId, int64_t>> VersionsOfSnapshots(const Healing&
       healing.ForEach(healing.Find(kSnapshot), {"schema_version"},
                       [&](const RowReader& row) { versions[row.begin()] = row.Int(0, -1); }));
   return versions;
+}
+
+// Inlined tables are read with the columns that their table had when their schema version began.
+absl::Status FindLostVersions(Healing* healing, const RelationRef& versions) {
+  const RelationRef registry = healing->Find(kInlinedDataTables);
+  if (registry == nullptr || !healing->faults().Has(Rule::kInlinedSchemaLost, *registry)) {
+    return absl::OkStatus();
+  }
+  std::map<std::pair<int64_t, int64_t>, SnapshotId> known;  // by table and schema version
+  VARVE_RETURN_IF_ERROR(
+      healing->ForEach(versions, {"table_id", "schema_version"}, [&](const RowReader& row) {
+        known.emplace(std::pair(row.Int(0, -1), row.Int(1, -1)), row.begin());
+      }));
+  VARVE_ASSIGN_OR_RETURN(const auto begins, VersionBegins(*healing));
+  VARVE_ASSIGN_OR_RETURN(const auto stored, VersionsOfSnapshots(*healing));
+  return healing->ForEach(
+      registry, {"table_id", "schema_version"}, [&](const RowReader& row) -> absl::Status {
+        const std::pair version(row.Int(0, -1), row.Int(1, -1));
+        const auto reached = begins.lower_bound(version.second);
+        if (!healing->faults().Has(Rule::kInlinedSchemaLost, *registry, row.handle()) ||
+            known.contains(version) || reached == begins.end()) {
+          return absl::OkStatus();
+        }
+        // The version's own snapshots may have expired. Any before the table's next change will do.
+        SnapshotId begin = reached->second;
+        const auto next = known.upper_bound(version);
+        if (next != known.end() && next->first.first == version.first && next->second <= begin &&
+            !stored.contains(next->second - 1)) {
+          begin = next->second - 1;
+        }
+        return healing->Add(Rule::kInlinedSchemaLost, versions,
+                            {{"table_id", row.value(0)},
+                             {"schema_version", row.value(1)},
+                             {"begin_snapshot", SnapshotDatum(begin)}},
+                            "inlined rows of this schema version are read with the columns of its "
+                            "first snapshot");
+      });
 }
 
 // Clients find the schema version of a table by the last of its rows.

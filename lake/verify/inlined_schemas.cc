@@ -22,6 +22,9 @@ namespace {
 struct InlinedTable {
   int64_t table = 0;
   SnapshotId schema_begin = 0;
+  // Set if its schema version has no row: the last change of the table that certainly came before.
+  std::optional<SnapshotId> earlier_change;
+  bool takes_inserts = false;  // it is the newest one of a live table
   RelationRef relation;
   std::string key;  // of its row in ducklake_inlined_data_tables
 };
@@ -42,6 +45,13 @@ absl::StatusOr<SchemaBegins> ReadSchemaBegins(const VerifyRun& run) {
   return begins;
 }
 
+std::optional<SnapshotId> LastChangeBefore(const SchemaBegins& begins, int64_t table,
+                                           int64_t schema_version) {
+  const auto later = begins.lower_bound({table, schema_version});
+  if (later == begins.begin() || std::prev(later)->first.first != table) return std::nullopt;
+  return std::prev(later)->second;
+}
+
 // Those of tables that a retained snapshot shows: nobody reads the others.
 absl::StatusOr<std::vector<InlinedTable>> FindInlinedTables(const VerifyRun& run,
                                                             const ObjectLifetimes& tables) {
@@ -57,10 +67,16 @@ absl::StatusOr<std::vector<InlinedTable>> FindInlinedTables(const VerifyRun& run
       return run.axis().FirstIn(lifetime).has_value();
     });
     if (is_read && relation != nullptr) {
-      const auto begin = begins.find({table, rows.IntOrNull(1).value_or(-1)});
+      const int64_t version = rows.IntOrNull(1).value_or(-1);
+      const auto begin = begins.find({table, version});
+      // They come in key order.
+      if (!inlined.empty() && inlined.back().table == table) inlined.back().takes_inserts = false;
       inlined.push_back(
           {.table = table,
            .schema_begin = begin == begins.end() ? lifetimes.front().begin : begin->second,
+           .earlier_change =
+               begin == begins.end() ? LastChangeBefore(begins, table, version) : std::nullopt,
+           .takes_inserts = IsCurrent(lifetimes.back().end),
            .relation = relation,
            .key = rows.Key()});
     }
@@ -155,6 +171,17 @@ void CheckColumnsOf(VerifyRun* run, const InlinedTable& inlined,
   }
 }
 
+// Without the row of its schema version, it is read with the first columns of its table. That is
+// wrong after any change of them, also one that keeps their names.
+bool IsReadWithOutdatedColumns(const InlinedTable& inlined, const std::vector<Column>& columns) {
+  const auto is_between = [&](SnapshotId change) {
+    return inlined.schema_begin < change && change <= inlined.earlier_change.value_or(0);
+  };
+  return std::ranges::any_of(columns, [&](const Column& column) {
+    return is_between(column.lifetime.begin) || is_between(column.lifetime.end);
+  });
+}
+
 }  // namespace
 
 absl::Status CheckInlinedSchemas(VerifyRun* run) {
@@ -183,7 +210,14 @@ absl::Status CheckInlinedSchemas(VerifyRun* run) {
       CheckBelongs(run, axis, kTable, "table_id", "a column of table", tables_with_columns));
   for (const InlinedTable& table : inlined) {
     VARVE_ASSIGN_OR_RETURN(const RowReader rows, OpenVersions(*run, table.relation, {}));
-    if (rows.valid()) {  // else nothing is read with them
+    if ((rows.valid() || table.takes_inserts) &&
+        IsReadWithOutdatedColumns(table, columns.at(table.table))) {
+      run->Report(Rule::kInlinedSchemaLost, BuiltinRelationById(kInlinedDataTables)->name,
+                  table.key,
+                  StrCat("ducklake_schema_versions has no row for ", table.relation->name,
+                         ": clients read it with the columns that table ", table.table,
+                         " had at snapshot ", table.schema_begin, ", which have changed since"));
+    } else if (rows.valid()) {  // else nothing is read with them
       CheckColumnsOf(run, table, columns.at(table.table));
     }
   }

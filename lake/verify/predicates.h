@@ -37,6 +37,14 @@ bool BeginsAndEndsInside(Lifetime file, const std::vector<Lifetime>& table);
 // Whether a row begins with the snapshot that dropped its table.
 bool CameWithTheDrop(SnapshotId begin, const std::vector<Lifetime>& table);
 
+// Whether a schema version may be said to begin at a snapshot. DuckDB raises the version once for
+// each inlined table that a snapshot creates, so any of the versions that it passes may.
+// `previous`: the version of the snapshot before it, or -1 if that has expired.
+inline bool MayBeginAt(int64_t schema_version, int64_t previous, int64_t of_snapshot) {
+  return schema_version == of_snapshot ||
+         (previous < schema_version && schema_version < of_snapshot);
+}
+
 // What a snapshot says it did, as far as the schema version depends on it.
 struct ChangesMade {
   bool schema = false;  // schemas, tables or views were created, altered or dropped

@@ -20,6 +20,16 @@ bool MayHaveRaisedCounters(const VerifyRun& run, SnapshotId snapshot) {
   return ref != nullptr && ref->snapshot == snapshot;
 }
 
+// -1 if the snapshot has expired, or has none.
+absl::StatusOr<int64_t> SchemaVersionAt(const VerifyRun& run, SnapshotId snapshot) {
+  const RelationRef snapshots = run.view().relations().FindById(kSnapshot);
+  const Datum key[] = {Datum::Int64(static_cast<int64_t>(snapshot))};
+  VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> row, run.view().Get(*snapshots, key));
+  if (!row.has_value()) return -1;
+  const Datum& version = row->values[*snapshots->columns.Find("schema_version")];
+  return version.is_null() ? -1 : version.int64_value();
+}
+
 struct SnapshotRow {
   SnapshotId id = 0;
   std::optional<int64_t> time;
@@ -145,22 +155,20 @@ absl::Status CheckSchemaVersions(VerifyRun* run) {
   VARVE_ASSIGN_OR_RETURN(
       RowReader rows,
       OpenBuiltin(*run, kSchemaVersions, {"table_id", "schema_version", "begin_snapshot"}));
-  const RelationRef snapshots = run->view().relations().FindById(kSnapshot);
-  const size_t version_column = *snapshots->columns.Find("schema_version");
   // Rows of a snapshot that has expired cannot be checked. That every row names a table that exists
   // is not asked: older clients kept the rows of tables that had expired.
   while (rows.valid()) {
-    const Datum key[] = {Datum::Int64(static_cast<int64_t>(rows.begin()))};
-    VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> snapshot,
-                           run->view().Get(*snapshots, key));
+    VARVE_ASSIGN_OR_RETURN(const int64_t expected, SchemaVersionAt(*run, rows.begin()));
     const std::optional<int64_t> version = rows.IntOrNull(1);
-    if (snapshot.has_value() && version.has_value()) {
-      const Datum& expected = snapshot->values[version_column];
-      if (!expected.is_null() && expected.int64_value() != *version &&
-          !(expected.int64_value() > *version && MayHaveRaisedCounters(*run, rows.begin()))) {
+    if (expected >= 0 && version.value_or(expected) != expected) {
+      VARVE_ASSIGN_OR_RETURN(const int64_t previous,
+                             rows.begin() == 0 || MayHaveRaisedCounters(*run, rows.begin())
+                                 ? -1
+                                 : SchemaVersionAt(*run, rows.begin() - 1));
+      if (!MayBeginAt(*version, previous, expected)) {
         run->Report(Rule::kSchemaVersionsMismatch, rows.relation().name, rows.Key(),
                     StrCat("schema_version ", *version, " is said to begin at snapshot ",
-                           rows.begin(), ", which has schema_version ", expected.int64_value()));
+                           rows.begin(), ", which has schema_version ", expected));
       }
     }
     VARVE_RETURN_IF_ERROR(rows.Next());

@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "catalog/changes_made.h"
 #include "catalog/snapshot_counters.h"
+#include "relations/row_reader.h"
 
 namespace varve {
 namespace {
@@ -78,7 +79,30 @@ absl::StatusOr<Shifts> Shifts::Read(const MergeSides& sides, const BranchChanges
     VARVE_ASSIGN_OR_RETURN(const int64_t on_main, ReadNextRowId(sides.main, table));
     shifts.row_ids_[table] = ShiftBetween(std::max<int64_t>(at_fork, 0), on_main);
   }
+  VARVE_RETURN_IF_ERROR(shifts.FindSharedVersions(sides, changes));
   return shifts;
+}
+
+// The fork's last schema version moves with the branch's snapshots, but its row in
+// ducklake_schema_versions stays. An inlined table that gets its columns from that row must too.
+absl::Status Shifts::FindSharedVersions(const MergeSides& sides, const BranchChanges& changes) {
+  for (const ChangedRelation& relation : changes.relations) {
+    if (!relation.is_created || !relation.inlined.has_value() || relation.inlined->has_deletes()) {
+      continue;
+    }
+    const int64_t table = relation.inlined->table_id;
+    const int64_t version = *relation.inlined->schema_version;
+    VARVE_RETURN_IF_ERROR(
+        ForEachRow(sides.fork, kSchemaVersions, {},
+                   {.rows = ScanRows::kAllVersions,
+                    .key_prefix = {Datum::Int64(table), Datum::Int64(version)}},
+                   [&](const RowReader&) { shared_versions_.emplace(table, version); }));
+  }
+  return absl::OkStatus();
+}
+
+Shift Shifts::OfSchemaVersion(int64_t table, int64_t schema_version) const {
+  return shared_versions_.contains({table, schema_version}) ? Shift() : Of(Counter::kSchemaVersion);
 }
 
 Shift Shifts::Of(Counter counter) const {
@@ -93,7 +117,8 @@ Shift Shifts::OfRowIds(int64_t table) const {
 std::string Shifts::NameOf(const InlinedName& name) const {
   const int64_t table = Of(Counter::kCatalogId)(name.table_id);
   if (!name.schema_version.has_value()) return InlinedDeleteName(table);
-  return InlinedDataName(table, Of(Counter::kSchemaVersion)(*name.schema_version));
+  const int64_t version = *name.schema_version;
+  return InlinedDataName(table, OfSchemaVersion(name.table_id, version)(version));
 }
 
 std::string Shifts::NameOf(const ChangedRelation& relation) const {
@@ -118,7 +143,7 @@ absl::StatusOr<Row> Shifts::Apply(const ChangedRelation& relation, Row row) cons
 
 absl::Status Shifts::ApplyToBuiltin(const ChangedRelation& relation, Row* row) const {
   const RelationSchema& schema = *relation.schema;
-  const Shift row_ids = OfRowIds(relation.OwnerOf(*row).value_or(-1));
+  const int64_t owner = relation.OwnerOf(*row).value_or(-1);
   for (size_t i = 0; i < row->size(); ++i) {
     const ColumnSchema& column = schema.columns.column(i);
     if (column.type.kind() != TypeKind::kInt64 || column.field >= kFirstExtraField) continue;
@@ -126,7 +151,11 @@ absl::Status Shifts::ApplyToBuiltin(const ChangedRelation& relation, Row* row) c
     if (!counter.has_value()) {
       return absl::InternalError(StrCat("cannot merge ", schema.name, ".", column.name));
     }
-    ShiftCell(*counter == Counter::kRowId ? row_ids : Of(*counter), i, row);
+    if (*counter == Counter::kSchemaVersion && schema.id == kInlinedDataTables) {
+      ShiftCell(OfSchemaVersion(owner, relation.Int(*row, column.name).value_or(-1)), i, row);
+    } else {
+      ShiftCell(*counter == Counter::kRowId ? OfRowIds(owner) : Of(*counter), i, row);
+    }
   }
   if (schema.id == kInlinedDataTables) {
     if (const auto name = ParseInlinedName(relation.Text(*row, "table_name"))) {

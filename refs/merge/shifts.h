@@ -8,8 +8,10 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "refs/merge/branch_changes.h"
@@ -43,12 +45,17 @@ class Shifts {
   absl::StatusOr<Row> Apply(const ChangedRelation& relation, Row row) const;
 
  private:
+  absl::Status FindSharedVersions(const MergeSides& sides, const BranchChanges& changes);
+  Shift OfSchemaVersion(int64_t table, int64_t schema_version) const;
   std::string NameOf(const InlinedName& name) const;
   absl::Status ApplyToBuiltin(const ChangedRelation& relation, Row* row) const;
   absl::StatusOr<std::string> ApplyToChangesMade(std::string_view text) const;
 
   std::map<Counter, Shift> counters_;
   std::map<int64_t, Shift> row_ids_;  // by table
+  // Tables and schema versions from before the fork, under which the branch has made inlined
+  // tables.
+  std::set<std::pair<int64_t, int64_t>> shared_versions_;
 };
 
 }  // namespace varve
