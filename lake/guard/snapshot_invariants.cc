@@ -45,9 +45,8 @@ void InspectStep(LakeSide* lake, SnapshotId previous, SnapshotId snapshot) {
   }
   if (from->schema_version < 0 || to->schema_version < 0) return;
   const int64_t rise = to->schema_version - from->schema_version;
-  if (rise < 0 || (static_cast<uint64_t>(rise) > snapshot - previous && !made.inlined_rows)) {
-    lake->Report(Rule::kSchemaVersionOrder, StrCat("schema_version ", rise < 0 ? "falls" : "jumps",
-                                                   " at snapshot ", snapshot));
+  if (rise < 0) {
+    lake->Report(Rule::kSchemaVersionOrder, StrCat("schema_version falls at snapshot ", snapshot));
   } else if (rise == 0 && made.schema) {
     ReportSameSchemaVersion(lake, snapshot);
   }

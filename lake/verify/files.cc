@@ -62,8 +62,13 @@ void CheckReferences(VerifyRun* run, const RowReader& rows, const TableContext& 
   if (const std::optional<int64_t> partitioning = rows.IntOrNull(4); partitioning.has_value()) {
     const auto it = table.catalog->table_of_partitioning.find(*partitioning);
     if (it == table.catalog->table_of_partitioning.end() || it->second != table.table) {
-      run->Report(
-          Rule::kDanglingReference, rows.relation().name, rows.Key(),
+      // DuckDB writes no row for a partitioning that one transaction sets, uses and replaces, and
+      // reads the file as unpartitioned. Harm is done only if the id is or will be another one's.
+      const bool is_unused = it == table.catalog->table_of_partitioning.end() &&
+                             *partitioning < table.catalog->next_catalog_id;
+      run->ReportAs(
+          is_unused ? Severity::kNote : Severity::kError, Rule::kDanglingReference,
+          rows.relation().name, rows.Key(),
           StrCat("partition_id ", *partitioning, " is no partitioning of table ", table.table));
     }
   }

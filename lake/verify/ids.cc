@@ -123,7 +123,7 @@ absl::Status CheckFileIds(VerifyRun* run) {
                   if (!owner.empty()) {
                     run->Report(Rule::kScheduledFileInUse, row.relation().name, row.Key(),
                                 StrCat("the file is scheduled for deletion, but ", owner,
-                                       " still has it; a clean-up would lose its rows"));
+                                       " still has it; Varve hides the row from clean-ups"));
                   }
                   return absl::OkStatus();
                 }));

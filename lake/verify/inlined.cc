@@ -1,4 +1,7 @@
 // Inlined rows and deletes: the dynamic relations a table's rows lie in before they become files.
+#include <algorithm>
+#include <vector>
+
 #include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -69,11 +72,28 @@ absl::Status CheckRowIds(VerifyRun* run, const RelationRef& relation, int64_t ta
   return absl::OkStatus();
 }
 
+// DuckDB unlists an empty one before it drops it. Rows that a snapshot should show are lost.
+absl::Status ReportUnregistered(VerifyRun* run, const RelationRef& relation,
+                                const std::vector<Lifetime>& table) {
+  VARVE_ASSIGN_OR_RETURN(RowReader rows, OpenVersions(*run, relation, {}));
+  const auto shows_row = [&](Lifetime of_table) {
+    return run->axis()
+        .FirstIn({std::max(rows.begin(), of_table.begin), std::min(rows.end(), of_table.end)})
+        .has_value();
+  };
+  while (rows.valid() && std::ranges::none_of(table, shows_row)) VARVE_RETURN_IF_ERROR(rows.Next());
+  run->ReportAs(rows.valid() ? Severity::kError : Severity::kNote, Rule::kInlinedTableUnregistered,
+                relation->name, "",
+                "ducklake_inlined_data_tables does not list it; no client reads its rows");
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CheckInlined(VerifyRun* run) {
   ObjectLifetimes tables;
   VARVE_RETURN_IF_ERROR(ReadLifetimes(*run, kTable, "table_id", &tables));
+  tables.Normalize();
   VARVE_ASSIGN_OR_RETURN(const absl::flat_hash_set<std::string> registered,
                          CheckRegistry(run, tables));
   for (const RelationRef& relation : run->view().relations().relations()) {
@@ -90,8 +110,7 @@ absl::Status CheckInlined(VerifyRun* run) {
                   StrCat("table ", name->table_id, " does not exist"));
     } else if (!name->has_deletes()) {
       if (!registered.contains(AsciiStrToLower(relation->name))) {
-        run->Report(Rule::kInlinedTableUnregistered, relation->name, "",
-                    "ducklake_inlined_data_tables does not list it; no client reads its rows");
+        VARVE_RETURN_IF_ERROR(ReportUnregistered(run, relation, tables.Of(name->table_id)));
       }
       VARVE_RETURN_IF_ERROR(CheckRowIds(run, relation, name->table_id));
     }

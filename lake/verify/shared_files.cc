@@ -80,7 +80,7 @@ absl::Status CheckSharedFiles(VerifyRun* run) {
                     BuiltinRelationById(kFilesScheduledForDeletion)->name,
                     StrCat("data_file_id=", found->second),
                     StrCat("the file is scheduled for deletion, but ", KindOf(file), file.id,
-                           " has the same path; a clean-up would lose its rows"));
+                           " has the same path; Varve hides the row from clean-ups"));
       }
       scheduled.erase(found);
     }

@@ -52,6 +52,9 @@ void CheckNextId(VerifyRun* run, std::string_view column, const std::string& rel
 // and stays with any other. Where snapshots between the two have expired, it may have moved once
 // for each of them. Whether macros count has differed between versions of the client: either is
 // taken. The first inlined rows of a table may raise it, too: they make a table of their own.
+//
+// Clients cache definitions by this number. One that falls, or stays despite a change, makes them
+// use the wrong ones. One that rises without need only makes them load the definitions again.
 void CheckSchemaVersionStep(VerifyRun* run, const std::string& relation, const std::string& key,
                             const SnapshotRow& before, const SnapshotRow& after,
                             const std::optional<ChangesMade>& changes) {
@@ -63,23 +66,24 @@ void CheckSchemaVersionStep(VerifyRun* run, const std::string& relation, const s
     return;
   }
   const auto snapshots = static_cast<int64_t>(after.id - before.id);
+  if (rise > 0 && changes.has_value() && changes->inlined_rows) {
+    return;
+  }
+  const Severity severity = rise > 0 ? Severity::kNote : Severity::kError;
   if (rise < 0 || rise > snapshots) {
-    run->Report(Rule::kSchemaVersionOrder, relation, key,
-                StrCat("schema_version is ", *after.schema_version, ", snapshot ", before.id,
-                       " has ", *before.schema_version, "; it rises by at most one a snapshot"));
+    run->ReportAs(severity, Rule::kSchemaVersionOrder, relation, key,
+                  StrCat("schema_version is ", *after.schema_version, ", snapshot ", before.id,
+                         " has ", *before.schema_version, "; it rises by at most one a snapshot"));
     return;
   }
   if (snapshots != 1 || !changes.has_value() || (changes->macros && !changes->schema)) {
     return;
   }
-  if (rise == 1 && changes->inlined_rows) {
-    return;
-  }
   if ((rise == 1) != changes->schema) {
-    run->Report(Rule::kSchemaVersionCause, relation, key,
-                changes->schema
-                    ? "the snapshot changed the schema, but schema_version did not rise"
-                    : "schema_version rose, but changes_made has no change of the schema");
+    run->ReportAs(severity, Rule::kSchemaVersionCause, relation, key,
+                  changes->schema
+                      ? "the snapshot changed the schema, but schema_version did not rise"
+                      : "schema_version rose, but changes_made has no change of the schema");
   }
 }
 

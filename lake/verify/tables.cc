@@ -14,6 +14,11 @@ absl::Status ReadCatalogContext(const VerifyRun& run, CatalogContext* context) {
   context->tables.Normalize();
   VARVE_RETURN_IF_ERROR(ReadLifetimes(run, kView, "view_id", &context->views));
   VARVE_RETURN_IF_ERROR(ReadLifetimes(run, kColumnMapping, "mapping_id", &context->mappings));
+  const Datum last = Datum::Int64(static_cast<int64_t>(run.view().last_snapshot()));
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(run.view(), kSnapshot, {"next_catalog_id"},
+                 {.rows = ScanRows::kAllVersions, .key_prefix = {last}},
+                 [&](const RowReader& row) { context->next_catalog_id = row.Int(0, 0); }));
   VARVE_ASSIGN_OR_RETURN(RowReader rows,
                          OpenBuiltin(run, kPartitionInfo, {"partition_id", "table_id"}));
   while (rows.valid()) {

@@ -47,6 +47,7 @@ struct CatalogContext {
   ObjectLifetimes views;
   absl::flat_hash_map<int64_t, int64_t> table_of_partitioning;
   ObjectLifetimes mappings;
+  int64_t next_catalog_id = 0;
 };
 
 struct TableContext {

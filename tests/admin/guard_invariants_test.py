@@ -116,7 +116,7 @@ MISTAKES = {
     "changes-malformed": [snapshot("unique:2"), change("snapshot_changes", "changes_made = 'inlined_insert'")],
     "next-id-order": [snapshot("", files=-1), snapshot("", objects=-1),
                       change("snapshot", "next_file_id = 99", "snapshot_id = 2")],
-    "schema-version-order": [snapshot("", -1), snapshot("altered_table:2", 2)],
+    "schema-version-order": [snapshot("", -1)],
     "schema-version-cause": [snapshot("altered_table:2"), DATA + end("view") + end("tag", "object_id = 4")],
     "schema-versions-mismatch": [DDL + add("schema_versions", "5, 9, 2")],
     "schema-version-missing": [DDL + column(3, "z"), erase("schema_versions")],
@@ -218,6 +218,7 @@ HARMLESS = {
     "narrow the bounds to the live rows": change("table_column_stats", "min_value = '100'"),
     "relocate": change("metadata", "value = 's3://b/'", "key = 'data_path'")
     + change("data_file", "path = 'x/' || path"),
+    "raise schema_version without need": snapshot("", 2),
     "raise a counter": change("snapshot", "next_file_id = 99", "snapshot_id = 4"),
 }
 
@@ -251,13 +252,17 @@ class GuardedLakeTest(LakeTest):
                 return rule[1]
         return None
 
-    def errors(self):
-        """The rules of which verify reports errors."""
+    def findings(self):
+        """The rules of which verify reports errors, and those of which it reports notes."""
         done = varve("verify", "--format=json", self.catalog)
         findings = [json.loads(line) for line in done.stdout.splitlines()]
-        rules = {finding["rule"] for finding in findings if finding.get("severity") == "error"}
-        self.assertEqual(done.returncode != 0, bool(rules), done)
-        return rules
+        errors, notes = ({finding["rule"] for finding in findings if finding.get("severity") == severity}
+                         for severity in ("error", "note"))
+        self.assertEqual(done.returncode != 0, bool(errors), done)
+        return errors, notes
+
+    def errors(self):
+        return self.findings()[0]
 
 
 class InvariantsTest(GuardedLakeTest):
@@ -371,6 +376,7 @@ class AgreementTest(GuardedLakeTest):
     """Random changes of single rows. VARVE_TEST_SEED and VARVE_TEST_ROUNDS choose others."""
 
     OWN_RULES = {"live-file", "visible-row-erased"}
+    REFUSED_THOUGH_HARMLESS = {"dangling-reference", "scheduled-file-in-use"}
     VERIFY_NAMES = {"one-delete-file": "delete-files-overlap"}
     # See "Limits" in docs/commit-guard.md.
     NOT_GUARDED = {"inlined-schema-lost", "inlined-columns-differ", "live-rows-missing", "null-in-not-null-column",
@@ -409,10 +415,10 @@ class AgreementTest(GuardedLakeTest):
             except psycopg2.Error:
                 continue  # the catalog cannot store it
             rules = {self.VERIFY_NAMES.get(rule, rule) for rule, in self.server.sql("SELECT rule FROM varve.guard")}
-            errors = self.errors()
+            errors, notes = self.findings()
             verdicts.add(bool(rules))
             with self.subTest(seed=seed, sql=sql):
-                self.assertLessEqual(rules - self.OWN_RULES, errors)
+                self.assertLessEqual(rules - self.OWN_RULES, errors | (notes & self.REFUSED_THOUGH_HARMLESS))
                 self.assertTrue(rules or errors <= self.NOT_GUARDED, errors)
         self.assertEqual(verdicts, {False, True})
 
