@@ -49,7 +49,7 @@ struct DeleteChange {
   std::optional<SnapshotId> last_end;
 };
 
-Datum SnapshotDatum(SnapshotId snapshot) {
+Datum SnapshotCell(SnapshotId snapshot) {
   return Datum::Int64(static_cast<int64_t>(snapshot));
 }
 
@@ -148,9 +148,9 @@ class DeleteHistory {
     if (added.begin >= begin) return absl::OkStatus();
     assert(added.partial_max >= 0);
     Row row = added.values;
-    SetColumn(*files_, {"begin_snapshot", SnapshotDatum(begin)}, &row);
+    SetColumn(*files_, {"begin_snapshot", SnapshotCell(begin)}, &row);
     if (std::cmp_less(added.partial_max, begin)) {
-      SetColumn(*files_, {"partial_max", SnapshotDatum(begin)}, &row);
+      SetColumn(*files_, {"partial_max", SnapshotCell(begin)}, &row);
     }
     return rows_.Update(files_, {.handle = added.handle, .begin = added.begin}, row.values());
   }
@@ -158,7 +158,7 @@ class DeleteHistory {
   absl::Status EndInsteadOfErasing(const DeleteFileRow& old, SnapshotId end) {
     assert(old.begin < end);
     Row row = old.values;
-    SetColumn(*files_, {"end_snapshot", SnapshotDatum(end)}, &row);
+    SetColumn(*files_, {"end_snapshot", SnapshotCell(end)}, &row);
     VARVE_RETURN_IF_ERROR(rows_.Insert(files_, row.values()));
     return Unschedule(old);
   }
