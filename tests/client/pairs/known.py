@@ -33,7 +33,7 @@ HARMLESS_BUT_REFUSED = {
     "One deletes inline and the other by a delete file, from the same data file. Only the Parquet file could tell "
     "that the rows differ.": [*both_ways("delete_few", "delete_many_own delete_again_own"),
                               *both_ways("delete_few_own", "delete_many delete_many_own delete_again_own")],
-    "A rename writes the table as it was at its base. changes_made does not say how the rival has altered it.":
+    "A rename writes the table as it was at its base. The guard does not ask how the rival has altered it.":
         ["rename_table/set_not_null"],
 }
 
