@@ -18,11 +18,12 @@ def csv_rows(text):
 
 class SampleTest(unittest.TestCase):
     release = None
+    archive = "stored.tar.zst"
 
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.environment = os.environ | {"XDG_CACHE_HOME": str(self.folder / "cache"), "VARVE_CATALOG": "catalog"}
-        self.execute("tar", "--no-same-owner", "-xf", HERE / self.release / "stored.tar.zst")
+        self.execute("tar", "--no-same-owner", "-xf", HERE / self.release / self.archive)
 
     def execute(self, *command, check=True):
         done = subprocess.run(command, cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL,

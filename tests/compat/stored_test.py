@@ -205,5 +205,18 @@ class EarlierTagTest(SampleTest):
         self.varve("verify")
 
 
+class Release9244bd1Test(Fe3cd40Test):
+    release = "9244bd1"
+
+    def test_readers_bypass_outdated_columnar_files(self):
+        for catalog in "catalog", "checkpoint":  # none is outdated
+            self.assertEqual(self.scan_tags(catalog), "")
+
+
+class Release9244bd1RefsTest(Format2Test):
+    release = "9244bd1"
+    archive = "refs.tar.zst"
+
+
 if __name__ == "__main__":
     unittest.main()
