@@ -80,7 +80,15 @@ deb: packaging-packages
 test: packages
 	$(call build,checked)
 	@echo "== test (checked)"
-	@JOBS=$(JOBS) scripts/run_tests.sh checked
+	@JOBS=$(JOBS) scripts/run_tests.sh checked; status=$$?; \
+	  printf '%s\n' "== not run by make test" \
+	    "make test-client      tests/client: a real DuckDB, with the random histories" \
+	    "make test-ecosystem   tests/ecosystem: other programs and other systems" \
+	    "make test-asan        these tests under AddressSanitizer" \
+	    "make test-tsan        these tests under ThreadSanitizer" \
+	    "make fuzz             the fuzzers" \
+	    "make soak             the long soak test"; \
+	  exit $$status
 
 # All tests that need a real DuckDB (tests/client/README.md).
 test-client: packages
