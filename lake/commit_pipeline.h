@@ -24,6 +24,7 @@ namespace varve {
 enum class GuardMode : uint8_t;
 class PermittedRows;
 class ProtectedRows;
+struct StatisticsCorrection;
 
 enum class CommitOrigin : uint8_t {
   kClient,
@@ -33,6 +34,7 @@ enum class CommitOrigin : uint8_t {
   kRetract,
   kHeal,
   kRelocate,
+  kLibrary,  // a Transaction, unless it only appends or deletes
 };
 
 // What the steps need to know of a commit besides its rows. Pointers are borrowed.
@@ -50,9 +52,12 @@ struct PendingCommit {
   // subjects the commit to the session's unique indexes.
   ProtectedRows* statements = nullptr;
   std::function<absl::Status()> check_constraints;
+  std::function<void(std::string_view message)> warn;  // tells the client; may be null
 
   // Stages rows that the origin adds in the server's name, once the user's are authorized.
   std::function<absl::Status()> stage_server_rows;
+  // Required of kHeal, which reports each change and leaves some tables alone.
+  std::function<absl::Status(const StatisticsCorrection&)> repair_statistics;
   // Set if it brings back rows of the past: the commit at which it read them.
   std::optional<Csn> restores_from;
   // Called after all corrections.

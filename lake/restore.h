@@ -19,7 +19,6 @@
 
 #include "absl/status/statusor.h"
 #include "lake/definitions.h"
-#include "lake/restored_bounds.h"
 #include "lake/transaction_state.h"
 
 namespace varve {
@@ -62,10 +61,9 @@ struct RestoredFiles : Restored {
 };
 
 // Restores the data files, delete files and inlined deletes of a table, whose columns are restored.
-// `table`: as it was. `bounds` take in the files that are back. FailedPrecondition when a file
-// cannot be had back.
+// `table`: as it was. FailedPrecondition when a file cannot be had back.
 absl::StatusOr<RestoredFiles> RestoreFiles(Transaction::State* state, const RestorePoint& past,
-                                           const LiveObject& table, RestoredBounds* bounds);
+                                           const LiveObject& table);
 
 // Restores one table, view or macro. `then`: as it was; `schema_id`: what its schema of then has
 // become. Nothing is said of its name being free.

@@ -4,8 +4,8 @@
 // same path, row ids, statistics, partition values and deletes. One that was there and is there
 // stays, unless
 // - inlined deletes were made since: those have no end, they cannot be taken back;
-// - it had deletes and has another delete file now: clients backdate the next delete file to the
-//   oldest delete in it, so that it would overlap the one that ends here;
+// - it has another delete file now. Readers of changes do not see that one ends, and clients
+//   backdate the next delete file to the oldest delete in it, so that the two would overlap;
 // - a merged or flushed file is registered again. Its rows carry their old snapshot numbers, and
 //   would show up twice in the history if a client merged it with a file from before the restore.
 
@@ -54,9 +54,8 @@ bool CarriesSnapshots(const Row& data_file) {
 
 class FileRestore {
  public:
-  FileRestore(Transaction::State* state, const RestorePoint& past, const LiveObject& table,
-              RestoredBounds* bounds)
-      : state_(*state), past_(past), table_(table), paths_(state, table.id), bounds_(*bounds) {}
+  FileRestore(Transaction::State* state, const RestorePoint& past, const LiveObject& table)
+      : state_(*state), past_(past), table_(table), paths_(state, table.id) {}
 
   absl::StatusOr<RestoredFiles> Run();
 
@@ -82,7 +81,6 @@ class FileRestore {
   absl::Status CopyChildrenOf(RelationId id, int64_t num_keys);
   absl::StatusOr<int64_t> NumPartitionKeys() const;
   absl::StatusOr<int64_t> NumColumns() const;
-  absl::Status KeepRowIdsTaken(const Row& file);
 
   Transaction::State& state_;
   const RestorePoint& past_;
@@ -97,7 +95,6 @@ class FileRestore {
   std::multimap<int64_t, Row> inlined_then_;       // by data file
   absl::flat_hash_set<int64_t> deleted_from_;      // by inlined deletes made since
   absl::flat_hash_map<int64_t, int64_t> new_ids_;  // of files registered again, by their old ids
-  RestoredBounds& bounds_;
   RestoredFiles restored_;
 };
 
@@ -219,11 +216,9 @@ absl::Status FileRestore::CheckScheduled() {
 }
 
 bool FileRestore::Stays(int64_t file_id) const {
-  const VersionedRow* const deletes = Find(deletes_then_, file_id);
-  const bool had_deletes = deletes != nullptr || inlined_then_.contains(file_id);
   return !restored_.renews_table && then_.contains(file_id) && now_.contains(file_id) &&
          !deleted_from_.contains(file_id) &&
-         (!had_deletes || SameDeletes(Find(deletes_now_, file_id), deletes));
+         SameDeletes(Find(deletes_now_, file_id), Find(deletes_then_, file_id));
 }
 
 bool FileRestore::SameDeletes(const VersionedRow* a, const VersionedRow* b) {
@@ -254,8 +249,6 @@ absl::Status FileRestore::EndFiles() {
       }
       VARVE_RETURN_IF_ERROR(state_.rows.End(relation, HandleValues(*relation, row.values)));
       restored_.went = true;
-    } else if (!SameDeletes(Find(deletes_now_, id), Find(deletes_then_, id))) {
-      VARVE_RETURN_IF_ERROR(EndDeletes(id));
     }
   }
   return absl::OkStatus();
@@ -270,25 +263,10 @@ absl::Status FileRestore::EndLeftoverDeletes() {
   return absl::OkStatus();
 }
 
-// A file that holds its row ids itself may hold some beyond what its number of rows says.
-absl::Status FileRestore::KeepRowIdsTaken(const Row& file) {
-  const RelationSchema& relation = *state_.relation(kDataFile);
-  const std::optional<int64_t> start = IdOf(relation, file, "row_id_start");
-  if (!start.has_value() || !CarriesSnapshots(file)) {
-    return absl::OkStatus();
-  }
-  VARVE_ASSIGN_OR_RETURN(const int64_t next, NextRowId(state_, table_.id));
-  const int64_t end = *start + IdOf(relation, file, "record_count").value_or(0);
-  TableStatisticsDelta& delta = state_.statistics[table_.id];
-  delta.row_ids = std::max(delta.row_ids, end - next);
-  return absl::OkStatus();
-}
-
 absl::Status FileRestore::RegisterAgain(const VersionedRow& file, int64_t old_id) {
   const RelationRef& relation = state_.relation(kDataFile);
   const int64_t id = state_.NewFileId();
   new_ids_[old_id] = id;
-  VARVE_RETURN_IF_ERROR(KeepRowIdsTaken(file.values));
   Row row = file.values;
   // All of its rows are there from now on, of whatever snapshots they are.
   for (const std::string_view column : {"begin_snapshot", "end_snapshot"}) {
@@ -363,11 +341,6 @@ absl::Status FileRestore::CopyChildrenOf(RelationId id, int64_t num_keys) {
     }
     Row row = child.values;
     SetColumn(*relation, {"data_file_id", Datum::Int64(new_id->second)}, &row);
-    if (id == kFileColumnStats) {
-      const int64_t records =
-          IdOf(*state_.relation(kDataFile), then_.at(*file).values, "record_count").value_or(0);
-      VARVE_RETURN_IF_ERROR(bounds_.AddFile(row, records));
-    }
     return state_.rows.Insert(relation, std::move(row));
   };
   if (new_ids_.size() > kFewFiles) {
@@ -422,8 +395,8 @@ absl::StatusOr<RestoredFiles> FileRestore::Run() {
 }  // namespace
 
 absl::StatusOr<RestoredFiles> RestoreFiles(Transaction::State* state, const RestorePoint& past,
-                                           const LiveObject& table, RestoredBounds* bounds) {
-  return FileRestore(state, past, table, bounds).Run();
+                                           const LiveObject& table) {
+  return FileRestore(state, past, table).Run();
 }
 
 }  // namespace varve

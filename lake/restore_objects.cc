@@ -65,22 +65,6 @@ absl::Status EndOwnLayout(Transaction::State* state, RelationId relation, int64_
                                               : absl::OkStatus();
 }
 
-// Bounds of a column that was of another type say nothing to readers that know it by the type it
-// has again.
-absl::Status ForgetBounds(Transaction::State* state, int64_t table_id, int64_t column_id) {
-  const RelationRef& relation = state->relation(kTableColumnStats);
-  const Datum key[] = {Datum::Int64(table_id), Datum::Int64(column_id)};
-  VARVE_ASSIGN_OR_RETURN(std::optional<VersionedRow> row, state->rows.Get(relation, key));
-  if (!row.has_value()) {
-    return absl::OkStatus();
-  }
-  for (const std::string_view column : {"contains_null", "contains_nan", "min_value", "max_value",
-                                        "extra_stats", "min_is_exact", "max_is_exact"}) {
-    SetColumn(*relation, {column, Datum()}, &row->values);
-  }
-  return state->rows.Put(relation, std::move(row->values));
-}
-
 // Clients write the inlined rows of a table's history to files some day, with bounds of what is in
 // them, and cannot read the table any more where these are no values of its column's type.
 absl::Status CheckInlinedHistoryFits(const Transaction::State& state, const RestorePoint& past,
@@ -139,7 +123,6 @@ absl::StatusOr<Restored> RestoreColumns(Transaction::State* state, const Restore
       const TableColumn* const old = before.Find(column.id);
       if (old != nullptr && old->type != column.type) {
         VARVE_RETURN_IF_ERROR(CheckInlinedHistoryFits(*state, past, then, column, *old));
-        VARVE_RETURN_IF_ERROR(ForgetBounds(state, table_id, column.id));
       }
     }
   }
@@ -167,42 +150,6 @@ absl::StatusOr<Restored> RestoreInlinedRows(Transaction::State* state, const Res
     state->inlined_relations.try_emplace(relation->id, InlinedRelation{.table_id = table_id});
   }
   return restored;
-}
-
-// Counts bytes by what is there now. Of rows nothing is taken off, and more are counted than there
-// are: clients take the bounds of a table for exact when it has all rows that were ever counted,
-// and these may hold values that went.
-absl::Status RecountTable(Transaction::State* state, int64_t table_id,
-                          const std::vector<RelationRef>& inlined) {
-  int64_t rows = 0;
-  int64_t bytes = 0;
-  const Datum of_table[] = {Datum::Int64(table_id)};
-  const RelationRef& files = state->relation(kDataFile);
-  VARVE_RETURN_IF_ERROR(
-      state->rows.ForEach(files, of_table, [&](const VersionedRow& row) -> absl::Status {
-        rows += IdOf(*files, row.values, "record_count").value_or(0);
-        bytes += IdOf(*files, row.values, "file_size_bytes").value_or(0);
-        return absl::OkStatus();
-      }));
-  for (const RelationRef& relation : inlined) {
-    VARVE_RETURN_IF_ERROR(
-        state->rows.ForEach(relation, {}, [&](const VersionedRow&) -> absl::Status {
-          ++rows;
-          return absl::OkStatus();
-        }));
-  }
-  const TableStatisticsDelta& delta = state->statistics[table_id];
-  int64_t rows_counted = delta.record_count;
-  int64_t bytes_counted = delta.file_size_bytes;
-  const RelationRef& statistics = state->relation(kTableStats);
-  VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> row,
-                         state->rows.Get(statistics, of_table));
-  if (row.has_value()) {
-    rows_counted += IdOf(*statistics, row->values, "record_count").value_or(0);
-    bytes_counted += IdOf(*statistics, row->values, "file_size_bytes").value_or(0);
-  }
-  CountRows(state, table_id, std::max<int64_t>(rows + 1 - rows_counted, 0), bytes - bytes_counted);
-  return absl::OkStatus();
 }
 
 // Restoring cannot follow anything that happened to the rows or files of the table meanwhile.
@@ -241,7 +188,6 @@ absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
   // What decides how rows lie in files, and what does not.
   VARVE_ASSIGN_OR_RETURN(const TableColumns before, TableColumns::Load(*state, then.id));
   VARVE_ASSIGN_OR_RETURN(Restored schema, RestoreColumns(state, past, then, before));
-  const bool columns_came = schema.came;
   Restored remarks;
   for (const RelationId relation : {kPartitionInfo, kSortInfo}) {
     VARVE_RETURN_IF_ERROR(EndOwnLayout(state, relation, then.id));
@@ -256,22 +202,12 @@ absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
   }
   VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> relations,
                          InlinedRelationsOf(*state, then.id));
-  VARVE_ASSIGN_OR_RETURN(RestoredBounds bounds, RestoredBounds::Open(state, then.id));
-  VARVE_ASSIGN_OR_RETURN(const RestoredFiles files, RestoreFiles(state, past, then, &bounds));
+  VARVE_ASSIGN_OR_RETURN(const RestoredFiles files, RestoreFiles(state, past, then));
   if (files.renews_table) {
     VARVE_RETURN_IF_ERROR(EndEveryInlinedRow(state, relations));
   }
   VARVE_ASSIGN_OR_RETURN(const Restored inlined,
                          RestoreInlinedRows(state, past, then.id, relations));
-  if (columns_came && now.has_value()) {  // of a dropped table all files have come back
-    VARVE_RETURN_IF_ERROR(bounds.AddFilesOfNewColumns(before));
-  }
-  if (columns_came || inlined.came || !now.has_value()) {
-    VARVE_RETURN_IF_ERROR(bounds.AddInlinedRows());
-  }
-  if (files.any() || inlined.any() || !now.has_value()) {
-    VARVE_RETURN_IF_ERROR(RecountTable(state, then.id, relations));
-  }
   if (place.any()) {
     VARVE_RETURN_IF_ERROR(
         NotePlace(state, then, now.has_value(),

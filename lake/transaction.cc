@@ -14,6 +14,7 @@
 #include "catalog/commit_queue.h"
 #include "catalog/recent_commits.h"
 #include "lake/lake_cache.h"
+#include "lake/transaction_commit.h"
 #include "lake/transaction_state.h"
 
 namespace varve {
@@ -222,10 +223,10 @@ absl::StatusOr<CommitResult> Transaction::Commit(const CommitMessage& message) {
   absl::Status status;
   if (!state.rows.empty() || !state.footprint.get().empty() || !state.statistics.empty()) {
     // What reads more than the handles it writes needs the base to be the whole truth: dropping
-    // what others have added meanwhile, the uniqueness of names, the pipeline of a restore.
+    // what others have added meanwhile, the uniqueness of names, the commit pipeline.
     const bool reads_widely = state.footprint.get().ChangesSchema() ||
                               !state.dropped_tables.empty() || !state.restored_from.empty() ||
-                              !state.rows.dynamic().dropped.empty();
+                              MayFalsifyStatistics(state) || !state.rows.dynamic().dropped.empty();
     const auto prepare = [&](varve::Commit& commit) -> absl::Status {
       VARVE_ASSIGN_OR_RETURN(result, PrepareTransaction(&state, message, &commit));
       return absl::OkStatus();

@@ -24,6 +24,7 @@
 #include "lake/definitions.h"
 #include "lake/inlined_relations.h"
 #include "lake/lake_cache.h"
+#include "lake/transaction_commit.h"
 #include "lake/transaction_state.h"
 #include "relations/handle.h"
 #include "relations/ownership.h"
@@ -526,6 +527,7 @@ absl::Status TransactionCommit::WriteSnapshot() {
 }
 
 absl::StatusOr<CommitResult> TransactionCommit::Run() {
+  const bool has_doubtful_statistics = MayFalsifyStatistics(state_);
   VARVE_RETURN_IF_ERROR(SettleInlinedRelations(&state_));
   VARVE_RETURN_IF_ERROR(CheckConflicts());
   VARVE_RETURN_IF_ERROR(ResolveIds());
@@ -543,11 +545,52 @@ absl::StatusOr<CommitResult> TransactionCommit::Run() {
                                              .restores_from = state_.rows.base().csn(),
                                              .audit = [this] { return state_.audit; }},
                                             &commit_));
+  } else if (makes_snapshot_ && has_doubtful_statistics) {
+    VARVE_RETURN_IF_ERROR(
+        RunCommitPipeline(state_.catalog, {.origin = CommitOrigin::kLibrary}, &commit_));
   }
   return CommitResult{.snapshot = snapshot_, .csn = commit_.csn(), .ids = std::move(ids_)};
 }
 
+// Whether a column has statistics without bounds. Only its rows tell if that means "all NULL".
+bool LacksTableBounds(const Transaction::State& state, int64_t table_id, int64_t column_id) {
+  if (IsProvisional(table_id)) return false;
+  const RelationSchema& relation = *state.relation(kTableColumnStats);
+  const auto row =
+      state.rows.base().Get(relation, std::array{Datum::Int64(table_id), Datum::Int64(column_id)});
+  return !row.ok() ||
+         (row->has_value() && ColumnOf(relation, (*row)->values, "min_value").is_null());
+}
+
 }  // namespace
+
+bool MayFalsifyStatistics(const Transaction::State& state) {
+  bool inserts = false;
+  bool deletes = false;
+  for (const Action& action : state.footprint.get().actions()) {
+    switch (action.operation) {
+      case Operation::kInsert:
+      case Operation::kInlinedInsert: inserts = true; break;
+      case Operation::kDelete:
+      case Operation::kInlinedDelete: deletes = true; break;
+      case Operation::kAlterTable:
+      case Operation::kFlushInlined:
+      case Operation::kMergeAdjacent:
+      case Operation::kRewriteDelete: return true;
+      default: break;
+    }
+  }
+  for (const auto& [table_id, delta] : state.statistics) {
+    for (const auto& [column_id, column] : delta.columns) {
+      const bool has_min = column.bounds.min_value.has_value();
+      if (has_min != column.bounds.max_value.has_value() ||
+          (has_min && LacksTableBounds(state, table_id, column_id))) {
+        return true;
+      }
+    }
+  }
+  return inserts && deletes;
+}
 
 absl::StatusOr<CommitResult> PrepareTransaction(Transaction::State* state,
                                                 const CommitMessage& message, Commit* commit) {

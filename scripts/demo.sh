@@ -24,8 +24,8 @@ show() {
   "$VARVE" "$@" 2>&1
 }
 
-tell "1. Import a DuckLake catalog with its whole history, and serve it."
-show import --from=csv:golden/data/ducklake-small
+tell "1. Import a DuckLake catalog with its whole history, repair the statistics that DuckDB left wrong, and serve it."
+show import --heal --from=csv:golden/data/ducklake-small
 echo '$ varve serve &'
 "$VARVE" serve --listen=127.0.0.1:0 >"$work/ready" 2>"$work/log" &
 server=$!

@@ -246,7 +246,7 @@ absl::Status SessionTransaction::Release(std::string_view name) {
 }
 
 absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake) const {
-  PendingCommit pending{.guard = guard_, .statements = &lake->protected_rows};
+  PendingCommit pending{.guard = guard_, .statements = &lake->protected_rows, .warn = lake->warn};
   pending.check_constraints = [lake] {
     return CheckUniqueKeysAtCommit(&lake->rows, lake->first_base);
   };

@@ -11,8 +11,11 @@
 #include "catalog/restore_guard.h"
 #include "catalog/row_changes.h"
 #include "lake/access/commit_check.h"
+#include "lake/commit/initial_defaults.h"
 #include "lake/commit/inlined_schema_version.h"
+#include "lake/commit/inlined_structs.h"
 #include "lake/commit/staged_commit.h"
+#include "lake/commit/statistics_steps.h"
 #include "lake/commit/step_switch.h"
 #include "lake/commit_pipeline.h"
 #include "lake/guard/commit_guard.h"
@@ -21,6 +24,7 @@
 #include "lake/protect/delete_history.h"
 #include "lake/protect/protected_rows.h"
 #include "lake/protect/replaced_files.h"
+#include "lake/statistics/client_caches.h"
 
 namespace varve {
 namespace {
@@ -45,7 +49,7 @@ constexpr auto kStageNames =
     std::to_array<std::string_view>({"correct", "authorize", "derive", "validate", "audit"});
 
 constexpr auto kOriginNames = std::to_array<std::string_view>(
-    {"client", "dump", "merge", "restore", "retract", "heal", "relocate"});
+    {"client", "dump", "merge", "restore", "retract", "heal", "relocate", "library"});
 
 class Origins {
  public:
@@ -82,6 +86,13 @@ absl::Status Authorize(PipelineRun& run) {
 // commit passes if it is allowed before or after them.
 absl::Status AuthorizeAsSent(PipelineRun& run) {
   run.is_authorized = Authorize(run).ok();
+  return absl::OkStatus();
+}
+
+absl::Status RequireCurrentCounters(PipelineRun& run) {
+  if (run.rows->last_snapshot() > run.rows->base().last_snapshot()) {
+    run.rows->AddCommitCheck(CheckCountersAreCurrent);
+  }
   return absl::OkStatus();
 }
 
@@ -141,6 +152,16 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .origins = {kClient},
      .run = AuthorizeAsSent},
     {.stage = Stage::kCorrect,
+     .name = "initial-defaults",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return KeepInitialDefaults(run.rows); },
+     .needs_guard = true},
+    {.stage = Stage::kCorrect,
+     .name = "inlined-structs",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return RespellInlinedStructs(run.rows); },
+     .needs_guard = true},
+    {.stage = Stage::kCorrect,
      .name = "backdated-deletes",
      .origins = {kClient, kDump},
      .run = [](PipelineRun& run) { return run.pending.statements->CorrectBackdatedDeletes(); }},
@@ -175,11 +196,26 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
          [](PipelineRun& run) {
            return run.pending.is_dry_run ? absl::OkStatus() : KeepReplacedFiles(run.rows);
          }},
+    {.stage = Stage::kDerive,
+     .name = "statistics",
+     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary},
+     .run = [](PipelineRun& run) { return CorrectStatistics(run.catalog, run.pending, run.rows); },
+     .needs_guard = true},
+    {.stage = Stage::kDerive,
+     .name = "statistics-cache",
+     .origins = {kClient, kMerge, kRestore, kRetract, kHeal},
+     .run = [](PipelineRun& run) { return AnnounceStatistics(run.pending, run.rows); },
+     .needs_guard = true},
 
     {.stage = Stage::kValidate,
      .name = "unique-indexes",
      .origins = {kClient, kDump},
      .run = [](PipelineRun& run) { return run.pending.check_constraints(); }},
+    {.stage = Stage::kValidate,
+     .name = "current-counters",
+     .origins = {kClient},
+     .run = RequireCurrentCounters,
+     .needs_guard = true},
     {.stage = Stage::kValidate, .name = "guard", .origins = {kClient, kMerge}, .run = Validate},
     {.stage = Stage::kValidate,
      .name = "concurrent-expiry",

@@ -166,28 +166,6 @@ class RelationPass {
   std::string_view previous_;  // the handle written last; lies in the transaction
 };
 
-// A lake is created, migrated or taken apart.
-bool ChangesBuiltinRelations(const CommitView& commit) {
-  return commit.relations(CommitView::Side::kBefore).FindById(kSnapshot)->absent ||
-         std::ranges::any_of(commit.transaction().relation_edits().described,
-                             [](const auto& edit) { return !edit.after->dynamic; });
-}
-
-// Some writers commit the rows of a snapshot before the snapshot (CatalogState::draft_reach).
-bool IsPieceOfSnapshot(const CommitView& commit) {
-  if (commit.before()->draft_reach.has_value()) return true;
-  const SnapshotId last = commit.last_snapshot(CommitView::Side::kAfter);
-  return !commit.adds_snapshot() &&
-         std::ranges::any_of(
-             commit.transaction().row_changes().relations(), [&](const auto& entry) {
-               return std::ranges::any_of(entry.second.added, [&](const auto& added) {
-                 const SnapshotInterval& interval = added.second.interval;
-                 return added.second.is_there() &&
-                        ReachesBeyond(interval.begin, interval.end, last);
-               });
-             });
-}
-
 bool IsVersionedLakeRelation(const RelationSchema& relation) {
   return IsLakeRelation(relation) && (!relation.dynamic || relation.begin_column.has_value());
 }
@@ -217,6 +195,26 @@ absl::Status CheckChangedRows(InvariantCheck* check, bool with_contents) {
 }
 
 }  // namespace
+
+bool ChangesBuiltinRelations(const CommitView& commit) {
+  return commit.relations(CommitView::Side::kBefore).FindById(kSnapshot)->absent ||
+         std::ranges::any_of(commit.transaction().relation_edits().described,
+                             [](const auto& edit) { return !edit.after->dynamic; });
+}
+
+bool IsPieceOfSnapshot(const CommitView& commit) {
+  if (commit.before()->draft_reach.has_value()) return true;
+  const SnapshotId last = commit.last_snapshot(CommitView::Side::kAfter);
+  return !commit.adds_snapshot() &&
+         std::ranges::any_of(
+             commit.transaction().row_changes().relations(), [&](const auto& entry) {
+               return std::ranges::any_of(entry.second.added, [&](const auto& added) {
+                 const SnapshotInterval& interval = added.second.interval;
+                 return added.second.is_there() &&
+                        ReachesBeyond(interval.begin, interval.end, last);
+               });
+             });
+}
 
 absl::Status CheckInvariants(const CommitView& commit, ReverseIndex* index) {
   if (ChangesBuiltinRelations(commit)) return absl::OkStatus();

@@ -13,6 +13,11 @@
 
 namespace varve {
 
+// A lake is created, migrated or taken apart.
+bool ChangesBuiltinRelations(const CommitView& commit);
+// Some writers commit the rows of a snapshot before the snapshot (CatalogState::draft_reach).
+bool IsPieceOfSnapshot(const CommitView& commit);
+
 absl::Status CheckInvariants(const CommitView& commit, ReverseIndex* index);
 
 }  // namespace varve

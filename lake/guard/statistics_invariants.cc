@@ -102,7 +102,8 @@ void InspectTableBounds(LakeSide* lake, const VisitedRow& stats) {
 
 void InspectRowIds(LakeSide* lake, const VisitedRow& row, int64_t table, int64_t end) {
   const std::optional<int64_t> next = lake->NextRowId(table);
-  if (!next.has_value() && !lake->TableLifetimes(table).empty()) {
+  const std::vector<Lifetime>& lifetimes = lake->TableLifetimes(table);
+  if (!next.has_value() && !lifetimes.empty() && IsCurrent(lifetimes.back().end)) {
     lake->Report(Rule::kTableStatsMissing,
                  StrCat("table ", table, " has rows, but none in ducklake_table_stats"),
                  kTableStats);

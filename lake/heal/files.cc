@@ -61,10 +61,7 @@ absl::Status UndoRewrite(Healing* healing, int64_t table, const StaleRewrite& re
                                  {{"end_snapshot", Datum()}}, why);
         }));
   }
-  // The rewrite may have narrowed the table's bounds.
-  return healing->ForEachOf(
-      healing->Find(kTableColumnStats), {Datum::Int64(table)}, {"column_id"},
-      [&](const RowReader& row) { healing->MarkBounds(table, row.Int(0, -1)); });
+  return absl::OkStatus();
 }
 
 absl::Status SettleStranded(Healing* healing, const DeleteDamage& damage,

@@ -38,8 +38,6 @@ constexpr auto kSteps = std::to_array<absl::Status (*)(Healing*)>({
     CompleteSettings,
     CorrectCounts,
     ForgetWrongBounds,
-    WidenTableBounds,
-    CountTables,
     TellFileIdsApart,
     RaiseNextIds,
 });
@@ -107,6 +105,8 @@ absl::Status NoteRepairsForBranches(RowTransaction* rows) {
   for (const RelationRef& relation : changes.ChangedRelations()) {
     if (const auto inlined = ParseInlinedName(relation->name)) objects.insert(inlined->table_id);
     if (relation->dynamic || relation->id == kNameMapping) continue;
+    // A merge combines statistics, whoever has changed them.
+    if (relation->id == kTableStats || relation->id == kTableColumnStats) continue;
     const std::optional<size_t> owner = OwnerColumnOf(*relation);
     if (!owner.has_value()) continue;
     VARVE_RETURN_IF_ERROR(
@@ -161,6 +161,15 @@ absl::StatusOr<HealingReport> Heal(Catalog* catalog, const HealingOptions& optio
   report.left = faults.incurable();
   Healing healing(&rows, faults, options, &report);
   VARVE_RETURN_IF_ERROR(RunSteps(&healing));
+  const auto repair = [&](const StatisticsCorrection& correction) {
+    return RepairStatistics(rows, correction, &healing);
+  };
+  VARVE_RETURN_IF_ERROR(RunCommitPipeline(*catalog,
+                                          {.origin = CommitOrigin::kHeal,
+                                           .is_dry_run = options.dry_run,
+                                           .repair_statistics = repair,
+                                           .audit = [&] { return AuditOf(report); }},
+                                          &rows));
   if (report.acts.empty()) {
     report.left = UnaskedErrors(faults, report);
   }
@@ -170,8 +179,6 @@ absl::StatusOr<HealingReport> Heal(Catalog* catalog, const HealingOptions& optio
   if (options.stop && options.stop()) {
     return absl::CancelledError("healing was canceled; nothing was changed");
   }
-  VARVE_RETURN_IF_ERROR(RunCommitPipeline(
-      *catalog, {.origin = CommitOrigin::kHeal, .audit = [&] { return AuditOf(report); }}, &rows));
   VARVE_RETURN_IF_ERROR(NoteRepairsForBranches(&rows));
   VARVE_ASSIGN_OR_RETURN(const RowTransaction::Result result, rows.Commit());
   report.csn = result.csn;

@@ -23,6 +23,8 @@
 
 namespace varve {
 
+struct StatisticsCorrection;
+
 // A version of a row, to be changed or removed.
 struct FaultyRow {
   RelationRef relation;
@@ -129,9 +131,6 @@ class Healing {
   void MarkShortened(int64_t id) { shortened_.insert(id); }
   bool IsShortened(int64_t id) const { return shortened_.contains(id); }
   bool has_shortened() const { return !shortened_.empty(); }
-  // Columns of tables whose bounds have to be looked at, whatever verify said of them.
-  void MarkBounds(int64_t table, int64_t column) { bounds_.emplace(table, column); }
-  const absl::flat_hash_set<std::pair<int64_t, int64_t>>& bounds() const { return bounds_; }
   // Names were given that may be taken.
   void MarkNames() { has_new_names_ = true; }
   bool has_new_names() const { return has_new_names_; }
@@ -155,7 +154,6 @@ class Healing {
   absl::flat_hash_set<int64_t> held_;
   absl::flat_hash_set<int64_t> held_mappings_;
   absl::flat_hash_set<int64_t> shortened_;
-  absl::flat_hash_set<std::pair<int64_t, int64_t>> bounds_;
   absl::flat_hash_set<RelationId> kept_orphans_;
   bool has_new_names_ = false;
   std::optional<int64_t> next_catalog_id_;
@@ -195,11 +193,13 @@ absl::Status CompleteSettings(Healing* healing);
 // Ids that are shared, or would be given out again (ids.cc).
 absl::Status TellFileIdsApart(Healing* healing);
 absl::Status RaiseNextIds(Healing* healing);
-// Counts that cannot be, of files and of tables (counts.cc).
+// Counts that cannot be, of files (counts.cc).
 absl::Status CorrectCounts(Healing* healing);
-absl::Status CountTables(Healing* healing);
-// Bounds that are none, or leave values out (bounds.cc).
+// Bounds that are none (bounds.cc).
 absl::Status ForgetWrongBounds(Healing* healing);
-absl::Status WidenTableBounds(Healing* healing);
+
+// Makes and reports a correction that the commit pipeline asks for (bounds.cc).
+absl::Status RepairStatistics(const RowTransaction& rows, const StatisticsCorrection& correction,
+                              Healing* healing);
 
 }  // namespace varve

@@ -271,12 +271,6 @@ absl::Status SettleRepeated(Healing* healing, const std::vector<Version>& versio
     if (version == kept) {
       continue;
     }
-    const RelationSchema& relation = *version->row.relation;
-    if (relation.id == kTableColumnStats) {
-      DecodedHandle decoded;
-      VARVE_RETURN_IF_ERROR(DecodeHandle(relation, version->row.handle, &decoded));
-      healing->MarkBounds(decoded.key[0].int64_value(), decoded.key[1].int64_value());
-    }
     VARVE_RETURN_IF_ERROR(
         healing->Remove(Rule::kRepeatedKey, version->row, "another row has its key"));
   }

@@ -21,7 +21,6 @@
 #include "lake/retract/chosen_edits.h"
 #include "lake/retract/commits_in_doubt.h"
 #include "lake/retract/dependents.h"
-#include "lake/retract/revived_statistics.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -151,7 +150,6 @@ class Retraction {
   std::vector<RowEdit> edits_;
   std::set<int64_t> defined_;  // objects that the commit created, altered or dropped
   std::optional<Dependents> dependents_;
-  RevivedStatistics statistics_;
   uint64_t overlaps_ = 0;
   RetractionReport report_{.retracted = snapshot_};
 };
@@ -195,24 +193,14 @@ absl::Status Retraction::Choose(const ReadView& view, const std::vector<RowEdit>
   for (const RowEdit& edit : edits_) {
     RetractionReport::Versions& versions = report_.changes[edit.relation->name];
     ++(edit.before.has_value() ? versions.restored : versions.removed);
-    if (RoleOf(*edit.relation) == RowRole::kContent &&
-        !defined_.contains(edit.Object().value_or(-1))) {
-      statistics_.AddRetracted(edit);
-    }
-  }
-  for (const RowEdit& edit : all) {
-    statistics_.AddHistory(edit);
   }
   dependents_.emplace(edits_);
   return edits_.empty() ? absl::FailedPreconditionError("it changed no rows") : absl::OkStatus();
 }
 
 absl::Status Retraction::CheckUpTo(const ReadView& view) {
-  VARVE_RETURN_IF_ERROR(
-      ForEachEdit(view, std::exchange(checked_, view.csn()), view.csn(), [&](const RowEdit& later) {
-        statistics_.AddHistory(later);
-        return dependents_->Add(later);
-      }));
+  VARVE_RETURN_IF_ERROR(ForEachEdit(view, std::exchange(checked_, view.csn()), view.csn(),
+                                    [&](const RowEdit& later) { return dependents_->Add(later); }));
   if (const std::optional<Dependents::Dependent> dependent = dependents_->Newest()) {
     return RefuseFor(view, *dependent);
   }
@@ -264,7 +252,6 @@ absl::Status Retraction::Apply(Catalog* catalog, Commit* commit) {
       VARVE_RETURN_IF_ERROR(InvertEdit(edit, commit));
     }
   }
-  VARVE_RETURN_IF_ERROR(statistics_.Apply(view, commit));
   VARVE_RETURN_IF_ERROR(AddSnapshot(view, commit));
   NoteRetraction(commit);
   AuditEntry entry{.time = absl::Now(),
@@ -343,7 +330,6 @@ absl::Status Retraction::AddSnapshot(const ReadView& view, Commit* commit) {
   };
   raise("snapshot_id");
   raise("snapshot_time", absl::ToUnixMicros(absl::Now()));
-  raise("next_file_id");  // clients keep statistics by it
   if (footprint.ChangesSchema()) {
     raise("schema_version");
   }

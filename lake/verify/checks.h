@@ -37,7 +37,6 @@ absl::Status CheckDependents(VerifyRun* run);
 absl::Status CheckLayouts(VerifyRun* run);
 absl::Status CheckInlined(VerifyRun* run);
 absl::Status CheckInlinedSchemas(VerifyRun* run);
-absl::Status CheckInlinedBounds(VerifyRun* run);
 absl::Status CheckInlinedLayouts(VerifyRun* run);
 
 // Types and NOT NULL constraints (column_definitions.cc).
@@ -51,6 +50,8 @@ absl::Status CheckErasedFiles(VerifyRun* run);
 
 // Table by table: columns, files, statistics (tables.cc and the checks it calls).
 absl::Status CheckTables(VerifyRun* run);
+// The statements that the owner of statistics keeps true (table_statistics.cc).
+absl::Status CheckTableStatistics(VerifyRun* run);
 
 // The tags of main, or the tag that is checked (tags.cc).
 absl::Status CheckTags(VerifyRun* run);

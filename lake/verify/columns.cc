@@ -105,7 +105,6 @@ absl::Status CheckColumns(VerifyRun* run, RowReader* rows, TableContext* table) 
                                 .parent = rows->IntOrNull(5),
                                 .name = std::string(rows->TextOrNull(3).value_or("")),
                                 .type = std::string(rows->TextOrNull(4).value_or("")),
-                                .begins_as_null = rows->IsNull(6),
                                 .lifetime = LifetimeOf(*rows)});
       CheckReuse(run, *rows, *table);
       names.Add(ScopeOf(rows->IntOrNull(5)), rows->TextOrNull(3), *id, *rows);

@@ -154,7 +154,7 @@ absl::Status CheckDataFiles(VerifyRun* run, RowReader* rows, TableContext* table
   }
   // file_order is informational: a note.
   orders.Report(run, Rule::kFileOrderRepeated);
-  if (!table->files.empty() && !table->has_stats && table->catalog->tables.Contains(table->table)) {
+  if (!table->files.empty() && !table->has_stats && table->catalog->tables.IsLive(table->table)) {
     run->Report(Rule::kTableStatsMissing, run->view().relations().FindById(kTableStats)->name,
                 StrCat("table_id=", table->table),
                 "the table has data files, but no statistics; row ids would be given out again");

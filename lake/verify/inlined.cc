@@ -37,7 +37,7 @@ absl::StatusOr<absl::flat_hash_set<std::string>> CheckRegistry(VerifyRun* run,
 
 // Row ids are reserved from next_row_id, whether rows go to files or stay inlined. The highest one
 // stands for all of the relation.
-absl::Status CheckRowIds(VerifyRun* run, const RelationRef& relation, int64_t table) {
+absl::Status CheckRowIds(VerifyRun* run, const RelationRef& relation, int64_t table, bool is_live) {
   VARVE_ASSIGN_OR_RETURN(
       RowReader rows,
       OpenVersions(*run, relation, {relation->columns.column(relation->handle[0]).name}));
@@ -48,6 +48,7 @@ absl::Status CheckRowIds(VerifyRun* run, const RelationRef& relation, int64_t ta
   const Datum key[] = {Datum::Int64(table)};
   VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> row, run->view().Get(*stats, key));
   if (!row.has_value()) {
+    if (!is_live) return absl::OkStatus();  // an undrop counts the table again
     run->Report(
         Rule::kTableStatsMissing, stats->name, StrCat("table_id=", table),
         StrCat(relation->name,
@@ -112,7 +113,8 @@ absl::Status CheckInlined(VerifyRun* run) {
       if (!registered.contains(AsciiStrToLower(relation->name))) {
         VARVE_RETURN_IF_ERROR(ReportUnregistered(run, relation, tables.Of(name->table_id)));
       }
-      VARVE_RETURN_IF_ERROR(CheckRowIds(run, relation, name->table_id));
+      VARVE_RETURN_IF_ERROR(
+          CheckRowIds(run, relation, name->table_id, tables.IsLive(name->table_id)));
     }
   }
   return absl::OkStatus();

@@ -20,6 +20,8 @@ class ObjectLifetimes {
   void Normalize();
 
   bool Contains(int64_t id) const { return lifetimes_.contains(id); }
+  // Requires: normalized.
+  bool IsLive(int64_t id) const { return !Of(id).empty() && IsCurrent(Of(id).back().end); }
   // Joined where one version follows another; empty when there is no such object.
   const std::vector<Lifetime>& Of(int64_t id) const;
 

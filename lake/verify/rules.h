@@ -86,6 +86,8 @@ enum class Rule : uint8_t {
   kTableBoundsTooNarrow,
   kPastOutsideBounds,
   kBoundsNotOfAllFiles,
+  kBoundsOfFormerType,
+  kRecordCountTooLow,
   kExactnessWithoutBound,
   // The columnar tier.
   kColumnarManifest,

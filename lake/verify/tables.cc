@@ -54,7 +54,7 @@ absl::StatusOr<TableCursors> OpenCursors(const VerifyRun& run) {
   VARVE_ASSIGN_OR_RETURN(RowReader columns,
                          OpenBuiltin(run, kColumn,
                                      {"table_id", "column_id", "column_order", "column_name",
-                                      "column_type", "parent_column", "initial_default"}));
+                                      "column_type", "parent_column"}));
   VARVE_ASSIGN_OR_RETURN(RowReader column_tags,
                          OpenBuiltin(run, kColumnTag, {"table_id", "column_id"}));
   VARVE_ASSIGN_OR_RETURN(
@@ -69,7 +69,7 @@ absl::StatusOr<TableCursors> OpenCursors(const VerifyRun& run) {
   VARVE_ASSIGN_OR_RETURN(RowReader column_stats,
                          OpenBuiltin(run, kTableColumnStats,
                                      {"table_id", "column_id", "min_value", "max_value",
-                                      "min_is_exact", "max_is_exact", "contains_null"}));
+                                      "min_is_exact", "max_is_exact"}));
   VARVE_ASSIGN_OR_RETURN(
       RowReader file_stats,
       OpenBuiltin(run, kFileColumnStats,

@@ -16,7 +16,6 @@
 #include "absl/status/status.h"
 #include "lake/verify/object_lifetimes.h"
 #include "lake/verify/run.h"
-#include "lake/verify/value_bounds.h"
 
 namespace varve {
 
@@ -26,8 +25,6 @@ struct CheckedColumn {
   std::optional<int64_t> parent;
   std::string name;
   std::string type;
-  // Whether files that are older than the column have NULL in it.
-  bool begins_as_null = false;
   Lifetime lifetime;
 };
 
@@ -66,12 +63,6 @@ struct TableContext {
 inline bool IsOf(const RowReader& rows, int64_t table) {
   return rows.valid() && rows.IntOrNull(0) == table;
 }
-
-// Whether values within `bounds` surely lie outside those of their table. Which of its types the
-// column had when a bound was written is not said: every reading must have it so.
-bool LieOutside(std::span<const CheckedColumn> versions, const BoundTexts& bounds,
-                const BoundTexts& of_table);
-bool IsLive(std::span<const CheckedColumn> versions);
 
 // Each takes the rows of one table off its cursor. The columns the cursors read are said where they
 // are opened, in tables.cc.

@@ -33,43 +33,9 @@ std::optional<Type> BoundType(std::string_view ducklake_type) {
   return differs ? std::nullopt : type;
 }
 
-std::optional<Row> ParseBounds(const Type& type,
-                               std::span<const std::optional<std::string_view>> texts) {
-  Row row(texts.size());
-  std::string scratch;
-  for (size_t i = 0; i < texts.size(); ++i) {
-    Datum value;
-    if (texts[i].has_value()) {
-      if (!ParseBound(type, *texts[i], &scratch, &value).ok()) {
-        return std::nullopt;
-      }
-      row.Set(i, value);
-    }
-  }
-  return row;
-}
-
 bool IsSurelyAbove(const Datum& low, const Datum& high) {
   return !low.is_null() && !high.is_null() && !IsNan(low) && !IsNan(high) &&
          CompareDatums(low, high) == std::strong_ordering::greater;
-}
-
-std::pair<std::string_view, std::string_view> RangeOfNumbers(const Type& type) {
-  switch (type.kind()) {
-    case TypeKind::kInt8: return {"-128", "127"};
-    case TypeKind::kInt16: return {"-32768", "32767"};
-    case TypeKind::kInt32: return {"-2147483648", "2147483647"};
-    case TypeKind::kInt64: return {"-9223372036854775808", "9223372036854775807"};
-    case TypeKind::kInt128:
-      return {"-170141183460469231731687303715884105728",
-              "170141183460469231731687303715884105727"};
-    case TypeKind::kUInt8: return {"0", "255"};
-    case TypeKind::kUInt16: return {"0", "65535"};
-    case TypeKind::kUInt32: return {"0", "4294967295"};
-    case TypeKind::kUInt64: return {"0", "18446744073709551615"};
-    case TypeKind::kUInt128: return {"0", "340282366920938463463374607431768211455"};
-    default: return {};
-  }
 }
 
 bool BoundValues::Parse(const Type& type, const BoundTexts& texts) {

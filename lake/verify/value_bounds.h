@@ -22,17 +22,9 @@ namespace varve {
 // and for blobs, whose spelling differs between clients.
 std::optional<Type> BoundType(std::string_view ducklake_type);
 
-// Reads the texts as values of `type`, NULL for nullopt. Returns nullopt when one is no such value.
-std::optional<Row> ParseBounds(const Type& type,
-                               std::span<const std::optional<std::string_view>> texts);
-
 // Whether `low` is surely above `high`. NULL means unknown, and NaN is ordered differently by
 // different clients: neither proves anything.
 bool IsSurelyAbove(const Datum& low, const Datum& high);
-
-// The least and the greatest number of a type, as text; empty: it is no type of whole numbers. As
-// bounds they say nothing, and unlike NULLs clients keep them.
-std::pair<std::string_view, std::string_view> RangeOfNumbers(const Type& type);
 
 // The bounds of a column as texts; NULL: unknown.
 struct BoundTexts {

@@ -54,8 +54,6 @@ absl::StatusOr<VerifySummary> Verify(const ReadView& view, const VerifyOptions& 
       {CheckInlinedSchemas,
        {kSchema, kTable, kView, kMacro, kColumn, kPartitionInfo, kSortInfo, kSchemaVersions,
         kInlinedDataTables}},
-      {CheckInlinedBounds,
-       {kTable, kColumn, kTableColumnStats, kSchemaVersions, kInlinedDataTables}},
       {CheckInlinedLayouts, {kTable, kColumn, kSchemaVersions, kInlinedDataTables}},
       {CheckColumnTypes, {kColumn}},
       {CheckNotNullColumns,
@@ -68,6 +66,9 @@ absl::StatusOr<VerifySummary> Verify(const ReadView& view, const VerifyOptions& 
         kFileVariantStats, kFilePartitionValue, kTableStats, kTableColumnStats, kPartitionInfo,
         kColumnMapping}},
       {CheckTags, {}},
+      {CheckTableStatistics,
+       {kTable, kColumn, kDataFile, kDeleteFile, kFileColumnStats, kTableStats, kTableColumnStats,
+        kSchemaVersions, kInlinedDataTables}},
       {CheckFilesExist, {kMetadata, kSchema, kTable, kDataFile, kDeleteFile}},
   };
   for (const Part& part : parts) {

@@ -137,9 +137,7 @@ class Stager {
       return StageVersion(relation, target, version);
     }
     if (!now.has_value()) return main_.Insert(target, version.after->values());
-    VARVE_ASSIGN_OR_RETURN(
-        const Row combined,
-        CombineStatistics(sides_.main, *target, version.before, *version.after, *now));
+    const Row combined = CombineStatistics(*target, version.before, *version.after, *now);
     return main_.Update(target, version.name(), combined.values());
   }
 

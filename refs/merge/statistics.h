@@ -1,14 +1,12 @@
-// The statistics of a table that both sides of a merge have written to: counts are added, and
-// bounds are widened.
+// The statistics of a table that both sides of a merge have written to: counts are added. The
+// branch's bounds are staged as they are, and the commit pipeline widens them by main's.
 //
 // Thread-safety: free functions.
 #pragma once
 
 #include <optional>
 
-#include "absl/status/statusor.h"
 #include "base/row.h"
-#include "catalog/read_view.h"
 #include "relations/relation.h"
 
 namespace varve {
@@ -17,10 +15,8 @@ constexpr bool IsStatistics(RelationId relation) {
   return relation == kTableStats || relation == kTableColumnStats;
 }
 
-// One row as the three lakes have it. `lake` is main, for the type of the column.
-// Requires: IsStatistics.
-absl::StatusOr<Row> CombineStatistics(const ReadView& lake, const RelationSchema& relation,
-                                      const std::optional<Row>& fork, const Row& branch,
-                                      const Row& main);
+// One row as the three lakes have it. Requires: IsStatistics.
+Row CombineStatistics(const RelationSchema& relation, const std::optional<Row>& fork,
+                      const Row& branch, const Row& main);
 
 }  // namespace varve

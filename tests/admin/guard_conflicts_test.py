@@ -52,6 +52,8 @@ def insert(digit=0, has_null=False):
         INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative, file_format,
             record_count, file_size_bytes, row_id_start)
         VALUES ({{s}}{digit}, 1, {{s}}, '{{s}}{digit}.parquet', true, 'parquet', 100, 1, {{s}}{digit}00);
+        INSERT INTO ducklake_file_column_stats (data_file_id, table_id, column_id, null_count)
+        VALUES ({{s}}{digit}, 1, 1, {int(has_null)});
         UPDATE ducklake_table_stats SET record_count = record_count + 100, file_size_bytes = file_size_bytes + 1,
             next_row_id = {{s}}{digit + 1}00;
         UPDATE ducklake_table_column_stats SET contains_null = {has_null}""")

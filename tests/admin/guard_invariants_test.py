@@ -110,6 +110,15 @@ MERGE = (snapshot("merge_adjacent:2", files=9) + data_file(9, 100, begin=2) + fi
          + erase("data_file", "data_file_id = 1") + erase("file_column_stats", "data_file_id = 1") + schedule(1))
 EXPIRE = erase("snapshot", "snapshot_id < 4") + erase("snapshot_changes", "snapshot_id < 4")
 
+# With a snapshot, these are corrected rather than refused.
+WRONG_STATISTICS = {
+    "row-id-beyond-next": [DATA + data_file(9, 302), snapshot("compacted_table:2", files=9) + data_file(9, 302),
+                           DATA + add("inlined_data_2_1", "302, 5, NULL, 1, 'c'")],
+    "table-bounds-too-narrow": [INSERT + data_file(9, 302) + file_stats(9, 1, 302),
+                                INSERT + data_file(9, 302) + file_stats(9, 1, 2, nulls=1),
+                                INSERT + add("inlined_data_2_1", "302, 5, NULL, 302, 'c'")],
+}
+
 MISTAKES = {
     "snapshot-without-changes": [DATA + erase("snapshot_changes", "snapshot_id = 5"),
                                  "TRUNCATE ducklake_snapshot_changes"],
@@ -150,9 +159,7 @@ MISTAKES = {
     "file-id-beyond-next": [INSERT + data_file(99, 302), DATA + delete_file(99, 1), schedule(99)],
     "file-id-shared": [INSERT + data_file(4, 302), DATA + delete_file(1, 1),
                        INSERT + data_file(9, 302) + delete_file(9, 1)],
-    "row-id-beyond-next": [DATA + data_file(9, 302), change("table_stats", "next_row_id = 301"),
-                           snapshot("compacted_table:2", files=9) + data_file(9, 302),
-                           DATA + add("inlined_data_2_1", "302, 5, NULL, 1, 'c'")],
+    "row-id-beyond-next": [change("table_stats", "next_row_id = 301")],
     "outside-parent": [DDL + end("schema", "schema_id = 1"), DDL + end("view"), DATA + data_file(9, table=77),
                        DATA + data_file(9, table=3), erase("schema", "schema_id = 1"), "TRUNCATE ducklake_table",
                        ALTER + column(3, "f", parent=9), DDL + add("partition_info", "9, 3, 5, NULL"),
@@ -177,10 +184,7 @@ MISTAKES = {
                           change("column", "column_type = 'uuid'", "column_name = 'id'")],
     "bounds-reversed": [change("file_column_stats", "min_value = '299'")],
     "table-bounds-too-narrow": [change("table_column_stats", "max_value = '300'"),
-                                change("table_column_stats", "min_value = '101'"),
-                                INSERT + data_file(9, 302) + file_stats(9, 1, 302),
-                                INSERT + data_file(9, 302) + file_stats(9, 1, 2, nulls=1),
-                                INSERT + add("inlined_data_2_1", "302, 5, NULL, 302, 'c'")],
+                                change("table_column_stats", "min_value = '101'")],
     "inlined-table-missing": ["DROP TABLE ducklake_inlined_data_2_1",
                               add("inlined_data_tables", "2, 'ducklake_inlined_data_2_2', 2")],
     "visible-row-erased": [erase("data_file", "data_file_id = 1"), erase("data_file", "data_file_id = 0"),
@@ -273,6 +277,17 @@ class InvariantsTest(GuardedLakeTest):
                 with self.subTest(rule=rule, sql=sql[-150:]):
                     self.assertEqual(self.commit(sql), rule)
         self.assertEqual(self.errors(), set())
+
+    def test_wrong_statistics_are_corrected_or_logged(self):
+        for rule, mistakes in WRONG_STATISTICS.items():
+            for sql in mistakes:
+                with self.subTest(rule=rule, sql=sql[-150:]):
+                    self.start()
+                    self.assertIsNone(self.commit(sql))
+                    self.assertEqual(self.errors(), set())
+                    self.start()
+                    self.commit(sql, guard="log")
+                    self.assertEqual(self.server.sql("SELECT rule FROM varve.guard"), [(rule,)])
 
     def test_harmless_commits_are_taken(self):
         for name, sql in HARMLESS.items():
@@ -369,7 +384,7 @@ class InvariantsTest(GuardedLakeTest):
             for name in order:
                 for insert in inserts[name]:
                     self.assertIsNone(self.commit(insert), insert)
-            self.assertEqual(self.errors(), {"table-bounds-too-narrow"})
+            self.assertEqual(self.errors(), {"table-bounds-too-narrow", "past-outside-bounds"})
 
 
 class AgreementTest(GuardedLakeTest):
@@ -381,6 +396,7 @@ class AgreementTest(GuardedLakeTest):
     # See "Limits" in docs/commit-guard.md.
     NOT_GUARDED = {"inlined-schema-lost", "inlined-columns-differ", "live-rows-missing", "null-in-not-null-column",
                    "inlined-delete-repeated", "schema-version-cause"}
+    CORRECTED = {"past-outside-bounds", "bounds-not-of-all-files", "bounds-of-former-type", "record-count-too-low"}
 
     def random_change(self, cursor, rng):
         cursor.execute("SELECT table_name FROM information_schema.tables WHERE table_name LIKE 'ducklake%' ORDER BY 1")
@@ -419,7 +435,7 @@ class AgreementTest(GuardedLakeTest):
             verdicts.add(bool(rules))
             with self.subTest(seed=seed, sql=sql):
                 self.assertLessEqual(rules - self.OWN_RULES, errors | (notes & self.REFUSED_THOUGH_HARMLESS))
-                self.assertTrue(rules or errors <= self.NOT_GUARDED, errors)
+                self.assertTrue(rules or errors <= self.NOT_GUARDED | self.CORRECTED, errors)
         self.assertEqual(verdicts, {False, True})
 
 

@@ -88,7 +88,7 @@ class OtherLayout(LakeTest):
         self.must("verify", f"--catalog={self.folder}/lake")
         self.assertEqual(self.start()("SELECT table_name, owner, table_uuid IS NOT NULL, record_count, next_file_id "
                                       "FROM ducklake_table JOIN ducklake_data_file USING (table_id), "
-                                      "ducklake_snapshot"), [("t", "ann", True, 10, 8)])
+                                      "ducklake_snapshot"), [("t", "ann", True, 10, 9)])  # one more for new statistics
 
     def test_import_still_refuses_wrong_rows(self):
         done = self.import_sqlite(TABLES + ROWS + "INSERT INTO ducklake_table VALUES ('u', 'ann', 1, 2, 1, NULL)")

@@ -98,7 +98,12 @@ class EveryRelease:
 
 class D0b0062Test(EveryRelease, SampleTest):
     release = "d0b0062"
-    known_errors = {"table-bounds-too-narrow"}  # caused by that release's restore, and reported by its verify too
+    # The first is caused by that release's restore, and reported by its verify too; the second by DuckDB.
+    known_errors = {"table-bounds-too-narrow", "past-outside-bounds"}
+
+    def test_heal_repairs_its_statistics(self):
+        self.varve("heal")
+        self.varve("verify")
 
     def test_catalog_written_by_the_library(self):
         self.known_errors = set()

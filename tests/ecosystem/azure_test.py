@@ -132,7 +132,7 @@ class AzureTest(LakeTest):
 
     def test_follower_and_promotion(self):
         url = "az://box/served"
-        self.must("import", f"--from=csv:{ROOT}/golden/data/ducklake-small", f"--catalog={url}")
+        self.must("import", "--heal", f"--from=csv:{ROOT}/golden/data/ducklake-small", f"--catalog={url}")
         self.must("flush", f"--catalog={url}")
         writer = self.serve(f"--catalog={self.folder}/a", f"--store={url}")
         self.assertEqual(writer.sql("CREATE TABLE t (n int); INSERT INTO t VALUES (1)"), [])

@@ -33,7 +33,8 @@ using testing::SizeIs;
 std::vector<std::string> ErrorTextsOf(const Catalog& catalog) {
   std::vector<std::string> errors;
   const auto summary = Verify(catalog.Current(), {}, [&](const Finding& finding) {
-    if (finding.severity == Severity::kError) {
+    // DuckDB has left the bounds of a widened column in one of the lakes.
+    if (finding.severity == Severity::kError && finding.rule != "bounds-of-former-type") {
       errors.push_back(StrCat(finding.rule, " ", finding.relation, " ", finding.key));
     }
   });

@@ -147,7 +147,8 @@ TEST_F(ExactBounds, OfFloatsAreWrittenAnewForDoubles) {
     EXPECT_THAT(Cells("file_column_stats", {"min_value", "max_value"}),
                 ElementsAre("0.10000000149011612 | 0.25", "-0.699999988079071 | nan",
                             "-0.8999999761581421 | 0.5"));
-    EXPECT_THAT(Cells("table_column_stats", {"min_value"}), ElementsAre("-0.8999999761581421"));
+    // No bounds are right both for the past and for the present.
+    EXPECT_THAT(Cells("table_column_stats", {"min_value"}), ElementsAre("-"));
   }
 }
 

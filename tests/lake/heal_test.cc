@@ -181,24 +181,21 @@ TEST_F(HealTest, AColumnGetsThePlaceOfItsId) {
   EXPECT_THAT(TextOf(report.acts[0]), HasSubstr("column_order=1 -> column_order=2:"));
 }
 
-// Left unknown, they would become those of whatever a client adds next.
 TEST_F(HealTest, BoundsOfATableBecomeThoseOfItsRows) {
   Break({"= table_column_stats column_id=1 : min_value=149 max_value=-3"});
   const HealingReport report = MustHeal();
   ASSERT_THAT(report.acts, SizeIs(1));
   EXPECT_THAT(TextOf(report.acts[0]),
-              HasSubstr("min_value=149 max_value=-3 -> contains_null=false min_value=-9 "
-                        "max_value=149:"));
+              HasSubstr("min_value=149 max_value=-3 -> min_value=-9 max_value=149:"));
   EXPECT_THAT(Errors(), IsEmpty());
 }
 
-// … and so would those that no file knows.
-TEST_F(HealTest, BoundsThatAreUnknownAreThoseOfTheType) {
+TEST_F(HealTest, BoundsOfATableAreUnknownIfThoseOfAFileAre) {
   Break({"= file_column_stats data_file_id=0 column_id=1 : min_value=NULL max_value=NULL",
          "= table_column_stats column_id=1 : min_value=149 max_value=-3"});
   const HealingReport report = MustHeal();
   ASSERT_THAT(report.acts, SizeIs(1));
-  EXPECT_THAT(TextOf(report.acts[0]), HasSubstr("min_value=-2147483648 max_value=2147483647:"));
+  EXPECT_THAT(TextOf(report.acts[0]), HasSubstr("-> min_value=NULL max_value=NULL:"));
   EXPECT_THAT(Errors(), IsEmpty());
 }
 

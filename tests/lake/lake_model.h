@@ -60,6 +60,8 @@ class LakeModel {
 
   // What is wrong with a row of ducklake_table_column_stats; empty: nothing.
   std::string CheckColumnStats(const LakeRow& row) const;
+  // The rows that were ever counted for a table; 0 if it has no statistics.
+  int64_t RecordCount(const std::string& table) const;
   // What is wrong with the row ids of data files and inlined rows that are live; empty: nothing.
   std::string CheckRowIds() const;
 

@@ -149,10 +149,13 @@ std::string LakeModel::CheckColumnStats(const LakeRow& row) const {
   if (max.has_value() && (most_unknown || (most.has_value() && IsSmaller(type, *max, *most)))) {
     return StrCat("max_value is ", *max, ", there is ", most_unknown ? "something unknown" : *most);
   }
-  if (!min.has_value() && !least_unknown && least.has_value()) {
+  const bool may_be_unknown =
+      least_unknown || most_unknown ||
+      std::ranges::any_of(found->second, [&](const auto& version) { return version.type != type; });
+  if (!min.has_value() && !may_be_unknown && least.has_value()) {
     return StrCat("min_value is not known, though that of all values is: ", *least);
   }
-  if (!max.has_value() && !most_unknown && most.has_value()) {
+  if (!max.has_value() && !may_be_unknown && most.has_value()) {
     return StrCat("max_value is not known, though that of all values is: ", *most);
   }
   if (TextOf(row, "contains_null") == "false" && (has_null || nulls_unknown)) {
@@ -162,6 +165,11 @@ std::string LakeModel::CheckColumnStats(const LakeRow& row) const {
     return "contains_null is true, there never was a NULL";
   }
   return "";
+}
+
+int64_t LakeModel::RecordCount(const std::string& table) const {
+  const auto stats = Live("ducklake_table_stats", {{"table_id", table}});
+  return stats.empty() ? 0 : NumberOf(stats.front()->row, "record_count");
 }
 
 std::string LakeModel::CheckRowIds() const {

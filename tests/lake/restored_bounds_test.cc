@@ -131,7 +131,7 @@ TEST_F(RestoredBounds, AreUnknownWhereThoseOfAFileAre) {
   Commit();
   SetBounds("1 | 1 | false | - | 1 | 1 | -");
   Restore(table, then);
-  EXPECT_THAT(Rows("table_column_stats"), ElementsAre("1 | 1 | false | - | - | 40 | -"));
+  EXPECT_THAT(Rows("table_column_stats"), ElementsAre("1 | 1 | false | - | - | - | -"));
 }
 
 TEST_F(RestoredBounds, ThatAreTooNarrowForInlinedRowsAreFound) {
@@ -141,11 +141,10 @@ TEST_F(RestoredBounds, ThatAreTooNarrowForInlinedRowsAreFound) {
   SetBounds("1 | 2 | false | - | a | z | -");
   EXPECT_THAT(
       Errors(),
-      ElementsAre("table-bounds-too-narrow ducklake_inlined_data_1_1 row_id=1: '900' in column id, "
-                  "and values of 1 more live rows, lie outside the bounds of the table, '5' to "
-                  "'69' without NULLs",
-                  "table-bounds-too-narrow ducklake_inlined_data_1_1 row_id=1: 'NULL' in column "
-                  "name lies outside the bounds of the table, 'a' to 'z' without NULLs"));
+      ElementsAre("table-bounds-too-narrow ducklake_inlined_data_1_1 row_id=1: live rows hold '70' "
+                  "to '900' in column id, but the table's statistics allow '5' to '69'",
+                  "table-bounds-too-narrow ducklake_inlined_data_1_1 row_id=1: live rows hold "
+                  "NULLs in column name, but the table's statistics allow 'a' to 'z'"));
 }
 
 // --- Random histories ---
@@ -326,7 +325,10 @@ TEST_F(RandomlyRestoredBounds, HoldAllThatIsThere) {
       Narrow();
       const auto& [snapshot, state] = PickOf(past);
       SCOPED_TRACE(StrCat("step ", step, ", restored to ", snapshot, " from ", Now()));
-      Restore(table_, snapshot);
+      // Narrow has gone around the pipeline, so the rows that stay in the past lie outside.
+      Must(tx().RestoreTable(table_, snapshot));
+      Commit();
+      EXPECT_THAT(Errors(), testing::Each(testing::Not(testing::StartsWith("table-bounds"))));
       now_ = state;
       ++restored;
     }

@@ -132,7 +132,7 @@ TEST_F(Retracting, BoundsThatAClientNarrowedHoldForTheRowsThatComeBack) {
   MustApply("put table_column_stats 1 | 1 | false | - | 20 | 30\n put table_stats 1 | 0 | 10 | 0");
   MustRetract(3);
   EXPECT_THAT(Rows("ducklake_table_column_stats"), ElementsAre(HasSubstr("| 1 | 30")));
-  EXPECT_THAT(Rows("ducklake_table_stats"), ElementsAre("1 | 11 | 10 | 0"));
+  EXPECT_THAT(Rows("ducklake_table_stats"), ElementsAre("1 | 11 | 10 | 100"));
 }
 
 TEST_F(Retracting, ConflictsWithWhatIsUnderWay) {

@@ -107,7 +107,7 @@ TEST_F(TransactionFiles, AFileSaysEverythingThereIsToSay) {
   EXPECT_THAT(Rows("file_variant_stats"),
               ElementsAre("1 | 1 | 6 | a.b | int32 | - | 7 | - | 1 | - | - | -"));
   EXPECT_THAT(Rows("table_column_stats"), ElementsAre("1 | 3 | true | true | -inf | 1e10 | {}",
-                                                      "1 | 5 | true | - | 1 | - | -"));
+                                                      "1 | 5 | true | - | - | - | -"));
 }
 
 TEST_F(TransactionFiles, RowIdsInTheFileAreNotTakenAgain) {

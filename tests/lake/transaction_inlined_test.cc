@@ -225,7 +225,7 @@ TEST_F(TransactionInlined, UpdatedRowsKeepTheirId) {
   EXPECT_THAT(
       History("ducklake_inlined_data_1_1"),
       ElementsAre("0 | 2 | 3 | 1 | one | 0.5 @ [2, 3)", "0 | 3 | - | 1 | One | 7 @ [3, …)"));
-  EXPECT_THAT(Rows("table_stats"), ElementsAre("1 | 1 | 1 | 0"));
+  EXPECT_THAT(Rows("table_stats"), ElementsAre("1 | 2 | 1 | 0"));
   EXPECT_THAT(Rows("table_column_stats"),
               ElementsAre("1 | 1 | false | - | 1 | 1 | -", "1 | 2 | false | - | ONE | one | -",
                           "1 | 3 | false | false | 0.5 | 7 | -"));
@@ -336,7 +336,7 @@ TEST_F(TransactionInlined, AFlushMovesEveryVersionToAFile) {
   EXPECT_THAT(History("ducklake_inlined_data_1_2"), IsEmpty());
   EXPECT_EQ(catalog_->Current().relations().FindByName("ducklake_inlined_data_1_1"), nullptr);
   // Rows were counted when they came; bytes are new.
-  EXPECT_THAT(Rows("table_stats"), ElementsAre("1 | 3 | 3 | 300"));
+  EXPECT_THAT(Rows("table_stats"), ElementsAre("1 | 4 | 3 | 300"));
   EXPECT_EQ(ChangesMade(6), "6 | inline_flush:1 | - | - | -");
   Insert({{"4", "four", "1", "5"}});
   Commit();

@@ -63,7 +63,7 @@ TEST_F(TransactionMerge, WhatIsSaidOfAMergedFileAloneIsTrueOfItsTable) {
   Must(tx().MergeFiles(1, std::array<int64_t, 2>{0, 1}, FileOf("ab 20 200; 1 -5 - 0; 2 - - 3")));
   Commit();
   EXPECT_THAT(Rows("table_column_stats"),
-              ElementsAre("1 | 1 | false | - | -5 | 19 | -", "1 | 2 | true | - | B | c | -"));
+              ElementsAre("1 | 1 | false | - | - | - | -", "1 | 2 | true | - | - | - | -"));
 }
 
 TEST_F(TransactionMerge, RowIdsThatDoNotFollowOneAnotherAreInTheMergedFile) {

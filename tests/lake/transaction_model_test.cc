@@ -498,6 +498,9 @@ class TransactionModel : public CatalogFixture {
       ASSERT_EQ(model_.CheckColumnStats(row), "")
           << LineOf(row) << CommitsThatMention(row.at("table_id"));
     }
+    for (const LakeRow& row : ReadRows(current, BuiltinRelationById(kTableStats))) {
+      ASSERT_GE(NumberOf(row, "record_count"), model_.RecordCount(row.at("table_id")));
+    }
     for (SnapshotId at = 0; at <= model_.last_snapshot(); ++at) {
       const auto view = catalog_->At(at);
       ASSERT_TRUE(view.ok()) << view.status();

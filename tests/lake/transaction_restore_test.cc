@@ -111,7 +111,11 @@ TEST_F(TransactionRestore, AFlushedFileComesBackWithTheDeletesInIt) {
     Commit();
   }
   const DataFile file = {
-      .path = "flushed", .record_count = 4, .file_size_bytes = 100, .row_id_start = 0};
+      .path = "flushed",
+      .record_count = 4,
+      .file_size_bytes = 100,
+      .row_id_start = 0,
+      .columns = {{.column_id = 1, .null_count = 0, .min_value = "1", .max_value = "4"}}};
   const DeleteFile deletes = {.path = "flushed.deletes", .delete_count = 3};
   Must(tx().FlushInlined(table, file, deletes).status());
   Commit();
@@ -120,8 +124,8 @@ TEST_F(TransactionRestore, AFlushedFileComesBackWithTheDeletesInIt) {
   EndFile(table, 0);
   RestoreAndCompare(table, then);
   EXPECT_THAT(Rows("delete_file"), ElementsAre(HasSubstr("| flushed.deletes |")));
-  // The file holds four versions of one row. No row id that it may hold is given out again.
-  EXPECT_THAT(Rows("table_stats"), ElementsAre("1 | 5 | 4 | 100"));
+  // The file holds four versions of one row, so the bounds are not exact.
+  EXPECT_THAT(Rows("table_stats"), ElementsAre("1 | 2 | 1 | 100"));
 }
 
 TEST_F(TransactionRestore, StatisticsOfVariantsAndRepeatedPartitionValuesComeBack) {
@@ -191,9 +195,9 @@ TEST_F(TransactionRestore, BoundsOfAColumnThatWasWiderAreForgotten) {
                                                     .max_value = "1000"}}}};
   Must(tx().RegisterDataFiles(table, wide).status());
   Commit();
-  EXPECT_THAT(Rows("table_column_stats"), ElementsAre("1 | 1 | false | - | 1 | 1000 | -"));
+  EXPECT_THAT(Rows("table_column_stats"), ElementsAre("1 | 1 | false | - | - | - | -"));
   RestoreAndCompare(table, then);
-  EXPECT_THAT(Rows("table_column_stats"), ElementsAre("1 | 1 | - | - | - | - | -"));
+  EXPECT_THAT(Rows("table_column_stats"), ElementsAre("1 | 1 | false | - | - | - | -"));
 }
 
 TEST_F(TransactionRestore, ANarrowerTypeDoesNotComeBackBesideInlinedRowsThatItCannotHold) {

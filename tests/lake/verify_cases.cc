@@ -211,8 +211,8 @@ std::vector<VerifyCase> IdCases() {
         "+ data_file data_file_id=3 table_id=2 begin_snapshot=12 path=b.parquet "
         "file_format=parquet record_count=50 file_size_bytes=500 row_id_start=100"},
        {"note file-shared ducklake_data_file | table_id=2 data_file_id=1",
-        "note bounds-not-of-all-files ducklake_table_column_stats | table_id=2 column_id=1",
-        "note bounds-not-of-all-files ducklake_table_column_stats | table_id=2 column_id=2"}},
+        "error bounds-not-of-all-files ducklake_table_column_stats | table_id=2 column_id=1",
+        "error bounds-not-of-all-files ducklake_table_column_stats | table_id=2 column_id=2"}},
       {"ViewIdUsedAgain",
        {"= view view_id=3 : end_snapshot=9",
         "+ view view_id=3 begin_snapshot=11 schema_id=1 view_name=w sql='SELECT 2'"},
@@ -471,14 +471,13 @@ std::vector<VerifyCase> FileCases() {
       {"BoundIsNoInteger",
        {"= file_column_stats data_file_id=1 column_id=1 : min_value=1e2"},
        {"error bound-not-of-type ducklake_file_column_stats | "
-        "table_id=2 column_id=1 data_file_id=1"}},
+        "table_id=2 column_id=1 data_file_id=1",
+        "error bounds-not-of-all-files ducklake_table_column_stats | table_id=2 column_id=1"}},
       {"BoundsReversed",
        {"= table_column_stats column_id=2 : min_value=zz"},
        {"error bounds-reversed ducklake_table_column_stats | table_id=2 column_id=2",
         "error table-bounds-too-narrow ducklake_file_column_stats | "
-        "table_id=2 column_id=2 data_file_id=0",
-        "error table-bounds-too-narrow ducklake_file_column_stats | "
-        "table_id=2 column_id=2 data_file_id=1"}},
+        "table_id=2 column_id=2 data_file_id=0"}},
       {"FileBoundsReversedAsNumbersNotAsText",
        {"= file_column_stats data_file_id=1 column_id=1 : min_value=120 max_value=13"},
        {"error bounds-reversed ducklake_file_column_stats | "
@@ -492,20 +491,28 @@ std::vector<VerifyCase> FileCases() {
         "table_id=2 column_id=1 data_file_id=1"}},
       {"AFileWithoutStatisticsOfAColumn",
        {"- file_column_stats data_file_id=1 column_id=2"},
-       {"note bounds-not-of-all-files ducklake_table_column_stats | table_id=2 column_id=2"}},
+       {"error bounds-not-of-all-files ducklake_table_column_stats | table_id=2 column_id=2"}},
       {"TableBoundsTooNarrowForAFileOfThePast",
        {"= data_file data_file_id=0 : end_snapshot=12",
         "= delete_file delete_file_id=2 : end_snapshot=12",
         "= table_column_stats column_id=1 : min_value=0",
         "= table_column_stats column_id=2 : contains_null=false",
         "= inlined_data_2_6 begin_snapshot=10 : b=c"},
-       {"note past-outside-bounds ducklake_file_column_stats | table_id=2 column_id=1 "
+       {"error past-outside-bounds ducklake_file_column_stats | table_id=2 column_id=1 "
         "data_file_id=0",
-        "note past-outside-bounds ducklake_file_column_stats | "
+        "error past-outside-bounds ducklake_file_column_stats | "
         "table_id=2 column_id=2 data_file_id=0"}},
       {"TableBoundsTooNarrowForAnInlinedRowOfThePast",
        {"= inlined_data_2_6 row_id=151 : id=151"},
-       {"note past-outside-bounds ducklake_inlined_data_2_6 | row_id=151"}},
+       {"error past-outside-bounds ducklake_inlined_data_2_6 | row_id=151"}},
+      {"TableBoundsOfAWidenedColumn",
+       {"= column column_id=1 : end_snapshot=11",
+        "+ column table_id=2 column_id=1 begin_snapshot=11 column_order=1 column_name=id "
+        "column_type=int64"},
+       {"error bounds-of-former-type ducklake_table_column_stats | table_id=2 column_id=1"}},
+      {"RecordCountOfTheLiveRowsAfterADelete",
+       {"= table_stats table_id=2 : record_count=143"},
+       {"error record-count-too-low ducklake_table_stats | table_id=2"}},
       {"TableRulesOutTheNullsOfAFile",
        {"= table_column_stats column_id=1 : contains_null=false",
         "= file_column_stats data_file_id=1 column_id=1 : null_count=2"},
@@ -538,7 +545,8 @@ std::vector<VerifyCase> Version11Cases() {
       {"ExactnessWithoutABound",
        {"= file_column_stats data_file_id=1 column_id=1 : min_value=NULL min_is_exact=true"},
        {"note exactness-without-bound ducklake_file_column_stats | "
-        "table_id=2 column_id=1 data_file_id=1"}},
+        "table_id=2 column_id=1 data_file_id=1",
+        "error bounds-not-of-all-files ducklake_table_column_stats | table_id=2 column_id=1"}},
       {"OptionOfATableThatIsGone",
        {"= metadata key=data_inlining_row_limit : scope_id=9"},
        {"note orphan ducklake_metadata | key=data_inlining_row_limit scope=table scope_id=9"}},

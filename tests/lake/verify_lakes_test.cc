@@ -102,19 +102,20 @@ TEST(VerifyLakes, AMergedFileMayHoldMoreRowsThanRowIds) {
               IsEmpty());
 }
 
-TEST(VerifyLakes, BoundsOfADroppedColumnAreNotHeldAgainstTheTable) {
+TEST(VerifyLakes, BoundsOfADroppedColumnMustHoldItsPast) {
   EXPECT_THAT(
       FindingsAfter({"= column column_id=2 begin_snapshot=11 : end_snapshot=12",
                      "+ schema_versions begin_snapshot=12 schema_version=7 table_id=2",
                      "- column_tag column_id=1", "= table_column_stats column_id=2 : max_value=b"}),
-      IsEmpty());
+      ElementsAre(testing::StartsWith("error past-outside-bounds")));
 }
 
-TEST(VerifyLakes, BoundsWrittenBeforeAWideningAreReadByTheOldType) {
+TEST(VerifyLakes, BoundsOfNumbersDoNotHoldAsText) {
   EXPECT_THAT(FindingsAfter({"= column column_id=1 : end_snapshot=11",
                              "+ column table_id=2 column_id=1 begin_snapshot=11 column_order=1 "
                              "column_name=id column_type=varchar"}),
-              IsEmpty());
+              testing::Contains("error bounds-of-former-type ducklake_file_column_stats | "
+                                "table_id=2 column_id=1 data_file_id=0"));
 }
 
 TEST(VerifyLakes, ADamagedRelationLeavesOutTheChecksThatNeedIt) {

@@ -115,7 +115,7 @@ class ServiceTest(CloudTest):
     def test_a_served_command_looks_for_data_files_in_cloud_storage(self):
         self.env.update(GS_ACCESS_KEY_ID="GOOG1", GS_SECRET_ACCESS_KEY=secret_of("GOOG1"))
         sample = pathlib.Path(__file__).parents[2] / "golden/data/ducklake-small"
-        self.varve("import", f"--from=csv:{sample}", "--catalog=lake")
+        self.varve("import", "--heal", f"--from=csv:{sample}", "--catalog=lake")
         self.varve("relocate", "gcs://bucket/data/", "--catalog=lake")
         self.serve()
         verify = ["verify", "--files", f"--server=127.0.0.1:{self.port}"]

@@ -208,7 +208,7 @@ TEST_F(BranchMergeTest, ARetractionOnMainIsAConflict) {
 }
 
 TEST_F(BranchMergeTest, ARepairOnMainIsAConflict) {
-  MustApply("put table_stats 1 | 11 | 3 | 100");
+  MustApply("put file_column_stats 0 | 1 | 1 | - | 11 | 0 | 0 | 9 | - | -");
   Branch({AlterStep("t")});
   ASSERT_EQ(Heal(catalog_.get(), {}).status(), absl::OkStatus());
   ExpectRefused("(branch: alter; main: repair)");

@@ -164,10 +164,9 @@ TEST_F(GeneralEngineTest, StopsWhenItIsToldTo) {
 TEST_F(GeneralEngineTest, RefusesEveryWayToMakeAnArrayOfArrays) {
   GeneralQueries* queries = OverSmallCatalog();
   ASSERT_NE(queries, nullptr);
-  for (const std::string_view nested :
-       {"array_agg(ids)", "array_agg(ids) OVER ()", "ARRAY[ids]", "ARRAY(SELECT ids)",
-        "ids = ANY ('{1}')"}) {
-    const absl::StatusOr<QueryAnswer> answer = queries->RunText(
+  for (const std::string_view nested : {"array_agg(ids)", "array_agg(ids) OVER ()", "ARRAY[ids]",
+                                        "ARRAY(SELECT ids)", "ids = ANY ('{1}')"}) {
+    const absl::StatusOr<QueryAnswer> answer = queries->Run(
         StrCat("SELECT ", nested, " FROM (SELECT ARRAY[table_id] AS ids FROM ducklake_table) t"));
     EXPECT_EQ(SqlErrorOf(answer.status()).state, sqlstate::kFeatureNotSupported) << nested;
   }

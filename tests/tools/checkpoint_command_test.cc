@@ -101,7 +101,9 @@ TEST_F(CheckpointCommand, ShowsProgressOnATerminal) {
 
 TEST_F(CheckpointCommand, IsMadeBesideARunningWriter) {
   const std::string path = dir_ / "catalog";
-  ASSERT_EQ(RunVarve(path, {"import", StrCat("--from=csv:", SmallCatalogSource())}).exit_code, 0);
+  ASSERT_EQ(
+      RunVarve(path, {"import", "--heal", StrCat("--from=csv:", SmallCatalogSource())}).exit_code,
+      0);
   // This process holds the lock.
   const auto writer = Catalog::Open(path);
   ASSERT_TRUE(writer.ok()) << writer.status();
@@ -172,7 +174,8 @@ TEST(ImportCommand, KilledAtEveryFailpointLeavesNothingAtItsPlace) {
   for (const std::string failpoint :
        {"import/before_rows", "import/before_finish", "import/before_rename"}) {
     const std::string catalog = dir / "catalog";
-    const std::vector<std::string> words = {"import", StrCat("--from=csv:", SmallCatalogSource())};
+    const std::vector<std::string> words = {"import", "--heal",
+                                            StrCat("--from=csv:", SmallCatalogSource())};
     const Outcome killed =
         RunVarve(catalog, words, {.environment = {{"VARVE_FAILPOINT", failpoint}}});
     EXPECT_EQ(killed.exit_code, 128 + SIGKILL) << failpoint;

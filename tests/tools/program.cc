@@ -139,9 +139,15 @@ const std::string& SmallCatalog() {
   static const auto dir = std::make_unique<TempDir>();
   static const std::string path = [] {
     std::string catalog = *dir / "catalog";
-    const Outcome outcome =
-        RunVarve(catalog, {"import", StrCat("--from=csv:", SmallCatalogSource())});
-    EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
+    // DuckDB has left wrong statistics. The second import has no trace of their repair.
+    const std::string healed = *dir / "healed";
+    const std::string exported = StrCat("csv:", *dir / "exported");
+    for (const Outcome& outcome :
+         {RunVarve(healed, {"import", "--heal", StrCat("--from=csv:", SmallCatalogSource())}),
+          RunVarve(healed, {"export", "--history", StrCat("--to=", exported)}),
+          RunVarve(catalog, {"import", StrCat("--from=", exported)})}) {
+      EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
+    }
     return catalog;
   }();
   return path;

@@ -34,7 +34,8 @@ class StoreCatalog : public ::testing::Test {
 
 TEST_F(StoreCatalog, IsFilledReadAndChangedFromAnywhere) {
   ExpectError(Run("ana", {"ls", "tables"}), 4, HasSubstr("there is no lake at"));
-  const Outcome imported = Run("ana", {"import", StrCat("--from=csv:", SmallCatalogSource())});
+  const Outcome imported =
+      Run("ana", {"import", "--heal", StrCat("--from=csv:", SmallCatalogSource())});
   ASSERT_EQ(imported.exit_code, 0) << imported.err;
   EXPECT_THAT(imported.err, HasSubstr("put into file:"));
   const std::string tables = Run("ana", {"ls", "tables"}).out;

@@ -21,7 +21,7 @@ TEST(StoreCheckpoint, HasTheColumnarFilesThatOthersReadInTheStore) {
         RunVarve(store, std::move(arguments), {.environment = {{"XDG_CACHE_HOME", dir / who}}});
     EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
   };
-  run("ana", {"import", StrCat("--from=csv:", SmallCatalogSource())});
+  run("ana", {"import", "--heal", StrCat("--from=csv:", SmallCatalogSource())});
   run("ben", {"ls", "tables"});
   run("ben", {"checkpoint", "create", dir / "checkpoint"});
   EXPECT_TRUE(std::filesystem::exists(dir / "checkpoint/columnar"));

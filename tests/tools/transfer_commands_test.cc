@@ -106,10 +106,12 @@ TEST(Progress, IsShownOnATerminalOnly) {
 
 TEST(ImportExport, OfTheWholeHistoryIsTheIdentity) {
   const TempDir dir;
+  const std::string unhealed = dir / "unhealed";
+  ASSERT_EQ(RunVarve(unhealed, {"import", StrCat("--from=csv:", SmallCatalogSource())}).exit_code,
+            0);
   for (const std::string kind : {"csv", "sqlite"}) {
     const std::string target = StrCat(kind, ":", dir / StrCat("export-", kind));
-    const Outcome exported =
-        RunVarve(SmallCatalog(), {"export", StrCat("--to=", target), "--history"});
+    const Outcome exported = RunVarve(unhealed, {"export", StrCat("--to=", target), "--history"});
     EXPECT_EQ(exported.exit_code, 0) << exported.err;
     EXPECT_EQ(exported.err, "exported the whole history: 650 rows of 46 relations\n");
     EXPECT_THAT(exported.out, IsEmpty());
@@ -120,7 +122,8 @@ TEST(ImportExport, OfTheWholeHistoryIsTheIdentity) {
     EXPECT_THAT(
         imported.err,
         StartsWith("imported 650 rows of 46 relations, up to snapshot 93, from a catalog of "
-                   "version 1.0\nmade columnar files of 650 rows, "));
+                   "version 1.0\n"));
+    EXPECT_THAT(imported.err, HasSubstr("\nmade columnar files of 650 rows, "));
 
     const std::string again = dir / StrCat("again-", kind);
     ASSERT_EQ(RunVarve(copy, {"export", StrCat("--to=csv:", again), "--history"}).exit_code, 0);

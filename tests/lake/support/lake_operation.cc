@@ -389,6 +389,7 @@ std::vector<LakeRow> ReadRows(const Transaction& transaction, const RelationRef&
 std::string LineOf(const LakeRow& row) {
   std::string line;
   for (const auto& [column, value] : row) {
+    if (column == "record_count" && row.contains("next_row_id")) continue;
     StrAppend(&line, line.empty() ? "" : " ", column, "=", value);
   }
   return line;

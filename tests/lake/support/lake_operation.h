@@ -111,6 +111,7 @@ std::vector<LakeRow> ReadRows(const ReadView& view, const RelationRef& relation,
 std::vector<LakeRow> ReadRows(const Transaction& transaction, const RelationRef& relation);
 
 // "a=1 b=x": one line.
+// Without the record_count of a table, which the commit pipeline may raise.
 std::string LineOf(const LakeRow& row);
 // A number in a row; -1 when it is NULL.
 int64_t NumberOf(const LakeRow& row, const std::string& column);

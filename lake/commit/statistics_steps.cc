@@ -1,0 +1,96 @@
+#include "lake/commit/statistics_steps.h"
+
+#include <algorithm>
+#include <cassert>
+#include <set>
+#include <string_view>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/commit_view.h"
+#include "catalog/row_changes.h"
+#include "lake/commit/step_switch.h"
+#include "lake/guard/invariants.h"
+#include "lake/statistics/client_caches.h"
+#include "lake/statistics/statistics_owner.h"
+
+namespace varve {
+namespace {
+
+// The name by which a test switches off one of the owner's four statements.
+std::string_view StatementOf(const StatisticsCorrection& correction) {
+  using Kind = StatisticsFault::Kind;
+  if (correction.relation == kFileColumnStats) return "widened-types";
+  if (correction.relation == kTableColumnStats) return "cover-bounds";
+  const Kind kind = correction.faults.front().kind;
+  return kind == Kind::kNextRowId || kind == Kind::kMissing ? "next-row-id" : "inexact-count";
+}
+
+// A lake that is copied relation by relation has files before it has their statistics. Bounds that
+// were made unknown then would stay so.
+bool IsPartOfCopy(const CommitView& commit) {
+  if (ChangesBuiltinRelations(commit) || IsPieceOfSnapshot(commit)) return true;
+  return !commit.adds_snapshot() &&
+         std::ranges::all_of(commit.transaction().row_changes().relations(),
+                             [](const auto& entry) { return entry.second.removed.empty(); });
+}
+
+StatisticsAuthor AuthorOf(CommitOrigin origin) {
+  if (origin == CommitOrigin::kClient || origin == CommitOrigin::kLibrary) {
+    return StatisticsAuthor::kClient;
+  }
+  return origin == CommitOrigin::kMerge ? StatisticsAuthor::kBranch : StatisticsAuthor::kNobody;
+}
+
+absl::Status HealStatistics(const CommitView& lake, const IsShownFunction& is_shown,
+                            const PendingCommit& pending) {
+  std::set<int64_t> tables;
+  VARVE_RETURN_IF_ERROR(lake.ForEachRow(CommitView::Side::kAfter, kTable, {}, VersionSet::kBoth,
+                                        [&](const VisitedRow& table) {
+                                          tables.insert(table.Key(0));
+                                          return absl::OkStatus();
+                                        }));
+  for (const int64_t table : tables) {
+    VARVE_ASSIGN_OR_RETURN(const auto corrections, AssessStatistics(lake, is_shown, table));
+    for (const StatisticsCorrection& correction : corrections) {
+      VARVE_RETURN_IF_ERROR(pending.repair_statistics(correction));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status CorrectStatistics(const Catalog& catalog, const PendingCommit& pending,
+                               RowTransaction* rows) {
+  assert((pending.origin == CommitOrigin::kHeal) == (pending.repair_statistics != nullptr));
+  const CommitView commit(rows);
+  const IsShownFunction is_shown = ShownAfter(catalog, *rows);
+  if (pending.origin == CommitOrigin::kHeal) return HealStatistics(commit, is_shown, pending);
+  if (pending.origin == CommitOrigin::kClient && IsPartOfCopy(commit)) return absl::OkStatus();
+
+  VARVE_ASSIGN_OR_RETURN(const auto corrections,
+                         KeepStatisticsTrue(commit, is_shown, AuthorOf(pending.origin)));
+  for (const StatisticsCorrection& correction : corrections) {
+    if (IsSwitchedOff(StatementOf(correction))) continue;
+    VARVE_RETURN_IF_ERROR(ApplyCorrection(correction, rows));
+    if (!commit.adds_snapshot() && pending.warn) {
+      pending.warn(StrCat("the server has corrected ",
+                          BuiltinRelationById(correction.relation)->name, ": ",
+                          correction.faults.front().message));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// An edit by hand changes no snapshot, so its author attaches again, as with PostgreSQL.
+absl::Status AnnounceStatistics(const PendingCommit& pending, RowTransaction* rows) {
+  const CommitView commit(rows);
+  if (pending.origin == CommitOrigin::kClient &&
+      (!commit.adds_snapshot() || IsPartOfCopy(commit))) {
+    return absl::OkStatus();
+  }
+  return InvalidateStatisticsCaches(rows);
+}
+
+}  // namespace varve

@@ -1,0 +1,271 @@
+// Statements 1 and 3 of statistics_owner.h: the bounds of a table and of its files.
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "base/ducklake_type.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "lake/statistics/statistics_rows.h"
+#include "lake/statistics/table_corrector.h"
+
+namespace varve {
+namespace {
+
+using FaultKind = StatisticsFault::Kind;
+using Evidence = ColumnValues::Evidence;
+
+StatisticsFault FaultOfColumn(const Row& statistics, FaultKind kind, std::string message) {
+  return {.kind = kind,
+          .relation = BuiltinRelationById(kTableColumnStats)->name,
+          .key = StrCat("table_id=", statistics[0].int64_value(),
+                        " column_id=", statistics[1].int64_value()),
+          .message = std::move(message)};
+}
+
+StatisticsFault FaultOfUnsoundBounds(const ColumnHistory& column, const Row& statistics,
+                                     const PossibleValues& allowed) {
+  const std::string_view min = TextOrNullOf(statistics[column_stats::kMin]).value_or("NULL");
+  const std::string_view max = TextOrNullOf(statistics[column_stats::kMax]).value_or("NULL");
+  if (allowed.is_reversed()) {
+    return FaultOfColumn(statistics, FaultKind::kBoundsReversed,
+                         StrCat("min_value '", min, "' is above max_value '", max, "'"));
+  }
+  if (allowed.min().has_value() == statistics[column_stats::kMin].is_null() ||
+      allowed.max().has_value() == statistics[column_stats::kMax].is_null()) {
+    return FaultOfColumn(statistics, FaultKind::kBoundNotOfType,
+                         StrCat("bounds '", min, "' and '", max,
+                                "' are no values of the column's type, ", column.type()));
+  }
+  return FaultOfColumn(statistics, FaultKind::kLiveRowsOutside,
+                       "only one bound is known, and DuckDB then finds no value between the two");
+}
+
+StatisticsFault FaultOfOutliers(const ColumnHistory& column, const Row& statistics,
+                                const PossibleValues& allowed, Evidence evidence,
+                                const ColumnValues::Outliers& outliers) {
+  const std::string& name = column.versions.back().name;
+  if (evidence == Evidence::kFormerType) {
+    return FaultOfColumn(statistics, FaultKind::kFormerType,
+                         StrCat("a retained snapshot shows column ", name,
+                                " with an earlier type, under which DuckDB misreads its bounds"));
+  }
+  const auto [kind, rows] =
+      evidence == Evidence::kLive ? std::pair(FaultKind::kLiveRowsOutside, "live rows")
+      : evidence == Evidence::kPast
+          ? std::pair(FaultKind::kPastRowsOutside, "past rows")
+          : std::pair(FaultKind::kUnstatedRowsOutside, "rows without the column or its statistics");
+  StatisticsFault fault =
+      FaultOfColumn(statistics, kind,
+                    StrCat(rows, " hold ", outliers.values.Describe(), " in column ", name,
+                           ", but the table's statistics allow ", allowed.Describe()));
+  if (!outliers.relation.empty()) {
+    fault.relation = outliers.relation;
+    fault.key = outliers.key;
+  }
+  // DuckDB ignores the bounds of a column that may hold NaNs.
+  fault.misleads_readers =
+      !allowed.has_nans() || (outliers.values.has_nulls() && !allowed.has_nulls());
+  return fault;
+}
+
+std::vector<StatisticsFault> FaultsOfColumn(const ColumnValues& values, const Row& statistics) {
+  const ColumnHistory& column = values.column();
+  const PossibleValues allowed = AllowedBy(statistics, column.order());
+  std::vector<StatisticsFault> faults;
+  if (!HasSoundBounds(statistics, allowed)) {
+    faults.push_back(FaultOfUnsoundBounds(column, statistics, allowed));
+  }
+  for (const auto& [evidence, outliers] : values.outliers()) {
+    faults.push_back(FaultOfOutliers(column, statistics, allowed, evidence, outliers));
+  }
+  if (faults.empty()) {
+    faults.push_back(FaultOfColumn(statistics, FaultKind::kPastRowsOutside,
+                                   StrCat("the statistics of column ", column.versions.back().name,
+                                          " do not allow all its rows")));
+  }
+  for (StatisticsFault& fault : faults) {
+    // Every writer compares bounds, so none can do with a text that is no value.
+    fault.misleads_readers &= column.decides_filters() || fault.kind == FaultKind::kBoundNotOfType;
+  }
+  return faults;
+}
+
+bool IsRefusedByGuard(const ColumnValues& values, const Row& statistics) {
+  const PossibleValues allowed = AllowedBy(statistics, values.retained().order());
+  return values.outliers().contains(Evidence::kLive) ||
+         (!HasSoundBounds(statistics, allowed) &&
+          FaultOfUnsoundBounds(values.column(), statistics, allowed).kind !=
+              FaultKind::kLiveRowsOutside);
+}
+
+void AllowGeometries(std::optional<std::string_view> geometries, Row* statistics) {
+  if (geometries.value_or("").empty()) return;
+  statistics->SetBytes(
+      column_stats::kExtra,
+      UniteGeometries(TextOrNullOf((*statistics)[column_stats::kExtra]).value_or(""), *geometries));
+}
+
+// Inlined geometries and variants are not decoded here, so their statistics never narrow. Those of
+// variants cannot be combined either: they become unknown unless the client has only added to them.
+void KeepExtraStatistics(const ColumnHistory& column, const Row& before, bool is_append,
+                         Row* statistics) {
+  const Datum& old = before[column_stats::kExtra];
+  if (column.type() == "geometry") {
+    AllowGeometries(TextOrNullOf(old), statistics);
+  } else if (column.type() == "variant" && !is_append &&
+             (*statistics)[column_stats::kExtra] != old) {
+    statistics->Set(column_stats::kExtra, Datum());
+  }
+}
+
+}  // namespace
+
+absl::Status TableCorrector::Scan(const std::set<int64_t>& columns) {
+  ValuesByColumn values;
+  for (const int64_t id : columns) {
+    const ColumnHistory& column = columns_.at(id);
+    if (scanned_.contains(id) || IsNestedType(column.type())) continue;
+    if (const auto row = stored_.columns.find(id); row != stored_.columns.end()) {
+      values.try_emplace(id, &column, &is_shown_, AllowedBy(row->second, column.order()));
+    } else if (column.was_retyped()) {
+      values.try_emplace(id, &column, &is_shown_);
+    }
+  }
+  VARVE_RETURN_IF_ERROR(census_.Collect(&values));
+  for (auto& [id, column] : values) column.Finish();
+  scanned_.merge(values);
+  return absl::OkStatus();
+}
+
+std::set<int64_t> TableCorrector::ColumnsToScan(const TableChange& change,
+                                                const Stored& before) const {
+  std::set<int64_t> columns = change.unsettled;
+  for (const auto& [id, row] : stored_.columns) {
+    const auto old = before.columns.find(id);
+    if (old == before.columns.end()) {
+      columns.insert(id);
+      continue;
+    }
+    const std::optional<Type> order = columns_.at(id).order();
+    const PossibleValues was_allowed = AllowedBy(old->second, order);
+    // An append has no reason to narrow: its author has forgotten something.
+    const bool may_narrow = change.removes_files || is_hand_edit_;
+    const bool may_lose_bounds = was_allowed.is_single_value() && columns_.at(id).was_retyped() &&
+                                 !was_allowed.CoversValues(change.added.at(id).retained());
+    if (!HasSoundBounds(old->second, was_allowed) || may_lose_bounds ||
+        (may_narrow && !AllowedBy(row, order).Covers(was_allowed))) {
+      columns.insert(id);
+    }
+  }
+  return columns;
+}
+
+absl::StatusOr<PossibleValues> TableCorrector::OldAndAdded(const Row& before,
+                                                           const ColumnValues& added,
+                                                           StatisticsAuthor author) {
+  const ColumnHistory& column = added.column();
+  PossibleValues needed = AllowedBy(before, added.retained().order());
+  // Without bounds, a column has either unknown values or only NULLs. Clients assume the second,
+  // and write the bounds of the rows that they add.
+  if (!needed.has_bounds() && needed.order().has_value() &&
+      (AllowedBy(stored_.columns.at(column.id), needed.order()).has_bounds() ||
+       (author != StatisticsAuthor::kClient && added.retained().has_bounds()))) {
+    VARVE_ASSIGN_OR_RETURN(const bool had_values, census_before_.HasValues(column));
+    if (!had_values) needed.RemoveValues();
+  }
+  needed.Add(added.retained());
+  return needed;
+}
+
+Row TableCorrector::Covering(const ColumnValues& values, const PossibleValues& needed,
+                             bool fills_unknown) const {
+  const RelationRef relation =
+      lake_.relations(CommitView::Side::kAfter).FindById(kTableColumnStats);
+  Row after = CoverValues(stored_.columns.at(values.column().id), needed,
+                          {.has_exactness = !relation->IsAbsentColumn(column_stats::kMinIsExact),
+                           .fills_unknown = fills_unknown,
+                           .replaces_narrow = values.column().was_retyped()});
+  AllowGeometries(values.geometries(), &after);
+  return after;
+}
+
+void TableCorrector::CorrectColumn(const ColumnValues& values, Row after) {
+  Row& stored = stored_.columns.at(values.column().id);
+  if (after == stored || (is_hand_edit_ && IsRefusedByGuard(values, stored))) return;
+  corrections_.push_back({.relation = kTableColumnStats,
+                          .before = stored,
+                          .after = after,
+                          .faults = FaultsOfColumn(values, stored)});
+  has_corrected_bounds_ |= values.column().answers_aggregates() &&
+                           (after[column_stats::kMin] != stored[column_stats::kMin] ||
+                            after[column_stats::kMax] != stored[column_stats::kMax]);
+  stored = std::move(after);
+}
+
+void TableCorrector::CorrectFiles(const ColumnValues& values) {
+  const ColumnHistory& column = values.column();
+  for (const auto& [before, after] : values.outdated_files()) {
+    const StatisticsFault fault = {
+        .kind = FaultKind::kFormerType,
+        .relation = BuiltinRelationById(kFileColumnStats)->name,
+        .key = StrCat("table_id=", table_, " column_id=", column.id,
+                      " data_file_id=", before[0].int64_value()),
+        .message = StrCat("the bounds may be those of an earlier type, which do not hold as ",
+                          column.type())};
+    corrections_.push_back(
+        {.relation = kFileColumnStats, .before = before, .after = after, .faults = {fault}});
+  }
+}
+
+std::optional<PossibleValues> TableCorrector::AnswersOf(int64_t column) const {
+  const ColumnHistory& history = columns_.at(column);
+  if (!history.answers_aggregates()) return std::nullopt;
+  PossibleValues allowed = AllowedBy(stored_.columns.at(column), history.order());
+  return allowed.has_bounds() && !allowed.has_nans() ? std::optional(std::move(allowed))
+                                                     : std::nullopt;
+}
+
+absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, const Stored& before,
+                                                   StatisticsAuthor author) {
+  VARVE_RETURN_IF_ERROR(Scan(ColumnsToScan(change, before)));
+  const bool is_client = author == StatisticsAuthor::kClient;
+  bool keeps_exact = true;
+  for (const auto& [id, added] : change.added) {
+    const auto scanned = scanned_.find(id);
+    const ColumnValues& values = scanned == scanned_.end() ? added : scanned->second;
+    CorrectFiles(values);
+    if (!stored_.columns.contains(id)) continue;
+    const auto old = before.columns.find(id);
+    PossibleValues needed = values.retained();
+    if (scanned == scanned_.end()) {
+      VARVE_ASSIGN_OR_RETURN(needed, OldAndAdded(old->second, added, author));
+    }
+    Row after = Covering(values, needed, /*fills_unknown=*/!is_client);
+    if (old != before.columns.end()) {
+      KeepExtraStatistics(values.column(), old->second, is_client && !change.removes_files, &after);
+    }
+    CorrectColumn(values, std::move(after));
+    if (const std::optional<PossibleValues> answers = AnswersOf(id)) {
+      keeps_exact &= scanned == scanned_.end() && added.is_exact() && answers->HasBoundsOf(needed);
+    }
+  }
+  return keeps_exact;
+}
+
+absl::StatusOr<bool> TableCorrector::AreBoundsExact(const TableCounts& counts) {
+  std::set<int64_t> answering;
+  for (const auto& [id, row] : stored_.columns) {
+    if (AnswersOf(id).has_value()) answering.insert(id);
+  }
+  if (answering.empty()) return true;
+  if (counts.has_deletes) return false;
+  VARVE_RETURN_IF_ERROR(Scan(answering));
+  return std::ranges::all_of(answering, [&](int64_t id) {
+    const ColumnValues& values = scanned_.at(id);
+    return values.is_exact() && AnswersOf(id)->HasBoundsOf(values.live());
+  });
+}
+
+}  // namespace varve

@@ -1,0 +1,158 @@
+#include "lake/statistics/column_history.h"
+
+#include <algorithm>
+#include <cassert>
+#include <cmath>
+#include <string_view>
+#include <tuple>
+#include <utility>
+
+#include "base/ducklake_type.h"
+#include "base/status.h"
+#include "base/text.h"
+
+namespace varve {
+namespace {
+
+bool IsIntegerKind(TypeKind kind) {
+  return kind >= TypeKind::kInt8 && kind <= TypeKind::kUInt128;
+}
+
+bool IsFloatKind(TypeKind kind) {
+  return kind == TypeKind::kFloat32 || kind == TypeKind::kFloat64;
+}
+
+// Dates and timestamps without a zone, the coarsest first; 0 for other types.
+int ResolutionOf(TypeKind kind) {
+  switch (kind) {
+    case TypeKind::kDate: return 1;
+    case TypeKind::kTimestampS: return 2;
+    case TypeKind::kTimestampMs: return 3;
+    case TypeKind::kTimestamp: return 4;
+    case TypeKind::kTimestampNs: return 5;
+    default: return 0;
+  }
+}
+
+// Whether casting a value gives the same as reading its text with the new type.
+bool CastKeepsText(const Type& from, const Type& to) {
+  if (from == to) return true;
+  if (IsIntegerKind(from.kind())) {
+    return IsIntegerKind(to.kind()) || IsFloatKind(to.kind()) || to.kind() == TypeKind::kDecimal;
+  }
+  if (from.kind() == TypeKind::kDecimal) {
+    return to.kind() == TypeKind::kDecimal && to.scale() >= from.scale();
+  }
+  if (from.physical() == PhysicalType::kBytes) return to.physical() == PhysicalType::kBytes;
+  return ResolutionOf(from.kind()) > 0 && ResolutionOf(to.kind()) >= ResolutionOf(from.kind());
+}
+
+// The float 0.3 becomes the double 0.30000001192092896. Where the text may stand for either, the
+// bound takes in both.
+void WidenFloatBound(bool is_max, bool may_be_double, std::optional<std::string>* bound,
+                     bool* is_exact) {
+  std::string scratch;
+  Datum as_float;
+  Datum as_double;
+  if (!bound->has_value() || !ParseBound(TypeKind::kFloat32, **bound, &scratch, &as_float).ok() ||
+      !ParseBound(TypeKind::kFloat64, **bound, &scratch, &as_double).ok() ||
+      as_float == as_double) {
+    return;
+  }
+  if (may_be_double) *is_exact = false;
+  if (!may_be_double || (as_float.float64_value() > as_double.float64_value()) == is_max) {
+    *bound = ToText(TypeKind::kFloat64, as_float);
+  }
+}
+
+}  // namespace
+
+bool ColumnHistory::was_retyped() const {
+  return std::ranges::any_of(versions, [&](const Version& one) { return one.type != type(); });
+}
+
+const ColumnHistory::Version* ColumnHistory::At(SnapshotId snapshot) const {
+  const auto found = std::ranges::find_if(
+      versions, [&](const Version& one) { return IsVisible(one.interval, snapshot); });
+  return found == versions.end() ? nullptr : &*found;
+}
+
+std::optional<Type> ColumnHistory::order() const {
+  const std::optional<Type> ordered = OrderedType(type());
+  return ordered == Type(TypeKind::kBlob) ? std::nullopt : ordered;
+}
+
+bool ColumnHistory::decides_filters() const {
+  const std::optional<Type> ordered = order();
+  if (!ordered.has_value()) return type() == "geometry";
+  return ordered->kind() != TypeKind::kInt128 && ordered->kind() != TypeKind::kUInt128;
+}
+
+bool ColumnHistory::answers_aggregates() const {
+  const std::optional<Type> ordered = order();
+  return is_live() && !parent.has_value() && ordered.has_value() && decides_filters() &&
+         ordered->physical() != PhysicalType::kBytes && ordered->kind() != TypeKind::kBoolean &&
+         ordered->kind() != TypeKind::kUuid;
+}
+
+OwnedBounds ColumnHistory::UnderLatestType(SnapshotId first, SnapshotId last,
+                                           OwnedBounds bounds) const {
+  assert(first <= last);
+  const Type latest = TypeOfColumn(type());
+  const auto is_in_range = [&](const Version& version) {
+    return version.interval.begin <= last && version.interval.end > first;
+  };
+  const bool may_be_latest = std::ranges::any_of(
+      versions, [&](const Version& one) { return is_in_range(one) && one.type == type(); });
+  for (const Version& version : versions) {
+    if (!is_in_range(version)) continue;
+    const Type written = TypeOfColumn(version.type);
+    if (written.kind() == TypeKind::kFloat32 && latest.kind() == TypeKind::kFloat64) {
+      WidenFloatBound(/*is_max=*/false, may_be_latest, &bounds.min, &bounds.is_exact);
+      WidenFloatBound(/*is_max=*/true, may_be_latest, &bounds.max, &bounds.is_exact);
+    } else if (!CastKeepsText(written, latest) && !CastKeepsText(latest, written) &&
+               !(IsFloatKind(written.kind()) && IsFloatKind(latest.kind()))) {
+      // A restore can narrow a type again. Rows of the wider one are then read with their own.
+      return {.is_exact = false};
+    }
+  }
+  return bounds;
+}
+
+bool IsLiveTable(const ColumnHistories& columns) {
+  return std::ranges::any_of(columns, [](const auto& entry) { return entry.second.is_live(); });
+}
+
+absl::StatusOr<ColumnHistories> ReadColumnHistories(const CommitView& lake, CommitView::Side side,
+                                                    int64_t table) {
+  ColumnHistories columns;
+  VARVE_RETURN_IF_ERROR(
+      lake.ForEachRow(side, kColumn, {table}, VersionSet::kBoth, [&](const VisitedRow& row) {
+        ColumnHistory& column = columns[row.Key(1)];
+        column.id = row.Key(1);
+        if (const int64_t parent = row.Int("parent_column"); parent >= 0) column.parent = parent;
+        ColumnHistory::Version version{.interval = {.begin = row.begin(), .end = row.end()},
+                                       .name = std::string(row.Text("column_name")),
+                                       .type = TypeToStore(row.Text("column_type"))};
+        if (const Datum& value = row.Value("initial_default"); !value.is_null()) {
+          version.initial_default = value.bytes();
+        }
+        column.versions.push_back(std::move(version));
+        return absl::OkStatus();
+      }));
+  // A field's id is above that of its parent, which is therefore complete when it is asked.
+  for (auto& [id, column] : columns) {
+    std::ranges::sort(column.versions, {}, [](const ColumnHistory::Version& version) {
+      return std::tuple(version.interval.begin, version.interval.end);
+    });
+    if (const auto parent = columns.find(column.parent.value_or(-1)); parent != columns.end()) {
+      column.is_repeated = parent->second.is_repeated || !IsStruct(parent->second.type());
+      column.parent_has_default =
+          parent->second.parent_has_default ||
+          parent->second.versions.back().initial_default.value_or("NULL") != "NULL";
+    }
+  }
+  return columns;
+}
+
+}  // namespace varve

@@ -1,0 +1,230 @@
+#include "lake/statistics/column_values.h"
+
+#include <algorithm>
+#include <cassert>
+
+#include "lake/statistics/statistics_rows.h"
+#include "lake/table_statistics.h"
+#include "relations/handle.h"
+
+namespace varve {
+namespace {
+
+SnapshotInterval IntervalOfRow(const VisitedRow& row) {
+  return {.begin = row.begin(), .end = row.end()};
+}
+
+std::optional<std::string> OwnedText(const Datum& value) {
+  return value.is_null() ? std::nullopt : std::optional(std::string(value.bytes()));
+}
+
+Row WithFileBounds(Row statistics, const OwnedBounds& bounds) {
+  const auto set = [&](const std::optional<std::string>& text, size_t column, size_t exactness) {
+    if (OwnedText(statistics[column]) == text) return;
+    statistics.Set(column, text.has_value() ? Datum::Bytes(*text) : Datum());
+    if (!statistics[exactness].is_null()) {
+      statistics.Set(exactness, text.has_value() ? Datum::Bool(false) : Datum());
+    }
+  };
+  set(bounds.min, file_stats::kMin, file_stats::kMinIsExact);
+  set(bounds.max, file_stats::kMax, file_stats::kMaxIsExact);
+  return statistics;
+}
+
+}  // namespace
+
+DataFileFacts DataFileFacts::Of(const VisitedRow& data_file) {
+  assert(data_file.relation().id == kDataFile);
+  const int64_t partial_max = data_file.Int("partial_max");
+  const int64_t first_row_id = data_file.Int("row_id_start");
+  DataFileFacts file{
+      .interval = IntervalOfRow(data_file),
+      .last_write = std::max<SnapshotId>(data_file.begin(), std::max<int64_t>(partial_max, 0)),
+      .rows = std::max<int64_t>(data_file.Int("record_count"), 0),
+      .bytes = std::max<int64_t>(data_file.Int("file_size_bytes"), 0),
+      .embeds_row_ids = partial_max >= 0 || first_row_id < 0};
+  if (first_row_id >= 0) {
+    // A flushed file can hold several versions of a row.
+    file.row_id_end = SaturatingSum(
+        first_row_id, file.embeds_row_ids ? std::min<int64_t>(file.rows, 1) : file.rows);
+  }
+  return file;
+}
+
+ColumnValues::ColumnValues(const ColumnHistory* column, const IsShownFunction* is_shown,
+                           std::optional<PossibleValues> allowed)
+    : column_(*column),
+      is_shown_(*is_shown),
+      allowed_(std::move(allowed)),
+      was_retyped_(column->was_retyped()),
+      retained_(column->order()),
+      live_(retained_) {}
+
+ColumnValues::Visibility ColumnValues::VisibilityOf(SnapshotInterval rows) const {
+  Visibility visibility = Visibility::kNone;
+  for (auto version = column_.versions.rbegin(); version != column_.versions.rend(); ++version) {
+    const SnapshotInterval both = {.begin = std::max(rows.begin, version->interval.begin),
+                                   .end = std::min(rows.end, version->interval.end)};
+    if (both.begin >= both.end || !is_shown_(both)) continue;
+    if (!was_retyped_) return Visibility::kLatestType;
+    if (version->type != column_.type()) return Visibility::kFormerType;
+    visibility = Visibility::kLatestType;
+  }
+  return visibility;
+}
+
+void ColumnValues::NoteOutlier(Evidence evidence, const PossibleValues& values,
+                               const VisitedRow* source) {
+  if (!allowed_.has_value() || allowed_->Covers(values)) return;
+  const auto [entry, is_first] =
+      outliers_.try_emplace(evidence, Outliers{.values = PossibleValues(values.order())});
+  Outliers& outliers = entry->second;
+  if (is_first && source != nullptr) {
+    const RelationSchema& relation = source->relation();
+    outliers.relation = relation.name;
+    outliers.key = HandleToText(relation, HandleWithoutOrdinal(relation, source->version().handle));
+  }
+  outliers.values.Add(values);
+  ++outliers.count;
+}
+
+void ColumnValues::Add(const PossibleValues& values, SnapshotInterval rows,
+                       const VisitedRow* source) {
+  const Visibility visibility = VisibilityOf(rows);
+  if (visibility == Visibility::kNone) return;
+  retained_.Add(values);
+  const bool is_live = IsCurrent(rows.end) && column_.is_live();
+  if (is_live) live_.Add(values);
+  const bool lacks_bound = values.has_values() && values.order() && !(values.min() && values.max());
+  if (source == nullptr || lacks_bound) {
+    NoteOutlier(Evidence::kUnstated, values, nullptr);
+  } else {
+    NoteOutlier(is_live ? Evidence::kLive : Evidence::kPast, values, source);
+  }
+  has_former_values_ |= visibility == Visibility::kFormerType && values.has_values();
+}
+
+// DuckDB reads the table's bounds with the latest type, and compares their bits with constants of
+// the type that the snapshot has. No bounds are right for both.
+//
+// A double that has a single value keeps them nevertheless. They then decide every filter of the
+// present, which DuckDB would otherwise round to a float to read the older files.
+void ColumnValues::Finish() {
+  if (!has_former_values_ || (column_.type() == "float64" && retained_.is_single_value())) return;
+  PossibleValues unknown(retained_.order());
+  unknown.AddValues({}, {});
+  retained_.Add(unknown);
+  NoteOutlier(Evidence::kFormerType, unknown, nullptr);
+}
+
+void ColumnValues::AddBounds(const OwnedBounds& bounds, SnapshotInterval rows,
+                             PossibleValues* range) {
+  if (!bounds.is_exact && IsCurrent(rows.end)) is_exact_ = false;
+  range->AddValues({bounds.min, bounds.is_exact}, {bounds.max, bounds.is_exact});
+}
+
+PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const VisitedRow& statistics) {
+  using namespace file_stats;  // NOLINT(google-build-using-namespace)
+  const std::vector<Datum>& row = statistics.values();
+  PossibleValues range(retained_.order());
+  if (row[kNullCount] != Datum::Int64(0)) range.AddNull();
+  const bool has_only_nulls = row[kValueCount] == Datum::Int64(0) ||
+                              (!column_.is_repeated && row[kNullCount] == Datum::Int64(file.rows));
+  if (has_only_nulls && row[kMin].is_null() && row[kMax].is_null()) return range;
+  if (row[kContainsNan] != Datum::Bool(false)) range.AddNan();
+  if (was_retyped_) {
+    // The transaction that wrote the file may have changed the type before or after it did.
+    const OwnedBounds stored = {.min = OwnedText(row[kMin]), .max = OwnedText(row[kMax])};
+    const OwnedBounds bounds = column_.UnderLatestType(
+        std::max<SnapshotId>(file.interval.begin, 1) - 1, file.last_write, stored);
+    if (bounds.min != stored.min || bounds.max != stored.max) {
+      outdated_files_.emplace_back(Row(row), WithFileBounds(Row(row), bounds));
+    }
+    if (bounds != stored) {
+      AddBounds(bounds, file.interval, &range);
+      return range;
+    }
+  }
+  range.AddValues({TextOrNullOf(row[kMin]), row[kMinIsExact] == Datum::Bool(true)},
+                  {TextOrNullOf(row[kMax]), row[kMaxIsExact] == Datum::Bool(true)});
+  return range;
+}
+
+// A transaction that widens a column, inserts and drops the column never records the wider type.
+void ColumnValues::ForgetBoundsOfUnrecordedType(const VisitedRow& statistics) {
+  const Datum& min = statistics.Value(file_stats::kMin);
+  const Datum& max = statistics.Value(file_stats::kMax);
+  PossibleValues range(retained_.order());
+  range.AddValues({TextOrNullOf(min)}, {TextOrNullOf(max)});
+  if (range.order().has_value() &&
+      (range.min().has_value() == min.is_null() || range.max().has_value() == max.is_null())) {
+    outdated_files_.emplace_back(Row(statistics.values()),
+                                 WithFileBounds(Row(statistics.values()), {}));
+  }
+}
+
+void ColumnValues::AddFile(const DataFileFacts& file, const VisitedRow* statistics) {
+  if (statistics != nullptr && file.interval.begin >= column_.versions.back().interval.end) {
+    ForgetBoundsOfUnrecordedType(*statistics);
+  }
+  if (file.rows == 0 || VisibilityOf(file.interval) == Visibility::kNone) return;
+  if (statistics == nullptr) {
+    // A later file may lack the column too, or only its statistics.
+    const bool is_older = file.last_write < column_.versions.front().interval.begin;
+    is_older ? AddDefault(file.interval) : AddUnreadable(file.interval);
+    return;
+  }
+  Add(RangeOfFile(file, *statistics), file.interval, statistics);
+  if (const Datum& extra = statistics->Value(file_stats::kExtra);
+      !extra.is_null() && column_.type() == "geometry") {
+    geometries_ = UniteGeometries(geometries_, extra.bytes());
+  }
+}
+
+void ColumnValues::AddInlinedValue(const VisitedRow& row, SnapshotId schema,
+                                   std::optional<std::string_view> text) {
+  PossibleValues range(retained_.order());
+  const ColumnHistory::Version* const written = was_retyped_ ? column_.At(schema) : nullptr;
+  if (!text.has_value()) {
+    range.AddNull();
+  } else {
+    range.AddValue(*text);
+  }
+  if (range.has_values() && written != nullptr && written->type != column_.type()) {
+    range.RemoveValues();
+    const OwnedBounds value = {.min = std::string(*text), .max = std::string(*text)};
+    AddBounds(column_.UnderLatestType(schema, schema, value), IntervalOfRow(row), &range);
+  }
+  Add(range, IntervalOfRow(row), &row);
+}
+
+void ColumnValues::AddDefault(SnapshotInterval row) {
+  if (column_.parent_has_default) {
+    AddUnreadable(row);
+    return;
+  }
+  PossibleValues range(retained_.order());
+  for (const ColumnHistory::Version& version : column_.versions) {
+    // Some clients write no default as the text NULL, and the struct around a field may be NULL.
+    const std::string text = version.initial_default.value_or("NULL");
+    if (text == "NULL" || column_.parent.has_value()) range.AddNull();
+    if (!version.initial_default.has_value() || (text == "NULL" && column_.type() != "varchar")) {
+      continue;
+    }
+    if (version.type == column_.type()) {
+      range.AddValue(text);
+    } else {
+      AddBounds(column_.UnderLatestType(0, kMaxSnapshotId, {.min = text, .max = text}), row,
+                &range);
+    }
+  }
+  Add(range, row, nullptr);
+}
+
+void ColumnValues::AddUnreadable(SnapshotInterval row) {
+  PossibleValues range(retained_.order());
+  range.AddAnything();
+  Add(range, row, nullptr);
+}
+
+}  // namespace varve

@@ -1,0 +1,110 @@
+// Collects what data files and inlined rows hold in one column, as its readers get it: with the
+// default where they lack the column, and under the column's latest type.
+//
+// Rows count only if a retained snapshot shows them together with the column.
+//
+// Thread-safety: one thread. Ownership: borrows the column and the function.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/row.h"
+#include "catalog/commit_view.h"
+#include "lake/statistics/column_history.h"
+#include "lake/statistics/possible_values.h"
+
+namespace varve {
+
+// Whether a retained snapshot lies in the interval.
+using IsShownFunction = std::function<bool(SnapshotInterval)>;
+
+struct DataFileFacts {
+  static DataFileFacts Of(const VisitedRow& data_file);
+
+  SnapshotInterval interval;
+  SnapshotId last_write = 0;  // the newest snapshot whose rows it holds
+  int64_t rows = 0;
+  int64_t bytes = 0;
+  // Above the row ids that the catalog tells. A merged or flushed file can hold higher ones.
+  int64_t row_id_end = 0;
+  bool embeds_row_ids = false;
+};
+
+class ColumnValues {
+ public:
+  // How the values of some rows are known. The first is the most serious to get wrong.
+  enum class Evidence : uint8_t {
+    kLive,        // stated by live rows or their statistics
+    kPast,        // the same of rows that have ended
+    kUnstated,    // a default, or not known at all
+    kFormerType,  // a snapshot shows them with an earlier type
+  };
+  // Rows that the table's statistics do not allow.
+  struct Outliers {
+    std::string relation;  // of the first; empty if no row states its values
+    std::string key;
+    PossibleValues values;  // of all
+    uint64_t count = 0;
+  };
+
+  // `allowed`: what the table's statistics allow, if outliers are wanted.
+  ColumnValues(const ColumnHistory* column, const IsShownFunction* is_shown,
+               std::optional<PossibleValues> allowed = std::nullopt);
+
+  // `statistics`: its row of ducklake_file_column_stats; null if it has none.
+  void AddFile(const DataFileFacts& file, const VisitedRow* statistics);
+  // `schema`: a snapshot that has the columns of the row's relation. `text`: nullopt is NULL.
+  void AddInlinedValue(const VisitedRow& row, SnapshotId schema,
+                       std::optional<std::string_view> text);
+  // For a row from before the column.
+  void AddDefault(SnapshotInterval row);
+  void AddUnreadable(SnapshotInterval row);
+  // Call it after the last row.
+  void Finish();
+
+  const ColumnHistory& column() const { return column_; }
+  const PossibleValues& retained() const { return retained_; }
+  // Deleted rows of live files are among them.
+  const PossibleValues& live() const { return live_; }
+  // Whether the bounds of live() are values of rows.
+  bool is_exact() const { return is_exact_; }
+  // The union of the files' extra_stats, if it is a geometry column.
+  const std::string& geometries() const { return geometries_; }
+  const std::map<Evidence, Outliers>& outliers() const { return outliers_; }
+  // Rows of ducklake_file_column_stats whose bounds are those of an earlier type: as they are, and
+  // as they must be.
+  const std::vector<std::pair<Row, Row>>& outdated_files() const { return outdated_files_; }
+
+ private:
+  enum class Visibility : uint8_t { kNone, kLatestType, kFormerType };
+  Visibility VisibilityOf(SnapshotInterval rows) const;
+  PossibleValues RangeOfFile(const DataFileFacts& file, const VisitedRow& statistics);
+  void ForgetBoundsOfUnrecordedType(const VisitedRow& statistics);
+  void AddBounds(const OwnedBounds& bounds, SnapshotInterval rows, PossibleValues* range);
+  // `source`: null if no row states the values.
+  void Add(const PossibleValues& values, SnapshotInterval rows, const VisitedRow* source);
+  void NoteOutlier(Evidence evidence, const PossibleValues& values, const VisitedRow* source);
+
+  const ColumnHistory& column_;
+  const IsShownFunction& is_shown_;
+  const std::optional<PossibleValues> allowed_;
+  const bool was_retyped_;
+  PossibleValues retained_;
+  PossibleValues live_;
+  bool is_exact_ = true;
+  bool has_former_values_ = false;  // a retained snapshot shows some with an earlier type
+  std::string geometries_;
+  std::map<Evidence, Outliers> outliers_;
+  std::vector<std::pair<Row, Row>> outdated_files_;
+};
+
+using ValuesByColumn = std::map<int64_t, ColumnValues>;
+
+}  // namespace varve

@@ -1,0 +1,140 @@
+#include "lake/statistics/inlined_values.h"
+
+#include <algorithm>
+#include <cassert>
+#include <set>
+#include <string>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "lake/inlined_columns.h"
+#include "relations/inlined_names.h"
+
+namespace varve {
+namespace {
+
+const ColumnHistory* FindTopLevel(const ColumnHistories& columns, SnapshotId snapshot,
+                                  std::string_view name) {
+  for (const auto& [id, column] : columns) {
+    const ColumnHistory::Version* const version = column.At(snapshot);
+    if (!column.parent.has_value() && version != nullptr && EqualsIgnoreCase(version->name, name)) {
+      return &column;
+    }
+  }
+  return nullptr;
+}
+
+// The snapshot whose columns the relation has: where its schema version began. Without a row for
+// that in ducklake_schema_versions, it is the last change of columns that fits.
+absl::StatusOr<SnapshotId> SchemaSnapshotOf(const CommitView& lake, CommitView::Side side,
+                                            const RelationSchema& relation,
+                                            const ColumnHistories& columns) {
+  std::set<SnapshotId, std::greater<>> changes;
+  for (const auto& [id, column] : columns) {
+    for (const ColumnHistory::Version& version : column.versions) {
+      changes.insert(version.interval.begin);
+      if (!IsCurrent(version.interval.end)) changes.insert(version.interval.end);
+    }
+  }
+  if (changes.size() == 1) return *changes.begin();
+  const InlinedName name = *ParseInlinedName(relation.name);
+  std::optional<SnapshotId> begin;
+  VARVE_RETURN_IF_ERROR(lake.ForEachRow(side, kSchemaVersions,
+                                        {name.table_id, *name.schema_version}, VersionSet::kLive,
+                                        [&](const VisitedRow& row) {
+                                          begin = std::min(begin.value_or(kNoEnd), row.begin());
+                                          return absl::OkStatus();
+                                        }));
+  if (begin.has_value()) return *begin;
+  const auto fits = std::ranges::find_if(changes, [&](SnapshotId snapshot) {
+    for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
+      if (relation.in_payload[i] &&
+          FindTopLevel(columns, snapshot, relation.columns.column(i).name) == nullptr) {
+        return false;
+      }
+    }
+    return true;
+  });
+  return fits == changes.end() ? *changes.rbegin() : *fits;
+}
+
+// A column has one parent, so no cycle leads down from a top-level column.
+ColumnTree TreeOf(const ColumnHistories& columns, const ColumnHistory& column, SnapshotId snapshot,
+                  std::set<int64_t>* ids) {
+  const ColumnHistory::Version& version = *column.At(snapshot);
+  ColumnTree tree{.id = column.id, .name = version.name};
+  ids->insert(column.id);
+  if (version.type == "struct") tree.kind = ColumnTree::Kind::kStruct;
+  if (version.type == "list") tree.kind = ColumnTree::Kind::kList;
+  if (version.type == "map") tree.kind = ColumnTree::Kind::kMap;
+  if (tree.kind == ColumnTree::Kind::kLeaf) return tree;
+  for (const auto& [id, field] : columns) {
+    if (field.parent == column.id && field.At(snapshot) != nullptr) {
+      tree.fields.push_back(TreeOf(columns, field, snapshot, ids));
+    }
+  }
+  return tree;
+}
+
+}  // namespace
+
+bool IsInlinedRowsRelation(const RelationSchema& relation) {
+  const std::optional<InlinedName> name = ParseInlinedName(relation.name);
+  return name.has_value() && !name->has_deletes() && relation.end_column.has_value();
+}
+
+bool IsInlinedDeletesRelation(const RelationSchema& relation) {
+  const std::optional<InlinedName> name = ParseInlinedName(relation.name);
+  return name.has_value() && name->has_deletes() && relation.begin_column.has_value();
+}
+
+absl::StatusOr<InlinedValues> InlinedValues::Open(const CommitView& lake, CommitView::Side side,
+                                                  const RelationSchema& relation,
+                                                  const ColumnHistories& columns,
+                                                  ValuesByColumn* values) {
+  assert(IsInlinedRowsRelation(relation) && !columns.empty());
+  VARVE_ASSIGN_OR_RETURN(const SnapshotId schema, SchemaSnapshotOf(lake, side, relation, columns));
+  InlinedValues reader(schema, values);
+  std::set<int64_t> present;
+  for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
+    const ColumnHistory* const column =
+        relation.in_payload[i] ? FindTopLevel(columns, schema, relation.columns.column(i).name)
+                               : nullptr;
+    if (column == nullptr) continue;
+    std::set<int64_t> ids;
+    StoredColumn stored{.position = i, .tree = TreeOf(columns, *column, schema, &ids)};
+    for (const int64_t id : ids) {
+      if (const auto leaf = values->find(id); leaf != values->end()) {
+        stored.leaves.push_back(&leaf->second);
+      }
+    }
+    present.merge(ids);
+    if (!stored.leaves.empty()) reader.stored_.push_back(std::move(stored));
+  }
+  for (auto& [id, column] : *values) {
+    if (!present.contains(id)) reader.absent_.push_back(&column);
+  }
+  return reader;
+}
+
+void InlinedValues::Add(const VisitedRow& row) {
+  const SnapshotInterval interval = {.begin = row.begin(), .end = row.end()};
+  const auto add_leaf = [&](int64_t id, std::optional<std::string_view> text) {
+    if (const auto leaf = values_.find(id); leaf != values_.end()) {
+      leaf->second.AddInlinedValue(row, schema_, text);
+    }
+  };
+  for (const StoredColumn& column : stored_) {
+    const Datum& value = row.Value(column.position);
+    std::optional<std::string> text;
+    if (!value.is_null()) {
+      text = TextOfInlined(row.relation().columns.column(column.position).type, value);
+    }
+    if (!ForEachLeafValue(column.tree, text, add_leaf)) {
+      for (ColumnValues* const leaf : column.leaves) leaf->AddUnreadable(interval);
+    }
+  }
+  for (ColumnValues* const column : absent_) column->AddDefault(interval);
+}
+
+}  // namespace varve

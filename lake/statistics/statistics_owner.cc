@@ -1,0 +1,78 @@
+#include "lake/statistics/statistics_owner.h"
+
+#include <cassert>
+#include <memory>
+#include <utility>
+
+#include "base/key_codec.h"
+#include "base/status.h"
+#include "catalog/retained_cache.h"
+#include "lake/statistics/table_corrector.h"
+#include "relations/handle.h"
+
+namespace varve {
+
+absl::StatusOr<std::vector<StatisticsCorrection>> AssessStatistics(const CommitView& lake,
+                                                                   const IsShownFunction& is_shown,
+                                                                   int64_t table) {
+  std::vector<StatisticsCorrection> corrections;
+  VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
+                         ReadColumnHistories(lake, CommitView::Side::kAfter, table));
+  if (columns.empty()) return corrections;
+  VARVE_RETURN_IF_ERROR(
+      TableCorrector(&lake, &is_shown, table, &columns, &corrections).FromScratch());
+  return corrections;
+}
+
+absl::StatusOr<std::vector<StatisticsCorrection>> KeepStatisticsTrue(
+    const CommitView& commit, const IsShownFunction& is_shown, StatisticsAuthor author) {
+  std::vector<StatisticsCorrection> corrections;
+  VARVE_ASSIGN_OR_RETURN(const auto changes, ReadTableChanges(commit, &is_shown));
+  for (const auto& [table, change] : changes) {
+    VARVE_RETURN_IF_ERROR(TableCorrector(&commit, &is_shown, table, &change.columns, &corrections)
+                              .After(change, author));
+  }
+  return corrections;
+}
+
+absl::StatusOr<std::optional<std::string>> FindCorrectedRow(
+    const RowTransaction& rows, const StatisticsCorrection& correction) {
+  std::string key;
+  VARVE_RETURN_IF_ERROR(AppendHandleOfRow(*rows.directory()->FindById(correction.relation),
+                                          correction.after.values(), &key));
+  std::optional<std::string> name;
+  VARVE_RETURN_IF_ERROR(CommitView(&rows).ForEachRowInRange(
+      CommitView::Side::kAfter, correction.relation, key, PrefixSuccessor(key), VersionSet::kLive,
+      [&](const VisitedRow& row) {
+        name = row.version().handle;
+        return absl::OkStatus();
+      }));
+  return name;
+}
+
+absl::Status ApplyCorrection(const StatisticsCorrection& correction, RowTransaction* rows) {
+  const RelationRef relation = rows->directory()->FindById(correction.relation);
+  if (!correction.before.has_value()) return rows->Insert(relation, correction.after.values());
+  VARVE_ASSIGN_OR_RETURN(const auto name, FindCorrectedRow(*rows, correction));
+  assert(name.has_value());
+  VARVE_ASSIGN_OR_RETURN(std::optional<Row> row, rows->Read(relation, {.handle = *name}));
+  assert(row.has_value());
+  for (size_t i = 0; i < row->size(); ++i) {
+    if (correction.after[i] != (*correction.before)[i]) row->Set(i, correction.after[i]);
+  }
+  return rows->Update(relation, {.handle = *name}, row->values());
+}
+
+IsShownFunction ShownAfter(const Catalog& catalog, const RowTransaction& rows) {
+  using Retained = absl::StatusOr<std::shared_ptr<const RetainedSnapshots>>;
+  return
+      [&catalog, &rows, retained = std::optional<Retained>()](SnapshotInterval interval) mutable {
+        const CatalogState& base = *rows.base().state();
+        if (interval.end > base.last_snapshot) return true;
+        if (!retained.has_value()) retained = catalog.listener<RetainedCache>().Find(base);
+        // To take a row for shown only makes bounds wider.
+        return !retained->ok() || !retained->value()->IsReclaimable(interval.begin, interval.end);
+      };
+}
+
+}  // namespace varve

@@ -1,0 +1,91 @@
+// The one owner of ducklake_table_stats, ducklake_table_column_stats and the bounds of files.
+//
+// DuckDB answers filters, min() and max() from these rows without reading a file, also in the past,
+// and takes row ids from them. The owner keeps four statements true
+// (docs/decisions/0037-statistics.md):
+//
+//   1. A column's bounds and flags allow every row that a retained snapshot shows.
+//   2. record_count is at least the number of live rows, and equals it only if the bounds are
+//   exact.
+//   3. Bounds hold under the column's latest type.
+//   4. next_row_id is above every row id.
+//
+// Rows that satisfy them are left as they are.
+//
+// Thread-safety: as the view or the transaction.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "base/row.h"
+#include "catalog/commit_view.h"
+#include "catalog/row_transaction.h"
+#include "lake/statistics/column_values.h"
+
+namespace varve {
+
+struct StatisticsFault {
+  enum class Kind : uint8_t {
+    kLiveRowsOutside,
+    kPastRowsOutside,
+    kUnstatedRowsOutside,  // a default, or the values of a file without statistics
+    kBoundNotOfType,
+    kBoundsReversed,
+    kFormerType,
+    kRecordCount,
+    kNegativeCount,
+    kNextRowId,
+    kMissing,  // the table's row of ducklake_table_stats
+  };
+
+  Kind kind = Kind::kLiveRowsOutside;
+  std::string relation;  // of the row that shows it
+  std::string key;
+  std::string message;
+  bool misleads_readers = true;  // false: DuckDB does not use these statistics
+};
+
+struct StatisticsCorrection {
+  RelationId relation = 0;
+  std::optional<Row> before;  // nullopt: the row is missing
+  Row after;
+  std::vector<StatisticsFault> faults;  // not empty; the most serious first
+};
+
+// Establishes the statements for one table from all its rows, whatever was true before.
+absl::StatusOr<std::vector<StatisticsCorrection>> AssessStatistics(const CommitView& lake,
+                                                                   const IsShownFunction& is_shown,
+                                                                   int64_t table);
+
+// Who has computed the statistics that a commit writes.
+enum class StatisticsAuthor : uint8_t {
+  kClient,  // from the stored ones, perhaps from an outdated cache
+  kBranch,  // without knowing main's
+  kNobody,  // the commit brings back rows, and leaves the rest to the owner
+};
+
+// Keeps the statements true through a commit, if they were before. The cost follows the change,
+// except that a table is read where the commit narrows its bounds, lowers its count, changes a type
+// or brings back files or columns.
+//
+// A client's commit without a snapshot is an edit by hand. What the guard refuses in it is not
+// corrected, so that its author hears of the mistake.
+absl::StatusOr<std::vector<StatisticsCorrection>> KeepStatisticsTrue(
+    const CommitView& commit, const IsShownFunction& is_shown, StatisticsAuthor author);
+
+// The name of the row that a correction changes. nullopt: there is none.
+absl::StatusOr<std::optional<std::string>> FindCorrectedRow(const RowTransaction& rows,
+                                                            const StatisticsCorrection& correction);
+
+// Sets the columns that the correction changes, and no others.
+absl::Status ApplyCorrection(const StatisticsCorrection& correction, RowTransaction* rows);
+
+// What the transaction's base retains, and the snapshots that it adds. The list is read only if it
+// is needed. Ownership: borrows both.
+IsShownFunction ShownAfter(const Catalog& catalog, const RowTransaction& rows);
+
+}  // namespace varve

@@ -1,0 +1,62 @@
+// Reads all files and inlined rows of one table. Nothing is read before it is asked for.
+//
+// Memory: about 100 bytes for each data file of the table.
+//
+// Thread-safety: as the view. Ownership: borrows all it is made of.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "catalog/commit_view.h"
+#include "lake/statistics/column_history.h"
+#include "lake/statistics/column_values.h"
+
+namespace varve {
+
+struct TableCounts {
+  bool has_rows = false;     // at any snapshot
+  int64_t live_rows = 0;     // as DuckDB counts them
+  int64_t live_bytes = 0;    // of data files
+  bool has_deletes = false;  // in live files
+  int64_t row_id_end = 0;    // as in DataFileFacts
+  bool embeds_row_ids = false;
+};
+
+// The live deletes of a table, by data file, from delete files and inlined ones.
+absl::StatusOr<absl::flat_hash_map<int64_t, int64_t>> CountDeletesByFile(const CommitView& lake,
+                                                                         CommitView::Side side,
+                                                                         int64_t table);
+
+class TableCensus {
+ public:
+  TableCensus(const CommitView* lake, CommitView::Side side, int64_t table,
+              const ColumnHistories* columns, const IsShownFunction* is_shown)
+      : lake_(*lake), side_(side), table_(table), columns_(*columns), is_shown_(*is_shown) {}
+
+  absl::StatusOr<TableCounts> Count();
+  // Adds every row to each of the columns.
+  absl::Status Collect(ValuesByColumn* values);
+  // Whether the column may hold anything but NULL. Stops at the first row that does.
+  absl::StatusOr<bool> HasValues(const ColumnHistory& column);
+
+ private:
+  absl::Status LoadFiles();
+  absl::StatusOr<std::vector<RelationRef>> ListInlinedTables() const;
+  // `is_done` is asked after each row.
+  absl::Status CollectInlined(ValuesByColumn* values, absl::FunctionRef<bool()> is_done) const;
+  absl::Status CollectFiles(ColumnValues* values);
+
+  const CommitView& lake_;
+  const CommitView::Side side_;
+  const int64_t table_;
+  const ColumnHistories& columns_;
+  const IsShownFunction& is_shown_;
+  std::optional<absl::flat_hash_map<int64_t, DataFileFacts>> files_;  // by id
+};
+
+}  // namespace varve

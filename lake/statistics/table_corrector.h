@@ -1,0 +1,83 @@
+// Works out the corrections of one table's statistics. Private to lake/statistics.
+//
+// Thread-safety: as the view. Ownership: borrows all it is made of.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "lake/statistics/statistics_owner.h"
+#include "lake/statistics/table_census.h"
+#include "lake/statistics/table_change.h"
+
+namespace varve {
+
+// Call one of the public methods, once.
+class TableCorrector {
+ public:
+  TableCorrector(const CommitView* lake, const IsShownFunction* is_shown, int64_t table,
+                 const ColumnHistories* columns, std::vector<StatisticsCorrection>* corrections);
+
+  absl::Status FromScratch();
+  // Requires: `columns` are those of the change.
+  absl::Status After(const TableChange& change, StatisticsAuthor author);
+
+ private:
+  using Kind = StatisticsFault::Kind;
+
+  struct Stored {
+    std::optional<Row> counts;
+    std::map<int64_t, Row> columns;  // of leaves, by id
+  };
+  absl::StatusOr<Stored> ReadStored(CommitView::Side side) const;
+
+  // --- Bounds (bounds_corrections.cc) ---
+
+  // Takes a census of those of the columns that have none yet.
+  absl::Status Scan(const std::set<int64_t>& columns);
+  std::set<int64_t> ColumnsToScan(const TableChange& change, const Stored& before) const;
+  // What the column held before the commit, by its statistics then, and what the commit adds.
+  absl::StatusOr<PossibleValues> OldAndAdded(const Row& before, const ColumnValues& added,
+                                             StatisticsAuthor author);
+  // Returns whether the bounds are exact if they were before and no row was lost.
+  absl::StatusOr<bool> CorrectBounds(const TableChange& change, const Stored& before,
+                                     StatisticsAuthor author);
+  // These also change `stored_`.
+  void CorrectColumn(const ColumnValues& values, Row after);
+  void CorrectFiles(const ColumnValues& values);
+  Row Covering(const ColumnValues& values, const PossibleValues& needed, bool fills_unknown) const;
+  // The bounds from which DuckDB may answer min() and max(); nullopt: it reads the files.
+  std::optional<PossibleValues> AnswersOf(int64_t column) const;
+  absl::StatusOr<bool> AreBoundsExact(const TableCounts& counts);
+
+  // --- Counts (count_corrections.cc) ---
+
+  void SetCount(size_t column, int64_t value, Kind kind, std::string message);
+  void RaiseNextRowId(int64_t least);
+  int64_t FirstFreeRowId(const TableCounts& counts) const;
+  absl::Status AddMissingCounts(int64_t next_row_id);
+  // `may_scan`: whether it is worth reading all bounds to find that they are exact.
+  absl::Status CorrectRecordCount(const TableCounts& counts, bool may_scan);
+  absl::Status CorrectCountsFromScratch();
+  absl::Status CorrectCounts(const TableChange& change, const Stored& before,
+                             StatisticsAuthor author, bool keeps_exact);
+
+  const CommitView& lake_;
+  const IsShownFunction& is_shown_;
+  const int64_t table_;
+  const ColumnHistories& columns_;
+  std::vector<StatisticsCorrection>& corrections_;
+  TableCensus census_;
+  TableCensus census_before_;
+  bool is_hand_edit_ = false;
+  bool has_corrected_bounds_ = false;
+  Stored stored_;           // after the commit, with the corrections so far
+  ValuesByColumn scanned_;  // by the census
+};
+
+}  // namespace varve

@@ -1,0 +1,251 @@
+"""A lake whose files exist only in memory, with a client that writes statistics as carelessly as DuckDB does.
+
+The reader here knows every value, so it can tell whether the catalog's statistics would mislead DuckDB.
+"""
+
+import contextlib
+import struct
+import uuid
+from dataclasses import dataclass, field
+
+TABLE = 1
+VISIBLE = "begin_snapshot <= %(at)s AND (end_snapshot IS NULL OR end_snapshot > %(at)s)"
+
+
+def as_float32(value):
+    return struct.unpack("f", struct.pack("f", value))[0]
+
+
+def value_of(text, kind):
+    """A text of the catalog, as a reader takes it."""
+    if text is None:
+        return None
+    return {"int32": int, "int64": int, "float64": float, "float32": lambda x: as_float32(float(x))}[kind](text)
+
+
+def text_of(value, kind):
+    return None if value is None else f"{value:.6g}" if kind == "float32" else repr(value)
+
+
+@dataclass
+class Storage:
+    """By path: the rows of data files, as {"row_id": id, column id: value}, and the positions of delete files."""
+
+    directory: object
+    files: dict = field(default_factory=dict)
+
+    def write(self, content):
+        path = f"{len(self.files)}.parquet"
+        self.files[path] = content
+        (self.directory / path).write_text("x")
+        return path
+
+
+class Reader:
+    def __init__(self, cursor, storage):
+        self.cursor, self.storage = cursor, storage
+
+    def select(self, text, **parameters):
+        self.cursor.execute(text, parameters)
+        return self.cursor.fetchall()
+
+    def snapshots(self):
+        return [row[0] for row in self.select("SELECT snapshot_id FROM ducklake_snapshot ORDER BY 1")]
+
+    def columns(self, at):
+        """{id: (type, initial default)}"""
+        rows = self.select(f"SELECT column_id, column_type, initial_default FROM ducklake_column WHERE {VISIBLE}", at=at)
+        return {column: (kind, value_of(default, kind)) for column, kind, default in rows}
+
+    def files(self, at):
+        """{data file id: its rows that are not deleted, by position}"""
+        deletes = dict(self.select(f"SELECT data_file_id, path FROM ducklake_delete_file WHERE {VISIBLE}", at=at))
+        files = self.select(f"SELECT data_file_id, path, row_id_start FROM ducklake_data_file WHERE {VISIBLE}", at=at)
+        return {file: {position: row if first is None else row | {"row_id": first + position}
+                       for position, row in enumerate(self.storage.files[path])
+                       if position not in self.storage.files.get(deletes.get(file), ())}
+                for file, path, first in files}
+
+    def rows(self, at):
+        rows = [row for file in self.files(at).values() for row in file.values()]
+        inlined = self.select(f"SELECT row_id, c1 FROM ducklake_inlined_data_1_1 WHERE {VISIBLE}", at=at)
+        rows += [{"row_id": row_id, 1: value} for row_id, value in inlined]
+        defaults = {column: default for column, (_, default) in self.columns(at).items()}
+        return [defaults | row for row in rows] if defaults else []
+
+    def counts(self):
+        return next(iter(self.select("SELECT record_count, next_row_id FROM ducklake_table_stats")), None)
+
+    def bounds(self):
+        """{column id: (contains_null, min_value, max_value)}"""
+        rows = self.select("SELECT column_id, contains_null, min_value, max_value FROM ducklake_table_column_stats")
+        return {row[0]: row[1:] for row in rows}
+
+    def wrong_answers(self):
+        """Yields what DuckDB would conclude wrongly, each beginning with the name of the correction."""
+        snapshots, bounds, counts = self.snapshots(), self.bounds(), self.counts()
+        for at in snapshots:
+            rows = self.rows(at)
+            if len({row["row_id"] for row in rows}) < len(rows):
+                yield f"next-row-id: snapshot {at} has a row id twice"
+            for column, (kind, _) in self.columns(at).items():
+                if column in bounds and not allows(bounds[column], kind, [row[column] for row in rows]):
+                    yield f"cover-bounds: {bounds[column]} of column {column} at snapshot {at}"
+        last = snapshots[-1]
+        rows, columns, files = self.rows(last), self.columns(last), self.files(last)
+        if rows and (counts is None or counts[1] <= max(row["row_id"] for row in rows)):
+            yield f"next-row-id: {counts}"
+        for column, (kind, _) in columns.items():
+            values = [row[column] for row in rows if row[column] is not None]
+            answers = [value_of(text, kind) for text in bounds.get(column, (None,) * 3)[1:]]
+            if kind.startswith("int") and counts and counts[0] == len(rows) and None not in answers:
+                if answers != [min(values, default=None), max(values, default=None)]:
+                    yield f"inexact-count: min and max of column {column} are not {answers}"
+        for file, column, low, high in self.select(
+                "SELECT data_file_id, column_id, min_value, max_value FROM ducklake_file_column_stats"):
+            if file in files and column in columns:
+                if not allows((True, low, high), columns[column][0], [row[column] for row in files[file].values()]):
+                    yield f"widened-types: {low} to {high} of column {column} in file {file}"
+
+
+def allows(statistics, kind, values):
+    contains_null, low, high = statistics[0], value_of(statistics[1], kind), value_of(statistics[2], kind)
+    return all(contains_null is not False if value is None else
+               (low is None or low <= value) and (high is None or value <= high) for value in values)
+
+
+class Client(Reader):
+    """Each public method is one commit to the table main.t, whose first column is an int32."""
+
+    def insert(self, relation, **values):
+        self.cursor.execute(f"INSERT INTO ducklake_{relation} ({', '.join(values)}) VALUES %s", [tuple(values.values())])
+
+    def end(self, relation, where="true"):
+        self.cursor.execute(f"UPDATE ducklake_{relation} SET end_snapshot = {self.at} WHERE end_snapshot IS NULL AND {where}")
+
+    @contextlib.contextmanager
+    def commit(self, changes, files=0, is_ddl=False):
+        self.cursor.execute("BEGIN")
+        (last, version, self.file), = self.select(
+            "SELECT snapshot_id, schema_version, next_file_id FROM ducklake_snapshot ORDER BY 1 DESC LIMIT 1")
+        self.at = last + 1
+        self.cursor.execute("INSERT INTO ducklake_snapshot VALUES (%s, now(), %s, 1000, %s)",
+                            [self.at, version + is_ddl, self.file + files])
+        self.insert("snapshot_changes", snapshot_id=self.at, changes_made=changes)
+        if is_ddl:
+            self.insert("schema_versions", begin_snapshot=self.at, schema_version=version + 1, table_id=TABLE)
+        yield
+        self.cursor.execute("COMMIT")
+
+    def _define(self, column, kind, default=None):
+        self.insert("column", column_id=column, begin_snapshot=self.at, table_id=TABLE, column_order=column,
+                    column_name=f"c{column}", column_type=kind, initial_default=default, nulls_allowed=True)
+
+    def _set_bounds(self, column, kind, values):
+        known = [value for value in values if value is not None]
+        self.cursor.execute(f"DELETE FROM ducklake_table_column_stats WHERE column_id = {column}")
+        self.insert("table_column_stats", table_id=TABLE, column_id=column, contains_null=None in values,
+                    contains_nan=False if kind.startswith("float") else None,
+                    min_value=text_of(min(known, default=None), kind), max_value=text_of(max(known, default=None), kind))
+
+    def _count(self, rows):
+        """Numbers new rows and adds them to the statistics. An unknown bound is taken for "no values so far"."""
+        count, first = self.counts() or (0, 0)
+        self.cursor.execute("DELETE FROM ducklake_table_stats")
+        self.insert("table_stats", table_id=TABLE, record_count=count + len(rows), next_row_id=first + len(rows),
+                    file_size_bytes=1)
+        bounds = self.bounds()
+        for column, (kind, _) in self.columns(self.at).items():
+            contains_null, *old = bounds.get(column, (False,))
+            values = [value_of(text, kind) for text in old if text is not None] + [None] * bool(contains_null)
+            if column in rows[0]:
+                self._set_bounds(column, kind, values + [row[column] for row in rows])
+        return [row | {"row_id": first + i} for i, row in enumerate(rows)]
+
+    def _add_file(self, rows, first_row_id):
+        self.insert("data_file", data_file_id=self.file, table_id=TABLE, begin_snapshot=self.at,
+                    path=self.storage.write(rows), path_is_relative=True, file_format="parquet", record_count=len(rows),
+                    file_size_bytes=1, row_id_start=first_row_id)
+        for column, (kind, _) in self.columns(self.at).items():
+            if column in rows[0]:
+                known = [row[column] for row in rows if row[column] is not None]
+                self.insert("file_column_stats", data_file_id=self.file, table_id=TABLE, column_id=column,
+                            value_count=len(known), null_count=len(rows) - len(known),
+                            contains_nan=False if kind.startswith("float") else None,
+                            min_value=text_of(min(known, default=None), kind),
+                            max_value=text_of(max(known, default=None), kind))
+
+    def create(self):
+        with self.commit('created_table:"main"."t"', is_ddl=True):
+            self.insert("table", table_id=TABLE, table_uuid=str(uuid.uuid4()), begin_snapshot=self.at, schema_id=0,
+                        table_name="t", path="t/", path_is_relative=True)
+            self._define(1, "int32")
+            self.cursor.execute("CREATE TABLE ducklake_inlined_data_1_1"
+                                " (row_id BIGINT, begin_snapshot BIGINT, end_snapshot BIGINT, c1 INTEGER)")
+            self.insert("inlined_data_tables", table_id=TABLE, table_name="ducklake_inlined_data_1_1", schema_version=1)
+
+    def append(self, rows):
+        with self.commit(f"inserted_into_table:{TABLE}", files=1):
+            rows = self._count(rows)
+            self._add_file(rows, rows[0]["row_id"])
+
+    def inline(self, value):
+        with self.commit(f"inlined_insert:{TABLE}", files=1):
+            (row,) = self._count([{1: value}])
+            self.insert("inlined_data_1_1", row_id=row["row_id"], begin_snapshot=self.at, c1=value)
+
+    def delete(self, file, position):
+        with self.commit(f"deleted_from_table:{TABLE}", files=1):
+            (count,), = self.select(f"SELECT record_count FROM ducklake_data_file WHERE data_file_id = {file}")
+            deleted = set(range(count)) - set(self.files(self.at)[file]) | {position}
+            self.end("delete_file", f"data_file_id = {file}")
+            self.insert("delete_file", delete_file_id=self.file, table_id=TABLE, begin_snapshot=self.at,
+                        data_file_id=file, path=self.storage.write(deleted), path_is_relative=True, format="parquet",
+                        delete_count=len(deleted), file_size_bytes=1)
+
+    def rewrite(self):
+        """Replaces all files by one without the deleted rows, and computes the statistics from the live rows."""
+        with self.commit(f"rewrite_delete:{TABLE}", files=1):
+            columns = self.columns(self.at)
+            defaults = {column: default for column, (_, default) in columns.items()}
+            kept = [defaults | row for file in self.files(self.at).values() for row in file.values()]
+            self.end("data_file")
+            self.end("delete_file")
+            if kept:
+                self._add_file(kept, None)
+            rows = self.rows(self.at)
+            self.cursor.execute(f"UPDATE ducklake_table_stats SET record_count = {len(rows)}")
+            for column, (kind, _) in columns.items():
+                self._set_bounds(column, kind, [row[column] for row in rows])
+
+    def add_column(self, kind, default=None):
+        with self.commit(f"altered_table:{TABLE}", is_ddl=True):
+            (last,), = self.select("SELECT max(column_id) FROM ducklake_column")
+            self._define(last + 1, kind, default)
+
+    def widen(self, column, kind, loses_default=False):
+        with self.commit(f"altered_table:{TABLE}", is_ddl=True):
+            (default,), = self.select(
+                f"SELECT initial_default FROM ducklake_column WHERE column_id = {column} AND end_snapshot IS NULL")
+            self.end("column", f"column_id = {column}")
+            self._define(column, kind, None if loses_default else default)
+
+    def partition(self, transform):
+        with self.commit(f"altered_table:{TABLE}", is_ddl=True):
+            self.end("partition_info")
+            self.insert("partition_info", partition_id=self.at, table_id=TABLE, begin_snapshot=self.at)
+            self.insert("partition_column", partition_id=self.at, table_id=TABLE, partition_key_index=0, column_id=1,
+                        transform=transform)
+
+    def drop(self):
+        with self.commit(f"dropped_table:{TABLE}", is_ddl=True):
+            for relation in "table", "column", "data_file", "delete_file":
+                self.end(relation)
+
+    def purge_statistics(self):
+        self.cursor.execute("DELETE FROM ducklake_table_stats; DELETE FROM ducklake_table_column_stats")
+
+    def expire_all_but_last(self):
+        last = self.snapshots()[-1]
+        self.cursor.execute(f"DELETE FROM ducklake_snapshot WHERE snapshot_id < {last};"
+                            f"DELETE FROM ducklake_snapshot_changes WHERE snapshot_id < {last}")
