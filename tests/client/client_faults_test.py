@@ -45,6 +45,8 @@ CASES = {
         "ALTER TABLE t ALTER i TYPE BIGINT; SELECT count(*) FROM t AT (VERSION => 1) WHERE i >= 50", 50),
     "sorted-merge-row-ids": (
         f"{MORE} ALTER TABLE t SET SORTED BY (i DESC); {MERGE} SELECT rowid FROM t WHERE i = 0", 0),
+    "merged-update-row-ids": (
+        f"{MORE} UPDATE t SET j = 1 WHERE i < 20; {MERGE} SELECT rowid FROM t WHERE i = 0", 0),
     "first-delete-misdated": (
         f"{MORE} {MERGE} DELETE FROM t WHERE i < 50; SELECT min(snapshot_id) FROM table_changes('t', 4, 4)", 4),
     "inlined-deletes-of-ended-file": (

@@ -23,7 +23,9 @@ CLEANED_UP_SINCE = "such as a clean-up, has changed|was dropped since"
 def restore(lake, state, *arguments):
     with may_refuse(MERGED_SINCE, INLINED_TOO_WIDE):
         lake.varve(*arguments)
+    before = lake.model.head
     lake.committed(state)
+    lake.model.restores.update(range(before + 1, lake.model.head + 1))
 
 
 def pick_past(lake, rng):

@@ -71,9 +71,9 @@ def check_answers(lake, rng, snapshot, table_id, shell=None):
 
 
 def check_changes(lake, rng, last, table_id):
-    """Asks for the changes of a few snapshots up to `last`. Each of them needs its predecessor."""
+    """Asks for the changes of a few snapshots up to `last`. Each needs its predecessor, and none is a restore."""
     model, first, length = lake.model, last + 1, rng.choice([1, 3, 10])
-    retained = set(model.retained())
+    retained = set(model.retained()) - {snapshot - 1 for snapshot in model.restores}
     while last - first + 1 < length and first - 2 in retained and table_id in model.states[first - 1].tables:
         first -= 1
     while first <= last and client_faults.spoils_changes(lake, first, last):

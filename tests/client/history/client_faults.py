@@ -23,6 +23,7 @@ LINES = {
     "constant-rounded": ("1.5", "2.0"),
     "past-of-widened-column": ("1.5", "2.0"),
     "sorted-merge-row-ids": ("1.5", "2.0"),
+    "merged-update-row-ids": ("1.5", "2.0"),
     "first-delete-misdated": ("1.5", "2.0"),
     "inlined-deletes-of-ended-file": ("1.5", "2.0"),
     "changes-of-replaced-vector": ("1.5",),
@@ -114,9 +115,12 @@ def spoils_compaction(model):
 
 
 def spoils_conditions(model, snapshot, table_id, column_id):
-    """Whether a column had another type at the snapshot than it has now."""
-    column, table = model.states[snapshot].tables[table_id].columns[column_id], model.now.tables.get(table_id)
-    return has("past-of-widened-column") and bool(table) and table.columns.get(column_id, column).type != column.type
+    """Whether a column has become a DOUBLE since, and may have kept its bounds for having a single value."""
+    then, now = model.states[snapshot].tables[table_id], model.now.tables.get(table_id)
+    column = then.columns[column_id]
+    values = {record[column_id] for record in then.records.values()} - {None}
+    return (has("past-of-widened-column") and bool(now) and len(values) <= 1
+            and column.type != now.columns.get(column_id, column).type == "DOUBLE")
 
 
 def spoils_constant(column, constant):
@@ -125,7 +129,7 @@ def spoils_constant(column, constant):
 
 
 def spoils_row_ids(model, table_id):
-    return has("sorted-merge-row-ids") and table_id in model.merged_while_sorted
+    return any(has(fault) for fault, renumbered in model.renumbered if renumbered == table_id)
 
 
 def spoils_changes(lake, first, last):

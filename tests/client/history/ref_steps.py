@@ -97,6 +97,7 @@ def merge_branch(lake, rng):
     # Which changes conflict depends on files and ids, which the model does not know. What is merged must be right.
     with may_refuse("Nothing was changed") if lake.model.head > branch.fork else may_refuse():
         lake.varve("merge", branch.ref_name)
+    lake.model.restores.update(s - branch.fork + lake.model.head for s in branch.model.restores if s > branch.fork)
     for state in branch.model.states[branch.fork + 1:]:
         merged = merge_states(base, main, state)
         if merged is None:
