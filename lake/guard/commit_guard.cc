@@ -11,7 +11,6 @@
 #include "catalog/conflict_history.h"
 #include "catalog/relation_edits.h"
 #include "lake/access/row_delta.h"
-#include "lake/guard/bucket_rule.h"
 #include "lake/guard/client_commit.h"
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/flush_rules.h"
@@ -27,7 +26,6 @@ absl::Status CheckGuardRules(const CommitView& commit, ReverseIndex* index) {
   if (is_clean_up) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckConflictsSinceBase(commit));
   VARVE_RETURN_IF_ERROR(CheckFlushIsWhole(commit));
-  VARVE_RETURN_IF_ERROR(CheckBucketsHoldAllRows(commit));
   return CheckInvariants(commit, index);
 }
 

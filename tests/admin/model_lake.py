@@ -54,7 +54,8 @@ class Reader:
 
     def columns(self, at):
         """{id: (type, initial default)}"""
-        rows = self.select(f"SELECT column_id, column_type, initial_default FROM ducklake_column WHERE {VISIBLE}", at=at)
+        rows = self.select(f"SELECT column_id, column_type, initial_default FROM ducklake_column WHERE {VISIBLE}",
+                           at=at)
         return {column: (kind, value_of(default, kind)) for column, kind, default in rows}
 
     def files(self, at):
@@ -118,10 +119,12 @@ class Client(Reader):
     """Each public method is one commit to the table main.t, whose first column is an int32."""
 
     def insert(self, relation, **values):
-        self.cursor.execute(f"INSERT INTO ducklake_{relation} ({', '.join(values)}) VALUES %s", [tuple(values.values())])
+        self.cursor.execute(f"INSERT INTO ducklake_{relation} ({', '.join(values)}) VALUES %s",
+                            [tuple(values.values())])
 
     def end(self, relation, where="true"):
-        self.cursor.execute(f"UPDATE ducklake_{relation} SET end_snapshot = {self.at} WHERE end_snapshot IS NULL AND {where}")
+        self.cursor.execute(f"UPDATE ducklake_{relation} SET end_snapshot = {self.at}"
+                            f" WHERE end_snapshot IS NULL AND {where}")
 
     @contextlib.contextmanager
     def commit(self, changes, files=0, is_ddl=False):
@@ -129,7 +132,7 @@ class Client(Reader):
         (last, version, self.file), = self.select(
             "SELECT snapshot_id, schema_version, next_file_id FROM ducklake_snapshot ORDER BY 1 DESC LIMIT 1")
         self.at = last + 1
-        self.cursor.execute("INSERT INTO ducklake_snapshot VALUES (%s, now(), %s, 1000, %s)",
+        self.cursor.execute("INSERT INTO ducklake_snapshot VALUES (%s, now(), %s, 2, %s)",
                             [self.at, version + is_ddl, self.file + files])
         self.insert("snapshot_changes", snapshot_id=self.at, changes_made=changes)
         if is_ddl:
@@ -146,7 +149,8 @@ class Client(Reader):
         self.cursor.execute(f"DELETE FROM ducklake_table_column_stats WHERE column_id = {column}")
         self.insert("table_column_stats", table_id=TABLE, column_id=column, contains_null=None in values,
                     contains_nan=False if kind.startswith("float") else None,
-                    min_value=text_of(min(known, default=None), kind), max_value=text_of(max(known, default=None), kind))
+                    min_value=text_of(min(known, default=None), kind),
+                    max_value=text_of(max(known, default=None), kind))
 
     def _count(self, rows):
         """Numbers new rows and adds them to the statistics. An unknown bound is taken for "no values so far"."""
@@ -229,13 +233,6 @@ class Client(Reader):
                 f"SELECT initial_default FROM ducklake_column WHERE column_id = {column} AND end_snapshot IS NULL")
             self.end("column", f"column_id = {column}")
             self._define(column, kind, None if loses_default else default)
-
-    def partition(self, transform):
-        with self.commit(f"altered_table:{TABLE}", is_ddl=True):
-            self.end("partition_info")
-            self.insert("partition_info", partition_id=self.at, table_id=TABLE, begin_snapshot=self.at)
-            self.insert("partition_column", partition_id=self.at, table_id=TABLE, partition_key_index=0, column_id=1,
-                        transform=transform)
 
     def drop(self):
         with self.commit(f"dropped_table:{TABLE}", is_ddl=True):

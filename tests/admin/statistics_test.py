@@ -174,7 +174,8 @@ class ClientTest(ModelLakeTest):
         for row_id, (sent, stored) in enumerate([
             ("{'d': CAST('2020-01-01' AS VARCHAR), 'n': NULL}", "{'d': '2020-01-01', 'n': NULL}"),
             (r"{'s': {'a': 'it''s \', 'b': ''}}", r"{'s': {'a': 'it\'s \\', 'b': ''}}"),
-            (r"{'l': ['a\'', CAST(], 'm': {'k:'='v\''}, 'q': ''''}", r"{'l': ['a\'', CAST(], 'm': {'k:'='v\''}, 'q': '\''}"),
+            (r"{'l': ['a\'', CAST(], 'm': {'k:'='v\''}, 'q': ''''}",
+             r"{'l': ['a\'', CAST(], 'm': {'k:'='v\''}, 'q': '\''}"),
             (r"{'right': 'it\'s', 'b': 'a\''}", None),
             ("{'a': 'CAST(1 AS INT)'}", None),
         ]):
@@ -182,16 +183,6 @@ class ClientTest(ModelLakeTest):
                 client.insert("inlined_data_1_3", row_id=row_id, begin_snapshot=client.at, c2=sent, c3=sent)
             self.assertEqual(client.select(f"SELECT c2, c3 FROM ducklake_inlined_data_1_3 WHERE row_id = {row_id}"),
                              [(stored or sent, sent)])
-
-    def test_only_an_empty_table_gets_new_buckets(self):
-        for fill in lambda: client.append(rows_of(1)), lambda: client.inline(1):
-            client = self.start()
-            client.partition("bucket(2)")
-            fill()
-            client.partition("bucket(2)")
-            with self.assertRaisesRegex(psycopg2.IntegrityError, "bucket-over-rows"):
-                client.partition("bucket(3)")
-            client.partition("identity")
 
     def test_corrected_edit_by_hand_is_reported(self):
         client = self.start()

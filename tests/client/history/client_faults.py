@@ -20,6 +20,7 @@ LINES = {
     "update-of-new-rows": ("1.5", "2.0"),
     "rewrite-beside-inlined-rows": ("1.5", "2.0"),
     "sort-column-changed": ("1.5", "2.0"),
+    "bucket-over-rows": ("1.5", "2.0"),
     "constant-rounded": ("1.5", "2.0"),
     "past-of-widened-column": ("1.5", "2.0"),
     "sorted-merge-row-ids": ("1.5", "2.0"),
@@ -112,6 +113,12 @@ def spoils_compaction(model):
     return has("sort-column-changed") and any(
         place(state.tables[i], table.sorted_by) != place(table, table.sorted_by)
         for i, table in model.now.tables.items() for state in model.states if i in state.tables)
+
+
+def spoils_buckets(model, table):
+    """Whether a table has rows, or had some that a flush may yet write to a file."""
+    return has("bucket-over-rows") and (bool(table.rows) or any(
+        earlier.rows for state in model.states for earlier in state.tables.values() if earlier.path == table.path))
 
 
 def spoils_conditions(model, snapshot, table_id, column_id):

@@ -8,9 +8,6 @@ import re
 from harness import CommandError, DuckDb
 from history.model import Model
 
-# Varve refuses this because DuckDB would skip the files that are in no bucket.
-BUCKETS_AFTER_ROWS = "rows from before its bucket partitioning"
-
 
 class Mismatch(AssertionError):
     """The lake differs from the model."""
@@ -129,12 +126,7 @@ class Lake:
     def commit(self, statements, state):
         """Runs one transaction of the client, after which the lake must be in `state`."""
         before = self.model.head
-        try:
-            self.sql(statements)
-        except CommandError as error:
-            if "bucket(" in statements and BUCKETS_AFTER_ROWS in error.message:
-                raise Refused(BUCKETS_AFTER_ROWS) from error
-            raise
+        self.sql(statements)
         self.committed(state)
         self.model.retractable += range(before + 1, self.model.head + 1)
 
