@@ -70,7 +70,7 @@ absl::Status CorrectStatistics(const Catalog& catalog, const PendingCommit& pend
   if (pending.origin == CommitOrigin::kClient && IsPartOfCopy(commit)) return absl::OkStatus();
 
   VARVE_ASSIGN_OR_RETURN(const auto corrections,
-                         KeepStatisticsTrue(commit, is_shown, AuthorOf(pending.origin)));
+                         KeepStatisticsTrue(catalog, commit, is_shown, AuthorOf(pending.origin)));
   for (const StatisticsCorrection& correction : corrections) {
     if (IsSwitchedOff(StatementOf(correction))) continue;
     VARVE_RETURN_IF_ERROR(ApplyCorrection(correction, rows));

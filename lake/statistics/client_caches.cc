@@ -23,6 +23,16 @@ absl::StatusOr<bool> WritesOtherStatistics(const CommitView& commit) {
   return differs;
 }
 
+// Its id is new, so the counter has risen. Reads nothing.
+absl::StatusOr<bool> AddsDataFile(const CommitView& commit) {
+  bool adds = false;
+  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
+    adds |= file.begin() > commit.last_snapshot(CommitView::Side::kBefore);
+    return absl::OkStatus();
+  }));
+  return adds;
+}
+
 // The cache holds bounds as values of the type that the column had.
 absl::StatusOr<bool> ChangesColumnType(const CommitView& commit) {
   bool differs = false;
@@ -45,6 +55,8 @@ absl::Status InvalidateStatisticsCaches(RowTransaction* rows) {
       !commit.Changes(kColumn)) {
     return absl::OkStatus();
   }
+  VARVE_ASSIGN_OR_RETURN(const bool has_moved, AddsDataFile(commit));
+  if (has_moved) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters cached,
                          ReadCounters(commit.before(), commit.before()->last_snapshot));
   if (cached.next_file_id < 0) return absl::OkStatus();

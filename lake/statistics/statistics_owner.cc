@@ -25,9 +25,12 @@ absl::StatusOr<std::vector<StatisticsCorrection>> AssessStatistics(const CommitV
 }
 
 absl::StatusOr<std::vector<StatisticsCorrection>> KeepStatisticsTrue(
-    const CommitView& commit, const IsShownFunction& is_shown, StatisticsAuthor author) {
+    const Catalog& catalog, const CommitView& commit, const IsShownFunction& is_shown,
+    StatisticsAuthor author) {
   std::vector<StatisticsCorrection> corrections;
-  VARVE_ASSIGN_OR_RETURN(const auto changes, ReadTableChanges(commit, &is_shown));
+  VARVE_ASSIGN_OR_RETURN(
+      const auto changes,
+      ReadTableChanges(commit, &is_shown, &catalog.listener<ColumnHistoryCache>()));
   for (const auto& [table, change] : changes) {
     VARVE_RETURN_IF_ERROR(TableCorrector(&commit, &is_shown, table, &change.columns, &corrections)
                               .After(change, author));

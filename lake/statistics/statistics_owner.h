@@ -75,7 +75,8 @@ enum class StatisticsAuthor : uint8_t {
 // A client's commit without a snapshot is an edit by hand. What the guard refuses in it is not
 // corrected, so that its author hears of the mistake.
 absl::StatusOr<std::vector<StatisticsCorrection>> KeepStatisticsTrue(
-    const CommitView& commit, const IsShownFunction& is_shown, StatisticsAuthor author);
+    const Catalog& catalog, const CommitView& commit, const IsShownFunction& is_shown,
+    StatisticsAuthor author);
 
 // The name of the row that a correction changes. nullopt: there is none.
 absl::StatusOr<std::optional<std::string>> FindCorrectedRow(const RowTransaction& rows,

@@ -18,8 +18,9 @@ namespace {
 
 class TableChangeReader {
  public:
-  TableChangeReader(const CommitView* commit, const IsShownFunction* is_shown)
-      : commit_(*commit), is_shown_(*is_shown) {}
+  TableChangeReader(const CommitView* commit, const IsShownFunction* is_shown,
+                    ColumnHistoryCache* cache)
+      : commit_(*commit), is_shown_(*is_shown), cache_(*cache) {}
 
   absl::StatusOr<std::map<int64_t, TableChange>> Run() && {
     VARVE_RETURN_IF_ERROR(FindTables());
@@ -79,8 +80,7 @@ class TableChangeReader {
       }
     }
     for (const auto& [table, is_written] : has_new_statistics) {
-      VARVE_ASSIGN_OR_RETURN(ColumnHistories columns,
-                             ReadColumnHistories(commit_, Side::kAfter, table));
+      VARVE_ASSIGN_OR_RETURN(ColumnHistories columns, cache_.Read(commit_, table));
       if (IsLiveTable(columns) || (is_written && !columns.empty())) {
         VARVE_RETURN_IF_ERROR(AddTable(table, std::move(columns)));
       }
@@ -237,6 +237,7 @@ class TableChangeReader {
 
   const CommitView& commit_;
   const IsShownFunction& is_shown_;
+  ColumnHistoryCache& cache_;
   std::map<int64_t, TableChange> tables_;
   absl::btree_map<std::pair<int64_t, int64_t>, ChangedFile> files_;          // by table and id
   std::map<int64_t, absl::flat_hash_map<int64_t, int64_t>> deletes_before_;  // by table
@@ -245,8 +246,9 @@ class TableChangeReader {
 }  // namespace
 
 absl::StatusOr<std::map<int64_t, TableChange>> ReadTableChanges(const CommitView& commit,
-                                                                const IsShownFunction* is_shown) {
-  return TableChangeReader(&commit, is_shown).Run();
+                                                                const IsShownFunction* is_shown,
+                                                                ColumnHistoryCache* cache) {
+  return TableChangeReader(&commit, is_shown, cache).Run();
 }
 
 }  // namespace varve

@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/commit_view.h"
-#include "lake/statistics/column_history.h"
+#include "lake/statistics/column_history_cache.h"
 #include "lake/statistics/column_values.h"
 
 namespace varve {
@@ -31,6 +31,7 @@ struct TableChange {
 
 // By table. Left out are tables that only lose rows and keep their statistics: those stay true.
 absl::StatusOr<std::map<int64_t, TableChange>> ReadTableChanges(const CommitView& commit,
-                                                                const IsShownFunction* is_shown);
+                                                                const IsShownFunction* is_shown,
+                                                                ColumnHistoryCache* cache);
 
 }  // namespace varve

@@ -1,6 +1,8 @@
 #include "lake/statistics/table_corrector.h"
 
+#include <array>
 #include <cassert>
+#include <utility>
 
 #include "base/ducklake_type.h"
 #include "base/status.h"
@@ -20,26 +22,72 @@ TableCorrector::TableCorrector(const CommitView* lake, const IsShownFunction* is
   assert(!columns->empty());
 }
 
-absl::StatusOr<TableCorrector::Stored> TableCorrector::ReadStored(CommitView::Side side) const {
+void TableCorrector::Keep(const VisitedRow& row, Stored* stored) const {
+  if (row.relation().id == kTableStats) {
+    stored->counts.emplace(row.values());
+  } else if (const auto column = columns_.find(row.Key(1));
+             column != columns_.end() && !IsNestedType(column->second.type())) {
+    stored->columns.insert_or_assign(column->first, Row(row.values()));
+  }
+}
+
+absl::StatusOr<TableCorrector::Stored> TableCorrector::ReadStored() const {
   Stored stored;
-  VARVE_RETURN_IF_ERROR(
-      lake_.ForEachRow(side, kTableStats, {table_}, VersionSet::kLive, [&](const VisitedRow& row) {
-        stored.counts.emplace(row.values());
-        return absl::OkStatus();
-      }));
-  VARVE_RETURN_IF_ERROR(lake_.ForEachRow(
-      side, kTableColumnStats, {table_}, VersionSet::kLive, [&](const VisitedRow& row) {
-        const auto column = columns_.find(row.Key(1));
-        if (column != columns_.end() && !IsNestedType(column->second.type())) {
-          stored.columns.insert_or_assign(column->first, Row(row.values()));
-        }
-        return absl::OkStatus();
-      }));
+  for (const RelationId relation : {kTableStats, kTableColumnStats}) {
+    VARVE_RETURN_IF_ERROR(lake_.ForEachRow(CommitView::Side::kAfter, relation, {table_},
+                                           VersionSet::kLive, [&](const VisitedRow& row) {
+                                             Keep(row, &stored);
+                                             return absl::OkStatus();
+                                           }));
+  }
+  return stored;
+}
+
+absl::StatusOr<TableCorrector::Stored> TableCorrector::ReadStoredBefore() const {
+  const ReadView& base = lake_.transaction().base();
+  assert(base.state() == lake_.before());
+  Stored stored;
+  VARVE_ASSIGN_OR_RETURN(auto counts, base.Get(*base.relations().FindById(kTableStats),
+                                               std::array{Datum::Int64(table_)}));
+  if (counts.has_value()) stored.counts = std::move(counts->values);
+  const RelationRef bounds = base.relations().FindById(kTableColumnStats);
+  for (const auto& [id, column] : columns_) {
+    if (IsNestedType(column.type())) continue;
+    VARVE_ASSIGN_OR_RETURN(auto row,
+                           base.Get(*bounds, std::array{Datum::Int64(table_), Datum::Int64(id)}));
+    if (row.has_value()) stored.columns.emplace(id, std::move(row->values));
+  }
+  return stored;
+}
+
+absl::StatusOr<TableCorrector::Stored> TableCorrector::WithChanges(Stored stored) const {
+  // Going through the changes of all tables for each of them would be quadratic.
+  constexpr size_t kMostChanges = 1000;
+  for (const RelationId relation : {kTableStats, kTableColumnStats}) {
+    const RowChanges::OfRelation* const changes = lake_.transaction().row_changes().Find(relation);
+    if (changes == nullptr) continue;
+    if (lake_.Empties(relation) || changes->added.size() + changes->removed.size() > kMostChanges) {
+      return ReadStored();
+    }
+    VARVE_RETURN_IF_ERROR(lake_.ForEachRemovedKey(relation, [&](const VisitedRow& row) {
+      if (row.Key(0) != table_) return absl::OkStatus();
+      if (relation == kTableStats) {
+        stored.counts.reset();
+      } else {
+        stored.columns.erase(row.Key(1));
+      }
+      return absl::OkStatus();
+    }));
+    VARVE_RETURN_IF_ERROR(lake_.ForEachWritten(relation, [&](const VisitedRow& row) {
+      if (row.Key(0) == table_) Keep(row, &stored);
+      return absl::OkStatus();
+    }));
+  }
   return stored;
 }
 
 absl::Status TableCorrector::FromScratch() {
-  VARVE_ASSIGN_OR_RETURN(stored_, ReadStored(CommitView::Side::kAfter));
+  VARVE_ASSIGN_OR_RETURN(stored_, ReadStored());
   std::set<int64_t> all;
   for (const auto& [id, column] : columns_) all.insert(id);
   VARVE_RETURN_IF_ERROR(Scan(all));
@@ -55,8 +103,8 @@ absl::Status TableCorrector::FromScratch() {
 absl::Status TableCorrector::After(const TableChange& change, StatisticsAuthor author) {
   assert(&change.columns == &columns_);
   is_hand_edit_ = author == StatisticsAuthor::kClient && !lake_.adds_snapshot();
-  VARVE_ASSIGN_OR_RETURN(const Stored before, ReadStored(CommitView::Side::kBefore));
-  VARVE_ASSIGN_OR_RETURN(stored_, ReadStored(CommitView::Side::kAfter));
+  VARVE_ASSIGN_OR_RETURN(const Stored before, ReadStoredBefore());
+  VARVE_ASSIGN_OR_RETURN(stored_, WithChanges(before));
   VARVE_ASSIGN_OR_RETURN(const bool keeps_exact, CorrectBounds(change, before, author));
   return CorrectCounts(change, before, author, keeps_exact);
 }

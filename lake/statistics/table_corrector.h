@@ -34,7 +34,13 @@ class TableCorrector {
     std::optional<Row> counts;
     std::map<int64_t, Row> columns;  // of leaves, by id
   };
-  absl::StatusOr<Stored> ReadStored(CommitView::Side side) const;
+  absl::StatusOr<Stored> ReadStored() const;  // after the commit
+  // The same before the commit, by point reads: a scan steps over the many values that these rows
+  // have had since the last flush.
+  absl::StatusOr<Stored> ReadStoredBefore() const;
+  // The same after the commit, without reading the row store again.
+  absl::StatusOr<Stored> WithChanges(Stored stored) const;
+  void Keep(const VisitedRow& row, Stored* stored) const;
 
   // --- Bounds (bounds_corrections.cc) ---
 

@@ -1,0 +1,48 @@
+// The columns of the tables that commits have written to, until some definition changes. It saves
+// an append two seeks of the row store.
+//
+// Thread-safety: any thread. Ownership: of the catalog (Catalog::listener).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/container/flat_hash_map.h"
+#include "absl/synchronization/mutex.h"
+#include "base/status.h"
+#include "catalog/commit_listener.h"
+#include "lake/statistics/column_history.h"
+
+namespace varve {
+
+class ColumnHistoryCache : public CommitListener {
+ public:
+  // As ReadColumnHistories after the commit. Requires: the view is of this catalog.
+  absl::StatusOr<ColumnHistories> Read(const CommitView& commit, int64_t table) {
+    if (commit.Changes(kColumn))
+      return ReadColumnHistories(commit, CommitView::Side::kAfter, table);
+    const Csn csn = commit.before()->table_shapes_csn;
+    {
+      const absl::MutexLock lock(&mutex_);
+      const auto found = tables_.find(table);
+      if (csn == csn_ && found != tables_.end()) return found->second;
+    }
+    VARVE_ASSIGN_OR_RETURN(ColumnHistories columns,
+                           ReadColumnHistories(commit, CommitView::Side::kBefore, table));
+    const absl::MutexLock lock(&mutex_);
+    if (csn != csn_ || tables_.size() >= kMostTables) tables_.clear();
+    csn_ = csn;
+    tables_.insert_or_assign(table, columns);
+    return columns;
+  }
+
+ private:
+  static constexpr size_t kMostTables = 1024;
+
+  absl::Mutex mutex_;
+  Csn csn_ ABSL_GUARDED_BY(mutex_) = 0;  // CatalogState::table_shapes_csn of all entries
+  absl::flat_hash_map<int64_t, ColumnHistories> tables_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace varve
