@@ -78,7 +78,7 @@ def check_changes(lake, rng, last, table_id):
         first -= 1
     while first <= last and client_faults.spoils_changes(lake, first, last):
         first = max(first + 1, last)  # The last snapshot alone may be free of the fault.
-    if first <= last:
+    if first <= last and not client_faults.spoils_row_ids(model, table_id):  # updates are paired by row id
         ask(lake, lake.duck, [questions.table_changes(model, table_id, first, last)])
 
 
