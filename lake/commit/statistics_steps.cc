@@ -36,9 +36,8 @@ bool IsPartOfCopy(const CommitView& commit) {
 }
 
 StatisticsAuthor AuthorOf(CommitOrigin origin) {
-  if (origin == CommitOrigin::kClient || origin == CommitOrigin::kLibrary) {
-    return StatisticsAuthor::kClient;
-  }
+  if (origin == CommitOrigin::kClient) return StatisticsAuthor::kClient;
+  if (origin == CommitOrigin::kLibrary) return StatisticsAuthor::kLibrary;
   return origin == CommitOrigin::kMerge ? StatisticsAuthor::kBranch : StatisticsAuthor::kNobody;
 }
 

@@ -92,6 +92,10 @@ std::vector<StatisticsFault> FaultsOfColumn(const ColumnValues& values, const Ro
   return faults;
 }
 
+bool ComputesBounds(StatisticsAuthor author) {
+  return author == StatisticsAuthor::kClient || author == StatisticsAuthor::kLibrary;
+}
+
 bool IsRefusedByGuard(const ColumnValues& values, const Row& statistics) {
   const PossibleValues allowed = AllowedBy(statistics, values.retained().order());
   return values.outliers().contains(Evidence::kLive) ||
@@ -171,7 +175,7 @@ absl::StatusOr<PossibleValues> TableCorrector::OldAndAdded(const Row& before,
   // and write the bounds of the rows that they add.
   if (!needed.has_bounds() && needed.order().has_value() &&
       (AllowedBy(stored_.columns.at(column.id), needed.order()).has_bounds() ||
-       (author != StatisticsAuthor::kClient && added.retained().has_bounds()))) {
+       (!ComputesBounds(author) && added.retained().has_bounds()))) {
     VARVE_ASSIGN_OR_RETURN(const bool had_values, census_before_.HasValues(column));
     if (!had_values) needed.RemoveValues();
   }
@@ -230,8 +234,8 @@ std::optional<PossibleValues> TableCorrector::AnswersOf(int64_t column) const {
 absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, const Stored& before,
                                                    StatisticsAuthor author) {
   VARVE_RETURN_IF_ERROR(Scan(ColumnsToScan(change, before)));
-  const bool is_client = author == StatisticsAuthor::kClient;
-  bool keeps_exact = true;
+  const bool is_client = ComputesBounds(author);
+  bool keeps_exact = author != StatisticsAuthor::kLibrary;
   for (const auto& [id, added] : change.added) {
     const auto scanned = scanned_.find(id);
     const ColumnValues& values = scanned == scanned_.end() ? added : scanned->second;

@@ -113,6 +113,7 @@ void ColumnValues::Finish() {
   if (!has_former_values_ || (column_.type() == "float64" && retained_.is_single_value())) return;
   PossibleValues unknown(retained_.order());
   unknown.AddValues({}, {});
+  unknown.AddNan();  // DuckDB then ignores the row; with it, IS NULL fails in the past
   retained_.Add(unknown);
   NoteOutlier(Evidence::kFormerType, unknown, nullptr);
 }

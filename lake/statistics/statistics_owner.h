@@ -63,9 +63,10 @@ absl::StatusOr<std::vector<StatisticsCorrection>> AssessStatistics(const CommitV
 
 // Who has computed the statistics that a commit writes.
 enum class StatisticsAuthor : uint8_t {
-  kClient,  // from the stored ones, perhaps from an outdated cache
-  kBranch,  // without knowing main's
-  kNobody,  // the commit brings back rows, and leaves the rest to the owner
+  kClient,   // from the stored ones, perhaps from an outdated cache
+  kLibrary,  // the same, but from what its caller says of files that replace others
+  kBranch,   // without knowing main's
+  kNobody,   // the commit brings back rows, and leaves the rest to the owner
 };
 
 // Keeps the statements true through a commit, if they were before. The cost follows the change,

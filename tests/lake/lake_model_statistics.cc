@@ -117,7 +117,7 @@ std::string LakeModel::CheckColumnStats(const LakeRow& row) const {
   bool least_unknown = false;
   bool most_unknown = false;
   for (const Values& values : found->second) {
-    may_have_null |= values.nulls == true;
+    may_have_null |= values.nulls != false;
     if (!values.required) {
       continue;
     }
@@ -149,9 +149,11 @@ std::string LakeModel::CheckColumnStats(const LakeRow& row) const {
   if (max.has_value() && (most_unknown || (most.has_value() && IsSmaller(type, *max, *most)))) {
     return StrCat("max_value is ", *max, ", there is ", most_unknown ? "something unknown" : *most);
   }
-  const bool may_be_unknown =
-      least_unknown || most_unknown ||
-      std::ranges::any_of(found->second, [&](const auto& version) { return version.type != type; });
+  const bool may_be_unknown = TextOf(row, "contains_nan") == "true" ||
+                              !row.contains("contains_null") ||
+                              std::ranges::any_of(found->second, [&](const Values& values) {
+                                return values.type != type || !values.min || !values.max;
+                              });
   if (!min.has_value() && !may_be_unknown && least.has_value()) {
     return StrCat("min_value is not known, though that of all values is: ", *least);
   }

@@ -1,7 +1,7 @@
 """Comparisons of a lake with its model. Each raises Mismatch."""
 
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from history import client_faults, questions
@@ -61,7 +61,9 @@ def check_row_ids(lake, table_id, about):
 def check_answers(lake, rng, snapshot, table_id, shell=None):
     """Asks one table at one snapshot about all its rows and columns."""
     about = questions_about(lake, snapshot, table_id)
-    conditions = [condition for i in about.table.columns for condition in about.conditions(rng, i)
+    conditions = [replace(condition, suits_where=False) if condition.text.endswith("NULL")
+                  and client_faults.spoils_null_filter(lake.model, snapshot, table_id, i) else condition
+                  for i in about.table.columns for condition in about.conditions(rng, i)
                   if not client_faults.spoils_conditions(lake.model, snapshot, table_id, i)]
     asked = [about.scan(conditions), *(about.filter_around(rng, conditions) for _ in range(lake.world.effort.filters))]
     # In the past DuckDB scans for these, so there one column stands for all.

@@ -130,6 +130,13 @@ def spoils_conditions(model, snapshot, table_id, column_id):
             and column.type != now.columns.get(column_id, column).type == "DOUBLE")
 
 
+def spoils_null_filter(model, snapshot, table_id, column_id):
+    """Whether a column has another type now, and no floating-point one: only those lose their statistics."""
+    column, table = model.states[snapshot].tables[table_id].columns[column_id], model.now.tables.get(table_id)
+    latest = table.columns.get(column_id, column).type if table else column.type
+    return has("past-of-widened-column") and latest not in (column.type, "FLOAT", "DOUBLE")
+
+
 def spoils_constant(column, constant):
     """Whether a WHERE clause compares the rows of older files with another constant."""
     return has("constant-rounded") and any(TYPES[former].round(constant) != constant for former in column.former_types)
