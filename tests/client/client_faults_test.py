@@ -56,6 +56,10 @@ CASES = {
     "changes-of-replaced-vector": (
         "CALL lake.set_option('write_deletion_vectors', true); DELETE FROM t WHERE i < 20; DELETE FROM t WHERE i < 50;"
         "SELECT count(*) FROM table_changes('t', 2, 3) WHERE snapshot_id = 3", 30),
+    "orphaned-vectors-stay": (
+        "SET VARIABLE orphan = (SELECT data_path || 'orphan.puffin' FROM ducklake_settings('lake'));"
+        "COPY (SELECT 1) TO (getvariable('orphan')) (FORMAT csv);"
+        "SELECT count(*) FROM ducklake_delete_orphaned_files('lake', cleanup_all => true)", 1),
     "changes-repeated": (
         "BEGIN; UPDATE t SET j = 1; UPDATE t SET j = 2 WHERE i < 50; COMMIT;"
         "SELECT count(*) FROM table_changes('t', 2, 2) WHERE i = 0 AND j = 2", 1),

@@ -128,4 +128,6 @@ def check_no_file_left_over(lake):
                                    f"FROM ducklake_list_files('lake', '{table.name}', schema => '{table.schema}')"):
             needed |= {Path(path) for path in paths if path is not None}
     own = {path for path in needed if path.is_relative_to(lake.server.data_path(lake.name))}
-    compare(f"files of {lake.name}", own, lake.server.files(lake.name))
+    found = {path for path in lake.server.files(lake.name)
+             if path in own or not client_faults.spares_orphan(path)}
+    compare(f"files of {lake.name}", own, found)

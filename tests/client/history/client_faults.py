@@ -28,6 +28,7 @@ LINES = {
     "first-delete-misdated": ("1.5", "2.0"),
     "inlined-deletes-of-ended-file": ("1.5", "2.0"),
     "changes-of-replaced-vector": ("1.5",),
+    "orphaned-vectors-stay": ("1.5",),
     "changes-repeated": ("1.5", "2.0"),
 }
 
@@ -140,6 +141,10 @@ def spoils_null_filter(model, snapshot, table_id, column_id):
 def spoils_constant(column, constant):
     """Whether a WHERE clause compares the rows of older files with another constant."""
     return has("constant-rounded") and any(TYPES[former].round(constant) != constant for former in column.former_types)
+
+
+def spares_orphan(path):
+    return has("orphaned-vectors-stay") and path.suffix == ".puffin"
 
 
 def spoils_row_ids(model, table_id):
