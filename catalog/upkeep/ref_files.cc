@@ -84,13 +84,15 @@ class RefFileDecoder {
 // Loads a ref's directories when its first file needs them: most refs have none.
 class RefDirectories {
  public:
-  explicit RefDirectories(const CatalogState& main) : main_(main) {
+  // `read`: ReadRefState or ReadForkState.
+  RefDirectories(const CatalogState& main, decltype(&ReadRefState) read)
+      : main_(main), read_(read) {
     for (const auto& [name, ref] : *main.refs) refs_.emplace(ref->fork, ref.get());
   }
 
   absl::StatusOr<const TableDirectories*> Of(Csn fork) {
     if (!loaded_.contains(fork)) {
-      VARVE_ASSIGN_OR_RETURN(auto state, ReadRefState(main_, *refs_.at(fork)));
+      VARVE_ASSIGN_OR_RETURN(auto state, read_(main_, *refs_.at(fork)));
       VARVE_ASSIGN_OR_RETURN(loaded_[fork], TableDirectories::Load(std::move(state)));
     }
     return &loaded_.at(fork);
@@ -98,6 +100,7 @@ class RefDirectories {
 
  private:
   const CatalogState& main_;
+  decltype(&ReadRefState) const read_;
   std::map<Csn, const Ref*> refs_;
   std::map<Csn, TableDirectories> loaded_;
 };
@@ -168,7 +171,7 @@ absl::Status RemoveFilesOf(const std::shared_ptr<const CatalogState>& state,
 }  // namespace
 
 absl::StatusOr<std::vector<RefFile>> OwnFilesOf(const CatalogState& main, const Ref& ref) {
-  RefDirectories directories(main);
+  RefDirectories directories(main, ReadRefState);
   std::vector<RefFile> files;
   VARVE_RETURN_IF_ERROR(AppendWrittenFiles(main, ref.fork, &directories, &files));
   if (files.empty()) return files;
@@ -185,13 +188,15 @@ absl::StatusOr<std::vector<RefFile>> OwnFilesOf(const CatalogState& main, const 
 absl::StatusOr<std::vector<RefFile>> FilesOfRefs(const CatalogState& main) {
   std::vector<RefFile> files;
   if (main.refs->empty()) return files;
-  RefDirectories directories(main);
+  RefDirectories directories(main, ReadRefState);
   for (const auto& [name, ref] : *main.refs) {
     VARVE_RETURN_IF_ERROR(AppendWrittenFiles(main, ref->fork, &directories, &files));
   }
+  // Several refs share a kept row, and the first may be a tag from before its table.
+  RefDirectories of_forks(main, ReadForkState);
   for (const RelationId relation : kFileRelations) {
     for (const Family family : kVersionFamilies) {
-      VARVE_RETURN_IF_ERROR(AppendKeptRows(main, relation, family, &directories, &files));
+      VARVE_RETURN_IF_ERROR(AppendKeptRows(main, relation, family, &of_forks, &files));
     }
   }
   return files;

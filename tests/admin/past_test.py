@@ -187,6 +187,15 @@ class TagTest(PastTest):
         self.client.clean_up()
         self.assertEqual(len(list(self.client.folder.iterdir())), 1)
 
+    def test_a_tag_from_before_the_table_does_not_release_the_files_of_another(self):
+        self.do("insert", 10)
+        last = self.do("insert", 10)
+        self.tag(0)
+        tag = self.tag(last)
+        self.do("merge")
+        self.client.clean_up()
+        self.assert_is_lake_at(last, tag)
+
     def test_a_snapshot_whose_files_are_gone_is_refused(self):
         self.merge_files()
         self.do("delete", [0])
