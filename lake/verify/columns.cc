@@ -1,5 +1,6 @@
 // The columns of one table and their tags.
 #include <algorithm>
+#include <tuple>
 
 #include "base/status.h"
 #include "base/strings.h"
@@ -15,9 +16,10 @@ std::string ColumnKey(const TableContext& table, int64_t column) {
 
 // Ids of columns are never used again, except by the same column, restored: see ReuseCheck of
 // objects.cc, also for why only a gap that some snapshot shows counts.
-void CheckReuse(VerifyRun* run, const RowReader& rows, const TableContext& table) {
-  const CheckedColumn& version = table.columns.back();
-  const std::span<const CheckedColumn> versions = table.ColumnVersions(version.id);
+void CheckReuse(VerifyRun* run, const std::string& relation, const TableContext& table,
+                const CheckedColumn& version) {
+  const std::span<const CheckedColumn> versions(table.ColumnVersions(version.id).data(),
+                                                &version + 1);
   SnapshotId end = 0;
   bool is_restored = false;
   for (const CheckedColumn& earlier : versions.first(versions.size() - 1)) {
@@ -26,7 +28,7 @@ void CheckReuse(VerifyRun* run, const RowReader& rows, const TableContext& table
   }
   if (versions.size() > 1 && !is_restored &&
       run->axis().FirstIn({end, version.lifetime.begin}).has_value()) {
-    run->Report(Rule::kIdReused, rows.relation().name, rows.Key(),
+    run->Report(Rule::kIdReused, relation, ColumnKey(table, version.id),
                 StrCat("a version begins at ", version.lifetime.begin, ", the one before ended at ",
                        end, "; an id is never used again"));
   }
@@ -106,7 +108,6 @@ absl::Status CheckColumns(VerifyRun* run, RowReader* rows, TableContext* table) 
                                 .name = std::string(rows->TextOrNull(3).value_or("")),
                                 .type = std::string(rows->TextOrNull(4).value_or("")),
                                 .lifetime = LifetimeOf(*rows)});
-      CheckReuse(run, *rows, *table);
       names.Add(ScopeOf(rows->IntOrNull(5)), rows->TextOrNull(3), *id, *rows);
       if (rows->IntOrNull(2).has_value()) {
         orders.Add("", StrCat(*rows->IntOrNull(2)), *id, *rows);
@@ -114,6 +115,11 @@ absl::Status CheckColumns(VerifyRun* run, RowReader* rows, TableContext* table) 
     }
     VARVE_RETURN_IF_ERROR(rows->Next());
   }
+  // Versions that begin together have ordinals, and the rows come in the order of those.
+  std::ranges::stable_sort(table->columns, {}, [](const CheckedColumn& version) {
+    return std::tuple(version.id, version.lifetime.begin, version.lifetime.end);
+  });
+  for (const CheckedColumn& version : table->columns) CheckReuse(run, relation, *table, version);
   names.Report(run, Rule::kNameRepeated);
   orders.Report(run, Rule::kColumnOrderRepeated);
   CheckParents(run, relation, *table);

@@ -295,6 +295,14 @@ class InvariantsTest(GuardedLakeTest):
                 self.start()
                 self.assertIsNone(self.commit(sql))
 
+    def test_a_column_that_was_renamed_as_it_was_added_keeps_its_id(self):
+        self.start()
+        for sql in (ALTER + column(3, "x") + end("column", "column_id = 3") + column(3, "y"),
+                    DDL + add("schema_versions", "6, 4, 2") + end("column", "column_id = 3", 6)
+                    + column(3, "z", begin=6)):
+            self.assertIsNone(self.commit(sql))
+        self.assertEqual(self.errors(), set())
+
     def test_a_damaged_lake_stays_writable(self):
         for damage, write in [
                 (change("table_column_stats", "max_value = '7'"), MERGE),
