@@ -59,6 +59,8 @@ def replace_ref(lake, rng):
     ref.start_at(lake.model.head)
     with contextlib.suppress(CommandError):
         checks.check_rows(ref, [ref.model.head])
+    with contextlib.suppress(CommandError):
+        ref.duck.sql("ROLLBACK")  # An error has left the questions' transaction open.
     ref.reattach()
 
 
