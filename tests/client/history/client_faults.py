@@ -80,7 +80,11 @@ def is_new_field_altered(change, earlier):
 
 
 def is_default_lost_after_widening(change, earlier):
-    return change.name == "update" and any(column.initial is not None for each in earlier for column in widened(each))
+    lost = {i for each in earlier for i, column in each.before.columns.items()
+            if column.initial is not None and column in widened(each)}
+    alters_new = any(i not in earlier[0].before.columns and change.after.columns.get(i) != change.before.columns.get(i)
+                     for i in lost)
+    return alters_new or (change.name == "update" and bool(lost))
 
 
 def is_update_of_new_rows(change, earlier):

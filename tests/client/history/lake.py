@@ -67,10 +67,13 @@ class World:
 class Lake:
     def __init__(self, world, name, model):
         self.world, self.server, self.name, self.model = world, world.server, name, model
-        self.duck = self.server.attach(name)
-        if world.is_encrypted:
-            allow_encryption(self.duck)
         self.refs = {}  # name -> Ref
+        self.start_shell()
+
+    def start_shell(self):
+        self.duck = self.server.attach(self.name)
+        if self.world.is_encrypted:
+            allow_encryption(self.duck)
 
     def serial(self):
         """A number that no name or value of this history has yet."""

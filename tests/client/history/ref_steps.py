@@ -1,6 +1,5 @@
 """Steps that create, write, merge and drop branches and tags."""
 
-import contextlib
 
 from harness import CommandError
 from history import admin_steps, alter_steps, checks, maintenance_steps, write_steps
@@ -57,11 +56,13 @@ def replace_ref(lake, rng):
     ref = lake.refs[pick(rng, lake.refs)]
     lake.varve(ref.kind, "create", ref.ref_name, "--replace")
     ref.start_at(lake.model.head)
-    with contextlib.suppress(CommandError):
+    try:
         checks.check_rows(ref, [ref.model.head])
-    with contextlib.suppress(CommandError):
-        ref.duck.sql("ROLLBACK")  # An error has left the questions' transaction open.
-    ref.reattach()
+    except CommandError:
+        ref.duck.close()  # The error may have invalidated its database.
+        ref.start_shell()
+    else:
+        ref.reattach()
 
 
 @step(1)
