@@ -2,6 +2,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "base/status.h"
 #include "base/strings.h"
@@ -128,9 +129,25 @@ absl::StatusOr<std::optional<ChangesMade>> TakeChanges(VerifyRun* run, const Sna
   return made;
 }
 
+// The snapshots in which a schema, table, view or column begins or ends, whatever changes_made
+// says.
+absl::StatusOr<std::set<SnapshotId>> ListDefiningSnapshots(const VerifyRun& run) {
+  std::set<SnapshotId> snapshots;
+  for (const RelationId relation : {kSchema, kTable, kView, kColumn}) {
+    if (run.IsDamaged(relation)) continue;
+    VARVE_RETURN_IF_ERROR(ForEachRow(run.view(), relation, {}, {.rows = ScanRows::kAllVersions},
+                                     [&](const RowReader& row) {
+                                       if (row.begin() >= row.end()) return;
+                                       snapshots.insert({row.begin(), row.end()});
+                                     }));
+  }
+  return snapshots;
+}
+
 }  // namespace
 
 absl::Status CheckSnapshots(VerifyRun* run) {
+  VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> defining, ListDefiningSnapshots(*run));
   VARVE_ASSIGN_OR_RETURN(RowReader snapshots,
                          OpenBuiltin(*run, kSnapshot,
                                      {"snapshot_id", "snapshot_time", "schema_version",
@@ -144,8 +161,12 @@ absl::Status CheckSnapshots(VerifyRun* run) {
                           .schema_version = snapshots.IntOrNull(2),
                           .next_catalog_id = snapshots.IntOrNull(3),
                           .next_file_id = snapshots.IntOrNull(4)};
-    VARVE_ASSIGN_OR_RETURN(const std::optional<ChangesMade> made,
+    VARVE_ASSIGN_OR_RETURN(std::optional<ChangesMade> made,
                            TakeChanges(run, row, snapshots, &changes));
+    if (defining.contains(row.id)) {
+      if (!made.has_value()) made.emplace();
+      made->schema = true;
+    }
     if (before.has_value()) {
       CheckStep(run, snapshots.relation().name, snapshots.Key(), *before, row, made);
     }

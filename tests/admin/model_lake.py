@@ -29,7 +29,7 @@ def text_of(value, kind):
 
 @dataclass
 class Storage:
-    """By path: the rows of data files, as {"row_id": id, column id: value}, and the positions of delete files."""
+    """By path: the rows of data files, as {column id: value} with an optional "row_id", and those of delete files."""
 
     directory: object
     files: dict = field(default_factory=dict)
@@ -62,7 +62,7 @@ class Reader:
         """{data file id: its rows that are not deleted, by position}"""
         deletes = dict(self.select(f"SELECT data_file_id, path FROM ducklake_delete_file WHERE {VISIBLE}", at=at))
         files = self.select(f"SELECT data_file_id, path, row_id_start FROM ducklake_data_file WHERE {VISIBLE}", at=at)
-        return {file: {position: row if first is None else row | {"row_id": first + position}
+        return {file: {position: row if first is None else {"row_id": first + position} | row
                        for position, row in enumerate(self.storage.files[path])
                        if position not in self.storage.files.get(deletes.get(file), ())}
                 for file, path, first in files}
@@ -127,13 +127,14 @@ class Client(Reader):
                             f" WHERE end_snapshot IS NULL AND {where}")
 
     @contextlib.contextmanager
-    def commit(self, changes, files=0, is_ddl=False):
+    def commit(self, changes, files=0, is_ddl=False, objects=0):
         self.cursor.execute("BEGIN")
-        (last, version, self.file), = self.select(
-            "SELECT snapshot_id, schema_version, next_file_id FROM ducklake_snapshot ORDER BY 1 DESC LIMIT 1")
+        (last, version, self.object, self.file), = self.select(
+            "SELECT snapshot_id, schema_version, next_catalog_id, next_file_id FROM ducklake_snapshot"
+            " ORDER BY 1 DESC LIMIT 1")
         self.at = last + 1
-        self.cursor.execute("INSERT INTO ducklake_snapshot VALUES (%s, now(), %s, 2, %s)",
-                            [self.at, version + is_ddl, self.file + files])
+        self.cursor.execute("INSERT INTO ducklake_snapshot VALUES (%s, now(), %s, %s, %s)",
+                            [self.at, version + is_ddl, self.object + objects, self.file + files])
         self.insert("snapshot_changes", snapshot_id=self.at, changes_made=changes)
         if is_ddl:
             self.insert("schema_versions", begin_snapshot=self.at, schema_version=version + 1, table_id=TABLE)
@@ -166,10 +167,10 @@ class Client(Reader):
                 self._set_bounds(column, kind, values + [row[column] for row in rows])
         return [row | {"row_id": first + i} for i, row in enumerate(rows)]
 
-    def _add_file(self, rows, first_row_id):
-        self.insert("data_file", data_file_id=self.file, table_id=TABLE, begin_snapshot=self.at,
+    def _add_file(self, rows, first_row_id, begin=None, **more):
+        self.insert("data_file", data_file_id=self.file, table_id=TABLE, begin_snapshot=begin or self.at,
                     path=self.storage.write(rows), path_is_relative=True, file_format="parquet", record_count=len(rows),
-                    file_size_bytes=1, row_id_start=first_row_id)
+                    file_size_bytes=1, row_id_start=first_row_id, **more)
         for column, (kind, _) in self.columns(self.at).items():
             if column in rows[0]:
                 known = [row[column] for row in rows if row[column] is not None]
@@ -180,7 +181,7 @@ class Client(Reader):
                             max_value=text_of(max(known, default=None), kind))
 
     def create(self):
-        with self.commit('created_table:"main"."t"', is_ddl=True):
+        with self.commit('created_table:"main"."t"', is_ddl=True, objects=1):
             self.insert("table", table_id=TABLE, table_uuid=str(uuid.uuid4()), begin_snapshot=self.at, schema_id=0,
                         table_name="t", path="t/", path_is_relative=True)
             self._define(1, "int32")
@@ -188,24 +189,62 @@ class Client(Reader):
                                 " (row_id BIGINT, begin_snapshot BIGINT, end_snapshot BIGINT, c1 INTEGER)")
             self.insert("inlined_data_tables", table_id=TABLE, table_name="ducklake_inlined_data_1_1", schema_version=1)
 
-    def append(self, rows):
+    def append(self, rows, partitioning=None, partition=None):
         with self.commit(f"inserted_into_table:{TABLE}", files=1):
-            rows = self._count(rows)
-            self._add_file(rows, rows[0]["row_id"])
+            self._add_file(rows, self._count(rows)[0]["row_id"], partition_id=partitioning)
+            if partitioning is not None:
+                self.insert("file_partition_value", data_file_id=self.file, table_id=TABLE, partition_key_index=0,
+                            partition_value=partition)
+
+    def _inline(self, value):
+        (row,) = self._count([{1: value}])
+        self.insert("inlined_data_1_1", row_id=row["row_id"], begin_snapshot=self.at, c1=value)
 
     def inline(self, value):
         with self.commit(f"inlined_insert:{TABLE}", files=1):
-            (row,) = self._count([{1: value}])
-            self.insert("inlined_data_1_1", row_id=row["row_id"], begin_snapshot=self.at, c1=value)
+            self._inline(value)
+
+    def _delete(self, file, position):
+        (count,), = self.select(f"SELECT record_count FROM ducklake_data_file WHERE data_file_id = {file}")
+        deleted = set(range(count)) - set(self.files(self.at)[file]) | {position}
+        self.end("delete_file", f"data_file_id = {file}")
+        self.insert("delete_file", delete_file_id=self.file, table_id=TABLE, begin_snapshot=self.at,
+                    data_file_id=file, path=self.storage.write(deleted), path_is_relative=True, format="parquet",
+                    delete_count=len(deleted), file_size_bytes=1)
 
     def delete(self, file, position):
         with self.commit(f"deleted_from_table:{TABLE}", files=1):
-            (count,), = self.select(f"SELECT record_count FROM ducklake_data_file WHERE data_file_id = {file}")
-            deleted = set(range(count)) - set(self.files(self.at)[file]) | {position}
-            self.end("delete_file", f"data_file_id = {file}")
-            self.insert("delete_file", delete_file_id=self.file, table_id=TABLE, begin_snapshot=self.at,
-                        data_file_id=file, path=self.storage.write(deleted), path_is_relative=True, format="parquet",
-                        delete_count=len(deleted), file_size_bytes=1)
+            self._delete(file, position)
+
+    def replace_row(self, file, position, value, keeps_id, inlined=None):
+        """An UPDATE, or a DELETE and an INSERT. Only the contents of the new file tell which."""
+        with self.commit(f"deleted_from_table:{TABLE},inserted_into_table:{TABLE},inlined_insert:{TABLE}", files=2):
+            old = self.files(self.at)[file][position]
+            self._delete(file, position)
+            self.file += 1
+            (new,) = self._count([{1: value}])
+            self._add_file([old | {1: value} if keeps_id else {1: value}], new["row_id"])
+            if inlined is not None:
+                self._inline(inlined)
+
+    def flush(self):
+        with self.commit(f"inline_flush:{TABLE}", files=1):
+            rows = self.select("SELECT row_id, c1, begin_snapshot FROM ducklake_inlined_data_1_1 ORDER BY row_id")
+            self._add_file([{"row_id": row_id, 1: value} for row_id, value, _ in rows], rows[0][0],
+                           begin=rows[0][2], partial_max=rows[-1][2])
+            self.cursor.execute("DELETE FROM ducklake_inlined_data_1_1")
+
+    def merge(self, *files):
+        """Writes no row ids if the files seem to have consecutive ones. The past of the merged file is not modeled."""
+        with self.commit(f"merge_adjacent:{TABLE}", files=1):
+            ranges = self.select("SELECT row_id_start, row_id_start + record_count, begin_snapshot"
+                                 " FROM ducklake_data_file WHERE data_file_id IN %(files)s ORDER BY 3", files=files)
+            starts, ends, begins = zip(*ranges)
+            is_run = None not in starts and starts[1:] == ends[:-1]
+            rows = [{1: row[1]} if is_run else row for file in files for row in self.files(self.at)[file].values()]
+            self._add_file(rows, starts[0] if is_run else None, begin=begins[0], partial_max=self.at - 1)
+            for relation in "data_file", "file_column_stats":
+                self.cursor.execute(f"DELETE FROM ducklake_{relation} WHERE data_file_id IN %s", [files])
 
     def rewrite(self):
         """Replaces all files by one without the deleted rows, and computes the statistics from the live rows."""
@@ -222,10 +261,11 @@ class Client(Reader):
             for column, (kind, _) in columns.items():
                 self._set_bounds(column, kind, [row[column] for row in rows])
 
-    def add_column(self, kind, default=None):
+    def add_column(self, kind, default=None, count=1):
         with self.commit(f"altered_table:{TABLE}", is_ddl=True):
             (last,), = self.select("SELECT max(column_id) FROM ducklake_column")
-            self._define(last + 1, kind, default)
+            for column in range(last + 1, last + 1 + count):
+                self._define(column, kind, default)
 
     def widen(self, column, kind, loses_default=False):
         with self.commit(f"altered_table:{TABLE}", is_ddl=True):
@@ -233,6 +273,15 @@ class Client(Reader):
                 f"SELECT initial_default FROM ducklake_column WHERE column_id = {column} AND end_snapshot IS NULL")
             self.end("column", f"column_id = {column}")
             self._define(column, kind, None if loses_default else default)
+
+    def partition(self, transform, column=1):
+        """Returns the id of the partitioning."""
+        with self.commit(f"altered_table:{TABLE}", is_ddl=True, objects=1):
+            self.end("partition_info")
+            self.insert("partition_info", partition_id=self.object, table_id=TABLE, begin_snapshot=self.at)
+            self.insert("partition_column", partition_id=self.object, table_id=TABLE, partition_key_index=0,
+                        column_id=column, transform=transform)
+        return self.object
 
     def drop(self):
         with self.commit(f"dropped_table:{TABLE}", is_ddl=True):

@@ -1,54 +1,16 @@
 """The owner of statistics: its four statements hold after commits of every origin, and true statistics stay."""
 
-import json
 import os
 import random
-import tempfile
 import unittest
-from pathlib import Path
 from unittest import mock
 
 import psycopg2
-from fixture import LakeTest, varve
-from model_lake import Client, Storage, as_float32
+from fixture import varve
+from model_fixture import ModelLakeTest, rows_of
+from model_lake import as_float32
 
 SEED = int(os.environ.get("VARVE_TEST_SEED", random.randrange(1 << 30)))
-
-
-def rows_of(*values, column=1):
-    return [{1: 0, column: value} for value in values]
-
-
-class ModelLakeTest(LakeTest):
-    @classmethod
-    def setUpClass(cls):
-        pass  # no sample lake
-
-    def start(self, *flags):
-        """Serves a new lake with the empty table t, and returns a client of main."""
-        folder = Path(tempfile.mkdtemp(dir=self.folder))
-        self.catalog = f"--catalog={folder}/catalog"
-        self.storage = Storage(folder / "main/t")
-        self.storage.directory.mkdir(parents=True)
-        self.must("init", self.catalog, f"--data-path={folder}/")
-        self.server = self.serve(self.catalog, *flags)
-        client = self.attach("lake")
-        client.create()
-        return client
-
-    def attach(self, database):
-        return Client(self.enterContext(self.server.cursor(lake=database)), self.storage)
-
-    def run_command(self, *words):
-        return self.must(*words, self.catalog)
-
-    def errors(self):
-        findings = map(json.loads, varve("verify", "--format=json", self.catalog).stdout.splitlines())
-        return {finding["rule"] for finding in findings if finding["severity"] == "error"}
-
-    def assert_true_answers(self, client):
-        self.assertEqual(list(client.wrong_answers()), [])
-        self.assertEqual(self.errors(), set())
 
 
 def narrow_by_rewrite(client):
@@ -112,6 +74,14 @@ class ClientTest(ModelLakeTest):
                 self.assertEqual(client.bounds(), before)
                 self.run_command("heal")
                 self.assert_true_answers(client)
+
+    def test_a_commit_that_writes_the_statistics_of_many_columns_is_corrected_too(self):
+        client, columns = self.start(), range(1, 521)  # 1,040 changed rows, so the owner scans them
+        client.add_column("int32", count=len(columns) - 1)
+        client.append([dict.fromkeys(columns, value) for value in (1, 5, 9)])
+        client.delete(0, 0)
+        client.rewrite()
+        self.assertEqual(client.bounds(), dict.fromkeys(columns, (False, "1", "9")))
 
     def test_each_correction_is_needed(self):
         for step, mistake in [("cover-bounds", narrow_by_rewrite), ("inexact-count", narrow_by_rewrite),
@@ -183,6 +153,13 @@ class ClientTest(ModelLakeTest):
                 client.insert("inlined_data_1_3", row_id=row_id, begin_snapshot=client.at, c2=sent, c3=sent)
             self.assertEqual(client.select(f"SELECT c2, c3 FROM ducklake_inlined_data_1_3 WHERE row_id = {row_id}"),
                              [(stored or sent, sent)])
+
+    def test_verify_finds_an_unannounced_alteration_by_its_rows(self):
+        client = self.start("--guard=off")
+        with client.commit("inserted_into_table:1"):
+            client.insert("column", column_id=2, begin_snapshot=client.at, table_id=1, column_order=2,
+                          column_name="c2", column_type="int32", nulls_allowed=True)
+        self.assertIn("schema-version-cause", self.errors())
 
     def test_corrected_edit_by_hand_is_reported(self):
         client = self.start()
