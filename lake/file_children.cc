@@ -1,6 +1,5 @@
 #include "lake/file_children.h"
 
-#include <cmath>
 #include <iterator>
 #include <string>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "base/text.h"
 #include "lake/bounds_collector.h"
 #include "lake/definitions.h"
+#include "lake/widened_float.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -59,20 +59,7 @@ absl::Status EraseRow(Transaction::State* state, RelationId id, const VersionedR
   return state->rows.Erase(relation, HandleValues(*relation, row.values), 0);
 }
 
-// The text of a float32 as that of the same value as a float64; nullopt if it is none.
-std::optional<std::string> AsFloat64(std::string_view text) {
-  std::string scratch;
-  Datum narrow;
-  Datum wide;
-  if (!ParseBound(TypeKind::kFloat32, text, &scratch, &narrow).ok()) {
-    return std::nullopt;
-  }
-  const bool is_same = ParseBound(TypeKind::kFloat64, text, &scratch, &wide).ok() &&
-                       (wide == narrow || !std::isfinite(narrow.float64_value()));
-  return is_same ? std::string(text) : ToText(TypeKind::kFloat64, narrow);
-}
-
-// The same of the bounds in a row of statistics. Returns whether they are others now.
+// Applies AsFloat64 to the bounds in a row of statistics. Returns whether they are others now.
 bool WidenBoundsOf(const RelationSchema& relation, Row* row) {
   bool changed = false;
   for (const auto& [bound, exact] :

@@ -8,7 +8,7 @@
 //   6. names       that it gave must still be free
 //   7. statistics  deltas are applied to what the statistics are by now
 //   8. snapshot    its row, its changes, the schema versions
-//   9. pipeline    a restore passes the commit pipeline
+//   9. pipeline    a restore, and whatever may falsify statistics, passes the commit pipeline
 
 #include <algorithm>
 #include <array>

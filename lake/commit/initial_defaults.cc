@@ -6,21 +6,19 @@
 
 #include "base/ducklake_type.h"
 #include "base/status.h"
-#include "base/text.h"
 #include "catalog/commit_view.h"
+#include "lake/altered_columns.h"
+#include "lake/widened_float.h"
 
 namespace varve {
 namespace {
 
 std::string DefaultAs(std::string_view type, const VisitedRow& earlier) {
-  const std::string_view text = earlier.Text("initial_default");
-  std::string scratch;
-  Datum value;
+  const std::string text(earlier.Text("initial_default"));
   const bool is_widened_float =
       TypeOfColumn(earlier.Text("column_type")).kind() == TypeKind::kFloat32 &&
-      TypeOfColumn(type).kind() == TypeKind::kFloat64 &&
-      ParseBound(TypeKind::kFloat32, text, &scratch, &value).ok();
-  return is_widened_float ? ToText(TypeKind::kFloat64, value) : std::string(text);
+      TypeOfColumn(type).kind() == TypeKind::kFloat64;
+  return is_widened_float ? AsFloat64(text).value_or(text) : text;
 }
 
 }  // namespace
@@ -36,25 +34,18 @@ absl::Status KeepInitialDefaults(RowTransaction* rows) {
     Row row;
   };
   std::vector<Corrected> corrected;
-  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kColumn, [&](const VisitedRow& column) {
-    if (!column.is_live() || column.begin() <= commit.last_snapshot(CommitView::Side::kBefore)) {
-      return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(ForEachAlteredColumn(commit, [&](const VisitedRow& earlier,
+                                                         const VisitedRow& column) {
+    const Datum& sent = column.Value(position);
+    if (column.begin() <= commit.last_snapshot(CommitView::Side::kBefore) ||
+        earlier.Value(position).is_null() || (!sent.is_null() && sent != earlier.Value(position))) {
+      return;
     }
-    return commit.ForEachRow(CommitView::Side::kBefore, kColumn, {column.Key(0), column.Key(1)},
-                             VersionSet::kLive, [&](const VisitedRow& earlier) {
-                               const Datum& sent = column.Value(position);
-                               if (earlier.Value(position).is_null() ||
-                                   (!sent.is_null() && sent != earlier.Value(position))) {
-                                 return absl::OkStatus();
-                               }
-                               const std::string kept =
-                                   DefaultAs(column.Text("column_type"), earlier);
-                               if (sent == Datum::Bytes(kept)) return absl::OkStatus();
-                               corrected.push_back({std::string(column.version().handle),
-                                                    column.begin(), Row(column.values())});
-                               corrected.back().row.SetBytes(position, kept);
-                               return absl::OkStatus();
-                             });
+    const std::string kept = DefaultAs(column.Text("column_type"), earlier);
+    if (sent == Datum::Bytes(kept)) return;
+    corrected.push_back(
+        {std::string(column.version().handle), column.begin(), Row(column.values())});
+    corrected.back().row.SetBytes(position, kept);
   }));
   for (const auto& [name, begin, row] : corrected) {
     VARVE_RETURN_IF_ERROR(rows->Update(relation, {.handle = name, .begin = begin}, row.values()));

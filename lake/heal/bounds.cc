@@ -82,10 +82,8 @@ absl::Status RepairStatistics(const RowTransaction& rows, const StatisticsCorrec
     return healing->Add(RuleOf(fault), relation, {}, fault.message, &correction.after);
   }
   std::vector<NewValue> values;
-  for (size_t i = 0; i < correction.after.size(); ++i) {
-    if (correction.after[i] != (*correction.before)[i]) {
-      values.push_back({relation->columns.column(i).name, correction.after[i]});
-    }
+  for (const size_t column : correction.ChangedColumns()) {
+    values.push_back({relation->columns.column(column).name, correction.after[column]});
   }
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> name, FindCorrectedRow(rows, correction));
   return healing->Change(RuleOf(fault), {.relation = relation, .handle = name.value()}, values,

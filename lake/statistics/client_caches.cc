@@ -5,6 +5,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/snapshot_counters.h"
+#include "lake/altered_columns.h"
 #include "lake/table_statistics.h"
 
 namespace varve {
@@ -36,14 +37,10 @@ absl::StatusOr<bool> AddsDataFile(const CommitView& commit) {
 // The cache holds bounds as values of the type that the column had.
 absl::StatusOr<bool> ChangesColumnType(const CommitView& commit) {
   bool differs = false;
-  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kColumn, [&](const VisitedRow& column) {
-    if (differs || !column.is_live()) return absl::OkStatus();
-    return commit.ForEachRow(CommitView::Side::kBefore, kColumn, {column.Key(0), column.Key(1)},
-                             VersionSet::kLive, [&](const VisitedRow& earlier) {
-                               differs |= earlier.Text("column_type") != column.Text("column_type");
-                               return absl::OkStatus();
-                             });
-  }));
+  VARVE_RETURN_IF_ERROR(
+      ForEachAlteredColumn(commit, [&](const VisitedRow& before, const VisitedRow& after) {
+        differs |= before.Text("column_type") != after.Text("column_type");
+      }));
   return differs;
 }
 

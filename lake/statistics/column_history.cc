@@ -2,14 +2,13 @@
 
 #include <algorithm>
 #include <cassert>
-#include <cmath>
 #include <string_view>
 #include <tuple>
 #include <utility>
 
 #include "base/ducklake_type.h"
 #include "base/status.h"
-#include "base/text.h"
+#include "lake/widened_float.h"
 
 namespace varve {
 namespace {
@@ -47,22 +46,22 @@ bool CastKeepsText(const Type& from, const Type& to) {
   return ResolutionOf(from.kind()) > 0 && ResolutionOf(to.kind()) >= ResolutionOf(from.kind());
 }
 
-// The float 0.3 becomes the double 0.30000001192092896. Where the text may stand for either, the
-// bound takes in both.
+// Requires: the text is a number.
+double DoubleOf(std::string_view text) {
+  std::string scratch;
+  Datum value;
+  [[maybe_unused]] const absl::Status read = ParseBound(TypeKind::kFloat64, text, &scratch, &value);
+  assert(read.ok());
+  return value.float64_value();
+}
+
+// Where the text may stand for a float or for a double, the bound takes in both.
 void WidenFloatBound(bool is_max, bool may_be_double, std::optional<std::string>* bound,
                      bool* is_exact) {
-  std::string scratch;
-  Datum as_float;
-  Datum as_double;
-  if (!bound->has_value() || !ParseBound(TypeKind::kFloat32, **bound, &scratch, &as_float).ok() ||
-      !ParseBound(TypeKind::kFloat64, **bound, &scratch, &as_double).ok() ||
-      as_float == as_double) {
-    return;
-  }
+  std::optional<std::string> wide = bound->has_value() ? AsFloat64(**bound) : std::nullopt;
+  if (!wide.has_value() || wide == *bound) return;
   if (may_be_double) *is_exact = false;
-  if (!may_be_double || (as_float.float64_value() > as_double.float64_value()) == is_max) {
-    *bound = ToText(TypeKind::kFloat64, as_float);
-  }
+  if (!may_be_double || (DoubleOf(*wide) > DoubleOf(**bound)) == is_max) *bound = std::move(wide);
 }
 
 }  // namespace

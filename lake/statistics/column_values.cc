@@ -85,7 +85,6 @@ void ColumnValues::NoteOutlier(Evidence evidence, const PossibleValues& values,
     outliers.key = HandleToText(relation, HandleWithoutOrdinal(relation, source->version().handle));
   }
   outliers.values.Add(values);
-  ++outliers.count;
 }
 
 void ColumnValues::Add(const PossibleValues& values, SnapshotInterval rows,

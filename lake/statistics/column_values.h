@@ -51,7 +51,6 @@ class ColumnValues {
     std::string relation;  // of the first; empty if no row states its values
     std::string key;
     PossibleValues values;  // of all
-    uint64_t count = 0;
   };
 
   // `allowed`: what the table's statistics allow, if outliers are wanted.

@@ -12,6 +12,15 @@
 
 namespace varve {
 
+std::vector<size_t> StatisticsCorrection::ChangedColumns() const {
+  assert(before.has_value() && before->size() == after.size());
+  std::vector<size_t> changed;
+  for (size_t i = 0; i < after.size(); ++i) {
+    if (after[i] != (*before)[i]) changed.push_back(i);
+  }
+  return changed;
+}
+
 absl::StatusOr<std::vector<StatisticsCorrection>> AssessStatistics(const CommitView& lake,
                                                                    const IsShownFunction& is_shown,
                                                                    int64_t table) {
@@ -60,9 +69,8 @@ absl::Status ApplyCorrection(const StatisticsCorrection& correction, RowTransact
   assert(name.has_value());
   VARVE_ASSIGN_OR_RETURN(std::optional<Row> row, rows->Read(relation, {.handle = *name}));
   assert(row.has_value());
-  for (size_t i = 0; i < row->size(); ++i) {
-    if (correction.after[i] != (*correction.before)[i]) row->Set(i, correction.after[i]);
-  }
+  for (const size_t column : correction.ChangedColumns())
+    row->Set(column, correction.after[column]);
   return rows->Update(relation, {.handle = *name}, row->values());
 }
 

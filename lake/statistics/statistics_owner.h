@@ -54,6 +54,9 @@ struct StatisticsCorrection {
   std::optional<Row> before;  // nullopt: the row is missing
   Row after;
   std::vector<StatisticsFault> faults;  // not empty; the most serious first
+
+  // The columns in which the two rows differ. Requires: `before`.
+  std::vector<size_t> ChangedColumns() const;
 };
 
 // Establishes the statements for one table from all its rows, whatever was true before.
