@@ -5,58 +5,25 @@
 #include <string_view>
 #include <utility>
 
-#include "base/status.h"
-#include "relations/payload_codec.h"
+#include "lake/protect/computed_rows.h"
 
 namespace varve {
 namespace {
 
-class KeeperOverlay : public ScanOverlay {
- public:
-  KeeperOverlay(RelationRef relation, std::vector<ScheduledPath> paths)
-      : relation_(std::move(relation)),
-        paths_(std::move(paths)),
-        row_(relation_->columns.num_columns()) {
-    for (const char* column : {"schema_id", "table_id", "data_file_id", "begin_snapshot"}) {
-      Set(column, Datum::Int64(kKeeperId));
-    }
-    for (const char* column : {"schema_name", "table_name"}) {
-      Set(column, Datum::Bytes("varve_held"));
-    }
+Row KeeperRow(const RelationSchema& relation, size_t number, const ScheduledPath& path) {
+  Row row(relation.columns.num_columns());
+  const auto set = [&](std::string_view name, const Datum& value) {
+    if (const std::optional<size_t> column = relation.columns.Find(name)) row.Set(*column, value);
+  };
+  for (const char* column : {"schema_id", "table_id", "data_file_id", "begin_snapshot"}) {
+    set(column, Datum::Int64(kKeeperId));
   }
-
-  bool HidesAny() const override { return false; }
-  absl::StatusOr<bool> Hides(std::string_view /*handle*/, SnapshotId /*begin*/) override {
-    return false;
-  }
-
-  absl::StatusOr<const StoredVersion*> Next() override {
-    if (next_ == paths_.size()) return nullptr;
-    Set("delete_file_id", Datum::Int64(kKeeperId + static_cast<int64_t>(next_)));
-    Set("path", Datum::Bytes(paths_[next_].path));
-    Set("path_is_relative", Datum::Bool(paths_[next_].is_relative));
-    ++next_;
-    VARVE_RETURN_IF_ERROR(EncodeRow(*relation_, row_, &encoded_));
-    version_ = {.handle = encoded_.handle,
-                .begin = encoded_.interval.begin,
-                .end = encoded_.interval.end,
-                .payload = encoded_.payload};
-    return &version_;
-  }
-
- private:
-  // Does nothing if the relation has no such column.
-  void Set(std::string_view name, Datum value) {
-    if (const std::optional<size_t> column = relation_->columns.Find(name)) row_[*column] = value;
-  }
-
-  const RelationRef relation_;
-  const std::vector<ScheduledPath> paths_;
-  size_t next_ = 0;
-  std::vector<Datum> row_;
-  EncodedRow encoded_;
-  StoredVersion version_;
-};
+  for (const char* column : {"schema_name", "table_name"}) set(column, Datum::Bytes("varve_held"));
+  set("delete_file_id", Datum::Int64(kKeeperId + static_cast<int64_t>(number)));
+  set("path", Datum::Bytes(path.path));
+  set("path_is_relative", Datum::Bool(path.is_relative));
+  return row;
+}
 
 }  // namespace
 
@@ -80,7 +47,11 @@ bool ShowsKeeperRows(const RelationSchema& relation, const ScanOptions& options)
 }
 
 std::unique_ptr<ScanOverlay> KeeperRows(RelationRef relation, std::vector<ScheduledPath> paths) {
-  return std::make_unique<KeeperOverlay>(std::move(relation), std::move(paths));
+  const size_t count = paths.size();
+  auto compute = [relation, paths = std::move(paths)](size_t i) {
+    return KeeperRow(*relation, i, paths[i]);
+  };
+  return std::make_unique<ComputedRows>(std::move(relation), count, std::move(compute));
 }
 
 }  // namespace varve

@@ -13,6 +13,7 @@
 #include "catalog/retained.h"
 #include "catalog/row_changes.h"
 #include "lake/definitions.h"
+#include "lake/protect/bucket_rows.h"
 #include "lake/protect/file_rules.h"
 #include "lake/protect/held_files.h"
 #include "lake/protect/keeper_rows.h"
@@ -107,6 +108,8 @@ bool ProtectedRows::Alters(const RelationSchema& relation, const ScanOptions& op
   switch (relation.id) {
     case kFilesScheduledForDeletion: return IsEnabled(FileRule::kHide);
     case kSnapshot: return base.retain_from > 0 || HeadSnapshotOf(base) != base.last_snapshot;
+    case kFilePartitionValue:
+      return LooksUpPartition(relation, options) && IsEnabled(FileRule::kBucket);
     default:
       // With no holder, a held file in the data path has a row, unless this transaction deleted it.
       return ShowsKeeperRows(relation, options) && IsEnabled(FileRule::kKeeper) &&
@@ -134,6 +137,7 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
           [relation, state = rows_.base().state(), now = holders.now](const RowVersion& row) {
             return IsUnretained(*state, *relation, row, now);
           });
+    case kFilePartitionValue: return BucketRows(rows_, relation, options);
     case kDeleteFile: {
       VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths,
                              main == nullptr ? PathsToKeep(rows_, holders.oldest)
@@ -157,8 +161,11 @@ absl::StatusOr<std::unique_ptr<RowScan>> ProtectedRows::Scan(const RelationRef& 
                                                              ScanOptions options,
                                                              std::optional<SnapshotId> at) const {
   options = WithUnretainedRows(std::move(options));
-  if (!Alters(*relation, options)) return rows_.Scan(relation, std::move(options), at);
-  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ScanOverlay> overlay, OverlayOf(relation, options));
+  std::unique_ptr<ScanOverlay> overlay;
+  if (Alters(*relation, options)) {
+    VARVE_ASSIGN_OR_RETURN(overlay, OverlayOf(relation, options));
+  }
+  if (overlay == nullptr) return rows_.Scan(relation, std::move(options), at);
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<RowScan> stored,
                          rows_.Scan(relation, OverlayScan::BaseOptions(options, *overlay), at));
   VARVE_ASSIGN_OR_RETURN(ScanRequest request,

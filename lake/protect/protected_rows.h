@@ -9,6 +9,7 @@
 //   keeper   Computed rows name the held files, so that they are not orphans (keeper_rows.h).
 //   skip     DELETE skips a pinned snapshot, and a dropped schema that a table row still names.
 //            The rest of the client's expiry then keeps what these need.
+//   bucket   Computed rows keep a filter from skipping files that lie in no bucket (bucket_rows.h).
 //
 // A branch shows an empty deletion queue, has keeper rows for the files of main and of other refs,
 // and skips every snapshot.
@@ -72,7 +73,7 @@ class ProtectedRows {
 
   // Whether the scan may differ from that of the transaction.
   bool Alters(const RelationSchema& relation, const ScanOptions& options) const;
-  // Requires: Alters.
+  // Null if it does not after all. Requires: Alters.
   absl::StatusOr<std::unique_ptr<ScanOverlay>> OverlayOf(const RelationRef& relation,
                                                          const ScanOptions& options) const;
   // False: the transaction is too old to be shown any scheduled file (clean_ups.h).
