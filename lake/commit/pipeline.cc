@@ -14,6 +14,7 @@
 #include "lake/commit/initial_defaults.h"
 #include "lake/commit/inlined_schema_version.h"
 #include "lake/commit/inlined_structs.h"
+#include "lake/commit/row_id_ranges.h"
 #include "lake/commit/staged_commit.h"
 #include "lake/commit/statistics_steps.h"
 #include "lake/commit/step_switch.h"
@@ -197,6 +198,11 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
          [](PipelineRun& run) {
            return run.pending.is_dry_run ? absl::OkStatus() : KeepReplacedFiles(run.rows);
          }},
+    {.stage = Stage::kDerive,
+     .name = "row-id-ranges",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return SeparateRowIdRanges(run.rows); },
+     .needs_guard = true},
     {.stage = Stage::kDerive,
      .name = "statistics",
      .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary},
