@@ -40,14 +40,13 @@ CASES = {
     "sort-column-changed": (
         f"{INLINED} ALTER TABLE t ADD COLUMN x INT; ALTER TABLE t SET SORTED BY (x); {FLUSH}"
         "SELECT count(*) FROM t", 101),
-    "bucket-over-rows": ("ALTER TABLE t SET PARTITIONED BY (bucket(2, i)); SELECT count(*) FROM t WHERE i = 57", 1),
+    "bucket-in-transaction": (
+        "BEGIN; ALTER TABLE t SET PARTITIONED BY (bucket(2, i)); SELECT count(*) FROM t WHERE i = 57", 1),
     "constant-rounded": ("ALTER TABLE t ALTER i TYPE DOUBLE; SELECT count(*) FROM t WHERE i = 10.4", 0),
     "past-of-widened-column": (
         "ALTER TABLE t ALTER i TYPE BIGINT; SELECT count(*) FROM t AT (VERSION => 1) WHERE i >= 50", 50),
     "sorted-merge-row-ids": (
         f"{MORE} ALTER TABLE t SET SORTED BY (i DESC); {MERGE} SELECT rowid FROM t WHERE i = 0", 0),
-    "merged-update-row-ids": (
-        f"{MORE} UPDATE t SET j = 1 WHERE i < 20; {MERGE} SELECT rowid FROM t WHERE i = 0", 0),
     "first-delete-misdated": (
         f"{MORE} {MERGE} DELETE FROM t WHERE i < 50; SELECT min(snapshot_id) FROM table_changes('t', 4, 4)", 4),
     "inlined-deletes-of-ended-file": (

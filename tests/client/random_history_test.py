@@ -46,12 +46,12 @@ class RandomHistoryTest(unittest.TestCase):
 class CorrectionTest(unittest.TestCase):
     """Each test names the steps that need one correction of commits. Seeds vary their columns and rows."""
 
-    def assert_fails_without(self, correction, symptom, steps):
+    def assert_fails_without(self, correction, symptom, steps, switch="VARVE_TEST_DISABLE_STEP"):
         effort = Effort(sample=6)
         for rng in map(random.Random, range(1, 30)):
             plan = [(name, rng.getrandbits(32)) for name in steps.split()]
             try:
-                run(plan, Tally(), {"VARVE_TEST_DISABLE_STEP": correction}, effort)
+                run(plan, Tally(), {switch: correction}, effort)
             except HistoryFailed as failure:
                 if re.search(symptom, failure.reason):
                     run(plan, Tally(), effort=effort)  # the same history passes with the correction
@@ -73,6 +73,14 @@ class CorrectionTest(unittest.TestCase):
     def test_row_ids_repeat_unless_the_next_one_is_raised(self):
         self.assert_fails_without("next-row-id", "row.id",
                                   "create_table insert_file drop_table purge_statistics undrop_table insert_file")
+
+    def test_a_merge_renumbers_updated_rows_unless_their_file_stands_apart(self):
+        self.assert_fails_without("row-id-ranges", "changed row id",
+                                  "stop_inlining create_table insert_file update insert_file merge")
+
+    def test_filters_miss_older_files_unless_every_bucket_lists_them(self):
+        self.assert_fails_without("bucket", "wrong filter", "create_table insert_file partition delete delete",
+                                  switch="VARVE_TEST_DISABLE_FILE_RULE")
 
     def test_deletion_vectors_erase_the_past_unless_their_rows_are_ended(self):
         self.assert_fails_without("deletion-vectors", "wrong scan|changing the history",

@@ -19,13 +19,18 @@ INLINED_TOO_WIDE = "have a client flush them first"
 BUILT_UPON = "builds on it"
 CLEANED_UP_SINCE = "such as a clean-up, has changed|was dropped since"
 
+# Files that a restore has registered again, and that may name the snapshots of their rows.
+FILES_WITH_OWN_SNAPSHOTS = ("SELECT path FROM ducklake_data_file WHERE begin_snapshot > {0} AND partial_max IS NOT NULL"
+                            " UNION ALL SELECT path FROM ducklake_delete_file WHERE begin_snapshot > {0}")
+
 
 def restore(lake, state, *arguments):
     with may_refuse(MERGED_SINCE, INLINED_TOO_WIDE):
         lake.varve(*arguments)
-    before = lake.model.head
+    before, tables = lake.model.head, lake.model.now.tables
     lake.committed(state)
-    lake.model.restores.update(range(before + 1, lake.model.head + 1))
+    if state.tables.keys() - tables.keys() or lake.query_catalog(FILES_WITH_OWN_SNAPSHOTS.format(before)):
+        lake.model.restores.update(range(before + 1, lake.model.head + 1))
 
 
 def pick_past(lake, rng):
@@ -41,15 +46,15 @@ def pick_dropped(lake, rng, objects):
     return item, model.states[last[item]]
 
 
-def is_name_shared(model, table_id, path):
-    """Whether another table has had the name. Restoring a replaced table needs more than one command."""
-    return any(table.path == path for state in model.states for i, table in state.tables.items() if i != table_id)
+def holders_of(model, path):
+    """The tables that have had the name, by snapshot."""
+    return [i for state in model.states for i, table in state.tables.items() if table.path == path]
 
 
 @step(8)
 def undrop_table(lake, rng):
     i, past = pick_dropped(lake, rng, lambda state: state.tables)
-    if is_name_shared(lake.model, i, past.tables[i].path):
+    if holders_of(lake.model, past.tables[i].path)[-1] != i:
         raise NotApplicable
     restore(lake, lake.model.now.with_table(i, past.tables[i]), "undrop", past.tables[i].path)
 
@@ -64,8 +69,9 @@ def undrop_schema(lake, rng):
 def restore_table(lake, rng):
     snapshot, past = pick_past(lake, rng)
     i, table = pick_table(rng, past)
-    if is_name_shared(lake.model, i, table.path):
-        raise NotApplicable
+    for successor, other in lake.model.now.tables.items():
+        if successor != i and other.path == table.path:
+            lake.commit(f"DROP TABLE {other.path}", lake.model.now.without_table(successor))
     restore(lake, lake.model.now.with_table(i, table), "restore", table.path, f"--to={snapshot}")
 
 

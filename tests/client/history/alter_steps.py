@@ -3,7 +3,7 @@
 import contextlib
 from dataclasses import replace
 
-from history import client_faults, values, write_steps
+from history import values, write_steps
 from history.model import KEY, VALUE
 from history.steps import Change, NotApplicable, draw_change, pick, pick_table, step, table_step
 from history.values import STRUCT, TYPES
@@ -98,10 +98,10 @@ def rename_table(lake, rng, table):
 def partition(lake, rng, table):
     if table.partitioned_by is not None and rng.random() < 0.5:
         return f"ALTER TABLE {table.path} RESET PARTITIONED BY", replace(table, partitioned_by=None)
-    by_bucket = not client_faults.spoils_buckets(lake.model, table) and rng.random() < 0.7
-    i = pick(rng, ({KEY} if by_bucket else scalar_columns(table).keys() - {VALUE}) - {table.partitioned_by})
+    i = pick(rng, (scalar_columns(table).keys() | {KEY}) - {VALUE, table.partitioned_by})
     name, is_date = table.columns[i].name, table.columns[i].type in ("DATE", "TIMESTAMP")
-    key = "bucket(2, k)" if i == KEY else f"year({name})" if is_date else name
+    by_value = f"year({name})" if is_date else name
+    key = f"bucket({rng.choice([2, 3])}, {name})" if i == KEY or rng.random() < 0.4 else by_value
     return f"ALTER TABLE {table.path} SET PARTITIONED BY ({key})", replace(table, partitioned_by=i)
 
 

@@ -20,11 +20,10 @@ LINES = {
     "update-of-new-rows": ("1.5", "2.0"),
     "rewrite-beside-inlined-rows": ("1.5", "2.0"),
     "sort-column-changed": ("1.5", "2.0"),
-    "bucket-over-rows": ("1.5", "2.0"),
+    "bucket-in-transaction": ("1.5", "2.0"),
     "constant-rounded": ("1.5", "2.0"),
     "past-of-widened-column": ("1.5", "2.0"),
     "sorted-merge-row-ids": ("1.5", "2.0"),
-    "merged-update-row-ids": ("1.5", "2.0"),
     "first-delete-misdated": ("1.5", "2.0"),
     "inlined-deletes-of-ended-file": ("1.5", "2.0"),
     "changes-of-replaced-vector": ("1.5",),
@@ -92,6 +91,10 @@ def is_update_of_new_rows(change, earlier):
                                            for row in change.before.rows - change.after.rows)
 
 
+def is_bucket_in_transaction(change, earlier):
+    return change.name in ("delete", "update") and any("bucket(" in each.statement for each in earlier)
+
+
 def spoils_change(change, earlier):
     """Whether a Change goes wrong after the earlier ones of its transaction."""
     tests = {
@@ -101,6 +104,7 @@ def spoils_change(change, earlier):
         "default-lost-after-widening": is_default_lost_after_widening,
         "inlined-floats-widened": is_inlined_floats_widened,
         "update-of-new-rows": is_update_of_new_rows,
+        "bucket-in-transaction": is_bucket_in_transaction,
     }
     return bool(earlier) and any(has(fault) and test(change, earlier) for fault, test in tests.items())
 
@@ -118,12 +122,6 @@ def spoils_compaction(model):
     return has("sort-column-changed") and any(
         place(state.tables[i], table.sorted_by) != place(table, table.sorted_by)
         for i, table in model.now.tables.items() for state in model.states if i in state.tables)
-
-
-def spoils_buckets(model, table):
-    """Whether a table has rows, or had some that a flush may yet write to a file."""
-    return has("bucket-over-rows") and (bool(table.rows) or any(
-        earlier.rows for state in model.states for earlier in state.tables.values() if earlier.path == table.path))
 
 
 def spoils_conditions(model, snapshot, table_id, column_id):
@@ -152,7 +150,7 @@ def spares_orphan(path):
 
 
 def spoils_row_ids(model, table_id):
-    return any(has(fault) for fault, renumbered in model.renumbered if renumbered == table_id)
+    return has("sorted-merge-row-ids") and table_id in model.merged_while_sorted
 
 
 def spoils_changes(lake, first, last):

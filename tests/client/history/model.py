@@ -112,8 +112,8 @@ class Model:
     pins: dict = field(default_factory=dict)  # name -> Pin
     retractable: list = field(default_factory=list)  # snapshots
     row_ids: dict = field(default_factory=dict)  # (table id, key) -> the row id that was first seen
-    renumbered: set = field(default_factory=set)  # (fault of the client, table id)
-    restores: set = field(default_factory=set)  # the snapshots that restore and undrop made
+    merged_while_sorted: set = field(default_factory=set)  # table ids
+    restores: set = field(default_factory=set)  # the snapshots of restores that table_changes cannot show
     granted: set | None = None  # the ids of the tables that the guest may read; None before the first grant
     cleaned_up_at: int = 0  # the head when files were last deleted
 
@@ -142,11 +142,7 @@ class Model:
         self.expire(range(self.floor))
 
     def merge_files(self):
-        for i, table in self.now.tables.items():
-            if table.sorted_by is not None:
-                self.renumbered.add(("sorted-merge-row-ids", i))
-            if any(dict(row)[VALUE] < 0 for row in table.rows):  # as an update leaves it
-                self.renumbered.add(("merged-update-row-ids", i))
+        self.merged_while_sorted |= {i for i, table in self.now.tables.items() if table.sorted_by is not None}
 
     def was_brought_back(self, schema):
         present = [schema in state.schemas for state in self.states]
@@ -169,12 +165,12 @@ class Model:
     def clone(self):
         """A clone has the retained history, and neither pins nor a change feed."""
         return Model(list(self.states), set(range(self.head)) - set(self.retained()),
-                     row_ids=dict(self.row_ids), renumbered=set(self.renumbered),
+                     row_ids=dict(self.row_ids), merged_while_sorted=set(self.merged_while_sorted),
                      restores=set(self.restores), cleaned_up_at=self.head)
 
     def fork(self, snapshot):
         """A ref has the history up to its snapshot, whatever main expires or unpins later."""
         return Model(self.states[:snapshot + 1], set(self.expired), self.floor,
                      {name: pin for name, pin in self.pins.items() if pin.snapshot <= snapshot},
-                     row_ids=dict(self.row_ids), renumbered=set(self.renumbered),
+                     row_ids=dict(self.row_ids), merged_while_sorted=set(self.merged_while_sorted),
                      restores=set(self.restores))

@@ -49,7 +49,7 @@ MIXES = [
      "excise", "pin", "heal", "start_deletion_vectors", "stop_deletion_vectors", *["create_tag", "drop_ref"] * 3],
     # Tables are granted, and then renamed, replaced, dropped and brought back.
     ["insert_inlined", "insert_file", "delete", "create_table", "rename_table", "undrop_table", "undrop_schema",
-     "drop_schema", "restore_all", "create_tag", "create_branch", "checkpoint", "read_as_guest",
+     "drop_schema", "restore_table", "restore_all", "create_tag", "create_branch", "checkpoint", "read_as_guest",
      *["replace_table", "drop_table", "purge_statistics"] * 3, *["grant", "revoke"] * 8],
 ]
 
