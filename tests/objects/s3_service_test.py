@@ -6,6 +6,17 @@ import psycopg2
 
 from tests.objects.mock_cloud import URL, CloudTest, error, secret_of
 
+TABLE_WITH_FILE = """
+INSERT INTO ducklake_snapshot VALUES (1, now(), 1, 2, 1);
+INSERT INTO ducklake_snapshot_changes VALUES (1, 'created_table:"main"."t",inserted_into_table:1', NULL, NULL, NULL);
+INSERT INTO ducklake_table VALUES (1, '00000000-0000-0000-0000-000000000001', 1, NULL, 0, 't', 't/', true);
+INSERT INTO ducklake_column (column_id, begin_snapshot, table_id, column_order, column_name, column_type, nulls_allowed)
+    VALUES (1, 1, 1, 1, 'i', 'int32', true);
+INSERT INTO ducklake_schema_versions VALUES (1, 1, 1);
+INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative, file_format,
+    record_count, file_size_bytes, row_id_start) VALUES (0, 1, 1, '0.parquet', true, 'parquet', 1, 4, 0);
+INSERT INTO ducklake_table_stats VALUES (1, 1, 1, 4)"""
+
 
 class ServiceTest(CloudTest):
     def setUp(self):
@@ -111,6 +122,20 @@ class ServiceTest(CloudTest):
         self.assertEqual({(r.signed[1], r.key, *r.scope[1:]) for r in self.cloud.requests},
                          {("GOOG4", "GOOG1", "auto", "storage", "goog4_request")})
         self.assertEqual([h for r in self.cloud.requests for h in r.headers if h.lower().startswith("x-amz-")], [])
+
+    def test_a_merge_looks_for_the_files_of_its_branch_in_the_bucket(self):
+        self.varve("init", "--catalog=lake", "--data-path=s3://bucket/data/")
+        self.varve("branch", "create", "load", "--catalog=lake")
+        self.serve()
+        connection = psycopg2.connect(host="127.0.0.1", port=self.port, user="postgres", dbname="lake@load")
+        self.addCleanup(connection.close)
+        with connection:
+            connection.cursor().execute(TABLE_WITH_FILE)
+        for words in ["merge", "load", "--dry-run"], ["merge", "load"]:
+            self.assertIn("s3://bucket/data/main/t/0.parquet is not in storage",
+                          self.varve(*words, "--catalog=lake", succeeds=False))
+        self.cloud.objects["data/main/t/0.parquet"] = b"PAR1"
+        self.varve("merge", "load", "--catalog=lake")
 
     def test_a_served_command_looks_for_data_files_in_cloud_storage(self):
         self.env.update(GS_ACCESS_KEY_ID="GOOG1", GS_SECRET_ACCESS_KEY=secret_of("GOOG1"))
