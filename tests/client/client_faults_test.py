@@ -42,6 +42,7 @@ CASES = {
         "SELECT count(*) FROM t", 101),
     "bucket-in-transaction": (
         "BEGIN; ALTER TABLE t SET PARTITIONED BY (bucket(2, i)); SELECT count(*) FROM t WHERE i = 57", 1),
+    "bucket-over-rows": ("ALTER TABLE t SET PARTITIONED BY (bucket(2, i)); SELECT count(*) FROM t WHERE i = 57", 1),
     "constant-rounded": ("ALTER TABLE t ALTER i TYPE DOUBLE; SELECT count(*) FROM t WHERE i = 10.4", 0),
     "past-of-widened-column": (
         "ALTER TABLE t ALTER i TYPE BIGINT; SELECT count(*) FROM t AT (VERSION => 1) WHERE i >= 50", 50),

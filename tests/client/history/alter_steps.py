@@ -3,7 +3,7 @@
 import contextlib
 from dataclasses import replace
 
-from history import values, write_steps
+from history import client_faults, values, write_steps
 from history.model import KEY, VALUE
 from history.steps import Change, NotApplicable, draw_change, pick, pick_table, step, table_step
 from history.values import STRUCT, TYPES
@@ -101,7 +101,10 @@ def partition(lake, rng, table):
     i = pick(rng, (scalar_columns(table).keys() | {KEY}) - {VALUE, table.partitioned_by})
     name, is_date = table.columns[i].name, table.columns[i].type in ("DATE", "TIMESTAMP")
     by_value = f"year({name})" if is_date else name
-    key = f"bucket({rng.choice([2, 3])}, {name})" if i == KEY or rng.random() < 0.4 else by_value
+    by_bucket = (i == KEY or rng.random() < 0.4) and not client_faults.spoils_buckets(lake.model, table, i)
+    if i == KEY and not by_bucket:  # each row would get a file
+        raise NotApplicable
+    key = f"bucket({rng.choice([2, 3])}, {name})" if by_bucket else by_value
     return f"ALTER TABLE {table.path} SET PARTITIONED BY ({key})", replace(table, partitioned_by=i)
 
 

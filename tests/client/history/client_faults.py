@@ -21,12 +21,13 @@ LINES = {
     "rewrite-beside-inlined-rows": ("1.5", "2.0"),
     "sort-column-changed": ("1.5", "2.0"),
     "bucket-in-transaction": ("1.5", "2.0"),
+    "bucket-over-rows": ("1.5", "2.0"),
     "constant-rounded": ("1.5", "2.0"),
-    "past-of-widened-column": ("1.5", "2.0"),
+    "past-of-widened-column": ("1.5",),
     "sorted-merge-row-ids": ("1.5", "2.0"),
     "first-delete-misdated": ("1.5", "2.0"),
     "inlined-deletes-of-ended-file": ("1.5", "2.0"),
-    "changes-of-replaced-vector": ("1.5",),
+    "changes-of-replaced-vector": ("1.5", "2.0"),
     "orphaned-vectors-stay": ("1.5",),
     "changes-repeated": ("1.5", "2.0"),
 }
@@ -37,7 +38,8 @@ def client_line():
     shell = DuckDb()
     [(version,)] = shell.sql("SELECT version()")
     shell.close()
-    return ".".join(version.removeprefix("v").split(".")[:2])
+    line = ".".join(version.removeprefix("v").split(".")[:2])
+    return "2.0" if line == "2.1" and "dev" in version else line  # as a build of the 2.0 line's sources calls itself
 
 
 def has(fault):
@@ -122,6 +124,16 @@ def spoils_compaction(model):
     return has("sort-column-changed") and any(
         place(state.tables[i], table.sorted_by) != place(table, table.sorted_by)
         for i, table in model.now.tables.items() for state in model.states if i in state.tables)
+
+
+def spoils_buckets(model, table, column_id):
+    """Whether the column may be widened, or the table has rows, or had some that a flush may yet write to a file.
+
+    Varve corrects this for 1.5, which tells the catalog what bucket it looks for.
+    """
+    earlier = (each for state in model.states for each in state.tables.values() if each.path == table.path)
+    return has("bucket-over-rows") and client_line() != "1.5" and (
+        column_id != KEY or any(each.rows for each in (table, *earlier)))
 
 
 def spoils_conditions(model, snapshot, table_id, column_id):
