@@ -66,6 +66,16 @@ absl::Status CopyRow(const RelationRef& relation, std::string_view name,
   return absl::OkStatus();
 }
 
+// An update is a removal too, but leaves a row with the handle.
+absl::Status CopyRemoval(const RowChanges::OfRelation& changes, const RelationRef& relation,
+                         std::string_view name, SnapshotId begin, Commit* commit) {
+  const std::string_view handle = HandleWithoutOrdinal(*relation, name);
+  if (changes.HasRow(handle)) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(VersionGroup* const group,
+                         commit->Group(relation, std::string(handle), 0));
+  return group->Erase(begin);
+}
+
 }  // namespace
 
 absl::Status MirrorCommit(const Commit& commit, RowTransaction* rows) {
@@ -81,7 +91,14 @@ absl::Status CopyCorrections(const RowTransaction& rows, uint64_t savepoint, Com
     for (const auto& [name, row] : changes.added) {
       if (row.is_there() && row.added >= savepoint) {
         VARVE_RETURN_IF_ERROR(CopyRow(relation, name, row, commit));
+      } else if (row.IsThere(savepoint) && !row.is_there()) {
+        VARVE_RETURN_IF_ERROR(CopyRemoval(changes, relation, name, row.interval.begin, commit));
       }
+    }
+    for (const auto& [key, version] : changes.removed) {
+      if (version.removed < savepoint) continue;
+      VARVE_RETURN_IF_ERROR(
+          CopyRemoval(changes, relation, HandleOfVersionKey(key), BeginOfVersionKey(key), commit));
     }
   }
   return absl::OkStatus();

@@ -79,15 +79,16 @@ absl::Status RepairStatistics(const RowTransaction& rows, const StatisticsCorrec
   const RelationRef relation = healing->Find(correction.relation);
   const StatisticsFault& fault = correction.faults.front();
   if (!correction.before.has_value()) {
-    return healing->Add(RuleOf(fault), relation, {}, fault.message, &correction.after);
-  }
-  std::vector<NewValue> values;
-  for (const size_t column : correction.ChangedColumns()) {
-    values.push_back({relation->columns.column(column).name, correction.after[column]});
+    return healing->Add(RuleOf(fault), relation, {}, fault.message, &*correction.after);
   }
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> name, FindCorrectedRow(rows, correction));
-  return healing->Change(RuleOf(fault), {.relation = relation, .handle = name.value()}, values,
-                         fault.message);
+  const FaultyRow row = {.relation = relation, .handle = name.value()};
+  if (!correction.after.has_value()) return healing->Remove(RuleOf(fault), row, fault.message);
+  std::vector<NewValue> values;
+  for (const size_t column : correction.ChangedColumns()) {
+    values.push_back({relation->columns.column(column).name, (*correction.after)[column]});
+  }
+  return healing->Change(RuleOf(fault), row, values, fault.message);
 }
 
 }  // namespace varve

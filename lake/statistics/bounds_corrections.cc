@@ -42,15 +42,17 @@ StatisticsFault FaultOfUnsoundBounds(const ColumnHistory& column, const Row& sta
                        "only one bound is known, and DuckDB then finds no value between the two");
 }
 
+StatisticsFault FaultOfFormerType(const ColumnHistory& column, const Row& statistics) {
+  return FaultOfColumn(statistics, FaultKind::kFormerType,
+                       StrCat("a retained snapshot shows column ", column.versions.back().name,
+                              " with an earlier type, under which DuckDB misreads its statistics"));
+}
+
 StatisticsFault FaultOfOutliers(const ColumnHistory& column, const Row& statistics,
                                 const PossibleValues& allowed, Evidence evidence,
                                 const ColumnValues::Outliers& outliers) {
+  if (evidence == Evidence::kFormerType) return FaultOfFormerType(column, statistics);
   const std::string& name = column.versions.back().name;
-  if (evidence == Evidence::kFormerType) {
-    return FaultOfColumn(statistics, FaultKind::kFormerType,
-                         StrCat("a retained snapshot shows column ", name,
-                                " with an earlier type, under which DuckDB misreads its bounds"));
-  }
   const auto [kind, rows] =
       evidence == Evidence::kLive ? std::pair(FaultKind::kLiveRowsOutside, "live rows")
       : evidence == Evidence::kPast
@@ -126,14 +128,15 @@ void KeepExtraStatistics(const ColumnHistory& column, const Row& before, bool is
 
 }  // namespace
 
-absl::Status TableCorrector::Scan(const std::set<int64_t>& columns) {
+absl::Status TableCorrector::Scan(std::set<int64_t> columns, const std::set<int64_t>& rowless) {
+  columns.insert(rowless.begin(), rowless.end());
   ValuesByColumn values;
   for (const int64_t id : columns) {
     const ColumnHistory& column = columns_.at(id);
     if (scanned_.contains(id) || IsNestedType(column.type())) continue;
     if (const auto row = stored_.columns.find(id); row != stored_.columns.end()) {
       values.try_emplace(id, &column, &is_shown_, AllowedBy(row->second, column.order()));
-    } else if (column.was_retyped()) {
+    } else if (column.was_retyped() || rowless.contains(id)) {
       values.try_emplace(id, &column, &is_shown_);
     }
   }
@@ -195,6 +198,47 @@ Row TableCorrector::Covering(const ColumnValues& values, const PossibleValues& n
   return after;
 }
 
+bool TableCorrector::RegainsStatistics(const ColumnHistory& column,
+                                       const TableChange& change) const {
+  if (!stored_.counts.has_value() || stored_.columns.contains(column.id) || !column.is_live() ||
+      !column.order().has_value()) {
+    return false;
+  }
+  const bool shows_former_type = std::ranges::any_of(column.versions, [&](const auto& version) {
+    return version.type != column.type() && is_shown_(version.interval);
+  });
+  return !shows_former_type && (column.was_retyped() || change.retyped.contains(column.id));
+}
+
+void TableCorrector::AddColumn(const ColumnValues& values) {
+  const ColumnHistory& column = values.column();
+  Row& row = stored_.columns[column.id];
+  row = Row(
+      lake_.relations(CommitView::Side::kAfter).FindById(kTableColumnStats)->columns.num_columns());
+  row.Set(0, Datum::Int64(table_));
+  row.Set(1, Datum::Int64(column.id));
+  row.Set(column_stats::kContainsNull, Datum::Bool(false));
+  if (column.may_hold_nans()) row.Set(column_stats::kContainsNan, Datum::Bool(false));
+  row = Covering(values, values.retained(), /*fills_unknown=*/true);
+  corrections_.push_back({.relation = kTableColumnStats,
+                          .after = row,
+                          .faults = {FaultOfColumn(row, FaultKind::kFormerType,
+                                                   StrCat("no retained snapshot shows column ",
+                                                          column.versions.back().name,
+                                                          " with another type any more"))}});
+}
+
+bool TableCorrector::KeepRowIfAllowed(const ColumnValues& values) {
+  const auto row = stored_.columns.find(values.column().id);
+  if (row == stored_.columns.end()) return false;
+  if (!values.forbids_statistics()) return true;
+  corrections_.push_back({.relation = kTableColumnStats,
+                          .before = row->second,
+                          .faults = {FaultOfFormerType(values.column(), row->second)}});
+  stored_.columns.erase(row);
+  return false;
+}
+
 void TableCorrector::CorrectColumn(const ColumnValues& values, Row after) {
   Row& stored = stored_.columns.at(values.column().id);
   if (after == stored || (is_hand_edit_ && IsRefusedByGuard(values, stored))) return;
@@ -233,14 +277,19 @@ std::optional<PossibleValues> TableCorrector::AnswersOf(int64_t column) const {
 
 absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, const Stored& before,
                                                    StatisticsAuthor author) {
-  VARVE_RETURN_IF_ERROR(Scan(ColumnsToScan(change, before)));
+  std::set<int64_t> regaining;
+  for (const auto& [id, column] : columns_) {
+    if (RegainsStatistics(column, change)) regaining.insert(id);
+  }
+  VARVE_RETURN_IF_ERROR(Scan(ColumnsToScan(change, before), regaining));
+  for (const int64_t id : regaining) AddColumn(scanned_.at(id));
   const bool is_client = ComputesBounds(author);
   bool keeps_exact = author != StatisticsAuthor::kLibrary;
   for (const auto& [id, added] : change.added) {
     const auto scanned = scanned_.find(id);
     const ColumnValues& values = scanned == scanned_.end() ? added : scanned->second;
     CorrectFiles(values);
-    if (!stored_.columns.contains(id)) continue;
+    if (!KeepRowIfAllowed(values)) continue;
     const auto old = before.columns.find(id);
     PossibleValues needed = values.retained();
     if (scanned == scanned_.end()) {

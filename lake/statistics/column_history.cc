@@ -81,6 +81,10 @@ std::optional<Type> ColumnHistory::order() const {
   return ordered == Type(TypeKind::kBlob) ? std::nullopt : ordered;
 }
 
+bool ColumnHistory::may_hold_nans() const {
+  return IsFloatKind(TypeOfColumn(type()).kind());
+}
+
 bool ColumnHistory::decides_filters() const {
   const std::optional<Type> ordered = order();
   if (!ordered.has_value()) return type() == "geometry";

@@ -47,6 +47,7 @@ struct ColumnHistory {
 
   // How its bounds compare; nullopt: clients do not agree on that, or it has none.
   std::optional<Type> order() const;
+  bool may_hold_nans() const;
   // Whether DuckDB decides filters by the column's row in ducklake_table_column_stats.
   bool decides_filters() const;
   // Whether DuckDB answers min() and max() from that row when it takes the bounds for exact.

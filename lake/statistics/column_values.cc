@@ -100,19 +100,23 @@ void ColumnValues::Add(const PossibleValues& values, SnapshotInterval rows,
   } else {
     NoteOutlier(is_live ? Evidence::kLive : Evidence::kPast, values, source);
   }
-  has_former_values_ |= visibility == Visibility::kFormerType && values.has_values();
+  has_former_rows_ |= visibility == Visibility::kFormerType;
 }
 
-// DuckDB reads the table's bounds with the latest type, and compares their bits with constants of
-// the type that the snapshot has. No bounds are right for both.
-//
-// A double that has a single value keeps them nevertheless. They then decide every filter of the
-// present, which DuckDB would otherwise round to a float to read the older files.
+// DuckDB gives the table's statistics the column's latest type at every snapshot. It then compares
+// the bits of bounds and constants of different types, and fails on conditions such as IS NULL even
+// without bounds. Only of a float can the row say that it is to be ignored, by allowing NaNs.
+bool ColumnValues::forbids_statistics() const {
+  return has_former_rows_ && column_.decides_filters() && !column_.may_hold_nans();
+}
+
+// A double that has a single value keeps its bounds nevertheless. They then decide every filter of
+// the present, which DuckDB would otherwise round to a float to read the older files.
 void ColumnValues::Finish() {
-  if (!has_former_values_ || (column_.type() == "float64" && retained_.is_single_value())) return;
+  if (!has_former_rows_ || (column_.type() == "float64" && retained_.is_single_value())) return;
   PossibleValues unknown(retained_.order());
   unknown.AddValues({}, {});
-  unknown.AddNan();  // DuckDB then ignores the row; with it, IS NULL fails in the past
+  unknown.AddNan();
   retained_.Add(unknown);
   NoteOutlier(Evidence::kFormerType, unknown, nullptr);
 }

@@ -74,6 +74,8 @@ class ColumnValues {
   const PossibleValues& live() const { return live_; }
   // Whether the bounds of live() are values of rows.
   bool is_exact() const { return is_exact_; }
+  // Whether any row of ducklake_table_column_stats would make DuckDB fail in the past.
+  bool forbids_statistics() const;
   // The union of the files' extra_stats, if it is a geometry column.
   const std::string& geometries() const { return geometries_; }
   const std::map<Evidence, Outliers>& outliers() const { return outliers_; }
@@ -98,7 +100,7 @@ class ColumnValues {
   PossibleValues retained_;
   PossibleValues live_;
   bool is_exact_ = true;
-  bool has_former_values_ = false;  // a retained snapshot shows some with an earlier type
+  bool has_former_rows_ = false;  // a retained snapshot shows some with an earlier type
   std::string geometries_;
   std::map<Evidence, Outliers> outliers_;
   std::vector<std::pair<Row, Row>> outdated_files_;

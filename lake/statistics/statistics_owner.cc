@@ -13,10 +13,10 @@
 namespace varve {
 
 std::vector<size_t> StatisticsCorrection::ChangedColumns() const {
-  assert(before.has_value() && before->size() == after.size());
+  assert(before.has_value() && after.has_value() && before->size() == after->size());
   std::vector<size_t> changed;
-  for (size_t i = 0; i < after.size(); ++i) {
-    if (after[i] != (*before)[i]) changed.push_back(i);
+  for (size_t i = 0; i < after->size(); ++i) {
+    if ((*after)[i] != (*before)[i]) changed.push_back(i);
   }
   return changed;
 }
@@ -49,9 +49,10 @@ absl::StatusOr<std::vector<StatisticsCorrection>> KeepStatisticsTrue(
 
 absl::StatusOr<std::optional<std::string>> FindCorrectedRow(
     const RowTransaction& rows, const StatisticsCorrection& correction) {
+  assert(correction.before.has_value());
   std::string key;
   VARVE_RETURN_IF_ERROR(AppendHandleOfRow(*rows.directory()->FindById(correction.relation),
-                                          correction.after.values(), &key));
+                                          correction.before->values(), &key));
   std::optional<std::string> name;
   VARVE_RETURN_IF_ERROR(CommitView(&rows).ForEachRowInRange(
       CommitView::Side::kAfter, correction.relation, key, PrefixSuccessor(key), VersionSet::kLive,
@@ -64,13 +65,14 @@ absl::StatusOr<std::optional<std::string>> FindCorrectedRow(
 
 absl::Status ApplyCorrection(const StatisticsCorrection& correction, RowTransaction* rows) {
   const RelationRef relation = rows->directory()->FindById(correction.relation);
-  if (!correction.before.has_value()) return rows->Insert(relation, correction.after.values());
+  if (!correction.before.has_value()) return rows->Insert(relation, correction.after->values());
   VARVE_ASSIGN_OR_RETURN(const auto name, FindCorrectedRow(*rows, correction));
   assert(name.has_value());
+  if (!correction.after.has_value()) return rows->Delete(relation, {.handle = *name});
   VARVE_ASSIGN_OR_RETURN(std::optional<Row> row, rows->Read(relation, {.handle = *name}));
   assert(row.has_value());
   for (const size_t column : correction.ChangedColumns())
-    row->Set(column, correction.after[column]);
+    row->Set(column, (*correction.after)[column]);
   return rows->Update(relation, {.handle = *name}, row->values());
 }
 

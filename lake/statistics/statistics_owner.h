@@ -7,7 +7,7 @@
 //   1. A column's bounds and flags allow every row that a retained snapshot shows.
 //   2. record_count is at least the number of live rows, and equals it only if the bounds are
 //   exact.
-//   3. Bounds hold under the column's latest type.
+//   3. Statistics hold under every type with which a retained snapshot shows the column.
 //   4. next_row_id is above every row id.
 //
 // Rows that satisfy them are left as they are.
@@ -51,11 +51,11 @@ struct StatisticsFault {
 
 struct StatisticsCorrection {
   RelationId relation = 0;
-  std::optional<Row> before;  // nullopt: the row is missing
-  Row after;
+  std::optional<Row> before;            // nullopt: the row is missing
+  std::optional<Row> after;             // nullopt: the row must go
   std::vector<StatisticsFault> faults;  // not empty; the most serious first
 
-  // The columns in which the two rows differ. Requires: `before`.
+  // The columns in which the two rows differ. Requires: both.
   std::vector<size_t> ChangedColumns() const;
 };
 
@@ -86,7 +86,7 @@ absl::StatusOr<std::vector<StatisticsCorrection>> KeepStatisticsTrue(
 absl::StatusOr<std::optional<std::string>> FindCorrectedRow(const RowTransaction& rows,
                                                             const StatisticsCorrection& correction);
 
-// Sets the columns that the correction changes, and no others.
+// In an update, sets the columns that the correction changes, and no others.
 absl::Status ApplyCorrection(const StatisticsCorrection& correction, RowTransaction* rows);
 
 // What the transaction's base retains, and the snapshots that it adds. The list is read only if it

@@ -99,7 +99,8 @@ class TableChangeReader {
                            ReadColumnHistories(commit_, Side::kBefore, table));
     for (const auto& [id, column] : change.columns) {
       const auto old = before.find(id);
-      if (old == before.end() || old->second.type() != column.type() ||
+      if (old != before.end() && old->second.type() != column.type()) change.retyped.insert(id);
+      if (old == before.end() || change.retyped.contains(id) ||
           (column.is_live() && !old->second.is_live())) {
         change.unsettled.insert(id);
       }

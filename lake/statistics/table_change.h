@@ -22,6 +22,7 @@ struct TableChange {
   // Columns whose stored values count for the first time, or differently: the column is new, is
   // back, or has another type; or stored files are back or have other statistics.
   std::set<int64_t> unsettled;
+  std::set<int64_t> retyped;  // by this commit
   bool removes_files = false;
   // Rows that begin with the commit. A flush or a merge only moves older ones.
   int64_t new_rows = 0;

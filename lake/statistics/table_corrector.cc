@@ -93,7 +93,7 @@ absl::Status TableCorrector::FromScratch() {
   VARVE_RETURN_IF_ERROR(Scan(all));
   for (const auto& [id, values] : scanned_) {
     CorrectFiles(values);
-    if (stored_.columns.contains(id)) {
+    if (KeepRowIfAllowed(values)) {
       CorrectColumn(values, Covering(values, values.retained(), /*fills_unknown=*/false));
     }
   }

@@ -44,8 +44,9 @@ class TableCorrector {
 
   // --- Bounds (bounds_corrections.cc) ---
 
-  // Takes a census of those of the columns that have none yet.
-  absl::Status Scan(const std::set<int64_t>& columns);
+  // Takes a census of those of the columns that have none yet. It passes over a column without
+  // statistics, unless that was retyped or is among the `rowless`.
+  absl::Status Scan(std::set<int64_t> columns, const std::set<int64_t>& rowless = {});
   std::set<int64_t> ColumnsToScan(const TableChange& change, const Stored& before) const;
   // What the column held before the commit, by its statistics then, and what the commit adds.
   absl::StatusOr<PossibleValues> OldAndAdded(const Row& before, const ColumnValues& added,
@@ -53,7 +54,12 @@ class TableCorrector {
   // Returns whether the bounds are exact if they were before and no row was lost.
   absl::StatusOr<bool> CorrectBounds(const TableChange& change, const Stored& before,
                                      StatisticsAuthor author);
+  // Whether the column can have the row again that it may have lost with a change of its type.
+  bool RegainsStatistics(const ColumnHistory& column, const TableChange& change) const;
   // These also change `stored_`.
+  void AddColumn(const ColumnValues& values);
+  // Removes the column's row if the values forbid it. Returns whether there is one now.
+  bool KeepRowIfAllowed(const ColumnValues& values);
   void CorrectColumn(const ColumnValues& values, Row after);
   void CorrectFiles(const ColumnValues& values);
   Row Covering(const ColumnValues& values, const PossibleValues& needed, bool fills_unknown) const;

@@ -85,6 +85,7 @@ class Reader:
     def wrong_answers(self):
         """Yields what DuckDB would conclude wrongly, each beginning with the name of the correction."""
         snapshots, bounds, counts = self.snapshots(), self.bounds(), self.counts()
+        latest = self.columns(snapshots[-1])
         for at in snapshots:
             rows = self.rows(at)
             if len({row["row_id"] for row in rows}) < len(rows):
@@ -92,8 +93,10 @@ class Reader:
             for column, (kind, _) in self.columns(at).items():
                 if column in bounds and not allows(bounds[column], kind, [row[column] for row in rows]):
                     yield f"cover-bounds: {bounds[column]} of column {column} at snapshot {at}"
+                if rows and column in bounds and kind != latest.get(column, [kind])[0] in ("int32", "int64"):
+                    yield f"cover-bounds: column {column} has another type at snapshot {at}"
         last = snapshots[-1]
-        rows, columns, files = self.rows(last), self.columns(last), self.files(last)
+        rows, columns, files = self.rows(last), latest, self.files(last)
         if rows and (counts is None or counts[1] <= max(row["row_id"] for row in rows)):
             yield f"next-row-id: {counts}"
         for column, (kind, _) in columns.items():
@@ -246,7 +249,7 @@ class Client(Reader):
             for relation in "data_file", "file_column_stats":
                 self.cursor.execute(f"DELETE FROM ducklake_{relation} WHERE data_file_id IN %s", [files])
 
-    def rewrite(self):
+    def rewrite(self, writes_bounds=True):
         """Replaces all files by one without the deleted rows, and computes the statistics from the live rows."""
         with self.commit(f"rewrite_delete:{TABLE}", files=1):
             columns = self.columns(self.at)
@@ -258,7 +261,7 @@ class Client(Reader):
                 self._add_file(kept, None)
             rows = self.rows(self.at)
             self.cursor.execute(f"UPDATE ducklake_table_stats SET record_count = {len(rows)}")
-            for column, (kind, _) in columns.items():
+            for column, (kind, _) in columns.items() if writes_bounds else ():
                 self._set_bounds(column, kind, [row[column] for row in rows])
 
     def add_column(self, kind, default=None, count=1):

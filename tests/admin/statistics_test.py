@@ -1,5 +1,6 @@
 """The owner of statistics: its four statements hold after commits of every origin, and true statistics stay."""
 
+import itertools
 import os
 import random
 import unittest
@@ -37,6 +38,11 @@ def widen_float(client):
     client.widen(2, "float64")
 
 
+def widen_integer(client):
+    client.append(rows_of(-1, 2))
+    client.widen(1, "int64")
+
+
 def append_after_lost_statistics(client):
     client.append(rows_of(1, 2))
     client.cursor.execute("BEGIN; SET LOCAL varve.guard = off")
@@ -51,6 +57,7 @@ MISTAKES = {
     fill_added_column: {"bounds-not-of-all-files"},
     add_file_without_column: {"bounds-not-of-all-files"},
     widen_float: {"bounds-of-former-type", "table-bounds-too-narrow"},
+    widen_integer: {"bounds-of-former-type"},
 }
 
 
@@ -63,7 +70,7 @@ class ClientTest(ModelLakeTest):
                 self.assert_true_answers(client)
 
     def test_lower_modes_keep_mistakes_which_verify_finds_and_heal_repairs(self):
-        for (mistake, rules), mode in zip(MISTAKES.items(), ["log", "off"] * 2):
+        for (mistake, rules), mode in zip(MISTAKES.items(), itertools.cycle(["log", "off"])):
             with self.subTest(mistake.__name__):
                 client = self.start(f"--guard={mode}")
                 mistake(client)
@@ -109,12 +116,43 @@ class ClientTest(ModelLakeTest):
         client.rewrite()
         self.assertEqual((client.counts(), client.bounds()), ((2, 3), {1: (False, "5", "9")}))
 
-    def test_widened_column_has_no_bounds_while_its_past_is_retained(self):
+    def test_widened_column_has_no_statistics_while_its_past_is_retained(self):
         client = self.start()
         client.append(rows_of(1, 2))
         client.widen(1, "int64")
+        self.assertEqual(client.bounds(), {})
         client.append(rows_of(3))
-        self.assertEqual(client.bounds(), {1: (False, None, None)})
+        self.assertEqual(client.bounds(), {})
+        client.expire_all_but_last()
+        client.delete(0, 1)
+        client.rewrite(writes_bounds=False)
+        self.assertEqual(client.bounds(), {1: (False, "1", "3")})
+        self.assert_true_answers(client)
+
+    def test_column_that_was_widened_before_its_first_row_keeps_exact_bounds(self):
+        client = self.start()
+        client.widen(1, "int64")
+        client.append(rows_of(1, 2))
+        self.assertEqual((client.counts(), client.bounds()), ((2, 2), {1: (False, "1", "2")}))
+
+    def test_retracted_widening_returns_the_statistics(self):
+        client = self.start()
+        client.append(rows_of(1, 2))
+        client.widen(1, "int64")
+        self.run_command("retract", client.snapshots()[-1])
+        self.assertEqual(client.bounds(), {1: (False, "1", "2")})
+        self.assert_true_answers(client)
+
+    def test_restore_of_a_narrower_type_removes_the_statistics(self):
+        client = self.start()
+        client.inline(1)
+        client.add_column("int32", "7")
+        before = client.snapshots()[-1]
+        client.widen(2, "int64")
+        self.run_command("restore", "main.t", f"--to={before}")
+        client.append(rows_of(3, column=2))
+        self.assertEqual(client.bounds().keys(), {1})
+        self.assert_true_answers(client)
 
     def test_widened_float_with_one_value_keeps_exact_bounds(self):
         client = self.start()
