@@ -50,6 +50,9 @@ CASES = {
         f"{MORE} ALTER TABLE t SET SORTED BY (i DESC); {MERGE} SELECT rowid FROM t WHERE i = 0", 0),
     "first-delete-misdated": (
         f"{MORE} {MERGE} DELETE FROM t WHERE i < 50; SELECT min(snapshot_id) FROM table_changes('t', 4, 4)", 4),
+    "flushed-row-changed-twice": (
+        f"{INLINED} UPDATE t SET j = 1 WHERE i = 100; UPDATE t SET j = 2 WHERE i = 100; {FLUSH}"
+        "SELECT count(DISTINCT snapshot_id) FROM ducklake_table_deletions('lake', 'main', 't', 2, 4)", 2),
     "inlined-deletes-of-ended-file": (
         f"DELETE FROM t WHERE i < 5; {REWRITE}"
         "SELECT count(*) FROM table_changes('t', 3, 3) WHERE change_type = 'delete'", 0),

@@ -59,13 +59,7 @@ class RaceDamageTest(unittest.TestCase):
                 rules = self.arena.race(f"rename_table/{rival}").rules
                 self.assertEqual(set(rules) - STATISTICS, {"inlined-columns-differ"})
                 self.arena.report("heal")
-                if rival == "drop_column":
-                    self.assert_sound()
-                    continue
-                # Without the guard, the insert replaces the widened column's unknown bounds by its own.
-                self.assertEqual(self.arena.damage(), "")
-                self.assertRegex(self.arena.damage_after_writing(), "^after writing: counts")
-                self.assertIn("table-bounds-too-narrow", self.arena.broken_rules())
+                self.assert_sound()
 
     def test_a_table_that_was_renamed_after_its_drop_stays_dropped(self):
         self.assertIn("table-without-columns", self.arena.race("rename_table/drop_table").rules)

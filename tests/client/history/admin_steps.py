@@ -19,9 +19,15 @@ INLINED_TOO_WIDE = "have a client flush them first"
 BUILT_UPON = "builds on it"
 CLEANED_UP_SINCE = "such as a clean-up, has changed|was dropped since"
 
-# Files that a restore has registered again, and that may name the snapshots of their rows.
-FILES_WITH_OWN_SNAPSHOTS = ("SELECT path FROM ducklake_data_file WHERE begin_snapshot > {0} AND partial_max IS NOT NULL"
-                            " UNION ALL SELECT path FROM ducklake_delete_file WHERE begin_snapshot > {0}")
+
+def returns_undated_rows(lake, before):
+    """Whether deletes, or a file that names the snapshots of its rows, were registered again after `before`."""
+    inlined = lake.query_catalog("SELECT table_name::text FROM information_schema.tables "
+                                 "WHERE table_name LIKE 'ducklake_inlined_delete_%'")
+    sources = ["(SELECT * FROM ducklake_data_file WHERE partial_max IS NOT NULL) AS f", "ducklake_delete_file",
+               *(name for name, in inlined)]
+    return bool(lake.query_catalog(" UNION ALL ".join(
+        f"SELECT begin_snapshot FROM {source} WHERE begin_snapshot > {before}" for source in sources)))
 
 
 def restore(lake, state, *arguments):
@@ -29,7 +35,7 @@ def restore(lake, state, *arguments):
         lake.varve(*arguments)
     before, tables = lake.model.head, lake.model.now.tables
     lake.committed(state)
-    if state.tables.keys() - tables.keys() or lake.query_catalog(FILES_WITH_OWN_SNAPSHOTS.format(before)):
+    if state.tables.keys() - tables.keys() or returns_undated_rows(lake, before):
         lake.model.restores.update(range(before + 1, lake.model.head + 1))
 
 

@@ -1,7 +1,7 @@
 """Comparisons of a lake with its model. Each raises Mismatch."""
 
 from collections import Counter
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
 from history import client_faults, questions
@@ -61,9 +61,7 @@ def check_row_ids(lake, table_id, about):
 def check_answers(lake, rng, snapshot, table_id, shell=None):
     """Asks one table at one snapshot about all its rows and columns."""
     about = questions_about(lake, snapshot, table_id)
-    conditions = [replace(condition, suits_where=False) if condition.text.endswith("NULL")
-                  and client_faults.spoils_null_filter(lake.model, snapshot, table_id, i) else condition
-                  for i in about.table.columns for condition in about.conditions(rng, i)
+    conditions = [condition for i in about.table.columns for condition in about.conditions(rng, i)
                   if not client_faults.spoils_conditions(lake.model, snapshot, table_id, i)]
     asked = [about.scan(conditions), *(about.filter_around(rng, conditions) for _ in range(lake.world.effort.filters))]
     # In the past DuckDB scans for these, so there one column stands for all.
@@ -80,7 +78,8 @@ def check_changes(lake, rng, last, table_id):
         first -= 1
     while first <= last and client_faults.spoils_changes(lake, first, last):
         first = max(first + 1, last)  # The last snapshot alone may be free of the fault.
-    if first <= last and not client_faults.spoils_row_ids(model, table_id):  # updates are paired by row id
+    is_renumbered = client_faults.spoils_row_ids(model, table_id)  # updates are paired by row id
+    if first <= last and not is_renumbered and not client_faults.spoils_changes_of_table(lake, table_id):
         ask(lake, lake.duck, [questions.table_changes(model, table_id, first, last)])
 
 

@@ -4,7 +4,9 @@ docs/compatibility.md lists them under the same names. ../client_faults_test.py 
 """
 
 import functools
+import itertools
 import re
+from collections import Counter
 
 from harness import DuckDb
 from history.model import INLINING_LIMIT, KEY
@@ -26,6 +28,7 @@ LINES = {
     "past-of-widened-column": ("1.5",),
     "sorted-merge-row-ids": ("1.5", "2.0"),
     "first-delete-misdated": ("1.5", "2.0"),
+    "flushed-row-changed-twice": ("1.5", "2.0"),
     "inlined-deletes-of-ended-file": ("1.5", "2.0"),
     "changes-of-replaced-vector": ("1.5", "2.0"),
     "orphaned-vectors-stay": ("1.5",),
@@ -145,13 +148,6 @@ def spoils_conditions(model, snapshot, table_id, column_id):
             and column.type != now.columns.get(column_id, column).type == "DOUBLE")
 
 
-def spoils_null_filter(model, snapshot, table_id, column_id):
-    """Whether a column has another type now, and no floating-point one: only those lose their statistics."""
-    column, table = model.states[snapshot].tables[table_id].columns[column_id], model.now.tables.get(table_id)
-    latest = table.columns.get(column_id, column).type if table else column.type
-    return has("past-of-widened-column") and latest not in (column.type, "FLOAT", "DOUBLE")
-
-
 def spoils_constant(column, constant):
     """Whether a WHERE clause compares the rows of older files with another constant."""
     return has("constant-rounded") and any(TYPES[former].round(constant) != constant for former in column.former_types)
@@ -188,6 +184,15 @@ def spoils_changes(lake, first, last):
                     "WHERE end_snapshot IS NOT NULL" for relation, in relations]
     return bool(queries) and any(first <= snapshot <= last
                                  for snapshot, in lake.query_catalog(" UNION ALL ".join(queries)))
+
+
+def spoils_changes_of_table(lake, table_id):
+    """Whether some row has lost two of its versions, and a flushed or merged file has deletes."""
+    tables = [state.tables[table_id] for state in lake.model.states if table_id in state.tables]
+    ends = Counter(dict(row)[KEY] for old, new in itertools.pairwise(tables) for row in old.rows - new.rows)
+    return has("flushed-row-changed-twice") and max(ends.values(), default=0) > 1 and bool(lake.query_catalog(
+        "SELECT f.path FROM ducklake_delete_file JOIN ducklake_data_file f USING (data_file_id) "
+        "WHERE f.partial_max IS NOT NULL"))
 
 
 def spoils_changes_of_row(changes):
