@@ -129,8 +129,8 @@ absl::StatusOr<std::optional<ChangesMade>> TakeChanges(VerifyRun* run, const Sna
   return made;
 }
 
-// The snapshots in which a schema, table, view or column begins or ends, whatever changes_made
-// says.
+// The snapshots in which a schema, table, view or column begins or ends. They stand in where
+// changes_made is missing or has another writer's words.
 absl::StatusOr<std::set<SnapshotId>> ListDefiningSnapshots(const VerifyRun& run) {
   std::set<SnapshotId> snapshots;
   for (const RelationId relation : {kSchema, kTable, kView, kColumn}) {
@@ -163,10 +163,7 @@ absl::Status CheckSnapshots(VerifyRun* run) {
                           .next_file_id = snapshots.IntOrNull(4)};
     VARVE_ASSIGN_OR_RETURN(std::optional<ChangesMade> made,
                            TakeChanges(run, row, snapshots, &changes));
-    if (defining.contains(row.id)) {
-      if (!made.has_value()) made.emplace();
-      made->schema = true;
-    }
+    if (!made.has_value() && defining.contains(row.id)) made.emplace().schema = true;
     if (before.has_value()) {
       CheckStep(run, snapshots.relation().name, snapshots.Key(), *before, row, made);
     }

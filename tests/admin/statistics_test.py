@@ -194,7 +194,7 @@ class ClientTest(ModelLakeTest):
 
     def test_verify_finds_an_unannounced_alteration_by_its_rows(self):
         client = self.start("--guard=off")
-        with client.commit("inserted_into_table:1"):
+        with client.commit(None):
             client.insert("column", column_id=2, begin_snapshot=client.at, table_id=1, column_order=2,
                           column_name="c2", column_type="int32", nulls_allowed=True)
         self.assertIn("schema-version-cause", self.errors())

@@ -195,9 +195,9 @@ TEST_F(TransactionRestore, BoundsOfAColumnThatWasWiderAreForgotten) {
                                                     .max_value = "1000"}}}};
   Must(tx().RegisterDataFiles(table, wide).status());
   Commit();
-  EXPECT_THAT(Rows("table_column_stats"), ElementsAre("1 | 1 | false | - | - | - | -"));
+  EXPECT_THAT(Rows("table_column_stats"), IsEmpty());
   RestoreAndCompare(table, then);
-  EXPECT_THAT(Rows("table_column_stats"), ElementsAre("1 | 1 | false | - | - | - | -"));
+  EXPECT_THAT(Rows("table_column_stats"), IsEmpty());
 }
 
 TEST_F(TransactionRestore, ANarrowerTypeDoesNotComeBackBesideInlinedRowsThatItCannotHold) {
