@@ -27,6 +27,9 @@ CASES = {
     "new-field-altered": (
         "BEGIN; ALTER TABLE t ADD COLUMN s STRUCT(a INT); ALTER TABLE t ALTER s TYPE STRUCT(a BIGINT); COMMIT;"
         "SELECT count(*) FROM t", 100),
+    "write-after-reset-partitioning": (
+        f"ALTER TABLE t SET PARTITIONED BY (j); BEGIN; ALTER TABLE t RESET PARTITIONED BY; {MORE} COMMIT;"
+        "SELECT count(*) FROM t", 200),
     "default-lost-after-widening": (
         "ALTER TABLE t ADD COLUMN x INT DEFAULT 5; BEGIN; ALTER TABLE t ALTER x TYPE BIGINT; UPDATE t SET j = 1;"
         "COMMIT; SELECT count(x) FROM t", 100),

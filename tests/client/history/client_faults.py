@@ -17,6 +17,7 @@ LINES = {
     "alter-after-inlined-insert": ("1.5", "2.0"),
     "struct-between-inlined-inserts": ("1.5", "2.0"),
     "new-field-altered": ("1.5", "2.0"),
+    "write-after-reset-partitioning": ("1.5", "2.0"),
     "default-lost-after-widening": ("1.5", "2.0"),
     "inlined-floats-widened": ("1.5", "2.0"),
     "update-of-new-rows": ("1.5", "2.0"),
@@ -96,6 +97,11 @@ def is_update_of_new_rows(change, earlier):
                                            for row in change.before.rows - change.after.rows)
 
 
+def is_write_after_reset_partitioning(change, earlier):
+    return change.name in ("insert_file", "insert_inlined", "update", "add_file") and any(
+        "RESET PARTITIONED BY" in each.statement for each in earlier)
+
+
 def is_bucket_in_transaction(change, earlier):
     return change.name in ("delete", "update") and any("bucket(" in each.statement for each in earlier)
 
@@ -109,6 +115,7 @@ def spoils_change(change, earlier):
         "default-lost-after-widening": is_default_lost_after_widening,
         "inlined-floats-widened": is_inlined_floats_widened,
         "update-of-new-rows": is_update_of_new_rows,
+        "write-after-reset-partitioning": is_write_after_reset_partitioning,
         "bucket-in-transaction": is_bucket_in_transaction,
     }
     return bool(earlier) and any(has(fault) and test(change, earlier) for fault, test in tests.items())
