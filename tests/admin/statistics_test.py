@@ -233,6 +233,15 @@ class OriginsTest(ModelLakeTest):
         client.append(rows_of(100))
         self.assert_true_answers(client)
 
+    def test_tag_from_before_the_statistics_were_purged(self):
+        client = self.start()
+        client.append(rows_of(1, 2))
+        client.drop()
+        client.purge_statistics()
+        self.run_command("tag", "create", "before", f"--at={client.snapshots()[-2]}")
+        self.assertEqual([row[1] for row in self.attach("lake@before").rows(client.snapshots()[-2])], [1, 2])
+        self.assertIn("table-stats-missing", self.run_command("verify", "--ref=before"))
+
     def test_merge_after_main_has_narrowed(self):
         client = self.start()
         client.append(rows_of(1, 5, 9))
