@@ -328,9 +328,17 @@ absl::StatusOr<Csn> FeedBegin(const CatalogState& state) {
 
 namespace {
 
+// The lowest csn of the feed whose snapshots are those of the present lake.
+absl::StatusOr<Csn> LakeBegin(const CatalogState& state) {
+  VARVE_ASSIGN_OR_RETURN(const Csn begin, FeedBegin(state));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> dropped, state.GetDefault(kDroppedAtKey));
+  return dropped.has_value() ? std::max(begin, ParseNumber<Csn>(*dropped).value_or(state.csn))
+                             : begin;
+}
+
 // The last csn at which no snapshot above `snapshot` had been made; nullopt: before the feed.
 absl::StatusOr<std::optional<Csn>> LastCsnBelow(const ReadView& view, SnapshotId snapshot) {
-  VARVE_ASSIGN_OR_RETURN(Csn low, FeedBegin(*view.state()));
+  VARVE_ASSIGN_OR_RETURN(Csn low, LakeBegin(*view.state()));
   VARVE_ASSIGN_OR_RETURN(const std::optional<SnapshotId> at_begin, LastSnapshotAt(view, low));
   if (!at_begin.has_value() || *at_begin > snapshot) {
     return std::nullopt;
@@ -338,7 +346,7 @@ absl::StatusOr<std::optional<Csn>> LastCsnBelow(const ReadView& view, SnapshotId
   if (view.last_snapshot() <= snapshot) {
     return view.csn();
   }
-  // The last snapshot never falls from one csn to the next.
+  // Within one lake, the last snapshot never falls from one csn to the next.
   Csn high = view.csn();  // here it lies above `snapshot`, at `low` it does not
   while (high - low > 1) {
     const Csn middle = low + (high - low) / 2;
@@ -370,7 +378,7 @@ absl::StatusOr<Csn> CsnOfSnapshot(const ReadView& view, SnapshotId snapshot) {
     return absl::NotFoundError(StrCat(
         "snapshot ", snapshot, " lies in the future: the last one is ", view.last_snapshot()));
   }
-  VARVE_ASSIGN_OR_RETURN(const Csn begin, FeedBegin(*view.state()));
+  VARVE_ASSIGN_OR_RETURN(const Csn begin, LakeBegin(*view.state()));
   const auto out_of_range = [&] {
     return absl::OutOfRangeError(StrCat(
         "the change feed begins at csn ", begin, ", after snapshot ", snapshot,

@@ -154,6 +154,8 @@ absl::StatusOr<std::unique_ptr<ChangeReader>> ChangesBetween(const ReadView& vie
 // Key of the `default` family: the csn at which rows last reached no longer beyond the last
 // snapshot. Absent: they never did.
 inline constexpr std::string_view kWholeSinceKey = "whole_since";
+// Likewise the csn at which a lake was last dropped. Snapshot ids may start again after it.
+inline constexpr std::string_view kDroppedAtKey = "dropped_at";
 
 // The lowest csn that a window may begin at.
 absl::StatusOr<Csn> FeedBegin(const CatalogState& state);

@@ -136,6 +136,7 @@ absl::Status Commit::Finish() {
 absl::Status Commit::Check() {
   if (gives_up_lake_) {
     VARVE_RETURN_IF_ERROR(CheckHasNoRefs(next_, "drop the lake"));
+    PutDefault(std::string(kDroppedAtKey), std::to_string(next_.csn));
   }
   VARVE_ASSIGN_OR_RETURN(const SnapshotId reach, CheckSnapshots());
   for (const auto& group : groups_) {

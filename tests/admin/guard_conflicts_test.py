@@ -1,5 +1,6 @@
 """The commit guard's conflict rules and modes, with the statements that DuckDB sends."""
 
+import subprocess
 import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -236,6 +237,21 @@ class GuardTest(LakeTest):
         self.start(insert(), delete_inline(21), insert())
         self.assert_refused(rewrite(21), "same-file")
         self.assertIsNone(self.retry(rewrite(21), base=BASE + 2))
+
+    def test_commits_of_a_lake_that_was_replaced_are_no_rivals(self):
+        for flags in [], ["--single-transaction"]:
+            with self.subTest(flags):
+                self.start()
+                login = ["-h", "127.0.0.1", "-p", str(self.server.port), "-U", "admin", "lake"]
+                dump = subprocess.run(["pg_dump", "--clean", "--no-owner", *login], check=True, capture_output=True)
+                for snapshot in range(BASE + 1, BASE + 60):
+                    self.assertEqual(self.server.sql(delete_inline(20, row=snapshot).at(snapshot)), [])
+                subprocess.run(["psql", "-Xq", "-vON_ERROR_STOP=1", "-f-", *flags, *login], input=dump.stdout,
+                               check=True, capture_output=True)
+                for snapshot, rival in enumerate([insert(), insert(), delete_inline(21)], BASE + 1):
+                    self.assertEqual(self.server.sql(rival.at(snapshot)), [])
+                self.assertRegex(str(self.retry(rewrite(21), base=BASE + 1)), f"snapshot {BASE + 3} changed")
+                self.assertIsNone(self.retry(rewrite(20), base=BASE + 1))
 
     def test_a_retried_flush_erases_the_deletes_it_has_seen(self):
         self.start(delete_inline(20, row=7))
