@@ -1,6 +1,7 @@
 // Restoring tables, views and macros.
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -140,6 +141,29 @@ absl::Status EndEveryInlinedRow(Transaction::State* state,
   return absl::OkStatus();
 }
 
+// A drop ends a table's files but not its inlined rows. Readers of changes would miss their return,
+// so they end where the table did. No snapshot since has shown them.
+absl::Status EndInlinedRowsAtDrop(Transaction::State* state, int64_t table_id,
+                                  const std::vector<RelationRef>& relations) {
+  const Datum id[] = {Datum::Int64(table_id)};
+  VARVE_ASSIGN_OR_RETURN(const std::vector<VersionedRow> versions,
+                         state->rows.base().Versions(*state->relation(kTable), id));
+  assert(!versions.empty());
+  const SnapshotId dropped = std::ranges::max(versions, {}, &VersionedRow::end).end;
+  assert(!IsCurrent(dropped));
+  for (const RelationRef& relation : relations) {
+    VARVE_ASSIGN_OR_RETURN(std::vector<VersionedRow> rows, state->rows.Rows(relation, {}));
+    for (VersionedRow& row : rows) {
+      if (row.begin >= dropped) continue;
+      VARVE_RETURN_IF_ERROR(
+          state->rows.Erase(relation, HandleValues(*relation, row.values), row.begin));
+      row.values.Set(*relation->end_column, Datum::Int64(static_cast<int64_t>(dropped)));
+      VARVE_RETURN_IF_ERROR(state->rows.Insert(relation, std::move(row.values)));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Restored> RestoreInlinedRows(Transaction::State* state, const RestorePoint& past,
                                             int64_t table_id,
                                             const std::vector<RelationRef>& relations) {
@@ -203,6 +227,9 @@ absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
   VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> relations,
                          InlinedRelationsOf(*state, then.id));
   VARVE_ASSIGN_OR_RETURN(const RestoredFiles files, RestoreFiles(state, past, then));
+  if (!now.has_value()) {
+    VARVE_RETURN_IF_ERROR(EndInlinedRowsAtDrop(state, then.id, relations));
+  }
   if (files.renews_table) {
     VARVE_RETURN_IF_ERROR(EndEveryInlinedRow(state, relations));
   }

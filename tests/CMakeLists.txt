@@ -89,7 +89,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
   set_tests_properties(tests/replication/partition_test tests/replication/ceph_test PROPERTIES SKIP_RETURN_CODE 77)
   foreach(name access commits_in_doubt copy_out guard_conflicts guard_invariants limits random_definitions requests
       ref_access ref_failover refs routes served_directory shared_lakes unix_users duckdb_file other_layout typed_input
-      public_grants past statistics revoke merge_checks inlined_versions row_ids buckets)
+      public_grants past statistics revoke merge_checks inlined_versions row_ids buckets undrop_changes)
     add_test(NAME tests/admin/${name}_test  # Debian installs psycopg2 for its own Python
       COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/admin/${name}_test.py")
     set_tests_properties(tests/admin/${name}_test PROPERTIES

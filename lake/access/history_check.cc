@@ -18,6 +18,7 @@
 #include "catalog/row_changes.h"
 #include "lake/access/commit_check.h"
 #include "lake/access/row_delta.h"
+#include "lake/statistics/inlined_values.h"
 #include "relations/inlined_names.h"
 #include "relations/ownership.h"
 #include "relations/row_reader.h"
@@ -201,11 +202,23 @@ class HistoryCheck {
     }
     switch (delta.kind) {
       case RowDelta::Kind::kAdded: return MayAdd(delta);
-      // A client without transactions may commit its snapshot before the rows.
-      case RowDelta::Kind::kEnded: return delta.end() > frozen_ && delta.end() >= last_;
+      case RowDelta::Kind::kEnded: return MayEnd(delta);
       case RowDelta::Kind::kErased: break;
     }
     return MayErase(delta);
+  }
+
+  absl::StatusOr<bool> MayEnd(const RowDelta& delta) const {
+    // A client without transactions may commit its snapshot before the rows.
+    if (delta.end() > frozen_ && delta.end() >= last_) return true;
+    if (!IsInlinedRowsRelation(*delta.relation)) return false;
+    // No snapshot shows inlined rows after their table, so an undrop may end them at its drop.
+    const Datum table[] = {Datum::Int64(ParseInlinedName(delta.relation->name)->table_id)};
+    VARVE_ASSIGN_OR_RETURN(const std::vector<VersionedRow> versions,
+                           rows_.base().Versions(*BuiltinRelationById(kTable), table));
+    return std::ranges::all_of(versions, [&](const VersionedRow& version) {
+      return std::cmp_less_equal(version.end, delta.end());
+    });
   }
 
   absl::StatusOr<bool> MayAdd(const RowDelta& delta) {

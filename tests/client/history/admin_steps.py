@@ -33,9 +33,9 @@ def returns_undated_rows(lake, before):
 def restore(lake, state, *arguments):
     with may_refuse(MERGED_SINCE, INLINED_TOO_WIDE):
         lake.varve(*arguments)
-    before, tables = lake.model.head, lake.model.now.tables
+    before = lake.model.head
     lake.committed(state)
-    if state.tables.keys() - tables.keys() or returns_undated_rows(lake, before):
+    if returns_undated_rows(lake, before):
         lake.model.restores.update(range(before + 1, lake.model.head + 1))
 
 
