@@ -69,6 +69,18 @@ absl::Status CheckWindow(const ReadView& view, Csn from, Csn to) {
   return absl::OkStatus();
 }
 
+// That of the bulk load if the key is missing.
+absl::StatusOr<Csn> ReadStoredCsn(const CatalogState& state, std::string_view key) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> text, state.GetDefault(key));
+  if (!text.has_value()) return kBulkLoadCsn;
+  const std::optional<Csn> csn = ParseNumber<Csn>(*text);
+  if (!csn.has_value()) {
+    return absl::DataLossError(
+        StrCat("catalog ", state.store->path(), ": '", key, "' is '", *text, "', no number"));
+  }
+  return *csn;
+}
+
 // The last snapshot with the commit of this csn; nullopt when the catalog does not say (it was made
 // before commits had entries of their own).
 absl::StatusOr<std::optional<SnapshotId>> LastSnapshotAt(const ReadView& view, Csn csn) {
@@ -314,16 +326,7 @@ absl::StatusOr<std::unique_ptr<ChangeReader>> ChangesBetween(const ReadView& vie
 }
 
 absl::StatusOr<Csn> FeedBegin(const CatalogState& state) {
-  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> text, state.GetDefault(kChangesFromKey));
-  if (!text.has_value()) {
-    return kBulkLoadCsn;
-  }
-  const std::optional<Csn> begin = ParseNumber<Csn>(*text);
-  if (!begin.has_value()) {
-    return absl::DataLossError(StrCat("catalog ", state.store->path(), ": '", kChangesFromKey,
-                                      "' is '", *text, "', no number"));
-  }
-  return *begin;
+  return ReadStoredCsn(state, kChangesFromKey);
 }
 
 namespace {
@@ -331,9 +334,8 @@ namespace {
 // The lowest csn of the feed whose snapshots are those of the present lake.
 absl::StatusOr<Csn> LakeBegin(const CatalogState& state) {
   VARVE_ASSIGN_OR_RETURN(const Csn begin, FeedBegin(state));
-  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> dropped, state.GetDefault(kDroppedAtKey));
-  return dropped.has_value() ? std::max(begin, ParseNumber<Csn>(*dropped).value_or(state.csn))
-                             : begin;
+  VARVE_ASSIGN_OR_RETURN(const Csn dropped, ReadStoredCsn(state, kDroppedAtKey));
+  return std::max(begin, dropped);
 }
 
 // The last csn at which no snapshot above `snapshot` had been made; nullopt: before the feed.
