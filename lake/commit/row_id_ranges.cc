@@ -14,6 +14,7 @@
 #include "catalog/row_changes.h"
 #include "catalog/snapshot_counters.h"
 #include "lake/protect/erased_rows.h"
+#include "lake/statistics/statistics_owner.h"
 #include "lake/table_statistics.h"
 #include "relations/inlined_names.h"
 
@@ -142,38 +143,23 @@ class RowIdSeparator {
   }
 
   absl::Status LeaveGaps(int64_t id, TableRowIds* table) {
-    const RelationRef statistics = rows_.directory()->FindById(kTableStats);
-    const size_t counter = *statistics->columns.Find("next_row_id");
-    int64_t first_new_id = 0;
-    std::string name;
-    std::optional<Row> counts;
-    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(Side::kBefore, kTableStats, {id}, VersionSet::kLive,
-                                             [&](const VisitedRow& row) {
-                                               first_new_id = row.Int(counter);
-                                               return absl::OkStatus();
-                                             }));
-    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(Side::kAfter, kTableStats, {id}, VersionSet::kLive,
-                                             [&](const VisitedRow& row) {
-                                               name = row.version().handle;
-                                               counts.emplace(row.values());
-                                               return absl::OkStatus();
-                                             }));
+    VARVE_ASSIGN_OR_RETURN(const auto first_new_id, ReadNextRowId(commit_, Side::kBefore, id));
+    VARVE_ASSIGN_OR_RETURN(const auto sent, ReadNextRowId(commit_, Side::kAfter, id));
     // A file with older ids replaces another, as in a rewrite.
     std::vector<AddedFile>& files = table->inserted;
-    std::erase_if(files, [&](const AddedFile& file) { return file.ids.start < first_new_id; });
-    if (files.empty() || !counts.has_value()) return absl::OkStatus();
+    std::erase_if(files,
+                  [&](const AddedFile& file) { return file.ids.start < first_new_id.value_or(0); });
+    if (files.empty()) return absl::OkStatus();
     std::ranges::sort(files, {}, [](const AddedFile& file) { return file.ids.start; });
     // The guard refuses ids that the counter does not cover, and its author should hear of that.
-    const Datum sent = (*counts)[counter];
-    if (sent.is_null() || sent.int64_value() < files.back().ids.end()) return absl::OkStatus();
+    if (!sent.has_value() || *sent < files.back().ids.end()) return absl::OkStatus();
 
     int64_t next = SaturatingSum(std::max(files.front().ids.start, table->inlined_end), 1);
     for (AddedFile& file : files) {
       VARVE_RETURN_IF_ERROR(SetStart(&file, Datum::Int64(next)));
       next = SaturatingSum(SaturatingSum(next, file.ids.rows), 1);
     }
-    counts->Set(counter, Datum::Int64(std::max(next, sent.int64_value())));
-    return rows_.Update(statistics, {.handle = name}, counts->values());
+    return ReserveRowIds(id, next, &rows_);
   }
 
   absl::Status ClearFalseStarts(int64_t id, TableRowIds* table) {

@@ -128,15 +128,18 @@ void KeepExtraStatistics(const ColumnHistory& column, const Row& before, bool is
 
 }  // namespace
 
-absl::Status TableCorrector::Scan(std::set<int64_t> columns, const std::set<int64_t>& rowless) {
-  columns.insert(rowless.begin(), rowless.end());
+bool TableCorrector::HasStatisticsToCheck(int64_t column) const {
+  return stored_.columns.contains(column) || columns_.at(column).was_retyped();
+}
+
+absl::Status TableCorrector::Scan(const std::set<int64_t>& columns) {
   ValuesByColumn values;
   for (const int64_t id : columns) {
     const ColumnHistory& column = columns_.at(id);
     if (scanned_.contains(id) || IsNestedType(column.type())) continue;
     if (const auto row = stored_.columns.find(id); row != stored_.columns.end()) {
       values.try_emplace(id, &column, &is_shown_, AllowedBy(row->second, column.order()));
-    } else if (column.was_retyped() || rowless.contains(id)) {
+    } else {
       values.try_emplace(id, &column, &is_shown_);
     }
   }
@@ -149,6 +152,7 @@ absl::Status TableCorrector::Scan(std::set<int64_t> columns, const std::set<int6
 std::set<int64_t> TableCorrector::ColumnsToScan(const TableChange& change,
                                                 const Stored& before) const {
   std::set<int64_t> columns = change.unsettled;
+  std::erase_if(columns, [&](int64_t id) { return !HasStatisticsToCheck(id); });
   for (const auto& [id, row] : stored_.columns) {
     const auto old = before.columns.find(id);
     if (old == before.columns.end()) {
@@ -204,10 +208,8 @@ bool TableCorrector::RegainsStatistics(const ColumnHistory& column,
       !column.order().has_value()) {
     return false;
   }
-  const bool shows_former_type = std::ranges::any_of(column.versions, [&](const auto& version) {
-    return version.type != column.type() && is_shown_(version.interval);
-  });
-  return !shows_former_type && (column.was_retyped() || change.retyped.contains(column.id));
+  return (column.was_retyped() || change.retyped.contains(column.id)) &&
+         !ColumnValues(&column, &is_shown_).IsShownWithFormerType();
 }
 
 void TableCorrector::AddColumn(const ColumnValues& values) {
@@ -281,7 +283,9 @@ absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, co
   for (const auto& [id, column] : columns_) {
     if (RegainsStatistics(column, change)) regaining.insert(id);
   }
-  VARVE_RETURN_IF_ERROR(Scan(ColumnsToScan(change, before), regaining));
+  std::set<int64_t> to_scan = ColumnsToScan(change, before);
+  to_scan.insert(regaining.begin(), regaining.end());
+  VARVE_RETURN_IF_ERROR(Scan(to_scan));
   for (const int64_t id : regaining) AddColumn(scanned_.at(id));
   const bool is_client = ComputesBounds(author);
   bool keeps_exact = author != StatisticsAuthor::kLibrary;

@@ -74,6 +74,10 @@ class ColumnValues {
   const PossibleValues& live() const { return live_; }
   // Whether the bounds of live() are values of rows.
   bool is_exact() const { return is_exact_; }
+  // Whether a retained snapshot shows the column with an earlier type, with or without rows.
+  bool IsShownWithFormerType() const {
+    return VisibilityOf({.begin = 0, .end = kNoEnd}) == Visibility::kFormerType;
+  }
   // Whether any row of ducklake_table_column_stats would make DuckDB fail in the past.
   bool forbids_statistics() const;
   // The union of the files' extra_stats, if it is a geometry column.

@@ -7,10 +7,25 @@
 #include "base/key_codec.h"
 #include "base/status.h"
 #include "catalog/retained_cache.h"
+#include "lake/statistics/statistics_rows.h"
 #include "lake/statistics/table_corrector.h"
 #include "relations/handle.h"
 
 namespace varve {
+namespace {
+
+absl::StatusOr<std::optional<Row>> ReadTableCounts(const CommitView& commit, CommitView::Side side,
+                                                   int64_t table) {
+  std::optional<Row> counts;
+  VARVE_RETURN_IF_ERROR(
+      commit.ForEachRow(side, kTableStats, {table}, VersionSet::kLive, [&](const VisitedRow& row) {
+        counts.emplace(row.values());
+        return absl::OkStatus();
+      }));
+  return counts;
+}
+
+}  // namespace
 
 std::vector<size_t> StatisticsCorrection::ChangedColumns() const {
   assert(before.has_value() && after.has_value() && before->size() == after->size());
@@ -74,6 +89,24 @@ absl::Status ApplyCorrection(const StatisticsCorrection& correction, RowTransact
   for (const size_t column : correction.ChangedColumns())
     row->Set(column, (*correction.after)[column]);
   return rows->Update(relation, {.handle = *name}, row->values());
+}
+
+absl::StatusOr<std::optional<int64_t>> ReadNextRowId(const CommitView& commit,
+                                                     CommitView::Side side, int64_t table) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Row> counts, ReadTableCounts(commit, side, table));
+  if (!counts.has_value() || (*counts)[table_stats::kNextRowId].is_null()) return std::nullopt;
+  return (*counts)[table_stats::kNextRowId].int64_value();
+}
+
+absl::Status ReserveRowIds(int64_t table, int64_t end, RowTransaction* rows) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Row> before,
+                         ReadTableCounts(CommitView(rows), CommitView::Side::kAfter, table));
+  assert(before.has_value() && !(*before)[table_stats::kNextRowId].is_null());
+  if ((*before)[table_stats::kNextRowId].int64_value() >= end) return absl::OkStatus();
+  Row after = *before;
+  after.Set(table_stats::kNextRowId, Datum::Int64(end));
+  return ApplyCorrection({.relation = kTableStats, .before = before, .after = std::move(after)},
+                         rows);
 }
 
 IsShownFunction ShownAfter(const Catalog& catalog, const RowTransaction& rows) {

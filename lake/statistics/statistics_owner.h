@@ -89,6 +89,12 @@ absl::StatusOr<std::optional<std::string>> FindCorrectedRow(const RowTransaction
 // In an update, sets the columns that the correction changes, and no others.
 absl::Status ApplyCorrection(const StatisticsCorrection& correction, RowTransaction* rows);
 
+// nullopt: the table has no counter.
+absl::StatusOr<std::optional<int64_t>> ReadNextRowId(const CommitView& commit,
+                                                     CommitView::Side side, int64_t table);
+// Keeps the row ids below `end` from being given out. Requires: the table has a counter.
+absl::Status ReserveRowIds(int64_t table, int64_t end, RowTransaction* rows);
+
 // What the transaction's base retains, and the snapshots that it adds. The list is read only if it
 // is needed. Ownership: borrows both.
 IsShownFunction ShownAfter(const Catalog& catalog, const RowTransaction& rows);

@@ -88,9 +88,11 @@ absl::StatusOr<TableCorrector::Stored> TableCorrector::WithChanges(Stored stored
 
 absl::Status TableCorrector::FromScratch() {
   VARVE_ASSIGN_OR_RETURN(stored_, ReadStored());
-  std::set<int64_t> all;
-  for (const auto& [id, column] : columns_) all.insert(id);
-  VARVE_RETURN_IF_ERROR(Scan(all));
+  std::set<int64_t> to_scan;
+  for (const auto& [id, column] : columns_) {
+    if (HasStatisticsToCheck(id)) to_scan.insert(id);
+  }
+  VARVE_RETURN_IF_ERROR(Scan(to_scan));
   for (const auto& [id, values] : scanned_) {
     CorrectFiles(values);
     if (KeepRowIfAllowed(values)) {

@@ -44,9 +44,10 @@ class TableCorrector {
 
   // --- Bounds (bounds_corrections.cc) ---
 
-  // Takes a census of those of the columns that have none yet. It passes over a column without
-  // statistics, unless that was retyped or is among the `rowless`.
-  absl::Status Scan(std::set<int64_t> columns, const std::set<int64_t>& rowless = {});
+  // Those of the table, or those of files that may be of an earlier type.
+  bool HasStatisticsToCheck(int64_t column) const;
+  // Takes a census of those of the columns that have none yet.
+  absl::Status Scan(const std::set<int64_t>& columns);
   std::set<int64_t> ColumnsToScan(const TableChange& change, const Stored& before) const;
   // What the column held before the commit, by its statistics then, and what the commit adds.
   absl::StatusOr<PossibleValues> OldAndAdded(const Row& before, const ColumnValues& added,

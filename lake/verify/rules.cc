@@ -5,6 +5,7 @@ namespace {
 
 constexpr Severity kErr = Severity::kError;
 constexpr Severity kNote = Severity::kNote;
+constexpr bool kCommitsOnly = true;
 
 constexpr RuleInfo kRules[] = {
     {Rule::kCorruption, "corruption", kErr, Harm::kWrongRows, Cure::kNone},
@@ -40,7 +41,7 @@ constexpr RuleInfo kRules[] = {
     {Rule::kScheduledFileInUse, "scheduled-file-in-use", kNote, Harm::kNone, Cure::kHeal},
     {Rule::kFileShared, "file-shared", kNote, Harm::kNone, Cure::kNone},
     {Rule::kIdReused, "id-reused", kErr, Harm::kWrongRows, Cure::kNone},
-    {Rule::kRowIdBeyondNext, "row-id-beyond-next", kErr, Harm::kLater, Cure::kHeal},
+    {Rule::kRowIdBeyondNext, "row-id-beyond-next", kErr, Harm::kLater, Cure::kHeal, kCommitsOnly},
     {Rule::kOutsideParent, "outside-parent", kErr, Harm::kRefused, Cure::kDecide},
     {Rule::kOrphan, "orphan", kNote, Harm::kRefused, Cure::kHeal},
     {Rule::kDanglingReference, "dangling-reference", kErr, Harm::kWrongRows, Cure::kDecide},
@@ -72,7 +73,8 @@ constexpr RuleInfo kRules[] = {
     {Rule::kDeleteCountAboveRecords, "delete-count-above-records", kErr, Harm::kWrongRows,
      Cure::kNone},
     {Rule::kPartialMaxOutOfRange, "partial-max-out-of-range", kErr, Harm::kWrongRows, Cure::kNone},
-    {Rule::kTableStatsMissing, "table-stats-missing", kErr, Harm::kLater, Cure::kHeal},
+    {Rule::kTableStatsMissing, "table-stats-missing", kErr, Harm::kLater, Cure::kHeal,
+     kCommitsOnly},
     {Rule::kStatsCountAboveRecords, "stats-count-above-records", kErr, Harm::kWrongRows,
      Cure::kHeal},
     {Rule::kBoundNotOfType, "bound-not-of-type", kErr, Harm::kRefused, Cure::kHeal},

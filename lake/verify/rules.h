@@ -128,6 +128,8 @@ struct RuleInfo {
   Severity severity;
   Harm harm;  // of errors
   Cure cure;
+  // Only a later commit suffers from it. A tag takes none, so there the finding is a note.
+  bool only_harms_commits = false;
 };
 
 // Every rule, in the order of the enum.

@@ -17,12 +17,8 @@ constexpr uint64_t kRowsPerProgress = 8192;
 
 void VerifyRun::ReportAs(Severity severity, Rule rule, std::string_view relation,
                          std::string_view key, std::string message) {
-  // A tag takes no commit, so it gives out no row id.
   const std::shared_ptr<const Ref>& ref = view().state()->ref;
-  if (ref != nullptr && ref->is_tag &&
-      (rule == Rule::kTableStatsMissing || rule == Rule::kRowIdBeyondNext)) {
-    severity = Severity::kNote;
-  }
+  if (ref != nullptr && ref->is_tag && InfoOf(rule).only_harms_commits) severity = Severity::kNote;
   (severity == Severity::kError ? summary_.errors : summary_.notes) += 1;
   report_({.severity = severity,
            .relation = std::string(relation),
