@@ -25,8 +25,8 @@
 #include "interchange/export.h"
 #include "server/lake_service.h"
 #include "server/server.h"
-#include "sql/database.h"
 #include "sql/session.h"
+#include "sql/transaction/database.h"
 #include "tests/interchange/postgres_server.h"
 
 namespace varve::bench {

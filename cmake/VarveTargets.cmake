@@ -81,7 +81,7 @@ varve_precompiled(varve_catalog_headers PROTOS ${catalog_protos} HEADERS ${catal
 varve_precompiled(varve_lake_headers PROTOS ${catalog_protos} HEADERS ${lake_headers})
 if(VARVE_SQL)
   varve_precompiled(varve_sql_headers PROTOS ${catalog_protos}
-    HEADERS ${lake_headers} <sql/database.h> <sql/syntax/syntax_tree.h> <sql/tables/table.h>)
+    HEADERS ${lake_headers} <sql/transaction/database.h> <sql/syntax/syntax_tree.h> <sql/tables/table.h>)
 endif()
 varve_precompiled(varve_test_headers HEADERS <gmock/gmock.h> <gtest/gtest.h>)
 varve_precompiled(varve_catalog_test_headers PROTOS ${catalog_protos}

@@ -14,9 +14,9 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/bootstrap.h"
-#include "sql/database.h"
 #include "sql/limits/limits.h"
 #include "sql/session.h"
+#include "sql/transaction/database.h"
 
 namespace varve::sql {
 namespace {

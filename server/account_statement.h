@@ -1,4 +1,4 @@
-// The released path of sql/account_statement.h.
+// The released path of sql/ddl/account_statement.h.
 #pragma once
 
-#include "sql/account_statement.h"  // IWYU pragma: export
+#include "sql/ddl/account_statement.h"  // IWYU pragma: export

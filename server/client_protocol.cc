@@ -7,8 +7,8 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "server/replies.h"
-#include "sql/no_effect.h"
-#include "sql/setting_rules.h"
+#include "sql/settings/no_effect.h"
+#include "sql/settings/setting_rules.h"
 
 namespace varve {
 namespace {

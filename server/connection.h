@@ -30,7 +30,7 @@
 #include "server/service.h"
 #include "server/statement_log.h"
 #include "server/threads.h"
-#include "sql/commit_follow_ups.h"
+#include "sql/transaction/commit_follow_ups.h"
 
 namespace varve {
 

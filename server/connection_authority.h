@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "server/lake_service.h"
-#include "sql/authority.h"
+#include "sql/transaction/authority.h"
 
 namespace varve {
 

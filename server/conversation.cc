@@ -10,7 +10,7 @@
 #include "base/strings.h"
 #include "server/message_reader.h"
 #include "server/replies.h"
-#include "sql/settings.h"
+#include "sql/settings/settings.h"
 
 namespace varve {
 namespace {

@@ -26,7 +26,7 @@
 #include "server/shared_lakes.h"
 #include "server/snapshot_news.h"
 #include "server/upkeep.h"
-#include "sql/database.h"
+#include "sql/transaction/database.h"
 
 namespace varve {
 

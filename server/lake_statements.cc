@@ -12,7 +12,7 @@
 #include "server/lake_removal.h"
 #include "server/lake_service.h"
 #include "server/replies.h"
-#include "sql/no_effect.h"
+#include "sql/settings/no_effect.h"
 #include "store/row_store.h"
 
 namespace varve {

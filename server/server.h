@@ -52,9 +52,10 @@ class Server {
   const std::string& address() const;
   size_t connections() const;
 
-  // Serves on until the open transactions and their follow-up queries (sql/commit_follow_ups.h)
-  // have ended. Then takes no more clients, and closes each one when it is in no transaction. Waits
-  // at most this long, or twice as long for a committed flush. Call once.
+  // Serves on until the open transactions and their follow-up queries
+  // (sql/transaction/commit_follow_ups.h) have ended. Then takes no more clients, and closes each
+  // one when it is in no transaction. Waits at most this long, or twice as long for a committed
+  // flush. Call once.
   void Drain(absl::Duration patience);
 
  private:

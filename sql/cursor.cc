@@ -6,8 +6,8 @@
 
 #include "absl/time/clock.h"
 #include "base/status.h"
-#include "sql/batch_bytes.h"
-#include "sql/no_effect.h"
+#include "sql/settings/no_effect.h"
+#include "sql/transaction/batch_bytes.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {

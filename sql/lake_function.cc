@@ -7,7 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "refs/ref_name.h"
-#include "sql/changed_rows.h"
+#include "sql/dml/changed_rows.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/varve/varve_tables.h"
 #include "sql/values/sql_error.h"
@@ -161,21 +161,6 @@ std::optional<LakeFunctionQuery> ExtractLakeFunction(const PgQuery__Node& statem
       std::make_unique<OverlaidNames>(*scope->context.names, *table, query.rows));
   scope->context.names = scope->overlaid_names.back().get();
   return query;
-}
-
-LakeRef LakeOnSearchPath(const Database& database, std::string_view search_path,
-                         const std::string& user) {
-  for (const std::string& name : SplitSqlNames(search_path, ',').names) {
-    std::string_view schema = Trimmed(name);
-    if (schema.size() > 1 && schema.front() == '"' && schema.back() == '"') {
-      schema = schema.substr(1, schema.size() - 2);
-    }
-    if (schema == "current") {
-      break;  // the public lake as it is now
-    }
-    if (LakeRef lake = database.FindLake(schema == "$user" ? user : schema)) return lake;
-  }
-  return database.DefaultLake();
 }
 
 absl::StatusOr<admin::Report> RunOperation(const admin::Call& call, admin::Context context,

@@ -19,10 +19,10 @@
 
 #include "absl/status/statusor.h"
 #include "admin/call.h"
-#include "sql/database.h"
-#include "sql/running_statement.h"
+#include "sql/dml/running_statement.h"
 #include "sql/tables/constant.h"
-#include "sql/temporary_table.h"
+#include "sql/transaction/database.h"
+#include "sql/transaction/temporary_table.h"
 
 namespace varve::sql {
 
@@ -46,10 +46,6 @@ struct LakeFunctionQuery {
 // nullopt if the statement does not select from an operation.
 std::optional<LakeFunctionQuery> ExtractLakeFunction(const PgQuery__Node& statement,
                                                      StatementScope* scope);
-
-// The lake in which a session looks for unqualified relations.
-LakeRef LakeOnSearchPath(const Database& database, std::string_view search_path,
-                         const std::string& user);
 
 // Runs a call on the lake that its metadata_schema names, or else on `lake`. Errors have SQLSTATEs.
 absl::StatusOr<admin::Report> RunOperation(const admin::Call& call, admin::Context context,

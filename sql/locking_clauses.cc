@@ -8,10 +8,10 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "sql/changed_rows.h"
+#include "sql/dml/changed_rows.h"
 #include "sql/limits/limits.h"
 #include "sql/locking_query.h"
-#include "sql/no_effect.h"
+#include "sql/settings/no_effect.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "absl/status/statusor.h"
-#include "sql/running_statement.h"
+#include "sql/dml/running_statement.h"
 
 namespace varve::sql {
 

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "sql/running_statement.h"
-#include "sql/temporary_table.h"
+#include "sql/dml/running_statement.h"
+#include "sql/transaction/temporary_table.h"
 
 namespace varve::sql {
 

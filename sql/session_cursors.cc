@@ -6,10 +6,10 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "sql/changed_rows.h"
-#include "sql/expression.h"
-#include "sql/no_effect.h"
+#include "sql/dml/changed_rows.h"
+#include "sql/query/expression.h"
 #include "sql/session_implementation.h"
+#include "sql/settings/no_effect.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 

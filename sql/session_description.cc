@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "base/status.h"
-#include "sql/changes_in_with.h"
+#include "sql/dml/changes_in_with.h"
 #include "sql/joins/kept_join.h"
 #include "sql/lake_function.h"
-#include "sql/parameter_types.h"
-#include "sql/query_planner.h"
+#include "sql/query/parameter_types.h"
+#include "sql/query/query_planner.h"
 #include "sql/session_implementation.h"
 #include "sql/set_config.h"
 #include "sql/syntax/nodes.h"

@@ -22,11 +22,11 @@
 #include <string_view>
 #include <vector>
 
-#include "sql/clause_check.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/limits/cancellation.h"
 #include "sql/session.h"
 #include "sql/session_state.h"
+#include "sql/settings/clause_check.h"
 #include "sql/tables/constant.h"
 
 namespace varve::sql {

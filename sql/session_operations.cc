@@ -6,7 +6,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/lake_function.h"
-#include "sql/query_planner.h"
+#include "sql/query/query_planner.h"
 #include "sql/session_implementation.h"
 #include "sql/values/sql_error.h"
 

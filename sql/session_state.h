@@ -16,16 +16,16 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "admin/call.h"
-#include "sql/commit_follow_ups.h"
 #include "sql/commit_receipt.h"
 #include "sql/cursor.h"
+#include "sql/dml/running_statement.h"
 #include "sql/locks/session_locks.h"
-#include "sql/running_statement.h"
+#include "sql/names/session_names.h"
 #include "sql/session.h"
-#include "sql/session_names.h"
-#include "sql/session_transaction.h"
-#include "sql/settings.h"
+#include "sql/settings/settings.h"
 #include "sql/syntax/syntax_tree.h"
+#include "sql/transaction/commit_follow_ups.h"
+#include "sql/transaction/session_transaction.h"
 
 namespace varve::sql {
 

@@ -4,9 +4,9 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "sql/dump_session.h"
 #include "sql/session_state.h"
 #include "sql/syntax/nodes.h"
+#include "sql/transaction/dump_session.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {

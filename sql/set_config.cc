@@ -7,8 +7,8 @@
 #include <string>
 
 #include "base/status.h"
-#include "sql/changed_rows.h"
-#include "sql/expression.h"
+#include "sql/dml/changed_rows.h"
+#include "sql/query/expression.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/system/system_tables.h"
 #include "sql/values/sql_error.h"

@@ -6,8 +6,8 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "relations/inlined_names.h"
-#include "sql/definition.h"
-#include "sql/no_effect.h"
+#include "sql/ddl/definition.h"
+#include "sql/settings/no_effect.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 

@@ -5,9 +5,9 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "sql/session_names.h"
-#include "sql/session_transaction.h"
+#include "sql/names/session_names.h"
 #include "sql/syntax/syntax_tree.h"
+#include "sql/transaction/session_transaction.h"
 
 namespace varve::sql {
 

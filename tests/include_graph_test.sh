@@ -9,7 +9,8 @@ order='base base/datetime mvcc columnar/encoding columnar relations store store/
   interchange/tables interchange/csv interchange/postgres interchange/sqlite interchange/duckdb interchange/heal interchange interchange/checkpoint
   compat objects replication refs refs/merge admin
   capi
-  sql/values sql/limits sql/locks sql/syntax sql/tables sql/tables/system sql/tables/varve sql/general sql/joins sql server web tools'
+  sql/values sql/limits sql/locks sql/syntax sql/tables sql/tables/system sql/tables/varve sql/general sql/joins
+  sql/settings sql/transaction sql/query sql/names sql/dml sql/ddl sql server web tools'
 # These see all of them, and none of them sees these. But tests/<room> sees no room above.
 outside='tests golden bench fuzz examples'
 

@@ -16,8 +16,8 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
-#include "sql/database.h"
 #include "sql/session.h"
+#include "sql/transaction/database.h"
 
 namespace varve {
 

@@ -78,7 +78,7 @@ class CatalogSource {
   virtual uint64_t bytes_read() const { return 0; }
 };
 
-// What a lake keeps for those who speak SQL, views before all (sql/lake_definitions.h).
+// What a lake keeps for those who speak SQL, views before all (sql/transaction/lake_definitions.h).
 inline constexpr std::string_view kDefinitionsTable = "varve_definition";
 
 // Whether a table of a source belongs to the catalog.

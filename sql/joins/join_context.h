@@ -31,7 +31,7 @@ struct JoinContext {
   const FormatSettings* format = nullptr;
   // nullopt: it is another kind of table.
   std::function<absl::StatusOr<std::optional<JoinTable>>(const PgQuery__RangeVar&)> find_table;
-  // As ResolveType and Evaluate of sql/expression.h.
+  // As ResolveType and Evaluate of sql/query/expression.h.
   std::function<absl::StatusOr<PgType>(const PgQuery__TypeName&)> resolve_type;
   std::function<absl::StatusOr<bool>(const PgQuery__Node&, const ParameterValues&, PgType*, Row*,
                                      size_t place)>

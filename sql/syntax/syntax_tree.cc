@@ -361,4 +361,13 @@ absl::StatusOr<std::string> Deparse(const PgQuery__Node& statement) {
   return deparsed;
 }
 
+absl::StatusOr<DefaultExpression> DefaultExpression::Parse(std::string_view text) {
+  DefaultExpression expression;
+  if (text.empty()) return expression;
+  VARVE_ASSIGN_OR_RETURN(expression.tree, SyntaxTree::Parse(StrCat("SELECT ", text)));
+  expression.node =
+      expression.tree->statements()[0]->stmt->select_stmt->target_list[0]->res_target->val;
+  return expression;
+}
+
 }  // namespace varve::sql

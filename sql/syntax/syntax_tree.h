@@ -101,4 +101,11 @@ std::vector<const PgQuery__RangeVar*> TableNamesIn(const PgQuery__Node& node);
 // A statement as text again, in PostgreSQL's spelling.
 absl::StatusOr<std::string> Deparse(const PgQuery__Node& statement);
 
+// The expression of a column, parsed.
+struct DefaultExpression {
+  std::shared_ptr<const SyntaxTree> tree;  // of SELECT expression; null: there is none
+  PgQuery__Node* node = nullptr;           // in the tree
+  static absl::StatusOr<DefaultExpression> Parse(std::string_view text);
+};
+
 }  // namespace varve::sql

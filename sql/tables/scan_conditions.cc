@@ -5,9 +5,12 @@
 #include <string_view>
 #include <utility>
 
+#include "base/sql_lexer.h"
+#include "base/strings.h"
 #include "relations/comparison.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/lifetime_condition.h"
+#include "sql/values/value_format.h"
 
 namespace varve::sql {
 namespace {
@@ -556,6 +559,25 @@ ScanConditions TakeScanConditions(const PgQuery__Node* where, const Table& table
         return std::find(candidates.begin(), candidates.end(), condition) == candidates.end();
       });
   return conditions;
+}
+
+std::string TextOfTerm(const Term& term, const ResultColumn& column) {
+  constexpr std::string_view kOperators[] = {" = ",  " <> ",     " < ",          " <= ", " > ",
+                                             " >= ", " is null", " is not null", " in "};
+  const PgTypeInfo* const type = FindPgType(column.type.oid);
+  const bool is_number = type != nullptr && type->category == 'N';
+  std::string constants;
+  for (const Datum& constant : term.constants.values()) {
+    std::string text;
+    if (!constant.is_null()) AppendValueText(column.type, constant, FormatSettings(), &text);
+    StrAppend(&constants, constants.empty() ? "" : ", ",
+              constant.is_null() ? "null"
+              : is_number        ? text
+                                 : QuoteSqlString(text));
+  }
+  const bool is_list = term.op == Comparison::kIn;
+  return StrCat(column.name, kOperators[static_cast<size_t>(term.op)], is_list ? "(" : "",
+                constants, is_list ? ")" : "");
 }
 
 }  // namespace varve::sql

@@ -53,4 +53,7 @@ using ColumnResolver = absl::FunctionRef<std::optional<size_t>(const PgQuery__Co
 ScanConditions TakeScanConditions(const PgQuery__Node* where, const Table& table,
                                   ColumnResolver column_of, const ParameterValues& parameters = {});
 
+// A condition that a scan tests: "table_id = 4", "path in ('a', 'b')".
+std::string TextOfTerm(const Term& term, const ResultColumn& column);
+
 }  // namespace varve::sql

@@ -18,7 +18,7 @@
 #include "lake/verify/verify.h"
 #include "server/lake_service.h"
 #include "server/server.h"
-#include "sql/database.h"
+#include "sql/transaction/database.h"
 #include "tests/catalog/support/catalog_fixture.h"
 #include "tests/server/libpq.h"
 

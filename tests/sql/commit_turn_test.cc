@@ -1,4 +1,4 @@
-#include "sql/commit_turn.h"
+#include "sql/transaction/commit_turn.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -9,10 +9,10 @@
 
 #include "absl/status/statusor.h"
 #include "base/row.h"
-#include "sql/database.h"
 #include "sql/general/general_engine.h"
-#include "sql/session_names.h"
-#include "sql/session_transaction.h"
+#include "sql/names/session_names.h"
+#include "sql/transaction/database.h"
+#include "sql/transaction/session_transaction.h"
 
 namespace varve::sql {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/strings.h"
-#include "sql/database.h"
 #include "sql/session.h"
+#include "sql/transaction/database.h"
 #include "sql/values/sql_error.h"
 #include "sql/values/value_format.h"
 #include "tests/catalog/support/catalog_fixture.h"

@@ -98,7 +98,7 @@ DROP TRIGGER varve_keep_files ON t
 
 
 def table_in_code():
-    source = re.sub(r'"\s+"', "", (ROOT / "sql/no_effect.cc").read_text())
+    source = re.sub(r'"\s+"', "", (ROOT / "sql/settings/no_effect.cc").read_text())
     return re.findall(r'\{"([^"]+)",\s+"([^"]+)"\}', source)
 
 

@@ -17,7 +17,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "server/client_protocol.h"
-#include "sql/database.h"
+#include "sql/transaction/database.h"
 #include "tests/server/messages.h"
 
 namespace varve {

@@ -1,0 +1,27 @@
+// GRANT and REVOKE of privileges, and ALTER DEFAULT PRIVILEGES (docs/access-control.md).
+//
+// Thread-safety: free functions.
+#pragma once
+
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "sql/ddl/account_statement.h"
+#include "sql/syntax/syntax_tree.h"
+#include "sql/transaction/database.h"
+#include "sql/transaction/session_transaction.h"
+
+namespace varve::sql {
+
+struct GrantScope {
+  const Database& database;
+  std::string_view database_name;  // as PrivilegeTarget has it
+  const Lake& lake;                // whose schemas and tables are meant
+  const Users& users;              // as the transaction would leave them
+  SessionTransaction* transaction;
+};
+
+// Requires: a GrantStmt or an AlterDefaultPrivilegesStmt. Errors: 0A000, 0LP01, 3F000, 42P01.
+absl::StatusOr<UserPlan> PlanGrant(const PgQuery__Node& statement, const GrantScope& scope);
+
+}  // namespace varve::sql

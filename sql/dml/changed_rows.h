@@ -1,0 +1,110 @@
+// What INSERT, UPDATE and DELETE share: queries made for them, and values for their columns.
+// Private to sql/.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <initializer_list>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "sql/dml/modification.h"
+#include "sql/syntax/nodes.h"
+#include "sql/syntax/syntax_tree.h"
+#include "sql/tables/constant.h"
+#include "sql/transaction/temporary_table.h"
+#include "sql/values/value_format.h"
+
+namespace varve::sql {
+
+// The names of a statement, with one table put in the place of another.
+class OverlaidNames : public QueryNames {
+ public:
+  OverlaidNames(const QueryNames& names, const PgQuery__RangeVar& name, TableRef table)
+      : names_(names), name_(name), table_(std::move(table)) {}
+  absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override {
+    return TextOf(name.relname) == TextOf(name_.relname) &&
+                   TextOf(name.schemaname) == TextOf(name_.schemaname)
+               ? table_
+               : names_.FindTable(name);
+  }
+  absl::StatusOr<TableRef> FindTableFunction(
+      std::string_view schema, std::string_view name,
+      std::span<const std::string> arguments) const override {
+    return names_.FindTableFunction(schema, name, arguments);
+  }
+  std::optional<Value> SessionFunction(std::string_view name,
+                                       std::span<const std::string> arguments) const override {
+    return names_.SessionFunction(name, arguments);
+  }
+  int64_t TransactionTime() const override { return names_.TransactionTime(); }
+  SystemContextRef System() const override { return names_.System(); }
+  FormatSettings Format() const override { return names_.Format(); }
+  int32_t PositionOf(int32_t location) const override { return names_.PositionOf(location); }
+
+ private:
+  const QueryNames& names_;
+  const PgQuery__RangeVar& name_;
+  TableRef table_;
+};
+
+// --- Nodes that statements are made of ---
+
+PgQuery__Node* MakeNode(NodeArena* arena, PgQuery__Node__NodeCase node_case);
+PgQuery__Node* MakeString(NodeArena* arena, std::string_view text);
+PgQuery__Node* MakeTarget(NodeArena* arena, PgQuery__Node* value);
+PgQuery__Node* MakeTable(NodeArena* arena, const PgQuery__RangeVar& name);
+PgQuery__Node* MakeInteger(NodeArena* arena, int32_t value);
+PgQuery__Node* MakeColumn(NodeArena* arena, std::initializer_list<std::string_view> name);
+// The system column of a table in FROM.
+PgQuery__Node* MakeCtid(NodeArena* arena, const PgQuery__RangeVar& table);
+// SELECT without anything in it.
+PgQuery__SelectStmt* MakeSelect(NodeArena* arena);
+
+inline ParameterValues ParametersOf(const ModificationContext& context) {
+  return {.types = context.parameter_types, .values = context.parameters};
+}
+
+// Values that a query gives, for columns of a table.
+class Assignment {
+ public:
+  // `targets`: the expressions behind the query's columns, if they are known. Errors: 42804.
+  static absl::StatusOr<Assignment> Make(std::span<const ResultColumn> from,
+                                         std::span<PgQuery__Node* const> targets,
+                                         const WritableTable& table,
+                                         std::span<const size_t> columns,
+                                         const StatementContext& context);
+
+  // Value i of a row of the query, which is in column i of the batch, as its column has it.
+  absl::Status Convert(const ColumnBatch& batch, size_t i, size_t row, Row* values, size_t place) {
+    return ConvertAt(batch, i, i, row, values, place);
+  }
+  // … or in column `at`.
+  absl::Status ConvertAt(const ColumnBatch& batch, size_t at, size_t i, size_t row, Row* values,
+                         size_t place);
+
+ private:
+  std::vector<PgType> from_;
+  std::vector<PgType> to_;
+  const FormatSettings* format_ = nullptr;
+  std::string scratch_;
+};
+
+// As EvaluateFor, but runs a query for an expression that needs one.
+absl::Status EvaluateAnyFor(PgQuery__Node* expression, Oid type, const StatementContext& context,
+                            const ParameterValues& parameters, Row* values, size_t place);
+
+// All rows of a query in one batch.
+absl::StatusOr<ColumnBatch> ReadWholeResult(const GeneralQuery& query, const Row& parameters,
+                                            const StatementContext& context);
+
+// Inserts the rows of a query that has the table's columns, and returns their number.
+absl::StatusOr<int64_t> InsertResultOf(const GeneralQuery& query, const Row& parameters,
+                                       const StatementContext& context, WritableTable* table);
+
+}  // namespace varve::sql

@@ -1,0 +1,197 @@
+#include "sql/dml/returning.h"
+
+#include <utility>
+
+#include "base/status.h"
+#include "sql/query/query_planner.h"
+#include "sql/syntax/nodes.h"
+
+namespace varve::sql {
+
+namespace {
+
+using NodeList = std::span<PgQuery__Node* const>;
+
+// The name of a column that stands behind those of a joined table: "end of u".
+constexpr std::string_view kEndOf = "end of ";
+
+// Batches that were made before.
+class StoredBatches : public BatchReader {
+ public:
+  explicit StoredBatches(std::vector<ColumnBatch> batches) : batches_(std::move(batches)) {}
+  absl::StatusOr<bool> Next(ColumnBatch* batch) override {
+    if (next_ == batches_.size()) {
+      batch->Clear();
+      return false;
+    }
+    *batch = std::move(batches_[next_++]);
+    return true;
+  }
+
+ private:
+  std::vector<ColumnBatch> batches_;
+  size_t next_ = 0;
+};
+
+// The names that an item of FROM gives to its relations.
+void FindNames(const PgQuery__Node& item, std::vector<std::string_view>* names) {
+  const auto add = [&](const PgQuery__Alias* alias, std::string_view name) {
+    if (alias != nullptr) name = TextOf(alias->aliasname);
+    if (!name.empty()) names->push_back(name);
+  };
+  switch (item.node_case) {
+    case PG_QUERY__NODE__NODE_RANGE_VAR:
+      add(item.range_var->alias, TextOf(item.range_var->relname));
+      break;
+    case PG_QUERY__NODE__NODE_RANGE_SUBSELECT: add(item.range_subselect->alias, ""); break;
+    case PG_QUERY__NODE__NODE_RANGE_FUNCTION: add(item.range_function->alias, ""); break;
+    case PG_QUERY__NODE__NODE_JOIN_EXPR:
+      if (item.join_expr->alias != nullptr) {
+        add(item.join_expr->alias, "");
+      } else {
+        FindNames(*item.join_expr->larg, names);
+        FindNames(*item.join_expr->rarg, names);
+      }
+      break;
+    default: break;
+  }
+}
+
+PgQuery__Node* MakeReference(NodeArena* arena, std::string_view table, PgQuery__Node* column) {
+  PgQuery__Node* node = MakeNode(arena, PG_QUERY__NODE__NODE_COLUMN_REF);
+  node->column_ref = arena->Make(pg_query__column_ref__init);
+  node->column_ref->location = -1;
+  PgQuery__Node* fields[] = {MakeString(arena, table), column};
+  node->column_ref->n_fields = 2;
+  node->column_ref->fields = arena->List(fields);
+  return node;
+}
+
+// a.ctid = b.ctid
+PgQuery__Node* MakeSameRow(NodeArena* arena, std::string_view a, std::string_view b) {
+  PgQuery__Node* node = MakeNode(arena, PG_QUERY__NODE__NODE_A_EXPR);
+  node->a_expr = arena->Make(pg_query__a__expr__init);
+  node->a_expr->kind = PG_QUERY__A__EXPR__KIND__AEXPR_OP;
+  PgQuery__Node* name[] = {MakeString(arena, "=")};
+  node->a_expr->n_name = 1;
+  node->a_expr->name = arena->List(name);
+  node->a_expr->lexpr = MakeReference(arena, a, MakeString(arena, kSystemCtid));
+  node->a_expr->rexpr = MakeReference(arena, b, MakeString(arena, kSystemCtid));
+  node->a_expr->location = -1;
+  return node;
+}
+
+}  // namespace
+
+std::vector<PgQuery__Node*> TargetsOfJoined(NodeList from, NodeArena* arena) {
+  std::vector<std::string_view> names;
+  for (const PgQuery__Node* item : from) FindNames(*item, &names);
+  std::vector<PgQuery__Node*> targets;
+  for (const std::string_view name : names) {
+    PgQuery__Node* star = MakeNode(arena, PG_QUERY__NODE__NODE_A_STAR);
+    star->a_star = arena->Make(pg_query__a__star__init);
+    targets.push_back(MakeTarget(arena, MakeReference(arena, name, star)));
+    PgQuery__Node* end = MakeNode(arena, PG_QUERY__NODE__NODE_A_CONST);
+    end->a_const = arena->Make(pg_query__a__const__init);
+    end->a_const->isnull = 1;
+    targets.push_back(MakeTarget(arena, end));
+    targets.back()->res_target->name = arena->Text(StrCat(kEndOf, name));
+  }
+  return targets;
+}
+
+std::vector<JoinedTable> JoinedTablesOf(std::span<const ResultColumn> columns) {
+  std::vector<JoinedTable> joined;
+  size_t first = 0;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (!columns[i].name.starts_with(kEndOf)) continue;
+    joined.push_back({.name = columns[i].name.substr(kEndOf.size()),
+                      .columns = {columns.begin() + static_cast<std::ptrdiff_t>(first),
+                                  columns.begin() + static_cast<std::ptrdiff_t>(i)},
+                      .first = first});
+    first = i + 1;
+  }
+  return joined;
+}
+
+Returning::Returning(NodeList targets, const PgQuery__RangeVar& name, const WritableTable& table,
+                     const ModificationContext& context)
+    : targets_(targets), name_(name), context_(context) {
+  if (targets.empty()) return;
+  rows_ = std::make_shared<TemporaryTable>(
+      TemporaryTable::Definition{.name = table.name(), .columns = table.columns()});
+}
+
+void Returning::Join(std::vector<JoinedTable> joined) {
+  joined_ = std::move(joined);
+  for (const JoinedTable& table : joined_) {
+    joined_rows_.push_back(std::make_shared<TemporaryTable>(
+        TemporaryTable::Definition{.name = table.name, .columns = table.columns}));
+  }
+}
+
+absl::Status Returning::Add(std::span<const Datum> row, std::span<const Datum> others) {
+  for (size_t i = 0; i < joined_.size(); ++i) {
+    VARVE_RETURN_IF_ERROR(
+        joined_rows_[i]->Insert(others.subspan(joined_[i].first, joined_[i].columns.size())));
+  }
+  return rows_->Insert(row);
+}
+
+absl::Status Returning::Finish(Modification* result) {
+  if (!is_wanted()) return absl::OkStatus();
+  NodeArena arena;
+  PgQuery__SelectStmt* select = MakeSelect(&arena);
+  select->n_target_list = targets_.size();
+  select->target_list = arena.List(targets_);
+  std::vector<PgQuery__Node*> from = {MakeTable(&arena, name_)};
+  std::vector<PgQuery__Node*> same_rows;
+  std::deque<OverlaidNames> names;
+  names.emplace_back(*context_.statement.names, name_, rows_);
+  const std::string_view own_name =
+      TextOf(name_.alias != nullptr ? name_.alias->aliasname : name_.relname);
+  for (size_t i = 0; i < joined_.size(); ++i) {
+    PgQuery__RangeVar joined = PG_QUERY__RANGE_VAR__INIT;
+    joined.relname = arena.Text(joined_[i].name);
+    joined.location = -1;
+    from.push_back(MakeTable(&arena, joined));
+    same_rows.push_back(MakeSameRow(&arena, own_name, joined_[i].name));
+    names.emplace_back(names.back(), *from.back()->range_var, joined_rows_[i]);
+  }
+  select->n_from_clause = from.size();
+  select->from_clause = arena.List(from);
+  if (!same_rows.empty()) {
+    PgQuery__Node* where = MakeNode(&arena, PG_QUERY__NODE__NODE_BOOL_EXPR);
+    where->bool_expr = arena.Make(pg_query__bool_expr__init);
+    where->bool_expr->boolop = PG_QUERY__BOOL_EXPR_TYPE__AND_EXPR;
+    where->bool_expr->n_args = same_rows.size();
+    where->bool_expr->args = arena.List(same_rows);
+    select->where_clause = where;
+    // A join may bring them in any order.
+    PgQuery__Node* sort = MakeNode(&arena, PG_QUERY__NODE__NODE_SORT_BY);
+    sort->sort_by = arena.Make(pg_query__sort_by__init);
+    sort->sort_by->sortby_dir = PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT;
+    sort->sort_by->sortby_nulls = PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT;
+    sort->sort_by->node = MakeReference(&arena, own_name, MakeString(&arena, kSystemCtid));
+    select->n_sort_clause = 1;
+    select->sort_clause = arena.List(std::span(&sort, 1));
+  }
+  StatementContext statement = context_.statement;
+  statement.names = &names.back();
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<GeneralQuery> query,
+                         PlanQuery(*select, statement, context_.parameter_types));
+  result->columns.assign(query->columns().begin(), query->columns().end());
+  parameters_.assign(query->parameters().begin(), query->parameters().end());
+  if (context_.parameters == nullptr) return absl::OkStatus();
+  std::vector<ColumnBatch> batches;
+  VARVE_RETURN_IF_ERROR(
+      ForEachBatch(*query, *context_.parameters, statement, [&](ColumnBatch& batch) {
+        batches.push_back(std::move(batch));
+        batch = ColumnBatch();
+        return absl::OkStatus();
+      }));
+  result->returned = std::make_unique<StoredBatches>(std::move(batches));
+  return absl::OkStatus();
+}
+
+}  // namespace varve::sql

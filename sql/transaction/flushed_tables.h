@@ -1,0 +1,27 @@
+// Inlined tables that a flush has emptied and dropped, for clients that still know them.
+//
+// DuckDB drops a superseded inlined table without changing the schema version, so other attached
+// clients keep its name in their caches, and every read of the lake's table would fail. Its rows
+// are in data files by then, so "no rows" is the right answer. It stays out of all listings.
+//
+// A dropped table is known as long as the change feed reaches back to the drop.
+//
+// Thread-safety: as the transaction.
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "sql/syntax/syntax_tree.h"
+#include "sql/transaction/lake_table.h"
+
+namespace varve::sql {
+
+// An empty table that takes no rows. Null: the name is not that of such a table.
+absl::StatusOr<TableRef> FindFlushedTable(const LakeTransactionRef& lake, std::string_view name);
+
+// The one whose columns DuckDB asks pg_catalog for by name. Null: the text is another query.
+RelationRef FlushedTableAskedFor(const LakeTransactionRef& lake, const SyntaxTree& query);
+
+}  // namespace varve::sql

@@ -1,0 +1,345 @@
+#include "sql/transaction/session_transaction.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "interchange/tables/source.h"
+#include "lake/access/commit_check.h"
+#include "lake/commit_pipeline.h"
+#include "sql/transaction/dump_session.h"
+#include "sql/transaction/serializable_commit.h"
+#include "sql/transaction/unique_keys.h"
+#include "sql/values/sql_error.h"
+
+namespace varve::sql {
+
+SessionTransaction::SessionTransaction(std::shared_ptr<Database> database, const Options& options)
+    : database_(std::move(database)),
+      options_(options),
+      start_time_(absl::ToUnixMicros(absl::Now())) {}
+
+absl::Status SessionTransaction::SetOptions(const Options& options) {
+  if (has_begun_ && options.isolation != options_.isolation) {
+    return MakeError(sqlstate::kActiveSqlTransaction,
+                     "SET TRANSACTION ISOLATION LEVEL must be called before any query");
+  }
+  if (has_begun_ && options_.read_only && !options.read_only) {
+    return MakeError(sqlstate::kActiveSqlTransaction,
+                     "transaction read-write mode must be set before any query");
+  }
+  options_ = options;
+  for (const auto& [schema, lake] : lakes_) {
+    lake->is_read_only = options.read_only;
+    TrackReads(lake.get());
+  }
+  return absl::OkStatus();
+}
+
+void SessionTransaction::TrackReads(LakeTransaction* lake) const {
+  if (options_.isolation != Isolation::kSerializable) {
+    lake->reads.reset();
+  } else if (lake->reads == nullptr) {
+    lake->reads = std::make_unique<ReadSet>();
+  }
+}
+
+bool SessionTransaction::SetCaller(CallerRef caller) {
+  caller_ = std::move(caller);
+  bool hides = false;
+  for (const auto& [schema, lake] : lakes_) {
+    const LakeRights rights =
+        caller_ == nullptr ? LakeRights::Unlimited() : caller_->RightsIn(schema);
+    hides |=
+        (!rights.reads_all() || rights.is_confined_to_ref) && rights != lake->permitted.rights();
+    lake->permitted.SetRights(rights);
+  }
+  return hides;
+}
+
+absl::Status SessionTransaction::Refresh() {
+  const bool rereads = options_.isolation == Isolation::kReadCommitted;
+  if (options_.locks != nullptr) options_.locks->set_rereads(rereads);
+  if (has_begun_ && !rereads) return absl::OkStatus();
+  for (const auto& [schema, lake] : lakes_) {
+    VARVE_RETURN_IF_ERROR(WithSqlWords(lake->rows.Refresh(), *lake->lake));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SessionTransaction::BeginStatement() {
+  VARVE_RETURN_IF_ERROR(Refresh());
+  has_begun_ = true;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> SessionTransaction::ExportSnapshot() {
+  auto snapshot = std::make_shared<ExportedSnapshot>();
+  snapshot->database = database_.get();
+  for (const LakeRef& known : database_->lakes()) {
+    VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, InLake(known->schema));
+    if (lake != nullptr) snapshot->lakes.insert({known->schema, {lake->lake, lake->rows.base()}});
+  }
+  return RegisterSnapshot(exported_.emplace_back(std::move(snapshot)));
+}
+
+absl::Status SessionTransaction::ImportSnapshot(std::string_view id) {
+  if (has_begun_ || !savepoints_.empty()) {
+    return MakeError(sqlstate::kActiveSqlTransaction,
+                     "SET TRANSACTION SNAPSHOT must be called before any query");
+  }
+  if (options_.isolation == Isolation::kReadCommitted) {
+    return MakeError(sqlstate::kFeatureNotSupported,
+                     "a snapshot-importing transaction must have isolation level SERIALIZABLE or "
+                     "REPEATABLE READ",
+                     "Begin it with ISOLATION LEVEL REPEATABLE READ.");
+  }
+  VARVE_ASSIGN_OR_RETURN(imported_, FindExportedSnapshot(id, *database_));
+  lakes_.clear();  // it has only locked or described their tables
+  has_begun_ = true;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<LakeTransactionRef> SessionTransaction::BeginIn(std::string_view schema) const {
+  if (imported_.has_value() && std::ranges::count(created_schemas_, schema) == 0) {
+    const auto found = imported_->lakes.find(schema);
+    if (found == imported_->lakes.end()) return nullptr;
+    return std::make_shared<LakeTransaction>(found->second.lake, options_.read_only,
+                                             found->second.base);
+  }
+  const LakeRef lake = database_->FindLake(schema);
+  if (lake == nullptr) return nullptr;
+  CommitTurn::Token turn;
+  if (options_.reading_turn > absl::ZeroDuration()) {
+    VARVE_ASSIGN_OR_RETURN(turn, options_.take_turn(lake, options_.reading_turn));
+  }
+  // Beside another process that writes, the latest state has to be asked for.
+  VARVE_RETURN_IF_ERROR(lake->catalog->Refresh());
+  return std::make_shared<LakeTransaction>(lake, options_.read_only, std::move(turn));
+}
+
+absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view schema) {
+  const auto found = lakes_.find(schema);
+  if (found != lakes_.end()) return found->second;
+  VARVE_ASSIGN_OR_RETURN(LakeTransactionRef transaction, BeginIn(schema));
+  if (transaction == nullptr) return nullptr;
+  transaction->row_locks.Enable(options_.locks, kDefinitionsTable);
+  transaction->take_turn = options_.take_turn;
+  if (caller_ != nullptr) transaction->permitted.SetRights(caller_->RightsIn(schema));
+  transaction->warn = options_.warn;
+  transaction->start_time = start_time_;
+  TrackReads(transaction.get());
+  if (const auto retried = options_.retried.find(schema); retried != options_.retried.end()) {
+    transaction->rows.AssumeRetryOf(retried->second);
+  }
+  lakes_.emplace(schema, transaction);
+  return transaction;
+}
+
+SessionTransaction::ClientBases SessionTransaction::client_bases() const {
+  ClientBases bases;
+  for (const auto& [schema, lake] : lakes_) {
+    const auto retried = options_.retried.find(schema);
+    bases[schema] = retried != options_.retried.end() ? retried->second : lake->first_snapshot;
+  }
+  return bases;
+}
+
+bool SessionTransaction::has_changes() const {
+  return std::any_of(lakes_.begin(), lakes_.end(),
+                     [](const auto& entry) { return entry.second->rows.has_changes(); });
+}
+
+absl::Status SessionTransaction::CreateSchema(std::string_view schema) {
+  if (options_.read_only) {
+    return MakeError(sqlstate::kReadOnlySqlTransaction,
+                     "cannot execute CREATE SCHEMA in a read-only transaction");
+  }
+  const LakeRef lake = database_->FindLake(schema);
+  if (lake != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef transaction, InLake(schema));
+    // One that was dropped in this transaction, or has nothing in it, can be made again.
+    if (transaction != nullptr &&
+        (transaction->is_dropped ||
+         (schema == kPublicSchema && !transaction->rows.last_snapshot().has_value()))) {
+      transaction->is_dropped = false;
+      return absl::OkStatus();
+    }
+    return MakeError(sqlstate::kDuplicateSchema, StrCat("schema \"", schema, "\" already exists"));
+  }
+  if (caller_ != nullptr && !caller_->may_create_schemas()) {
+    return MakeError(sqlstate::kInsufficientPrivilege,
+                     "permission denied: CREATE SCHEMA needs CREATE on the database");
+  }
+  VARVE_RETURN_IF_ERROR(database_->CreateLake(schema).status());
+  created_schemas_.emplace_back(schema);
+  return absl::OkStatus();
+}
+
+absl::Status SessionTransaction::DropSchema(std::string_view schema) {
+  VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef transaction, InLake(schema));
+  if (transaction == nullptr || transaction->is_dropped) {
+    return MakeError(sqlstate::kInvalidSchemaName,
+                     StrCat("schema \"", schema, "\" does not exist"));
+  }
+  if (!transaction->permitted.rights().writes_all()) {
+    return MakeError(sqlstate::kInsufficientPrivilege,
+                     StrCat("permission denied for schema ", schema));
+  }
+  VARVE_RETURN_IF_ERROR(transaction->rows.DropAllRelations());
+  transaction->is_dropped = true;
+  return absl::OkStatus();
+}
+
+SessionTransaction::Savepoint SessionTransaction::Mark(std::string name) const {
+  Savepoint savepoint{.name = std::move(name), .num_user_edits = user_edits_.size()};
+  for (const auto& [schema, lake] : lakes_) {
+    savepoint.lakes[schema] = lake->rows.Savepoint();
+    if (lake->is_dropped) savepoint.dropped_schemas.push_back(schema);
+  }
+  return savepoint;
+}
+
+void SessionTransaction::Restore(const Savepoint& savepoint) {
+  for (const auto& [schema, lake] : lakes_) {
+    // A lake that was first touched since has nothing from before: 0 is its beginning.
+    const auto marked = savepoint.lakes.find(schema);
+    lake->rows.RollbackTo(marked == savepoint.lakes.end() ? 0 : marked->second);
+    lake->is_dropped = std::ranges::count(savepoint.dropped_schemas, schema) > 0;
+  }
+  user_edits_.resize(savepoint.num_user_edits);
+}
+
+void SessionTransaction::AddSavepoint(std::string name) {
+  savepoints_.push_back(Mark(std::move(name)));
+}
+
+std::vector<SessionTransaction::Savepoint>::iterator SessionTransaction::FindSavepoint(
+    std::string_view name) {
+  const auto found =
+      std::find_if(savepoints_.rbegin(), savepoints_.rend(),
+                   [&](const Savepoint& savepoint) { return savepoint.name == name; });
+  return found == savepoints_.rend() ? savepoints_.end() : std::prev(found.base());
+}
+
+absl::Status SessionTransaction::RollbackTo(std::string_view name) {
+  const auto savepoint = FindSavepoint(name);
+  if (savepoint == savepoints_.end()) {
+    return MakeError(sqlstate::kInvalidSavepoint,
+                     StrCat("savepoint \"", name, "\" does not exist"));
+  }
+  Restore(*savepoint);
+  savepoints_.erase(std::next(savepoint), savepoints_.end());
+  return absl::OkStatus();
+}
+
+absl::Status SessionTransaction::Release(std::string_view name) {
+  const auto savepoint = FindSavepoint(name);
+  if (savepoint == savepoints_.end()) {
+    return MakeError(sqlstate::kInvalidSavepoint,
+                     StrCat("savepoint \"", name, "\" does not exist"));
+  }
+  savepoints_.erase(savepoint, savepoints_.end());
+  return absl::OkStatus();
+}
+
+absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake) const {
+  PendingCommit pending{.guard = guard_, .statements = &lake->protected_rows, .warn = lake->warn};
+  pending.check_constraints = [lake] {
+    return CheckUniqueKeysAtCommit(&lake->rows, lake->first_base);
+  };
+  if (is_restoring_) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_piece, FillsRestoredLake(*lake));
+    if (is_piece) pending.origin = CommitOrigin::kDump;
+  }
+  if (caller_ != nullptr && !caller_->user.empty()) {
+    pending.permitted = &lake->permitted;
+    pending.actor = caller_->actor;
+  }
+  return RunCommitPipeline(*lake->lake->catalog, pending, &lake->rows);
+}
+
+absl::Status SessionTransaction::CommitEarly(LakeTransaction* lake) {
+  if (lake->turn != nullptr) lake->turn->Write();
+  VARVE_RETURN_IF_ERROR(PrepareToCommit(lake));
+  VARVE_RETURN_IF_ERROR(lake->rows.Commit().status());
+  filled_schemas_.push_back(lake->lake->schema);
+  lake->turn.reset();
+  return absl::OkStatus();
+}
+
+absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
+  VARVE_ASSIGN_OR_RETURN(const std::unique_lock<std::mutex> across_lakes, ValidateReads(lakes_));
+  LakeTransactionRef changed;
+  for (const auto& [schema, lake] : lakes_) {
+    if (lake->is_dropped && schema != kPublicSchema) {
+      VARVE_RETURN_IF_ERROR(
+          CheckHistoryIsKept(*lake->lake->catalog, lake->rows, lake->permitted.rights()));
+      VARVE_RETURN_IF_ERROR(WithSqlWords(lake->rows.SealCatalog(), *lake->lake));
+      sealed_.push_back(lake);
+      continue;
+    }
+    if (!lake->rows.has_changes()) {
+      lake->turn.reset();
+      VARVE_RETURN_IF_ERROR(lake->rows.Commit().status());  // waits for what it has read
+      continue;
+    }
+    if (is_restoring_ && std::ranges::count(created_schemas_, schema) > 0) {
+      VARVE_RETURN_IF_ERROR(WithSqlWords(CommitEarly(lake.get()), *lake->lake));
+      continue;
+    }
+    if (changed != nullptr) {
+      return MakeError(sqlstate::kFeatureNotSupported,
+                       StrCat("a transaction cannot change both schema \"", changed->lake->schema,
+                              "\" and schema \"", schema, "\""),
+                       "Each is a lake of its own: commit one before changing the other.");
+    }
+    changed = lake;
+  }
+  if (changed != nullptr) {
+    const LakeRef lake = changed->lake;
+    if (changed->turn != nullptr) changed->turn->Write();
+    VARVE_RETURN_IF_ERROR(WithSqlWords(PrepareToCommit(changed.get()), *lake));
+    changed->shown.clear();  // a large commit needs the memory
+    // The next one need not wait for the sync.
+    SessionLocks* const locks = options_.locks;
+    const bool releases_early = locks != nullptr && locks->may_release_early();
+    if (wake && releases_early) {
+      written_ = {.lake = lake, .publication = std::make_unique<Publication>(wake)};
+    }
+    auto on_written = [locks, releases_early, turn = std::move(changed->turn)]() mutable {
+      if (releases_early) locks->owner().EndTransaction();
+      turn.reset();
+    };
+    const absl::Status status =
+        changed->rows.Commit(std::move(on_written), written_.publication.get()).status();
+    if (!status.ok()) return WithSqlWords(PreferSerializationFailure(status, *changed), *lake);
+  }
+  created_schemas_.clear();
+  lakes_.clear();
+  return RemoveSealed();
+}
+
+absl::Status SessionTransaction::RemoveSealed() {
+  for (; !sealed_.empty(); sealed_.pop_back()) {
+    VARVE_RETURN_IF_ERROR(database_->DropLake(sealed_.back()->lake->schema));
+  }
+  return absl::OkStatus();
+}
+
+void SessionTransaction::Rollback() {
+  lakes_.clear();
+  for (const LakeTransactionRef& lake : std::exchange(sealed_, {})) lake->rows.UnsealCatalog();
+  for (const std::string& schema : std::exchange(created_schemas_, {})) {
+    const LakeRef lake = database_->FindLake(schema);
+    if (lake == nullptr) continue;
+    RowTransaction empty(lake->catalog.get());
+    if (std::ranges::count(filled_schemas_, schema) > 0) empty.DropAllRelations().IgnoreError();
+    // An empty schema that stays harms nobody.
+    if (empty.SealCatalog().ok() && !database_->DropLake(schema).ok()) empty.UnsealCatalog();
+  }
+}
+
+}  // namespace varve::sql

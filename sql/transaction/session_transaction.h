@@ -1,0 +1,166 @@
+// The transaction a session is in: one row transaction for each lake it touches, and its own
+// temporary tables.
+//
+// Thread-safety: none. Ownership: shares the lakes; tables made from it keep what they read.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "catalog/commit_queue.h"
+#include "lake/guard/guard_mode.h"
+#include "sql/transaction/authority.h"
+#include "sql/transaction/database.h"
+#include "sql/transaction/exported_snapshot.h"
+#include "sql/transaction/lake_table.h"
+
+namespace varve::sql {
+
+enum class Isolation : uint8_t { kReadCommitted, kRepeatableRead, kSerializable };
+
+// As in PostgreSQL, "read uncommitted" reads what is committed.
+inline Isolation IsolationNamed(std::string_view level) {
+  if (level == "serializable") return Isolation::kSerializable;
+  return level.starts_with("read ") ? Isolation::kReadCommitted : Isolation::kRepeatableRead;
+}
+inline std::string NameOfIsolation(Isolation level) {
+  if (level == Isolation::kSerializable) return "serializable";
+  return level == Isolation::kReadCommitted ? "read committed" : "repeatable read";
+}
+
+class SessionTransaction {
+ public:
+  // By schema, the snapshot at which the client began its work.
+  using ClientBases = std::map<std::string, SnapshotId, std::less<>>;
+
+  struct Options {
+    Isolation isolation = Isolation::kReadCommitted;
+    bool read_only = false;
+    // Others commit as well, and it would find the number of its snapshot taken: it waits for its
+    // turn before it reads, and has it for so long before it writes. Zero: it takes it then.
+    absl::Duration reading_turn;
+    TakeCommitTurn take_turn = nullptr;
+    std::function<void(std::string_view message)> warn = nullptr;
+    SessionLocks* locks = nullptr;  // outlives the transaction; null: it takes none
+    ClientBases retried;            // of the transaction before, if that lost a race for a snapshot
+  };
+  SessionTransaction(std::shared_ptr<Database> database, const Options& options);
+
+  // Microseconds since 1970: now().
+  int64_t start_time() const { return start_time_; }
+  const Options& options() const { return options_; }
+  // SET TRANSACTION. 25001 once something was read, for what cannot be changed then.
+  absl::Status SetOptions(const Options& options);
+
+  // Whose rights apply from now on; null: all is allowed. Returns whether it may have read
+  // something that is now hidden.
+  bool SetCaller(CallerRef caller);
+  void SetGuard(GuardMode mode) { guard_ = mode; }
+  // Whether a restore of a dump commits it (dump_session.h).
+  void SetRestoring(bool is_restoring) { is_restoring_ = is_restoring; }
+  // Changes of users, which the session stores after Commit.
+  const std::vector<UserEdit>& user_edits() const { return user_edits_; }
+  void AddUserEdit(UserEdit edit) { user_edits_.push_back(std::move(edit)); }
+
+  // Before each statement: at READ COMMITTED it reads what is committed by now.
+  absl::Status BeginStatement();
+  // The same for a statement that only locks: it does not fix the state of a REPEATABLE READ
+  // transaction.
+  absl::Status Refresh();
+  bool has_begun() const { return has_begun_; }
+
+  // pg_export_snapshot: the id is valid until it ends.
+  absl::StatusOr<std::string> ExportSnapshot();
+  // SET TRANSACTION SNAPSHOT. Errors: 25001, 0A000, and those of FindExportedSnapshot.
+  absl::Status ImportSnapshot(std::string_view id);
+
+  // A savepoint of the session's own, for a statement that starts again.
+  void MarkAttempt() { attempt_ = Mark(""); }
+  void UndoAttempt() { Restore(attempt_); }
+
+  // The transaction in a lake, begun when it is first asked for. nullptr: no such schema.
+  absl::StatusOr<LakeTransactionRef> InLake(std::string_view schema);
+  // Those it is in so far.
+  const std::map<std::string, LakeTransactionRef, std::less<>>& lakes() const { return lakes_; }
+  // For the retry after a lost race.
+  ClientBases client_bases() const;
+
+  bool has_changes() const;
+
+  // CREATE SCHEMA and DROP SCHEMA … CASCADE. A new schema is there for everybody at once, and goes
+  // again if the transaction fails, unless others have created tables in it; a dropped one goes
+  // when it commits.
+  absl::Status CreateSchema(std::string_view schema);
+  absl::Status DropSchema(std::string_view schema);
+
+  void AddSavepoint(std::string name);
+  size_t num_savepoints() const { return savepoints_.size(); }
+  // 3B001: there is none of that name.
+  absl::Status RollbackTo(std::string_view name);
+  absl::Status Release(std::string_view name);
+
+  // Ends it. Errors: those of RowTransaction::Commit, as SQL says them. 0A000: it wrote in more
+  // than one lake, whose commits cannot be one. A restore may also fill schemas that it has
+  // created, because Rollback removes those. After an error, call Rollback.
+  // Given `wake` (SessionEvents), it does not wait for the disk, unless its locks must outlast
+  // that.
+  absl::Status Commit(const std::function<void()>& wake);
+  void Rollback();
+
+  // A commit that is written.
+  struct Written {
+    LakeRef lake;  // outlives the other
+    std::unique_ptr<Publication> publication;
+  };
+  // What Commit has not waited for, if anything.
+  Written TakeWritten() { return std::exchange(written_, {}); }
+
+ private:
+  struct Savepoint {
+    std::string name;
+    std::map<std::string, uint64_t, std::less<>> lakes;  // by schema
+    std::vector<std::string> dropped_schemas;
+    size_t num_user_edits = 0;
+  };
+  Savepoint Mark(std::string name) const;
+  void Restore(const Savepoint& savepoint);
+  std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
+  // Runs the commit pipeline on the changes in a lake.
+  absl::Status PrepareToCommit(LakeTransaction* lake) const;
+  // Of a schema that it has created, ahead of the commit that decides.
+  absl::Status CommitEarly(LakeTransaction* lake);
+  // nullptr: the imported snapshot has no such schema.
+  absl::StatusOr<LakeTransactionRef> BeginIn(std::string_view schema) const;
+  // Gives the lake a read set if the isolation level needs one.
+  void TrackReads(LakeTransaction* lake) const;
+  // Removes the schemas in `sealed_`.
+  absl::Status RemoveSealed();
+
+  std::shared_ptr<Database> database_;
+  Options options_;
+  CallerRef caller_;
+  GuardMode guard_ = GuardMode::kOff;
+  std::vector<UserEdit> user_edits_;
+  int64_t start_time_;
+  std::map<std::string, LakeTransactionRef, std::less<>> lakes_;
+  std::vector<Savepoint> savepoints_;
+  Savepoint attempt_;
+  std::vector<std::string> created_schemas_;
+  std::vector<std::string> filled_schemas_;  // by CommitEarly
+  std::vector<std::shared_ptr<const ExportedSnapshot>> exported_;
+  std::optional<ExportedSnapshot> imported_;
+  bool is_restoring_ = false;
+  std::vector<LakeTransactionRef> sealed_;  // schemas about to be removed
+  Written written_;
+  bool has_begun_ = false;
+};
+
+}  // namespace varve::sql
