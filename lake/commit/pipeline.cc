@@ -247,7 +247,7 @@ bool Applies(const CommitStep& step, const PipelineRun& run) {
 }
 
 absl::Status RunCommitSteps(PipelineRun run) {
-  const PendingCommit& pending = run.pending;
+  [[maybe_unused]] const PendingCommit& pending = run.pending;
   assert((pending.origin == kClient || pending.origin == kDump) ==
          (pending.statements != nullptr && pending.check_constraints != nullptr));
   assert((pending.origin == kMerge) == (pending.stage_server_rows != nullptr));
