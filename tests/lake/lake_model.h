@@ -134,6 +134,7 @@ class LakeModel {
   void NoteUnknownFields(int64_t table, int64_t column);
   void NoteStatistics(int64_t table, const DataFile& file, bool required);
   void NoteStatisticsOfDroppedColumns(int64_t table, const DataFile& file);
+  void NoteMissingDroppedColumns(int64_t table, const DataFile& file);
   void EndDataFile(int64_t table, int64_t file);
   void AddDeleteFile(const LakeOperation& operation, const DeleteFile& file, int64_t id);
   void Schedule(const LakeRow& file, const std::string& id_column);

@@ -79,6 +79,27 @@ void LakeModel::NoteStatistics(int64_t table, const DataFile& file, bool require
     values_[{table, id}].push_back(std::move(values));
   }
   NoteStatisticsOfDroppedColumns(table, file);
+  if (!required) {
+    NoteMissingDroppedColumns(table, file);
+  }
+}
+
+// A merged or flushed file also serves earlier snapshots. Those may show a column that was dropped
+// since, of which the file says nothing.
+void LakeModel::NoteMissingDroppedColumns(int64_t table, const DataFile& file) {
+  const std::string table_id = StrCat(table);
+  for (const Version& column : relations_["ducklake_column"]) {
+    const int64_t id = NumberOf(column.row, "column_id");
+    const bool is_dropped =
+        column.row.at("table_id") == table_id &&
+        Live("ducklake_column", {{"table_id", table_id}, {"column_id", StrCat(id)}}).empty();
+    const bool is_stated = std::ranges::any_of(
+        file.columns, [&](const ColumnStatistics& given) { return given.column_id == id; });
+    if (is_dropped && !is_stated && values_.contains({table, id})) {
+      std::vector<Values>& values = values_.at({table, id});
+      values.push_back({.type = values.back().type, .required = false});
+    }
+  }
 }
 
 // A column may be dropped after the file was written and before it is committed. Its bounds may
