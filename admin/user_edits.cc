@@ -1,6 +1,7 @@
 #include "admin/user_edits.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 #include <vector>
 
@@ -83,6 +84,19 @@ UserEdit PasswordEdit(const std::string& name, const ScramVerifier& verifier) {
 UserEdit LoginEdit(const std::string& name, bool may_log_in) {
   return EditOfOne("alter user", name, may_log_in ? "login" : "nologin", [may_log_in](User* user) {
     user->may_log_in = may_log_in;
+    return absl::OkStatus();
+  });
+}
+
+UserEdit TimeoutEdit(const std::string& name, const std::string& setting,
+                     std::optional<absl::Duration> limit) {
+  assert(std::ranges::count(kLimitedTimeouts, setting) == 1);
+  std::string detail = limit.has_value()
+                           ? StrCat("set ", setting, "=", absl::FormatDuration(*limit))
+                           : StrCat("reset ", setting);
+  return EditOfOne("alter user", name, std::move(detail), [setting, limit](User* user) {
+    user->timeouts.erase(setting);
+    if (limit.has_value()) user->timeouts.emplace(setting, *limit);
     return absl::OkStatus();
   });
 }

@@ -20,6 +20,9 @@ UserEdit AddUserEdit(User user);
 UserEdit DropUserEdit(const std::string& name, bool if_exists = false);
 UserEdit PasswordEdit(const std::string& name, const ScramVerifier& verifier);
 UserEdit LoginEdit(const std::string& name, bool may_log_in);
+// `setting` is one of kLimitedTimeouts. Without a limit, the server's applies again.
+UserEdit TimeoutEdit(const std::string& name, const std::string& setting,
+                     std::optional<absl::Duration> limit);
 // Takes the role admin of all lakes away, if the user has it.
 UserEdit NoSuperuserEdit(const std::string& name);
 

@@ -103,6 +103,11 @@ std::string Serialize(const User& user) {
     entry->set_role(static_cast<uint32_t>(grant.role));
     entry->set_lake(grant.lake);
   }
+  for (const auto& [setting, limit] : user.timeouts) {
+    proto::StoredTimeout* const entry = stored.add_timeouts();
+    entry->set_setting(setting);
+    entry->set_milliseconds(absl::ToInt64Milliseconds(limit));
+  }
   stored.set_created(absl::ToUnixMicros(user.created));
   return stored.SerializeAsString();
 }
@@ -131,6 +136,9 @@ absl::StatusOr<User> Parse(std::string_view name, std::string_view value) {
       return damaged;
     }
     user.grants.push_back({.role = static_cast<Role>(grant.role()), .lake = grant.lake()});
+  }
+  for (const proto::StoredTimeout& timeout : stored.timeouts()) {
+    user.timeouts.emplace(timeout.setting(), absl::Milliseconds(timeout.milliseconds()));
   }
   return user;
 }

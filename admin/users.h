@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "admin/privileges.h"
 #include "admin/scram.h"
+#include "admin/timeout_limits.h"
 #include "catalog/catalog.h"
 
 namespace varve {
@@ -54,6 +55,7 @@ struct User {
   // database, USAGE on the schema public.
   std::vector<PrivilegeGrant> withheld = {};
   std::vector<LaterTables> later_tables = {};
+  TimeoutLimits timeouts = {};  // they replace the server's
 
   bool can_log_in() const { return has_password && may_log_in; }
   // The highest role on LAKE or LAKE@REF; nullopt: none.

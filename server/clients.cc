@@ -4,7 +4,11 @@
 #include <limits>
 #include <utility>
 
+#include "admin/timeout_limits.h"
+#include "base/log.h"
+#include "base/strings.h"
 #include "server/replies.h"
+#include "sql/settings/settings.h"
 
 namespace varve {
 namespace {
@@ -12,46 +16,47 @@ namespace {
 // A statement that was told to stop, whose client does not read on, is ended after this long.
 constexpr absl::Duration kGrace = absl::Seconds(10);
 
-absl::Duration Shorter(absl::Duration a, absl::Duration b) {
-  if (a <= absl::ZeroDuration() || b <= absl::ZeroDuration()) {
-    return std::max(a, b);  // zero: no limit
-  }
-  return std::min(a, b);
-}
-
 bool IsOver(absl::Duration lasted, absl::Duration limit) {
   return limit > absl::ZeroDuration() && lasted > limit;
 }
 
-void EnforceOn(Client* client, const Clients::Limits& limits) {
+// The client may be gone before it reads why, so the log says it too.
+void LogTimeout(Client* client, std::string_view setting, absl::Duration limit) {
+  if (!client->MarkTimedOut()) return;
+  const sql::SystemSession session = client->Describe();
+  LogWarning(StrCat("client ", session.pid, " (user ", session.user, ", database ",
+                    session.database, "): session ended by ", setting, " of ",
+                    sql::SettingOfDuration(limit)));
+}
+
+void EnforceOn(Client* client, absl::Duration login_timeout) {
   const Activity::Moment moment = client->activity().Get();
-  const Client::Timeouts own = client->timeouts();
+  const Client::Timeouts timeouts = client->timeouts();
   switch (moment.state) {
     case Activity::State::kLoggingIn:
-      if (IsOver(moment.lasted, limits.login)) {
+      if (IsOver(moment.lasted, login_timeout)) {
         client->Abort();
       }
       break;
-    case Activity::State::kWorking: {
-      const absl::Duration limit = Shorter(own.statement, limits.timeouts.statement);
-      if (IsOver(moment.lasted, limit)) {
-        client->Cancel(Conversation::CancelReason::kTimeout);
-      }
-      if (IsOver(moment.lasted, limit) && IsOver(moment.lasted, limit + kGrace)) {
+    case Activity::State::kWorking:
+      if (!IsOver(moment.lasted, timeouts.statement)) break;
+      client->Cancel(Conversation::CancelReason::kTimeout);
+      if (IsOver(moment.lasted, timeouts.statement + kGrace)) {
+        LogTimeout(client, kStatementTimeout, timeouts.statement);
         client->Abort();
       }
       break;
-    }
     case Activity::State::kIdleInTransaction:
     case Activity::State::kIdleAfterError:
-      if (IsOver(moment.lasted,
-                 Shorter(own.idle_in_transaction, limits.timeouts.idle_in_transaction))) {
+      if (IsOver(moment.lasted, timeouts.idle_in_transaction)) {
+        LogTimeout(client, kIdleInTransactionTimeout, timeouts.idle_in_transaction);
         client->Close(protocol_state::kIdleInTransactionTimeout,
                       "terminating connection due to idle-in-transaction timeout");
       }
       break;
     case Activity::State::kIdle:
-      if (IsOver(moment.lasted, Shorter(own.idle, limits.timeouts.idle))) {
+      if (IsOver(moment.lasted, timeouts.idle)) {
+        LogTimeout(client, kIdleSessionTimeout, timeouts.idle);
         client->Close(protocol_state::kIdleSessionTimeout,
                       "terminating connection due to idle-session timeout");
       }
@@ -135,7 +140,7 @@ void Clients::Tell(const Notification& notification) {
 }
 
 void Clients::EnforceLimits() {
-  ForEach([&](Client& client) { EnforceOn(&client, limits_); });
+  ForEach([&](Client& client) { EnforceOn(&client, limits_.login); });
 }
 
 std::vector<sql::SystemSession> Clients::Describe() const {

@@ -38,19 +38,26 @@ class Client {
     absl::Duration idle_in_transaction;
     absl::Duration idle;
   };
-  // Those that the client set for itself.
+  // Those in force: the client's own, within its limits.
   virtual Timeouts timeouts() const = 0;
   // For pg_stat_activity.
   virtual sql::SystemSession Describe() const = 0;
+
+  // True only the first time. Closing may take longer than the next look at the timeouts.
+  bool MarkTimedOut() { return !timed_out_.exchange(true); }
+
+ private:
+  std::atomic<bool> timed_out_ = false;
 };
 
 class Clients {
  public:
   struct Limits {
     absl::Duration login = absl::Seconds(30);
-    Client::Timeouts timeouts;  // what clients can shorten, not lengthen
+    Client::Timeouts timeouts;  // for users without limits of their own
   };
   explicit Clients(const Limits& limits) : limits_(limits) {}
+  const Limits& limits() const { return limits_; }
 
   // Numbers a client: what it is known by to others. Positive, and not in use.
   int32_t NextProcess();

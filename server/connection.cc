@@ -15,6 +15,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "server/replies.h"
+#include "server/server_metrics.h"
 #include "sql/limits/machine_resources.h"
 
 namespace varve {
@@ -352,9 +353,16 @@ Client::Timeouts Connection::timeouts() const {
   if (conversation == nullptr) {
     return {};
   }
-  return {.statement = conversation->statement_timeout(),
-          .idle_in_transaction = conversation->idle_in_transaction_timeout(),
-          .idle = conversation->idle_timeout()};
+  // A session of another Service may not know its limits.
+  const auto within_limit = [&](absl::Duration own, const char* setting) {
+    const absl::Duration limit = login_.timeout_limits.at(setting);
+    const bool has_both = own > absl::ZeroDuration() && limit > absl::ZeroDuration();
+    return has_both ? std::min(own, limit) : std::max(own, limit);
+  };
+  return {.statement = within_limit(conversation->statement_timeout(), kStatementTimeout),
+          .idle_in_transaction =
+              within_limit(conversation->idle_in_transaction_timeout(), kIdleInTransactionTimeout),
+          .idle = within_limit(conversation->idle_timeout(), kIdleSessionTimeout)};
 }
 
 sql::SystemSession Connection::Describe() const {
@@ -407,10 +415,18 @@ absl::StatusOr<std::unique_ptr<sql::Session>> Connection::OpenSession(const Logi
     }
   };
   events.follow_ups = context_.follow_ups;
+  events.unpruned = [this](sql::PruningObstacle obstacle) {
+    NoteUnprunedFileList(obstacle);
+    unpruned_ = obstacle;
+  };
   login_ = request;
   login_.process = process_;
   login_.address = origin_.address;
   login_.peer = origin_.peer;
+  const Timeouts& limits = context_.clients->limits().timeouts;
+  login_.timeout_limits = {{kStatementTimeout, limits.statement},
+                           {kIdleInTransactionTimeout, limits.idle_in_transaction},
+                           {kIdleSessionTimeout, limits.idle}};
   events.parameter_changed = [this, report = events.parameter_changed](std::string_view name,
                                                                        std::string_view value) {
     if (name == "application_name") {
@@ -435,7 +451,7 @@ void Connection::Cancel(int32_t process, int32_t key) {
 
 void Connection::NoteStatement(std::string_view text, absl::Duration took,
                                const absl::Status& outcome) {
-  context_.log->Note(process_, text, took, outcome);
+  context_.log->Note(process_, text, took, outcome, std::exchange(unpruned_, std::nullopt));
   context_.follow_ups->NoteStatement(text);
   if (!outcome.ok() && *context_.is_stepping_down) {
     ends_when_idle_ = true;  // so that its retry finds the new writer

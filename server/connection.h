@@ -136,6 +136,7 @@ class Connection : public Client,
   std::chrono::steady_clock::time_point held_since_;  // the first of those
   int prompt_requests_ = 0;                           // in a row
   bool ends_when_idle_ = false;
+  std::optional<sql::PruningObstacle> unpruned_;  // of the running statement
   // What to do when the output is sent.
   ClientProtocol::Step next_ = ClientProtocol::Step::kNeedsInput;
 

@@ -273,7 +273,8 @@ absl::StatusOr<std::unique_ptr<sql::Session>> LakeService::OpenSession(const Log
                              .admin_context = admin_context,
                              .authority = std::make_shared<ConnectionAuthority>(
                                  this, request, std::move(admission.caller)),
-                             .guard = options_.guard});
+                             .guard = options_.guard,
+                             .timeout_limits = request.timeout_limits});
 }
 
 bool LakeService::IsSameLake(std::string_view a, std::string_view b) const {
@@ -282,6 +283,9 @@ bool LakeService::IsSameLake(std::string_view a, std::string_view b) const {
 
 void LakeService::Identify(LoginRequest* request) const {
   request->user_created = CallerOf(*request).value_or(admin::Caller()).user_created;
+  const std::optional<User> user = FindUser(*UsersCatalog(), request->user).value_or(std::nullopt);
+  if (!user.has_value()) return;
+  for (const auto& [setting, limit] : user->timeouts) request->timeout_limits[setting] = limit;
 }
 
 std::shared_ptr<void> LakeService::NoteListener(const LoginRequest& request) {

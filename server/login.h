@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "admin/scram.h"
+#include "admin/timeout_limits.h"
 #include "server/input_buffer.h"
 #include "sql/values/sql_error.h"
 
@@ -41,6 +42,8 @@ struct LoginRequest {
   std::optional<ucred> peer;
   // Set by Service::Identify. A user with another creation time only has the same name.
   std::optional<absl::Time> user_created;
+  // The server's, until Service::Identify replaces those that the user has of its own.
+  TimeoutLimits timeout_limits = {};
 };
 
 // Who is let in, and how.

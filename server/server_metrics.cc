@@ -31,6 +31,7 @@ struct StatementMetrics {
   prometheus::Registry registry;
   Histogram* succeeded = nullptr;
   Histogram* failed = nullptr;
+  std::vector<prometheus::Counter*> unpruned;  // by obstacle
 
   StatementMetrics() {
     prometheus::Family<Histogram>& seconds =
@@ -40,6 +41,15 @@ struct StatementMetrics {
             .Register(registry);
     succeeded = &seconds.Add({{"outcome", "ok"}}, kSeconds);
     failed = &seconds.Add({{"outcome", "error"}}, kSeconds);
+    prometheus::Family<prometheus::Counter>& lists =
+        prometheus::BuildCounter()
+            .Name("varve_unpruned_file_lists_total")
+            .Help(
+                "Statements that filter many files by their statistics, and had to read them all.")
+            .Register(registry);
+    for (const sql::PruningObstacleInfo& obstacle : sql::kPruningObstacles) {
+      unpruned.push_back(&lists.Add({{"reason", std::string(obstacle.name)}}));
+    }
   }
 };
 
@@ -112,6 +122,10 @@ void SetProcess(prometheus::Registry* registry) {
 void NoteServedStatement(absl::Duration took, const absl::Status& outcome) {
   Histogram* const histogram = outcome.ok() ? Metrics().succeeded : Metrics().failed;
   histogram->Observe(absl::ToDoubleSeconds(took));
+}
+
+void NoteUnprunedFileList(sql::PruningObstacle obstacle) {
+  Metrics().unpruned[static_cast<size_t>(obstacle)]->Increment();
 }
 
 std::string ServerMetricsText(const std::vector<sql::SystemSession>& sessions) {

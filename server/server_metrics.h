@@ -12,12 +12,15 @@
 #include "absl/time/time.h"
 #include "objects/object_cache.h"
 #include "replication/shared_catalog.h"
+#include "sql/tables/pruning_obstacle.h"
 #include "sql/tables/system/system_context.h"
 
 namespace varve {
 
 // A statement has ended.
 void NoteServedStatement(absl::Duration took, const absl::Status& outcome);
+
+void NoteUnprunedFileList(sql::PruningObstacle obstacle);
 
 // In the text form of Prometheus: statements, the clients that are connected (`sessions`), and the
 // process itself, under the names that Prometheus' client libraries give.

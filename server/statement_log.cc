@@ -52,12 +52,17 @@ std::string StatementShape(std::string_view text, size_t most) {
 }
 
 void StatementLog::Note(int32_t process, std::string_view text, absl::Duration took,
-                        const absl::Status& outcome) const {
+                        const absl::Status& outcome,
+                        std::optional<sql::PruningObstacle> unpruned) const {
   NoteServedStatement(took, outcome);
   const bool is_slow = slow_ > absl::ZeroDuration() && took >= slow_;
   if (is_slow) {
+    const std::string remark =
+        unpruned.has_value()
+            ? StrCat(" (files not pruned: ", sql::InfoOf(*unpruned).explanation, ")")
+            : "";
     LogWarning(StrCat("client ", process, ": ", absl::ToInt64Milliseconds(took),
-                      " ms: ", StatementShape(text), outcome.ok() ? "" : " (failed)"));
+                      " ms: ", StatementShape(text), outcome.ok() ? "" : " (failed)", remark));
   }
   if (!outcome.ok() && LogsDebug()) {
     LogDebug(StrCat("client ", process, ": error ", sql::SqlErrorOf(outcome).state, ": ",

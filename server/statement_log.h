@@ -8,11 +8,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "sql/tables/pruning_obstacle.h"
 
 namespace varve {
 
@@ -24,7 +26,8 @@ class StatementLog {
   // `slow`: statements that take at least this long are logged as warnings; zero: none.
   explicit StatementLog(absl::Duration slow) : slow_(slow) {}
   void Note(int32_t process, std::string_view text, absl::Duration took,
-            const absl::Status& outcome) const;
+            const absl::Status& outcome,
+            std::optional<sql::PruningObstacle> unpruned = std::nullopt) const;
 
  private:
   const absl::Duration slow_;

@@ -96,6 +96,9 @@ SessionImplementation::SessionImplementation(std::shared_ptr<Database> database,
   state_.settings.SetDefault("session_authorization", state_.options.user);
   state_.settings.SetDefault("application_name", state_.options.application_name);
   state_.settings.SetDefault("varve.guard", std::string(GuardModeName(state_.options.guard)));
+  for (const auto& [setting, limit] : state_.options.timeout_limits) {
+    if (limit > absl::ZeroDuration()) state_.settings.SetLimit(setting, limit, warn);
+  }
   state_.NoteRole();
   state_.RefreshCaller().IgnoreError();  // the first statement reports it
   state_.races = state_.names.database->lost_races().Of(state_.options.client);
@@ -292,6 +295,11 @@ std::unique_ptr<StatementScope> SessionImplementation::MakeScope(
                     .format = &scope->format,
                     .system = [names = scope->names.get()] { return names->System(); },
                     .is_cancelled = [this] { return !state_.CheckCancelled().ok(); }};
+  if (state_.options.events.unpruned != nullptr) {
+    scope->context.note_unpruned = [this, is_first = true](PruningObstacle obstacle) mutable {
+      if (std::exchange(is_first, false)) state_.options.events.unpruned(obstacle);
+    };
+  }
   return scope;
 }
 

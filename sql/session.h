@@ -24,10 +24,12 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "admin/timeout_limits.h"
 #include "base/column_batch.h"
 #include "base/row.h"
 #include "lake/guard/guard_mode.h"
 #include "sql/query/statement.h"
+#include "sql/tables/pruning_obstacle.h"
 #include "sql/tables/table.h"
 #include "sql/values/pg_type.h"
 
@@ -96,6 +98,8 @@ struct SessionEvents {
   std::function<void()> wake = nullptr;
   // Given: is told of transactions and commits. Outlives the session.
   CommitFollowUps* follow_ups = nullptr;
+  // Given: is told, once for a statement, that it reads a large list of files without pruning it.
+  std::function<void(PruningObstacle)> unpruned = nullptr;
 };
 
 struct SessionOptions {
@@ -111,6 +115,7 @@ struct SessionOptions {
   // Decides on the rights, and on `read_only`; null: the session may do everything.
   std::shared_ptr<Authority> authority = nullptr;
   GuardMode guard = GuardMode::kOff;
+  TimeoutLimits timeout_limits = {};
 };
 
 class Session {

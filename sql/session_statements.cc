@@ -16,7 +16,6 @@
 #include "sql/settings/clause_check.h"
 #include "sql/syntax/nodes.h"
 #include "sql/table_locks.h"
-#include "sql/tables/system/table_listing.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -190,13 +189,6 @@ Running SessionImplementation::RunSelect(const PgQuery__SelectStmt& select,
     query.into_clause = nullptr;
     return FillTable(query, *select.into_clause, /*if_not_exists=*/false, std::move(scope),
                      is_last);
-  }
-  // A temporary table could hide a system relation.
-  const std::optional<TableListing> listing =
-      state_.temporary.empty() ? RecognizeTableListing(scope->statement->text()) : std::nullopt;
-  if (listing.has_value()) {
-    std::unique_ptr<BatchReader> rows = ReadTableListing(*listing, scope->names->System());
-    return RunStoredRows(TableListingColumns(), std::move(rows), "SELECT", EndOf(is_last));
   }
   // What pg_catalog said before, it says again until a relation changes.
   const std::shared_ptr<SystemAnswers>& answers = state_.names.database->system_answers();

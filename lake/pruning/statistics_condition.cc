@@ -341,7 +341,7 @@ Outcomes OutcomeOf(ValueOrder order, Comparison op) {
 std::optional<JudgedStatistics> JudgeStatistics(const ReadView& view, int64_t table_id,
                                                 int64_t column_id,
                                                 const StatisticsCondition& condition,
-                                                FileVerdicts* files) {
+                                                FileVerdicts* files, bool* may_fail) {
   const RelationRef relation = view.relations().FindById(kFileColumnStats);
   std::vector<size_t> columns = {*relation->columns.Find("data_file_id")};
   AddColumnsOf(condition, &columns);
@@ -363,7 +363,10 @@ std::optional<JudgedStatistics> JudgeStatistics(const ReadView& view, int64_t ta
     const absl::StatusOr<bool> has_run = merger->Next(&run);
     if (!has_run.ok()) return std::nullopt;
     if (!*has_run) return judge.counters();
-    if (!judge.Judge(run).value_or(false)) return std::nullopt;
+    const absl::StatusOr<bool> is_safe = judge.Judge(run);
+    if (is_safe.value_or(false)) continue;
+    if (may_fail != nullptr) *may_fail = is_safe.ok();
+    return std::nullopt;
   }
 }
 

@@ -61,10 +61,11 @@ struct JudgedStatistics {
 
 // Adds a verdict for every row of statistics of the column. A file with several rows may match.
 // nullopt: the verdicts must not be used, because the condition may raise an error for some row or
-// the tiers do not answer. Requires: files->Start() was called.
+// the tiers do not answer; `may_fail` is set in the first case. Requires: files->Start() was
+// called.
 std::optional<JudgedStatistics> JudgeStatistics(const ReadView& view, int64_t table_id,
                                                 int64_t column_id,
                                                 const StatisticsCondition& condition,
-                                                FileVerdicts* files);
+                                                FileVerdicts* files, bool* may_fail = nullptr);
 
 }  // namespace varve

@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/actor.h"
+#include "sql/settings/settings.h"
 #include "sql/values/sql_error.h"
 
 namespace varve {
@@ -143,6 +144,32 @@ absl::Status TakeOptions(Words* words, AccountStatement* statement) {
   return absl::OkStatus();
 }
 
+// What stands behind SET or RESET in ALTER USER.
+absl::Status TakeTimeout(Words* words, AccountStatement* statement) {
+  const bool is_reset = words->Take().IsWord("reset");
+  if (is_reset && words->TakeWord("all")) {
+    for (const std::string_view setting : kLimitedTimeouts)
+      statement->timeouts[std::string(setting)];
+    return absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::string setting, words->TakeName());
+  if (std::ranges::count(kLimitedTimeouts, setting) == 0) {
+    return sql::MakeError(sql::sqlstate::kFeatureNotSupported,
+                          StrCat("setting \"", setting, "\" cannot be stored for a user"),
+                          StrCat("Users can have ", StrJoin(kLimitedTimeouts, ", "), "."));
+  }
+  std::optional<absl::Duration>& limit = statement->timeouts[setting];
+  if (is_reset) return absl::OkStatus();
+  if (!words->next().IsWord("to") && !words->next().IsSymbol('=')) return words->Unexpected();
+  words->Take();
+  if (words->TakeWord("default")) return absl::OkStatus();
+  const SqlToken::Kind kind = words->next().kind;
+  if (kind != SqlToken::Kind::kString && kind != SqlToken::Kind::kNumber)
+    return words->Unexpected();
+  VARVE_ASSIGN_OR_RETURN(limit, sql::ParseDurationSetting(setting, words->Take().text));
+  return absl::OkStatus();
+}
+
 absl::Status TakeUser(Words* words, AccountStatement* statement) {
   const bool is_user = words->Take().IsWord("user");
   if (statement->action == AccountAction::kDrop && words->TakeWord("if")) {
@@ -154,6 +181,10 @@ absl::Status TakeUser(Words* words, AccountStatement* statement) {
   VARVE_RETURN_IF_ERROR(TakeUserNames(words, statement));
   if (statement->action == AccountAction::kDrop) {
     return absl::OkStatus();
+  }
+  if (statement->action == AccountAction::kAlter &&
+      (words->next().IsWord("set") || words->next().IsWord("reset"))) {
+    return TakeTimeout(words, statement);
   }
   VARVE_RETURN_IF_ERROR(TakeOptions(words, statement));
   if (statement->action == AccountAction::kAlter || statement->verifier.has_value()) {
@@ -218,6 +249,9 @@ void PlanAlteration(const AccountStatement& statement, UserPlan* plan) {
   }
   if (statement.names_role) plan->edits.push_back(RoleEdit(name, "", statement.role));
   if (statement.removes_admin) plan->edits.push_back(NoSuperuserEdit(name));
+  for (const auto& [setting, limit] : statement.timeouts) {
+    plan->edits.push_back(TimeoutEdit(name, setting, limit));
+  }
 }
 
 UserEdit RevocationOf(const AccountStatement& statement, const std::string& name) {

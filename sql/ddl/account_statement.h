@@ -9,6 +9,7 @@
 // Thread-safety: free functions.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,6 +33,8 @@ struct AccountStatement {
   std::optional<bool> may_log_in;
   std::vector<std::string> groups;
   std::vector<std::string> further_users;
+  // Of ALTER ROLE ... SET and RESET, by setting; nullopt: it is reset.
+  std::map<std::string, std::optional<absl::Duration>> timeouts = {};
 
   // What a client is told: "CREATE ROLE".
   std::string_view tag() const;

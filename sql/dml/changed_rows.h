@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sql/dml/modification.h"
+#include "sql/query/forwarded_names.h"
 #include "sql/syntax/nodes.h"
 #include "sql/syntax/syntax_tree.h"
 #include "sql/tables/constant.h"
@@ -23,32 +24,18 @@
 namespace varve::sql {
 
 // The names of a statement, with one table put in the place of another.
-class OverlaidNames : public QueryNames {
+class OverlaidNames : public ForwardedNames {
  public:
   OverlaidNames(const QueryNames& names, const PgQuery__RangeVar& name, TableRef table)
-      : names_(names), name_(name), table_(std::move(table)) {}
+      : ForwardedNames(&names), name_(name), table_(std::move(table)) {}
   absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override {
     return TextOf(name.relname) == TextOf(name_.relname) &&
                    TextOf(name.schemaname) == TextOf(name_.schemaname)
                ? table_
-               : names_.FindTable(name);
+               : ForwardedNames::FindTable(name);
   }
-  absl::StatusOr<TableRef> FindTableFunction(
-      std::string_view schema, std::string_view name,
-      std::span<const std::string> arguments) const override {
-    return names_.FindTableFunction(schema, name, arguments);
-  }
-  std::optional<Value> SessionFunction(std::string_view name,
-                                       std::span<const std::string> arguments) const override {
-    return names_.SessionFunction(name, arguments);
-  }
-  int64_t TransactionTime() const override { return names_.TransactionTime(); }
-  SystemContextRef System() const override { return names_.System(); }
-  FormatSettings Format() const override { return names_.Format(); }
-  int32_t PositionOf(int32_t location) const override { return names_.PositionOf(location); }
 
  private:
-  const QueryNames& names_;
   const PgQuery__RangeVar& name_;
   TableRef table_;
 };

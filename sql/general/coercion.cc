@@ -113,21 +113,12 @@ absl::StatusOr<Expression> CoerceUnknown(Expression expression, const PgType& to
     result.literal.reset();
     return result;
   }
-  // The length comes after the type: 'abc'::varchar(2) is cut, not refused. But what '90' means as
-  // an interval, its parts say.
-  const PgType read_as = to.oid == kIntervalOid ? to : PgType{to.oid};
-  const absl::Status status =
-      ParseValueText(read_as, *expression.literal, context->format, &scratch, &value);
-  if (!status.ok()) {
-    SqlError error = SqlErrorOf(status);
-    error.position = expression.location < 0 ? 0 : kFirstLocation + expression.location;
-    return error.ToStatus();
-  }
-  Expression result = ConstantOf(read_as, value);
+  const absl::Status status = ConvertLiteral(*expression.literal, to, CastContext::kExplicit,
+                                             context->format, &scratch, &value);
+  if (!status.ok()) return AtLocation(status, expression.location);
+  Expression result = ConstantOf(to, value);
   result.location = expression.location;
-  return to.modifier == read_as.modifier
-             ? result
-             : Coerce(std::move(result), to, CastContext::kExplicit, context);
+  return result;
 }
 
 // Numbers among each other, where DuckDB does it as PostgreSQL does.
@@ -242,57 +233,10 @@ absl::Status ErrorAt(int32_t location, std::string_view state, std::string messa
                      std::move(hint));
 }
 
-absl::StatusOr<PgType> ResolveTypeName(const PgQuery__TypeName& name) {
-  const std::string_view last = LastName(name.n_names, name.names);
-  const PgTypeInfo* info = FindPgType(last);
-  if (info == nullptr || name.setof || name.pct_type) {
-    std::string full;
-    for (const PgQuery__Node* part : ListOf(name.n_names, name.names)) {
-      StrAppend(&full, full.empty() ? "" : ".", StringOf(part));
-    }
-    return ErrorAt(name.location, sqlstate::kUndefinedObject,
-                   StrCat("type \"", full, "\" does not exist"));
-  }
-  PgType type{info->oid};
-  std::vector<int32_t> modifiers;
-  for (const PgQuery__Node* node : ListOf(name.n_typmods, name.typmods)) {
-    if (node->node_case != PG_QUERY__NODE__NODE_A_CONST ||
-        node->a_const->val_case != PG_QUERY__A__CONST__VAL_IVAL) {
-      return ErrorAt(name.location, sqlstate::kInvalidParameterValue,
-                     "type modifiers must be simple constants or identifiers");
-    }
-    modifiers.push_back(node->a_const->ival->ival);
-  }
-  if (!modifiers.empty()) {
-    const int32_t first = modifiers[0];
-    switch (type.oid) {
-      case kVarcharOid:
-      case kBpcharOid:
-        VARVE_RETURN_IF_ERROR(CheckCharacterLength(first));
-        type.modifier = first + 4;
-        break;
-      case kNumericOid:
-        type.modifier = (first << 16 | (modifiers.size() > 1 ? modifiers[1] & 0x7ff : 0)) + 4;
-        break;
-      case kTimeOid:
-      case kTimeTzOid:
-      case kTimestampOid:
-      case kTimestampTzOid: type.modifier = first; break;
-      case kIntervalOid:
-        // The parts it is limited to, and the digits of its seconds; all of them are 0xffff.
-        type.modifier = (first & 0x7fff) << 16 | (modifiers.size() > 1 ? modifiers[1] : 0xffff);
-        break;
-      default: break;
-    }
-  }
-  if (name.n_array_bounds > 0) {
-    if (info->array == kNoType) {
-      return ErrorAt(name.location, sqlstate::kUndefinedObject,
-                     StrCat("type \"", last, "[]\" does not exist"));
-    }
-    type = {info->array};
-  }
-  return type;
+absl::Status AtLocation(const absl::Status& status, int32_t location) {
+  SqlError error = SqlErrorOf(status);
+  error.position = location < 0 ? 0 : kFirstLocation + location;
+  return error.ToStatus();
 }
 
 std::string CallOf(int64_t function, Oid result, std::span<const std::string> arguments,
@@ -505,8 +449,6 @@ absl::StatusOr<Expression> Coerce(Expression expression, const PgType& to, CastC
 
 absl::StatusOr<PgType> CommonType(std::span<const Expression* const> expressions,
                                   std::string_view what) {
-  // The rule of PostgreSQL (manual, chapter 10.5): the first type that is not unknown, unless a
-  // later one of its category takes it implicitly and not the other way round.
   const Expression* first = nullptr;
   bool one_type = true;
   for (const Expression* expression : expressions) {
@@ -520,18 +462,13 @@ absl::StatusOr<PgType> CommonType(std::span<const Expression* const> expressions
     one_type = one_type && first->type == expression->type;
     const Oid a = first->type.oid;
     const Oid b = expression->type.oid;
-    if (a == b) {
-      continue;
-    }
-    if (FindPgType(a)->category != FindPgType(b)->category) {
+    const std::optional<Oid> common = CommonTypeOf(a, b);
+    if (!common.has_value()) {
       return ErrorAt(
           expression->location, sqlstate::kDatatypeMismatch,
           StrCat(what, " types ", FormatType({a}), " and ", FormatType({b}), " cannot be matched"));
     }
-    if (a != kFloat8Oid && a != kTextOid && HasCast(a, b, CastContext::kImplicit) &&
-        !HasCast(b, a, CastContext::kImplicit)) {
-      first = expression;
-    }
+    if (common != a) first = expression;
   }
   if (first == nullptr) {
     return PgType{kTextOid};

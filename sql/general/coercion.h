@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "sql/general/called_functions.h"
 #include "sql/general/expression.h"
+#include "sql/syntax/type_resolution.h"
 #include "sql/values/literal.h"
 #include "sql/values/value_format.h"
 
@@ -31,8 +32,8 @@ struct TypeContext {
   std::vector<Oid> parameters;
 };
 
-// The type a name in a statement means, with its modifier. Errors: 42704.
-absl::StatusOr<PgType> ResolveTypeName(const PgQuery__TypeName& name);
+// The same error at a location.
+absl::Status AtLocation(const absl::Status& status, int32_t location);
 
 // A constant of a type. Requires: not NULL.
 Expression ConstantOf(const PgType& type, const Datum& value);

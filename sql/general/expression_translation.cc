@@ -40,35 +40,23 @@ bool HasOnlyConstantArms(const PgQuery__CaseExpr& node) {
 absl::StatusOr<Expression> Translator::TranslateConstant(const PgQuery__AConst& constant) {
   Expression value;
   value.location = constant.location;
-  if (constant.isnull) {
+  const std::optional<Literal> literal = ReadLiteral(constant);
+  if (!literal.has_value()) {
+    return ErrorAt(constant.location, sqlstate::kFeatureNotSupported,
+                   "bit strings are not supported");
+  }
+  if (literal->value.is_null()) {
     value.sql = "NULL";
     return value;
   }
-  switch (constant.val_case) {
-    case PG_QUERY__A__CONST__VAL_IVAL:
-      value = ConstantOf({kInt4Oid}, Datum::Int64(constant.ival->ival));
-      break;
-    case PG_QUERY__A__CONST__VAL_FVAL: {
-      // Whole numbers that need more than four bytes are an int8, if they fit.
-      const std::string_view digits = constant.fval->fval;
-      if (const auto integer = ParseNumber<int64_t>(digits)) {
-        value = ConstantOf({kInt8Oid}, Datum::Int64(*integer));
-        break;
-      }
-      value.literal = digits;
+  if (literal->value.physical() == PhysicalType::kBytes) {
+    value.literal = literal->value.bytes();
+    value.sql = QuoteLiteral(*value.literal);
+    if (literal->type == kNumericOid) {
       VARVE_ASSIGN_OR_RETURN(value, CoerceTo(std::move(value), {kNumericOid}));
-      break;
     }
-    case PG_QUERY__A__CONST__VAL_BOOLVAL:
-      value = ConstantOf({kBoolOid}, Datum::Bool(constant.boolval->boolval != 0));
-      break;
-    case PG_QUERY__A__CONST__VAL_SVAL:
-      value.literal = constant.sval->sval;
-      value.sql = QuoteLiteral(*value.literal);
-      break;
-    default:
-      return ErrorAt(constant.location, sqlstate::kFeatureNotSupported,
-                     "bit strings are not supported");
+  } else {
+    value = ConstantOf({literal->type}, literal->value);
   }
   budget_.AddLiteral(value.sql.size());
   value.location = constant.location;
@@ -378,7 +366,9 @@ absl::StatusOr<Expression> Translator::TranslateNode(const PgQuery__Node& node, 
       return TranslateValueFunction(*node.sqlvalue_function);
     case PG_QUERY__NODE__NODE_TYPE_CAST: {
       const PgQuery__TypeCast& cast = *node.type_cast;
-      VARVE_ASSIGN_OR_RETURN(const PgType type, ResolveTypeName(*cast.type_name));
+      const absl::StatusOr<PgType> named = ResolveTypeName(*cast.type_name);
+      if (!named.ok()) return AtLocation(named.status(), cast.type_name->location);
+      const PgType type = *named;
       // ARRAY[]::integer[] has no other type.
       if (cast.arg->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR &&
           cast.arg->a_array_expr->n_elements == 0 && IsArrayType(type.oid)) {

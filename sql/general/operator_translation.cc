@@ -471,21 +471,6 @@ absl::StatusOr<Expression> Translator::TranslateOperator(const PgQuery__AExpr& n
     default: break;
   }
   if (node.lexpr == nullptr) {
-    // -9223372036854775808 is a constant of its own.
-    if (op == "-" && node.rexpr->node_case == PG_QUERY__NODE__NODE_A_CONST) {
-      Constant constant;
-      PgQuery__Node self;
-      pg_query__node__init(&self);
-      self.node_case = PG_QUERY__NODE__NODE_A_EXPR;
-      self.a_expr = const_cast<PgQuery__AExpr*>(&node);
-      if (ReadConstant(self, {}, &constant) && constant.kind == Constant::Kind::kInteger) {
-        const bool is_small = node.rexpr->a_const->val_case == PG_QUERY__A__CONST__VAL_IVAL;
-        Expression value =
-            ConstantOf({is_small ? Oid{kInt4Oid} : Oid{kInt8Oid}}, Datum::Int64(constant.integer));
-        value.location = node.location;
-        return value;
-      }
-    }
     VARVE_ASSIGN_OR_RETURN(Expression operand, TranslateExpression(node.rexpr, scope));
     return OperateOnOne(op, std::move(operand), node.location);
   }

@@ -8,6 +8,7 @@
 #include "sql/limits/limits.h"
 #include "sql/limits/query_guard.h"
 #include "sql/syntax/nodes.h"
+#include "sql/tables/sort_clause.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -62,12 +63,7 @@ std::string NumberParameters(std::string_view sql, std::vector<size_t>* bound) {
 }  // namespace
 
 std::string_view Direction(const PgQuery__SortBy& sort) {
-  const bool is_descending = sort.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_DESC ||
-                             (sort.n_use_op > 0 && LastName(sort.n_use_op, sort.use_op) == ">");
-  // Without a word NULLs count as larger than everything.
-  const bool nulls_first =
-      sort.sortby_nulls == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST ||
-      (sort.sortby_nulls == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT && is_descending);
+  const auto [is_descending, nulls_first] = DirectionOf(sort);
   return is_descending ? (nulls_first ? " DESC NULLS FIRST" : " DESC NULLS LAST")
                        : (nulls_first ? " ASC NULLS FIRST" : " ASC NULLS LAST");
 }

@@ -1,7 +1,6 @@
 #include "sql/joins/expression_binder.h"
 
 #include "relations/comparison.h"
-#include "sql/joins/checked_cast.h"
 #include "sql/limits/limits.h"
 #include "sql/syntax/nodes.h"
 
@@ -12,26 +11,7 @@ using ExpressionKind = JoinExpression::Kind;
 using BoundExpression = ExpressionBinder::Bound;
 
 // Expressions are interpreted row by row, so larger ones are left to the general engine.
-constexpr size_t kMostExpressionNodes = 1000;
-
-// The type that stands for all whose values compare with those of this one; kNoType: not compared.
-Oid FamilyOf(Oid type) {
-  switch (type) {
-    case kInt2Oid:
-    case kInt4Oid: return kInt8Oid;
-    case kFloat4Oid: return kFloat8Oid;
-    case kVarcharOid: return kTextOid;
-    case kInt8Oid:
-    case kFloat8Oid:
-    case kTextOid:
-    case kNumericOid:
-    case kBoolOid:
-    case kDateOid:
-    case kTimestampOid:
-    case kTimestampTzOid: return type;
-    default: return kNoType;
-  }
-}
+constexpr size_t kMostExpressionNodes = 2000;
 
 // Numbers are converted to the type of the higher rank. 0: not a number.
 int RankOfNumber(Oid type) {
@@ -43,17 +23,9 @@ int RankOfNumber(Oid type) {
   }
 }
 
-bool IsLiteralNode(const PgQuery__Node* node) {
-  for (;;) {
-    if (node->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
-      node = node->type_cast->arg;
-    } else if (node->node_case == PG_QUERY__NODE__NODE_A_EXPR && node->a_expr->lexpr == nullptr) {
-      node = node->a_expr->rexpr;
-    } else {
-      return node->node_case == PG_QUERY__NODE__NODE_A_CONST ||
-             node->node_case == PG_QUERY__NODE__NODE_PARAM_REF;
-    }
-  }
+bool IsBuiltinOperator(const PgQuery__AExpr& expression) {
+  return expression.n_name == 1 ||
+         (expression.n_name == 2 && StringOf(expression.name[0]) == "pg_catalog");
 }
 
 BoundExpression Applied(ExpressionKind kind, BoundExpression operand) {
@@ -76,19 +48,57 @@ BoundExpression NegatedIf(bool negates, BoundExpression condition) {
 
 }  // namespace
 
-bool IsIntegerType(Oid type) {
-  return FamilyOf(type) == kInt8Oid;
+Oid FamilyOf(Oid type) {
+  switch (type) {
+    case kInt2Oid:
+    case kInt4Oid:
+    case kOidOid: return kInt8Oid;
+    case kFloat4Oid: return kFloat8Oid;
+    case kVarcharOid:
+    case kNameOid:
+    case kCharOid: return kTextOid;
+    case kInt8Oid:
+    case kFloat8Oid:
+    case kTextOid:
+    case kNumericOid:
+    case kBoolOid:
+    case kDateOid:
+    case kTimestampOid:
+    case kTimestampTzOid: return type;
+    default: return kNoType;
+  }
 }
 
 bool ExpressionBinder::HasRoom() {
   return ++nodes_ <= kMostExpressionNodes && CheckStack().ok();
 }
 
-BoundExpression ExpressionBinder::Condition(const PgQuery__Node& node, const JoinScope& scope,
-                                            bool tells_null) {
-  if (!HasRoom()) return std::nullopt;
+JoinExpression ExpressionBinder::Opaque(Oid type) {
+  plan_.is_complete = false;
+  return {.kind = ExpressionKind::kOpaque, .type = {type}};
+}
+
+JoinExpression ExpressionBinder::Condition(const PgQuery__Node& node, const JoinScope& scope,
+                                           bool tells_null) {
+  Bound condition = HasRoom() ? TryCondition(node, scope, tells_null) : std::nullopt;
+  return condition.has_value() ? *std::move(condition) : Opaque(kBoolOid);
+}
+
+BoundExpression ExpressionBinder::TryCondition(const PgQuery__Node& node, const JoinScope& scope,
+                                               bool tells_null) {
   switch (node.node_case) {
-    case PG_QUERY__NODE__NODE_BOOL_EXPR: return Combination(*node.bool_expr, scope, tells_null);
+    case PG_QUERY__NODE__NODE_BOOL_EXPR: {
+      const PgQuery__BoolExpr& combination = *node.bool_expr;
+      if (combination.boolop == PG_QUERY__BOOL_EXPR_TYPE__NOT_EXPR) {
+        return NegatedIf(true, Condition(*combination.args[0], scope, /*tells_null=*/true));
+      }
+      const bool is_and = combination.boolop == PG_QUERY__BOOL_EXPR_TYPE__AND_EXPR;
+      JoinExpression result{.kind = is_and ? ExpressionKind::kAnd : ExpressionKind::kOr};
+      for (const PgQuery__Node* operand : ListOf(combination.n_args, combination.args)) {
+        result.operands.push_back(Condition(*operand, scope, tells_null));
+      }
+      return result;
+    }
     case PG_QUERY__NODE__NODE_BOOLEAN_TEST: return TruthTest(*node.boolean_test, scope);
     case PG_QUERY__NODE__NODE_A_EXPR: return Operator(*node.a_expr, scope);
     case PG_QUERY__NODE__NODE_NULL_TEST: {
@@ -98,30 +108,16 @@ BoundExpression ExpressionBinder::Condition(const PgQuery__Node& node, const Joi
                        Applied(ExpressionKind::kIsNull, std::move(value)));
     }
     case PG_QUERY__NODE__NODE_SUB_LINK: {
-      const std::optional<size_t> source = bind_subquery_(*node.sub_link, scope, tells_null);
+      if (node.sub_link->sub_link_type == PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK) break;
+      const std::optional<size_t> source =
+          subqueries_.add_member(*node.sub_link, scope, tells_null);
       if (!source.has_value()) return std::nullopt;
       return JoinExpression{.kind = ExpressionKind::kMember, .column = {.source = *source}};
     }
-    default: {
-      Bound value = Value(node, scope);
-      return value.has_value() && value->type.oid == kBoolOid ? value : std::nullopt;
-    }
+    default: break;
   }
-}
-
-BoundExpression ExpressionBinder::Combination(const PgQuery__BoolExpr& combination,
-                                              const JoinScope& scope, bool tells_null) {
-  if (combination.boolop == PG_QUERY__BOOL_EXPR_TYPE__NOT_EXPR) {
-    return NegatedIf(true, Condition(*combination.args[0], scope, /*tells_null=*/true));
-  }
-  const bool is_and = combination.boolop == PG_QUERY__BOOL_EXPR_TYPE__AND_EXPR;
-  JoinExpression result{.kind = is_and ? ExpressionKind::kAnd : ExpressionKind::kOr};
-  for (const PgQuery__Node* node : ListOf(combination.n_args, combination.args)) {
-    Bound operand = Condition(*node, scope, tells_null);
-    if (!operand.has_value()) return std::nullopt;
-    result.operands.push_back(*std::move(operand));
-  }
-  return result;
+  Bound value = Value(node, scope);
+  return value.has_value() && Convert(&*value, kBoolOid) ? value : std::nullopt;
 }
 
 BoundExpression ExpressionBinder::TruthTest(const PgQuery__BooleanTest& test,
@@ -139,7 +135,8 @@ BoundExpression ExpressionBinder::TruthTest(const PgQuery__BooleanTest& test,
 
 BoundExpression ExpressionBinder::Operator(const PgQuery__AExpr& expression,
                                            const JoinScope& scope) {
-  if (expression.lexpr == nullptr || expression.rexpr == nullptr || expression.n_name != 1) {
+  if (expression.lexpr == nullptr || expression.rexpr == nullptr ||
+      !IsBuiltinOperator(expression)) {
     return std::nullopt;
   }
   const PgQuery__Node& left = *expression.lexpr;
@@ -185,30 +182,36 @@ BoundExpression ExpressionBinder::InList(const PgQuery__AExpr& expression, const
     if (family != kInt8Oid && family != kTextOid) return std::nullopt;
     any.operands.push_back(*std::move(equal));
   }
-  return NegatedIf(OperatorOf(expression) != "=", std::move(any));
+  return NegatedIf(OperatorOf(expression) != "=",
+                   std::move(any.operands.size() == 1 ? any.operands.front() : any));
 }
 
 BoundExpression ExpressionBinder::Compare(const PgQuery__Node& left, Comparison op,
                                           const PgQuery__Node& right, const JoinScope& scope) {
   Bound first = Value(left, scope);
-  Bound result = Applied(ExpressionKind::kCompare, std::move(first), Value(right, scope));
+  return Compare(std::move(first), op, Value(right, scope));
+}
+
+BoundExpression ExpressionBinder::Compare(Bound left, Comparison op, Bound right) {
+  Bound result = Applied(ExpressionKind::kCompare, std::move(left), std::move(right));
   if (!result.has_value()) return std::nullopt;
   result->op = op;
-  JoinExpression& a = result->operands[0];
-  JoinExpression& b = result->operands[1];
+  return Align(&result->operands.front(), &result->operands.back()) ? result : std::nullopt;
+}
+
+bool ExpressionBinder::Align(JoinExpression* a, JoinExpression* b) {
   const bool converts_a =
-      a.type.oid == kUnknownOid ||
-      (b.type.oid != kUnknownOid && RankOfNumber(a.type.oid) < RankOfNumber(b.type.oid));
-  JoinExpression& converted = converts_a ? a : b;
-  const Oid other = (converts_a ? b : a).type.oid;
-  const Oid type = converted.type.oid == kUnknownOid ? other : FamilyOf(other);
-  return Convert(&converted, type) ? result : std::nullopt;
+      a->type.oid == kUnknownOid ||
+      (b->type.oid != kUnknownOid && RankOfNumber(a->type.oid) < RankOfNumber(b->type.oid));
+  JoinExpression* const converted = converts_a ? a : b;
+  const Oid other = (converts_a ? b : a)->type.oid;
+  return Convert(converted, converted->type.oid == kUnknownOid ? other : FamilyOf(other));
 }
 
 // Makes the value comparable with those of the type, as an implicit cast does.
 bool ExpressionBinder::Convert(JoinExpression* value, Oid type) {
   const Oid from = value->type.oid;
-  if (FamilyOf(type) == kNoType) return false;
+  if (FamilyOf(type) == kNoType || (from == kOidOid && !IsKeyType(type))) return false;
   if (FamilyOf(from) == FamilyOf(type)) return true;
   if (from != kUnknownOid && (RankOfNumber(from) == 0 || RankOfNumber(from) > RankOfNumber(type))) {
     return false;
@@ -219,119 +222,12 @@ bool ExpressionBinder::Convert(JoinExpression* value, Oid type) {
     *value = std::move(cast);
     return true;
   }
-  JoinPlan::Constant& constant = plan_.constants[value->constant];
+  JoinPlan::Constant& constant = plan_.constants[value->index];
   constant.type = value->type = {type == kVarcharOid ? Oid{kTextOid} : type};
   if (from == kUnknownOid && constant.node->node_case == PG_QUERY__NODE__NODE_PARAM_REF) {
     plan_.parameters[constant.node->param_ref->number - 1] = constant.type.oid;
   }
   return true;
-}
-
-std::optional<JoinColumn> ExpressionBinder::Column(const PgQuery__Node& node,
-                                                   const JoinScope& scope) {
-  if (node.node_case != PG_QUERY__NODE__NODE_COLUMN_REF || node.column_ref->n_fields > 2) {
-    return std::nullopt;
-  }
-  const PgQuery__ColumnRef& reference = *node.column_ref;
-  const std::optional<JoinColumn> found =
-      scope.Find(reference.n_fields == 2 ? StringOf(reference.fields[0]) : "",
-                 LastName(reference.n_fields, reference.fields));
-  if (found.has_value()) plan_.sources[found->source].references[&reference] = found->column;
-  return found;
-}
-
-BoundExpression ExpressionBinder::Value(const PgQuery__Node& node, const JoinScope& scope) {
-  if (!HasRoom()) return std::nullopt;
-  if (IsLiteralNode(&node)) return Literal(node);
-  switch (node.node_case) {
-    case PG_QUERY__NODE__NODE_COLUMN_REF: {
-      const std::optional<JoinColumn> column = Column(node, scope);
-      if (!column.has_value()) return std::nullopt;
-      const PgType type = plan_.ColumnAt(*column).type;
-      if (FamilyOf(type.oid) == kNoType) return std::nullopt;
-      return JoinExpression{.kind = ExpressionKind::kColumn, .type = type, .column = *column};
-    }
-    case PG_QUERY__NODE__NODE_TYPE_CAST: return Cast(*node.type_cast, scope);
-    case PG_QUERY__NODE__NODE_COALESCE_EXPR: return Coalesce(*node.coalesce_expr, scope);
-    case PG_QUERY__NODE__NODE_COLLATE_CLAUSE: {
-      const PgQuery__CollateClause& collate = *node.collate_clause;
-      if (collate.n_collname != 1 || StringOf(collate.collname[0]) != "C") return std::nullopt;
-      Bound text = Value(*collate.arg, scope);
-      return text.has_value() && Convert(&*text, kTextOid) ? text : std::nullopt;
-    }
-    case PG_QUERY__NODE__NODE_CASE_EXPR: {
-      const std::optional<CheckedCast> checked = RecognizeCheckedCast(node);
-      if (!checked.has_value()) return std::nullopt;
-      Bound cast = Applied(ExpressionKind::kCheckedCast, Value(*checked->column, scope));
-      if (!cast.has_value() || !IsText(cast->operands[0].type.oid)) return std::nullopt;
-      cast->type = {checked->type};
-      cast->takes_infinity = checked->takes_infinity;
-      return cast;
-    }
-    default: return std::nullopt;
-  }
-}
-
-BoundExpression ExpressionBinder::Literal(const PgQuery__Node& node) {
-  const PgQuery__Node* inner = &node;
-  const PgQuery__TypeName* cast = nullptr;  // that stands right around it
-  while (inner->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
-    cast = inner->type_cast->type_name;
-    inner = inner->type_cast->arg;
-  }
-  if (inner->node_case == PG_QUERY__NODE__NODE_PARAM_REF) {
-    const size_t place = static_cast<size_t>(inner->param_ref->number) - 1;
-    if (place >= plan_.parameters.size()) return std::nullopt;
-    if (cast != nullptr && plan_.parameters[place] == kNoType) {
-      plan_.parameters[place] = plan_.context.resolve_type(*cast).value_or(PgType{kNoType}).oid;
-    }
-  } else if (inner->node_case != PG_QUERY__NODE__NODE_A_CONST) {
-    return std::nullopt;  // a sign that the parser has not folded into a number
-  }
-  PgType type;
-  Row value(1);
-  if (!plan_.context.evaluate(node, {.types = plan_.parameters}, &type, &value, 0)
-           .value_or(false) ||
-      (type.oid != kUnknownOid && FamilyOf(type.oid) == kNoType)) {
-    return std::nullopt;
-  }
-  plan_.constants.push_back({.node = &node, .type = type});
-  return JoinExpression{
-      .kind = ExpressionKind::kConstant, .type = type, .constant = plan_.constants.size() - 1};
-}
-
-// Pruning relies on every cast of a number keeping its order.
-BoundExpression ExpressionBinder::Cast(const PgQuery__TypeCast& cast, const JoinScope& scope) {
-  const absl::StatusOr<PgType> type = plan_.context.resolve_type(*cast.type_name);
-  Bound value = Value(*cast.arg, scope);
-  if (!type.ok() || !value.has_value()) return std::nullopt;
-  const Oid from = FamilyOf(value->type.oid);
-  const Oid to = FamilyOf(type->oid);
-  if (to == kTextOid) return from == kTextOid && type->modifier < 0 ? value : std::nullopt;
-  if (to == kNoType || (from != kTextOid && (from != kInt8Oid || RankOfNumber(to) == 0))) {
-    return std::nullopt;
-  }
-  Bound result = Applied(ExpressionKind::kCast, std::move(value));
-  if (result.has_value()) result->type = *type;
-  return result;
-}
-
-BoundExpression ExpressionBinder::Coalesce(const PgQuery__CoalesceExpr& coalesce,
-                                           const JoinScope& scope) {
-  JoinExpression result{.kind = ExpressionKind::kCoalesce};
-  for (const PgQuery__Node* node : ListOf(coalesce.n_args, coalesce.args)) {
-    Bound operand = Value(*node, scope);
-    if (!operand.has_value()) return std::nullopt;
-    if (result.operands.empty()) result.type = {operand->type.oid};
-    if (!Convert(&*operand, result.type.oid)) return std::nullopt;
-    // Another width would change the type of the whole; bigint is the widest integer.
-    if (operand->type.oid != result.type.oid && result.type.oid != kInt8Oid &&
-        !IsText(result.type.oid)) {
-      return std::nullopt;
-    }
-    result.operands.push_back(*std::move(operand));
-  }
-  return result;
 }
 
 }  // namespace varve::sql

@@ -1,20 +1,19 @@
-// Rules out data files by their column statistics, before a join reads them.
+// Rules out data files by their column statistics, before any plan reads them.
 //
-// The join's conditions are restated for each column whose statistics it reads by data_file_id, as
+// The plan's conditions are restated for each column whose statistics it reads by data_file_id, as
 // a condition about that one row (lake/pruning/statistics_condition.h). A file is left out only if
 // it has such a row, the condition cannot be true for it, and no row of statistics can raise an
-// error. The join still evaluates all conditions for the files that remain.
+// error. The query still evaluates all conditions for the files that remain, so the plan need not
+// be complete: a condition that is not understood may have any value.
 //
 // Thread-safety: free functions.
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "base/row.h"
 #include "sql/joins/join_plan.h"
@@ -28,13 +27,16 @@ struct FilePruning {
   std::vector<std::string> explanation;
 };
 
-// Loads a source and returns true, unless its scan has `limit` rows or more.
-using LoadIfFewer = absl::FunctionRef<absl::StatusOr<bool>(size_t source, size_t limit)>;
+// Reading fewer files takes less time than ruling them out.
+inline constexpr size_t kFewestPrunedFiles = 256;
 
-// `scans`: of each source. nullopt: no file can be ruled out, or they are few and were loaded.
+// The source of data files, if the plan's conditions may be about their statistics.
+std::optional<size_t> FindFilteredFiles(const JoinPlan& plan);
+
+// `scan`: of the source `files`. nullopt: no file can be ruled out, and the plan's context is told
+// why. Requires: they are at least kFewestPrunedFiles.
 absl::StatusOr<std::optional<FilePruning>> PruneJoinedFiles(const JoinPlan& plan,
-                                                            const Row& constants,
-                                                            std::span<const TableScan> scans,
-                                                            LoadIfFewer load_if_fewer);
+                                                            const Row& constants, size_t files,
+                                                            TableScan scan);
 
 }  // namespace varve::sql

@@ -1,12 +1,15 @@
-// A join of catalog relations on integer keys, with its names resolved (join_query.h).
+// A query of catalog relations, joined on integer keys, with its names resolved (join_query.h).
 //
 // Thread-safety: immutable once planned. Ownership: borrows the statement's tree and context.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <limits>
+#include <memory>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -14,6 +17,8 @@
 #include "sql/syntax/syntax_tree.h"
 
 namespace varve::sql {
+
+inline constexpr size_t kNoSource = std::numeric_limits<size_t>::max();
 
 struct JoinColumn {
   size_t source = 0;
@@ -28,6 +33,8 @@ struct JoinExpression {
     kCast,
     kCheckedCast,  // checked_cast.h
     kCoalesce,
+    kCase,  // a condition and its value, any number of times, and the value of ELSE
+    kArithmetic,
     kCompare,
     kAnd,
     kOr,
@@ -35,13 +42,19 @@ struct JoinExpression {
     kIsTrue,
     kIsNull,
     kMember,  // the source `column.source` has a row with its keys: IN, EXISTS
+    // A computed column of a subquery. It is NULL where a left join has no row of `column.source`,
+    // which may be kNoSource.
+    kComputed,
+    kAggregate,  // the result of JoinPlan::aggregates[index]
+    kOpaque,     // not understood; only in a plan that is not complete
   };
   Kind kind = Kind::kColumn;
   PgType type = {kBoolOid};
   std::vector<JoinExpression> operands;
   JoinColumn column;
-  size_t constant = 0;  // in JoinPlan::constants
+  size_t index = 0;  // in JoinPlan::constants or JoinPlan::aggregates
   Comparison op = Comparison::kEqual;
+  char arithmetic = '+';
   bool takes_infinity = false;  // kCheckedCast
 
   // Whether `test` holds for it or for any expression in it.
@@ -54,7 +67,24 @@ struct JoinExpression {
   bool Has(Kind wanted) const {
     return Has([&](const JoinExpression& part) { return part.kind == wanted; });
   }
-  bool CanFail() const { return Has(Kind::kCast) || Has(Kind::kCheckedCast); }
+  // Whether it reads a text as another type.
+  bool CanFail() const {
+    return Has([](const JoinExpression& part) {
+      return (part.kind == Kind::kCast || part.kind == Kind::kCheckedCast) &&
+             part.operands.front().kind != Kind::kConstant &&
+             IsText(part.operands.front().type.oid);
+    });
+  }
+  // The source that it reads itself, apart from its operands; kNoSource: none.
+  size_t source() const {
+    const bool reads = kind == Kind::kColumn || kind == Kind::kMember || kind == Kind::kComputed;
+    return reads ? column.source : kNoSource;
+  }
+  bool DependsOnRow() const {
+    return Has([](const JoinExpression& part) {
+      return part.source() != kNoSource || part.kind == Kind::kOpaque;
+    });
+  }
 };
 
 // A column of a source that equals a column of an earlier one.
@@ -65,13 +95,15 @@ struct JoinKey {
 
 // One scan. A subquery or CTE that selects columns of one table is a source with filters.
 struct JoinSource {
-  enum class Role : uint8_t { kInner, kLeft, kMember };
+  // kUnknown: in a join of another kind; only in a plan that is not complete.
+  enum class Role : uint8_t { kInner, kLeft, kMember, kUnknown };
   struct Filter {
     JoinExpression expression;
-    const PgQuery__Node* node = nullptr;
+    const PgQuery__Node* node = nullptr;  // null: it is not written as an expression
   };
 
   const PgQuery__RangeVar* name = nullptr;  // of the table
+  std::vector<std::string_view> ctes;       // through which the query reads it
   JoinTable table;
   Role role = Role::kInner;
   std::vector<JoinKey> keys;
@@ -89,6 +121,13 @@ struct JoinPlan {
   struct Constant {
     const PgQuery__Node* node = nullptr;  // a literal or a parameter, maybe with casts and signs
     PgType type;                          // to convert it to
+    std::shared_ptr<const GeneralQuery> subquery;  // whose only value it is, if it has no node
+  };
+  struct Aggregate {
+    enum class Function : uint8_t { kCount, kMin, kMax, kSum, kStringAgg };
+    Function function = Function::kCount;
+    std::vector<JoinExpression> arguments;  // none: count(*)
+    PgType type;
   };
   struct Order {
     JoinExpression expression;
@@ -102,9 +141,29 @@ struct JoinPlan {
   std::vector<JoinExpression> conditions;  // on joined rows
   std::vector<Constant> constants;
   std::vector<Oid> parameters;
-  std::vector<JoinColumn> outputs;
+  std::vector<Aggregate> aggregates;  // over all rows; with any, the result is one row
+  std::vector<JoinExpression> outputs;
   std::vector<ResultColumn> columns;
+  bool is_distinct = false;
   std::vector<Order> order;
+  std::optional<JoinExpression> limit;
+  std::optional<JoinExpression> offset;
+  // False: the query has more than the plan says. Its rows are among those that the plan finds.
+  bool is_complete = true;
+
+  bool has_subqueries() const {
+    return std::ranges::any_of(constants, [](const Constant& c) { return c.subquery != nullptr; });
+  }
+
+  // Calls `visit` for the expressions that are evaluated for joined rows.
+  template <typename Visit>
+  void ForEachExpression(const Visit& visit) const {
+    std::ranges::for_each(conditions, visit);
+    std::ranges::for_each(outputs, visit);
+    for (const JoinSource& source : sources) std::ranges::for_each(source.on, visit);
+    for (const Aggregate& aggregate : aggregates) std::ranges::for_each(aggregate.arguments, visit);
+    for (const Order& by : order) visit(by.expression);
+  }
 
   const ResultColumn& ColumnAt(JoinColumn place) const {
     return sources[place.source].table.rows->columns()[place.column];

@@ -16,4 +16,11 @@ absl::StatusOr<std::optional<JoinPlan>> MakeJoinPlan(const PgQuery__SelectStmt& 
                                                      const JoinContext& context,
                                                      std::span<const Oid> parameter_types);
 
+// The sources and conditions of any SELECT, as far as they are understood. It has no outputs.
+// `withs`: the clauses whose CTEs it sees, the outermost first. Requires: it is no set operation.
+absl::StatusOr<JoinPlan> MakePartialPlan(const PgQuery__SelectStmt& select,
+                                         std::span<const PgQuery__WithClause* const> withs,
+                                         const JoinContext& context,
+                                         std::span<const Oid> parameter_types);
+
 }  // namespace varve::sql

@@ -1,13 +1,15 @@
 #include "sql/joins/join_query.h"
 
 #include <algorithm>
-#include <numeric>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/status.h"
+#include "base/strings.h"
+#include "sql/joins/aggregation.h"
 #include "sql/joins/join_planner.h"
 #include "sql/joins/join_rows.h"
 #include "sql/joins/kept_join.h"
@@ -23,34 +25,57 @@ constexpr size_t kMostCombinations = size_t{4} << 20;
 constexpr size_t kCombinationsBetweenChecks = 4096;
 constexpr size_t kJoinedBatchRows = 1024;
 
-// The result of a join, as a row number of every source for each of its rows.
+// The result of a join: for each of its rows a row number of every source, and what is computed.
 struct JoinedRows {
   std::vector<SourceRows> sources;
   std::vector<uint32_t> numbers;
-  std::vector<uint32_t> order;  // of the result's rows
+  std::vector<ColumnVector> computed;  // by output; empty for a column of a source
+  std::vector<uint32_t> order;         // of the result's rows
 };
+
+bool IsStoredColumn(const JoinExpression& output) {
+  return output.kind == JoinExpression::Kind::kColumn;
+}
 
 class Joiner {
  public:
   Joiner(const JoinPlan& plan, const Row& constants, JoinedRows* result)
-      : plan_(plan), result_(*result), evaluator_(plan, constants, result->sources) {
+      : plan_(plan),
+        result_(*result),
+        evaluator_(plan, constants, result->sources),
+        aggregation_(&plan) {
+    for (const JoinExpression& output : plan.outputs) {
+      result_.computed.emplace_back(PhysicalOf(output.type));
+    }
     for (const JoinPlan::Order& order : plan.order) {
       sort_keys_.emplace_back(PhysicalOf(order.expression.type));
     }
   }
 
   absl::Status Run() && {
-    for (uint32_t row = 0; row < result_.sources.front().batch.num_rows(); ++row) {
+    const size_t rows = plan_.sources.empty() ? 0 : result_.sources.front().batch.num_rows();
+    for (uint32_t row = 0; row < rows; ++row) {
       evaluator_.current().front() = row;
       VARVE_RETURN_IF_ERROR(Extend(1));
     }
-    if (evaluator_.has_failed()) return LeaveToGeneralEngine("a cast fails");
-    result_.order.resize(result_.numbers.size() / plan_.sources.size());
-    std::iota(result_.order.begin(), result_.order.end(), 0);
-    if (!plan_.order.empty()) {
-      std::ranges::stable_sort(result_.order,
-                               [&](uint32_t a, uint32_t b) { return Precedes(a, b); });
+    if (plan_.sources.empty()) VARVE_RETURN_IF_ERROR(Finish());
+    if (!plan_.aggregates.empty()) {
+      const Row aggregates = aggregation_.Results();
+      evaluator_.SetAggregates(&aggregates);
+      AddResult();
+      evaluator_.SetAggregates(nullptr);
     }
+    const int64_t offset = CountOf(plan_.offset).value_or(0);
+    const int64_t limit = CountOf(plan_.limit).value_or(INT64_MAX);
+    if (evaluator_.has_failed() || offset < 0 || limit < 0) {
+      return LeaveToGeneralEngine("an expression fails");
+    }
+    std::vector<uint32_t>& order = result_.order;
+    if (!plan_.order.empty()) {
+      std::ranges::stable_sort(order, [&](uint32_t a, uint32_t b) { return Precedes(a, b); });
+    }
+    order.erase(order.begin(), order.begin() + std::min<int64_t>(offset, std::ssize(order)));
+    order.resize(std::min<int64_t>(limit, std::ssize(order)));
     return absl::OkStatus();
   }
 
@@ -60,11 +85,20 @@ class Joiner {
         conditions, [&](const JoinExpression& condition) { return evaluator_.IsTrue(condition); });
   }
 
+  std::optional<int64_t> CountOf(const std::optional<JoinExpression>& clause) {
+    const Datum count = clause.has_value() ? evaluator_.ValueOf(*clause, &scratch_) : Datum();
+    return count.is_null() ? std::nullopt : std::optional(count.int64_value());
+  }
+
   absl::Status Count() {
     if (++combinations_ % kCombinationsBetweenChecks != 0) return absl::OkStatus();
-    const size_t rows = result_.numbers.size() / plan_.sources.size();
-    size_t held = result_.numbers.size();
-    for (const ColumnVector& keys : sort_keys_) held += rows + keys.heap_size() / sizeof(int64_t);
+    size_t held =
+        result_.numbers.size() + (aggregation_.held_bytes() + distinct_bytes_) / sizeof(int64_t);
+    for (const std::vector<ColumnVector>* columns : {&sort_keys_, &result_.computed}) {
+      for (const ColumnVector& values : *columns) {
+        held += values.size() + values.heap_size() / sizeof(int64_t);
+      }
+    }
     if (combinations_ > kMostCombinations || held > kMostHeldValues) {
       return LeaveToGeneralEngine("it has too many rows");
     }
@@ -90,14 +124,45 @@ class Joiner {
   }
 
   absl::Status Finish() {
-    if (AllHold(plan_.conditions)) {
-      const std::vector<uint32_t>& current = evaluator_.current();
-      result_.numbers.insert(result_.numbers.end(), current.begin(), current.end());
-      for (size_t i = 0; i < sort_keys_.size(); ++i) {
-        sort_keys_[i].Append(evaluator_.ValueOf(plan_.order[i].expression, &scratch_));
-      }
+    if (!AllHold(plan_.conditions)) return Count();
+    if (!plan_.aggregates.empty()) {
+      aggregation_.Add(&evaluator_);
+    } else if (!plan_.is_distinct || IsNewResult()) {
+      AddResult();
     }
     return Count();
+  }
+
+  // Requires: the outputs are integers and texts.
+  bool IsNewResult() {
+    std::string key;
+    for (const JoinExpression& output : plan_.outputs) {
+      const Datum value = evaluator_.ValueOf(output, &scratch_);
+      if (value.is_null()) {
+        key += ';';
+      } else if (value.physical() == PhysicalType::kBytes) {
+        StrAppend(&key, value.bytes().size(), ":", value.bytes());
+      } else {
+        StrAppend(&key, value.int64_value(), ",");
+      }
+    }
+    const size_t bytes = sizeof(key) + key.size();
+    const bool is_new = distinct_.insert(std::move(key)).second;
+    distinct_bytes_ += is_new ? bytes : 0;
+    return is_new;
+  }
+
+  void AddResult() {
+    const std::vector<uint32_t>& current = evaluator_.current();
+    result_.numbers.insert(result_.numbers.end(), current.begin(), current.end());
+    result_.order.push_back(static_cast<uint32_t>(result_.order.size()));
+    for (size_t i = 0; i < plan_.outputs.size(); ++i) {
+      if (IsStoredColumn(plan_.outputs[i])) continue;
+      result_.computed[i].Append(evaluator_.ValueOf(plan_.outputs[i], &scratch_));
+    }
+    for (size_t i = 0; i < sort_keys_.size(); ++i) {
+      sort_keys_[i].Append(evaluator_.ValueOf(plan_.order[i].expression, &scratch_));
+    }
   }
 
   bool Precedes(uint32_t a, uint32_t b) const {
@@ -116,25 +181,35 @@ class Joiner {
   const JoinPlan& plan_;
   JoinedRows& result_;
   JoinEvaluator evaluator_;
+  Aggregation aggregation_;
   std::vector<ColumnVector> sort_keys_;
+  absl::flat_hash_set<std::string> distinct_;
+  size_t distinct_bytes_ = 0;
   std::string scratch_;
   size_t combinations_ = 0;
 };
 
 class JoinedReader : public BatchReader {
  public:
-  JoinedReader(const JoinPlan& plan, JoinedRows rows)
-      : outputs_(plan.outputs), rows_(std::move(rows)) {
-    for (const ResultColumn& column : plan.columns) types_.push_back(PhysicalOf(column.type));
+  JoinedReader(const JoinPlan& plan, JoinedRows rows) : rows_(std::move(rows)) {
+    for (const JoinExpression& output : plan.outputs) {
+      types_.push_back(PhysicalOf(output.type));
+      outputs_.push_back(IsStoredColumn(output) ? output.column : JoinColumn{.source = kNoSource});
+    }
   }
 
   absl::StatusOr<bool> Next(ColumnBatch* batch) override {
     batch->Reset(types_);
     const size_t count = std::min(kJoinedBatchRows, rows_.order.size() - next_);
+    const std::span<const uint32_t> rows = std::span(rows_.order).subspan(next_, count);
     for (size_t i = 0; i < outputs_.size(); ++i) {
       const auto [source, column] = outputs_[i];
       ColumnVector& values = batch->mutable_column(i);
-      for (const size_t row : std::span(rows_.order).subspan(next_, count)) {
+      if (source == kNoSource) {
+        values.AppendSelected(rows_.computed[i], rows);
+        continue;
+      }
+      for (const size_t row : rows) {
         const uint32_t number = rows_.numbers[row * rows_.sources.size() + source];
         values.Append(rows_.sources[source].at(column, number));
       }
@@ -178,11 +253,10 @@ class JoinQuery : public GeneralQuery {
  private:
   absl::StatusOr<JoinedRows> Run(const Row& parameters,
                                  std::vector<std::string>* explanation) const {
-    const std::optional<Row> constants = EvaluateConstants(plan_, &parameters);
-    if (!constants.has_value()) return LeaveToGeneralEngine("a parameter is missing or invalid");
+    VARVE_ASSIGN_OR_RETURN(const Row constants, EvaluateConstants(plan_, &parameters));
     JoinedRows rows;
-    VARVE_ASSIGN_OR_RETURN(rows.sources, LoadSources(plan_, parameters, *constants, explanation));
-    VARVE_RETURN_IF_ERROR(Joiner(plan_, *constants, &rows).Run());
+    VARVE_ASSIGN_OR_RETURN(rows.sources, LoadSources(plan_, parameters, constants, explanation));
+    VARVE_RETURN_IF_ERROR(Joiner(plan_, constants, &rows).Run());
     return rows;
   }
 

@@ -1,11 +1,13 @@
-// Joins of DuckLake's relations on integer keys, answered without the general engine:
+// Queries of DuckLake's relations and of pg_catalog, answered without the general engine:
 //
-//   [WITH selections] SELECT columns FROM items, joined by INNER or LEFT JOIN
-//   WHERE comparisons, casts, COALESCE, [NOT] IN and EXISTS of selections   ORDER BY values
+//   [WITH selections] SELECT [DISTINCT] values, or aggregates of all rows
+//   FROM items, joined on integer keys by INNER, LEFT or RIGHT JOIN
+//   WHERE conditions, with [NOT] IN and EXISTS of selections   ORDER BY values   LIMIT  OFFSET
 //
-// A selection is some rows and columns of one relation, as a subquery or a CTE. Data files are
-// pruned by their statistics first (file_pruning.h), and each scan is restricted to the keys that
-// earlier ones have found (source_loader.h).
+// Values are columns, constants, casts, +, -, *, CASE, COALESCE and scalar subqueries that refer to
+// no outer query. For selections see source_planner.h. Data files are pruned by their statistics
+// first (file_pruning.h), and each scan is restricted to the keys that earlier ones have found
+// (source_loader.h).
 //
 // Open finds all rows before it returns any. It fails with Unimplemented where the general engine
 // has to answer after all: if the rows are too many, or a cast fails, so that errors are the same

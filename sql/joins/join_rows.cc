@@ -1,11 +1,18 @@
 #include "sql/joins/join_rows.h"
 
 #include <algorithm>
+#include <cassert>
 #include <charconv>
 #include <compare>
 #include <tuple>
 
+#include "base/int128.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "sql/general/decimal.h"
+#include "sql/general/expression.h"
 #include "sql/joins/checked_cast.h"
+#include "sql/limits/cancellation.h"
 #include "sql/values/literal.h"
 #include "tiers/statistics_keys.h"
 
@@ -51,26 +58,52 @@ void SourceRows::BuildIndex(std::span<const JoinKey> keys) {
   if (!std::ranges::is_sorted(index)) std::ranges::sort(index);
 }
 
-std::optional<Row> EvaluateConstants(const JoinPlan& plan, const Row* parameters) {
+absl::Status LeaveToGeneralEngine(std::string_view reason) {
+  return absl::UnimplementedError(StrCat("the join needs the general engine: ", reason));
+}
+
+absl::Status ReadOnlyValue(const GeneralQuery& subquery, const Row& parameters,
+                           const std::function<bool()>& cancelled, Row* values, size_t place) {
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<BatchReader> rows,
+                         subquery.Open(parameters, cancelled));
+  ColumnBatch batch;
+  bool has_row = false;
+  for (;;) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, rows->Next(&batch));
+    if (!has_rows) return absl::OkStatus();
+    if (has_row || batch.num_rows() > 1) {
+      return LeaveToGeneralEngine("a subquery has several rows");  // an error only if it is used
+    }
+    has_row = true;
+    values->Set(place, batch.column(0).at(0));
+  }
+}
+
+absl::StatusOr<Row> EvaluateConstants(const JoinPlan& plan, const Row* parameters) {
   const JoinContext& context = plan.context;
+  const auto is_cancelled = [] { return !CheckCancellation().ok(); };
   Row values(plan.constants.size());
   std::string scratch;
   for (size_t i = 0; i < values.size(); ++i) {
-    const auto& [node, type] = plan.constants[i];
+    const auto& [node, type, subquery] = plan.constants[i];
     PgType from;
-    if (!context.evaluate(*node, {plan.parameters, parameters}, &from, &values, i)
-             .value_or(false)) {
-      return std::nullopt;
+    if (subquery == nullptr) {
+      if (!context.evaluate(*node, {plan.parameters, parameters}, &from, &values, i)
+               .value_or(false)) {
+        return LeaveToGeneralEngine("a parameter is missing or invalid");
+      }
+    } else if (parameters != nullptr) {
+      from = subquery->columns().front().type;
+      VARVE_RETURN_IF_ERROR(ReadOnlyValue(*subquery, *parameters, is_cancelled, &values, i));
     }
-    if (values[i].is_null()) continue;
+    if (values[i].is_null() || from == type) continue;
     Datum value;
-    // A numeric literal is still as it was written.
     const absl::Status status =
-        from.oid == kUnknownOid || from.oid == kNumericOid
+        from.oid == kUnknownOid
             ? ParseValueText(type, values[i].bytes(), *context.format, &scratch, &value)
             : ConvertValue(from, values[i], type, CastContext::kExplicit, *context.format, &scratch,
                            &value);
-    if (!status.ok()) return std::nullopt;
+    if (!status.ok()) return LeaveToGeneralEngine("a constant is no value of its type");
     values.Set(i, value);
   }
   return values;
@@ -87,10 +120,22 @@ ValueOrder OrderOfValues(Oid type, const Datum& a, const Datum& b) {
 
 Datum JoinEvaluator::ValueOf(const JoinExpression& expression, std::string* scratch) {
   using Kind = JoinExpression::Kind;
+  assert(expression.kind != Kind::kOpaque);
   switch (expression.kind) {
     case Kind::kColumn:
       return every_column_ != nullptr ? *every_column_ : ColumnValue(expression.column);
-    case Kind::kConstant: return constants_[expression.constant];
+    case Kind::kConstant: return constants_[expression.index];
+    case Kind::kAggregate: return (*aggregates_)[expression.index];
+    case Kind::kArithmetic: return Calculate(expression, scratch);
+    case Kind::kComputed:
+      return expression.source() != kNoSource && current_[expression.source()] == kNoPartner
+                 ? Datum()
+                 : ValueOf(expression.operands.front(), scratch);
+    case Kind::kCase:
+      for (size_t i = 0; i + 1 < expression.operands.size(); i += 2) {
+        if (IsTrue(expression.operands[i])) return ValueOf(expression.operands[i + 1], scratch);
+      }
+      return ValueOf(expression.operands.back(), scratch);
     case Kind::kCast:
     case Kind::kCheckedCast: return Cast(expression, scratch);
     case Kind::kCoalesce:
@@ -129,7 +174,56 @@ Datum JoinEvaluator::Cast(const JoinExpression& cast, std::string* scratch) {
     has_failed_ = true;
     return {};
   }
-  return result;
+  if (result.physical() != PhysicalType::kBytes) return result;
+  *scratch = std::string(result.bytes());  // it may point into operand_scratch
+  return Datum::Bytes(*scratch);
+}
+
+Datum JoinEvaluator::Calculate(const JoinExpression& calculation, std::string* scratch) {
+  std::string left_scratch;
+  std::string right_scratch;
+  const Datum left = ValueOf(calculation.operands.front(), &left_scratch);
+  const Datum right = ValueOf(calculation.operands.back(), &right_scratch);
+  if (left.is_null() || right.is_null()) return {};
+  const char op = calculation.arithmetic;
+  const Oid type = calculation.type.oid;
+  if (type == kNumericOid) {
+    const Decimal addend = Decimal::Parse(right.bytes());
+    *scratch = Add(Decimal::Parse(left.bytes()), op == '+' ? addend : addend.Negated()).ToText();
+    return Datum::Bytes(*scratch);
+  }
+  const int128_t a = left.int64_value();
+  const int128_t b = right.int64_value();
+  const int128_t result = op == '+' ? a + b : op == '-' ? a - b : a * b;
+  const int128_t most = type == kInt2Oid ? INT16_MAX : type == kInt4Oid ? INT32_MAX : INT64_MAX;
+  if (result <= most && result >= -most - 1) return Datum::Int64(static_cast<int64_t>(result));
+  has_failed_ = true;
+  return {};
+}
+
+Outcomes JoinEvaluator::OutcomeOfConstant(const JoinExpression& condition) {
+  assert(!condition.DependsOnRow());
+  const std::optional<bool> truth = Test(condition);
+  if (std::exchange(has_failed_, false)) return outcome::kError;
+  return !truth.has_value() ? outcome::kNull : *truth ? outcome::kTrue : outcome::kFalse;
+}
+
+std::optional<int64_t> JoinEvaluator::EquatedBy(const JoinExpression& filter,
+                                                std::string_view name) {
+  using Kind = JoinExpression::Kind;
+  if (filter.kind != Kind::kCompare || filter.op != Comparison::kEqual) return std::nullopt;
+  for (size_t side = 0; side < 2; ++side) {
+    const JoinExpression& column = filter.operands[side];
+    const JoinExpression& other = filter.operands[1 - side];
+    if (column.kind != Kind::kColumn || !IsIntegerType(column.type.oid) ||
+        plan_.ColumnAt(column.column).name != name || other.DependsOnRow()) {
+      continue;
+    }
+    std::string scratch;
+    const Datum value = ValueOf(other, &scratch);
+    if (!std::exchange(has_failed_, false) && !value.is_null()) return value.int64_value();
+  }
+  return std::nullopt;
 }
 
 ValueOrder JoinEvaluator::Compare(const JoinExpression& left, const JoinExpression& right) {

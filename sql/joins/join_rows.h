@@ -4,13 +4,16 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "base/column_batch.h"
 #include "base/row.h"
 #include "lake/pruning/statistics_condition.h"
@@ -35,8 +38,15 @@ struct SourceRows {
   void BuildIndex(std::span<const JoinKey> keys);
 };
 
-// The values of the plan's constants; nullopt: one of them is not a value of its type.
-std::optional<Row> EvaluateConstants(const JoinPlan& plan, const Row* parameters);
+// The status that hands a query over to the general engine.
+absl::Status LeaveToGeneralEngine(std::string_view reason);
+
+// Runs a scalar subquery, and sets `place` of `values` if it has a row.
+absl::Status ReadOnlyValue(const GeneralQuery& subquery, const Row& parameters,
+                           const std::function<bool()>& cancelled, Row* values, size_t place);
+
+// The values of the plan's constants. Without `parameters`, only its literals are checked.
+absl::StatusOr<Row> EvaluateConstants(const JoinPlan& plan, const Row* parameters);
 
 // As SQL compares two values of a type.
 ValueOrder OrderOfValues(Oid type, const Datum& a, const Datum& b);
@@ -48,12 +58,18 @@ class JoinEvaluator {
 
   // The row of each source that columns are taken from.
   std::vector<uint32_t>& current() { return current_; }
-  // Whether a cast has failed. Its value was NULL.
+  // From now on, those of the plan's aggregates.
+  void SetAggregates(const Row* values) { aggregates_ = values; }
+  // Whether a cast or a calculation has failed. Its value was NULL.
   bool has_failed() const { return has_failed_; }
 
   // Bytes may point into `scratch`.
   Datum ValueOf(const JoinExpression& expression, std::string* scratch);
   bool IsTrue(const JoinExpression& condition) { return Test(condition) == true; }
+  // Requires: it does not depend on a row.
+  Outcomes OutcomeOfConstant(const JoinExpression& condition);
+  // The value that `name = value` gives an integer column. nullopt: the filter is another one.
+  std::optional<int64_t> EquatedBy(const JoinExpression& filter, std::string_view name);
   // How an expression compares with another if every column in them has this value.
   ValueOrder OrderFor(const Datum& value, const JoinExpression& left, const JoinExpression& right);
 
@@ -69,11 +85,13 @@ class JoinEvaluator {
   std::optional<bool> TestMember(size_t source) const;
   ValueOrder Compare(const JoinExpression& left, const JoinExpression& right);
   Datum Cast(const JoinExpression& cast, std::string* scratch);
+  Datum Calculate(const JoinExpression& calculation, std::string* scratch);
 
   const JoinPlan& plan_;
   const Row& constants_;
   std::span<const SourceRows> sources_;
   std::vector<uint32_t> current_;
+  const Row* aggregates_ = nullptr;
   const Datum* every_column_ = nullptr;  // during OrderFor
   bool has_failed_ = false;
 };

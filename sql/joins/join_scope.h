@@ -3,8 +3,7 @@
 // Thread-safety: value types. Ownership: names borrow from the statement's tree and its tables.
 #pragma once
 
-#include <optional>
-#include <span>
+#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -12,36 +11,41 @@
 
 namespace varve::sql {
 
-// An item of FROM: some columns of one source, under the names that the query gives them.
-struct NamedSource {
-  struct Column {
-    std::string_view name;
-    size_t column = 0;
-    bool is_merged = false;  // by USING: its name alone means the left side's column
-  };
-  std::string_view alias;
-  size_t source = 0;
-  std::vector<Column> columns;
+struct NamedValue {
+  std::string_view name;
+  JoinExpression value;
 };
 
+// What a FROM clause, or a part of it, offers.
 struct JoinScope {
-  std::span<const NamedSource> items;
+  struct Item {
+    std::string_view alias;
+    std::vector<NamedValue> columns;
+  };
+
+  std::vector<Item> items;
+  std::vector<NamedValue> columns;  // that need no qualifier, in the order of *
+  bool has_unknown_columns = false;
   const JoinScope* outer = nullptr;
 
-  // nullopt: unknown or ambiguous. An empty qualifier means any item.
-  std::optional<JoinColumn> Find(std::string_view qualifier, std::string_view name) const {
-    std::optional<JoinColumn> found;
-    bool has_item = false;
-    for (const NamedSource& item : items) {
-      if (!qualifier.empty() && item.alias != qualifier) continue;
-      has_item = !qualifier.empty();
-      for (const NamedSource::Column& column : item.columns) {
-        if (column.name != name || (column.is_merged && qualifier.empty())) continue;
-        if (found.has_value()) return std::nullopt;
-        found = {.source = item.source, .column = column.column};
-      }
+  // An empty qualifier means any item. Null: there is no such item here.
+  const std::vector<NamedValue>* ColumnsOf(std::string_view qualifier) const {
+    if (qualifier.empty()) return &columns;
+    const auto item = std::ranges::find(items, qualifier, &Item::alias);
+    return item == items.end() ? nullptr : &item->columns;
+  }
+
+  // Null: unknown or ambiguous.
+  const JoinExpression* Find(std::string_view qualifier, std::string_view name) const {
+    const std::vector<NamedValue>* const candidates = ColumnsOf(qualifier);
+    const JoinExpression* found = nullptr;
+    for (size_t i = 0; candidates != nullptr && i < candidates->size(); ++i) {
+      if ((*candidates)[i].name != name) continue;
+      if (found != nullptr) return nullptr;
+      found = &(*candidates)[i].value;
     }
-    return found.has_value() || has_item || outer == nullptr ? found : outer->Find(qualifier, name);
+    const bool is_own = found != nullptr || (candidates != nullptr && !qualifier.empty());
+    return is_own || has_unknown_columns || outer == nullptr ? found : outer->Find(qualifier, name);
   }
 };
 

@@ -8,6 +8,7 @@
 namespace varve::sql {
 
 void KeptJoin::Keep(JoinPlan plan) {
+  if (plan.has_subqueries()) return;  // their plans hold tables of the transaction
   plan.context = {};
   for (JoinSource& source : plan.sources) source.table = {.relation = source.table.relation};
   plan_ = std::move(plan);
@@ -29,7 +30,8 @@ absl::StatusOr<std::optional<JoinPlan>> KeptJoin::Take(const PgQuery__SelectStmt
   plan->context = context;
   // The search path may lead to another lake now.
   for (size_t i = 0; i < plan->outputs.size(); ++i) {
-    plan->columns[i].table = plan->ColumnAt(plan->outputs[i]).table;
+    if (plan->columns[i].table == 0) continue;
+    plan->columns[i].table = plan->ColumnAt(plan->outputs[i].column).table;
   }
   return plan;
 }

@@ -1,6 +1,7 @@
 #include "sql/joins/source_loader.h"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <utility>
 
@@ -16,15 +17,8 @@ namespace {
 
 // Larger joins run in the general engine, under its memory limit.
 constexpr size_t kMostLoadedBytes = size_t{64} << 20;
-// A scan gets more keys than this as a range.
-constexpr size_t kMostListedKeys = 4096;
-
-// A column of a source, and the only values of it that can find a partner, ascending.
-struct WantedKeys {
-  size_t column = 0;
-  std::vector<int64_t> values;
-};
-
+// Beyond this, the general engine filters and aggregates faster than an interpreter of rows.
+constexpr size_t kMostInterpretedRows = 65536;
 std::vector<int64_t> DistinctKeysOf(const ColumnVector& column) {
   std::vector<int64_t> values;
   values.reserve(column.size());
@@ -36,21 +30,6 @@ std::vector<int64_t> DistinctKeysOf(const ColumnVector& column) {
   return values;
 }
 
-// Requires: there is a value.
-void AddTermsOf(const WantedKeys& keys, std::vector<Term>* terms) {
-  const auto add = [&](Comparison op, std::span<const int64_t> values) {
-    Row constants(values.size());
-    for (size_t i = 0; i < values.size(); ++i) constants.Set(i, Datum::Int64(values[i]));
-    terms->push_back({.column = keys.column, .op = op, .constants = std::move(constants)});
-  };
-  if (keys.values.size() <= kMostListedKeys) {
-    add(keys.values.size() == 1 ? Comparison::kEqual : Comparison::kIn, keys.values);
-  } else {
-    add(Comparison::kGreaterOrEqual, {&keys.values.front(), 1});
-    add(Comparison::kLessOrEqual, {&keys.values.back(), 1});
-  }
-}
-
 class SourceLoader {
  public:
   SourceLoader(const JoinPlan& plan, const Row& constants, std::vector<std::string>* explanation)
@@ -59,18 +38,29 @@ class SourceLoader {
         explanation_(explanation),
         scans_(plan.sources.size()),
         states_(plan.sources.size()),
-        rows_(plan.sources.size()) {}
+        rows_(plan.sources.size()),
+        most_scanned_rows_(plan.sources.size() == 1 || !plan.aggregates.empty() ||
+                                   plan.is_distinct || plan.limit.has_value()
+                               ? kMostInterpretedRows
+                               : SIZE_MAX) {}
 
   absl::StatusOr<std::vector<SourceRows>> Run(const Row& parameters) && {
-    for (size_t i = 0; i < scans_.size(); ++i) PlanScan(i, parameters);
+    for (size_t i = 0; i < scans_.size(); ++i) {
+      SourceScan planned = ScanOfSource(plan_, i, parameters, constants_);
+      scans_[i] = std::move(planned.scan);
+      states_[i] = {.filters = std::move(planned.filters), .is_empty = planned.is_empty};
+    }
     ChooseColumns();
     for (size_t i = 0; i < scans_.size(); ++i) {
       if (MayShowKeeperRows(i)) return LeaveToGeneralEngine("it lists paths at all snapshots");
     }
-    const auto load_if_fewer = [this](size_t source, size_t limit) {
-      return Load(source, {}, limit);
-    };
-    VARVE_ASSIGN_OR_RETURN(pruning_, PruneJoinedFiles(plan_, constants_, scans_, load_if_fewer));
+    if (const std::optional<size_t> files = FindFilteredFiles(plan_)) {
+      VARVE_ASSIGN_OR_RETURN(const bool are_few, Load(*files, {}, kFewestPrunedFiles));
+      if (!are_few) {
+        VARVE_ASSIGN_OR_RETURN(pruning_,
+                               PruneJoinedFiles(plan_, constants_, *files, scans_[*files]));
+      }
+    }
     if (pruning_.has_value()) Explain(pruning_->explanation);
     for (std::optional<size_t> next = FirstSource(); next.has_value(); next = NextSource()) {
       const std::vector<WantedKeys> wanted = WantedKeysOf(*next);
@@ -89,34 +79,6 @@ class SourceLoader {
 
   // --- What to scan ---
 
-  void PlanScan(size_t i, const Row& parameters) {
-    const JoinSource& source = plan_.sources[i];
-    std::vector<PgQuery__Node*> nodes;
-    for (const JoinSource::Filter& filter : source.filters) {
-      if (!filter.expression.CanFail()) nodes.push_back(const_cast<PgQuery__Node*>(filter.node));
-    }
-    PgQuery__BoolExpr all = PG_QUERY__BOOL_EXPR__INIT;
-    all.boolop = PG_QUERY__BOOL_EXPR_TYPE__AND_EXPR;
-    all.n_args = nodes.size();
-    all.args = nodes.data();
-    PgQuery__Node where = PG_QUERY__NODE__INIT;
-    where.node_case = PG_QUERY__NODE__NODE_BOOL_EXPR;
-    where.bool_expr = &all;
-    const auto column_of = [&](const PgQuery__ColumnRef& reference) {
-      const auto found = source.references.find(&reference);
-      return found == source.references.end() ? std::nullopt : std::optional(found->second);
-    };
-    ScanConditions taken =
-        TakeScanConditions(&where, *source.table.rows, column_of, {plan_.parameters, &parameters});
-    scans_[i] = {.terms = std::move(taken.terms), .visible_at = taken.visible_at};
-    states_[i].is_empty = taken.never;
-    for (const JoinSource::Filter& filter : source.filters) {
-      if (!taken.exact || filter.expression.CanFail()) {
-        states_[i].filters.push_back(&filter.expression);
-      }
-    }
-  }
-
   void Need(JoinColumn place) {
     std::vector<size_t>& columns = scans_[place.source].columns;
     if (std::ranges::count(columns, place.column) > 0) return;
@@ -131,15 +93,12 @@ class SourceLoader {
   }
 
   void ChooseColumns() {
-    for (const JoinColumn output : plan_.outputs) Need(output);
-    for (const JoinExpression& condition : plan_.conditions) Need(condition);
-    for (const JoinPlan::Order& order : plan_.order) Need(order.expression);
+    plan_.ForEachExpression([this](const JoinExpression& expression) { Need(expression); });
     for (size_t i = 0; i < plan_.sources.size(); ++i) {
       for (const JoinKey& key : plan_.sources[i].keys) {
         Need(JoinColumn{i, key.column});
         Need(key.outer);
       }
-      for (const JoinExpression& condition : plan_.sources[i].on) Need(condition);
       for (const JoinExpression* filter : states_[i].filters) Need(*filter);
     }
   }
@@ -154,8 +113,8 @@ class SourceLoader {
     const auto reads_path = [&](size_t column) {
       return table.rows->columns()[column].name == "path";
     };
-    return table.relation->id != kDataFile && !table.at.has_value() &&
-           !scans_[source].visible_at.has_value() &&
+    return table.relation != nullptr && !table.relation->dynamic && !table.Is(kDataFile) &&
+           !table.at.has_value() && !scans_[source].visible_at.has_value() &&
            (std::ranges::any_of(scans_[source].columns, reads_path) ||
             std::ranges::any_of(plan_.sources[source].references, is_path));
   }
@@ -166,12 +125,14 @@ class SourceLoader {
     if (std::ranges::any_of(states_, &State::is_loaded)) return NextSource();
     if (pruning_.has_value()) return pruning_->file_id.source;
     for (size_t i = 0; i < scans_.size(); ++i) {
-      if (plan_.sources[i].role == JoinSource::Role::kInner &&
-          std::ranges::count(scans_[i].terms, Comparison::kEqual, &Term::op) > 0) {
+      const JoinSource& source = plan_.sources[i];
+      const bool is_inlined = source.table.relation != nullptr && source.table.relation->dynamic;
+      if (source.role == JoinSource::Role::kInner &&
+          (is_inlined || std::ranges::count(scans_[i].terms, Comparison::kEqual, &Term::op) > 0)) {
         return i;
       }
     }
-    return 0;
+    return NextSource();
   }
 
   std::optional<size_t> NextSource() const {
@@ -213,10 +174,22 @@ class SourceLoader {
     }
     std::vector<WantedKeys> wanted;
     for (const JoinKey& link : LinksOf(source)) {
+      if (!MayPassOn(source, link)) continue;
       wanted.push_back(
           {link.column, DistinctKeysOf(rows_[link.outer.source].column(link.outer.column))});
     }
     return wanted;
+  }
+
+  // A scan that names a table without SELECT is refused, so it gets only ids that the query names.
+  bool MayPassOn(size_t source, const JoinKey& link) const {
+    const auto names_ids = [&](const Term& term) {
+      return term.column == link.outer.column &&
+             (term.op == Comparison::kEqual || term.op == Comparison::kIn);
+    };
+    return !plan_.sources[source].table.checks_table_ids ||
+           plan_.ColumnAt({source, link.column}).name != "table_id" ||
+           std::ranges::any_of(scans_[link.outer.source].terms, names_ids);
   }
 
   // For a value that is not among its rows, NOT IN depends on whether any row has NULL.
@@ -286,6 +259,7 @@ class SourceLoader {
       if (!has_rows) return true;
       scanned += batch.num_rows();
       if (limit.has_value() && scanned >= *limit) return false;
+      if (scanned > most_scanned_rows_) return LeaveToGeneralEngine("it scans too many rows");
       for (uint32_t row = 0; row < batch.num_rows(); ++row) {
         if (matches(row)) selection.push_back(row);
       }
@@ -313,14 +287,70 @@ class SourceLoader {
   std::vector<TableScan> scans_;  // these three by source
   std::vector<State> states_;
   std::vector<SourceRows> rows_;
+  const size_t most_scanned_rows_;  // of one source
   std::optional<FilePruning> pruning_;
   size_t loaded_bytes_ = 0;
 };
 
 }  // namespace
 
-absl::Status LeaveToGeneralEngine(std::string_view reason) {
-  return absl::UnimplementedError(StrCat("the join needs the general engine: ", reason));
+void AddTermsOf(const WantedKeys& keys, std::vector<Term>* terms) {
+  assert(!keys.values.empty());
+  const auto add = [&](Comparison op, std::span<const int64_t> values) {
+    Row constants(values.size());
+    for (size_t i = 0; i < values.size(); ++i) constants.Set(i, Datum::Int64(values[i]));
+    terms->push_back({.column = keys.column, .op = op, .constants = std::move(constants)});
+  };
+  if (keys.values.size() <= kMostListedKeys) {
+    add(keys.values.size() == 1 ? Comparison::kEqual : Comparison::kIn, keys.values);
+  } else {
+    add(Comparison::kGreaterOrEqual, {&keys.values.front(), 1});
+    add(Comparison::kLessOrEqual, {&keys.values.back(), 1});
+  }
+}
+
+SourceScan ScanOfSource(const JoinPlan& plan, size_t source, const Row& parameters,
+                        const Row& constants) {
+  const JoinSource& scanned = plan.sources[source];
+  const auto is_offered = [](const JoinSource::Filter& filter) {
+    return filter.node != nullptr && !filter.expression.CanFail();
+  };
+  std::vector<PgQuery__Node*> nodes;
+  for (const JoinSource::Filter& filter : scanned.filters) {
+    if (is_offered(filter)) nodes.push_back(const_cast<PgQuery__Node*>(filter.node));
+  }
+  PgQuery__BoolExpr all = PG_QUERY__BOOL_EXPR__INIT;
+  all.boolop = PG_QUERY__BOOL_EXPR_TYPE__AND_EXPR;
+  all.n_args = nodes.size();
+  all.args = nodes.data();
+  PgQuery__Node where = PG_QUERY__NODE__INIT;
+  where.node_case = PG_QUERY__NODE__NODE_BOOL_EXPR;
+  where.bool_expr = &all;
+  const auto column_of = [&](const PgQuery__ColumnRef& reference) {
+    const auto found = scanned.references.find(&reference);
+    return found == scanned.references.end() ? std::nullopt : std::optional(found->second);
+  };
+  ScanConditions taken =
+      TakeScanConditions(&where, *scanned.table.rows, column_of, {plan.parameters, &parameters});
+  SourceScan result{.scan = {.terms = std::move(taken.terms), .visible_at = taken.visible_at},
+                    .is_empty = taken.never};
+  JoinEvaluator evaluator(plan, constants, {});
+  for (const JoinSource::Filter& filter : scanned.filters) {
+    if (taken.exact && is_offered(filter)) continue;
+    result.filters.push_back(&filter.expression);
+    // An id may be computed, as by a subquery.
+    for (const JoinExpression& operand : filter.expression.operands) {
+      if (operand.kind != JoinExpression::Kind::kColumn ||
+          std::ranges::count(result.scan.terms, operand.column.column, &Term::column) > 0) {
+        continue;
+      }
+      if (const auto id =
+              evaluator.EquatedBy(filter.expression, plan.ColumnAt(operand.column).name)) {
+        AddTermsOf({.column = operand.column.column, .values = {*id}}, &result.scan.terms);
+      }
+    }
+  }
+  return result;
 }
 
 absl::StatusOr<std::vector<SourceRows>> LoadSources(const JoinPlan& plan, const Row& parameters,

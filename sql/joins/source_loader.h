@@ -3,8 +3,8 @@
 // Thread-safety: a free function.
 #pragma once
 
+#include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -14,8 +14,26 @@
 
 namespace varve::sql {
 
-// The status that hands a query over to the general engine.
-absl::Status LeaveToGeneralEngine(std::string_view reason);
+// A scan gets more keys than this as a range.
+inline constexpr size_t kMostListedKeys = 4096;
+
+// A column of a source, and the only values of it that can find a partner, ascending.
+struct WantedKeys {
+  size_t column = 0;
+  std::vector<int64_t> values;
+};
+
+// Restricts a scan to the keys, or to their range. Requires: there is one.
+void AddTermsOf(const WantedKeys& keys, std::vector<Term>* terms);
+
+// What a scan of the source can do of its filters.
+struct SourceScan {
+  TableScan scan;                              // without columns
+  std::vector<const JoinExpression*> filters;  // that remain to be tested
+  bool is_empty = false;
+};
+SourceScan ScanOfSource(const JoinPlan& plan, size_t source, const Row& parameters,
+                        const Row& constants);
 
 // The rows of each source that pass its filters and may find a partner, indexed by its keys.
 // `explanation`: gets what was done, unless it is null.

@@ -79,12 +79,6 @@ int64_t SizeOf(const std::vector<LakeRef>& lakes, Oid oid) {
   return 0;
 }
 
-// Empty unless the text is just DuckDB's query for the columns of one table.
-std::string_view OnlyTableAskedFor(const SyntaxTree& tree) {
-  if (tree.statements().size() != 1) return {};
-  return RecognizeTableListing(tree.TextOf(*tree.statements()[0])).value_or(TableListing()).table;
-}
-
 // Without the relations that are hidden from the user. `only`: as DescribeLakeWithOnly, if given.
 SystemSchemaRef DescribePermitted(const LakeTransactionRef& lake, std::string_view only,
                                   const RelationRef& flushed = nullptr) {
@@ -191,7 +185,8 @@ std::vector<std::string> SessionNames::SchemasOf(std::string_view search_path) c
 SystemContextRef SessionNames::System() const {
   if (system_ != nullptr) return system_;
   // After each definition, describing all relations would take time for every one of them.
-  const std::string_view only = state_.temporary->empty() ? OnlyTableAskedFor(*tree_) : "";
+  const std::string_view only = state_.temporary->empty() ? OnlyRelationListedBy(*tree_) : "";
+  has_found_others_ |= !only.empty();  // no later query has the same descriptions
   auto context = std::make_shared<SystemContext>();
   context->database = state_.database_name;
   context->user = state_.user;

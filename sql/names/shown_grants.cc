@@ -9,6 +9,7 @@
 #include "admin/granted_database.h"
 #include "admin/user_edits.h"
 #include "catalog/catalog_set.h"
+#include "sql/settings/settings.h"
 
 namespace varve::sql {
 namespace {
@@ -110,6 +111,9 @@ GrantFacts DescribeAccounts(const Users& users) {
       return holder->RoleOn("") == varve::Role::kAdmin;
     });
     account.member_of = user.groups;
+    for (const auto& [setting, limit] : user.timeouts) {
+      account.settings.push_back(StrCat(setting, "=", SettingOfDuration(limit)));
+    }
     for (const UserGrant& grant : user.grants) {
       account.member_of.insert(GroupNameOf(grant));
       facts.accounts.try_emplace(GroupNameOf(grant));

@@ -1,5 +1,6 @@
 #include "sql/query/expression.h"
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,11 +9,12 @@
 #include "absl/time/time.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/general/expression.h"
 #include "sql/limits/limits.h"
 #include "sql/syntax/nodes.h"
+#include "sql/syntax/type_resolution.h"
 #include "sql/tables/scalar_function.h"
 #include "sql/tables/system/object_names.h"
-#include "sql/values/literal.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -41,38 +43,14 @@ class Evaluator {
   }
 
  private:
-  static bool Constant(const PgQuery__AConst& constant, PgType* type, Row* row, size_t place) {
-    *type = {kUnknownOid};
-    if (constant.isnull) {
-      row->Set(place, Datum());
-      return true;
-    }
-    switch (constant.val_case) {
-      case PG_QUERY__A__CONST__VAL_IVAL:
-        *type = {kInt4Oid};
-        row->Set(place, Datum::Int64(constant.ival->ival));
-        return true;
-      case PG_QUERY__A__CONST__VAL_FVAL: {
-        // The grammar calls every number a float that is no int4.
-        const std::string_view digits = constant.fval->fval;
-        if (const auto integer = ParseNumber<int64_t>(digits)) {
-          *type = {kInt8Oid};
-          row->Set(place, Datum::Int64(*integer));
-        } else {
-          *type = {kUnknownOid};  // read as numeric below
-          row->SetBytes(place, digits);
-        }
-        return true;
-      }
-      case PG_QUERY__A__CONST__VAL_BOOLVAL:
-        *type = {kBoolOid};
-        row->Set(place, Datum::Bool(constant.boolval->boolval != 0));
-        return true;
-      case PG_QUERY__A__CONST__VAL_SVAL:
-        row->SetBytes(place, TextOf(constant.sval->sval));
-        return true;
-      default: return false;
-    }
+  absl::StatusOr<bool> Constant(const PgQuery__AConst& constant, PgType* type, Row* row,
+                                size_t place) {
+    const std::optional<Literal> literal = ReadLiteral(constant);
+    if (!literal.has_value()) return false;
+    *type = {literal->type};
+    row->Set(place, literal->value);
+    if (literal->type != kNumericOid) return true;
+    return Convert({kUnknownOid}, *type, CastContext::kImplicit, row, place);
   }
 
   absl::StatusOr<bool> Parameter(const PgQuery__ParamRef& parameter, PgType* type, Row* row,
@@ -116,7 +94,7 @@ class Evaluator {
     Datum converted;
     VARVE_RETURN_IF_ERROR(
         from.oid == kUnknownOid
-            ? ParseValueText(to, value.bytes(), *context_.format, &scratch_, &converted)
+            ? ConvertLiteral(value.bytes(), to, cast, *context_.format, &scratch_, &converted)
             : ConvertValue(from, value, to, cast, *context_.format, &scratch_, &converted));
     row->Set(place, converted);
     return true;
@@ -132,27 +110,14 @@ class Evaluator {
     if (op != "-" && op != "+") return false;
     VARVE_RETURN_IF_ERROR(CheckStack());
     VARVE_ASSIGN_OR_RETURN(const bool is_taken, Run(*expression.rexpr, type, row, place));
-    if (!is_taken || op == "+") return is_taken;
+    if (!is_taken || !IsIntegerType(type->oid)) return false;
     const Datum value = (*row)[place];
-    if (value.is_null()) return true;
-    if (value.physical() == PhysicalType::kInt64 &&
-        (type->oid == kInt4Oid || type->oid == kInt8Oid || type->oid == kInt2Oid)) {
-      row->Set(place, Datum::Int64(-value.int64_value()));
-      return true;
-    }
-    if (expression.rexpr->node_case == PG_QUERY__NODE__NODE_A_CONST &&
-        expression.rexpr->a_const->val_case == PG_QUERY__A__CONST__VAL_FVAL) {
-      // -9223372036854775808 is no negative of an int8.
-      const std::string digits = StrCat("-", value.bytes());
-      if (const auto integer = ParseNumber<int64_t>(digits)) {
-        *type = {kInt8Oid};
-        row->Set(place, Datum::Int64(*integer));
-      } else {
-        row->SetBytes(place, digits);
-      }
-      return true;
-    }
-    return false;
+    if (value.is_null() || op == "+") return true;
+    // These have no opposite in their types.
+    const int64_t number = value.int64_value();
+    if (number == INT16_MIN || number == INT32_MIN || number == INT64_MIN) return false;
+    row->Set(place, Datum::Int64(-number));
+    return true;
   }
 
   absl::StatusOr<bool> Call(const PgQuery__FuncCall& call, PgType* type, Row* row, size_t place) {
@@ -263,59 +228,34 @@ class Evaluator {
 }  // namespace
 
 absl::StatusOr<PgType> ResolveType(const PgQuery__TypeName& name, const StatementContext& context) {
-  std::string text(LastName(name.n_names, name.names));
-  if (name.n_array_bounds > 0) text += "[]";
-  const PgTypeInfo* info = FindPgType(text);
-  if (info == nullptr) {
-    return MakeErrorAt(context.PositionOf(name.location), sqlstate::kUndefinedObject,
-                       StrCat("type \"", text, "\" does not exist"));
-  }
-  PgType type{info->oid};
-  std::vector<int32_t> modifiers;
-  for (const PgQuery__Node* node : ListOf(name.n_typmods, name.typmods)) {
-    if (node->node_case == PG_QUERY__NODE__NODE_A_CONST &&
-        node->a_const->val_case == PG_QUERY__A__CONST__VAL_IVAL) {
-      modifiers.push_back(node->a_const->ival->ival);
-    }
-  }
-  if (!modifiers.empty()) {
-    // As the types' typmodin functions pack them.
-    if (type.oid == kNumericOid) {
-      type.modifier =
-          4 + ((modifiers[0] << 16) | (modifiers.size() > 1 ? modifiers[1] & 0x7FF : 0));
-    } else if (type.oid == kVarcharOid || type.oid == kBpcharOid) {
-      VARVE_RETURN_IF_ERROR(CheckCharacterLength(modifiers[0]));
-      type.modifier = 4 + modifiers[0];
-    } else {
-      type.modifier = modifiers[0];
-    }
-  }
-  return type;
+  absl::StatusOr<PgType> type = ResolveTypeName(name);
+  if (type.ok()) return type;
+  SqlError error = SqlErrorOf(type.status());
+  error.position = context.PositionOf(name.location);
+  return error.ToStatus();
 }
 
 absl::StatusOr<bool> Evaluate(const PgQuery__Node& expression, const StatementContext& context,
                               const ParameterValues& parameters, PgType* type, Row* row,
                               size_t place) {
-  VARVE_ASSIGN_OR_RETURN(const bool is_taken,
-                         Evaluator(context, parameters).Run(expression, type, row, place));
-  if (is_taken && type->oid == kUnknownOid &&
-      expression.node_case != PG_QUERY__NODE__NODE_PARAM_REF) {
-    const bool is_number =
-        expression.node_case == PG_QUERY__NODE__NODE_A_EXPR ||
-        (expression.node_case == PG_QUERY__NODE__NODE_A_CONST && !expression.a_const->isnull &&
-         expression.a_const->val_case == PG_QUERY__A__CONST__VAL_FVAL);
-    if (is_number) *type = {kNumericOid};
-  }
-  return is_taken;
+  return Evaluator(context, parameters).Run(expression, type, row, place);
 }
 
 absl::StatusOr<bool> EvaluateFor(const PgQuery__Node& expression, const PgType& column_type,
                                  std::string_view column, const StatementContext& context,
                                  const ParameterValues& parameters, Row* row, size_t place) {
-  PgType type;
-  VARVE_ASSIGN_OR_RETURN(const bool is_taken,
-                         Evaluate(expression, context, parameters, &type, row, place));
-  if (!is_taken) return false;
+  PgType type{kUnknownOid};
+  // A numeric has no negative zero, and clients write the floats of inlined rows as numbers.
+  const bool is_float = (column_type.oid == kFloat4Oid || column_type.oid == kFloat8Oid) &&
+                        expression.node_case == PG_QUERY__NODE__NODE_A_CONST &&
+                        expression.a_const->val_case == PG_QUERY__A__CONST__VAL_FVAL;
+  if (is_float) {
+    row->SetBytes(place, expression.a_const->fval->fval);
+  } else {
+    VARVE_ASSIGN_OR_RETURN(const bool is_taken,
+                           Evaluate(expression, context, parameters, &type, row, place));
+    if (!is_taken) return false;
+  }
   const Datum value = (*row)[place];
   if (value.is_null() || (type.oid == column_type.oid && column_type.modifier < 0)) return true;
   std::string scratch;

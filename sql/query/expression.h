@@ -17,7 +17,7 @@
 
 namespace varve::sql {
 
-// The type a name in a statement means, with its modifier. Errors: 42704.
+// ResolveTypeName, whose errors get the position of the name.
 absl::StatusOr<PgType> ResolveType(const PgQuery__TypeName& name, const StatementContext& context);
 
 // Works an expression out, into place `place` of `row`, and sets its type (kUnknownOid: a quoted

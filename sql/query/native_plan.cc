@@ -5,6 +5,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/joins/join_rows.h"
 #include "sql/query/expression.h"
 #include "sql/tables/scan_conditions.h"
 #include "sql/values/literal.h"
@@ -87,8 +88,8 @@ class NativeQuery : public GeneralQuery {
       values = Row(plan_->parameters.size());
       for (size_t i = 0; i < client_parameters.size(); ++i) values.Set(i, client_parameters[i]);
       for (size_t i = 0; i < plan_->subqueries.size(); ++i) {
-        VARVE_RETURN_IF_ERROR(AskSubquery(*plan_->subqueries[i], client_parameters, cancelled,
-                                          &values, plan_->client_parameters + i));
+        VARVE_RETURN_IF_ERROR(ReadOnlyValue(*plan_->subqueries[i], client_parameters, cancelled,
+                                            &values, plan_->client_parameters + i));
       }
     }
     const ParameterValues parameters{.types = plan_->parameters, .values = &values};
@@ -160,25 +161,6 @@ class NativeQuery : public GeneralQuery {
     if (!explained_.has_value()) return plan_->table->Scan(scan);
     VARVE_ASSIGN_OR_RETURN(*explained_, plan_->table->ExplainScan(scan));
     return ReadNothing(types_);
-  }
-
-  static absl::Status AskSubquery(const GeneralQuery& subquery, const Row& client_parameters,
-                                  const std::function<bool()>& cancelled, Row* values,
-                                  size_t place) {
-    VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<BatchReader> rows,
-                           subquery.Open(client_parameters, cancelled));
-    ColumnBatch batch;
-    bool has_row = false;
-    for (;;) {
-      VARVE_ASSIGN_OR_RETURN(const bool has_rows, rows->Next(&batch));
-      if (!has_rows) return absl::OkStatus();
-      if (has_row || batch.num_rows() > 1) {
-        return MakeError(sqlstate::kCardinalityViolation,
-                         "more than one row returned by a subquery used as an expression");
-      }
-      has_row = true;
-      values->Set(place, batch.column(0).at(0));
-    }
   }
 
   absl::StatusOr<std::unique_ptr<BatchReader>> Constants(const ParameterValues& parameters) const {

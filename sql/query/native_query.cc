@@ -11,8 +11,11 @@
 #include "sql/query/column_names.h"
 #include "sql/query/expression.h"
 #include "sql/query/native_plan.h"
+#include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
+#include "sql/tables/scalar_function.h"
 #include "sql/tables/scan_conditions.h"
+#include "sql/tables/sort_clause.h"
 #include "sql/values/literal.h"
 #include "sql/values/sql_error.h"
 
@@ -25,6 +28,15 @@ bool IsOrderedAsStored(const PgType& type) {
   const PgTypeInfo* info = FindPgType(type.oid);
   return info != nullptr && (info->value_type.has_value() || info->category == 'S') &&
          type.oid != kJsonOid && type.oid != kBpcharOid;
+}
+
+// A scan evaluates an expression without columns once, not for each row.
+bool CallsVolatileFunction(const PgQuery__Node& node) {
+  return AnyMessage<PgQuery__FuncCall>(
+      node.base, pg_query__func_call__descriptor, [](const PgQuery__FuncCall& call) {
+        return std::ranges::count(FindScalarFunctions(FunctionOf(call)), Volatility::kVolatile,
+                                  &ScalarFunction::volatility) > 0;
+      });
 }
 
 class Planner {
@@ -114,7 +126,8 @@ class Planner {
 
   PgQuery__Node* ReplaceSubquery(PgQuery__Node* node, bool* is_taken) {
     if (node->node_case != PG_QUERY__NODE__NODE_SUB_LINK) return node;
-    if (node->sub_link->sub_link_type != PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK) {
+    if (node->sub_link->sub_link_type != PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK ||
+        std::ranges::count(plan_->parameters, kNoType) > 0 || CallsVolatileFunction(*node)) {
       *is_taken = false;
       return node;
     }
@@ -229,19 +242,25 @@ class Planner {
         value.type_cast->arg->node_case == PG_QUERY__NODE__NODE_COLUMN_REF) {
       return TakeCast(*value.type_cast, std::move(name));
     }
+    if (plan_->table != nullptr && CallsVolatileFunction(value)) return false;
     InferFromCast(value);
+    bool has_native_subquery = true;
+    const PgQuery__Node* const expression = ReplaceSubquery(target.val, &has_native_subquery);
+    if (!has_native_subquery) return false;
     PgType type;
     Row row(1);
-    VARVE_ASSIGN_OR_RETURN(const bool is_taken,
-                           Evaluate(value, context_, {.types = plan_->parameters}, &type, &row, 0));
+    VARVE_ASSIGN_OR_RETURN(
+        const bool is_taken,
+        Evaluate(*expression, context_, {.types = plan_->parameters}, &type, &row, 0));
     if (!is_taken) return false;
+    if (expression != &value) type = plan_->subqueries.back()->columns().front().type;
     if (type.oid == kUnknownOid) {
       type = {kTextOid};
       if (value.node_case == PG_QUERY__NODE__NODE_PARAM_REF) {
         InferParameter(*value.param_ref, kTextOid);
       }
     }
-    plan_->outputs.push_back({.kind = NativeOutput::Kind::kExpression, .expression = &value});
+    plan_->outputs.push_back({.kind = NativeOutput::Kind::kExpression, .expression = expression});
     plan_->columns.push_back({.name = std::move(name), .type = type});
     return true;
   }
@@ -338,30 +357,16 @@ class Planner {
           !IsOrderedAsStored(plan_->table->columns()[*column].type)) {
         return false;
       }
-      const bool descending = sort.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;
-      const bool nulls_first =
-          sort.sortby_nulls == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT
-              ? descending
-              : sort.sortby_nulls == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST;
+      const auto [descending, nulls_first] = DirectionOf(sort);
       plan_->sort.push_back({*column, descending, nulls_first});
     }
     return true;
   }
 
-  // A name in ORDER BY means a result column first, a number its place.
   std::optional<size_t> SortedColumn(const PgQuery__Node& node) const {
-    std::optional<size_t> place;
-    if (node.node_case == PG_QUERY__NODE__NODE_A_CONST &&
-        node.a_const->val_case == PG_QUERY__A__CONST__VAL_IVAL) {
-      place = static_cast<size_t>(node.a_const->ival->ival) - 1;
-    } else if (node.node_case == PG_QUERY__NODE__NODE_COLUMN_REF) {
-      if (node.column_ref->n_fields == 1) {
-        const std::string_view name = StringOf(node.column_ref->fields[0]);
-        for (size_t i = 0; i < plan_->columns.size(); ++i) {
-          if (plan_->columns[i].name == name) place = i;
-        }
-      }
-      if (!place.has_value()) return plan_->Resolve(*node.column_ref);
+    const std::optional<size_t> place = SortedOutput(node, plan_->columns);
+    if (!place.has_value() && node.node_case == PG_QUERY__NODE__NODE_COLUMN_REF) {
+      return plan_->Resolve(*node.column_ref);
     }
     if (!place.has_value() || *place >= plan_->outputs.size() ||
         plan_->outputs[*place].kind != NativeOutput::Kind::kColumn ||

@@ -1,6 +1,7 @@
 // Queries of one table with simple conditions, answered by one scan: most of what clients send.
 //
-//   SELECT columns | constants | count, min, max   FROM table   WHERE what a scan can test exactly
+//   SELECT columns | constants | scalar subqueries | count, min, max   FROM table
+//   WHERE what a scan can test exactly
 //   ORDER BY columns   LIMIT … OFFSET …
 //
 // Everything else is the general engine's, and gives the same rows for these too.

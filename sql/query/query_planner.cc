@@ -1,5 +1,6 @@
 #include "sql/query/query_planner.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -8,11 +9,15 @@
 #include "base/status.h"
 #include "catalog/row_changes.h"
 #include "sql/joins/join_query.h"
+#include "sql/joins/pruned_scans.h"
 #include "sql/limits/limits.h"
 #include "sql/query/expression.h"
+#include "sql/query/forwarded_names.h"
 #include "sql/query/native_query.h"
 #include "sql/query/row_streams.h"
+#include "sql/query/union_query.h"
 #include "sql/syntax/nodes.h"
+#include "sql/tables/system/rows_table.h"
 #include "sql/transaction/lake_table.h"
 
 namespace varve::sql {
@@ -77,42 +82,6 @@ class ProjectedQuery : public GeneralQuery {
   std::vector<ResultColumn> columns_;
 };
 
-// What is answered natively, unless its parameters or rows turn out to need the general engine.
-class ScanOrGeneral : public GeneralQuery {
- public:
-  ScanOrGeneral(std::unique_ptr<GeneralQuery> scan, const PgQuery__SelectStmt& select,
-                const StatementContext& context)
-      : scan_(std::move(scan)), select_(select), context_(context) {}
-  std::span<const ResultColumn> columns() const override { return scan_->columns(); }
-  std::span<const Oid> parameters() const override { return scan_->parameters(); }
-  absl::StatusOr<std::unique_ptr<BatchReader>> Open(
-      const Row& parameters, std::function<bool()> cancelled) const override {
-    absl::StatusOr<std::unique_ptr<BatchReader>> rows = scan_->Open(parameters, cancelled);
-    if (!absl::IsUnimplemented(rows.status())) return rows;
-    VARVE_RETURN_IF_ERROR(PrepareGeneral());
-    return general_->Open(parameters, std::move(cancelled));
-  }
-  absl::StatusOr<std::vector<std::string>> Explain(const Row& parameters) const override {
-    absl::StatusOr<std::vector<std::string>> lines = scan_->Explain(parameters);
-    if (!absl::IsUnimplemented(lines.status())) return lines;
-    VARVE_RETURN_IF_ERROR(PrepareGeneral());
-    return general_->Explain(parameters);
-  }
-
- private:
-  absl::Status PrepareGeneral() const {
-    VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());
-    VARVE_ASSIGN_OR_RETURN(general_,
-                           engine->Prepare(select_, *context_.names, scan_->parameters()));
-    return absl::OkStatus();
-  }
-
-  std::unique_ptr<GeneralQuery> scan_;
-  const PgQuery__SelectStmt& select_;
-  const StatementContext& context_;
-  mutable std::unique_ptr<GeneralQuery> general_;  // kept for its readers
-};
-
 // The transaction's base, if that has exactly the rows that the table shows.
 const ReadView* DirectViewOf(const LakeTable& table) {
   const LakeTransaction& transaction = *table.transaction();
@@ -127,19 +96,26 @@ const ReadView* DirectViewOf(const LakeTable& table) {
 absl::StatusOr<std::optional<JoinTable>> FindJoinTable(const PgQuery__RangeVar& name,
                                                        const QueryNames& names) {
   // Other tables are not worth finding twice.
-  if (!TextOf(name.relname).starts_with("ducklake_")) return std::nullopt;
+  constexpr std::string_view kOfSystem[] = {"pg_attribute",   "pg_class",     "pg_constraint",
+                                            "pg_description", "pg_namespace", "pg_type"};
+  const bool is_of_system = std::ranges::count(kOfSystem, TextOf(name.relname)) > 0;
+  if (!is_of_system && !TextOf(name.relname).starts_with("ducklake_")) return std::nullopt;
   VARVE_ASSIGN_OR_RETURN(const TableRef found, names.FindTable(name));
-  const auto table = std::dynamic_pointer_cast<const LakeTable>(found);
-  // What a user with table rights is denied depends on a scan's terms, and a join adds some.
-  if (table == nullptr || table->relation()->dynamic ||
-      !table->transaction()->permitted.rights().reads_all()) {
-    return std::nullopt;
+  if (is_of_system && dynamic_cast<const RowsTable*>(found.get()) != nullptr) {
+    return JoinTable{.rows = found};
   }
-  return JoinTable{
-      .rows = table, .relation = table->relation(), .at = table->at(), .direct_view = [table] {
-        return DirectViewOf(*table);
-      }};
+  const auto table = std::dynamic_pointer_cast<const LakeTable>(found);
+  if (table == nullptr) return std::nullopt;
+  return JoinTable{.rows = table,
+                   .relation = table->relation(),
+                   .at = table->at(),
+                   .direct_view = [table] { return DirectViewOf(*table); },
+                   .checks_table_ids = !table->transaction()->permitted.rights().reads_all()};
 }
+
+absl::StatusOr<std::unique_ptr<GeneralQuery>> PlanIfNative(
+    const PgQuery__SelectStmt& select, const StatementContext& context,
+    std::span<const Oid> parameter_types, const std::shared_ptr<KeptJoin>& kept = nullptr);
 
 JoinContext JoinContextOf(const StatementContext& context) {
   return {
@@ -150,7 +126,112 @@ JoinContext JoinContextOf(const StatementContext& context) {
       .resolve_type = [&](const PgQuery__TypeName& name) { return ResolveType(name, context); },
       .evaluate =
           [&](const PgQuery__Node& node, const ParameterValues& parameters, PgType* type, Row* row,
-              size_t place) { return Evaluate(node, context, parameters, type, row, place); }};
+              size_t place) { return Evaluate(node, context, parameters, type, row, place); },
+      // A column of the outer query is an error here.
+      .plan_subquery =
+          [&](const PgQuery__SelectStmt& select, std::span<const Oid> types) {
+            return PlanIfNative(select, context, types).value_or(nullptr);
+          },
+      .note_unpruned =
+          [&](PruningObstacle obstacle) {
+            if (context.note_unpruned != nullptr) context.note_unpruned(obstacle);
+          }};
+}
+
+// A statement's names, with its pruned scans in place of their tables.
+class PrunedNames : public ForwardedNames {
+ public:
+  PrunedNames(const QueryNames& names, const PrunedScans* scans)
+      : ForwardedNames(&names), scans_(*scans) {}
+
+  absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override {
+    VARVE_ASSIGN_OR_RETURN(TableRef table, ForwardedNames::FindTable(name));
+    const auto pruned = scans_.files.find(&name);
+    return pruned == scans_.files.end() ? table : RestrictTable(std::move(table), pruned->second);
+  }
+
+ private:
+  const PrunedScans& scans_;
+};
+
+// Which plan answers a query is settled when it runs: parameters or rows may turn out to need the
+// general engine, and the files that it scans depend on them.
+class PlannedQuery : public GeneralQuery {
+ public:
+  // One of `native` and `general` is null.
+  PlannedQuery(std::unique_ptr<GeneralQuery> native, std::unique_ptr<GeneralQuery> general,
+               const PgQuery__SelectStmt& select, const StatementContext& context)
+      : native_(std::move(native)),
+        general_(std::move(general)),
+        described_(native_ != nullptr ? *native_ : *general_),
+        select_(select),
+        context_(context) {}
+
+  std::span<const ResultColumn> columns() const override { return described_.columns(); }
+  std::span<const Oid> parameters() const override { return described_.parameters(); }
+
+  absl::StatusOr<std::unique_ptr<BatchReader>> Open(
+      const Row& parameters, std::function<bool()> cancelled) const override {
+    if (native_ != nullptr) {
+      absl::StatusOr<std::unique_ptr<BatchReader>> rows = native_->Open(parameters, cancelled);
+      if (!absl::IsUnimplemented(rows.status())) return rows;
+    }
+    VARVE_ASSIGN_OR_RETURN(const PrunedScans scans, Prune(parameters));
+    VARVE_ASSIGN_OR_RETURN(const GeneralQuery* const general, GeneralOver(scans));
+    return general->Open(parameters, std::move(cancelled));
+  }
+
+  absl::StatusOr<std::vector<std::string>> Explain(const Row& parameters) const override {
+    if (native_ != nullptr) {
+      absl::StatusOr<std::vector<std::string>> lines = native_->Explain(parameters);
+      if (!absl::IsUnimplemented(lines.status())) return lines;
+    }
+    VARVE_ASSIGN_OR_RETURN(const PrunedScans scans, Prune(parameters));
+    VARVE_ASSIGN_OR_RETURN(const GeneralQuery* const general, GeneralOver(scans));
+    VARVE_ASSIGN_OR_RETURN(std::vector<std::string> lines, general->Explain(parameters));
+    for (const std::string& line : scans.explanation) lines.push_back("  " + line);
+    return lines;
+  }
+
+ private:
+  absl::StatusOr<PrunedScans> Prune(const Row& values) const {
+    return PruneScans(select_, JoinContextOf(context_), parameters(), values);
+  }
+
+  absl::StatusOr<const GeneralQuery*> GeneralOver(const PrunedScans& scans) const {
+    if (general_ != nullptr && scans.files.empty()) return general_.get();
+    VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());
+    VARVE_ASSIGN_OR_RETURN(
+        of_last_run_, engine->Prepare(select_, PrunedNames(*context_.names, &scans), parameters()));
+    return of_last_run_.get();
+  }
+
+  const std::unique_ptr<GeneralQuery> native_;
+  const std::unique_ptr<GeneralQuery> general_;
+  const GeneralQuery& described_;
+  const PgQuery__SelectStmt& select_;
+  const StatementContext& context_;
+  mutable std::unique_ptr<GeneralQuery> of_last_run_;  // kept for its readers
+};
+
+// nullptr: only the general engine answers it.
+absl::StatusOr<std::unique_ptr<GeneralQuery>> PlanIfNative(const PgQuery__SelectStmt& select,
+                                                           const StatementContext& context,
+                                                           std::span<const Oid> parameter_types,
+                                                           const std::shared_ptr<KeptJoin>& kept) {
+  VARVE_RETURN_IF_ERROR(CheckStack());
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<GeneralQuery> query,
+                         PlanNatively(select, context, parameter_types));
+  if (query == nullptr) {
+    VARVE_ASSIGN_OR_RETURN(query, PlanJoin(select, JoinContextOf(context), parameter_types, kept));
+  }
+  if (query == nullptr && std::ranges::count(parameter_types, kNoType) == 0) {
+    VARVE_ASSIGN_OR_RETURN(query, PlanUnion(select, [&](const PgQuery__SelectStmt& arm) {
+                             return PlanIfNative(arm, context, parameter_types);
+                           }));
+  }
+  if (query == nullptr) return nullptr;
+  return std::make_unique<PlannedQuery>(std::move(query), nullptr, select, context);
 }
 
 // The query that a SELECT of nothing but columns stands around; nullptr: it is another one.
@@ -222,14 +303,12 @@ absl::StatusOr<std::unique_ptr<GeneralQuery>> PlanQuery(const PgQuery__SelectStm
                                               std::move(columns));
     }
   }
-  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<GeneralQuery> scan,
-                         PlanNatively(select, context, parameter_types));
-  if (scan == nullptr) {
-    VARVE_ASSIGN_OR_RETURN(scan, PlanJoin(select, JoinContextOf(context), parameter_types, kept));
-  }
-  if (scan != nullptr) return std::make_unique<ScanOrGeneral>(std::move(scan), select, context);
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<GeneralQuery> query,
+                         PlanIfNative(select, context, parameter_types, kept));
+  if (query != nullptr) return query;
   VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());
-  return engine->Prepare(select, *context.names, parameter_types);
+  VARVE_ASSIGN_OR_RETURN(query, engine->Prepare(select, *context.names, parameter_types));
+  return std::make_unique<PlannedQuery>(nullptr, std::move(query), select, context);
 }
 
 }  // namespace varve::sql

@@ -1,4 +1,5 @@
-// How a SELECT is answered: by one scan or a native join if possible, else by the general engine.
+// How a SELECT is answered: by one scan, a native join or a union of those if possible, else by the
+// general engine. Either way, data files are pruned by their statistics.
 //
 // Thread-safety: free functions. Ownership: as GeneralQuery; a query borrows the statement's tree
 // and context.

@@ -7,6 +7,7 @@
 
 #include "sql/general/general_engine.h"
 #include "sql/syntax/syntax_tree.h"
+#include "sql/tables/pruning_obstacle.h"
 #include "sql/tables/system/system_context.h"
 #include "sql/values/value_format.h"
 
@@ -19,6 +20,8 @@ struct StatementContext {
   // For functions of pg_catalog; made when it is first asked for.
   std::function<SystemContextRef()> system;
   std::function<bool()> is_cancelled;
+  // Is told why a large list of files was not pruned. May be null.
+  std::function<void(PruningObstacle)> note_unpruned;
 
   int32_t PositionOf(int32_t location) const { return tree->PositionOf(location); }
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <iterator>
 #include <utility>
 
@@ -116,12 +117,17 @@ std::optional<std::string> Normalised(Kind kind, std::string value) {
           std::find(std::begin(kUnits), std::end(kUnits), unit) == std::end(kUnits)) {
         return std::nullopt;
       }
-      return lower;
+      return SettingOfDuration(DurationOfSetting(lower));
     }
     case Kind::kText:
     case Kind::kFixed: return value;
   }
   return value;
+}
+
+absl::Status InvalidSettingValue(std::string_view name, std::string_view value) {
+  return MakeError(sqlstate::kInvalidParameterValue,
+                   StrCat("invalid value for parameter \"", name, "\": \"", value, "\""));
 }
 
 }  // namespace
@@ -139,6 +145,24 @@ absl::Duration DurationOfSetting(std::string_view value) {
                                              : absl::Milliseconds(1);
   constexpr int64_t kMost = int64_t{1} << 31;  // as PostgreSQL's integers
   return std::min(number, kMost) * one;
+}
+
+std::string SettingOfDuration(absl::Duration duration) {
+  constexpr std::pair<std::string_view, int64_t> kUnits[] = {
+      {"d", 86'400'000}, {"h", 3'600'000}, {"min", 60'000}, {"s", 1'000}};
+  const int64_t milliseconds =
+      absl::ToInt64Milliseconds(absl::Ceil(duration, absl::Milliseconds(1)));
+  if (milliseconds == 0) return "0";
+  for (const auto& [unit, length] : kUnits) {
+    if (milliseconds % length == 0) return StrCat(milliseconds / length, unit);
+  }
+  return StrCat(milliseconds, "ms");
+}
+
+absl::StatusOr<absl::Duration> ParseDurationSetting(std::string_view name, std::string_view value) {
+  const std::optional<std::string> normalised = Normalised(Kind::kDuration, std::string(value));
+  if (!normalised.has_value()) return InvalidSettingValue(name, value);
+  return DurationOfSetting(*normalised);
 }
 
 Settings::Settings(std::function<void(std::string_view, std::string_view)> changed)
@@ -162,6 +186,26 @@ std::optional<std::string> Settings::Get(std::string_view name) const {
 
 void Settings::SetDefault(std::string_view name, std::string value) {
   values_[AsciiStrToLower(name)] = {value, value};
+}
+
+void Settings::SetLimit(std::string_view name, absl::Duration limit,
+                        std::function<void(std::string_view)> warn) {
+  assert(limit > absl::ZeroDuration());
+  assert(FindKnown(name) != nullptr && FindKnown(name)->kind == Kind::kDuration);
+  const std::string shown = SettingOfDuration(limit);
+  SetDefault(name, shown);
+  limits_[std::string(name)] = {.longest = DurationOfSetting(shown), .warn = std::move(warn)};
+}
+
+std::string Settings::WithinLimit(const std::string& key, std::string value) const {
+  const auto limit = limits_.find(key);
+  if (limit == limits_.end()) return value;
+  const absl::Duration timeout = DurationOfSetting(value);
+  if (timeout != absl::ZeroDuration() && timeout <= limit->second.longest) return value;
+  std::string longest = SettingOfDuration(limit->second.longest);
+  limit->second.warn(StrCat(key, " is limited to ", longest,
+                            "; an admin can raise the limit with ALTER ROLE ... SET ", key));
+  return longest;
 }
 
 void Settings::Change(const std::string& key, std::string value) {
@@ -191,13 +235,12 @@ absl::Status Settings::Set(std::string_view name, std::string value, bool local)
     }
     std::optional<std::string> normalised = Normalised(known->kind, value);
     if (!normalised.has_value()) {
-      return MakeError(
-          sqlstate::kInvalidParameterValue,
-          known->kind == Kind::kBool
-              ? StrCat("parameter \"", known->name, "\" requires a Boolean value")
-              : StrCat("invalid value for parameter \"", known->name, "\": \"", value, "\""));
+      if (known->kind != Kind::kBool) return InvalidSettingValue(known->name, value);
+      return MakeError(sqlstate::kInvalidParameterValue,
+                       StrCat("parameter \"", known->name, "\" requires a Boolean value"));
     }
     VARVE_ASSIGN_OR_RETURN(value, ApplySettingRule(known->name, *normalised, *Get(key)));
+    value = WithinLimit(key, std::move(value));
   }
   if (local) {
     if (!in_transaction_) return absl::OkStatus();  // no effect

@@ -15,6 +15,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
 namespace varve::sql {
@@ -28,6 +29,10 @@ struct SettingInfo {
 // "30s", "5 min", "1500": what settings of durations look like; without a unit they are
 // milliseconds. Zero for anything else.
 absl::Duration DurationOfSetting(std::string_view value);
+// The reverse, as SHOW gives it: in the largest unit that divides it.
+std::string SettingOfDuration(absl::Duration duration);
+// Checks the value of a setting that is a duration. Errors: 22023.
+absl::StatusOr<absl::Duration> ParseDurationSetting(std::string_view name, std::string_view value);
 
 class Settings {
  public:
@@ -38,6 +43,10 @@ class Settings {
   std::optional<std::string> Get(std::string_view name) const;
   // As the server starts with it; no transaction takes it back.
   void SetDefault(std::string_view name, std::string value);
+  // Makes a positive `limit` the default of a timeout and its largest value. A longer timeout, or
+  // none, is shortened to it, and `warn` is told.
+  void SetLimit(std::string_view name, absl::Duration limit,
+                std::function<void(std::string_view message)> warn);
   // `local`: until the transaction ends. Errors: 42704 (no such setting), 22023 (not such a value),
   // 55P02 (not at run time), 0A000 (it would have no effect).
   absl::Status Set(std::string_view name, std::string value, bool local);
@@ -67,9 +76,16 @@ class Settings {
  private:
   Values::const_iterator Find(std::string_view name) const;
   void Change(const std::string& key, std::string value);
+  std::string WithinLimit(const std::string& key, std::string value) const;
+
+  struct Limit {
+    absl::Duration longest;
+    std::function<void(std::string_view)> warn;
+  };
 
   std::function<void(std::string_view, std::string_view)> changed_;
   Values values_;
+  std::map<std::string, Limit, std::less<>> limits_;
   bool is_logged_in_ = false;
   bool in_transaction_ = false;
   std::optional<Values> before_;                           // its first change

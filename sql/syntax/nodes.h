@@ -5,6 +5,7 @@
 
 #include <span>
 #include <string_view>
+#include <vector>
 
 #include "sql/syntax/syntax_tree.h"
 
@@ -48,6 +49,25 @@ inline constexpr std::string_view kSystemCtid =
     "ctid (the system column, also where a column of the table has that name)";
 constexpr bool NamesCtid(std::string_view name) {
   return name == "ctid" || name == kSystemCtid;
+}
+
+// The operands of AND, however they are nested. Empty for null.
+inline std::vector<const PgQuery__Node*> ConjunctsOf(const PgQuery__Node* condition) {
+  std::vector<const PgQuery__Node*> conjuncts;
+  std::vector<const PgQuery__Node*> pending;
+  if (condition != nullptr) pending.push_back(condition);
+  while (!pending.empty()) {
+    const PgQuery__Node* const node = pending.back();
+    pending.pop_back();
+    if (node->node_case == PG_QUERY__NODE__NODE_BOOL_EXPR &&
+        node->bool_expr->boolop == PG_QUERY__BOOL_EXPR_TYPE__AND_EXPR) {
+      const auto operands = ListOf(node->bool_expr->n_args, node->bool_expr->args);
+      pending.insert(pending.end(), operands.rbegin(), operands.rend());
+    } else {
+      conjuncts.push_back(node);
+    }
+  }
+  return conjuncts;
 }
 
 }  // namespace varve::sql

@@ -8,6 +8,7 @@
 
 #include "base/strings.h"
 #include "base/text.h"
+#include "sql/syntax/type_resolution.h"
 
 namespace varve::sql {
 namespace {
@@ -29,17 +30,22 @@ bool FitsInteger(int64_t value, Oid type) {
   }
 }
 
-// A number as the grammar gives it: small integers by value, all others by their text.
-void SetNumber(std::string_view digits, Constant* constant) {
-  if (const auto integer = ParseNumber<int64_t>(digits)) {
+bool SetLiteral(const PgQuery__AConst& written, Constant* constant) {
+  const std::optional<Literal> literal = ReadLiteral(written);
+  if (!literal.has_value()) return false;
+  const Datum& value = literal->value;
+  *constant = {.type = literal->type};
+  if (value.is_null()) return true;
+  if (IsInteger(literal->type)) {
     constant->kind = Constant::Kind::kInteger;
-    constant->type = kInt8Oid;
-    constant->integer = *integer;
+    constant->integer = value.int64_value();
   } else {
     constant->kind = Constant::Kind::kText;
-    constant->type = kNumericOid;
-    constant->text = digits;
+    constant->text = literal->type != kBoolOid ? value.bytes()
+                     : value.bool_value()      ? "true"
+                                               : "false";
   }
+  return true;
 }
 
 bool ReadParameter(int32_t number, const ParameterValues& parameters, Constant* constant) {
@@ -78,19 +84,11 @@ bool ReadParameter(int32_t number, const ParameterValues& parameters, Constant* 
 
 // CAST of a constant, where it changes nothing but the type.
 bool Cast(const PgQuery__TypeName& type_name, Constant* constant) {
-  if (type_name.n_names == 0 || type_name.n_typmods != 0 || type_name.n_array_bounds != 0 ||
-      type_name.setof) {
+  const absl::StatusOr<PgType> named = ResolveTypeName(type_name);
+  if (!named.ok() || named->modifier >= 0 || type_name.n_array_bounds != 0) {
     return false;
   }
-  const PgQuery__Node& last = *type_name.names[type_name.n_names - 1];
-  if (last.node_case != PG_QUERY__NODE__NODE_STRING) {
-    return false;
-  }
-  const PgTypeInfo* info = FindPgType(std::string_view(last.string->sval));
-  if (info == nullptr) {
-    return false;
-  }
-  const Oid type = info->oid;
+  const Oid type = named->oid;
   switch (constant->kind) {
     case Constant::Kind::kNull:
     case Constant::Kind::kToCome:
@@ -207,31 +205,7 @@ std::optional<std::vector<Constant>> ElementsOfArray(std::string_view text, Oid 
 bool ReadConstant(const PgQuery__Node& expression, const ParameterValues& parameters,
                   Constant* constant) {
   switch (expression.node_case) {
-    case PG_QUERY__NODE__NODE_A_CONST: {
-      const PgQuery__AConst& literal = *expression.a_const;
-      *constant = Constant();
-      if (literal.isnull) {
-        return true;
-      }
-      switch (literal.val_case) {
-        case PG_QUERY__A__CONST__VAL_IVAL:
-          constant->kind = Constant::Kind::kInteger;
-          constant->type = kInt4Oid;
-          constant->integer = literal.ival->ival;
-          return true;
-        case PG_QUERY__A__CONST__VAL_FVAL: SetNumber(literal.fval->fval, constant); return true;
-        case PG_QUERY__A__CONST__VAL_BOOLVAL:
-          constant->kind = Constant::Kind::kText;
-          constant->type = kBoolOid;
-          constant->text = literal.boolval->boolval ? "true" : "false";
-          return true;
-        case PG_QUERY__A__CONST__VAL_SVAL:
-          constant->kind = Constant::Kind::kText;
-          constant->text = literal.sval->sval;
-          return true;
-        default: return false;
-      }
-    }
+    case PG_QUERY__NODE__NODE_A_CONST: return SetLiteral(*expression.a_const, constant);
     case PG_QUERY__NODE__NODE_PARAM_REF:
       *constant = Constant();
       return ReadParameter(expression.param_ref->number, parameters, constant);
@@ -251,18 +225,10 @@ bool ReadConstant(const PgQuery__Node& expression, const ParameterValues& parame
           !ReadConstant(*sign.rexpr, parameters, constant)) {
         return false;
       }
-      if (constant->kind == Constant::Kind::kInteger) {
-        if (constant->integer == std::numeric_limits<int64_t>::min()) {
-          return false;
-        }
-        constant->integer = -constant->integer;
-        return true;
-      }
-      if (constant->kind != Constant::Kind::kText || constant->type != kNumericOid ||
-          constant->text.starts_with("-")) {
+      if (constant->kind != Constant::Kind::kInteger || constant->integer == INT64_MIN) {
         return false;
       }
-      SetNumber("-" + constant->text, constant);
+      constant->integer = -constant->integer;
       return true;
     }
     default: return false;
@@ -307,6 +273,8 @@ Conversion ConvertConstant(const Constant& constant, const PgType& column, Row* 
     if (constant.kind != Constant::Kind::kText || (!untyped && !IsText(constant.type))) {
       return Conversion::kRefused;
     }
+    // As a name, a quoted literal is cut.
+    if (untyped && column.oid == kNameOid && constant.text.size() > 63) return Conversion::kRefused;
     row->SetBytes(place, constant.text);
     return Conversion::kDone;
   }

@@ -4,11 +4,14 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/dropped_relations.h"
 #include "relations/inlined_names.h"
+#include "sql/syntax/message_walk.h"
+#include "sql/syntax/nodes.h"
 #include "sql/transaction/temporary_table.h"
 #include "sql/values/sql_error.h"
 
@@ -56,15 +59,22 @@ absl::StatusOr<TableRef> FindFlushedTable(const LakeTransactionRef& lake, std::s
 
 RelationRef FlushedTableAskedFor(const LakeTransactionRef& lake, const SyntaxTree& query) {
   if (query.statements().empty()) return nullptr;
-  const std::string_view text = query.TextOf(*query.statements().back());
-  constexpr std::string_view kCondition = "AND relname='";
-  const size_t condition = text.find(kCondition);
-  if (condition == std::string_view::npos ||
-      text.find("pg_namespace.oid AS namespace_id") == std::string_view::npos) {
+  const PgQuery__RawStmt& statement = *query.statements().back();
+  if (query.TextOf(statement).find("ducklake_inlined_data_") == std::string_view::npos)
     return nullptr;
+  const std::vector<const PgQuery__RangeVar*> tables = TableNamesIn(*statement.stmt);
+  for (const std::string_view read : {"pg_class", "pg_attribute", "pg_constraint"}) {
+    if (std::ranges::none_of(tables, [&](const auto* table) { return table->relname == read; })) {
+      return nullptr;
+    }
   }
-  const std::string_view rest = text.substr(condition + kCondition.size());
-  return FindFlushedRelation(*lake, rest.substr(0, rest.find('\''))).value_or(nullptr);
+  RelationRef flushed;
+  AnyMessage<PgQuery__String>(
+      statement.base, pg_query__string__descriptor, [&](const PgQuery__String& text) {
+        flushed = FindFlushedRelation(*lake, TextOf(text.sval)).value_or(nullptr);
+        return flushed != nullptr;
+      });
+  return flushed;
 }
 
 }  // namespace varve::sql

@@ -21,7 +21,8 @@ namespace varve::sql {
 // An empty table that takes no rows. Null: the name is not that of such a table.
 absl::StatusOr<TableRef> FindFlushedTable(const LakeTransactionRef& lake, std::string_view name);
 
-// The one whose columns DuckDB asks pg_catalog for by name. Null: the text is another query.
+// The one that a query for columns and keys names in a constant, as DuckDB's does. Null: the text
+// is another query.
 RelationRef FlushedTableAskedFor(const LakeTransactionRef& lake, const SyntaxTree& query);
 
 }  // namespace varve::sql

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
@@ -94,19 +95,22 @@ absl::Status LakeTable::CheckSnapshotIsFree(const Datum& id) {
       .ToStatus();
 }
 
-// Clients date a snapshot by now(). That lies before the last one if this transaction has waited
-// for it, or if it was made by a writer whose clock is ahead. Times that they spell out are theirs.
+// Clients date a snapshot by now() or clock_timestamp(). That lies before the last one if this
+// transaction has waited for it, or if it was made by a writer whose clock is ahead. A time outside
+// the transaction is one that they spell out, and stays.
 absl::Status LakeTable::KeepTimeGoingForward(Row* snapshot) const {
   const size_t time = *relation_->columns.Find("snapshot_time");
   const ReadView& base = transaction_->rows.base();
-  if ((*snapshot)[time].is_null() || (*snapshot)[time].int64_value() != transaction_->start_time) {
+  if ((*snapshot)[time].is_null()) return absl::OkStatus();
+  const int64_t given = (*snapshot)[time].int64_value();
+  const int64_t start = transaction_->start_time;
+  if (given < start || given > std::max(start, absl::ToUnixMicros(absl::Now())))
     return absl::OkStatus();
-  }
   const Datum id = Datum::Int64(static_cast<int64_t>(base.last_snapshot()));
   VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> last, base.Get(*relation_, {&id, 1}));
   if (last.has_value() && !last->values[time].is_null()) {
     const int64_t before = last->values[time].int64_value();
-    if (before >= transaction_->start_time && before < INT64_MAX) {
+    if (before >= given && before < INT64_MAX) {
       snapshot->Set(time, Datum::Int64(before + 1));
     }
   }

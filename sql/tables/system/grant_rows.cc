@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/strings.h"
 #include "sql/tables/system/definition_text.h"
 #include "sql/tables/system/roles.h"
 #include "sql/tables/system/system_relations.h"
@@ -33,6 +34,13 @@ class ListedRoles {
   std::map<std::string_view, Oid> oids_;
 };
 
+void SetUserSettings(const GrantFacts& grants, const Role& role, std::string_view column,
+                     RowWriter* rows) {
+  const auto account = grants.accounts.find(role.name);
+  if (account == grants.accounts.end() || account->second.settings.empty()) return;
+  rows->Set(column, StrCat("{", StrJoin(account->second.settings, ","), "}"));
+}
+
 template <bool kMasksPassword>
 void RoleRows(const SystemContext& context, const GrantFacts& grants, RowWriter* rows) {
   const ListedRoles listed(context, grants);
@@ -48,7 +56,10 @@ void RoleRows(const SystemContext& context, const GrantFacts& grants, RowWriter*
     rows->Set("rolreplication", role.is_superuser);
     rows->Set("rolbypassrls", role.is_superuser);
     rows->Set("rolconnlimit", -1);
-    if (kMasksPassword) rows->Set("rolpassword", "********");
+    if (kMasksPassword) {
+      rows->Set("rolpassword", "********");
+      SetUserSettings(grants, role, "rolconfig", rows);
+    }
   }
 }
 
@@ -64,6 +75,7 @@ void UserRows(const SystemContext& context, const GrantFacts& grants, RowWriter*
     rows->Set("userepl", role.is_superuser);
     rows->Set("usebypassrls", role.is_superuser);
     rows->Set("passwd", "********");
+    SetUserSettings(grants, role, "useconfig", rows);
   }
 }
 

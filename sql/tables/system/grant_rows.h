@@ -21,6 +21,7 @@ struct GrantFacts {
     bool can_log_in = false;
     bool is_superuser = false;
     std::set<std::string> member_of = {};
+    std::vector<std::string> settings = {};  // "name=value"
   };
   std::map<std::string, Account, std::less<>> accounts;
   std::map<Oid, Acl> on_relations;

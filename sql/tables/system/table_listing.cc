@@ -1,197 +1,152 @@
 #include "sql/tables/system/table_listing.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <initializer_list>
-#include <string>
+#include <array>
 #include <utility>
+#include <vector>
 
-#include "absl/strings/ascii.h"
-#include "base/strings.h"
-#include "sql/tables/system/object_names.h"
-#include "sql/tables/system/row_writer.h"
-#include "sql/tables/system/system_relations.h"
-#include "sql/tables/system/system_types.h"
-#include "sql/tables/system/type_rows.h"
+#include "sql/limits/limits.h"
+#include "sql/syntax/message_walk.h"
+#include "sql/syntax/nodes.h"
 
 namespace varve::sql {
 namespace {
 
-// Of PostgresTableSet::GetInitializeQuery in DuckDB 1.5 and 2.0, without conditions and semicolon.
-constexpr uint64_t kListingDigest = 0x9348a7f240f7ebdc;
-constexpr std::string_view kListingStart = "SELECT pg_namespace.oid AS namespace_id";
-// What the conditions follow, in each half of the union.
-constexpr std::string_view kBeforeFirstConditions = "'f', 'p') ";
-constexpr std::string_view kBeforeSecondConditions = "('p', 'u') ";
+// A row of `table` belongs to one relation if its `column` equals `parent_column` of `parent`.
+struct CatalogLink {
+  std::string_view table;
+  std::string_view column;
+  std::string_view parent;
+  std::string_view parent_column;
+};
+constexpr auto kCatalogLinks = std::to_array<CatalogLink>({
+    {"pg_attribute", "attrelid", "pg_class", "oid"},
+    {"pg_attrdef", "adrelid", "pg_class", "oid"},
+    {"pg_constraint", "conrelid", "pg_class", "oid"},
+    {"pg_description", "objoid", "pg_class", "oid"},
+    {"pg_type", "oid", "pg_attribute", "atttypid"},
+});
 
-// FNV-1a.
-uint64_t DigestOf(std::initializer_list<std::string_view> parts) {
-  uint64_t digest = 0xcbf29ce484222325;
-  for (const std::string_view part : parts) {
-    for (const char c : part) digest = (digest ^ static_cast<uint8_t>(c)) * 0x100000001b3;
-  }
-  return digest;
-}
+using Conjuncts = std::vector<const PgQuery__Node*>;
 
-// Takes the text up to and with `end`. Empty: it has none.
-std::string_view TakeThrough(std::string_view end, std::string_view* text) {
-  const size_t place = text->find(end);
-  const std::string_view taken =
-      text->substr(0, place == std::string_view::npos ? 0 : place + end.size());
-  text->remove_prefix(taken.size());
-  return taken;
-}
-
-// Takes `before`, a name that needs no escapes, and `after`. Empty: the text begins otherwise.
-std::string_view TakeName(std::string_view before, std::string_view after, std::string_view* text) {
-  constexpr size_t kLongestName = 63;
-  if (!text->starts_with(before)) return {};
-  const std::string_view rest = text->substr(before.size());
-  const std::string_view name = rest.substr(0, rest.find_first_of("'\\"));
-  if (name.empty() || name.size() > kLongestName || !rest.substr(name.size()).starts_with(after)) {
-    return {};
-  }
-  *text = rest.substr(name.size() + after.size());
-  return name;
-}
-
-TableListing TakeListingConditions(std::string_view* text) {
-  const std::string_view schema = TakeName("AND pg_namespace.nspname IN ('", "')", text);
-  return {.schema = schema, .table = TakeName("AND relname='", "'", text)};
-}
-
-// The result as a relation, for RowWriter.
-const SystemRelation& ListingRelation() {
-  static const SystemRelation& relation = *new SystemRelation{
-      .columns = ParseSystemColumns(
-          "oid: namespace_id; name: relname; int4: relpages; name: attname type_name; "
-          "int4: type_modifier ndim; int2: attnum; bool: notnull; oid: constraint_id; "
-          "char: constraint_type; _int2: constraint_key; name: type_schema; "
-          "text: column_comment table_comment",
-          /*are_nullable=*/true)};
-  return relation;
-}
-
-class ListingReader : public BatchReader {
+// One SELECT, whose FROM begins with pg_class.
+class ListingArm {
  public:
-  ListingReader(const TableListing& listing, SystemContextRef context)
-      : context_(std::move(context)) {
-    for (size_t i = 0; i < columns_.size(); ++i) scan_.columns.push_back(i);
-    for (const SystemSchema* schema : AllSchemas(*context_)) {
-      if (!listing.schema.empty() && schema->name() != listing.schema) continue;
-      if (listing.table.empty()) {
-        for (const SystemRelation& relation : schema->relations()) Choose(schema, &relation);
-      } else {
-        Choose(schema, schema->Find(listing.table));
+  explicit ListingArm(const PgQuery__SelectStmt& select)
+      : conditions_(ConjunctsOf(select.where_clause)) {
+    is_known_ = select.n_from_clause == 1 && Add(*select.from_clause[0]);
+  }
+
+  std::string_view OnlyName() const {
+    if (!is_known_ || TextOf(tables_.front().name->relname) != "pg_class" ||
+        !std::all_of(tables_.begin() + 1, tables_.end(),
+                     [&](const Item& item) { return IsLinked(item); })) {
+      return {};
+    }
+    for (const PgQuery__Node* condition : conditions_) {
+      for (const auto& [one, other] : SidesOf(*condition)) {
+        if (Is(*one, *tables_.front().name, "relname") &&
+            other->node_case == PG_QUERY__NODE__NODE_A_CONST &&
+            other->a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL) {
+          return TextOf(other->a_const->sval->sval);
+        }
       }
     }
-    std::ranges::sort(chosen_, {}, [](const FoundRelation& found) {
-      return std::pair(found.schema->oid(), found.name());
-    });
-  }
-
-  absl::StatusOr<bool> Next(ColumnBatch* batch) override {
-    constexpr size_t kColumnsInBatch = 1024;
-    RowWriter rows(ListingRelation(), columns_, scan_);
-    for (size_t columns = 0; columns < kColumnsInBatch && next_ < chosen_.size(); ++next_) {
-      AddColumns(chosen_[next_], &rows);
-      AddKeys(chosen_[next_], &rows);
-      columns += chosen_[next_].relation->columns.size();
-    }
-    *batch = rows.Finish();
-    return batch->num_rows() > 0;
+    return {};
   }
 
  private:
-  void Choose(const SystemSchema* schema, const SystemRelation* relation) {
-    if (relation != nullptr && relation->kind != SystemRelationKind::kSequence) {
-      chosen_.push_back({.schema = schema, .relation = relation});
+  struct Item {
+    const PgQuery__RangeVar* name = nullptr;
+    Conjuncts on;
+  };
+
+  bool Add(const PgQuery__Node& item) {
+    if (item.node_case == PG_QUERY__NODE__NODE_RANGE_VAR) {
+      const PgQuery__RangeVar& name = *item.range_var;
+      tables_.push_back({.name = &name});
+      return (TextOf(name.schemaname).empty() || TextOf(name.schemaname) == "pg_catalog") &&
+             (name.alias == nullptr || name.alias->n_colnames == 0);
     }
+    if (item.node_case != PG_QUERY__NODE__NODE_JOIN_EXPR || !CheckStack().ok()) return false;
+    const PgQuery__JoinExpr& join = *item.join_expr;
+    if ((join.jointype != PG_QUERY__JOIN_TYPE__JOIN_INNER &&
+         join.jointype != PG_QUERY__JOIN_TYPE__JOIN_LEFT) ||
+        join.alias != nullptr || join.rarg->node_case != PG_QUERY__NODE__NODE_RANGE_VAR ||
+        !Add(*join.larg) || !Add(*join.rarg)) {
+      return false;
+    }
+    tables_.back().on = ConjunctsOf(join.quals);
+    return true;
   }
 
-  static void Begin(const FoundRelation& table, RowWriter* rows) {
-    rows->Begin();
-    rows->Set("namespace_id", table.schema->oid());
-    rows->Set("relname", table.name());
+  // The operands of an equality, both ways round.
+  static std::vector<std::pair<const PgQuery__Node*, const PgQuery__Node*>> SidesOf(
+      const PgQuery__Node& node) {
+    if (node.node_case != PG_QUERY__NODE__NODE_A_EXPR ||
+        node.a_expr->kind != PG_QUERY__A__EXPR__KIND__AEXPR_OP || OperatorOf(*node.a_expr) != "=" ||
+        node.a_expr->lexpr == nullptr) {
+      return {};
+    }
+    return {{node.a_expr->lexpr, node.a_expr->rexpr}, {node.a_expr->rexpr, node.a_expr->lexpr}};
   }
 
-  // Returns whether it is an array.
-  bool SetType(Oid oid, RowWriter* rows) const {
-    if (const SystemType* const type = FindSystemType(oid)) {
-      rows->Set("type_name", type->name);
-      rows->Set("type_schema", SchemaOfType(*type).name());
-      return type->category == 'A';
-    }
-    if (const RowType type = FindRowType(*context_, oid); type.relation) {
-      rows->Set("type_name", StrCat(type.is_array ? "_" : "", type.relation.name()));
-      rows->Set("type_schema", type.relation.schema->name());
-    }
-    return false;  // as pg_attribute has it
+  // An unqualified name that several tables have makes the query fail anyway.
+  static bool Is(const PgQuery__Node& node, const PgQuery__RangeVar& table,
+                 std::string_view column) {
+    if (node.node_case != PG_QUERY__NODE__NODE_COLUMN_REF) return false;
+    const PgQuery__ColumnRef& reference = *node.column_ref;
+    return LastName(reference.n_fields, reference.fields) == column &&
+           (reference.n_fields == 1 ||
+            StringOf(reference.fields[reference.n_fields - 2]) ==
+                TextOf(table.alias != nullptr ? table.alias->aliasname : table.relname));
   }
 
-  void AddColumns(const FoundRelation& table, RowWriter* rows) const {
-    const SystemRelation& relation = *table.relation;
-    int number = 0;
-    for (const SystemColumn& column : relation.columns) {
-      Begin(table, rows);
-      rows->Set("relpages", 0);
-      rows->Set("attname", column.name);
-      const bool is_array = SetType(column.type.oid, rows);
-      rows->Set("type_modifier", column.type.modifier);
-      rows->Set("ndim", is_array && relation.kind != SystemRelationKind::kView ? 1 : 0);
-      rows->Set("attnum", ++number);
-      rows->Set("notnull", column.not_null);
-      if (!column.comment.empty()) rows->Set("column_comment", column.comment);
-      if (!relation.comment.empty()) rows->Set("table_comment", relation.comment);
-    }
+  bool IsLinked(const Item& item) const {
+    if (TextOf(item.name->relname) == "pg_namespace") return true;
+    const auto* const link =
+        std::ranges::find(kCatalogLinks, TextOf(item.name->relname), &CatalogLink::table);
+    if (link == kCatalogLinks.end()) return false;
+    const auto parent = std::ranges::find(
+        tables_, link->parent, [](const Item& other) { return TextOf(other.name->relname); });
+    return parent != tables_.end() &&
+           std::ranges::any_of(item.on, [&](const PgQuery__Node* condition) {
+             return std::ranges::any_of(SidesOf(*condition), [&](const auto& sides) {
+               return Is(*sides.first, *item.name, link->column) &&
+                      Is(*sides.second, *parent->name, link->parent_column);
+             });
+           });
   }
 
-  static void AddKeys(const FoundRelation& table, RowWriter* rows) {
-    std::vector<const SystemKey*> keys;
-    for (const SystemKey& key : table.relation->keys) {
-      if (key.is_constraint) keys.push_back(&key);
-    }
-    std::ranges::sort(keys, {}, &SystemKey::oid);
-    for (const SystemKey* key : keys) {
-      Begin(table, rows);
-      rows->Set("constraint_id", key->oid);
-      rows->Set("constraint_type", key->is_primary ? 'p' : 'u');
-      rows->Set("constraint_key", ArrayText(key->columns));
-    }
-  }
-
-  const SystemContextRef context_;
-  const std::vector<ResultColumn> columns_ = TableListingColumns();
-  TableScan scan_;
-  std::vector<FoundRelation> chosen_;
-  size_t next_ = 0;
+  const Conjuncts conditions_;
+  std::vector<Item> tables_;
+  bool is_known_ = false;
 };
+
+std::string_view OnlyNameIn(const PgQuery__SelectStmt& select) {
+  if (select.with_clause != nullptr || !CheckStack().ok()) return {};
+  if (select.op == PG_QUERY__SET_OPERATION__SETOP_NONE) return ListingArm(select).OnlyName();
+  const std::string_view name = OnlyNameIn(*select.larg);
+  return name == OnlyNameIn(*select.rarg) ? name : std::string_view();
+}
 
 }  // namespace
 
-std::optional<TableListing> RecognizeTableListing(std::string_view statement) {
-  std::string_view rest = FromAbsl(absl::StripAsciiWhitespace(ToAbsl(statement)));
-  if (!rest.starts_with(kListingStart)) return std::nullopt;
-  const std::string_view head = TakeThrough(kBeforeFirstConditions, &rest);
-  const TableListing first = TakeListingConditions(&rest);
-  const std::string_view middle = TakeThrough(kBeforeSecondConditions, &rest);
-  const TableListing second = TakeListingConditions(&rest);
-  const bool is_listing = first.schema == second.schema && first.table == second.table &&
-                          DigestOf({head, middle, rest}) == kListingDigest;
-  return is_listing ? std::optional(first) : std::nullopt;
-}
-
-std::vector<ResultColumn> TableListingColumns() {
-  std::vector<ResultColumn> columns;
-  for (const SystemColumn& column : ListingRelation().columns) {
-    columns.push_back({.name = column.name, .type = column.type});
-  }
-  return columns;
-}
-
-std::unique_ptr<BatchReader> ReadTableListing(const TableListing& listing,
-                                              SystemContextRef context) {
-  return std::make_unique<ListingReader>(listing, std::move(context));
+std::string_view OnlyRelationListedBy(const SyntaxTree& tree) {
+  if (tree.statements().size() != 1) return {};
+  const PgQuery__Node& statement = *tree.statements().front()->stmt;
+  if (statement.node_case != PG_QUERY__NODE__NODE_SELECT_STMT) return {};
+  const std::string_view name = OnlyNameIn(*statement.select_stmt);
+  // Functions, casts and subqueries can look up other relations.
+  const auto may_look_up = [](const PgQuery__Node& node) {
+    return node.node_case == PG_QUERY__NODE__NODE_FUNC_CALL ||
+           node.node_case == PG_QUERY__NODE__NODE_TYPE_CAST ||
+           node.node_case == PG_QUERY__NODE__NODE_SUB_LINK;
+  };
+  return name.empty() ||
+                 AnyMessage<PgQuery__Node>(statement.base, pg_query__node__descriptor, may_look_up)
+             ? std::string_view()
+             : name;
 }
 
 }  // namespace varve::sql

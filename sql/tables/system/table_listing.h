@@ -1,34 +1,19 @@
-// The query with which DuckDB's postgres extension lists columns and keys, answered without a plan.
+// Whether a query of pg_catalog is about a single relation, so that no other needs describing.
 //
-// DuckDB sends it for all tables when it attaches, and for one table whenever it looks for a name
-// that it does not know: twice for each table of a flush. It joins nine system relations, which the
-// general engine would read whole. It is recognized by a digest of its exact text, apart from its
-// conditions. Any other spelling goes to the general engine and gets the same rows.
+// DuckDB's postgres extension lists the columns and keys of one table whenever it meets a name that
+// it does not know: twice for each table of a flush, and each time after a change of the relations.
 //
-// Thread-safety: free functions. Ownership: the reader shares the context.
+// Thread-safety: a free function.
 #pragma once
 
-#include <memory>
-#include <optional>
 #include <string_view>
-#include <vector>
 
-#include "sql/tables/system/system_context.h"
-#include "sql/tables/table.h"
+#include "sql/syntax/syntax_tree.h"
 
 namespace varve::sql {
 
-// Views of the query's text. Empty: any.
-struct TableListing {
-  std::string_view schema;
-  std::string_view table;
-};
-
-// nullopt: the statement is another one.
-std::optional<TableListing> RecognizeTableListing(std::string_view statement);
-
-std::vector<ResultColumn> TableListingColumns();
-std::unique_ptr<BatchReader> ReadTableListing(const TableListing& listing,
-                                              SystemContextRef context);
+// The name, if the text is one query whose rows all come from rows of pg_class with that name, and
+// from their columns, types, keys and comments. Otherwise empty.
+std::string_view OnlyRelationListedBy(const SyntaxTree& tree);
 
 }  // namespace varve::sql
