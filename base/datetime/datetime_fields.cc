@@ -74,7 +74,8 @@ class DatetimeParser {
     return true;
   }
   void SkipSpaces() {
-    while (at_ < text_.size() && (IsSpace(text_[at_]) || text_[at_] == ',')) {
+    // DuckDB writes "0044-03-15 (BC)".
+    while (IsSpace(Peek()) || Peek() == ',' || Peek() == '(' || Peek() == ')') {
       ++at_;
     }
   }

@@ -76,7 +76,6 @@ std::optional<size_t> FindUnit(std::string_view word) {
 struct Amount {
   int128_t whole = 0;
   double fraction = 0;  // with the sign of the whole
-  bool is_negative = false;
 };
 
 class IntervalParser {
@@ -166,7 +165,7 @@ class IntervalParser {
         return IntervalFault::kMalformed;
       }
       fault = Add(kDay, number);
-      return fault == IntervalFault::kNone ? ParseClock(is_negative || number.is_negative) : fault;
+      return fault == IntervalFault::kNone ? ParseClock(is_negative) : fault;
     }
     // PostgreSQL reads any other word, with the digits behind it, as one field.
     constexpr auto kEndBeforeDigits =
@@ -188,7 +187,7 @@ class IntervalParser {
       if (const IntervalFault fault = TakeNumber(false, &seconds); fault != IntervalFault::kNone) {
         return fault;
       }
-    } else if (in_.PeekBehindDigits() == '.') {
+    } else if (in_.PeekBehindDigits() == '.' || syntax_.clock_starts_at_minutes) {
       seconds.whole = minutes;
       minutes = std::exchange(hours, 0);
       seconds.fraction = TakeFraction();
@@ -206,7 +205,6 @@ class IntervalParser {
   }
 
   IntervalFault TakeNumber(bool is_negative, Amount* number) {
-    number->is_negative = is_negative;
     const char behind = in_.PeekBehindDigits();
     int64_t digits = 0;
     if (!in_.TakeDigits(behind == '.' ? 0 : 1, 18, &digits)) {

@@ -18,6 +18,7 @@ enum class IntervalFault : uint8_t { kNone, kMalformed, kOutOfRange };
 struct IntervalSyntax {
   std::optional<IntervalField> default_unit;  // of a number without one; nullopt: it needs one
   bool is_lenient = false;                    // takes "1h 1h" and "1day2hours", unlike PostgreSQL
+  bool clock_starts_at_minutes = false;       // "2:03" is two minutes and three seconds
 };
 
 // Requires: lower case, without blanks around it.

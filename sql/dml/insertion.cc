@@ -1,5 +1,7 @@
 // INSERT: rows of constants, rows of a query, and what becomes of those whose key is there.
+#include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/status.h"
@@ -27,6 +29,14 @@ bool IsPlainValues(const PgQuery__SelectStmt& select) {
   return select.n_values_lists > 0 && select.n_sort_clause == 0 && select.limit_count == nullptr &&
          select.limit_offset == nullptr && select.with_clause == nullptr;
 }
+
+struct ByValues {
+  bool operator()(const Row& a, const Row& b) const {
+    return std::ranges::lexicographical_compare(
+        a.values(), b.values(),
+        [](const Datum& x, const Datum& y) { return CompareDatums(x, y) < 0; });
+  }
+};
 
 class Inserter {
  public:
@@ -74,6 +84,7 @@ class Inserter {
     const size_t length = values.values_lists[0]->list->n_items;
     if (insert_.n_cols == 0 && length < columns_.size()) columns_.resize(length);
     VARVE_RETURN_IF_ERROR(defaults_->LeaveOut(columns_));
+    // All lists are checked before a default takes a number from a sequence.
     for (const PgQuery__Node* node : ListOf(values.n_values_lists, values.values_lists)) {
       const NodeList items = ListOf(node->list->n_items, node->list->items);
       if (items.size() > table_->columns().size() ||
@@ -86,6 +97,13 @@ class Inserter {
       if (items.size() != columns_.size()) {
         return MakeError(sqlstate::kSyntaxError, "VALUES lists must all be the same length");
       }
+      for (size_t i = 0; i < items.size(); ++i) {
+        if (items[i]->node_case == PG_QUERY__NODE__NODE_SET_TO_DEFAULT) continue;
+        VARVE_RETURN_IF_ERROR(CheckAssignable(*table_, generated_, columns_[i]));
+      }
+    }
+    for (const PgQuery__Node* node : ListOf(values.n_values_lists, values.values_lists)) {
+      const NodeList items = ListOf(node->list->n_items, node->list->items);
       Row row(table_->columns().size());
       std::vector<size_t> others;  // items that need a query
       for (size_t i = 0; i < items.size(); ++i) {
@@ -93,7 +111,6 @@ class Inserter {
           VARVE_RETURN_IF_ERROR(defaults_->Set(columns_[i], &row));
           continue;
         }
-        VARVE_RETURN_IF_ERROR(CheckAssignable(*table_, generated_, columns_[i]));
         const ResultColumn& column = table_->columns()[columns_[i]];
         VARVE_ASSIGN_OR_RETURN(const bool is_taken,
                                EvaluateFor(*items[i], column.type, column.name, context_.statement,
@@ -178,13 +195,18 @@ class Inserter {
     VARVE_ASSIGN_OR_RETURN(
         Assignment assignment,
         Assignment::Make(query->columns(), targets, *table_, columns, context_.statement));
-    return ForEachBatch(*query, *context_.parameters, context_.statement,
-                        [&](const ColumnBatch& batch) {
-                          for (size_t i = 0; i < columns.size(); ++i) {
-                            VARVE_RETURN_IF_ERROR(assignment.Convert(batch, i, 0, row, columns[i]));
-                          }
-                          return absl::OkStatus();
-                        });
+    size_t rows = 0;
+    VARVE_RETURN_IF_ERROR(ForEachBatch(
+        *query, *context_.parameters, context_.statement, [&](const ColumnBatch& batch) {
+          rows += batch.num_rows();
+          for (size_t i = 0; i < columns.size(); ++i) {
+            VARVE_RETURN_IF_ERROR(assignment.Convert(batch, i, 0, row, columns[i]));
+          }
+          return absl::OkStatus();
+        }));
+    return rows == 1
+               ? absl::OkStatus()
+               : RefuseFeature("a set-returning function in VALUES", "Use INSERT ... SELECT.");
   }
 
   absl::Status InsertQuery() {
@@ -244,7 +266,15 @@ class Inserter {
       return SettleConflict(row, status);
     }
     VARVE_RETURN_IF_ERROR(status);
+    return NoteWritten(row);
+  }
+
+  absl::Status NoteWritten(const Row& row) {
     ++result_.rows;
+    if (insert_.on_conflict_clause != nullptr &&
+        insert_.on_conflict_clause->action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_UPDATE) {
+      written_.insert(row);
+    }
     return returning_->is_wanted() ? returning_->Add(row.values()) : absl::OkStatus();
   }
 
@@ -275,7 +305,7 @@ class Inserter {
   absl::Status UpdateOnConflict(int64_t ctid, const Row& row) {
     const PgQuery__OnConflictClause& clause = *insert_.on_conflict_clause;
     VARVE_ASSIGN_OR_RETURN(std::optional<Row> old, table_->Read(ctid));
-    if (!old.has_value()) {
+    if (!old.has_value() || written_.contains(*old)) {
       return MakeError(sqlstate::kCardinalityViolation,
                        "ON CONFLICT DO UPDATE command cannot affect row a second time",
                        "Ensure that no rows proposed for insertion within the same command have "
@@ -286,8 +316,7 @@ class Inserter {
       return table_->Lock(ctid, lock_mode::kForNoKeyUpdate, IfLocked::kWait).status();
     }
     VARVE_RETURN_IF_ERROR(table_->Update(ctid, changed->values()).status());
-    ++result_.rows;
-    return returning_->is_wanted() ? returning_->Add(changed->values()) : absl::OkStatus();
+    return NoteWritten(*changed);
   }
 
   // SELECT what DO UPDATE sets, FROM the row there is and `excluded`. nullopt: its WHERE says no.
@@ -349,6 +378,8 @@ class Inserter {
   std::vector<size_t> generated_;
   std::optional<ColumnDefaults> defaults_;
   std::optional<Returning> returning_;
+  // For DO UPDATE. A row that conflicts has a unique key, so its values identify it.
+  std::set<Row, ByValues> written_;
   Modification result_;
 };
 

@@ -26,6 +26,10 @@ bool IsAmong(std::string_view name, std::span<const std::string_view> names) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
+size_t OuterReferences(const Scope& scope) {
+  return scope.outer == nullptr ? 0 : scope.outer->references + OuterReferences(*scope.outer);
+}
+
 // Bits of WindowDef.frame_options (PostgreSQL 15, parsenodes.h).
 enum Frame : int32_t {
   kSaid = 0x1,
@@ -101,6 +105,11 @@ absl::StatusOr<std::string> Translator::TranslateWindow(const PgQuery__WindowDef
           const Expression offset,
           TranslateExpression(is_start ? frames.start_offset : frames.end_offset, scope));
       const bool before = (options & (is_start ? kStartBefore : kEndBefore)) != 0;
+      const std::string distance = AsciiStrToLower(offset.literal.value_or(""));
+      if (distance == "nan" || (is_start && !before && distance.starts_with("inf"))) {
+        return ErrorAt(offset.location, sqlstate::kFeatureNotSupported,
+                       StrCat("a frame offset of ", *offset.literal, " is not supported here"));
+      }
       return StrCat(offset.sql, before ? " PRECEDING" : " FOLLOWING");
     };
     VARVE_ASSIGN_OR_RETURN(const std::string start, edge(true));
@@ -139,9 +148,11 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
   if (is_grouping) {
     ++scope->aggregate_depth;
   }
+  const size_t own_references = scope->references;
+  const size_t outer_references = OuterReferences(*scope);
   absl::StatusOr<std::optional<Expression>> row = std::nullopt;
   if ((name == "json_agg" || name == "jsonb_agg") && call.n_args == 1) {
-    row = RowAsJson(*call.args[0], name == "jsonb_agg", scope);
+    row = RowAsJson(*call.args[0], /*is_binary=*/false, scope);
   }
   const bool is_row = row.ok() && row->has_value();
   absl::StatusOr<std::vector<Expression>> translated =
@@ -161,6 +172,15 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
   VARVE_RETURN_IF_ERROR(order.status());
   VARVE_RETURN_IF_ERROR(filter.status());
   std::vector<Expression> arguments = *std::move(translated);
+  // Such an aggregate belongs to the outer query, which DuckDB does not see through a subquery.
+  if (is_grouping && scope->references == own_references &&
+      OuterReferences(*scope) > outer_references &&
+      std::ranges::any_of(arguments, [](const Expression& e) {
+        return e.sql.find("(SELECT ") != std::string::npos;
+      })) {
+    return ErrorAt(call.location, sqlstate::kFeatureNotSupported,
+                   "an aggregate of a subquery that has only outer columns is not supported");
+  }
   if (!is_grouping) {
     for (const Expression& argument : arguments) {
       Combine(argument, &result);
@@ -298,7 +318,7 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
     result.type = {type == kVarcharOid || type == kNameOid ? Oid{kTextOid} : type};
     result.form = first.form;
     result.scale = first.scale;
-    result.sql = is_plain_numeric
+    result.sql = is_plain_numeric || IsArrayType(type)
                      ? apply(StrCat("arg_", name), StrCat(first.sql, ", ", OrderOf(first)))
                      : apply(name, first.sql);
   } else if (name == "string_agg") {
@@ -312,11 +332,13 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
     result.sql = apply(name, StrCat(first.sql, ", ", arguments[1].sql));
   } else if (name == "json_agg" || name == "jsonb_agg") {
     VARVE_ASSIGN_OR_RETURN(const std::string value, AsJson(first, false));
-    result.type = {name == "json_agg" ? kJsonOid : kJsonbOid};
-    const std::string_view between = is_row && name == "json_agg" ? "', \n '" : "', '";
+    const std::string_view between = is_row || IsArrayType(type) ? "', \n '" : "', '";
     result.sql =
         StrCat("('[' || ", apply("string_agg", StrCat("coalesce(", value, ", 'null'), ", between)),
                " || ']')");
+    VARVE_ASSIGN_OR_RETURN(std::optional<Expression> json,
+                           FinishJson(std::move(result), name == "jsonb_agg"));
+    return *std::move(json);
   } else if (name == "array_agg") {
     VARVE_ASSIGN_OR_RETURN(result.type, ArrayTypeOf(type, call.location));
     result.form = Form::kList;

@@ -150,6 +150,9 @@ constexpr char kBoundedMacros[] = R"(
   CREATE MACRO varve_pad_length(n) AS
     CASE WHEN n >= 268435456 THEN error('requested length too large') ELSE greatest(n, 0) END;
 
+  CREATE MACRO varve_year(y) AS
+    CASE WHEN y = 0 THEN error('Date out of range: year 0') WHEN y < 0 THEN y + 1 ELSE y END;
+
   CREATE MACRO varve_json(j) AS CASE WHEN varve_is_shallow(CAST(j AS VARCHAR)) THEN j END;
   CREATE MACRO json_structure(j) AS system.main.json_structure(varve_json(j));
   CREATE MACRO json_contains(a, b) AS system.main.json_contains(varve_json(a), varve_json(b));

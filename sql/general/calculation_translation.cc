@@ -97,7 +97,11 @@ absl::StatusOr<Expression> Translator::CalculateWithTime(std::string_view op, Ex
                                                                    : Oid{kTimestampOid}};
     VARVE_ASSIGN_OR_RETURN(left, CoerceTo(std::move(left), type));
     VARVE_ASSIGN_OR_RETURN(right, CoerceTo(std::move(right), type));
-    return answer(kIntervalOid, left.sql, right.sql);
+    return CallFunction("timestamp_mi", {std::move(left), std::move(right)}, location);
+  }
+  if (a == kTimestampTzOid && b == kIntervalOid && adds) {
+    return CallFunction(op == "+" ? "timestamptz_pl_interval" : "timestamptz_mi_interval",
+                        {std::move(left), std::move(right)}, location);
   }
   if ((IsTime(a) || a == kTimeOid) && b == kIntervalOid && adds) {
     return answer(a == kDateOid ? Oid{kTimestampOid} : a, left.sql, right.sql);

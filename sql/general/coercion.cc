@@ -5,14 +5,17 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "base/interval.h"
 #include "base/status.h"
+#include "base/temporal.h"
 #include "base/text.h"
 #include "sql/general/decimal.h"
 #include "sql/general/duckdb_values.h"
 #include "sql/limits/limits.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/scalar_function.h"
+#include "sql/values/array_text.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -212,6 +215,36 @@ std::optional<Expression> CastNatively(const Expression& expression, const PgTyp
   return std::nullopt;
 }
 
+// Writes an array as DuckDB reads a list. Every element is quoted, or brackets in it would count.
+absl::Status AppendListText(const RunContext& /*run*/, std::span<const Datum> arguments,
+                            ColumnVector* result) {
+  ArrayValue array;
+  VARVE_RETURN_IF_ERROR(ParseArray(arguments[0].bytes(), &array));
+  if (array.dimensions.size() > 1 ||
+      (!array.dimensions.empty() && array.dimensions[0].lower_bound != 1)) {
+    return MakeError(
+        sqlstate::kFeatureNotSupported,
+        "an array with several dimensions or another lower bound than 1 is not supported here");
+  }
+  std::string list = "[";
+  for (const std::optional<std::string>& element : array.elements) {
+    if (list.size() > 1) list.push_back(',');
+    list +=
+        element.has_value()
+            ? StrCat("\"", absl::StrReplaceAll(*element, {{"\\", "\\\\"}, {"\"", "\\\""}}), "\"")
+            : "NULL";
+  }
+  result->AppendBytes(list + "]");
+  return absl::OkStatus();
+}
+
+int64_t ListTextFunction() {
+  static const int64_t number = FunctionNumber("list of array", [] {
+    return CalledFunction{.arguments = {{kTextOid}}, .result = {kTextOid}, .call = AppendListText};
+  });
+  return number;
+}
+
 absl::Status NoCast(const Expression& expression, const PgType& to, CastContext cast) {
   const std::string names =
       StrCat("type ", FormatType({expression.type.oid}), " to ", FormatType({to.oid}));
@@ -310,7 +343,7 @@ Expression ConstantOf(const PgType& type, const Datum& value) {
     case kTimestampOid:
     case kTimestampTzOid: {
       const int64_t time = value.int64_value();
-      const int64_t day = type.oid == kDateOid ? time : time / kDay;
+      const int64_t day = type.oid == kDateOid ? time : FloorDivide(time, kDay);
       const bool is_finite = time != std::numeric_limits<int64_t>::max() &&
                              time != std::numeric_limits<int64_t>::min();
       if (is_finite && (day < kFirstDay || day > kLastDay)) {
@@ -398,13 +431,12 @@ Expression AsList(Expression array) {
   }
   const PgTypeInfo* info = FindPgType(array.type.oid);
   const Oid element = info == nullptr || info->element == kNoType ? Oid{kTextOid} : info->element;
-  // Vectors have blanks between their numbers. Texts between braces are quoted as DuckDB reads
-  // them between brackets.
+  // Vectors have blanks between their numbers.
   const bool is_vector = array.type.oid == kInt2VectorOid || array.type.oid == kOidVectorOid;
-  array.sql = is_vector ? StrCat("CAST(string_split(nullif(", array.sql, ", ''), ' ') AS ",
-                                 DuckDbTypeName(element), "[])")
-                        : StrCat("CAST('[' || ", array.sql, "[2:-2] || ']' AS ",
-                                 DuckDbTypeName(element), "[])");
+  array.sql =
+      CastTo(is_vector ? StrCat("string_split(nullif(", array.sql, ", ''), ' ')")
+                       : CallOf(ListTextFunction(), kTextOid, std::span(&array.sql, 1), false),
+             StrCat(DuckDbTypeName(element), "[]"));
   array.form = Form::kList;
   return array;
 }
@@ -422,9 +454,13 @@ std::string OrderOf(const Expression& expression) {
     });
     return CallOf(number, kByteaOid, std::span(&expression.sql, 1), false);
   }
-  return expression.form == Form::kDecimal || expression.form == Form::kList
-             ? expression.sql
-             : Plain(expression).sql;
+  if (IsArrayType(expression.type.oid)) {
+    const std::string list = AsList(expression).sql;
+    if (FindPgType(expression.type.oid)->element != kNumericOid) return list;
+    return StrCat("list_transform(", list,
+                  ", lambda n : ", OrderOf({.sql = "n", .type = {kNumericOid}}), ")");
+  }
+  return expression.form == Form::kDecimal ? expression.sql : Plain(expression).sql;
 }
 
 absl::StatusOr<Expression> Coerce(Expression expression, const PgType& to, CastContext cast,
@@ -453,6 +489,7 @@ absl::StatusOr<PgType> CommonType(std::span<const Expression* const> expressions
   bool one_type = true;
   for (const Expression* expression : expressions) {
     if (expression->is_unknown()) {
+      one_type = false;  // a modifier would cut the constant
       continue;
     }
     if (first == nullptr) {

@@ -79,6 +79,7 @@ void Translator::ReferToLifetime(const ScopeColumn& column, const ScanColumn& sc
 
 Expression Translator::ReferenceTo(const ScopeColumn& column, const Scope& at, Scope* scope,
                                    const PgQuery__ColumnRef* reference) {
+  ++at.references;
   Expression expression;
   expression.sql =
       column.merged.empty() ? StrCat("t", column.relation, ".c", column.place) : column.merged;

@@ -1,7 +1,9 @@
 #include "sql/general/function_rules.h"
+#include "sql/values/sql_error.h"
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <map>
 #include <vector>
 
@@ -13,6 +15,36 @@ constexpr std::string_view kSame;
 constexpr std::string_view kPartOfText =
     "substr($1, greatest($2, 1), CASE WHEN $3 < 0 THEN error('negative substring length not "
     "allowed') ELSE greatest($3 + least($2, 1) - 1, 0) END)";
+
+constexpr std::string_view kInfinite = "an overflow is an error";
+
+absl::Status AppendIfInRange(double value, std::span<const Datum> arguments, ColumnVector* result) {
+  const auto is_finite = [](const Datum& number) { return std::isfinite(number.float64_value()); };
+  if (std::isinf(value) && std::ranges::all_of(arguments, is_finite)) {
+    return MakeError(sqlstate::kNumericValueOutOfRange, "value out of range: overflow");
+  }
+  result->AppendFloat64(value);
+  return absl::OkStatus();
+}
+
+absl::Status Exponential(const RunContext& /*run*/, std::span<const Datum> arguments,
+                         ColumnVector* result) {
+  return AppendIfInRange(std::exp(arguments[0].float64_value()), arguments, result);
+}
+
+absl::Status Power(const RunContext& /*run*/, std::span<const Datum> arguments,
+                   ColumnVector* result) {
+  const double base = arguments[0].float64_value();
+  const double exponent = arguments[1].float64_value();
+  if (base == 0 && exponent < 0) {
+    return MakeError("2201F", "zero raised to a negative power is undefined");
+  }
+  if (base < 0 && exponent > std::floor(exponent)) {
+    return MakeError("2201F",
+                     "a negative number raised to a non-integer power yields a complex result");
+  }
+  return AppendIfInRange(std::pow(base, exponent), arguments, result);
+}
 
 constexpr auto kRules = std::to_array<FunctionRule>({
     // --- Texts
@@ -33,7 +65,7 @@ constexpr auto kRules = std::to_array<FunctionRule>({
     {"rtrim", "tt", kTextOid, "rtrim($1, $2)", kSame},
     {"substr", "ti", kTextOid, "substr($1, greatest($2, 1))",
      "places below 1 are before the text, not counted from its end"},
-    {"substr", "tii", kTextOid, "substr($1, greatest($2, 1), greatest($3 + least($2, 1) - 1, 0))",
+    {"substr", "tii", kTextOid, kPartOfText,
      "places below 1 are before the text, not counted from its end"},
     {"substring", "ti", kTextOid, "substr($1, greatest($2, 1))",
      "places below 1 are before the text, not counted from its end"},
@@ -59,14 +91,14 @@ constexpr auto kRules = std::to_array<FunctionRule>({
      "the first character's number in Unicode"},
     {"starts_with", "tt", kBoolOid, "starts_with($1, $2)", kSame},
     {"concat", "w*", kTextOid, "concat($*)", kSame, nullptr, false},
+    {"to_hex", "i", kTextOid, "lower(hex(CAST($1 AS BIGINT) & 4294967295))",
+     "32 bits of a negative number"},
     {"to_hex", "l", kTextOid, "lower(hex($1))", "small letters"},
-    {"json_typeof", "j", kTextOid, "lower(json_type($1))", "another name"},
-    {"json_array_length", "j", kInt4Oid, "CAST(json_array_length($1) AS INTEGER)", kInt4},
-    {"jsonb_array_length", "j", kInt4Oid, "CAST(json_array_length($1) AS INTEGER)", kInt4},
     // --- Numbers
     {"abs", "h", kInt2Oid, "abs($1)", kSame},
     {"abs", "i", kInt4Oid, "abs($1)", kSame},
     {"abs", "l", kInt8Oid, "abs($1)", kSame},
+    {"abs", "r", kFloat4Oid, "abs($1)", kSame},
     {"abs", "f", kFloat8Oid, "abs($1)", kSame},
     {"ceil", "f", kFloat8Oid, "ceil($1)", kSame},
     {"ceiling", "f", kFloat8Oid, "ceil($1)", "another name"},
@@ -78,12 +110,12 @@ constexpr auto kRules = std::to_array<FunctionRule>({
     {"sign", "f", kFloat8Oid, "CAST(sign($1) AS DOUBLE)", "gives a float8"},
     {"sqrt", "f", kFloat8Oid, "sqrt($1)", kSame},
     {"cbrt", "f", kFloat8Oid, "cbrt($1)", kSame},
-    {"exp", "f", kFloat8Oid, "exp($1)", kSame},
+    {"exp", "f", kFloat8Oid, "", kInfinite, Exponential},
     {"ln", "f", kFloat8Oid, "ln($1)", kSame},
     {"log", "f", kFloat8Oid, "log10($1)", kSame},
     {"log10", "f", kFloat8Oid, "log10($1)", kSame},
-    {"power", "ff", kFloat8Oid, "pow($1, $2)", "another name"},
-    {"pow", "ff", kFloat8Oid, "pow($1, $2)", kSame},
+    {"power", "ff", kFloat8Oid, "", kInfinite, Power},
+    {"pow", "ff", kFloat8Oid, "", kInfinite, Power},
     {"pi", "", kFloat8Oid, "pi()", kSame},
     {"sin", "f", kFloat8Oid, "sin($1)", kSame},
     {"cos", "f", kFloat8Oid, "cos($1)", kSame},
@@ -101,14 +133,12 @@ constexpr auto kRules = std::to_array<FunctionRule>({
     {"lcm", "ll", kInt8Oid, "CAST(lcm($1, $2) AS BIGINT)", kSame},
     {"gen_random_uuid", "", kUuidOid, "gen_random_uuid()", kSame},
     // --- Times
-    {"date_trunc", "tz", kTimestampTzOid, "date_trunc($1, $2)", kSame},
-    {"date_trunc", "ts", kTimestampOid, "CAST(date_trunc($1, $2) AS TIMESTAMP)",
-     "gives a date for whole days up to DuckDB 1.4"},
     {"date_trunc", "tv", kIntervalOid, "date_trunc($1, $2)", kSame},
     {"to_timestamp", "f", kTimestampTzOid, "to_timestamp($1)", kSame},
-    {"make_date", "iii", kDateOid, "make_date($1, $2, $3)", kSame},
+    {"make_date", "iii", kDateOid, "make_date(varve_year($1), $2, $3)", "there is no year 0"},
     {"make_time", "iif", kTimeOid, "make_time($1, $2, $3)", kSame},
-    {"make_timestamp", "iiiiif", kTimestampOid, "make_timestamp($1, $2, $3, $4, $5, $6)", kSame},
+    {"make_timestamp", "iiiiif", kTimestampOid,
+     "make_timestamp(varve_year($1), $2, $3, $4, $5, $6)", "there is no year 0"},
     {"timezone", "tz", kTimestampOid, "timezone($1, $2)", kSame},
     {"timezone", "ts", kTimestampTzOid, "timezone($1, $2)", kSame},
     {"isfinite", "z", kBoolOid, "isfinite($1)", kSame},
@@ -124,15 +154,12 @@ constexpr auto kRules = std::to_array<FunctionRule>({
     {"array_append", "ae", kLikeFirst, "list_append($1, $2)", "another name"},
     {"array_prepend", "ea", kArrayOfFirst, "list_prepend($1, $2)", "another name"},
     {"array_cat", "aa", kLikeFirst, "list_concat($1, $2)", "another name"},
-    {"array_position", "ae", kInt4Oid, "CAST(list_position($1, $2) AS INTEGER)", kInt4},
-    {"array_remove", "ae", kLikeFirst, "list_filter($1, lambda x : x IS DISTINCT FROM $2)",
-     "there is no such function"},
-    {"array_length", "ai", kInt4Oid,
+    {"array_length", "Ai", kInt4Oid,
      "CASE WHEN $2 = 1 THEN nullif(CAST(len($1) AS INTEGER), 0) END",
      "an empty array has no dimensions"},
-    {"array_upper", "ai", kInt4Oid, "CASE WHEN $2 = 1 THEN nullif(CAST(len($1) AS INTEGER), 0) END",
+    {"array_upper", "Ai", kInt4Oid, "CASE WHEN $2 = 1 THEN nullif(CAST(len($1) AS INTEGER), 0) END",
      "there is no such function"},
-    {"cardinality", "a", kInt4Oid, "CAST(len($1) AS INTEGER)", "DuckDB's is for maps"},
+    {"cardinality", "A", kInt4Oid, "CAST(len($1) AS INTEGER)", "DuckDB's is for maps"},
     {"unnest", "a", kElementOfFirst, "unnest($1)", kSame, nullptr, true, false, true},
     {"pg_partition_ancestors", "w", kRegclassOid, "unnest(list_filter([$1], lambda x : false))",
      "no table is a partition", nullptr, true, false, true},
@@ -161,7 +188,8 @@ class RuleTable {
  public:
   RuleTable() {
     for (const std::span<const FunctionRule> rules :
-         {std::span<const FunctionRule>(kRules), TextRules(), TimeRules()}) {
+         {std::span<const FunctionRule>(kRules), TextRules(), TimeRules(), TimePartRules(),
+          JsonRules(), RegexRules()}) {
       rules_.insert(rules_.end(), rules.begin(), rules.end());
     }
     std::stable_sort(rules_.begin(), rules_.end(),
@@ -200,6 +228,8 @@ Oid TypeOfLetter(char letter) {
     case 'i': return kInt4Oid;
     case 'l': return kInt8Oid;
     case 'n': return kNumericOid;
+    case 'r': return kFloat4Oid;
+    case 'T': return kTextArrayOid;
     case 'f': return kFloat8Oid;
     case 'b': return kBoolOid;
     case 'd': return kDateOid;
@@ -208,6 +238,7 @@ Oid TypeOfLetter(char letter) {
     case 'v': return kIntervalOid;
     case 'y': return kByteaOid;
     case 'm': return kTimeOid;
+    case 'J': return kJsonbOid;
     case 'j': return kJsonOid;
     default: return kNoType;
   }

@@ -20,9 +20,10 @@ using RuleFunction = absl::Status (*)(const RunContext& run, std::span<const Dat
 
 struct FunctionRule {
   std::string_view name;
-  // A letter for each argument: t text, h int2, i int4, l int8, n numeric, f float8, b boolean, d
-  // date, s timestamp, z timestamptz, v interval, y bytea, m time, j json, a any array, e anything,
-  // w anything as its text. A * behind the last one: any number of it.
+  // A letter for each argument: t text, h int2, i int4, l int8, n numeric, r float4, f float8, b
+  // boolean, d date, s timestamp, z timestamptz, v interval, y bytea, m time, j json or jsonb, J
+  // jsonb, T text[], a any array, A one that is known to have one dimension, e anything, w anything
+  // as its text. A * behind the last one: any number of it. Those behind a ? may be left out.
   std::string_view arguments;
   Oid result;
   // With $1, $2, … for arguments and $* for all of them; empty: `call`.
@@ -33,6 +34,7 @@ struct FunctionRule {
   bool is_strict = true;
   // Whether it answers anew each time a statement runs.
   bool each_time = false;
+  // Then `call` gives the rows as an array of their texts.
   bool returns_set = false;
 };
 
@@ -43,7 +45,10 @@ std::span<const FunctionRule> RulesOf(std::string_view name);
 Oid TypeOfLetter(char letter);
 
 // C++ functions that rules call, by topic.
-std::span<const FunctionRule> TextRules();  // text_functions.cc
-std::span<const FunctionRule> TimeRules();  // time_functions.cc
+std::span<const FunctionRule> TextRules();      // text_functions.cc
+std::span<const FunctionRule> TimeRules();      // time_functions.cc
+std::span<const FunctionRule> TimePartRules();  // time_parts.cc
+std::span<const FunctionRule> JsonRules();      // json_functions.cc
+std::span<const FunctionRule> RegexRules();     // regex_functions.cc
 
 }  // namespace varve::sql

@@ -25,10 +25,13 @@ int Fit(const Expression& argument, char letter) {
     return 1;
   }
   const Oid type = argument.type.oid;
+  if (letter == 'A') {
+    return argument.form == Form::kList || type == kInt2VectorOid || type == kOidVectorOid ? 3 : 0;
+  }
   if (letter == 'a') {
     return IsArrayType(type) ? 3 : argument.is_unknown() ? 1 : 0;
   }
-  const Oid wanted = TypeOfLetter(letter);
+  const Oid wanted = letter == 'j' && type == kJsonbOid ? type : TypeOfLetter(letter);
   if (argument.is_unknown()) {
     // Texts go first, then the types that their kind prefers.
     return wanted == kTextOid ? 3 : wanted == kFloat8Oid || wanted == kTimestampTzOid ? 2 : 1;
@@ -39,20 +42,27 @@ int Fit(const Expression& argument, char letter) {
   return HasCast(type, wanted, CastContext::kImplicit) ? 1 : 0;
 }
 
+// The letter of each of `count` arguments; nullopt: the rule takes more or fewer.
+std::optional<std::string> LettersFor(const FunctionRule& rule, size_t count) {
+  std::string letters(rule.arguments);
+  const bool repeats = letters.ends_with('*');
+  const size_t required = std::min(letters.find_first_of("?*"), letters.size());
+  letters.erase(required, 1);
+  if (count < required || (count > letters.size() && !repeats)) return std::nullopt;
+  letters.resize(count, repeats ? letters.back() : '\0');
+  return letters;
+}
+
 const FunctionRule* BestRule(std::span<const FunctionRule> rules,
                              std::span<const Expression> arguments) {
   const FunctionRule* best = nullptr;
   int best_score = 0;
   for (const FunctionRule& rule : rules) {
-    const bool repeats = rule.arguments.ends_with('*');
-    const std::string_view letters =
-        rule.arguments.substr(0, rule.arguments.size() - (repeats ? 1 : 0));
-    if (repeats ? arguments.size() < letters.size() : arguments.size() != letters.size()) {
-      continue;
-    }
+    const std::optional<std::string> letters = LettersFor(rule, arguments.size());
+    if (!letters.has_value()) continue;
     int score = 1;
     for (size_t i = 0; i < arguments.size(); ++i) {
-      const int fit = Fit(arguments[i], letters[std::min(i, letters.size() - 1)]);
+      const int fit = Fit(arguments[i], (*letters)[i]);
       score = fit == 0 || score == 0 ? 0 : score + fit;
     }
     if (score > best_score) {
@@ -105,17 +115,16 @@ absl::StatusOr<std::optional<Expression>> Translator::CallByRule(std::string_vie
   if (rule == nullptr) {
     return std::nullopt;
   }
-  const bool repeats = rule->arguments.ends_with('*');
-  const std::string_view letters =
-      rule->arguments.substr(0, rule->arguments.size() - (repeats ? 1 : 0));
+  const std::string letters = *LettersFor(*rule, arguments->size());
   Expression result;
   result.location = location;
   std::vector<std::string> texts;
   for (size_t i = 0; i < arguments->size(); ++i) {
     Expression argument = (*arguments)[i];
-    const char letter = letters[std::min(i, letters.size() - 1)];
+    const char letter = letters[i];
     Combine(argument, &result);
-    const Oid wanted = TypeOfLetter(letter);
+    const Oid wanted =
+        letter == 'j' && argument.type.oid == kJsonbOid ? Oid{kJsonbOid} : TypeOfLetter(letter);
     if (letter == 'e') {
       // An element is of the type that the array beside it has.
       const auto array = std::find_if(arguments->begin(), arguments->end(),
@@ -124,7 +133,7 @@ absl::StatusOr<std::optional<Expression>> Translator::CallByRule(std::string_vie
           array != arguments->end() ? FindPgType(array->type.oid)->element : Oid{kTextOid};
       VARVE_ASSIGN_OR_RETURN(argument, CoerceTo(std::move(argument), {type}));
       argument = Plain(std::move(argument));
-    } else if (letter == 'a') {
+    } else if (letter == 'a' || letter == 'A') {
       if (argument.is_unknown()) {
         VARVE_ASSIGN_OR_RETURN(argument, CoerceTo(std::move(argument), {kTextArrayOid}));
       }
@@ -159,15 +168,20 @@ absl::StatusOr<std::optional<Expression>> Translator::CallByRule(std::string_vie
     result.form = IsArrayType(result.type.oid) ? Form::kList : Form::kPlain;
     return result;
   }
-  const int64_t number = FunctionNumber(StrCat("rule ", name, " ", rule->arguments), [&] {
-    CalledFunction function{.result = {rule->result}, .is_strict = rule->is_strict};
-    for (const char letter : letters) {
-      function.arguments.push_back({TypeOfLetter(letter)});
-    }
-    function.call = rule->call;
-    return function;
-  });
-  result.sql = CallOf(number, rule->result, texts, rule->each_time && result.is_constant);
+  const Oid type = rule->returns_set ? Oid{kTextArrayOid} : result.type.oid;
+  const int64_t number =
+      FunctionNumber(StrCat("rule ", name, " ", rule->arguments, " ", type), [&] {
+        CalledFunction function{.result = {type}, .is_strict = rule->is_strict};
+        for (const char letter : rule->arguments) {
+          if (letter != '?' && letter != '*') function.arguments.push_back({TypeOfLetter(letter)});
+        }
+        function.call = rule->call;
+        return function;
+      });
+  result.sql = CallOf(number, type, texts, rule->each_time && result.is_constant);
+  if (rule->returns_set) {
+    result.sql = StrCat("unnest(", AsList({.sql = result.sql, .type = {type}}).sql, ")");
+  }
   return result;
 }
 
@@ -261,6 +275,11 @@ absl::StatusOr<std::optional<Expression>> Translator::CallDuckDb(std::string_vie
     Combine(argument, &result);
     if (argument.is_unknown()) {
       VARVE_ASSIGN_OR_RETURN(argument, CoerceTo(std::move(argument), {kTextOid}));
+    }
+    // To PostgreSQL, last(r) may be a field of the row r.
+    if (argument.type.oid == kRecordOid) {
+      return ErrorAt(location, sqlstate::kFeatureNotSupported,
+                     StrCat("function ", name, " is not supported for a row"));
     }
     if (argument.form == Form::kList) {
       types.push_back(StrCat(DuckDbTypeName(FindPgType(argument.type.oid)->element), "[]"));

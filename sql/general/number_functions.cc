@@ -29,12 +29,21 @@ absl::Status CheckFactors(std::string_view numbers) {
   return absl::OkStatus();
 }
 
+// A quotient is rounded, so the remainder goes first.
+absl::StatusOr<Decimal> WholeQuotient(const Decimal& a, const Decimal& b) {
+  VARVE_ASSIGN_OR_RETURN(const Decimal remainder, Remainder(a, b));
+  VARVE_ASSIGN_OR_RETURN(const Decimal quotient,
+                         Divide(a.is_finite() ? Subtract(a, remainder) : a, b));
+  return quotient.Truncated(0);
+}
+
 absl::StatusOr<Decimal> Apply(char op, const Decimal& a, const Decimal& b) {
   switch (op) {
     case '+': return Add(a, b);
     case '-': return Subtract(a, b);
     case '*': return Multiply(a, b);
     case '/': return Divide(a, b);
+    case 'd': return WholeQuotient(a, b);
     default: return Remainder(a, b);
   }
 }
@@ -230,6 +239,7 @@ int64_t FloatSpreadFunction(std::string_view name) {
             rest.remove_prefix(std::min(end + 1, rest.size()));
             ++count;
             sum += value;
+            if (!std::isfinite(value)) squares = NAN;
             if (count > 1) {
               const double distance = value * count - sum;
               squares += distance * distance / (count * (count - 1));

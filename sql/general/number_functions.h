@@ -12,7 +12,7 @@
 namespace varve::sql {
 
 // The number of the function (called_functions.h) that applies + - * / or % to two numerics or to
-// two whole numbers or floats of a type.
+// two whole numbers or floats of a type; or "div" to two numerics.
 int64_t ArithmeticFunction(std::string_view op, Oid type);
 // … "-", "abs", "floor", "ceil", "sign", "sqrt" of one numeric.
 int64_t NumericFunction(std::string_view name);

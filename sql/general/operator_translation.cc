@@ -83,7 +83,7 @@ absl::StatusOr<Expression> Translator::Compare(std::string_view op, Expression l
     return answer(left.sql, right.sql);
   }
   if (IsArrayType(a) && IsArrayType(b)) {
-    return answer(AsList(std::move(left)).sql, AsList(std::move(right)).sql);
+    return answer(OrderOf(left), OrderOf(right));
   }
   if (a == b && a != kJsonOid) {
     return answer(Plain(std::move(left)).sql, Plain(std::move(right)).sql);
@@ -148,6 +148,14 @@ absl::StatusOr<Expression> Translator::Concatenate(Expression left, Expression r
                  : left_is_array ? StrCat("list_append(", left.sql, ", ", right.sql, ")")
                                  : StrCat("list_prepend(", left.sql, ", ", right.sql, ")");
     return result;
+  }
+  const auto is_jsonb = [](const Expression& e) {
+    return e.is_unknown() || e.type.oid == kJsonbOid;
+  };
+  if (is_jsonb(left) && is_jsonb(right) && !(left.is_unknown() && right.is_unknown())) {
+    VARVE_ASSIGN_OR_RETURN(left, CoerceTo(std::move(left), {kJsonbOid}));
+    VARVE_ASSIGN_OR_RETURN(right, CoerceTo(std::move(right), {kJsonbOid}));
+    return CallFunction("jsonb_concat", {std::move(left), std::move(right)}, location);
   }
   if (left.type.oid == kByteaOid || right.type.oid == kByteaOid) {
     VARVE_ASSIGN_OR_RETURN(left, CoerceTo(std::move(left), {kByteaOid}));
@@ -274,31 +282,22 @@ absl::StatusOr<Expression> Translator::Operate(std::string_view op, Expression l
     }
     VARVE_ASSIGN_OR_RETURN(right, CoerceTo(std::move(right), left.type));
     Expression result = ResultOf(left, right, kBoolOid, location);
-    result.sql = StrCat(op == "&&" ? "list_has_any(" : "list_has_all(", AsList(std::move(left)).sql,
-                        ", ", AsList(std::move(right)).sql, ")");
+    // No array contains a NULL, which DuckDB would overlook.
+    std::string lists[] = {OrderOf(left), OrderOf(right)};
+    SharedOperands shared;
+    shared.Share(lists);
+    result.sql = shared.Around(op == "&&" ? StrCat("list_has_any(", lists[0], ", ", lists[1], ")")
+                                          : StrCat("(list_has_all(", lists[0], ", ", lists[1],
+                                                   ") AND (", lists[0], " IS NULL OR list_count(",
+                                                   lists[1], ") = len(", lists[1], ")))"));
     return result;
   }
   if (op == "->" || op == "->>" || op == "#>" || op == "#>>") {
-    const bool as_text = op.ends_with(">>");
-    if (left.is_unknown() || (left.type.oid != kJsonOid && left.type.oid != kJsonbOid)) {
-      return NoOperator(op, &left, right, location);
-    }
-    const bool by_path = op.starts_with('#');
-    if (right.is_unknown()) {
-      VARVE_ASSIGN_OR_RETURN(
-          right, CoerceTo(std::move(right), {by_path ? Oid{kTextArrayOid} : Oid{kTextOid}}));
-    }
-    if (by_path) {
-      right.sql = StrCat("('/' || array_to_string(", AsList(right).sql, ", '/'))");
-    }
-    Expression result = ResultOf(left, right, as_text ? Oid{kTextOid} : left.type.oid, location);
-    // Arrays count from 0 in both. DuckDB would bind each -> twice, first as a lambda.
-    result.sql = StrCat(as_text ? "json_extract_string" : "json_extract", "(CAST(", left.sql,
-                        " AS JSON), ", right.sql, ")");
-    if (!as_text) {
-      result.sql = StrCat("CAST(", result.sql, " AS VARCHAR)");
-    }
-    return result;
+    // Operators have rules as functions do.
+    std::vector<Expression> operands = {left, right};
+    VARVE_ASSIGN_OR_RETURN(std::optional<Expression> part, CallByRule(op, &operands, location));
+    if (left.is_unknown() || !part.has_value()) return NoOperator(op, &left, right, location);
+    return *std::move(part);
   }
 
   const auto takes_time = [](const Expression& e) {
@@ -439,11 +438,8 @@ absl::StatusOr<Expression> Translator::TranslateAnyOf(const PgQuery__AExpr& node
   const bool is_any = asks_any;
   Expression result = ResultOf(left, right, kBoolOid, node.location);
   VARVE_ASSIGN_OR_RETURN(const Expression comparison, Operate(op, left, element, node.location));
-  if (const std::string plain = StrCat("(", left.sql, " ", op, " a.x)"); comparison.sql == plain) {
-    if (!is_in) {
-      result.sql = StrCat("(", left.sql, " ", op, is_any ? " ANY(" : " ALL(", right.sql, "))");
-      return result;
-    }
+  if (const std::string plain = StrCat("(", left.sql, " ", op, " a.x)");
+      is_in && comparison.sql == plain) {
     // ANY makes a subquery, which DuckDB does not take everywhere. A NULL among the elements makes
     // unknown what is not found.
     SharedOperands shared;
@@ -455,9 +451,21 @@ absl::StatusOr<Expression> Translator::TranslateAnyOf(const PgQuery__AExpr& node
     result.sql = shared.Around(std::move(result.sql));
     return result;
   }
-  // Any other operator, element by element: the largest or smallest truth, unless a NULL hides it.
-  result.sql = StrCat("(SELECT ", is_any ? "bool_or(" : "bool_and(", comparison.sql,
-                      ") FROM unnest(", right.sql, ") AS a(x))");
+  // Any other operator, element by element. One that decides goes before a NULL, and that before
+  // the answer of an empty array. The operands are fields, as a lambda cannot have subqueries.
+  if (left.is_unknown()) {
+    VARVE_ASSIGN_OR_RETURN(left, CoerceTo(std::move(left), element.type));
+  }
+  Expression operand = left;
+  operand.sql = "struct_extract(o, 'l')";
+  element.sql = "x";
+  VARVE_ASSIGN_OR_RETURN(const Expression test, Operate(op, operand, element, node.location));
+  const std::string_view decides = is_any ? "true" : "false";
+  result.sql = StrCat("list_extract(list_transform(list_transform([struct_pack(l := ", left.sql,
+                      ", r := ", right.sql,
+                      ")], lambda o : list_transform(struct_extract(o, 'r'), lambda x : ", test.sql,
+                      ")), lambda t : CASE WHEN list_contains(t, ", decides, ") THEN ", decides,
+                      " WHEN list_count(t) = len(t) THEN NOT ", decides, " END), 1)");
   return result;
 }
 

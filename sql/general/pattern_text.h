@@ -1,7 +1,7 @@
-// Patterns of PostgreSQL as RE2 reads them, which matches for DuckDB.
+// Patterns of PostgreSQL: regular expressions as RE2 reads them, and what formats have in common.
 //
-// Both know the same language but for a few words: \m, \M and \y (the edges of a word), \Z, the
-// prefixes ***= and ***:. Back references and looking ahead RE2 has not; DuckDB says so.
+// RE2 knows the same language but for a few words: \m, \M and \y (the edges of a word), \Z, the
+// prefixes ***= and ***:. Back references and looking ahead it refuses.
 //
 // Thread-safety: free functions.
 #pragma once
@@ -15,14 +15,24 @@ namespace varve::sql {
 
 std::string RegexForDuckDb(std::string_view pattern);
 
-// The letters of the last argument of regexp_replace and the like, without g: "s" or "is", …
-// Errors: 22023.
-absl::StatusOr<std::string> RegexOptions(std::string_view flags);
-
-// The text to put in, in which \1 is a part of what was found and \& all of it.
-std::string ReplacementForDuckDb(std::string_view replacement);
+// For functions that need to know what matched, not only whether.
+struct ExtractingRegex {
+  std::string text;
+  bool is_greedy = true;  // the longest match counts, or else the shortest
+};
+// Errors: 22023 (the flags); 0A000 where only PostgreSQL's own rules could choose the match.
+absl::StatusOr<ExtractingRegex> RegexToExtract(std::string_view pattern, std::string_view flags);
 
 // What SIMILAR TO takes, as a regular expression. Errors: 2200C, 22025.
 absl::StatusOr<std::string> RegexOfSimilar(std::string_view pattern, std::string_view escape);
+
+// --- Formats of to_char and its like
+
+// A word counts in capitals or in small letters, not in a mixture.
+bool StartsWithFormatWord(std::string_view format, std::string_view word);
+// Takes a quoted text or one character. Requires: not empty.
+std::string TakeFormatLiteral(std::string_view* format);
+// "st" for "21", in the letters of the "TH" or "th" that asks for it.
+std::string OrdinalSuffix(std::string_view digits, std::string_view as_written);
 
 }  // namespace varve::sql

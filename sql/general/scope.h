@@ -94,8 +94,10 @@ struct Scope {
   bool groups_by_key = false;
   bool has_aggregate = false;
   bool has_window = false;
+  bool sorts_by_set = false;  // ORDER BY or DISTINCT ON has a set-returning function
   int aggregate_depth = 0;
   size_t joined_relations = 0;
+  mutable size_t references = 0;  // to its columns so far, also by subqueries
   std::vector<const PgQuery__WindowDef*> windows;
 };
 

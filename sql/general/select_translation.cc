@@ -280,9 +280,22 @@ absl::StatusOr<std::string> Translator::TranslateGroup(const PgQuery__Node& node
 absl::StatusOr<std::string> Translator::TranslateGroups(const PgQuery__SelectStmt& select,
                                                         Scope* scope) {
   std::string sql;
+  bool has_sets = false;
   for (const PgQuery__Node* node : ListOf(select.n_group_clause, select.group_clause)) {
     VARVE_ASSIGN_OR_RETURN(const std::string text, TranslateGroup(*node, select, scope));
     StrAppend(&sql, sql.empty() ? " GROUP BY " : ", ", text);
+    has_sets |= node->node_case == PG_QUERY__NODE__NODE_GROUPING_SET;
+  }
+  // DuckDB knows grouping columns by their text alone, so it could not make one of these NULL.
+  absl::flat_hash_set<std::string_view> texts;
+  for (const PgQuery__Node* target :
+       ListOf(has_sets ? select.n_target_list : 0, select.target_list)) {
+    const auto grouped = scope->grouped_nodes.find(target->res_target->val);
+    if (grouped != scope->grouped_nodes.end() &&
+        (grouped->second.is_constant || !texts.insert(grouped->second.sql).second)) {
+      return ErrorAt(target->res_target->location, sqlstate::kFeatureNotSupported,
+                     "grouping sets over a constant or repeated result column are not supported");
+    }
   }
   return sql;
 }
@@ -363,6 +376,7 @@ absl::StatusOr<std::string> Translator::TranslateOrder(const PgQuery__SelectStmt
     if (value.is_constant && !by_place && !value.returns_set) {
       continue;  // says nothing, and DuckDB would take a number for a place
     }
+    scope->sorts_by_set |= value.returns_set;
     // Rows made in the result are ordered by what was made there, not made anew.
     const bool is_made = value.returns_set && output.has_value() && !by_place;
     StrAppend(&sql, sql.empty() ? " ORDER BY " : ", ",
@@ -501,9 +515,18 @@ absl::StatusOr<Translator::Query> Translator::TranslateSelect(const PgQuery__Sel
           VARVE_ASSIGN_OR_RETURN(value, TranslateExpression(node, scope));
         }
       }
+      scope->sorts_by_set |= value.returns_set;
       // As in GROUP BY, a constant must not look like one.
       StrAppend(&on, on.empty() ? "" : ", ",
                 value.is_constant ? StrCat("CAST(", value.sql, " AS VARCHAR)") : OrderOf(value));
+    }
+    // With ORDER BY, PostgreSQL makes the rows of a function last, unless it sorts by them.
+    const bool expands_later = std::ranges::any_of(
+        query.outputs, [](const Output& output) { return output.value.returns_set; });
+    if (!on.empty() && select.n_sort_clause > 0 && expands_later && !scope->sorts_by_set) {
+      return MakeError(
+          sqlstate::kFeatureNotSupported,
+          "DISTINCT ON with a set-returning function that it does not sort by is not supported");
     }
     if (!on.empty()) {
       distinct = StrCat("DISTINCT ON (", on, ") ");

@@ -286,7 +286,9 @@ absl::Status LikePattern(const RunContext&, Arguments arguments, ColumnVector* r
 }
 
 absl::Status ToCharNumber(const RunContext&, Arguments arguments, ColumnVector* result) {
-  result->AppendBytes(FormatNumber(Decimal::Parse(arguments[0].bytes()), arguments[1].bytes()));
+  VARVE_ASSIGN_OR_RETURN(const std::string text,
+                         FormatNumber(Decimal::Parse(arguments[0].bytes()), arguments[1].bytes()));
+  result->AppendBytes(text);
   return absl::OkStatus();
 }
 

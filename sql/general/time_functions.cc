@@ -1,7 +1,9 @@
 // Functions of times that DuckDB has not, or that depend on the session.
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <utility>
 
 #include "base/interval.h"
 #include "base/status.h"
@@ -37,9 +39,7 @@ Interval Between(int64_t later, int64_t earlier) {
   if (is_negative) {
     std::swap(later, earlier);
   }
-  const auto day_of = [](int64_t micros) {
-    return micros / kMicrosPerDay - (micros % kMicrosPerDay < 0 ? 1 : 0);
-  };
+  const auto day_of = [](int64_t micros) { return FloorDivide(micros, kMicrosPerDay); };
   const CivilDay a = CivilFromDays(day_of(later));
   const CivilDay b = CivilFromDays(day_of(earlier));
   int64_t micros =
@@ -87,15 +87,68 @@ absl::Status AgeZoned(const RunContext& run, Arguments arguments, ColumnVector* 
   return absl::OkStatus();
 }
 
-absl::Status ToChar(const RunContext&, Arguments arguments, ColumnVector* result) {
-  result->AppendBytes(FormatTime(arguments[0].int64_value(), arguments[1].bytes(), "", 0));
+bool IsInfiniteTime(int64_t time) {
+  return time == kInfinity || time == kMinusInfinity;
+}
+
+absl::Status AppendFormatted(int64_t time, std::string_view pattern, const TimeZone* zone,
+                             ColumnVector* result) {
+  if (IsInfiniteTime(time) || pattern.empty()) {
+    result->AppendNull();
+    return absl::OkStatus();
+  }
+  const int32_t offset = zone == nullptr ? 0 : zone->OffsetAt(time);
+  VARVE_ASSIGN_OR_RETURN(const int64_t local, CheckedTimestamp(int128_t{time} + offset * kSecond));
+  result->AppendBytes(
+      FormatTime(local, pattern, zone == nullptr ? "" : zone->AbbreviationAt(time), offset));
   return absl::OkStatus();
 }
+absl::Status ToChar(const RunContext&, Arguments arguments, ColumnVector* result) {
+  return AppendFormatted(arguments[0].int64_value(), arguments[1].bytes(), nullptr, result);
+}
 absl::Status ToCharZoned(const RunContext& run, Arguments arguments, ColumnVector* result) {
-  const int64_t utc = arguments[0].int64_value();
-  const TimeZone& zone = run.format.time_zone;
-  result->AppendBytes(
-      FormatTime(LocalOf(run, utc), arguments[1].bytes(), zone.name(), zone.OffsetAt(utc)));
+  return AppendFormatted(arguments[0].int64_value(), arguments[1].bytes(), &run.format.time_zone,
+                         result);
+}
+
+// Months, then days, both on the session's clocks; then the time.
+template <int kSign>
+absl::Status AddInterval(const RunContext& run, Arguments arguments, ColumnVector* result) {
+  int64_t time = arguments[0].int64_value();
+  const Interval interval = UnpackInterval(arguments[1].int128_value());
+  for (const Interval step :
+       {Interval{.months = interval.months}, Interval{.days = interval.days}}) {
+    if (IsInfiniteTime(time) || step == Interval()) continue;
+    VARVE_ASSIGN_OR_RETURN(
+        int64_t local,
+        CheckedTimestamp(int128_t{time} + run.format.time_zone.OffsetAt(time) * kSecond));
+    const int64_t today = FloorDivide(local, kMicrosPerDay);
+    const CivilDay date = CivilFromDays(today);
+    const auto first_of = [&](int64_t later) {
+      const int64_t month = date.year * 12 + date.month - 1 + int64_t{kSign} * step.months + later;
+      return DaysFromCivil(FloorDivide(month, 12),
+                           static_cast<int>(month - FloorDivide(month, 12) * 12) + 1, 1);
+    };
+    const int64_t day =
+        std::min(first_of(0) + date.day, first_of(1)) - 1 + int64_t{kSign} * step.days;
+    VARVE_ASSIGN_OR_RETURN(local, CheckedTimestamp(local + int128_t{day - today} * kMicrosPerDay));
+    time = local - run.format.time_zone.OffsetOfLocal(local) * kSecond;
+  }
+  if (!IsInfiniteTime(time)) {
+    VARVE_ASSIGN_OR_RETURN(time, CheckedTimestamp(time + int128_t{kSign} * interval.micros));
+  }
+  result->AppendInt64(time);
+  return absl::OkStatus();
+}
+
+absl::Status SubtractTimes(const RunContext&, Arguments arguments, ColumnVector* result) {
+  int64_t micros = 0;
+  if (IsInfiniteTime(arguments[0].int64_value()) || IsInfiniteTime(arguments[1].int64_value()) ||
+      __builtin_sub_overflow(arguments[0].int64_value(), arguments[1].int64_value(), &micros)) {
+    return MakeError(sqlstate::kDatetimeFieldOverflow, "interval out of range");
+  }
+  result->AppendInt128(PackInterval(
+      {.days = static_cast<int32_t>(micros / kMicrosPerDay), .micros = micros % kMicrosPerDay}));
   return absl::OkStatus();
 }
 
@@ -138,6 +191,9 @@ absl::Status Justify(bool hours, bool days, const Datum& value, ColumnVector* re
     interval.micros -= kMicrosPerDay;
     ++whole_days;
   }
+  if (!std::in_range<int32_t>(months) || !std::in_range<int32_t>(whole_days)) {
+    return MakeError(sqlstate::kDatetimeFieldOverflow, "interval out of range");
+  }
   interval.months = static_cast<int32_t>(months);
   interval.days = static_cast<int32_t>(whole_days);
   result->AppendInt128(PackInterval(interval));
@@ -156,6 +212,8 @@ absl::Status JustifyInterval(const RunContext&, Arguments arguments, ColumnVecto
 constexpr std::string_view kNoSuchFunction = "there is no such function";
 constexpr std::string_view kSession = "the time of the transaction, which is the session's";
 constexpr std::string_view kCalendar = "counts days from the earlier month";
+constexpr std::string_view kMonthsFirst = "months go first, whatever the signs";
+constexpr std::string_view kEqualDays = "every day has 24 hours";
 
 constexpr auto kTimeRules = std::to_array<FunctionRule>({
     {"now", "", kTimestampTzOid, "", kSession, Now, true, true},
@@ -165,6 +223,12 @@ constexpr auto kTimeRules = std::to_array<FunctionRule>({
     {"age", "ss", kIntervalOid, "", kCalendar, AgeBetween},
     {"age", "z", kIntervalOid, "", kCalendar, AgeZoned, true, true},
     {"age", "s", kIntervalOid, "", kCalendar, Age, true, true},
+    {"timestamptz_pl_interval", "zv", kTimestampTzOid, "", kMonthsFirst, AddInterval<1>, true,
+     true},
+    {"timestamptz_mi_interval", "zv", kTimestampTzOid, "", kMonthsFirst, AddInterval<-1>, true,
+     true},
+    {"timestamp_mi", "zz", kIntervalOid, "", kEqualDays, SubtractTimes},
+    {"timestamp_mi", "ss", kIntervalOid, "", kEqualDays, SubtractTimes},
     {"to_char", "zt", kTextOid, "", kNoSuchFunction, ToCharZoned, true, true},
     {"to_char", "st", kTextOid, "", kNoSuchFunction, ToChar},
     {"to_date", "tt", kDateOid, "", kNoSuchFunction, ToDate},

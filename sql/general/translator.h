@@ -225,17 +225,14 @@ class Translator {
   absl::StatusOr<std::optional<Expression>> CallSpecially(std::string_view name,
                                                           std::vector<Expression>* arguments,
                                                           int32_t location);
-  absl::StatusOr<std::optional<Expression>> CallExtract(std::string_view name,
-                                                        std::vector<Expression>* arguments,
-                                                        int32_t location);
   absl::StatusOr<std::string> AsJson(Expression value, bool is_key);
   absl::StatusOr<std::optional<Expression>> RowAsJson(const PgQuery__Node& node, bool is_binary,
                                                       Scope* scope);
   absl::StatusOr<std::optional<Expression>> CallJson(std::string_view name,
                                                      std::vector<Expression>* arguments);
-  absl::StatusOr<std::optional<Expression>> CallRegex(std::string_view name,
-                                                      std::vector<Expression>* arguments,
-                                                      int32_t location);
+  absl::StatusOr<std::optional<Expression>> FinishJson(Expression json, bool is_binary);
+  absl::StatusOr<std::optional<Expression>> SearchArray(std::string_view name, Expression array,
+                                                        Expression wanted);
   absl::StatusOr<std::optional<Expression>> CallWithNumeric(std::string_view name,
                                                             std::vector<Expression>* arguments);
   absl::StatusOr<std::optional<Expression>> CallSystem(std::string_view name,

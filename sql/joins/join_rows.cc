@@ -81,7 +81,6 @@ absl::Status ReadOnlyValue(const GeneralQuery& subquery, const Row& parameters,
 
 absl::StatusOr<Row> EvaluateConstants(const JoinPlan& plan, const Row* parameters) {
   const JoinContext& context = plan.context;
-  const auto is_cancelled = [] { return !CheckCancellation().ok(); };
   Row values(plan.constants.size());
   std::string scratch;
   for (size_t i = 0; i < values.size(); ++i) {
@@ -94,7 +93,8 @@ absl::StatusOr<Row> EvaluateConstants(const JoinPlan& plan, const Row* parameter
       }
     } else if (parameters != nullptr) {
       from = subquery->columns().front().type;
-      VARVE_RETURN_IF_ERROR(ReadOnlyValue(*subquery, *parameters, is_cancelled, &values, i));
+      VARVE_RETURN_IF_ERROR(
+          ReadOnlyValue(*subquery, *parameters, CurrentCancellation(), &values, i));
     }
     if (values[i].is_null() || from == type) continue;
     Datum value;

@@ -33,6 +33,11 @@ absl::Status CheckCancellation() {
              : absl::OkStatus();
 }
 
+std::function<bool()> CurrentCancellation() {
+  if (thread_is_cancelled != nullptr) return *thread_is_cancelled;
+  return [] { return false; };
+}
+
 class CancellationWatch::Watchdog {
  public:
   static Watchdog& Get() {

@@ -28,6 +28,9 @@ class CancellationScope {
 // 57014 if the statement of the calling thread should stop.
 absl::Status CheckCancellation();
 
+// The callback of the scope in force, for a part of the statement that asks for one.
+std::function<bool()> CurrentCancellation();
+
 // For work that cannot poll: once the statement should stop, `interrupt` is called repeatedly.
 class CancellationWatch {
  public:

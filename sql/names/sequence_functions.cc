@@ -105,7 +105,7 @@ class SessionSequences {
     VARVE_ASSIGN_OR_RETURN(FoundSequence* const found, FindToChange(oid, "nextval()"));
     VARVE_ASSIGN_OR_RETURN(const int64_t number, NextOf(found));
     values_->last_of[oid] = number;
-    values_->last = number;
+    values_->last = oid;
     return number;
   }
 
@@ -121,7 +121,7 @@ class SessionSequences {
   }
 
   absl::StatusOr<int64_t> Last() const {
-    if (values_->last.has_value()) return *values_->last;
+    if (values_->last.has_value()) return values_->last_of.at(*values_->last);
     return MakeError(sqlstate::kObjectNotInPrerequisiteState,
                      "lastval is not yet defined in this session");
   }

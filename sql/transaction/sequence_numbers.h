@@ -62,7 +62,7 @@ class SequenceNumbers {
 
 struct SequenceValues {
   std::map<Oid, int64_t> last_of;  // currval, by sequence
-  std::optional<int64_t> last;     // lastval
+  std::optional<Oid> last;         // the sequence of lastval
 };
 
 }  // namespace varve::sql

@@ -31,8 +31,11 @@ std::optional<IntervalField> LastField(const PgType& type) {
 absl::Status ParsePgInterval(const PgType& type, std::string_view text, Interval* interval) {
   const std::string lower = AsciiStrToLower(FromAbsl(absl::StripAsciiWhitespace(ToAbsl(text))));
   const std::optional<IntervalField> last = type.modifier < 0 ? std::nullopt : LastField(type);
-  switch (ParseIntervalFields(lower, {.default_unit = last.value_or(IntervalField::kSecond)},
-                              interval)) {
+  const IntervalSyntax syntax = {
+      .default_unit = last.value_or(IntervalField::kSecond),
+      .clock_starts_at_minutes =
+          last.has_value() && FormatType(type).starts_with("interval minute to")};
+  switch (ParseIntervalFields(lower, syntax, interval)) {
     case IntervalFault::kNone: break;
     case IntervalFault::kOutOfRange:
       return MakeError(sqlstate::kIntervalFieldOverflow,

@@ -44,23 +44,6 @@ void AppendUtf8(uint32_t character, std::string* out) {
   }
 }
 
-void AppendQuoted(std::string_view text, std::string* out) {
-  constexpr std::string_view kEscaped = "\b\f\n\r\t\"\\";
-  constexpr std::string_view kLetters = "bfnrt\"\\";
-  out->push_back('"');
-  for (const char c : text) {
-    if (const size_t place = kEscaped.find(c); place != std::string_view::npos) {
-      out->push_back('\\');
-      out->push_back(kLetters[place]);
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      StrAppend(out, "\\u00", BytesToHexString({&c, 1}));
-    } else {
-      out->push_back(c);
-    }
-  }
-  out->push_back('"');
-}
-
 struct ByLengthAndBytes {
   bool operator()(const std::string& a, const std::string& b) const {
     return a.size() != b.size() ? a.size() < b.size() : a < b;
@@ -80,7 +63,33 @@ class JsonParser {
     return token_ == Token::kEnd ? absl::OkStatus() : Unexpected("end of input");
   }
 
+  absl::StatusOr<JsonParts> Split() {
+    JsonParts parts;
+    VARVE_RETURN_IF_ERROR(Next());
+    parts.type = Is('{')                    ? "object"
+                 : Is('[')                  ? "array"
+                 : token_ == Token::kString ? "string"
+                 : token_ == Token::kNumber ? "number"
+                 : TokenText() == "null"    ? "null"
+                                            : "boolean";
+    parts.string = string_;
+    outer_members_ = &parts.members;
+    std::string ignored;
+    VARVE_RETURN_IF_ERROR(ParseValue(0, &ignored));
+    return parts;
+  }
+
  private:
+  // Of an array or object at this depth.
+  absl::Status ParseMember(int depth, const std::string& key, std::string* out) {
+    const size_t begin = begin_;
+    VARVE_RETURN_IF_ERROR(ParseValue(depth + 1, out));
+    if (depth == 0 && outer_members_ != nullptr) {
+      outer_members_->push_back({.key = key, .value = text_.substr(begin, previous_end_ - begin)});
+    }
+    return absl::OkStatus();
+  }
+
   char Peek() const { return at_ < text_.size() ? text_[at_] : '\0'; }
   bool Is(char punctuation) const {
     return token_ == Token::kPunctuation && text_[begin_] == punctuation;
@@ -97,6 +106,7 @@ class JsonParser {
   }
 
   absl::Status Next() {
+    previous_end_ = at_;
     while (Peek() == ' ' || Peek() == '\t' || Peek() == '\n' || Peek() == '\r') {
       ++at_;
     }
@@ -257,7 +267,7 @@ class JsonParser {
       case Token::kPunctuation: return Unexpected("JSON value");
       case Token::kString:
         if (is_jsonb_) {
-          AppendQuoted(string_, out);
+          AppendJsonString(string_, out);
         }
         break;
       case Token::kNumber:
@@ -277,7 +287,7 @@ class JsonParser {
     VARVE_RETURN_IF_ERROR(Next());
     if (!Is(']')) {
       for (;;) {
-        VARVE_RETURN_IF_ERROR(ParseValue(depth + 1, out));
+        VARVE_RETURN_IF_ERROR(ParseMember(depth, "", out));
         if (!Is(',')) {
           break;
         }
@@ -308,7 +318,7 @@ class JsonParser {
         }
         VARVE_RETURN_IF_ERROR(Next());
         std::string value;
-        VARVE_RETURN_IF_ERROR(ParseValue(depth + 1, &value));
+        VARVE_RETURN_IF_ERROR(ParseMember(depth, key, &value));
         if (is_jsonb_) {
           members[std::move(key)] = std::move(value);
         }
@@ -326,7 +336,7 @@ class JsonParser {
     bool is_first = true;
     for (const auto& [key, value] : members) {
       out->append(std::exchange(is_first, false) ? "" : ", ");
-      AppendQuoted(key, out);
+      AppendJsonString(key, out);
       StrAppend(out, ": ", value);
     }
     out->push_back('}');
@@ -337,6 +347,8 @@ class JsonParser {
   bool is_jsonb_;
   size_t begin_ = 0;  // of the token
   size_t at_ = 0;     // behind it
+  size_t previous_end_ = 0;
+  std::vector<JsonParts::Member>* outer_members_ = nullptr;
   Token token_ = Token::kEnd;
   std::string string_;  // what a string token stands for
 };
@@ -353,6 +365,27 @@ absl::Status ParseJsonb(std::string_view text, std::string* canonical) {
   VARVE_RETURN_IF_ERROR(JsonParser(text, /*is_jsonb=*/true).Parse(&result));
   *canonical = std::move(result);
   return absl::OkStatus();
+}
+
+absl::StatusOr<JsonParts> SplitJson(std::string_view text) {
+  return JsonParser(text, /*is_jsonb=*/true).Split();
+}
+
+void AppendJsonString(std::string_view text, std::string* out) {
+  constexpr std::string_view kEscaped = "\b\f\n\r\t\"\\";
+  constexpr std::string_view kLetters = "bfnrt\"\\";
+  out->push_back('"');
+  for (const char c : text) {
+    if (const size_t place = kEscaped.find(c); place != std::string_view::npos) {
+      out->push_back('\\');
+      out->push_back(kLetters[place]);
+    } else if (static_cast<unsigned char>(c) < 0x20) {
+      StrAppend(out, "\\u00", BytesToHexString({&c, 1}));
+    } else {
+      out->push_back(c);
+    }
+  }
+  out->push_back('"');
 }
 
 }  // namespace varve::sql

@@ -294,7 +294,7 @@ absl::Status ConvertType(const PgType& from, const Datum& value, Oid to, CastCon
   }
   std::string text;
   AppendCastText(from, value, settings, &text);
-  if (IsCharacterType(to)) {
+  if (IsCharacterType(to) && to != kCharOid) {
     *scratch = std::move(text);
     *result = Datum::Bytes(*scratch);
     return absl::OkStatus();

@@ -56,6 +56,14 @@ TimeZone TimeZone::Fixed(int32_t seconds_east) {
   return zone;
 }
 
+std::string TimeZone::AbbreviationAt(int64_t utc_micros) const {
+  if (name_.starts_with('<')) return name_.substr(1, name_.find('>') - 1);
+  if (!zone_.has_value() || zone_->name().starts_with("Fixed/")) {
+    return name_.substr(0, name_.find_first_of("+-0123456789"));
+  }
+  return zone_->At(absl::FromUnixMicros(utc_micros)).zone_abbr;
+}
+
 int32_t TimeZone::OffsetAt(int64_t utc_micros) const {
   return zone_.has_value() ? zone_->At(absl::FromUnixMicros(utc_micros)).offset : 0;
 }

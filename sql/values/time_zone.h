@@ -26,6 +26,8 @@ class TimeZone {
   const std::string& name() const { return name_; }
   bool is_utc() const { return !zone_.has_value(); }
 
+  // "CEST", "-01:30".
+  std::string AbbreviationAt(int64_t utc_micros) const;
   // Seconds east of UTC at a time given in microseconds since 1970-01-01 00:00:00 UTC.
   int32_t OffsetAt(int64_t utc_micros) const;
   // … at a time of the zone's own clocks. What is skipped there or happens twice counts as

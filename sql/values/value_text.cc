@@ -286,6 +286,7 @@ absl::Status ParseBytes(const PgType& type, std::string_view text, const FormatS
   if (type.oid == kCharOid && text.size() == 4 && text[0] == '\\' && is_octal(1, '3') &&
       is_octal(2, '7') && is_octal(3, '7')) {
     const absl::Status status = ParseBytea(type, text, scratch);
+    if (text == "\\000") scratch->clear();  // the empty datum stands for the zero
     *value = *scratch;
     return status;
   }
