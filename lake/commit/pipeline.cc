@@ -211,7 +211,7 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
     {.stage = Stage::kDerive,
      .name = "statistics-cache",
      .origins = {kClient, kMerge, kRestore, kRetract, kHeal},
-     .run = [](PipelineRun& run) { return AnnounceStatistics(run.pending, run.rows); },
+     .run = [](PipelineRun& run) { return AnnounceStatistics(run.catalog, run.pending, run.rows); },
      .needs_guard = true},
 
     {.stage = Stage::kValidate,

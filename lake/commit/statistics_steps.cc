@@ -83,13 +83,14 @@ absl::Status CorrectStatistics(const Catalog& catalog, const PendingCommit& pend
 }
 
 // An edit by hand changes no snapshot, so its author attaches again, as with PostgreSQL.
-absl::Status AnnounceStatistics(const PendingCommit& pending, RowTransaction* rows) {
+absl::Status AnnounceStatistics(const Catalog& catalog, const PendingCommit& pending,
+                                RowTransaction* rows) {
   const CommitView commit(rows);
   if (pending.origin == CommitOrigin::kClient &&
       (!commit.adds_snapshot() || IsPartOfCopy(commit))) {
     return absl::OkStatus();
   }
-  return InvalidateStatisticsCaches(rows);
+  return InvalidateStatisticsCaches(catalog, rows);
 }
 
 }  // namespace varve

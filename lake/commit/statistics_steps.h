@@ -14,6 +14,7 @@ namespace varve {
 absl::Status CorrectStatistics(const Catalog& catalog, const PendingCommit& pending,
                                RowTransaction* rows);
 
-absl::Status AnnounceStatistics(const PendingCommit& pending, RowTransaction* rows);
+absl::Status AnnounceStatistics(const Catalog& catalog, const PendingCommit& pending,
+                                RowTransaction* rows);
 
 }  // namespace varve

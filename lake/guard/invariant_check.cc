@@ -125,7 +125,10 @@ void InvariantCheck::FindNewFiles() {
   const bool has_several_snapshots = after_.last_snapshot() > before_.last_snapshot() + 1;
   after_.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
     const int64_t table = file.Key(0);
-    if (file.Key(1) < before_.counters().next_file_id) return;
+    // The server may have moved the counter past an id that nobody has used.
+    const bool is_new = file.Key(1) >= before_.counters().next_file_id ||
+                        (file.is_live() && !before_.Has(kDataFile, {table, file.Key(1)}));
+    if (!is_new) return;
     with_new_files_->insert(table);
     // A branch may have flushed or compacted rows of its own, which main has never had.
     if (has_several_snapshots && !file.Value("partial_max").is_null()) moved_.insert(table);

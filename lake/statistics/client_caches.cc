@@ -2,14 +2,42 @@
 
 #include <string>
 
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/commit_listener.h"
 #include "catalog/snapshot_counters.h"
 #include "lake/altered_columns.h"
 #include "lake/table_statistics.h"
 
 namespace varve {
 namespace {
+
+// The latest next_file_id that was raised. It is forgotten at a restart, and then the guard refuses
+// a writer that has not read the counter again.
+class RaisedCounter : public CommitListener {
+ public:
+  void Set(int64_t sent, int64_t raised) {
+    const absl::MutexLock lock(&mutex_);
+    sent_ = sent;
+    raised_ = raised;
+  }
+  // Whether `sent` is below `stored` only because that was raised.
+  bool Explains(int64_t sent, int64_t stored) const {
+    const absl::MutexLock lock(&mutex_);
+    return stored == raised_ && sent >= sent_ && sent < stored;
+  }
+  bool is_empty() const {
+    const absl::MutexLock lock(&mutex_);
+    return raised_ < 0;
+  }
+
+ private:
+  mutable absl::Mutex mutex_;
+  int64_t sent_ ABSL_GUARDED_BY(mutex_) = -1;
+  int64_t raised_ ABSL_GUARDED_BY(mutex_) = -1;
+};
 
 // Heal may remove rows that nobody reads.
 absl::StatusOr<bool> WritesOtherStatistics(const CommitView& commit) {
@@ -46,14 +74,14 @@ absl::StatusOr<bool> ChangesColumnType(const CommitView& commit) {
 
 }  // namespace
 
-absl::Status InvalidateStatisticsCaches(RowTransaction* rows) {
+absl::Status InvalidateStatisticsCaches(const Catalog& catalog, RowTransaction* rows) {
   const CommitView commit(rows);
-  if (!commit.Changes(kTableStats) && !commit.Changes(kTableColumnStats) &&
-      !commit.Changes(kColumn)) {
-    return absl::OkStatus();
-  }
+  RaisedCounter& last_raise = catalog.listener<RaisedCounter>();
   VARVE_ASSIGN_OR_RETURN(const bool has_moved, AddsDataFile(commit));
-  if (has_moved) return absl::OkStatus();
+  const bool may_invalidate =
+      !has_moved &&
+      (commit.Changes(kTableStats) || commit.Changes(kTableColumnStats) || commit.Changes(kColumn));
+  if (!may_invalidate && last_raise.is_empty()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters cached,
                          ReadCounters(commit.before(), commit.before()->last_snapshot));
   if (cached.next_file_id < 0) return absl::OkStatus();
@@ -63,20 +91,26 @@ absl::Status InvalidateStatisticsCaches(RowTransaction* rows) {
   const size_t counter = *snapshots->columns.Find("next_file_id");
   std::string name;
   Row snapshot;
+  int64_t sent = -1;
   VARVE_RETURN_IF_ERROR(commit.ForEachRow(CommitView::Side::kAfter, kSnapshot,
                                           {static_cast<int64_t>(last)}, VersionSet::kLive,
                                           [&](const VisitedRow& row) {
-                                            if (row.Int(counter) == cached.next_file_id) {
-                                              name = row.version().handle;
-                                              snapshot = Row(row.values());
-                                            }
+                                            sent = row.Int(counter);
+                                            name = row.version().handle;
+                                            snapshot = Row(row.values());
                                             return absl::OkStatus();
                                           }));
-  if (name.empty()) return absl::OkStatus();
+  if (sent != cached.next_file_id && !last_raise.Explains(sent, cached.next_file_id)) {
+    last_raise.Set(-1, -1);  // the writer has moved on by itself
+    return absl::OkStatus();
+  }
   VARVE_ASSIGN_OR_RETURN(const bool has_other_statistics, WritesOtherStatistics(commit));
   VARVE_ASSIGN_OR_RETURN(const bool has_other_type, ChangesColumnType(commit));
-  if (!has_other_statistics && !has_other_type) return absl::OkStatus();
-  snapshot.Set(counter, Datum::Int64(SaturatingSum(cached.next_file_id, 1)));
+  const int64_t raised =
+      SaturatingSum(cached.next_file_id, has_other_statistics || has_other_type ? 1 : 0);
+  if (raised == sent) return absl::OkStatus();
+  last_raise.Set(sent, raised);
+  snapshot.Set(counter, Datum::Int64(raised));
   return rows->Update(snapshots, {.handle = name, .begin = last}, snapshot.values());
 }
 

@@ -5,14 +5,15 @@
 #pragma once
 
 #include "absl/status/status.h"
+#include "catalog/catalog.h"
 #include "catalog/commit_view.h"
 #include "catalog/row_transaction.h"
 
 namespace varve {
 
 // Raises next_file_id of the transaction's last snapshot, if it changes statistics or a column's
-// type and has not.
-absl::Status InvalidateStatisticsCaches(RowTransaction* rows);
+// type and has not. A writer that goes on from the number it sent last is raised along.
+absl::Status InvalidateStatisticsCaches(const Catalog& catalog, RowTransaction* rows);
 
 // Aborted, with the words on which DuckDB retries, if the commit adds a snapshot whose counters
 // follow from ones that have been raised since. Heal does that without a snapshot of its own.

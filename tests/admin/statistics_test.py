@@ -212,6 +212,22 @@ class ClientTest(ModelLakeTest):
         self.assertEqual(client.select("SELECT next_file_id FROM ducklake_snapshot ORDER BY snapshot_id DESC LIMIT 2"),
                          [(2,), (1,)])
 
+    def test_a_writer_that_counts_on_from_its_own_number_is_raised_along(self):
+        client = self.start()
+        widen_float(client)  # sends 1
+
+        def commit(next_file_id):
+            last = client.snapshots()[-1]
+            client.cursor.execute(f"""BEGIN;
+                INSERT INTO ducklake_snapshot SELECT {last + 1}, now(), schema_version, next_catalog_id, {next_file_id}
+                  FROM ducklake_snapshot WHERE snapshot_id = {last};
+                INSERT INTO ducklake_snapshot_changes (snapshot_id) VALUES ({last + 1}); COMMIT""")
+            return client.select(f"SELECT next_file_id FROM ducklake_snapshot WHERE snapshot_id = {last + 1}")
+
+        self.assertEqual(commit(1) + commit(1), [(2,), (2,)])
+        with self.assertRaisesRegex(psycopg2.Error, "next-id-order"):
+            commit(0)
+
     def test_commit_from_counters_that_heal_has_raised_is_retried(self):
         client = self.start()
         client.cursor.execute("SET varve.guard = off")
