@@ -94,14 +94,32 @@ Coverage CoverageOf(const RelationColumns* columns, const HandleRange& range) {
 // those as the tiers for decoding the pack once, and they then answer in a fiftieth of the time.
 constexpr uint64_t kLongScan = 256;
 
+uint64_t ColumnarRowsOf(const CatalogState& state, RelationId relation) {
+  const RelationColumns* const columns = state.columnar->Find(relation);
+  if (columns == nullptr) {
+    return 0;
+  }
+  uint64_t rows = 0;
+  for (const ColumnarPart& part : columns->l1) {
+    rows += part.table->num_rows();
+  }
+  for (const ColumnarSegment& segment : columns->segments) {
+    rows += segment.rows();
+  }
+  return rows;
+}
+
 // Whether rows have been changed so often in memory that the row store, which has their newest
-// images alone, is faster than walking along all changes.
-bool HasLongChains(const CatalogState& state, RelationId relation) {
+// images alone, is faster than walking along all changes. For a scan of the whole relation, the row
+// store would also have to read the rows of the columnar files.
+bool HasLongChains(const CatalogState& state, const ScanRequest& request) {
   constexpr size_t kChangesPerRow = 4;
+  const RelationId relation = request.relation->id;
+  const uint64_t unchanged = request.range.lower.empty() ? ColumnarRowsOf(state, relation) : 0;
   for (const MemorySet* set = state.memory.get(); set != nullptr; set = set->older.get()) {
     const RelationMemory* const memory = set->Find(relation);
     if (memory != nullptr &&
-        memory->rows->num_mutations() > kChangesPerRow * memory->rows->num_rows()) {
+        memory->rows->num_mutations() > kChangesPerRow * (memory->rows->num_rows() + unchanged)) {
       return true;
     }
   }
@@ -141,17 +159,10 @@ uint64_t UnflushedBytes(const CatalogState& state) {
 }  // namespace
 
 bool IsMemoryWorthRebuilding(const CatalogState& state, RelationId relation) {
-  const RelationColumns* const columns = state.columnar->Find(relation);
-  if (columns == nullptr || !state.columnar->IsComplete(relation)) {
+  if (!state.columnar->IsComplete(relation)) {
     return false;  // the row store will answer
   }
-  uint64_t rows = 0;
-  for (const ColumnarPart& part : columns->l1) {
-    rows += part.table->num_rows();
-  }
-  for (const ColumnarSegment& segment : columns->segments) {
-    rows += segment.rows();
-  }
+  const uint64_t rows = ColumnarRowsOf(state, relation);
   return rows >= kManyRows && UnflushedBytes(state) <= rows * kChangeBytesPerRow;
 }
 
@@ -183,7 +194,7 @@ absl::StatusOr<bool> IsAnsweredByTiers(const CatalogState& state, const ScanRequ
     why_not = "versions that no snapshot shows are asked for, too, which the row store alone has";
   }
   if (path == ScanPath::kAuto) {
-    if (!why_not.empty() || HasLongChains(state, relation.id)) {
+    if (!why_not.empty() || HasLongChains(state, request)) {
       return false;
     }
     const Coverage coverage = CoverageOf(state.columnar->Find(relation.id), request.range);

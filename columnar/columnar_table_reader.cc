@@ -214,6 +214,16 @@ absl::Status ColumnarTableReader::ReadPackSelected(size_t pack, ColumnSlot slot,
     out->AppendSelected(*cached, selection);
     return absl::OkStatus();
   }
+  // A few texts take as long to decompress as all, so the second reader of a pack caches them.
+  if (options_.cache != nullptr && out->type() == PhysicalType::kBytes) {
+    const PackKey mark = KeyOf(pack, *column, PackForm::kWanted);
+    if (options_.cache->Contains(mark)) {
+      VARVE_ASSIGN_OR_RETURN(const auto all, ReadPackShared(pack, slot, out->type()));
+      out->AppendSelected(*all, selection);
+      return absl::OkStatus();
+    }
+    options_.cache->Insert(mark, std::make_shared<ColumnVector>(PhysicalType::kBool));
+  }
   std::vector<Wanted> wanted;
   Want(pack, *column, &wanted);
   std::vector<FilePiece> pieces;

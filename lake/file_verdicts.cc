@@ -1,7 +1,6 @@
 #include "lake/file_verdicts.h"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 namespace varve {
@@ -60,25 +59,18 @@ void FileVerdicts::Add(std::span<const int64_t> ids, std::span<const uint8_t> ve
       return;
     }
     const Chunk& chunk = chunks_[chunk_];
-    if (chunk.ids[next_] != ids[i]) {
-      ++i;
-      continue;
+    // Mostly the rows are those of the next files, with rows of ended files between them.
+    uint8_t* const of_files = verdicts_.data() + chunk.first;
+    const std::span<const int64_t> files = chunk.ids;
+    size_t next = next_;
+    for (; i < ids.size(); ++i) {
+      if (ids[i] > files[next]) {
+        if (next + 1 == files.size() || ids[i] > files[next + 1]) break;
+        ++next;
+      }
+      if (ids[i] == files[next]) of_files[next] = std::max(of_files[next], verdicts[i]);
     }
-    // Mostly the rows are those of the next files, one each.
-    const std::span<const int64_t> files = chunk.ids.subspan(next_);
-    size_t count = std::min(files.size(), ids.size() - i);
-    if (std::memcmp(&ids[i], files.data(), count * sizeof(int64_t)) != 0) {
-      const auto differ =
-          std::mismatch(files.begin(), files.begin() + static_cast<std::ptrdiff_t>(count),
-                        ids.begin() + static_cast<std::ptrdiff_t>(i));
-      count = static_cast<size_t>(differ.first - files.begin());
-    }
-    uint8_t* const of_files = verdicts_.data() + chunk.first + next_;
-    for (size_t k = 0; k < count; ++k) {
-      of_files[k] = std::max(of_files[k], verdicts[i + k]);
-    }
-    i += count;
-    next_ += count - 1;  // the last file may have more rows
+    next_ = next;
   }
 }
 

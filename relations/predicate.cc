@@ -41,11 +41,13 @@ size_t FilterTyped(const Term& term, const ColumnVector& column, std::span<uint3
   const std::span<const uint8_t> nulls = column.nulls();
   if (term.op == Comparison::kIn) {
     const std::span<const Datum> constants = term.constants.values();
+    const auto least = value_of(constants.front());
+    const auto greatest = value_of(constants.back());
     return Keep(selection, [&](uint32_t row) {
-      if (nulls[row] != 0) {
+      const auto value = value_at(row);
+      if (nulls[row] != 0 || value < least || greatest < value) {
         return false;
       }
-      const auto value = value_at(row);
       const auto it = std::lower_bound(
           constants.begin(), constants.end(), value,
           [&](const Datum& constant, const auto& v) { return value_of(constant) < v; });

@@ -68,6 +68,18 @@ class RowPolicy {
     return absl::OkStatus();
   }
 
+  // Whether the scan asks for one table, all of whose rows are shown as they are.
+  bool ShowsAllOf(const ScanOptions& options) const {
+    if (relation_->dynamic)
+      return inlined_.has_value() && MayReadContents(*objects_, inlined_->table_id);
+    if (relation_->id == kSnapshotChanges || relation_->id == kNameMapping) return false;
+    return std::ranges::any_of(options.predicate.terms(), [&](const Term& term) {
+      return term.column == owner_ && term.op == Comparison::kEqual &&
+             !term.constants[0].is_null() &&
+             MayReadContents(*objects_, term.constants[0].int64_value());
+    });
+  }
+
   // Whether the row is shown. Masked values are valid until the next call.
   bool Apply(std::span<Datum> row) {
     if (relation_->dynamic) {
@@ -236,6 +248,7 @@ absl::StatusOr<std::unique_ptr<RowScan>> PermittedRows::Scan(const RelationRef& 
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const ObjectRights> objects, Objects());
   RowPolicy policy(relation, std::move(objects));
   VARVE_RETURN_IF_ERROR(policy.CheckScan(options));
+  if (policy.ShowsAllOf(options)) return rows_.Scan(relation, std::move(options), at);
   auto scan = std::make_unique<PolicyScan>(*relation, std::move(policy), options);
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<RowScan> stored,
                          rows_.Scan(relation, scan->stored_options(), at));

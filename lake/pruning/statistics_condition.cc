@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstring>
 #include <numeric>
 #include <span>
 #include <utility>
@@ -152,8 +153,13 @@ class RunJudge {
     if (run_.pack != nullptr) {
       for (const uint32_t row : run_.pack->hidden_rows()) verdicts_[row - run_.from] = kSaysNothing;
     }
-    std::optional<int64_t> last = last_file_;
-    for (size_t i = 0; i < ids.size(); ++i) {
+    // In most packs each row is of another file, which is quicker to check than to act on.
+    const bool is_regular = !has_erased && !ids.empty() && run_.pack->hidden_rows().empty() &&
+                            std::memchr(nulls.data(), 1, nulls.size()) == nullptr &&
+                            last_file_ != ids.front() &&
+                            std::ranges::adjacent_find(ids) == ids.end();
+    std::optional<int64_t> last = is_regular ? ids.back() : last_file_;
+    for (size_t i = 0; i < ids.size() && !is_regular; ++i) {
       if (nulls[i] != 0 || verdicts_[i] == kSaysNothing ||
           (has_erased && IsErased(run_.from + i))) {
         verdicts_[i] = kSaysNothing;
@@ -222,13 +228,23 @@ class RunJudge {
       return side.has_value() && run_.pack != nullptr ? OfRowsOfBounds(condition, *side)
                                                       : OfRowsOfValues(condition);
     }
-    std::vector outcomes(count, NeutralOf(condition.kind));
+    const Outcomes neutral = NeutralOf(condition.kind);
+    const bool connects =
+        condition.kind == ConditionKind::kAnd || condition.kind == ConditionKind::kOr;
     const OutcomeTable& table = TableOfOperator(condition.kind);
+    std::vector<Outcomes> outcomes;  // empty: all neutral
     for (const StatisticsCondition& operand : condition.operands) {
-      VARVE_ASSIGN_OR_RETURN(const std::vector<Outcomes> next, OfRows(operand));
+      if (connects && run_.pack != nullptr && OfPack(operand) == neutral) continue;
+      VARVE_ASSIGN_OR_RETURN(std::vector<Outcomes> next, OfRows(operand));
+      if (connects && outcomes.empty()) {
+        outcomes = std::move(next);
+        continue;
+      }
+      outcomes.resize(count, neutral);
       std::ranges::transform(outcomes, next, outcomes.begin(),
                              [&table](Outcomes a, Outcomes b) { return table[a][b]; });
     }
+    outcomes.resize(count, neutral);
     return outcomes;
   }
 

@@ -71,8 +71,9 @@ class Joiner {
       return LeaveToGeneralEngine("an expression fails");
     }
     std::vector<uint32_t>& order = result_.order;
-    if (!plan_.order.empty()) {
-      std::ranges::stable_sort(order, [&](uint32_t a, uint32_t b) { return Precedes(a, b); });
+    const auto precedes = [&](uint32_t a, uint32_t b) { return Precedes(a, b); };
+    if (!plan_.order.empty() && !std::ranges::is_sorted(order, precedes)) {
+      std::ranges::stable_sort(order, precedes);
     }
     order.erase(order.begin(), order.begin() + std::min<int64_t>(offset, std::ssize(order)));
     order.resize(std::min<int64_t>(limit, std::ssize(order)));
@@ -202,6 +203,7 @@ class JoinedReader : public BatchReader {
     batch->Reset(types_);
     const size_t count = std::min(kJoinedBatchRows, rows_.order.size() - next_);
     const std::span<const uint32_t> rows = std::span(rows_.order).subspan(next_, count);
+    std::vector<uint32_t> numbers;
     for (size_t i = 0; i < outputs_.size(); ++i) {
       const auto [source, column] = outputs_[i];
       ColumnVector& values = batch->mutable_column(i);
@@ -209,10 +211,14 @@ class JoinedReader : public BatchReader {
         values.AppendSelected(rows_.computed[i], rows);
         continue;
       }
-      for (const size_t row : rows) {
-        const uint32_t number = rows_.numbers[row * rows_.sources.size() + source];
-        values.Append(rows_.sources[source].at(column, number));
+      numbers.clear();
+      for (const size_t row : rows)
+        numbers.push_back(rows_.numbers[row * rows_.sources.size() + source]);
+      if (std::ranges::count(numbers, kNoPartner) == 0) {
+        values.AppendSelected(rows_.sources[source].column(column), numbers);
+        continue;
       }
+      for (const uint32_t number : numbers) values.Append(rows_.sources[source].at(column, number));
     }
     batch->SetNumRows(count);
     next_ += count;
@@ -247,6 +253,13 @@ class JoinQuery : public GeneralQuery {
   absl::StatusOr<std::vector<std::string>> Explain(const Row& parameters) const override {
     std::vector<std::string> lines = {"Native join of these scans"};
     VARVE_RETURN_IF_ERROR(Run(parameters, &lines).status());
+    for (const JoinPlan::Constant& constant : plan_.constants) {
+      if (constant.subquery == nullptr) continue;
+      VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> inner,
+                             constant.subquery->Explain(parameters));
+      lines.emplace_back("Subquery:");
+      for (const std::string& line : inner) lines.push_back(StrCat("  ", line));
+    }
     return lines;
   }
 

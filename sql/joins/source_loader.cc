@@ -181,8 +181,14 @@ class SourceLoader {
     return wanted;
   }
 
-  // A scan that names a table without SELECT is refused, so it gets only ids that the query names.
   bool MayPassOn(size_t source, const JoinKey& link) const {
+    // The ids of all tables would rule out nothing, and each would cost a seek.
+    if (plan_.sources[link.outer.source].table.Is(kTableStats) &&
+        scans_[link.outer.source].terms.empty()) {
+      return false;
+    }
+    // A scan that names a table without SELECT is refused, so it gets only ids that the query
+    // names.
     const auto names_ids = [&](const Term& term) {
       return term.column == link.outer.column &&
              (term.op == Comparison::kEqual || term.op == Comparison::kIn);

@@ -49,6 +49,11 @@ bool IsAboutRows(const PgQuery__RawStmt* statement) {
     case PG_QUERY__NODE__NODE_DELETE_STMT:
     case PG_QUERY__NODE__NODE_COPY_STMT:
     case PG_QUERY__NODE__NODE_TRANSACTION_STMT: return true;
+    case PG_QUERY__NODE__NODE_VARIABLE_SET_STMT: {  // DuckDB starts a commit with one
+      const PgQuery__VariableSetStmt& set = *statement->stmt->variable_set_stmt;
+      return set.kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE && set.n_args == 1 &&
+             set.args[0]->node_case == PG_QUERY__NODE__NODE_A_CONST;
+    }
     default: return false;
   }
 }

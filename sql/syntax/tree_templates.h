@@ -29,7 +29,7 @@ class TreeTemplates {
 
   // The tree of the text, which lies in `memory`; nullptr: no template matches.
   PgQuery__ParseResult* Instantiate(std::string_view text, std::vector<char>* memory) const;
-  // Makes a template of the text's tree if it has only queries and changes of rows.
+  // Makes a template of the text's tree if it has only queries, changes of rows and plain SETs.
   void Keep(std::string_view text, const PgQuery__ParseResult& tree);
 
  private:
