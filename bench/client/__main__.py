@@ -12,7 +12,7 @@ from .comparison import Comparison
 from .servers import Postgres
 from .workbench import Workbench
 
-SCENARIOS = ("imported", "grown", "busy", "branches", "tables", "inlined")
+SCENARIOS = ("imported", "grown", "rights", "busy", "branches", "tables", "inlined")
 MANY_TABLES = 10_000
 INLINED_ROWS = 1_000_000
 SNAPSHOTS_PER_COMMIT = 10
@@ -44,6 +44,7 @@ def compare_large_lakes(bench: Workbench, options: argparse.Namespace, files: in
     history = lakes.History(files)
     for scenario, title, run in (("imported", "imported", operations.everything),
                                  ("grown", "grown through the server", operations.read_and_write),
+                                 ("rights", "with a branch and users", operations.read_files_otherwise),
                                  ("busy", "with a concurrent writer", operations.write_during_bulk_changes)):
         if scenario in options.scenarios:
             name = generate_large_lake(bench, files)

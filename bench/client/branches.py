@@ -8,7 +8,7 @@ from collections.abc import Callable
 from . import file_lists
 from .clients import Connection
 from .comparison import Catalog, figure
-from .lakes import BIG, FILE_BYTES, ROWS_PER_FILE, SMALL, TIME_COLUMN
+from .lakes import BIG, FILE_BYTES, ROWS_PER_FILE, SMALL, TEXT_COLUMN, TIME_COLUMN
 from .servers import Varve
 
 IDLE_BRANCHES = 200
@@ -77,7 +77,8 @@ class Writer:
         """Adds MERGED_FILES files to `big`, none of which the pruned file lists select."""
         first, self._file_id = self._file_id, self._file_id + MERGED_FILES
         ids = f"generate_series({first}::bigint, {self._file_id - 1}) i"
-        bound = f"CASE c WHEN {TIME_COLUMN} THEN '2099-01-01 00:00:00' ELSE '98000000000' END"
+        bound = (f"CASE c WHEN {TIME_COLUMN} THEN '2099-01-01 00:00:00' WHEN {TEXT_COLUMN} THEN 'y' "
+                 "ELSE '98000000000' END")
         self._commit("inserted_into_table", BIG, MERGED_FILES * ROWS_PER_FILE, MERGED_FILES * FILE_BYTES, f"""
             INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative,
                 file_format, record_count, file_size_bytes, footer_size, row_id_start)

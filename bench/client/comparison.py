@@ -8,6 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from .clients import Connection, DuckDb
+from .released_client import ReleasedClient
 from .servers import Postgres, Varve
 
 
@@ -16,10 +17,14 @@ class Catalog:
 
     def __init__(self, server: Varve | Postgres, conninfo: str, duckdb: str, data_path: Path,
                  cleanup: contextlib.ExitStack) -> None:
-        self.server = server
-        self._duckdb, self._conninfo, self._data_path, self._cleanup = duckdb, conninfo, data_path, cleanup
+        self.server, self._conninfo = server, conninfo
+        self._duckdb, self._data_path, self._cleanup = duckdb, data_path, cleanup
         self.duck = self.new_duck()
         self.connection = cleanup.enter_context(contextlib.closing(Connection(conninfo)))
+
+    def new_client(self, login: str = "") -> ReleasedClient:
+        """`login` overrides parts of the connection string."""
+        return self._cleanup.enter_context(contextlib.closing(ReleasedClient(f"{self._conninfo} {login}")))
 
     def new_duck(self) -> DuckDb:
         return self._cleanup.enter_context(contextlib.closing(DuckDb(self._duckdb, self._conninfo, self._data_path)))

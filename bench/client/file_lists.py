@@ -1,28 +1,32 @@
-"""File-list queries in the forms that clients send whole, as DuckDB 2.0 does.
+"""File-list queries in the forms of the released client, DuckDB 2.0.1, rendered from its sources.
 
-That client writes one CTE for the statistics of each filtered column, and joins it to the files or tests membership.
+That client writes one CTE for the statistics of each filtered column, and joins it to the files.
 """
 
-from .lakes import LAST_SNAPSHOT, TIME_COLUMN
+from .lakes import LAST_SNAPSHOT, TEXT_COLUMN, TIME_COLUMN
 
 FILE_COLUMNS = ("data.data_file_id, data.path, data.path_is_relative, data.file_size_bytes, data.footer_size, "
+                "CASE WHEN data.file_format = 'parquet' THEN NULL ELSE data.file_format END AS unsupported_format, "
                 "data.row_id_start, data.begin_snapshot, data.partial_max, data.mapping_id, "
-                "del.path AS delete_path, del.file_size_bytes AS delete_size, del.format AS delete_format")
+                "del.path AS delete_path, del.path_is_relative AS delete_path_is_relative, "
+                "del.file_size_bytes AS delete_size, del.footer_size AS delete_footer_size, "
+                "del.format AS delete_format")
 
 
-def _visible(prefix: str, snapshot: int) -> str:
+def visible(prefix: str, snapshot: int) -> str:
     return (f"{snapshot} >= {prefix}begin_snapshot "
             f"AND ({snapshot} < {prefix}end_snapshot OR {prefix}end_snapshot IS NULL)")
 
 
 def _file_list(table: int, column: int, join: str, condition: str, snapshot: int) -> str:
-    return f"""WITH stats AS MATERIALIZED (
-          SELECT data_file_id, min_value, max_value, value_count FROM "public".ducklake_file_column_stats
-          WHERE column_id = {column} AND table_id = {table})
+    return f"""WITH stats AS (
+          SELECT data_file_id, min_value, max_value,
+            CASE WHEN value_count = 0 AND null_count = 0 THEN NULL ELSE value_count END AS value_count
+          FROM "public".ducklake_file_column_stats WHERE column_id = {column} AND table_id = {table})
         SELECT {FILE_COLUMNS} FROM "public".ducklake_data_file data {join}
         LEFT JOIN (SELECT * FROM "public".ducklake_delete_file
-          WHERE table_id = {table} AND {_visible("", snapshot)}) del ON del.data_file_id = data.data_file_id
-        WHERE data.table_id = {table} AND {_visible("data.", snapshot)} AND {condition}"""
+          WHERE table_id = {table} AND {visible("", snapshot)}) del ON del.data_file_id = data.data_file_id
+        WHERE data.table_id = {table} AND {visible("data.", snapshot)} AND {condition}"""
 
 
 def _may_match(prefix: str, bound: str, test: str) -> str:
@@ -58,3 +62,8 @@ def by_timestamp(table: int, before: str) -> str:
             f"WHEN {text} IN ('infinity', '-infinity') THEN {text}::TIMESTAMP END)")
     return _joined(table, TIME_COLUMN, "min_value",
                    f"COALESCE({cast}, '-infinity'::TIMESTAMP) < '{before}'::TIMESTAMP", LAST_SNAPSHOT)
+
+
+def by_text(table: int, before: str) -> str:
+    return _joined(table, TEXT_COLUMN, "min_value", f"""(stats.min_value COLLATE "C") < ('{before}' COLLATE "C")""",
+                   LAST_SNAPSHOT)

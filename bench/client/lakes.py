@@ -14,7 +14,7 @@ FIRST_FILE = 100_000
 FIRST_DELETE_FILE = 50_000_000
 ROWS_PER_FILE = 1000
 FILE_BYTES = 600_000_000  # too large for DuckDB to merge
-TIME_COLUMN = 10  # the last one of `big` and `other`
+TEXT_COLUMN, TIME_COLUMN = 9, 10  # the last two of `big` and `other`
 
 INDEXES = ("file_column_stats (table_id, column_id)", "file_column_stats (data_file_id)",
            "data_file (table_id, begin_snapshot)", "delete_file (table_id)", "delete_file (data_file_id)",
@@ -24,7 +24,7 @@ INDEXES = ("file_column_stats (table_id, column_id)", "file_column_stats (data_f
 def create_tables(duck: DuckDb, small_tables: int) -> None:
     """Makes the snapshots before FIRST_SNAPSHOT."""
     for name in ("big", "other"):
-        duck.run(f"CREATE TABLE lake.{name} AS SELECT * REPLACE (TIMESTAMP '2020-01-01' AS c9) "
+        duck.run(f"CREATE TABLE lake.{name} AS SELECT * REPLACE ('a' AS c8, TIMESTAMP '2020-01-01' AS c9) "
                  f"FROM (SELECT {COLUMNS} FROM range(100) r(i))")
     duck.run(f"CREATE TABLE lake.small AS SELECT {COLUMNS} FROM range(100) r(i)")
     duck.run("BEGIN;" + "".join(f"CREATE TABLE lake.t{t} AS SELECT {COLUMNS} FROM range(20) r(i);"
@@ -57,6 +57,7 @@ class History:
         earlier = f"generate_series({self._files_before(first - 1)}::bigint, {self._files_before(last) - 1}) i"
         table, row_id = f"{BIG} + i % 2", f"{ROWS_PER_FILE} * (i + 1)"
         time = "(TIMESTAMP '2020-01-02' + (i + {}) * interval '1 minute')::text".format
+        text = "'key-' || lpad((i + {})::text, 8, '0')".format
         changes = ",".join(f"inserted_into_table:{t},deleted_from_table:{t}" for t in (BIG, OTHER))
         return f"""BEGIN; {add_snapshots(first, last, f"'{changes}'")}
             INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative,
@@ -66,8 +67,10 @@ class History:
             INSERT INTO ducklake_file_column_stats (data_file_id, table_id, column_id, column_size_bytes, value_count,
                 null_count, min_value, max_value)
               SELECT {FIRST_FILE} + i, {table}, c, 4000, {ROWS_PER_FILE}, 0,
-                CASE c WHEN {TIME_COLUMN} THEN {time(0)} ELSE ({row_id} + c)::text END,
-                CASE c WHEN {TIME_COLUMN} THEN {time(1)} ELSE ({row_id} + c + {ROWS_PER_FILE - 1})::text END
+                CASE c WHEN {TIME_COLUMN} THEN {time(0)} WHEN {TEXT_COLUMN} THEN {text(0)}
+                  ELSE ({row_id} + c)::text END,
+                CASE c WHEN {TIME_COLUMN} THEN {time(1)} WHEN {TEXT_COLUMN} THEN {text(1)}
+                  ELSE ({row_id} + c + {ROWS_PER_FILE - 1})::text END
               FROM {added}, generate_series(1, {TIME_COLUMN}) c ORDER BY 1, 3;
             UPDATE ducklake_data_file SET end_snapshot = begin_snapshot + 1
               WHERE table_id IN ({BIG}, {OTHER}) AND data_file_id % 20 < 2
@@ -79,7 +82,8 @@ class History:
                 'ducklake-' || md5(i::text) || '-delete.parquet', true, 'parquet', 5, 900, 300
               FROM {earlier} WHERE i % 20 IN (4, 5);
             UPDATE ducklake_table_column_stats
-              SET max_value = CASE column_id WHEN {TIME_COLUMN} THEN '2100-01-01 00:00:00' ELSE '99000000000' END
+              SET max_value = CASE column_id WHEN {TIME_COLUMN} THEN '2100-01-01 00:00:00' WHEN {TEXT_COLUMN} THEN 'z'
+                ELSE '99000000000' END
               WHERE table_id IN ({BIG}, {OTHER});
             UPDATE ducklake_table_stats SET record_count = {100 + (end + 1) // 2 * ROWS_PER_FILE},
                 next_row_id = {ROWS_PER_FILE * (end + 1)}, file_size_bytes = {(end + 1) * FILE_BYTES}

@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from . import file_lists
 from .comparison import Catalog, Comparison, Operation
 from .lakes import BIG, COLUMNS, SMALL
+from .released_client import NEWEST_SNAPSHOT
 
 WRITERS = 8
 EXPIRE = "SELECT count(*) > 0 FROM ducklake_expire_snapshots('lake', older_than => now())"
@@ -46,12 +47,40 @@ def read_tables(run: Comparison) -> None:
 def read_files(run: Comparison) -> None:
     run.time("range query, large table", 7, duck(LARGE_RANGE.format("")))
     run.time("range query, large table, in the past", 7, duck(LARGE_RANGE.format("AT (VERSION => 5000)")))
-    run.time("SQL: file list, small table", 41, query(lambda n: file_lists.by_integer(SMALL, 200_000 + n)))
-    run.time("SQL: pruned file list", 7, query(lambda n: file_lists.by_integer(BIG, 200_000 + n)))
-    run.time("SQL: pruned file list, in the past", 7, query(lambda n: file_lists.by_integer(BIG, 200_000 + n, 5000)))
-    run.time("SQL: pruned file list, by IN", 3, query(lambda n: file_lists.by_membership(BIG, 200_000 + n)))
-    run.time("SQL: pruned file list, by a timestamp", 3,
-             query(lambda n: file_lists.by_timestamp(BIG, f"2020-01-02 03:2{n}:00")))
+    clients = {catalog: catalog.new_client() for catalog in run.catalogs}
+
+    def listed(label: str, rounds: int, sql_of_round: Callable[[int], str]) -> None:
+        run.time(f"SQL: {label}", rounds, lambda catalog, n: clients[catalog].query(sql_of_round(n)))
+
+    listed("newest snapshot", 201, lambda _: NEWEST_SNAPSHOT)
+    listed("file list, small table", 101, lambda n: file_lists.by_integer(SMALL, 200_000 + n))
+    run.time("SQL: all statements of one read", 101, lambda catalog, n: clients[catalog].read(200_000 + n))
+    listed("pruned file list", 15, lambda n: file_lists.by_integer(BIG, 200_000 + n))
+    listed("pruned file list, in the past", 15, lambda n: file_lists.by_integer(BIG, 200_000 + n, 5000))
+    listed("pruned file list, by IN", 5, lambda n: file_lists.by_membership(BIG, 200_000 + n))
+    listed("pruned file list, by a timestamp", 5, lambda n: file_lists.by_timestamp(BIG, f"2020-01-02 03:2{n}:00"))
+    listed("pruned file list, by a text", 15, lambda n: file_lists.by_text(BIG, f"key-{200 + n:08}"))
+
+
+def read_files_otherwise(run: Comparison) -> None:
+    """Varve's lake gets a branch and users. PostgreSQL has no equal of either, and answers as before."""
+    varve = run.catalogs[0]
+    varve.connection.run("SELECT * FROM varve.create_branch('listed')")
+    logins = {"on a branch": "dbname=lake@listed", "for a limited user": "user=ann password=secret"}
+    for label, login in logins.items():
+        if "user=" in login:
+            varve.connection.run("CREATE USER boss SUPERUSER PASSWORD 'secret'; CREATE USER ann PASSWORD 'secret'; "
+                                 "GRANT SELECT ON main.big TO ann")
+        clients = {catalog: catalog.new_client(login if catalog is varve else "") for catalog in run.catalogs}
+        run.time(f"SQL: pruned file list, {label}", 15,
+                 lambda catalog, n: clients[catalog].query(file_lists.by_integer(BIG, 200_000 + n)))
+
+
+def insert_as_released(run: Comparison) -> None:
+    clients = {catalog: catalog.new_client() for catalog in run.catalogs}
+    (row_id,), = run.catalogs[0].connection.run(
+        f"SELECT next_row_id FROM ducklake_table_stats WHERE table_id = {SMALL}")
+    run.time("SQL: all statements of one insert", 101, lambda catalog, n: clients[catalog].insert(row_id + n))
 
 
 def write_a_little(run: Comparison) -> None:
@@ -83,6 +112,7 @@ def write_concurrently(run: Comparison) -> None:
 
 def read_and_write(run: Comparison) -> None:
     read_files(run)
+    insert_as_released(run)
     write_a_little(run)
 
 

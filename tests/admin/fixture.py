@@ -27,18 +27,21 @@ def varve(*words, environment=None, program=VARVE, **options):
 
 class Server:
     def __init__(self, *flags):
-        with tempfile.NamedTemporaryFile("w") as log:
-            self.process = subprocess.Popen([VARVE, "serve", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", *flags],
-                                            stdout=subprocess.PIPE, stderr=log, text=True)
-            ready = self.process.stdout.readline()
-            self.startup_log = Path(log.name).read_text()
+        self._log = tempfile.NamedTemporaryFile("w")
+        self.process = subprocess.Popen([VARVE, "serve", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", *flags],
+                                        stdout=subprocess.PIPE, stderr=self._log, text=True)
+        ready = self.process.stdout.readline()
+        self.startup_log = self.log()
         assert ready.startswith("ready"), self.startup_log
         self.port = int(ready.rsplit(":", 1)[1])
         self.http = re.search(r"http://(\S+)", self.startup_log)[1]
         self.flag = f"--server=127.0.0.1:{self.port}"
 
+    def log(self):
+        return Path(self._log.name).read_text()
+
     def kill(self):
-        with self.process:
+        with self.process, self._log:
             self.process.kill()
 
     @contextlib.contextmanager

@@ -75,7 +75,7 @@ def rows_of(messages):
 
 def respelled(text):
     """So that the general engine answers."""
-    return text.replace("SELECT", "select", 1)
+    return text.replace("attnum > 0", "attnum > random()", 1)
 
 
 class TableListingTest(unittest.TestCase):
@@ -107,10 +107,10 @@ class TableListingTest(unittest.TestCase):
             server.environment = {"VARVE_DUCKDB_LIBRARY": str(server.folder / "missing.so")}
             server.start()
             session = self.connect(server)
-            for text in (self.text("ducklake_tag"), self.text(None), self.text(None, None)):
+            for text in (self.text("ducklake_tag"), self.text(None), self.text(None, None),
+                         self.text(None).replace("attnum > 0", "1 <= attnum")):
                 self.assertIn("ducklake_tag", [row[1] for row in rows_of(session.attempt(text))])
-            for other in (respelled(self.text(None)), self.text(None).replace("attnum > 0", "attnum > 1")):
-                self.assertIn(b"library", dict(session.attempt(other))[b"E"])
+            self.assertIn(b"library", dict(session.attempt(respelled(self.text(None))))[b"E"])
 
     def test_after_random_definitions(self):
         rng = random.Random(30)

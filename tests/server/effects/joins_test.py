@@ -155,14 +155,18 @@ class FileLists:
                 f"WHERE {' AND '.join(rng.sample(conditions, len(conditions)))}")
 
 
-class JoinsTest(unittest.TestCase):
+class LargeTableTest(unittest.TestCase):
+    """The lake of write_lake on both servers."""
+
+    FLAGS = ()
+
     @classmethod
     def setUpClass(cls):
         folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         write_lake(folder / "csv")
         imported = varve("import", f"--from=csv:{folder}/csv", f"--catalog={folder}/lake", "--keep-anomalies")
         assert imported.returncode == 0, imported
-        cls.server = Server(f"--catalog={folder}/lake", "--guard=off")
+        cls.server = Server(f"--catalog={folder}/lake", "--guard=off", *cls.FLAGS)
         cls.addClassCleanup(cls.server.kill)
         cls.ours = Session(f"host=127.0.0.1 port={cls.server.port} dbname=lake user=admin password={PASSWORD}")
         cls.theirs = Session(cls.enterClassContext(postgres()), dbname="postgres")
@@ -185,12 +189,14 @@ class JoinsTest(unittest.TestCase):
 
     def same(self, query):
         """Returns the rows, or the SQLSTATE."""
-        answers = [self.ours(query), self.ours(f"SELECT * FROM ({query}) general OFFSET 0"), self.theirs(query)]
+        answers = [self.ours(query), self.ours(f"SELECT * FROM ({query}) general WHERE random() < 2"), self.theirs(query)]
         native, general, expected = (a if isinstance(a, str) or "ORDER BY" in query else Counter(a) for a in answers)
         self.assertTrue(native == expected, f"differs from PostgreSQL: {query}\n{str(answers[0])[:200]}")
         self.assertTrue(native == general, f"differs from the general engine: {query}\n{str(answers[1])[:200]}")
         return answers[0]
 
+
+class JoinsTest(LargeTableTest):
     def check_random(self, seed, count):
         """Returns how many of the queries were pruned."""
         lists, pruned = FileLists(seed), 0
