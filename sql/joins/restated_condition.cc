@@ -238,6 +238,12 @@ void RestatedCondition::SetOperands(const JoinExpression& value, const JoinExpre
   comparison->order = [this, &value, &other](const Datum& datum) {
     return evaluator_.OrderFor(datum, value, other);
   };
+  // Texts have no keys, so every bound of a pack that may match comes here.
+  if (value.kind == Written::kColumn && other.kind == Written::kConstant) {
+    std::string unused;
+    comparison->order = [type = value.type.oid, constant = evaluator_.ValueOf(other, &unused)](
+                            const Datum& datum) { return OrderOfValues(type, datum, constant); };
+  }
   const bool is_bound = column == "min_value" || column == "max_value";
   comparison->keeps_order = [&value, is_bound](const Type& type) {
     return ValueKeepsOrder(value, type, is_bound);

@@ -24,17 +24,17 @@ POSTGRES_VALUES = [
     "'NaN'::numeric", "1e300::float8", "'-inf'::float4", "'day'", "''::text", "'é(a'::varchar(5)", "'a'::char(3)",
     "'a'::name", "'a'::\"char\"", r"'\x00ff'::bytea", "date '0044-03-15 BC'", "date '5874897-12-31'", "time '24:00'",
     "timetz '1:02+03'", "timestamp 'infinity'", "timestamptz '294000-01-01'", "interval '-178000000 years 1 us'",
-    "gen_random_uuid()", "'{\"a\": [1]}'::json", "'[[1]]'::jsonb", "'10.0.0.1/8'::inet", "1::oid", "'pg_class'::regclass",
-    "'1 2'::int2vector", "ARRAY[1, NULL]", "ARRAY['a']", "'{}'::numeric[]", "'{{1},{2}}'::int[]", "ARRAY[ARRAY[1]]",
-    "ARRAY[now()]", "ROW(1, NULL)", "ROW(ROW('a'), ARRAY[1])", "ARRAY[ROW(1)]"]
+    "gen_random_uuid()", "'{\"a\": [1]}'::json", "'[[1]]'::jsonb", "'10.0.0.1/8'::inet", "1::oid",
+    "'pg_class'::regclass", "'1 2'::int2vector", "ARRAY[1, NULL]", "ARRAY['a']", "'{}'::numeric[]",
+    "'{{1},{2}}'::int[]", "ARRAY[ARRAY[1]]", "ARRAY[now()]", "ROW(1, NULL)", "ROW(ROW('a'), ARRAY[1])", "ARRAY[ROW(1)]"]
 DUCKDB_VALUES = [
     "NULL", "true", "2::utinyint", "-3", "18446744073709551615::ubigint", "170141183460469231731687303715884105727",
     "1::uhugeint", "1::bignum", "1.50", "'nan'::float", "1e300", "'day'", "''", r"'\x00\xff'::blob", "'101'::bit",
     "date '0044-03-15 (BC)'", "time '24:00'", "'1:02:03'::time_ns", "timetz '1:02+03'", "timestamp 'infinity'",
     "'2026-01-01'::timestamp_ns", "'2026-01-01'::timestamp_s", "now()", "interval 1 month", "uuid()", "'[[1]]'::json",
-    "'a'::enum('a', 'b')", "'POINT(1 2)'::geometry", "[]", "[NULL]", "[1, NULL]", "['a']", "[[1], NULL, []]", "[[['a']]]",
-    "[1.5, 2]::float[2]", "[[1], [2]]::int[1][2]", "{'a': 1, 'b': NULL}", "{'a': {'b': [1]}}", "[{'a': 1}, NULL]",
-    "row(1, 'a')", "map {'a': [1]}", "union_value(a := 1)", "NULL::int[][]", "NULL::struct(a int)"]
+    "'a'::enum('a', 'b')", "'POINT(1 2)'::geometry", "[]", "[NULL]", "[1, NULL]", "['a']", "[[1], NULL, []]",
+    "[[['a']]]", "[1.5, 2]::float[2]", "[[1], [2]]::int[1][2]", "{'a': 1, 'b': NULL}", "{'a': {'b': [1]}}",
+    "[{'a': 1}, NULL]", "row(1, 'a')", "map {'a': [1]}", "union_value(a := 1)", "NULL::int[][]", "NULL::struct(a int)"]
 # These would wait or run for as long as their argument says.
 WAITING = re.compile("sleep|pg_(terminate|cancel)_backend|advisory")
 

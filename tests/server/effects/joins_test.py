@@ -189,7 +189,8 @@ class LargeTableTest(unittest.TestCase):
 
     def same(self, query):
         """Returns the rows, or the SQLSTATE."""
-        answers = [self.ours(query), self.ours(f"SELECT * FROM ({query}) general WHERE random() < 2"), self.theirs(query)]
+        not_native = f"SELECT * FROM ({query}) general WHERE random() < 2"
+        answers = [self.ours(query), self.ours(not_native), self.theirs(query)]
         native, general, expected = (a if isinstance(a, str) or "ORDER BY" in query else Counter(a) for a in answers)
         self.assertTrue(native == expected, f"differs from PostgreSQL: {query}\n{str(answers[0])[:200]}")
         self.assertTrue(native == general, f"differs from the general engine: {query}\n{str(answers[1])[:200]}")

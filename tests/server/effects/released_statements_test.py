@@ -50,15 +50,18 @@ STATEMENTS = {
         - COALESCE((SELECT count(*) FROM ducklake_inlined_delete_4 AS del INNER JOIN ducklake_data_file AS data
             ON del.file_id = data.data_file_id WHERE data.table_id = 4 AND {LIVE_FILE}), 0) AS NUMERIC(38,0))""",
     "inlined counts": f"SELECT count(*), count(CASE WHEN {SNAPSHOT} < _ducklake_end_snapshot OR _ducklake_end_snapshot "
-                      f"IS NULL THEN 1 END) FROM ducklake_inlined_data_6_6 WHERE {SNAPSHOT} >= _ducklake_begin_snapshot",
+                      "IS NULL THEN 1 END) FROM ducklake_inlined_data_6_6 "
+                      f"WHERE {SNAPSHOT} >= _ducklake_begin_snapshot",
     "inlined rows": "SELECT CAST(ti AS SMALLINT), f, d, CAST(dt AS DATE) < '2000-01-01', u "
                     "FROM ducklake_inlined_data_7_7 AS inlined_data "
                     f"WHERE {file_lists.visible('_ducklake_', SNAPSHOT)} ORDER BY _ducklake_row_id ASC NULLS LAST",
     "retry: state": "(SELECT snapshot_id, COALESCE((SELECT string_agg(changes_made, ',') FROM "
                     "ducklake_snapshot_changes AS c WHERE c.snapshot_id > 95), ''), NULL AS table_id"
-                    f"{', NULL' * 7} {NEWEST}) UNION ALL (SELECT NULL, NULL, {STATISTICS}) ORDER BY table_id NULLS FIRST",
+                    f"{', NULL' * 7} {NEWEST}) UNION ALL (SELECT NULL, NULL, {STATISTICS}) "
+                    "ORDER BY table_id NULLS FIRST",
     "retry: files": "(SELECT data_file_id FROM ducklake_delete_file WHERE begin_snapshot > 60) UNION ALL "
-                    "(SELECT data_file_id FROM ducklake_data_file WHERE end_snapshot IS NOT NULL AND end_snapshot > 60)",
+                    "(SELECT data_file_id FROM ducklake_data_file "
+                    "WHERE end_snapshot IS NOT NULL AND end_snapshot > 60)",
     "retry: inlined deletes": "SELECT DISTINCT file_id FROM ducklake_inlined_delete_4 WHERE begin_snapshot > 5",
 }
 

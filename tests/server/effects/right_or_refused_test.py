@@ -83,8 +83,9 @@ class RightOrRefusedTest(ComparedTest):
             digits += rng.choice(["", "", ".9", "D99", ".00", ".909"])
             signed = rng.choice(["{}", "{}", "S{}", "{}S", "MI{}", "{}MI", "SG{}", "{}PR", "{}th", "L{}", '{}" B"'])
             number = rng.choice(["0", "0.5", "1", "21", "112", "12.345", "99.999", "1234.5", "1234567", "0.04"])
-            self.select([f"to_char({rng.choice(['', '-'])}{number}, '{rng.choice(['', 'FM'])}{signed.format(digits)}')"])
-        self.select("to_number('<12.5>', '99.9PR'); to_number('12,454.8-', '99G999D9S'); to_char('NaN'::numeric, '999')")
+            pattern = rng.choice(["", "FM"]) + signed.format(digits)
+            self.select([f"to_char({rng.choice(['', '-'])}{number}, '{pattern}')"])
+        self.select("to_number('<12.5>', '99.9PR'); to_number('12,454.8-', '99G999D9S'); to_char(1, 'MI9')")
 
     def test_numbers(self):
         self.select("""div(99999999999999999999999, 10000000000000000000000); div(-7.5, 2); div(1, 0); to_hex(-1)
@@ -106,8 +107,9 @@ class RightOrRefusedTest(ComparedTest):
     def test_json(self):
         steps = ["-> 'a'", "-> ''", "->> 'a/b'", "->> '$.a'", "->> '0'", "-> 0", "-> 'a' -> 'b' -> -1", "#> '{}'",
                  "#> '{a,b,3}'", "#>> '{a,b,2}'", "#>> '{a,b,-3}'", "#> ARRAY['a', NULL]", "#>> '{a,b,x}'"]
-        values = ["1.50", "'NaN'::float8", "'-Infinity'::numeric", "true", "NULL::int", "'a\"b'::text", "ARRAY[1, NULL]",
-                  "'{{a,b},{c,d}}'::text[]", "date '2026-03-01'", "interval '1 day'", """'{"b":1,"a":[2,3]}'::json"""]
+        values = ["1.50", "'NaN'::float8", "'-Infinity'::numeric", "true", "NULL::int", "'a\"b'::text",
+                  "ARRAY[1, NULL]", "'{{a,b},{c,d}}'::text[]", "date '2026-03-01'", "interval '1 day'",
+                  """'{"b":1,"a":[2,3]}'::json"""]
         for kind in ("json", "jsonb"):
             self.select([f"{DOCUMENT}::{kind} {step}" for step in steps])
             self.select([call.format(kind, value) for value in values for call in (
@@ -128,7 +130,8 @@ class RightOrRefusedTest(ComparedTest):
                  "regexp_replace({}, {}, '#', 2, 2)", "regexp_like({}, {}, 'n')"]
         for text in ("''", r"E'abc é123=abcc\nAb ]'"):
             self.select([call.format(text, f"'{pattern}'") for pattern in patterns for call in calls])
-        self.select("""regexp_match('a', 'a', 'g'); regexp_count('a', 'a', 0); regexp_match('a', '('); regexp_sum('a', 'a')
+        self.select("""regexp_match('a', 'a', 'g'); regexp_count('a', 'a', 0); regexp_match('a', '(')
+            regexp_sum('a', 'a')
             regexp_replace('a.b', p, '') FROM (VALUES ('a'), ('[.]')) AS v(p); regexp_like('a', 'a', 'z')""")
 
     def test_on_conflict_changes_a_row_once(self):
@@ -140,7 +143,8 @@ class RightOrRefusedTest(ComparedTest):
                        "DROP TABLE t")
 
     def test_types_and_sequences(self):
-        self.agree("SELECT * FROM (VALUES ('abc'::varchar(3)), ('0123456789')) AS v", r"""SELECT '\000'::"char"::text""",
+        self.agree("SELECT * FROM (VALUES ('abc'::varchar(3)), ('0123456789')) AS v",
+                   r"""SELECT '\000'::"char"::text""",
                    "CREATE TABLE t (n int GENERATED ALWAYS AS IDENTITY, a name)", f"SELECT '{'x' * 70}'::name",
                    "INSERT INTO t VALUES (DEFAULT, 'a'), (5, 'b')", f"INSERT INTO t (a) VALUES ('{'x' * 70}')",
                    f"SELECT n FROM t WHERE a = '{'x' * 64}'", "SELECT row_to_json(r) FROM t AS r(x, y)",
@@ -149,7 +153,8 @@ class RightOrRefusedTest(ComparedTest):
     def test_rare_forms_are_refused(self):
         self.agree("CREATE TABLE t (a int, b int)", "INSERT INTO t VALUES (1, 2)")
         for statement in (
-                "INSERT INTO t VALUES (generate_series(2, 3))", "SELECT to_char(1, '9.9EEEE')", "SELECT to_char(1, 'RN')",
+                "INSERT INTO t VALUES (generate_series(2, 3))", "SELECT to_char(1, '9.9EEEE')",
+                "SELECT to_char(1, 'RN')",
                 "SELECT to_number('123,000', '999G')", "SELECT json_object('{a}', '{1}')", "SELECT to_json(ROW(1, 2))",
                 "SELECT unnest('{{a},{b}}'::text[])", "SELECT ('[0:1]={a,b}'::text[])[1]",
                 "SELECT regexp_match('ll', '(l*){1,1}?(.*)')", "SELECT regexp_match('a', 'a b', 'x')",
