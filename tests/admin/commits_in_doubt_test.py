@@ -344,10 +344,12 @@ class FlushedTableTest(DoubtTest):
         self.assertEqual(self.server.sql(f"INSERT INTO {self.OLD} VALUES (1, 2, NULL, 1)"), "42P01")
 
     def test_only_duckdb_finds_its_columns(self):
-        query = f"""SELECT pg_namespace.oid AS {{}}, attname FROM pg_class JOIN pg_attribute ON pg_class.oid = attrelid
-                    JOIN pg_namespace ON relnamespace = pg_namespace.oid WHERE attnum > 3 AND relname='{self.OLD}'"""
-        self.assertEqual([name for _, name in self.server.sql(query.format("namespace_id"))], ["c1"])
-        self.assertEqual(self.server.sql(query.format("oid")), [])
+        columns = ("SELECT attname FROM pg_class JOIN pg_attribute ON pg_class.oid = attrelid "
+                   "WHERE attnum > 3 AND {}").format
+        keys = "UNION ALL SELECT conname FROM pg_constraint WHERE false"
+        for name in (f"relname='{self.OLD}'", f"translate(relname, 'A', 'a') = '{self.OLD}'"):
+            self.assertEqual(self.server.sql(f"{columns(name)} {keys}"), [("c1",)])
+            self.assertEqual(self.server.sql(columns(name)), [])
 
     def test_other_missing_tables_are_errors(self):
         self.assertEqual(self.server.sql("SELECT * FROM ducklake_inlined_data_1_0"), "42P01")

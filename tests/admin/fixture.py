@@ -41,8 +41,9 @@ class Server:
         return Path(self._log.name).read_text()
 
     def kill(self):
-        with self.process, self._log:
+        with self.process:
             self.process.kill()
+        self._log.close()
 
     @contextlib.contextmanager
     def cursor(self, user="admin", lake="lake"):

@@ -77,7 +77,7 @@ class LimitsTest(unittest.TestCase):
         self.serve()
         for statement, state in [
             ("SELECT rank() OVER w FROM t WINDOW w AS (ORDER BY rank() OVER w)", "54001"),
-            ("SELECT '[]'::json -> ('$' || repeat('[*]', 100000))", "54001"),
+            ("SELECT json_extract('[]'::json, '$' || repeat('[*]', 100000))", "54001"),
             ("FROM t SELECT '[]'::json::variant", "42501"),
             ("FROM t SELECT {'j': '1', 'v': '[]'::json}::struct(j json, v variant)", "42501"),
             (f"SELECT {'ROW(' * 100_000}1{')' * 100_000}", "54001"),
