@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "relations/relation_directory.h"
+#include "sql/general/column_name.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/pg_type.h"
 #include "sql/values/sql_error.h"
@@ -54,34 +55,7 @@ absl::Status CheckColumnExists(const PgQuery__ColumnRef& reference, const Table&
 }
 
 std::string NameOfTarget(const PgQuery__Node& expression) {
-  switch (expression.node_case) {
-    case PG_QUERY__NODE__NODE_COLUMN_REF: {
-      const PgQuery__ColumnRef& reference = *expression.column_ref;
-      return std::string(LastName(reference.n_fields, reference.fields));
-    }
-    case PG_QUERY__NODE__NODE_FUNC_CALL: return std::string(FunctionOf(*expression.func_call));
-    case PG_QUERY__NODE__NODE_TYPE_CAST: {
-      const std::string name = NameOfTarget(*expression.type_cast->arg);
-      if (name != "?column?") return name;
-      const PgQuery__TypeName& type = *expression.type_cast->type_name;
-      return std::string(LastName(type.n_names, type.names));
-    }
-    case PG_QUERY__NODE__NODE_COALESCE_EXPR: return "coalesce";
-    case PG_QUERY__NODE__NODE_CASE_EXPR: return "case";
-    case PG_QUERY__NODE__NODE_SQLVALUE_FUNCTION:
-      switch (expression.sqlvalue_function->op) {
-        case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_DATE: return "current_date";
-        case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIMESTAMP: return "current_timestamp";
-        case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_ROLE: return "current_role";
-        case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_USER: return "current_user";
-        case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_USER: return "user";
-        case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_SESSION_USER: return "session_user";
-        case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_CATALOG: return "current_catalog";
-        case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_SCHEMA: return "current_schema";
-        default: return "?column?";
-      }
-    default: return "?column?";
-  }
+  return std::string(NameWithoutAs(expression));
 }
 
 }  // namespace varve::sql
