@@ -29,7 +29,7 @@ class Describer:
 
     COMMAND_OK = 1
 
-    def __init__(self, connection: int) -> None:
+    def __init__(self, connection: int | None) -> None:
         # The copy that psycopg2 has loaded.
         self._libpq = ctypes.CDLL(ctypes.util.find_library("pq"))
         self._libpq.PQprepare.restype = self._libpq.PQdescribePrepared.restype = ctypes.c_void_p

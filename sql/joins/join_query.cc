@@ -147,7 +147,7 @@ class Joiner {
         StrAppend(&key, value.int64_value(), ",");
       }
     }
-    const size_t bytes = sizeof(key) + key.size();
+    const size_t bytes = sizeof(std::string) + key.size();
     const bool is_new = distinct_.insert(std::move(key)).second;
     distinct_bytes_ += is_new ? bytes : 0;
     return is_new;
