@@ -70,8 +70,7 @@ TEST(TreeTemplatesTest, CopiesEqualWhatTheParserMakes) {
            "SELECT 1 /* it's 1 */, 'a' -- 2 'b'\n, \"c'1\", 'd' AS \"e1\", current_time(3)",
            "SELECT c1 FROM t1, s1.t2, \"s\".\"t3\", d.s.t4, T5, s . t6, \"t \"\"7\", U&\"U1\" a8",
            "TABLE t123456789012345678901234567890123456789012345678901234567890123456789 LIMIT 1",
-           "SET LOCAL extra_float_digits = 3; SET a1 = 'b1'; SET c = -1.5; INSERT INTO t1 VALUES "
-           "(1)",
+           "SET LOCAL digits = 3; SET a1 = 'b1'; SET c = -1.5; INSERT INTO t1 VALUES (1)",
            "WITH w1(a) AS (VALUES (1), (NULL), (true)) UPDATE t1 SET a = 'x' FROM w1 WHERE a = 1",
            "BEGIN READ ONLY; INSERT INTO t_1 VALUES (1, 'a'); DELETE FROM ONLY t2 WHERE a IN (1)",
            "COPY (SELECT * FROM t1 WHERE a = '1' ORDER BY 1) TO STDOUT (DELIMITER 'x')",
