@@ -156,7 +156,9 @@ class HistoryCheck {
     if (relation.dynamic) {
       const InlinedName name = *ParseInlinedName(relation.name);
       if (is_erased) {
-        count(name.has_deletes() ? deletes_[delta.Int("file_id")] : tables_[name.table_id], 1);
+        count(name.has_deletes() ? deletes_[delta.Int(relation.handle.front())]
+                                 : tables_[name.table_id],
+              1);
       }
       return;
     }
@@ -269,8 +271,9 @@ class HistoryCheck {
     }
     const std::optional<InlinedName> inlined = ParseInlinedName(relation.name);
     if (!inlined.has_value()) return false;
-    return inlined->has_deletes() ? MayEraseDeletes(inlined->table_id, delta.Int("file_id"))
-                                  : ReplacesRows(inlined->table_id);
+    return inlined->has_deletes()
+               ? MayEraseDeletes(inlined->table_id, delta.Int(relation.handle.front()))
+               : ReplacesRows(inlined->table_id);
   }
 
   absl::StatusOr<bool> MayEraseDeletes(int64_t table, int64_t data_file) {

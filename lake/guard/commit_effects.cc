@@ -44,9 +44,14 @@ struct RowImage {
   bool has_counterpart = false;  // the row was updated, and not inserted or erased
 
   // NULL is -1.
-  int64_t Int(std::string_view column) const {
-    const Datum value = value_at(*relation.columns.Find(column));
+  int64_t Int(size_t column) const {
+    const Datum value = value_at(column);
     return value.is_null() ? -1 : value.int64_value();
+  }
+  // Requires: a built-in relation. The names in inlined tables depend on DuckLake's version.
+  int64_t Int(std::string_view column) const {
+    assert(!relation.dynamic);
+    return Int(*relation.columns.Find(column));
   }
   bool is_live() const {
     return !relation.end_column.has_value() || value_at(*relation.end_column).is_null();
@@ -105,13 +110,14 @@ class EffectCollector {
   void AddInlined(const RowImage& row) {
     const InlinedName name = *ParseInlinedName(row.relation.name);
     if (name.has_deletes()) {
-      if (FileBalance* const balance = BalanceOf(name.table_id, row.Int("file_id"))) {
+      if (FileBalance* const balance =
+              BalanceOf(name.table_id, row.Int(row.relation.handle.front()))) {
         balance->inlined_deletes += row.sign();
         balance->deleted_rows += static_cast<uint64_t>(row.sign());
       }
     } else if (!row.is_after) {
       effects_.objects[name.table_id].loses_inlined_rows |= row.is_live();
-    } else if (row.Int("begin_snapshot") > previous_) {
+    } else if (row.Int(*row.relation.begin_column) > previous_) {
       effects_.objects[name.table_id].gains_rows = true;
       effects_.only_deletes = false;
     }

@@ -60,6 +60,15 @@ def insert(digit=0, has_null=False):
         UPDATE ducklake_table_column_stats SET contains_null = {has_null}""")
 
 
+def insert_inline(prefix):
+    """From DuckLake 1.1 on, the names of the first three columns have a prefix."""
+    return Change("inlined_insert:1", f"""CREATE TABLE ducklake_inlined_data_1_1
+            ({prefix}row_id BIGINT, {prefix}begin_snapshot BIGINT, {prefix}end_snapshot BIGINT, c1 INTEGER);
+        INSERT INTO ducklake_inlined_data_tables VALUES (1, 'ducklake_inlined_data_1_1', 1);
+        INSERT INTO ducklake_inlined_data_1_1 VALUES ({{s}}000, {{s}}, NULL, NULL);
+        UPDATE ducklake_table_stats SET record_count = record_count + 1, next_row_id = {{s}}001""")
+
+
 def delete_inline(file, row=5):
     return Change("inlined_delete:1", f"INSERT INTO ducklake_inlined_delete_1 VALUES ({file}, {row}, {{s}})")
 
@@ -183,6 +192,8 @@ class GuardTest(LakeTest):
                  (RENAME, ADD_COLUMN, "rename"),
                  (RENAME, DROP, "rename"),
                  (SET_NOT_NULL, insert(has_null=True), "not-null"),
+                 (SET_NOT_NULL, insert_inline(""), "not-null"),
+                 (SET_NOT_NULL, insert_inline("_ducklake_"), "not-null"),
                  (delete_by_file(20, begin=BASE, partial_max=BASE + 1), RENAME, "whole-flush")]
         for mine, rival, rule in pairs:
             for words in (None, "deleted_from_table:9,dropped_scalar_macro:9"):
@@ -222,7 +233,8 @@ class GuardTest(LakeTest):
                             (delete_inline(20), FLUSH), (DROP, delete_by_file(21)), (RENAME, insert()),
                             (insert(), RENAME), (SET_NOT_NULL, insert()), (delete_whole(21), delete_inline(21)),
                             (delete_whole(21), delete_whole(21)), (delete_whole(20), MERGE),
-                            (FLUSH_OF_ROWS, MERGE), (FLUSH_OF_ROWS, insert())]:
+                            (FLUSH_OF_ROWS, MERGE), (FLUSH_OF_ROWS, insert()),
+                            (insert_inline(""), insert()), (insert_inline("_ducklake_"), insert())]:
             with self.subTest(mine=mine.listed, rival=rival.listed):
                 self.start(rival)
                 self.assertIsNone(self.retry(mine))
