@@ -133,7 +133,7 @@ absl::Status TableCorrector::CorrectCounts(const TableChange& change, const Stor
 
   const int64_t old_count = before.counts ? CountIn(*before.counts, table_stats::kRecordCount) : -1;
   const int64_t same_surplus = SaturatingSum(old_count, change.live_rows_gained);
-  const bool only_appends = change.live_rows_gained == change.new_rows;
+  const bool only_appends = change.live_rows_gained == change.new_rows && !change.adds_deletes;
   const bool is_safe =
       old_count >= 0 && (record_count > same_surplus ||
                          (record_count == same_surplus && only_appends && keeps_exact));

@@ -214,6 +214,7 @@ class TableChangeReader {
     TableChange& change = tables_.at(table);
     VARVE_ASSIGN_OR_RETURN(const int64_t gained, LiveRowsGained(table, id, file));
     change.live_rows_gained = SaturatingSum(change.live_rows_gained, gained);
+    change.adds_deletes |= file.deletes_gained > 0;
     if (file.after.has_value()) {
       change.row_id_end = std::max(change.row_id_end, file.after->row_id_end);
     }

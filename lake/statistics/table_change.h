@@ -24,6 +24,8 @@ struct TableChange {
   std::set<int64_t> unsettled;
   std::set<int64_t> retyped;  // by this commit
   bool removes_files = false;
+  bool adds_deletes =
+      false;  // to data files; a flush also does so for rows that were deleted before
   // Rows that begin with the commit. A flush or a merge only moves older ones.
   int64_t new_rows = 0;
   int64_t live_rows_gained = 0;  // net

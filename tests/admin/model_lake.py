@@ -231,10 +231,16 @@ class Client(Reader):
                 self._inline(inlined)
 
     def flush(self):
-        with self.commit(f"inline_flush:{TABLE}", files=1):
-            rows = self.select("SELECT row_id, c1, begin_snapshot FROM ducklake_inlined_data_1_1 ORDER BY row_id")
-            self._add_file([{"row_id": row_id, 1: value} for row_id, value, _ in rows], rows[0][0],
+        """Requires: at most one inlined row is deleted."""
+        rows = self.select("SELECT row_id, c1, begin_snapshot, end_snapshot FROM ducklake_inlined_data_1_1 ORDER BY 1")
+        deleted = [(position, row[3]) for position, row in enumerate(rows) if row[3] is not None]
+        with self.commit(f"inline_flush:{TABLE}", files=1 + len(deleted)):
+            self._add_file([{"row_id": row_id, 1: value} for row_id, value, *_ in rows], rows[0][0],
                            begin=rows[0][2], partial_max=rows[-1][2])
+            for position, end in deleted:
+                self.insert("delete_file", delete_file_id=self.file + 1, table_id=TABLE, begin_snapshot=end,
+                            data_file_id=self.file, path=self.storage.write({position}), path_is_relative=True,
+                            format="parquet", delete_count=1, file_size_bytes=1)
             self.cursor.execute("DELETE FROM ducklake_inlined_data_1_1")
 
     def merge(self, *files):

@@ -108,6 +108,18 @@ class ClientTest(ModelLakeTest):
         self.assertEqual((client.counts(), client.bounds()), ((5, 5), {1: (True, "3", "9")}))
         self.assertEqual(self.run_command("heal", "--format=json"), "")
 
+    def test_flush_of_deleted_rows_claims_no_exact_bounds(self):
+        client = self.start()
+        for value in 1, 5, 9:
+            client.inline(value)
+        with client.commit("inlined_delete:1"):
+            client.cursor.execute(f"""UPDATE ducklake_inlined_data_1_1 SET end_snapshot = {client.at} WHERE c1 = 5;
+                                      UPDATE ducklake_table_stats SET record_count = 2""")
+        self.assertEqual(client.counts(), (2, 3))
+        client.flush()
+        self.assertEqual(client.counts(), (3, 3))
+        self.assertEqual(self.errors(), set())
+
     def test_bounds_narrow_once_the_past_has_expired(self):
         client = self.start()
         narrow_by_rewrite(client)
