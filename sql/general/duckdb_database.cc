@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/cleanup/cleanup.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/general/allowed_functions.h"
@@ -132,24 +133,30 @@ std::optional<PgType> DuckDbDatabase::TypeOfCall(std::string_view name,
   if (!IsAllowedFunction(name)) {
     return std::nullopt;
   }
-  std::string arguments;
+  std::vector<std::string> nulls;
+  std::vector<std::string> subqueries;
   for (const std::string& type : types) {
-    StrAppend(&arguments, arguments.empty() ? "" : ", ", "CAST(NULL AS ", type, ")");
+    nulls.push_back(StrCat("CAST(NULL AS ", type, ")"));
+    subqueries.push_back(StrCat("(SELECT ", nulls.back(), ")"));
   }
-  const std::string call = StrCat("SELECT \"", name, "\"(", arguments, ")");
+  const auto call = [&](const std::vector<std::string>& arguments) {
+    return StrCat("SELECT \"", name, "\"(", StrJoin(arguments, ", "), ")");
+  };
   const std::lock_guard lock(mutex_);
-  const auto [known, is_new] = types_of_calls_.try_emplace(call);
-  if (is_new) {
+  const auto [known, is_new] = types_of_calls_.try_emplace(call(nulls));
+  if (!is_new) return known->second;
+  // DuckDB folds a call with a constant NULL, and a generic result then loses its type. Constants
+  // are tried second, for the functions that require them.
+  for (const std::string& query : {call(subqueries), call(nulls)}) {
     duckdb_prepared_statement prepared = nullptr;
-    if (library_.prepare(connection_, call.c_str(), &prepared) == DuckDBSuccess) {
-      duckdb_logical_type type = library_.prepared_statement_column_logical_type(prepared, 0);
-      known->second = PgTypeOfDuckDb(library_, type);
-      library_.destroy_logical_type(&type);
-      if (known->second->oid == kNoType) {
-        known->second.reset();
-      }
+    const absl::Cleanup destroy = [&] { library_.destroy_prepare(&prepared); };
+    if (library_.prepare(connection_, query.c_str(), &prepared) != DuckDBSuccess) continue;
+    duckdb_logical_type type = library_.prepared_statement_column_logical_type(prepared, 0);
+    if (const PgType result = PgTypeOfDuckDb(library_, type); result.oid != kNoType) {
+      known->second = result;
     }
-    library_.destroy_prepare(&prepared);
+    library_.destroy_logical_type(&type);
+    break;
   }
   return known->second;
 }

@@ -140,6 +140,37 @@ absl::Status CopyList(const DuckDbLibrary& library, duckdb_vector vector, size_t
   return absl::OkStatus();
 }
 
+// Whether CopyFromDuckDb can put values of type `from` into such a column.
+bool CanCopy(duckdb_type from, PhysicalType to) {
+  switch (from) {
+    case DUCKDB_TYPE_SQLNULL: return true;
+    case DUCKDB_TYPE_LIST:
+    case DUCKDB_TYPE_VARCHAR:
+    case DUCKDB_TYPE_BLOB: return to == PhysicalType::kBytes;
+    case DUCKDB_TYPE_FLOAT:
+    case DUCKDB_TYPE_DOUBLE: return to == PhysicalType::kFloat64;
+    case DUCKDB_TYPE_DATE:
+    case DUCKDB_TYPE_TIME:
+    case DUCKDB_TYPE_TIMESTAMP:
+    case DUCKDB_TYPE_TIMESTAMP_TZ: return to == PhysicalType::kInt64;
+    case DUCKDB_TYPE_INTERVAL:
+    case DUCKDB_TYPE_UUID: return to == PhysicalType::kInt128;
+    case DUCKDB_TYPE_BOOLEAN:
+    case DUCKDB_TYPE_TINYINT:
+    case DUCKDB_TYPE_SMALLINT:
+    case DUCKDB_TYPE_INTEGER:
+    case DUCKDB_TYPE_BIGINT:
+    case DUCKDB_TYPE_HUGEINT:
+    case DUCKDB_TYPE_UTINYINT:
+    case DUCKDB_TYPE_USMALLINT:
+    case DUCKDB_TYPE_UINTEGER:
+    case DUCKDB_TYPE_UBIGINT:
+    case DUCKDB_TYPE_DECIMAL:
+      return to == PhysicalType::kBool || to == PhysicalType::kInt64 || to == PhysicalType::kBytes;
+    default: return false;
+  }
+}
+
 // Frees a logical type at the end of its scope.
 class TypeOfVector {
  public:
@@ -312,6 +343,10 @@ absl::Status CopyFromDuckDb(const DuckDbLibrary& library, duckdb_vector vector, 
                             const PgType& type, ColumnVector* values) {
   const TypeOfVector vector_type(library, vector);
   const duckdb_type id = vector_type.id();
+  if (!CanCopy(id, values->type())) {
+    return MakeError(sqlstate::kInternalError, StrCat("a column of type ", FormatType(type),
+                                                      " came back as type ", id, " of DuckDB"));
+  }
   const void* const data = library.vector_get_data(vector);
   const uint64_t* const validity = library.vector_get_validity(vector);
   switch (id) {
@@ -323,9 +358,6 @@ absl::Status CopyFromDuckDb(const DuckDbLibrary& library, duckdb_vector vector, 
       return absl::OkStatus();
     case DUCKDB_TYPE_VARCHAR:
     case DUCKDB_TYPE_BLOB: {
-      if (values->type() != PhysicalType::kBytes) {
-        break;
-      }
       const auto* texts = static_cast<const duckdb_string_t*>(data);
       EachRow(validity, count, values,
               [&](size_t row) { values->AppendBytes(TextOf(texts[row])); });
@@ -391,7 +423,7 @@ absl::Status CopyFromDuckDb(const DuckDbLibrary& library, duckdb_vector vector, 
       EachRow(validity, count, values,
               [&](size_t row) { values->AppendInt64(static_cast<int64_t>(integers[row])); });
       return absl::OkStatus();
-    case PhysicalType::kBytes: {
+    default: {
       std::string text;
       EachRow(validity, count, values, [&](size_t row) {
         text.clear();
@@ -400,9 +432,6 @@ absl::Status CopyFromDuckDb(const DuckDbLibrary& library, duckdb_vector vector, 
       });
       return absl::OkStatus();
     }
-    default:
-      return MakeError(sqlstate::kInternalError, StrCat("a column of type ", FormatType(type),
-                                                        " came back as type ", id, " of DuckDB"));
   }
 }
 

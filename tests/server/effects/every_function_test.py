@@ -62,14 +62,18 @@ class EveryFunctionTest(unittest.TestCase):
         self.assertGreater(len(names), 600)
         server = self.enterContext(Server("--statement-timeout=2s", "--query-memory-mb=256"))
         libpq = self.enterContext(psycopg.connect(server.conninfo(), autocommit=True)).pgconn
-        answered = 0
+        answered, internal_errors = 0, []
         for call in list(calls(names, values, random.Random(SEED)))[SEED % STEP::STEP]:
             query = form.format(call).encode()
-            if libpq.exec_(query).status == ExecStatus.TUPLES_OK:
+            result = libpq.exec_(query)
+            if b"came back as type" in result.error_message:
+                internal_errors.append(query)
+            if result.status == ExecStatus.TUPLES_OK:
                 answered += 1
                 libpq.exec_params(query, [], result_format=Format.BINARY)
             if libpq.status != ConnStatus.OK:
                 self.fail(f"{query.decode()}\n{server.log()[-4000:]}")
+        self.assertEqual(internal_errors, [])
         self.assertGreater(answered, 3000 // STEP)
         self.assertEqual(server.stop(), 0, server.log()[-4000:])
         self.assertNotRegex(server.log(), "Sanitizer|runtime error")
