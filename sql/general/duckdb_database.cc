@@ -127,38 +127,45 @@ absl::StatusOr<duckdb_connection> DuckDbDatabase::Connect() {
   return connection;
 }
 
+std::optional<PgType> DuckDbDatabase::TypeOfQuery(const std::string& query) {
+  duckdb_prepared_statement prepared = nullptr;
+  const absl::Cleanup destroy = [&] { library_.destroy_prepare(&prepared); };
+  if (library_.prepare(connection_, query.c_str(), &prepared) != DuckDBSuccess) return std::nullopt;
+  duckdb_logical_type type = library_.prepared_statement_column_logical_type(prepared, 0);
+  const PgType result = PgTypeOfDuckDb(library_, type);
+  library_.destroy_logical_type(&type);
+  return result;
+}
+
 std::optional<PgType> DuckDbDatabase::TypeOfCall(std::string_view name,
-                                                 std::span<const std::string> types) {
+                                                 std::span<const Argument> arguments) {
   const QueryGuard::Pause pause;  // the connection is shared
   if (!IsAllowedFunction(name)) {
     return std::nullopt;
   }
+  // DuckDB folds a call with a constant NULL, and then calls a generic result an integer. So
+  // constants are used only for the functions that require them.
+  std::vector<std::string> variables;
+  std::vector<std::string> literals;
   std::vector<std::string> nulls;
-  std::vector<std::string> subqueries;
-  for (const std::string& type : types) {
-    nulls.push_back(StrCat("CAST(NULL AS ", type, ")"));
-    subqueries.push_back(StrCat("(SELECT ", nulls.back(), ")"));
+  for (const Argument& argument : arguments) {
+    nulls.push_back(StrCat("CAST(NULL AS ", argument.type, ")"));
+    variables.push_back(StrCat("(SELECT ", nulls.back(), ")"));
+    literals.push_back(argument.literal.value_or(variables.back()));
   }
-  const auto call = [&](const std::vector<std::string>& arguments) {
-    return StrCat("SELECT \"", name, "\"(", StrJoin(arguments, ", "), ")");
+  const auto call = [&](const std::vector<std::string>& texts) {
+    return StrCat("SELECT \"", name, "\"(", StrJoin(texts, ", "), ")");
   };
   const std::lock_guard lock(mutex_);
-  const auto [known, is_new] = types_of_calls_.try_emplace(call(nulls));
-  if (!is_new) return known->second;
-  // DuckDB folds a call with a constant NULL, and a generic result then loses its type. Constants
-  // are tried second, for the functions that require them.
-  for (const std::string& query : {call(subqueries), call(nulls)}) {
-    duckdb_prepared_statement prepared = nullptr;
-    const absl::Cleanup destroy = [&] { library_.destroy_prepare(&prepared); };
-    if (library_.prepare(connection_, query.c_str(), &prepared) != DuckDBSuccess) continue;
-    duckdb_logical_type type = library_.prepared_statement_column_logical_type(prepared, 0);
-    if (const PgType result = PgTypeOfDuckDb(library_, type); result.oid != kNoType) {
-      known->second = result;
-    }
-    library_.destroy_logical_type(&type);
-    break;
+  const auto [known, is_new] = types_of_calls_.try_emplace(call(variables));
+  if (is_new) known->second = TypeOfQuery(known->first);
+  std::optional<PgType> type = known->second;
+  if (!type.has_value() && literals != variables) type = TypeOfQuery(call(literals));
+  if (!type.has_value()) {
+    type = TypeOfQuery(call(nulls));
+    if (type.has_value() && type->oid == kInt4Oid) return std::nullopt;
   }
-  return known->second;
+  return type.has_value() && type->oid != kNoType ? type : std::nullopt;
 }
 
 }  // namespace varve::sql

@@ -30,12 +30,18 @@ class DuckDbDatabase {
   TaskHelpers& helpers() { return *helpers_; }
   absl::StatusOr<duckdb_connection> Connect();
 
-  // What a function of DuckDB gives for arguments of these types (as DuckDB names them); nullopt:
-  // there is no such function, or it is not allowed.
-  std::optional<PgType> TypeOfCall(std::string_view name, std::span<const std::string> types);
+  struct Argument {
+    std::string type;                    // as DuckDB names it
+    std::optional<std::string> literal;  // quoted, if the argument is a string constant
+  };
+  // The result type of a function of DuckDB; nullopt: there is no such function, it is not allowed,
+  // or the type is unknown.
+  std::optional<PgType> TypeOfCall(std::string_view name, std::span<const Argument> arguments);
 
  private:
   explicit DuckDbDatabase(const DuckDbLibrary& library) : library_(library) {}
+  // Of the query's only column; nullopt: DuckDB refuses the query. Requires: `mutex_` is held.
+  std::optional<PgType> TypeOfQuery(const std::string& query);
   static absl::StatusOr<DuckDbDatabase*> Open();
 
   const DuckDbLibrary& library_;

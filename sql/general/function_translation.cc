@@ -268,11 +268,13 @@ absl::StatusOr<std::optional<Expression>> Translator::CallDuckDb(std::string_vie
                                                                  std::vector<Expression>* arguments,
                                                                  int32_t location) {
   std::vector<std::string> texts;
-  std::vector<std::string> types;
+  std::vector<DuckDbDatabase::Argument> described;
   Expression result;
   result.location = location;
   for (Expression& argument : *arguments) {
     Combine(argument, &result);
+    DuckDbDatabase::Argument& description = described.emplace_back();
+    if (argument.literal.has_value()) description.literal = QuoteLiteral(*argument.literal);
     if (argument.is_unknown()) {
       VARVE_ASSIGN_OR_RETURN(argument, CoerceTo(std::move(argument), {kTextOid}));
     }
@@ -282,15 +284,15 @@ absl::StatusOr<std::optional<Expression>> Translator::CallDuckDb(std::string_vie
                      StrCat("function ", name, " is not supported for a row"));
     }
     if (argument.form == Form::kList) {
-      types.push_back(StrCat(DuckDbTypeName(FindPgType(argument.type.oid)->element), "[]"));
+      description.type = StrCat(DuckDbTypeName(FindPgType(argument.type.oid)->element), "[]");
     } else {
       argument = Plain(std::move(argument));
-      types.emplace_back(DuckDbTypeName(argument.type.oid));
+      description.type = DuckDbTypeName(argument.type.oid);
     }
     texts.push_back(argument.sql);
   }
   VARVE_ASSIGN_OR_RETURN(DuckDbDatabase* const database, DuckDbDatabase::Get());
-  const std::optional<PgType> type = database->TypeOfCall(name, types);
+  const std::optional<PgType> type = database->TypeOfCall(name, described);
   if (!type.has_value()) {
     return std::nullopt;
   }

@@ -150,6 +150,14 @@ class RightOrRefusedTest(ComparedTest):
                    f"SELECT n FROM t WHERE a = '{'x' * 64}'", "SELECT row_to_json(r) FROM t AS r(x, y)",
                    "SELECT setval('t_n_seq', 99)", "SELECT lastval()")
 
+    def test_generic_functions_of_duckdb_have_their_arguments_types(self):
+        for call, expected in [("array_distinct(ARRAY[1, NULL])", "{1}"), ("list_reverse(ARRAY['a', 'b'])", "{b,a}"),
+                               ("list_extract(ARRAY[date '2026-01-02'], 1)", "2026-01-02"),
+                               ("list_aggregate(ARRAY['b', 'a'], 'min')", "a"),
+                               ("list_aggregate(ARRAY[2, 1], 'min')", "1")]:
+            with self.subTest(call):
+                self.assertEqual(self.sql(f"SELECT {call}"), [(expected,)])
+
     def test_rare_forms_are_refused(self):
         self.agree("CREATE TABLE t (a int, b int)", "INSERT INTO t VALUES (1, 2)")
         for statement in (
