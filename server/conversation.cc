@@ -16,7 +16,7 @@ namespace varve {
 namespace {
 
 // Output is sent in pieces of about this size.
-constexpr size_t kEnoughOutput = size_t{256} << 10;
+constexpr size_t kEnoughOutput = size_t{48} << 10;
 // Messages above it take their share of the memory for all of them.
 constexpr size_t kSmallMessage = size_t{1} << 20;
 // Of messages that hold a name at most (PostgreSQL: PQ_SMALL_MESSAGE_LIMIT).

@@ -307,7 +307,10 @@ absl::StatusOr<std::vector<size_t>> TargetColumns(NodeList names, const Writable
   for (const PgQuery__Node* node : names) {
     const bool is_target = node->node_case == PG_QUERY__NODE__NODE_RES_TARGET;
     const std::string_view name = is_target ? TextOf(node->res_target->name) : StringOf(node);
-    const int32_t position = is_target ? context.PositionOf(node->res_target->location) : 0;
+    // Only for errors: it counts characters from the start of the whole batch of statements.
+    const auto position = [&] {
+      return is_target ? context.PositionOf(node->res_target->location) : 0;
+    };
     size_t column = 0;
     while (column < table.columns().size() && table.columns()[column].name != name) ++column;
     if (column == table.columns().size()) {
@@ -315,12 +318,12 @@ absl::StatusOr<std::vector<size_t>> TargetColumns(NodeList names, const Writable
       for (const ResultColumn& candidate : table.columns()) known.push_back(candidate.name);
       const std::string_view nearest = NearestName(name, known);
       return MakeErrorAt(
-          position, sqlstate::kUndefinedColumn,
+          position(), sqlstate::kUndefinedColumn,
           StrCat("column \"", name, "\" of relation \"", table.name(), "\" does not exist"),
           nearest.empty() ? "" : StrCat("Perhaps you meant \"", nearest, "\"."));
     }
     if (std::find(columns.begin(), columns.end(), column) != columns.end()) {
-      return MakeErrorAt(position, sqlstate::kDuplicateColumn,
+      return MakeErrorAt(position(), sqlstate::kDuplicateColumn,
                          StrCat("column \"", name, "\" specified more than once"));
     }
     columns.push_back(column);

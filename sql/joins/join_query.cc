@@ -45,6 +45,7 @@ class Joiner {
         evaluator_(plan, constants, result->sources),
         aggregation_(&plan) {
     for (const JoinExpression& output : plan.outputs) {
+      if (!IsStoredColumn(output)) computed_outputs_.push_back(result_.computed.size());
       result_.computed.emplace_back(PhysicalOf(output.type));
     }
     for (const JoinPlan::Order& order : plan.order) {
@@ -155,10 +156,9 @@ class Joiner {
 
   void AddResult() {
     const std::vector<uint32_t>& current = evaluator_.current();
-    result_.numbers.insert(result_.numbers.end(), current.begin(), current.end());
+    for (const uint32_t number : current) result_.numbers.push_back(number);
     result_.order.push_back(static_cast<uint32_t>(result_.order.size()));
-    for (size_t i = 0; i < plan_.outputs.size(); ++i) {
-      if (IsStoredColumn(plan_.outputs[i])) continue;
+    for (const size_t i : computed_outputs_) {
       result_.computed[i].Append(evaluator_.ValueOf(plan_.outputs[i], &scratch_));
     }
     for (size_t i = 0; i < sort_keys_.size(); ++i) {
@@ -183,6 +183,7 @@ class Joiner {
   JoinedRows& result_;
   JoinEvaluator evaluator_;
   Aggregation aggregation_;
+  std::vector<size_t> computed_outputs_;
   std::vector<ColumnVector> sort_keys_;
   absl::flat_hash_set<std::string> distinct_;
   size_t distinct_bytes_ = 0;
@@ -203,7 +204,9 @@ class JoinedReader : public BatchReader {
     batch->Reset(types_);
     const size_t count = std::min(kJoinedBatchRows, rows_.order.size() - next_);
     const std::span<const uint32_t> rows = std::span(rows_.order).subspan(next_, count);
+    size_t numbered_source = kNoSource;  // neighboring columns are mostly of one source
     std::vector<uint32_t> numbers;
+    bool has_gaps = false;
     for (size_t i = 0; i < outputs_.size(); ++i) {
       const auto [source, column] = outputs_[i];
       ColumnVector& values = batch->mutable_column(i);
@@ -211,10 +214,14 @@ class JoinedReader : public BatchReader {
         values.AppendSelected(rows_.computed[i], rows);
         continue;
       }
-      numbers.clear();
-      for (const size_t row : rows)
-        numbers.push_back(rows_.numbers[row * rows_.sources.size() + source]);
-      if (std::ranges::count(numbers, kNoPartner) == 0) {
+      if (std::exchange(numbered_source, source) != source) {
+        numbers.resize(count);
+        for (size_t r = 0; r < count; ++r) {
+          numbers[r] = rows_.numbers[rows[r] * rows_.sources.size() + source];
+        }
+        has_gaps = std::ranges::count(numbers, kNoPartner) > 0;
+      }
+      if (!has_gaps) {
         values.AppendSelected(rows_.sources[source].column(column), numbers);
         continue;
       }

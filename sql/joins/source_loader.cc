@@ -274,7 +274,11 @@ class SourceLoader {
       for (size_t i = 0; i < kept->num_columns(); ++i) {
         ColumnVector& column = kept->mutable_column(i);
         const size_t heap_before = column.heap_size();
-        column.AppendSelected(batch.column(i), selection);
+        if (selection.size() == batch.num_rows()) {
+          column.AppendRange(batch.column(i), 0, batch.num_rows());
+        } else {
+          column.AppendSelected(batch.column(i), selection);
+        }
         loaded_bytes_ += column.heap_size() - heap_before + selection.size() * sizeof(int64_t);
       }
       kept->SetNumRows(kept->num_rows() + selection.size());
