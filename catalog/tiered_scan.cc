@@ -24,11 +24,25 @@ constexpr size_t kTakenWhole = 64;
 // Rows are copied range by range where the ranges have so many of them on average.
 constexpr size_t kLongRange = 8;
 
+// The terms that rows within the request's range can still fail.
+Predicate BeyondKeyPrefix(const ScanRequest& request) {
+  const std::vector<Datum>& prefix = request.options.key_prefix;
+  std::vector<Term> terms = request.options.predicate.terms();
+  for (size_t i = 0; i < prefix.size() && !prefix[i].is_null(); ++i) {
+    std::erase_if(terms, [&](const Term& term) {
+      return term.column == request.relation->handle[i] && term.op == Comparison::kEqual &&
+             prefix[i].physical() == PhysicalType::kInt64 && term.constants[0] == prefix[i];
+    });
+  }
+  return Predicate(std::move(terms));
+}
+
 }  // namespace
 
 TieredScan::TieredScan(ReadView view, ScanRequest request)
     : view_(std::move(view)),
       request_(std::move(request)),
+      pack_predicate_(BeyondKeyPrefix(request_)),
       remaining_(request_.options.limit.value_or(std::numeric_limits<uint64_t>::max())) {
   const RelationSchema& relation = *request_.relation;
   if (relation.versioning == Versioning::kViaParent) {
@@ -135,10 +149,10 @@ absl::Status TieredScan::ReadSlot(size_t slot, bool whole) {
 
 // Applies the predicate to the chosen rows of the pack, reading the columns it needs.
 absl::Status TieredScan::FilterPack() {
-  if (request_.options.predicate.empty() || chosen_.empty()) {
+  if (pack_predicate_.empty() || chosen_.empty()) {
     return absl::OkStatus();
   }
-  const std::vector<Term>& terms = request_.options.predicate.terms();
+  const std::vector<Term>& terms = pack_predicate_.terms();
   const bool whole = TakesWholeColumns() || std::ranges::any_of(terms, [&](const Term& term) {
                        return slot_rows_[request_.slot_of[term.column]] == SlotRows::kAll;
                      });
@@ -147,8 +161,7 @@ absl::Status TieredScan::FilterPack() {
   }
   if (whole) {
     positions_.assign(chosen_.begin(), chosen_.end());
-    positions_.resize(
-        request_.options.predicate.Filter(pack_columns_, request_.slot_of, positions_));
+    positions_.resize(pack_predicate_.Filter(pack_columns_, request_.slot_of, positions_));
     if (positions_.size() < chosen_.size()) {
       chosen_rows_.swap(positions_);
       chosen_ = chosen_rows_;
@@ -157,7 +170,7 @@ absl::Status TieredScan::FilterPack() {
   }
   positions_.resize(chosen_.size());
   std::iota(positions_.begin(), positions_.end(), uint32_t{0});
-  positions_.resize(request_.options.predicate.Filter(pack_columns_, request_.slot_of, positions_));
+  positions_.resize(pack_predicate_.Filter(pack_columns_, request_.slot_of, positions_));
   if (positions_.size() < chosen_.size()) {
     for (size_t slot = 0; slot < slot_rows_.size(); ++slot) {
       if (slot_rows_[slot] == SlotRows::kChosen) {

@@ -75,7 +75,8 @@ class TieredScan : public RowScan {
   void FinishStats();
 
   ReadView view_;
-  ScanRequest request_;  // that was passed, with the columns of parents_
+  ScanRequest request_;       // that was passed, with the columns of parents_
+  Predicate pack_predicate_;  // without the terms that the range implies
   std::optional<ParentVisibility> parents_;
   // The columns that hold the parent's handle: where they stand in the row's, and in
   // request_.columns.

@@ -75,12 +75,16 @@ void FileVerdicts::Add(std::span<const int64_t> ids, std::span<const uint8_t> ve
 }
 
 std::vector<int64_t> FileVerdicts::Remaining() const {
+  // Most files are pruned, so whole blocks are compared first.
+  static const std::vector<uint8_t> kNoMatches(256, kNoMatch);
   std::vector<int64_t> remaining;
   for (const Chunk& chunk : chunks_) {
     const uint8_t* const verdicts = verdicts_.data() + chunk.first;
-    for (size_t i = 0; i < chunk.ids.size(); ++i) {
-      if (verdicts[i] != kNoMatch) {
-        remaining.push_back(chunk.ids[i]);
+    for (size_t block = 0; block < chunk.ids.size(); block += kNoMatches.size()) {
+      const size_t end = std::min(block + kNoMatches.size(), chunk.ids.size());
+      if (std::equal(verdicts + block, verdicts + end, kNoMatches.begin())) continue;
+      for (size_t i = block; i < end; ++i) {
+        if (verdicts[i] != kNoMatch) remaining.push_back(chunk.ids[i]);
       }
     }
   }

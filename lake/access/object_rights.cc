@@ -34,6 +34,12 @@ absl::StatusOr<ObjectRights> ObjectRights::Load(const ReadView& view, const Lake
   ObjectRights loaded;
   VARVE_RETURN_IF_ERROR(loaded.LoadObjects(view));
   loaded.Resolve(rights);
+  return loaded.At(view);
+}
+
+absl::StatusOr<ObjectRights> ObjectRights::At(const ReadView& view) const {
+  ObjectRights loaded;
+  loaded.objects_ = objects_;
   const Datum last = Datum::Int64(static_cast<int64_t>(view.last_snapshot()));
   VARVE_RETURN_IF_ERROR(ForEachRow(view, kSnapshot, {"next_catalog_id"},
                                    {.rows = ScanRows::kAllVersions, .key_prefix = {last}},
@@ -62,9 +68,9 @@ absl::Status ObjectRights::LoadObjects(const ReadView& view) {
         }));
   }
   std::ranges::stable_sort(versions, {}, &Version::begin);
-  for (const Version& version : versions) newest_[version.object.id] = version;
+  for (const Version& version : versions) objects_->newest[version.object.id] = version;
   for (const Version& version : versions) {
-    by_path_.emplace(AsciiStrToLower(PathOf(version)), version);
+    objects_->by_path.emplace(AsciiStrToLower(PathOf(version)), version);
   }
   FindSchemasByUuid();
   return absl::OkStatus();
@@ -72,41 +78,42 @@ absl::Status ObjectRights::LoadObjects(const ReadView& view) {
 
 // A UUID that a careless writer has given to several different objects identifies none of them.
 void ObjectRights::FindSchemasByUuid() {
-  for (const auto& [id, version] : newest_) {
+  for (const auto& [id, version] : objects_->newest) {
     if (version.kind == kSchema && !version.object.uuid.empty()) {
-      schemas_by_uuid_[version.object.uuid].push_back(id);
+      objects_->schemas_by_uuid[version.object.uuid].push_back(id);
     }
   }
-  for (const auto& [id, version] : newest_) {
-    const auto schemas = schemas_by_uuid_.find(version.object.uuid);
-    if (schemas != schemas_by_uuid_.end() &&
+  for (const auto& [id, version] : objects_->newest) {
+    const auto schemas = objects_->schemas_by_uuid.find(version.object.uuid);
+    if (schemas != objects_->schemas_by_uuid.end() &&
         (version.kind != kSchema ||
-         PathOf(version) != PathOf(newest_.at(schemas->second.front())))) {
-      schemas_by_uuid_.erase(schemas);
+         PathOf(version) != PathOf(objects_->newest.at(schemas->second.front())))) {
+      objects_->schemas_by_uuid.erase(schemas);
     }
   }
 }
 
 std::vector<int64_t> ObjectRights::IdsOf(const LakeObject& object) const {
-  if (const auto schemas = schemas_by_uuid_.find(object.uuid); schemas != schemas_by_uuid_.end()) {
+  if (const auto schemas = objects_->schemas_by_uuid.find(object.uuid);
+      schemas != objects_->schemas_by_uuid.end()) {
     return schemas->second;
   }
-  const auto found = newest_.find(object.id);
-  if (found == newest_.end() || found->second.object != object) return {};
+  const auto found = objects_->newest.find(object.id);
+  if (found == objects_->newest.end() || found->second.object != object) return {};
   return {object.id};
 }
 
 void ObjectRights::AddTo(const LakeObject& object, ObjectSet* set) const {
   set->Add(object);
-  if (schemas_by_uuid_.contains(object.uuid)) set->AddSchema(object.uuid);
+  if (objects_->schemas_by_uuid.contains(object.uuid)) set->AddSchema(object.uuid);
 }
 
 std::vector<const ObjectRights::Version*> ObjectRights::SchemasAround(
     const Version& version) const {
   std::vector<const Version*> schemas;
   for (std::optional<int64_t> id = version.schema; id.has_value(); id = schemas.back()->schema) {
-    const auto found = newest_.find(*id);
-    if (found == newest_.end() || std::ranges::count(schemas, &found->second) > 0) break;
+    const auto found = objects_->newest.find(*id);
+    if (found == objects_->newest.end() || std::ranges::count(schemas, &found->second) > 0) break;
     schemas.push_back(&found->second);
   }
   return schemas;
@@ -119,46 +126,46 @@ std::string ObjectRights::PathOf(const Version& version) const {
 }
 
 void ObjectRights::Resolve(const LakeRights& rights) {
-  everywhere_ = rights.everywhere & ~(privilege::kUsage | privilege::kConnect);
+  objects_->everywhere = rights.everywhere & ~(privilege::kUsage | privilege::kConnect);
   std::map<int64_t, Privileges> granted;
   for (const auto& [object, privileges] : rights.objects) {
     for (const int64_t id : IdsOf(object)) granted[id] |= privileges;
   }
-  for (const auto& [id, version] : newest_) {
+  for (const auto& [id, version] : objects_->newest) {
     const std::vector<const Version*> schemas = SchemasAround(version);
-    Privileges held = everywhere_ | granted[id];
+    Privileges held = objects_->everywhere | granted[id];
     for (const Version* schema : schemas) held |= granted[schema->object.id];
     if (version.kind != kSchema) held &= privilege::kOnTables;
-    privileges_[id] = held;
+    objects_->privileges[id] = held;
     // DuckDB cannot use a lake without its default schema.
     const bool is_default = version.kind == kSchema && schemas.empty() && version.name == "main";
     if (held == 0 && !is_default) continue;
-    shown_.insert(id);
-    for (const Version* schema : schemas) shown_.insert(schema->object.id);
+    objects_->shown.insert(id);
+    for (const Version* schema : schemas) objects_->shown.insert(schema->object.id);
   }
   // A client needs the schema of every version of a table that was moved.
-  for (const auto& [path, version] : by_path_) {
-    if (!shown_.contains(version.object.id)) continue;
-    for (const Version* schema : SchemasAround(version)) shown_.insert(schema->object.id);
+  for (const auto& [path, version] : objects_->by_path) {
+    if (!objects_->shown.contains(version.object.id)) continue;
+    for (const Version* schema : SchemasAround(version)) objects_->shown.insert(schema->object.id);
   }
 }
 
 Privileges ObjectRights::Of(int64_t id) const {
-  const auto found = privileges_.find(id);
-  return found == privileges_.end() ? everywhere_ : found->second;
+  const auto found = objects_->privileges.find(id);
+  return found == objects_->privileges.end() ? objects_->everywhere : found->second;
 }
 
 bool ObjectRights::Shows(int64_t id) const {
-  return shown_.contains(id);
+  return objects_->shown.contains(id);
 }
 
 bool ObjectRights::IsUnused(int64_t id) const {
-  return id >= next_id_ && id < kKeeperId && !newest_.contains(id);
+  return id >= next_id_ && id < kKeeperId && !objects_->newest.contains(id);
 }
 
 std::optional<int64_t> ObjectRights::SchemaOf(int64_t id) const {
-  const auto found = newest_.find(id);
-  return found == newest_.end() ? std::nullopt : found->second.schema;
+  const auto found = objects_->newest.find(id);
+  return found == objects_->newest.end() ? std::nullopt : found->second.schema;
 }
 
 std::optional<int64_t> ObjectRights::TableOfMapping(int64_t mapping) const {
@@ -168,7 +175,7 @@ std::optional<int64_t> ObjectRights::TableOfMapping(int64_t mapping) const {
 
 std::string ObjectRights::Describe(int64_t id) const {
   if (!Shows(id)) return StrCat("object ", id);
-  const Version& version = newest_.at(id);
+  const Version& version = objects_->newest.at(id);
   const std::string path = PathOf(version);
   // DuckDB retries a commit whose error contains one of these words.
   for (const std::string_view word : {"conflict", "concurrent", "unique", "primary key"}) {
@@ -179,7 +186,7 @@ std::string ObjectRights::Describe(int64_t id) const {
 
 std::optional<LakeObject> ObjectRights::Find(RelationId kind, std::string_view path,
                                              SnapshotId at) const {
-  for (auto [it, end] = by_path_.equal_range(AsciiStrToLower(path)); it != end; ++it) {
+  for (auto [it, end] = objects_->by_path.equal_range(AsciiStrToLower(path)); it != end; ++it) {
     const Version& version = it->second;
     if (version.kind == kind && version.begin <= at && at < version.end) return version.object;
   }
@@ -188,18 +195,18 @@ std::optional<LakeObject> ObjectRights::Find(RelationId kind, std::string_view p
 
 void ObjectRights::AddBearers(RelationId kind, std::string_view path, NameBearers* bearers) const {
   std::set<int64_t> named;
-  for (auto [it, end] = by_path_.equal_range(AsciiStrToLower(path)); it != end; ++it) {
+  for (auto [it, end] = objects_->by_path.equal_range(AsciiStrToLower(path)); it != end; ++it) {
     const LakeObject& object = it->second.object;
     if (it->second.kind != kind) continue;
     named.insert(object.id);
     AddTo(object, &bearers->named);
-    for (const Version* schema : SchemasAround(newest_.at(object.id))) {
+    for (const Version* schema : SchemasAround(objects_->newest.at(object.id))) {
       AddTo(schema->object, &bearers->around);
     }
   }
   if (kind != kSchema) return;
   const auto is_named = [&](const Version* schema) { return named.contains(schema->object.id); };
-  for (const auto& [other_path, version] : by_path_) {
+  for (const auto& [other_path, version] : objects_->by_path) {
     if (std::ranges::any_of(SchemasAround(version), is_named))
       AddTo(version.object, &bearers->inside);
   }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -48,6 +49,9 @@ struct NameBearers {
 class ObjectRights {
  public:
   static absl::StatusOr<ObjectRights> Load(const ReadView& view, const LakeRights& rights);
+  // The same for another state, without reading the objects again. Requires: it has the same
+  // schemas, tables, views and macros (CatalogState::names_csn).
+  absl::StatusOr<ObjectRights> At(const ReadView& view) const;
 
   Privileges Of(int64_t id) const;
   // Whether its name and definition are shown: the user has a privilege on it, or in it.
@@ -97,14 +101,17 @@ class ObjectRights {
   void AddTo(const LakeObject& object, ObjectSet* set) const;
   void Resolve(const LakeRights& rights);
 
-  Privileges everywhere_ = 0;
+  struct Objects {
+    Privileges everywhere = 0;
+    std::map<int64_t, Version> newest;
+    std::multimap<std::string, Version> by_path;  // in lower case
+    // A schema that is undropped or restored keeps its UUID, but needs a new id.
+    std::map<std::string, std::vector<int64_t>> schemas_by_uuid;
+    std::map<int64_t, Privileges> privileges;
+    std::set<int64_t> shown;
+  };
+  std::shared_ptr<Objects> objects_ = std::make_shared<Objects>();  // only Load changes them
   int64_t next_id_ = 0;
-  std::map<int64_t, Version> newest_;
-  std::multimap<std::string, Version> by_path_;  // in lower case
-  // A schema that is undropped or restored keeps its UUID, but needs a new id.
-  std::map<std::string, std::vector<int64_t>> schemas_by_uuid_;
-  std::map<int64_t, Privileges> privileges_;
-  std::set<int64_t> shown_;
   std::map<int64_t, int64_t> mapping_tables_;
   std::map<int64_t, int64_t> newest_inlined_;
 };

@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/access/object_rights_cache.h"
 #include "lake/access/row_delta.h"
 #include "lake/protect/keeper_rows.h"
 #include "relations/inlined_names.h"
@@ -207,8 +208,8 @@ absl::StatusOr<std::shared_ptr<const ObjectRights>> PermittedRows::Objects() con
   const std::lock_guard lock(mutex_);
   const ReadView& base = transaction_.base();
   if (objects_ == nullptr || objects_base_ != base.csn()) {
-    VARVE_ASSIGN_OR_RETURN(ObjectRights loaded, ObjectRights::Load(base, rights_));
-    objects_ = std::make_shared<const ObjectRights>(std::move(loaded));
+    VARVE_ASSIGN_OR_RETURN(objects_,
+                           rows_.catalog().listener<ObjectRightsCache>().Load(base, rights_));
     objects_base_ = base.csn();
   }
   return objects_;

@@ -42,6 +42,8 @@ class ProtectedRows {
  public:
   ProtectedRows(const Catalog* catalog, RowTransaction* rows) : catalog_(*catalog), rows_(*rows) {}
 
+  const Catalog& catalog() const { return catalog_; }
+
   // These take the place of RowTransaction's methods of the same names.
   absl::StatusOr<std::unique_ptr<RowScan>> Scan(const RelationRef& relation, ScanOptions options,
                                                 std::optional<SnapshotId> at = std::nullopt) const;

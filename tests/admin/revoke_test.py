@@ -29,6 +29,21 @@ class DefinitionsTest(RefTest):
         return {number for number, in self.ci(f"SELECT {relation}_id FROM ducklake_{relation}", ref) if number >= FIRST}
 
 
+class CachedRightsTest(DefinitionsTest):
+    def test_they_follow_every_kind_of_commit(self):
+        self.admin("GRANT SELECT ON ALL TABLES IN SCHEMA sales TO ci")
+        self.assertEqual(self.shown(), set())
+        self.ddl(create(FIRST, "t", 94))
+        self.assertEqual(self.shown(), {FIRST})
+        (mapping,), = self.admin("SELECT max(next_file_id) FROM ducklake_snapshot")
+        self.ddl(f"INSERT INTO ducklake_column_mapping VALUES ({mapping}, {FIRST}, 'map_by_name');"
+                 f"INSERT INTO ducklake_name_mapping VALUES ({mapping}, 0, 'i', 1, NULL, false);")
+        self.assertEqual(self.ci(f"SELECT source_name FROM ducklake_name_mapping WHERE mapping_id = {mapping}"),
+                         [("i",)])
+        self.admin("REVOKE SELECT ON ALL TABLES IN SCHEMA sales FROM ci; GRANT SELECT ON hr.people TO ci")
+        self.assertEqual(self.shown(), set())
+
+
 class RevokeTest(DefinitionsTest):
     def setUp(self):
         super().setUp()
