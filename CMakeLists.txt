@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(Varve VERSION 0.1.0 LANGUAGES C CXX
+project(Varve VERSION 0.4.0 LANGUAGES C CXX
         DESCRIPTION "A versioned catalog for lakehouses")
 
 set(CMAKE_CXX_STANDARD 20)
@@ -22,6 +22,10 @@ option(VARVE_BUILD_FUZZERS "Build the libFuzzer targets of fuzz/; needs clang" O
 
 include(VarveDependencies)
 include(VarveTargets)
+
+# A header and not a compiler flag, so that a new version recompiles only the files that print it. It is placed with the
+# generated protobuf headers, which are on the include path of every layer from relations/ up.
+configure_file(base/version.h.in generated/base/version.h @ONLY)
 
 enable_testing()
 

@@ -1,7 +1,6 @@
 # libvarve.so, with the functions of varve.h and nothing else to be seen.
 add_library(varve_shared SHARED arrow_stream.cc varve.cc)
 target_precompile_headers(varve_shared REUSE_FROM varve_catalog_headers)
-target_compile_definitions(varve_shared PRIVATE VARVE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(varve_shared PRIVATE varve_options varve_lake)
 set(symbols "${CMAKE_CURRENT_SOURCE_DIR}/varve.map")
 target_link_options(varve_shared PRIVATE "LINKER:--version-script=${symbols}" LINKER:--exclude-libs,ALL)

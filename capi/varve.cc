@@ -9,6 +9,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/version.h"
 #include "capi/arrow_stream.h"
 #include "catalog/bootstrap.h"
 #include "catalog/catalog.h"
@@ -244,7 +245,7 @@ const char* varve_error(void) {
   return varve::Error().c_str();
 }
 const char* varve_version(void) {
-  return VARVE_VERSION;
+  return varve::kVarveVersion;
 }
 
 varve_status varve_open(const char* path, int flags, varve_catalog** catalog) {

@@ -86,7 +86,7 @@ typedef enum varve_status {
 
 /* Why the last call of this thread failed. Valid until its next one. */
 const char* varve_error(void);
-/* "0.1.0" */
+/* The library's version, as "MAJOR.MINOR.PATCH". */
 const char* varve_version(void);
 
 /* --- Reading --- */

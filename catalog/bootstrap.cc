@@ -9,12 +9,12 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "base/uuid.h"
+#include "base/version.h"
 #include "store/load/bulk_loader.h"
 
 namespace varve {
 namespace {
 
-constexpr std::string_view kCreatedBy = "Varve 0.1.0";
 constexpr std::string_view kMainSchema = "main";
 
 absl::Status AddSetting(BulkLoader* loader, std::string_view key, std::string_view value) {
@@ -57,7 +57,7 @@ absl::Status CreateCatalog(const std::string& path, const NewCatalogOptions& opt
                                         Datum::Null(), Datum::Null(), Datum::Null()};
   VARVE_RETURN_IF_ERROR(loader->AddRow(*BuiltinRelationById(kSnapshotChanges), changes, 0, 0));
   VARVE_RETURN_IF_ERROR(AddSetting(loader.get(), "version", version.text));
-  VARVE_RETURN_IF_ERROR(AddSetting(loader.get(), "created_by", kCreatedBy));
+  VARVE_RETURN_IF_ERROR(AddSetting(loader.get(), "created_by", StrCat("Varve ", kVarveVersion)));
   VARVE_RETURN_IF_ERROR(AddSetting(loader.get(), "data_path", data_path));
   VARVE_RETURN_IF_ERROR(
       AddSetting(loader.get(), "encrypted", options.encrypted ? "true" : "false"));

@@ -23,7 +23,6 @@ if(sources)
   add_executable(varve ${sources})
   varve_unity(varve ${sources})
   target_precompile_headers(varve REUSE_FROM varve_lake_headers)
-  target_compile_definitions(varve PRIVATE VARVE_VERSION="${PROJECT_VERSION}")
   target_link_libraries(varve PRIVATE
     varve_options varve_interchange varve_admin gflags::gflags_shared nlohmann_json::nlohmann_json PkgConfig::pc_zstd)
   if(TARGET varve_server)

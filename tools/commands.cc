@@ -8,67 +8,61 @@
 namespace varve {
 namespace {
 
-std::vector<Command> AllCommands() {
-  std::vector<Command> commands = {
-      InitCommand(),
-      ImportCommand(),
-      ExportCommand(),
-      OperationCommand("migrate"),
-      LogCommand(),
-      LsCommand(),
-      FilesCommand(),
-      ScanCommand(),
-      GetCommand(),
-      DiffCommand(),
-      ChangesCommand(),
-      StatsCommand(),
-      MetricsCommand(),
-      InspectCommand(),
-      DoctorCommand(),
-      VerifyCommand(),
-      OperationCommand("flush"),
-      OperationCommand("compact"),
-      OperationCommand("repair"),
-      OperationCommand("heal"),
-      RestoreCommand(),
-      OperationCommand("undrop"),
-      OperationCommand("retract"),
-      AbandonedCommand(),
-      OperationCommand("branch"),
-      OperationCommand("merge"),
-      OperationCommand("tag"),
-      OperationCommand("pin"),
-      OperationCommand("unpin"),
-      PinsCommand(),
-      OperationCommand("gc"),
-      OperationCommand("excise"),
-      OperationCommand("expire"),
-      AuditCommand(),
-      CheckpointCommand(),
-      CloneCommand(),
-      OperationCommand("relocate"),
+std::vector<Command> CommandsOf(const std::vector<CommandGroup>& groups) {
+  std::vector<Command> commands;
+  for (const CommandGroup& group : groups) {
+    commands.insert(commands.end(), group.commands.begin(), group.commands.end());
+  }
+  return commands;
+}
+
+std::vector<CommandGroup> AllGroups() {
+  std::vector<CommandGroup> groups = {
+      {"setup", {InitCommand(), ImportCommand(), ExportCommand(), OperationCommand("migrate")}},
+      {"browsing",
+       {LogCommand(), LsCommand(), FilesCommand(), ScanCommand(), GetCommand(), DiffCommand(),
+        ChangesCommand()}},
+      {"diagnostic",
+       {StatsCommand(), MetricsCommand(), InspectCommand(), DoctorCommand(), VerifyCommand()}},
+      {"columnar storage",
+       {OperationCommand("flush"), OperationCommand("compact"), OperationCommand("repair")}},
+      {"recovery",
+       {OperationCommand("heal"), RestoreCommand(), OperationCommand("undrop"),
+        OperationCommand("retract"), AbandonedCommand()}},
+      {"branch and tag",
+       {OperationCommand("branch"), OperationCommand("merge"), OperationCommand("tag")}},
+      {"retention",
+       {OperationCommand("pin"), OperationCommand("unpin"), PinsCommand(), OperationCommand("gc"),
+        OperationCommand("excise"), OperationCommand("expire"), AuditCommand()}},
+      {"backup and copy", {CheckpointCommand(), CloneCommand(), OperationCommand("relocate")}},
 #ifdef VARVE_HAS_SQL
-      SqlCommand(),
-      ServeCommand(),
-      OperationCommand("promote"),
-      OperationCommand("user"),
+      {"SQL and server",
+       {SqlCommand(), ServeCommand(), OperationCommand("promote"), OperationCommand("user")}},
 #endif
   };
-  // An operation needs a place above only to be listed there.
+  // An operation without a place above is still a command, and is listed in the last group.
+  std::vector<Command> commands = CommandsOf(groups);
+  CommandGroup& other = groups.emplace_back(CommandGroup{.title = "other"});
   for (const admin::Operation& operation : admin::Operations()) {
     if (!operation.help.summary.empty() &&
         std::ranges::count(commands, operation.command(), &Command::name) == 0) {
       commands.push_back(OperationCommand(operation.command()));
+      other.commands.push_back(commands.back());
     }
   }
-  commands.insert(commands.end(), {CompletionCommand(), HelpCommand()});
-  return commands;
+  other.commands.insert(other.commands.end(), {CompletionCommand(), HelpCommand()});
+  return groups;
 }
 
 }  // namespace
 
+const std::vector<CommandGroup>& CommandGroups() {
+  static const auto& groups = *new std::vector<CommandGroup>(AllGroups());
+  return groups;
+}
+
 const std::vector<Command>& Commands() {
-  static const auto& commands = *new std::vector<Command>(AllCommands());
+  static const auto& commands = *new std::vector<Command>(CommandsOf(CommandGroups()));
   return commands;
 }
 

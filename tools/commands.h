@@ -2,9 +2,21 @@
 // out; commands.cc puts them in order.
 #pragma once
 
+#include <string_view>
+#include <vector>
+
 #include "tools/command.h"
 
 namespace varve {
+
+// Related commands, which help lists under the heading "TITLE commands:".
+struct CommandGroup {
+  std::string_view title;
+  std::vector<Command> commands;
+};
+
+// All commands by group, in the order of Commands().
+const std::vector<CommandGroup>& CommandGroups();
 
 Command InitCommand();
 Command ImportCommand();

@@ -4,6 +4,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/version.h"
 #include "tools/command_line.h"
 #include "tools/commands.h"
 #include "tools/exit_codes.h"
@@ -139,7 +140,7 @@ std::string ManText(std::string_view text) {
 
 std::string ForMan() {
   std::string text =
-      StrCat(".TH VARVE 1 \"\" \"varve ", VARVE_VERSION,
+      StrCat(".TH VARVE 1 \"\" \"varve ", kVarveVersion,
              "\"\n.SH NAME\nvarve \\- a catalog server for DuckLake\n"
              ".SH SYNOPSIS\n.B varve\n.I COMMAND\n[\\fIARGUMENTS\\fR] [\\fIFLAGS\\fR]\n"
              ".SH DESCRIPTION\nKeeps every schema, table, column and data file of a lake with the "

@@ -12,6 +12,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/version.h"
 #include "tools/command_line.h"
 #include "tools/commands.h"
 #include "tools/help.h"
@@ -54,13 +55,16 @@ absl::StatusOr<ExitCode> RunHelp(const std::vector<std::string>& arguments) {
 std::string ProgramHelp() {
   std::string text =
       "varve: a catalog server for DuckLake\n\n"
-      "usage: varve COMMAND [ARGUMENTS] [FLAGS]\n\ncommands:\n";
+      "usage: varve COMMAND [ARGUMENTS] [FLAGS]\n";
   size_t width = 0;
   for (const Command& command : Commands()) {
     width = std::max(width, command.name.size());
   }
-  for (const Command& command : Commands()) {
-    StrAppend(&text, "  ", Padded(command.name, width), "  ", command.summary, "\n");
+  for (const CommandGroup& group : CommandGroups()) {
+    StrAppend(&text, "\n", group.title, " commands:\n");
+    for (const Command& command : group.commands) {
+      StrAppend(&text, "  ", Padded(command.name, width), "  ", command.summary, "\n");
+    }
   }
   StrAppend(&text,
             "\n"
@@ -102,7 +106,7 @@ std::string CommandHelp(const Command& command) {
 
 std::string VersionText() {
   const int pq = PQlibVersion();
-  return StrCat("varve ", VARVE_VERSION, "\nDuckLake catalog 1.1 (reads 0.3 to 1.1)\nRocksDB ",
+  return StrCat("varve ", kVarveVersion, "\nDuckLake catalog 1.1 (reads 0.3 to 1.1)\nRocksDB ",
                 ROCKSDB_MAJOR, ".", ROCKSDB_MINOR, ".", ROCKSDB_PATCH, "\nprotobuf ",
                 google::protobuf::internal::VersionString(GOOGLE_PROTOBUF_VERSION), "\nabseil ",
                 ABSL_LTS_RELEASE_VERSION, "\nzstd ", ZSTD_versionString(), "\nSQLite ",

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/strings.h"
+#include "base/version.h"
 #include "store/row_store.h"
 #include "tests/catalog/support/catalog_fixture.h"
 
@@ -51,8 +52,9 @@ TEST_F(CatalogInit, WritesTheBootstrapRowsOfDuckLake1_0) {
   EXPECT_THAT(Rows("schema"),
               ElementsAre(StrCat("0 | ", kMainUuid, " | 0 | - | main | main/ | true")));
   EXPECT_THAT(Rows("metadata"),
-              ElementsAre("created_by | Varve 0.1.0 | - | -", "data_path | /lake/ | - | -",
-                          "encrypted | false | - | -", "version | 1.0 | - | -"));
+              ElementsAre(StrCat("created_by | Varve ", kVarveVersion, " | - | -"),
+                          "data_path | /lake/ | - | -", "encrypted | false | - | -",
+                          "version | 1.0 | - | -"));
   for (const RelationRef& relation : catalog_->Current().relations().relations()) {
     const bool bootstrapped = relation->id == kSnapshot || relation->id == kSnapshotChanges ||
                               relation->id == kSchema || relation->id == kMetadata;

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/strings.h"
+#include "base/version.h"
 #include "store/row_store.h"
 #include "tests/catalog/support/catalog_fixture.h"
 #include "tests/catalog/support/catalog_model.h"
@@ -240,7 +241,8 @@ class Model : public CatalogFixture {
       insert schema 0 | )",
                                                        kMainUuid, R"( | 0 | - | main | main/ | true
       insert metadata version | 1.0
-      insert metadata created_by | Varve 0.1.0
+      insert metadata created_by | Varve )",
+                                                       kVarveVersion, R"(
       insert metadata data_path | /lake/
       insert metadata encrypted | false
     )"))));

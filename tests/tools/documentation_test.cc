@@ -21,12 +21,13 @@ std::vector<std::string> Documentation() {
   return Lines(text.str());
 }
 
-// The commands `varve help` lists: indented lines between "commands:" and the next blank line.
+// The commands `varve help` lists: indented lines between a group's heading and the next blank
+// line.
 std::vector<std::string> CommandsOfHelp() {
   std::vector<std::string> commands;
   bool listing = false;
   for (const std::string& line : Lines(RunVarve("", {"help"}).out)) {
-    if (line == "commands:") {
+    if (line.ends_with(" commands:")) {
       listing = true;
     } else if (line.empty()) {
       listing = false;

@@ -86,7 +86,7 @@ const std::map<std::string, std::set<std::string>>& CommandsWithFlags() {
     std::map<std::string, std::set<std::string>> found;
     bool lists = false;
     for (const std::string& line : Lines(RunVarve("", {"help"}).out)) {
-      if (line == "commands:" || line.empty()) {
+      if (line.ends_with(" commands:") || line.empty()) {
         lists = !line.empty();
       } else if (lists) {
         const std::string command = line.substr(2, line.find(' ', 2) - 2);
