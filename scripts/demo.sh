@@ -36,17 +36,18 @@ until grep -qs '^ready:' "$work/ready"; do
 done
 sed "s|$work/||" "$work/ready"
 
-tell "2. Look at any snapshot. At 84 there was a table that someone has dropped since."
-show ls tables gone --at=84
+tell "2. Look at any snapshot. At 81 there was a table hr.copy with two rows, which someone has dropped since."
+show ls tables hr --at=81
+show ls tables hr
 
 tell "3. Recover it on a branch, which copies nothing and leaves the lake as it is."
 show branch create rescue
-show undrop gone.t --ref=rescue
+show undrop hr.copy --ref=rescue
 
 tell "4. Review the branch, and publish it in one commit."
 show branch diff rescue
 show merge rescue
-show ls tables gone
+show ls tables hr
 
 tell "5. A faulty client writes a negative row count. The commit guard refuses it."
 if show sql -c "UPDATE ducklake_table_stats SET record_count = -5 WHERE table_id = 4"; then
