@@ -64,30 +64,22 @@ TEST(VerifyRules, EveryRuleIsBrokenBySomeTest) {
   EXPECT_EQ(broken.size(), AllRules().size());
 }
 
-// Rows of the table begin with "| `name` |", and have the severity in their fourth column.
+// A rule's section has its name as the heading, and begins with its severity and harm.
 TEST(VerifyRules, TheDocumentedRulesAreTheRules) {
   std::ifstream file(StrCat(VARVE_SOURCE_DIR, "/docs/verify-rules.md"));
   ASSERT_TRUE(file.is_open());
   std::vector<std::string> documented;
-  std::string line;
-  while (std::getline(file, line)) {
-    if (line.starts_with("| `")) {
-      std::vector<std::string> cells;
-      for (size_t at = 0; at != std::string::npos && at + 1 < line.size();) {
-        const size_t end = line.find(" | ", at + 2);
-        cells.push_back(line.substr(at + 2, end == std::string::npos ? end : end - at - 2));
-        at = end == std::string::npos ? end : end + 1;
-      }
-      ASSERT_GE(cells.size(), 5U) << line;
-      documented.push_back(StrCat(cells[0], " ", cells[3]));
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with("### ")) {
+      std::string first_line;
+      std::getline(file >> std::ws, first_line);
+      documented.push_back(StrCat(line.substr(4), " ", first_line));
     }
   }
   std::vector<std::string> rules;
   for (const RuleInfo& info : AllRules()) {
-    rules.push_back(StrCat("`", info.name, "` ",
-                           info.rule == Rule::kRepeatedKey     ? "error, note where keys may repeat"
-                           : info.severity == Severity::kError ? "error"
-                                                               : "note"));
+    rules.push_back(StrCat(info.name, " *", info.severity == Severity::kError ? "Error" : "Note",
+                           "; harm: ", HarmName(info.harm), ".*"));
   }
   EXPECT_EQ(documented, rules);
 }
