@@ -29,7 +29,7 @@ absl::Status UnknownArgument(const Operation& operation, Notation notation, std:
     known.push_back(parameter.name);
   }
   return WrongArguments(operation, notation,
-                        name.empty() ? "has no argument without a name"
+                        name.empty() ? "takes no positional argument"
                                      : StrCat("has no argument ", name, DidYouMean(name, known)));
 }
 
@@ -160,7 +160,7 @@ absl::StatusOr<Report> Run(const Call& call, const Context& context) {
     if (context.replication != nullptr && context.replication->is_standby()) {
       return WithSqlState(absl::FailedPreconditionError(
                               StrCat("cannot execute ", operation.name,
-                                     ": this server follows another one; run it on the writer")),
+                                     ": this server is a follower; run it on the writer")),
                           kReadOnly);
     }
     VARVE_RETURN_IF_ERROR(context.write_refusal);

@@ -12,7 +12,7 @@ absl::StatusOr<std::optional<SnapshotId>> ChosenSnapshot(const Call& call, const
     return std::nullopt;
   }
   if (snapshot.has_value() && time.has_value()) {
-    return absl::InvalidArgumentError("--at and --at-time exclude each other; give one of them");
+    return absl::InvalidArgumentError("--at and --at-time are mutually exclusive");
   }
   VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*catalog.LatestState()), kNoLake));
   VARVE_ASSIGN_OR_RETURN(const ReadView view,

@@ -79,10 +79,11 @@ absl::StatusOr<absl::Duration> AgeOfSetting(const std::string& setting, absl::Ti
   Interval interval;
   if (ParseInterval(setting, &interval) != TextFault::kNone || interval.months < 0 ||
       interval.days < 0 || interval.micros < 0) {
-    return WithSqlState(absl::InvalidArgumentError(StrCat(
-                            "the lake's setting expire_older_than is '", setting,
-                            "', no interval; give --keep-last, --older-than or --retain-from")),
-                        kInvalidLakeSetting);
+    return WithSqlState(
+        absl::InvalidArgumentError(
+            StrCat("the lake's setting expire_older_than is '", setting,
+                   "', which is not an interval; give --keep-last, --older-than or --retain-from")),
+        kInvalidLakeSetting);
   }
   const absl::TimeZone utc = absl::UTCTimeZone();
   const absl::CivilSecond civil = absl::ToCivilSecond(now, utc);
@@ -119,13 +120,13 @@ absl::StatusOr<GcRequest> GcRequestOf(const Call& call, const Catalog& catalog) 
 std::vector<std::string> Remarks(const GcPlan& plan, bool applied) {
   std::vector<std::string> remarks;
   if (plan.floor == plan.floor_before) {
-    remarks.push_back(StrCat("nothing to give up: snapshots are retained from ", plan.floor));
+    remarks.push_back(StrCat("nothing to expire: snapshots are retained from ", plan.floor));
   } else {
     remarks.push_back(StrCat("snapshots ", applied ? "are" : "would be", " retained from ",
                              plan.floor, ", ", applied ? "were" : "now", " from ",
                              plan.floor_before));
     remarks.push_back(plan.given_up.empty()
-                          ? std::string("no snapshot stops being readable")
+                          ? std::string("no snapshot expires")
                           : StrCat(Counted(plan.given_up.size(), "snapshot"),
                                    applied ? " can" : " could",
                                    " no longer be read: ", SnapshotRange(plan.given_up)));
@@ -192,18 +193,18 @@ Report ExcisionReport(const ExciseResult& result) {
                               Counted(result.steps, "step"), "; scheduled ",
                               Counted(result.scheduled_files, "file"), " for deletion");
   if (result.resumed) {
-    StrAppend(&remark, "; what an interrupted excision had done is in it");
+    StrAppend(&remark, "; this includes an interrupted earlier run");
   }
   if (result.shared_files > 0) {
     StrAppend(&remark, "; ", Counted(result.shared_files, "file"), " kept for other rows");
   }
   if (result.lost_files > 0) {
     StrAppend(&remark, "; ", Counted(result.lost_files, "file"),
-              " of tables that are not there: look for orphans");
+              " of missing tables: check for orphaned files");
   }
   if (result.foreign_files > 0) {
     StrAppend(&remark, "; ", Counted(result.foreign_files, "file"),
-              " left to the lake that this one is a clone of");
+              " left to the clone's source lake");
   }
   return {.rows = RowsOfCounts(result.rows), .conclusion = {remark}};
 }
@@ -216,14 +217,14 @@ absl::StatusOr<Report> RunExcisePlan(const Call& /*call*/, const Context& contex
   const std::string work = counts.rows.empty()
                                ? "nothing to remove"
                                : StrCat(Counted(TotalRows(counts.rows), "row"), " to remove, ",
-                                        Counted(counts.files, "file"), " to give up");
+                                        Counted(counts.files, "file"), " to delete");
   Report report{.rows = RowsOfCounts(counts.rows),
                 .conclusion = {StrCat(work, "; ", Counted(plan.retained_snapshots, "snapshot"),
                                       " retained, from ", plan.retain_from, " on")}};
   if (plan.interrupted.has_value()) {
     report.conclusion.push_back(StrCat("an excision was interrupted after ",
                                        Counted(TotalRows(plan.interrupted->rows), "row"),
-                                       "; 'excise apply' goes on"));
+                                       "; 'excise apply' resumes it"));
   }
   return report;
 }
@@ -250,11 +251,11 @@ absl::StatusOr<Report> RunExpire(const Call& call, const Context& context, Catal
     VARVE_ASSIGN_OR_RETURN(const ExpirePlan plan,
                            PlanExpire(*catalog, snapshots, CountingProgress(context, *catalog)));
     return Report{.rows = RowsOfCounts(plan.reclaimable.rows),
-                  .conclusion = {StrCat(Counted(plan.snapshots.size(), "snapshot"),
-                                        " would expire: ", SnapshotRange(plan.snapshots), "; ",
-                                        Counted(TotalRows(plan.reclaimable.rows), "row"),
-                                        " would be removed, ",
-                                        Counted(plan.reclaimable.files, "file"), " given up")}};
+                  .conclusion = {StrCat(
+                      Counted(plan.snapshots.size(), "snapshot"),
+                      " would expire: ", SnapshotRange(plan.snapshots), "; ",
+                      Counted(TotalRows(plan.reclaimable.rows), "row"), " would be removed, ",
+                      Counted(plan.reclaimable.files, "file"), " scheduled for deletion")}};
   }
   VARVE_ASSIGN_OR_RETURN(const ExciseOptions options, ExciseOptionsOf(call, context, *catalog));
   VARVE_ASSIGN_OR_RETURN(const ExciseResult result, Expire(catalog, snapshots, options));

@@ -97,7 +97,7 @@ absl::StatusOr<Report> RunUserList(const Call& /*call*/, const Context& /*contex
 absl::StatusOr<SharedCatalogSet*> ReplicationOf(const Context& context) {
   if (context.replication == nullptr) {
     return absl::FailedPreconditionError(
-        "this server shares no log: it was started without --store");
+        "this server is not replicated: it was started without --store");
   }
   return context.replication;
 }
@@ -106,8 +106,7 @@ absl::StatusOr<Report> RunPromote(const Call& /*call*/, const Context& context,
                                   Catalog* /*catalog*/) {
   VARVE_ASSIGN_OR_RETURN(SharedCatalogSet* const replication, ReplicationOf(context));
   VARVE_RETURN_IF_ERROR(replication->Promote());
-  return Report{.rows = {{"writer"}},
-                .conclusion = {"the server writes now; whoever did before follows it"}};
+  return Report{.rows = {{"writer"}}, .conclusion = {"promoted to writer"}};
 }
 
 // A ref counts its own snapshots and commits, of which the log knows nothing.

@@ -57,8 +57,8 @@ std::vector<std::string> DamageLines(const CompactionSummary& summary) {
   for (const CompactionSummary::Damage& damage : summary.damaged) {
     lines.push_back(
         StrCat(kColumnarDirectory, "/", damage.file, " was damaged: ", damage.what, "; ",
-               damage.rebuilt.empty() ? "nothing was made anew for it"
-                                      : StrCat("made anew: ", StrJoin(damage.rebuilt, ", "))));
+               damage.rebuilt.empty() ? "nothing was rebuilt"
+                                      : StrCat("rebuilt: ", StrJoin(damage.rebuilt, ", "))));
   }
   // Relations may share the file.
   std::vector<std::pair<std::string, std::vector<std::string>>> skipped;  // why: which
@@ -73,10 +73,9 @@ std::vector<std::string> DamageLines(const CompactionSummary& summary) {
   }
   for (const auto& [why, relations] : skipped) {
     const bool is_one = relations.size() == 1;
-    lines.push_back(StrCat("varve: ", FirstOf(relations), is_one ? " was" : " were",
-                           " left out: ", why, "; the row store answers for ",
-                           is_one ? "it" : "them", " until 'varve repair' makes ",
-                           is_one ? "its" : "their", " files anew"));
+    lines.push_back(StrCat("varve: ", FirstOf(relations), is_one ? " was" : " were", " skipped: ",
+                           why, "; reads use the row store for ", is_one ? "it" : "them",
+                           " until 'varve repair' rebuilds ", is_one ? "its" : "their", " files"));
   }
   return lines;
 }
@@ -85,7 +84,7 @@ std::vector<std::string> DamageLines(const CompactionSummary& summary) {
 std::string ConclusionOfCompaction(const CompactionSummary& summary, const CatalogState& state) {
   std::vector<std::string> done;
   if (summary.relations_made > 0) {
-    done.push_back(StrCat("made columnar files of ", Counted(summary.relations_made, "relation"),
+    done.push_back(StrCat("built columnar files for ", Counted(summary.relations_made, "relation"),
                           " that had none"));
   }
   if (const uint64_t compacted = summary.relations - summary.relations_made; compacted > 0) {
@@ -105,17 +104,16 @@ std::string ConclusionOfCompaction(const CompactionSummary& summary, const Catal
     return "";  // what it would have done is said
   }
   return StrCat("nothing to do",
-                flushed == 0
-                    ? ""
-                    : StrCat(": what changed is too little yet; ", Counted(flushed, "flushed file"),
-                             flushed == 1 ? " waits" : " wait", " for more, or --full"),
-                HasUnflushedChanges(state) ? "; 'varve flush' takes what was committed since" : "");
+                flushed == 0 ? ""
+                             : StrCat(": too few changes; ", Counted(flushed, "flushed file"),
+                                      flushed == 1 ? " waits" : " wait", " for more, or --full"),
+                HasUnflushedChanges(state) ? "; 'varve flush' writes the later commits" : "");
 }
 
 // What a repair did beside what was damaged.
 std::string ConclusionOfRepair(const CompactionSummary& summary, const CatalogState& /*state*/) {
   if (summary.relations_made > 0) {
-    return StrCat("made columnar files of ", Counted(summary.relations_made, "relation"),
+    return StrCat("built columnar files for ", Counted(summary.relations_made, "relation"),
                   " that had none");
   }
   return summary.relations == 0 && summary.damaged.empty()
@@ -182,7 +180,7 @@ absl::StatusOr<Report> RunMigrate(const Call& call, const Context& /*context*/, 
   Report report{.warnings = migration.warnings};
   if (migration.from == migration.to) {
     report.conclusion = {
-        StrCat("the catalog is of DuckLake ", migration.to, " already: there is nothing to do")};
+        StrCat("the catalog is at DuckLake ", migration.to, " already: there is nothing to do")};
     return report;
   }
   for (const MigrationStep& step : migration.steps) {

@@ -377,8 +377,8 @@ absl::StatusOr<std::optional<Csn>> LastCsnUpTo(const ReadView& view, SnapshotId 
 
 absl::StatusOr<Csn> CsnOfSnapshot(const ReadView& view, SnapshotId snapshot) {
   if (snapshot > view.last_snapshot()) {
-    return absl::NotFoundError(StrCat(
-        "snapshot ", snapshot, " lies in the future: the last one is ", view.last_snapshot()));
+    return absl::NotFoundError(
+        StrCat("snapshot ", snapshot, " is in the future: the latest is ", view.last_snapshot()));
   }
   VARVE_ASSIGN_OR_RETURN(const Csn begin, LakeBegin(*view.state()));
   const auto out_of_range = [&] {

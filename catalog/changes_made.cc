@@ -81,7 +81,7 @@ class ChangesParser {
     if (!operation.has_value()) {
       return absl::InvalidArgumentError(StrCat("changes_made, at byte ", start + 1, ": ",
                                                ShownWord(word),
-                                               " is no kind of change DuckLake 1.0 knows"));
+                                               " is not a change type of DuckLake 1.0"));
     }
     at_ += word.size();
     if (!Take(':')) {

@@ -69,20 +69,20 @@ absl::Status CheckRequest(const PinRequest& request) {
   }
   if (!IsValidUtf8(request.name) || HasControlCharacters(request.name)) {
     return absl::InvalidArgumentError(
-        "the pin's name is no valid UTF-8 text, or has control characters");
+        "the pin's name is not valid UTF-8 text, or has control characters");
   }
   if (request.note.size() > kMaxPinNote) {
     return absl::InvalidArgumentError(StrCat("the pin's note has ", request.note.size(),
                                              " bytes; at most ", kMaxPinNote, " are allowed"));
   }
   if (!IsValidUtf8(request.note) || request.note.find('\0') != std::string::npos) {
-    return absl::InvalidArgumentError("the pin's note is no valid UTF-8 text, or has a NUL");
+    return absl::InvalidArgumentError("the pin's note is not valid UTF-8 text, or has a NUL");
   }
   if (request.lease.has_value() &&
       (*request.lease <= absl::ZeroDuration() || *request.lease > kMaxLease)) {
     return absl::InvalidArgumentError(
         StrCat("a lease for ", absl::FormatDuration(*request.lease),
-               " is none; it lasts longer than no time and at most ten years"));
+               " is invalid; the duration must be positive and at most ten years"));
   }
   return absl::OkStatus();
 }

@@ -181,8 +181,8 @@ absl::StatusOr<NearestSnapshots> NearestRetained(const CatalogState& state, Snap
 
 absl::Status CheckReadable(const CatalogState& state, SnapshotId snapshot, absl::Time now) {
   if (snapshot > state.last_snapshot) {
-    return absl::NotFoundError(StrCat(
-        "snapshot ", snapshot, " lies in the future: the last one is ", state.last_snapshot));
+    return absl::NotFoundError(
+        StrCat("snapshot ", snapshot, " is in the future: the latest is ", state.last_snapshot));
   }
   if (IsRetained(state, snapshot, now)) {
     VARVE_ASSIGN_OR_RETURN(const bool exists, SnapshotExists(state, snapshot));
@@ -202,8 +202,9 @@ absl::Status CheckReadable(const CatalogState& state, SnapshotId snapshot, absl:
                                       " is no longer retained (retained from ", state.retain_from,
                                       "); the nearest that is: ", names));
   }
-  return absl::NotFoundError(StrCat(
-      "snapshot ", snapshot, " does not exist (expired, or never made); the nearest are ", names));
+  return absl::NotFoundError(StrCat("snapshot ", snapshot,
+                                    " does not exist (expired, or never created); the nearest are ",
+                                    names));
 }
 
 }  // namespace varve

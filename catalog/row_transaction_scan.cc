@@ -228,8 +228,7 @@ absl::StatusOr<std::unique_ptr<RowScan>> RowTransaction::State::ScanBase(
 absl::StatusOr<ReadView> RowTransaction::State::ViewAt(SnapshotId at) const {
   const SnapshotId last = LastSnapshot().value_or(kMaxSnapshotId);
   if (at > last) {
-    return absl::NotFoundError(
-        StrCat("snapshot ", at, " lies in the future: the last one is ", last));
+    return absl::NotFoundError(StrCat("snapshot ", at, " is in the future: the latest is ", last));
   }
   if (at < base.last_snapshot()) {
     VARVE_RETURN_IF_ERROR(CheckReadable(*base.state(), at, absl::Now()));

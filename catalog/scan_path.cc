@@ -28,12 +28,12 @@ std::string WhyNot(const CatalogState& state, const RelationSchema& relation, Sc
   const RelationColumns* const columns = state.columnar->Find(relation.id);
   if (columns != nullptr && !columns->damage.ok()) {
     return StrCat("a columnar file is damaged (", MessageOf(columns->damage),
-                  "); 'varve repair' makes it anew");
+                  "); 'varve repair' rebuilds it");
   }
   if (!state.columnar->IsComplete(relation.id)) {
     return path == ScanPath::kMemory
                ? "it has rows older than what is in memory"
-               : "it has rows that no columnar file has; 'varve compact' makes them";
+               : "it has rows that no columnar file has; 'varve compact' builds them";
   }
   if (path == ScanPath::kMemory && columns != nullptr && columns->has_files()) {
     return "columnar files have rows of it that memory has not";

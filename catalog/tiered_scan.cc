@@ -459,7 +459,7 @@ absl::StatusOr<bool> TieredScan::Next(ScanBatch* batch) {
       return absl::IsDataLoss(failure_)
                  ? absl::DataLossError(
                        StrCat(request_.relation->name, " cannot be scanned by --path=columnar: ",
-                              MessageOf(failure_), "; 'varve repair' makes the file anew"))
+                              MessageOf(failure_), "; 'varve repair' rebuilds the file"))
                  : failure_;
     }
     more = GoOnInRowStore(batch);

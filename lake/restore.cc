@@ -26,7 +26,7 @@ absl::StatusOr<LiveObject> FindThen(const Transaction::State& state, const Resto
   return absl::NotFoundError(StrCat(
       now.has_value() ? ObjectText(*now)
                       : StrCat("a ", BuiltinRelationById(relation)->short_name(), " with id ", id),
-      " was not there at snapshot ", past.snapshot));
+      " did not exist at snapshot ", past.snapshot));
 }
 
 // Finds a place for what comes back: its schema may have been dropped since.
@@ -66,7 +66,7 @@ absl::StatusOr<int64_t> Places::Now(int64_t schema_id) {
         gone.begin(), gone.end(), [&](const LiveObject& schema) { return schema.id == place; });
     if (in_itself) {
       return absl::DataLossError(
-          StrCat(ObjectText(gone.front()), " lay in itself; run `varve verify`"));
+          StrCat(ObjectText(gone.front()), " contained itself; run `varve verify`"));
     }
     VARVE_ASSIGN_OR_RETURN(gone.emplace_back(), FindThen(state_, past_, kSchema, place));
     place = gone.back().schema_id;

@@ -209,7 +209,7 @@ absl::Status FileRestore::CheckScheduled() {
     if (ids.contains(id) || (whole.has_value() && paths.contains(*whole))) {
       return absl::FailedPreconditionError(
           StrCat(ObjectText(table_), " cannot be restored to snapshot ", past_.snapshot, ": file ",
-                 ShownName(path), " is scheduled for deletion, or gone already"));
+                 ShownName(path), " is scheduled for deletion, or already deleted"));
     }
   }
   return absl::OkStatus();

@@ -104,7 +104,7 @@ absl::Status CheckInlinedHistoryFits(const Transaction::State& state, const Rest
           StrCat(ObjectText(table), " cannot be restored to snapshot ", past.snapshot, ": column ",
                  QuoteSqlName(is.name), " was ", was.type,
                  " there, and inlined rows of its history have ", is.type,
-                 " values that are none of that; have a client flush them first: CALL "
+                 " values that do not fit that type; flush them first in DuckDB: CALL "
                  "ducklake_flush_inlined_data"));
     }
   }

@@ -93,12 +93,12 @@ absl::StatusOr<Target> FindDropped(const Catalog& catalog, const std::string& na
       if (IsCurrent(dropped.end)) {
         return absl::AlreadyExistsError(
             StrCat(KindOf(named.relation), " ", ShownPath(dropped.path),
-                   " is there. To make it what it was, restore it to a snapshot or a time; to have "
-                   "one back that was dropped before it, rename it first"));
+                   " exists. To revert it, restore it to a snapshot or a time; to recover a "
+                   "dropped object of the same name, rename this one first"));
       }
       VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> now, view.Get(*relation, key));
       if (now.has_value()) {
-        renamed = StrCat("; the ", KindOf(named.relation), " that was called so until snapshot ",
+        renamed = StrCat("; the ", KindOf(named.relation), " that had this name until snapshot ",
                          *nearest.below, " is ",
                          ShownName(now->values[*relation->columns.Find(named.name_column)].bytes()),
                          " now");
@@ -111,8 +111,8 @@ absl::StatusOr<Target> FindDropped(const Catalog& catalog, const std::string& na
     }
   }
   if (!last.has_value()) {
-    return absl::NotFoundError(StrCat("no snapshot that is retained shows anything called ",
-                                      ShownPath(written.names()), " that was dropped", renamed));
+    return absl::NotFoundError(StrCat("no dropped object ", ShownPath(written.names()),
+                                      " in retained snapshots", renamed));
   }
   return TargetOf(last->object, last->path, last->end - 1);
 }
@@ -122,7 +122,7 @@ absl::StatusOr<SnapshotId> SnapshotOf(const Catalog& catalog, const UndoRequest&
     return *request.to;
   }
   if (!request.to_time.has_value()) {
-    return absl::InvalidArgumentError("a snapshot or a time to go back to is needed");
+    return absl::InvalidArgumentError("a target snapshot or time is required");
   }
   VARVE_ASSIGN_OR_RETURN(const ReadView view, catalog.AtTime(*request.to_time));
   return view.snapshot();

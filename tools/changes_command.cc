@@ -33,8 +33,7 @@ struct Window {
 absl::StatusOr<Csn> ChosenEnd(const ReadView& view, std::string_view name, const std::string& csn,
                               const std::string& snapshot, Csn otherwise) {
   if (!csn.empty() && !snapshot.empty()) {
-    return UsageError(
-        StrCat("--", name, " and --", name, "-snapshot exclude each other; give one of them"));
+    return UsageError(StrCat("--", name, " and --", name, "-snapshot are mutually exclusive"));
   }
   if (!csn.empty()) {
     return ParseCsnFlag(name, csn);

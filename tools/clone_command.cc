@@ -42,7 +42,7 @@ absl::StatusOr<ExitCode> RunClone(const std::vector<std::string>& arguments) {
   VARVE_RETURN_IF_ERROR(absl::IsInvalidArgument(made) ? AsUsageError(made) : made);
   progress.Clear();
   std::fprintf(stderr,
-               "made a clone of %s at %s: %s rows, up to snapshot %llu; new files go to %s\n",
+               "created a clone of %s at %s: %s rows, up to snapshot %llu; new files go to %s\n",
                CatalogPath()->c_str(), path.c_str(), WithThousands(summary->rows).c_str(),
                static_cast<unsigned long long>(summary->last_snapshot), options.data_path.c_str());
   VARVE_RETURN_IF_ERROR(PrintOtherSchemas(*catalog, *CatalogPath()));

@@ -96,7 +96,8 @@ class CommandProcess : public sql::RunningStatement {
 
   absl::Status Start(const std::vector<std::string>& words) {
     if (!out_.is_open() || !error_.is_open()) {
-      return absl::ResourceExhaustedError("the server has no files left to run a command");
+      return absl::ResourceExhaustedError(
+          "the server has no file descriptors left to run a command");
     }
     std::vector<std::string> line = {"varve", StrCat("--catalog=", command_.catalog)};
     if (!command_.ref.empty()) {
@@ -237,7 +238,7 @@ absl::StatusOr<std::unique_ptr<sql::RunningStatement>> StartCommandProcess(Progr
   if (!command.ref.empty() &&
       std::ranges::count(line.command->flags, "ref", &CommandFlag::name) == 0) {
     return UsageError(StrCat("varve ", line.command->name,
-                             " is about the whole lake; connect to it without @", command.ref));
+                             " applies to the whole lake; connect to it without @", command.ref));
   }
   auto process = std::make_unique<CommandProcess>(std::move(command));
   if (running_processes > kMostProcesses) {

@@ -34,7 +34,7 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
     return UsageError(StrCat("--for=", FLAGS_for, ": expected duckdb"));
   }
   if (!FLAGS_for.empty() && !FLAGS_to.starts_with("csv:")) {
-    return UsageError("--for says who is to read CSV files; it needs --to=csv:DIR");
+    return UsageError("--for applies only to --to=csv:DIR");
   }
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_ASSIGN_OR_RETURN(const ReadView view, ChosenView(*catalog));
@@ -56,8 +56,8 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
                WithThousands(summary->rows).c_str(), WithThousands(summary->relations).c_str());
   if (summary->shared_files > 0 && EqualsIgnoreCase(FLAGS_to.substr(0, 4), "csv:")) {
     std::fprintf(stderr,
-                 "%s rows share their files with others: where a DuckLake client is to expire "
-                 "snapshots, run %s, too\n",
+                 "%s rows share their files with others: run %s before a DuckLake client expires "
+                 "snapshots\n",
                  WithThousands(summary->shared_files).c_str(),
                  std::string(kFileGuardScript).c_str());
   }

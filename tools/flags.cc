@@ -57,7 +57,7 @@ absl::StatusOr<std::string> CatalogPath() {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets it
   const char* path = FLAGS_catalog.empty() ? std::getenv("VARVE_CATALOG") : FLAGS_catalog.c_str();
   if (path == nullptr || *path == '\0') {
-    return UsageError("no catalog was named; give --catalog=PATH or set VARVE_CATALOG");
+    return UsageError("no catalog specified; give --catalog=PATH or set VARVE_CATALOG");
   }
   VARVE_RETURN_IF_ERROR(IsStoreUrl(path) ? absl::OkStatus() : CheckIsNoUrl(path));
   return ExpandTilde(path);
@@ -147,7 +147,7 @@ absl::StatusOr<std::shared_ptr<CatalogSet>> OpenAllCatalogs(bool writes) {
 absl::StatusOr<ReadView> ChosenView(const Catalog& catalog) {
   VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog.LatestState()));
   if (!FLAGS_at.empty() && !FLAGS_at_time.empty()) {
-    return UsageError("--at and --at-time exclude each other; give one of them");
+    return UsageError("--at and --at-time are mutually exclusive");
   }
   if (!FLAGS_at.empty()) {
     VARVE_ASSIGN_OR_RETURN(const SnapshotId snapshot, ParseSnapshotFlag("at", FLAGS_at));

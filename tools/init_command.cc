@@ -27,7 +27,7 @@ absl::StatusOr<ExitCode> RunInit(const std::vector<std::string>& /*arguments*/) 
   }
   VARVE_RETURN_IF_ERROR(MakeCatalogAt(
       path, [&](const std::string& directory) { return CreateCatalog(directory, options); }));
-  std::fprintf(stderr, "made an empty catalog at %s\n", path.c_str());
+  std::fprintf(stderr, "created an empty catalog at %s\n", path.c_str());
   std::fputs(options.ducklake_version == "1.0"
                  ? "its lake is DuckLake 1.0, which needs DuckDB 1.5 or later\n"
                  : "its lake is DuckLake 1.1, which needs DuckDB 2.0 or later; for DuckDB 1.5, "

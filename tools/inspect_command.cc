@@ -181,8 +181,7 @@ absl::StatusOr<ExitCode> RunInspect(const std::vector<std::string>& arguments) {
     }
   }
   for (const Property& property : properties.others) {
-    VARVE_RETURN_IF_ERROR(
-        PrintRemark(StrCat("a property this program does not know: ", property.key), format, &out));
+    VARVE_RETURN_IF_ERROR(PrintRemark(StrCat("unknown property: ", property.key), format, &out));
   }
   VARVE_RETURN_IF_ERROR(FLAGS_packs ? PrintPacks(*file, format, &out)
                                     : PrintColumns(*file, format, &out));

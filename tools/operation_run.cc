@@ -51,7 +51,7 @@ absl::Status CompleteRequest(OperationRequest* request) {
 absl::Status ResolveLakesFlag(const admin::Operation& operation) {
   if (!FLAGS_lakes.empty()) {
     if (IsServed()) {
-      return UsageError("--lakes and --server exclude each other; give one of them");
+      return UsageError("--lakes and --server are mutually exclusive");
     }
     FLAGS_catalog = StrCat(FLAGS_lakes, "/", admin::kUsersFolder);
   }

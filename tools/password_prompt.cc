@@ -32,7 +32,7 @@ absl::StatusOr<std::string> ReadPassword(const std::string& prompt) {
     std::fputc('\n', stderr);
   }
   if (!has_line) {
-    return UsageError("no password came on standard input");
+    return UsageError("no password on standard input");
   }
   return password;
 }
@@ -45,7 +45,7 @@ absl::StatusOr<ScramVerifier> AskForPassword(const std::string& user) {
   if (::isatty(STDIN_FILENO) != 0) {
     VARVE_ASSIGN_OR_RETURN(const std::string again, ReadPassword("again"));
     if (again != password) {
-      return UsageError("the passwords are not the same; nothing was changed");
+      return UsageError("the passwords do not match; nothing was changed");
     }
   }
   absl::StatusOr<ScramVerifier> verifier = MakeScramVerifier(password);

@@ -23,8 +23,8 @@ absl::StatusOr<const admin::Operation*> ChooseRestore(CommandLine* line) {
   };
   if (has("to") == has("to_time")) {
     return UsageError(
-        "restore needs --to=S, the snapshot to go back to, or --to-time=TIME; for what was dropped "
-        "there is 'varve undrop'");
+        "restore needs --to=S, the target snapshot, or --to-time=TIME; for a dropped object, use "
+        "'varve undrop'");
   }
   if (!FLAGS_schema.empty()) {
     line->arguments = {FLAGS_schema};

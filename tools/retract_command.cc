@@ -38,7 +38,7 @@ absl::StatusOr<ExitCode> RunAbandoned(const std::vector<std::string>& /*argument
   progress.Clear();
   VARVE_RETURN_IF_ERROR(AsRefusal(found));
   report.conclusion = report.rows.empty() ? "no commit in the change feed is abandoned"
-                                          : "take them back in this order: varve retract SNAPSHOT";
+                                          : "retract them in this order: varve retract SNAPSHOT";
   VARVE_RETURN_IF_ERROR(PrintReport(report, format));
   return report.rows.empty() ? kExitOk : kExitFindings;
 }

@@ -74,7 +74,7 @@ bool IsServed() {
 
 absl::Status CheckOneCatalog() {
   return IsServed() && !FLAGS_catalog.empty()
-             ? UsageError("--catalog and --server exclude each other; give one of them")
+             ? UsageError("--catalog and --server are mutually exclusive")
              : absl::OkStatus();
 }
 

@@ -138,7 +138,7 @@ class PromptLines : public LineSource {
 absl::StatusOr<ExitCode> RunPrompt(SqlConnection* connection, OutputFormat format) {
   SqlShell shell(connection, {.format = format, .is_interactive = true});
   const CancelOnInterrupt cancel(&connection->session());
-  std::puts("SQL statements end with a semicolon; \\? lists what else there is.");
+  std::puts("SQL statements end with a semicolon; \\? lists the meta-commands.");
   PromptLines lines(&shell, connection);
   return shell.Run({.lines = &lines, .ends_at_error = false});
 }
@@ -166,7 +166,7 @@ absl::StatusOr<std::unique_ptr<SqlConnection>> OpenConnection() {
 
 absl::StatusOr<ExitCode> RunSql(const std::vector<std::string>& /*arguments*/) {
   if (!FLAGS_c.empty() && !FLAGS_f.empty()) {
-    return UsageError("-c and -f exclude each other; give one of them");
+    return UsageError("-c and -f are mutually exclusive");
   }
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
   sql::GeneralEngine::LimitMemory(FLAGS_query_memory_mb << 20);

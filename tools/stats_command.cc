@@ -173,8 +173,8 @@ absl::StatusOr<ExitCode> RunStats(const std::vector<std::string>& arguments) {
   const std::string_view part = arguments.empty() ? "" : std::string_view(arguments[0]);
   const std::vector<std::string_view> parts = {"relations", "families", "memory", "tiers"};
   if (!part.empty() && std::find(parts.begin(), parts.end(), part) == parts.end()) {
-    return UsageError(StrCat("stats are of relations, families, memory or tiers, not of '", part,
-                             "'", DidYouMean(part, parts)));
+    return UsageError(StrCat("stats expects relations, families, memory or tiers, not '", part, "'",
+                             DidYouMean(part, parts)));
   }
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   const bool all = part.empty() && format == OutputFormat::kTable;

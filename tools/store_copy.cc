@@ -122,7 +122,7 @@ absl::Status CheckIsNoUrl(std::string_view path) {
   const size_t colon = path.find(":/");
   return colon != std::string_view::npos && colon + 1 == path.find('/')
              ? UsageError(StrCat("'", path,
-                                 "' is no path of this machine; a catalog can also be at "
+                                 "' is not a local path; a catalog can also be at "
                                  "s3://BUCKET/PREFIX or file:DIRECTORY"))
              : absl::OkStatus();
 }
@@ -130,9 +130,8 @@ absl::Status CheckIsNoUrl(std::string_view path) {
 void WarnOfLeavingLog(const Catalog& catalog) {
   if (const std::string url = LogFollowedBy(catalog.LatestState()->store).value_or("");
       !url.empty()) {
-    LogWarning(
-        StrCat(catalog.path(), " is a copy of the lake at ", url,
-               ": what is committed here does not get there, and it cannot follow any more"));
+    LogWarning(StrCat(catalog.path(), " is a copy of the lake at ", url,
+                      ": commits here are not replicated, and it can no longer be a follower"));
   }
 }
 

@@ -12,10 +12,10 @@ namespace varve {
 void PrintColumnsMade(const absl::StatusOr<CompactionSummary>& columns) {
   std::string line;
   if (!columns.ok()) {
-    line = StrCat("it has no columnar files, which make scans fast: ", MessageOf(columns.status()),
-                  "; 'varve compact' makes them\n");
+    line = StrCat("cannot build the columnar files, so scans are slower: ",
+                  MessageOf(columns.status()), "; 'varve compact' builds them\n");
   } else if (columns->relations > 0) {
-    line = StrCat("made columnar files of ", WithThousands(columns->rows_written), " rows, ",
+    line = StrCat("built columnar files for ", WithThousands(columns->rows_written), " rows, ",
                   HumanSize(static_cast<int64_t>(columns->bytes_written)), "\n");
   }
   std::fputs(line.c_str(), stderr);

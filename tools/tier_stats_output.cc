@@ -57,11 +57,11 @@ absl::Status PrintDamagedFiles(const CatalogState& state, OutputFormat format, S
         names.push_back(relation->name);
       }
     }
-    const std::string until =
-        names.empty()
-            ? ""
-            : StrCat("; the row store answers for ", FirstOf(names), " until 'varve repair' makes ",
-                     names.size() == 1 ? "its files" : "their files", " anew");
+    const std::string until = names.empty()
+                                  ? ""
+                                  : StrCat("; reads use the row store for ", FirstOf(names),
+                                           " until 'varve repair' rebuilds ",
+                                           names.size() == 1 ? "its files" : "their files");
     VARVE_RETURN_IF_ERROR(
         PrintRemark(StrCat(kColumnarDirectory, "/", file.name, " is damaged: ", file.what, until),
                     format, out));

@@ -519,7 +519,7 @@ class Compaction {
 
   absl::Status CheckStop() const {
     return options_.stop != nullptr && *options_.stop
-               ? absl::CancelledError("the compaction was given up")
+               ? absl::CancelledError("the compaction was canceled")
                : absl::OkStatus();
   }
 

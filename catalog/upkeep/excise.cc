@@ -325,8 +325,7 @@ absl::StatusOr<ExciseResult> ExciseRun::Close() {
       StrAppend(&entry.detail, ", ", result.lost_files, " whose path is not known");
     }
     if (result.foreign_files > 0) {
-      StrAppend(&entry.detail, ", ", result.foreign_files,
-                " left to the lake that this one is a clone of");
+      StrAppend(&entry.detail, ", ", result.foreign_files, " left to the clone's source lake");
     }
     for (const std::string& actor : progress->resumed_by()) {
       StrAppend(&entry.detail, "; resumed by ", actor);
@@ -370,9 +369,9 @@ absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& optio
     status = run.Pass();
   }
   if (absl::IsCancelled(status)) {
-    return absl::CancelledError(StrCat("excision stopped after ", run.rows(),
-                                       " rows; they are gone, and another excision goes on with "
-                                       "the rest"));
+    return absl::CancelledError(
+        StrCat("excision stopped after ", run.rows(),
+               " rows; they are deleted, and the next excision resumes with the rest"));
   }
   VARVE_RETURN_IF_ERROR(status);
   VARVE_ASSIGN_OR_RETURN(ExciseResult result, run.Close());

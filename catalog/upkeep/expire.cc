@@ -19,7 +19,7 @@ namespace {
 
 absl::StatusOr<std::vector<SnapshotId>> Sorted(std::span<const SnapshotId> snapshots) {
   if (snapshots.empty()) {
-    return absl::InvalidArgumentError("no snapshot is named; 'varve log' lists them");
+    return absl::InvalidArgumentError("no snapshot specified; 'varve log' lists them");
   }
   std::vector<SnapshotId> sorted(snapshots.begin(), snapshots.end());
   std::sort(sorted.begin(), sorted.end());
@@ -40,7 +40,7 @@ absl::Status CheckMayExpire(const CatalogState& state, std::span<const SnapshotI
       return absl::NotFoundError(StrCat("snapshot ", snapshot, " does not exist",
                                         snapshot > state.last_snapshot
                                             ? StrCat(": the last one is ", state.last_snapshot)
-                                            : " (expired, or never made)"));
+                                            : " (expired, or never created)"));
     }
     const std::string_view holder = HolderOf(*state.pins, snapshot, now);
     if (!holder.empty()) {

@@ -72,7 +72,7 @@ class Flush {
     bool begun = false;
     return AppendMerged(*relation, &merger, [&](const ColumnarRows& rows) -> absl::Status {
       if (options_.stop != nullptr && *options_.stop) {
-        return absl::CancelledError("the flush was given up");
+        return absl::CancelledError("the flush was canceled");
       }
       if (!std::exchange(begun, true)) {
         VARVE_RETURN_IF_ERROR(writer->BeginTable(TableSchemaOf(*relation)));

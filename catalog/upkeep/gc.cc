@@ -46,11 +46,11 @@ absl::Status CheckRequest(const GcRequest& request) {
                    (request.retain_from.has_value() ? 1 : 0);
   if (ways > 1) {
     return absl::InvalidArgumentError(
-        "keep-last, older-than and retain-from exclude each other; give one of them");
+        "keep-last, older-than and retain-from are mutually exclusive");
   }
   if (ways == 0 && request.changes.keeps_all()) {
     return absl::InvalidArgumentError(
-        "nothing says what to give up: give keep-last, older-than or retain-from");
+        "no retention policy: give keep-last, older-than or retain-from");
   }
   if (request.keep_last == 0U) {
     return absl::InvalidArgumentError("keep-last is 0; the last snapshot always stays");
@@ -82,12 +82,12 @@ absl::StatusOr<SnapshotId> ChooseFloor(const CatalogState& state,
     const SnapshotId floor = *request.retain_from;
     if (floor > state.last_snapshot) {
       return absl::NotFoundError(
-          StrCat("snapshot ", floor, " lies in the future: the last one is ", state.last_snapshot));
+          StrCat("snapshot ", floor, " is in the future: the latest is ", state.last_snapshot));
     }
     if (floor < state.retain_from) {
       return absl::InvalidArgumentError(
-          StrCat("retain-from is ", floor, ", below the present floor ", state.retain_from,
-                 ", which never goes down: what was given up may be gone"));
+          StrCat("retain-from is ", floor, ", below the retention horizon ", state.retain_from,
+                 ", which cannot be lowered: expired rows may already be deleted"));
     }
     return floor;
   }
@@ -166,7 +166,7 @@ absl::StatusOr<GcPlan> Decide(const std::shared_ptr<const CatalogState>& state,
 std::string DescribeGc(const GcPlan& plan) {
   std::vector<std::string> parts;
   if (plan.floor != plan.floor_before) {
-    parts.push_back(StrCat("retained from ", plan.floor, ", was ", plan.floor_before, "; gave up ",
+    parts.push_back(StrCat("retained from ", plan.floor, ", was ", plan.floor_before, "; expired ",
                            plan.given_up.size(), " snapshots"));
   }
   if (plan.changes_from != plan.changes_before) {
@@ -249,8 +249,9 @@ absl::StatusOr<GcPlan> ApplyGc(Catalog* catalog, const GcRequest& request) {
             [&](Commit& commit) {
               // Another one raised the floor since: decide anew.
               overtaken = commit.retain_from() != plan.floor_before;
-              return overtaken ? absl::AbortedError("the floor was raised meanwhile")
-                               : PrepareGc(plan, request.now, &commit);
+              return overtaken
+                         ? absl::AbortedError("the retention horizon was raised in the meantime")
+                         : PrepareGc(plan, request.now, &commit);
             },
         .reads_widely = true};
     const absl::Status status = catalog->Commit(commit_request);

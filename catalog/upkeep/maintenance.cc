@@ -85,12 +85,12 @@ absl::Status TierMaintenance::Rebuild() {
   VARVE_ASSIGN_OR_RETURN(const CompactionSummary summary,
                          RebuildColumns(*catalog_, {.stop = &stop_, .check = DamageCheck::kSeen}));
   if (summary.relations_made > 0) {
-    LogInfo(StrCat("made columnar files of ", summary.relations_made, " relations of ",
+    LogInfo(StrCat("built columnar files for ", summary.relations_made, " relations of ",
                    catalog_->path(), " that had none"));
   }
   for (const CompactionSummary::Damage& damage : summary.damaged) {
-    LogWarning(StrCat("columnar file ", damage.file, " of ", catalog_->path(), " is damaged: ",
-                      damage.what, "; made anew: ", StrJoin(damage.rebuilt, ", ")));
+    LogWarning(StrCat("columnar file ", damage.file, " of ", catalog_->path(),
+                      " is damaged: ", damage.what, "; rebuilt: ", StrJoin(damage.rebuilt, ", ")));
   }
   return absl::OkStatus();
 }

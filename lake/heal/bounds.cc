@@ -28,7 +28,7 @@ absl::Status ForgetBounds(Healing* healing, Rule rule, const RelationRef& relati
                           {"max_value", Datum()},
                           {"min_is_exact", Datum()},
                           {"max_is_exact", Datum()}},
-                         "they are no bounds: what is not known is not pruned by");
+                         "the bounds are invalid; unknown bounds are not used for pruning");
 }
 
 absl::Status ForgetBoundsOfFiles(Healing* healing) {
@@ -62,7 +62,7 @@ absl::Status ForgetExactness(Healing* healing, const RelationRef& relation) {
           values.push_back({"max_is_exact", Datum()});
         }
         return healing->Change(Rule::kExactnessWithoutBound, FaultyRow::Of(relation, row), values,
-                               "there is no bound that it could say something of");
+                               "the bound that it describes is NULL");
       });
 }
 

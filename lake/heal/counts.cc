@@ -32,7 +32,7 @@ absl::Status ForgetNegativeCounts(Healing* healing, const RelationRef& relation)
     }
     return unknown.empty() ? absl::OkStatus()
                            : healing->Change(Rule::kNegativeCount, faulty, unknown,
-                                             "readers do without the count");
+                                             "readers do not need the count");
   });
 }
 
@@ -80,7 +80,7 @@ absl::Status CorrectRecordCounts(Healing* healing, const RelationRef& files) {
         return records.has_value()
                    ? healing->Change(Rule::kNegativeCount, FaultyRow::Of(files, row),
                                      {{"record_count", Datum::Int64(*records)}},
-                                     "so many values and NULLs does a column of it have")
+                                     "taken from a column's value and NULL counts")
                    : absl::OkStatus();
       });
 }

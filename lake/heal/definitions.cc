@@ -79,7 +79,7 @@ absl::Status SettleLayoutsOf(Healing* healing, int64_t table) {
                                    " has the wrong columns, and rows; flush or copy them first"),
                     .choices = {{"give-up", "drops it; clients read the table without them"}}})) {
       VARVE_RETURN_IF_ERROR(
-          DropInlinedTable(healing, kRule, wrong, "its rows were chosen to be given up"));
+          DropInlinedTable(healing, kRule, wrong, "its rows are discarded, as chosen"));
     }
   }
   return absl::OkStatus();
@@ -102,7 +102,7 @@ absl::StatusOr<bool> IsRenameAfterDrop(const Healing& healing, int64_t table, Sn
 // The rename has also made a schema version with an inlined table.
 absl::Status UndoRename(Healing* healing, int64_t table, const FaultyRow& version) {
   constexpr Rule kRule = Rule::kTableWithoutColumns;
-  const std::string why = "a rename made it after the table was dropped";
+  const std::string why = "a rename created it after the table was dropped";
   VARVE_RETURN_IF_ERROR(healing->Remove(kRule, version, why));
   VARVE_ASSIGN_OR_RETURN(const auto inlined, InlinedTablesOf(*healing, table));
   const RelationRef versions = healing->Find(kSchemaVersions);
@@ -131,7 +131,7 @@ absl::Status SettleType(Healing* healing, const FaultyRow& column, const RowRead
   const std::string type = TypeToStore(*answer);
   if (!IsClientColumnType(type)) {
     return absl::InvalidArgumentError(
-        StrCat("'", *answer, "' is no answer to ", name, ": DuckLake has no such type"));
+        StrCat("'", *answer, "' is not a valid answer to ", name, ": DuckLake has no such type"));
   }
   return healing->Change(Rule::kUnknownType, column, {{"column_type", Datum::Bytes(type)}},
                          "it was chosen");

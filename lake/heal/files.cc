@@ -34,12 +34,12 @@ absl::Status UnregisterDataFile(Healing* healing, Rule rule, int64_t table, int6
         relation, {Datum::Int64(table)}, {"data_file_id"}, [&](const RowReader& row) {
           if (row.IntOrNull(0) != file) return absl::OkStatus();
           return healing->Remove(rule, FaultyRow::Of(relation, row),
-                                 id == kDataFile ? why : "it is a part of what was removed");
+                                 id == kDataFile ? why : "it belongs to a removed row");
         }));
   }
   const RelationRef inlined = healing->directory().FindByName(InlinedDeleteName(table));
   return RemoveInlinedDeletes(healing, rule, inlined, {.data_file = file, .last = kNoEnd},
-                              "it is a part of what was removed");
+                              "it belongs to a removed row");
 }
 
 // The sources with all their deletes hold exactly the rows that the outputs should.
@@ -70,13 +70,14 @@ absl::Status SettleStranded(Healing* healing, const DeleteDamage& damage,
       {.name = StrCat("lost-deletes:", damage.table, ".", stranded.deletes.data_file),
        .rule = Rule::kInlinedDeleteWithoutFile,
        .what = StrCat(TextOf(stranded), "; the catalog does not say where their rows are now"),
-       .choices = {{"give-up", "forgets the deletes; the rows stay until you delete them again"}}});
+       .choices = {
+           {"give-up", "discards the deletes; the rows stay until you delete them again"}}});
   if (!answer.has_value()) {
     healing->KeepOrphansOf(damage.inlined->id);
     return absl::OkStatus();
   }
   return RemoveInlinedDeletes(healing, Rule::kInlinedDeleteWithoutFile, damage.inlined,
-                              stranded.deletes, "it was chosen to be given up");
+                              stranded.deletes, "discarded, as chosen");
 }
 
 absl::Status SettleRepeatedDeletes(Healing* healing, const DeleteDamage& damage,
@@ -90,7 +91,7 @@ absl::Status SettleRepeatedDeletes(Healing* healing, const DeleteDamage& damage,
          .what = StrCat(TextOf(repeated),
                         "; ducklake_flush_inlined_data in DuckDB repairs it either way"),
          .choices = {
-             {"remove", "removes the inlined deletes; right if the delete file has them"}}});
+             {"remove", "removes the inlined deletes; correct if the delete file has them"}}});
     if (!answer.has_value()) return absl::OkStatus();
   }
   return RemoveInlinedDeletes(healing, Rule::kInlinedDeleteRepeated, damage.inlined,
@@ -138,7 +139,7 @@ absl::Status SettleRepeatedPaths(Healing* healing) {
                         row.Int(0), "; to keep the rows twice, give it a copy of the file"),
          .choices = {{"remove", "removes this registration and its deletes from every snapshot"}}});
     return answer.has_value() ? UnregisterDataFile(healing, Rule::kPathRepeated, row.Int(0),
-                                                   row.Int(1), "it was chosen to be removed")
+                                                   row.Int(1), "removed, as chosen")
                               : absl::OkStatus();
   });
 }

@@ -50,8 +50,8 @@ absl::Status RunSteps(Healing* healing) {
     return absl::InvalidArgumentError(healing->wrong_answer());
   }
   if (const std::vector<std::string> unused = healing->UnusedAnswers(); !unused.empty()) {
-    return absl::InvalidArgumentError(StrCat("nothing is asked about ", StrJoin(unused, ", "),
-                                             "; a dry run lists the questions"));
+    return absl::InvalidArgumentError(
+        StrCat("there is no question ", StrJoin(unused, ", "), "; a dry run lists the questions"));
   }
   return absl::OkStatus();
 }
@@ -145,7 +145,7 @@ absl::StatusOr<std::map<std::string, std::string, std::less<>>> ParseChoices(
     const size_t equals = choice.find('=');
     if (equals == std::string_view::npos) {
       return absl::InvalidArgumentError(
-          StrCat("'", choice, "' answers nothing: expected QUESTION=ANSWER, as in table:4=newer"));
+          StrCat("'", choice, "' is malformed: expected QUESTION=ANSWER, as in table:4=newer"));
     }
     choices.emplace(choice.substr(0, equals), choice.substr(equals + 1));
   }

@@ -134,8 +134,8 @@ absl::Status Healing::Refile(Rule rule, const FaultyRow& row, std::string why) {
   report_.acts.push_back({.rule = rule,
                           .relation = row.relation->name,
                           .key = KeyOf(row),
-                          .before = "behind another row of its key",
-                          .after = "in its place",
+                          .before = "duplicate of another row",
+                          .after = "replaces that row",
                           .why = std::move(why)});
   return rows_.Update(row.relation, {.handle = row.handle, .begin = row.begin}, values.values());
 }
@@ -167,7 +167,7 @@ absl::Status Healing::RemoveParts(Rule rule, const FaultyRow& row) {
       DecodeHandle(*row.relation, HandleWithoutOrdinal(*row.relation, row.handle), &decoded));
   const RelationRef relation = Find(parts);
   return ForEachOf(relation, decoded.key, {}, [&](const RowReader& part) {
-    return Remove(rule, FaultyRow::Of(relation, part), "it is a part of what was removed");
+    return Remove(rule, FaultyRow::Of(relation, part), "it belongs to a removed row");
   });
 }
 
@@ -223,8 +223,8 @@ std::optional<std::string> Healing::Ask(HealingQuestion question) {
       });
   if (!fits) {
     if (wrong_answer_.empty()) {
-      wrong_answer_ = StrCat("'", answer->second, "' is no answer to ", question.name, ": ",
-                             question.what, "; choose ");
+      wrong_answer_ = StrCat("'", answer->second, "' is not a valid answer to ", question.name,
+                             ": ", question.what, "; choose ");
       for (size_t i = 0; i < question.choices.size(); ++i) {
         StrAppend(&wrong_answer_, i == 0 ? "" : " or ", question.choices[i].name);
       }

@@ -47,7 +47,7 @@ absl::Status RaiseNextIds(Healing* healing) {
             FaultyRow::Of(relation, row),
             {{"next_catalog_id", Datum::Int64(std::max(row.Int(0, -1), catalog_id + 1))},
              {"next_file_id", Datum::Int64(std::max(row.Int(1, -1), file_id + 1))}},
-            "ids in use would be given out again");
+            "ids in use would be reused");
       });
 }
 

@@ -189,7 +189,7 @@ absl::Status TellColumnsApart(Healing* healing) {
       VARVE_RETURN_IF_ERROR(healing->Change(
           Rule::kColumnOrderRepeated,
           {.relation = relation, .handle = row.first, .begin = row.second},
-          {{"column_order", Datum::Int64(place)}}, "another column has that place"));
+          {{"column_order", Datum::Int64(place)}}, "another column has that position"));
     }
   }
   return absl::OkStatus();

@@ -39,9 +39,9 @@ absl::Status ForgetPartitionings(Healing* healing) {
         if (row.IsNull(0) || partitionings.contains({row.Int(0), row.Int(1, -1)})) {
           return absl::OkStatus();
         }
-        return healing->Change(Rule::kDanglingReference, FaultyRow::Of(relation, row),
-                               {{"partition_id", Datum()}},
-                               "its table has no such partitioning; the file is read without");
+        return healing->Change(
+            Rule::kDanglingReference, FaultyRow::Of(relation, row), {{"partition_id", Datum()}},
+            "its table has no such partitioning; the file is read as unpartitioned");
       });
 }
 
@@ -109,7 +109,7 @@ absl::Status ForgetLostInlinedTables(Healing* healing) {
                             " may have been in it that are in no data file"),
              .choices = {{"give-up", "clients read the table without them"}}});
         return answer.has_value() ? healing->Remove(Rule::kInlinedTableMissing, faulty,
-                                                    "its rows were chosen to be given up")
+                                                    "its rows are discarded, as chosen")
                                   : absl::OkStatus();
       });
 }
@@ -123,11 +123,11 @@ absl::Status RemoveOrphans(Healing* healing) {
       continue;
     }
     VARVE_RETURN_IF_ERROR(
-        RemoveFaulty(healing, Rule::kOrphan, relation, "what it belongs to does not exist"));
+        RemoveFaulty(healing, Rule::kOrphan, relation, "its parent does not exist"));
   }
   VARVE_RETURN_IF_ERROR(RemoveFaulty(healing, Rule::kScheduledFileInUse,
                                      healing->Find(kFilesScheduledForDeletion),
-                                     "the file is still that of a row: it must not be deleted"));
+                                     "a row still references the file: it must not be deleted"));
   return ForgetPartitionings(healing);
 }
 

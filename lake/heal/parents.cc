@@ -51,12 +51,13 @@ absl::Status KeepWithin(Healing* healing, const FaultyRow& row, Lifetime own,
     healing->MarkShortened(decoded.key[0].int64_value());
   }
   if (parts.empty() && !IsFile(relation)) {
-    return healing->Remove(Rule::kOutsideParent, row,
-                           StrCat(parent, parents.empty() ? " never was" : " was not there then"));
+    return healing->Remove(
+        Rule::kOutsideParent, row,
+        StrCat(parent, parents.empty() ? " never existed" : " did not exist then"));
   }
   if (parts.empty()) {
     return healing->Change(Rule::kOutsideParent, row, {{"end_snapshot", SnapshotDatum(own.begin)}},
-                           StrCat(parent, " was not there then: no snapshot can show it"));
+                           StrCat(parent, " did not exist then: no snapshot can show it"));
   }
   if (relation.declared_key) {
     parts = {{.begin = parts.front().begin, .end = parts.back().end}};
@@ -65,12 +66,12 @@ absl::Status KeepWithin(Healing* healing, const FaultyRow& row, Lifetime own,
   VARVE_RETURN_IF_ERROR(healing->Change(Rule::kOutsideParent, row,
                                         {{"begin_snapshot", SnapshotDatum(parts.front().begin)},
                                          {"end_snapshot", SnapshotDatum(parts.front().end)}},
-                                        StrCat(parent, " was not there otherwise")));
+                                        StrCat(parent, " existed only in this interval")));
   for (size_t i = 1; i < parts.size(); ++i) {
     VARVE_RETURN_IF_ERROR(healing->Add(Rule::kOutsideParent, row.relation,
                                        {{"begin_snapshot", SnapshotDatum(parts[i].begin)},
                                         {"end_snapshot", SnapshotDatum(parts[i].end)}},
-                                       StrCat(parent, " was there again"), &values));
+                                       StrCat(parent, " existed again in this interval"), &values));
   }
   return absl::OkStatus();
 }
@@ -183,8 +184,8 @@ absl::Status MakeSchema(Healing* healing, int64_t id, const std::vector<Homeless
        {"path", former.has_value() ? ColumnOf(*relation, *former, "path") : Datum::Bytes(path)},
        {"path_is_relative", Datum::Bool(!former.has_value() || IsRelative(*relation, *former))}},
       StrCat(objects.front().relation->short_name(), " ", ShownName(objects.front().name),
-             objects.size() > 1 ? " and others lie" : " lies", " in schema ", id,
-             former.has_value() ? ", which had ended" : ", which never was"),
+             objects.size() > 1 ? " and others are" : " is", " in schema ", id,
+             former.has_value() ? ", which had ended" : ", which never existed"),
       &like));
   if (new_id == id) {
     return absl::OkStatus();
@@ -225,7 +226,7 @@ absl::Status AskAboutFiles(Healing* healing, const ObjectLifetimes& tables) {
       for (const auto& [row, count] : of_table) {
         VARVE_RETURN_IF_ERROR(healing->Change(Rule::kOutsideParent, row,
                                               {{"end_snapshot", SnapshotDatum(row.begin)}},
-                                              "it was chosen to be given up"));
+                                              "discarded, as chosen"));
       }
     }
   }

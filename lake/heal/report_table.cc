@@ -16,7 +16,7 @@ ReportTable TableOf(const HealingReport& report) {
     for (const HealingQuestion::Choice& choice : question.choices) {
       table.rows.push_back({"to decide", std::string(InfoOf(question.rule).name), "",
                             StrCat(question.name, "=", choice.name), question.what, choice.effect,
-                            "nobody but a person can know"});
+                            "the catalog cannot determine this"});
     }
   }
   uint64_t left = 0;
@@ -25,7 +25,7 @@ ReportTable TableOf(const HealingReport& report) {
     const Cure cure = FindRule(rule)->cure;
     table.rows.push_back({"left", rule, "", "", StrCat(errors, errors == 1 ? " error" : " errors"),
                           "",
-                          cure == Cure::kRepair ? StrCat("`", CureName(cure), "` mends it")
+                          cure == Cure::kRepair ? StrCat("`", CureName(cure), "` repairs it")
                                                 : "see docs/verify-rules.md"});
   }
   const auto counted = [](size_t count, std::string_view what) {
@@ -47,7 +47,7 @@ ReportTable TableOf(const UndoReport& report) {
   }
   if (report.changes.empty()) {
     table.conclusion =
-        StrCat(report.object, " is as it was at snapshot ", report.to, "; nothing to restore");
+        StrCat(report.object, " already matches snapshot ", report.to, "; nothing to restore");
   } else if (report.snapshot.has_value()) {
     table.conclusion = StrCat("restored ", report.object, " to snapshot ", report.to,
                               ", as snapshot ", *report.snapshot);

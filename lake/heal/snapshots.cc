@@ -46,8 +46,9 @@ absl::Status CompleteSnapshotRows(Healing* healing, const RelationRef& relation)
         next_file_id = std::max(next_file_id, row.Int(3));
         return values.empty()
                    ? absl::OkStatus()
-                   : healing->Change(Rule::kNextIdOrder, FaultyRow::Of(relation, row), values,
-                                     "it is what the snapshot before has: it may only grow");
+                   : healing->Change(
+                         Rule::kNextIdOrder, FaultyRow::Of(relation, row), values,
+                         "the previous snapshot has this value, and it must not decrease");
       });
 }
 
@@ -59,7 +60,7 @@ absl::Status CompleteChanges(Healing* healing, const RelationRef& snapshots,
           return healing->faults().Has(Rule::kSnapshotWithoutChanges, *snapshots, row.handle())
                      ? healing->Add(Rule::kSnapshotWithoutChanges, changes,
                                     {{"snapshot_id", row.value(0)}},
-                                    "every snapshot has such a row; what it did is not known")
+                                    "every snapshot needs this row; its changes are unknown")
                      : absl::OkStatus();
         }));
   }
@@ -196,7 +197,7 @@ absl::Status CorrectSchemaVersions(Healing* healing) {
                      ? healing->Change(Rule::kSchemaVersionsMismatch, FaultyRow::Of(relation, row),
                                        {{"schema_version", Datum::Int64(version)}}, why)
                      : healing->Remove(Rule::kSchemaVersionsMismatch, FaultyRow::Of(relation, row),
-                                       StrCat(why, ", and another row says so"));
+                                       StrCat(why, ", which another row records"));
         }));
   }
   VARVE_RETURN_IF_ERROR(AddMissingVersions(healing, relation));
@@ -209,7 +210,7 @@ absl::Status CompleteSettings(Healing* healing) {
     VARVE_RETURN_IF_ERROR(healing->ForEach(relation, {}, [&](const RowReader& row) {
       return healing->faults().Has(Rule::kMetadataScope, *relation, row.handle())
                  ? healing->Remove(Rule::kMetadataScope, FaultyRow::Of(relation, row),
-                                   "it is a setting of nothing: no client reads it")
+                                   "its scope is invalid: no client reads it")
                  : absl::OkStatus();
     }));
   }
@@ -227,7 +228,7 @@ absl::Status CompleteSettings(Healing* healing) {
         Rule::kMetadataMissing, relation,
         {{"key", Datum::Bytes("version")},
          {"value", Datum::Bytes(healing->directory().has_ducklake_1_1() ? "1.1" : "1.0")}},
-        "its tables are those of this version"));
+        "the catalog's tables match this version"));
   }
   if (has_data_path) {
     return absl::OkStatus();
@@ -235,8 +236,8 @@ absl::Status CompleteSettings(Healing* healing) {
   const std::optional<std::string> answer =
       healing->Ask({.name = "data-path",
                     .rule = Rule::kMetadataMissing,
-                    .what = "nothing says where the data files lie",
-                    .choices = {{"PATH", "what the paths of schemas are appended to"}}});
+                    .what = "the location of the data files is unknown",
+                    .choices = {{"PATH", "the directory that schema paths are relative to"}}});
   return answer.has_value()
              ? healing->Add(
                    Rule::kMetadataMissing, relation,

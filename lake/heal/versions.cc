@@ -66,7 +66,7 @@ absl::Status SettleCluster(Healing* healing, Rule rule, std::vector<Version> ver
           "another delete file of its data file begins there too, and holds more deletes"));
     } else {
       VARVE_RETURN_IF_ERROR(healing->Remove(
-          rule, gone.row, "another version begins there too, and is what the transaction left"));
+          rule, gone.row, "another version begins there too, and is the transaction's final one"));
     }
     versions.erase(versions.begin() + static_cast<std::ptrdiff_t>(keeps_first ? i + 1 : i));
   }
@@ -77,7 +77,8 @@ absl::Status SettleCluster(Healing* healing, Rule rule, std::vector<Version> ver
     if (version.end != end) {
       VARVE_RETURN_IF_ERROR(healing->Change(
           rule, version.row, {{EndColumn(*version.row.relation), SnapshotDatum(end)}},
-          is_last ? "the version before it was visible as long" : "the next version begins there"));
+          is_last ? "the previous version was visible until then"
+                  : "the next version begins there"));
     }
   }
   return absl::OkStatus();
@@ -203,7 +204,7 @@ absl::Status SettleIdentities(Healing* healing, std::vector<Version> versions) {
       kept.push_back(std::move(version));
     } else {
       VARVE_RETURN_IF_ERROR(healing->Remove(Rule::kOverlappingIntervals, version.row,
-                                            "the older one was chosen to be kept"));
+                                            "the older one is kept, as chosen"));
     }
   }
   return SettleCluster(healing, Rule::kOverlappingIntervals, std::move(kept));
@@ -216,7 +217,7 @@ absl::Status SettleInlinedRows(Healing* healing, std::vector<Version> versions) 
       {.name = StrCat("rows:", ParseInlinedName(relation.name)->table_id),
        .rule = Rule::kOverlappingIntervals,
        .what = StrCat("rows of ", relation.name, " have the same row id at once"),
-       .choices = {{"newer", "of each such id the row written last stays, the others end there"}}});
+       .choices = {{"newer", "keeps the last written row of each id, and ends the others"}}});
   return answer.has_value()
              ? SettleCluster(healing, Rule::kOverlappingIntervals, std::move(versions))
              : absl::OkStatus();
@@ -349,7 +350,7 @@ absl::Status SettleRivalDeleteFiles(Healing* healing, std::pair<int64_t, int64_t
     return absl::OkStatus();
   }
   const Version& kept = *answer == "older" ? live.front() : live.back();
-  const std::string why = "another delete file was chosen to be kept";
+  const std::string why = "another delete file is kept, as chosen";
   for (const Version& other : live) {
     if (other.row.begin < kept.row.begin) {
       VARVE_RETURN_IF_ERROR(healing->Change(Rule::kDeleteFilesOverlap, other.row,

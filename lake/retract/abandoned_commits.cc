@@ -251,8 +251,7 @@ absl::StatusOr<SnapshotId> SnapshotThatAdded(const ReadView& view, std::string_v
       }));
   if (added.empty()) {
     return absl::NotFoundError(StrCat(
-        "'", path,
-        "' is no snapshot, and no file of the lake that a commit in the change feed has added"));
+        "'", path, "' is neither a snapshot id nor a file added by a commit in the change feed"));
   }
   const SnapshotId first = *added.begin();
   if (const SnapshotId last = *added.rbegin(); last != first) {

@@ -156,7 +156,7 @@ class Retraction {
 
 absl::StatusOr<std::vector<RowEdit>> Retraction::ReadCommit(const ReadView& view) {
   if (snapshot_ == 0) {
-    return absl::FailedPreconditionError("it made the lake");
+    return absl::FailedPreconditionError("it created the lake");
   }
   VARVE_ASSIGN_OR_RETURN(const std::optional<Csn> before, LastCsnUpTo(view, snapshot_ - 1));
   if (!before.has_value()) {
@@ -230,12 +230,12 @@ absl::Status Retraction::RefuseFor(const ReadView& view,
       ForEachEdit(view, dependent.csn - 1, dependent.csn, [&](const RowEdit& edit) {
         if (edit.relation->id == kSnapshotChanges && !edit.before.has_value()) {
           const int64_t later = edit.Id("snapshot_id").value_or(0);
-          why =
-              TextOf(*edit.relation, edit.row(), "commit_message") == Message()
-                  ? StrCat("snapshot ", later, " has done so already")
-                  : StrCat("snapshot ", later, " builds on it (", dependent.row, "); ",
-                           defined_.empty() ? "retract that first, or other tables alone by --table"
-                                            : "--rows-only leaves definitions as they are");
+          why = TextOf(*edit.relation, edit.row(), "commit_message") == Message()
+                    ? StrCat("snapshot ", later, " already retracted it")
+                    : StrCat("snapshot ", later, " depends on it (", dependent.row, "); ",
+                             defined_.empty()
+                                 ? "retract that first, or only other tables with --table"
+                                 : "--rows-only leaves definitions as they are");
         }
         return absl::OkStatus();
       }));

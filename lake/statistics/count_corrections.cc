@@ -43,8 +43,7 @@ void TableCorrector::SetCount(size_t column, int64_t value, Kind kind, std::stri
 
 void TableCorrector::RaiseNextRowId(int64_t least) {
   if (CountIn(*stored_.counts, table_stats::kNextRowId) >= least) return;
-  SetCount(table_stats::kNextRowId, least, Kind::kNextRowId,
-           "row ids in use would be given out again");
+  SetCount(table_stats::kNextRowId, least, Kind::kNextRowId, "row ids in use would be reused");
 }
 
 // Merged, flushed and rewritten files hold their row ids themselves. Without the table's counter
@@ -73,7 +72,7 @@ absl::Status TableCorrector::AddMissingCounts(int64_t next_row_id) {
       {.relation = kTableStats,
        .after = std::move(row),
        .faults = {FaultOfCounts(table_, Kind::kMissing,
-                                "the table has rows, whose ids would be given out again")}});
+                                "the table has rows, whose ids would be reused")}});
   return absl::OkStatus();
 }
 

@@ -98,17 +98,16 @@ absl::Status FindNullsInInlinedRows(const VerifyRun& run, int64_t table, NotNull
 }  // namespace
 
 absl::Status CheckColumnTypes(VerifyRun* run) {
-  return ForEachRow(run->view(), kColumn, {"column_type"},
-                    {.rows = ScanRows::kAllVersions, .with_handles = true},
-                    [&](const RowReader& row) {
-                      if (!row.IsNull(0) && !IsClientColumnType(row.Text(0)) &&
-                          run->axis().FirstIn(LifetimeOf(row)).has_value()) {
-                        run->Report(Rule::kUnknownType, row.relation().name, row.Key(),
-                                    StrCat("type ", ShownName(row.Text(0)),
-                                           " is none that DuckLake knows; clients cannot load "
-                                           "the lake"));
-                      }
-                    });
+  return ForEachRow(
+      run->view(), kColumn, {"column_type"}, {.rows = ScanRows::kAllVersions, .with_handles = true},
+      [&](const RowReader& row) {
+        if (!row.IsNull(0) && !IsClientColumnType(row.Text(0)) &&
+            run->axis().FirstIn(LifetimeOf(row)).has_value()) {
+          run->Report(Rule::kUnknownType, row.relation().name, row.Key(),
+                      StrCat("type ", ShownName(row.Text(0)),
+                             " is not a DuckLake type; clients cannot load the lake"));
+        }
+      });
 }
 
 absl::Status CheckNotNullColumns(VerifyRun* run) {

@@ -39,7 +39,7 @@ class ColumnarCheck {
       }
       if (!columns->damage.ok() && !not_open_.contains(columns->damage.message())) {
         run_->Report(Rule::kColumnarDamaged, relation->name, "",
-                     StrCat(MessageOf(columns->damage), "; the row store answers"));
+                     StrCat(MessageOf(columns->damage), "; reads use the row store"));
       }
       CheckSegments(*relation, *columns);
       VARVE_RETURN_IF_ERROR(CheckFiles(relation, *columns));
@@ -60,7 +60,7 @@ class ColumnarCheck {
     const proto::ColumnarManifest& manifest = set_.manifest();
     if (manifest.flushed_csn() > run_->view().csn()) {
       run_->Report(Rule::kColumnarManifest, "", "",
-                   StrCat("changes are said to be flushed up to csn ", manifest.flushed_csn(),
+                   StrCat("changes are recorded as flushed up to csn ", manifest.flushed_csn(),
                           ", the last commit is ", run_->view().csn()));
     }
     absl::flat_hash_set<uint64_t> numbers;
@@ -71,7 +71,7 @@ class ColumnarCheck {
       if (entry.number() >= manifest.next_file()) {
         BadManifest("", entry.number(),
                     StrCat("the number of the next file is ", manifest.next_file(),
-                           ", so this one can be given out again"));
+                           ", so this one can be reused"));
       }
       if (const auto open = set_.files().find(entry.number()); open != set_.files().end()) {
         CheckEntry(entry, *open->second->file());
@@ -91,7 +91,7 @@ class ColumnarCheck {
     // Nothing is wrong with a catalog that was copied without them.
     run_->Report(absl::IsNotFound(why) ? Rule::kColumnarFileMissing : Rule::kColumnarDamaged,
                  relation, ColumnarFileName(entry.number()),
-                 StrCat(MessageOf(why), "; the row store answers for ",
+                 StrCat(MessageOf(why), "; reads use the row store for ",
                         others < 1 ? "it" : StrCat("it and ", others, " other relations")));
   }
 

@@ -30,7 +30,7 @@ void CheckReuse(VerifyRun* run, const std::string& relation, const TableContext&
       run->axis().FirstIn({end, version.lifetime.begin}).has_value()) {
     run->Report(Rule::kIdReused, relation, ColumnKey(table, version.id),
                 StrCat("a version begins at ", version.lifetime.begin, ", the one before ended at ",
-                       end, "; an id is never used again"));
+                       end, "; ids must not be reused"));
   }
 }
 

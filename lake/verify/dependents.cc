@@ -77,7 +77,7 @@ absl::Status CheckViewColumnTags(VerifyRun* run) {
       for (const SnapshotId rename : of_view->second) {
         if (tags.begin() < rename && rename < tags.end()) {
           run->Report(Rule::kViewTagKept, tags.relation().name, tags.Key(),
-                      StrCat("view ", *view, " got another name at snapshot ", rename,
+                      StrCat("view ", *view, " was renamed at snapshot ", rename,
                              ", the tag was not written again"));
         }
       }

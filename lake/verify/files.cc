@@ -38,7 +38,7 @@ void CheckPartialMax(VerifyRun* run, const RowReader& rows, std::optional<int64_
 void CheckFormat(VerifyRun* run, const RowReader& rows, std::optional<std::string_view> format) {
   if (format.has_value() && !IsKnownFormat(rows.relation().id, *format)) {
     run->Report(Rule::kUnknownFormat, rows.relation().name, rows.Key(),
-                StrCat("format '", *format, "' is none that DuckLake 1.0 reads"));
+                StrCat("format '", *format, "' is not supported by DuckLake 1.0"));
   }
 }
 
@@ -54,7 +54,7 @@ void CheckRowIds(VerifyRun* run, const RowReader& rows, const TableContext& tabl
   if (end > *table.next_row_id) {
     run->Report(Rule::kRowIdBeyondNext, rows.relation().name, rows.Key(),
                 StrCat("row ids up to ", end - 1, " are not below next_row_id of the table, ",
-                       *table.next_row_id, "; they will be given out again"));
+                       *table.next_row_id, "; they will be reused"));
   }
 }
 
@@ -69,7 +69,7 @@ void CheckReferences(VerifyRun* run, const RowReader& rows, const TableContext& 
       run->ReportAs(
           is_unused ? Severity::kNote : Severity::kError, Rule::kDanglingReference,
           rows.relation().name, rows.Key(),
-          StrCat("partition_id ", *partitioning, " is no partitioning of table ", table.table));
+          StrCat("partition_id ", *partitioning, " is not a partitioning of table ", table.table));
     }
   }
   if (const std::optional<int64_t> mapping = rows.IntOrNull(5);
@@ -121,10 +121,11 @@ void CheckAgainstDataFile(VerifyRun* run, const RowReader& rows, int64_t data_fi
       snapshot.has_value()) {
     // Clients leave the delete file of a data file whose last rows they delete.
     const bool outlives_it = file != nullptr && *snapshot >= file->lifetime.end;
-    run->ReportAs(outlives_it ? Severity::kNote : Severity::kError, Rule::kOutsideParent,
-                  rows.relation().name, rows.Key(),
-                  StrCat("the row is visible at snapshot ", *snapshot, ", data file ", data_file,
-                         " of table ", table.table, file == nullptr ? " never was" : " is not"));
+    run->ReportAs(
+        outlives_it ? Severity::kNote : Severity::kError, Rule::kOutsideParent,
+        rows.relation().name, rows.Key(),
+        StrCat("the row is visible at snapshot ", *snapshot, ", data file ", data_file,
+               " of table ", table.table, file == nullptr ? " never existed" : " is not"));
   }
   const std::optional<int64_t> deleted = rows.IntOrNull(3);
   if (file != nullptr && deleted.has_value() && file->record_count.has_value() &&
@@ -157,7 +158,7 @@ absl::Status CheckDataFiles(VerifyRun* run, RowReader* rows, TableContext* table
   if (!table->files.empty() && !table->has_stats && table->catalog->tables.IsLive(table->table)) {
     run->Report(Rule::kTableStatsMissing, run->view().relations().FindById(kTableStats)->name,
                 StrCat("table_id=", table->table),
-                "the table has data files, but no statistics; row ids would be given out again");
+                "the table has data files, but no statistics; row ids would be reused");
   }
   return absl::OkStatus();
 }

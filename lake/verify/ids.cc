@@ -38,7 +38,7 @@ void CheckBelowNext(VerifyRun* run, Rule rule, const RowReader& row, std::string
   if (next.has_value() && id >= *next) {
     run->Report(rule, row.relation().name, row.Key(),
                 StrCat("id ", id, " is not below ", column, " of the last snapshot, ", *next,
-                       "; it will be given out again"));
+                       "; it will be reused"));
   }
 }
 

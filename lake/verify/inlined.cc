@@ -49,10 +49,9 @@ absl::Status CheckRowIds(VerifyRun* run, const RelationRef& relation, int64_t ta
   VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> row, run->view().Get(*stats, key));
   if (!row.has_value()) {
     if (!is_live) return absl::OkStatus();  // an undrop counts the table again
-    run->Report(
-        Rule::kTableStatsMissing, stats->name, StrCat("table_id=", table),
-        StrCat(relation->name,
-               " has rows, but the table has no statistics; row ids would be given out again"));
+    run->Report(Rule::kTableStatsMissing, stats->name, StrCat("table_id=", table),
+                StrCat(relation->name,
+                       " has rows, but the table has no statistics; row ids would be reused"));
     return absl::OkStatus();
   }
   const Datum& next = row->values[*stats->columns.Find("next_row_id")];
@@ -68,7 +67,7 @@ absl::Status CheckRowIds(VerifyRun* run, const RelationRef& relation, int64_t ta
   if (!highest_key.empty()) {
     run->Report(Rule::kRowIdBeyondNext, relation->name, highest_key,
                 StrCat("row id ", *highest, " is not below next_row_id of the table, ",
-                       next.int64_value(), "; it will be given out again"));
+                       next.int64_value(), "; it will be reused"));
   }
   return absl::OkStatus();
 }

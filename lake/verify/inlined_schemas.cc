@@ -102,7 +102,7 @@ SnapshotAxis SchemaBeginsOf(const std::vector<InlinedTable>& inlined,
 void ReportLost(VerifyRun* run, const RowReader& row, SnapshotId at, std::string_view what) {
   run->Report(Rule::kInlinedSchemaLost, row.relation().name, row.Key(),
               StrCat(what, " at snapshot ", at,
-                     ", and rows inlined since are read with the catalog as it stood there"));
+                     ", and rows inlined since are read with the catalog as of that snapshot"));
 }
 
 // Rows of a relation, by the column that names the object they belong to.
@@ -113,7 +113,7 @@ absl::Status CheckBelongs(VerifyRun* run, const SnapshotAxis& axis, RelationId r
   while (rows.valid()) {
     if (const std::optional<int64_t> id = rows.IntOrNull(0); id.has_value()) {
       if (const auto at = axis.FirstUncovered(LifetimeOf(rows), objects.Of(*id)); at.has_value()) {
-        ReportLost(run, rows, *at, StrCat(kind, " ", *id, " is not there"));
+        ReportLost(run, rows, *at, StrCat(kind, " ", *id, " is missing"));
       }
     }
     VARVE_RETURN_IF_ERROR(rows.Next());
@@ -164,7 +164,7 @@ void CheckColumnsOf(VerifyRun* run, const InlinedTable& inlined,
     if (!is_there && relation.in_payload[i]) {
       run->Report(Rule::kInlinedSchemaLost, BuiltinRelationById(kInlinedDataTables)->name,
                   inlined.key,
-                  StrCat("column ", name, " of ", relation.name, " is no column of table ",
+                  StrCat("column ", name, " of ", relation.name, " is not a column of table ",
                          inlined.table, " at snapshot ", inlined.schema_begin,
                          ", where its schema version began: clients read its values as NULL"));
     }

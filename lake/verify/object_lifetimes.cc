@@ -40,7 +40,7 @@ void CheckInsideParent(VerifyRun* run, const RowReader& row, std::string_view pa
   if (snapshot.has_value()) {
     run->ReportAs(severity, Rule::kOutsideParent, row.relation().name, row.Key(),
                   StrCat("the row is visible at snapshot ", *snapshot, ", ", parent_kind, " ",
-                         *parent_id, parents.Contains(*parent_id) ? " is not" : " never was"));
+                         *parent_id, parents.Contains(*parent_id) ? " is not" : " never existed"));
   }
 }
 

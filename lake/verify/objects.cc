@@ -33,7 +33,7 @@ class ReuseCheck {
       if (const auto snapshot = run->axis().FirstIn({end_, row.begin()}); snapshot.has_value()) {
         run->Report(Rule::kIdReused, row.relation().name, row.Key(),
                     StrCat("a version begins at ", row.begin(), ", the one before ended at ", end_,
-                           "; an id is never used again"));
+                           "; ids must not be reused"));
       }
     }
     end_ = id == id_ ? std::max(end_, row.end()) : row.end();

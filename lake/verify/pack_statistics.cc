@@ -39,7 +39,7 @@ class PackStatisticsCheck {
       VARVE_RETURN_IF_ERROR(CheckPack(pack));
     }
     if (table_.max_version().has_value() && *table_.max_version() != max_begin_) {
-      Wrong("", StrCat("the largest begin is said to be ", *table_.max_version(), ", but is ",
+      Wrong("", StrCat("the largest begin is recorded as ", *table_.max_version(), ", but is ",
                        max_begin_));
     }
     return absl::OkStatus();
@@ -113,12 +113,12 @@ class PackStatisticsCheck {
     }
     max_begin_ = std::max(max_begin_, bounds.max_begin);
     if (const auto& stats = table_.mvcc_stats(); stats.has_value() && stats->flags(pack) != flags) {
-      Wrong(where, StrCat("its flags are said to be ", static_cast<int>(stats->flags(pack)),
+      Wrong(where, StrCat("its flags are recorded as ", static_cast<int>(stats->flags(pack)),
                           ", but are ", static_cast<int>(flags)));
     }
     if (const auto& said = table_.snapshot_bounds();
         said.has_value() && !((*said)[pack] == bounds)) {
-      Wrong(where, StrCat("its bounds are said to be ", BoundsText((*said)[pack]), ", but are ",
+      Wrong(where, StrCat("its bounds are recorded as ", BoundsText((*said)[pack]), ", but are ",
                           BoundsText(bounds)));
     }
   }
@@ -128,18 +128,18 @@ class PackStatisticsCheck {
       return;
     }
     if (!(table_.first_handle(pack) == handles_.at(0))) {
-      Wrong(where, "its first handle is another one than is said");
+      Wrong(where, "its first handle differs from the recorded one");
     }
     const ColumnarTable::HandleBound bound = table_.last_handle_bound(pack);
     const Datum last = handles_.at(handles_.size() - 1);
     const auto order = CompareDatums(last, bound.handle);
     if (order > 0 || (!bound.inclusive && order == 0) ||
         (table_.last_handles().has_value() && order != 0)) {
-      Wrong(where, "its last handle is another one than is said");
+      Wrong(where, "its last handle differs from the recorded one");
     }
     for (size_t row = 0; row < handles_.size(); ++row) {
       if (!table_.MayContain(handles_.at(row))) {
-        Wrong(where, StrCat("the bloom filter denies the handle of row ", row));
+        Wrong(where, StrCat("the bloom filter lacks the handle of row ", row));
         break;  // one tells all
       }
     }

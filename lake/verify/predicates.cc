@@ -149,7 +149,7 @@ std::string SummarizeChanges(std::string_view text, ChangesMade* changes) {
     } else if (EqualsIgnoreCase(token, "inlined_insert")) {
       changes->inlined_rows = true;
     } else if (!IsOneOf(token, kDataTokens)) {
-      return StrCat("'", token, "' is no kind of change DuckLake 1.0 knows");
+      return StrCat("'", token, "' is not a change type of DuckLake 1.0");
     }
     size_t end = colon + 1;
     bool quoted = false;

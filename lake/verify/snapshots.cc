@@ -44,8 +44,8 @@ void CheckNextId(VerifyRun* run, std::string_view column, const std::string& rel
                  std::optional<int64_t> after) {
   if (before.has_value() && after.has_value() && *after < *before) {
     run->Report(Rule::kNextIdOrder, relation, key,
-                StrCat(column, " is ", *after, ", the snapshot before has ", *before,
-                       "; it may only grow"));
+                StrCat(column, " is ", *after, ", the previous snapshot has ", *before,
+                       "; it must not decrease"));
   }
 }
 
@@ -189,7 +189,7 @@ absl::Status CheckSchemaVersions(VerifyRun* run) {
                                  : SchemaVersionAt(*run, rows.begin() - 1));
       if (!MayBeginAt(*version, previous, expected)) {
         run->Report(Rule::kSchemaVersionsMismatch, rows.relation().name, rows.Key(),
-                    StrCat("schema_version ", *version, " is said to begin at snapshot ",
+                    StrCat("schema_version ", *version, " is recorded as beginning at snapshot ",
                            rows.begin(), ", which has schema_version ", expected));
       }
     }
@@ -216,7 +216,7 @@ absl::Status CheckSchemaVersionOfTables(VerifyRun* run) {
     if (IsCurrent(tables.end()) && changed != changes.end() && last < changed->second) {
       run->Report(Rule::kSchemaVersionMissing, tables.relation().name, tables.Key(),
                   StrCat("its columns changed at snapshot ", changed->second,
-                         ", and ducklake_schema_versions has no row of it from there on"));
+                         ", and ducklake_schema_versions has no row for it since then"));
     }
     VARVE_RETURN_IF_ERROR(tables.Next());
   }

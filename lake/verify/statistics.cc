@@ -27,7 +27,7 @@ void CheckBounds(VerifyRun* run, const RowReader& rows, std::span<const CheckedC
   if (broken == Rule::kBoundNotOfType) {
     run->Report(Rule::kBoundNotOfType, rows.relation().name, rows.Key(),
                 StrCat("bounds '", min.value_or("NULL"), "' and '", max.value_or("NULL"),
-                       "' are no values of the column's type, ", versions.back().type));
+                       "' are not values of the column's type, ", versions.back().type));
   } else if (broken == Rule::kBoundsReversed) {
     run->Report(Rule::kBoundsReversed, rows.relation().name, rows.Key(),
                 StrCat("min_value '", *min, "' is above max_value '", *max, "'"));

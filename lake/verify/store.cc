@@ -96,7 +96,7 @@ class RelationCheck {
  private:
   void Damaged(std::string_view key, std::string_view what) {
     run_->Report(Rule::kCorruption, relation_->name, key,
-                 StrCat(what, "; checks that need this relation are left out"));
+                 StrCat(what, "; checks that need this relation are skipped"));
     run_->MarkDamaged(relation_->id);
   }
 
@@ -197,7 +197,7 @@ class RelationCheck {
     if (has_ordinal && !overlaps && !is_displaced) {
       run_->ReportAs(relation_->repeats ? Severity::kNote : Severity::kError, Rule::kRepeatedKey,
                      relation_->name, Key(version),
-                     "another row has the same key columns; this one is kept apart by its ordinal");
+                     "another row has the same key columns; only an ordinal distinguishes them");
     }
     seen_.push_back({version.begin, version.end});
   }

@@ -108,7 +108,7 @@ absl::Status TakeTableStats(VerifyRun* run, RowReader* rows, TableContext* table
     table->next_row_id = rows->IntOrNull(1);
     if (table->catalog->views.Contains(table->table)) {
       run->ReportAs(Severity::kError, Rule::kOrphan, rows->relation().name, rows->Key(),
-                    StrCat(table->table, " is a view; clients take it for a table and fail"));
+                    StrCat(table->table, " is a view; clients treat it as a table and fail"));
     } else if (!table->catalog->tables.Contains(table->table)) {
       run->Report(Rule::kOrphan, rows->relation().name, rows->Key(),
                   StrCat("table ", table->table, " does not exist"));

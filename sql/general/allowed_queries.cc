@@ -160,8 +160,7 @@ absl::Status CheckDuckDbQuery(duckdb_connection connection, const std::string& t
                          /*is_own_text=*/true);
   }
   if (MemberOf(tree, "statements").size() != 1) {
-    return MakeError(sqlstate::kSyntaxError,
-                     "this is no statement of PostgreSQL, and of DuckDB's only queries are taken");
+    return MakeError(sqlstate::kSyntaxError, "DuckDB syntax is supported only for queries");
   }
   return CheckParseTree(connection, tree);
 }

@@ -179,7 +179,7 @@ class LostAnswerTest(DoubtTest):
         self.abandon()
         self.await_true(self.advice)
         self.commit(DEPENDENT).close()
-        self.await_true(lambda: "snapshot 4 builds on it" in self.advice()[0])
+        self.await_true(lambda: "snapshot 4 depends on it" in self.advice()[0])
 
     def test_retention_keeps_what_it_replaced(self):
         self.start()

@@ -191,7 +191,7 @@ class ConfinementTest(RefTest):
                 except psycopg2.Error as error:
                     said = str(error)
                 self.assertEqual(out.tell(), 0, words)
-                self.assertIn("--ref" if "--ref" in words else "about the whole lake", said, words)
+                self.assertIn("--ref" if "--ref" in words else "applies to the whole lake", said, words)
 
     def test_sessions_count_by_the_rights_on_their_ref(self):
         self.admin(f'GRANT admin ON DATABASE "lake@ci/*" TO ci; CREATE USER ben PASSWORD \'{PASSWORD}\';'

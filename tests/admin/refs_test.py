@@ -150,7 +150,7 @@ class RefsTest(LakeTest):
         for command in ("pin p", "gc apply --keep-last=1", "excise apply", "expire 40", "heal", "flush", "compact",
                         "migrate", "relocate /moved/"):
             self.refused(11, "on branch 'ci/1'", *command.split(), f"{self.server.flag}/lake@ci/1")
-        self.refused(8, "about the whole lake", "stats", f"{self.server.flag}/lake@ci/1")
+        self.refused(8, "applies to the whole lake", "stats", f"{self.server.flag}/lake@ci/1")
         self.assertEqual(self.server.sql("CALL varve.pin('p')", lake="lake@ci/1"), "55000")
         self.assertEqual(self.server.api("lake@ci/1/pin", {"name": "p"})[0], 409)
         self.refused(11, "older than branch 'ci/1'", "retract", HEAD + 1, "--ref=ci/1", self.flag)

@@ -124,7 +124,7 @@ class RequestsTest(LakeTest):
                 self.assertIsNone(command.poll())
             command.send_signal(signal.SIGINT)
         self.assertEqual(command.returncode, 8)
-        self.assertIn("what an interrupted excision had done is in it", self.must("excise", "apply", flag))
+        self.assertIn("this includes an interrupted earlier run", self.must("excise", "apply", flag))
 
 
 if __name__ == "__main__":

@@ -156,7 +156,7 @@ class RoutesTest(LakeTest):
             if role != "reader" and operation != "user_list":
                 done = varve(*command.split(), copy)
                 self.assertEqual(done.returncode, 11, done)
-                self.assertIn("this server follows another one", done.stderr)
+                self.assertIn("this server is a follower", done.stderr)
                 self.assertEqual(follower.sql(sql_call(operation, arguments)), "25006")
                 self.assertEqual(follower.api(f"lake/{operation}", arguments)[0], 409)
         self.check_commands(writer.flag, LAKE_STEPS + USER_STEPS, environment=admin)

@@ -223,7 +223,7 @@ class Healing(SmallLakeTest):
                  r"5,00000000-0000-0000-0000-000000000051,1,\N,b_older,y/,t")
         for flags in (), ("--choose=schema:5=both",), ("--choose=schema:5=older,schema:6=older",):
             refused = varve("import", f"--from=csv:{self.csv}", self.catalog, "--heal", *flags)
-            self.assertRegex(refused.stderr, "--choose=schema:5=newer|nothing is asked about schema:6")
+            self.assertRegex(refused.stderr, "--choose=schema:5=newer|there is no question schema:6")
             self.assertFalse((self.folder / "imported").exists())
         for answer, kept in ("older", ("b_older", "y/", 1)), ("newer", ("a_newer", "z/", 1)):
             self.catalog = f"--catalog={self.folder}/{answer}"

@@ -153,7 +153,7 @@ TEST(ChangesMade, ReadsWhatDuckLakeReads) {
 
 TEST(ChangesMade, ErrorsNameThePositionAndWhatIsWrong) {
   EXPECT_EQ(ErrorOf("inserted_into_table:4,renamed_table:5"),
-            "changes_made, at byte 23: 'renamed_table' is no kind of change DuckLake 1.0 knows");
+            "changes_made, at byte 23: 'renamed_table' is not a change type of DuckLake 1.0");
   EXPECT_EQ(ErrorOf("inserted_into_table"),
             "changes_made, at byte 20: expected a colon and a value");
   EXPECT_EQ(ErrorOf("inserted_into_table:"),
@@ -169,7 +169,7 @@ TEST(ChangesMade, ErrorsNameThePositionAndWhatIsWrong) {
   EXPECT_EQ(ErrorOf("inserted_into_table:4;altered_table:4"),
             "changes_made, at byte 22: expected a comma before the next change");
   EXPECT_EQ(ErrorOf(",altered_table:4"),
-            "changes_made, at byte 1: '...' is no kind of change DuckLake 1.0 knows");
+            "changes_made, at byte 1: '...' is not a change type of DuckLake 1.0");
   EXPECT_EQ(ErrorOf(R"(created_table:"s")"),
             "changes_made, at byte 18: expected a dot between the names of the schema and the "
             "object");
@@ -178,8 +178,8 @@ TEST(ChangesMade, ErrorsNameThePositionAndWhatIsWrong) {
   EXPECT_EQ(ErrorOf(R"(created_table:"s"."t""x,altered_table:4)"),
             "changes_made, at byte 20: expected a name, but it has no closing quote");
   EXPECT_EQ(ErrorOf("\n\xff:4"),
-            "changes_made, at byte 1: '...' is no kind of change DuckLake 1.0 knows");
-  EXPECT_THAT(ErrorOf(std::string(100'000, 'a')), HasSubstr("aaa...' is no kind"));
+            "changes_made, at byte 1: '...' is not a change type of DuckLake 1.0");
+  EXPECT_THAT(ErrorOf(std::string(100'000, 'a')), HasSubstr("aaa...' is not a change type"));
   EXPECT_LT(ErrorOf(std::string(100'000, 'a')).size(), 200U);
   EXPECT_TRUE(absl::IsInvalidArgument(ParseChangesMade("x:1").status()));
 }

@@ -71,7 +71,7 @@ TEST_F(ExpireTest, RemovesTheSnapshotsAndWhatOnlyTheyShowed) {
   EXPECT_THAT(Scheduled(), ElementsAre("102 | main/t/f2 | true", "104 | main/t/f4 | true"));
   EXPECT_EQ(result.scheduled_files, 2U);
   ExpectError(catalog_->At(2).status(), absl::StatusCode::kNotFound,
-              "snapshot 2 does not exist (expired, or never made); the nearest are 1 and 3");
+              "snapshot 2 does not exist (expired, or never created); the nearest are 1 and 3");
   EXPECT_TRUE(catalog_->At(3).ok());
 }
 
@@ -103,11 +103,11 @@ TEST_F(ExpireTest, RefusesWhatMustStayAndChangesNothing) {
     ExpectError(Expire(catalog_.get(), snapshots).status(), code, what);
     ExpectError(PlanExpire(*catalog_, snapshots).status(), code, what);
   };
-  refused({}, absl::StatusCode::kInvalidArgument, "no snapshot is named");
+  refused({}, absl::StatusCode::kInvalidArgument, "no snapshot specified");
   refused({1, 6}, absl::StatusCode::kFailedPrecondition,
           "snapshot 6 is the last one and cannot expire");
   refused({1, 2}, absl::StatusCode::kNotFound,
-          "snapshot 2 does not exist (expired, or never made)");
+          "snapshot 2 does not exist (expired, or never created)");
   refused({1, 9}, absl::StatusCode::kNotFound, "snapshot 9 does not exist: the last one is 6");
   refused({1, 3}, absl::StatusCode::kFailedPrecondition,
           "snapshot 3 is held by pin 'p' and cannot expire; remove it first");

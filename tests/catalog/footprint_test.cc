@@ -38,7 +38,7 @@ static_assert(kOperations.size() == kNumOperations);
 //   s  the schema: one drops it, the other drops it too or puts something in it
 //
 // From the list of conflicts in the DuckLake documentation and its extension's checks, with the
-// stricter and finer rules that docs/transactions.md lists.
+// stricter and finer rules that docs/embedding.md lists.
 constexpr std::string_view kExpected = R"(
                   drop      create              mac ro  drop    rows    alter   inlined       files
                   sch t  v  sch t  ren v  ren   s   t   s   t   ins del t   v   ins del flu   mer rew cmp

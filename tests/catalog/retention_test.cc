@@ -97,12 +97,12 @@ TEST_F(RetentionTest, WithoutASnapshotAPinIsOnTheLatest) {
 TEST_F(RetentionTest, PinsAreOnlyPlacedOnRetainedSnapshots) {
   RaiseFloor(5);
   ExpectError(Place("p", 11).status(), absl::StatusCode::kNotFound,
-              "snapshot 11 lies in the future: the last one is 10");
+              "snapshot 11 is in the future: the latest is 10");
   ExpectError(Place("p", 3).status(), absl::StatusCode::kNotFound,
               "snapshot 3 is no longer retained (retained from 5); the nearest that is: 5");
   MustApply("erase snapshot 7 @ 7\n erase snapshot_changes 7 @ 7");
   ExpectError(Place("p", 7).status(), absl::StatusCode::kNotFound,
-              "snapshot 7 does not exist (expired, or never made); the nearest are 6 and 8");
+              "snapshot 7 does not exist (expired, or never created); the nearest are 6 and 8");
   EXPECT_THAT(Pins(), IsEmpty());
 }
 
@@ -132,8 +132,8 @@ TEST_F(RetentionTest, NamesAndNotesAreChecked) {
   refused({.name = std::string(201, 'x')}, "has 201 bytes");
   refused({.name = std::string("a\0b", 3)}, "control characters");
   refused({.name = "a\nb"}, "control characters");
-  refused({.name = "a\xff"}, "no valid UTF-8");
-  refused({.name = "p", .note = "\xff"}, "note is no valid UTF-8");
+  refused({.name = "a\xff"}, "not valid UTF-8");
+  refused({.name = "p", .note = "\xff"}, "note is not valid UTF-8");
   refused({.name = "p", .note = std::string(2'001, 'x')}, "note has 2001 bytes");
   refused({.name = "p", .lease = absl::ZeroDuration()}, "a lease for 0");
   refused({.name = "p", .lease = -absl::Hours(1)}, "a lease for -1h");
@@ -268,7 +268,7 @@ TEST_F(RetentionTest, ReadingBelowTheFloorNamesTheNearestRetained) {
   ExpectError(CheckReadable(state, 5, now), absl::StatusCode::kNotFound,
               "snapshot 5 is no longer retained (retained from 7); the nearest that is: 3 and 7");
   ExpectError(CheckReadable(state, 1, now), absl::StatusCode::kNotFound, "the nearest that is: 3");
-  ExpectError(CheckReadable(state, 12, now), absl::StatusCode::kNotFound, "lies in the future");
+  ExpectError(CheckReadable(state, 12, now), absl::StatusCode::kNotFound, "is in the future");
   EXPECT_TRUE(CheckReadable(state, 3, now).ok()) << "pinned";
   EXPECT_TRUE(CheckReadable(state, 7, now).ok());
   EXPECT_EQ(NearestRetained(state, 20, now)->below, 10U);
@@ -353,12 +353,12 @@ TEST_F(RetentionTest, GcRefusesWhatCannotBe) {
     ExpectError(ApplyGc(catalog_.get(), request).status(), code, what);
   };
   refused({.retain_from = 11}, absl::StatusCode::kNotFound,
-          "snapshot 11 lies in the future: the last one is 10");
+          "snapshot 11 is in the future: the latest is 10");
   refused({.retain_from = 4}, absl::StatusCode::kInvalidArgument,
-          "retain-from is 4, below the present floor 5, which never goes down");
+          "retain-from is 4, below the retention horizon 5, which cannot be lowered");
   refused({.keep_last = 2, .retain_from = 7}, absl::StatusCode::kInvalidArgument,
-          "exclude each other");
-  refused({}, absl::StatusCode::kInvalidArgument, "nothing says what to give up");
+          "are mutually exclusive");
+  refused({}, absl::StatusCode::kInvalidArgument, "no retention policy");
   refused({.keep_last = 0}, absl::StatusCode::kInvalidArgument, "the last snapshot always stays");
   refused({.older_than = -absl::Hours(1)}, absl::StatusCode::kInvalidArgument, "negative");
   EXPECT_TRUE(PlanGc(*catalog_, {.retain_from = 5})->changes_nothing());
@@ -400,7 +400,7 @@ TEST_F(RetentionTest, GcIsAudited) {
   EXPECT_EQ(entries[0].time, now_);
   EXPECT_EQ(entries[0].first_snapshot, 0U);
   EXPECT_EQ(entries[0].last_snapshot, 4U);
-  EXPECT_EQ(entries[0].detail, "retained from 5, was 0; gave up 5 snapshots");
+  EXPECT_EQ(entries[0].detail, "retained from 5, was 0; expired 5 snapshots");
 }
 
 // --- The change feed -----------------------------------------------------------------------------

@@ -326,7 +326,7 @@ TEST_F(TiersDamage, ColumnsThatAreAskedForByNameAreRefusedAndNotReplaced) {
     ASSERT_THAT(refused, Not(IsEmpty()));
     EXPECT_THAT(refused.back(), AllOf(HasSubstr("ducklake_snapshot cannot be scanned by "
                                                 "--path=columnar: "),
-                                      HasSubstr(name), HasSubstr("'varve repair' makes ")));
+                                      HasSubstr(name), HasSubstr("'varve repair' rebuilds ")));
     // when nothing is said, the row store answers, and the scan says why.
     ScanStats stats;
     EXPECT_EQ(AnswerOf(catalog_->Current(), snapshots, {}, ScanPath::kAuto, &stats), rows);

@@ -50,7 +50,7 @@ TEST_F(ExciseSteps, AStoppedExcisionGoesOnAndIsOneAuditEntry) {
   const auto stopped = Excise(catalog_.get(), options);
   EXPECT_EQ(stopped.status().code(), absl::StatusCode::kCancelled);
   EXPECT_THAT(std::string(MessageOf(stopped.status())),
-              HasSubstr("excision stopped after 50 rows; they are gone"));
+              HasSubstr("excision stopped after 50 rows; they are deleted"));
   EXPECT_THAT(AuditOf("excise"), IsEmpty()) << "it is not finished";
   EXPECT_THAT(Rows("snapshot", {.columns = {{0}}}), ElementsAre("5", "6", "7", "8", "9", "10"))
       << "no snapshot that is there is only half there";

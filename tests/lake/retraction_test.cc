@@ -86,7 +86,7 @@ TEST_F(Retracting, AnInsertGoesFromEverySnapshotAndLaterOnesStay) {
   MustRetract(2);
   EXPECT_THAT(History("ducklake_data_file"), ElementsAre(HasSubstr("good")));
   EXPECT_THAT(History("ducklake_file_column_stats"), SizeIs(1));
-  EXPECT_EQ(Refusal(2), "snapshot 2 cannot be retracted: snapshot 4 has done so already");
+  EXPECT_EQ(Refusal(2), "snapshot 2 cannot be retracted: snapshot 4 already retracted it");
   MustRetract(4);
   EXPECT_THAT(RowsAt(2, "ducklake_data_file"), ElementsAre(HasSubstr("bad")));
 }
@@ -95,7 +95,7 @@ TEST_F(Retracting, WhatBuildsOnACommitIsNamedAndGoesFirst) {
   const int64_t table = CommittedTable("t", "a int64");
   const Versions empty = Past();
   DeleteIn(table, AddFiles(table, {"f"})[0], "d");
-  EXPECT_THAT(Refusal(2), HasSubstr("snapshot 3 builds on it (ducklake_delete_file"));
+  EXPECT_THAT(Refusal(2), HasSubstr("snapshot 3 depends on it (ducklake_delete_file"));
   MustRetract(3);
   MustRetract(2);
   EXPECT_EQ(Past(), empty);
@@ -105,7 +105,7 @@ TEST_F(Retracting, AFileThatWasRestoredDoesNotComeBackTwice) {
   const int64_t table = CommittedTable("t", "a int64");
   EndFile(table, AddFiles(table, {"f"})[0]);
   RestoreAndCompare(table, 2);
-  EXPECT_THAT(Refusal(3), HasSubstr("snapshot 4 builds on it"));
+  EXPECT_THAT(Refusal(3), HasSubstr("snapshot 4 depends on it"));
 }
 
 TEST_F(Retracting, ATableThatOthersUseByNowCanStay) {
@@ -188,12 +188,12 @@ TEST_F(Retracting, NoRowsComeBackToAColumnThatIsNotNullByNow) {
   EndFile(table, AddFiles(table, {"f"})[0]);
   Must(tx().SetColumnNullable(table, 1, false));
   Commit();
-  EXPECT_THAT(Refusal(3), HasSubstr("snapshot 4 builds on it (ducklake_column"));
+  EXPECT_THAT(Refusal(3), HasSubstr("snapshot 4 depends on it (ducklake_column"));
 }
 
 TEST_F(Retracting, IsRefusedForWhatIsPinnedUnknownOrTooLongAgo) {
   AddFiles(CommittedTable("t", "a int64"), {"f"});
-  EXPECT_THAT(Refusal(0), HasSubstr("it made the lake"));
+  EXPECT_THAT(Refusal(0), HasSubstr("it created the lake"));
   EXPECT_THAT(Refusal(9), HasSubstr("in the future"));
   Must(PlacePin(catalog_.get(), {.name = "kept", .snapshot = 2}).status());
   EXPECT_THAT(Refusal(2), HasSubstr("varve unpin kept"));
@@ -264,7 +264,7 @@ class RetractingAtRandom : public Retracting {
       EXPECT_THAT(
           status.ToString(),
           ::testing::ContainsRegex(
-              "builds on it|already|clean-up|no rows|are not kept|inlined.* was changed since"));
+              "depends on it|already|clean-up|no rows|are not kept|inlined.* was changed since"));
       EXPECT_EQ(Past(), past);
       return;
     }

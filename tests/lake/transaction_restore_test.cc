@@ -210,8 +210,8 @@ TEST_F(TransactionRestore, ANarrowerTypeDoesNotComeBackBesideInlinedRowsThatItCa
   Insert(table, {{"1000"}});
   ExpectRefused(kNotNow,
                 "table \"main\".\"t\" cannot be restored to snapshot 1: column \"id\" was int8 "
-                "there, and inlined rows of its history have int64 values that are none of that; "
-                "have a client flush them first: CALL ducklake_flush_inlined_data",
+                "there, and inlined rows of its history have int64 values that do not fit that "
+                "type; flush them first in DuckDB: CALL ducklake_flush_inlined_data",
                 [&] { return tx().RestoreTable(table, then); });
   RestoreAndCompare(table, fits);
 }
@@ -313,11 +313,11 @@ TEST_F(TransactionRestore, ASnapshotThatIsNotThereIsNamed) {
   EXPECT_EQ(status.code(), kNotFound);
   EXPECT_THAT(status.ToString(), HasSubstr("snapshot 9"));
   EXPECT_EQ(EverythingSeen(tx()), before);
-  ExpectRefused(kNotFound, "table \"main\".\"t\" was not there at snapshot 0",
+  ExpectRefused(kNotFound, "table \"main\".\"t\" did not exist at snapshot 0",
                 [&] { return tx().RestoreTable(table, 0); });
-  ExpectRefused(kNotFound, "a table with id 44 was not there at snapshot 1",
+  ExpectRefused(kNotFound, "a table with id 44 did not exist at snapshot 1",
                 [&] { return tx().RestoreTable(44, 1); });
-  ExpectRefused(kNotFound, "a schema with id 44 was not there at snapshot 1",
+  ExpectRefused(kNotFound, "a schema with id 44 did not exist at snapshot 1",
                 [&] { return tx().RestoreSchema(44, 1); });
 }
 
@@ -388,8 +388,7 @@ TEST_F(TransactionRestore, AFileScheduledForDeletionCannotBeHadBack) {
   EndFile(table, files[0]);
   constexpr std::string_view kGone =
       "table \"main\".\"t\" cannot be restored to snapshot 2: file \"a\" is scheduled for "
-      "deletion, "
-      "or gone already";
+      "deletion, or already deleted";
   MustApply("put files_scheduled_for_deletion 0 | x | true | 2026-01-01 00:00:00+00");
   Begin();
   ExpectRefused(kNotNow, kGone, [&] { return tx().RestoreTable(table, then); });

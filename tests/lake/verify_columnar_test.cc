@@ -140,8 +140,8 @@ TEST_F(VerifyColumnar, WrongFlagsAndBoundsAreFound) {
   });
   const std::string all = StrJoin(Findings(), "\n");
   EXPECT_THAT(all, HasSubstr("pack-statistics-wrong ducklake_schema 0000"));
-  EXPECT_THAT(all, HasSubstr("its flags are said to be 2, but are 0"));
-  EXPECT_THAT(all, HasSubstr("pack 0: its bounds are said to be begins 1 to 1, ends none to none, "
+  EXPECT_THAT(all, HasSubstr("its flags are recorded as 2, but are 0"));
+  EXPECT_THAT(all, HasSubstr("pack 0: its bounds are recorded as begins 1 to 1, ends none to none, "
                              "but are begins 0 to 1, ends none to none"));
 }
 
@@ -153,7 +153,7 @@ TEST_F(VerifyColumnar, AWrongLargestBeginIsFound) {
       }
     }
   });
-  EXPECT_THAT(StrJoin(Findings(), "\n"), HasSubstr("the largest begin is said to be 2, but is 1"));
+  EXPECT_THAT(StrJoin(Findings(), "\n"), HasSubstr("the largest begin is recorded as 2, but is 1"));
 }
 
 TEST_F(VerifyColumnar, ARowTheRowStoreHasNotGotIsFound) {
@@ -225,7 +225,7 @@ TEST_F(VerifyColumnar, FilesThatAreNotThereAreANote) {
   const std::vector<std::string> findings = Findings();
   ASSERT_THAT(findings, Not(IsEmpty()));
   EXPECT_THAT(findings, Each(AllOf(StartsWith("columnar-file-missing ducklake_"),
-                                   HasSubstr("; the row store answers"))));
+                                   HasSubstr("; reads use the row store"))));
 }
 
 // Writes another manifest and opens the catalog anew.
@@ -290,7 +290,7 @@ TEST_F(VerifyManifest, FilesOfLevel2ThatOverlapAreFound) {
 TEST_F(VerifyManifest, ANumberThatWouldBeGivenOutAgainIsFound) {
   EditManifest([&](proto::ColumnarManifest* manifest) { manifest->set_next_file(1); });
   EXPECT_THAT(StrJoin(Findings(), "\n"),
-              HasSubstr("the number of the next file is 1, so this one can be given out again"));
+              HasSubstr("the number of the next file is 1, so this one can be reused"));
 }
 
 TEST_F(VerifyManifest, AnEndedRowThatIsAmongTheLiveOnesIsFound) {

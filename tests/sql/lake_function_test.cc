@@ -52,7 +52,8 @@ TEST_F(LakeFunctionTest, ADroppedTableComesBack) {
 
 TEST_F(LakeFunctionTest, MistakesAreNamed) {
   MakeTable();
-  EXPECT_THAT(Run("SELECT * FROM varve.undrop('t')"), ElementsAre(HasSubstr("is there")));
+  EXPECT_THAT(Run("SELECT * FROM varve.undrop('t')"),
+              ElementsAre(HasSubstr("exists. To revert it")));
   EXPECT_THAT(Run("SELECT * FROM varve.undrop()"), ElementsAre(HasSubstr("needs the name")));
   EXPECT_THAT(Run("SELECT * FROM varve.heal(dry => true)"),
               ElementsAre(HasSubstr("has no argument dry")));

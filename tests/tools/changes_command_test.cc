@@ -154,12 +154,12 @@ TEST_F(ChangesCommandTest, ALimitStopsBetweenCommits) {
 TEST_F(ChangesCommandTest, SaysWhatIsNotThere) {
   ExpectError({"changes", "--from=0"}, 4, "the change feed begins at csn 1; ");
   ExpectError({"changes", "--to=7"}, 4, "csn 7 lies beyond the last one, 6");
-  ExpectError({"changes", "--from-snapshot=3"}, 4, "snapshot 3 lies in the future");
+  ExpectError({"changes", "--from-snapshot=3"}, 4, "snapshot 3 is in the future");
   ExpectError({"changes", "--from=4", "--to=3"}, 2, "the feed goes forward only");
   ExpectError({"changes", "--from-snapshot=2", "--to-snapshot=1"}, 2, "the feed goes forward only");
   ExpectError({"changes", "--from=two"}, 2, "--from=two: expected a commit sequence number");
   ExpectError({"changes", "--from=1", "--from-snapshot=1"}, 2,
-              "--from and --from-snapshot exclude each other");
+              "--from and --from-snapshot are mutually exclusive");
   ExpectError({"changes", "tabel"}, 4, "did you mean 'table'?");
   const Outcome imported = RunVarve(SmallCatalog(), {"changes", "--from-snapshot=90"});
   EXPECT_EQ(imported.exit_code, 4);

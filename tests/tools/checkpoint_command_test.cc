@@ -147,7 +147,7 @@ TEST_F(CheckpointCommand, MistakesInItsUseAreUsageErrors) {
   ExpectError(RunVarve("", {"checkpoint"}), 2, "usage: varve checkpoint create|verify|restore DIR");
   ExpectError(RunVarve("", {"checkpoint", "create"}), 2, "an argument is missing");
   ExpectError(RunVarve("", {"checkpoint", "creat", "x"}), 2, "did you mean 'create'?");
-  ExpectError(RunVarve("", {"checkpoint", "create", "x"}), 2, "no catalog was named");
+  ExpectError(RunVarve("", {"checkpoint", "create", "x"}), 2, "no catalog specified");
   ExpectError(RunVarve("", {"checkpoint", "restore", "x"}), 2, "needs --to=PATH");
   ExpectError(RunVarve("c", {"checkpoint", "verify", "x"}), 2, "takes no --catalog");
   ExpectError(RunVarve("c", {"checkpoint", "restore", "x", "--to=y"}), 2, "takes no --catalog");

@@ -72,7 +72,7 @@ TEST(CommandLine, MalformedFlagValuesAreRefused) {
 TEST(CommandLine, FlagsThatExcludeEachOtherAreRefused) {
   const std::string& catalog = SmallCatalog();
   ExpectError(RunVarve(catalog, {"scan", "table", "--at=3", "--at-time=2026-11-30"}), 2,
-              "--at and --at-time exclude each other; give one of them");
+              "--at and --at-time are mutually exclusive");
   ExpectError(RunVarve(catalog, {"scan", "table", "--at=3", "--history"}), 2,
               "--history shows every snapshot; it excludes --at and --at-time");
   ExpectError(RunVarve(catalog, {"scan", "table", "--count", "--columns=table_id"}), 2,
@@ -127,7 +127,7 @@ TEST(CommandLine, DashesAndUnderscoresInFlagNamesAreTheSame) {
 TEST(CommandLine, TheCatalogComesFromTheFlagOrTheEnvironment) {
   const std::string& catalog = SmallCatalog();
   ExpectError(RunVarve("", {"log"}), 2,
-              "no catalog was named; give --catalog=PATH or set VARVE_CATALOG");
+              "no catalog specified; give --catalog=PATH or set VARVE_CATALOG");
   const RunOptions with_variable{.environment = {{"VARVE_CATALOG", catalog}}};
   EXPECT_EQ(RunVarve("", {"log", "--limit=1"}, with_variable).exit_code, 0);
   const RunOptions other{.environment = {{"VARVE_CATALOG", "/nonexistent"}}};
@@ -140,6 +140,7 @@ TEST(CommandLine, HelpListsCommandsAndExitCodes) {
   EXPECT_EQ(help.exit_code, 0);
   EXPECT_THAT(help.err, IsEmpty());
   EXPECT_THAT(help.out, ContainsRegex("\n  scan +print the rows of a relation\n"));
+  EXPECT_THAT(help.out, HasSubstr("\n\nrecovery commands:\n  heal "));
   EXPECT_THAT(help.out, HasSubstr("\n   3  get: no row has this key\n"));
   EXPECT_EQ(RunVarve("", {"--help"}).out, help.out);
   EXPECT_EQ(RunVarve("", {"-h"}).out, help.out);

@@ -67,7 +67,7 @@ TEST_F(MigrateCommand, SaysWhatItWouldDoAndDoesIt) {
   const Outcome again = Run({"migrate"});
   EXPECT_EQ(again.exit_code, 0);
   EXPECT_THAT(Lines(again.out),
-              ElementsAre("the catalog is of DuckLake 1.1 already: there is nothing to do"));
+              ElementsAre("the catalog is at DuckLake 1.1 already: there is nothing to do"));
 }
 
 TEST_F(MigrateCommand, RefusesTheWayBackAndVersionsThereAreNot) {

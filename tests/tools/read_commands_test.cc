@@ -338,7 +338,7 @@ TEST(Stats, CountsRowsAndVersions) {
   ASSERT_THAT(families, SizeIs(4));
   EXPECT_EQ(families[1]["family"], "live");
   ExpectErrorOf({"stats", "familes"}, 2,
-                "stats are of relations, families, memory or tiers, not of 'familes'; did you mean "
+                "stats expects relations, families, memory or tiers, not 'familes'; did you mean "
                 "'families'?");
 }
 
@@ -355,13 +355,14 @@ TEST(Verify, ConcludesWithCounts) {
 
 TEST(Snapshots, ThatAreNotThereAreNamedWithTheirNeighbours) {
   ExpectErrorOf({"scan", "table", "--at=9"}, 4,
-                "snapshot 9 does not exist (expired, or never made); the nearest are 8 and 11");
-  ExpectErrorOf({"ls", "tables", "--at=36"}, 4,
-                "snapshot 36 does not exist (expired, or never made); the nearest are 34 and 37");
+                "snapshot 9 does not exist (expired, or never created); the nearest are 8 and 11");
+  ExpectErrorOf(
+      {"ls", "tables", "--at=36"}, 4,
+      "snapshot 36 does not exist (expired, or never created); the nearest are 34 and 37");
   ExpectErrorOf({"get", "table", "5", "--at=94"}, 4,
-                "snapshot 94 lies in the future: the last one is 93");
+                "snapshot 94 is in the future: the latest is 93");
   ExpectErrorOf({"diff", "--from=10", "--to=11"}, 4,
-                "snapshot 10 does not exist (expired, or never made); the nearest are 8 and 11");
+                "snapshot 10 does not exist (expired, or never created); the nearest are 8 and 11");
   ExpectErrorOf(
       {"scan", "table", "--at-time=2020-01-01"}, 4,
       "no snapshot is as old as 2020-01-01 00:00:00+00; the earliest retained one is 0 of "

@@ -63,7 +63,7 @@ TEST_F(RestoreCommandTest, ADroppedTableIsFoundByTheNameItHad) {
   EXPECT_EQ(Restore({"purchases", "--to", "3"}).exit_code, 0);
   EXPECT_THAT(Tables(), ElementsAre("table_name", "purchases", "other"));
   EXPECT_EQ(Restore({"purchases", "--to=6"}).err,
-            "table \"s\".\"purchases\" is as it was at snapshot 6; nothing to restore\n");
+            "table \"s\".\"purchases\" already matches snapshot 6; nothing to restore\n");
   EXPECT_EQ(RunVarve(path(), {"verify"}).exit_code, 0);
 }
 
@@ -91,10 +91,9 @@ TEST_F(RestoreCommandTest, WhatCannotBeRestoredIsSaid) {
   ExpectError(Restore({"--to=2"}), 2, "restore needs one of a table, --schema=NAME and --all");
   ExpectError(Restore({"s.orders", "--all", "--to=2"}), 2,
               "restore needs one of a table, --schema=NAME and --all");
-  ExpectError(
-      Restore({"s.orders"}), 2,
-      "restore needs --to=S, the snapshot to go back to, or --to-time=TIME; for what was dropped "
-      "there is 'varve undrop'");
+  ExpectError(Restore({"s.orders"}), 2,
+              "restore needs --to=S, the target snapshot, or --to-time=TIME; for a dropped object, "
+              "use 'varve undrop'");
   ExpectError(Restore({"s.orders", "--to=then"}), 2,
               "--to=then: expected a snapshot id; 'varve log' lists them");
   // The name has been given away.

@@ -95,9 +95,9 @@ TEST_F(RetentionCommands, APinAtATimeIsOnTheSnapshotOfThatTime) {
 TEST_F(RetentionCommands, WrongPinsAreRefused) {
   ExpectError({"pin"}, 2, "usage: varve pin NAME");
   ExpectError({"pin", "x", "--for=2x"}, 2, "--for=2x: expected a duration");
-  ExpectError({"pin", "x", "--for=0s"}, 2, "a lease for 0 is none");
-  ExpectError({"pin", "x", "--at=94"}, 4, "snapshot 94 lies in the future");
-  ExpectError({"pin", "x", "--at=1", "--at-time=2026-11-30"}, 2, "exclude each other");
+  ExpectError({"pin", "x", "--for=0s"}, 2, "a lease for 0 is invalid");
+  ExpectError({"pin", "x", "--at=94"}, 4, "snapshot 94 is in the future");
+  ExpectError({"pin", "x", "--at=1", "--at-time=2026-11-30"}, 2, "are mutually exclusive");
   ExpectError({"pin", "", "--at=1"}, 2, "a pin needs a name");
   ExpectError({"unpin", "x"}, 4, "there is no pin or lease 'x'");
   MustRun({"pin", "quarter", "--at=1"});
@@ -143,7 +143,7 @@ TEST_F(RetentionCommands, GcPlansAndApplies) {
               "84");
   MustRun({"ls", "tables", "--at=40"});
   EXPECT_THAT(MustRun({"gc", "apply", "--keep-last=10"}).out,
-              StartsWith("nothing to give up: snapshots are retained from 84\n"));
+              StartsWith("nothing to expire: snapshots are retained from 84\n"));
   EXPECT_THAT(Csv({"gc", "apply", "--retain-from=90"}),
               ElementsAre("retained_from_before,retained_from,given_up,held_back,feed_from_csn",
                           "84,90,6,1,1"));
@@ -187,13 +187,13 @@ TEST_F(RetentionCommands, GcRefusesWhatCannotBe) {
   ExpectError({"gc", "plan", "--keep-last=x"}, 2, "expected a number of snapshots");
   ExpectError({"gc", "plan", "--older-than=30"}, 2, "--older-than=30: expected a duration");
   ExpectError({"gc", "plan", "--older-than=-3d"}, 2, "expected a duration");
-  ExpectError({"gc", "plan", "--older-than=1d", "--keep-last=3"}, 2, "exclude each other");
-  ExpectError({"gc", "plan", "--retain-from=94"}, 4, "snapshot 94 lies in the future");
+  ExpectError({"gc", "plan", "--older-than=1d", "--keep-last=3"}, 2, "are mutually exclusive");
+  ExpectError({"gc", "plan", "--retain-from=94"}, 4, "snapshot 94 is in the future");
   ExpectError({"gc", "plan", "--retain-from=x"}, 2, "expected a snapshot id");
   ExpectError({"gc", "plan", "--changes-retention=soon"}, 2, "expected a number of commits");
   MustRun({"gc", "apply", "--retain-from=60"});
   ExpectError({"gc", "apply", "--retain-from=59"}, 2,
-              "below the present floor 60, which never goes down");
+              "below the retention horizon 60, which cannot be lowered");
 }
 
 TEST_F(RetentionCommands, GcTakesTheLakesOwnSetting) {
@@ -217,7 +217,7 @@ TEST_F(RetentionCommands, GcCutsTheChangeFeed) {
   MustRun({"pin", "a"});
   MustRun({"unpin", "a"});
   const Outcome outcome = MustRun({"gc", "apply", "--changes-retention=1"});
-  EXPECT_THAT(outcome.out, HasSubstr("nothing to give up: snapshots are retained from 0"));
+  EXPECT_THAT(outcome.out, HasSubstr("nothing to expire: snapshots are retained from 0"));
   EXPECT_THAT(outcome.out, HasSubstr("the change feed begins at csn 3, before at 1"));
   EXPECT_THAT(MustRun({"gc", "apply", "--changes-retention=all", "--keep-last=5"}).out,
               ::testing::Not(HasSubstr("change feed")));
@@ -267,9 +267,9 @@ TEST_F(RetentionCommands, AKilledExcisionIsGoneOnWith) {
   EXPECT_EQ(killed.exit_code, 128 + SIGKILL);
   MustRun({"verify"});
   EXPECT_THAT(MustRun({"excise", "plan"}).out,
-              HasSubstr("an excision was interrupted after 60 rows; 'excise apply' goes on"));
+              HasSubstr("an excision was interrupted after 60 rows; 'excise apply' resumes it"));
   EXPECT_THAT(MustRun({"excise", "apply"}).out,
-              HasSubstr("; what an interrupted excision had done is in it"));
+              HasSubstr("; this includes an interrupted earlier run"));
   const std::vector<nlohmann::json> audit = Json({"audit"});
   ASSERT_THAT(audit, SizeIs(2));
   EXPECT_EQ(audit[0]["action"], "excise");
@@ -284,7 +284,7 @@ TEST_F(RetentionCommands, ExpireNamesWhatItWouldRemoveAndRemovesIt) {
   const std::vector<std::string> planned = Csv({"expire", "40", "41", "42", "--dry-run"});
   EXPECT_EQ(Csv({"expire", "40", "41", "42"}), planned);
   ExpectError({"ls", "tables", "--at=41"}, 4,
-              "snapshot 41 does not exist (expired, or never made)");
+              "snapshot 41 does not exist (expired, or never created)");
   const std::vector<nlohmann::json> audit = Json({"audit"});
   ASSERT_THAT(audit, ::testing::SizeIs(::testing::Ge(1)));
   EXPECT_EQ(audit.back()["action"], "expire");

@@ -320,7 +320,7 @@ TEST_F(SqlOfServer, CountsMoreThanTheVariableAndExcludesTheFlag) {
   EXPECT_EQ(Ask("SELECT 1 AS a", {flag}, {.environment = {{"VARVE_CATALOG", "/nowhere"}}}).out,
             "a\n1\n");
   ExpectError(RunVarve(SmallCatalog(), {"sql", "-c", "SELECT 1", flag}), 2,
-              "--catalog and --server exclude each other; give one of them");
+              "--catalog and --server are mutually exclusive");
 }
 
 TEST_F(SqlOfServer, ListsItsLakes) {

@@ -110,7 +110,7 @@ TEST_F(StoreCatalog, IsBegunByInitAndChangedBySql) {
     const ServedCatalog follower(
         {StrCat("--catalog=", dir_ / "alone"), StrCat("--store=", store_), "--follow"});
   }
-  EXPECT_THAT(RunVarve(dir_ / "alone", {"pin", "p"}).err, HasSubstr("does not get there"));
+  EXPECT_THAT(RunVarve(dir_ / "alone", {"pin", "p"}).err, HasSubstr("are not replicated"));
   ExpectError(Run("ana", {"serve"}), 2, HasSubstr("--catalog=DIRECTORY --store=file:"));
 }
 
@@ -120,7 +120,7 @@ TEST_F(StoreCatalog, OfAnotherKindIsNotTakenForADirectory) {
          {RunVarve(url, {"init"}), RunVarve(SmallCatalog(), {"clone", url}),
           RunVarve(SmallCatalog(), {"checkpoint", "create", url}),
           RunVarve(SmallCatalog(), {"export", StrCat("--to=csv:", url)})}) {
-      ExpectError(outcome, 2, HasSubstr("is no path of this machine"));
+      ExpectError(outcome, 2, HasSubstr("is not a local path"));
     }
   }
   ExpectError(RunVarve("s3://bucket//lake", {"pins"}), 2, HasSubstr("leave it out"));

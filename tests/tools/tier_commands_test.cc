@@ -296,11 +296,11 @@ TEST_F(TierCommands, CompactMakesFilesThatAreMissingAndSaysWhatItDid) {
   const Outcome refused = RunVarve(path(), {"scan", "schema", "--path=columnar"});
   EXPECT_EQ(refused.exit_code, 11);
   EXPECT_THAT(refused.err,
-              HasSubstr("it has rows that no columnar file has; 'varve compact' makes them"));
+              HasSubstr("it has rows that no columnar file has; 'varve compact' builds them"));
   EXPECT_EQ(TiersOf("ducklake_schema")["complete"], false);
   // when it is compacted, there is one;
   EXPECT_EQ(RunVarve(path(), {"compact", "--format=json"}).err,
-            "made columnar files of 4 relations that had none: 9 rows written\n");
+            "built columnar files for 4 relations that had none: 9 rows written\n");
   EXPECT_EQ(TiersOf("ducklake_schema")["complete"], true);
   EXPECT_EQ(Printed({"scan", "schema", "--format=csv", "--path=columnar"}),
             Printed({"scan", "schema", "--format=csv", "--path=row"}));
@@ -308,11 +308,10 @@ TEST_F(TierCommands, CompactMakesFilesThatAreMissingAndSaysWhatItDid) {
   const auto said = [&](const std::vector<std::string>& words) {
     return RunVarve(path(), words).err;
   };
-  EXPECT_EQ(said({"compact"}), "nothing to do; 'varve flush' takes what was committed since\n");
+  EXPECT_EQ(said({"compact"}), "nothing to do; 'varve flush' writes the later commits\n");
   Printed({"flush"});
   EXPECT_EQ(said({"compact", "snapshot"}),
-            "nothing to do: what changed is too little yet; 1 flushed file waits for more, or "
-            "--full\n");
+            "nothing to do: too few changes; 1 flushed file waits for more, or --full\n");
   EXPECT_EQ(said({"compact", "--full"}), "compacted 2 relations: 20,003 rows written\n");
   EXPECT_EQ(said({"compact"}), "nothing to do\n");
 }
@@ -378,7 +377,7 @@ TEST_F(TierCommands, VerifyFindsAFlippedByteAndRepairMakesItGood) {
   const Outcome compacted = RunVarve(path(), {"compact", "--full", "--format=json"});
   EXPECT_EQ(compacted.exit_code, 7);
   EXPECT_EQ(nlohmann::json::parse(compacted.out)["skipped"], 1);
-  EXPECT_THAT(compacted.err, AllOf(StartsWith("varve: ducklake_table was left out: "),
+  EXPECT_THAT(compacted.err, AllOf(StartsWith("varve: ducklake_table was skipped: "),
                                    HasSubstr(".vcol"), HasSubstr("varve repair")));
   EXPECT_EQ(Printed({"scan", "table", "--format=csv", "--path=auto"}), rows);
   // and once it is rebuilt all is well.
@@ -390,7 +389,7 @@ TEST_F(TierCommands, VerifyFindsAFlippedByteAndRepairMakesItGood) {
               ElementsAre(AllOf(StartsWith(StrCat("columnar/", finding["key"].get<std::string>(),
                                                   " was damaged: ducklake_table, column ")),
                                 HasSubstr(": its checksum does not match"),
-                                EndsWith("; made anew: ducklake_table"))));
+                                EndsWith("; rebuilt: ducklake_table"))));
   EXPECT_THAT(ColumnarFindings(), IsEmpty());
   EXPECT_EQ(Printed({"scan", "table", "--format=csv", "--path=columnar"}), rows);
 }
@@ -433,7 +432,7 @@ TEST_F(TierCommands, ACheckpointTakesColumnarFilesAlong) {
   const Outcome left_out = RunVarve("", restore);
   EXPECT_EQ(left_out.exit_code, 0) << left_out.err;
   EXPECT_THAT(left_out.err, AllOf(HasSubstr(StrCat("columnar/", last, " is damaged")),
-                                  HasSubstr("\nmade columnar files of ")));
+                                  HasSubstr("\nbuilt columnar files for ")));
   EXPECT_EQ(RunVarve(restored, {"scan", "table", "--format=csv", "--path=columnar"}).out, rows);
 }
 
@@ -450,16 +449,15 @@ TEST_F(TierCommands, AFileThatCannotBeOpenedIsSaidAndRebuilt) {
               ElementsAre(StartsWith("varve: scan of ducklake_table goes on in the row store: ")));
   const Outcome stats = RunVarve(path(), {"stats", "tiers"});
   EXPECT_EQ(stats.exit_code, 0) << stats.err;
-  EXPECT_THAT(stats.out,
-              HasSubstr("; the row store answers for ducklake_table until 'varve repair' "
-                        "makes its files anew\n"));
+  EXPECT_THAT(stats.out, HasSubstr("; reads use the row store for ducklake_table until 'varve "
+                                   "repair' rebuilds its files\n"));
   // One line for each damage, however many relations a file has; tables have two of them here.
   EXPECT_THAT(ColumnarFindings(), SizeIs(ColumnarFiles().size()));
   EXPECT_THAT(Lines(RunVarve(path(), {"compact"}).err),
-              UnorderedElementsAre(StartsWith("varve: ducklake_metadata, ducklake_snapshot, "
-                                              "ducklake_snapshot_changes and ducklake_schema were "
-                                              "left out: "),
-                                   StartsWith("varve: ducklake_table was left out: ")));
+              UnorderedElementsAre(
+                  StartsWith("varve: ducklake_metadata, ducklake_snapshot, "
+                             "ducklake_snapshot_changes and ducklake_schema were skipped: "),
+                  StartsWith("varve: ducklake_table was skipped: ")));
   EXPECT_GE(Json({"repair"})["relations"], 1);
   EXPECT_THAT(ColumnarFindings(), IsEmpty());
   EXPECT_EQ(Printed({"scan", "table", "--format=csv", "--path=columnar"}), rows);

@@ -66,7 +66,7 @@ TEST(Init, MakesACatalogWithTheBootstrapRows) {
   const std::string catalog = dir / "new";
   const Outcome init = RunVarve(catalog, {"init", "--data-path=/lake", "--encrypted"});
   EXPECT_EQ(init.exit_code, 0) << init.err;
-  EXPECT_THAT(init.err, testing::StartsWith(StrCat("made an empty catalog at ", catalog, "\n")));
+  EXPECT_THAT(init.err, testing::StartsWith(StrCat("created an empty catalog at ", catalog, "\n")));
   EXPECT_THAT(init.out, IsEmpty());
   EXPECT_EQ(RunVarve(catalog, {"ls", "schemas", "--format=csv"}).out,
             "schema,path,tables,views\nmain,/lake/main/,0,0\n");
@@ -123,7 +123,7 @@ TEST(ImportExport, OfTheWholeHistoryIsTheIdentity) {
         imported.err,
         StartsWith("imported 650 rows of 46 relations, up to snapshot 93, from a catalog of "
                    "version 1.0\n"));
-    EXPECT_THAT(imported.err, HasSubstr("\nmade columnar files of 650 rows, "));
+    EXPECT_THAT(imported.err, HasSubstr("\nbuilt columnar files for 650 rows, "));
 
     const std::string again = dir / StrCat("again-", kind);
     ASSERT_EQ(RunVarve(copy, {"export", StrCat("--to=csv:", again), "--history"}).exit_code, 0);

@@ -15,8 +15,8 @@ MAX_LAKES = 3
 
 # These depend on which rows share a file, which the model does not know.
 MERGED_SINCE = "was merged since and holds rows"
-INLINED_TOO_WIDE = "have a client flush them first"
-BUILT_UPON = "builds on it"
+INLINED_TOO_WIDE = "flush them first in DuckDB"
+BUILT_UPON = "depends on it"
 CLEANED_UP_SINCE = "such as a clean-up, has changed|was dropped since"
 
 
