@@ -218,7 +218,7 @@ absl::StatusOr<std::string> ScramExchange::Finish(std::string_view message) {
   }
   const std::string stored_key = Sha256(client_key);
   if (CRYPTO_memcmp(stored_key.data(), verifier_.stored_key.data(), stored_key.size()) != 0) {
-    return absl::UnauthenticatedError("the proof does not fit the password");
+    return absl::UnauthenticatedError("wrong password");
   }
   return StrCat("v=", Base64(Hmac(verifier_.server_key, signed_text)));
 }

@@ -2,11 +2,18 @@
 
 #include <spdlog/spdlog.h>
 
+#include <string>
+
+#include "base/text.h"
+
 namespace varve {
 namespace {
 
 void Log(spdlog::level::level_enum level, std::string_view text) {
-  spdlog::log(level, spdlog::string_view_t(text.data(), text.size()));
+  if (!spdlog::should_log(level)) return;
+  // Lines repeat the names that clients chose, which must not start another line.
+  const std::string line = Shown(text, text.size()).text;
+  spdlog::log(level, spdlog::string_view_t(line.data(), line.size()));
 }
 
 }  // namespace

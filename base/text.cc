@@ -278,9 +278,13 @@ ShownText Shown(std::string_view text, size_t most) {
     --cut;
   }
   ShownText shown = {.is_cut = cut < text.size()};
-  for (const char c : text.substr(0, cut)) {
+  for (size_t i = 0; i < cut; ++i) {
+    const char c = text[i];
     const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7f || (byte >= 0x80 && !is_utf8)) {
+    // In UTF-8, the control characters U+0080 to U+009F are 0xc2 and a byte below 0xa0.
+    if (is_utf8 && byte == 0xc2 && static_cast<unsigned char>(text[i + 1]) < 0xa0) {
+      StrAppend(&shown.text, "\\x", BytesToHexString(text.substr(++i, 1)));
+    } else if (byte < 0x20 || byte == 0x7f || (byte >= 0x80 && !is_utf8)) {
       StrAppend(&shown.text, "\\x", BytesToHexString({&c, 1}));
     } else {
       shown.text.push_back(c);

@@ -73,6 +73,7 @@ ClientProtocol::Step ClientProtocol::Advance(InputBuffer* in, std::string* out) 
     const size_t login_end = out->size();
     if (const absl::Status status = Begin(out); !status.ok()) {
       const sql::SqlError error = sql::SqlErrorOf(status);
+      reception_->NoteRefusal(login_.request(), error.message);
       // libpq tries its next host on this error, but only if it comes instead of AuthenticationOk.
       constexpr size_t kAuthenticationOkSize = 9;
       if (error.state == protocol_state::kCannotConnectNow) {

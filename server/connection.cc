@@ -14,6 +14,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "server/login_log.h"
 #include "server/replies.h"
 #include "server/server_metrics.h"
 #include "sql/limits/machine_resources.h"
@@ -447,6 +448,13 @@ absl::StatusOr<std::unique_ptr<sql::Session>> Connection::OpenSession(const Logi
 
 void Connection::Cancel(int32_t process, int32_t key) {
   context_.clients->Cancel(process, key);
+}
+
+void Connection::NoteRefusal(const LoginRequest& request, std::string_view cause) {
+  LoginRequest refused = request;
+  refused.address = origin_.address;
+  refused.peer = origin_.peer;
+  LogFailedLogin(refused, cause);
 }
 
 void Connection::NoteStatement(std::string_view text, absl::Duration took,

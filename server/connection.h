@@ -87,6 +87,7 @@ class Connection : public Client,
   absl::StatusOr<std::unique_ptr<sql::Session>> OpenSession(const LoginRequest& request,
                                                             sql::SessionEvents events) override;
   void Cancel(int32_t process, int32_t key) override;
+  void NoteRefusal(const LoginRequest& request, std::string_view cause) override;
   void NoteStart(std::string_view text, absl::Time now) override;
   void NoteStatement(std::string_view text, absl::Duration took,
                      const absl::Status& outcome) override;

@@ -53,7 +53,20 @@ void Login::NoteTls(std::string channel_binding) {
 }
 
 Login::Step Login::Refuse(std::string_view state, std::string message, std::string* out) {
+  gate_->NoteRefusal(request_, message);
   AppendError("FATAL", {.state = std::string(state), .message = std::move(message)}, out);
+  return Step::kEnds;
+}
+
+Login::Step Login::RefusePassword(std::string_view reason, std::string* out) {
+  constexpr std::string_view kFailed = "password authentication failed";
+  gate_->NoteRefusal(
+      request_, StrCat(kFailed, ": ",
+                       may_user_log_in_ ? reason : "the user does not exist or may not log in"));
+  AppendError("FATAL",
+              {.state = std::string(protocol_state::kInvalidPassword),
+               .message = StrCat(kFailed, " for user \"", request_.user, "\"")},
+              out);
   return Step::kEnds;
 }
 
@@ -180,6 +193,7 @@ Login::Step Login::TakeStartup(int32_t version, std::string_view body, std::stri
   }
   absl::StatusOr<std::optional<ScramVerifier>> verifier = gate_->VerifierFor(request_);
   if (!verifier.ok()) {
+    gate_->NoteRefusal(request_, MessageOf(verifier.status()));
     AppendError("FATAL", sql::SqlErrorOf(verifier.status()), out);
     return Step::kEnds;
   }
@@ -214,6 +228,7 @@ absl::Status Login::TakeOptions(std::string_view options) {
 }
 
 Login::Step Login::AskForProof(ScramVerifier verifier, std::string* out) {
+  may_user_log_in_ = verifier.salt != VerifierOfNobody(request_.user).salt;
   scram_.emplace(std::move(verifier), channel_binding_);
   MessageWriter message(out);
   message.Begin('R').Int32(kAuthenticationSasl);
@@ -237,8 +252,7 @@ Login::Step Login::TakeAnswer(std::string_view body, std::string* out) {
     answer = scram_->Finish(body);
   }
   if (absl::IsUnauthenticated(answer.status())) {
-    return Refuse(protocol_state::kInvalidPassword,
-                  StrCat("password authentication failed for user \"", request_.user, "\""), out);
+    return RefusePassword(MessageOf(answer.status()), out);
   }
   if (!answer.ok()) {
     return Refuse(protocol_state::kProtocolViolation, std::string(MessageOf(answer.status())), out);

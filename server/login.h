@@ -57,6 +57,8 @@ class Gate {
   virtual absl::StatusOr<std::optional<ScramVerifier>> VerifierFor(const LoginRequest& request) = 0;
   // A client that says it is `process` with this `key` wants its statement stopped.
   virtual void Cancel(int32_t process, int32_t key) = 0;
+  // The client is not let in. `cause` may say more than the client is told.
+  virtual void NoteRefusal(const LoginRequest& /*request*/, std::string_view /*cause*/) {}
 };
 
 class Login {
@@ -81,6 +83,8 @@ class Login {
   Step TakeStartup(int32_t version, std::string_view body, std::string* out);
   Step TakeAnswer(std::string_view body, std::string* out);
   Step Refuse(std::string_view state, std::string message, std::string* out);
+  // `reason` is withheld from the client, which must not learn which users there are.
+  Step RefusePassword(std::string_view reason, std::string* out);
   // Settings in the text of the parameter "options": "-c name=value --other=value".
   absl::Status TakeOptions(std::string_view options);
   Step AskForProof(ScramVerifier verifier, std::string* out);
@@ -92,6 +96,7 @@ class Login {
   bool asked_for_gss_ = false;
   std::string channel_binding_;
   std::optional<ScramExchange> scram_;
+  bool may_user_log_in_ = false;
   bool scram_begun_ = false;
 };
 
