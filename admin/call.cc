@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/actor.h"
+#include "catalog/audit.h"
 #include "catalog/catalog_state.h"
 #include "refs/ref_name.h"
 #include "relations/relation_directory.h"
@@ -176,7 +177,8 @@ absl::StatusOr<Report> Run(const Call& call, const Context& context) {
   } else if (operation.target == Target::kUsers) {
     catalog = context.users;
   }
-  const ActorScope actor(context.caller.actor);
+  const std::string actor = context.caller.actor.empty() ? ThisActor() : context.caller.actor;
+  const ActorScope scope(actor);
   return operation.run(call, context, catalog.get());
 }
 

@@ -17,6 +17,7 @@
 #include "catalog/commit_listener.h"
 #include "catalog/commit_log.h"
 #include "catalog/commit_queue.h"
+#include "catalog/committers.h"
 #include "catalog/recent_commits.h"
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
@@ -337,9 +338,11 @@ absl::Status Catalog::Commit(const CommitRequest& request) {
   }
   // A group's leader prepares all its commits: the actor follows the request, not the thread.
   CommitRequest attributed = request;
-  attributed.prepare = [&](varve::Commit& commit) {
+  attributed.prepare = [&](varve::Commit& commit) -> absl::Status {
     const ActorScope scope(actor);
-    return request.prepare(commit);
+    VARVE_RETURN_IF_ERROR(request.prepare(commit));
+    RecordCommitter(&commit, actor);
+    return absl::OkStatus();
   };
   const ActorScope for_others("");
   return state_->queue.Commit(attributed);

@@ -21,6 +21,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/change_feed.h"
 #include "catalog/commit_log.h"
+#include "catalog/committers.h"
 #include "catalog/duplicate_key.h"
 #include "catalog/footprint.h"
 #include "catalog/ref_state.h"
@@ -150,6 +151,7 @@ absl::Status Commit::Check() {
     }
     if (group->relation()->id == kSnapshot && group->IsEmpty() && !group->WasEmpty()) {
       VARVE_RETURN_IF_ERROR(CheckSnapshotMayGo(group->versions().front().begin));
+      VARVE_RETURN_IF_ERROR(EraseCommitter(this, group->versions().front().begin));
     }
     VARVE_RETURN_IF_ERROR(CheckRefsAllow(*group));
     VARVE_RETURN_IF_ERROR(NoteIndex(*group));

@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/committers.h"
 #include "catalog/duplicate_key.h"
 #include "relations/handle.h"
 #include "store/change_record.h"
@@ -98,6 +99,7 @@ absl::Status Commit::EraseFound(const RelationSchema& relation, const StoredVers
                                 bool follows_last) {
   if (relation.id == kSnapshot) {
     VARVE_RETURN_IF_ERROR(CheckSnapshotMayGo(version.begin));
+    VARVE_RETURN_IF_ERROR(EraseCommitter(this, version.begin));
   }
   VARVE_RETURN_IF_ERROR(DeleteFound(relation, version, follows_last));
   const PreImage before = {.csn = version.csn, .end = version.end, .payload = version.payload};

@@ -6,6 +6,7 @@
 
 #include "base/status.h"
 #include "catalog/catalog_state.h"
+#include "catalog/committers.h"
 #include "relations/row_reader.h"
 #include "replication/slot_list.h"
 #include "tools/commands.h"
@@ -71,15 +72,22 @@ absl::StatusOr<ExitCode> RunLog(const std::vector<std::string>& /*arguments*/) {
                                         {"time", TypeKind::kTimestampTz},
                                         {"author"},
                                         {"message"},
-                                        {"changes"}},
+                                        {"changes"},
+                                        {"committer"}},
                                        &out);
   uint64_t left = ChosenLimit().value_or(rows.size());
   for (auto it = rows.rbegin(); it != rows.rend() && left > 0; ++it, --left) {
     const Datum id = Datum::Int64(it->id);
     VARVE_ASSIGN_OR_RETURN(const bool found, reader.Get(*changes, {&id, 1}, &row));
-    const std::array<Datum, 5> values = {id, it->time, found ? row.values[author] : Datum(),
-                                         found ? row.values[message] : Datum(),
-                                         found ? row.values[made] : Datum()};
+    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> committer,
+                           ReadCommitter(*view.state(), static_cast<SnapshotId>(it->id)));
+    const std::array<Datum, 6> values = {
+        id,
+        it->time,
+        found ? row.values[author] : Datum(),
+        found ? row.values[message] : Datum(),
+        found ? row.values[made] : Datum(),
+        committer.has_value() ? Datum::Bytes(*committer) : Datum()};
     VARVE_RETURN_IF_ERROR(writer->Row(values));
   }
   VARVE_RETURN_IF_ERROR(writer->Finish());
@@ -94,7 +102,8 @@ Command LogCommand() {
       .name = "log",
       .summary = "list the snapshots, newest first",
       .details =
-          "Prints each snapshot's id, time, author, message and changes. With --slots and a\n"
+          "Prints each snapshot's id, time, author, message, changes and committer. The client\n"
+          "sets the author; the committer is the user that was logged in. With --slots and a\n"
           "store URL as --catalog, lists the log positions available for point-in-time recovery\n"
           "with 'varve clone --slot=N' or 'varve checkpoint create --slot=N'.",
       .flags = {kCatalogFlag,

@@ -14,6 +14,7 @@
 #include "catalog/upkeep/gc.h"
 #include "lake/access/object_rights.h"
 #include "lake/inspect/change_summary.h"
+#include "lake/inspect/dropped_objects.h"
 #include "lake/inspect/health.h"
 #include "lake/inspect/listing.h"
 #include "lake/inspect/stored_bytes.h"
@@ -207,8 +208,8 @@ JsonAnswer Snapshots(const LakeVisit& visit, const HttpRequest& request) {
   const int64_t first = ids[ids.size() - std::min<size_t>(ids.size(), limit)];
   VARVE_ASSIGN_OR_RETURN(
       Json rows,
-      Query(visit, StrCat("SELECT id, time, schema_version, changes, author, message FROM "
-                          "varve.snapshots WHERE id BETWEEN ",
+      Query(visit, StrCat("SELECT id, time, schema_version, changes, author, message, committer "
+                          "FROM varve.snapshots WHERE id BETWEEN ",
                           first, " AND ", ids.back())));
   std::reverse(rows.begin(), rows.end());
   return rows;
@@ -247,6 +248,23 @@ JsonAnswer Tables(const LakeVisit& visit, const HttpRequest& request) {
                                {"sql", listed.sql},
                                {"comment", JsonOrNull(comments.On(path))},
                                {"column_comments", std::move(columns)}});
+  }
+  return answer;
+}
+
+JsonAnswer DroppedAnswer(const LakeVisit& visit, const HttpRequest& request) {
+  VARVE_ASSIGN_OR_RETURN(const uint64_t limit, LimitOf(request, kFewRows, kMostRows));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<DroppedObject> objects,
+                         ListDroppedObjects(visit.lake->catalog->Current(), limit));
+  Json answer = Json::array();
+  for (const DroppedObject& object : objects) {
+    answer.push_back({{"kind", object.kind},
+                      {"path", object.path},
+                      {"last_snapshot", object.last_snapshot},
+                      {"dropped_in", object.dropped_in},
+                      {"time", object.time.has_value() ? Json(JsonTime(*object.time)) : Json()},
+                      {"committer", JsonOrNull(object.committer)},
+                      {"name_in_use", object.is_name_in_use}});
   }
   return answer;
 }
@@ -461,6 +479,7 @@ const Question kQuestions[] = {
     {"search", Search, {"q", "at", "limit"}, kFiltered},
     {"table", Table, {"name", "at"}, kFiltered},
     {"files", Files, {"table", "at", "limit", "offset"}, kFiltered},
+    {"dropped", DroppedAnswer, {"limit"}},
     {"changes", Changes, {"from", "to"}},
     {"storage", Storage},
     {"health", HealthAnswer, {}, Role::kReader, false},
@@ -492,7 +511,7 @@ absl::StatusOr<Json> AnswerAbout(const LakeVisit& visit, std::string_view questi
       return known.answer(visit, request);
     }
   }
-  return absl::NotFoundError(StrCat("'", question, "' is nothing that can be asked"));
+  return absl::NotFoundError(StrCat("unknown API resource '", question, "'"));
 }
 
 bool IsQuestion(std::string_view name) {

@@ -7,8 +7,10 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/actor.h"
 #include "catalog/audit.h"
 #include "catalog/commit_view.h"
+#include "catalog/committers.h"
 #include "catalog/ref_state.h"
 #include "catalog/restore_guard.h"
 #include "catalog/row_transaction.h"
@@ -124,6 +126,12 @@ absl::Status RetireBranch(const MergePlan& plan, DeleteFileCopies* copies, Commi
   const MergeSides& sides = plan.sides;
   VARVE_RETURN_IF_ERROR(ScheduleDiscardedFiles(commit, copies->originals()));
   VARVE_RETURN_IF_ERROR(CarryReplacements(sides, plan.shifts, commit));
+  const Shift shift = plan.shifts.Of(Counter::kSnapshot);
+  const auto on_main = [shift](SnapshotId id) {
+    return static_cast<SnapshotId>(shift(static_cast<int64_t>(id)));
+  };
+  VARVE_RETURN_IF_ERROR(
+      CarryCommitters(*sides.branch.state(), sides.fork.last_snapshot(), on_main, commit));
   VARVE_RETURN_IF_ERROR(RemoveRef(commit, *sides.ref));
   // If the write fails from here on, the commit may yet turn out to be there.
   copies->Keep();
@@ -181,6 +189,8 @@ absl::Status CommitMerge(const Catalog& main, const MergeRequest& request, Merge
   VARVE_RETURN_IF_ERROR(StageMerge(main, request, *plan, /*is_dry_run=*/false, rows));
   plan->changes = {};  // makes room for the commit
   rows->AddCommitStep([&](Commit& commit) { return RetireBranch(*plan, &copies, &commit); });
+  // The snapshots keep their committers. The audit entry names who merged them.
+  const ActorScope no_committer("");
   return rows->Commit().status();
 }
 

@@ -6,6 +6,7 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/actor.h"
 #include "interchange/tables/source.h"
 #include "lake/access/commit_check.h"
 #include "lake/commit_pipeline.h"
@@ -15,6 +16,16 @@
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
+namespace {
+
+// Who becomes the committer of the transaction's snapshots. A session that has opened the catalog
+// itself has no caller with a name.
+std::string CommitterFor(const admin::Caller* caller, const RowTransaction& rows) {
+  if (caller != nullptr && !caller->actor.empty()) return caller->actor;
+  return rows.row_changes().Find(kSnapshot) == nullptr ? "" : ThisActor();
+}
+
+}  // namespace
 
 SessionTransaction::SessionTransaction(std::shared_ptr<Database> database, const Options& options)
     : database_(std::move(database)),
@@ -313,6 +324,8 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
       if (releases_early) locks->owner().EndTransaction();
       turn.reset();
     };
+    const std::string committer = CommitterFor(caller_.get(), changed->rows);
+    const ActorScope scope(committer);
     const absl::Status status =
         changed->rows.Commit(std::move(on_written), written_.publication.get()).status();
     if (!status.ok()) return WithSqlWords(PreferSerializationFailure(status, *changed), *lake);

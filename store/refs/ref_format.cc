@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/coding.h"
+#include "store/committer_format.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -16,8 +17,8 @@ constexpr std::string_view kOwnKeyPrefix = "own/";
 constexpr auto kInheritedKeys = std::to_array<std::string_view>(
     {kFormatKey, kUuidKey, kLastCsnKey, kLastSnapshotKey, kRetainFromKey, kDraftReachKey,
      kNextRelationKey, kNextRowNumberKey});
-constexpr auto kInheritedPrefixes =
-    std::to_array<std::string_view>({kRelationKeyPrefix, kDroppedKeyPrefix, kPinKeyPrefix});
+constexpr auto kInheritedPrefixes = std::to_array<std::string_view>(
+    {kRelationKeyPrefix, kDroppedKeyPrefix, kPinKeyPrefix, kCommitterKeyPrefix});
 
 }  // namespace
 
@@ -51,13 +52,18 @@ bool IsInherited(Family family, std::string_view key) {
 }
 
 bool IsStamped(Family family, std::string_view key) {
-  if (family != Family::kLive) return family != Family::kDefault;
+  if (family == Family::kDefault) return key.starts_with(kCommitterKeyPrefix);
+  if (family != Family::kLive) return true;
   uint32_t relation = 0;
   return GetBigEndian(&key, &relation) && (relation & kIndexRelation) == 0;
 }
 
 std::optional<Csn> StampOf(Family family, std::string_view key, std::string_view value) {
   if (!IsStamped(family, key)) return std::nullopt;
+  if (family == Family::kDefault) {
+    const std::optional<StoredCommitter> committer = DecodeCommitter(value);
+    return committer.has_value() ? std::optional(committer->csn) : std::nullopt;
+  }
   if (family == Family::kChanges) {
     ChangesKeyParts parts;
     return ParseChangesKey(key, &parts) ? std::optional(parts.csn) : std::nullopt;

@@ -50,17 +50,21 @@ void ExpectErrorOf(const std::vector<std::string>& words, int exit_code,
 }
 
 TEST(Log, ListsSnapshotsNewestFirst) {
-  EXPECT_EQ(
-      Printed({"log", "--limit=2"}),
-      "id  time                           author  message  changes\n"
-      "--  -----------------------------  ------  -------  ---------------------------------\n"
-      "93  2026-11-30 08:37:09.674008+00  NULL    NULL     inlined_delete:4\n"
-      "92  2026-11-30 08:37:09.626564+00  NULL    NULL     inlined_insert:4,inlined_delete:4\n"
-      "(2 rows)\n");
+  EXPECT_EQ(Printed({"log", "--limit=2"}),
+            "id  time                           author  message  changes                           "
+            " committer\n"
+            "--  -----------------------------  ------  -------  --------------------------------- "
+            " ---------\n"
+            "93  2026-11-30 08:37:09.674008+00  NULL    NULL     inlined_delete:4                  "
+            " NULL\n"
+            "92  2026-11-30 08:37:09.626564+00  NULL    NULL     inlined_insert:4,inlined_delete:4 "
+            " NULL\n"
+            "(2 rows)\n");
   const std::vector<std::string> all = PrintedCsv({"log"});
   ASSERT_THAT(all, SizeIs(89));
-  EXPECT_EQ(all[0], "id,time,author,message,changes");
-  EXPECT_EQ(all.back(), "0,2026-11-30 08:37:06.331149+00,\\N,\\N,\"created_schema:\"\"main\"\"\"");
+  EXPECT_EQ(all[0], "id,time,author,message,changes,committer");
+  EXPECT_EQ(all.back(),
+            "0,2026-11-30 08:37:06.331149+00,\\N,\\N,\"created_schema:\"\"main\"\"\",\\N");
 }
 
 TEST(Log, ShowsWhoCommittedAndWhy) {

@@ -71,8 +71,8 @@ TEST(Init, MakesACatalogWithTheBootstrapRows) {
   EXPECT_EQ(RunVarve(catalog, {"ls", "schemas", "--format=csv"}).out,
             "schema,path,tables,views\nmain,/lake/main/,0,0\n");
   EXPECT_THAT(RunVarve(catalog, {"log", "--format=csv"}).out,
-              MatchesRegex("id,time,author,message,changes\n0,[0-9 .:+-]+,\\\\N,\\\\N,"
-                           "\"created_schema:\"\"main\"\"\"\n"));
+              MatchesRegex("id,time,author,message,changes,committer\n0,[0-9 .:+-]+,\\\\N,\\\\N,"
+                           "\"created_schema:\"\"main\"\"\",\\\\N\n"));
   const Outcome settings =
       RunVarve(catalog, {"scan", "metadata", "--columns=key,value",
                          "--where=key in ('data_path', 'encrypted')", "--format=csv"});

@@ -5,6 +5,7 @@
 #include "catalog/audit.h"
 #include "catalog/catalog_state.h"
 #include "catalog/change_feed.h"
+#include "catalog/committers.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "lake/inspect/listing.h"
 #include "refs/open_refs.h"
@@ -29,6 +30,7 @@ absl::Status SnapshotRows(const VarveContext& context, RowWriter* rows) {
   const size_t author = changes->columns.Find("author").value();
   const size_t message = changes->columns.Find("commit_message").value();
   const bool wants_changes = rows->Wants("changes");
+  const bool wants_committer = rows->Wants("committer");
   VARVE_ASSIGN_OR_RETURN(const ObjectNames names,
                          wants_changes ? ObjectNames::Load(view) : ObjectNames());
   PointReader reader(view);
@@ -63,6 +65,13 @@ absl::Status SnapshotRows(const VarveContext& context, RowWriter* rows) {
           }
           rows->Set("author", text(author));
           rows->Set("message", text(message));
+        }
+        // Without the changes, nothing says whether a limited user may know of them.
+        if (wants_committer && (found || context.objects == nullptr)) {
+          VARVE_ASSIGN_OR_RETURN(
+              const std::optional<std::string> committer,
+              ReadCommitter(*view.state(), static_cast<SnapshotId>(id.int64_value())));
+          rows->Set("committer", committer);
         }
         return absl::OkStatus();
       });
@@ -201,7 +210,7 @@ absl::Status MakeChangeRows(const VarveContext& context, SnapshotId from, Snapsh
 std::span<const VarveRows> HistoryRows() {
   static constexpr VarveRows kRows[] = {
       {"snapshots",
-       "int8: id; timestamptz: time; int8: schema_version; text: changes author message",
+       "int8: id; timestamptz: time; int8: schema_version; text: changes author message committer",
        SnapshotRows},
       {"files",
        "text: schema_name table_name path; int8: row_count bytes deleted_rows begin_snapshot; "

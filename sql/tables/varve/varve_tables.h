@@ -1,6 +1,6 @@
 // Schema varve: what Varve knows of itself, in SQL.
 //
-//   snapshots      id, time, schema_version, changes in words, author, message
+//   snapshots      id, time, schema_version, changes in words, author, message, committer
 //   files          every data file at the snapshot, with the names of its table and schema
 //   relations      what the catalog holds, how many rows, in which tier
 //   packs          the packs of the columnar files
