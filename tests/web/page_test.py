@@ -25,12 +25,12 @@ VIEWS = [
     ("", ["88 snapshots", "12 tables", "sales.customers 6 3 489", "main.v3"]),
     ("#lake/table/sales.customers", ["Rows: 489", "mail varchar yes none@x", "/srv/lake/small/sales/customers/"]),
     ("#lake@20/tables", ["tables", "sales.orders"]),  # its name then
-    ("#lake/changes", ["What became different", "sales.customers", "6 rows deleted"]),
+    ("#lake/changes", ["Changes from snapshot", "sales.customers", "6 rows deleted"]),
     ("#lake/snapshots", ['delete from table "sales"."customers"', 'creation of table "main"."last"']),
     ("#lake/branches", ["There are no branches or tags", "93 main"]),
-    ("#lake/retention", ["Snapshots from 0 on can be read", "Nothing is pinned."]),
+    ("#lake/retention", ["The retention horizon is snapshot 0", "No pins or leases."]),
     ("#lake/storage", ["columnar files good", "ducklake_metadata 5 0", "100 %"]),
-    ("#lake/sessions", ["Nobody is connected."]),
+    ("#lake/sessions", ["No sessions."]),
 ]
 
 
@@ -65,6 +65,21 @@ class Page:
 
     def travel(self, snapshot):
         return self.use(f"element('#at').value = {snapshot}; element('#at').dispatchEvent(new Event('change'))")
+
+    def press(self, row, label):
+        """Presses a button in the table row that has this text, and waits for the dialog's preview."""
+        self.browser.evaluate(f"""[...document.querySelectorAll('main tr button')].find((button) =>
+            button.closest('tr').innerText.includes({row!r}) && button.innerText === {label!r}).click()""")
+        self.browser.wait_for("document.querySelector('dialog[open] #dialog-body > :not(.quiet)')")
+        return self
+
+    def confirm(self, label):
+        self.has("document.getElementById('dialog-go').innerText", label)
+        return self.use("element('#dialog-go').click()")
+
+    def close_dialog(self):
+        self.browser.evaluate("document.getElementById('dialog-close').click()")
+        return self.has("document.getElementById('dialog').open", False)
 
     def log_in(self, user):
         self.browser.call("Network.enable")
@@ -149,19 +164,44 @@ def check_refs(page, run):
     page.use("element('main a[href*=gone]').click()").shows("gone.t", "Columns")
     page.choose("main").shows('no table "gone"."t"', problem=True)
     page.open("#lake@93/tables?ref=rescue").shows("12 tables").has("document.getElementById('ref').value", "rescue")
-    page.open("#lake/tables?ref=20").shows("sales.orders").lacks("Bring back")
+    page.open("#lake/tables?ref=20").shows("sales.orders").lacks("Undrop")
     page.has("document.getElementById('at').value", "20")
-    for view, text in [("changes", "What became different"), ("snapshots", "The newest 100"),
+    for view, text in [("changes", "Changes from snapshot"), ("snapshots", "The latest 100"),
                        ("retention", "keeps its"), ("storage", "Commit guard")]:
         for ref in ("ci/pr-1", "20"):
             page.open(f"#lake/{view}?ref={ref}").shows(text)
     page.open("#lake/tables?ref=<b>x").shows("no branch or tag '<b>x'", problem=True).choose("main").shows("12 tables")
 
     page.open("#lake/branches").shows("2 branches and 1 tag", "94 main", "94 rescue branch 1 0", "94 done merge",
-                                      "as 94 to 94", "93 ci/pr-1 branch 1 1", "20 20 tag 74")
+                                      "as snapshots 94 to 94", "93 ci/pr-1 branch 1 1", "20 20 tag 74")
     page.use("element('main a[href*=\"diff/ci\"]').click()").shows("ci/pr-1", "1 conflict", MARKUP)
     page.has("document.querySelectorAll('main i').length", 0)
     page.open("#lake/diff/rescue").shows("varve merge rescue --expect=95", "gone.t")
+
+
+def check_undrop(page):
+    page.log_in("ana").open("#lake/tables").shows("12 tables", "Dropped objects", "gone.t table")
+    page.use("element('#dropped a[href*=\"gone.t\"]').click()").shows("gone.t", "Columns").lacks("Dropped objects")
+    page.open("#lake/tables").shows("12 tables").press("gone.t", "Undrop...").shows("would restore table")
+    page.close_dialog().open("#lake/tables").shows("12 tables")
+    page.press("gone.t", "Undrop...").confirm("Undrop").shows("13 tables", "restored table").close_dialog()
+    page.has("document.getElementById('dropped').innerText.includes('gone')", False)
+    page.open("#lake/snapshots").shows("committer", 'restored table "gone"."t"', "ana@127.0.0.1")
+
+
+def check_unpin(page, run):
+    for name, snapshot in [("<i>old</i>", 20), ("twin", 20), ("recent", 93)]:
+        run("pin", name, f"--at={snapshot}")
+    run("gc", "apply", "--keep-last=5")
+    page.open("#lake/retention").shows("recent").press("recent", "Remove...")
+    page.shows("stays readable", "cannot be undone")
+    page.has("document.activeElement.innerText", "Cancel").close_dialog()
+    page.open("#lake/retention").shows("<i>old</i>", "recent", "twin")
+    page.press("twin", "Remove...").shows("Snapshot 20 stays protected by the pin '<i>old</i>'")
+    page.has("document.querySelectorAll('i').length", 0)
+    page.confirm("Remove pin").shows("removed 'twin'").close_dialog().lacks("twin")
+    page.press("old", "Remove...").shows("becomes unreadable immediately and cannot be pinned again").close_dialog()
+    page.open("#lake@20/tables").shows("sales.orders")
 
 
 def check_rights(page, run):
@@ -188,12 +228,13 @@ def check_first_lake(browser, varve, source, lakes):
             run("sql", "-c", text, f"--server={address}/{lake}", env={"PGUSER": "boss", "PGPASSWORD": "secret"})
         page = Page(browser, origin).log_in("ana")
         page.open("").shows("1 table", "hr.people").has("document.getElementById('lake').value", "c")
+        page.lacks("Dropped objects")
         page.search("people").shows("1 match", "hr.people")
         for hidden in ("#c/tables/e-mail", "#c@31/tables/customer", "#c/tables/größe", "#b/tables/customers"):
             page.log_in("ana").open(hidden).shows("0 matches")
             page.log_in("boss").open(hidden).shows("match").lacks("0 matches")
         page.open("#c/tables/größe").shows("1 match", "main.v3 name Größe 'q'")
-        page.use("element('main a[href*=v3]').click()").shows("Comments on columns", "name Größe 'q'")
+        page.use("element('main a[href*=v3]').click()").shows("Column comments", "name Größe 'q'")
 
 
 @contextlib.contextmanager
@@ -231,6 +272,11 @@ def main():
                 check_comments(page, run)
                 check_refs(page, run)
                 check_rights(page, run)
+            shutil.rmtree(catalog)
+            run("import", f"--from=csv:{source}")
+            with serving(varve, f"--catalog={catalog}") as (origin, _):
+                check_undrop(Page(tab, origin))
+                check_unpin(Page(tab, origin), run)
             check_first_lake(tab, varve, source, pathlib.Path(folder) / "lakes")
 
 

@@ -63,7 +63,7 @@ function growth(name, moments, end, value, text) {
   const path = `M${plotX(0)} ${plotY(0)}${steps.join('')}H${plotX(1)}`;
   const last = value(moments[moments.length - 1]);
   return chart([['path', {class: 'area', d: `${path}V${plotY(0)}Z`}], ['path', {class: 'line', d: path}]],
-    timeAxis(begin, length), y, `${name}: ${text(last)}` + (last < most ? `, at most ${text(most)}` : ''));
+    timeAxis(begin, length), y, `${name}: ${text(last)}` + (last < most ? `, peak ${text(most)}` : ''));
 }
 
 // A histogram with a bar for each power of two.

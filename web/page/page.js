@@ -9,7 +9,7 @@ const lake = {name: '', ref: kMain, isTag: false, role: 'reader', csn: null, las
 
 async function request(path, options) {
   const response = await fetch(path, options);
-  const body = await response.json().catch(() => ({error: `the server answered ${response.status}`}));
+  const body = await response.json().catch(() => ({error: `The server returned status ${response.status}.`}));
   if (!response.ok) {
     throw Object.assign(new Error(body.error), {status: response.status});
   }
@@ -24,9 +24,21 @@ function ask(question, parameters = {}) {
   return request(query.size ? `${path}?${query}` : path);
 }
 
-function act(action, body) {
-  return request(`${api()}/${action}`,
+function act(action, body, lakeUrl = api()) {
+  return request(`${lakeUrl}/${action}`,
     {method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(body)});
+}
+
+// The answer, or `otherwise` if the user lacks the right to it.
+async function unlessForbidden(answer, otherwise) {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error.status === 403) {
+      return otherwise;
+    }
+    throw error;
+  }
 }
 
 const may = (role) => {
@@ -52,6 +64,7 @@ function make(tag, attributes, ...children) {
   return element;
 }
 
+const button = (label, onclick) => make('button', {type: 'button', onclick}, label);
 const count = (number) => number.toLocaleString('en');
 const counted = (number, one, many = `${one}s`) => `${count(number)} ${number === 1 ? one : many}`;
 const when = (text) => text ? text.replace('T', '\u00a0').replace(/\.\d+/, '').replace('Z', '\u00a0UTC') : '';
@@ -68,7 +81,7 @@ function size(bytes) {
 // `columns`: [heading, value of a row, whether it is a number].
 function grid(columns, rows, empty) {
   if (!rows.length) {
-    return make('p', {class: 'quiet'}, empty || 'There is nothing here.');
+    return make('p', {class: 'quiet'}, empty || 'No entries.');
   }
   const head = make('tr', {}, ...columns.map(([name, , isNumber]) =>
     make('th', {scope: 'col', class: isNumber ? 'number' : null}, name)));
@@ -97,32 +110,6 @@ function drawing(children, frame) {
   return svg;
 }
 
-// Shows what an action would do, and does it when told so.
-async function propose(title, action, body) {
-  find('dialog-title').textContent = title;
-  find('dialog-go').disabled = true;
-  find('dialog-body').replaceChildren('...');
-  find('dialog').showModal();
-  const report = async (dryRun) => {
-    const result = await act(action, {...body, dry_run: dryRun});
-    const columns = result.rows && result.rows.length
-      ? Object.keys(result.rows[0]).map((name) => [name, (row) => row[name]]) : [];
-    find('dialog-body').replaceChildren(make('p', {}, result.message),
-      columns.length ? grid(columns, result.rows) : '');
-  };
-  const fail = (error) => find('dialog-body').replaceChildren(make('p', {}, error.message));
-  try {
-    await report(true);
-    find('dialog-go').disabled = false;
-    find('dialog-go').onclick = () => {
-      find('dialog-go').disabled = true;
-      report(false).then(open).catch(fail);
-    };
-  } catch (error) {
-    fail(error);
-  }
-}
-
 // --- Views ---
 
 const link = (path, kind = 'table') => make('a', {href: address(kind, path)}, path);
@@ -141,13 +128,8 @@ function listTables({tables, views}) {
 }
 
 async function showTables(words) {
-  const found = await searchable(words, listTables(await ask('tables', {at: lake.at})));
-  const gone = make('input', {placeholder: 'sales.orders', 'aria-label': 'Name of what was dropped'});
-  return [...found,
-    mayWrite() ? make('h2', {}, 'Bring back what was dropped') : null,
-    mayWrite() ? make('p', {}, gone, ' ', make('button', {type: 'button',
-      onclick: () => propose(`Bring back ${gone.value}`, 'undrop', {name: gone.value})}, 'Look what would come back'))
-      : null];
+  const [tables, dropped] = await Promise.all([ask('tables', {at: lake.at}), listDropped()]);
+  return [...await searchable(words, listTables(tables)), ...dropped];
 }
 
 async function showTable(name) {
@@ -162,15 +144,15 @@ async function showTable(name) {
       plot('Deleted rows still in files', (m) => m.deletes, count),
       table.sizes.length ? sizes(table.sizes) : null) : null,
     make('h3', {}, 'Columns'),
-    grid([['column', (c) => c.name], ['type', (c) => c.type], ['NULL', (c) => c.nullable === false ? 'no' : 'yes'],
+    grid([['column', (c) => c.name], ['type', (c) => c.type], ['nullable', (c) => c.nullable === false ? 'no' : 'yes'],
       ['default', (c) => c.default], ['comment', comment]], table.columns),
     make('h3', {}, files.length === 100 ? 'The first 100 files' : 'Files'),
     grid([['path', (f) => f.path], ['rows', (f) => count(f.rows), true], ['size', (f) => size(f.bytes), true],
-      ['deleted', (f) => count(f.deletes), true], ['since', (f) => count(f.begin), true],
-      ['partition', (f) => f.partition]], files, 'All rows are in the catalog itself, or there are none.'),
-    lake.at !== null && mayWrite() ? make('p', {}, make('button', {type: 'button',
-      onclick: () => propose(`Make ${name} what it was at snapshot ${snapshot}`, 'restore', {name, to: snapshot})},
-    `Restore the table to snapshot ${count(snapshot)}`)) : null];
+      ['deleted rows', (f) => count(f.deletes), true], ['added in snapshot', (f) => count(f.begin), true],
+      ['partition', (f) => f.partition]], files, 'No data files. The table is empty, or its rows are inlined.'),
+    lake.at !== null && mayWrite() ? make('p', {}, button(`Restore to snapshot ${count(snapshot)}...`,
+      () => previewAction(`Restore ${name} to snapshot ${count(snapshot)}`, 'Restore', 'restore', {name, to: snapshot})))
+      : null];
 }
 
 async function showView(name) {
@@ -180,7 +162,7 @@ async function showView(name) {
     throw new Error(`there is no view '${name}' at snapshot ${all.snapshot}`);
   }
   return [make('h2', {}, view.path), comment(view, 'p'), make('h3', {}, 'Definition'), make('code', {}, view.sql),
-    make('h3', {}, 'Comments on columns'),
+    make('h3', {}, 'Column comments'),
     grid([['column', (c) => c.name], ['comment', comment]], view.column_comments, 'No column has a comment.')];
 }
 
@@ -191,73 +173,47 @@ async function showChanges() {
   const result = make('div');
   const update = async () => {
     const changes = await ask('changes', {from: from.value, to});
-    result.replaceChildren(grid([['what', (c) => c.kind], ['name', (c) => c.kind === 'table' ? link(c.name) : c.name],
+    result.replaceChildren(grid([['kind', (c) => c.kind], ['name', (c) => c.kind === 'table' ? link(c.name) : c.name],
     ['changes', (c) => make('ul', {}, ...c.changes.map((text) => make('li', {}, text)))]], changes,
-    'Nothing differs between the two.'));
+    'No changes between these snapshots.'));
   };
   from.addEventListener('change', () => update().catch(complain));
   await update();
-  return [make('p', {}, make('label', {}, 'What became different from snapshot ', from), ` to ${count(to)}`), result];
+  return [make('p', {}, make('label', {}, 'Changes from snapshot ', from), ` to ${count(to)}`), result];
 }
 
 async function showSnapshots() {
   const snapshots = await ask('snapshots', {before: lake.at === null ? null : lake.at + 1, limit: 100});
   return [grid([['snapshot', (s) => make('button', {type: 'button', class: 'link', onclick: () => travel(s.id)},
     count(s.id)), true], ['time', (s) => when(s.time)], ['changes', (s) => s.changes], ['author', (s) => s.author],
-  ['message', (s) => s.message]], snapshots), make('p', {class: 'quiet'},
-    'The newest 100 up to the chosen snapshot. Choose one to see the lake as it stood then.')];
-}
-
-async function showRetention() {
-  if (lake.ref !== kMain) {
-    return [make('p', {}, `${lake.ref} keeps its snapshots for as long as it exists. Pins and expiry apply to `,
-      make('a', {href: address('retention', '', {ref: kMain, at: null})}, kMain), '.')];
-  }
-  const [pins, overview] = await Promise.all([ask('pins'), ask('')]);
-  const keep = make('input', {type: 'number', min: 1, value: 100});
-  const plan = make('p', {'aria-live': 'polite'});
-  const name = make('input', {placeholder: 'q3-close', 'aria-label': 'Name of the pin'});
-  const at = lake.at === null ? lake.last : lake.at;
-  const run = (action, body) => act(action, body).then(open).catch(complain);
-  return [make('p', {}, `Snapshots from ${count(overview.retained_from)} on can be read, and those that are pinned.`),
-    grid([['name', (p) => p.name], ['kind', (p) => p.kind], ['snapshot', (p) => count(p.snapshot), true],
-      ['placed', (p) => when(p.placed)], ['expires', (p) => when(p.expires)], ['by', (p) => p.holder],
-      ['note', (p) => p.note], ['', (p) => may('maintainer') ? make('button', {type: 'button',
-        onclick: () => run('unpin', {name: p.name})}, 'Remove') : null]], pins, 'Nothing is pinned.'),
-    may('maintainer') ? make('p', {}, name, ' ', make('button', {type: 'button',
-      onclick: () => run('pin', {name: name.value, snapshot: at})}, `Pin snapshot ${count(at)}`)) : null,
-    make('h2', {}, 'What giving up old snapshots would do'),
-    make('p', {}, make('label', {}, 'Keep the newest ', keep), ' ', make('button', {type: 'button',
-      onclick: () => ask('retention', {keep_last: keep.value}).then((result) => {
-        plan.textContent = `${counted(result.given_up, 'snapshot')} could no longer be read, and ` +
-          `${counted(result.rows, 'row')} of the catalog could go.` + result.held_back.map((held) =>
-          ` ${held.what} holds snapshot ${count(held.snapshot)}.`).join('');
-      }).catch(complain)}, 'Tell me')), plan];
+  ['message', (s) => s.message], ['committer', (s) => s.committer]], snapshots), make('p', {class: 'quiet'},
+    'The latest 100 snapshots up to the selected one. Select one to view the lake at that snapshot. ' +
+    'The client sets the author; the committer is the user that was logged in.')];
 }
 
 async function showStorage() {
   const [storage, checks, violations] = await Promise.all([ask('storage'), ask('health'), ask('guard')]);
   const clean = (r) => r.packs ? `${Math.round(100 * r.clean_packs / r.packs)} %` : '';
-  return [grid([['', (c) => c.about], ['health', (c) => c.health], ['found', (c) => c.found],
-    ['what to do', (c) => c.advice]], checks),
-  make('h2', {}, 'Tiers'),
+  return [grid([['check', (c) => c.about], ['status', (c) => c.health], ['details', (c) => c.found],
+    ['recommended action', (c) => c.advice]], checks),
+  make('h2', {}, 'Storage tiers'),
   make('p', {}, ...storage.levels.map((level, i) => `Level ${i + 1}: ${counted(level.files, 'columnar file')}, ` +
     `${counted(level.rows, 'row')}, ${size(level.bytes)}. `)),
   grid([['relation', (r) => r.relation], ['live rows', (r) => count(r.live_rows), true],
-    ['ended rows', (r) => count(r.ended_rows), true], ['in memory', (r) => count(r.memory_rows), true],
-    ['size', (r) => size(r.bytes), true], ['read clean', clean, true],
-    ['state', (r) => r.damage || (r.complete ? '' : 'answered by the row store')]], storage.relations,
-  'There are no columnar files yet: the row store answers.'),
+    ['historical rows', (r) => count(r.ended_rows), true], ['rows in memory', (r) => count(r.memory_rows), true],
+    ['size', (r) => size(r.bytes), true], ['fully visible row groups', clean, true],
+    ['state', (r) => r.damage || (r.complete ? '' : 'read from the row store')]], storage.relations,
+  'No columnar files yet. Queries read the row store.'),
   make('h2', {}, 'Commit guard'),
-  grid([['rule', (v) => v.rule], ['refused', (v) => count(v.refused), true],
-    ['only logged', (v) => count(v.allowed), true], ['last seen', (v) => v.last_time],
-    ['last message', (v) => v.last_message]], violations, 'No violation was found since the lake was opened.')];
+  grid([['rule', (v) => v.rule], ['rejected', (v) => count(v.refused), true],
+    ['logged only', (v) => count(v.allowed), true], ['last seen', (v) => v.last_time],
+    ['last message', (v) => v.last_message]], violations, 'No violations since the lake was opened.')];
 }
 
 async function showSessions() {
   const sessions = await ask('sessions');
   const names = sessions.length ? Object.keys(sessions[0]) : [];
-  return [grid(names.map((name) => [name.replaceAll('_', ' '), (row) => row[name]]), sessions, 'Nobody is connected.')];
+  return [grid(names.map((name) => [name.replaceAll('_', ' '), (row) => row[name]]), sessions, 'No sessions.')];
 }
 
 const views = {tables: showTables, table: showTable, view: showView, changes: showChanges, snapshots: showSnapshots,
@@ -308,7 +264,7 @@ async function loadLake(name, ref, isWanted) {
   lake.isTag = overview.refs.some((one) => one.name === ref && one.kind === 'tag');
   if (!overview.has_lake) {
     find('summary').textContent = '';
-    throw new Error('There is no lake in this catalog yet. DuckDB makes it when it attaches the catalog.');
+    throw new Error('This catalog has no lake yet. DuckDB creates it on the first ATTACH.');
   }
   if (overview.csn === lake.csn) {
     return;  // nothing was committed since
@@ -324,8 +280,8 @@ async function loadLake(name, ref, isWanted) {
   find('lake').value = name;
   find('timeline').max = Math.max(timeline.moments.length - 1, 0);
   find('at').max = lake.last;
-  find('summary').textContent = `${counted(timeline.snapshots, 'snapshot')}, catalog of ${size(overview.bytes)}, ` +
-    `DuckLake ${overview.settings.version || '-'}, you are ${overview.role}`;
+  find('summary').textContent = `${counted(timeline.snapshots, 'snapshot')}, catalog size ${size(overview.bytes)}, ` +
+    `DuckLake ${overview.settings.version || '-'}, role: ${overview.role}`;
 }
 
 // Shows what the address says. What was asked for before and comes later is not shown any more.
@@ -405,8 +361,8 @@ async function start() {
       find('lake').value = readAddress().lake || await firstReadable(lakes);
       await open();
     } else {
-      show(make('p', {}, 'There is no lake that you may read. Clients make one when they attach it. ' +
-        'If your rights are on a branch or tag only, add #LAKE?ref=NAME to the address.'));
+      show(make('p', {}, 'There is no lake that you may read. DuckDB creates one on the first ATTACH. ' +
+        'If your rights are on a branch or tag only, add #LAKE?ref=NAME to the URL.'));
     }
   } catch (error) {
     complain(error);

@@ -28,9 +28,9 @@ function graphEntries(refs, merges) {
 
 function remark(entry) {
   if (entry.kind === 'merge') {
-    return `by ${entry.actor}, as ${count(entry.first_snapshot)} to ${count(entry.snapshot)}, ${when(entry.time)}`;
+    return `by ${entry.actor}, as snapshots ${count(entry.first_snapshot)} to ${count(entry.snapshot)}, ${when(entry.time)}`;
   }
-  return [entry.owner && `by ${entry.owner}`, entry.bytes_held && `holds ${size(entry.bytes_held)}`,
+  return [entry.owner && `by ${entry.owner}`, entry.bytes_held && `retains ${size(entry.bytes_held)}`,
     entry.expires && `expires ${when(entry.expires)}`].filter(Boolean).join(', ');
 }
 
@@ -49,16 +49,7 @@ function graph(entries) {
 }
 
 // Merges are in main's audit log, which a user with rights on some branches only may not read.
-async function readableMerges() {
-  try {
-    return await request(`${api(kMain)}/merges`);
-  } catch (error) {
-    if (error.status === 403) {
-      return [];
-    }
-    throw error;
-  }
-}
+const readableMerges = () => unlessForbidden(request(`${api(kMain)}/merges`), []);
 
 async function showBranches() {
   const [refs, merges] = await Promise.all([ask('refs'), readableMerges()]);
@@ -72,11 +63,11 @@ async function showBranches() {
   filter.addEventListener('input', update);
   update();
   const tags = refs.filter((ref) => ref.kind === 'tag').length;
-  return [make('p', {}, make('label', {}, 'Find ', filter)),
+  return [make('p', {}, make('label', {}, 'Filter ', filter)),
     make('p', {class: 'quiet'}, refs.length
       ? `${counted(refs.length - tags, 'branch', 'branches')} and ${counted(tags, 'tag')}, each at the snapshot of ` +
         'main where it starts. Ahead and behind count the snapshots of the branch and of main since then.'
-      : 'There are no branches or tags. "varve branch create NAME" makes one.'), list];
+      : 'There are no branches or tags. "varve branch create NAME" creates a branch.'), list];
 }
 
 async function showDiff(name) {
@@ -85,13 +76,13 @@ async function showDiff(name) {
   const number = (value) => value === null ? '' : count(value);
   const verdict = conflicts.length
     ? make('p', {class: 'bad'}, `${counted(conflicts.length, 'conflict')}: the branch cannot be merged.`)
-    : make('p', {}, 'No conflicts. To publish what is shown here: ',
+    : make('p', {}, 'No conflicts. To merge these changes: ',
       make('code', {}, `varve merge ${name} --expect=${rows[0]?.head}`));
   const table = grid([['object', (r) => r.object], ['kind', (r) => r.kind], ['on the branch', (r) => r.branch],
     ['on main', (r) => r.main], ['rows added', (r) => number(r.rows_added), true],
     ['rows deleted', (r) => number(r.rows_deleted), true], ['files added', (r) => number(r.files_added), true],
     ['conflict', (r) => make('span', {class: 'bad'}, r.conflict || '')]],
-  [...conflicts, ...rows.filter((row) => !row.conflict)], 'The branch has changed nothing.');
+  [...conflicts, ...rows.filter((row) => !row.conflict)], 'No changes on this branch.');
   table.classList.add('diff');
   return [make('h2', {}, `Changes of branch ${name}`), rows.length ? verdict : null, table];
 }

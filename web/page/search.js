@@ -3,9 +3,9 @@
 
 function listMatches({total, matches}) {
   return [make('p', {class: 'quiet'}, total > matches.length
-    ? `The first ${count(matches.length)} of ${count(total)} matches: add a word.` : counted(total, 'match', 'matches')),
+    ? `The first ${count(matches.length)} of ${count(total)} matches. Add a word to narrow the search.` : counted(total, 'match', 'matches')),
   grid([['table or view', (m) => link(m.path, m.kind)], ['column', (m) => m.column], ['comment', comment]], matches,
-    'No name or comment has these words at this snapshot.')];
+    'No name or comment matches at this snapshot.')];
 }
 
 // A search field, and below it the matches, or `everything` while it is empty. The words are part of the address, so
