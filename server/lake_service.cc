@@ -236,12 +236,14 @@ absl::StatusOr<LakeService::Admission> LakeService::Admit(const LoginRequest& re
                           StrCat("permission denied for database \"", request.database, "\""),
                           StrCat("'varve user grant ", request.user, "' gives it."));
   }
-  if (request.peer.has_value() && request.database == kUsersFolder) {
+  const bool is_read_only = HasLoginSetting(request, "default_transaction_read_only", "on");
+  // Over the network, the users' catalog is open only for a backup.
+  if (request.database == kUsersFolder &&
+      (request.peer.has_value() || (is_read_only && caller.server_role == Role::kAdmin))) {
     return Admission{.database = users_, .role = role, .caller = caller};
   }
   const DatabaseName name = DatabaseName::Split(request.database);
-  const bool writes = caller.may_create_schemas() &&
-                      !HasLoginSetting(request, "default_transaction_read_only", "on");
+  const bool writes = caller.may_create_schemas() && !is_read_only;
   // Nothing is removed from a store, so there a login never makes a maintenance database.
   const bool makes = (IsMaintenanceDatabase(name.lake) ? options_.store.empty() : writes) &&
                      name.is_main() && !request.peer.has_value() &&
@@ -317,6 +319,11 @@ absl::StatusOr<std::unique_ptr<sql::RunningStatement>> LakeService::StartCommand
   VARVE_RETURN_IF_ERROR(
       admin::Authorize({.lake_role = admission.caller.RoleIn(lake->schema)}, Role::kReader));
   command.catalog = MainOf(*lake->catalog).path();
+  command.actor = admission.caller.actor;
+  // The files of the catalog that stores the users hold their password verifiers.
+  const bool stores_users = command.catalog == UsersCatalog()->path();
+  command.may_copy_files = admin::Authorize(
+      admission.caller, Role::kAdmin, stores_users ? admin::Target::kUsers : admin::Target::kLake);
   if (lake->catalog->main() != nullptr) command.ref = DatabaseName::Split(request.database).ref;
   return options_.run_command(std::move(command));
 }

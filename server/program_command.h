@@ -33,6 +33,9 @@ struct ProgramCommand {
   std::function<void(std::string_view line)> notice;
   // Whether it is to end: it was canceled, took too long, or the client has gone.
   std::function<bool()> has_to_end;
+  std::string actor;  // the client, for the log
+  // OK if the client may have the catalog's files, with all that they hold.
+  absl::Status may_copy_files = absl::PermissionDeniedError("permission denied for backups");
 };
 
 // Starts a command. What it returns delivers by COPY.

@@ -87,7 +87,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
   add_test(NAME tests/replication/ceph_test
     COMMAND python3 "${CMAKE_CURRENT_SOURCE_DIR}/replication/ceph_test.py" $<TARGET_FILE:varve> $<TARGET_FILE:objects_test>)
   set_tests_properties(tests/replication/partition_test tests/replication/ceph_test PROPERTIES SKIP_RETURN_CODE 77)
-  foreach(name committers failed_logins
+  foreach(name committers failed_logins remote_backup
       access commits_in_doubt copy_out demo guard_conflicts guard_invariants limits random_definitions requests
       ref_access ref_failover refs routes served_directory shared_lakes unix_users duckdb_file other_layout typed_input
       public_grants past statistics revoke merge_checks inlined_versions row_ids buckets undrop_changes)

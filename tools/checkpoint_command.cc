@@ -5,17 +5,26 @@
 #include <gflags/gflags.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <memory>
 
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/catalog_set.h"
+#include "interchange/checkpoint/checkpoint_transfer.h"
 #include "objects/object_store.h"
 #include "relations/relation_directory.h"
 #include "replication/columnar_objects.h"
 #include "tools/commands.h"
+#include "tools/display_width.h"
 #include "tools/findings.h"
 #include "tools/flags.h"
+#include "tools/lake_reports.h"
 #include "tools/progress.h"
+#include "tools/served_command.h"
+#include "tools/server_flag.h"
+#include "tools/stdout.h"
 #include "tools/store_copy.h"
 #include "tools/tier_output.h"
 
@@ -41,28 +50,16 @@ void PrintConclusion(std::string_view what, const CheckpointSummary& summary) {
   std::fputs(line.c_str(), stderr);
 }
 
-absl::StatusOr<ExitCode> Create(const std::string& directory) {
-  if (IsStoreUrl(directory)) {
-    return UsageError(StrCat("a checkpoint is a directory; 'varve checkpoint restore DIR --to=",
-                             directory, "' puts one into a store"));
-  }
-  VARVE_RETURN_IF_ERROR(CheckIsNoUrl(directory));
-  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogAtSlot(/*whole=*/true));
-  Progress progress;
-  VARVE_ASSIGN_OR_RETURN(
-      const CheckpointSummary summary,
-      CreateCheckpoint(*catalog, directory, OptionsShowing("copying", &progress)));
-  progress.Clear();
-  PrintConclusion(StrCat("made a checkpoint of ", *CatalogPath(), " at ", directory), summary);
-  VARVE_RETURN_IF_ERROR(PrintOtherSchemas(*catalog, *CatalogPath()));
+void PrintDamagedFile(std::string_view file, std::string_view damage) {
+  std::fputs(StrCat("the catalog is damaged, and so is the checkpoint: ", file, " is damaged: ",
+                    damage, "; no row is lost; 'varve repair' or a restore rebuilds it\n")
+                 .c_str(),
+             stderr);
+}
+
+absl::StatusOr<ExitCode> ReportDamage(const CheckpointSummary& summary) {
   for (const auto& [file, damage] : summary.damaged_files) {
-    if (ColumnarObjects::ObjectOf(StrCat(catalog->path(), "/", file)).has_value()) {
-      continue;  // it lies in the store, and a restore makes it anew
-    }
-    std::fputs(StrCat("the catalog is damaged, and so is the checkpoint: ", file, " is damaged: ",
-                      damage, "; no row is lost, 'varve repair' and a restore make it anew\n")
-                   .c_str(),
-               stderr);
+    PrintDamagedFile(file, damage);
   }
   if (!summary.damaged_rows.ok()) {
     return absl::DataLossError(StrCat(
@@ -70,6 +67,89 @@ absl::StatusOr<ExitCode> Create(const std::string& directory) {
         "; keep older checkpoints, and run 'varve verify'"));
   }
   return kExitOk;
+}
+
+// A columnar file in the object store is no part of a checkpoint; a restore rebuilds it.
+bool IsInObjectStore(const std::string& path) {
+  return ColumnarObjects::ObjectOf(path).has_value();
+}
+
+absl::StatusOr<ExitCode> CreateFromCatalog(const std::string& directory) {
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogAtSlot(/*whole=*/true));
+  Progress progress;
+  VARVE_ASSIGN_OR_RETURN(
+      CheckpointSummary summary,
+      CreateCheckpoint(*catalog, directory, OptionsShowing("copying", &progress)));
+  progress.Clear();
+  PrintConclusion(StrCat("made a checkpoint of ", *CatalogPath(), " at ", directory), summary);
+  VARVE_RETURN_IF_ERROR(PrintOtherSchemas(*catalog, *CatalogPath()));
+  std::erase_if(summary.damaged_files, [&](const auto& file) {
+    return IsInObjectStore(StrCat(catalog->path(), "/", file.first));
+  });
+  return ReportDamage(summary);
+}
+
+// The server's side of CreateFromServer, in the process that it starts for the client.
+absl::StatusOr<ExitCode> SendToClient() {
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
+  Stdout out;
+  VARVE_ASSIGN_OR_RETURN(
+      const std::vector<std::string> missing,
+      SendCatalogFiles(catalog.get(), [&](std::string_view bytes) { return out.Write(bytes); }));
+  VARVE_RETURN_IF_ERROR(out.Flush());
+  for (const std::string& path : missing) {
+    if (!IsInObjectStore(path)) PrintDamagedFile(path, "it is missing");
+  }
+  for (const LakeSchema& schema : SchemasIn(catalog->path())) {
+    const std::string line = StrCat(
+        "another schema is a lake of its own, and not included: back it up with search_path=",
+        QuoteSqlName(schema.name), ", and restore it to ", schema.PathIn("CATALOG"));
+    std::fputs(StrCat(OneLine(line), "\n").c_str(), stderr);
+  }
+  return kExitOk;
+}
+
+// The lake that the connection's search_path selects, for messages. The server falls back to the
+// default lake, which would turn a mistyped schema into a backup of the wrong one.
+absl::StatusOr<std::string> NameOfServedLake(PostgresConnection* server) {
+  const absl::StatusOr<PostgresResult> result = server->Query("SELECT current_schema()");
+  VARVE_RETURN_IF_ERROR(AsOfServer(result.status()));
+  if (result->rows() != 1 || result->is_null(0, 0)) {
+    return absl::NotFoundError(StrCat("the search_path names no schema of ", ServerName()));
+  }
+  const std::string_view schema = result->text(0, 0);
+  return schema == kPublicSchema ? ServerName()
+                                 : StrCat("schema ", QuoteSqlName(schema), " of ", ServerName());
+}
+
+absl::StatusOr<ExitCode> CreateFromServer(const std::string& directory) {
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<CheckpointReceiver> receiver,
+                         CheckpointReceiver::Open(directory));
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<PostgresConnection> server,
+                         ConnectToServer(ReadingConninfo()));
+  VARVE_ASSIGN_OR_RETURN(const std::string lake, NameOfServedLake(server.get()));
+  Progress progress;
+  VARVE_ASSIGN_OR_RETURN(const ExitCode code,
+                         RunWordsOn(server.get(), WordsToSendFiles(), [&](std::string_view bytes) {
+                           const auto received = static_cast<int64_t>(receiver->received_bytes());
+                           progress.Update(StrCat("received ", HumanSize(received)), 0, 0, 0);
+                           return receiver->Receive(bytes);
+                         }));
+  progress.Clear();
+  if (code != kExitOk) return code;  // the server has said why
+  VARVE_ASSIGN_OR_RETURN(const CheckpointSummary summary, receiver->Finish());
+  PrintConclusion(StrCat("made a checkpoint of ", lake, " at ", directory), summary);
+  return ReportDamage(summary);
+}
+
+absl::StatusOr<ExitCode> Create(const std::string& directory) {
+  if (secure_getenv(kServedVariable) != nullptr) return SendToClient();
+  if (IsStoreUrl(directory)) {
+    return UsageError(StrCat("a checkpoint is a directory; 'varve checkpoint restore DIR --to=",
+                             directory, "' puts one into a store"));
+  }
+  VARVE_RETURN_IF_ERROR(CheckIsNoUrl(directory));
+  return IsServed() ? CreateFromServer(directory) : CreateFromCatalog(directory);
 }
 
 absl::StatusOr<ExitCode> VerifyIt(const std::string& directory) {
@@ -110,6 +190,14 @@ absl::Status CheckFlags(std::string_view action) {
     return UsageError(
         StrCat("checkpoint ", action, " takes no --catalog: DIR says which checkpoint"));
   }
+  if (action != "create" && IsServed()) {
+    return UsageError(
+        StrCat("checkpoint ", action, " takes no --server: DIR is a checkpoint on this machine"));
+  }
+  if (IsServed() && HasSlot()) {
+    return UsageError(
+        "--server backs up the latest state; for an earlier one, give the store as --catalog");
+  }
   if (action != "restore" && !FLAGS_to.empty()) {
     return UsageError(StrCat("checkpoint ", action, " takes no --to; restore does"));
   }
@@ -145,18 +233,22 @@ Command CheckpointCommand() {
       .summary = "create, verify or restore a backup of the catalog",
       .details =
           "'create' takes a consistent online backup at DIR, using hard links where possible.\n"
+          "With --server, an admin downloads it to DIR on this machine.\n"
           "The lake's data files are not included.\n"
           "'verify' checks the backup's checksums and invariants.\n"
           "'restore' recreates the catalog at --to, rebuilds corrupt or missing columnar files,\n"
           "and leaves the backup unchanged.\n"
           "The target of 'create' or 'restore' must not exist.",
       .flags = {{"catalog", "PATH", "create: the catalog to back up; default: $VARVE_CATALOG"},
+                {"server", kServerFlag.value,
+                 "create: back up this server's lake; credentials: PGUSER, PGPASSWORD"},
                 {"slot", "N", "create: the state at log position N (point-in-time recovery)"},
                 {"to", "PATH", "restore: the target directory or store URL"},
                 {"copy", "", "create, restore: copy files instead of linking them"},
                 {"format", "table|csv|json|markdown", "verify: output format"}},
       .min_arguments = 2,
       .max_arguments = 2,
+      .served = Served::kSending,
       .run = RunCheckpoint};
 }
 

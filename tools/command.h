@@ -30,6 +30,7 @@ enum class Served : uint8_t {
   kNot,       // nothing, or the command asks it by itself
   kReading,   // it runs the command beside its catalog (served_command.h)
   kPlanning,  // … where the command only says what it would do: 'plan', --dry-run
+  kSending,   // it sends the catalog's files to the command, which asks for them by itself
 };
 
 struct Command {

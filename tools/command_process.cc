@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/log.h"
 #include "base/spawn.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -239,6 +240,10 @@ absl::StatusOr<std::unique_ptr<sql::RunningStatement>> StartCommandProcess(Progr
       std::ranges::count(line.command->flags, "ref", &CommandFlag::name) == 0) {
     return UsageError(StrCat("varve ", line.command->name,
                              " applies to the whole lake; connect to it without @", command.ref));
+  }
+  if (line.command->served == Served::kSending) {
+    VARVE_RETURN_IF_ERROR(command.may_copy_files);
+    LogInfo(StrCat(command.actor, " requested a backup of ", command.catalog));
   }
   auto process = std::make_unique<CommandProcess>(std::move(command));
   if (running_processes > kMostProcesses) {

@@ -7,7 +7,6 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "interchange/postgres/postgres_connection.h"
 #include "tools/lake_reports.h"
 #include "tools/operation_command.h"
 #include "tools/server_flag.h"
@@ -34,11 +33,20 @@ absl::Status CheckOnlyPlans(const CommandLine& line) {
 
 }  // namespace
 
+std::vector<std::string> WordsToSendFiles() {
+  return {"checkpoint", "--", "create", "-"};
+}
+
 absl::Status CheckServed(const CommandLine& line) {
   if (line.command == nullptr || line.help || line.version ||
       line.command->served == Served::kNot) {
     return UsageError(StrCat("a server does not run varve ",
                              line.command == nullptr ? "without a command" : line.command->name));
+  }
+  if (line.command->served == Served::kSending && WordsOf(line) != WordsToSendFiles()) {
+    return UsageError(
+        "a server keeps no checkpoints; run 'varve checkpoint create DIR --server=HOST:PORT' on "
+        "the machine that is to keep it");
   }
   if (line.command->served == Served::kPlanning) {
     VARVE_RETURN_IF_ERROR(CheckOnlyPlans(line));
@@ -61,31 +69,40 @@ std::vector<std::string> WordsOf(const CommandLine& line) {
   return words;
 }
 
-absl::StatusOr<ExitCode> RunServed(const CommandLine& line) {
-  CommandLine asked = line;
-  std::erase_if(asked.flags, [](const CommandLine::Flag& flag) { return flag.name == "server"; });
-  VARVE_RETURN_IF_ERROR(CheckServed(asked));
+absl::StatusOr<ExitCode> RunWordsOn(PostgresConnection* server,
+                                    const std::vector<std::string>& words,
+                                    absl::FunctionRef<absl::Status(std::string_view bytes)> write) {
   std::vector<std::string> constants;
-  for (const std::string& word : WordsOf(asked)) {
+  constants.reserve(words.size());
+  for (const std::string& word : words) {
     constants.push_back(QuoteSqlString(word));
   }
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<PostgresConnection> connection,
-                         ConnectToServer(ReadingConninfo()));
-  connection->OnNotice([](std::string_view line_of_error) {
+  server->OnNotice([](std::string_view line_of_error) {
     std::fputs(StrCat(line_of_error, "\n").c_str(), stderr);
   });
-  Stdout out;
-  VARVE_RETURN_IF_ERROR(AsOfServer(connection->CopyOut(
-      StrCat("COPY (SELECT varve.command(", StrJoin(constants, ", "), ")) TO STDOUT"),
-      [&](std::string_view bytes) { return out.Write(bytes); })));
-  VARVE_RETURN_IF_ERROR(out.Flush());
-  const std::string_view tag = connection->copy_tag();
+  VARVE_RETURN_IF_ERROR(AsOfServer(server->CopyOut(
+      StrCat("COPY (SELECT varve.command(", StrJoin(constants, ", "), ")) TO STDOUT"), write)));
+  const std::string_view tag = server->copy_tag();
   const std::optional<int> code =
       tag.starts_with(kExitTag) ? ParseNumber<int>(tag.substr(kExitTag.size())) : std::nullopt;
   if (!code.has_value()) {
     return absl::InternalError(StrCat("the server did not say how the command ended: ", tag));
   }
   return static_cast<ExitCode>(*code);
+}
+
+absl::StatusOr<ExitCode> RunServed(const CommandLine& line) {
+  CommandLine asked = line;
+  std::erase_if(asked.flags, [](const CommandLine::Flag& flag) { return flag.name == "server"; });
+  VARVE_RETURN_IF_ERROR(CheckServed(asked));
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<PostgresConnection> connection,
+                         ConnectToServer(ReadingConninfo()));
+  Stdout out;
+  VARVE_ASSIGN_OR_RETURN(const ExitCode code,
+                         RunWordsOn(connection.get(), WordsOf(asked),
+                                    [&](std::string_view bytes) { return out.Write(bytes); }));
+  VARVE_RETURN_IF_ERROR(out.Flush());
+  return code;
 }
 
 }  // namespace varve

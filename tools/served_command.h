@@ -13,9 +13,12 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "interchange/postgres/postgres_connection.h"
 #include "tools/command_line.h"
 
 namespace varve {
@@ -23,12 +26,22 @@ namespace varve {
 // Set in the environment of a command that a server runs for a client.
 inline constexpr char kServedVariable[] = "VARVE_SERVED";
 
-// Whether a server runs this: a command that reads, or plans, with no flag that names another
-// catalog. Usage errors say why not.
+// The only form in which a server runs a command that is Served::kSending: it names no path, and
+// the files go to standard output.
+std::vector<std::string> WordsToSendFiles();
+
+// Whether a server runs this: a command that reads, plans or sends files, with no flag that names
+// another catalog. Usage errors say why not.
 absl::Status CheckServed(const CommandLine& line);
 
 // The words of the same command line, in one form: the command, --name=value, --, arguments.
 std::vector<std::string> WordsOf(const CommandLine& line);
+
+// Has the server run the command of `words`, and returns its exit code. Its standard output goes to
+// `write`, and its standard error to that of this process.
+absl::StatusOr<ExitCode> RunWordsOn(PostgresConnection* server,
+                                    const std::vector<std::string>& words,
+                                    absl::FunctionRef<absl::Status(std::string_view bytes)> write);
 
 // Has the server of --server run the command, prints what comes, and returns its exit code.
 absl::StatusOr<ExitCode> RunServed(const CommandLine& line);

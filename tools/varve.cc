@@ -46,7 +46,7 @@ absl::StatusOr<ExitCode> RunCommand(const std::vector<std::string>& words) {
   if (line.command->choose_operation != nullptr) {
     return RunOperationCommand(line);
   }
-  if (IsServed() && line.command->served != Served::kNot) {
+  if (IsServed() && line.command->served == Served::kReading) {
     return RunServed(line);
   }
   return line.command->run(line.arguments);

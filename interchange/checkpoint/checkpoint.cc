@@ -24,7 +24,6 @@
 namespace varve {
 namespace {
 
-constexpr std::string_view kMakingSuffix = ".making";
 constexpr std::string_view kRestoringSuffix = ".restoring";
 
 // Where the path leads, past symbolic links as far as it exists. Without a slash at its end.

@@ -39,20 +39,6 @@ std::optional<uint64_t> ParseChecksum(std::string_view text) {
              : std::nullopt;
 }
 
-// A file of a catalog, and no path that leads elsewhere: it is written to when it is restored.
-bool IsFileOfCatalog(std::string_view name) {
-  if (name == kIdentityFile) {
-    return true;
-  }
-  if (const std::string columnar = StrCat(kColumnarDirectory, "/"); name.starts_with(columnar)) {
-    return ColumnarFileNumber(name.substr(columnar.size())).has_value();
-  }
-  const std::string prefix = StrCat(kRowsDirectory, "/");
-  return name.starts_with(prefix) && name.size() > prefix.size() &&
-         name.find('/', prefix.size()) == std::string_view::npos && !name.ends_with("/.") &&
-         !name.ends_with("/..");
-}
-
 // Takes lines off the front of a text.
 class LineReader {
  public:
@@ -126,6 +112,19 @@ absl::StatusOr<std::string_view> CheckedText(std::string_view text) {
 }
 
 }  // namespace
+
+bool IsFileOfCatalog(std::string_view name) {
+  if (name == kIdentityFile) {
+    return true;
+  }
+  if (const std::string columnar = StrCat(kColumnarDirectory, "/"); name.starts_with(columnar)) {
+    return ColumnarFileNumber(name.substr(columnar.size())).has_value();
+  }
+  const std::string prefix = StrCat(kRowsDirectory, "/");
+  return name.starts_with(prefix) && name.size() > prefix.size() &&
+         name.find_first_of(std::string_view("/\0", 2), prefix.size()) == std::string_view::npos &&
+         !name.ends_with("/.") && !name.ends_with("/..");
+}
 
 uint64_t CheckpointInfo::total_bytes() const {
   uint64_t total = 0;

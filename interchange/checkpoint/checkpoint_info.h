@@ -43,6 +43,10 @@ struct CheckpointInfo {
   uint64_t total_bytes() const;
 };
 
+// Whether the name is that of a catalog's file, and no path that leads elsewhere. Whoever writes
+// files by the names that others give must check this.
+bool IsFileOfCatalog(std::string_view name);
+
 std::string SerializeCheckpointInfo(const CheckpointInfo& info);
 
 // Errors: FailedPrecondition (a newer format), DataLoss (damaged: what is wrong, without the

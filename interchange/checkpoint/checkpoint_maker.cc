@@ -27,13 +27,6 @@ namespace {
 
 constexpr uint64_t kCacheBytes = uint64_t{8} << 20;
 
-absl::StatusOr<std::unique_ptr<Catalog>> OpenCopy(const std::string& path) {
-  return Catalog::Open(path, {.read_only = true,
-                              .waits_for_log = absl::ZeroDuration(),
-                              .block_cache_bytes = kCacheBytes,
-                              .memory = MemoryMode::kOnDemand});
-}
-
 // Brings one claimed file to where it belongs, unless it is there, synced and checksummed.
 absl::StatusOr<CheckpointFile> Store(const SourceFile& source, const std::string& rows,
                                      ByteProgress* progress) {
@@ -223,6 +216,13 @@ class CheckpointMaker {
 };
 
 }  // namespace
+
+absl::StatusOr<std::unique_ptr<Catalog>> OpenCopy(const std::string& path) {
+  return Catalog::Open(path, {.read_only = true,
+                              .waits_for_log = absl::ZeroDuration(),
+                              .block_cache_bytes = kCacheBytes,
+                              .memory = MemoryMode::kOnDemand});
+}
 
 absl::StatusOr<HeldState> ReadHeldState(const std::string& path) {
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCopy(path));

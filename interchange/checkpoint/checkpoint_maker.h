@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "interchange/checkpoint/checkpoint.h"
@@ -13,6 +15,9 @@
 #include "tiers/columnar.pb.h"
 
 namespace varve {
+
+// Of the working directory in which a checkpoint is made.
+inline constexpr std::string_view kMakingSuffix = ".making";
 
 // Counts the bytes of all files of a checkpoint as they are read.
 class ByteProgress {
@@ -36,6 +41,9 @@ class ByteProgress {
   uint64_t done_ = 0;
   uint64_t total_;
 };
+
+// Opens copied files of a catalog read-only, without waiting for their tentative commits.
+absl::StatusOr<std::unique_ptr<Catalog>> OpenCopy(const std::string& path);
 
 // The commit that a catalog or checkpoint holds, found by opening it.
 struct HeldState {

@@ -115,6 +115,17 @@ absl::StatusOr<uint64_t> CopyFile(const FileDescriptor& file, const std::string&
   return checksum;
 }
 
+absl::StatusOr<uint64_t> StreamFile(const FileDescriptor& file, const std::string& from,
+                                    uint64_t size, const ByteSink& write) {
+  return ReadAll(file.get(), from, size, ByteCounter(), [&](std::span<const char> bytes) {
+    return write(std::string_view(bytes.data(), bytes.size()));
+  });
+}
+
+uint64_t ChecksumBytes(std::string_view bytes) {
+  return XXH3_64bits(bytes.data(), bytes.size());
+}
+
 absl::StatusOr<uint64_t> ChecksumFile(const std::string& path, uint64_t size,
                                       const ByteCounter& on_bytes) {
   VARVE_ASSIGN_OR_RETURN(const FileDescriptor file, OpenForReading(path));

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -30,6 +31,8 @@ class FileDescriptor {
 
 // Called with the number of bytes each step has read.
 using ByteCounter = std::function<void(uint64_t bytes)>;
+// Takes the next bytes of a stream.
+using ByteSink = std::function<absl::Status(std::string_view bytes)>;
 
 // NotFound when there is no such file.
 absl::StatusOr<FileDescriptor> OpenForReading(const std::string& path);
@@ -42,6 +45,12 @@ absl::StatusOr<uint64_t> SizeOf(const FileDescriptor& file, const std::string& p
 absl::StatusOr<uint64_t> CopyFile(const FileDescriptor& file, const std::string& from,
                                   uint64_t size, const std::string& to,
                                   const ByteCounter& on_bytes);
+
+// The same, but the bytes go to `write`.
+absl::StatusOr<uint64_t> StreamFile(const FileDescriptor& file, const std::string& from,
+                                    uint64_t size, const ByteSink& write);
+
+uint64_t ChecksumBytes(std::string_view bytes);
 
 // The XXH3-64 of a file's first `size` bytes. Errors as above.
 absl::StatusOr<uint64_t> ChecksumFile(const std::string& path, uint64_t size,

@@ -120,7 +120,7 @@ absl::StatusOr<std::vector<SourceFile>> ClaimBesideWriter(const std::string& cat
     if (SameFiles(TakeMark(rows), before)) {
       return sources;
     }
-    Clear(target);
+    if (share) Clear(target);
   }
   return absl::UnavailableError(
       StrCat("the writer of ", catalog, " changes its files too fast; try again"));
@@ -139,6 +139,10 @@ absl::StatusOr<std::vector<SourceFile>> ClaimFiles(const RowStore& store, const 
                                       "copy, or import it again"));
   }
   return sources;
+}
+
+absl::StatusOr<std::vector<SourceFile>> OpenRowStoreFiles(const RowStore& store) {
+  return ClaimFiles(store, /*target=*/"", /*share=*/false);
 }
 
 }  // namespace varve

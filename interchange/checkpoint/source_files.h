@@ -40,4 +40,7 @@ struct SourceFile {
 absl::StatusOr<std::vector<SourceFile>> ClaimFiles(const RowStore& store, const std::string& target,
                                                    bool share);
 
+// The same without a target: every file is held open, or has `contents`.
+absl::StatusOr<std::vector<SourceFile>> OpenRowStoreFiles(const RowStore& store);
+
 }  // namespace varve
