@@ -42,6 +42,10 @@ std::string DescribeAwsAnswer(const HttpAnswer& answer) {
                 error.message.empty() ? "" : ": ", error.message);
 }
 
+bool SaysNoSuchKey(const HttpAnswer& answer) {
+  return answer.status == 404 && AwsErrorOf(answer).code == "NoSuchKey";
+}
+
 bool IsTransientAwsAnswer(const HttpAnswer& answer) {
   return IsTransientHttpStatus(answer.status) ||
          (answer.status == 400 && std::ranges::find(kTransientAwsCodes, AwsErrorOf(answer).code) !=

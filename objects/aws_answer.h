@@ -21,6 +21,9 @@ AwsError AwsErrorOf(const HttpAnswer& answer);
 // "403 AccessDenied: Access Denied"
 std::string DescribeAwsAnswer(const HttpAnswer& answer);
 
+// A missing bucket, or a proxy's 404, says nothing about the object.
+bool SaysNoSuchKey(const HttpAnswer& answer);
+
 // Whether AWS's clients would send the request again.
 bool IsTransientAwsAnswer(const HttpAnswer& answer);
 

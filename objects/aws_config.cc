@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "base/status.h"
 #include "base/strings.h"
 
@@ -63,7 +64,26 @@ absl::StatusOr<AwsConfig> AwsConfig::Load() {
   if (config.profile_ != kDefaultProfile) {
     VARVE_RETURN_IF_ERROR(config.CheckProfile(config.profile_, "AWS_PROFILE"));
   }
+  VARVE_RETURN_IF_ERROR(config.ReadEndpointSwitches());
   return config;
+}
+
+absl::Status AwsConfig::ReadEndpointSwitches() {
+  const auto read = [&](const std::string& variable, std::string_view key, bool* value) {
+    const std::string text = Setting(variable, key);
+    return text.empty() || absl::SimpleAtob(text, value)
+               ? absl::OkStatus()
+               : absl::InvalidArgumentError(StrCat(variable, " or the profile's ", key, " is '",
+                                                   text, "': expected true or false"));
+  };
+  VARVE_RETURN_IF_ERROR(read("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS",
+                             "ignore_configured_endpoint_urls", &ignores_endpoints_));
+  VARVE_RETURN_IF_ERROR(read("AWS_USE_FIPS_ENDPOINT", "use_fips_endpoint", &variant_.fips));
+  VARVE_RETURN_IF_ERROR(
+      read("AWS_USE_DUALSTACK_ENDPOINT", "use_dualstack_endpoint", &variant_.dual_stack));
+  // The AWS CLI also has this setting for S3 alone.
+  has_dual_stack_s3_ = variant_.dual_stack;
+  return read("AWS_USE_DUALSTACK_ENDPOINT", "s3.use_dualstack_endpoint", &has_dual_stack_s3_);
 }
 
 // Not plain INI: the lines that are indented below a key without a value are nested in it.
@@ -139,6 +159,9 @@ std::string AwsConfig::Region() const {
 }
 
 std::string AwsConfig::Endpoint(std::string_view service) const {
+  if (ignores_endpoints_) {
+    return "";
+  }
   for (const std::string& endpoint :
        {EnvironmentVariable(StrCat("AWS_ENDPOINT_URL_", absl::AsciiStrToUpper(ToAbsl(service)))),
         EnvironmentVariable("AWS_ENDPOINT_URL"),
@@ -151,11 +174,9 @@ std::string AwsConfig::Endpoint(std::string_view service) const {
   return "";
 }
 
-std::string_view AwsDomainOf(std::string_view region) {
-  if (region.starts_with("eusc-")) {
-    return "amazonaws.eu";
-  }
-  return region.starts_with("cn-") ? "amazonaws.com.cn" : "amazonaws.com";
+AwsEndpointVariant AwsConfig::EndpointVariant(std::string_view service) const {
+  return {.fips = variant_.fips,
+          .dual_stack = service == "s3" ? has_dual_stack_s3_ : variant_.dual_stack};
 }
 
 }  // namespace varve

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "objects/aws_endpoint.h"
 
 namespace varve {
 
@@ -19,7 +20,8 @@ std::string EnvironmentVariable(const std::string& name);
 
 class AwsConfig {
  public:
-  // FailedPrecondition: AWS_PROFILE names a profile that neither file has.
+  // FailedPrecondition: AWS_PROFILE names a profile that neither file has. InvalidArgument: a
+  // setting about endpoints is neither true nor false.
   static absl::StatusOr<AwsConfig> Load();
 
   // The name of the selected profile.
@@ -39,21 +41,24 @@ class AwsConfig {
   std::string Region() const;
   // Of "s3" or "sts", without a final '/'. Empty: AWS's own.
   std::string Endpoint(std::string_view service) const;
+  // Which of AWS's own. It has no effect on an endpoint that is configured.
+  AwsEndpointVariant EndpointVariant(std::string_view service) const;
 
  private:
   using Section = std::map<std::string, std::string, std::less<>>;
 
   void ReadFile(const std::string& path, bool has_only_profiles);
+  absl::Status ReadEndpointSwitches();
   std::string Find(std::string_view section, std::string_view key) const;
 
   std::string profile_;
   std::string config_file_;
   std::string credentials_file_;
   absl::Status readability_;
+  bool ignores_endpoints_ = false;
+  AwsEndpointVariant variant_;
+  bool has_dual_stack_s3_ = false;
   std::map<std::string, Section, std::less<>> sections_;  // "profile NAME", "services NAME"
 };
-
-// "amazonaws.com", or what the region's partition has instead.
-std::string_view AwsDomainOf(std::string_view region);
 
 }  // namespace varve

@@ -5,6 +5,7 @@
 
 #include <cerrno>
 #include <fstream>
+#include <functional>
 #include <map>
 #include <sstream>
 #include <system_error>
@@ -13,13 +14,14 @@
 #include <nlohmann/json.hpp>
 #include <pugixml.hpp>
 
-#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "objects/aws_answer.h"
+#include "objects/aws_endpoint.h"
 #include "objects/endpoint.h"
 #include "objects/http_client.h"
 #include "objects/retry.h"
+#include "objects/service_clock.h"
 #include "objects/shell_command.h"
 
 namespace varve {
@@ -32,10 +34,18 @@ constexpr absl::Duration kCredentialProcessTimeout = absl::Minutes(1);
 constexpr int kCredentialAttempts = 3;
 
 // Returns the body of a success. Silence is not waited for twice: off EC2 it is the usual answer.
-absl::StatusOr<std::string> AskForCredentials(std::string_view service, const HttpCall& call) {
+// `sign` returns the headers for a time, if the request is signed.
+absl::StatusOr<std::string> AskForCredentials(
+    std::string_view service, HttpCall call,
+    const std::function<std::map<std::string, std::string>(absl::Time)>& sign = nullptr) {
   HttpClient http;
+  ServiceClock clock;
   Backoff backoff(absl::Milliseconds(100));
   for (int attempt = 1;; ++attempt, backoff.Wait()) {
+    const absl::Time now = clock.Now();
+    if (sign != nullptr) {
+      call.headers = sign(now);
+    }
     absl::StatusOr<HttpAnswer> answer = http.Send(call);
     if (!answer.ok()) {
       return absl::UnavailableError(
@@ -44,7 +54,8 @@ absl::StatusOr<std::string> AskForCredentials(std::string_view service, const Ht
     if (answer->status == 200) {
       return std::move(answer->body);
     }
-    const bool is_transient = IsTransientAwsAnswer(*answer);
+    const bool is_transient =
+        IsTransientAwsAnswer(*answer) || (sign != nullptr && clock.CorrectBy(*answer, now));
     if (!is_transient || attempt == kCredentialAttempts) {
       const std::string text =
           StrCat(service, " at ", call.url, " answers ", DescribeAwsAnswer(*answer));
@@ -112,23 +123,26 @@ absl::StatusOr<S3Credentials> AskSts(const AwsConfig& config, const std::string&
   const std::string named = config.Endpoint("sts");
   VARVE_ASSIGN_OR_RETURN(
       const ServiceEndpoint endpoint,
-      ServiceEndpoint::Parse(
-          named.empty() ? StrCat("https://sts.", region, ".", AwsDomainOf(region)) : named));
-  S3Request request{.method = "POST",
-                    .path = StrCat(endpoint.path, "/"),
-                    .headers = {{"content-type", "application/x-www-form-urlencoded"},
-                                {"host", endpoint.Authority()}}};
-  if (caller != nullptr) {
-    AuthorizeRequest(&request, Sha256Hex(body), *caller, region, absl::Now(), kStsSigning);
-  }
+      ServiceEndpoint::Parse(named.empty() ? AwsStsEndpoint(region, config.EndpointVariant("sts"))
+                                           : named));
+  const S3Request request{.method = "POST",
+                          .path = StrCat(endpoint.path, "/"),
+                          .headers = {{"content-type", "application/x-www-form-urlencoded"},
+                                      {"host", endpoint.Authority()}}};
+  const auto sign = [&](absl::Time now) {
+    S3Request signed_request = request;
+    if (caller != nullptr) {
+      AuthorizeRequest(&signed_request, Sha256Hex(body), *caller, region, now, kStsSigning);
+    }
+    return signed_request.headers;
+  };
   const std::string service = StrCat("STS (", action, " for ", role.arn, ")");
   const HttpCall call{.method = request.method,
                       .url = StrCat(endpoint.Origin(), UrlEncoded(request.path, true)),
-                      .headers = request.headers,
                       .body = body,
                       .timeout = kStsTimeout,
                       .ca_bundle = config.Setting("AWS_CA_BUNDLE", "ca_bundle")};
-  VARVE_ASSIGN_OR_RETURN(const std::string answer, AskForCredentials(service, call));
+  VARVE_ASSIGN_OR_RETURN(const std::string answer, AskForCredentials(service, call, sign));
   pugi::xml_document document;
   if (!document.load_buffer(answer.data(), answer.size())) {
     return absl::UnavailableError(StrCat("the answer of ", service, " is malformed XML"));

@@ -10,13 +10,15 @@
 #include <utility>
 #include <vector>
 
-#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/uuid.h"
 #include "objects/http_client.h"
+#include "objects/missing_bucket.h"
+#include "objects/payload_digest.h"
 #include "objects/retry.h"
 #include "objects/s3_signature.h"
+#include "objects/service_clock.h"
 
 namespace varve {
 namespace {
@@ -138,6 +140,11 @@ class AzureStore : public ObjectStore {
     return answer.status == status && AzureErrorIn(answer).code == code;
   }
 
+  // After a wrong checksum, the bytes were damaged on their way and nothing is stored.
+  static bool IsTransient(const HttpAnswer& answer) {
+    return IsTransientHttpStatus(answer.status) || Is(answer, 400, "Md5Mismatch");
+  }
+
   // A missing container, or a proxy's 404, says nothing about the blob.
   static bool IsMissing(const HttpAnswer& answer) { return Is(answer, 404, "BlobNotFound"); }
 
@@ -199,12 +206,13 @@ class AzureStore : public ObjectStore {
   }
 
   // Requires: a call with a file gives its exact upload_size, which is signed.
-  absl::StatusOr<HttpAnswer> SendOnce(HttpCall call, std::string_view path, const Query& query) {
+  absl::StatusOr<HttpAnswer> SendOnce(HttpCall call, std::string_view path, const Query& query,
+                                      absl::Time time) {
     const AzureAccount& account = options_.account;
     call.url = StrCat(account.endpoint, UrlEncoded(path, true));
     call.headers["x-ms-version"] = kApiVersion;
     call.headers["x-ms-date"] =
-        absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", absl::Now(), absl::UTCTimeZone());
+        absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", time, absl::UTCTimeZone());
     std::string parameters = QueryText(query);
     if (account.key.empty()) {
       StrAppend(&parameters, parameters.empty() ? "" : "&", account.sas_token);
@@ -224,19 +232,34 @@ class AzureStore : public ObjectStore {
                                          MessageOf(answer.status())));
   }
 
+  // A request that was refused for its time has done nothing, and is signed again.
+  absl::StatusOr<HttpAnswer> SendCorrected(const HttpCall& call, std::string_view path,
+                                           const Query& query) {
+    const absl::Time now = clock_.Now();
+    absl::StatusOr<HttpAnswer> answer = SendOnce(call, path, query, now);
+    if (answer.ok() && clock_.CorrectBy(*answer, now)) {
+      return SendOnce(call, path, query, clock_.Now());
+    }
+    return answer;
+  }
+
   // `name`: nullopt for requests about the container.
-  absl::StatusOr<HttpAnswer> Send(const HttpCall& call, std::optional<std::string_view> name,
+  absl::StatusOr<HttpAnswer> Send(HttpCall call, std::optional<std::string_view> name,
                                   const Query& query, AzureRetries retries) {
     const std::string path = StrCat("/", options_.container,
                                     name.has_value() ? StrCat("/", options_.prefix, *name) : "");
     if (HasDotSegment(path)) {
       return absl::InvalidArgumentError(StrCat("'az:/", path, "' has . or .. in its path"));
     }
+    if (const std::optional<std::string> md5 =
+            call.method == "PUT" ? ContentMd5Of(call) : std::nullopt) {
+      call.headers["content-md5"] = *md5;
+    }
     Backoff backoff(options_.pause);
     for (int attempt = 1;; ++attempt) {
-      absl::StatusOr<HttpAnswer> answer = SendOnce(call, path, query);
+      absl::StatusOr<HttpAnswer> answer = SendCorrected(call, path, query);
       const bool is_transient = answer.ok()
-                                    ? IsTransientHttpStatus(answer->status)
+                                    ? IsTransient(*answer)
                                     : absl::IsUnavailable(answer.status()) && retries.after_silence;
       if (!is_transient || attempt == retries.attempts) return answer;
       backoff.Wait();
@@ -257,6 +280,8 @@ class AzureStore : public ObjectStore {
         StrCat(what, " ", url_, "/", name, ": the service answers ", answer.status,
                code.empty() ? "" : " ", code, message.empty() ? "" : ": ", message);
     if (IsMissing(answer)) return absl::NotFoundError(text);
+    if (Is(answer, 404, "ContainerNotFound")) return MissingBucketError(text);
+    if (IsTransient(answer)) return absl::UnavailableError(text);
     switch (answer.status) {
       case 400:
       case 401:
@@ -269,6 +294,7 @@ class AzureStore : public ObjectStore {
   const AzureStoreOptions options_;
   std::string url_;
   HttpClient http_;
+  ServiceClock clock_;
 };
 
 }  // namespace

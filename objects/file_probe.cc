@@ -23,8 +23,8 @@ absl::StatusOr<bool> FileProbe::Exists(std::string_view path) {
   if (path.starts_with(kOnDisk)) {
     path.remove_prefix(kOnDisk.size());
   } else if (path.find("://") != std::string_view::npos) {
-    return absl::FailedPreconditionError(
-        StrCat("cannot look for ", path, ": only for local files, s3://, gs:// and Azure"));
+    return absl::FailedPreconditionError(StrCat(
+        "cannot look for ", path, ": only for local files, S3, R2, Cloud Storage and Azure"));
   }
   std::error_code error;
   const bool is_there = std::filesystem::exists(path, error);

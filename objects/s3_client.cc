@@ -1,22 +1,16 @@
 #include "objects/s3_client.h"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
-#include <array>
-#include <fstream>
-#include <memory>
 #include <utility>
-#include <vector>
 
 #include <pugixml.hpp>
 
-#include "absl/strings/escaping.h"
-#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "objects/aws_answer.h"
-#include "objects/aws_config.h"
+#include "objects/aws_endpoint.h"
+#include "objects/missing_bucket.h"
+#include "objects/payload_digest.h"
 #include "objects/retry.h"
 
 namespace varve {
@@ -36,13 +30,23 @@ bool IsHostLabel(std::string_view text) {
 }
 
 std::string AmazonsEndpoint(const S3StoreOptions& options, std::string_view region) {
-  std::string service = "s3";
+  std::string_view zone;
   if (IsDirectoryBucket(options)) {
-    std::string_view name = options.bucket;
-    name.remove_suffix(kDirectoryBucketSuffix.size());
-    service = StrCat("s3express", name.substr(std::min(name.rfind("--"), name.size() - 1) + 1));
+    zone = options.bucket;
+    zone.remove_suffix(kDirectoryBucketSuffix.size());
+    const size_t dashes = zone.rfind("--");
+    zone.remove_prefix(dashes == std::string_view::npos ? zone.size() : dashes + 2);
   }
-  return StrCat("https://", service, ".", region, ".", AwsDomainOf(region));
+  return AwsS3Endpoint(region, zone, options.endpoint_variant);
+}
+
+std::string_view SchemeOf(S3Dialect dialect) {
+  switch (dialect) {
+    case S3Dialect::kGoogle: return "gs://";
+    case S3Dialect::kCloudflare: return "r2://";
+    case S3Dialect::kAmazon: break;
+  }
+  return "s3://";
 }
 
 const SigningScheme& SigningSchemeOf(const S3StoreOptions& options) {
@@ -52,44 +56,33 @@ const SigningScheme& SigningSchemeOf(const S3StoreOptions& options) {
   return IsDirectoryBucket(options) ? kS3ExpressSigning : kS3Signing;
 }
 
-// Of what the call sends. nullopt: OpenSSL does not offer the algorithm (MD5 in FIPS mode). A file
-// that cannot be read is reported when it is sent.
-std::optional<std::string> DigestOfPayload(const HttpCall& call, const EVP_MD* algorithm) {
-  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(),
-                                                                        &EVP_MD_CTX_free);
-  if (context == nullptr || EVP_DigestInit_ex(context.get(), algorithm, nullptr) != 1) {
-    return std::nullopt;
-  }
-  EVP_DigestUpdate(context.get(), call.body.data(), call.body.size());
-  if (!call.upload_file.empty()) {
-    std::ifstream file(call.upload_file, std::ios::binary);
-    file.seekg(static_cast<std::streamoff>(call.upload_from));
-    std::vector<char> piece(size_t{256} << 10);
-    for (uint64_t left = call.upload_size; left > 0 && file.good();) {
-      file.read(piece.data(), static_cast<std::streamsize>(std::min<uint64_t>(left, piece.size())));
-      EVP_DigestUpdate(context.get(), piece.data(), static_cast<size_t>(file.gcount()));
-      left -= static_cast<uint64_t>(file.gcount());
-    }
-  }
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned int size = 0;
-  EVP_DigestFinal_ex(context.get(), digest.data(), &size);
-  return std::string(reinterpret_cast<const char*>(digest.data()), size);
-}
-
 // Lets the service check the payload, and returns the hash to sign. Content-MD5 is the one checksum
 // that all services know and that satisfies Object Lock. Directory buckets refuse it; there the
 // signature covers files too.
 std::string AddChecksum(const S3StoreOptions& options, HttpCall* call) {
-  const std::optional<std::string> md5 = call->method == "PUT" && !IsDirectoryBucket(options)
-                                             ? DigestOfPayload(*call, EVP_md5())
-                                             : std::nullopt;
+  const std::optional<std::string> md5 =
+      call->method == "PUT" && !IsDirectoryBucket(options) ? ContentMd5Of(*call) : std::nullopt;
   if (md5.has_value()) {
-    call->headers["content-md5"] = absl::Base64Escape(*md5);
+    call->headers["content-md5"] = *md5;
   }
-  return md5.has_value() && !call->upload_file.empty()
-             ? "UNSIGNED-PAYLOAD"
-             : BytesToHexString(DigestOfPayload(*call, EVP_sha256()).value_or(""));
+  return md5.has_value() && !call->upload_file.empty() ? "UNSIGNED-PAYLOAD"
+                                                       : PayloadSha256Of(*call);
+}
+
+// What the bucket's owner may demand. Encryption is chosen by the request that begins an object; S3
+// refuses its headers on reads and on the parts of an upload.
+void AddPolicyHeaders(const S3StoreOptions& options, const S3Call& call, HttpCall* http) {
+  if (options.requester_pays) {
+    http->headers["x-amz-request-payer"] = "requester";
+  }
+  const bool begins_object =
+      (http->method == "PUT" && !call.query.contains("uploadId")) || call.query.contains("uploads");
+  if (begins_object && !options.server_side_encryption.empty()) {
+    http->headers["x-amz-server-side-encryption"] = options.server_side_encryption;
+  }
+  if (begins_object && !options.kms_key_id.empty()) {
+    http->headers["x-amz-server-side-encryption-aws-kms-key-id"] = options.kms_key_id;
+  }
 }
 
 bool IsHttpSuccess(const HttpAnswer& answer) {
@@ -138,7 +131,11 @@ std::string HintAbout(const HttpAnswer& answer) {
     return StrCat("; the bucket is in ", region, ": set the endpoint to that region's");
   }
   if (code == "AccessDenied") {
-    return "; Varve needs permission to get, put and delete objects, and to list the bucket";
+    return "; Varve needs permission to get, put and delete objects, and to list the bucket; if "
+           "the bucket demands it, also set AWS_SERVER_SIDE_ENCRYPTION or AWS_REQUEST_PAYER";
+  }
+  if (answer.status == 404 && code.empty()) {
+    return " without an S3 error code; check the endpoint, and any proxy in front of it";
   }
   return answer.status == 400 && code.empty() ? "; does the endpoint need https://?" : "";
 }
@@ -163,20 +160,20 @@ absl::StatusOr<ServiceEndpoint> BucketEndpoint(const S3StoreOptions& options,
 
 S3Client::S3Client(S3StoreOptions options)
     : options_(std::move(options)),
-      url_(StrCat(options_.dialect == S3Dialect::kGoogle ? "gs://" : "s3://", options_.bucket,
-                  options_.prefix.empty() ? "" : "/",
+      url_(StrCat(SchemeOf(options_.dialect), options_.bucket, options_.prefix.empty() ? "" : "/",
                   options_.prefix.substr(0, options_.prefix.size() - 1))),
       credentials_(options_.credentials),
       region_(options_.region) {}
 
 std::string S3Client::region() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(&mutex_);
   return region_;
 }
 
 absl::StatusOr<HttpAnswer> S3Client::Send(const S3Call& call) {
   HttpCall http = call.http;
   http.ca_bundle = options_.ca_bundle;
+  AddPolicyHeaders(options_, call, &http);
   const std::string payload_hash = AddChecksum(options_, &http);
   Backoff backoff(options_.pause);
   for (int attempt = 1;; ++attempt, backoff.Wait()) {
@@ -201,15 +198,19 @@ absl::StatusOr<HttpAnswer> S3Client::SendCorrected(const S3Call& call, const Htt
                                                    const std::string& payload_hash) {
   bool may_move = options_.dialect == S3Dialect::kAmazon;
   bool may_renew = true;
+  bool may_correct_clock = true;
   while (true) {
     VARVE_ASSIGN_OR_RETURN(const S3Credentials credentials, credentials_.Get());
     const std::string asked = region();
+    const absl::Time now = clock_.Now();
     VARVE_ASSIGN_OR_RETURN(HttpAnswer answer,
-                           SendSigned(call, http, payload_hash, credentials, asked));
+                           SendSigned(call, http, payload_hash, credentials, asked, now));
     if (const std::string named = RegionNamedBy(answer);
         !named.empty() && named != asked && std::exchange(may_move, false)) {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(&mutex_);
       region_ = named;
+    } else if (may_correct_clock && clock_.CorrectBy(answer, now)) {
+      may_correct_clock = false;
     } else if (!RefusesCredentials(answer) || !std::exchange(may_renew, false) ||
                !credentials_.Replace(credentials)) {
       return answer;
@@ -220,7 +221,7 @@ absl::StatusOr<HttpAnswer> S3Client::SendCorrected(const S3Call& call, const Htt
 absl::StatusOr<HttpAnswer> S3Client::SendSigned(const S3Call& call, HttpCall http,
                                                 const std::string& payload_hash,
                                                 const S3Credentials& credentials,
-                                                std::string_view region) {
+                                                std::string_view region, absl::Time time) {
   VARVE_ASSIGN_OR_RETURN(const ServiceEndpoint bucket, BucketEndpoint(options_, region));
   S3Request request{.method = http.method,
                     .path = bucket.path,
@@ -232,8 +233,7 @@ absl::StatusOr<HttpAnswer> S3Client::SendSigned(const S3Call& call, HttpCall htt
     request.path += '/';
   }
   request.headers["host"] = bucket.Authority();
-  AuthorizeRequest(&request, payload_hash, credentials, region, absl::Now(),
-                   SigningSchemeOf(options_));
+  AuthorizeRequest(&request, payload_hash, credentials, region, time, SigningSchemeOf(options_));
   http.headers = std::move(request.headers);
   http.url = StrCat(bucket.Origin(), UrlEncoded(request.path, true), call.query.empty() ? "" : "?",
                     QueryText(call.query));
@@ -255,9 +255,14 @@ absl::Status S3Client::Expect(const HttpAnswer& answer, std::string_view doing,
   if (IsTransientAwsAnswer(answer)) {
     return absl::UnavailableError(text);
   }
+  if (SaysNoSuchKey(answer)) {
+    return absl::NotFoundError(text);
+  }
+  if (AwsErrorOf(answer).code == "NoSuchBucket") {
+    return MissingBucketError(text);
+  }
   switch (answer.status) {
     case 301: return absl::FailedPreconditionError(text);
-    case 404: return absl::NotFoundError(text);
     case 400:
     case 401:
     case 403: return absl::PermissionDeniedError(text);

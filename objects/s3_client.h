@@ -4,16 +4,17 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "objects/endpoint.h"
 #include "objects/http_client.h"
 #include "objects/s3_credential_cache.h"
 #include "objects/s3_store.h"
+#include "objects/service_clock.h"
 
 namespace varve {
 
@@ -38,8 +39,8 @@ class S3Client {
   const S3StoreOptions& options() const { return options_; }
   const std::string& url() const { return url_; }
 
-  // The last answer, of any status. A request that was refused for its region or its credentials
-  // has done nothing, and is corrected and sent again without counting as an attempt.
+  // The last answer, of any status. A request that was refused for its region, its time or its
+  // credentials has done nothing, and is corrected and sent again without counting as an attempt.
   // Unavailable: there was no answer, or a broken one.
   absl::StatusOr<HttpAnswer> Send(const S3Call& call);
 
@@ -52,15 +53,17 @@ class S3Client {
                                            const std::string& payload_hash);
   absl::StatusOr<HttpAnswer> SendSigned(const S3Call& call, HttpCall http,
                                         const std::string& payload_hash,
-                                        const S3Credentials& credentials, std::string_view region);
+                                        const S3Credentials& credentials, std::string_view region,
+                                        absl::Time time);
   std::string region() const;
 
   const S3StoreOptions options_;
   const std::string url_;
   HttpClient http_;
+  ServiceClock clock_;
   S3CredentialCache credentials_;
-  mutable std::mutex mutex_;
-  std::string region_;  // as the service has last named it
+  mutable Mutex mutex_;
+  std::string region_ ABSL_GUARDED_BY(mutex_);  // as the service has last named it
 };
 
 }  // namespace varve

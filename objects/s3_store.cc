@@ -13,6 +13,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "objects/aws_answer.h"
 #include "objects/s3_client.h"
 
 namespace varve {
@@ -104,7 +105,7 @@ class S3Store : public ObjectStore {
   absl::Status Delete(std::string_view name) override {
     VARVE_ASSIGN_OR_RETURN(const HttpAnswer answer,
                            client_.Send({.http = {.method = "DELETE"}, .name = name}));
-    return answer.status == 404 ? absl::OkStatus() : client_.Expect(answer, "deleting", name);
+    return IsMissing(answer, name) ? absl::OkStatus() : client_.Expect(answer, "deleting", name);
   }
 
   absl::Status Upload(std::string_view name, const std::string& file) override {
@@ -119,17 +120,29 @@ class S3Store : public ObjectStore {
   }
 
   absl::Status Download(std::string_view name, const std::string& file) override {
-    return SendForOk({.http = {.download_file = file}, .name = name}, "reading").status();
+    VARVE_ASSIGN_OR_RETURN(const HttpAnswer answer,
+                           client_.Send({.http = {.download_file = file}, .name = name}));
+    absl::Status status = client_.Expect(answer, "reading", name);
+    return IsMissing(answer, name) ? absl::NotFoundError(status.message()) : status;
   }
 
  private:
+  // A 404 without an error code may be a proxy's, so a listing has to confirm it.
+  bool IsMissing(const HttpAnswer& answer, std::string_view name) {
+    if (answer.status != 404 || !AwsErrorOf(answer).code.empty()) {
+      return SaysNoSuchKey(answer);
+    }
+    const absl::StatusOr<std::vector<std::string>> listed = List(name);
+    return listed.ok() && std::ranges::count(*listed, name) == 0;
+  }
+
   // `size` is UINT64_MAX for the whole object.
   absl::StatusOr<std::optional<std::string>> Read(S3Call call, uint64_t offset, uint64_t size) {
     if (size != UINT64_MAX) {
       call.http.headers["range"] = StrCat("bytes=", offset, "-", offset + size - 1);
     }
     VARVE_ASSIGN_OR_RETURN(HttpAnswer answer, client_.Send(call));
-    if (answer.status == 404) {
+    if (IsMissing(answer, call.name.value_or(""))) {
       return std::nullopt;
     }
     if (answer.status == 416) {

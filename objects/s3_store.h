@@ -15,12 +15,13 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "objects/aws_endpoint.h"
 #include "objects/object_store.h"
 #include "objects/s3_signature.h"
 
 namespace varve {
 
-enum class S3Dialect : uint8_t { kAmazon, kGoogle };
+enum class S3Dialect : uint8_t { kAmazon, kGoogle, kCloudflare };
 
 // Where a URL has the bucket's name. kAuto: in the host on AWS if it fits there, else in the path.
 enum class S3Addressing : uint8_t { kAuto, kPath, kVirtualHost };
@@ -36,9 +37,13 @@ struct S3StoreOptions {
   uint64_t part_size = uint64_t{256} << 20;        // larger if there would be too many
   S3Dialect dialect = S3Dialect::kAmazon;
   S3Addressing addressing = S3Addressing::kAuto;
+  AwsEndpointVariant endpoint_variant;  // if `endpoint` is empty
+  std::string server_side_encryption;   // "AES256", "aws:kms", …; empty: the bucket's default
+  std::string kms_key_id;               // empty: the default key
+  bool requester_pays = false;
 };
 
-// Whether it begins with s3://, or with gs:// or gcs://, which DuckDB takes alike.
+// Whether it begins with one of DuckDB's schemes: s3://, s3a://, s3n://, r2://, gs:// or gcs://.
 bool IsBucketUrl(std::string_view text);
 
 // From the environment, for SCHEME://BUCKET[/PREFIX]. Requires: IsBucketUrl. Errors:

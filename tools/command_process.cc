@@ -39,7 +39,7 @@ constexpr int kPatienceMilliseconds = 100;
 // the credential_process of a profile.
 constexpr std::string_view kLibraryVariables[] = {"LD_LIBRARY_PATH=", "VARVE_DUCKDB_LIBRARY="};
 constexpr std::string_view kStoreVariables[] = {
-    "AWS_",        "AZURE_STORAGE_", "GS_",          "HOME=",     "PATH=",
+    "AWS_",        "AZURE_STORAGE_", "GS_",          "R2_",       "HOME=",    "PATH=",
     "http_proxy=", "https_proxy=",   "HTTPS_PROXY=", "no_proxy=", "NO_PROXY="};
 
 void KeepVariables(std::span<const std::string_view> beginnings, std::vector<std::string>* kept) {

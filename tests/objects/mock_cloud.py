@@ -90,6 +90,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     do_PUT = do_POST = do_DELETE = do_GET
 
+    def date_time_string(self, timestamp=None):
+        return super().date_time_string(time.time() + self.server.clock_offset)
+
     def log_message(self, *_):
         pass
 
@@ -103,6 +106,7 @@ class Cloud(http.server.ThreadingHTTPServer):
         self.lock = threading.Lock()
         self.objects, self.requests = {}, []
         self.issued = collections.Counter()  # credentials, by source
+        self.clock_offset = 0  # seconds by which the services' clock is ahead
         self.lifetime = 3600  # their seconds
         self.intercept = lambda request: None  # may answer instead
 

@@ -50,7 +50,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         with lock:
             body = objects.get(path)
         if body is None:
-            return self.answer(404)
+            return self.answer(404, b"<Error><Code>NoSuchKey</Code></Error>")
         if "Range" in self.headers:
             first, last = map(int, self.headers["Range"].removeprefix("bytes=").split("-"))
             return self.answer(206, body[first:last + 1])
