@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "admin/call.h"
+#include "admin/relocation_check.h"
 #include "base/status.h"
 #include "catalog/catalog_state.h"
 #include "lake/heal/report_table.h"
@@ -62,7 +63,15 @@ absl::StatusOr<Report> RunRetract(const Call& call, const Context& /*context*/, 
 }
 
 absl::StatusOr<Report> RunRelocate(const Call& call, const Context& /*context*/, Catalog* catalog) {
-  return ReportOf(Relocate(catalog, call.Text("data_path"), call.is_dry_run()));
+  const std::string data_path = call.Text("data_path");
+  VARVE_ASSIGN_OR_RETURN(const Relocation planned, Relocate(catalog, data_path, /*dry_run=*/true));
+  std::vector<std::string> warnings;
+  if (planned.from != planned.to && !call.Boolean("skip_check")) {
+    VARVE_ASSIGN_OR_RETURN(warnings, CheckRelocationTarget(catalog->Current(), planned));
+  }
+  VARVE_ASSIGN_OR_RETURN(Report report, ReportOf(Relocate(catalog, data_path, call.is_dry_run())));
+  report.warnings = std::move(warnings);
+  return report;
 }
 
 // Adds what undrop and the three restores have in common.
@@ -147,7 +156,9 @@ commit that added that file, such as one that a client cannot open. Fails withou
 changes if a later commit depends on it. Data files are untouched.)"},
        .on_ref = OnRef::kRuns},
       {.name = "relocate",
-       .parameters = {{.name = "data_path", .is_positional = true, .is_required = true}, kDryRun},
+       .parameters = {{.name = "data_path", .is_positional = true, .is_required = true},
+                      kDryRun,
+                      {"skip_check", &kBoolean, "", "do not look for the files at PATH"}},
        .role = Role::kWriter,
        .takes_commit_turn = true,
        .columns = ColumnsOf<Relocation>(),
@@ -156,7 +167,8 @@ changes if a later commit depends on it. Data files are untouched.)"},
                 .summary = "update the data path after moving the lake's files",
                 .details = R"(
 Changes the data path, and absolute paths under it, at every snapshot. Move or copy
-the files yourself, and reattach the clients.)"}},
+the files yourself, and reattach the clients. PATH is refused if its bucket does not
+exist, or if it lacks a sampled file that is still at the old path.)"}},
   };
 }
 

@@ -96,7 +96,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
     set_tests_properties(tests/admin/${name}_test PROPERTIES
       ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" SKIP_RETURN_CODE 77 TIMEOUT 900)
   endforeach()
-  foreach(name s3_service s3_credentials store_settings)
+  foreach(name s3_service s3_credentials store_settings relocate)
     add_test(NAME tests/objects/${name}_test
       COMMAND /usr/bin/python3 -B -m unittest tests.objects.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(tests/objects/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)

@@ -1,0 +1,98 @@
+#include "admin/relocation_check.h"
+
+#include <algorithm>
+#include <cassert>
+#include <string_view>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/upkeep/file_paths.h"
+#include "objects/file_probe.h"
+#include "objects/missing_bucket.h"
+
+namespace varve::admin {
+namespace {
+
+// Each costs a request, while commits wait.
+constexpr size_t kMostRelocationProbes = 64;
+
+// Paths relative to `data_path`. They are spread evenly over the lake, and include the newest file,
+// which a copy that was made too early lacks.
+absl::StatusOr<std::vector<std::string>> SampleOfFiles(const ReadView& view,
+                                                       std::string_view data_path) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  std::vector<std::string> sample;
+  uint64_t seen = 0;
+  uint64_t stride = 1;
+  int64_t newest_id = -1;
+  std::string newest;
+  const auto visit = [&](const RowReader& row, std::string_view path) {
+    if (!path.starts_with(data_path)) return absl::OkStatus();
+    path.remove_prefix(data_path.size());
+    if (row.Int(0) > newest_id) {
+      newest_id = row.Int(0);
+      newest = path;
+    }
+    if (seen++ % stride == 0) sample.emplace_back(path);
+    if (sample.size() == kMostRelocationProbes) {
+      for (size_t i = 1; i < sample.size() / 2; ++i) sample[i] = std::move(sample[2 * i]);
+      sample.resize(sample.size() / 2);
+      stride *= 2;
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(ForEachFileRow(view, directories, visit));
+  if (!newest.empty() && std::ranges::count(sample, newest) == 0) sample.push_back(newest);
+  return sample;
+}
+
+absl::Status RefuseTarget(const Relocation& relocation, std::string_view cause) {
+  return absl::FailedPreconditionError(
+      StrCat("cannot relocate to ", relocation.to, ": ", cause,
+             "; if only clients can see it, pass --skip-check (in SQL, skip_check => true)"));
+}
+
+// The verdict on a target that could not be probed.
+absl::StatusOr<std::vector<std::string>> JudgeProbeError(const Relocation& relocation,
+                                                         const absl::Status& error) {
+  if (IsMissingBucket(error)) {
+    return RefuseTarget(relocation, StrCat("its bucket does not exist (", MessageOf(error), ")"));
+  }
+  return std::vector{StrCat(relocation.to, " was not checked: ", MessageOf(error))};
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> CheckRelocationTarget(const ReadView& view,
+                                                               const Relocation& relocation) {
+  assert(relocation.to.ends_with('/'));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> sample,
+                         SampleOfFiles(view, relocation.from));
+  FileProbe probe;
+  // A lake without files needs no directory, but it needs its bucket. Any name shows that.
+  if (sample.empty()) {
+    const absl::Status asked = probe.Exists(StrCat(relocation.to, "probe")).status();
+    return asked.ok() ? std::vector<std::string>() : JudgeProbeError(relocation, asked);
+  }
+  std::vector<std::string_view> missing;
+  for (const std::string& file : sample) {
+    const absl::StatusOr<bool> exists = probe.Exists(StrCat(relocation.to, file));
+    if (!exists.ok()) return JudgeProbeError(relocation, exists.status());
+    if (!*exists) missing.push_back(file);
+  }
+  if (missing.empty()) return std::vector<std::string>();
+  const std::string finding =
+      StrCat(missing.size(), " of ", sample.size(), " sampled files are not there, such as ");
+  for (const std::string_view file : missing) {
+    const absl::StatusOr<bool> stayed = probe.Exists(StrCat(relocation.from, file));
+    if (!stayed.ok()) break;
+    if (*stayed) {
+      return RefuseTarget(relocation, StrCat(finding, file, ", which is still in ", relocation.from,
+                                             "; copy the files first"));
+    }
+  }
+  return std::vector{StrCat("as this machine sees ", relocation.to, ", ", finding, missing.front(),
+                            "; if the path is wrong, relocate again")};
+}
+
+}  // namespace varve::admin
