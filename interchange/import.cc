@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/failpoint.h"
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/uuid.h"
@@ -13,56 +14,45 @@
 #include "interchange/heal/healed_source.h"
 #include "interchange/import_plan.h"
 #include "interchange/location.h"
-#include "interchange/tables/source.h"
-#include "interchange/tables/value_conversion.h"
+#include "interchange/table_rows.h"
+#include "interchange/user_tables.h"
 
 namespace varve {
 namespace {
 
 constexpr uint64_t kRowsPerProgress = 4096;
 
-// Adds the rows of one table to the loader.
-class TableImport {
- public:
-  TableImport(CatalogSource& source, const TablePlan& plan, RelationRef relation,
-              BulkLoader& loader)
-      : source_(source),
-        plan_(plan),
-        relation_(std::move(relation)),
-        loader_(loader),
-        origin_(loader.AddOrigin(plan.table->origin)),
-        values_(relation_->columns.num_columns()),
-        scratch_(relation_->columns.num_columns()) {}
-
-  absl::Status AddRow(std::span<const SourceValue> row, uint64_t line) {
-    for (size_t i = 0; i < values_.size(); ++i) {
-      if (plan_.source_columns[i].has_value()) {
-        const absl::Status status =
-            ConvertValue(row[*plan_.source_columns[i]], relation_->columns.column(i).type,
-                         source_.blob_text(), &scratch_[i], &values_[i]);
-        if (!status.ok()) {
-          return absl::InvalidArgumentError(
-              StrCat(plan_.table->origin, " ", source_.line_noun(), " ", line, ", column ",
-                     relation_->columns.column(i).name, ": ", MessageOf(status)));
-        }
-      }
+// Loads the owner's tables by `load`, and enters them and all other objects in the summary.
+absl::Status LoadUserTables(SourceDatabase& database, const ImportOptions& options,
+                            ImportSummary* summary,
+                            absl::FunctionRef<absl::Status(const TablePlan&)> load) {
+  constexpr std::string_view kNotAskedFor = "only the lake was asked for";
+  if (options.lake_only) {
+    for (const SourceTable& table : database.user_tables()) {
+      summary->left_behind.push_back({.name = StrCat("table ", QuotedIfNeeded(table.name)),
+                                      .reason = std::string(kNotAskedFor)});
     }
-    return loader_.AddRow(*relation_, values_, origin_, line);
+  } else {
+    for (const TablePlan& table : PlanUserTables(database, &summary->left_behind)) {
+      VARVE_RETURN_IF_ERROR(load(table));
+      summary->user_tables.push_back(table.table->name);
+    }
   }
+  for (const SourceObject& object : database.objects()) {
+    if (object.statements.empty()) {
+      summary->left_behind.push_back(object);
+    } else if (options.lake_only) {
+      summary->left_behind.push_back({.name = object.name, .reason = std::string(kNotAskedFor)});
+    } else {
+      summary->definitions.push_back(object);
+    }
+  }
+  return absl::OkStatus();
+}
 
- private:
-  CatalogSource& source_;
-  const TablePlan& plan_;
-  RelationRef relation_;
-  BulkLoader& loader_;
-  uint32_t origin_;
-  std::vector<Datum> values_;  // absent columns stay NULL
-  std::vector<std::string> scratch_;
-};
-
-// Makes the catalog, without columnar files.
-absl::StatusOr<ImportSummary> Load(CatalogSource& source, const std::string& path,
-                                   const ImportOptions& options) {
+// Makes the catalog, without columnar files. `source` is `database`, or a healed view of it.
+absl::StatusOr<ImportSummary> Load(CatalogSource& source, SourceDatabase& database,
+                                   const std::string& path, const ImportOptions& options) {
   VARVE_ASSIGN_OR_RETURN(ImportPlan plan, PlanImport(source));
 
   ImportProgress progress{.total_bytes = source.total_bytes()};
@@ -84,29 +74,30 @@ absl::StatusOr<ImportSummary> Load(CatalogSource& source, const std::string& pat
 
   ImportSummary summary;
   summary.version = plan.version.text;
-  std::vector<RelationRef> relations;
-  for (const TablePlan& table : plan.tables) {
-    VARVE_ASSIGN_OR_RETURN(RelationRef relation, loader->AddRelation(table.relation));
-    summary.dynamic_relations += relation->dynamic ? 1 : 0;
-    relations.push_back(std::move(relation));
-  }
+  summary.warnings = database.warnings();
   for (RelationSchema& relation : plan.absent) {
     VARVE_RETURN_IF_ERROR(loader->AddRelation(std::move(relation)).status());
   }
-  for (size_t i = 0; i < plan.tables.size(); ++i) {
-    const TablePlan& table = plan.tables[i];
-    TableImport import(source, table, relations[i], *loader);
+  const auto load_table = [&](CatalogSource& from, const TablePlan& table) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const RelationRef relation, loader->AddRelation(table.relation));
+    ++summary.relations;
+    summary.dynamic_relations += relation->dynamic ? 1 : 0;
+    const uint32_t origin = loader->AddOrigin(table.table->origin);
     progress.relation = table.table->name;
-    VARVE_RETURN_IF_ERROR(
-        source.Read(*table.table, [&](std::span<const SourceValue> row, uint64_t line) {
-          if (++progress.rows % kRowsPerProgress == 0) {
-            progress.bytes = source.bytes_read();
-            report();
-          }
-          return import.AddRow(row, line);
-        }));
+    return ReadPlannedRows(from, table, [&](std::span<const Datum> values, uint64_t line) {
+      if (++progress.rows % kRowsPerProgress == 0) {
+        progress.bytes = source.bytes_read();
+        report();
+      }
+      return loader->AddRow(*relation, values, origin, line);
+    });
+  };
+  for (const TablePlan& table : plan.tables) {
+    VARVE_RETURN_IF_ERROR(load_table(source, table));
   }
-  summary.relations = plan.tables.size();
+  VARVE_RETURN_IF_ERROR(LoadUserTables(database, options, &summary, [&](const TablePlan& table) {
+    return load_table(database, table);
+  }));
   progress.relation = {};
   progress.bytes = source.bytes_read();
   progress.total_rows = progress.rows;
@@ -157,7 +148,7 @@ absl::Status RefuseIncurable(const std::vector<SourceFault>& faults) {
 }
 
 // Without options.heal it only completes the layout, and refuses rows that are wrong.
-absl::StatusOr<ImportSummary> LoadHealed(CatalogSource& source, const std::string& path,
+absl::StatusOr<ImportSummary> LoadHealed(SourceDatabase& source, const std::string& path,
                                          const ImportOptions& options) {
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<HealedSource> healed,
                          HealedSource::Open(&source, options.choices));
@@ -172,7 +163,7 @@ absl::StatusOr<ImportSummary> LoadHealed(CatalogSource& source, const std::strin
       return absl::InvalidArgumentError(StrCat(fault.place, ": ", fault.what));
     }
   }
-  VARVE_ASSIGN_OR_RETURN(ImportSummary summary, Load(*healed, path, load_options));
+  VARVE_ASSIGN_OR_RETURN(ImportSummary summary, Load(*healed, source, path, load_options));
   summary.source_faults = healed->diagnosis().faults;
   HealingOptions healing = {.choices = options.choices};
   std::erase_if(healing.choices, [&](const auto& choice) {  // the source's
@@ -194,9 +185,10 @@ absl::StatusOr<ImportSummary> LoadHealed(CatalogSource& source, const std::strin
 }
 
 // Everything that is wrong with a source that was refused, by healing a copy of it.
-absl::Status WithAllFaults(const absl::Status& refusal, CatalogSource& source,
+absl::Status WithAllFaults(const absl::Status& refusal, SourceDatabase& source,
                            ImportOptions options) {
   options.heal = true;
+  options.lake_only = true;
   std::error_code ignored;
   const std::string scratch =
       std::filesystem::temp_directory_path(ignored) / StrCat("varve-examined-", RandomUuid());
@@ -235,10 +227,10 @@ absl::Status WithAllFaults(const absl::Status& refusal, CatalogSource& source,
 
 absl::StatusOr<ImportSummary> ImportCatalog(std::string_view from, const std::string& path,
                                             const ImportOptions& options) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<CatalogSource> source, OpenSource(from));
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<SourceDatabase> source, OpenSourceDatabase(from));
   absl::StatusOr<ImportSummary> summary = options.heal || HasAnotherLayout(*source)
                                               ? LoadHealed(*source, path, options)
-                                              : Load(*source, path, options);
+                                              : Load(*source, *source, path, options);
   if (absl::IsInvalidArgument(summary.status()) && !options.heal) {
     return WithAllFaults(summary.status(), *source, options);
   }

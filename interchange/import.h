@@ -11,6 +11,7 @@
 //   - A column that DuckLake has not got is kept as an extra column when a declaration
 //     (schema.sql, the database's own) names it; in a header alone it is an error.
 //   - Every other table named ducklake_… is kept as a dynamic relation.
+//   - So are the owner's tables, where possible (user_tables.h). The summary names all the rest.
 //
 // Thread-safety: free functions; one import into one path at a time.
 #pragma once
@@ -25,6 +26,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/upkeep/compaction.h"
 #include "interchange/heal/diagnosis.h"
+#include "interchange/tables/source_database.h"
 #include "lake/heal/heal.h"
 #include "store/load/bulk_loader.h"
 
@@ -52,6 +54,8 @@ struct ImportOptions {
   uint64_t memory_bytes = uint64_t{128} << 20;
   // Called every few thousand rows.
   std::function<void(const ImportProgress&)> on_progress;
+  // Leaves the owner's tables, views and other objects behind.
+  bool lake_only = false;
 };
 
 struct ImportSummary {
@@ -65,6 +69,11 @@ struct ImportSummary {
   // What became of its columnar files. On error the row store answers until they are made
   // (CompactColumns).
   absl::StatusOr<CompactionSummary> columns = CompactionSummary();
+  std::vector<std::string> user_tables;  // the owner's tables that were copied
+  // Views, indexes and the like. They need an SQL session, so it is the caller who creates them.
+  std::vector<SourceObject> definitions;
+  std::vector<SourceObject> left_behind;
+  std::vector<std::string> warnings;  // what was assumed about the source
 };
 
 // Imports what `from` names (location.h) into a new catalog at `path`. Errors: InvalidArgument for

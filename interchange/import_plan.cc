@@ -130,26 +130,6 @@ absl::StatusOr<TablePlan> PlanBuiltin(const RelationSchema& relation, const Sour
   return plan;
 }
 
-absl::StatusOr<TablePlan> PlanDynamic(const SourceTable& table) {
-  TablePlan plan{.table = &table};
-  // Clients insert inlined rows without naming the columns.
-  std::vector<size_t> order(table.columns.size());
-  std::iota(order.begin(), order.end(), 0);
-  std::ranges::stable_sort(order, {}, [&](size_t i) { return table.columns[i].place; });
-  std::vector<ColumnSchema> columns;
-  for (const size_t i : order) {
-    columns.push_back(ToColumnSchema(table.columns[i]));
-    // Not every system says so of the columns of a primary key.
-    columns.back().nullable &= std::none_of(
-        table.primary_key.begin(), table.primary_key.end(),
-        [&](const std::string& name) { return EqualsIgnoreCase(name, columns.back().name); });
-    plan.source_columns.emplace_back(i);
-  }
-  VARVE_ASSIGN_OR_RETURN(plan.relation,
-                         MakeDynamicRelation(table.name, std::move(columns), table.primary_key));
-  return plan;
-}
-
 // Whether rows mean nothing without the column.
 bool IsEssential(const RelationSchema& relation, size_t column) {
   constexpr std::string_view kNames[] = {"value",       "sql",          "table_id",
@@ -176,6 +156,26 @@ bool HasSeveralLakes(CatalogSource& source) {
 }
 
 }  // namespace
+
+absl::StatusOr<TablePlan> PlanDynamic(const SourceTable& table) {
+  TablePlan plan{.table = &table};
+  // Clients insert inlined rows without naming the columns.
+  std::vector<size_t> order(table.columns.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::stable_sort(order, {}, [&](size_t i) { return table.columns[i].place; });
+  std::vector<ColumnSchema> columns;
+  for (const size_t i : order) {
+    columns.push_back(ToColumnSchema(table.columns[i]));
+    // Not every system says so of the columns of a primary key.
+    columns.back().nullable &= std::none_of(
+        table.primary_key.begin(), table.primary_key.end(),
+        [&](const std::string& name) { return EqualsIgnoreCase(name, columns.back().name); });
+    plan.source_columns.emplace_back(i);
+  }
+  VARVE_ASSIGN_OR_RETURN(plan.relation,
+                         MakeDynamicRelation(table.name, std::move(columns), table.primary_key));
+  return plan;
+}
 
 bool HasAnotherLayout(CatalogSource& source) {
   const SourceTable* const snapshots = FindTable(source, BuiltinRelationById(kSnapshot)->name);

@@ -33,6 +33,9 @@ struct ImportPlan {
 // FailedPrecondition for the version.
 absl::StatusOr<ImportPlan> PlanImport(CatalogSource& source);
 
+// For a table that DuckLake does not define. The table must outlive the plan.
+absl::StatusOr<TablePlan> PlanDynamic(const SourceTable& table);
+
 // Whether another writer than DuckDB made the tables, with fewer columns than DuckLake has but all
 // that cannot be worked out. Such a source is completed (heal/healed_source.h) before it is
 // planned.

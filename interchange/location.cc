@@ -78,6 +78,10 @@ absl::Status WithoutDuckDb() {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<CatalogSource>> OpenSource(std::string_view spec) {
+  return OpenSourceDatabase(spec);
+}
+
+absl::StatusOr<std::unique_ptr<SourceDatabase>> OpenSourceDatabase(std::string_view spec) {
   VARVE_ASSIGN_OR_RETURN(const Location parsed, ParseLocation(spec));
   switch (parsed.kind) {
     case Location::Kind::kCsv: return CsvSource::Open(parsed.place);

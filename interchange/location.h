@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "base/text.h"
-#include "interchange/tables/source.h"
+#include "interchange/tables/source_database.h"
 #include "interchange/tables/target.h"
 
 namespace varve {
@@ -19,6 +19,8 @@ namespace varve {
 // Errors: InvalidArgument for a spec of no such form, Unimplemented for duckdb: in a program built
 // without it, else what the source's opening says.
 absl::StatusOr<std::unique_ptr<CatalogSource>> OpenSource(std::string_view spec);
+// The same, for a caller that also wants what the source holds beside the catalog.
+absl::StatusOr<std::unique_ptr<SourceDatabase>> OpenSourceDatabase(std::string_view spec);
 
 // If OpenSource failed because the loaded DuckDB cannot read a file: the path of libduckdb-2.so
 // beside that library. Empty for other errors, and if it is not there.

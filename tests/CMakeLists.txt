@@ -101,6 +101,11 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
       COMMAND /usr/bin/python3 -B -m unittest tests.objects.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(tests/objects/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
   endforeach()
+  foreach(name other_objects csv_styles)
+    add_test(NAME tests/interchange/${name}_test
+      COMMAND /usr/bin/python3 -B -m unittest tests.interchange.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+    set_tests_properties(tests/interchange/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
+  endforeach()
   add_test(NAME tests/web/page_test
     COMMAND python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/web/page_test.py" $<TARGET_FILE:varve>
       "${PROJECT_SOURCE_DIR}/golden/data/ducklake-small")

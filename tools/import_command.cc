@@ -12,7 +12,9 @@
 #include <fstream>
 #include <iterator>
 
+#include "absl/strings/ascii.h"
 #include "admin/phrases.h"
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog.h"
@@ -21,12 +23,14 @@
 #include "objects/object_store.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
+#include "tools/import_definitions.h"
 #include "tools/lake_reports.h"
 #include "tools/progress.h"
 #include "tools/store_copy.h"
 #include "tools/tier_output.h"
 
 DEFINE_bool(keep_anomalies, false, "take rows that clash with others");
+DEFINE_bool(lake_only, false, "leave other tables and views behind");
 DEFINE_bool(heal, false, "mend what is broken");
 DEFINE_string(choose, "", "what a person decided");
 
@@ -62,6 +66,23 @@ absl::Status PrintHealing(const ImportSummary& summary) {
         StrCat("read ", summary.source_faults.size(), " fault(s) otherwise; ", report.conclusion);
   }
   return PrintReport(report, OutputFormat::kTable);
+}
+
+// One line for each object of the source that is not the lake's.
+void PrintOtherObjects(const ImportSummary& summary, const std::vector<std::string>& defined) {
+  const auto print = [](std::string line) {
+    std::ranges::replace_if(line, absl::ascii_iscntrl, ' ');
+    std::fprintf(stderr, "%s\n", line.c_str());
+  };
+  for (const std::string& table : summary.user_tables) {
+    print(StrCat("copied table ", QuotedIfNeeded(table)));
+  }
+  for (const std::string& name : defined) {
+    print(StrCat("copied ", name));
+  }
+  for (const SourceObject& object : summary.left_behind) {
+    print(StrCat("left behind ", object.name, ": ", object.reason));
+  }
 }
 
 // Starts this command again with the newer DuckDB, if that may read what was refused; else returns
@@ -121,15 +142,18 @@ absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/
   ImportOptions options;
   options.keep_anomalies = FLAGS_keep_anomalies;
   options.heal = FLAGS_heal;
+  options.lake_only = FLAGS_lake_only;
   absl::StatusOr<std::map<std::string, std::string, std::less<>>> choices =
       ParseChoices(FLAGS_choose);
   VARVE_RETURN_IF_ERROR(AsUsageError(choices.status()));
   options.choices = *std::move(choices);
   options.on_progress = [&](const ImportProgress& at) { Show(at, &progress); };
   ImportSummary summary;
+  std::vector<std::string> defined;
   std::string warning;
   const absl::Status made = MakeCatalogAt(given, [&](const std::string& path) -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(summary, ImportCatalog(FLAGS_from, path, options));
+    defined = CreateDefinitions(path, summary.definitions, &summary.left_behind);
     if (FLAGS_from.starts_with("csv:") && !FLAGS_heal) warning = WarningOfErrorsIn(path);
     return absl::OkStatus();
   });
@@ -146,6 +170,10 @@ absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/
   if (summary.load.anomalies > 0 && !FLAGS_heal) {  // healing says what became of each
     std::fprintf(stderr, "kept %s row(s) that clash with others; 'varve verify' lists them\n",
                  WithThousands(summary.load.anomalies).c_str());
+  }
+  PrintOtherObjects(summary, defined);
+  for (const std::string& assumption : summary.warnings) {
+    std::fprintf(stderr, "warning: %s\n", assumption.c_str());
   }
   std::fputs(warning.c_str(), stderr);
   PrintColumnsMade(summary.columns);
@@ -173,11 +201,13 @@ Command ImportCommand() {
           "csv:DIR (one ducklake_….csv per table, from PostgreSQL's COPY or DuckDB's EXPORT "
           "DATABASE).\n"
           "The import is atomic, and data files stay in place. It then builds the columnar\n"
-          "files; if that step fails, run 'varve compact'.",
+          "files; if that step fails, run 'varve compact'.\n"
+          "Other tables and views are copied where possible; the rest is listed as left behind.",
       .flags = {kCatalogFlag,
                 {"from", "SOURCE", "the catalog to import"},
                 {"heal", "", "repair inconsistent rows; see 'varve heal'"},
                 {"choose", "QUESTION=ANSWER,…", "resolve the repairs listed as 'to decide'"},
+                {"lake_only", "", "leave the source's other tables and views behind"},
                 {"keep_anomalies", "",
                  "accept duplicate keys and overlapping intervals where no key is declared"}},
       .run = RunImport};

@@ -92,6 +92,19 @@ absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(Notice notice
   return connection;
 }
 
+absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::OpenDirectory(
+    const std::string& path) {
+  std::unique_ptr<SqlConnection> connection(new SqlConnection);
+  VARVE_ASSIGN_OR_RETURN(connection->database_,
+                         sql::Database::Open(path, {.catalog = {.memory = MemoryMode::kOnDemand}}));
+  VARVE_ASSIGN_OR_RETURN(
+      connection->session_,
+      sql::Session::Open(connection->database_, {.events = EventsOf([](std::string_view) {}),
+                                                 .guard = GuardMode::kRefuse}));
+  connection->can_write_ = true;
+  return connection;
+}
+
 absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::OpenServed(
     const std::string& conninfo, Notice notice) {
   std::unique_ptr<SqlConnection> connection(new SqlConnection);

@@ -27,6 +27,9 @@ class SqlConnection {
   static absl::StatusOr<std::unique_ptr<SqlConnection>> Open(
       std::function<void(std::string_view notice)> notice);
 
+  // To the catalog in a directory, for writing. Notices are dropped.
+  static absl::StatusOr<std::unique_ptr<SqlConnection>> OpenDirectory(const std::string& path);
+
   // To a server. Errors: Unavailable.
   static absl::StatusOr<std::unique_ptr<SqlConnection>> OpenServed(
       const std::string& conninfo, std::function<void(std::string_view notice)> notice);

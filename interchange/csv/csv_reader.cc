@@ -80,6 +80,10 @@ CsvReader::Outcome CsvReader::ParseRecord() {
   raw_fields_.clear();
   line_ = next_line_;
   for (;;) {
+    size_t spaces = 0;
+    for (; options_.skips_spaces && !raw_fields_.empty() && p < limit && *p == ' '; ++p) {
+      ++spaces;
+    }
     if (p < limit && *p == options_.quote) {
       const char* const begin = ++p;
       bool doubled_quotes = false;
@@ -99,7 +103,7 @@ CsvReader::Outcome CsvReader::ParseRecord() {
         p += 2;
       }
       raw_fields_.push_back({static_cast<size_t>(begin - base), static_cast<size_t>(p - base),
-                             /*quoted=*/true, doubled_quotes});
+                             /*quoted=*/true, doubled_quotes, spaces});
       ++p;
     } else {
       const char* const begin = p;
@@ -113,7 +117,7 @@ CsvReader::Outcome CsvReader::ParseRecord() {
         return Outcome::kQuoteInside;
       }
       raw_fields_.push_back({static_cast<size_t>(begin - base), static_cast<size_t>(p - base),
-                             /*quoted=*/false, /*doubled_quotes=*/false});
+                             /*quoted=*/false, /*doubled_quotes=*/false, spaces});
     }
     if (p == limit) {
       break;  // the last record, without a line end
@@ -162,7 +166,8 @@ CsvReader::Outcome CsvReader::ParseRecord() {
       }
       end = out;
     }
-    fields_.push_back({std::string_view(begin, static_cast<size_t>(end - begin)), raw.quoted});
+    fields_.push_back({std::string_view(begin, static_cast<size_t>(end - begin)), raw.quoted,
+                       raw.skipped_spaces});
   }
   return Outcome::kRecord;
 }

@@ -32,11 +32,14 @@ struct CsvOptions {
   // What to pass over at the start of the file, and the number of lines in it.
   uint64_t skipped_bytes = 0;
   uint64_t skipped_lines = 0;
+  // Whether spaces behind a delimiter are no part of the field.
+  bool skips_spaces = false;
 };
 
 struct CsvField {
   std::string_view text;  // without quotes, doubled quotes made single
   bool quoted = false;
+  size_t skipped_spaces = 0;  // before it
 };
 
 class CsvReader {
@@ -84,6 +87,7 @@ class CsvReader {
     size_t end;
     bool quoted;
     bool doubled_quotes;
+    size_t skipped_spaces;
   };
 
   int file_;

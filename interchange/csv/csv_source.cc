@@ -3,16 +3,18 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <numeric>
 #include <optional>
 #include <sstream>
 #include <utility>
 
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "interchange/csv/csv_style.h"
 #include "interchange/csv/csv_writer.h"
 #include "interchange/csv/header_line.h"
 #include "interchange/csv/type_guess.h"
+#include "interchange/tables/script_objects.h"
 #include "relations/ducklake_version.h"
 #include "relations/inlined_names.h"
 #include "relations/relation_directory.h"
@@ -44,11 +46,16 @@ absl::StatusOr<std::optional<std::string>> ReadScript(const fs::path& path) {
   return text.str();
 }
 
+// Null if DuckLake does not define the table.
+RelationRef FindBuiltin(std::string_view table) {
+  for (const RelationRef& relation : BuiltinRelations()) {
+    if (EqualsIgnoreCase(relation->name, table)) return relation;
+  }
+  return nullptr;
+}
+
 bool IsBuiltin(std::string_view table) {
-  const std::vector<RelationRef>& relations = BuiltinRelations();
-  return std::any_of(relations.begin(), relations.end(), [&](const RelationRef& relation) {
-    return EqualsIgnoreCase(relation->name, table);
-  });
+  return FindBuiltin(table) != nullptr;
 }
 
 // Whether a column of inlined rows or deletes is one DuckLake itself adds, always a bigint.
@@ -106,14 +113,16 @@ absl::Status CheckAgainstSchema(const LoadedFile& file, const DeclaredTable* dec
   return absl::OkStatus();
 }
 
+bool HasFile(const DeclaredTable& table, const std::vector<LoadedFile>& files) {
+  return std::ranges::any_of(
+      files, [&](const LoadedFile& file) { return EqualsIgnoreCase(file.table, table.name); });
+}
+
 // No other table tells of inlined deletes, so without their file the rows would just come back.
 absl::Status CheckInlinedTablesHaveFiles(const SqlSchema& schema,
                                          const std::vector<LoadedFile>& files) {
   for (const DeclaredTable& table : schema.tables()) {
-    const auto holds_it = [&](const LoadedFile& file) {
-      return EqualsIgnoreCase(file.table, table.name);
-    };
-    if (ParseInlinedName(table.name).has_value() && std::ranges::none_of(files, holds_it)) {
+    if (ParseInlinedName(table.name).has_value() && !HasFile(table, files)) {
       return absl::InvalidArgumentError(
           StrCat(table.name, kExtension, " is missing; schema.sql declares that table"));
     }
@@ -121,8 +130,20 @@ absl::Status CheckInlinedTablesHaveFiles(const SqlSchema& schema,
   return absl::OkStatus();
 }
 
-bool AreBlank(std::span<const CsvField> fields) {
-  return std::ranges::all_of(fields, [](const CsvField& f) { return Trimmed(f.text).empty(); });
+bool IsDuckLakeTable(std::string_view table) {
+  return IsBuiltin(table) || ParseInlinedName(table).has_value();
+}
+
+size_t IndexOfColumn(const SourceTable& table, std::string_view name) {
+  const auto has_name = [&](const SourceColumn& c) { return EqualsIgnoreCase(c.name, name); };
+  return std::ranges::find_if(table.columns, has_name) - table.columns.begin();
+}
+
+// Whether the text for NULL could be a value of the type as well.
+bool CanSpellValue(std::string_view null_text, const Type& type, BlobText blob_text) {
+  std::string scratch;
+  Datum value;
+  return ParseDatum(type, null_text, blob_text, &scratch, &value).ok();
 }
 
 }  // namespace
@@ -130,7 +151,7 @@ bool AreBlank(std::span<const CsvField> fields) {
 CsvSource::CsvSource(std::string directory)
     : directory_(std::move(directory)), name_(StrCat("csv:", directory_)) {}
 
-absl::StatusOr<std::unique_ptr<CatalogSource>> CsvSource::Open(const std::string& directory) {
+absl::StatusOr<std::unique_ptr<SourceDatabase>> CsvSource::Open(const std::string& directory) {
   std::error_code error;
   const fs::file_status status = fs::status(directory, error);
   if (!fs::exists(status)) {
@@ -143,7 +164,7 @@ absl::StatusOr<std::unique_ptr<CatalogSource>> CsvSource::Open(const std::string
   }
   std::unique_ptr<CsvSource> source(new CsvSource(directory));
   VARVE_RETURN_IF_ERROR(source->FindFiles());
-  return std::unique_ptr<CatalogSource>(std::move(source));
+  return std::unique_ptr<SourceDatabase>(std::move(source));
 }
 
 absl::Status CsvSource::FindFiles() {
@@ -159,32 +180,61 @@ absl::Status CsvSource::FindFiles() {
           "taken from the values)");
     }
   }
-  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> load, ReadScript(directory / "load.sql"));
-  std::vector<LoadedFile> files;
-  if (load.has_value()) {
-    blob_text_ = BlobText::kEscaped;
-    VARVE_ASSIGN_OR_RETURN(files, ParseLoadScript(*load, "load.sql"));
-    std::erase_if(files, [](const LoadedFile& file) { return !IsCatalogTableName(file.table); });
-  } else {
-    std::error_code error;
-    for (const fs::directory_entry& entry : fs::directory_iterator(directory, error)) {
-      const std::string file = entry.path().filename().string();
-      if (IsCatalogTableName(file) && AsciiStrToLower(file).ends_with(kExtension)) {
-        files.push_back({.table = file.substr(0, file.size() - kExtension.size()),
-                         .file = file,
-                         .null_text = std::string(kCsvNull)});
-      }
-    }
-    if (error) {
-      return absl::UnavailableError(StrCat("cannot list ", directory_, ": ", error.message()));
-    }
-    std::sort(files.begin(), files.end(),
-              [](const LoadedFile& a, const LoadedFile& b) { return a.table < b.table; });
-  }
+  VARVE_ASSIGN_OR_RETURN(const std::vector<LoadedFile> files, ListFiles());
   for (const LoadedFile& file : files) {
-    VARVE_RETURN_IF_ERROR(AddTable(file));
+    const absl::Status added = AddFile(file);
+    if (!added.ok() && IsCatalogTableName(file.table)) {
+      return added;
+    }
+    if (!added.ok()) {
+      LeaveBehind(StrCat("table ", QuotedIfNeeded(file.table)), MessageOf(added));
+    }
+  }
+  for (const DeclaredTable& table : schema_.tables()) {
+    if (!IsDuckLakeTable(table.name) && !HasFile(table, files) && !IsMadeByExport(table.name)) {
+      LeaveBehind(StrCat("table ", QuotedIfNeeded(table.name)), "it has no CSV file");
+    }
+  }
+  const auto quoting = std::ranges::count_if(files_, [](const auto& entry) {
+    const File& file = entry.second;
+    return file.quotes_null && file.null_text == kCsvNull && IsBuiltin(file.table);
+  });
+  if (quoting > 0) {
+    Warn(StrCat("every field is quoted in ", quoting,
+                " of DuckLake's tables, so \"\\N\" is read as NULL there, also in "
+                "comments, defaults and statistics"));
+  }
+  if (schema.has_value()) {
+    // Only DuckDB writes a load.sql beside definitions other than tables.
+    const bool is_of_duckdb = blob_text_ == BlobText::kEscaped;
+    AddObjects(
+        ObjectsInScript(*schema, is_of_duckdb ? SqlDialect::kDuckDb : SqlDialect::kPostgres));
   }
   return CheckInlinedTablesHaveFiles(schema_, files);
+}
+
+absl::StatusOr<std::vector<LoadedFile>> CsvSource::ListFiles() {
+  const fs::path directory(directory_);
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> load, ReadScript(directory / "load.sql"));
+  if (load.has_value()) {
+    blob_text_ = BlobText::kEscaped;
+    return ParseLoadScript(*load, "load.sql");
+  }
+  std::vector<LoadedFile> files;
+  std::error_code error;
+  for (const fs::directory_entry& entry : fs::directory_iterator(directory, error)) {
+    const std::string file = entry.path().filename().string();
+    if (AsciiStrToLower(file).ends_with(kExtension)) {
+      files.push_back({.table = file.substr(0, file.size() - kExtension.size()),
+                       .file = file,
+                       .null_text = std::string(kCsvNull)});
+    }
+  }
+  if (error) {
+    return absl::UnavailableError(StrCat("cannot list ", directory_, ": ", error.message()));
+  }
+  std::ranges::sort(files, {}, &LoadedFile::table);
+  return files;
 }
 
 absl::StatusOr<std::unique_ptr<CsvReader>> CsvSource::OpenFile(const File& file) const {
@@ -194,8 +244,14 @@ absl::StatusOr<std::unique_ptr<CsvReader>> CsvSource::OpenFile(const File& file)
 absl::StatusOr<std::vector<std::string>> CsvSource::ReadHeader(File* file) const {
   const DeclaredTable* const declared = schema_.Find(file->table);
   const std::vector<std::string> known = KnownColumns(file->table, declared);
-  VARVE_ASSIGN_OR_RETURN(file->options, FindHeaderLine((fs::path(directory_) / file->file).string(),
-                                                       file->file, known, file->options));
+  const std::string path = (fs::path(directory_) / file->file).string();
+  VARVE_ASSIGN_OR_RETURN(file->options, FindHeaderLine(path, file->file, known, file->options));
+  VARVE_ASSIGN_OR_RETURN(
+      const CsvStyle style,
+      DetectCsvStyle(path, file->file, file->options,
+                     {.null_text = file->null_text, .rows_suffice = IsDuckLakeTable(file->table)}));
+  file->options.skips_spaces = style.has_spaces;
+  file->quotes_null = style.quotes_null;
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<CsvReader> reader, OpenFile(*file));
   VARVE_ASSIGN_OR_RETURN(const bool has_header, reader->Next());
   if (!has_header) {
@@ -221,16 +277,19 @@ absl::StatusOr<std::vector<std::string>> CsvSource::ReadHeader(File* file) const
   return names;
 }
 
-absl::Status CsvSource::AddTable(const LoadedFile& loaded) {
+absl::Status CsvSource::AddFile(const LoadedFile& loaded) {
   File file{loaded, {.delimiter = loaded.delimiter, .quote = loaded.quote}};
-  for (const SourceTable& other : tables_) {
-    if (EqualsIgnoreCase(other.name, file.table)) {
-      return absl::InvalidArgumentError(StrCat(directory_, ": both ", other.origin, " and ",
+  for (const auto& [name, other] : files_) {
+    if (EqualsIgnoreCase(name, file.table)) {
+      return absl::InvalidArgumentError(StrCat(directory_, ": both ", other.file, " and ",
                                                file.file, " hold table ", file.table,
                                                "; remove one"));
     }
   }
   const DeclaredTable* declared = schema_.Find(file.table);
+  if (declared == nullptr && !IsCatalogTableName(file.table) && !IsMadeByExport(file.table)) {
+    return absl::InvalidArgumentError(StrCat("no schema.sql declares the columns of ", file.file));
+  }
   SourceTable table;
   table.name = file.table;
   table.origin = file.file;
@@ -273,25 +332,70 @@ absl::Status CsvSource::AddTable(const LoadedFile& loaded) {
   if (!all_declared && !IsBuiltin(table.name)) {
     VARVE_RETURN_IF_ERROR(GuessTypes(file, &table));
   }
+  if (declared != nullptr && !IsCatalogTableName(table.name)) {
+    for (const DeclaredColumn& column : declared->columns) {
+      if (IndexOfColumn(table, column.name) == table.columns.size()) {
+        LeaveBehind(StrCat("column ", QuotedIfNeeded(table.name), ".", QuotedIfNeeded(column.name)),
+                    StrCat(file.file, " lacks it"));
+      }
+    }
+  }
   std::error_code error;
   total_bytes_ += fs::file_size(fs::path(directory_) / file.file, error);
-  tables_.push_back(std::move(table));
-  files_.push_back(file);
-  bytes_read_.push_back(0);
+  files_.emplace(table.name, std::move(file));
+  AddTable(std::move(table));
   return absl::OkStatus();
 }
 
-void CsvSource::ToValues(const LoadedFile& file, const SourceTable& table,
-                         std::span<const CsvField> fields, std::vector<SourceValue>* values) const {
-  values->clear();
-  for (size_t i = 0; i < fields.size(); ++i) {
-    const CsvField& field = fields[i];
-    const bool is_null =
-        !field.quoted && field.text == file.null_text &&
-        (file.never_null.empty() || !Contains(file.never_null, table.columns[i].name));
-    values->push_back({.kind = is_null ? SourceValue::Kind::kNull : SourceValue::Kind::kText,
-                       .text = field.text});
+absl::StatusOr<std::set<std::string>> CsvSource::StringColumnsOf(int64_t table_id) {
+  std::set<std::string> names;
+  for (const SourceTable& table : tables()) {
+    const size_t id = IndexOfColumn(table, "table_id");
+    const size_t name = IndexOfColumn(table, "column_name");
+    const size_t type = IndexOfColumn(table, "column_type");
+    if (!EqualsIgnoreCase(table.name, BuiltinRelationById(kColumn)->name) ||
+        std::max({id, name, type}) == table.columns.size()) {
+      continue;
+    }
+    VARVE_RETURN_IF_ERROR(Read(table, [&](std::span<const SourceValue> row, uint64_t /*line*/) {
+      if (ParseNumber<int64_t>(row[id].text) == table_id &&
+          EqualsIgnoreCase(row[type].text, "varchar")) {
+        names.insert(AsciiStrToLower(row[name].text));
+      }
+      return absl::OkStatus();
+    }));
   }
+  return names;
+}
+
+absl::StatusOr<std::vector<bool>> CsvSource::AmbiguousColumns(const File& file,
+                                                              const SourceTable& table) {
+  std::vector<bool> is_ambiguous(table.columns.size());
+  if (!file.quotes_null) {
+    return is_ambiguous;
+  }
+  const RelationRef builtin = FindBuiltin(table.name);
+  const std::optional<InlinedName> inlined = ParseInlinedName(table.name);
+  std::set<std::string> strings;
+  if (inlined.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(strings, StringColumnsOf(inlined->table_id));
+  }
+  for (size_t i = 0; i < table.columns.size(); ++i) {
+    const SourceColumn& column = table.columns[i];
+    const std::optional<size_t> own =
+        builtin == nullptr ? std::nullopt : builtin->columns.Find(column.name);
+    const Type type = own.has_value() ? builtin->columns.column(*own).type
+                                      : TypeFromDeclaration(column.declared_type);
+    if (own.has_value() && file.null_text == kCsvNull) {
+      continue;  // Most of DuckLake's optional texts are NULL, and \N is no name, path or type.
+    }
+    if (inlined.has_value() && !file.null_text.empty() &&
+        !strings.contains(AsciiStrToLower(column.name))) {
+      continue;  // Dates, lists and the like are inlined as text, but never as this one.
+    }
+    is_ambiguous[i] = CanSpellValue(file.null_text, type, blob_text_);
+  }
+  return is_ambiguous;
 }
 
 absl::Status CsvSource::ReadRows(const File& file, const SourceTable& table, RowVisitor visitor,
@@ -300,7 +404,8 @@ absl::Status CsvSource::ReadRows(const File& file, const SourceTable& table, Row
   std::vector<SourceValue> values;
   bool is_header = file.header;
   // A row of DuckLake has a key. In other tables, a row of empty values is a row.
-  const bool has_key = IsBuiltin(table.name) || ParseInlinedName(table.name).has_value();
+  const bool has_key = IsDuckLakeTable(table.name);
+  VARVE_ASSIGN_OR_RETURN(const std::vector<bool> is_ambiguous, AmbiguousColumns(file, table));
   for (;;) {
     VARVE_ASSIGN_OR_RETURN(const bool more, reader->Next());
     *bytes_consumed = reader->bytes_consumed();
@@ -326,7 +431,22 @@ absl::Status CsvSource::ReadRows(const File& file, const SourceTable& table, Row
               ? StrCat("; the value of column ", table.columns[fields.size()].name, " is missing")
               : StrCat("; too many, the first one is '", fields[table.columns.size()].text, "'")));
     }
-    ToValues(file, table, fields, &values);
+    values.clear();
+    for (size_t i = 0; i < width; ++i) {
+      const SourceColumn& column = table.columns[i];
+      const CsvField& field = fields[i];
+      const bool is_null = field.text == file.null_text &&
+                           (!field.quoted || (file.quotes_null && !column.not_null)) &&
+                           !Contains(file.never_null, column.name);
+      if (is_null && is_ambiguous[i]) {
+        return absl::InvalidArgumentError(StrCat(
+            file.file, " line ", reader->line(), ", column ", column.name, ": \"", field.text,
+            "\" may be NULL or text, because the file quotes every field; write NULL without "
+            "quotes, or quote only the fields that need it"));
+      }
+      values.push_back({.kind = is_null ? SourceValue::Kind::kNull : SourceValue::Kind::kText,
+                        .text = field.text});
+    }
     VARVE_RETURN_IF_ERROR(visitor(values, reader->line()));
   }
 }
@@ -357,12 +477,16 @@ absl::Status CsvSource::GuessTypes(const File& file, SourceTable* table) {
 }
 
 absl::Status CsvSource::Read(const SourceTable& table, RowVisitor visitor) {
-  const auto index = static_cast<size_t>(&table - tables_.data());
-  return ReadRows(files_[index], table, visitor, &bytes_read_[index]);
+  File& file = files_.at(table.name);
+  return ReadRows(file, table, visitor, &file.bytes_read);
 }
 
 uint64_t CsvSource::bytes_read() const {
-  return std::accumulate(bytes_read_.begin(), bytes_read_.end(), uint64_t{0});
+  uint64_t bytes = 0;
+  for (const auto& [table, file] : files_) {
+    bytes += file.bytes_read;
+  }
+  return bytes;
 }
 
 }  // namespace varve

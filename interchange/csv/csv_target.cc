@@ -67,6 +67,10 @@ CsvTarget::CsvTarget(std::unique_ptr<WorkDirectory> work, const CsvDialect& dial
 
 absl::Status CsvTarget::BeginTable(const TargetTable& table) {
   VARVE_RETURN_IF_ERROR(FinishTable());
+  if (table.name.find('/') != std::string::npos) {
+    return absl::FailedPreconditionError(StrCat("the name of table ", QuoteSqlName(table.name),
+                                                " cannot be that of a CSV file; rename the table"));
+  }
   VARVE_ASSIGN_OR_RETURN(file_, FileWriter::Create(StrCat(directory_, "/", table.name, ".csv")));
   types_.clear();
   holds_text_.clear();
@@ -95,10 +99,10 @@ absl::Status CsvTarget::BeginTable(const TargetTable& table) {
   }
   schema_sql_.append("\n);\n");
   if (dialect_.blob_text == BlobText::kEscaped) {
-    StrAppend(
-        &load_sql_, "COPY ", QuoteSqlName(table.name), " FROM '", table.name,
-        ".csv' (FORMAT csv, HEADER true, DELIMITER ',', QUOTE '\"', ESCAPE '\"', NULLSTR '\\N', "
-        "ALLOW_QUOTED_NULLS false);\n");
+    StrAppend(&load_sql_, "COPY ", QuoteSqlName(table.name), " FROM ",
+              QuoteSqlString(StrCat(table.name, ".csv")),
+              " (FORMAT csv, HEADER true, DELIMITER ',', QUOTE '\"', ESCAPE '\"', NULLSTR '\\N', "
+              "ALLOW_QUOTED_NULLS false);\n");
   }
   return absl::OkStatus();
 }

@@ -11,6 +11,7 @@
 #include "base/type.h"
 #include "interchange/duckdb/duckdb_library.h"
 #include "interchange/tables/declared_types.h"
+#include "interchange/tables/script_objects.h"
 
 namespace varve {
 namespace {
@@ -77,8 +78,8 @@ std::string Projection(const SourceColumn& column, const std::string& stored) {
 DuckDbSource::DuckDbSource(std::unique_ptr<DuckDbConnection> connection, const std::string& path)
     : connection_(std::move(connection)), name_(StrCat("duckdb:", path)) {}
 
-absl::StatusOr<std::unique_ptr<CatalogSource>> DuckDbSource::Open(const std::string& path,
-                                                                  const std::string& schema) {
+absl::StatusOr<std::unique_ptr<SourceDatabase>> DuckDbSource::Open(const std::string& path,
+                                                                   const std::string& schema) {
   std::error_code error;
   if (!std::filesystem::exists(path, error)) {
     return absl::NotFoundError(
@@ -101,13 +102,16 @@ absl::StatusOr<std::unique_ptr<CatalogSource>> DuckDbSource::Open(const std::str
   std::unique_ptr<DuckDbSource> source(new DuckDbSource(std::move(connection), path));
   VARVE_RETURN_IF_ERROR(source->ChooseSchema(path, schema));
   VARVE_RETURN_IF_ERROR(source->ListTables());
-  if (source->tables_.empty()) {
+  if (source->tables().empty()) {
     return absl::InvalidArgumentError(
         StrCat(path,
                " is a DuckDB file but no DuckLake catalog: no table of it is named "
                "ducklake_…"));
   }
-  return std::unique_ptr<CatalogSource>(std::move(source));
+  if (const absl::Status listed = source->ListObjects(); !listed.ok()) {
+    source->LeaveBehind("objects other than tables", MessageOf(listed));
+  }
+  return std::unique_ptr<SourceDatabase>(std::move(source));
 }
 
 std::string DuckDbSource::NewerLibraryFor(const absl::Status& refusal) {
@@ -146,9 +150,13 @@ absl::Status DuckDbSource::ChooseSchema(const std::string& path, const std::stri
                  : StrCat("; name one with duckdb:FILE?schema=NAME, of: ", StrJoin(lakes, ", "))));
 }
 
+std::string DuckDbSource::InSchema() const {
+  return StrCat("database_name = 'lake' AND schema_name = ", QuoteSqlString(schema_));
+}
+
 absl::Status DuckDbSource::ListTables() {
-  const std::string in_schema =
-      StrCat("database_name = 'lake' AND schema_name = ", QuoteSqlString(schema_));
+  const std::string in_schema = InSchema();
+  std::vector<SourceTable> tables;
   DeclaredTypes declared_types;
   bool has_declared_types = false;
   std::map<std::string, std::vector<std::string>> keys;
@@ -160,22 +168,23 @@ absl::Status DuckDbSource::ListTables() {
         return absl::OkStatus();
       }));
   VARVE_RETURN_IF_ERROR(connection_->Query(
-      StrCat("SELECT table_name, column_name, data_type, CAST(is_nullable AS BIGINT) "
+      StrCat("SELECT table_name, column_name, data_type, CAST(is_nullable AS BIGINT), "
+             "CAST(table_oid IN (SELECT view_oid FROM duckdb_views()) AS BIGINT) "
              "FROM duckdb_columns() WHERE ",
              in_schema, " ORDER BY table_name, column_index"),
       [&](std::span<const SourceValue> row) {
         const std::string name(row[0].text);
         has_declared_types = has_declared_types || name == kDeclaredTypesTable;
-        if (!IsCatalogTableName(name)) {
+        if (const bool is_view = row[4].integer != 0; is_view && !IsCatalogTableName(name)) {
           return absl::OkStatus();
         }
-        if (tables_.empty() || tables_.back().name != name) {
-          tables_.push_back({.name = name, .origin = name, .primary_key = keys[name]});
+        if (tables.empty() || tables.back().name != name) {
+          tables.push_back({.name = name, .origin = name, .primary_key = keys[name]});
         }
-        tables_.back().columns.push_back({.name = std::string(row[1].text),
-                                          .declared_type = std::string(row[2].text),
-                                          .declared = true,
-                                          .not_null = row[3].integer == 0});
+        tables.back().columns.push_back({.name = std::string(row[1].text),
+                                         .declared_type = std::string(row[2].text),
+                                         .declared = true,
+                                         .not_null = row[3].integer == 0});
         return absl::OkStatus();
       }));
   if (has_declared_types) {
@@ -187,7 +196,7 @@ absl::Status DuckDbSource::ListTables() {
                              return absl::OkStatus();
                            }));
   }
-  for (SourceTable& table : tables_) {
+  for (SourceTable& table : tables) {
     for (SourceColumn& column : table.columns) {
       const std::string stored = column.declared_type;
       if (const std::string_view type = declared_types.Find(table.name, column.name);
@@ -196,8 +205,49 @@ absl::Status DuckDbSource::ListTables() {
       }
       projections_[table.name].push_back(Projection(column, stored));
     }
+    AddTable(std::move(table));
   }
   return absl::OkStatus();
+}
+
+absl::Status DuckDbSource::ListObjects() {
+  // Each row is a name and a statement, which is abridged if Varve cannot run it anyway.
+  constexpr std::string_view kDefinitions = R"(
+    SELECT name, sql FROM (
+      SELECT database_name, schema_name, '' AS name, sql FROM duckdb_tables()
+      UNION ALL SELECT database_name, schema_name, view_name, sql FROM duckdb_views()
+        WHERE NOT internal
+      UNION ALL SELECT database_name, schema_name, '', sql FROM duckdb_indexes()
+      UNION ALL SELECT database_name, schema_name, '', sql FROM duckdb_sequences()
+      UNION ALL SELECT database_name, schema_name, '',
+          printf('CREATE TYPE "%s"', replace(type_name, '"', '""'))
+        FROM duckdb_types() WHERE NOT internal
+      UNION ALL SELECT DISTINCT database_name, schema_name, '',
+          printf('CREATE MACRO "%s"', replace(function_name, '"', '""'))
+        FROM duckdb_functions() WHERE NOT internal
+      UNION ALL SELECT database_name, schema_name, '', printf($$COMMENT ON TABLE "%s" IS '%s'$$,
+          replace(table_name, '"', '""'), replace(comment, $$'$$, $$''$$))
+        FROM duckdb_tables()
+      UNION ALL SELECT database_name, schema_name, '', printf($$COMMENT ON COLUMN "%s"."%s" IS '%s'$$,
+          replace(table_name, '"', '""'), replace(column_name, '"', '""'),
+          replace(comment, $$'$$, $$''$$))
+        FROM duckdb_columns())
+    WHERE sql IS NOT NULL AND )";
+  VARVE_RETURN_IF_ERROR(connection_->Query(
+      StrCat(kDefinitions, InSchema(), " ORDER BY sql"), [&](std::span<const SourceValue> row) {
+        if (!IsCatalogTableName(row[0].text)) {  // Such a view is read as a table.
+          AddObjects(ObjectsInScript(row[1].text, SqlDialect::kDuckDb));
+        }
+        return absl::OkStatus();
+      }));
+  return connection_->Query(
+      StrCat("SELECT DISTINCT schema_name FROM duckdb_columns() WHERE database_name = 'lake' "
+             "AND NOT internal AND schema_name <> ",
+             QuoteSqlString(schema_), " ORDER BY 1"),
+      [&](std::span<const SourceValue> row) {
+        LeaveBehind(StrCat("schema ", QuotedIfNeeded(row[0].text)), "an import reads one schema");
+        return absl::OkStatus();
+      });
 }
 
 absl::Status DuckDbSource::Read(const SourceTable& table, RowVisitor visitor) {

@@ -7,22 +7,21 @@
 #include <vector>
 
 #include "interchange/duckdb/duckdb_connection.h"
-#include "interchange/tables/source.h"
+#include "interchange/tables/source_database.h"
 
 namespace varve {
 
-class DuckDbSource : public CatalogSource {
+class DuckDbSource : public SourceDatabase {
  public:
   // `schema`: empty for main, or else the only one that has a lake.
   // Errors: NotFound (no such file), InvalidArgument (no DuckDB file, or one without DuckLake
   // tables), Unavailable (in use), FailedPrecondition (no library, or a file newer than it).
-  static absl::StatusOr<std::unique_ptr<CatalogSource>> Open(const std::string& path,
-                                                             const std::string& schema = "");
+  static absl::StatusOr<std::unique_ptr<SourceDatabase>> Open(const std::string& path,
+                                                              const std::string& schema = "");
   // See NewerDuckDbLibraryFor (interchange/location.h).
   static std::string NewerLibraryFor(const absl::Status& refusal);
 
   const std::string& name() const override { return name_; }
-  const std::vector<SourceTable>& tables() const override { return tables_; }
   absl::Status Read(const SourceTable& table, RowVisitor visitor) override;
   std::string_view line_noun() const override { return "row"; }
 
@@ -30,11 +29,13 @@ class DuckDbSource : public CatalogSource {
   DuckDbSource(std::unique_ptr<DuckDbConnection> connection, const std::string& path);
   absl::Status ChooseSchema(const std::string& path, const std::string& named);
   absl::Status ListTables();
+  absl::Status ListObjects();
+  // The condition on DuckDB's listings.
+  std::string InSchema() const;
 
   std::unique_ptr<DuckDbConnection> connection_;
   std::string name_;
   std::string schema_ = "main";
-  std::vector<SourceTable> tables_;
   std::map<std::string, std::vector<std::string>> projections_;  // by table, one a column
 };
 

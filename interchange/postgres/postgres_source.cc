@@ -5,6 +5,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "interchange/postgres/postgres_objects.h"
 #include "interchange/tables/declared_types.h"
 
 namespace varve {
@@ -69,8 +70,8 @@ void ParseCopyLine(std::string* line, std::vector<SourceValue>* values) {
   }
 }
 
-absl::StatusOr<std::unique_ptr<CatalogSource>> PostgresSource::Open(const std::string& conninfo,
-                                                                    const std::string& schema) {
+absl::StatusOr<std::unique_ptr<SourceDatabase>> PostgresSource::Open(const std::string& conninfo,
+                                                                     const std::string& schema) {
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<PostgresConnection> connection,
                          PostgresConnection::Connect(conninfo));
   std::unique_ptr<PostgresSource> source(new PostgresSource(std::move(connection)));
@@ -78,7 +79,10 @@ absl::StatusOr<std::unique_ptr<CatalogSource>> PostgresSource::Open(const std::s
       source->connection_->Query("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY").status());
   VARVE_RETURN_IF_ERROR(source->FindSchema(schema));
   VARVE_RETURN_IF_ERROR(source->ListTables());
-  return std::unique_ptr<CatalogSource>(std::move(source));
+  if (const absl::Status listed = source->ListObjects(); !listed.ok()) {
+    source->LeaveBehind("objects other than tables", MessageOf(listed));
+  }
+  return std::unique_ptr<SourceDatabase>(std::move(source));
 }
 
 absl::Status PostgresSource::FindSchema(std::string schema) {
@@ -147,16 +151,18 @@ absl::Status PostgresSource::ListTables() {
           "JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid "
           "LEFT JOIN pg_catalog.pg_index i ON i.indrelid = c.oid AND i.indisprimary "
           "WHERE n.nspname = $1 AND c.relkind IN ('r', 'p', 'f', 'v', 'm') "
-          "AND (pg_catalog.starts_with(c.relname::pg_catalog.text, 'ducklake_') OR c.relname = $2) "
+          "AND (pg_catalog.starts_with(c.relname::pg_catalog.text, 'ducklake_') OR c.relname = $2 "
+          "OR c.relkind IN ('r', 'p') AND NOT c.relispartition AND c.oid NOT IN "
+          "(SELECT objid FROM pg_catalog.pg_depend WHERE deptype = 'e')) "
           "AND a.attnum > 0 AND NOT a.attisdropped "
           "ORDER BY c.relname COLLATE \"C\", a.attnum",
           {schema_, std::string(kDefinitionsTable)}));
+  std::vector<SourceTable> tables;
   std::vector<std::pair<int, std::string>> key;
   for (int row = 0; row < columns.rows(); ++row) {
     const std::string table(columns.text(row, 0));
-    if (tables_.empty() || tables_.back().name != table) {
-      tables_.push_back({.name = table, .origin = table});
-      is_bytea_.emplace_back();
+    if (tables.empty() || tables.back().name != table) {
+      tables.push_back({.name = table, .origin = table});
     }
     SourceColumn column{.name = std::string(columns.text(row, 1)),
                         .declared_type = std::string(columns.text(row, 2)),
@@ -169,22 +175,88 @@ absl::Status PostgresSource::ListTables() {
       // Columns come in the table's order; the key's own order is restored behind the last one.
       key.emplace_back(std::stoi(std::string(columns.text(row, 5))), column.name);
     }
-    is_bytea_.back().push_back(columns.text(row, 4) == "t");
-    tables_.back().columns.push_back(std::move(column));
+    is_bytea_[table].push_back(columns.text(row, 4) == "t");
+    tables.back().columns.push_back(std::move(column));
     const bool last_column = row + 1 == columns.rows() || columns.text(row + 1, 0) != table;
     if (last_column) {
       std::sort(key.begin(), key.end());
       for (auto& [place, name] : key) {
-        tables_.back().primary_key.push_back(std::move(name));
+        tables.back().primary_key.push_back(std::move(name));
       }
       key.clear();
     }
   }
+  for (SourceTable& table : tables) {
+    AddTable(std::move(table));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status PostgresSource::InSavepoint(absl::FunctionRef<absl::Status()> step) {
+  VARVE_RETURN_IF_ERROR(connection_->Query("SAVEPOINT step").status());
+  absl::Status status = step();
+  // libpq discards the rest of an unfinished COPY before it sends the next command.
+  status.Update(connection_->Query("ROLLBACK TO step").status());
+  status.Update(connection_->Query("RELEASE step").status());
+  return status;
+}
+
+absl::Status PostgresSource::ListObjects() {
+  VARVE_ASSIGN_OR_RETURN(const PostgresResult version,
+                         connection_->Query("SELECT pg_catalog.version()"));
+  if (version.text(0, 0).find("(Varve") != std::string_view::npos) {
+    LeaveBehind("any users, grants, pins, branches and tags", "a checkpoint would keep them");
+    return InSavepoint([&] { return AddHiddenDefinitions(); });
+  }
+  return InSavepoint([&]() -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const std::vector<SourceObject> objects,
+                           ListPostgresObjects(connection_.get(), schema_));
+    AddObjects(objects);
+    return absl::OkStatus();
+  });
+}
+
+// A Varve server keeps its views and the like in a table that it does not list, and has that table
+// only while there are any.
+absl::Status PostgresSource::AddHiddenDefinitions() {
+  constexpr std::string_view kUndefinedTable = "42P01";
+  constexpr Oid kBigintType = 20;
+  const std::string query =
+      StrCat("SELECT * FROM ", QuoteSqlName(schema_), ".", kDefinitionsTable, " LIMIT 0");
+  const PostgresResult result(PQexec(connection_->handle(), query.c_str()));
+  if (PQresultStatus(result.get()) != PGRES_TUPLES_OK) {
+    const char* const state = PQresultErrorField(result.get(), PG_DIAG_SQLSTATE);
+    return state != nullptr && state == kUndefinedTable
+               ? absl::OkStatus()
+               : absl::UnavailableError(PQresultErrorMessage(result.get()));
+  }
+  SourceTable table{.name = std::string(kDefinitionsTable),
+                    .origin = std::string(kDefinitionsTable),
+                    .primary_key = {"definition_id"}};
+  for (int i = 0; i < PQnfields(result.get()); ++i) {
+    table.columns.push_back(
+        {.name = PQfname(result.get(), i),
+         .declared_type = PQftype(result.get(), i) == kBigintType ? "bigint" : "varchar",
+         .declared = true});
+  }
+  is_bytea_[table.name].resize(table.columns.size());
+  AddTable(std::move(table));
   return absl::OkStatus();
 }
 
 absl::Status PostgresSource::Read(const SourceTable& table, RowVisitor visitor) {
-  const std::vector<bool>& is_bytea = is_bytea_[static_cast<size_t>(&table - tables_.data())];
+  if (IsCatalogTableName(table.name)) {
+    return CopyRows(table, visitor);
+  }
+  return InSavepoint([&]() -> absl::Status {
+    // A policy that hides rows then causes an error, and not an incomplete copy.
+    VARVE_RETURN_IF_ERROR(connection_->Query("SET LOCAL row_security = off").status());
+    return CopyRows(table, visitor);
+  });
+}
+
+absl::Status PostgresSource::CopyRows(const SourceTable& table, RowVisitor visitor) {
+  const std::vector<bool>& is_bytea = is_bytea_.at(table.name);
   std::vector<std::string> names;
   for (const SourceColumn& column : table.columns) {
     names.push_back(QuoteSqlName(column.name));

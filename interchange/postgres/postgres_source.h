@@ -2,25 +2,25 @@
 // COPY … TO STDOUT, row by row.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "interchange/postgres/postgres_connection.h"
-#include "interchange/tables/source.h"
+#include "interchange/tables/source_database.h"
 
 namespace varve {
 
-class PostgresSource : public CatalogSource {
+class PostgresSource : public SourceDatabase {
  public:
   // `schema` empty: the one schema of the database that holds a table ducklake_metadata.
   // Errors: Unavailable (no connection), NotFound (no such schema), InvalidArgument (no DuckLake
   // there, or several and no schema named).
-  static absl::StatusOr<std::unique_ptr<CatalogSource>> Open(const std::string& conninfo,
-                                                             const std::string& schema);
+  static absl::StatusOr<std::unique_ptr<SourceDatabase>> Open(const std::string& conninfo,
+                                                              const std::string& schema);
 
   const std::string& name() const override { return name_; }
-  const std::vector<SourceTable>& tables() const override { return tables_; }
   absl::Status Read(const SourceTable& table, RowVisitor visitor) override;
   std::string_view line_noun() const override { return "row"; }
   uint64_t bytes_read() const override { return bytes_read_; }
@@ -30,12 +30,16 @@ class PostgresSource : public CatalogSource {
       : connection_(std::move(connection)) {}
   absl::Status FindSchema(std::string schema);
   absl::Status ListTables();
+  absl::Status ListObjects();
+  absl::Status AddHiddenDefinitions();
+  absl::Status CopyRows(const SourceTable& table, RowVisitor visitor);
+  // Runs `step` so that neither its errors nor its settings affect the rest of the transaction.
+  absl::Status InSavepoint(absl::FunctionRef<absl::Status()> step);
 
   std::unique_ptr<PostgresConnection> connection_;
   std::string name_;
   std::string schema_;
-  std::vector<SourceTable> tables_;
-  std::vector<std::vector<bool>> is_bytea_;  // by table and column
+  std::map<std::string, std::vector<bool>> is_bytea_;  // by table and column
   uint64_t bytes_read_ = 0;
 };
 

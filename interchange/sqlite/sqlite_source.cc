@@ -8,7 +8,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/type.h"
-#include "interchange/tables/declared_types.h"
+#include "interchange/tables/script_objects.h"
 
 namespace varve {
 namespace {
@@ -52,7 +52,7 @@ SourceValue ValueOf(const SqliteStatement& row, int column, bool is_blob) {
 SqliteSource::SqliteSource(std::unique_ptr<SqliteDatabase> database, const std::string& path)
     : database_(std::move(database)), name_(StrCat("sqlite:", path)) {}
 
-absl::StatusOr<std::unique_ptr<CatalogSource>> SqliteSource::Open(const std::string& path) {
+absl::StatusOr<std::unique_ptr<SourceDatabase>> SqliteSource::Open(const std::string& path) {
   std::error_code error;
   if (!std::filesystem::exists(path, error)) {
     return absl::NotFoundError(
@@ -67,30 +67,37 @@ absl::StatusOr<std::unique_ptr<CatalogSource>> SqliteSource::Open(const std::str
   std::unique_ptr<SqliteSource> source(new SqliteSource(std::move(database), path));
   VARVE_RETURN_IF_ERROR(source->database_->Execute("BEGIN"));
   VARVE_RETURN_IF_ERROR(source->ListTables());
-  if (source->tables_.empty()) {
+  if (source->tables().empty()) {
     return absl::InvalidArgumentError(
         StrCat(path,
                " is a SQLite database but no DuckLake catalog: no table of it is named "
                "ducklake_…"));
   }
-  return std::unique_ptr<CatalogSource>(std::move(source));
+  return std::unique_ptr<SourceDatabase>(std::move(source));
 }
 
 absl::Status SqliteSource::ListTables() {
   DeclaredTypes declared_types;
   std::vector<std::string> names;
   VARVE_ASSIGN_OR_RETURN(SqliteStatement list,
-                         database_->Prepare("SELECT name FROM sqlite_master WHERE type IN "
-                                            "('table', 'view') ORDER BY name"));
+                         database_->Prepare("SELECT name, type, sql FROM sqlite_master "
+                                            "WHERE substr(name, 1, 7) <> 'sqlite_' ORDER BY name"));
   for (;;) {
     VARVE_ASSIGN_OR_RETURN(const bool more, list.Step());
     if (!more) {
       break;
     }
     const std::string name(list.Bytes(0));
-    if (IsCatalogTableName(name)) {
+    const std::string_view type = list.Bytes(1);
+    const std::string_view sql = list.Bytes(2);
+    const bool stands_for_table = type == "view" && IsCatalogTableName(name);
+    if (!stands_for_table) {
+      AddObjects(ObjectsInScript(sql, SqlDialect::kSqlite));
+    }
+    if (stands_for_table || (type == "table" && !sql.starts_with("CREATE VIRTUAL"))) {
       names.push_back(name);
-    } else if (name == kDeclaredTypesTable) {
+    }
+    if (name == kDeclaredTypesTable) {
       VARVE_ASSIGN_OR_RETURN(
           SqliteStatement types,
           database_->Prepare(
@@ -105,35 +112,66 @@ absl::Status SqliteSource::ListTables() {
     }
   }
   for (const std::string& name : names) {
-    SourceTable table{.name = name, .origin = name};
-    VARVE_ASSIGN_OR_RETURN(SqliteStatement columns,
-                           database_->Prepare(StrCat("SELECT name, type, \"notnull\", pk FROM "
-                                                     "pragma_table_info(",
-                                                     QuoteSqlString(name), ") ORDER BY cid")));
-    std::map<int, std::string> key;  // by place in the key, from 1
-    for (;;) {
-      VARVE_ASSIGN_OR_RETURN(const bool more, columns.Step());
-      if (!more) {
-        break;
-      }
-      SourceColumn column{.name = std::string(columns.Bytes(0)),
-                          .declared_type = WidenedType(columns.Bytes(1)),
-                          .declared = true,
-                          .not_null = sqlite3_column_int(columns.get(), 2) != 0};
-      if (const std::string_view type = declared_types.Find(name, column.name); !type.empty()) {
-        column.declared_type = std::string(type);
-      }
-      if (const int place = sqlite3_column_int(columns.get(), 3); place > 0) {
-        key[place] = column.name;
-      }
-      table.columns.push_back(std::move(column));
+    absl::StatusOr<SourceTable> table = Describe(name, declared_types);
+    if (table.ok()) {
+      AddTable(*std::move(table));
+    } else if (IsCatalogTableName(name)) {
+      return table.status();
+    } else {
+      LeaveBehind(StrCat("table ", QuotedIfNeeded(name)), MessageOf(table.status()));
     }
-    for (auto& [place, column] : key) {
-      table.primary_key.push_back(std::move(column));
-    }
-    tables_.push_back(std::move(table));
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<SourceTable> SqliteSource::Describe(const std::string& name,
+                                                   const DeclaredTypes& types) {
+  const bool is_users = !IsCatalogTableName(name);
+  SourceTable table{.name = name, .origin = name};
+  // Only table_xinfo lists generated columns.
+  VARVE_ASSIGN_OR_RETURN(
+      SqliteStatement columns,
+      database_->Prepare(StrCat("SELECT name, type, \"notnull\", pk FROM ",
+                                is_users ? "pragma_table_xinfo(" : "pragma_table_info(",
+                                QuoteSqlString(name), ") ORDER BY cid")));
+  std::map<int, std::string> key;  // by place in the key, from 1
+  for (;;) {
+    VARVE_ASSIGN_OR_RETURN(const bool more, columns.Step());
+    if (!more) {
+      break;
+    }
+    SourceColumn column{.name = std::string(columns.Bytes(0)),
+                        .declared_type = WidenedType(columns.Bytes(1)),
+                        .declared = true,
+                        .not_null = sqlite3_column_int(columns.get(), 2) != 0};
+    if (const std::string_view type = types.Find(name, column.name); !type.empty()) {
+      column.declared_type = std::string(type);
+    } else if (is_users && columns.Bytes(1).empty()) {
+      VARVE_ASSIGN_OR_RETURN(column.declared_type, TypeOfValues(name, column.name));
+    }
+    if (const int place = sqlite3_column_int(columns.get(), 3); place > 0) {
+      key[place] = column.name;
+    }
+    table.columns.push_back(std::move(column));
+  }
+  for (auto& [place, column] : key) {
+    table.primary_key.push_back(std::move(column));
+  }
+  return table;
+}
+
+absl::StatusOr<std::string> SqliteSource::TypeOfValues(std::string_view table,
+                                                       std::string_view column) {
+  const std::string name = QuoteSqlName(column);
+  VARVE_ASSIGN_OR_RETURN(
+      SqliteStatement classes,
+      database_->Prepare(StrCat("SELECT group_concat(DISTINCT typeof(", name, ")) FROM ",
+                                QuoteSqlName(table), " WHERE ", name, " IS NOT NULL")));
+  VARVE_RETURN_IF_ERROR(classes.Step().status());
+  const std::string_view found = classes.Bytes(0);
+  if (found == "integer") return "BIGINT";
+  if (found == "real") return "DOUBLE";
+  return found.find("blob") == std::string_view::npos ? "VARCHAR" : "BLOB";
 }
 
 absl::Status SqliteSource::Read(const SourceTable& table, RowVisitor visitor) {

@@ -1,20 +1,9 @@
 """Imports of DuckDB files: of DuckDB 2.0, and with the lake in another schema than main."""
 
-import subprocess
-import sys
 import unittest
 
-from fixture import ROOT, LakeTest, varve
-
-LIBRARIES = ROOT / "build/third_party/duckdb"
-# For a process of its own, as two versions of DuckDB cannot share one.
-RUN_IN_DUCKDB = """
-import ctypes, sys
-duckdb, database, connection = ctypes.CDLL(sys.argv[1]), ctypes.c_void_p(), ctypes.c_void_p()
-assert duckdb.duckdb_open(None, ctypes.byref(database)) == 0
-assert duckdb.duckdb_connect(database, ctypes.byref(connection)) == 0
-assert duckdb.duckdb_query(connection, sys.argv[2].encode(), None) == 0
-"""
+from duckdb_script import LIBRARIES, run_in_duckdb
+from fixture import LakeTest, varve
 
 
 class DuckDbFile(LakeTest):
@@ -30,8 +19,7 @@ class DuckDbFile(LakeTest):
 
         def in_duckdb_2(script):
             attach = f"ATTACH '{old}' AS o (READ_ONLY); ATTACH '{new}' AS n (STORAGE_VERSION 'latest');"
-            subprocess.run([sys.executable, "-c", RUN_IN_DUCKDB, LIBRARIES / "libduckdb-2.so",
-                            f"{attach} {script}; DETACH n"], check=True)
+            run_in_duckdb("libduckdb-2.so", f"{attach} {script}; DETACH n")
 
         def refusal(suffix, **environment):
             done = varve("import", f"--from=duckdb:{new}{suffix}", f"--catalog={self.folder}/no",
