@@ -2,6 +2,7 @@
 
 #include "absl/strings/cord.h"
 #include "base/strings.h"
+#include "objects/missing_bucket.h"
 
 namespace varve {
 namespace {
@@ -41,6 +42,9 @@ bool IsOutputClosed(const absl::Status& status) {
 ExitCode ExitCodeOf(const absl::Status& status) {
   if (status.GetPayload(kUsageMark).has_value()) {
     return kExitUsage;
+  }
+  if (IsMissingBucket(status)) {
+    return kExitNotFound;
   }
   if (status.GetPayload(kRefusedMark).has_value()) {
     return kExitRefused;

@@ -3,9 +3,10 @@ import base64
 import calendar
 import email.utils
 import hashlib
+import subprocess
 import time
 
-from tests.objects.mock_cloud import URL, CloudTest, error, secret_of
+from tests.objects.mock_cloud import URL, VARVE, CloudTest, error, secret_of
 from tests.objects.s3_service_test import TABLE_WITH_FILE
 
 AZURE_URL = "az://bucket/lake"
@@ -97,6 +98,13 @@ class DataPathTest(StoreTest):
             said = self.verify(succeeds=False)
             self.assertIn(cause, said)
             self.assertNotIn("1 error", said)
+
+    def test_a_missing_bucket_has_the_exit_code_for_not_found(self):
+        self.cloud.intercept = lambda r: error(404, "NoSuchBucket")
+        for words in (["log", f"--catalog={URL}"], ["init", f"--catalog={URL}", "--data-path=/data/"],
+                      ["serve", "--catalog=lake", f"--store={URL}", "--listen=127.0.0.1:0"]):
+            done = subprocess.run([VARVE, *words], env=self.env, cwd=self.home, capture_output=True, text=True)
+            self.assertEqual(done.returncode, 4, done)
 
     def test_a_listing_decides_about_a_404_without_a_code(self):
         self.make_lake_with_a_file("s3://bucket/data/")
