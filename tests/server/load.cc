@@ -203,8 +203,34 @@ void Load::Idle(uint16_t port) {
 }
 
 void Load::Run(uint16_t port, std::chrono::milliseconds duration, bool server_may_die) {
-  end_ = std::chrono::steady_clock::now() + duration;
   server_may_die_ = server_may_die;
+  RunDuring(port, [&] {
+    if (!server_may_die) AwaitProgress();
+    std::this_thread::sleep_for(duration);
+  });
+}
+
+void Load::RunUntilKilled(uint16_t port, std::chrono::milliseconds delay,
+                          const std::function<void()>& kill) {
+  server_may_die_ = true;
+  RunDuring(port, [&] {
+    AwaitProgress();
+    std::this_thread::sleep_for(delay);
+    kill();
+  });
+}
+
+void Load::AwaitProgress() const {
+  const int64_t commits = commits_;
+  const int64_t readings = readings_;
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(2);
+  while (Goes() && (commits_ == commits || readings_ == readings)) {
+    ASSERT_LT(std::chrono::steady_clock::now(), deadline) << "the clients make no progress";
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+}
+
+void Load::RunDuring(uint16_t port, const std::function<void()>& wait) {
   stops_ = false;
   std::vector<std::thread> clients;
   for (int table = 1; table <= shape_.writers; ++table) {
@@ -217,6 +243,8 @@ void Load::Run(uint16_t port, std::chrono::milliseconds duration, bool server_ma
   for (int idler = 0; idler < shape_.idlers; ++idler) {
     clients.emplace_back([this, port] { Idle(port); });
   }
+  wait();
+  stops_ = true;
   for (std::thread& client : clients) {
     client.join();
   }

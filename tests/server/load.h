@@ -12,6 +12,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -35,9 +36,12 @@ class Load {
   // Creates the writers' tables in a new lake of DuckLake 1.1.
   void MakeTables(uint16_t port);
 
-  // The clients at work, until the time is over. A lost connection ends them all, and is a failure,
-  // as a full disk is, unless `server_may_die`.
+  // Runs the clients for `duration`. A lost connection ends them all, and is a failure, as a full
+  // disk is, unless `server_may_die`.
   void Run(uint16_t port, std::chrono::milliseconds duration, bool server_may_die = false);
+  // Calls `kill` under load, `delay` after the first commit.
+  void RunUntilKilled(uint16_t port, std::chrono::milliseconds delay,
+                      const std::function<void()>& kill);
 
   // Expects everything that a client was told is committed, and nothing that nobody sent.
   void ExpectNothingIsLost(uint16_t port);
@@ -58,10 +62,12 @@ class Load {
   void Idle(uint16_t port);
   // False: the server is gone, or refused it for a reason a client expects.
   bool Succeeded(const PqConnection& connection, const PqResult& result);
-  bool Goes() const { return !stops_ && std::chrono::steady_clock::now() < end_; }
+  bool Goes() const { return !stops_; }
+  void RunDuring(uint16_t port, const std::function<void()>& wait);
+  // Returns after a commit and a reading, however slow the machine is.
+  void AwaitProgress() const;
 
   const LoadShape shape_;
-  std::chrono::steady_clock::time_point end_;
   bool server_may_die_ = false;
   std::atomic<bool> stops_ = false;
   std::atomic<int64_t> commits_ = 0;

@@ -108,12 +108,8 @@ TEST_F(LoadTest, AKilledServerHasLostNothingItHadAcknowledged) {
     } else {
       load.ExpectNothingIsLost(port);
     }
-    std::thread killer([&] {
-      std::this_thread::sleep_for(milliseconds(200 + (TestSeed() >> life) % 800));
-      server.Kill();
-    });
-    load.Run(port, std::chrono::minutes(1), /*server_may_die=*/true);
-    killer.join();
+    load.RunUntilKilled(port, milliseconds(200 + (TestSeed() >> life) % 800),
+                        [&] { server.Kill(); });
   }
   EXPECT_GT(load.commits(), 0);
   ExpectSoundCatalog();
