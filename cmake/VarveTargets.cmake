@@ -259,3 +259,8 @@ function(varve_test name folder)
     endif()
   endforeach()
 endfunction()
+
+# Checks the annotations of base/mutex.h.
+function(varve_check_thread_safety target)
+  target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
+endfunction()

@@ -9,7 +9,55 @@ groups:
           severity: critical
         annotations:
           summary: 'Varve does not answer.'
-          description: 'Look at journalctl -u varve; varve doctor says what keeps it from starting.'
+          description: 'Check journalctl -u varve, and run varve doctor.'
+      - alert: VarveDiskFull
+        expr: 'varve_fault{fault="disk_full"} == 1'
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The disk of lake {{ $labels.lake }} is full.'
+          description: 'Free disk space. Commits then resume without a restart.'
+      - alert: VarveWriteFailed
+        expr: 'varve_fault{fault="write_failed"} == 1'
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A write to lake {{ $labels.lake }} failed, and commits are refused.'
+          description: 'Check the disk and its permissions. /readyz names the error.'
+      - alert: VarveCorruption
+        expr: 'varve_fault{fault="corruption"} == 1'
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A file of lake {{ $labels.lake }} is damaged or missing.'
+          description: 'Put the file back, or restore a backup. With --store, restart this server with an empty directory.'
+      - alert: VarveStoreUnreachable
+        expr: 'varve_fault{fault="store_unreachable"} == 1'
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The object store of lake {{ $labels.lake }} is unreachable.'
+          description: 'Check the store, the network and the credentials. /readyz names the error.'
+      - alert: VarveNoWriter
+        expr: 'varve_fault{fault="no_writer"} == 1'
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Lake {{ $labels.lake }} has no writer.'
+          description: 'Start the writer, or promote a follower with varve promote.'
+      - alert: VarveBackgroundWorkFails
+        expr: 'varve_fault{fault="background_work"} == 1'
+        for: 0m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Background work for lake {{ $labels.lake }} fails or has stalled.'
+          description: '/readyz names the job and the error. The server retries it.'
       - alert: VarveDiskAlmostFull
         expr: 'varve_disk_free_bytes / varve_disk_bytes < 0.1'
         for: 10m
@@ -17,7 +65,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Less than a tenth of the disk of lake {{ $labels.lake }} is free.'
-          description: 'A commit that finds no room is refused, and nothing is lost. Make room, or give up old snapshots: varve gc, then varve excise.'
+          description: 'On a full disk commits fail, and nothing is lost. Free space, or expire old snapshots: varve gc, then varve excise.'
       - alert: VarveFilesDamaged
         expr: 'varve_columnar_relations_damaged > 0'
         for: 0m
@@ -25,22 +73,22 @@ groups:
           severity: warning
         annotations:
           summary: 'Columnar files of lake {{ $labels.lake }} are damaged.'
-          description: 'The row store answers in their place. varve verify names them, varve repair makes them anew.'
+          description: 'Scans fall back to the row store. varve verify lists the files, and varve repair rebuilds them.'
       - alert: VarveTierWorkFails
         expr: 'increase(varve_tier_work_failures_total[1h]) > 2'
         for: 0m
         labels:
           severity: warning
         annotations:
-          summary: 'Flushes or compactions fail again and again.'
-          description: 'The log says why; mostly it is the disk.'
+          summary: 'Flushes or compactions keep failing.'
+          description: 'The log names the cause.'
       - alert: VarveNotFlushed
         expr: 'varve_memrowset_bytes > 512 * 1024 * 1024'
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: 'Much of lake {{ $labels.lake }} is in memory only beside the row store.'
+          summary: 'Lake {{ $labels.lake }} has many unflushed changes in memory.'
           description: 'Flushes do not keep up, or fail: see VarveTierWorkFails.'
       - alert: VarveStatementsFail
         expr: 'sum(rate(varve_statement_seconds_count{outcome="error"}[10m])) / sum(rate(varve_statement_seconds_count[10m])) > 0.2'
@@ -64,21 +112,13 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Varve has almost as many files and connections open as it may.'
+          summary: 'Varve has almost reached its limit of file descriptors.'
           description: 'Raise LimitNOFILE of its unit.'
-      - alert: VarveWriterSilent
-        expr: 'varve_shared_log_writer_silent_seconds > 60'
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: 'A follower hears nothing of the server that writes.'
-          description: 'Start that again, or let this one write: varve promote.'
       - alert: VarveStoreBehind
         expr: 'varve_shared_log_lag_seconds > 10'
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: 'Acknowledged commits do not get to the object store.'
-          description: 'A takeover now would lose them. The log of the server says what the store answers.'
+          summary: 'Asynchronous replication lags.'
+          description: 'A failover now would lose acknowledged commits. The log has the errors of the object store.'

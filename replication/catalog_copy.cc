@@ -15,6 +15,7 @@
 #include "replication/periodic_task.h"
 #include "replication/set_aside.h"
 #include "replication/writer_sign.h"
+#include "store/store_health.h"
 #include "store/undo_records.h"
 
 namespace varve {
@@ -22,7 +23,8 @@ namespace {
 
 using Phase = SharedCommitLog::Phase;
 
-constexpr uintmax_t kRoomToOpen = uintmax_t{64} << 20;
+// A directory that is so many bases behind is rebuilt from the newest, which is faster.
+constexpr uint64_t kMostBasesToReplay = 20;
 // Where the catalogs of other schemas wait while the directory around them is made anew.
 constexpr std::string_view kKeptSchemasSuffix = ".kept-schemas";
 
@@ -39,7 +41,8 @@ absl::Status RenameIfThere(const std::string& from, const std::string& to) {
 // --- Opening ---
 
 CatalogCopy::CatalogCopy(SharedCatalogOptions options, std::unique_ptr<ObjectStore> store)
-    : options_(std::move(options)), link_(std::make_shared<LogLink>(std::move(store), options_)) {
+    : options_(std::move(options)),
+      link_(std::make_shared<LogLink>(std::make_unique<WatchedStore>(std::move(store)), options_)) {
   ExpectLake("");
 }
 
@@ -83,10 +86,11 @@ absl::Status CatalogCopy::BeginLog() {
                                       "there by 'varve import' or 'varve init'"));
   }
   VARVE_RETURN_IF_ERROR(Probe());
-  if (!CheckIsCatalog(options_.directory).ok()) {
+  const bool is_blank = !CheckIsCatalog(options_.directory).ok();
+  if (is_blank) {
     VARVE_RETURN_IF_ERROR(CreateBlankCatalog(options_.directory));
   }
-  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<RowStore> row_store, OpenRows());
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<RowStore> row_store, OpenRows());
   VARVE_ASSIGN_OR_RETURN(const std::string followed, LogFollowedBy(row_store));
   if (!followed.empty() && !options_.leaves_log) {
     return absl::FailedPreconditionError(StrCat(
@@ -94,17 +98,25 @@ absl::Status CatalogCopy::BeginLog() {
         followed, "; check the URL and the endpoint, or give --new-log to move the lake there"));
   }
   VARVE_RETURN_IF_ERROR(link_->replica.waiting_commits().Forget(row_store.get()));
-  VARVE_RETURN_IF_ERROR(OpenCatalog(row_store));
+  VARVE_RETURN_IF_ERROR(OpenCatalog(std::move(row_store)));
   ExpectLake(catalog_->uuid());
   VARVE_RETURN_IF_ERROR(link_->replica.Apply("", LogPosition()));
-  VARVE_RETURN_IF_ERROR(link_->log->MakeBase());
-  return TakeOver();
+  const absl::Status begun = link_->log->MakeBase();
+  if (!is_blank || !absl::IsFailedPrecondition(begun)) {
+    return begun.ok() ? TakeOver() : begun;
+  }
+  // Another server has started at the same time, and was first.
+  CloseDirectory();
+  ExpectLake("");
+  VARVE_RETURN_IF_ERROR(RemoveCopy(options_.directory));
+  return JoinLog();
 }
 
 absl::Status CatalogCopy::JoinLog() {
   const std::string& directory = options_.directory;
   const std::string schemas = StrCat(directory, "/", kSchemasDirectory);
   const std::string kept_schemas = StrCat(directory, kKeptSchemasSuffix);
+  const uint64_t newest_base = link_->log->newest_base();
   std::string aside;
   while (true) {
     if (!CheckIsCatalog(directory).ok()) {
@@ -113,7 +125,15 @@ absl::Status CatalogCopy::JoinLog() {
     VARVE_RETURN_IF_ERROR(RenameIfThere(kept_schemas, schemas));
     VARVE_RETURN_IF_ERROR(OpenDirectory());
     VARVE_RETURN_IF_ERROR(link_->log->CheckPosition());
-    const absl::Status joined = CatchUpOrTakeOver();
+    const bool skips_entries = link_->replica.waiting().origin.empty() &&
+                               newest_base > link_->replica.position().slot +
+                                                 kMostBasesToReplay * options_.entries_per_base;
+    const absl::Status joined = skips_entries ? link_->log->LoadBase() : CatchUpOrTakeOver();
+    if (absl::IsDataLoss(joined) && link_->replica.is_of_copied_store()) {
+      CloseDirectory();  // so that the next start checks the copy again
+      RemoveCopy(directory).IgnoreError();
+      return joined;
+    }
     if (!link_->replica.is_left_behind()) {
       return joined.ok() && !aside.empty() ? SettleAside(aside, *catalog_) : joined;
     }
@@ -208,7 +228,8 @@ void CatalogCopy::ExpectLake(std::string uuid) {
       link_->store.get(), &link_->replica,
       SharedLogOptions{.catalog = std::move(uuid),
                        .patience = options_.patience,
-                       .gives_up = [link = link_.get()] { return link->gives_up.load(); }});
+                       .gives_up = [link = link_.get()] { return link->gives_up.load(); },
+                       .retention = options_.log_retention});
 }
 
 // --- What it is now ---
@@ -231,8 +252,7 @@ bool CatalogCopy::has_to_reopen() const {
   if (catalog()->store().CheckWritable().ok()) {
     return link_->replica.is_left_behind();
   }
-  std::error_code error;
-  return std::filesystem::space(options_.directory, error).available > kRoomToOpen && !error;
+  return CheckRoomToReopen(options_.directory).ok();
 }
 
 // --- Following ---
@@ -279,6 +299,9 @@ absl::Status CatalogCopy::TakeOverIf(const std::function<absl::Status()>& may_tr
   return AsFollower([&](SharedLog& log) {
     VARVE_RETURN_IF_ERROR(Probe());
     VARVE_RETURN_IF_ERROR(log.CatchUp(/*looks_for_bases=*/false).status());
+    VARVE_RETURN_IF_ERROR(link_->replica.is_of_copied_store() && !log.is_last_writer()
+                              ? log.CheckHasNoGap()
+                              : absl::OkStatus());
     const absl::Status taken = log.TakeOver(may_try);
     if (std::exchange(asks_for_way_, false)) {
       StopAskingForWay(*link_->store);  // before this process could heed it
@@ -318,6 +341,13 @@ absl::Status CatalogCopy::TakeOver(bool is_planned) {
     }
     asks_for_way_ = true;
     return AskForWay(*link_->store);
+  });
+}
+
+absl::Status CatalogCopy::TakeOverAt(uint64_t slot) {
+  return TakeOverIf([&] {
+    return link_->replica.position().slot == slot ? absl::OkStatus()
+                                                  : absl::AbortedError("the log has grown");
   });
 }
 

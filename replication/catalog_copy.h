@@ -44,6 +44,8 @@ class CatalogCopy {
   // Asks a writer that is faster to make way (writer_sign.h).
   // `is_planned`: the writer may be alive, and its clients get to finish a flush (flush_cleanup.h).
   absl::Status TakeOver(bool is_planned = false);
+  // Takes over only in this slot: Aborted if a writer or another follower has filled it.
+  absl::Status TakeOverAt(uint64_t slot);
   absl::Status AwaitFlushCleanup();
   // Takes over from itself, and from nobody else: Aborted.
   absl::Status WriteOn();

@@ -15,18 +15,21 @@
 #include "replication/log_replica.h"
 #include "replication/shared_catalog_options.h"
 #include "replication/shared_log.h"
+#include "replication/watched_store.h"
 
 namespace varve {
 
 struct LogLink {
-  LogLink(std::unique_ptr<ObjectStore> to, const SharedCatalogOptions& options)
-      : store(std::make_shared<CountedStore>(std::move(to))),
+  LogLink(std::unique_ptr<WatchedStore> to, const SharedCatalogOptions& options)
+      : watched(*to),
+        store(std::make_shared<CountedStore>(std::move(to))),
         objects(options.columnar_cache_bytes == 0
                     ? nullptr
                     : std::make_shared<ColumnarObjects>(
                           store, ColumnarCacheOf(options.directory, options.columnar_cache_bytes))),
         replica(store.get(), options.directory, objects) {}
 
+  const WatchedStore& watched;  // within `store`
   const std::shared_ptr<CountedStore> store;
   const std::shared_ptr<ColumnarObjects> objects;  // null: columnar files are copied whole
   std::mutex mutex;

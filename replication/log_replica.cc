@@ -388,6 +388,18 @@ absl::Status LogReplica::TakeRows(const proto::BaseFiles& files, const std::stri
   return absl::OkStatus();
 }
 
+absl::Status LogReplica::Adopt(const std::string& copy, const LogPosition& position) {
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<RowStore> rows, RowStore::Open(copy, {.read_only = true}));
+  VARVE_ASSIGN_OR_RETURN(const auto stored, StoredPosition(rows));
+  if (!stored.has_value() || stored->log() == store_->url()) return absl::OkStatus();
+  is_of_copied_store_ = true;
+  rows.reset();
+  VARVE_ASSIGN_OR_RETURN(rows, RowStore::Open(copy, {}));
+  rocksdb::WriteBatch batch;
+  AddPosition(*rows, position, &batch);
+  return rows->Write(&batch, /*sync=*/true);
+}
+
 absl::Status LogReplica::Load(std::string_view content, const LogPosition& position) {
   if (catalog_ != nullptr) {
     is_left_behind_ = true;
@@ -403,6 +415,7 @@ absl::Status LogReplica::Load(std::string_view content, const LogPosition& posit
                          WorkDirectory::Create(directory_, kLoadingSuffix, "a copy of a store"));
   const std::string copy = StrCat(work->path(), "/", kCopy);
   VARVE_RETURN_IF_ERROR(TakeRows(files, copy));
+  VARVE_RETURN_IF_ERROR(Adopt(copy, position));
   std::vector<std::string> columnar;
   for (const proto::BaseFiles::File& file : files.files()) {
     if (!IsColumnar(file.name())) {
@@ -450,9 +463,9 @@ absl::Status LogReplica::RemoveUnused(const std::vector<StoredBase>& bases) {
     }
   }
   VARVE_ASSIGN_OR_RETURN(std::vector<std::string> names, store_->List(kFilesFolder));
-  // The writer of the oldest base, and those after it, may have files for entries that stay, or for
-  // a base that is under way: only each of them knows.
-  const uint64_t oldest = bases.front().slot;
+  // The writer of that base, and those after it, may have files for the entries since, or for a
+  // base that is under way: only each of them knows.
+  const uint64_t oldest = bases[bases.size() - std::min<size_t>(bases.size(), 2)].slot;
   const auto later = std::lower_bound(names.begin(), names.end(), FolderOf(oldest + 1));
   const std::string unsettled =
       later == names.begin() ? "" : std::prev(later)->substr(0, FolderOf(0).size());

@@ -77,9 +77,12 @@ class LogReplica : public Replica {
   WaitingCommits& waiting_commits() { return waiting_; }
 
   bool is_left_behind() const { return is_left_behind_; }
+  // Whether it has loaded a base that was made for another URL: the store is a copy.
+  bool is_of_copied_store() const { return is_of_copied_store_; }
 
-  // Removes files that neither the bases in the store name, the oldest first, nor an entry since.
-  // Not beside MakeBase.
+  // Removes files that neither the bases in the store name, the oldest first, nor an entry since
+  // the last but one of them. Who applies earlier entries uses the row store instead of their
+  // columnar files. Not beside MakeBase.
   absl::Status RemoveUnused(const std::vector<StoredBase>& bases);
 
  private:
@@ -90,6 +93,8 @@ class LogReplica : public Replica {
   void Fetch(const proto::CommittedBatch& committed);
   // Has all files of a base but the columnar ones at `copy`, checked.
   absl::Status TakeRows(const proto::BaseFiles& files, const std::string& copy);
+  // Makes the catalog at `copy` one that follows this store.
+  absl::Status Adopt(const std::string& copy, const LogPosition& position);
   // Has the file of this path, which is the object.
   absl::Status Take(const std::string& path, const std::string& object);
   // The object of a columnar file; empty: it is not in the store yet, as far as is known.
@@ -100,6 +105,7 @@ class LogReplica : public Replica {
   const std::shared_ptr<ColumnarObjects> objects_;
   Catalog* catalog_ = nullptr;
   std::atomic<bool> is_left_behind_ = false;
+  bool is_of_copied_store_ = false;
   WaitingCommits waiting_;
 
   mutable std::mutex mutex_;  // of what follows

@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/upkeep/background_work.h"
 #include "replication/catalog_copy.h"
 #include "replication/writer_sign.h"
 
@@ -20,6 +21,8 @@ constexpr int kHeartbeatsAmongEntries = 6;
 // A slot that was removed looks like the end of the log. Where no writer says otherwise for so many
 // polls, a follower looks for bases.
 constexpr int kPollsBetweenListings = 60;
+// For a heartbeat to be written and read.
+constexpr int kPollsOfGrace = 3;
 constexpr int kPollsOfMakingWay = 3;
 constexpr int kPollsAfterFailedBase = 30;
 
@@ -39,28 +42,39 @@ absl::Status CheckWrites(const CatalogCopy& copy) {
 }  // namespace
 
 SharedCatalog::SharedCatalog(SharedCatalogOptions options, std::unique_ptr<CatalogCopy> copy)
-    : options_(std::move(options)), copy_(std::move(copy)) {}
+    : options_(std::move(options)), copy_(std::move(copy)) {
+  if (options_.uses_signs && !options_.is_led && options_.is_failsafe_active != nullptr && !options_.address.empty()) {
+    standbys_.emplace(options_.address, HomeOf(options_.directory), options_.heartbeat);
+  }
+}
 
 SharedCatalog::~SharedCatalog() {
-  const WaitingCommits& waiting = copy_->link().replica.waiting_commits();
-  const bool is_all_sent = waiting.WaitForNone(options_.sends_at_end);
-  const bool was_writer = is_writer();
-  copy_->Close();
-  if (sender_.joinable()) {
-    sender_.join();
-  }
-  looks_.Stop();
+  SharedCatalog::Resign(/*hands_over=*/true);
   bases_.Stop();
-  if (was_writer && !is_all_sent) {
-    LogWarning(StrCat(waiting.lag().commits, " groups of commits have not got to ", options_.store,
-                      ": they go there when this server starts again"));
-  } else if (was_writer && options_.uses_signs) {
-    // It may be that of a successor, whom this process has not noticed yet.
-    const absl::StatusOr<std::optional<proto::WriterSign>> sign = ReadSign(*copy_->link().store);
-    if (sign.ok() && sign->has_value() && (*sign)->slot() <= status().slot) {
-      RemoveSign(*copy_->link().store);
+}
+
+bool SharedCatalog::Resign(bool hands_over) {
+  std::call_once(resigned_, [&] {
+    const WaitingCommits& waiting = copy_->link().replica.waiting_commits();
+    is_all_sent_ = waiting.WaitForNone(options_.sends_at_end);
+    const bool was_writer = is_writer();
+    copy_->Close();
+    if (sender_.joinable()) {
+      sender_.join();
     }
-  }
+    looks_.Stop();
+    if (was_writer && !is_all_sent_) {
+      LogWarning(StrCat(waiting.lag().commits, " groups of commits have not got to ",
+                        options_.store, ": they go there when this server starts again"));
+    } else if (was_writer && options_.uses_signs && hands_over) {
+      // It may be that of a successor, whom this process has not noticed yet.
+      const absl::StatusOr<std::optional<proto::WriterSign>> sign = ReadSign(*copy_->link().store);
+      if (sign.ok() && sign->has_value() && (*sign)->slot() <= status().slot) {
+        RemoveSign(*copy_->link().store);
+      }
+    }
+  });
+  return is_all_sent_;
 }
 
 absl::StatusOr<std::unique_ptr<SharedCatalog>> SharedCatalog::Open(
@@ -73,6 +87,9 @@ absl::StatusOr<std::unique_ptr<SharedCatalog>> SharedCatalog::Open(
   self->looks_.Start(StrCat("looking at ", how.store), how.poll,
                      [self, on_change = std::move(on_change)] {
                        absl::Status status = self->Look();
+                       // An unreachable store has a report of its own.
+                       self->catalog()->listener<BackgroundWork>().Report(
+                           "replication", absl::IsUnavailable(status) ? absl::OkStatus() : status);
                        on_change();
                        return status;
                      });
@@ -123,6 +140,9 @@ absl::Status SharedCatalog::CheckIsWriter() const {
 bool SharedCatalog::has_to_reopen() const {
   return copy_->has_to_reopen();
 }
+bool SharedCatalog::is_left_behind() const {
+  return copy_->link().replica.is_left_behind();
+}
 
 absl::Status SharedCatalog::Promote() {
   VARVE_RETURN_IF_ERROR(copy_->LookForSuccessor());
@@ -165,6 +185,9 @@ SharedCatalog::Status SharedCatalog::status() const {
   const WaitingCommits::Lag lag = link.replica.waiting_commits().lag();
   const bool writes = is_writer();
   const absl::Duration silence = writes ? absl::ZeroDuration() : Silence();
+  absl::Status store_error = link.watched.CheckReads();
+  // A follower sends no write that could show the store's recovery.
+  if (is_last_writer()) store_error.Update(link.watched.CheckWrites());
   const std::lock_guard lock(mutex_);
   return {.is_writer = writes,
           .slot = link.replica.position().slot,
@@ -176,7 +199,10 @@ SharedCatalog::Status SharedCatalog::status() const {
           .writes = link.store->writes(),
           .reads = link.store->reads(),
           .lists = link.store->lists(),
-          .deletes = link.store->deletes()};
+          .deletes = link.store->deletes(),
+          .store_error = std::move(store_error),
+          .is_writer_overdue = silence > options_.heartbeat + kPollsOfGrace * options_.poll,
+          .standbys = standbys_.has_value() ? standbys_->addresses() : std::vector<std::string>()};
 }
 
 ObjectCache::Counters SharedCatalog::columnar_cache() const {
@@ -215,6 +241,10 @@ absl::Status SharedCatalog::Look() {
     NoteSignOfLife();  // … and nobody is overdue whom this process has not listened to yet
   }
   absl::Status status = was_writer_ ? Lead() : Follow();
+  if (status.ok() && standbys_.has_value()) {
+    ObjectStore& store = *copy_->link().store;
+    status = is_writer() ? standbys_->Refresh(store) : standbys_->Announce(store);
+  }
   if (!was_writer_ && absl::IsUnavailable(status)) {
     NoteSignOfLife();  // the writer may not have reached the store either
   }
@@ -266,15 +296,27 @@ absl::Status SharedCatalog::Lead() {
 absl::StatusOr<bool> SharedCatalog::ReadWriter() {
   VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> sign,
                          ReadSign(*copy_->link().store));
+  has_writer_left_ = !sign.has_value() && sign_slot_ > copy_->link().log->last_takeover();
   if (!sign.has_value() || sign->SerializeAsString() == sign_) {
     return false;
   }
   sign_ = sign->SerializeAsString();
+  sign_slot_ = sign->slot();
   NoteSignOfLife();
   const LogPosition here = copy_->link().replica.position();
   const std::lock_guard lock(mutex_);
   writer_address_ = sign->address();
   return sign->slot() > here.slot || (sign->slot() == here.slot && sign->last() != here.last);
+}
+
+absl::Status SharedCatalog::FailOver(std::string_view why) {
+  const absl::Status taken = copy_->TakeOverAt(slot_);
+  if (absl::IsAborted(taken)) {  // the new entries tell whether there is a writer
+    looks_.Wake();
+    return absl::OkStatus();
+  }
+  if (taken.ok()) LogWarning(StrCat("took over ", options_.store, ": ", why));
+  return taken;
 }
 
 absl::Status SharedCatalog::Follow() {
@@ -289,14 +331,17 @@ absl::Status SharedCatalog::Follow() {
     signed_ = SteadyNow();
     copy_->OpenMissing().IgnoreError();
   }
-  const bool stands_by = options_.takes_over_after < absl::InfiniteDuration() && !has_entries;
+  const bool stands_by = options_.takes_over_after < absl::InfiniteDuration();
+  const bool reads_sign = is_due || stands_by || (!options_.is_led && !has_entries);
   VARVE_ASSIGN_OR_RETURN(const bool is_behind,
-                         options_.uses_signs && (is_due || stands_by) ? ReadWriter() : false);
+                         options_.uses_signs&& reads_sign ? ReadWriter() : false);
   Excuse(SteadyNow() - begin - options_.poll);  // a store that hangs does so for the writer, too
-  if (stands_by && Silence() > options_.heartbeat + options_.takes_over_after) {
-    LogWarning(StrCat("a sign of life of the writer of ", options_.store, " is overdue for ",
-                      absl::FormatDuration(options_.takes_over_after), ": taking over"));
-    return copy_->TakeOver();
+  if (stands_by && has_writer_left_) {
+    return FailOver("the writer has shut down");
+  }
+  if (stands_by && !has_entries && Silence() > options_.heartbeat + options_.takes_over_after) {
+    return FailOver(StrCat("the writer's heartbeat is overdue by ",
+                           absl::FormatDuration(options_.takes_over_after)));
   }
   if ((is_behind && !has_entries) ||
       std::min(Silence(), SteadyNow() - listed_) > kPollsBetweenListings * options_.poll) {
@@ -307,10 +352,15 @@ absl::Status SharedCatalog::Follow() {
 }
 
 absl::Status SharedCatalog::KeepBases() {
-  absl::Status status = SteadyNow() < next_base_ ? absl::OkStatus() : copy_->MakeBaseIfDue();
+  if (SteadyNow() < next_base_) return absl::OkStatus();
+  absl::Status status = copy_->MakeBaseIfDue();
   if (!status.ok()) {
     next_base_ = SteadyNow() + kPollsAfterFailedBase * options_.poll;
   }
+  // A single failure is usual while commits wait for the store.
+  const bool failed_before = std::exchange(has_base_failed_, !status.ok());
+  catalog()->listener<BackgroundWork>().Report("base backup",
+                                               failed_before ? status : absl::OkStatus());
   return status;
 }
 

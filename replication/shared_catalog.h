@@ -3,9 +3,9 @@
 // Every process that opens the store has a whole catalog in a directory of its own, which is a
 // beginning of the one log (shared_log.h). One of them writes: a commit is acknowledged when its
 // entry is in the store. The others follow, and any of them becomes the writer when told to, or
-// when the writer gives no sign of life; who was it before finds out with its next commit, and
-// follows. One that lost the store for a while writes on when it is back, unless another does by
-// then. The directory may be lost: it is made anew from the store.
+// when the writer gives no sign of life or resigns; who was it before finds out with its next
+// commit, and follows. One that lost the store for a while writes on when it is back, unless
+// another does by then. The directory may be lost: it is made anew from the store.
 //
 // With `commit_lag` a commit is acknowledged when it is on the writer's own disk, and its entry
 // goes to the store behind it, in order. What had not got there when another process took over, is
@@ -18,6 +18,8 @@
 // Thread-safety: any thread. Ownership: keeps the catalog open; owns its threads.
 #pragma once
 
+#include <vector>
+#include <optional>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -30,14 +32,16 @@
 #include "absl/time/time.h"
 #include "catalog/catalog.h"
 #include "objects/object_cache.h"
+#include "replication/log_group.h"
 #include "replication/periodic_task.h"
+#include "replication/standby_list.h"
 #include "replication/shared_catalog_options.h"
 
 namespace varve {
 
 class CatalogCopy;
 
-class SharedCatalog {
+class SharedCatalog : public ReplicatedLog {
  public:
   // `on_change` is called, by any thread, when it ceases to write, and after each look at the
   // store. It should only pass that on.
@@ -54,13 +58,13 @@ class SharedCatalog {
   // last holder. Errors: AlreadyExists; NotFound (the slot is gone: names those that are there).
   static absl::StatusOr<std::shared_ptr<Catalog>> OpenAt(const SharedCatalogOptions& options,
                                                          uint64_t slot);
-  ~SharedCatalog();
+  ~SharedCatalog() override;
   SharedCatalog(const SharedCatalog&) = delete;
   SharedCatalog& operator=(const SharedCatalog&) = delete;
 
   // Another one after each time of writing; the one before stays as it is, and takes no commits.
   std::shared_ptr<Catalog> catalog() const;
-  bool is_writer() const;
+  bool is_writer() const override;
   // Whether nobody is known to have taken over from it, be it able to write just now or not.
   bool is_last_writer() const;
   // Unavailable: another process writes, which the message names.
@@ -68,10 +72,10 @@ class SharedCatalog {
 
   // Becomes the writer. Errors: those of SharedLog::TakeOver.
   absl::Status Promote();
-  // Waits, as Promote does, for clients of the writer to finish a flush (flush_cleanup.h).
-  absl::Status AwaitFlushCleanup();
-  // Looks for new entries now; the writer, for a successor.
-  absl::Status CatchUp();
+  absl::Status TakeOver() override { return Promote(); }
+  absl::Status AwaitFlushCleanup() override;
+  absl::Status CatchUp() override;
+  bool Resign(bool hands_over) override;
   // Until all that the log has now is here, and a snapshot and a csn of the writer: so whoever has
   // written there reads it here. DeadlineExceeded: they did not come in time.
   struct Awaited {
@@ -84,6 +88,8 @@ class SharedCatalog {
   // write to its disk has failed, which has room now, or it has commits that another writer passed
   // over.
   bool has_to_reopen() const;
+  // The same, but for the failed write.
+  bool is_left_behind() const;
 
   struct Status {
     bool is_writer = false;
@@ -99,6 +105,9 @@ class SharedCatalog {
     uint64_t reads = 0;
     uint64_t lists = 0;
     uint64_t deletes = 0;
+    absl::Status store_error;        // see WatchedStore
+    bool is_writer_overdue = false;  // of a follower: the writer has missed its heartbeat
+    std::vector<std::string> standbys;  // their addresses, as far as the writer knows
   };
   Status status() const;
   // What was read of columnar files in the store, and what is kept of it.
@@ -112,6 +121,7 @@ class SharedCatalog {
   absl::Status Follow();
   // Whether the sign is a new one, and says that the log goes on where this process finds nothing.
   absl::StatusOr<bool> ReadWriter();
+  absl::Status FailOver(std::string_view why);
   void NoteSignOfLife();
   // So much of the writer's silence does not count.
   void Excuse(absl::Duration silence);
@@ -128,16 +138,24 @@ class SharedCatalog {
   absl::Time alive_ = SteadyNow();  // the last sign of life of the writer, be that this process
 
   // Of the thread that looks.
+  std::optional<StandbyList> standbys_;
   bool was_writer_ = false;
   uint64_t slot_ = 0;
   uint64_t beats_ = 0;
   std::string request_;  // for way, the last one
   absl::Time makes_way_until_ = absl::InfinitePast();
   std::string sign_;                          // as it was read last
+  uint64_t sign_slot_ = 0;                    // in it
+  bool has_writer_left_ = false;              // it has removed that sign, and nobody has taken over
   absl::Time signed_ = absl::InfinitePast();  // when it was read or written last
   absl::Time listed_ = SteadyNow();           // when bases were looked for last
 
-  absl::Time next_base_ = absl::InfinitePast();  // of the thread that makes them
+  // Of the thread that makes bases.
+  absl::Time next_base_ = absl::InfinitePast();
+  bool has_base_failed_ = false;
+
+  std::once_flag resigned_;
+  bool is_all_sent_ = true;  // when it resigned
 
   PeriodicTask looks_;
   PeriodicTask bases_;  // apart, since no sign of life may wait for one

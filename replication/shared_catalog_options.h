@@ -26,6 +26,8 @@ struct SharedCatalogOptions {
   bool leaves_log = false;
   // false: whether it writes is decided elsewhere; it gives no signs of life, and heeds none.
   bool uses_signs = true;
+  // It is told when to take over, and so reads the writer's signs less often.
+  bool is_led = false;
   std::string address;                     // where clients reach this process, for others to know
   absl::Duration poll = absl::Seconds(1);  // between looks for new entries
   absl::Duration heartbeat = absl::Seconds(5);  // between the writer's signs of life
@@ -41,6 +43,7 @@ struct SharedCatalogOptions {
   absl::Duration patience = absl::Seconds(30);
   // A new base is made after so many entries, and what it makes superfluous is removed.
   uint64_t entries_per_base = 1'000;
+  std::optional<absl::Duration> log_retention;  // as SharedLogOptions::retention
   // One that is due is made before Open returns: of a writer that will not live to do it later.
   bool makes_base_at_once = false;
   // Columnar files that were made elsewhere stay in the store; so many bytes of what was read of
@@ -49,6 +52,9 @@ struct SharedCatalogOptions {
   // For tests whose store loses, delays and repeats requests.
   std::function<absl::StatusOr<std::unique_ptr<ObjectStore>>(std::string_view url)> open_store =
       OpenObjectStore;
+  // Whether a writer that has lost the store still presents itself as the primary. Null: it never
+  // does, and no list of standbys is kept.
+  std::function<bool()> is_failsafe_active = nullptr;
 };
 
 }  // namespace varve

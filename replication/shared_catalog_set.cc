@@ -11,7 +11,6 @@
 #include "catalog/bootstrap.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_queue.h"
-#include "objects/together.h"
 #include "replication/log.pb.h"
 #include "replication/set_aside.h"
 #include "replication/shared_log.h"
@@ -86,23 +85,23 @@ absl::StatusOr<std::shared_ptr<SharedCatalogSet>> SharedCatalogSet::OpenLed(
   std::shared_ptr<SharedCatalogSet> set(new SharedCatalogSet(std::move(options), leader));
   SharedCatalogSet* const self = set.get();
   VARVE_ASSIGN_OR_RETURN(self->public_,
-                         SharedCatalog::Open(self->options_, [self] { self->aligning_.Wake(); }));
+                         SharedCatalog::Open(self->options_, [self] { self->group_.Wake(); }));
+  self->group_.Configure(self->public_.get(), self->AsOwner());
   // A schema without a log has just been dropped, or is for the writer to settle.
-  if (absl::Status aligned = self->Align(); !aligned.ok() && !absl::IsNotFound(aligned)) {
+  if (absl::Status aligned = self->group_.Align(); !aligned.ok() && !absl::IsNotFound(aligned)) {
     return aligned;
   }
-  self->aligning_.Start(StrCat("the schemas of ", self->options_.store), self->options_.poll,
-                        [self] {
-                          absl::Status status = self->Align();
-                          const std::lock_guard lock(self->change_mutex_);
-                          status.Update(self->RemoveDropped());
-                          return status;
-                        });
+  self->group_.Start(StrCat("the schemas of ", self->options_.store), self->options_.poll, [self] {
+    absl::Status status = self->group_.Align();
+    const MutexLock lock(self->group_.change_mutex());
+    status.Update(self->RemoveDropped());
+    return status;
+  });
   return set;
 }
 
 SharedCatalogSet::~SharedCatalogSet() {
-  aligning_.Stop();
+  group_.Resign(/*hands_over=*/true);
 }
 
 void SharedCatalogSet::SetEvents(Events events) {
@@ -141,18 +140,22 @@ std::optional<std::string> SharedCatalogSet::UrlOfPublic(std::string_view url) {
 
 // --- Of all catalogs ---
 
+bool SharedCatalogSet::accepts_writes() const {
+  return is_writer() && (leader_ == nullptr || leader_->leads());
+}
+
 bool SharedCatalogSet::is_standby() const {
-  return !is_writer() || (leader_ != nullptr && !leader_->leads());
+  return !accepts_writes() && !(options_.is_failsafe_active != nullptr &&
+                                public_->is_last_writer() && options_.is_failsafe_active());
 }
 
 bool SharedCatalogSet::is_writer() const {
-  return leads_ && members()->front().catalog->takes_commits();
+  return group_.leads() && members()->front().catalog->takes_commits();
 }
 
-bool SharedCatalogSet::has_to_reopen() const {
-  const Others all = others();
-  return public_->has_to_reopen() || std::any_of(all.begin(), all.end(), [](const auto& entry) {
-           return entry.second.shared->has_to_reopen();
+bool SharedCatalogSet::HoldsForAny(bool (SharedCatalog::*predicate)() const) const {
+  return std::invoke(predicate, public_) || std::ranges::any_of(others(), [&](const auto& entry) {
+           return std::invoke(predicate, entry.second.shared);
          });
 }
 
@@ -166,6 +169,7 @@ SharedCatalog::Status SharedCatalogSet::status(const Sets& beside) const {
     all.reads += one.reads;
     all.lists += one.lists;
     all.deletes += one.deletes;
+    all.store_error.Update(one.store_error);
   };
   for (const auto& [uuid, other] : others()) add(other.shared->status());
   for (const auto& set : beside) add(set->status());
@@ -188,29 +192,12 @@ ObjectCache::Counters SharedCatalogSet::columnar_cache(const Sets& beside) const
 
 absl::Status SharedCatalogSet::CatchUp() {
   VARVE_RETURN_IF_ERROR(public_->CatchUp());
-  Align().IgnoreError();  // its own thread reports a schema that cannot follow
+  group_.Align().IgnoreError();  // its own thread reports a schema that cannot follow
   return absl::OkStatus();
-}
-
-void SharedCatalogSet::AwaitFlushCleanup() {
-  public_->AwaitFlushCleanup().IgnoreError();  // the takeover reports what cannot follow
-  for (const auto& [uuid, other] : others()) other.shared->AwaitFlushCleanup().IgnoreError();
 }
 
 absl::Status SharedCatalogSet::Promote() {
   return leader_ != nullptr ? leader_->Promote() : TakeOver();
-}
-
-absl::Status SharedCatalogSet::TakeOver() {
-  // The writer stops writing to all schemas when it loses public.
-  for (const auto& [uuid, other] : others()) {
-    other.shared->AwaitFlushCleanup().IgnoreError();  // Align reports a schema that cannot follow
-  }
-  VARVE_RETURN_IF_ERROR(public_->Promote());
-  const absl::Status aligned = Align();
-  const Others all = others();
-  const auto writes = [](const auto& entry) { return entry.second.shared->is_writer(); };
-  return std::all_of(all.begin(), all.end(), writes) ? absl::OkStatus() : aligned;
 }
 
 absl::Status SharedCatalogSet::WaitFor(std::string_view schema,
@@ -218,14 +205,14 @@ absl::Status SharedCatalogSet::WaitFor(std::string_view schema,
                                        absl::Duration longest) {
   const bool is_public = schema == kPublicSchema;
   VARVE_RETURN_IF_ERROR(public_->WaitFor(is_public ? awaited : SharedCatalog::Awaited(), longest));
-  const absl::Status aligned = Align();  // what fails there, does so for other schemas
+  const absl::Status aligned = group_.Align();  // what fails there, does so for other schemas
   if (is_public) {
     return absl::OkStatus();
   }
   for (const auto& [uuid, other] : others()) {
     if (other.schema.name == schema) {
       absl::Status waited = other.shared->WaitFor(awaited, longest);
-      Align().IgnoreError();  // it may have another catalog now
+      group_.Align().IgnoreError();  // it may have another catalog now
       return waited;
     }
   }
@@ -235,46 +222,27 @@ absl::Status SharedCatalogSet::WaitFor(std::string_view schema,
 
 // --- In line with public ---
 
-absl::Status SharedCatalogSet::Align() {
-  const std::lock_guard lock(change_mutex_);
-  const std::shared_ptr<Catalog> catalog = public_->catalog();
-  const bool writes = catalog->takes_commits();
-  if (SetMember(LakeSchema(), catalog)) {
-    Tell(&Events::reopened);
-  }
-  if (!writes && leads_.exchange(false)) {
-    Tell(&Events::demoted);
-  }
-  // What is wrong with one schema does not hold up the others.
-  absl::Status status = AlignSchemas(writes);
-  const Others all = others();
-  std::vector<SharedCatalog*> astray;
-  for (const auto& [uuid, other] : all) {
-    if (other.shared->is_writer() != writes) {
-      astray.push_back(other.shared.get());
-    }
-  }
-  std::vector<absl::Status> outcomes(astray.size());
-  RunTogether(astray.size(), [&](size_t i) {
-    outcomes[i] = AlignRole(*astray[i], writes);
+LogGroup::Owner SharedCatalogSet::AsOwner() {
+  const auto list = [this] {
+    LogGroup::Members logs;
+    for (const auto& [uuid, other] : others()) logs.push_back(other.shared);
+    return logs;
+  };
+  const auto find_role = [this] {
+    const std::shared_ptr<Catalog> catalog = public_->catalog();
+    const bool writes = catalog->takes_commits();
+    if (SetMember(LakeSchema(), catalog)) Tell(&Events::reopened);
+    if (!writes && group_.StopLeading()) Tell(&Events::demoted);
+    return writes;
+  };
+  const auto publish_catalogs = [this](bool /*writes*/) {
+    for (const auto& [uuid, other] : others()) SetMember(other.schema, other.shared->catalog());
     return absl::OkStatus();
-  }).IgnoreError();
-  for (const absl::Status& outcome : outcomes) {
-    status.Update(outcome);
-  }
-  for (const auto& [uuid, other] : all) {
-    SetMember(other.schema, other.shared->catalog());
-  }
-  leads_ = writes;
-  return status;
-}
-
-absl::Status SharedCatalogSet::AlignRole(SharedCatalog& other, bool writes) {
-  if (!writes) {
-    return other.CatchUp();
-  }
-  VARVE_RETURN_IF_ERROR(public_->CatchUp());  // it may be a successor that has the other one
-  return public_->is_writer() ? other.Promote() : absl::OkStatus();
+  };
+  return {.members = list,
+          .find_role = find_role,
+          .update_members = [this](bool writes) { return AlignSchemas(writes); },
+          .finish = publish_catalogs};
 }
 
 absl::Status SharedCatalogSet::AlignSchemas(bool writes) {
@@ -401,7 +369,7 @@ absl::Status SharedCatalogSet::TakeIn(const LakeSchema& schema, const std::strin
 }
 
 absl::Status SharedCatalogSet::Create(const LakeSchema& schema) {
-  const std::lock_guard lock(change_mutex_);
+  const MutexLock lock(group_.change_mutex());
   VARVE_RETURN_IF_ERROR(public_->catalog()->CheckWritable());
   VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(*public_->catalog()));
   if (IsSchemaTaken(schemas, schema)) {
@@ -419,7 +387,7 @@ absl::Status SharedCatalogSet::Create(const LakeSchema& schema) {
 }
 
 absl::Status SharedCatalogSet::Drop(const LakeSchema& schema) {
-  const std::lock_guard lock(change_mutex_);
+  const MutexLock lock(group_.change_mutex());
   VARVE_RETURN_IF_ERROR(EditSchemas([&](proto::SharedSchemas* all) {
     for (StoredSchema& stored : *all->mutable_schemas()) {
       if (stored.state() == StoredSchema::LIVE && LakeSchemaOf(stored) == schema) {

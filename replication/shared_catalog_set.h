@@ -3,15 +3,13 @@
 //   URL                    the log of schema public, whose catalog says which others there are
 //   URL/schemas/NAME-UUID  the log of one of them
 //
-// No transaction changes two schemas, so no order between their logs is needed, and each fences its
-// writers by itself. Whoever writes to public takes over the others; it alone gives signs of life.
+// Public leads the group of these logs (log_group.h); it alone gives signs of life.
 // A schema is there from the commit in public that names it, which comes after its first base.
 // Catalogs that a writer finds in its directory and public does not know are taken in the same way.
 //
 // Thread-safety: any thread. Ownership: keeps the catalogs open; owns its threads.
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -23,7 +21,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog_set.h"
-#include "replication/periodic_task.h"
+#include "replication/log_group.h"
 #include "replication/shared_catalog.h"
 
 namespace varve {
@@ -32,7 +30,7 @@ namespace proto {
 class SharedSchemas;
 }  // namespace proto
 
-class SharedCatalogSet : public CatalogSet {
+class SharedCatalogSet : public CatalogSet, public ReplicatedLog {
  public:
   // Each is called by one thread at a time, and asks the set for nothing but its members.
   struct Events {
@@ -67,15 +65,19 @@ class SharedCatalogSet : public CatalogSet {
   void SetEvents(Events events);
 
   const SharedCatalog& of_public() const { return *public_; }
+  bool accepts_writes() const;
+  // What clients are told. See SharedCatalogOptions::is_failsafe_active.
   bool is_standby() const override;
   // As SharedCatalog has them, for all.
-  bool has_to_reopen() const;
+  bool has_to_reopen() const { return HoldsForAny(&SharedCatalog::has_to_reopen); }
+  bool is_left_behind() const { return HoldsForAny(&SharedCatalog::is_left_behind); }
   absl::Status Promote();
-  absl::Status CatchUp();
-  void AwaitFlushCleanup();
+  absl::Status CatchUp() override;
+  absl::Status AwaitFlushCleanup() override { return group_.AwaitFlushCleanup(); }
   // Of this set alone, whatever its leader says.
-  bool is_writer() const;
-  absl::Status TakeOver();
+  bool is_writer() const override;
+  absl::Status TakeOver() override { return group_.TakeOver(); }
+  bool Resign(bool hands_over) override { return group_.Resign(hands_over); }
   // Role and slot are those of public; requests and commits that wait are added up, also over the
   // sets `beside` this one.
   using Sets = std::vector<std::shared_ptr<SharedCatalogSet>>;
@@ -98,14 +100,13 @@ class SharedCatalogSet : public CatalogSet {
   SharedCatalogSet(SharedCatalogOptions options, Leader* leader)
       : options_(std::move(options)), leader_(leader) {}
   Others others() const;
+  bool HoldsForAny(bool (SharedCatalog::*predicate)() const) const;
   void Tell(std::function<void()> Events::*event);
 
-  // Brings members and roles in line with public.
-  absl::Status Align();
+  LogGroup::Owner AsOwner();
 
-  // Require, all: `change_mutex_` is held.
+  // Require, all: the group's change_mutex() is held.
   absl::Status AlignSchemas(bool writes);
-  absl::Status AlignRole(SharedCatalog& other, bool writes);
   // Of a folder whose catalog is not open: it is left, removed, set aside, or taken in.
   absl::Status SettleFolder(const LakeSchema& schema, bool writes);
   absl::Status OpenKnown(const LakeSchema& schema, const std::string& uuid, bool writes);
@@ -117,12 +118,11 @@ class SharedCatalogSet : public CatalogSet {
   absl::Status EditSchemas(const std::function<void(proto::SharedSchemas*)>& edit);
 
   const SharedCatalogOptions options_;
-  Leader* const leader_;   // null: it stands alone
-  PeriodicTask aligning_;  // outlives public, which wakes it
+  Leader* const leader_;  // null: it stands alone
+  LogGroup group_;        // outlives public, which wakes it
   std::unique_ptr<SharedCatalog> public_;
-  std::atomic<bool> leads_ = false;  // it writes to public, and has gone for the others
 
-  std::mutex change_mutex_;  // taken first; of the next two
+  // The group's change_mutex() guards the next two.
   // The schemas and the role that the folders are in line with.
   std::optional<std::string> aligned_;
   uint64_t last_drop_ = 0;  // the store has it when public has sent so many commits

@@ -57,6 +57,10 @@ absl::Status SharedCommitLog::CheckWritable() const {
   if (phase == Phase::kWrites) {
     return absl::OkStatus();
   }
+  if (phase == Phase::kFollows && link_->log->is_last_writer()) {
+    // Without the URL, which may contain a word on which DuckDB retries.
+    return absl::UnavailableError("nothing was committed: the object store is unreachable");
+  }
   return phase == Phase::kFollows
              ? absl::FailedPreconditionError(StrCat("this catalog follows ", link_->store->url(),
                                                     "; write to the server that leads"))

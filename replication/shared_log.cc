@@ -18,6 +18,7 @@
 #include "objects/retry.h"
 #include "replication/log.pb.h"
 #include "replication/log_format.h"
+#include "replication/log_retention.h"
 
 namespace varve {
 namespace {
@@ -202,7 +203,7 @@ absl::Status SharedLog::CheckLake(const std::string& catalog) const {
                                                     ", not ", options_.catalog));
 }
 
-absl::StatusOr<std::string> SharedLog::ContentOf(const Base& base) {
+absl::StatusOr<proto::SharedLogBase> SharedLog::ReadBase(const Base& base) {
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, store_->Get(base.name));
   if (!bytes.has_value()) {
     return absl::UnavailableError(StrCat(base.name, " of ", store_->url(), " has just gone"));
@@ -210,21 +211,30 @@ absl::StatusOr<std::string> SharedLog::ContentOf(const Base& base) {
   proto::SharedLogBase stored;
   VARVE_RETURN_IF_ERROR(Parse(*bytes, base.name, &stored));
   VARVE_RETURN_IF_ERROR(CheckLake(stored.catalog()));
-  return std::move(*stored.mutable_content());
+  return stored;
+}
+
+absl::StatusOr<absl::Duration> SharedLog::RetentionPeriod() {
+  if (options_.retention.has_value()) return *options_.retention;
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Base> base, NewestBase());
+  if (!base.has_value()) return kDefaultLogRetention;
+  VARVE_ASSIGN_OR_RETURN(const proto::SharedLogBase stored, ReadBase(*base));
+  return stored.has_retention_seconds() ? absl::Seconds(stored.retention_seconds())
+                                        : kDefaultLogRetention;
 }
 
 absl::Status SharedLog::Load(const Base& base) {
-  VARVE_ASSIGN_OR_RETURN(const std::string content, ContentOf(base));
+  VARVE_ASSIGN_OR_RETURN(const proto::SharedLogBase stored, ReadBase(base));
   is_last_writer_ = false;
-  return replica_->Load(content, base.position);
+  return replica_->Load(stored.content(), base.position);
 }
 
 absl::StatusOr<std::vector<StoredBase>> SharedLog::ReadBases() {
   VARVE_ASSIGN_OR_RETURN(const std::vector<Base> bases, Bases());
   std::vector<StoredBase> stored;
   for (const Base& base : bases) {
-    VARVE_ASSIGN_OR_RETURN(std::string content, ContentOf(base));
-    stored.push_back({.slot = base.position.slot, .content = std::move(content)});
+    VARVE_ASSIGN_OR_RETURN(const proto::SharedLogBase read, ReadBase(base));
+    stored.push_back({.slot = base.position.slot, .content = read.content()});
   }
   return stored;
 }
@@ -241,7 +251,7 @@ absl::Status SharedLog::CheckPosition() {
   // Only a base lets an entry go.
   VARVE_ASSIGN_OR_RETURN(const std::optional<Base> base, NewestBase());
   if (base.has_value() && base->position.slot >= at.slot) {
-    return ContentOf(*base).status();
+    return ReadBase(*base).status();
   }
   return absl::FailedPreconditionError(
       StrCat("the log at ", store_->url(),
@@ -258,20 +268,34 @@ absl::Status SharedLog::LoadBase() {
 absl::StatusOr<std::optional<SlotRange>> SharedLog::Retained() {
   VARVE_ASSIGN_OR_RETURN(const std::vector<Base> bases, Bases());
   VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, store_->List(kLogFolder));
-  // Takeovers stay for ever, so there may be gaps at the beginning.
-  std::optional<SlotRange> whole;
+  // Takeovers stay for ever, so there may be gaps at the beginning; in a copy also at the end.
+  std::vector<SlotRange> runs;
   for (const std::string& name : entries) {
     const uint64_t slot = SlotOf(name, kLogFolder).value_or(0);
-    whole = whole.has_value() && slot == whole->last + 1 ? SlotRange{whole->first, slot}
-                                                         : SlotRange{slot, slot};
+    if (runs.empty() || slot != runs.back().last + 1) runs.push_back({.first = slot});
+    runs.back().last = slot;
   }
-  for (const Base& base : bases) {
-    const uint64_t slot = base.position.slot;
-    if (whole.has_value() && slot >= whole->first && slot <= whole->last + 1) {
-      return SlotRange{.first = slot == whole->first ? slot : slot - 1, .last = whole->last};
+  for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
+    for (const Base& base : bases) {
+      const uint64_t slot = base.position.slot;
+      if (slot >= run->first && slot <= run->last + 1) {
+        return SlotRange{.first = slot == run->first ? slot : slot - 1, .last = run->last};
+      }
     }
   }
   return std::nullopt;
+}
+
+absl::Status SharedLog::CheckHasNoGap() {
+  const std::string next = SlotName(kLogFolder, replica_->position().slot);
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, store_->List(kLogFolder));
+  if (entries.empty() || entries.back() < next) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> head, store_->Get(next, kHeadBytes));
+  if (head.has_value()) return absl::OkStatus();  // a writer is at work
+  return absl::DataLossError(
+      StrCat(store_->url(), " is an incomplete copy: it lacks ", next,
+             ", and has later entries; finish copying, or recover the commits before the gap with "
+             "'varve checkpoint create'"));
 }
 
 absl::Status SharedLog::LoadBaseFor(uint64_t slot) {
@@ -367,6 +391,7 @@ absl::StatusOr<uint64_t> SharedLog::CatchUp(bool looks_for_bases) {
         VARVE_RETURN_IF_ERROR(load(*base));  // it may stand in a slot that had been removed
         continue;
       }
+      last_takeover_ = at.slot;
     }
     VARVE_RETURN_IF_ERROR(replica_->Apply(entry.batch(), next));
     ++applied;
@@ -408,6 +433,7 @@ absl::Status SharedLog::TakeOver(const std::function<absl::Status()>& may_try) {
     end_ = next;
     writer_ = entry.writer();
     is_last_writer_ = true;
+    last_takeover_ = at.slot;
     return Send();
   }
 }
@@ -480,6 +506,9 @@ absl::Status SharedLog::MakeBase() {
   proto::SharedLogBase base;
   VARVE_ASSIGN_OR_RETURN(*base.mutable_content(), replica_->MakeBase(&position));
   base.set_catalog(options_.catalog);
+  base.set_time(absl::ToUnixMicros(absl::Now()));
+  VARVE_ASSIGN_OR_RETURN(const absl::Duration period, RetentionPeriod());
+  base.set_retention_seconds(absl::ToInt64Seconds(period));
   const std::string name = BaseName(position);
   VARVE_ASSIGN_OR_RETURN(
       const bool is_ours,
@@ -501,12 +530,20 @@ absl::StatusOr<uint64_t> SharedLog::CleanUp() {
   if (bases.empty()) {
     return 0;
   }
-  const size_t oldest = bases.size() - std::min(bases.size(), options_.bases_kept);
-  const uint64_t below = bases[oldest].position.slot;
-  // First, so that none stands before a gap, in which a late takeover could come to stand.
-  for (size_t i = 0; i < oldest; ++i) {
-    VARVE_RETURN_IF_ERROR(store_->Delete(bases[i].name));
+  VARVE_ASSIGN_OR_RETURN(const absl::Duration period, RetentionPeriod());
+  std::vector<absl::Time> times(bases.size());
+  for (size_t i = 0; i < bases.size() && period > absl::ZeroDuration(); ++i) {
+    VARVE_ASSIGN_OR_RETURN(const proto::SharedLogBase stored, ReadBase(bases[i]));
+    times[i] = absl::FromUnixMicros(stored.time());
   }
+  const std::vector<bool> stays = ChooseRetainedBases(
+      times, absl::Now(), {.period = period, .newest_bases = options_.bases_kept});
+  const uint64_t below = bases[std::ranges::find(stays, true) - stays.begin()].position.slot;
+  // First, so that none stands before a gap, in which a late takeover could come to stand.
+  for (size_t i = 0; i < bases.size(); ++i) {
+    if (!stays[i]) VARVE_RETURN_IF_ERROR(store_->Delete(bases[i].name));
+  }
+  if (below == cleaned_below_) return 0;  // a listing of a long log takes many requests
   VARVE_ASSIGN_OR_RETURN(std::vector<std::string> entries, store_->List(kLogFolder));
   // The last one below says when the base's state was.
   std::erase_if(entries, [below](const std::string& name) {
@@ -524,6 +561,7 @@ absl::StatusOr<uint64_t> SharedLog::CleanUp() {
     removed += is_removed ? 1 : 0;
     return absl::OkStatus();
   }));
+  if (!options_.gives_up()) cleaned_below_ = below;
   return removed.load();
 }
 

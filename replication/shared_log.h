@@ -19,9 +19,9 @@
 //   Send      adds what the replica has acknowledged before the log had it.
 //   Append    creates the next slot. Whoever finds another's entry there has lost the log.
 //   MakeBase  states what all slots so far amount to.
-//   CleanUp   removes the data entries below the oldest base that stays, but for the last of them,
-//             and never a takeover. From there on the lake can be had again as it stood after any
-//             slot (LoadBaseFor, ApplyUpTo).
+//   CleanUp   removes the data entries below the oldest base that stays (log_retention.h), but for
+//             the last of them, and never a takeover. From there on the lake can be had again as it
+//             stood after any slot (LoadBaseFor, ApplyUpTo).
 //
 // Why it is safe: a writer creates a slot only after it owns the one before. The takeover of its
 // successor stands for ever in the first slot that it does not own, so its next Create fails. An
@@ -38,7 +38,7 @@
 // that it wrote, it knows by their origin.
 //
 // Thread-safety: one thread at a time; Exists, Probe, MakeBase, ReadBases, CleanUp,
-// is_last_writer and newest_base may run beside it.
+// is_last_writer, last_takeover and newest_base may run beside it.
 // Ownership: borrows store and replica.
 #pragma once
 
@@ -58,6 +58,10 @@
 #include "objects/together.h"
 
 namespace varve {
+
+namespace proto {
+class SharedLogBase;
+}  // namespace proto
 
 // Where a replica stands: `slot` is the next one it has not applied.
 struct LogPosition {
@@ -111,6 +115,9 @@ struct SharedLogOptions {
   std::function<bool()> gives_up = [] { return false; };
   // The newest so many bases stay, and all entries since the oldest of them.
   size_t bases_kept = 2;
+  // So does all that is needed to recover any moment of this period. nullopt: as the newest base
+  // says, or else kDefaultLogRetention.
+  std::optional<absl::Duration> retention = absl::ZeroDuration();
   // Sends `count` requests that do not depend on each other, in any order; returns the first error.
   std::function<absl::Status(size_t count, const std::function<absl::Status(size_t)>& request)>
       together = [](size_t count, const auto& request) {
@@ -151,6 +158,9 @@ class SharedLog {
 
   // The slots after which the lake can be had again; nullopt: there is no entry yet.
   absl::StatusOr<std::optional<SlotRange>> Retained();
+  // DataLoss: there are entries behind a missing one, as in a copy of a store that is not complete.
+  // Requires: it has caught up.
+  absl::Status CheckHasNoGap();
   // Has the replica load the newest base that leads to the state after `slot`. NotFound: that state
   // is gone, or is yet to come; names those there are.
   absl::Status LoadBaseFor(uint64_t slot);
@@ -169,6 +179,8 @@ class SharedLog {
   const std::string& writer() const { return writer_; }
   // Whether nobody is known to have taken over since this one did, be it the writer still or not.
   bool is_last_writer() const { return is_last_writer_; }
+  // The slot of the last takeover that it has applied or made.
+  uint64_t last_takeover() const { return last_takeover_; }
 
   // Looks whether another one took over, which a writer learns else by its next Append.
   absl::Status LookForSuccessor();
@@ -207,7 +219,8 @@ class SharedLog {
   absl::StatusOr<std::vector<Base>> Bases();  // the oldest first
   absl::StatusOr<std::optional<Base>> NewestBase();
   absl::Status CheckLake(const std::string& catalog) const;
-  absl::StatusOr<std::string> ContentOf(const Base& base);
+  absl::StatusOr<proto::SharedLogBase> ReadBase(const Base& base);
+  absl::StatusOr<absl::Duration> RetentionPeriod();
   absl::Status Load(const Base& base);
   // Creates an entry, whatever becomes of requests and answers. false: another one's is there.
   absl::StatusOr<bool> CreateEntry(uint64_t slot, std::string_view bytes, absl::Duration patience);
@@ -219,9 +232,11 @@ class SharedLog {
   const std::string name_ = RandomUuid();  // the names of its times of writing begin with it
   uint64_t takeovers_ = 0;                 // that it has tried
   std::atomic<bool> is_last_writer_ = false;
+  std::atomic<uint64_t> last_takeover_ = 0;
   std::atomic<uint64_t> newest_base_ = 0;
-  std::string writer_;  // of this time of writing; empty: it is not the writer
-  LogPosition end_;     // of the writer
+  std::atomic<uint64_t> cleaned_below_ = 0;  // by the last complete clean-up
+  std::string writer_;                       // of this time of writing; empty: it is not the writer
+  LogPosition end_;                          // of the writer
 };
 
 // Removes all that a log has in the store, but for its takeovers: they go on fencing old writers.

@@ -20,8 +20,13 @@ struct LoggedSlot {
   SnapshotId last_snapshot = 0;  // after its last commit; 0: it has none
 };
 
-// The newest `limit`, the newest first. Errors: those of OpenObjectStore; NotFound (there is no
-// log).
-absl::StatusOr<std::vector<LoggedSlot>> ListSlots(std::string_view url, uint64_t limit);
+// The newest `limit` up to the slot `last`, the newest first. Errors: those of OpenObjectStore;
+// NotFound (there is no log).
+absl::StatusOr<std::vector<LoggedSlot>> ListSlots(std::string_view url, uint64_t limit,
+                                                  uint64_t last = UINT64_MAX);
+
+// The last slot that was written at or before the time. Errors: as above; NotFound also if that
+// slot is no longer retained, or the time is in the future.
+absl::StatusOr<uint64_t> FindSlotAt(std::string_view url, absl::Time time);
 
 }  // namespace varve

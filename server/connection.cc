@@ -283,7 +283,8 @@ bool Connection::SendAll() {
 }
 
 void Connection::BeginTls() {
-  tls_.emplace(socket_.watched(), *context_.tls);
+  tls_context_ = context_.tls->context();
+  tls_.emplace(socket_.watched(), *tls_context_);
   tls_->async_handshake(
       asio::ssl::stream_base::server, [self = shared_from_this()](const std::error_code& error) {
         if (error || self->is_stopped_) {
@@ -396,6 +397,10 @@ absl::StatusOr<std::optional<ScramVerifier>> Connection::VerifierFor(const Login
     return sql::MakeError(protocol_state::kTooManyConnections, "sorry, too many clients already",
                           "Start the server with a larger --max-connections.");
   }
+  if (origin_.lacks_descriptor) {
+    return sql::MakeError(protocol_state::kTooManyConnections, "sorry, too many clients already",
+                          "Raise the server's limit of open files (ulimit -n, LimitNOFILE).");
+  }
   if (origin_.peer.has_value()) {
     return std::nullopt;  // the kernel has authenticated it; OpenSession decides on its rights
   }
@@ -461,6 +466,7 @@ void Connection::NoteStatement(std::string_view text, absl::Duration took,
                                const absl::Status& outcome) {
   context_.log->Note(process_, text, took, outcome, std::exchange(unpruned_, std::nullopt));
   context_.follow_ups->NoteStatement(text);
+  if (!outcome.ok()) context_.service->NoteFailure(login_, outcome);
   if (!outcome.ok() && *context_.is_stepping_down) {
     ends_when_idle_ = true;  // so that its retry finds the new writer
   }

@@ -30,6 +30,7 @@
 #include "server/service.h"
 #include "server/statement_log.h"
 #include "server/threads.h"
+#include "server/tls_certificate.h"
 #include "sql/transaction/commit_follow_ups.h"
 
 namespace varve {
@@ -43,8 +44,8 @@ struct ConnectionContext {
   const std::atomic<bool>* is_stepping_down = nullptr;
   Threads* threads = nullptr;
   const StatementLog* log = nullptr;
-  asio::ssl::context* tls = nullptr;  // null: none is offered
-  bool requires_tls = false;          // of clients on other machines
+  const TlsCertificate* tls = nullptr;  // null: none is offered
+  bool requires_tls = false;            // of clients on other machines
   size_t max_connections = 0;
   size_t max_message = 0;
   std::shared_ptr<MemoryBudget> memory;
@@ -54,7 +55,8 @@ struct ClientOrigin {
   std::string address;  // empty for the Unix socket
   int32_t port = -1;
   bool is_local = false;
-  std::optional<ucred> peer;  // of the Unix socket
+  std::optional<ucred> peer;      // of the Unix socket
+  bool lacks_descriptor = false;  // it has one of those that are kept for storage
 };
 
 class Connection : public Client,
@@ -81,6 +83,7 @@ class Connection : public Client,
   sql::SystemSession Describe() const override;
 
   // --- Reception ---
+  bool is_follower() const override { return context_.service->is_follower(); }
   bool offers_tls() const override { return context_.tls != nullptr; }
   bool requires_tls() const override { return context_.requires_tls && !origin_.is_local; }
   absl::StatusOr<std::optional<ScramVerifier>> VerifierFor(const LoginRequest& request) override;
@@ -118,6 +121,7 @@ class Connection : public Client,
 
   const ConnectionContext context_;
   ClientSocket socket_;
+  std::shared_ptr<asio::ssl::context> tls_context_;
   std::optional<asio::ssl::stream<Socket&>> tls_;
   asio::steady_timer look_again_;
   ClientOrigin origin_;

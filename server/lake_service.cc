@@ -1,5 +1,6 @@
 #include "server/lake_service.h"
 
+#include <cassert>
 #include <algorithm>
 #include <filesystem>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "server/replies.h"
 #include "sql/lake_function.h"
 #include "store/row_store.h"
+#include "store/store_health.h"
 
 namespace varve {
 namespace {
@@ -90,7 +92,47 @@ absl::StatusOr<std::unique_ptr<LakeService>> LakeService::Open(const LakeService
     VARVE_RETURN_IF_ERROR(PrepareFolderOfLakes(options.lakes));
     VARVE_ASSIGN_OR_RETURN(service->users_, service->OpenDatabase(UsersCatalogOf(options.lakes)));
   }
+  service->StartHealthMonitor();
   return service;
+}
+
+void LakeService::StartHealthMonitor() {
+  const auto open_lakes = [this] {
+    std::map<std::string, std::shared_ptr<sql::Database>> databases = OpenDatabases();
+    if (only_ == nullptr) databases.emplace(kUsersFolder, users_);
+    std::map<std::string, HealthMonitor::Catalogs> lakes;
+    for (const auto& [name, database] : databases) {
+      for (const sql::LakeRef& lake : database->lakes()) lakes[name].push_back(lake->catalog);
+    }
+    return lakes;
+  };
+  const auto replication = [this]() -> std::optional<SharedCatalog::Status> {
+    return shared_ == nullptr ? std::nullopt : std::optional(ReplicationStatus());
+  };
+  monitor_ = std::make_unique<HealthMonitor>(
+      HealthMonitor::Sources{.open_lakes = open_lakes, .replication = replication});
+}
+
+SharedCatalog::Status LakeService::ReplicationStatus() const {
+  assert(shared_ != nullptr);
+  SharedCatalog::Status status = shared_->status(SharedBeside());
+  status.is_writer = shared_->accepts_writes();
+  return status;
+}
+
+bool LakeService::is_follower() const {
+  return shared_ != nullptr && !shared_->of_public().is_last_writer();
+}
+
+void LakeService::NoteFailure(const LoginRequest& request, const absl::Status& error) {
+  if (!IsRowStoreDamage(error)) return;
+  const std::string name(only_ != nullptr ? kOnlyLake : DatabaseName::Split(request.database).lake);
+  std::vector<std::string> paths;
+  for (const auto& [schema, catalog] :
+       OpenCatalogs([&](const std::string&lake, std::string_view) { return lake == name; })) {
+    paths.push_back(catalog->path());
+  }
+  if (!paths.empty()) monitor_->ReportDamage(name, std::move(paths), error);
 }
 
 absl::Status LakeService::OpenStore() {
@@ -102,7 +144,9 @@ absl::Status LakeService::OpenStore() {
                               .address = options_.address,
                               .takes_over_after = options_.takes_over_after,
                               .commit_lag = options_.commit_lag,
-                              .columnar_cache_bytes = options_.columnar_cache_bytes};
+                              .log_retention = options_.log_retention,
+                              .columnar_cache_bytes = options_.columnar_cache_bytes,
+   .is_failsafe_active = [this] { return failsafe_.is_active(); }};
   if (options_.lakes.empty()) {
     VARVE_ASSIGN_OR_RETURN(shared_, SharedCatalogSet::Open(std::move(how)));
     users_ = only_ = std::make_shared<sql::Database>(shared_);
@@ -133,13 +177,25 @@ SharedCatalogSet::Sets LakeService::SharedBeside() const {
   return sets;
 }
 
-bool LakeService::has_to_reopen() const {
-  return (shared_ != nullptr && shared_->has_to_reopen()) ||
-         std::ranges::any_of(SharedBeside(), &SharedCatalogSet::has_to_reopen);
+std::optional<std::string> LakeService::reason_to_reopen() const {
+  if ((shared_ != nullptr && shared_->is_left_behind()) ||
+      std::ranges::any_of(SharedBeside(), &SharedCatalogSet::is_left_behind)) {
+    return StrCat("the local copy cannot follow ", options_.store, ", and is rebuilt from it");
+  }
+  return monitor_->reason_to_reopen();
+}
+
+void LakeService::Resign() {
+  if (shared_lakes_ != nullptr) {
+    shared_lakes_->Resign();
+  } else if (shared_ != nullptr) {
+    shared_->Resign(/*hands_over=*/true);
+  }
 }
 
 LakeService::~LakeService() {
   Detach();
+  monitor_.reset();
   sweeper_.Stop();
   SweepProvisionalLakes().IgnoreError();  // a blank lake that stays does no harm
 }
@@ -362,6 +418,7 @@ absl::StatusOr<std::shared_ptr<sql::Database>> LakeService::FindDatabase(const s
     absl::StatusOr<std::shared_ptr<sql::Database>> opened = OpenDatabase(path);
     if (!opened.ok()) {
       databases_.erase(name);
+      if (absl::IsDataLoss(opened.status())) monitor_->ReportDamage(name, {path}, opened.status());
       return opened.status();
     }
     database = *std::move(opened);
@@ -390,17 +447,16 @@ std::vector<std::string> LakeService::Lakes() const {
   return names;
 }
 
+std::map<std::string, std::shared_ptr<sql::Database>> LakeService::OpenDatabases() const {
+  if (only_ != nullptr) return {{std::string(kOnlyLake), only_}};
+  const std::lock_guard lock(mutex_);
+  return databases_;
+}
+
 std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> LakeService::OpenCatalogs(
     const LakeFilter& filter) const {
-  std::map<std::string, std::shared_ptr<sql::Database>> databases;
-  if (only_ != nullptr) {
-    databases.emplace(kOnlyLake, only_);
-  } else {
-    const std::lock_guard lock(mutex_);
-    databases = databases_;
-  }
   std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> catalogs;
-  for (const auto& [name, database] : databases) {
+  for (const auto& [name, database] : OpenDatabases()) {
     for (const sql::LakeRef& lake : database->lakes()) {
       if (filter && !filter(name, lake->schema)) continue;
       const bool is_first = lake->schema == kPublicSchema;
@@ -433,6 +489,11 @@ void LakeService::Attach(Offers offers) {
     shared_lakes_->SetEvents(
         {.opened = [this] { TakeInSharedLakes(); }, .demoted = offers.close_connections});
     TakeInSharedLakes();
+  }
+  if (shared_ != nullptr) {
+    failsafe_.Start({.status = [this] { return ReplicationStatus(); },
+                     .is_last_writer = [this] { return !is_follower(); },
+                     .on_stepping_down = offers.close_connections});
   }
   const std::lock_guard lock(mutex_);
   offers_ = std::move(offers);
@@ -472,6 +533,7 @@ void LakeService::Attach(Offers offers) {
 }
 
 void LakeService::Detach() {
+  failsafe_.Stop();
   if (shared_lakes_ != nullptr) {
     shared_lakes_->SetEvents({});
   } else if (shared_ != nullptr) {

@@ -19,13 +19,16 @@
 #include "absl/status/statusor.h"
 #include "admin/call.h"
 #include "lake/guard/guard_mode.h"
+#include "replication/log_retention.h"
 #include "replication/periodic_task.h"
 #include "replication/shared_catalog_set.h"
 #include "server/abandonment_watch.h"
+#include "server/health_monitor.h"
 #include "server/service.h"
 #include "server/shared_lakes.h"
 #include "server/snapshot_news.h"
 #include "server/upkeep.h"
+#include "server/failsafe.h"
 #include "sql/transaction/database.h"
 
 namespace varve {
@@ -55,6 +58,7 @@ struct LakeServiceOptions {
   GuardMode guard = GuardMode::kOff;
   // Null: merges may not write into data paths.
   std::shared_ptr<const DeleteFileRewriter> delete_files;
+  absl::Duration log_retention = kDefaultLogRetention;  // for point-in-time recovery
 };
 
 // Where the users of a folder of lakes are kept: a catalog of its own, which is no lake.
@@ -93,8 +97,14 @@ class LakeService : public Service {
   const SharedCatalogSet* shared() const { return shared_.get(); }
   // The other sets, of a folder of lakes.
   SharedCatalogSet::Sets SharedBeside() const;
-  // Whether a catalog cannot follow its log before the service is opened again.
-  bool has_to_reopen() const;
+  // Whether a catalog cannot follow its log or be written before the service is opened again.
+  bool has_to_reopen() const { return reason_to_reopen().has_value(); }
+  std::optional<std::string> reason_to_reopen() const;
+  // Stops replicating, and lets a standby take over at once. Requires: no client is served any
+  // more.
+  void Resign();
+  // With --lakes, the users' catalog counts as a lake named admin::kUsersFolder.
+  ServerHealth health() const { return monitor_->health(); }
 
   // --- CREATE DATABASE and DROP DATABASE (lake_statements.cc); the caller checks the rights ---
   // 0A000 with a single catalog.
@@ -112,12 +122,14 @@ class LakeService : public Service {
   void Signal(int32_t process, sql::BackendSignal signal) const;
 
   bool has_users() const override;
+  bool is_follower() const override;
   std::optional<Directory> directory() const override;
   absl::StatusOr<std::optional<ScramVerifier>> VerifierFor(const LoginRequest& request,
                                                            bool is_local) override;
   absl::StatusOr<std::unique_ptr<sql::Session>> OpenSession(const LoginRequest& request,
                                                             sql::SessionEvents events) override;
   void Identify(LoginRequest* request) const override;
+  void NoteFailure(const LoginRequest& request, const absl::Status& error) override;
   std::shared_ptr<void> NoteListener(const LoginRequest& request) override;
   bool MayReceive(const LoginRequest& request, const Notification& notification) const override;
   absl::StatusOr<std::unique_ptr<sql::RunningStatement>> StartCommand(
@@ -132,6 +144,11 @@ class LakeService : public Service {
   absl::StatusOr<std::shared_ptr<sql::Database>> FindDatabase(const std::string& name, bool makes);
   absl::StatusOr<std::shared_ptr<sql::Database>> OpenDatabase(const std::string& path);
   absl::Status OpenStore();
+  void StartHealthMonitor();
+  // Of all logs. Requires: there is a store.
+  SharedCatalog::Status ReplicationStatus() const;
+  // By the names of their lakes.
+  std::map<std::string, std::shared_ptr<sql::Database>> OpenDatabases() const;
   // Gives each of shared_lakes_ a database, and watches its newest catalog.
   void TakeInSharedLakes();
   // FindDatabase for a login. Tools connect to `postgres` or `template1` to work on other
@@ -149,6 +166,7 @@ class LakeService : public Service {
   void TakeIn(sql::Database* database, std::string_view name);
 
   const LakeServiceOptions options_;
+  Failsafe failsafe_;  // outlives the sets, which ask it; runs while the service is attached
   std::unique_ptr<SharedLakes> shared_lakes_;  // with both a folder and a store
   std::shared_ptr<SharedCatalogSet> shared_;
   std::shared_ptr<sql::Database> only_;   // of options_.catalog
@@ -165,6 +183,7 @@ class LakeService : public Service {
   std::unique_ptr<SnapshotNews> news_;
   std::unique_ptr<Upkeep> upkeep_;
   std::unique_ptr<AbandonmentWatch> abandonments_;
+  std::unique_ptr<HealthMonitor> monitor_;  // set by Open; last, because it reads the others
 };
 
 }  // namespace varve

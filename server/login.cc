@@ -113,6 +113,9 @@ Login::Step Login::TakeFirstMessage(std::string_view body, std::string* out) {
       }
       return Step::kEnds;  // no answer, whether or not there was something to cancel
     }
+    case kRoleRequest:
+      out->push_back(gate_->is_follower() ? kStandbyAnswer : kWriterAnswer);
+      return Step::kEnds;
     case kSslRequest:
       if (std::exchange(asked_for_tls_, true)) {
         return Step::kEnds;

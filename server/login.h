@@ -29,6 +29,12 @@ namespace varve {
 // PostgreSQL's own limit (MAX_STARTUP_PACKET_LENGTH).
 inline constexpr size_t kMaxLoginMessage = 10'000;
 
+// Varve's own request code, sent like an SSLRequest by another server (failsafe.h). The answer is
+// one byte, and ends the connection.
+inline constexpr int32_t kRoleRequest = 80877200;
+inline constexpr char kStandbyAnswer = 'F';
+inline constexpr char kWriterAnswer = 'W';
+
 struct LoginRequest {
   std::string user;
   std::string database;
@@ -59,6 +65,8 @@ class Gate {
   virtual void Cancel(int32_t process, int32_t key) = 0;
   // The client is not let in. `cause` may say more than the client is told.
   virtual void NoteRefusal(const LoginRequest& /*request*/, std::string_view /*cause*/) {}
+  // Whether this server follows a shared log whose last writer is another.
+  virtual bool is_follower() const { return false; }
 };
 
 class Login {

@@ -4,16 +4,19 @@
 #include "server/connection.h"
 // Connection's header chooses asio without boost.
 #include <rocksdb/perf_level.h>
+#include <sys/resource.h>
 #include <algorithm>
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 #include <atomic>
 #include <chrono>
+#include <climits>
 #include <utility>
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "server/listen_address.h"
 #include "server/owner_listener.h"
 #include "server/replies.h"
 
@@ -23,50 +26,19 @@ namespace {
 using asio::ip::tcp;
 
 constexpr size_t kFewestThreads = 4;
-constexpr int kBacklog = 1'024;
 constexpr auto kBetweenTicks = std::chrono::milliseconds(100);
 // Clients above the most connections that are heard before they are refused.
 constexpr size_t kHeard = 200;
+// The same for clients that have got a reserved descriptor.
+constexpr int kHeardOnReserve = 8;
 
-absl::StatusOr<tcp::endpoint> ParseAddress(const std::string& listen, asio::io_context* io) {
-  const size_t colon = listen.rfind(':');
-  const std::optional<uint16_t> port =
-      colon == std::string::npos ? std::nullopt : ParseNumber<uint16_t>(listen.substr(colon + 1));
-  if (!port.has_value()) {
-    return absl::InvalidArgumentError(
-        StrCat("'", listen, "' is no address to listen on; expected HOST:PORT"));
-  }
-  std::string host = listen.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) {  // [::1]:5477
-    host = host.substr(1, host.size() - 2);
-  }
-  std::error_code error;
-  tcp::resolver resolver(*io);
-  const auto found = resolver.resolve(host.empty() || host == "*" ? "0.0.0.0" : host, "0", error);
-  if (error || found.empty()) {
-    return absl::InvalidArgumentError(StrCat("cannot listen on '", listen, "': ", error.message()));
-  }
-  return tcp::endpoint(found.begin()->endpoint().address(), *port);
-}
-
-absl::StatusOr<std::unique_ptr<asio::ssl::context>> MakeTls(const ServerOptions& options) {
-  if (options.certificate.empty() && options.private_key.empty()) {
-    return nullptr;
-  }
-  auto tls = std::make_unique<asio::ssl::context>(asio::ssl::context::tls_server);
-  tls->set_options(asio::ssl::context::no_tlsv1 | asio::ssl::context::no_tlsv1_1);
-  std::error_code error;
-  tls->use_certificate_chain_file(options.certificate, error);
-  if (error) {
-    return absl::InvalidArgumentError(
-        StrCat("no certificate in '", options.certificate, "': ", error.message()));
-  }
-  tls->use_private_key_file(options.private_key, asio::ssl::context::pem, error);
-  if (error) {
-    return absl::InvalidArgumentError(
-        StrCat("no key of the certificate in '", options.private_key, "': ", error.message()));
-  }
-  return tls;
+// The system gives out the lowest free descriptor. Clients keep none from this one on, so that
+// storage, replication and HTTP can always open theirs.
+int FirstReservedDescriptor() {
+  rlimit files{};
+  getrlimit(RLIMIT_NOFILE, &files);
+  const int limit = static_cast<int>(std::min<rlim_t>(files.rlim_cur, INT_MAX));
+  return limit - std::min(limit / 2, std::max(limit / 4, 64));
 }
 
 template <typename Condition>
@@ -98,7 +70,7 @@ struct Server::State {
   void Accept();
   void Tick();
   void Take(tcp::socket socket);
-  void Take(Connection::Socket socket, const ClientOrigin& origin);
+  void Take(Connection::Socket socket, ClientOrigin origin);
   bool HasUnfinishedFlush() const { return follow_ups.HasUnfinishedFlush(clients.size() > 0); }
   void CloseConnectionsWhenIdle() const {
     clients.ForEach([](Client& client) { client.CloseWhenIdle(); });
@@ -115,7 +87,7 @@ struct Server::State {
   sql::CommitFollowUps follow_ups;
   std::atomic<bool> is_stepping_down = false;
   const StatementLog log;
-  std::unique_ptr<asio::ssl::context> tls;
+  std::unique_ptr<TlsCertificate> tls;
   ConnectionContext context;
   asio::io_context io;  // its end is that of the connections, which need what stands above
   asio::executor_work_guard<asio::io_context::executor_type> guard;
@@ -129,32 +101,15 @@ struct Server::State {
 };
 
 absl::Status Server::State::Listen() {
-  VARVE_ASSIGN_OR_RETURN(const tcp::endpoint endpoint, ParseAddress(options.listen, &io));
+  VARVE_ASSIGN_OR_RETURN(const tcp::endpoint endpoint, ParseListenAddress(options.listen));
   if (!endpoint.address().is_loopback() && !service->has_users()) {
     return absl::FailedPreconditionError(
         StrCat("refusing to listen on ", options.listen,
                ": anyone who reaches it could read and change the lake; add a user first, with "
                "'varve user add NAME'"));
   }
-  std::error_code error;
-  acceptor.open(endpoint.protocol(), error);
-  if (!error) {
-    acceptor.set_option(tcp::acceptor::reuse_address(true), error);
-  }
-  if (!error) {
-    acceptor.bind(endpoint, error);
-  }
-  if (!error) {
-    acceptor.listen(kBacklog, error);
-  }
-  if (error) {
-    return absl::UnavailableError(StrCat("cannot listen on ", options.listen, ": ", error.message(),
-                                         "; --listen chooses another address"));
-  }
-  const tcp::endpoint local = acceptor.local_endpoint();
-  port = local.port();
-  address = local.address().is_v6() ? StrCat("[", local.address().to_string(), "]:", port)
-                                    : StrCat(local.address().to_string(), ":", port);
+  VARVE_ASSIGN_OR_RETURN(address, varve::Listen(endpoint, "--listen", &acceptor));
+  port = acceptor.local_endpoint().port();
   return absl::OkStatus();
 }
 
@@ -189,8 +144,11 @@ void Server::State::Take(tcp::socket socket) {
   }
 }
 
-void Server::State::Take(Connection::Socket socket, const ClientOrigin& origin) {
-  if (clients.size() >= options.max_connections + kHeard) {
+void Server::State::Take(Connection::Socket socket, ClientOrigin origin) {
+  const int first_reserved = FirstReservedDescriptor();
+  origin.lacks_descriptor = socket.native_handle() >= first_reserved;
+  if (clients.size() >= options.max_connections + kHeard ||
+      socket.native_handle() >= first_reserved + kHeardOnReserve) {
     LogWarning(StrCat(clients.size(), " connections: the next one is closed unheard"));
     return;
   }
@@ -213,8 +171,15 @@ Server::Server(std::unique_ptr<State> state) : state_(std::move(state)) {}
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(Service* service,
                                                       const ServerOptions& options) {
   auto state = std::make_unique<State>(service, options);
-  VARVE_ASSIGN_OR_RETURN(state->tls, MakeTls(options));
+  if (!options.certificate.empty() || !options.private_key.empty()) {
+    VARVE_ASSIGN_OR_RETURN(state->tls,
+                           TlsCertificate::Load(options.certificate, options.private_key));
+  }
   VARVE_RETURN_IF_ERROR(state->Listen());
+  if (const int room = FirstReservedDescriptor(); std::cmp_less(room, options.max_connections)) {
+    LogWarning(StrCat("the limit of open files allows fewer than ", room,
+                      " connections; raise it with ulimit -n or LimitNOFILE"));
+  }
   State* const self = state.get();
   self->threads = std::make_unique<Threads>(kFewestThreads, [self](absl::Duration time) {
     // By default RocksDB counts each key comparison in thread-local storage, which nobody reads.
@@ -226,6 +191,12 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Service* service,
     }
     return self->io.stopped();
   });
+  // From here on its destructor stops the threads, also if starting another one throws.
+  std::unique_ptr<Server> server(new Server(std::move(state)));
+  if (self->threads->count() < kFewestThreads) {
+    return absl::ResourceExhaustedError(
+        "cannot start threads; raise the limits on memory and processes (ulimit -d, -v, -u)");
+  }
   self->context = {.service = service,
                    .clients = &self->clients,
                    .follow_ups = &self->follow_ups,
@@ -253,7 +224,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Service* service,
   if (const std::optional<Service::Directory> directory = service->directory()) {
     self->owners.Start(directory->path, directory->served_as);
   }
-  return std::unique_ptr<Server>(new Server(std::move(state)));
+  return server;
 }
 
 Server::~Server() {
@@ -279,6 +250,10 @@ const std::string& Server::address() const {
 
 size_t Server::connections() const {
   return state_->clients.size();
+}
+
+TlsCertificate* Server::certificate() const {
+  return state_->tls.get();
 }
 
 void Server::Drain(absl::Duration patience) {

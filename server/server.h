@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "server/clients.h"
 #include "server/service.h"
+#include "server/tls_certificate.h"
 
 namespace varve {
 
@@ -39,7 +40,8 @@ struct ServerOptions {
 class Server {
  public:
   // Serves when it returns. Errors: InvalidArgument (the address, the certificate),
-  // FailedPrecondition (an address others can reach, and no users), Unavailable (it is in use).
+  // FailedPrecondition (an address others can reach, and no users), Unavailable (it is in use),
+  // ResourceExhausted (no thread can be started).
   static absl::StatusOr<std::unique_ptr<Server>> Start(Service* service,
                                                        const ServerOptions& options);
   // Closes all connections at once; what was not committed is lost.
@@ -51,6 +53,8 @@ class Server {
   // As clients reach it: "127.0.0.1:5477".
   const std::string& address() const;
   size_t connections() const;
+  // Null without TLS.
+  TlsCertificate* certificate() const;
 
   // Serves on until the open transactions and their follow-up queries
   // (sql/transaction/commit_follow_ups.h) have ended. Then takes no more clients, and closes each

@@ -190,4 +190,19 @@ std::string ColumnarCacheMetricsText(const ObjectCache::Counters& counters) {
   return TextOf(now.Collect());
 }
 
+std::string HealthMetricsText(const ServerHealth& health) {
+  prometheus::Registry now;
+  prometheus::Family<prometheus::Gauge>& family = prometheus::BuildGauge()
+                                                      .Name("varve_fault")
+                                                      .Help("1: the lake has this fault.")
+                                                      .Register(now);
+  for (const auto& [lake, faults] : health.lakes) {
+    for (const FaultInfo& info : kFaults) {
+      family.Add({{"lake", lake}, {"fault", std::string(info.name)}})
+          .Set(faults.contains(info.fault) ? 1 : 0);
+    }
+  }
+  return TextOf(now.Collect());
+}
+
 }  // namespace varve

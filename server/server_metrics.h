@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "objects/object_cache.h"
 #include "replication/shared_catalog.h"
+#include "server/faults.h"
 #include "sql/tables/pruning_obstacle.h"
 #include "sql/tables/system/system_context.h"
 
@@ -31,5 +32,8 @@ std::string SharedLogMetricsText(const SharedCatalog::Status& status);
 
 // What was read of columnar files that lie in the object store.
 std::string ColumnarCacheMetricsText(const ObjectCache::Counters& counters);
+
+// varve_fault, with a sample for each lake and kind of fault.
+std::string HealthMetricsText(const ServerHealth& health);
 
 }  // namespace varve

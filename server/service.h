@@ -33,8 +33,13 @@ class Service {
   virtual absl::StatusOr<std::unique_ptr<sql::Session>> OpenSession(const LoginRequest& request,
                                                                     sql::SessionEvents events) = 0;
 
+  // See Gate::is_follower.
+  virtual bool is_follower() const { return false; }
+
   // Ties a connection's login to the user that has its name now.
   virtual void Identify(LoginRequest* /*request*/) const {}
+  // A statement of the client has failed.
+  virtual void NoteFailure(const LoginRequest& /*request*/, const absl::Status& /*error*/) {}
   // The client runs its first LISTEN. Its connection keeps the result until it ends.
   virtual std::shared_ptr<void> NoteListener(const LoginRequest& /*request*/) { return nullptr; }
   // Whether a listening client may get the notification.

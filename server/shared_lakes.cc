@@ -13,7 +13,6 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_queue.h"
-#include "objects/together.h"
 #include "replication/set_aside.h"
 #include "server/replies.h"
 #include "sql/values/sql_error.h"
@@ -32,33 +31,21 @@ bool IsWorkingName(const std::string& name) {
   return std::regex_match(name, working);
 }
 
-// A failure of one does not hold up the others. Returns the first.
-template <typename Range, typename Work>
-absl::Status ForAllAtOnce(const Range& range, const Work& work) {
-  const std::vector<typename Range::value_type> items(range.begin(), range.end());
-  std::vector<absl::Status> outcomes(items.size());
-  absl::Status status = RunTogether(items.size(), [&](size_t i) {
-    outcomes[i] = work(items[i]);
-    return absl::OkStatus();
-  });
-  for (const absl::Status& outcome : outcomes) status.Update(outcome);
-  return status;
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<SharedLakes>> SharedLakes::Open(SharedCatalogOptions options) {
   std::unique_ptr<SharedLakes> lakes(new SharedLakes(std::move(options)));
   SharedLakes* const self = lakes.get();
   VARVE_RETURN_IF_ERROR(self->OpenUsers());
-  VARVE_RETURN_IF_ERROR(self->Align());
-  self->aligning_.Start(StrCat("the lakes of ", self->options_.store), self->options_.poll,
-                        [self] { return self->Align(); });
+  self->group_.Configure(self->users_.get(), self->AsOwner());
+  VARVE_RETURN_IF_ERROR(self->group_.Align());
+  self->group_.Start(StrCat("the lakes of ", self->options_.store), self->options_.poll,
+                     [self] { return self->group_.Align(); });
   return lakes;
 }
 
 SharedLakes::~SharedLakes() {
-  aligning_.Stop();
+  Resign();
   for (const auto& [name, lake] : lakes_) lake->SetEvents({});
   if (users_ != nullptr) users_->SetEvents({});
 }
@@ -72,9 +59,9 @@ absl::Status SharedLakes::OpenUsers() {
   }
   VARVE_ASSIGN_OR_RETURN(users_, SharedCatalogSet::OpenLed(OptionsOf(admin::kUsersFolder), this));
   users_->SetEvents({.demoted = [this] {
-    leads_ = false;
+    group_.StopLeading();
     Tell(&Events::demoted);
-    aligning_.Wake();
+    group_.Wake();
   }});
   return absl::OkStatus();
 }
@@ -84,7 +71,8 @@ SharedCatalogOptions SharedLakes::OptionsOf(std::string_view name) const {
   StrAppend(&options.store, options.store.ends_with('/') ? "" : "/", name);
   StrAppend(&options.directory, "/", name);
   // A lake keeps its heartbeat, by which commands on its URL know that a server writes to it.
-  if (name != admin::kUsersFolder) options.takes_over_after = absl::InfiniteDuration();
+  options.is_led = name != admin::kUsersFolder;
+  if (options.is_led) options.takes_over_after = absl::InfiniteDuration();
   return options;
 }
 
@@ -111,8 +99,8 @@ SharedLakes::Set SharedLakes::Find(const std::string& name) const {
 
 void SharedLakes::Add(const std::string& name, Set lake) {
   const auto demoted = [this] {
-    if (leads_) Tell(&Events::demoted);  // else the users' catalog has told it
-    aligning_.Wake();
+    if (group_.leads()) Tell(&Events::demoted);  // else the users' catalog has told it
+    group_.Wake();
   };
   lake->SetEvents({.reopened = [this] { Tell(&Events::opened); }, .demoted = demoted});
   {
@@ -149,26 +137,34 @@ absl::Status SharedLakes::EditNames(const std::function<void(Names*)>& edit) {
 // --- Roles ---
 
 bool SharedLakes::leads() const {
-  return leads_ && users_->is_writer();
+  return group_.leads() && users_->is_writer();
 }
 
-absl::Status SharedLakes::Promote() {
-  // The old writer stops writing to all lakes when it loses the users' log.
-  for (const auto& [name, lake] : lakes()) lake->AwaitFlushCleanup();
-  VARVE_RETURN_IF_ERROR(users_->TakeOver());
-  return Align();
+LogGroup::Owner SharedLakes::AsOwner() {
+  const auto list = [this] {
+    LogGroup::Members logs;
+    for (const auto& [name, lake] : lakes()) logs.push_back(lake);
+    return logs;
+  };
+  return {.members = list,
+          .find_role = [this] { return users_->is_writer(); },
+          .update_members = [this](bool writes) { return OpenMissing(writes); },
+          .finish =
+              [this](bool writes) {
+                return writes && !group_.leads() ? TakeInFolders() : absl::OkStatus();
+              }};
 }
 
-absl::Status SharedLakes::Align() {
-  const std::lock_guard lock(change_mutex_);
-  const bool writes = users_->is_writer();
+// --- Lakes that come ---
+
+absl::Status SharedLakes::OpenMissing(bool writes) {
   VARVE_ASSIGN_OR_RETURN(const Names names, ReadNames());
-  Names missing;
+  std::vector<std::string> missing;
   for (const std::string& name : names) {
-    if (Find(name) == nullptr) missing.insert(name);
+    if (Find(name) == nullptr) missing.push_back(name);
   }
   absl::Status status =
-      ForAllAtOnce(missing, [&](const std::string& name) { return OpenListed(name, writes); });
+      RunAllAtOnce(missing.size(), [&](size_t i) { return OpenListed(missing[i], writes); });
   for (const std::string& name : missing) {
     if (!writes || Find(name) != nullptr || CheckIsCatalog(OptionsOf(name).directory).ok() ||
         SharedCatalog::Exists(OptionsOf(name).store).value_or(true)) {
@@ -178,22 +174,8 @@ absl::Status SharedLakes::Align() {
                       options_.directory, ", and is removed from the list of lakes"));
     status.Update(EditNames([&](Names* listed) { listed->erase(name); }));
   }
-  std::map<std::string, Set> astray = lakes();
-  std::erase_if(astray, [&](const auto& lake) { return lake.second->is_writer() == writes; });
-  status.Update(
-      ForAllAtOnce(astray, [&](const auto& lake) { return AlignRole(*lake.second, writes); }));
-  if (writes && !leads_) status.Update(TakeInFolders());
-  leads_ = writes;
   return status;
 }
-
-absl::Status SharedLakes::AlignRole(SharedCatalogSet& lake, bool writes) {
-  if (!writes) return lake.CatchUp();
-  VARVE_RETURN_IF_ERROR(users_->CatchUp());  // it may be a successor that has the lake
-  return users_->is_writer() ? lake.TakeOver() : absl::OkStatus();
-}
-
-// --- Lakes that come ---
 
 absl::Status SharedLakes::OpenListed(const std::string& name, bool writes) {
   SharedCatalogOptions options = OptionsOf(name);
@@ -241,7 +223,7 @@ absl::Status SharedLakes::TakeIn(const std::string& name) {
 absl::Status SharedLakes::Require(const std::string& name, bool creates) {
   if (Find(name) != nullptr) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(users_->CatchUp());  // the client may just have created it on the writer
-  const std::lock_guard lock(change_mutex_);
+  const MutexLock lock(group_.change_mutex());
   const bool writes = users_->is_writer();
   VARVE_ASSIGN_OR_RETURN(const Names names, ReadNames());
   if (names.contains(name) && Find(name) == nullptr) {
@@ -255,7 +237,7 @@ absl::Status SharedLakes::Require(const std::string& name, bool creates) {
   }
   if (writes && (creates || CheckIsCatalog(OptionsOf(name).directory).ok())) return TakeIn(name);
   return creates ? sql::MakeError(protocol_state::kCannotConnectNow,
-                                  StrCat(missing, ", and this server follows another one"),
+                                  StrCat(missing, ", and this server is a follower"),
                                   "Connect to the writer, which creates it.")
                  : sql::MakeError(protocol_state::kUndefinedDatabase, missing,
                                   "It is made for a client that may write.");

@@ -3,15 +3,13 @@
 //   URL/.users  the log of the users' catalog, which also lists the lakes
 //   URL/LAKE    the log of a lake, with those of its schemas (replication/shared_catalog_set.h)
 //
-// No transaction changes two lakes, so their logs need no common order, and each fences its writers
-// by itself. The writer of the users' log takes over all others, and every other server is a
-// standby for all. A lake exists from the commit that lists it, which follows its first base.
+// The users' log leads the group (replication/log_group.h), so a server is the writer of all lakes
+// or a standby for all. A lake exists from the commit that lists it, which follows its first base.
 //
 // Thread-safety: any thread. Ownership: keeps all lakes open; owns its thread; must outlive the use
 // of the sets that it hands out.
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -22,7 +20,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "replication/periodic_task.h"
+#include "replication/log_group.h"
 #include "replication/shared_catalog_set.h"
 
 namespace varve {
@@ -52,7 +50,9 @@ class SharedLakes : public SharedCatalogSet::Leader {
   absl::Status Require(const std::string& name, bool creates);
 
   bool leads() const override;
-  absl::Status Promote() override;
+  absl::Status Promote() override { return group_.TakeOver(); }
+  // As ReplicatedLog::Resign.
+  void Resign() { group_.Resign(/*hands_over=*/true); }
 
  private:
   using Names = std::set<std::string>;
@@ -63,12 +63,11 @@ class SharedLakes : public SharedCatalogSet::Leader {
   void Tell(std::function<void()> Events::*event);
   absl::StatusOr<Names> ReadNames() const;
 
-  // Brings lakes and roles in line with the users' catalog.
-  absl::Status Align();
+  LogGroup::Owner AsOwner();
 
-  // Require, all: `change_mutex_` is held.
+  // Require, all: the group's change_mutex() is held.
+  absl::Status OpenMissing(bool writes);
   absl::Status OpenListed(const std::string& name, bool writes);
-  absl::Status AlignRole(SharedCatalogSet& lake, bool writes);
   absl::Status TakeInFolders();
   // Gives the lake a log unless it has one, and lists it.
   absl::Status TakeIn(const std::string& name);
@@ -76,9 +75,7 @@ class SharedLakes : public SharedCatalogSet::Leader {
   void Add(const std::string& name, Set lake);
 
   const SharedCatalogOptions options_;
-  PeriodicTask aligning_;            // outlives the sets, which wake it
-  std::atomic<bool> leads_ = false;  // it writes the users' log, and has gone for the others
-  std::mutex change_mutex_;          // taken first
+  LogGroup group_;  // outlives the sets, which wake it
 
   std::mutex events_mutex_;
   Events events_;

@@ -1,5 +1,6 @@
 #include "server/threads.h"
 
+#include <system_error>
 #include <utility>
 
 namespace varve {
@@ -44,8 +45,13 @@ void Threads::AddThread() {
     const bool is_spare = ++count_ > fewest_;
     running_.emplace_front();
     // The thread touches its entry under the lock only.
-    running_.front() =
-        std::thread([this, self = running_.begin(), is_spare] { Run(self, is_spare); });
+    try {
+      running_.front() =
+          std::thread([this, self = running_.begin(), is_spare] { Run(self, is_spare); });
+    } catch (const std::system_error&) {
+      running_.pop_front();
+      --count_;
+    }
     ended.swap(ended_);
   }
   JoinAll(std::move(ended));

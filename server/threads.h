@@ -45,6 +45,8 @@ class Threads {
   };
 
   size_t working() const { return working_; }
+  // Fewer than are needed if the system starts no more; statements then wait for each other.
+  size_t count() const { return count_; }
 
  private:
   void AddThread();

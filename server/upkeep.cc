@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/upkeep/background_work.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/gc.h"
 #include "catalog/upkeep/maintenance.h"
@@ -22,12 +23,17 @@ constexpr auto kBetweenLooks = std::chrono::seconds(5);
 constexpr absl::Duration kBetweenRetentions = absl::Hours(1);
 // How often the rows of replaced files that are gone are removed.
 constexpr absl::Duration kBetweenPrunings = absl::Minutes(5);
+constexpr absl::Duration kAfterFailure = absl::Minutes(1);
 
-void PruneReplacementsOf(Catalog* catalog) {
-  if (!catalog->takes_commits()) return;
-  if (const absl::Status status = PruneReplacements(catalog, absl::Now()); !status.ok()) {
-    LogWarning(StrCat("replaced files of ", catalog->path(), ": ", MessageOf(status)));
+// Runs the job if it is due, and sets when it is due again.
+void RunJob(Catalog* catalog, std::string_view job, absl::Duration period, absl::Time* due,
+            absl::FunctionRef<absl::Status()> work) {
+  if (absl::Now() < *due || !catalog->takes_commits()) return;
+  const absl::Status status = catalog->listener<BackgroundWork>().Run(job, work);
+  if (!status.ok() && !absl::IsCancelled(status)) {
+    LogWarning(StrCat(job, " of ", catalog->path(), ": ", MessageOf(status)));
   }
+  *due = absl::Now() + (status.ok() ? period : std::min(period, kAfterFailure));
 }
 
 }  // namespace
@@ -71,51 +77,34 @@ void Upkeep::TakeIn() {
   }
 }
 
-void Upkeep::ApplyRetention(Catalog* catalog) {
-  const absl::StatusOr<GcPlan> plan =
-      ApplyGc(catalog, {.keep_last = options_.keep_last, .older_than = options_.older_than});
-  if (!plan.ok()) {
-    LogWarning(StrCat("retention of ", catalog->path(), ": ", MessageOf(plan.status())));
-    return;
+absl::Status Upkeep::ApplyRetention(Catalog* catalog) {
+  // A catalog in which nobody has made a lake yet has no snapshots.
+  if (catalog->LatestState()->last_snapshot == 0) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const GcPlan plan, ApplyGc(catalog, {.keep_last = options_.keep_last,
+                                                              .older_than = options_.older_than}));
+  if (plan.changes_nothing()) {
+    return absl::OkStatus();
   }
-  if (plan->changes_nothing()) {
-    return;
-  }
-  const absl::StatusOr<ExciseResult> result =
-      Excise(catalog, {.stop = [this] { return IsStopped(); }});
-  if (!result.ok()) {
-    if (!absl::IsCancelled(result.status())) {
-      LogWarning(StrCat("retention of ", catalog->path(), ": ", MessageOf(result.status())));
-    }
-    return;
-  }
-  LogInfo(StrCat(catalog->path(), " keeps snapshots from ", plan->floor, " on; ",
-                 TotalRows(result->rows), " rows were removed"));
+  VARVE_ASSIGN_OR_RETURN(const ExciseResult result,
+                         Excise(catalog, {.stop = [this] { return IsStopped(); }}));
+  LogInfo(StrCat(catalog->path(), " keeps snapshots from ", plan.floor, " on; ",
+                 TotalRows(result.rows), " rows were removed"));
+  return absl::OkStatus();
 }
 
 void Upkeep::Run() {
   const bool has_retention = options_.keep_last.has_value() || options_.older_than.has_value();
-  absl::Time next_retention = absl::Now();
-  absl::Time next_pruning = absl::Now();
   while (!IsStopped()) {
     TakeIn();
-    for (const Kept& kept : kept_) {
-      if (const absl::Status status = MaintainRefs(kept.catalog.get()); !status.ok()) {
-        LogWarning(StrCat("branches and tags of ", kept.catalog->path(), ": ", MessageOf(status)));
-      }
-    }
-    if (absl::Now() >= next_pruning) {
-      for (const Kept& kept : kept_) PruneReplacementsOf(kept.catalog.get());
-      next_pruning = absl::Now() + kBetweenPrunings;
-    }
-    if (has_retention && absl::Now() >= next_retention) {
-      for (const Kept& kept : kept_) {
-        // A catalog in which nobody has made a lake yet has no snapshots.
-        if (kept.catalog->takes_commits() && kept.catalog->LatestState()->last_snapshot > 0) {
-          ApplyRetention(kept.catalog.get());
-        }
-      }
-      next_retention = absl::Now() + kBetweenRetentions;
+    for (Kept& kept : kept_) {
+      Catalog* const catalog = kept.catalog.get();
+      RunJob(catalog, "expiry of branches and tags", absl::ZeroDuration(), &kept.refs_due,
+             [&] { return MaintainRefs(catalog); });
+      RunJob(catalog, "pruning of replaced files", kBetweenPrunings, &kept.pruning_due,
+             [&] { return PruneReplacements(catalog, absl::Now()); });
+      if (!has_retention) continue;
+      RunJob(catalog, "retention", kBetweenRetentions, &kept.retention_due,
+             [&] { return ApplyRetention(catalog); });
     }
     std::unique_lock lock(mutex_);
     wake_.wait_for(lock, kBetweenLooks, [this] { return stopped_ || is_woken_; });

@@ -41,11 +41,14 @@ class Upkeep {
   struct Kept {
     std::shared_ptr<Catalog> catalog;
     std::unique_ptr<TierMaintenance> tiers;
+    absl::Time refs_due = absl::InfinitePast();
+    absl::Time pruning_due = absl::InfinitePast();
+    absl::Time retention_due = absl::InfinitePast();
   };
   void Run();
   // Begins to keep catalogs that are new, and lets go of those that are gone.
   void TakeIn();
-  void ApplyRetention(Catalog* catalog);
+  absl::Status ApplyRetention(Catalog* catalog);
   bool IsStopped();
 
   const UpkeepOptions options_;

@@ -208,7 +208,7 @@ absl::Status SessionState::SetTransaction(std::span<PgQuery__Node* const> nodes)
 absl::Status SessionState::SetTransactionOptions(const SessionTransaction::Options& how) {
   if (is_standby && !how.read_only) {
     return MakeError(sqlstate::kReadOnlySqlTransaction,
-                     "cannot set transaction read-write mode: this server follows another one");
+                     "cannot set transaction read-write mode: this server is a follower");
   }
   if (options.read_only && !how.read_only) {
     return MakeError(sqlstate::kReadOnlySqlTransaction,

@@ -137,7 +137,7 @@ absl::Status RunLockTable(const PgQuery__LockStmt& statement, const SessionNames
   const auto mode = static_cast<LockModes>(1 << (statement.mode - 1));
   if (is_standby && mode > lock_mode::kRowExclusive) {
     return MakeError(sqlstate::kReadOnlySqlTransaction,
-                     "cannot execute LOCK TABLE in this mode: this server follows another one");
+                     "cannot execute LOCK TABLE in this mode: this server is a follower");
   }
   for (const PgQuery__Node* table : ListOf(statement.n_relations, statement.relations)) {
     VARVE_RETURN_IF_ERROR(LockNamedTable(

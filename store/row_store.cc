@@ -4,6 +4,7 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 
 #include <algorithm>
 #include <array>
@@ -22,6 +23,7 @@
 #include "store/checked_file_system.h"
 #include "store/durable_file.h"
 #include "store/log_check.h"
+#include "store/log_marker.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -66,7 +68,8 @@ rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env = nullptr) {
   options.info_log->SetInfoLogLevel(rocksdb::InfoLogLevel::WARN_LEVEL);
   options.max_background_jobs = 2;
   options.paranoid_checks = true;
-  options.track_and_verify_wals_in_manifest = true;
+  // Before 7.10, with SyncWAL this can report a log as missing that is not, and refuse to open.
+  options.track_and_verify_wals_in_manifest = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 710;
   // A log that ends in the middle of a record is a crash; any other damage to it is corruption and
   // must be reported, not read around.
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
@@ -116,6 +119,7 @@ enum class OpenMode : uint8_t { kWrite, kReadOnly, kFollow };
 absl::StatusOr<OpenDatabase> OpenRows(const std::string& rows, OpenMode mode,
                                       const std::shared_ptr<rocksdb::Cache>& cache,
                                       rocksdb::Env* env) {
+  VARVE_RETURN_IF_ERROR(CheckLogExists(rows));
   VARVE_RETURN_IF_ERROR(CheckLogs(rows));
   rocksdb::DBOptions db_options = DatabaseOptions(env);
   db_options.max_file_opening_threads = FileOpeningThreads(rows);
@@ -318,6 +322,9 @@ absl::StatusOr<std::shared_ptr<RowStore>> RowStore::Open(const std::string& path
                              : OpenRows(rows, OpenMode::kWrite, store->cache_, env));
   store->db_ = std::move(open.db);
   std::copy(open.families.begin(), open.families.end(), store->families_.begin());
+  if (!options.read_only) {
+    VARVE_RETURN_IF_ERROR(store->KeepError(MarkLogInUse(store->db_.get())));
+  }
   return store;
 }
 
@@ -424,7 +431,7 @@ RowStore::~RowStore() {
   if (!read_only_) {
     // So that the next opening has no log to replay. A failure costs that opening time, nothing
     // else.
-    Flush().IgnoreError();
+    if (Flush().ok()) MarkLogUnused(db_.get());
   }
   CloseDatabase(db_.get(), families_);
 }

@@ -202,7 +202,7 @@ absl::Status CheckFlags(std::string_view action) {
     return UsageError(StrCat("checkpoint ", action, " takes no --to; restore does"));
   }
   if (action != "create" && HasSlot()) {
-    return UsageError(StrCat("checkpoint ", action, " takes no --slot; create does"));
+    return UsageError(StrCat("checkpoint ", action, " takes no --slot or --log-time; create does"));
   }
   if (action == "verify" && FLAGS_copy) {
     return UsageError("checkpoint verify takes no --copy; create and restore do");
@@ -243,6 +243,7 @@ Command CheckpointCommand() {
                 {"server", kServerFlag.value,
                  "create: back up this server's lake; credentials: PGUSER, PGPASSWORD"},
                 {"slot", "N", "create: the state at log position N (point-in-time recovery)"},
+                {"log_time", "TIME", "create: the state of the log at TIME"},
                 {"to", "PATH", "restore: the target directory or store URL"},
                 {"copy", "", "create, restore: copy files instead of linking them"},
                 {"format", "table|csv|json|markdown", "verify: output format"}},

@@ -64,6 +64,7 @@ Command CloneCommand() {
                 kRefFlag,
                 {"data_path", "PATH", "location of the clone's new files; default: PATH.files/"},
                 kSlotFlag,
+                kLogTimeFlag,
                 kReadOnlyFlag},
       .min_arguments = 1,
       .max_arguments = 1,

@@ -1,6 +1,7 @@
 // varve doctor: what a person should know before something goes wrong.
 
 #include <sys/resource.h>
+#include <iterator>
 
 #include <algorithm>
 #include <array>
@@ -25,7 +26,9 @@
 #ifdef VARVE_HAS_SQL
 #include "admin/served_directory.h"
 #include "admin/users.h"
+#include "interchange/postgres/postgres_connection.h"
 #include "sql/general/general_engine.h"
+#include "tools/directory_server.h"
 #include "tools/served_command.h"
 #endif
 
@@ -50,6 +53,37 @@ HealthCheck CheckDuckDb() {
   return {"DuckDB's library", loaded.ok() ? Health::kGood : Health::kBad,
           loaded.ok() ? "found" : std::string(MessageOf(loaded)),
           loaded.ok() ? "" : "DuckDB cannot attach served lakes without it"};
+}
+
+absl::StatusOr<std::vector<HealthCheck>> AskServer(const DirectoryServer& server) {
+  VARVE_ASSIGN_OR_RETURN(
+      const std::unique_ptr<PostgresConnection> connection,
+      PostgresConnection::Connect(StrCat(server.conninfo, " connect_timeout=5")));
+  VARVE_ASSIGN_OR_RETURN(
+      const PostgresResult rows,
+      connection->Query("SELECT about, health, found, advice FROM varve.health"));
+  std::vector<HealthCheck> checks;
+  checks.reserve(rows.rows());
+  for (int i = 0; i < rows.rows(); ++i) {
+    const auto health = std::ranges::find(kHealthNames, rows.text(i, 1)) - kHealthNames;
+    checks.push_back({std::string(rows.text(i, 0)),
+                      std::min(static_cast<Health>(health), Health::kBad),
+                      std::string(rows.text(i, 2)), std::string(rows.text(i, 3))});
+  }
+  return checks;
+}
+
+// What only the server that has the catalog open can know.
+std::vector<HealthCheck> CheckServer() {
+  const absl::StatusOr<std::string> path = CatalogPath();
+  const std::optional<DirectoryServer> server =
+      path.ok() ? FindDirectoryServer(*path) : std::nullopt;
+  if (!server.has_value()) return {};
+  absl::StatusOr<std::vector<HealthCheck>> checks = AskServer(*server);
+  if (checks.ok()) return *std::move(checks);
+  // It may be of an earlier release, or this user may not own the catalog.
+  return {{"server", Health::kWatch, StrCat("not checked: ", MessageOf(checks.status())),
+           "see the server's log"}};
 }
 #endif
 
@@ -159,6 +193,7 @@ absl::StatusOr<ExitCode> RunDoctor(const std::vector<std::string>& /*arguments*/
   checks.push_back(CheckFileLimit());
 #ifdef VARVE_HAS_SQL
   checks.push_back(CheckDuckDb());
+  std::ranges::move(CheckServer(), std::back_inserter(checks));
 #endif
   Stdout out;
   const auto writer =
@@ -184,8 +219,9 @@ Command DoctorCommand() {
       .name = "doctor",
       .summary = "check disk space, clocks, versions, columnar files, pins and last commits",
       .details =
-          "A quick health check that also works while a server runs. 'watch' is a warning; 'bad'\n"
-          "needs action and gives exit code 1. To check every row, use 'varve verify'.",
+          "A quick health check, which includes the faults that a running server reports. 'watch'\n"
+          "is a warning; 'bad' needs action and gives exit code 1. To check every row, use\n"
+          "'varve verify'.",
       .flags = {kCatalogFlag,
                 {"lakes", "DIR", "check the users of this folder of lakes"},
                 kServerFlag,

@@ -16,6 +16,7 @@
 #include "refs/open_refs.h"
 #include "refs/ref_name.h"
 #include "relations/relation_directory.h"
+#include "replication/slot_list.h"
 #include "tools/store_copy.h"
 #include "tools/tilde.h"
 
@@ -40,6 +41,7 @@ DEFINE_string(lakes, "", "a folder of lakes");
 DEFINE_bool(history, false, "all versions instead of the visible rows");
 DEFINE_uint64(limit, kNoLimit, "print at most this many rows");
 DEFINE_uint64(slot, kNoLimit, "slot of a store's log");
+DEFINE_string(log_time, "", "time in a store's log");
 
 namespace varve {
 namespace {
@@ -88,7 +90,7 @@ absl::StatusOr<std::string> ChosenDataPath(const std::string& catalog) {
 }
 
 bool HasSlot() {
-  return FLAGS_slot != kNoLimit;
+  return FLAGS_slot != kNoLimit || !FLAGS_log_time.empty();
 }
 
 absl::StatusOr<std::string> StoreWithLog(std::string_view flag_is) {
@@ -102,12 +104,23 @@ absl::StatusOr<std::string> StoreWithLog(std::string_view flag_is) {
   return url;
 }
 
+absl::StatusOr<uint64_t> ChosenSlot(const std::string& url) {
+  if (FLAGS_log_time.empty()) return FLAGS_slot;
+  if (FLAGS_slot != kNoLimit) {
+    return UsageError("--slot and --log-time exclude each other; give one of them");
+  }
+  VARVE_ASSIGN_OR_RETURN(const absl::Time time, ParseTimeFlag("log-time", FLAGS_log_time));
+  return FindSlotAt(url, time);
+}
+
 absl::StatusOr<std::shared_ptr<Catalog>> OpenCatalogAtSlot(bool whole) {
   if (!HasSlot()) {
     return OpenCatalogForReading(whole);
   }
-  VARVE_ASSIGN_OR_RETURN(const std::string url, StoreWithLog("--slot is"));
-  return CatalogOfRef(OpenStoreCopyAt(url, FLAGS_slot, {.whole = whole}), FLAGS_ref);
+  VARVE_ASSIGN_OR_RETURN(const std::string url,
+                         StoreWithLog(FLAGS_log_time.empty() ? "--slot is" : "--log-time is"));
+  VARVE_ASSIGN_OR_RETURN(const uint64_t slot, ChosenSlot(url));
+  return CatalogOfRef(OpenStoreCopyAt(url, slot, {.whole = whole}), FLAGS_ref);
 }
 
 absl::StatusOr<SyncMode> ChosenSyncMode() {

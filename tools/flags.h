@@ -44,6 +44,8 @@ inline constexpr CommandFlag kReadOnlyFlag = {
     "read_only", "", "take no lock and write nothing (always true of this command)"};
 inline constexpr CommandFlag kSlotFlag = {
     "slot", "N", "point-in-time recovery to log position N ('varve log --slots')"};
+inline constexpr CommandFlag kLogTimeFlag = {
+    "log_time", "TIME", "point-in-time recovery to TIME: '2026-11-30 08:40:00+00'"};
 inline constexpr CommandFlag kSyncFlag = {
     "sync", "always|interval|off",
     "durability: sync each commit (default), every 100 ms, or leave it to the OS"};
@@ -63,9 +65,11 @@ absl::StatusOr<std::string> ChosenDataPath(const std::string& catalog);
 // would be there. `whole`: columnar files that lie in a store are copied here, all of them.
 absl::StatusOr<std::shared_ptr<Catalog>> OpenCatalogForReading(bool whole = false);
 
-// The same, or with --slot the catalog as it stood after that slot of its store's log.
+// The same, or with --slot or --log-time the catalog as it stood then in its store's log.
 absl::StatusOr<std::shared_ptr<Catalog>> OpenCatalogAtSlot(bool whole = false);
 bool HasSlot();
+// The slot that these flags name in the log at the URL; without them, UINT64_MAX.
+absl::StatusOr<uint64_t> ChosenSlot(const std::string& url);
 
 // The catalog of a branch or tag of `main`; `main` itself if the name is empty or "main".
 absl::StatusOr<std::shared_ptr<Catalog>> CatalogOfRef(absl::StatusOr<std::shared_ptr<Catalog>> main,

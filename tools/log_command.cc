@@ -25,8 +25,9 @@ struct SnapshotRow {
 
 absl::StatusOr<ExitCode> PrintSlots(OutputFormat format) {
   VARVE_ASSIGN_OR_RETURN(const std::string url, StoreWithLog("--slots are"));
+  VARVE_ASSIGN_OR_RETURN(const uint64_t last, ChosenSlot(url));
   VARVE_ASSIGN_OR_RETURN(const std::vector<LoggedSlot> slots,
-                         ListSlots(url, ChosenLimit().value_or(UINT64_MAX)));
+                         ListSlots(url, ChosenLimit().value_or(UINT64_MAX), last));
   Stdout out;
   const auto writer = MakeResultWriter(format,
                                        {{"slot", TypeKind::kInt64},
@@ -51,6 +52,7 @@ absl::StatusOr<ExitCode> RunLog(const std::vector<std::string>& /*arguments*/) {
   if (FLAGS_slots) {
     return PrintSlots(format);
   }
+  if (HasSlot()) return UsageError("--log-time needs --slots");
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
   VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog->LatestState()));
   const ReadView view = catalog->Current();
@@ -112,6 +114,7 @@ Command LogCommand() {
                 kFormatFlag,
                 {"limit", "N", "the newest N only"},
                 {"slots", "", "list log positions: time, latest snapshot, failovers"},
+                {"log_time", "TIME", "with --slots: only those up to this time"},
                 kReadOnlyFlag},
       .served = Served::kReading,
       .run = RunLog};

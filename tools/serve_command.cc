@@ -1,9 +1,13 @@
 // varve serve: lakes for everything that speaks PostgreSQL's protocol.
 
+#include <csignal>
 #include <gflags/gflags.h>
 #include <signal.h>  // NOLINT(modernize-deprecated-headers): POSIX has more in it than C++
 #include <spdlog/spdlog.h>
 #include <sys/resource.h>
+#include <unistd.h>
+#include <array>
+#include <system_error>
 
 #include <cstdio>
 #include <optional>
@@ -22,10 +26,13 @@
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/store_copy.h"
+#include "web/https_server.h"
 #include "web/lake_site.h"
 
 DEFINE_string(listen, "127.0.0.1:5477", "where clients reach the server");
 DEFINE_string(http, "", "where the page, its data and metrics are");
+DEFINE_string(https, "", "the same with TLS");
+DEFINE_string(keep_log, "", "how far back the shared log reaches");
 DEFINE_string(keep_last, "", "snapshots to keep");
 DEFINE_string(older_than, "", "age of the snapshots to give up");
 DEFINE_string(store, "", "object store whose log the catalog shares");
@@ -58,25 +65,32 @@ DEFINE_uint64(slow_ms, 1'000, "statements that take so long are logged");
 namespace varve {
 namespace {
 
-// Waits for SIGTERM or SIGINT. Made before any other thread, which then all leave these to us.
-class EndSignals {
+// Waits for SIGTERM, SIGINT and SIGHUP. Made before any other thread, which then all leave these to
+// us.
+class Signals {
  public:
-  EndSignals() {
-    sigemptyset(&signals_);
-    sigaddset(&signals_, SIGTERM);
-    sigaddset(&signals_, SIGINT);
-    pthread_sigmask(SIG_BLOCK, &signals_, nullptr);
+  enum class Request : uint8_t { kNone, kEnd, kReload };
+
+  Signals() {
+    sigemptyset(&ending_);
+    sigaddset(&ending_, SIGTERM);
+    sigaddset(&ending_, SIGINT);
+    all_ = ending_;
+    sigaddset(&all_, SIGHUP);
+    pthread_sigmask(SIG_BLOCK, &all_, nullptr);
   }
-  // false: none came for a second.
-  bool Wait() const {
+  // kNone: no signal came for a second.
+  Request Wait() const {
     constexpr timespec kSecond = {.tv_sec = 1, .tv_nsec = 0};
-    return sigtimedwait(&signals_, nullptr, &kSecond) > 0;
+    const int signal = sigtimedwait(&all_, nullptr, &kSecond);
+    return signal == SIGHUP ? Request::kReload : signal > 0 ? Request::kEnd : Request::kNone;
   }
-  // From now on a signal ends the process as usual.
-  void Release() const { pthread_sigmask(SIG_UNBLOCK, &signals_, nullptr); }
+  // From now on SIGTERM or SIGINT ends the process as usual.
+  void Release() const { pthread_sigmask(SIG_UNBLOCK, &ending_, nullptr); }
 
  private:
-  sigset_t signals_{};
+  sigset_t ending_{};
+  sigset_t all_{};
 };
 
 // A connection takes a file; so as many as the system lets us.
@@ -114,6 +128,9 @@ absl::StatusOr<ServerOptions> ChosenServerOptions() {
                         .slow_statement = absl::Milliseconds(FLAGS_slow_ms),
                         .certificate = FLAGS_tls_certificate,
                         .private_key = FLAGS_tls_key};
+  if (!FLAGS_https.empty() && FLAGS_tls_certificate.empty()) {
+    return UsageError("--https needs --tls-certificate and --tls-key");
+  }
   VARVE_ASSIGN_OR_RETURN(options.limits.login, DurationOf("login-timeout", FLAGS_login_timeout));
   VARVE_ASSIGN_OR_RETURN(options.limits.timeouts.statement,
                          DurationOf("statement-timeout", FLAGS_statement_timeout));
@@ -141,6 +158,16 @@ absl::StatusOr<std::optional<absl::Duration>> ChosenCommitLag() {
   return FLAGS_commit_lag.empty() ? kDefault : ParseDurationFlag("commit-lag", FLAGS_commit_lag);
 }
 
+// Where other machines reach a server that listens at this address.
+std::string AdvertisedAddress(const std::string& listen) {
+  const size_t colon = std::min(listen.rfind(':'), listen.size());
+  const std::string host = listen.substr(0, colon);
+  if (!host.empty() && host != "*" && host != "0.0.0.0" && host != "[::]") return listen;
+  std::array<char, 256> name{};
+  ::gethostname(name.data(), name.size() - 1);
+  return StrCat(name.data(), listen.substr(colon));
+}
+
 absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   LakeServiceOptions options{.lakes = FLAGS_lakes, .trusts_this_machine = FLAGS_trust_this_machine};
   options.default_role = ParseRole(FLAGS_default_role);
@@ -166,11 +193,15 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   options.retracts_abandoned = FLAGS_retract_abandoned;
   if (FLAGS_write_delete_files) options.delete_files = std::make_shared<ParquetRewriter>();
   options.leaves_log = FLAGS_new_log;
-  options.address = FLAGS_listen;
+  options.address = AdvertisedAddress(FLAGS_listen);
   options.run_command = StartCommandProcess;
   options.columnar_cache_bytes = FLAGS_columnar_cache_mb << 20;
   if (options.store.empty() && (FLAGS_follow || !FLAGS_take_over_after.empty())) {
     return UsageError("--follow and --take-over-after need --store=URL, where the log is");
+  }
+  if (!FLAGS_keep_log.empty()) {
+    if (options.store.empty()) return UsageError("--keep-log needs --store=URL, where the log is");
+    VARVE_ASSIGN_OR_RETURN(options.log_retention, ParseDurationFlag("keep-log", FLAGS_keep_log));
   }
   VARVE_ASSIGN_OR_RETURN(options.commit_lag, ChosenCommitLag());
   if (!FLAGS_take_over_after.empty()) {
@@ -195,14 +226,34 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   return options;
 }
 
-// Serves until a signal comes. false: the catalog has to be opened again.
-absl::StatusOr<bool> Serve(LakeServiceOptions& lakes, const ServerOptions& server_options,
-                           absl::Duration patience, const EndSignals& signals) {
+void ReloadCertificate(TlsCertificate* certificate) {
+  if (certificate == nullptr) {
+    LogInfo("SIGHUP: there is no TLS certificate to reload");
+  } else if (const absl::Status reloaded = certificate->Reload(); reloaded.ok()) {
+    LogInfo("reloaded the TLS certificate");
+  } else {
+    LogWarning(StrCat("keeping the previous TLS certificate: ", MessageOf(reloaded)));
+  }
+}
+
+// What stays the same when the catalogs are opened again.
+struct Serving {
+  LakeServiceOptions lakes;
+  ServerOptions server;
+  std::string http = FLAGS_http;
+  std::string https = FLAGS_https;
+  absl::Duration drain;
+  bool has_served = false;
+};
+
+// Serves until a signal comes. false: the catalogs have to be opened again.
+absl::StatusOr<bool> Serve(Serving* serving, const Signals& signals) {
+  LakeServiceOptions& lakes = serving->lakes;
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<LakeService> service, LakeService::Open(lakes));
-  const absl::StatusOr<std::unique_ptr<Server>> started =
-      Server::Start(service.get(), server_options);
+  absl::StatusOr<std::unique_ptr<Server>> started = Server::Start(service.get(), serving->server);
   VARVE_RETURN_IF_ERROR(AsUsageError(AsRefusal(started.status())));
-  Server* const server = started->get();
+  std::unique_ptr<Server> server = *std::move(started);
+  serving->server.listen = server->address();  // with the port that the system has chosen
   if (lakes.store.empty()) {
     for (const auto& [name, catalog] : service->OpenCatalogs()) {
       WarnOfLeavingLog(*catalog);
@@ -211,63 +262,83 @@ absl::StatusOr<bool> Serve(LakeServiceOptions& lakes, const ServerOptions& serve
     LogInfo(StrCat("following ", lakes.store));
   }
   const LakeSite site(service.get(), {.authenticates_metrics = FLAGS_metrics_auth});
+  const auto answer = [&](const HttpRequest& request) { return site.Answer(request); };
   std::unique_ptr<HttpServer> http;
-  if (!FLAGS_http.empty()) {
-    auto started_http = HttpServer::Start(
-        FLAGS_http, [&](const HttpRequest& request) { return site.Answer(request); });
+  if (!serving->http.empty()) {
+    auto started_http = HttpServer::Start(serving->http, answer);
     VARVE_RETURN_IF_ERROR(AsUsageError(started_http.status()));
     http = *std::move(started_http);
+    serving->http = http->address();
     LogInfo(StrCat("the page is at http://", http->address()));
+  }
+  std::unique_ptr<HttpsServer> https;
+  if (!serving->https.empty()) {
+    auto started_https = HttpsServer::Start(serving->https, server->certificate(), answer);
+    VARVE_RETURN_IF_ERROR(AsUsageError(started_https.status()));
+    https = *std::move(started_https);
+    serving->https = https->address();
+    LogInfo(StrCat("the page is at https://", https->address()));
   }
   // What a supervisor waits for.
   std::printf("ready: %s on %s\n",
               lakes.catalog.empty() ? lakes.lakes.c_str() : lakes.catalog.c_str(),
               server->address().c_str());
   std::fflush(stdout);
-  while (!signals.Wait()) {
-    if (service->has_to_reopen()) {
-      LogWarning(
-          StrCat("opening the catalog again, which cannot follow ", lakes.store, " as it is"));
+  if (std::exchange(serving->has_served, true)) LogInfo("the catalog is open again");
+  for (Signals::Request request; (request = signals.Wait()) != Signals::Request::kEnd;) {
+    if (request == Signals::Request::kReload) ReloadCertificate(server->certificate());
+    if (const std::optional<std::string> reason = service->reason_to_reopen()) {
+      LogWarning(StrCat("opening the catalog again: ", *reason));
       // Whoever writes now is not to be passed over.
-      lakes.follows = !service->shared()->of_public().is_last_writer();
-      server->Drain(patience);
+      lakes.follows = !lakes.store.empty() && !service->shared()->of_public().is_last_writer();
+      server->Drain(serving->drain);
       return false;
     }
   }
   LogInfo(StrCat("ending: ", server->connections(), " clients have ",
-                 absl::FormatDuration(patience), " to finish"));
+                 absl::FormatDuration(serving->drain), " to finish"));
   signals.Release();
-  server->Drain(patience);
+  server->Drain(serving->drain);
+  // Closing the listeners and the catalogs takes time, for which a standby need not wait.
+  service->Detach();
+  service->Resign();
   return true;
 }
 
 absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/) {
   VARVE_RETURN_IF_ERROR(sql::ReserveThreadStacks());
   VARVE_RETURN_IF_ERROR(SetUpLog());
-  VARVE_ASSIGN_OR_RETURN(const ServerOptions server_options, ChosenServerOptions());
-  VARVE_ASSIGN_OR_RETURN(LakeServiceOptions lakes, ChosenLakes());
-  VARVE_ASSIGN_OR_RETURN(const absl::Duration patience, DurationOf("drain", FLAGS_drain));
-  const EndSignals signals;
+  Serving serving;
+  VARVE_ASSIGN_OR_RETURN(serving.server, ChosenServerOptions());
+  VARVE_ASSIGN_OR_RETURN(serving.lakes, ChosenLakes());
+  VARVE_ASSIGN_OR_RETURN(serving.drain, DurationOf("drain", FLAGS_drain));
+  const Signals signals;
   AllowManyFiles();
+  std::signal(SIGXFSZ, SIG_IGN);  // a file size limit is a failed write like any other
   sql::GeneralEngine::LimitMemory(FLAGS_query_memory_mb << 20);
   sql::SetTransactionMemoryLimit(FLAGS_transaction_memory_mb << 20);
   // Loaded before the first client waits for it.
   if (const auto engine = sql::GeneralEngine::Get(); !engine.ok()) {
     LogWarning(StrCat("DuckDB cannot attach this lake: ", MessageOf(engine.status())));
   }
-  bool has_served = false;
   while (true) {
-    const absl::StatusOr<bool> has_ended = Serve(lakes, server_options, patience, signals);
-    if (has_ended.ok() ? *has_ended : !has_served) {
-      return has_ended.ok()        ? absl::StatusOr<ExitCode>(kExitOk)
-             : lakes.store.empty() ? has_ended.status()
-                                   : AsRefusal(AsUsageError(has_ended.status()));
+    absl::StatusOr<bool> has_ended;
+    try {
+      has_ended = Serve(&serving, signals);
+    } catch (const std::system_error& error) {  // of std::thread
+      has_ended = absl::ResourceExhaustedError(
+          StrCat("cannot start a thread (", error.what(),
+                 "); raise the limits on memory and processes (ulimit -d, -v, -u)"));
     }
-    has_served = true;
+    if (has_ended.ok() ? *has_ended : !serving.has_served) {
+      return has_ended.ok()                ? absl::StatusOr<ExitCode>(kExitOk)
+             : serving.lakes.store.empty() ? has_ended.status()
+                                           : AsRefusal(AsUsageError(has_ended.status()));
+    }
     // A full disk, say, which somebody makes room on: the lake comes back without being asked to.
     if (!has_ended.ok()) {
       LogWarning(StrCat(MessageOf(has_ended.status()), "; trying again"));
-      if (signals.Wait()) {
+      if (signals.Wait() == Signals::Request::kEnd) {
         return kExitOk;
       }
     }
@@ -288,7 +359,7 @@ Command ServeCommand() {
           "A missing catalog is created. With --lakes, the database name selects the lake. Until\n"
           "a user exists ('varve user'), only local clients are served, without authentication.\n"
           "The server prints 'ready:' once it accepts connections, flushes and compacts in the\n"
-          "background, and shuts down gracefully on SIGTERM.",
+          "background, shuts down gracefully on SIGTERM, and reloads its certificate on SIGHUP.",
       .flags =
           {kCatalogFlag,
            {"lakes", "DIR", "serve every lake in this folder, instead of --catalog"},
@@ -296,7 +367,8 @@ Command ServeCommand() {
            {"follow", "", "start as a follower (read replica)"},
            {"new_log", "", "move a replicated lake to this empty store"},
            {"take_over_after", "DURATION",
-            "fail over when the writer's heartbeat is overdue by DURATION; default: never"},
+            "take over when the writer stops, or is overdue by DURATION; default: never"},
+           {"keep_log", "DURATION", "how far back point-in-time recovery reaches; default: 7d"},
            {"columnar_cache_mb", "N",
             "cache for columnar files in the store; 0: download all; default: 1024"},
            {"commit", "shared|local",
@@ -308,6 +380,7 @@ Command ServeCommand() {
             "let merges write renumbered copies of delete files into the data path"},
            {"listen", "HOST:PORT", "address for clients; default: 127.0.0.1:5477"},
            {"http", "HOST:PORT", "address for the web interface, HTTP API and metrics"},
+           {"https", "HOST:PORT", "the same with TLS, also for other machines"},
            kSyncFlag,
            {"guard", "refuse|log|off", "commits that would damage a lake; default: refuse"},
            {"keep_last", "N", "expire all but the newest N snapshots, every hour"},

@@ -1,6 +1,6 @@
 # The files of the page become a source of their own: the program is all there is to install.
 set(page_files)
-foreach(file index.html page.css page.js charts.js dialog.js dropped.js refs.js retention.js search.js icon.svg)
+foreach(file index.html page.css page.js charts.js dialog.js dropped.js health.js refs.js retention.js search.js icon.svg)
   set(path "${CMAKE_CURRENT_SOURCE_DIR}/page/${file}")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${path}")
   file(READ "${path}" text)
@@ -34,3 +34,4 @@ varve_layer(web PRECOMPILED varve_sql_headers
   LAYERS server
   LIBRARIES "${civetweb_library}" nlohmann_json::nlohmann_json)
 target_sources(varve_web PRIVATE "${page_source}")
+varve_check_thread_safety(varve_web)

@@ -40,12 +40,8 @@ HttpRequest RequestOf(const mg_request_info& info) {
     request.headers.insert_or_assign(AsciiStrToLower(info.http_headers[i].name),
                                      info.http_headers[i].value);
   }
-  const std::string_view from = info.remote_addr;
-  request.address = from;
-  request.is_from_this_machine =
-      from.starts_with("127.") || from == "::1" || from.starts_with("::ffff:127.");
-  request.is_local = request.is_from_this_machine && !request.headers.contains("x-forwarded-for") &&
-                     !request.headers.contains("forwarded");
+  request.SetClient(info.remote_addr);
+  request.port = static_cast<uint16_t>(info.remote_port);
   return request;
 }
 
@@ -105,6 +101,14 @@ int LogNothing(const mg_connection* /*connection*/, const char* /*message*/) {
 }
 
 }  // namespace
+
+void HttpRequest::SetClient(std::string_view from) {
+  address = from;
+  is_from_this_machine =
+      from.starts_with("127.") || from == "::1" || from.starts_with("::ffff:127.");
+  is_local = is_from_this_machine && !headers.contains("x-forwarded-for") &&
+             !headers.contains("forwarded");
+}
 
 std::optional<std::string> HttpRequest::Parameter(std::string_view name) const {
   const auto found = query.find(name);

@@ -35,7 +35,11 @@ struct HttpRequest {
   std::string address;    // of the client
   // Whether the server is stopping, and waits for this answer.
   std::function<bool()> is_cancelled = [] { return false; };
+  uint16_t port = 0;  // of the client
+  bool is_encrypted = false;
 
+  // Sets `address`, and what follows from it and the headers.
+  void SetClient(std::string_view from);
   std::optional<std::string> Parameter(std::string_view name) const;  // of the query
   std::string_view Header(std::string_view name) const;               // empty: there is none
 };

@@ -28,6 +28,7 @@
 #include "sql/session.h"
 #include "sql/values/sql_error.h"
 #include "sql/values/value_format.h"
+#include "lake/inspect/server_findings.h"
 #include "web/lake_search.h"
 
 namespace varve {
@@ -436,10 +437,7 @@ JsonAnswer Retention(const LakeVisit& visit, const HttpRequest& request) {
               {"held_back", std::move(held)}};
 }
 
-JsonAnswer HealthAnswer(const LakeVisit& visit, const HttpRequest& /*request*/) {
-  const Catalog& catalog = *visit.lake->catalog;
-  VARVE_ASSIGN_OR_RETURN(std::vector<HealthCheck> checks, CheckHealth(catalog.Current()));
-  for (HealthCheck& check : KnownAbandonments(catalog)) checks.push_back(std::move(check));
+Json JsonOfChecks(const std::vector<HealthCheck>& checks) {
   Json answer = Json::array();
   for (const HealthCheck& check : checks) {
     answer.push_back({{"about", check.about},
@@ -448,6 +446,24 @@ JsonAnswer HealthAnswer(const LakeVisit& visit, const HttpRequest& /*request*/) 
                       {"advice", check.advice}});
   }
   return answer;
+}
+
+JsonAnswer HealthAnswer(const LakeVisit& visit, const HttpRequest& request) {
+  const Catalog& catalog = *visit.lake->catalog;
+  std::vector<HealthCheck> checks = MainOf(catalog).listener<ServerFindings>().Get();
+  if (const auto scope = request.query.find("scope"); scope != request.query.end()) {
+    if (scope->second != "server") return absl::InvalidArgumentError("scope must be 'server'");
+    return JsonOfChecks(checks);
+  }
+  const auto add = [&](const std::vector<HealthCheck>& more) {
+    checks.insert(checks.end(), more.begin(), more.end());
+  };
+  // The fault that makes these checks fail is still to be shown.
+  const absl::StatusOr<std::vector<HealthCheck>> stored = CheckHealth(catalog.Current());
+  add(stored.value_or(std::vector<HealthCheck>{
+      {"catalog", Health::kBad, std::string(MessageOf(stored.status())), "run 'varve verify'"}}));
+  add(KnownAbandonments(catalog));
+  return JsonOfChecks(checks);
 }
 
 template <const char* query>
@@ -482,7 +498,7 @@ const Question kQuestions[] = {
     {"dropped", DroppedAnswer, {"limit"}},
     {"changes", Changes, {"from", "to"}},
     {"storage", Storage},
-    {"health", HealthAnswer, {}, Role::kReader, false},
+    {"health", HealthAnswer, {"scope"}, Role::kReader, false},
     {"retention", Retention, {"keep_last"}},
     {"pins", RowsOf<kPinRows>},
     {"guard", RowsOf<kGuardRows>},

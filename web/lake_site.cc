@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "catalog/catalog_state.h"
 #include "lake/inspect/metrics_text.h"
 #include "refs/ref_name.h"
+#include "server/login_log.h"
 #include "server/replies.h"
 #include "server/server_metrics.h"
 #include "sql/values/sql_error.h"
@@ -119,17 +121,21 @@ std::string_view DatabaseIn(std::string_view path, bool is_operation) {
 
 }  // namespace
 
-HttpResponse LakeSite::Ready() const {
-  HttpResponse response = {.body = "ready\n"};
-  for (const auto& [name, catalog] : service_.OpenCatalogs()) {
-    if (const absl::Status status = catalog->LatestState()->store->CheckWritable(); !status.ok()) {
-      if (options_.authenticates_metrics) {
-        return {.status = 503, .body = "a lake takes no commits\n"};
-      }
-      return {.status = 503, .body = StrCat("lake ", name, ": ", MessageOf(status), "\n")};
+HttpResponse LakeSite::AnswerProbe(Probe probe) const {
+  const ServerHealth health = service_.health();
+  bool passes = probe == Probe::kReady || health.is_writer;
+  std::string body = probe == Probe::kReady ? "" : health.is_writer ? "writer\n" : "follower\n";
+  std::set<std::string> lines;
+  for (const auto& [lake, faults] : health.lakes) {
+    for (const auto& [fault, cause] : faults) {
+      const FaultInfo& info = InfoOf(fault);
+      passes &= probe == Probe::kWriter && !info.stops_clients;
+      lines.insert(options_.authenticates_metrics ? StrCat(info.name, "; remedy: ", info.remedy)
+                                                  : DescribeFault(lake, fault, cause));
     }
   }
-  return response;
+  for (const std::string& line : lines) StrAppend(&body, line, "\n");
+  return {.status = passes ? 200 : 503, .body = body.empty() ? "ready\n" : body};
 }
 
 admin::Caller LakeSite::CallerIn(LoginRequest login, const std::string& lake) const {
@@ -140,6 +146,7 @@ admin::Caller LakeSite::CallerIn(LoginRequest login, const std::string& lake) co
 HttpResponse LakeSite::Metrics(const HttpRequest& request) const {
   const std::string type = "text/plain; version=0.0.4; charset=utf-8";
   std::vector<NamedLake> lakes;
+  ServerHealth health = service_.health();
   if (options_.authenticates_metrics) {
     const absl::StatusOr<LoginRequest> login = LogIn(request, "");
     if (!login.ok()) return ErrorResponse(login.status());
@@ -150,7 +157,10 @@ HttpResponse LakeSite::Metrics(const HttpRequest& request) const {
       for (const auto& [name, catalog] : service_.OpenCatalogs(is_readable)) {
         lakes.push_back({.name = name, .view = catalog->Current(), .catalog = catalog});
       }
-      return {.type = type, .body = MetricsText(lakes)};
+      std::erase_if(health.lakes, [&](const auto& lake) {
+        return lake.first == admin::kUsersFolder || !is_readable(lake.first, kPublicSchema);
+      });
+      return {.type = type, .body = StrCat(MetricsText(lakes), HealthMetricsText(health))};
     }
   }
   for (const auto& [name, catalog] : service_.OpenCatalogs()) {
@@ -159,7 +169,7 @@ HttpResponse LakeSite::Metrics(const HttpRequest& request) const {
   const SharedCatalogSet::Sets beside = service_.SharedBeside();
   return {.type = type,
           .body = StrCat(
-              MetricsText(lakes), ServerMetricsText(service_.Sessions()),
+              MetricsText(lakes), HealthMetricsText(health), ServerMetricsText(service_.Sessions()),
               service_.shared() == nullptr
                   ? ""
                   : StrCat(SharedLogMetricsText(service_.shared()->status(beside)),
@@ -181,7 +191,9 @@ absl::StatusOr<LoginRequest> LakeSite::LogIn(const HttpRequest& request,
                : absl::PermissionDeniedError("without users the page is at http://127.0.0.1 only");
   }
   if (!given.has_value() || !IsPassword(*verifier, given->password)) {
-    return absl::UnauthenticatedError("a user of the lake and its password are needed");
+    // A browser asks without a password first.
+    if (given.has_value()) LogFailedLogin(login, "password authentication failed (HTTP)");
+    return absl::UnauthenticatedError("authentication required: give a user and its password");
   }
   login.is_proven = true;
   return login;
@@ -223,6 +235,7 @@ HttpResponse LakeSite::AnswerApi(const HttpRequest& request) const {
   }
   const absl::StatusOr<Json> answer =
       changes ? ChangeLake(visit, path, request) : AnswerAbout(visit, path, request);
+  if (!answer.ok()) service_.NoteFailure(*login, answer.status());
   return answer.ok() ? JsonResponse(200, *answer) : ErrorResponse(answer.status());
 }
 
@@ -235,13 +248,16 @@ HttpResponse LakeSite::Answer(const HttpRequest& request) const {
       return {.body = "ok\n"};
     }
     if (request.path == "/readyz") {
-      return Ready();
+      return AnswerProbe(Probe::kReady);
+    }
+    if (request.path == "/writerz") {
+      return AnswerProbe(Probe::kWriter);
     }
     if (request.path == "/metrics") {
       return Metrics(request);
     }
-    if (!request.is_from_this_machine) {
-      return Refuse(403, "HTTP is not encrypted: come through a tunnel to the server's machine");
+    if (!request.is_from_this_machine && !request.is_encrypted) {
+      return Refuse(403, "HTTP is not encrypted: use the server's --https address, or a tunnel");
     }
     if (request.path.starts_with("/api/")) {
       return AnswerApi(request);

@@ -3,14 +3,14 @@
 //   /                     the page (web/page/)
 //   /api/lakes, /api/…    the same data, and what may be done to it, as JSON (lake_api.h)
 //   /metrics              for Prometheus
-//   /healthz, /readyz     for supervisors: the process lives; every open lake can be written to
+//   /healthz, /readyz     for supervisors: the process lives; no lake has a fault
+//   /writerz              for load balancers: this server is the writer, and serves its clients
 //
-// HTTP here is not encrypted. So other machines get the last three only; who wants the page from
-// elsewhere tunnels to this machine, or puts a proxy with TLS there. Whoever comes through a proxy
-// has to log in. Clients prove who they are with each request, by the users' names and passwords
-// (server/users.h); without users, or with --trust-this-machine, requests of this machine need
-// none, and must name this machine as their host, which no page of another site can bring about.
-// What changes a lake takes JSON from the page's own origin only.
+// Without TLS (https_server.h), other machines get only the metrics and these probes. Whoever comes
+// through a proxy has to log in. Clients prove who they are with each request, by the users' names
+// and passwords (server/users.h); without users, or with --trust-this-machine, requests of this
+// machine need none, and must name this machine as their host, which no page of another site can
+// bring about. What changes a lake takes JSON from the page's own origin only.
 //
 // Thread-safety: any thread. Ownership: the service outlives it.
 #pragma once
@@ -26,7 +26,7 @@ namespace varve {
 class LakeSite {
  public:
   struct Options {
-    // /metrics needs a login and shows that user's lakes; /readyz names no lake.
+    // /metrics needs a login and shows that user's lakes; the probes name no lake or cause.
     bool authenticates_metrics;
   };
   explicit LakeSite(LakeService* service, Options options = {})
@@ -34,7 +34,8 @@ class LakeSite {
   HttpResponse Answer(const HttpRequest& request) const;
 
  private:
-  HttpResponse Ready() const;
+  enum class Probe : uint8_t { kReady, kWriter };
+  HttpResponse AnswerProbe(Probe probe) const;
   HttpResponse Metrics(const HttpRequest& request) const;
   // Without rights if they cannot be read.
   admin::Caller CallerIn(LoginRequest login, const std::string& lake) const;

@@ -1,12 +1,15 @@
 #include "catalog/upkeep/maintenance.h"
 
+#include <algorithm>
 #include <chrono>
 
+#include "absl/time/clock.h"
 #include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog.h"
 #include "catalog/catalog_state.h"
+#include "catalog/upkeep/background_work.h"
 #include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/compaction_policy.h"
 #include "catalog/upkeep/damage_check.h"
@@ -19,7 +22,10 @@ namespace varve {
 namespace {
 
 constexpr double kSecondsBetweenLooks = 1;
-constexpr double kSecondsAfterFailure = 30;
+// The pause after a failure is ten times as long as the attempt took, within these bounds.
+constexpr double kLeastSecondsAfterFailure = 3;
+constexpr double kMostSecondsAfterFailure = 30;
+constexpr std::string_view kTierJob = "flush or compaction";
 
 absl::Status RebuildOutdatedColumns(Catalog& catalog) {
   const std::shared_ptr<const CatalogState> state = catalog.LatestState();
@@ -107,6 +113,7 @@ absl::Status TierMaintenance::Compact(const std::vector<RelationId>& eager) {
 }
 
 void TierMaintenance::Run() {
+  BackgroundWork& work = catalog_->listener<BackgroundWork>();
   while (Sleep(kSecondsBetweenLooks)) {
     if (!catalog_->takes_commits()) {
       continue;
@@ -120,20 +127,20 @@ void TierMaintenance::Run() {
     }
     const bool flushes = need.is_due || IsOverBudget();
     if (!flushes && !needs_files) {
+      work.Report(kTierJob, absl::OkStatus());
       continue;
     }
-    absl::Status status =
-        flushes ? FlushMemory(*catalog_, {.stop = &stop_}).status() : absl::OkStatus();
-    if (status.ok()) {  // what has no files, or damaged ones
-      status = Rebuild();
-    }
-    if (status.ok() && flushes) {
-      status = Compact(need.relations);
-    }
+    const absl::Time begin = absl::Now();
+    const absl::Status status = work.Run(kTierJob, [&]() -> absl::Status {
+      if (flushes) VARVE_RETURN_IF_ERROR(FlushMemory(*catalog_, {.stop = &stop_}).status());
+      VARVE_RETURN_IF_ERROR(Rebuild());  // what has no files, or damaged ones
+      return flushes ? Compact(need.relations) : absl::OkStatus();
+    });
     if (!status.ok() && !stop_) {
       LogWarning(StrCat("flushing and compacting ", catalog_->path(),
                         " in the background: ", MessageOf(status)));
-      Sleep(kSecondsAfterFailure);
+      Sleep(std::clamp(10 * absl::ToDoubleSeconds(absl::Now() - begin), kLeastSecondsAfterFailure,
+                       kMostSecondsAfterFailure));
     }
   }
 }

@@ -15,7 +15,7 @@ absl::StatusOr<std::shared_ptr<const ObjectRights>> ObjectRightsCache::Load(
   const Csn names_csn = view.state()->names_csn;
   std::shared_ptr<const ObjectRights> earlier;
   {
-    const absl::MutexLock lock(&mutex_);
+    const MutexLock lock(&mutex_);
     const auto found = std::ranges::find(entries_, rights, &Entry::rights);
     if (found != entries_.end() && found->names_csn == names_csn) {
       if (found->csn == view.csn()) return found->objects;
@@ -25,7 +25,7 @@ absl::StatusOr<std::shared_ptr<const ObjectRights>> ObjectRightsCache::Load(
   VARVE_ASSIGN_OR_RETURN(ObjectRights loaded,
                          earlier != nullptr ? earlier->At(view) : ObjectRights::Load(view, rights));
   auto objects = std::make_shared<const ObjectRights>(std::move(loaded));
-  const absl::MutexLock lock(&mutex_);
+  const MutexLock lock(&mutex_);
   std::erase_if(entries_, [&](const Entry& entry) { return entry.rights == rights; });
   if (entries_.size() == kMostEntries) entries_.erase(entries_.begin());
   entries_.push_back(

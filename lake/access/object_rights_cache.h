@@ -7,9 +7,8 @@
 #include <memory>
 #include <vector>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
-#include "absl/synchronization/mutex.h"
+#include "base/mutex.h"
 #include "catalog/commit_listener.h"
 #include "lake/access/object_rights.h"
 
@@ -29,7 +28,7 @@ class ObjectRightsCache : public CommitListener {
     std::shared_ptr<const ObjectRights> objects;
   };
 
-  absl::Mutex mutex_;
+  Mutex mutex_;
   std::vector<Entry> entries_ ABSL_GUARDED_BY(mutex_);  // the last loaded is last
 };
 

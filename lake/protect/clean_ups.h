@@ -8,8 +8,7 @@
 
 #include <memory>
 
-#include "absl/base/thread_annotations.h"
-#include "absl/synchronization/mutex.h"
+#include "base/mutex.h"
 #include "catalog/commit_listener.h"
 #include "mvcc/visibility.h"
 
@@ -23,20 +22,20 @@ class CleanUps : public CommitListener {
   // For a transaction that reads the state at `base`. Null: files have been revived since, which
   // that state does not show as held, so it must be shown no file.
   Token Begin(Csn base) {
-    const absl::MutexLock lock(&mutex_);
+    const MutexLock lock(&mutex_);
     return base < last_revival_ ? nullptr : token_;
   }
 
   // For the commit `csn`, which names scheduled files again. False: a clean-up is under way.
   bool TryRevive(Csn csn) {
-    const absl::MutexLock lock(&mutex_);
+    const MutexLock lock(&mutex_);
     if (token_.use_count() > 1) return false;
     last_revival_ = csn;
     return true;
   }
 
  private:
-  absl::Mutex mutex_;
+  Mutex mutex_;
   const Token token_ ABSL_GUARDED_BY(mutex_) = std::make_shared<char>();
   Csn last_revival_ ABSL_GUARDED_BY(mutex_) = 0;
 };

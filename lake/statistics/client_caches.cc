@@ -2,8 +2,7 @@
 
 #include <string>
 
-#include "absl/base/thread_annotations.h"
-#include "absl/synchronization/mutex.h"
+#include "base/mutex.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_listener.h"
@@ -19,22 +18,22 @@ namespace {
 class RaisedCounter : public CommitListener {
  public:
   void Set(int64_t sent, int64_t raised) {
-    const absl::MutexLock lock(&mutex_);
+    const MutexLock lock(&mutex_);
     sent_ = sent;
     raised_ = raised;
   }
   // Whether `sent` is below `stored` only because that was raised.
   bool Explains(int64_t sent, int64_t stored) const {
-    const absl::MutexLock lock(&mutex_);
+    const MutexLock lock(&mutex_);
     return stored == raised_ && sent >= sent_ && sent < stored;
   }
   bool is_empty() const {
-    const absl::MutexLock lock(&mutex_);
+    const MutexLock lock(&mutex_);
     return raised_ < 0;
   }
 
  private:
-  mutable absl::Mutex mutex_;
+  mutable Mutex mutex_;
   int64_t sent_ ABSL_GUARDED_BY(mutex_) = -1;
   int64_t raised_ ABSL_GUARDED_BY(mutex_) = -1;
 };

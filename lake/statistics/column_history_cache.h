@@ -7,9 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
-#include "absl/synchronization/mutex.h"
+#include "base/mutex.h"
 #include "base/status.h"
 #include "catalog/commit_listener.h"
 #include "lake/statistics/column_history.h"
@@ -24,13 +23,13 @@ class ColumnHistoryCache : public CommitListener {
       return ReadColumnHistories(commit, CommitView::Side::kAfter, table);
     const Csn csn = commit.before()->table_shapes_csn;
     {
-      const absl::MutexLock lock(&mutex_);
+      const MutexLock lock(&mutex_);
       const auto found = tables_.find(table);
       if (csn == csn_ && found != tables_.end()) return found->second;
     }
     VARVE_ASSIGN_OR_RETURN(ColumnHistories columns,
                            ReadColumnHistories(commit, CommitView::Side::kBefore, table));
-    const absl::MutexLock lock(&mutex_);
+    const MutexLock lock(&mutex_);
     if (csn != csn_ || tables_.size() >= kMostTables) tables_.clear();
     csn_ = csn;
     tables_.insert_or_assign(table, columns);
@@ -40,7 +39,7 @@ class ColumnHistoryCache : public CommitListener {
  private:
   static constexpr size_t kMostTables = 1024;
 
-  absl::Mutex mutex_;
+  Mutex mutex_;
   Csn csn_ ABSL_GUARDED_BY(mutex_) = 0;  // CatalogState::table_shapes_csn of all entries
   absl::flat_hash_map<int64_t, ColumnHistories> tables_ ABSL_GUARDED_BY(mutex_);
 };

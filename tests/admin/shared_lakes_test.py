@@ -63,7 +63,7 @@ class SharedLakesTest(LakeTest):
         wait(lambda: second.api("lakes") == (200, ["new", "old"]))
         self.assertEqual(self.numbers(second, "new"), [10])
         self.assertEqual(second.sql("INSERT INTO t VALUES (0)", lake="new"), READ_ONLY)
-        with self.assertRaisesRegex(psycopg2.OperationalError, "this server follows another one"):
+        with self.assertRaisesRegex(psycopg2.OperationalError, "this server is a follower"):
             second.sql("SELECT 1", lake="absent")
 
         # A promotion through one lake covers all, and the users.

@@ -68,6 +68,7 @@ class Processes : public ::testing::Test {
             .writes = writes,
             .poll = absl::Hours(1),
             .heartbeat = absl::Milliseconds(20),
+            .log_retention = absl::ZeroDuration(),
             .open_store = InterceptedStore::Opener(&lines_[std::string(name)])};
   }
   static Process Start(const SharedCatalogOptions& options) {

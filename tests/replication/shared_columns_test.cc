@@ -146,7 +146,8 @@ TEST_F(SharedColumns, AreInTheBasesOfAWriterThatReadsThemInTheStore) {
                                      .writes = true,
                                      .poll = absl::Milliseconds(5),
                                      .heartbeat = absl::Milliseconds(20),
-                                     .entries_per_base = 4};
+                                     .entries_per_base = 4,
+                                     .log_retention = absl::ZeroDuration()};
   const auto store = *OpenObjectStore(options.store);
   for (int start = 0; start < 2; ++start) {  // the second time it finds them by its directory alone
     const absl::StatusOr<Process> next = SharedCatalog::Open(options);

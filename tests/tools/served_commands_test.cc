@@ -169,6 +169,7 @@ TEST_F(ServedCommands, HaveNoFlagsThatNameFiles) {
                                           "history",
                                           "keep-last",
                                           "limit",
+                                          "log-time",
                                           "now",
                                           "older-than",
                                           "order",

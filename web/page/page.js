@@ -360,6 +360,7 @@ async function start() {
     if (lakes.length) {
       find('lake').value = readAddress().lake || await firstReadable(lakes);
       await open();
+      watchHealth();
     } else {
       show(make('p', {}, 'There is no lake that you may read. DuckDB creates one on the first ATTACH. ' +
         'If your rights are on a branch or tag only, add #LAKE?ref=NAME to the URL.'));

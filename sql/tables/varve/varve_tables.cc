@@ -6,7 +6,9 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/inspect/server_findings.h"
 #include "lake/inspect/violation_counts.h"
+#include "refs/open_refs.h"
 #include "sql/tables/system/rows_table.h"
 #include "sql/tables/system/system_relations.h"
 #include "sql/tables/varve/varve_rows.h"
@@ -69,6 +71,19 @@ constexpr VarveRows kGuardRows = {
     "guard", "text: rule; int8: refused allowed; timestamptz: last_time; text: last_message",
     GuardRows};
 
+absl::Status HealthRows(const VarveContext& context, RowWriter* rows) {
+  for (const HealthCheck& check : MainOf(*context.catalog).listener<ServerFindings>().Get()) {
+    rows->Begin();
+    rows->Set("about", check.about);
+    rows->Set("health", kHealthNames[static_cast<size_t>(check.health)]);
+    rows->Set("found", check.found);
+    rows->Set("advice", check.advice);
+  }
+  return absl::OkStatus();
+}
+
+constexpr VarveRows kHealthRows = {"health", "text: about health found advice", HealthRows};
+
 constexpr std::string_view kChanges = "changes";
 
 struct AllTables {
@@ -78,6 +93,7 @@ struct AllTables {
       tables.insert(tables.end(), rows.begin(), rows.end());
     }
     tables.push_back(kGuardRows);
+    tables.push_back(kHealthRows);
     std::vector<SystemRelation> relations;
     for (const VarveRows& table : tables) {
       relations.push_back(

@@ -1,0 +1,39 @@
+#include "catalog/upkeep/background_work.h"
+
+#include "absl/time/clock.h"
+#include "base/status.h"
+#include "base/strings.h"
+
+namespace varve {
+
+void BackgroundWork::Report(std::string_view job, const absl::Status& outcome) {
+  const bool is_harmless = absl::IsCancelled(outcome) || absl::IsAborted(outcome);
+  const MutexLock lock(&mutex_);
+  jobs_[std::string(job)] = {.outcome = is_harmless ? absl::OkStatus() : outcome};
+}
+
+absl::Status BackgroundWork::Run(std::string_view job, absl::FunctionRef<absl::Status()> work) {
+  {
+    const MutexLock lock(&mutex_);
+    jobs_[std::string(job)].running_since = absl::Now();
+  }
+  absl::Status outcome = work();
+  Report(job, outcome);
+  return outcome;
+}
+
+absl::Status BackgroundWork::Check(absl::Time now) const {
+  const MutexLock lock(&mutex_);
+  for (const auto& [name, job] : jobs_) {
+    if (!job.outcome.ok()) {
+      return absl::Status(job.outcome.code(), StrCat(name, " failed: ", MessageOf(job.outcome)));
+    }
+    if (now - job.running_since > kStalledAfter) {
+      return absl::DeadlineExceededError(
+          StrCat(name, " has been running for over ", absl::FormatDuration(kStalledAfter)));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace varve

@@ -1,0 +1,58 @@
+// The faults that a running server reports, and its health as all signals show it.
+//
+// Thread-safety: values.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace varve {
+
+enum class Fault : uint8_t {
+  kDiskFull,
+  kWriteFailed,
+  kCorruption,
+  kStoreUnreachable,
+  kNoWriter,
+  kBackgroundWork,
+};
+
+struct FaultInfo {
+  Fault fault;
+  std::string_view name;  // in metrics and findings
+  std::string_view remedy;
+  bool stops_clients = true;
+};
+// docs/monitoring.md and deploy/prometheus-alerts.yml list these too.
+inline constexpr auto kFaults = std::to_array<FaultInfo>({
+    {Fault::kDiskFull, "disk_full", "free disk space; commits then resume without a restart"},
+    {Fault::kWriteFailed, "write_failed",
+     "check the disk and its permissions; the server reopens the catalog when it can write there"},
+    {Fault::kCorruption, "corruption",
+     "put the file back, or restore a backup; with --store, restart this server with an empty "
+     "directory"},
+    {Fault::kStoreUnreachable, "store_unreachable",
+     "check the object store, the network and the credentials; replication then resumes without a "
+     "restart"},
+    {Fault::kNoWriter, "no_writer", "start the writer, or promote a follower with 'varve promote'"},
+    {Fault::kBackgroundWork, "background_work",
+     "remove the cause; the server retries the job, and serves clients meanwhile", false},
+});
+
+constexpr const FaultInfo& InfoOf(Fault fault) {
+  return *std::ranges::find(kFaults, fault, &FaultInfo::fault);
+}
+
+// The cause of each fault that a lake has.
+using LakeFaults = std::map<Fault, std::string>;
+
+struct ServerHealth {
+  std::map<std::string, LakeFaults> lakes;  // also those without a fault
+  bool is_writer = true;
+};
+
+}  // namespace varve

@@ -1,0 +1,197 @@
+#include "server/health_monitor.h"
+
+#include <unistd.h>
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "base/log.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/catalog_state.h"
+#include "catalog/upkeep/background_work.h"
+#include "lake/inspect/server_findings.h"
+#include "store/durable_file.h"
+#include "store/store_health.h"
+
+namespace varve {
+namespace {
+
+constexpr absl::Duration kBetweenHealthLooks = absl::Milliseconds(500);
+// Damage that no checksum shows would otherwise reopen the catalogs at every failing read.
+constexpr absl::Duration kBetweenGuessedReopenings = absl::Minutes(1);
+
+LakeFaults FaultsOfReplication(const SharedCatalog::Status& status) {
+  if (!status.store_error.ok()) {
+    return {{Fault::kStoreUnreachable, std::string(MessageOf(status.store_error))}};
+  }
+  if (!status.is_writer_overdue) return {};
+  return {{Fault::kNoWriter,
+           StrCat("no heartbeat from ",
+                  status.writer_address.empty() ? "any writer" : status.writer_address, " for ",
+                  absl::ToInt64Seconds(status.writer_silent_for), " s")}};
+}
+
+std::vector<HealthCheck> FindingsOf(const LakeFaults& faults,
+                                    const std::optional<SharedCatalog::Status>& replication) {
+  std::vector<HealthCheck> checks;
+  for (const auto& [fault, cause] : faults) {
+    const FaultInfo& info = InfoOf(fault);
+    checks.push_back({std::string(info.name), Health::kBad, cause, std::string(info.remedy)});
+  }
+  if (faults.empty()) checks.push_back({"server", Health::kGood, "no faults", ""});
+  if (replication.has_value()) {
+    const std::string& writer = replication->writer_address;
+    const std::string standbys =
+        replication->standbys.empty()
+            ? ""
+            : StrCat("; followers at ", absl::StrJoin(replication->standbys, ", "));
+    checks.push_back({"role", Health::kGood,
+                      replication->is_writer ? StrCat("writer, at ", writer, standbys)
+                      : writer.empty()       ? "follower"
+                                             : StrCat("follower of ", writer),
+                      ""});
+  }
+  return checks;
+}
+
+void LogChanges(const std::string& lake, const LakeFaults& before, const LakeFaults& now) {
+  for (const auto& [fault, cause] : now) {
+    if (!before.contains(fault)) LogWarning(DescribeFault(lake, fault, cause));
+  }
+  for (const auto& [fault, cause] : before) {
+    if (!now.contains(fault)) LogInfo(StrCat("lake ", lake, ": ", InfoOf(fault).name, " cleared"));
+  }
+}
+
+// Opening would fail otherwise, and end the reads that still work.
+absl::Status CheckCanWriteIn(const std::string& path) {
+  const std::string probe = StrCat(path, "/", kRowsDirectory, "/PROBE");
+  absl::Status written = WriteDurableFile(probe, "probe");
+  ::unlink(probe.c_str());
+  return written;
+}
+
+}  // namespace
+
+std::string DescribeFault(const std::string& lake, Fault fault, const std::string& cause) {
+  const FaultInfo& info = InfoOf(fault);
+  return StrCat("lake ", lake, ": ", info.name, ": ", cause, "; remedy: ", info.remedy);
+}
+
+HealthMonitor::HealthMonitor(Sources sources) : sources_(std::move(sources)) {
+  Look();
+  looks_.Start("checking health", kBetweenHealthLooks, [this] {
+    Look();
+    return absl::OkStatus();
+  });
+  damage_checks_.Start("checking damaged files", kBetweenHealthLooks, [this] {
+    CheckDamage();
+    return absl::OkStatus();
+  });
+}
+
+ServerHealth HealthMonitor::health() const {
+  const MutexLock lock(&mutex_);
+  return health_;
+}
+
+std::optional<std::string> HealthMonitor::reason_to_reopen() const {
+  const MutexLock lock(&mutex_);
+  return reason_to_reopen_;
+}
+
+void HealthMonitor::AskToReopen(std::string reason) {
+  const MutexLock lock(&mutex_);
+  reason_to_reopen_ = std::move(reason);
+}
+
+void HealthMonitor::ReportDamage(const std::string& lake, std::vector<std::string> paths,
+                                 const absl::Status& error) {
+  assert(absl::IsDataLoss(error) && !paths.empty());
+  const MutexLock lock(&mutex_);
+  damage_.try_emplace(lake,
+                      Damage{.paths = std::move(paths), .cause = std::string(MessageOf(error))});
+}
+
+void HealthMonitor::CheckCatalog(const std::string& lake, const Catalog& catalog,
+                                 LakeFaults* faults) {
+  const std::shared_ptr<RowStore> store = catalog.LatestState()->store;
+  absl::Status writes = CheckWrites(store.get());
+  if (writes.ok()) writes = ReplaceDeletedLog(store.get());
+  const absl::Status space =
+      writes.ok() ? CheckDiskSpace(catalog.path()) : CheckRoomToReopen(catalog.path());
+  if (!space.ok()) {
+    faults->try_emplace(Fault::kDiskFull, MessageOf(space));
+  } else if (!writes.ok()) {
+    faults->try_emplace(Fault::kWriteFailed, MessageOf(writes));
+  }
+  if (IsRowStoreDamage(writes)) {
+    ReportDamage(lake, {catalog.path()}, writes);
+  } else if (!writes.ok() && space.ok() && CheckCanWriteIn(catalog.path()).ok()) {
+    AskToReopen(StrCat("a write to ", catalog.path(), " failed, and its disk takes writes again"));
+  }
+  // These jobs fail too when nothing can be written.
+  const absl::Status jobs = catalog.listener<BackgroundWork>().Check(absl::Now());
+  if (IsRowStoreDamage(jobs)) {
+    ReportDamage(lake, {catalog.path()}, jobs);
+  } else if (!jobs.ok() && writes.ok() && space.ok()) {
+    faults->try_emplace(Fault::kBackgroundWork, MessageOf(jobs));
+  }
+}
+
+void HealthMonitor::Look() {
+  const std::optional<SharedCatalog::Status> replication = sources_.replication();
+  const LakeFaults of_all =
+      replication.has_value() ? FaultsOfReplication(*replication) : LakeFaults();
+  const std::map<std::string, Catalogs> lakes = sources_.open_lakes();
+  ServerHealth now = {.is_writer = !replication.has_value() || replication->is_writer};
+  for (const auto& [lake, catalogs] : lakes) {
+    LakeFaults& faults = now.lakes[lake] = of_all;
+    for (const auto& catalog : catalogs) CheckCatalog(lake, *catalog, &faults);
+  }
+  const MutexLock lock(&mutex_);
+  for (const auto& [lake, damage] : damage_) now.lakes[lake][Fault::kCorruption] = damage.cause;
+  for (const auto& [lake, faults] : now.lakes) LogChanges(lake, health_.lakes[lake], faults);
+  for (const auto& [lake, catalogs] : lakes) {
+    for (const auto& catalog : catalogs) {
+      catalog->listener<ServerFindings>().Set(FindingsOf(now.lakes[lake], replication));
+    }
+  }
+  health_ = std::move(now);
+}
+
+void HealthMonitor::CheckDamage() {
+  std::map<std::string, Damage> reported;
+  {
+    const MutexLock lock(&mutex_);
+    reported = damage_;
+  }
+  for (auto& [lake, damage] : reported) {
+    const absl::Time begin = SteadyNow();
+    if (begin < damage.next_check) continue;
+    absl::Status files;
+    for (const std::string& path : damage.paths) {
+      const absl::Status verified = VerifyRowStoreFiles(path);
+      if (!absl::IsNotFound(verified)) files.Update(verified);  // else the lake has been removed
+    }
+    // An open row store goes on reading the file that has been replaced.
+    if (files.ok() && (damage.is_confirmed || begin - started_ > kBetweenGuessedReopenings) &&
+        sources_.open_lakes().contains(lake)) {
+      AskToReopen(StrCat("the files of lake ", lake, " are intact again"));
+      continue;
+    }
+    const MutexLock lock(&mutex_);
+    if (files.ok()) {
+      damage_.erase(lake);
+      continue;
+    }
+    damage.is_confirmed = true;
+    damage.next_check = SteadyNow() + 10 * (SteadyNow() - begin);  // leaves the disk to clients
+    damage_[lake] = damage;
+  }
+}
+
+}  // namespace varve

@@ -1,0 +1,75 @@
+// The one health state of a server's lakes. Probes, metrics, varve.health, doctor, the page and the
+// log all show it (docs/monitoring.md).
+//
+// Twice a second it asks the places that keep a failure: each row store and its disk, the
+// background jobs, and replication. A failed read is kept nowhere, so sessions report it here, and
+// it stands until the files pass a check of their checksums.
+//
+// Thread-safety: any thread. Ownership: owns its threads; the sources outlive it.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "base/mutex.h"
+#include "catalog/catalog.h"
+#include "replication/periodic_task.h"
+#include "replication/shared_catalog.h"
+#include "server/faults.h"
+
+namespace varve {
+
+class HealthMonitor {
+ public:
+  using Catalogs = std::vector<std::shared_ptr<Catalog>>;  // one for each metadata schema
+  struct Sources {
+    std::function<std::map<std::string, Catalogs>()> open_lakes;
+    // Of all logs; nullopt without a store.
+    std::function<std::optional<SharedCatalog::Status>()> replication;
+  };
+  // The state is valid when it returns.
+  explicit HealthMonitor(Sources sources);
+
+  // A read of the lake has failed with DataLoss. Its catalogs, open or not, are at `paths`.
+  void ReportDamage(const std::string& lake, std::vector<std::string> paths,
+                    const absl::Status& error);
+
+  ServerHealth health() const;
+  // Why the catalogs should be opened again, which would clear a fault; nullopt: they should not.
+  std::optional<std::string> reason_to_reopen() const;
+
+ private:
+  struct Damage {
+    std::vector<std::string> paths;
+    std::string cause;
+    bool is_confirmed = false;
+    absl::Time next_check = absl::InfinitePast();  // by SteadyNow
+  };
+
+  void Look();
+  void CheckCatalog(const std::string& lake, const Catalog& catalog, LakeFaults* faults);
+  void CheckDamage();
+  void AskToReopen(std::string reason);
+
+  const Sources sources_;
+  const absl::Time started_ = SteadyNow();
+
+  mutable Mutex mutex_;
+  ServerHealth health_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, Damage> damage_ ABSL_GUARDED_BY(mutex_);  // by lake
+  std::optional<std::string> reason_to_reopen_ ABSL_GUARDED_BY(mutex_);
+
+  PeriodicTask looks_;
+  PeriodicTask damage_checks_;  // apart, because they read whole catalogs
+};
+
+// "lake sales: disk_full: CAUSE; remedy: REMEDY"
+std::string DescribeFault(const std::string& lake, Fault fault, const std::string& cause);
+
+}  // namespace varve

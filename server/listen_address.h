@@ -1,0 +1,21 @@
+// TCP listeners by the addresses that flags give.
+//
+// Thread-safety: free functions.
+#pragma once
+
+#include <asio/ip/tcp.hpp>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+
+namespace varve {
+
+// Of "HOST:PORT". Errors: InvalidArgument.
+absl::StatusOr<asio::ip::tcp::endpoint> ParseListenAddress(const std::string& listen);
+
+// Opens the acceptor, and returns its "HOST:PORT". Errors: Unavailable, which names the flag.
+absl::StatusOr<std::string> Listen(const asio::ip::tcp::endpoint& endpoint, std::string_view flag,
+                                   asio::ip::tcp::acceptor* acceptor);
+
+}  // namespace varve

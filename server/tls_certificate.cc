@@ -1,0 +1,44 @@
+#include "server/tls_certificate.h"
+
+#include <asio/ssl/context.hpp>
+#include <system_error>
+
+#include "base/status.h"
+#include "base/strings.h"
+
+namespace varve {
+
+absl::StatusOr<std::unique_ptr<TlsCertificate>> TlsCertificate::Load(std::string chain_file,
+                                                                     std::string key_file) {
+  std::unique_ptr<TlsCertificate> certificate(
+      new TlsCertificate(std::move(chain_file), std::move(key_file)));
+  VARVE_RETURN_IF_ERROR(certificate->Reload());
+  return certificate;
+}
+
+absl::Status TlsCertificate::Reload() {
+  auto tls = std::make_shared<asio::ssl::context>(asio::ssl::context::tls_server);
+  tls->set_options(asio::ssl::context::no_tlsv1 | asio::ssl::context::no_tlsv1_1);
+  std::error_code error;
+  tls->use_certificate_chain_file(chain_file_, error);
+  if (error) {
+    return absl::InvalidArgumentError(
+        StrCat("no certificate in '", chain_file_, "': ", error.message()));
+  }
+  tls->use_private_key_file(key_file_, asio::ssl::context::pem, error);
+  // OpenSSL accepts a key of another algorithm than the certificate's without a word.
+  if (error || SSL_CTX_check_private_key(tls->native_handle()) != 1) {
+    return absl::InvalidArgumentError(StrCat("no key of the certificate in '", key_file_,
+                                             "': ", error ? error.message() : "it is another key"));
+  }
+  const MutexLock lock(&mutex_);
+  context_ = std::move(tls);
+  return absl::OkStatus();
+}
+
+std::shared_ptr<asio::ssl::context> TlsCertificate::context() const {
+  const MutexLock lock(&mutex_);
+  return context_;
+}
+
+}  // namespace varve

@@ -1,0 +1,226 @@
+"""Each fault shows in every signal of a single server, a writer and a follower, clears, and loses no commit."""
+
+import contextlib
+import itertools
+import json
+import re
+import resource
+import subprocess
+import time
+import unittest
+from pathlib import Path
+
+import psycopg2
+from fixture import ROOT, varve
+from operated import OperationTest, frozen, wait
+
+FAULTS = {"disk_full", "write_failed", "corruption", "store_unreachable", "no_writer", "background_work"}
+ON_SMALL_DISK = ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o size=24m tmpfs "$0" && exec "$@"']
+
+
+def replace(file, content):
+    file.with_suffix(".copy").write_bytes(content)
+    file.with_suffix(".copy").replace(file)
+
+
+class Faults:
+    """The faults that any server can have. `server` has them, and `writer` takes the commits."""
+
+    def start(self, prefix=()):
+        raise NotImplementedError
+
+    def fill(self):
+        self.acknowledged, self.next_number = [], itertools.count()
+        self.assertEqual(self.writer.sql("CREATE TABLE t (n int)"), [])
+        self.assertTrue(self.commit())
+        self.assert_recovers()
+
+    def commit(self):
+        number = next(self.next_number)
+        with contextlib.suppress(psycopg2.OperationalError):
+            if self.writer.sql(f"INSERT INTO t VALUES ({number})") == []:
+                self.acknowledged.append((number,))
+                return True
+        return False
+
+    def shown(self):
+        """The faults that each signal names."""
+        def bad(findings):
+            return {each["about"] for each in findings if each["health"] == "bad"} & FAULTS
+
+        doctor = varve("doctor", "--format=json", self.server.flag)
+        findings = [json.loads(line) for line in doctor.stdout.splitlines()]
+        status, ready = self.server.get("/readyz")
+        self.assertEqual(status == 200, ready == "ready\n")
+        return {"readyz": set(re.findall(r"lake lake: (\w+): .+; remedy: ", ready)),
+                "writerz": set(re.findall(r"lake lake: (\w+): ", self.server.get("/writerz")[1])),
+                "metrics": set(re.findall(r'varve_fault{fault="(\w+)",lake="lake"} 1', self.server.get("/metrics")[1])),
+                "doctor": bad(findings) if doctor.returncode == 1 else set(),
+                "page": bad(self.server.api("lake/health")[1])}
+
+    def assert_shows(self, fault):
+        seconds = wait(lambda: fault in self.server.get("/readyz")[1], fault)
+        print(f"{self.id()}: shown after {seconds:.1f} s")
+        wait(lambda: all(fault in faults for faults in self.shown().values()), f"{fault} in all signals")
+        wait(lambda: re.search(f"warning: lake lake: {fault}: .+; remedy: ", self.server.log()), f"{fault} in the log")
+        self.assertEqual(self.server.is_writer(), fault == "background_work" and self.server is self.writer)
+        self.assertIn(f'varve_fault{{fault="{fault}"}}', (ROOT / "deploy/prometheus-alerts.yml").read_text())
+        self.assertIn(f"`{fault}`", (ROOT / "docs/monitoring.md").read_text())
+
+    def assert_recovers(self):
+        wait(self.commit, "a commit")
+        wait(lambda: set(self.acknowledged) <= set(self.server.numbers()), "all acknowledged commits")
+        wait(lambda: not any(self.shown().values()), "no fault")
+        wait(self.writer.is_writer)
+
+    def test_failed_write(self):
+        self.start()
+        resource.prlimit(self.server.process.pid, resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
+        self.commit()
+        self.assert_shows("write_failed")
+        resource.prlimit(self.server.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
+        self.assert_recovers()
+
+    def test_full_disk(self):
+        disk = self.folder / "disk"
+        if subprocess.run([*ON_SMALL_DISK, self.folder, "true"], capture_output=True).returncode != 0:
+            self.skipTest("needs a small file system of its own")
+        self.start(prefix=[*ON_SMALL_DISK, disk])
+        filler = Path(f"/proc/{self.server.process.pid}/root{disk}/filler")
+        with self.assertRaises(OSError):
+            filler.write_bytes(bytes(25 << 20))
+        self.assert_shows("disk_full")
+        self.writer.sql("CREATE TABLE large AS SELECT md5(i::text) FROM generate_series(1, 1000) i")
+        self.assert_shows("disk_full")
+        filler.unlink()
+        self.assert_recovers()
+
+    def test_corruption(self):
+        self.start()
+        self.assertEqual(self.writer.sql("""CREATE TABLE large (i int PRIMARY KEY, v text);
+            INSERT INTO large SELECT i, md5(i::text) FROM generate_series(1, 20000) i"""), [])
+        wait(lambda: self.server.sql("SELECT count(*) FROM large") == [(20000,)])
+        self.server.stop()
+        self.start_again()
+        wait(self.files_stay_the_same)
+        self.server.stop()
+        intact = {file: file.read_bytes() for file in self.catalog.glob("rows/*.sst") if file.stat().st_size > 100_000}
+        for file, content in intact.items():
+            replace(file, content[:50_000] + bytes(20_000) + content[70_000:])
+        self.start_again()
+        self.assertIn("XX001", (self.server.sql(f"SELECT v FROM large WHERE i = {i}") for i in range(1, 20000, 100)))
+        self.assert_shows("corruption")
+        for file, content in intact.items():
+            replace(file, content)
+        self.assert_recovers()
+        self.assertEqual(self.server.sql("SELECT count(*) FROM large"), [(20000,)])
+
+    def files_stay_the_same(self):
+        """Whether RocksDB has finished the compaction with which it may start."""
+        before = {file: file.stat().st_size for file in self.catalog.glob("rows/*.sst")}
+        time.sleep(2)
+        return before == {file: file.stat().st_size for file in self.catalog.glob("rows/*.sst")}
+
+    def start_again(self):
+        is_writer = self.server is self.writer
+        self.server = self.serve(*self.flags)
+        if is_writer:
+            self.writer = self.server
+
+    def serve_own(self, prefix, *flags):
+        (self.folder / "disk").mkdir()
+        self.catalog = self.folder / "disk/catalog"
+        self.flags = (f"--catalog={self.catalog}", *flags)
+        self.server = self.serve(*self.flags, prefix=prefix)
+
+
+class CommittingFaults(Faults):
+    def test_failing_flush(self):
+        self.start()
+        columnar, aside = self.catalog / "columnar", self.catalog / "aside"
+        columnar.mkdir(exist_ok=True)
+        columnar.rename(aside)
+        columnar.touch()
+        self.assertEqual(self.writer.sql("CREATE TABLE large AS SELECT generate_series(1, 50000)"), [])
+        self.assert_shows("background_work")
+        self.assertTrue(self.commit())
+        columnar.unlink()
+        aside.rename(columnar)
+        self.assert_recovers()
+
+
+class SingleServerTest(CommittingFaults, OperationTest):
+    def start(self, prefix=()):
+        self.serve_own(prefix)
+        self.writer = self.server
+        self.fill()
+
+    def test_a_deleted_write_ahead_log_is_replaced(self):
+        self.start()
+        for log in self.catalog.glob("rows/*.log"):
+            log.unlink()
+        wait(lambda: "its commits were saved" in self.server.log())
+        self.assertTrue(self.commit())
+        self.server.kill()
+        self.assertEqual(self.serve(*self.flags).numbers(), self.acknowledged)
+
+    def test_a_missing_write_ahead_log_matters_only_after_a_crash(self):
+        self.start()
+        for is_clean in True, False:
+            self.server.stop() if is_clean else self.server.kill()
+            for log in self.catalog.glob("rows/*.log"):
+                log.unlink()
+            if is_clean:
+                self.server = self.serve(*self.flags)
+        self.assertRaisesRegex(ChildProcessError, "write-ahead log .* is missing", self.serve, *self.flags)
+        self.assertIn("is missing", varve("verify", self.flags[0]).stderr)
+        (self.catalog / "rows/UNFLUSHED").unlink()
+        self.assertEqual(self.serve(*self.flags).numbers(), self.acknowledged)
+
+    def test_connections_leave_descriptors_to_storage(self):
+        self.start(prefix=["prlimit", "--nofile=128"])
+        with self.server.cursor() as first, contextlib.ExitStack() as idle:
+            with self.assertRaisesRegex(psycopg2.OperationalError, "too many clients"):
+                for _ in range(128):
+                    idle.enter_context(self.server.cursor())
+            first.execute("CALL varve.excise_apply(compact => true)")
+            first.execute("INSERT INTO t VALUES (-1)")
+            self.assertEqual(self.server.get("/readyz"), (200, "ready\n"))
+        self.assert_recovers()
+
+
+class ReplicatedFaults(Faults):
+    STORE = "--store=s3://bucket/lake"
+
+    def test_unreachable_store(self):
+        self.start()
+        with frozen(self.s3):
+            self.assert_shows("store_unreachable")
+            self.assertEqual(self.server.numbers(), self.acknowledged)
+        self.assert_recovers()
+
+
+class WriterTest(ReplicatedFaults, CommittingFaults, OperationTest):
+    def start(self, prefix=()):
+        self.s3 = self.start_s3()
+        self.serve_own(prefix, self.STORE)
+        self.writer = self.server
+        self.fill()
+
+
+class FollowerTest(ReplicatedFaults, OperationTest):
+    def start(self, prefix=()):
+        self.s3 = self.start_s3()
+        self.writer = self.serve(f"--catalog={self.folder}/writer", self.STORE)
+        self.serve_own(prefix, self.STORE, "--follow")
+        self.fill()
+
+    def test_no_writer(self):
+        self.start()
+        with frozen(self.writer.process):
+            self.assert_shows("no_writer")
+        self.assert_recovers()
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,82 @@
+"""The page and the API over TLS, and the renewal of the certificate of both listeners."""
+
+import base64
+import contextlib
+import http.client
+import re
+import signal
+import ssl
+import subprocess
+import unittest
+
+import psycopg2
+from fixture import PASSWORD, varve
+from operated import OperationTest, wait
+
+
+class HttpsTest(OperationTest):
+    def issue(self, name):
+        """Returns a copy of the new certificate."""
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key", "-out",
+                        "certificate"], cwd=self.folder, check=True, capture_output=True)
+        (self.folder / name).write_bytes((self.folder / "certificate").read_bytes())
+        return self.folder / name
+
+    def setUp(self):
+        super().setUp()
+        self.first = self.issue("first")
+        catalog = f"--catalog={self.folder}/catalog"
+        self.must("init", catalog)
+        self.must("user", "add", "admin", "--role=admin", catalog)
+        self.server = self.serve(catalog, "--https=127.0.0.1:0", f"--tls-certificate={self.folder}/certificate",
+                                 f"--tls-key={self.folder}/key")
+        wait(lambda: "https://" in self.server.log())
+
+    def connect(self, trusted):
+        address = re.search(r"https://(\S+)", self.server.log())[1]
+        connection = http.client.HTTPSConnection(address, context=ssl.create_default_context(cafile=trusted))
+        return self.enterContext(contextlib.closing(connection))
+
+    def ask(self, connection, path, body=None, password=PASSWORD):
+        connection.request("POST" if body else "GET", path, body, {
+            "Content-Type": "application/json", "Origin": f"https://{connection.host}:{connection.port}",
+            "Authorization": "Basic " + base64.b64encode(f"admin:{password}".encode()).decode()})
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+
+    def assert_presents(self, certificate):
+        self.assertEqual(self.ask(self.connect(certificate), "/readyz"), (200, "ready\n"))
+        psycopg2.connect(host="127.0.0.1", port=self.server.port, dbname="lake", user="admin", password=PASSWORD,
+                         sslmode="verify-ca", sslrootcert=certificate).close()
+
+    def test_page_and_api(self):
+        connection = self.connect(self.first)
+        self.assertEqual(self.ask(connection, "/page.js"), self.server.get("/page.js"))
+        self.assertEqual(self.ask(connection, "/api/lake", password="wrong")[0], 401)
+        wait(lambda: 'failed login from 127.0.0.1: user "admin"' in self.server.log())
+        self.assertEqual(self.ask(connection, "/api/lake/pin", '{"name": "p"}')[0], 200)
+        self.assertEqual(self.server.sql("SELECT name FROM varve.pins"), [("p",)])
+        self.server.stop()
+
+    def test_sighup_loads_a_renewed_certificate_and_no_broken_one(self):
+        second = self.issue("second")
+        self.assert_presents(self.first)
+        with self.server.cursor() as earlier:
+            self.server.process.send_signal(signal.SIGHUP)
+            wait(lambda: "reloaded the TLS certificate" in self.server.log())
+            earlier.execute("SELECT 1")
+        self.assert_presents(second)
+        (self.folder / "certificate").write_bytes(self.first.read_bytes())
+        self.server.process.send_signal(signal.SIGHUP)
+        wait(lambda: "keeping the previous TLS certificate" in self.server.log())
+        self.assert_presents(second)
+
+    def test_it_needs_a_certificate(self):
+        refused = varve("serve", f"--catalog={self.folder}/other", "--https=127.0.0.1:0")
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn("--https needs --tls-certificate", refused.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
