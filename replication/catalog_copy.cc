@@ -119,8 +119,10 @@ absl::Status CatalogCopy::JoinLog() {
   const uint64_t newest_base = link_->log->newest_base();
   std::string aside;
   while (true) {
+    std::optional<uint64_t> loaded_base;
     if (!CheckIsCatalog(directory).ok()) {
       VARVE_RETURN_IF_ERROR(link_->log->LoadBase());
+      loaded_base = link_->replica.position().slot;
     }
     VARVE_RETURN_IF_ERROR(RenameIfThere(kept_schemas, schemas));
     VARVE_RETURN_IF_ERROR(OpenDirectory());
@@ -136,6 +138,12 @@ absl::Status CatalogCopy::JoinLog() {
     }
     if (!link_->replica.is_left_behind()) {
       return joined.ok() && !aside.empty() ? SettleAside(aside, *catalog_) : joined;
+    }
+    if (loaded_base == link_->log->newest_base()) {  // another copy would get no further
+      return absl::DataLossError(StrCat(
+          "the log of ", options_.store, " is damaged: entry ", link_->replica.position().slot,
+          " does not follow from the one before; put both back, or recover an earlier state "
+          "with 'varve checkpoint create --slot'"));
     }
     // What it lacks has been removed, or it has what the log has not: the directory, which is of
     // this log, is made anew.

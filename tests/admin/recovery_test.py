@@ -107,6 +107,20 @@ class RecoveryTest(OperationTest):
         self.must("checkpoint", "create", self.folder / "checkpoint", f"--catalog=file:{copy}")
         self.assertEqual(self.count_in(self.folder / "checkpoint"), 7)
 
+    def test_a_changed_entry_is_named(self):
+        copy = self.copy_store()
+        entry = sorted(copy.glob("log/[0-9]*"))[-3]
+        content = bytearray(entry.read_bytes())
+        content[50] ^= 1  # in the writer's name, which only the next entry's hash covers
+        entry.write_bytes(content)
+        error = f"entry {int(entry.name) + 1} does not follow"
+        self.assertIn(error, varve("verify", f"--catalog=file:{copy}").stderr)
+        self.assertRaisesRegex(ChildProcessError, error, self.serve, f"--catalog={self.folder}/b",
+                               f"--store=file:{copy}")
+        self.must("checkpoint", "create", self.folder / "checkpoint", f"--slot={int(entry.name) - 1}",
+                  f"--catalog=file:{copy}")
+        self.assertEqual(self.count_in(self.folder / "checkpoint"), 7)
+
 
 if __name__ == "__main__":
     unittest.main()
