@@ -1,6 +1,7 @@
 #include "objects/http_client.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -8,10 +9,13 @@
 #include <system_error>
 
 #include "base/strings.h"
+#include "objects/cancel_requests.h"
 #include "objects/trusted_certificates.h"
 
 namespace varve {
 namespace {
+
+std::atomic<bool> are_requests_cancelled = false;
 
 struct CloseFile {
   void operator()(std::FILE* file) const { std::fclose(file); }
@@ -73,7 +77,16 @@ size_t TakeBody(char* from, size_t size, size_t count, void* state) {
   return size * count;
 }
 
+int CheckCancellation(void* /*state*/, curl_off_t /*to_receive*/, curl_off_t /*received*/,
+                      curl_off_t /*to_send*/, curl_off_t /*sent*/) {
+  return are_requests_cancelled ? 1 : 0;
+}
+
 }  // namespace
+
+void CancelHttpRequests() {
+  are_requests_cancelled = true;
+}
 
 HttpClient::HttpClient() {
   static const CURLcode ready = curl_global_init(CURL_GLOBAL_DEFAULT);
@@ -151,6 +164,8 @@ absl::StatusOr<HttpAnswer> HttpClient::Send(const HttpCall& call) {
   } else if (const char* const bundle = RelocatedCaBundle(); bundle != nullptr) {
     curl_easy_setopt(curl, CURLOPT_CAINFO, bundle);
   }
+  curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, &CheckCancellation);
+  curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
   curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, &TakeBody);
   curl_easy_setopt(curl, CURLOPT_WRITEDATA, &exchange);
   if (call.method == "PUT") {
@@ -186,6 +201,9 @@ absl::StatusOr<HttpAnswer> HttpClient::Send(const HttpCall& call) {
     return absl::UnavailableError(StrCat("its certificate is for another name, or not trusted by ",
                                          call.ca_bundle.empty() ? "this system" : call.ca_bundle,
                                          " (AWS_CA_BUNDLE): ", curl_easy_strerror(code)));
+  }
+  if (code == CURLE_ABORTED_BY_CALLBACK) {
+    return absl::CancelledError("the process is ending");
   }
   if (code != CURLE_OK) {
     return absl::UnavailableError(StrCat(curl_easy_strerror(code)));

@@ -1,12 +1,12 @@
 // varve serve: lakes for everything that speaks PostgreSQL's protocol.
 
-#include <csignal>
 #include <gflags/gflags.h>
 #include <signal.h>  // NOLINT(modernize-deprecated-headers): POSIX has more in it than C++
 #include <spdlog/spdlog.h>
 #include <sys/resource.h>
 #include <unistd.h>
 #include <array>
+#include <csignal>
 #include <system_error>
 
 #include <cstdio>
@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "objects/cancel_requests.h"
 #include "refs/merge/parquet_rewriter.h"
 #include "server/lake_service.h"
 #include "server/server.h"
@@ -249,6 +250,7 @@ struct Serving {
 // Serves until a signal comes. false: the catalogs have to be opened again.
 absl::StatusOr<bool> Serve(Serving* serving, const Signals& signals) {
   LakeServiceOptions& lakes = serving->lakes;
+  PeriodicTask closing_deadline;  // outlives the service
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<LakeService> service, LakeService::Open(lakes));
   absl::StatusOr<std::unique_ptr<Server>> started = Server::Start(service.get(), serving->server);
   VARVE_RETURN_IF_ERROR(AsUsageError(AsRefusal(started.status())));
@@ -299,6 +301,13 @@ absl::StatusOr<bool> Serve(Serving* serving, const Signals& signals) {
                  absl::FormatDuration(serving->drain), " to finish"));
   signals.Release();
   server->Drain(serving->drain);
+  // Pending commits get their time; after that, a store that hangs is not waited for.
+  const absl::Time deadline = SteadyNow() + SharedCatalogOptions().sends_at_end + absl::Seconds(2);
+  closing_deadline.Start("closing", absl::Milliseconds(200), [deadline, &lakes] {
+    if (lakes.store.empty() || SteadyNow() < deadline) return absl::OkStatus();
+    CancelHttpRequests();
+    return absl::DeadlineExceededError("giving up on the object store");  // logged once
+  });
   // Closing the listeners and the catalogs takes time, for which a standby need not wait.
   service->Detach();
   service->Resign();

@@ -51,7 +51,7 @@ class StoreOutageTest(OperationTest):
 
     def setUp(self):
         super().setUp()
-        self.start_s3()
+        self.s3 = self.start_s3()
         self.a = self.start("a")
         self.assertEqual(self.a.sql("CREATE TABLE t AS SELECT 1 AS n"), [])
         self.b = self.start("b")
@@ -85,6 +85,14 @@ class StoreOutageTest(OperationTest):
         with frozen(self.a.process):
             wait(lambda: self.run_on_primary("INSERT INTO t VALUES (2) RETURNING n") == (self.b.port, [(2,)]))
         wait(lambda: self.a.numbers() == [(1,), (2,)] and not self.a.is_writer())
+
+    def test_shutdown_does_not_wait_for_the_store(self):
+        with frozen(self.s3):
+            self.a.process.terminate()
+            self.assertEqual(self.a.process.wait(), 0)
+            wait(lambda: "giving up on the object store" in self.a.log())
+        wait(self.b.is_writer)
+        self.assertEqual(self.b.numbers(), [(1,)])
 
 
 if __name__ == "__main__":
