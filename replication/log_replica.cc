@@ -406,7 +406,7 @@ absl::Status LogReplica::Load(std::string_view content, const LogPosition& posit
     return absl::FailedPreconditionError(
         StrCat(store_->url(),
                waiting_.All().origin.empty()
-                   ? " has removed what follows here"
+                   ? " does not continue from this copy's position"
                    : " has commits of another server where some of this one were to go",
                ": the catalog is made anew"));
   }

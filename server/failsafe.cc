@@ -1,6 +1,5 @@
 #include "server/failsafe.h"
 
-#include <algorithm>
 #include <asio/connect.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
@@ -17,6 +16,7 @@ namespace varve {
 namespace {
 
 constexpr absl::Duration kBetweenRoleRequests = absl::Seconds(1);
+constexpr absl::Duration kBetweenRoleRequestsWithStore = absl::Seconds(5);
 constexpr absl::Duration kRoleRequestTimeout = absl::Seconds(3);
 
 std::string RoleRequest() {
@@ -27,30 +27,61 @@ std::string RoleRequest() {
   return request;
 }
 
-}  // namespace
+enum class PeerRole : uint8_t { kStandby, kWriter, kNotListening, kUnknown };
 
-bool ConfirmsStandbyRole(const std::string& address, absl::Duration timeout) {
+// Sends kRoleRequest (login.h) to "HOST:PORT".
+PeerRole RequestRole(const std::string& address) {
   const size_t colon = address.rfind(':');
-  if (colon == std::string::npos) return false;
+  if (colon == std::string::npos) return PeerRole::kUnknown;
   std::string host = address.substr(0, colon);
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
   asio::io_context io;
   std::error_code unknown_host;
   const auto endpoints =
       asio::ip::tcp::resolver(io).resolve(host, address.substr(colon + 1), unknown_host);
-  if (unknown_host) return false;
+  if (unknown_host) return PeerRole::kUnknown;
 
   asio::ip::tcp::socket socket(io);
   const std::string request = RoleRequest();
   char answer = '\0';
+  bool is_refused = false;
   const auto done = [](const std::error_code& /*error*/, size_t /*bytes*/) {};
   asio::async_connect(socket, endpoints, [&](const std::error_code& error, const auto& /*peer*/) {
+    is_refused = error == asio::error::connection_refused;
     if (error) return;
     asio::async_write(socket, asio::buffer(request), done);
     asio::async_read(socket, asio::buffer(&answer, 1), done);
   });
-  io.run_for(absl::ToChronoMilliseconds(timeout));
-  return answer == kStandbyAnswer;
+  io.run_for(absl::ToChronoMilliseconds(kRoleRequestTimeout));
+  if (answer == kStandbyAnswer) return PeerRole::kStandby;
+  if (answer == kWriterAnswer) return PeerRole::kWriter;
+  return is_refused ? PeerRole::kNotListening : PeerRole::kUnknown;
+}
+
+}  // namespace
+
+std::vector<std::string> Failsafe::running_standbys() const {
+  const MutexLock lock(&mutex_);
+  return running_;
+}
+
+std::optional<std::string> Failsafe::AskStandbys(const std::vector<std::string>& addresses) {
+  std::optional<std::string> in_doubt;
+  std::vector<std::string> running;
+  for (const std::string& address : addresses) {
+    const PeerRole role = RequestRole(address);
+    if (role == PeerRole::kWriter) known_standbys_.erase(address);  // it has newer commits
+    if (role == PeerRole::kStandby) {
+      running.push_back(address);
+      known_standbys_.insert(address);
+    } else if (role == PeerRole::kUnknown || !known_standbys_.contains(address)) {
+      in_doubt = in_doubt.value_or(address);
+    }
+  }
+  last_asked_ = SteadyNow();
+  const MutexLock lock(&mutex_);
+  running_ = std::move(running);
+  return in_doubt;
 }
 
 void Failsafe::Start(Sources sources) {
@@ -66,14 +97,14 @@ void Failsafe::Check(const Sources& sources) {
   const bool is_last_writer = sources.is_last_writer();
   if (is_last_writer && status.store_error.ok()) {
     if (status.is_writer) is_active_ = false;  // else it is about to resume
+    if (SteadyNow() - last_asked_ >= kBetweenRoleRequestsWithStore) AskStandbys(status.standbys);
     return;
   }
-  const auto in_doubt = std::ranges::find_if(status.standbys, [&](const std::string& address) {
-    return is_last_writer && !ConfirmsStandbyRole(address, kRoleRequestTimeout);
-  });
-  const bool is_active = is_last_writer && in_doubt == status.standbys.end();
+  const std::optional<std::string> in_doubt =
+      AskStandbys(is_last_writer ? status.standbys : std::vector<std::string>());
+  const bool is_active = is_last_writer && !in_doubt.has_value();
   if (!is_active_.exchange(is_active) || is_active) return;
-  if (is_last_writer) {
+  if (in_doubt.has_value()) {
     LogWarning(StrCat("the server at ", *in_doubt, " may have taken over; sending clients there"));
   }
   sources.on_stepping_down();

@@ -2,7 +2,8 @@
 //
 // A writer that cannot reach the store does not know whether another server has taken over. If it
 // presented itself as a standby, clients with target_session_attrs=read-write would find no server
-// at all. So it asks each standby, and stays the primary while all say that they do not write.
+// at all. So it asks each standby, and stays the primary while each says that it does not write or
+// is not running.
 // Its commits fail either way: this decides only where clients connect.
 //
 // Thread-safety: any thread. Ownership: owns its thread.
@@ -10,15 +11,16 @@
 
 #include <atomic>
 #include <functional>
+#include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
+#include "base/mutex.h"
 #include "replication/periodic_task.h"
 #include "replication/shared_catalog.h"
 
 namespace varve {
-
-// Sends kRoleRequest (login.h) to "HOST:PORT". False also without a clear answer within `timeout`.
-bool ConfirmsStandbyRole(const std::string& address, absl::Duration timeout);
 
 class Failsafe {
  public:
@@ -32,11 +34,20 @@ class Failsafe {
   void Stop() { checks_.Stop(); }
 
   bool is_active() const { return is_active_; }
+  // The addresses of those that answered the last request.
+  std::vector<std::string> running_standbys() const;
 
  private:
   void Check(const Sources& sources);
+  // Returns the first that may have taken over.
+  std::optional<std::string> AskStandbys(const std::vector<std::string>& addresses);
 
   std::atomic<bool> is_active_ = false;
+  absl::Time last_asked_ = absl::InfinitePast();  // of the thread alone
+  // Of the thread alone. A refused connection means something only where an address has worked.
+  std::set<std::string> known_standbys_;
+  mutable Mutex mutex_;
+  std::vector<std::string> running_ ABSL_GUARDED_BY(mutex_);
   PeriodicTask checks_;
 };
 

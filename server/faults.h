@@ -10,6 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "admin/served_directory.h"
+
 namespace varve {
 
 enum class Fault : uint8_t {
@@ -53,6 +55,20 @@ using LakeFaults = std::map<Fault, std::string>;
 struct ServerHealth {
   std::map<std::string, LakeFaults> lakes;  // also those without a fault
   bool is_writer = true;
+
+  // To any lake. One broken lake of several must not take the only writer out of a load balancer.
+  bool AcceptsCommits() const {
+    size_t stopped = 0;
+    for (const auto& [lake, faults] : lakes) {
+      if (std::ranges::none_of(faults,
+                               [](const auto& one) { return InfoOf(one.first).stops_clients; }))
+        continue;
+      if (lake == admin::kUsersFolder) return false;
+      ++stopped;
+    }
+    return is_writer &&
+           (stopped == 0 || stopped < lakes.size() - lakes.count(std::string(admin::kUsersFolder)));
+  }
 };
 
 }  // namespace varve

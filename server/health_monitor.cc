@@ -3,6 +3,7 @@
 #include <unistd.h>
 #include <algorithm>
 #include <cassert>
+#include <regex>
 #include <utility>
 
 #include "absl/strings/str_join.h"
@@ -10,6 +11,7 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/catalog_set.h"
 #include "catalog/catalog_state.h"
 #include "catalog/upkeep/background_work.h"
 #include "lake/inspect/server_findings.h"
@@ -23,15 +25,24 @@ constexpr absl::Duration kBetweenHealthLooks = absl::Milliseconds(500);
 // Damage that no checksum shows would otherwise reopen the catalogs at every failing read.
 constexpr absl::Duration kBetweenGuessedReopenings = absl::Minutes(1);
 
-LakeFaults FaultsOfReplication(const SharedCatalog::Status& status) {
+void AddReplicationFaults(const SharedCatalog::Status& status, LakeFaults* faults) {
+  // A follower that cannot write to its disk has stopped listening to the writer.
+  const bool follows =
+      !faults->contains(Fault::kDiskFull) && !faults->contains(Fault::kWriteFailed);
   if (!status.store_error.ok()) {
-    return {{Fault::kStoreUnreachable, std::string(MessageOf(status.store_error))}};
+    faults->emplace(Fault::kStoreUnreachable, MessageOf(status.store_error));
+  } else if (status.is_writer_overdue && follows) {
+    faults->emplace(Fault::kNoWriter,
+                    StrCat("no heartbeat from ",
+                           status.writer_address.empty() ? "any writer" : status.writer_address,
+                           " for ", absl::ToInt64Seconds(status.writer_silent_for), " s"));
   }
-  if (!status.is_writer_overdue) return {};
-  return {{Fault::kNoWriter,
-           StrCat("no heartbeat from ",
-                  status.writer_address.empty() ? "any writer" : status.writer_address, " for ",
-                  absl::ToInt64Seconds(status.writer_silent_for), " s")}};
+}
+
+// Every user of the lake reads the findings, also one without rights on that metadata schema.
+std::string WithoutSchemaNames(const std::string& cause) {
+  static const std::regex schema(StrCat("/", kSchemasDirectory, "/[^/ :]+"));
+  return std::regex_replace(cause, schema, StrCat("/", kSchemasDirectory, "/..."));
 }
 
 std::vector<HealthCheck> FindingsOf(const LakeFaults& faults,
@@ -39,7 +50,8 @@ std::vector<HealthCheck> FindingsOf(const LakeFaults& faults,
   std::vector<HealthCheck> checks;
   for (const auto& [fault, cause] : faults) {
     const FaultInfo& info = InfoOf(fault);
-    checks.push_back({std::string(info.name), Health::kBad, cause, std::string(info.remedy)});
+    checks.push_back({std::string(info.name), Health::kBad, WithoutSchemaNames(cause),
+                      std::string(info.remedy)});
   }
   if (faults.empty()) checks.push_back({"server", Health::kGood, "no faults", ""});
   if (replication.has_value()) {
@@ -143,21 +155,23 @@ void HealthMonitor::CheckCatalog(const std::string& lake, const Catalog& catalog
 }
 
 void HealthMonitor::Look() {
-  const std::optional<SharedCatalog::Status> replication = sources_.replication();
-  const LakeFaults of_all =
-      replication.has_value() ? FaultsOfReplication(*replication) : LakeFaults();
   const std::map<std::string, Catalogs> lakes = sources_.open_lakes();
-  ServerHealth now = {.is_writer = !replication.has_value() || replication->is_writer};
+  std::map<std::string, std::optional<SharedCatalog::Status>> replication;
+  ServerHealth now;
   for (const auto& [lake, catalogs] : lakes) {
-    LakeFaults& faults = now.lakes[lake] = of_all;
+    const auto& status = replication[lake] = sources_.replication(lake);
+    LakeFaults& faults = now.lakes[lake];
     for (const auto& catalog : catalogs) CheckCatalog(lake, *catalog, &faults);
+    if (!status.has_value()) continue;
+    now.is_writer = status->is_writer;
+    AddReplicationFaults(*status, &faults);
   }
   const MutexLock lock(&mutex_);
   for (const auto& [lake, damage] : damage_) now.lakes[lake][Fault::kCorruption] = damage.cause;
   for (const auto& [lake, faults] : now.lakes) LogChanges(lake, health_.lakes[lake], faults);
   for (const auto& [lake, catalogs] : lakes) {
     for (const auto& catalog : catalogs) {
-      catalog->listener<ServerFindings>().Set(FindingsOf(now.lakes[lake], replication));
+      catalog->listener<ServerFindings>().Set(FindingsOf(now.lakes[lake], replication[lake]));
     }
   }
   health_ = std::move(now);

@@ -30,8 +30,9 @@ class HealthMonitor {
   using Catalogs = std::vector<std::shared_ptr<Catalog>>;  // one for each metadata schema
   struct Sources {
     std::function<std::map<std::string, Catalogs>()> open_lakes;
-    // Of all logs; nullopt without a store.
-    std::function<std::optional<SharedCatalog::Status>()> replication;
+    // Of the logs on which a lake depends, so that no lake's users learn of another; nullopt
+    // without a store.
+    std::function<std::optional<SharedCatalog::Status>(const std::string& lake)> replication;
   };
   // The state is valid when it returns.
   explicit HealthMonitor(Sources sources);

@@ -1,7 +1,7 @@
 #include "server/lake_service.h"
 
-#include <cassert>
 #include <algorithm>
+#include <cassert>
 #include <filesystem>
 #include <utility>
 
@@ -106,16 +106,21 @@ void LakeService::StartHealthMonitor() {
     }
     return lakes;
   };
-  const auto replication = [this]() -> std::optional<SharedCatalog::Status> {
-    return shared_ == nullptr ? std::nullopt : std::optional(ReplicationStatus());
+  const auto replication = [this](const std::string& lake) -> std::optional<SharedCatalog::Status> {
+    if (shared_ == nullptr) return std::nullopt;
+    const SharedLakes::Set own = shared_lakes_ == nullptr ? nullptr : shared_lakes_->Find(lake);
+    SharedCatalog::Status status =
+        ReplicationStatus(own == nullptr ? SharedCatalogSet::Sets() : SharedCatalogSet::Sets{own});
+    status.standbys = failsafe_.running_standbys();
+    return status;
   };
   monitor_ = std::make_unique<HealthMonitor>(
       HealthMonitor::Sources{.open_lakes = open_lakes, .replication = replication});
 }
 
-SharedCatalog::Status LakeService::ReplicationStatus() const {
+SharedCatalog::Status LakeService::ReplicationStatus(const SharedCatalogSet::Sets& lakes) const {
   assert(shared_ != nullptr);
-  SharedCatalog::Status status = shared_->status(SharedBeside());
+  SharedCatalog::Status status = shared_->status(lakes);
   status.is_writer = shared_->accepts_writes();
   return status;
 }
@@ -146,7 +151,7 @@ absl::Status LakeService::OpenStore() {
                               .commit_lag = options_.commit_lag,
                               .log_retention = options_.log_retention,
                               .columnar_cache_bytes = options_.columnar_cache_bytes,
-   .is_failsafe_active = [this] { return failsafe_.is_active(); }};
+                              .is_failsafe_active = [this] { return failsafe_.is_active(); }};
   if (options_.lakes.empty()) {
     VARVE_ASSIGN_OR_RETURN(shared_, SharedCatalogSet::Open(std::move(how)));
     users_ = only_ = std::make_shared<sql::Database>(shared_);
@@ -491,7 +496,7 @@ void LakeService::Attach(Offers offers) {
     TakeInSharedLakes();
   }
   if (shared_ != nullptr) {
-    failsafe_.Start({.status = [this] { return ReplicationStatus(); },
+    failsafe_.Start({.status = [this] { return ReplicationStatus(SharedBeside()); },
                      .is_last_writer = [this] { return !is_follower(); },
                      .on_stepping_down = offers.close_connections});
   }

@@ -23,12 +23,12 @@
 #include "replication/periodic_task.h"
 #include "replication/shared_catalog_set.h"
 #include "server/abandonment_watch.h"
+#include "server/failsafe.h"
 #include "server/health_monitor.h"
 #include "server/service.h"
 #include "server/shared_lakes.h"
 #include "server/snapshot_news.h"
 #include "server/upkeep.h"
-#include "server/failsafe.h"
 #include "sql/transaction/database.h"
 
 namespace varve {
@@ -145,8 +145,8 @@ class LakeService : public Service {
   absl::StatusOr<std::shared_ptr<sql::Database>> OpenDatabase(const std::string& path);
   absl::Status OpenStore();
   void StartHealthMonitor();
-  // Of all logs. Requires: there is a store.
-  SharedCatalog::Status ReplicationStatus() const;
+  // Of the set that has the users, and of these. Requires: there is a store.
+  SharedCatalog::Status ReplicationStatus(const SharedCatalogSet::Sets& lakes) const;
   // By the names of their lakes.
   std::map<std::string, std::shared_ptr<sql::Database>> OpenDatabases() const;
   // Gives each of shared_lakes_ a database, and watches its newest catalog.

@@ -118,8 +118,9 @@ absl::StatusOr<bool> WaitUntilLogged(const StoreSnapshot& rows, absl::Duration l
     }
   }
   return absl::UnavailableError(StrCat("catalog ", rows.store->path(),
-                                       " has commits that its store has not confirmed; start its "
-                                       "server, or read the store itself with --catalog=URL"));
+                                       " has commits that its store has not confirmed: its "
+                                       "server is stopped or cannot reach the store; correct that, "
+                                       "or read the store itself with --catalog=URL"));
 }
 
 }  // namespace varve

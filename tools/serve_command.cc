@@ -18,6 +18,7 @@
 #include "objects/cancel_requests.h"
 #include "refs/merge/parquet_rewriter.h"
 #include "server/lake_service.h"
+#include "server/listen_address.h"
 #include "server/server.h"
 #include "sql/general/general_engine.h"
 #include "sql/limits/limits.h"
@@ -129,8 +130,11 @@ absl::StatusOr<ServerOptions> ChosenServerOptions() {
                         .slow_statement = absl::Milliseconds(FLAGS_slow_ms),
                         .certificate = FLAGS_tls_certificate,
                         .private_key = FLAGS_tls_key};
-  if (!FLAGS_https.empty() && FLAGS_tls_certificate.empty()) {
-    return UsageError("--https needs --tls-certificate and --tls-key");
+  if (!FLAGS_https.empty()) {
+    if (FLAGS_tls_certificate.empty()) {
+      return UsageError("--https needs --tls-certificate and --tls-key");
+    }
+    VARVE_RETURN_IF_ERROR(AsUsageError(ParseListenAddress(FLAGS_https).status()));
   }
   VARVE_ASSIGN_OR_RETURN(options.limits.login, DurationOf("login-timeout", FLAGS_login_timeout));
   VARVE_ASSIGN_OR_RETURN(options.limits.timeouts.statement,

@@ -123,18 +123,17 @@ std::string_view DatabaseIn(std::string_view path, bool is_operation) {
 
 HttpResponse LakeSite::AnswerProbe(Probe probe) const {
   const ServerHealth health = service_.health();
-  bool passes = probe == Probe::kReady || health.is_writer;
   std::string body = probe == Probe::kReady ? "" : health.is_writer ? "writer\n" : "follower\n";
   std::set<std::string> lines;
   for (const auto& [lake, faults] : health.lakes) {
     for (const auto& [fault, cause] : faults) {
       const FaultInfo& info = InfoOf(fault);
-      passes &= probe == Probe::kWriter && !info.stops_clients;
       lines.insert(options_.authenticates_metrics ? StrCat(info.name, "; remedy: ", info.remedy)
                                                   : DescribeFault(lake, fault, cause));
     }
   }
   for (const std::string& line : lines) StrAppend(&body, line, "\n");
+  const bool passes = probe == Probe::kReady ? lines.empty() : health.AcceptsCommits();
   return {.status = passes ? 200 : 503, .body = body.empty() ? "ready\n" : body};
 }
 

@@ -222,5 +222,19 @@ class FollowerTest(ReplicatedFaults, OperationTest):
         self.assert_recovers()
 
 
+class SeveralLakesTest(OperationTest):
+    def test_a_fault_stays_with_its_lake(self):
+        store = self.folder / "store"
+        server = self.serve(f"--lakes={self.folder}/lakes", f"--store=file:{store}")
+        self.assertEqual(server.sql("CREATE TABLE t (n int)"), [])
+        self.assertEqual(server.sql("CREATE DATABASE secret"), [])
+        (store / "secret").rename(store / "aside")
+        (store / "secret").touch()
+        wait(lambda: "lake secret: store_unreachable" in server.get("/readyz")[1])
+        self.assertEqual(server.sql("SELECT about FROM varve.health WHERE health <> 'good'"), [])
+        self.assertTrue(server.is_writer())
+        self.assertEqual(server.sql("INSERT INTO t VALUES (1)"), [])
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -81,6 +81,14 @@ class StoreOutageTest(OperationTest):
         self.a.relay.is_cut = False
         wait(lambda: self.a.numbers() == [(1,), (4,)])
 
+    def test_a_standby_that_has_stopped_is_no_obstacle(self):
+        self.b.stop()
+        wait(lambda: f"127.0.0.1:{self.b.port}" not in str(self.a.sql("TABLE varve.health")))
+        self.a.relay.is_cut = True
+        self.assertEqual(self.a.sql("INSERT INTO t VALUES (2)"), "58030")
+        wait(lambda: "no longer writing" in self.a.log())
+        self.assertEqual(self.run_on_primary("TABLE t"), (self.a.port, [(1,)]))
+
     def test_a_frozen_writer_is_passed_over(self):
         with frozen(self.a.process):
             wait(lambda: self.run_on_primary("INSERT INTO t VALUES (2) RETURNING n") == (self.b.port, [(2,)]))
