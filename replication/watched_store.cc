@@ -17,15 +17,14 @@ void WatchedStore::Requests::Begin(size_t bytes) {
 
 void WatchedStore::Requests::End(const absl::Status& outcome) {
   const MutexLock lock(&mutex_);
-  failure_ = outcome;
+  failure_ = MessageOf(outcome);
   if (outcome.ok()) due_ = absl::InfiniteFuture();
 }
 
 absl::Status WatchedStore::Requests::Check(std::string_view url) const {
   const MutexLock lock(&mutex_);
   if (SteadyNow() < due_) return absl::OkStatus();
-  return absl::UnavailableError(failure_.ok() ? StrCat(url, " does not answer")
-                                              : std::string(MessageOf(failure_)));
+  return absl::UnavailableError(failure_.empty() ? StrCat(url, " does not answer") : failure_);
 }
 
 absl::StatusOr<bool> WatchedStore::Create(std::string_view name, std::string_view bytes) {

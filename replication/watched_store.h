@@ -58,7 +58,7 @@ class WatchedStore : public ObjectStore {
     mutable Mutex mutex_;
     // When the first request since the last success is overdue, by SteadyNow.
     absl::Time due_ ABSL_GUARDED_BY(mutex_) = absl::InfiniteFuture();
-    absl::Status failure_ ABSL_GUARDED_BY(mutex_);
+    std::string failure_ ABSL_GUARDED_BY(mutex_);  // of the last request; empty: it succeeded
   };
 
   const std::unique_ptr<ObjectStore> store_;
