@@ -43,7 +43,8 @@ absl::Status CheckWrites(const CatalogCopy& copy) {
 
 SharedCatalog::SharedCatalog(SharedCatalogOptions options, std::unique_ptr<CatalogCopy> copy)
     : options_(std::move(options)), copy_(std::move(copy)) {
-  if (options_.uses_signs && !options_.is_led && options_.is_failsafe_active != nullptr && !options_.address.empty()) {
+  if (options_.uses_signs && !options_.is_led && options_.is_failsafe_active != nullptr &&
+      !options_.address.empty()) {
     standbys_.emplace(options_.address, HomeOf(options_.directory), options_.heartbeat);
   }
 }

@@ -18,14 +18,14 @@
 // Thread-safety: any thread. Ownership: keeps the catalog open; owns its threads.
 #pragma once
 
-#include <vector>
-#include <optional>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -34,8 +34,8 @@
 #include "objects/object_cache.h"
 #include "replication/log_group.h"
 #include "replication/periodic_task.h"
-#include "replication/standby_list.h"
 #include "replication/shared_catalog_options.h"
+#include "replication/standby_list.h"
 
 namespace varve {
 
@@ -105,8 +105,8 @@ class SharedCatalog : public ReplicatedLog {
     uint64_t reads = 0;
     uint64_t lists = 0;
     uint64_t deletes = 0;
-    absl::Status store_error;        // see WatchedStore
-    bool is_writer_overdue = false;  // of a follower: the writer has missed its heartbeat
+    absl::Status store_error;           // see WatchedStore
+    bool is_writer_overdue = false;     // of a follower: the writer has missed its heartbeat
     std::vector<std::string> standbys;  // their addresses, as far as the writer knows
   };
   Status status() const;

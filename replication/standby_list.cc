@@ -5,11 +5,11 @@
 #include <optional>
 #include <string_view>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/escaping.h"
-#include "base/strings.h"
 #include "base/status.h"
+#include "base/strings.h"
 
 namespace varve {
 namespace {

@@ -1,8 +1,8 @@
 // The addresses of the servers that follow a log, for a writer that loses the store and has to ask
 // whether one of them has taken over (server/failsafe.h).
 //
-// The object "standbys" has a line "ADDRESS HOME" for each. A follower adds its own whenever that is
-// missing, which also repairs lost updates. The writer deletes the object now and then, so that
+// The object "standbys" has a line "ADDRESS HOME" for each. A follower adds its own whenever that
+// is missing, which also repairs lost updates. The writer deletes the object now and then, so that
 // servers that are gone drop out.
 //
 // Thread-safety: addresses() from any thread, the rest from one at a time.

@@ -65,8 +65,9 @@ absl::Status ReplaceDeletedLog(RowStore* store) {
   assert(!store->read_only());
   const std::string rows = RowsOf(store->path());
   // A listing may miss both logs while RocksDB replaces one by the next.
-  const auto has_log = [&] { return !TakeMark(rows).logs.empty(); };
-  if (has_log() || has_log()) return absl::OkStatus();
+  for (int listing = 0; listing < 2; ++listing) {
+    if (!TakeMark(rows).logs.empty()) return absl::OkStatus();
+  }
   // Only a flush of something starts a new log, and this key does not exist.
   rocksdb::WriteBatch batch;
   batch.Delete(store->family(Family::kDefault), "no_such_key").PermitUncheckedError();

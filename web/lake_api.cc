@@ -17,6 +17,7 @@
 #include "lake/inspect/dropped_objects.h"
 #include "lake/inspect/health.h"
 #include "lake/inspect/listing.h"
+#include "lake/inspect/server_findings.h"
 #include "lake/inspect/stored_bytes.h"
 #include "lake/inspect/table_history.h"
 #include "lake/inspect/tier_stats.h"
@@ -28,7 +29,6 @@
 #include "sql/session.h"
 #include "sql/values/sql_error.h"
 #include "sql/values/value_format.h"
-#include "lake/inspect/server_findings.h"
 #include "web/lake_search.h"
 
 namespace varve {

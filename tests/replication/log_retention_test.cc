@@ -1,4 +1,5 @@
 #include "replication/log_retention.h"
+#include "absl/time/clock.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
