@@ -138,14 +138,16 @@ class CommittingFaults(Faults):
     def test_failing_flush(self):
         self.start()
         columnar, aside = self.catalog / "columnar", self.catalog / "aside"
-        columnar.mkdir(exist_ok=True)
-        columnar.rename(aside)
-        columnar.touch()
+        with frozen(self.server.process):
+            columnar.mkdir(exist_ok=True)
+            columnar.rename(aside)
+            columnar.touch()
         self.assertEqual(self.writer.sql("CREATE TABLE large AS SELECT generate_series(1, 50000)"), [])
         self.assert_shows("background_work")
         self.assertTrue(self.commit())
-        columnar.unlink()
-        aside.rename(columnar)
+        with frozen(self.server.process):
+            columnar.unlink()
+            aside.rename(columnar)
         self.assert_recovers()
 
 
@@ -228,8 +230,9 @@ class SeveralLakesTest(OperationTest):
         server = self.serve(f"--lakes={self.folder}/lakes", f"--store=file:{store}")
         self.assertEqual(server.sql("CREATE TABLE t (n int)"), [])
         self.assertEqual(server.sql("CREATE DATABASE secret"), [])
-        (store / "secret").rename(store / "aside")
-        (store / "secret").touch()
+        with frozen(server.process):
+            (store / "secret").rename(store / "aside")
+            (store / "secret").touch()
         wait(lambda: "lake secret: store_unreachable" in server.get("/readyz")[1])
         self.assertEqual(server.sql("SELECT about FROM varve.health WHERE health <> 'good'"), [])
         self.assertTrue(server.is_writer())

@@ -83,7 +83,9 @@ class RecoveryTest(OperationTest):
         self.commit(5)
         self.assertEqual(self.server.sql("CREATE SCHEMA other"), [])
         self.assertEqual(self.server.sql("CREATE TABLE other.t AS SELECT 1 AS n"), [])
-        self.commit(5)
+        self.commit(2)
+        self.slot_of_seventh = max(int(entry.name) for entry in self.store.glob("log/[0-9]*"))
+        self.commit(3)
         self.server.stop()
         return self.store.rename(self.folder / "copy")
 
@@ -100,7 +102,7 @@ class RecoveryTest(OperationTest):
 
     def test_an_incomplete_copy_is_not_written(self):
         copy = self.copy_store()
-        sorted(copy.glob("log/[0-9]*"))[-3].unlink()
+        (copy / f"log/{self.slot_of_seventh + 1:020}").unlink()
         for _ in range(2):
             self.assertRaisesRegex(ChildProcessError, "incomplete copy", self.serve, f"--catalog={self.folder}/b",
                                    f"--store=file:{copy}")
@@ -109,7 +111,7 @@ class RecoveryTest(OperationTest):
 
     def test_a_changed_entry_is_named(self):
         copy = self.copy_store()
-        entry = sorted(copy.glob("log/[0-9]*"))[-3]
+        entry = copy / f"log/{self.slot_of_seventh + 1:020}"
         content = bytearray(entry.read_bytes())
         content[50] ^= 1  # in the writer's name, which only the next entry's hash covers
         entry.write_bytes(content)
@@ -117,7 +119,7 @@ class RecoveryTest(OperationTest):
         self.assertIn(error, varve("verify", f"--catalog=file:{copy}").stderr)
         self.assertRaisesRegex(ChildProcessError, error, self.serve, f"--catalog={self.folder}/b",
                                f"--store=file:{copy}")
-        self.must("checkpoint", "create", self.folder / "checkpoint", f"--slot={int(entry.name) - 1}",
+        self.must("checkpoint", "create", self.folder / "checkpoint", f"--slot={self.slot_of_seventh}",
                   f"--catalog=file:{copy}")
         self.assertEqual(self.count_in(self.folder / "checkpoint"), 7)
 

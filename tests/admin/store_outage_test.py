@@ -70,7 +70,7 @@ class StoreOutageTest(OperationTest):
         self.a.relay.is_cut = self.b.relay.is_cut = True
         self.assertEqual(self.a.sql("INSERT INTO t VALUES (2)"), "58030")
         wait(lambda: "no longer writing" in self.a.log())
-        self.assertEqual(self.run_on_primary("TABLE t"), (self.a.port, [(1,)]))
+        wait(lambda: self.run_on_primary("TABLE t") == (self.a.port, [(1,)]), "a read")
         with self.assertRaisesRegex(psycopg2.OperationalError, "nothing was committed"):
             self.run_on_primary("INSERT INTO t VALUES (3)")
         self.assertFalse(self.a.is_writer())
@@ -87,7 +87,7 @@ class StoreOutageTest(OperationTest):
         self.a.relay.is_cut = True
         self.assertEqual(self.a.sql("INSERT INTO t VALUES (2)"), "58030")
         wait(lambda: "no longer writing" in self.a.log())
-        self.assertEqual(self.run_on_primary("TABLE t"), (self.a.port, [(1,)]))
+        wait(lambda: self.run_on_primary("TABLE t") == (self.a.port, [(1,)]), "a read")
 
     def test_a_frozen_writer_is_passed_over(self):
         with frozen(self.a.process):
