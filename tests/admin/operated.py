@@ -37,6 +37,7 @@ def free_port():
 @contextlib.contextmanager
 def frozen(process):
     process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WNOWAIT)  # its threads run on until each has got the signal
     try:
         yield
     finally:
