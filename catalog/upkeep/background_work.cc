@@ -9,7 +9,8 @@ namespace varve {
 void BackgroundWork::Report(std::string_view job, const absl::Status& outcome) {
   const bool is_harmless = absl::IsCancelled(outcome) || absl::IsAborted(outcome);
   const MutexLock lock(&mutex_);
-  jobs_[std::string(job)] = {.outcome = is_harmless ? absl::OkStatus() : outcome};
+  jobs_[std::string(job)] =
+      is_harmless ? Job() : Job{.code = outcome.code(), .message = std::string(MessageOf(outcome))};
 }
 
 absl::Status BackgroundWork::Run(std::string_view job, absl::FunctionRef<absl::Status()> work) {
@@ -25,8 +26,8 @@ absl::Status BackgroundWork::Run(std::string_view job, absl::FunctionRef<absl::S
 absl::Status BackgroundWork::Check(absl::Time now) const {
   const MutexLock lock(&mutex_);
   for (const auto& [name, job] : jobs_) {
-    if (!job.outcome.ok()) {
-      return absl::Status(job.outcome.code(), StrCat(name, " failed: ", MessageOf(job.outcome)));
+    if (job.code != absl::StatusCode::kOk) {
+      return absl::Status(job.code, StrCat(name, " failed: ", job.message));
     }
     if (now - job.running_since > kStalledAfter) {
       return absl::DeadlineExceededError(

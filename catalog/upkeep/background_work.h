@@ -29,7 +29,9 @@ class BackgroundWork : public CommitListener {
 
  private:
   struct Job {
-    absl::Status outcome;
+    // Not a Status: ThreadSanitizer cannot see the reference count of one that threads share.
+    absl::StatusCode code = absl::StatusCode::kOk;
+    std::string message;
     absl::Time running_since = absl::InfiniteFuture();
   };
 
