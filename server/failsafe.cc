@@ -10,7 +10,9 @@
 
 #include "base/log.h"
 #include "base/strings.h"
+#include "server/listen_address.h"
 #include "server/login.h"
+#include "server/message_writer.h"
 
 namespace varve {
 namespace {
@@ -19,39 +21,30 @@ constexpr absl::Duration kBetweenRoleRequests = absl::Seconds(1);
 constexpr absl::Duration kBetweenRoleRequestsWithStore = absl::Seconds(5);
 constexpr absl::Duration kRoleRequestTimeout = absl::Seconds(3);
 
-std::string RoleRequest() {
-  std::string request;
-  for (const uint32_t word : {uint32_t{8}, static_cast<uint32_t>(kRoleRequest)}) {
-    for (const int shift : {24, 16, 8, 0}) request.push_back(static_cast<char>(word >> shift));
-  }
-  return request;
-}
-
 enum class PeerRole : uint8_t { kStandby, kWriter, kNotListening, kUnknown };
 
 // Sends kRoleRequest (login.h) to "HOST:PORT".
 PeerRole RequestRole(const std::string& address) {
-  const size_t colon = address.rfind(':');
-  if (colon == std::string::npos) return PeerRole::kUnknown;
-  std::string host = address.substr(0, colon);
-  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+  const std::optional<HostAndPort> peer = SplitAddress(address);
+  if (!peer.has_value()) return PeerRole::kUnknown;
   asio::io_context io;
   std::error_code unknown_host;
-  const auto endpoints =
-      asio::ip::tcp::resolver(io).resolve(host, address.substr(colon + 1), unknown_host);
+  const auto endpoints = asio::ip::tcp::resolver(io).resolve(peer->host, peer->port, unknown_host);
   if (unknown_host) return PeerRole::kUnknown;
 
   asio::ip::tcp::socket socket(io);
-  const std::string request = RoleRequest();
+  std::string request;
+  MessageWriter(&request).Int32(8).Int32(kRoleRequest);  // its length, and the code
   char answer = '\0';
   bool is_refused = false;
   const auto done = [](const std::error_code& /*error*/, size_t /*bytes*/) {};
-  asio::async_connect(socket, endpoints, [&](const std::error_code& error, const auto& /*peer*/) {
-    is_refused = error == asio::error::connection_refused;
-    if (error) return;
-    asio::async_write(socket, asio::buffer(request), done);
-    asio::async_read(socket, asio::buffer(&answer, 1), done);
-  });
+  asio::async_connect(socket, endpoints,
+                      [&](const std::error_code& error, const auto& /*endpoint*/) {
+                        is_refused = error == asio::error::connection_refused;
+                        if (error) return;
+                        asio::async_write(socket, asio::buffer(request), done);
+                        asio::async_read(socket, asio::buffer(&answer, 1), done);
+                      });
   io.run_for(absl::ToChronoMilliseconds(kRoleRequestTimeout));
   if (answer == kStandbyAnswer) return PeerRole::kStandby;
   if (answer == kWriterAnswer) return PeerRole::kWriter;

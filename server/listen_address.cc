@@ -19,17 +19,20 @@ std::string AddressText(const tcp::endpoint& endpoint) {
 
 }  // namespace
 
+std::optional<HostAndPort> SplitAddress(std::string_view address) {
+  const size_t colon = address.rfind(':');
+  if (colon == std::string_view::npos) return std::nullopt;
+  std::string_view host = address.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  return HostAndPort{.host = std::string(host), .port = std::string(address.substr(colon + 1))};
+}
+
 absl::StatusOr<tcp::endpoint> ParseListenAddress(const std::string& listen) {
-  const size_t colon = listen.rfind(':');
-  const std::optional<uint16_t> port =
-      colon == std::string::npos ? std::nullopt : ParseNumber<uint16_t>(listen.substr(colon + 1));
+  const auto [host, port_text] = SplitAddress(listen).value_or(HostAndPort());
+  const std::optional<uint16_t> port = ParseNumber<uint16_t>(port_text);
   if (!port.has_value()) {
     return absl::InvalidArgumentError(
         StrCat("'", listen, "' is no address to listen on; expected HOST:PORT"));
-  }
-  std::string host = listen.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) {  // [::1]:5477
-    host = host.substr(1, host.size() - 2);
   }
   std::error_code error;
   asio::io_context io;

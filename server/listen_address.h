@@ -4,12 +4,20 @@
 #pragma once
 
 #include <asio/ip/tcp.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
 
 namespace varve {
+
+struct HostAndPort {
+  std::string host;  // an IPv6 address without its brackets
+  std::string port;
+};
+// Of "HOST:PORT"; nullopt without a colon.
+std::optional<HostAndPort> SplitAddress(std::string_view address);
 
 // Of "HOST:PORT". Errors: InvalidArgument.
 absl::StatusOr<asio::ip::tcp::endpoint> ParseListenAddress(const std::string& listen);

@@ -451,8 +451,8 @@ Json JsonOfChecks(const std::vector<HealthCheck>& checks) {
 JsonAnswer HealthAnswer(const LakeVisit& visit, const HttpRequest& request) {
   const Catalog& catalog = *visit.lake->catalog;
   std::vector<HealthCheck> checks = MainOf(catalog).listener<ServerFindings>().Get();
-  if (const auto scope = request.query.find("scope"); scope != request.query.end()) {
-    if (scope->second != "server") return absl::InvalidArgumentError("scope must be 'server'");
+  if (const std::optional<std::string> scope = request.Parameter("scope")) {
+    if (*scope != "server") return absl::InvalidArgumentError("scope must be 'server'");
     return JsonOfChecks(checks);
   }
   const auto add = [&](const std::vector<HealthCheck>& more) {
