@@ -51,6 +51,13 @@ absl::StatusOr<std::unique_ptr<PostgresConnection>> ConnectToServer(
   return connection;
 }
 
+std::string ConnectionFailure(std::string_view server_name, std::string_view cause) {
+  // libpq gives no SQLSTATE for a failed connection, only text.
+  const bool has_answered = cause.find("FATAL:") != std::string_view::npos ||
+                            cause.find("fe_sendauth:") != std::string_view::npos;
+  return StrCat(has_answered ? "cannot log in to " : "cannot reach ", server_name, ": ", cause);
+}
+
 absl::Status AsOfServer(const absl::Status& status) {
   std::string message(MessageOf(status));
   for (const std::string_view words : {"PostgreSQL: ERROR: ", "PostgreSQL: "}) {
@@ -60,7 +67,7 @@ absl::Status AsOfServer(const absl::Status& status) {
   }
   const std::string_view unreached = "cannot connect to PostgreSQL: ";
   if (message.starts_with(unreached)) {
-    message.replace(0, unreached.size(), StrCat("cannot reach ", ServerName(), ": "));
+    message = ConnectionFailure(ServerName(), message.substr(unreached.size()));
   }
   return status.ok() || IsOutputClosed(status) ? status : absl::Status(status.code(), message);
 }

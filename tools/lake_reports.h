@@ -23,6 +23,8 @@ absl::StatusOr<std::unique_ptr<PostgresConnection>> ConnectToServer(
     const absl::StatusOr<std::string>& conninfo);
 // An error of that connection, which takes whoever it speaks to for a PostgreSQL.
 absl::Status AsOfServer(const absl::Status& status);
+// The message for a connection that libpq could not make. `cause` is libpq's.
+std::string ConnectionFailure(std::string_view server_name, std::string_view cause);
 
 absl::Status PrintReport(const admin::Report& report, const std::vector<admin::Column>& columns,
                          admin::Layout layout, OutputFormat format);

@@ -12,6 +12,7 @@
 #include "interchange/postgres/postgres_connection.h"
 #include "sql/values/sql_error.h"
 #include "sql/values/value_format.h"
+#include "tools/lake_reports.h"
 #include "tools/sql_connection.h"
 
 namespace varve {
@@ -385,8 +386,7 @@ absl::StatusOr<std::unique_ptr<sql::Session>> OpenServedSession(const std::strin
   Connection connection(PQconnectdb(
       StrCat(conninfo, " client_encoding=UTF8 fallback_application_name='varve sql'").c_str()));
   if (PQstatus(connection.get()) != CONNECTION_OK) {
-    return absl::UnavailableError(
-        StrCat("cannot reach ", server_name, ": ", LibpqWords(connection.get())));
+    return absl::UnavailableError(ConnectionFailure(server_name, LibpqWords(connection.get())));
   }
   return std::make_unique<ServedSession>(std::move(connection), std::move(events));
 }

@@ -4,7 +4,7 @@ import re
 import unittest
 
 import psycopg2
-from fixture import PASSWORD, LakeTest
+from fixture import PASSWORD, LakeTest, varve
 
 WRONG = "not-the-password"
 NO_USER = "password authentication failed: the user does not exist or may not log in"
@@ -40,6 +40,15 @@ class FailedLoginTest(LakeTest):
 
     def test_the_client_does_not_learn_whether_the_user_exists(self):
         self.assertEqual(self.refuse(password=WRONG)[0], self.refuse(user="bob")[0].replace("bob", "ana"))
+
+    def test_commands_tell_a_refused_login_from_an_unreachable_server(self):
+        for command in ["sql", "-c", "SELECT 1"], ["doctor"]:
+            for lake, password, cause in [("lake", WRONG, "password authentication failed"),
+                                          ("lake", "", "no password supplied"),
+                                          ("other", PASSWORD, "permission denied")]:
+                done = varve(*command, f"--server=127.0.0.1:{self.server.port}/{lake}",
+                             environment={"PGUSER": "ana", "PGPASSWORD": password})
+                self.assertRegex(done.stderr, f"cannot log in to .*{cause}")
 
     def test_a_successful_login_is_not_logged(self):
         self.assertEqual(self.server.sql("SELECT 1", user="ana"), [(1,)])
