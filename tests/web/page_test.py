@@ -9,6 +9,7 @@ Exits with 77, and says why, where there is no Chromium.
 import base64
 import contextlib
 import pathlib
+import resource
 import shutil
 import signal
 import socket
@@ -19,6 +20,7 @@ import tempfile
 from browser import Browser
 
 MARKUP = "<i>name</i>"  # of a table
+BANNER = "(document.querySelector('#faults:not([hidden])')?.innerText ?? '')"
 
 # What a view shows: its address, and texts that follow each other in it.
 VIEWS = [
@@ -212,6 +214,17 @@ def check_rights(page, run):
     page.open("#lake/diff/rescue?ref=ci/pr-1").shows("permission denied", problem=True)
 
 
+def check_faults(page, varve, address, pid):
+    """An open page shows a fault, and that it has cleared, without being reloaded."""
+    page.open("#lake/tables").shows("tables").has(BANNER, "")
+    resource.prlimit(pid, resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
+    write = subprocess.run([varve, "sql", "-c", "CREATE TABLE t (n int)", f"--server={address}"], capture_output=True)
+    assert write.returncode != 0, write
+    page.browser.wait_for(f"/write_failed: .+ Remedy: /.test({BANNER})")
+    resource.prlimit(pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
+    page.browser.wait_for(f"{BANNER} === ''")
+
+
 def check_first_lake(browser, varve, source, lakes):
     """Ana may connect to every lake, but read only a table of the last."""
     def run(*words, **options):
@@ -222,7 +235,7 @@ def check_first_lake(browser, varve, source, lakes):
     shutil.copytree(lakes / "a", lakes / "b")
     run("import", f"--from=csv:{source}-1.1", f"--catalog={lakes}/c")
     run("user", "add", "boss", "--role=admin", f"--lakes={lakes}", input="secret\n")
-    with serving(varve, f"--lakes={lakes}") as (origin, address):
+    with serving(varve, f"--lakes={lakes}") as (origin, address, _):
         for lake, text in [("a", "CREATE USER ana PASSWORD 'secret'; GRANT CONNECT ON DATABASE a TO ana"),
                            ("b", "GRANT INSERT ON sales.customers TO ana"), ("c", "GRANT SELECT ON hr.people TO ana")]:
             run("sql", "-c", text, f"--server={address}/{lake}", env={"PGUSER": "boss", "PGPASSWORD": "secret"})
@@ -239,12 +252,12 @@ def check_first_lake(browser, varve, source, lakes):
 
 @contextlib.contextmanager
 def serving(varve, flag):
-    """Yields the origin of the page and the address for SQL."""
+    """Yields the origin of the page, the address for SQL and the process id."""
     port = free_port()
     server = subprocess.Popen([varve, "serve", flag, "--listen=127.0.0.1:0", f"--http=127.0.0.1:{port}"],
                               stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
     try:
-        yield f"http://127.0.0.1:{port}", server.stdout.readline().split()[-1]  # ready
+        yield f"http://127.0.0.1:{port}", server.stdout.readline().split()[-1], server.pid  # ready
     finally:
         server.send_signal(signal.SIGTERM)
         server.wait()
@@ -264,7 +277,7 @@ def main():
 
         run("import", f"--from=csv:{source}")
         with contextlib.closing(Browser(browser, f"{folder}/profile")) as tab:
-            with serving(varve, f"--catalog={catalog}") as (origin, _):
+            with serving(varve, f"--catalog={catalog}") as (origin, _, _):
                 page = Page(tab, origin)
                 for address, expected in VIEWS:
                     page.open(address).shows(*expected)
@@ -274,9 +287,11 @@ def main():
                 check_rights(page, run)
             shutil.rmtree(catalog)
             run("import", f"--from=csv:{source}")
-            with serving(varve, f"--catalog={catalog}") as (origin, _):
+            with serving(varve, f"--catalog={catalog}") as (origin, address, pid):
                 check_undrop(Page(tab, origin))
                 check_unpin(Page(tab, origin), run)
+                check_faults(Page(tab, origin), varve, address, pid)
+            tab.wait_for(f"{BANNER}.includes('server: no answer')")
             check_first_lake(tab, varve, source, pathlib.Path(folder) / "lakes")
 
 
