@@ -79,6 +79,16 @@ add_test(NAME tests/one_definition_test
 add_test(NAME tests/replication/model_test
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/replication/model_test.sh" "${CMAKE_CURRENT_SOURCE_DIR}/replication")
 
+if(VARVE_SQL)  # these start no program but varve, so they run under sanitizers too
+  foreach(name faults failover recovery store_outage)
+    add_test(NAME tests/admin/${name}_test COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/admin/${name}_test.py")
+    set_tests_properties(tests/admin/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
+  endforeach()
+  add_test(NAME tests/server/effects/every_function_test
+    COMMAND /usr/bin/python3 -B -m unittest tests.server.effects.every_function_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(tests/server/effects/every_function_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 3600)
+endif()
+
 if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizers
   add_test(NAME tests/soak/soak_test
     COMMAND python3 "${CMAKE_CURRENT_SOURCE_DIR}/soak/soak.py" --varve=$<TARGET_FILE:varve> --minutes=0.3)
@@ -90,7 +100,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
   foreach(name committers failed_logins remote_backup
       access commits_in_doubt copy_out demo guard_conflicts guard_invariants limits random_definitions requests
       ref_access ref_failover refs routes served_directory shared_lakes unix_users duckdb_file other_layout typed_input
-      public_grants past statistics revoke merge_checks inlined_versions faults failover recovery https store_outage row_ids buckets undrop_changes)
+      public_grants past statistics revoke merge_checks inlined_versions https row_ids buckets undrop_changes)
     add_test(NAME tests/admin/${name}_test  # Debian installs psycopg2 for its own Python
       COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/admin/${name}_test.py")
     set_tests_properties(tests/admin/${name}_test PROPERTIES
@@ -111,7 +121,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
       "${PROJECT_SOURCE_DIR}/golden/data/ducklake-small")
   set_tests_properties(tests/web/page_test PROPERTIES SKIP_RETURN_CODE 77)
   foreach(name grammar no_effect takes_effect unique_index serializable client_races joins dump dump_options
-      pruning released_statements right_or_refused every_function timeouts)
+      pruning released_statements right_or_refused timeouts)
     add_test(NAME tests/server/effects/${name}_test
       COMMAND /usr/bin/python3 -B -m unittest tests.server.effects.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(tests/server/effects/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
