@@ -107,10 +107,15 @@ OwnedBounds ColumnHistory::UnderLatestType(SnapshotId first, SnapshotId last,
   };
   const bool may_be_latest = std::ranges::any_of(
       versions, [&](const Version& one) { return is_in_range(one) && one.type == type(); });
+  // Also after a restore has made it a float again, the past still reads the bounds as doubles.
+  const bool is_read_as_double =
+      latest.kind() == TypeKind::kFloat64 || std::ranges::any_of(versions, [&](const Version& one) {
+        return one.type == "float64" && one.interval.end > first + 1;
+      });
   for (const Version& version : versions) {
     if (!is_in_range(version)) continue;
     const Type written = TypeOfColumn(version.type);
-    if (written.kind() == TypeKind::kFloat32 && latest.kind() == TypeKind::kFloat64) {
+    if (written.kind() == TypeKind::kFloat32 && is_read_as_double) {
       WidenFloatBound(/*is_max=*/false, may_be_latest, &bounds.min, &bounds.is_exact);
       WidenFloatBound(/*is_max=*/true, may_be_latest, &bounds.max, &bounds.is_exact);
     } else if (!CastKeepsText(written, latest) && !CastKeepsText(latest, written) &&

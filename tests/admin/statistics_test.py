@@ -166,6 +166,20 @@ class ClientTest(ModelLakeTest):
         self.assertEqual(client.bounds().keys(), {1})
         self.assert_true_answers(client)
 
+    def test_a_flush_after_the_restore_of_a_float_has_bounds_for_the_doubles_of_the_past(self):
+        client = self.start()
+        client.add_column("float32")
+        client.append(rows_of(0.5, column=2))
+        before = client.snapshots()[-1]
+        client.widen(2, "float64")
+        self.run_command("restore", "main.t", f"--to={before}")
+        with client.commit("inline_flush:1", files=1):
+            client._add_file(rows_of(as_float32(0.8), column=2), None, begin=before, partial_max=before)
+        client.append(rows_of(as_float32(0.8), column=2))
+        self.assertEqual(client.select("SELECT min_value, max_value FROM ducklake_file_column_stats"
+                                       " WHERE column_id = 2 ORDER BY data_file_id"),
+                         [("0.5", "0.5"), ("0.8", "0.800000011920929"), ("0.8", "0.8")])
+
     def test_widened_float_with_one_value_keeps_exact_bounds(self):
         client = self.start()
         client.add_column("float32")
