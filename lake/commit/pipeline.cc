@@ -11,6 +11,7 @@
 #include "catalog/restore_guard.h"
 #include "catalog/row_changes.h"
 #include "lake/access/commit_check.h"
+#include "lake/commit/current_inlined_table.h"
 #include "lake/commit/initial_defaults.h"
 #include "lake/commit/inlined_schema_version.h"
 #include "lake/commit/inlined_structs.h"
@@ -186,6 +187,11 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "inlined-schema-version",
      .origins = {kClient, kMerge},
      .run = [](PipelineRun& run) { return AddInlinedSchemaVersions(run.rows); },
+     .needs_guard = true},
+    {.stage = Stage::kDerive,
+     .name = "current-inlined-table",
+     .origins = {kClient, kRestore},
+     .run = [](PipelineRun& run) { return AddCurrentInlinedTables(run.rows); },
      .needs_guard = true},
     {.stage = Stage::kDerive,
      .name = "branch-garbage",

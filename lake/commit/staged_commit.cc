@@ -47,6 +47,16 @@ absl::Status MirrorGroup(const VersionGroup& group, RowTransaction* rows) {
   return absl::OkStatus();
 }
 
+absl::Status CopyNewRelations(const RowTransaction& rows, Commit* commit) {
+  if (rows.directory() == rows.base().state()->directory) return absl::OkStatus();
+  for (const RelationRef& relation : rows.directory()->relations()) {
+    if (relation->dynamic && commit->directory().FindByName(relation->name) == nullptr) {
+      VARVE_RETURN_IF_ERROR(commit->CreateRelation(*relation).status());
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CopyRow(const RelationRef& relation, std::string_view name,
                      const RowChanges::AddedRow& row, Commit* commit) {
   VARVE_ASSIGN_OR_RETURN(
@@ -86,6 +96,7 @@ absl::Status MirrorCommit(const Commit& commit, RowTransaction* rows) {
 }
 
 absl::Status CopyCorrections(const RowTransaction& rows, uint64_t savepoint, Commit* commit) {
+  VARVE_RETURN_IF_ERROR(CopyNewRelations(rows, commit));
   for (const auto& [id, changes] : rows.row_changes().relations()) {
     const RelationRef relation = commit->directory().FindByName(changes.relation->name);
     for (const auto& [name, row] : changes.added) {

@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "lake/guard/invariant_parts.h"
 #include "lake/inlined_columns.h"
+#include "lake/inlined_shape.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -29,6 +30,21 @@ bool IsListedInlinedTable(LakeSide* lake, int64_t table, std::string_view name) 
 bool IsNewestInlinedTable(LakeSide* lake, int64_t table, const RelationSchema& relation) {
   const std::optional<InlinedName> name = ParseInlinedName(relation.name);
   return name.has_value() && lake->LastSchemaVersionOf(table) <= name->schema_version;
+}
+
+// Only a lake from PostgreSQL or an earlier release has no inlined table for its current columns.
+void RequireCurrentShape(InvariantCheck* check, int64_t table, const RelationSchema& relation) {
+  if (IsNewestInlinedTable(&check->after(), table, relation) ||
+      !check->IsFirstVisit(relation.id, table)) {
+    return;
+  }
+  const int64_t version = *ParseInlinedName(relation.name)->schema_version;
+  const InlinedShape shape = check->after().InlinedShapeOf(table, version);
+  if (shape.made_for.empty() || shape.TakesInserts()) return;
+  check->Refuse({.rule = InfoOf(Rule::kInlinedColumnsDiffer).name,
+                 .what = StrCat("the new rows would be misread, because ", relation.name,
+                                " was made for earlier columns of table ", table,
+                                "; to replace it, rename a column and rename it back")});
 }
 
 void OnInlinedRowErased(InvariantCheck* check, int64_t table, const VisitedRow& row) {
@@ -113,6 +129,9 @@ void OnInlinedRow(InvariantCheck* check, int64_t table, const ChangedRow& change
   if (change.after == nullptr) {
     OnInlinedRowErased(check, table, *change.before);
     return;
+  }
+  if (check->after().IsNew(change.after->begin()) && !check->ChangesColumnsOf(table)) {
+    RequireCurrentShape(check, table, change.after->relation());
   }
   check->Require(*change.after, [&](LakeSide* lake, const VisitedRow& row) {
     InspectInlinedRowId(lake, table, row);

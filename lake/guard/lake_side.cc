@@ -1,6 +1,7 @@
 #include "lake/guard/lake_side.h"
 
 #include <algorithm>
+#include <cassert>
 #include <memory>
 #include <set>
 
@@ -305,6 +306,13 @@ int64_t LakeSide::Highest(RelationId relation, int64_t key, std::string_view col
 
 int64_t LakeSide::LastSchemaVersionOf(int64_t table) {
   return Highest(kSchemaVersions, table, "schema_version");
+}
+
+InlinedShape LakeSide::InlinedShapeOf(int64_t table, int64_t schema_version) {
+  assert(side_ == Side::kAfter);
+  const auto shape = FindInlinedShape(commit_, table, schema_version);
+  status_.Update(shape.status());
+  return shape.value_or(InlinedShape());
 }
 
 int64_t LakeSide::TableOfPartitioning(int64_t partition_id) {

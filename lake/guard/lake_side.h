@@ -21,6 +21,7 @@
 #include "catalog/commit_view.h"
 #include "catalog/snapshot_counters.h"
 #include "lake/guard/reverse_index.h"
+#include "lake/inlined_shape.h"
 #include "lake/verify/rules.h"
 #include "lake/verify/snapshot_axis.h"
 #include "lake/verify/value_bounds.h"
@@ -122,6 +123,8 @@ class LakeSide {
   void NoteFile(const VisitedRow& data_file);
   // -1: there is none.
   int64_t LastSchemaVersionOf(int64_t table);
+  // Requires: this is the side after the commit.
+  InlinedShape InlinedShapeOf(int64_t table, int64_t schema_version);
   int64_t TableOfPartitioning(int64_t partition_id);
   bool HasMapping(int64_t mapping_id);
 

@@ -88,6 +88,10 @@ class CorrectionTest(unittest.TestCase):
         self.assert_fails_without("deletion-vectors", "wrong scan|changing the history",
                                   "start_deletion_vectors stop_inlining create_table delete delete")
 
+    def test_inlined_rows_need_a_table_for_the_current_columns(self):
+        self.assert_fails_without("current-inlined-table", "INSERT has more|inlined-columns-differ",
+                                  "create_table stop_inlining add_column start_inlining insert_inlined")
+
     def test_tags_need_the_replaced_files(self):
         self.assert_fails_without("replaced-files", "cannot be tagged|later snapshots|wrong count",
                                   "stop_inlining create_table insert_file insert_file merge create_tag create_tag")

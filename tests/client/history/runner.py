@@ -51,6 +51,9 @@ MIXES = [
     ["insert_inlined", "insert_file", "delete", "create_table", "rename_table", "undrop_table", "undrop_schema",
      "drop_schema", "restore_table", "restore_all", "create_tag", "create_branch", "checkpoint", "read_as_guest",
      *["replace_table", "drop_table", "purge_statistics"] * 3, *["grant", "revoke"] * 8],
+    # Rows are inlined after columns have changed without inlining, or by a restore.
+    ["add_column", "drop_column", "rename_column", "widen_column", "add_field", "update", "flush", "retract",
+     *["restore_table"] * 2, *["insert_inlined"] * 2, *["start_inlining", "stop_inlining"] * 10],
 ]
 
 
