@@ -61,8 +61,9 @@ std::vector<Operation> PinOperations() {
        .run = RunPin,
        .layout = Layout::kLines,
        .help = {.arguments = "NAME", .summary = "protect a snapshot from expiry", .details = R"(
-A pin lasts until 'varve unpin'. With --for it is a lease, which expires by itself.
-Repeating the command renews a lease from now, for the same snapshot.)"}},
+A pin lasts until 'varve unpin'. With --for it is a lease, which also holds all later
+snapshots and expires by itself. Repeating the command renews a lease from now; a later
+--at moves it forward.)"}},
       {.name = "unpin",
        .parameters = {kName},
        .role = Role::kMaintainer,

@@ -268,7 +268,7 @@ std::vector<Operation> RetentionOperations() {
   const std::vector<Parameter> gc = {
       {"keep_last", &kSnapshotCount, "N", "keep the newest N snapshots"},
       {"older_than", &kDuration, "DURATION",
-       "expire snapshots older than this (30d, 1d12h), except the latest"},
+       "keep the snapshots that were current within this time (30d, 1d12h)"},
       {"retain_from", &kSnapshotId, "S", "keep snapshot S and those after it"},
       {"changes_retention", &kFeedRetention, "N|DURATION",
        "truncate the change feed to N commits or a duration; default: all"}};

@@ -217,7 +217,7 @@ absl::Status Commit::CheckSnapshotMayGo(SnapshotId snapshot) const {
     return absl::FailedPreconditionError(
         StrCat("snapshot ", snapshot, " is the last one and cannot be deleted"));
   }
-  const std::string_view holder = HolderOf(*next_.pins, snapshot, absl::Now());
+  const std::string_view holder = HolderOf(next_, snapshot, absl::Now());
   if (!holder.empty()) {
     return absl::FailedPreconditionError(StrCat("snapshot ", snapshot, " is held by pin '", holder,
                                                 "' and cannot be deleted; remove the pin first"));

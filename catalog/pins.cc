@@ -104,14 +104,19 @@ std::string Describe(std::string_view name, const Pin& pin) {
                 pin.snapshot);
 }
 
-// Renewing keeps the csn: the holder still reads what it read before.
+// Renewing keeps the csn, as the holder still reads what it read before; moving forward does not.
 absl::StatusOr<PlacedPin> Renew(Commit* commit, const PinRequest& request, Pin pin,
                                 absl::Time now) {
-  const bool same_snapshot = !request.snapshot.has_value() || *request.snapshot == pin.snapshot;
-  if (!pin.expires.has_value() || !request.lease.has_value() || !same_snapshot) {
+  const SnapshotId snapshot = request.snapshot.value_or(pin.snapshot);
+  if (!pin.expires.has_value() || !request.lease.has_value() || snapshot < pin.snapshot) {
     return absl::AlreadyExistsError(StrCat(
         "there is a ", Describe(request.name, pin), " already; remove it first",
-        pin.expires.has_value() ? StrCat(", or renew it by a lease on the same snapshot") : ""));
+        pin.expires.has_value() ? ", or renew it by a lease on the same or a later snapshot" : ""));
+  }
+  if (snapshot > pin.snapshot) {
+    VARVE_RETURN_IF_ERROR(CheckReadable(commit->base(), snapshot, now));
+    pin.snapshot = snapshot;
+    pin.csn = commit->base().csn;
   }
   pin.expires = now + *request.lease;
   pin.note = request.note.empty() ? pin.note : request.note;

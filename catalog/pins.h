@@ -1,10 +1,10 @@
 // Placing and removing pins and leases.
 //
-// A pin names a snapshot and holds it back from retention until it is removed; a lease is a pin
-// that expires by itself. Both live in the catalog and survive the process that placed them. One is
-// placed only on a snapshot that is retained at that moment by the floor or by another pin: what
-// has been given up cannot be had back. An expired lease holds nothing; the next commit that
-// touches pins or the floor removes it.
+// A pin names a snapshot and holds it back from retention until it is removed; a lease also holds
+// the later ones, and expires by itself. Both live in the catalog and survive the process that
+// placed them. One is placed only on a snapshot that is retained at that moment by the floor or by
+// another pin: what has been given up cannot be had back. An expired lease holds nothing; the next
+// commit that touches pins or the floor removes it.
 //
 // Thread-safety: free functions, from any thread; changes go through the catalog's commit lock.
 #pragma once
@@ -44,10 +44,10 @@ struct PlacedPin {
 };
 
 // Places a pin or a lease; or renews a lease, which goes on holding what it held from the commit it
-// was placed on. Errors: InvalidArgument (a name that is empty, too long, or has control
-// characters; a text that is no UTF-8; a lease that is not positive or too long), AlreadyExists
-// (the name is taken), NotFound (the snapshot does not exist or is not retained),
-// FailedPrecondition (the catalog is open read-only).
+// was placed on, unless it moves to a later snapshot. Errors: InvalidArgument (a name that is
+// empty, too long, or has control characters; a text that is no UTF-8; a lease that is not positive
+// or too long), AlreadyExists (the name is taken), NotFound (the snapshot does not exist or is not
+// retained), FailedPrecondition (the catalog is open read-only).
 absl::StatusOr<PlacedPin> PlacePin(Catalog* catalog, const PinRequest& request,
                                    absl::Time now = absl::Now());
 

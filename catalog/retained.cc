@@ -89,6 +89,15 @@ std::string_view HolderOf(const PinSet& pins, SnapshotId snapshot, absl::Time no
   return {};
 }
 
+std::string_view HolderOf(const CatalogState& state, SnapshotId snapshot, absl::Time now) {
+  const std::string_view holder = HolderOf(*state.pins, snapshot, now);
+  if (!holder.empty() || snapshot < state.retain_from) return holder;
+  for (const auto& [name, pin] : *state.pins) {
+    if (pin.expires.has_value() && !IsExpired(pin, now) && pin.snapshot < snapshot) return name;
+  }
+  return {};
+}
+
 bool IsRetained(const CatalogState& state, SnapshotId snapshot, absl::Time now) {
   now = LeaseClock(state, now);
   const SnapshotId head = HeadSnapshotOf(state);

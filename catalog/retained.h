@@ -33,6 +33,10 @@ bool IsRetained(const CatalogState& state, SnapshotId snapshot, absl::Time now);
 // Whether a pin, or a lease that has not expired, holds the snapshot: the name of one; else empty.
 std::string_view HolderOf(const PinSet& pins, SnapshotId snapshot, absl::Time now);
 
+// The pin or lease that forbids expiring the snapshot; else empty. A lease also holds the retained
+// snapshots after its own, so that its holder can read every later change.
+std::string_view HolderOf(const CatalogState& state, SnapshotId snapshot, absl::Time now);
+
 // Whether there is a row of this snapshot in the state.
 absl::StatusOr<bool> SnapshotExists(const CatalogState& state, SnapshotId snapshot);
 

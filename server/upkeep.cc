@@ -82,11 +82,10 @@ absl::Status Upkeep::ApplyRetention(Catalog* catalog) {
   if (catalog->LatestState()->last_snapshot == 0) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const GcPlan plan, ApplyGc(catalog, {.keep_last = options_.keep_last,
                                                               .older_than = options_.older_than}));
-  if (plan.changes_nothing()) {
-    return absl::OkStatus();
-  }
+  // Also if the horizon stays: a pin or a reader may have gone, or an excision was interrupted.
   VARVE_ASSIGN_OR_RETURN(const ExciseResult result,
                          Excise(catalog, {.stop = [this] { return IsStopped(); }}));
+  if (plan.changes_nothing() && result.steps == 0) return absl::OkStatus();
   LogInfo(StrCat(catalog->path(), " keeps snapshots from ", plan.floor, " on; ",
                  TotalRows(result.rows), " rows were removed"));
   return absl::OkStatus();

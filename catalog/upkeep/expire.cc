@@ -42,7 +42,7 @@ absl::Status CheckMayExpire(const CatalogState& state, std::span<const SnapshotI
                                             ? StrCat(": the last one is ", state.last_snapshot)
                                             : " (expired, or never created)"));
     }
-    const std::string_view holder = HolderOf(*state.pins, snapshot, now);
+    const std::string_view holder = HolderOf(state, snapshot, now);
     if (!holder.empty()) {
       const bool is_lease = state.pins->find(holder)->second.expires.has_value();
       return absl::FailedPreconditionError(StrCat("snapshot ", snapshot, " is held by ",

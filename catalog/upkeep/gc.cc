@@ -1,6 +1,7 @@
 #include "catalog/upkeep/gc.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -75,6 +76,14 @@ SnapshotId FirstNotOlder(const std::vector<SnapshotRow>& snapshots, absl::Time t
   return snapshots.back().id;
 }
 
+// The snapshot that was current at the time: a state lasts until the next one replaces it.
+SnapshotId CurrentAt(const std::vector<SnapshotRow>& snapshots, absl::Time time) {
+  const auto later = std::ranges::find_if(snapshots, [&](const SnapshotRow& snapshot) {
+    return !snapshot.time.has_value() || *snapshot.time > time;
+  });
+  return later == snapshots.begin() ? later->id : std::prev(later)->id;
+}
+
 absl::StatusOr<SnapshotId> ChooseFloor(const CatalogState& state,
                                        const std::vector<SnapshotRow>& snapshots,
                                        const GcRequest& request) {
@@ -95,7 +104,7 @@ absl::StatusOr<SnapshotId> ChooseFloor(const CatalogState& state,
   if (request.keep_last.has_value() && *request.keep_last <= snapshots.size()) {
     floor = snapshots[snapshots.size() - *request.keep_last].id;
   } else if (request.older_than.has_value()) {
-    floor = FirstNotOlder(snapshots, request.now - *request.older_than);
+    floor = CurrentAt(snapshots, request.now - *request.older_than);
   }
   return std::max(floor, state.retain_from);
 }
@@ -142,6 +151,14 @@ void DescribeHeldBack(const CatalogState& state, std::span<const SnapshotId> hel
   }
 }
 
+// A lease holds the later snapshots too.
+SnapshotId StopAtLeases(const CatalogState& state, SnapshotId floor, absl::Time now) {
+  for (const auto& [name, pin] : *state.pins) {
+    if (pin.expires.has_value() && !IsExpired(pin, now)) floor = std::min(floor, pin.snapshot);
+  }
+  return std::max(floor, state.retain_from);
+}
+
 // Everything of a plan but the counts.
 absl::StatusOr<GcPlan> Decide(const std::shared_ptr<const CatalogState>& state,
                               std::span<const SnapshotId> held, const GcRequest& request) {
@@ -150,6 +167,8 @@ absl::StatusOr<GcPlan> Decide(const std::shared_ptr<const CatalogState>& state,
   GcPlan plan;
   plan.floor_before = state->retain_from;
   VARVE_ASSIGN_OR_RETURN(plan.floor, ChooseFloor(*state, snapshots, request));
+  DescribeHeldBack(*state, held, request.now, &plan);
+  plan.floor = StopAtLeases(*state, plan.floor, request.now);
   VARVE_ASSIGN_OR_RETURN(plan.changes_before, FeedBegin(*state));
   VARVE_ASSIGN_OR_RETURN(plan.changes_from,
                          ChooseChangesFrom(state, snapshots, request, plan.changes_before));
@@ -159,7 +178,6 @@ absl::StatusOr<GcPlan> Decide(const std::shared_ptr<const CatalogState>& state,
       plan.given_up.push_back(snapshot.id);
     }
   }
-  DescribeHeldBack(*state, held, request.now, &plan);
   return plan;
 }
 
@@ -247,11 +265,11 @@ absl::StatusOr<GcPlan> ApplyGc(Catalog* catalog, const GcRequest& request) {
     const CommitRequest commit_request{
         .prepare =
             [&](Commit& commit) {
-              // Another one raised the floor since: decide anew.
-              overtaken = commit.retain_from() != plan.floor_before;
-              return overtaken
-                         ? absl::AbortedError("the retention horizon was raised in the meantime")
-                         : PrepareGc(plan, request.now, &commit);
+              // Another one raised the floor since, or a lease was placed: decide anew.
+              overtaken = commit.retain_from() != plan.floor_before ||
+                          StopAtLeases(commit.base(), plan.floor, request.now) != plan.floor;
+              return overtaken ? absl::AbortedError("retention has changed in the meantime")
+                               : PrepareGc(plan, request.now, &commit);
             },
         .reads_widely = true};
     const absl::Status status = catalog->Commit(commit_request);

@@ -2,7 +2,7 @@
 //
 // Snapshots below the floor can no longer be read, except those that pins and leases hold; views
 // taken before stay as they are. What only they showed is reclaimable from then on, and excision
-// (excise.h) removes it. The floor never goes down.
+// (excise.h) removes it. The floor never goes down, and never rises past a lease.
 //
 // Thread-safety: free functions, from any thread.
 #pragma once
@@ -29,13 +29,13 @@ struct ChangesRetention {
 // At most one of the first three; none leaves the floor.
 struct GcRequest {
   std::optional<uint64_t> keep_last;         // the newest so many snapshots; at least 1
-  std::optional<absl::Duration> older_than;  // give up those older than this; the last one stays
+  std::optional<absl::Duration> older_than;  // keep those that were current within this time
   std::optional<SnapshotId> retain_from;
   ChangesRetention changes;
   absl::Time now = absl::Now();
 };
 
-// Something that holds snapshots below the new floor.
+// Something that holds snapshots below the floor that was asked for.
 struct HeldBack {
   std::string what;  // "pin 'q3'", "lease 'export'", "a reader of this process"
   SnapshotId snapshot = 0;

@@ -196,8 +196,7 @@ absl::StatusOr<std::optional<std::string>> ProtectedRows::ReasonToSkip(
   if (!IsEnabled(FileRule::kSkip)) return std::nullopt;
   if (HasRowPerSnapshot(*relation)) {
     if (catalog_.main() != nullptr) return "snapshots do not expire on a branch";
-    const std::string_view pin =
-        HolderOf(*rows_.base().state()->pins, version.begin, FindHolders().now);
+    const std::string_view pin = HolderOf(*rows_.base().state(), version.begin, FindHolders().now);
     if (pin.empty()) return std::nullopt;
     return StrCat("snapshot ", version.begin, " is held by pin '", pin, "'");
   }

@@ -113,6 +113,8 @@ TEST_F(ExpireTest, RefusesWhatMustStayAndChangesNothing) {
           "snapshot 3 is held by pin 'p' and cannot expire; remove it first");
   refused({4}, absl::StatusCode::kFailedPrecondition,
           "snapshot 4 is held by lease 'l' and cannot expire");
+  refused({5}, absl::StatusCode::kFailedPrecondition,
+          "snapshot 5 is held by lease 'l' and cannot expire");
   EXPECT_EQ(Everything(), before);
 }
 

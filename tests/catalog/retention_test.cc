@@ -48,6 +48,13 @@ class RetentionTest : public CatalogFixture {
     const auto plan = ApplyGc(catalog_.get(), {.retain_from = floor, .now = now_});
     ASSERT_TRUE(plan.ok()) << plan.status();
   }
+  // A lease stops the floor, so one gets below it only on a snapshot that is pinned.
+  void LeaseBelowFloor(std::string name, SnapshotId snapshot, SnapshotId floor) {
+    ASSERT_TRUE(Place("bridge", snapshot).ok());
+    RaiseFloor(floor);
+    ASSERT_TRUE(Place(std::move(name), snapshot, absl::Hours(1)).ok());
+    ASSERT_TRUE(RemovePin(catalog_.get(), "bridge", now_).ok());
+  }
   const PinSet& Pins() const { return *catalog_->LatestState()->pins; }
   std::vector<SnapshotId> Retained() {
     return RetainedOf(*catalog_, *catalog_->LatestState(), now_)->snapshots();
@@ -160,15 +167,32 @@ TEST_F(RetentionTest, ALeaseIsRenewedAndKeepsWhatItHeld) {
   EXPECT_EQ(renewed->pin.snapshot, 4U);
   EXPECT_EQ(renewed->pin.csn, first.csn) << "it still reads what it read before";
   EXPECT_EQ(renewed->pin.expires, now_ + absl::Hours(1));
-  ExpectError(Place("job", 5, absl::Hours(1)).status(), absl::StatusCode::kAlreadyExists,
+  ExpectError(Place("job", 3, absl::Hours(1)).status(), absl::StatusCode::kAlreadyExists,
               "there is a lease 'job' on snapshot 4 already; remove it first, or renew it");
   ExpectError(Place("job", 4).status(), absl::StatusCode::kAlreadyExists, "there is a lease 'job'");
   EXPECT_THAT(Audit(), ElementsAre("lease job")) << "renewing is not recorded";
 }
 
+TEST_F(RetentionTest, ALeaseHoldsTheLaterSnapshotsAndMovesForward) {
+  const Pin first = Place("job", 4, absl::Hours(1))->pin;
+  RaiseFloor(9);
+  EXPECT_THAT(Retained(), ElementsAre(4, 5, 6, 7, 8, 9, 10));
+  EXPECT_EQ(HolderOf(*catalog_->LatestState(), 6, now_), "job");
+  ExpectError(Place("job", 11, absl::Hours(1)).status(), absl::StatusCode::kNotFound, "future");
+  const auto moved = Place("job", 7, absl::Hours(1));
+  ASSERT_TRUE(moved.ok()) << moved.status();
+  EXPECT_GT(moved->pin.csn, first.csn) << "files that were scheduled meanwhile may go";
+  EXPECT_EQ(HolderOf(*catalog_->LatestState(), 6, now_), "");
+  Reopen();
+  RaiseFloor(9);
+  EXPECT_THAT(Retained(), ElementsAre(7, 8, 9, 10));
+  now_ += absl::Hours(1);
+  RaiseFloor(9);
+  EXPECT_THAT(Retained(), ElementsAre(9, 10));
+}
+
 TEST_F(RetentionTest, AnExpiredLeaseHoldsNothingAndItsNameIsFree) {
-  ASSERT_TRUE(Place("job", 3, absl::Hours(1)).ok());
-  RaiseFloor(5);
+  LeaseBelowFloor("job", 3, 5);
   EXPECT_THAT(Retained(), ElementsAre(3, 5, 6, 7, 8, 9, 10));
   EXPECT_TRUE(IsRetained(*catalog_->LatestState(), 3, now_));
   now_ += absl::Hours(1);
@@ -242,9 +266,8 @@ TEST_F(RetentionTest, AllSnapshotsAreRetainedAtFirst) {
 
 TEST_F(RetentionTest, RetainedAreThoseAboveTheFloorPinnedLeasedAndHeld) {
   ASSERT_TRUE(Place("p", 2).ok());
-  ASSERT_TRUE(Place("l", 4, absl::Hours(1)).ok());
   const ReadView reader = At(6);
-  RaiseFloor(8);
+  LeaseBelowFloor("l", 4, 8);
   EXPECT_THAT(Retained(), ElementsAre(2, 4, 6, 8, 9, 10));
   EXPECT_THAT(FindRetained(*catalog_->LatestState(), {}, now_)->snapshots(),
               ElementsAre(2, 4, 8, 9, 10));
@@ -330,7 +353,9 @@ TEST_F(RetentionTest, OlderThanGivesUpByTimeAndKeepsTheLast) {
   // Snapshot n was made n seconds after SnapshotTime(0).
   const absl::Time now = SnapshotTime(12);
   EXPECT_EQ(PlanGc(*catalog_, {.older_than = absl::Seconds(5), .now = now})->floor, 7U);
-  EXPECT_EQ(PlanGc(*catalog_, {.older_than = absl::Milliseconds(4'999), .now = now})->floor, 8U);
+  EXPECT_EQ(PlanGc(*catalog_, {.older_than = absl::Milliseconds(4'001), .now = now})->floor, 7U)
+      << "it was current until 8 was made";
+  EXPECT_EQ(PlanGc(*catalog_, {.older_than = absl::Seconds(4), .now = now})->floor, 8U);
   EXPECT_EQ(PlanGc(*catalog_, {.older_than = absl::Seconds(1), .now = now})->floor, 10U);
   EXPECT_EQ(PlanGc(*catalog_, {.older_than = absl::Hours(1), .now = now})->floor, 0U);
 }
@@ -343,7 +368,7 @@ TEST_F(RetentionTest, OlderThanGivesUpNothingBehindAClockThatWentBack) {
       "insert snapshot 12 | '2026-01-01 00:00:20+00' | 1 | 1 | 1\n"
       "insert snapshot_changes 12");
   EXPECT_EQ(PlanGc(*catalog_, {.older_than = absl::Minutes(5), .now = SnapshotTime(660)})->floor,
-            11U);
+            10U);
 }
 
 TEST_F(RetentionTest, GcRefusesWhatCannotBe) {
@@ -368,22 +393,23 @@ TEST_F(RetentionTest, GcRefusesWhatCannotBe) {
 TEST_F(RetentionTest, APlanSaysWhatIsGivenUpHeldBackAndReclaimable) {
   RaiseFloor(2);
   ASSERT_TRUE(Place("p", 3).ok());
-  ASSERT_TRUE(Place("job", 4, absl::Hours(1)).ok());
+  ASSERT_TRUE(Place("job", 7, absl::Hours(1)).ok());
   ASSERT_TRUE(Place("above", 9).ok());
   const ReadView reader = At(5);
   const auto plan = PlanGc(*catalog_, {.retain_from = 8, .now = now_});
   ASSERT_TRUE(plan.ok()) << plan.status();
   EXPECT_EQ(plan->floor_before, 2U);
-  EXPECT_THAT(plan->given_up, ElementsAre(2, 5, 6, 7));
+  EXPECT_THAT(plan->given_up, ElementsAre(2, 4, 5, 6));
+  EXPECT_EQ(plan->floor, 7U);
   std::vector<std::string> held;
   for (const HeldBack& by : plan->held_back) {
     held.push_back(StrCat(by.what, " ", by.snapshot));
   }
-  EXPECT_THAT(held, ElementsAre("lease 'job' 4", "pin 'p' 3", "a reader of this process 5"));
-  // View n is seen at snapshot n only: 1 is reclaimable already; 3, 4 and 5 are held.
+  EXPECT_THAT(held, ElementsAre("lease 'job' 7", "pin 'p' 3", "a reader of this process 5"));
+  // View n is seen at snapshot n only: 1 is reclaimable already; 3, 5 and 7 are held.
   EXPECT_EQ(plan->already.rows.at("ducklake_view"), 1U);
   EXPECT_EQ(plan->becoming.rows.at("ducklake_view"), 3U);
-  EXPECT_EQ(plan->becoming.rows.at("ducklake_snapshot"), 3U) << "2, 6 and 7";
+  EXPECT_EQ(plan->becoming.rows.at("ducklake_snapshot"), 3U) << "2, 4 and 6";
   EXPECT_EQ(catalog_->LatestState()->retain_from, 2U) << "a plan changes nothing";
 }
 

@@ -73,10 +73,11 @@ TEST_F(ExciseTest, PinsLeasesAndReadersKeepWhatTheySee) {
     MustApply(StrCat("insert view ", 50 + n, " | - | ", n, " | ", n + 1, " | 0 | v"));
   }
   ASSERT_TRUE(PlacePin(catalog_.get(), {.name = "p", .snapshot = 2}).ok());
-  ASSERT_TRUE(PlacePin(catalog_.get(), {.name = "l", .snapshot = 4, .lease = absl::Hours(1)}).ok());
+  ASSERT_TRUE(PlacePin(catalog_.get(), {.name = "q", .snapshot = 4}).ok());
+  ASSERT_TRUE(PlacePin(catalog_.get(), {.name = "l", .snapshot = 8, .lease = absl::Hours(1)}).ok());
   {
     const ReadView reader = At(6);
-    RaiseFloorAndExcise(8);
+    RaiseFloorAndExcise(10);
     EXPECT_THAT(
         ScanTexts(catalog_->Current(), "view", {.columns = {{0}}, .rows = ScanRows::kAllVersions}),
         ElementsAre("52 @ [2, 3)", "54 @ [4, 5)", "56 @ [6, 7)", "58 @ [8, 9)"));
@@ -93,11 +94,13 @@ TEST_F(ExciseTest, PinsLeasesAndReadersKeepWhatTheySee) {
 
 TEST_F(ExciseTest, AnExpiredLeaseIsSweptAndHoldsNothing) {
   MustApply("insert view 52 | - | 2 | 3 | 0 | v");
-  ASSERT_TRUE(PlacePin(catalog_.get(), {.name = "l", .snapshot = 2, .lease = absl::Hours(1)},
-                       absl::Now() - absl::Hours(2))
-                  .ok());
+  const absl::Time earlier = absl::Now() - absl::Hours(2);
+  ASSERT_TRUE(PlacePin(catalog_.get(), {.name = "p", .snapshot = 2}, earlier).ok());
+  ASSERT_TRUE(ApplyGc(catalog_.get(), {.retain_from = 5, .now = earlier}).ok());
   ASSERT_TRUE(
-      ApplyGc(catalog_.get(), {.retain_from = 5, .now = absl::Now() - absl::Hours(2)}).ok());
+      PlacePin(catalog_.get(), {.name = "l", .snapshot = 2, .lease = absl::Hours(1)}, earlier)
+          .ok());
+  ASSERT_TRUE(RemovePin(catalog_.get(), "p", earlier).ok());
   EXPECT_THAT(*catalog_->LatestState()->pins, SizeIs(1));
   MustExcise();
   EXPECT_THAT(History("view"), IsEmpty());
