@@ -1,6 +1,7 @@
 #include "lake/inlined_relations.h"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <utility>
 
@@ -252,6 +253,15 @@ absl::StatusOr<RelationRef> RelationForInlinedRows(Transaction::State* state, in
   }
   state->inlined_relations.try_emplace(relation->id, InlinedRelation{.table_id = table_id});
   return relation;
+}
+
+absl::StatusOr<RelationRef> RecreateInlinedRelation(Transaction::State* state,
+                                                    const RelationSchema& dropped) {
+  const std::optional<InlinedName> name = ParseInlinedName(dropped.name);
+  assert(name.has_value() && !name->has_deletes());
+  VARVE_RETURN_IF_ERROR(Register(state, name->table_id,
+                                 {.schema_version = *name->schema_version, .name = dropped.name}));
+  return state->rows.CreateRelation(dropped);
 }
 
 absl::StatusOr<RelationRef> RelationForInlinedDeletes(Transaction::State* state, int64_t table_id) {

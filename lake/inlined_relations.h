@@ -46,6 +46,10 @@ absl::StatusOr<std::vector<RelationRef>> InlinedRelationsOf(const Transaction::S
 absl::StatusOr<RelationRef> RelationForInlinedRows(Transaction::State* state, int64_t table_id,
                                                    const TableColumns& columns);
 
+// Makes and lists one that was dropped. Requires: it has the name of a relation of inlined rows.
+absl::StatusOr<RelationRef> RecreateInlinedRelation(Transaction::State* state,
+                                                    const RelationSchema& dropped);
+
 // The relation of deletes inlined for data files of the table, made if need be. Requires: the table
 // id is not provisional.
 absl::StatusOr<RelationRef> RelationForInlinedDeletes(Transaction::State* state, int64_t table_id);

@@ -123,6 +123,14 @@ absl::Status Places::CopyOptions(int64_t from, int64_t to) {
   return absl::OkStatus();
 }
 
+// A schema that was made again has a new id, but keeps its name and UUID.
+bool IsSuccessor(const LiveObject& then, const LiveObject& now) {
+  const RelationSchema& relation = *BuiltinRelationById(kSchema);
+  const Datum& uuid = ColumnOf(relation, then.row, "schema_uuid");
+  return then.name == now.name && !uuid.is_null() &&
+         uuid == ColumnOf(relation, now.row, "schema_uuid");
+}
+
 // Restores schemas with all that was in them.
 class SchemaRestore {
  public:
@@ -134,8 +142,9 @@ class SchemaRestore {
   absl::Status Run(const std::vector<LiveObject>& then, const std::vector<LiveObject>& now);
 
  private:
-  // A schema to restore, as it was. One that was dropped since is made again.
-  absl::Status Add(const LiveObject& then);
+  // A schema to restore, as it was. One that was dropped since is made again, unless an earlier
+  // restore has done so and it is among `present`.
+  absl::Status Add(const LiveObject& then, const std::vector<LiveObject>& present);
   // Drops, of what is in a schema now, what was not there at all. Schemas stay.
   absl::Status DropNewcomers(int64_t schema_id);
   // Brings back what was in the schemas.
@@ -146,13 +155,14 @@ class SchemaRestore {
   const RestorePoint& past_;
   Places places_;
   absl::flat_hash_map<int64_t, int64_t> schemas_;  // ids then, and now
+  absl::flat_hash_set<int64_t> successors_;        // made by earlier restores, and kept
   std::vector<NameIndex::Object> restored_;
 };
 
 absl::Status SchemaRestore::Run(const std::vector<LiveObject>& then,
                                 const std::vector<LiveObject>& now) {
   for (const LiveObject& schema : then) {
-    VARVE_RETURN_IF_ERROR(Add(schema));
+    VARVE_RETURN_IF_ERROR(Add(schema, now));
   }
   for (const LiveObject& schema : now) {
     VARVE_RETURN_IF_ERROR(DropNewcomers(schema.id));
@@ -161,18 +171,28 @@ absl::Status SchemaRestore::Run(const std::vector<LiveObject>& then,
   for (auto schema = now.rbegin(); schema != now.rend(); ++schema) {
     VARVE_ASSIGN_OR_RETURN(const std::optional<LiveObject> was,
                            TryFindLive(past_.rows, kSchema, schema->id));
-    if (!was.has_value()) {
+    if (!was.has_value() && !successors_.contains(schema->id)) {
       VARVE_RETURN_IF_ERROR(DropObject(&state_, *schema));
     }
   }
   return CheckNames();
 }
 
-absl::Status SchemaRestore::Add(const LiveObject& then) {
+absl::Status SchemaRestore::Add(const LiveObject& then, const std::vector<LiveObject>& present) {
   VARVE_ASSIGN_OR_RETURN(const std::optional<LiveObject> now,
                          TryFindLive(state_.rows, kSchema, then.id));
   if (now.has_value()) {
     schemas_[then.id] = then.id;
+    return absl::OkStatus();
+  }
+  const auto parent = schemas_.find(then.schema_id);
+  const auto successor = std::ranges::find_if(present, [&](const LiveObject& schema) {
+    return IsSuccessor(then, schema) &&
+           (parent == schemas_.end() || schema.schema_id == parent->second);
+  });
+  if (successor != present.end()) {
+    schemas_[then.id] = successor->id;
+    successors_.insert(successor->id);
     return absl::OkStatus();
   }
   VARVE_ASSIGN_OR_RETURN(const int64_t id, places_.MakeAgain(then));
@@ -252,10 +272,16 @@ absl::StatusOr<std::vector<LiveObject>> SchemasIn(const TransactionRows& rows) {
   return schemas;
 }
 
-// Of them, the one with this id and those that lie in it.
-absl::StatusOr<std::vector<LiveObject>> SchemasIn(const TransactionRows& rows, int64_t schema_id) {
+// Of them, this one or its successor, and those that lie in it.
+absl::StatusOr<std::vector<LiveObject>> SchemasIn(const TransactionRows& rows,
+                                                  const LiveObject& root) {
   VARVE_ASSIGN_OR_RETURN(std::vector<LiveObject> schemas, SchemasIn(rows));
-  absl::flat_hash_set<int64_t> chosen = {schema_id};
+  auto found = std::ranges::find(schemas, root.id, &LiveObject::id);
+  if (found == schemas.end()) {
+    found = std::ranges::find_if(
+        schemas, [&](const LiveObject& schema) { return IsSuccessor(root, schema); });
+  }
+  absl::flat_hash_set<int64_t> chosen = {found == schemas.end() ? root.id : found->id};
   std::erase_if(schemas, [&](const LiveObject& schema) {
     if (chosen.contains(schema.schema_id)) {
       chosen.insert(schema.id);
@@ -305,8 +331,8 @@ absl::Status Transaction::RestoreSchema(int64_t schema_id, SnapshotId snapshot) 
   return RunOperation(state_.get(), [&]() -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(const RestorePoint past, OpenRestorePoint(state_.get(), snapshot));
     VARVE_ASSIGN_OR_RETURN(const LiveObject object, FindThen(*state_, past, kSchema, schema_id));
-    VARVE_ASSIGN_OR_RETURN(const std::vector<LiveObject> then, SchemasIn(past.rows, schema_id));
-    VARVE_ASSIGN_OR_RETURN(const std::vector<LiveObject> now, SchemasIn(state_->rows, schema_id));
+    VARVE_ASSIGN_OR_RETURN(const std::vector<LiveObject> then, SchemasIn(past.rows, object));
+    VARVE_ASSIGN_OR_RETURN(const std::vector<LiveObject> now, SchemasIn(state_->rows, object));
     VARVE_RETURN_IF_ERROR(SchemaRestore(state_.get(), past).Run(then, now));
     NoteRestored(state_.get(), ObjectText(object), snapshot);
     return absl::OkStatus();

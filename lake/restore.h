@@ -4,7 +4,8 @@
 // The past is read from the transaction's own base, so that nothing that was committed since is
 // mixed in. Rows of the past come back as new versions of the same handles, beginning with the
 // transaction; what is as it was stays untouched. Only data and delete files are registered anew,
-// under new ids: theirs are primary keys.
+// under new ids: theirs are primary keys. A file that also holds later rows or deletes gives way to
+// the files and inlined rows that it replaced (lake/protect/revived_files.h).
 //
 // Functions on a State run within RunOperation; those that fail may leave it half changed.
 //
@@ -19,6 +20,7 @@
 
 #include "absl/status/statusor.h"
 #include "lake/definitions.h"
+#include "lake/protect/revived_files.h"
 #include "lake/transaction_state.h"
 
 namespace varve {
@@ -27,6 +29,7 @@ namespace varve {
 struct RestorePoint {
   SnapshotId snapshot = 0;
   TransactionRows rows;  // without changes
+  FileRevival revival;
 };
 
 // Holds the snapshot until the transaction ends. Errors: those of Catalog::At; FailedPrecondition
@@ -58,6 +61,8 @@ absl::StatusOr<Restored> RestoreRows(Transaction::State* state, const RestorePoi
 struct RestoredFiles : Restored {
   // No row of the table may keep a begin before the restore: inlined rows must be renewed, too.
   bool renews_table = false;
+  // Inlined rows of the snapshot that a flush has erased since, by inlined table.
+  std::vector<RowsOfRelation> flushed_rows;
 };
 
 // Restores the data files, delete files and inlined deletes of a table, whose columns are restored.

@@ -19,7 +19,6 @@
 #include "catalog/upkeep/file_paths.h"
 #include "lake/columns.h"
 #include "lake/files.h"
-#include "lake/flushed_deletes.h"
 #include "lake/inlined_relations.h"
 #include "lake/restore.h"
 #include "relations/row_reader.h"
@@ -62,8 +61,10 @@ class FileRestore {
  private:
   absl::Status Read();
   absl::Status ReadInlinedDeletes();
-  absl::Status CheckPartial() const;
-  absl::Status CheckScheduled();
+  absl::Status Revive();
+  void TakeRevived(RowsOfRelation revived);
+  absl::Status Claim(const RelationSchema& relation, const Row& row);
+  absl::Status Unschedule(std::optional<int64_t> id, const std::string& path);
   bool Stays(int64_t file_id) const;
   static bool SameDeletes(const VersionedRow* a, const VersionedRow* b);
   static const VersionedRow* Find(const FilesById& files, int64_t id) {
@@ -92,8 +93,10 @@ class FileRestore {
   FilesById deletes_now_;   // by data file
   FilesById deletes_then_;  // by data file
   RelationRef inlined_deletes_;
-  std::multimap<int64_t, Row> inlined_then_;       // by data file
-  absl::flat_hash_set<int64_t> deleted_from_;      // by inlined deletes made since
+  std::multimap<int64_t, Row> inlined_then_;   // by data file
+  absl::flat_hash_set<int64_t> deleted_from_;  // by inlined or dated deletes made since
+  absl::flat_hash_set<int64_t> revived_;       // ids of data and delete files
+  std::vector<RowsOfRelation> revived_children_;
   absl::flat_hash_map<int64_t, int64_t> new_ids_;  // of files registered again, by their old ids
   RestoredFiles restored_;
 };
@@ -105,6 +108,7 @@ absl::Status FileRestore::Read() {
   VARVE_ASSIGN_OR_RETURN(then_, FilesOf(past_.rows, files, "data_file_id", table_.id));
   VARVE_ASSIGN_OR_RETURN(deletes_now_, FilesOf(state_.rows, deletes, "data_file_id", table_.id));
   VARVE_ASSIGN_OR_RETURN(deletes_then_, FilesOf(past_.rows, deletes, "data_file_id", table_.id));
+  VARVE_RETURN_IF_ERROR(Revive());
   return ReadInlinedDeletes();
 }
 
@@ -124,92 +128,89 @@ absl::Status FileRestore::ReadInlinedDeletes() {
   });
 }
 
-// A merged file holds the rows of several snapshots. One that also holds rows of later ones cannot
-// be taken for what was there.
-absl::Status FileRestore::CheckPartial() const {
-  int64_t needed = 0;
-  std::string path;
-  for (const auto& [relation, files] :
-       {std::pair(kDataFile, &then_), std::pair(kDeleteFile, &deletes_then_)}) {
-    const RelationSchema& schema = *state_.relation(relation);
-    for (const auto& [id, row] : *files) {
-      int64_t partial_max = IdOf(schema, row.values, "partial_max").value_or(0);
-      if (relation == kDeleteFile && partial_max == 0 && then_.contains(id) &&
-          CarriesSnapshots(then_.at(id).values)) {
-        const FlushedDeletes file = {.id = IdOf(schema, row.values, "delete_file_id").value_or(-1),
-                                     .table_id = table_.id,
-                                     .begin = row.begin,
-                                     .count = IdOf(schema, row.values, "delete_count").value_or(0)};
-        VARVE_ASSIGN_OR_RETURN(const SnapshotId last,
-                               LastFlushedDelete(state_.rows.base(), file, past_.snapshot));
-        partial_max = static_cast<int64_t>(last);
-      }
-      if (partial_max > needed) {
-        needed = partial_max;
-        path = TextOf(schema, row.values, "path");
-      }
-    }
+// Replaces the files of the snapshot that also hold rows or deletes of later ones.
+absl::Status FileRestore::Revive() {
+  RevivedFiles files;
+  VARVE_RETURN_IF_ERROR(past_.revival.AddTable(table_.id, &files));
+  if (files.obstacle.has_value()) {
+    return absl::FailedPreconditionError(StrCat(
+        ObjectText(table_), " cannot be restored to snapshot ", past_.snapshot, ": file ",
+        ShownName(files.obstacle->name), " was merged since and holds rows of snapshots up to ",
+        files.obstacle->last, "; it can be restored to ", files.obstacle->last, " or a later one"));
   }
-  return needed <= static_cast<int64_t>(past_.snapshot)
-             ? absl::OkStatus()
-             : absl::FailedPreconditionError(
-                   StrCat(ObjectText(table_), " cannot be restored to snapshot ", past_.snapshot,
-                          ": file ", ShownName(path),
-                          " was merged since and holds rows of "
-                          "snapshots up to ",
-                          needed, "; it can be restored to ", needed, " or a later one"));
+  std::erase_if(then_, [&](const auto& file) {
+    return files.withdrawn.contains({kDataFile, file.first});
+  });
+  std::erase_if(deletes_then_, [&](const auto& deletes) {
+    const int64_t id =
+        *IdOf(*state_.relation(kDeleteFile), deletes.second.values, "delete_file_id");
+    if (!files.withdrawn.contains({kDeleteFile, id})) return false;
+    deleted_from_.insert(deletes.first);
+    return true;
+  });
+  for (RowsOfRelation& revived : files.rows) TakeRevived(std::move(revived));
+  return absl::OkStatus();
 }
 
-// A file that is to be removed, or was, is none to restore.
-absl::Status FileRestore::CheckScheduled() {
-  struct Wanted {
-    const RelationRef* relation;
-    const VersionedRow* row;
-    std::string_view id_column;
+void FileRestore::TakeRevived(RowsOfRelation revived) {
+  const RelationSchema& relation = *revived.relation;
+  const auto snapshot_in = [](const Row& row, std::optional<size_t> column, SnapshotId if_none) {
+    return column.has_value() && !row[*column].is_null()
+               ? static_cast<SnapshotId>(row[*column].int64_value())
+               : if_none;
   };
-  std::vector<Wanted> wanted;
-  for (const auto& [id, row] : then_) {
-    if (!Stays(id)) {
-      wanted.push_back({&state_.relation(kDataFile), &row, "data_file_id"});
+  std::erase_if(revived.rows, [&](const Row& row) {
+    return !IsVisible(snapshot_in(row, relation.begin_column, 0),
+                      snapshot_in(row, relation.end_column, kNoEnd), past_.snapshot);
+  });
+  if (revived.rows.empty() || relation.id == kInlinedDataTables) return;
+  if (relation.id == kDataFile || relation.id == kDeleteFile) {
+    for (Row& row : revived.rows) {
+      revived_.insert(row[*relation.unique_column].int64_value());
+      const int64_t data_file = IdOf(relation, row, "data_file_id").value_or(-1);
+      (relation.id == kDataFile ? then_ : deletes_then_)[data_file].values = std::move(row);
+    }
+  } else if (!relation.dynamic) {
+    revived_children_.push_back(std::move(revived));
+  } else if (relation.end_column.has_value()) {
+    restored_.flushed_rows.push_back(std::move(revived));
+  } else {
+    for (Row& row : revived.rows) {
+      const int64_t data_file = IdOf(relation, row, "file_id").value_or(-1);
+      inlined_then_.emplace(data_file, std::move(row));
     }
   }
-  for (const auto& [data_file, row] : deletes_then_) {
-    if (!Stays(data_file)) {
-      wanted.push_back({&state_.relation(kDeleteFile), &row, "delete_file_id"});
-    }
+}
+
+// For a file that is registered again. One that a row names and that is scheduled nevertheless was
+// scheduled by a client on another catalog, which may have deleted it.
+absl::Status FileRestore::Claim(const RelationSchema& relation, const Row& row) {
+  const std::string name = TextOf(relation, row, "path");
+  const std::optional<std::string> path =
+      past_.revival.directories().Resolve(table_.id, name, IsRelative(relation, row));
+  const auto* const queued = path.has_value() ? past_.revival.FindQueued(*path) : nullptr;
+  const int64_t file_id = row[*relation.unique_column].int64_value();
+  if (!revived_.contains(file_id) && (queued != nullptr || past_.revival.IsQueued(file_id))) {
+    return absl::FailedPreconditionError(
+        StrCat(ObjectText(table_), " cannot be restored to snapshot ", past_.snapshot, ": file ",
+               ShownName(name), " is scheduled for deletion, or already deleted"));
   }
-  if (wanted.empty()) {
-    return absl::OkStatus();
-  }
-  const RelationRef& scheduled = state_.relation(kFilesScheduledForDeletion);
-  VARVE_ASSIGN_OR_RETURN(const std::vector<VersionedRow> rows, state_.rows.Rows(scheduled, {}));
-  if (rows.empty()) {
-    return absl::OkStatus();
-  }
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
-                         TableDirectories::Load(state_.rows.base().state()));
-  const auto is_relative = [](const RelationSchema& relation, const Row& row) {
-    const Datum& value = ColumnOf(relation, row, "path_is_relative");
-    return value.is_null() || value.bool_value();
-  };
-  absl::flat_hash_set<int64_t> ids;
-  absl::flat_hash_set<std::string> paths;
-  for (const VersionedRow& row : rows) {
-    ids.insert(IdOf(*scheduled, row.values, "data_file_id").value_or(-1));
-    paths.insert(directories.FromScheduled(TextOf(*scheduled, row.values, "path"),
-                                           is_relative(*scheduled, row.values)));
-  }
-  for (const Wanted& file : wanted) {
-    const RelationSchema& relation = **file.relation;
-    const Row& row = file.row->values;
-    const std::string path = TextOf(relation, row, "path");
-    const std::optional<std::string> whole =
-        directories.Resolve(table_.id, path, is_relative(relation, row));
-    const int64_t id = IdOf(relation, row, file.id_column).value_or(-1);
-    if (ids.contains(id) || (whole.has_value() && paths.contains(*whole))) {
-      return absl::FailedPreconditionError(
-          StrCat(ObjectText(table_), " cannot be restored to snapshot ", past_.snapshot, ": file ",
-                 ShownName(path), " is scheduled for deletion, or already deleted"));
+  if (queued == nullptr) return absl::OkStatus();
+  for (const std::optional<int64_t> id : *queued) VARVE_RETURN_IF_ERROR(Unschedule(id, *path));
+  return absl::OkStatus();
+}
+
+// Rows with the same id can only be erased in order, so those of other files are added again.
+absl::Status FileRestore::Unschedule(std::optional<int64_t> id, const std::string& path) {
+  const RelationRef& queue = state_.relation(kFilesScheduledForDeletion);
+  const Datum key[] = {id.has_value() ? Datum::Int64(*id) : Datum()};
+  VARVE_ASSIGN_OR_RETURN(std::vector<VersionedRow> rows, state_.rows.Rows(queue, key));
+  for (const VersionedRow& row : rows)
+    VARVE_RETURN_IF_ERROR(state_.rows.Erase(queue, key, row.begin));
+  for (VersionedRow& row : rows) {
+    if (past_.revival.directories().FromScheduled(TextOf(*queue, row.values, "path"),
+                                                  IsRelative(*queue, row.values)) != path) {
+      VARVE_RETURN_IF_ERROR(state_.rows.Insert(queue, std::move(row.values)));
     }
   }
   return absl::OkStatus();
@@ -265,6 +266,7 @@ absl::Status FileRestore::EndLeftoverDeletes() {
 
 absl::Status FileRestore::RegisterAgain(const VersionedRow& file, int64_t old_id) {
   const RelationRef& relation = state_.relation(kDataFile);
+  VARVE_RETURN_IF_ERROR(Claim(*relation, file.values));
   const int64_t id = state_.NewFileId();
   new_ids_[old_id] = id;
   Row row = file.values;
@@ -285,6 +287,7 @@ absl::Status FileRestore::RegisterAgain(const VersionedRow& file, int64_t old_id
 
 absl::Status FileRestore::RegisterDeletesAgain(const VersionedRow& deletes, int64_t data_file_id) {
   const RelationRef& relation = state_.relation(kDeleteFile);
+  VARVE_RETURN_IF_ERROR(Claim(*relation, deletes.values));
   const int64_t id = state_.NewFileId();
   Row row = deletes.values;
   for (const std::string_view column : {"begin_snapshot", "end_snapshot", "partial_max"}) {
@@ -302,6 +305,9 @@ absl::Status FileRestore::RegisterDeletesAgain(const VersionedRow& deletes, int6
 
 absl::Status FileRestore::CopyInlinedDeletes(int64_t old_id, int64_t new_id) {
   const auto [first, last] = inlined_then_.equal_range(old_id);
+  if (first != last && inlined_deletes_ == nullptr) {
+    VARVE_ASSIGN_OR_RETURN(inlined_deletes_, RelationForInlinedDeletes(&state_, table_.id));
+  }
   for (auto it = first; it != last; ++it) {
     Row row = it->second;
     SetColumn(*inlined_deletes_, {"file_id", Datum::Int64(new_id)}, &row);
@@ -343,6 +349,10 @@ absl::Status FileRestore::CopyChildrenOf(RelationId id, int64_t num_keys) {
     SetColumn(*relation, {"data_file_id", Datum::Int64(new_id->second)}, &row);
     return state_.rows.Insert(relation, std::move(row));
   };
+  for (const RowsOfRelation& revived : revived_children_) {
+    if (revived.relation->id != id) continue;
+    for (const Row& row : revived.rows) VARVE_RETURN_IF_ERROR(copy({.values = row}));
+  }
   if (new_ids_.size() > kFewFiles) {
     const Datum of_table[] = {Datum::Int64(table_.id)};
     return past_.rows.ForEach(relation, of_table, copy);
@@ -369,11 +379,9 @@ absl::Status FileRestore::CopyChildren() {
 
 absl::StatusOr<RestoredFiles> FileRestore::Run() {
   VARVE_RETURN_IF_ERROR(Read());
-  VARVE_RETURN_IF_ERROR(CheckPartial());
   restored_.renews_table = std::any_of(then_.begin(), then_.end(), [&](const auto& file) {
     return !Stays(file.first) && CarriesSnapshots(file.second.values);
   });
-  VARVE_RETURN_IF_ERROR(CheckScheduled());
   VARVE_RETURN_IF_ERROR(EndFiles());
   for (const auto& [id, row] : then_) {
     const VersionedRow* const deletes = Find(deletes_then_, id);
@@ -389,7 +397,7 @@ absl::StatusOr<RestoredFiles> FileRestore::Run() {
   VARVE_RETURN_IF_ERROR(CopyChildren());
   VARVE_RETURN_IF_ERROR(paths_.Check());
   paths_.Keep();
-  return restored_;
+  return std::move(restored_);
 }
 
 }  // namespace

@@ -176,6 +176,26 @@ absl::StatusOr<Restored> RestoreInlinedRows(Transaction::State* state, const Res
   return restored;
 }
 
+// Returns whether an inlined table came back: DuckDB drops all but the newest after a flush.
+absl::StatusOr<bool> RestoreFlushedRows(Transaction::State* state, int64_t table_id,
+                                        const std::vector<RowsOfRelation>& flushed) {
+  bool has_new_relation = false;
+  for (const auto& [erased, rows] : flushed) {
+    RelationRef relation = state->rows.FindRelation(erased->name);
+    if (relation == nullptr) {
+      VARVE_ASSIGN_OR_RETURN(relation, RecreateInlinedRelation(state, *erased));
+      has_new_relation = true;
+    }
+    state->inlined_relations.try_emplace(relation->id, InlinedRelation{.table_id = table_id});
+    for (Row row : rows) {
+      row.Set(*relation->begin_column, Datum());
+      row.Set(*relation->end_column, Datum());
+      VARVE_RETURN_IF_ERROR(state->rows.Insert(relation, std::move(row)));
+    }
+  }
+  return has_new_relation;
+}
+
 // Restoring cannot follow anything that happened to the rows or files of the table meanwhile.
 void NoteData(Transaction::State* state, const LiveObject& table, const Restored& files,
               const Restored& inlined, bool has_inlined) {
@@ -233,8 +253,11 @@ absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
   if (files.renews_table) {
     VARVE_RETURN_IF_ERROR(EndEveryInlinedRow(state, relations));
   }
-  VARVE_ASSIGN_OR_RETURN(const Restored inlined,
-                         RestoreInlinedRows(state, past, then.id, relations));
+  VARVE_ASSIGN_OR_RETURN(Restored inlined, RestoreInlinedRows(state, past, then.id, relations));
+  VARVE_ASSIGN_OR_RETURN(const bool has_new_relation,
+                         RestoreFlushedRows(state, then.id, files.flushed_rows));
+  inlined.came |= !files.flushed_rows.empty();
+  schema.came |= has_new_relation;  // clients cache the list by schema version
   if (place.any()) {
     VARVE_RETURN_IF_ERROR(
         NotePlace(state, then, now.has_value(),

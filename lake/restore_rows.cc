@@ -69,8 +69,10 @@ absl::StatusOr<RestorePoint> OpenRestorePoint(Transaction::State* state, Snapsho
                base.last_snapshot(), "; begin a new one"));
   }
   state->restored_from.push_back(std::move(held));
+  VARVE_ASSIGN_OR_RETURN(FileRevival revival, FileRevival::Open(&base, snapshot));
   return RestorePoint{.snapshot = snapshot,
-                      .rows = TransactionRows(ReadView(base.state(), snapshot))};
+                      .rows = TransactionRows(ReadView(base.state(), snapshot)),
+                      .revival = std::move(revival)};
 }
 
 absl::StatusOr<std::vector<VersionedRow>> RowsWhere(const TransactionRows& rows,

@@ -392,6 +392,10 @@ absl::Status TransactionCommit::ApplyChange(const RelationRef& relation,
   }
   VARVE_ASSIGN_OR_RETURN(VersionGroup* const group,
                          commit_.Group(relation, change->group.handle(), from));
+  if (relation->id == kFilesScheduledForDeletion) {  // its ids repeat
+    group->AcceptOverlaps();
+    VARVE_RETURN_IF_ERROR(commit_.Group(relation, change->group.handle(), from).status());
+  }
   for (const GroupVersion& version : group->versions()) {
     if (version.csn > state_.rows.base().csn()) {
       return ConflictOn(relation, group->handle(), version.csn);

@@ -266,6 +266,8 @@ absl::StatusOr<TransactionRows::Change*> TransactionRows::Touch(const RelationRe
   Change& change = it->second;
   if (added) {
     change.fresh = relation->id >= kFirstProvisionalRelation || is_provisional;
+    // Files of dropped branches are queued under ids that main gives out too.
+    if (relation->id == kFilesScheduledForDeletion) change.group.AcceptOverlaps();
   }
   if (mark_ != 0 && change.mark != mark_) {
     undo_.push_back({.relation = relation->id,

@@ -62,6 +62,25 @@ absl::Status ExciseReplacement(Catalog* catalog, const RetainedSnapshots& retain
   return absl::IsNotFound(status) ? absl::OkStatus() : status;
 }
 
+// A restore takes replaced files out of the queue, and registers them again.
+absl::Status AddRegisteredFiles(const ReadView& view, const TableDirectories& directories,
+                                const std::vector<proto::Replacement>& replacements,
+                                absl::flat_hash_set<std::string>* paths) {
+  absl::flat_hash_set<int64_t> tables;
+  for (const proto::Replacement& replacement : replacements) tables.insert(replacement.table_id());
+  for (const int64_t table : tables) {
+    for (const RelationId relation : kFileRelations) {
+      VARVE_RETURN_IF_ERROR(ForEachFileRow(view, view.relations().FindById(relation), directories,
+                                           {.key_prefix = {Datum::Int64(table)}},
+                                           [&](const RowReader& /*row*/, std::string path) {
+                                             paths->insert(std::move(path));
+                                             return absl::OkStatus();
+                                           }));
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status PruneReplacements(Catalog* catalog, absl::Time now) {
@@ -71,10 +90,10 @@ absl::Status PruneReplacements(Catalog* catalog, absl::Time now) {
   VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained, FindRetained(*state, /*held=*/{}, now));
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(state));
   VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue, ReadDeletionQueue(*state, directories));
-  absl::flat_hash_set<std::string> queued;
-  for (QueuedFile& file : queue) queued.insert(std::move(file.path));
+  absl::flat_hash_set<std::string> existing;
+  for (QueuedFile& file : queue) existing.insert(std::move(file.path));
 
-  std::erase_if(unneeded, [&](const proto::Replacement& replacement) {
+  const auto is_needed = [&](const proto::Replacement& replacement) {
     if (!WasShown(retained, replacement, {.begin = replacement.first_snapshot(), .end = kNoEnd})) {
       return false;
     }
@@ -84,9 +103,13 @@ absl::Status PruneReplacements(Catalog* catalog, absl::Time now) {
     return std::ranges::any_of(replacement.replaced(), [&](const proto::FileName& file) {
       const std::optional<std::string> path =
           directories.Resolve(replacement.table_id(), file.path(), file.is_relative());
-      return path.has_value() && queued.contains(*path);
+      return path.has_value() && existing.contains(*path);
     });
-  });
+  };
+  std::erase_if(unneeded, is_needed);
+  VARVE_RETURN_IF_ERROR(
+      AddRegisteredFiles(ReadView(state, state->last_snapshot), directories, unneeded, &existing));
+  std::erase_if(unneeded, is_needed);
   if (unneeded.empty()) return absl::OkStatus();
   return catalog->Commit({.prepare = [&](Commit& commit) {
     for (const proto::Replacement& replacement : unneeded) DropReplacement(&commit, replacement);

@@ -13,9 +13,9 @@ namespace varve {
 // leaves a replaced file by default.
 inline constexpr absl::Duration kFlushedRowsLifetime = absl::Hours(48);
 
-// Drops each replacement whose rows no retained snapshot showed, whose files have all left the
-// deletion queue or, if it has inlined rows, that is older than kFlushedRowsLifetime. Commits only
-// if there is one. Requires: the catalog takes commits.
+// Drops each replacement whose rows no retained snapshot showed, whose files are neither in the
+// deletion queue nor registered again or, if it has inlined rows, that is older than
+// kFlushedRowsLifetime. Commits only if there is one. Requires: the catalog takes commits.
 absl::Status PruneReplacements(Catalog* catalog, absl::Time now);
 
 // The same, and erases from the others the inlined rows that no retained snapshot showed. That

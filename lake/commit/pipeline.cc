@@ -23,6 +23,7 @@
 #include "lake/guard/commit_guard.h"
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/flush_rules.h"
+#include "lake/protect/clean_ups.h"
 #include "lake/protect/delete_history.h"
 #include "lake/protect/protected_rows.h"
 #include "lake/protect/replaced_files.h"
@@ -109,6 +110,18 @@ absl::Status ExcludeExpiry(PipelineRun& run) {
   if (run.commit != nullptr) return GuardRestore(base, run.commit);
   run.rows->AddCommitStep([base](Commit& commit) { return GuardRestore(base, &commit); });
   return absl::OkStatus();
+}
+
+// A clean-up deletes files before it removes their rows from the queue.
+absl::Status ExcludeCleanUp(PipelineRun& run) {
+  assert(run.commit != nullptr);
+  const bool unschedules = run.rows->row_changes().Find(kFilesScheduledForDeletion) != nullptr;
+  if (!unschedules || run.catalog.listener<CleanUps>().TryRevive(run.commit->csn())) {
+    return absl::OkStatus();
+  }
+  return absl::AbortedError(
+      "transaction conflict: the restore needs files that are scheduled for deletion, and a "
+      "transaction that has read their list may be deleting them; run it again");
 }
 
 // A user who removes snapshots is recorded; other commits of clients are in the lake's history.
@@ -234,6 +247,10 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "concurrent-expiry",
      .origins = {kMerge, kRestore, kRetract},
      .run = ExcludeExpiry},
+    {.stage = Stage::kValidate,
+     .name = "concurrent-clean-up",
+     .origins = {kRestore},
+     .run = ExcludeCleanUp},
 
     {.stage = Stage::kAudit,
      .name = "audit",

@@ -27,18 +27,10 @@ bool ExistsLocally(const std::string& path) {
   return std::filesystem::exists(path, error);
 }
 
-// What the tables of one search share.
-struct RevivalContext {
-  const ReadView& latest;
-  SnapshotId snapshot = 0;
-  TableDirectories directories;
-  absl::flat_hash_set<std::string> queued;
-};
-
 // The files of one table that begin at or before the snapshot, while its replacements are undone.
 class TableRevival {
  public:
-  TableRevival(const RevivalContext* context, int64_t table) : context_(*context), table_(table) {}
+  TableRevival(const FileRevival* context, int64_t table) : context_(*context), table_(table) {}
 
   absl::Status Run(RevivedFiles* result) {
     VARVE_RETURN_IF_ERROR(ReadStoredFiles());
@@ -46,13 +38,13 @@ class TableRevival {
     sees_files_ = ExistsLocally(FurthestFile()->path);
     VARVE_ASSIGN_OR_RETURN(
         const std::vector<proto::Replacement> replacements,
-        ReadReplacementsAfter(*context_.latest.state(), table_, context_.snapshot));
+        ReadReplacementsAfter(*context_.latest().state(), table_, context_.snapshot()));
     for (size_t i = replacements.size(); i > 0 && FurthestFile() != nullptr; --i) {
       VARVE_RETURN_IF_ERROR(TryUndo(replacements[i - 1]));
     }
     if (const File* const file = FurthestFile()) {
       if (!result->obstacle.has_value() || result->obstacle->last < file->last) {
-        result->obstacle = {.path = file->path, .last = file->last};
+        result->obstacle = {.path = file->path, .name = file->name, .last = file->last};
       }
     } else {
       MoveTo(result);
@@ -63,6 +55,7 @@ class TableRevival {
  private:
   struct File {
     std::string path;  // the full path
+    std::string name;  // the path in its row
     int64_t data_file = 0;
     bool is_partial = false;  // it has a partial_max
     SnapshotId last = 0;      // no later snapshot has rows or deletes in it
@@ -71,17 +64,18 @@ class TableRevival {
   using Files = std::map<FileKey, File>;
 
   std::string PathOf(std::string_view path, bool is_relative) const {
-    return context_.directories.Resolve(table_, path, is_relative).value_or(std::string(path));
+    return context_.directories().Resolve(table_, path, is_relative).value_or(std::string(path));
   }
 
   // Requires: the data file of a delete file is in `files` or in `files_`, if it is anywhere.
   absl::Status AddFile(const RelationSchema& relation, Row row, bool is_revived, Files* files) {
     const auto number = [&](std::string_view column) { return IdOf(relation, row, column); };
     const auto begin = static_cast<SnapshotId>(*number("begin_snapshot"));
-    if (begin > context_.snapshot) return absl::OkStatus();
+    if (begin > context_.snapshot()) return absl::OkStatus();
     const int64_t id = row[*relation.unique_column].int64_value();
     const std::optional<int64_t> partial_max = number("partial_max");
     File file{.path = PathOf(TextOf(relation, row, "path"), IsRelative(relation, row)),
+              .name = TextOf(relation, row, "path"),
               .data_file = number("data_file_id").value_or(-1),
               .is_partial = partial_max.has_value(),
               .last = static_cast<SnapshotId>(std::max<int64_t>(partial_max.value_or(0), 0))};
@@ -96,10 +90,10 @@ class TableRevival {
                                    .begin = begin,
                                    .count = number("delete_count").value_or(0)};
       VARVE_ASSIGN_OR_RETURN(file.last,
-                             LastFlushedDelete(context_.latest, flushed, context_.snapshot));
+                             LastFlushedDelete(context_.latest(), flushed, context_.snapshot()));
     }
     // What has ended by then is only read in the past, where clients filter by snapshot.
-    if (std::cmp_less_equal(number("end_snapshot").value_or(INT64_MAX), context_.snapshot)) {
+    if (std::cmp_less_equal(number("end_snapshot").value_or(INT64_MAX), context_.snapshot())) {
       file.last = 0;
     }
     if (is_revived) {
@@ -113,10 +107,10 @@ class TableRevival {
 
   absl::Status ReadStoredFiles() {
     for (const RelationId id : kFileRelations) {
-      const RelationRef relation = context_.latest.relations().FindById(id);
+      const RelationRef relation = context_.latest().relations().FindById(id);
       VARVE_ASSIGN_OR_RETURN(
           RowReader rows,
-          RowReader::Open(context_.latest, relation,
+          RowReader::Open(context_.latest(), relation,
                           {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table_)}}));
       while (rows.valid()) {
         Row row = rows.Copy();
@@ -132,13 +126,14 @@ class TableRevival {
   const File* FurthestFile() const {
     const File* furthest = nullptr;
     for (const auto& [key, file] : files_) {
-      if (file.last > (furthest == nullptr ? context_.snapshot : furthest->last)) furthest = &file;
+      if (file.last > (furthest == nullptr ? context_.snapshot() : furthest->last))
+        furthest = &file;
     }
     return furthest;
   }
 
   bool IsGone(const File& file) const {
-    return (!context_.queued.contains(file.path) && !named_.contains(file.path)) ||
+    return (context_.FindQueued(file.path) == nullptr && !named_.contains(file.path)) ||
            (sees_files_ && !ExistsLocally(file.path));
   }
 
@@ -146,7 +141,7 @@ class TableRevival {
   std::set<FileKey> FindReplacing(const proto::Replacement& replacement) const {
     std::set<FileKey> keys;
     for (const proto::FileName& name : replacement.replacing()) {
-      if (name.begin() > context_.snapshot) continue;
+      if (name.begin() > context_.snapshot()) continue;
       const auto file = files_.find({name.relation(), name.id()});
       if (file == files_.end() || file->second.path != PathOf(name.path(), name.is_relative())) {
         return {};
@@ -160,9 +155,9 @@ class TableRevival {
     const std::set<FileKey> replacing = FindReplacing(replacement);
     if (replacing.empty()) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(const proto::ErasedRows erased,
-                           ReadErasedRows(*context_.latest.state(), replacement));
+                           ReadErasedRows(*context_.latest().state(), replacement));
     VARVE_ASSIGN_OR_RETURN(std::vector<RowsOfRelation> relations,
-                           DecodeErasedRows(context_.latest.relations(), erased));
+                           DecodeErasedRows(context_.latest().relations(), erased));
     Files revived;
     std::vector<RowsOfRelation> others;
     for (RowsOfRelation& rows : relations) {
@@ -177,7 +172,7 @@ class TableRevival {
     }
     // One that spans the snapshot is withdrawn in its turn, and need not exist.
     const bool is_incomplete = std::ranges::any_of(revived, [&](const auto& entry) {
-      return entry.second.last <= context_.snapshot && IsGone(entry.second);
+      return entry.second.last <= context_.snapshot() && IsGone(entry.second);
     });
     if (is_incomplete) return absl::OkStatus();
     std::erase_if(files_, [&](const auto& entry) {
@@ -202,11 +197,11 @@ class TableRevival {
       if (!files_.contains(key)) result->withdrawn.insert(key);
     }
     for (const RelationId id : kFileRelations) {
-      RowsOfRelation rows{.relation = context_.latest.relations().FindById(id)};
+      RowsOfRelation rows{.relation = context_.latest().relations().FindById(id)};
       for (auto& [key, file] : files_) {
         if (key.first != id || !file.revived.has_value()) continue;
         rows.rows.push_back(*std::move(file.revived));
-        result->has_scheduled_files |= context_.queued.contains(file.path);
+        result->has_scheduled_files |= context_.FindQueued(file.path) != nullptr;
       }
       result->rows.push_back(std::move(rows));
     }
@@ -221,7 +216,7 @@ class TableRevival {
     }
   }
 
-  const RevivalContext& context_;
+  const FileRevival& context_;
   const int64_t table_;
   Files files_;
   std::vector<RowsOfRelation> others_;      // the revived rows that are no files
@@ -247,20 +242,35 @@ absl::StatusOr<std::set<int64_t>> TablesWithPartialFiles(const ReadView& latest,
 
 }  // namespace
 
+absl::StatusOr<FileRevival> FileRevival::Open(const ReadView* latest, SnapshotId snapshot) {
+  assert(latest->is_current() && snapshot <= latest->last_snapshot());
+  FileRevival revival(latest, snapshot);
+  VARVE_ASSIGN_OR_RETURN(revival.directories_, TableDirectories::Load(latest->state()));
+  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue,
+                         ReadDeletionQueue(*latest->state(), revival.directories_));
+  for (QueuedFile& file : queue) {
+    revival.queued_[std::move(file.path)].push_back(file.id);
+    if (file.id.has_value()) revival.queued_ids_.insert(*file.id);
+  }
+  return revival;
+}
+
+absl::Status FileRevival::AddTable(int64_t table, RevivedFiles* result) const {
+  return TableRevival(this, table).Run(result);
+}
+
+const std::vector<std::optional<int64_t>>* FileRevival::FindQueued(const std::string& path) const {
+  const auto found = queued_.find(path);
+  return found == queued_.end() ? nullptr : &found->second;
+}
+
 absl::StatusOr<RevivedFiles> ReviveFiles(const ReadView& latest, SnapshotId snapshot) {
-  assert(latest.is_current() && snapshot <= latest.last_snapshot());
   RevivedFiles result;
   if (snapshot == latest.last_snapshot()) return result;
   VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> tables, TablesWithPartialFiles(latest, snapshot));
   if (tables.empty()) return result;
-  RevivalContext context{.latest = latest, .snapshot = snapshot};
-  VARVE_ASSIGN_OR_RETURN(context.directories, TableDirectories::Load(latest.state()));
-  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue,
-                         ReadDeletionQueue(*latest.state(), context.directories));
-  for (QueuedFile& file : queue) context.queued.insert(std::move(file.path));
-  for (const int64_t table : tables) {
-    VARVE_RETURN_IF_ERROR(TableRevival(&context, table).Run(&result));
-  }
+  VARVE_ASSIGN_OR_RETURN(const FileRevival revival, FileRevival::Open(&latest, snapshot));
+  for (const int64_t table : tables) VARVE_RETURN_IF_ERROR(revival.AddTable(table, &result));
   return result;
 }
 

@@ -4,7 +4,7 @@
 // it begins at or before it, and also holds rows or deletes of later ones. Its counts and bounds
 // include those. So it is withdrawn, and what it replaced (catalog/replacements.h) is revived.
 //
-// Thread-safety: a free function on an immutable view.
+// Thread-safety: immutable, on an immutable view.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "catalog/read_view.h"
 #include "catalog/replacements.h"
+#include "catalog/upkeep/file_paths.h"
 
 namespace varve {
 
@@ -31,16 +34,42 @@ struct RevivedFiles {
 
   // A file that spans the snapshot, and whose predecessors are gone.
   struct Obstacle {
-    std::string path;
+    std::string path;     // the full path
+    std::string name;     // the path in its row
     SnapshotId last = 0;  // the last snapshot that it holds
   };
   // The one that reaches furthest. If there is one, the rest is incomplete.
   std::optional<Obstacle> obstacle;
 };
 
-// `latest` is main at its last snapshot. Reads all file rows, unless `snapshot` is that one. A
-// replaced file counts as gone if neither the deletion queue nor a row of its table names it, or if
-// it is missing from a local data path in which this process finds the file that spans.
+// A replaced file counts as gone if neither the deletion queue nor a row of its table names it, or
+// if it is missing from a local data path in which this process finds the file that spans.
+class FileRevival {
+ public:
+  // Borrows `latest`, which is at its last snapshot. Reads the deletion queue.
+  static absl::StatusOr<FileRevival> Open(const ReadView* latest, SnapshotId snapshot);
+
+  // Adds the files of one table to `result`. Reads all its file rows.
+  absl::Status AddTable(int64_t table, RevivedFiles* result) const;
+
+  const ReadView& latest() const { return *latest_; }
+  SnapshotId snapshot() const { return snapshot_; }
+  const TableDirectories& directories() const { return directories_; }
+  // The ids under which the deletion queue has a full path; null: it has not.
+  const std::vector<std::optional<int64_t>>* FindQueued(const std::string& path) const;
+  bool IsQueued(int64_t id) const { return queued_ids_.contains(id); }
+
+ private:
+  FileRevival(const ReadView* latest, SnapshotId snapshot) : latest_(latest), snapshot_(snapshot) {}
+
+  const ReadView* latest_;
+  SnapshotId snapshot_;
+  TableDirectories directories_;
+  absl::flat_hash_map<std::string, std::vector<std::optional<int64_t>>> queued_;
+  absl::flat_hash_set<int64_t> queued_ids_;
+};
+
+// Those of all tables. Reads all file rows, unless `snapshot` is the last one.
 absl::StatusOr<RevivedFiles> ReviveFiles(const ReadView& latest, SnapshotId snapshot);
 
 }  // namespace varve

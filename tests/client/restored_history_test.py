@@ -6,6 +6,7 @@ from harness import CommandError, Server
 
 FLUSH = "CALL ducklake_flush_inlined_data('lake')"
 MERGE = "CALL ducklake_merge_adjacent_files('lake')"
+CLEAN_UP = "CALL ducklake_cleanup_old_files('lake', cleanup_all => true)"
 REWRITE = "CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.1)"
 
 
@@ -77,12 +78,13 @@ class RestoredHistoryTest(unittest.TestCase):
         self.sql(FLUSH)
         self.check_history()
 
-    def test_state_between_flushed_deletes_is_not_restored(self):
+    def test_state_between_flushed_deletes(self):
         self.insert((100, 105))
         self.delete("i = 100", "i = 101")
         self.sql(FLUSH)
-        self.assertRaisesRegex(CommandError, "snapshots up to 4", self.restore, 3)
+        self.restore(3)
         self.restore(4)
+        self.check_history()
 
     def test_clone_has_only_retained_snapshots(self):
         self.insert((100, 200), (200, 300))
@@ -120,12 +122,26 @@ class RestoredHistoryTest(unittest.TestCase):
         self.sql(FLUSH, MERGE)
         self.check_history()
 
-    def test_restore_between_flushed_deletes_is_refused(self):
+    def test_flush_and_merge_after_a_restore_between_flushed_deletes(self):
         self.insert((100, 105))
         self.delete("i = 101", "i = 102")
         self.insert((200, 300))
         self.sql(FLUSH)
-        with self.assertRaisesRegex(CommandError, "can be restored to 4 or a later one"):
-            self.restore(3)
+        self.restore(3)
+        self.sql(FLUSH, MERGE)
         self.restore(4)
         self.check_history()
+
+    def test_restore_into_a_merged_file_needs_the_files_that_it_replaced(self):
+        self.insert((100, 200), (200, 300))
+        self.sql(MERGE)
+        self.restore(2)
+        self.sql(CLEAN_UP)
+        self.restore(1)
+        self.restore(3)
+        self.check_history()
+        self.insert((300, 400), (400, 500))
+        inside = max(self.history) - 1
+        self.sql(MERGE, CLEAN_UP)
+        with self.assertRaisesRegex(CommandError, f"can be restored to {inside + 1} or a later one"):
+            self.restore(inside)

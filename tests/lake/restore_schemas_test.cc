@@ -75,11 +75,12 @@ TEST_F(TransactionRestore, ADroppedSchemaComesBackUnderANewId) {
   EXPECT_EQ(ChangesMade(restored),
             "5 | created_schema:\"s\",created_table:\"s\".\"t\" | - | - | -");
   ExpectSound();
-  // The name is taken now.
-  ExpectRefused(kExists,
-                "schema \"s\" cannot be restored: schema \"s\" exists already; rename or drop that "
-                "first",
-                [&] { return tx().RestoreSchema(schema, then); });
+  // It is the same schema for later restores.
+  CommittedTable("later", "id int64", again);
+  Must(tx().RestoreSchema(schema, then));
+  Commit();
+  EXPECT_EQ(Must(tx().FindSchema("s")), again);
+  EXPECT_FALSE(tx().FindTable(again, "later").ok());
 }
 
 TEST_F(TransactionRestore, WhatCameFromAnotherSchemaIsNotDropped) {

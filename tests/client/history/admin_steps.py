@@ -30,8 +30,9 @@ def returns_undated_rows(lake, before):
         f"SELECT begin_snapshot FROM {source} WHERE begin_snapshot > {before}" for source in sources)))
 
 
-def restore(lake, state, *arguments):
-    with may_refuse(MERGED_SINCE, INLINED_TOO_WIDE):
+def restore(lake, snapshot, state, *arguments):
+    """The files that later commits have replaced are needed, and a clean-up deletes them."""
+    with may_refuse(INLINED_TOO_WIDE, *[MERGED_SINCE] * (snapshot < lake.model.cleaned_up_at)):
         lake.varve(*arguments)
     before = lake.model.head
     lake.committed(state)
@@ -45,11 +46,11 @@ def pick_past(lake, rng):
 
 
 def pick_dropped(lake, rng, objects):
-    """One of `objects(state)` that is gone now, and the last state that had it, which is retained."""
+    """One of `objects(state)` that is gone now, and the last snapshot that had it, which is retained."""
     model = lake.model
     last = {item: snapshot for snapshot, state in enumerate(model.states) for item in objects(state)}
     item = pick(rng, (item for item, snapshot in last.items() if snapshot in model.retained()[:-1]))
-    return item, model.states[last[item]]
+    return item, last[item], model.states[last[item]]
 
 
 def holders_of(model, path):
@@ -59,16 +60,16 @@ def holders_of(model, path):
 
 @step(8)
 def undrop_table(lake, rng):
-    i, past = pick_dropped(lake, rng, lambda state: state.tables)
+    i, snapshot, past = pick_dropped(lake, rng, lambda state: state.tables)
     if holders_of(lake.model, past.tables[i].path)[-1] != i:
         raise NotApplicable
-    restore(lake, lake.model.now.with_table(i, past.tables[i]), "undrop", past.tables[i].path)
+    restore(lake, snapshot, lake.model.now.with_table(i, past.tables[i]), "undrop", past.tables[i].path)
 
 
 @step(8)
 def undrop_schema(lake, rng):
-    schema, past = pick_dropped(lake, rng, lambda state: state.schemas)
-    restore(lake, lake.model.now.with_schema_of(past, schema), "undrop", schema)
+    schema, snapshot, past = pick_dropped(lake, rng, lambda state: state.schemas)
+    restore(lake, snapshot, lake.model.now.with_schema_of(past, schema), "undrop", schema)
 
 
 @step(4)
@@ -78,22 +79,21 @@ def restore_table(lake, rng):
     for successor, other in lake.model.now.tables.items():
         if successor != i and other.path == table.path:
             lake.commit(f"DROP TABLE {other.path}", lake.model.now.without_table(successor))
-    restore(lake, lake.model.now.with_table(i, table), "restore", table.path, f"--to={snapshot}")
+    restore(lake, snapshot, lake.model.now.with_table(i, table), "restore", table.path, f"--to={snapshot}")
 
 
 @step(1)
 def restore_schema(lake, rng):
     snapshot, past = pick_past(lake, rng)
     schema = pick(rng, past.schemas)
-    # A schema that was brought back has a new id, and so counts as another one with the same name.
-    with may_refuse("exists already") if lake.model.was_brought_back(schema) else may_refuse():
-        restore(lake, lake.model.now.with_schema_of(past, schema), "restore", f"--schema={schema}", f"--to={snapshot}")
+    restore(lake, snapshot, lake.model.now.with_schema_of(past, schema),
+            "restore", f"--schema={schema}", f"--to={snapshot}")
 
 
 @step(1)
 def restore_all(lake, rng):
     snapshot, past = pick_past(lake, rng)
-    restore(lake, past, "restore", "--all", f"--to={snapshot}")
+    restore(lake, snapshot, past, "restore", "--all", f"--to={snapshot}")
 
 
 @step(4)
@@ -129,6 +129,14 @@ def lease(lake, rng):
 
 
 @step(1)
+def move_lease(lake, rng):
+    name = pick(rng, (name for name, held in lake.model.pins.items() if held.kind == "lease"))
+    snapshot = pick(rng, (s for s in lake.model.retained() if s > lake.model.pins[name].snapshot))
+    lake.varve("pin", name, f"--at={snapshot}", "--for=1d")
+    lake.model.pins[name] = Pin(snapshot, "lease")
+
+
+@step(1)
 def let_lease_expire(lake, rng):
     name = pick(rng, (name for name, held in lake.model.pins.items() if held.kind == "lease"))
     lake.varve("pin", name, f"--at={lake.model.pins.pop(name).snapshot}", "--for=1s")
@@ -159,7 +167,7 @@ def clone(lake, rng):
 def gc(lake, rng):
     floor = pick(rng, (snapshot for snapshot in lake.model.retained() if snapshot > lake.model.floor))
     lake.varve("gc", "apply", f"--retain-from={floor}")
-    lake.model.floor = floor
+    lake.model.floor = max(lake.model.floor, min([floor, *lake.model.leased()]))
 
 
 @step(2)
@@ -171,7 +179,7 @@ def excise(lake, rng):
 @step(2)
 def expire(lake, rng):
     snapshot = pick(rng, lake.model.retained()[:-1])
-    with must_refuse("pin|lease") if snapshot in lake.model.pinned() else may_refuse():
+    with must_refuse("pin|lease") if snapshot in lake.model.held() else may_refuse():
         lake.varve("expire", snapshot)
     lake.model.expire([snapshot])
     lake.model.excise()

@@ -128,6 +128,13 @@ class Model:
     def pinned(self):
         return {pin.snapshot for pin in self.pins.values()}
 
+    def leased(self):
+        return {pin.snapshot for pin in self.pins.values() if pin.kind == "lease"}
+
+    def held(self):
+        """A lease also holds the snapshots after its own."""
+        return self.pinned() | set(range(max(self.floor, min(self.leased(), default=self.head)), self.head))
+
     def retained(self):
         return sorted(set(range(self.floor, self.head + 1)) - self.expired | self.pinned())
 
@@ -136,17 +143,13 @@ class Model:
         self.states += [state] * (head - self.head)
 
     def expire(self, snapshots):
-        self.expired |= set(snapshots) - self.pinned() - {self.head}
+        self.expired |= set(snapshots) - self.held() - {self.head}
 
     def excise(self):
         self.expire(range(self.floor))
 
     def merge_files(self):
         self.merged_while_sorted |= {i for i, table in self.now.tables.items() if table.sorted_by is not None}
-
-    def was_brought_back(self, schema):
-        present = [schema in state.schemas for state in self.states]
-        return present[-1] and not all(present[present.index(True):])
 
     def changes_definitions(self, snapshot):
         return self.states[snapshot].definitions() != self.states[snapshot - 1].definitions()
@@ -169,8 +172,8 @@ class Model:
                      restores=set(self.restores), cleaned_up_at=self.head)
 
     def fork(self, snapshot):
-        """A ref has the history up to its snapshot, whatever main expires or unpins later."""
+        """A ref has the history up to its snapshot, whatever main expires later, but not the replaced files."""
         return Model(self.states[:snapshot + 1], set(self.expired), self.floor,
                      {name: pin for name, pin in self.pins.items() if pin.snapshot <= snapshot},
                      row_ids=dict(self.row_ids), merged_while_sorted=set(self.merged_while_sorted),
-                     restores=set(self.restores))
+                     restores=set(self.restores), cleaned_up_at=snapshot)
