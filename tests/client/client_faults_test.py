@@ -36,6 +36,9 @@ CASES = {
     "inlined-floats-widened": (
         "ALTER TABLE t ADD COLUMN x FLOAT; BEGIN; INSERT INTO t VALUES (100, 0, 0.3);"
         "ALTER TABLE t ALTER x TYPE DOUBLE; COMMIT; SELECT sum(x) FROM t", 0.30000001192092896),
+    "new-float-default-widened": (
+        "BEGIN; ALTER TABLE t ADD COLUMN x FLOAT DEFAULT 0.3; ALTER TABLE t ALTER x TYPE DOUBLE; COMMIT;"
+        "SELECT x FROM t WHERE i = 0", 0.30000001192092896),
     "update-of-new-rows": (
         f"BEGIN; {MORE} UPDATE t SET j = 1 WHERE i >= 150; COMMIT; SELECT max(rowid) < 1000 FROM t", True),
     "rewrite-beside-inlined-rows": (

@@ -20,6 +20,7 @@ LINES = {
     "write-after-reset-partitioning": ("1.5", "2.0"),
     "default-lost-after-widening": ("1.5", "2.0"),
     "inlined-floats-widened": ("1.5", "2.0"),
+    "new-float-default-widened": ("1.5", "2.0"),
     "update-of-new-rows": ("1.5", "2.0"),
     "rewrite-beside-inlined-rows": ("1.5", "2.0"),
     "sort-column-changed": ("1.5", "2.0"),
@@ -79,6 +80,11 @@ def is_inlined_floats_widened(change, earlier):
     return any(column.type == "FLOAT" for column in widened(change)) and inlines(earlier)
 
 
+def is_new_float_default_widened(change, earlier):
+    return any(column.type == "FLOAT" and column.initial is not None and i not in earlier[0].before.columns
+               and column in widened(change) for i, column in change.before.columns.items())
+
+
 def is_new_field_altered(change, earlier):
     return any(column.parent is not None and i not in earlier[0].before.columns
                and change.after.columns.get(i) != column for i, column in change.before.columns.items())
@@ -114,6 +120,7 @@ def spoils_change(change, earlier):
         "new-field-altered": is_new_field_altered,
         "default-lost-after-widening": is_default_lost_after_widening,
         "inlined-floats-widened": is_inlined_floats_widened,
+        "new-float-default-widened": is_new_float_default_widened,
         "update-of-new-rows": is_update_of_new_rows,
         "write-after-reset-partitioning": is_write_after_reset_partitioning,
         "bucket-in-transaction": is_bucket_in_transaction,
