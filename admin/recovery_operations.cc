@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "catalog/catalog_state.h"
 #include "lake/heal/report_table.h"
+#include "refs/missing_files.h"
 
 namespace varve::admin {
 namespace {
@@ -47,11 +48,15 @@ Verdict HealVerdict(const Report& report) {
 
 template <UndoRequest::What what>
 absl::StatusOr<Report> RunUndo(const Call& call, const Context& /*context*/, Catalog* catalog) {
+  const auto find_missing = [&](std::vector<std::string> paths) {
+    return FindMissingFiles(catalog->Current(), std::move(paths));
+  };
   return ReportOf(Undo(catalog, {.what = what,
                                  .name = call.Text("name"),
                                  .to = call.Number("to_snapshot"),
                                  .to_time = call.Time("to_time"),
-                                 .dry_run = call.is_dry_run()}));
+                                 .dry_run = call.is_dry_run(),
+                                 .find_missing = find_missing}));
 }
 
 absl::StatusOr<Report> RunRetract(const Call& call, const Context& /*context*/, Catalog* catalog) {

@@ -1,8 +1,7 @@
 // Keeps a merge from publishing files that are no longer in storage.
 //
 // Clients may reach storage that the server cannot. So a file counts as lost only if it is below
-// the data path, and the server demonstrably sees that path: it finds another file of the lake
-// there, or the directory itself if main has no file yet.
+// the data path, and the server demonstrably sees that path (refs/missing_files.h).
 //
 // Cost: one request for each file that the branch has added, several at a time.
 //

@@ -4,9 +4,11 @@ import os
 import random
 import threading
 import unittest
+import urllib.request
 import uuid
 
 from fixture import varve
+from operated import OperationTest
 from past_test import QUEUE, PastTest
 
 
@@ -80,6 +82,18 @@ class RestoreTest(PastTest):
         done = varve("restore", "main.t", "--to=3", self.flag)
         self.assertEqual(done.returncode, 11, done)
         self.assertRegex(done.stderr, "can be restored to 4 or a later one")
+
+    def test_a_file_that_an_interrupted_clean_up_has_deleted_from_a_bucket_is_gone(self):
+        OperationTest.start_s3(self)
+        self.restart()
+        self.merge_files()
+        self.must("relocate", "s3://bucket/data/", "--skip-check", self.flag)
+        queue = self.client.query("SELECT path FROM ducklake_files_scheduled_for_deletion ORDER BY data_file_id")
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        opener.open(urllib.request.Request(f"{os.environ['AWS_ENDPOINT_URL']}/bucket/data/{queue[0][0]}", b"x",
+                                           method="PUT")).close()
+        self.assertIn(f"{queue[1][0]}, which", varve("restore", "main.t", "--to=3", self.flag).stderr)
+        self.restore(2)
 
     def test_a_clean_up_under_way_keeps_its_files(self):
         self.merge_files()
