@@ -39,6 +39,8 @@ DataFileFacts DataFileFacts::Of(const VisitedRow& data_file) {
   const int64_t first_row_id = data_file.Int("row_id_start");
   DataFileFacts file{
       .interval = IntervalOfRow(data_file),
+      // The transaction that wrote the file may have changed a type before or after it did.
+      .first_schema = std::max<SnapshotId>(data_file.begin(), 1) - 1,
       .last_write = std::max<SnapshotId>(data_file.begin(), std::max<int64_t>(partial_max, 0)),
       .rows = std::max<int64_t>(data_file.Int("record_count"), 0),
       .bytes = std::max<int64_t>(data_file.Int("file_size_bytes"), 0),
@@ -49,6 +51,19 @@ DataFileFacts DataFileFacts::Of(const VisitedRow& data_file) {
         first_row_id, file.embeds_row_ids ? std::min<int64_t>(file.rows, 1) : file.rows);
   }
   return file;
+}
+
+void InheritSchemasOfRewrites(std::span<DataFileFacts* const> files) {
+  std::map<SnapshotId, SnapshotId> oldest;  // by the snapshot that ends files
+  for (const DataFileFacts* file : files) {
+    if (IsCurrent(file->interval.end)) continue;
+    SnapshotId& schema = oldest.try_emplace(file->interval.end, file->first_schema).first->second;
+    schema = std::min(schema, file->first_schema);
+  }
+  for (DataFileFacts* file : files) {
+    const auto ended = oldest.find(file->interval.begin);
+    if (ended != oldest.end()) file->first_schema = std::min(file->first_schema, ended->second);
+  }
 }
 
 ColumnValues::ColumnValues(const ColumnHistory* column, const IsShownFunction* is_shown,
@@ -137,10 +152,8 @@ PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const Visite
   if (has_only_nulls && row[kMin].is_null() && row[kMax].is_null()) return range;
   if (row[kContainsNan] != Datum::Bool(false)) range.AddNan();
   if (was_retyped_) {
-    // The transaction that wrote the file may have changed the type before or after it did.
     const OwnedBounds stored = {.min = OwnedText(row[kMin]), .max = OwnedText(row[kMax])};
-    const OwnedBounds bounds = column_.UnderLatestType(
-        std::max<SnapshotId>(file.interval.begin, 1) - 1, file.last_write, stored);
+    const OwnedBounds bounds = column_.UnderLatestType(file.first_schema, file.last_write, stored);
     if (bounds.min != stored.min || bounds.max != stored.max) {
       outdated_files_.emplace_back(Row(row), WithFileBounds(Row(row), bounds));
     }

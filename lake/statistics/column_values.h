@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -29,13 +30,18 @@ struct DataFileFacts {
   static DataFileFacts Of(const VisitedRow& data_file);
 
   SnapshotInterval interval;
-  SnapshotId last_write = 0;  // the newest snapshot whose rows it holds
+  SnapshotId first_schema = 0;  // the oldest snapshot whose column types it may have
+  SnapshotId last_write = 0;    // the newest snapshot whose rows it holds
   int64_t rows = 0;
   int64_t bytes = 0;
   // Above the row ids that the catalog tells. A merged or flushed file can hold higher ones.
   int64_t row_id_end = 0;
   bool embeds_row_ids = false;
 };
+
+// A rewrite begins its file at a new snapshot, but with the column types of the files that it ends.
+// `files`: of one table.
+void InheritSchemasOfRewrites(std::span<DataFileFacts* const> files);
 
 class ColumnValues {
  public:

@@ -35,11 +35,16 @@ absl::StatusOr<absl::flat_hash_map<int64_t, int64_t>> CountDeletesByFile(const C
 absl::Status TableCensus::LoadFiles() {
   if (files_.has_value()) return absl::OkStatus();
   files_.emplace();
-  return lake_.ForEachRow(side_, kDataFile, {table_}, VersionSet::kBoth,
-                          [&](const VisitedRow& row) {
-                            files_->insert_or_assign(row.Key(1), DataFileFacts::Of(row));
-                            return absl::OkStatus();
-                          });
+  VARVE_RETURN_IF_ERROR(
+      lake_.ForEachRow(side_, kDataFile, {table_}, VersionSet::kBoth, [&](const VisitedRow& row) {
+        files_->insert_or_assign(row.Key(1), DataFileFacts::Of(row));
+        return absl::OkStatus();
+      }));
+  std::vector<DataFileFacts*> all;
+  all.reserve(files_->size());
+  for (auto& [id, file] : *files_) all.push_back(&file);
+  InheritSchemasOfRewrites(all);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<RelationRef>> TableCensus::ListInlinedTables() const {

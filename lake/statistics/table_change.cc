@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_set.h"
@@ -26,6 +27,7 @@ class TableChangeReader {
     VARVE_RETURN_IF_ERROR(FindTables());
     if (tables_.empty()) return std::move(tables_);
     VARVE_RETURN_IF_ERROR(ReadFiles());
+    FindRewrites();
     VARVE_RETURN_IF_ERROR(ReadFileStatistics());
     for (const RelationRef& relation : commit_.ChangedRelations()) {
       if (IsInlinedRowsRelation(*relation)) VARVE_RETURN_IF_ERROR(ReadInlinedRows(*relation));
@@ -129,6 +131,14 @@ class TableChangeReader {
                                    count(after, 1);
                                    return absl::OkStatus();
                                  });
+  }
+
+  void FindRewrites() {
+    std::map<int64_t, std::vector<DataFileFacts*>> by_table;
+    for (auto& [key, file] : files_) {
+      if (file.after.has_value()) by_table[key.first].push_back(&*file.after);
+    }
+    for (const auto& [table, files] : by_table) InheritSchemasOfRewrites(files);
   }
 
   absl::Status ReadFileStatistics() {
