@@ -91,7 +91,10 @@ std::string_view HolderOf(const PinSet& pins, SnapshotId snapshot, absl::Time no
 
 std::string_view HolderOf(const CatalogState& state, SnapshotId snapshot, absl::Time now) {
   const std::string_view holder = HolderOf(*state.pins, snapshot, now);
-  if (!holder.empty() || snapshot < state.retain_from) return holder;
+  // Later than the last are the snapshots that a tag of the past gives up.
+  if (!holder.empty() || snapshot < state.retain_from || snapshot > state.last_snapshot) {
+    return holder;
+  }
   for (const auto& [name, pin] : *state.pins) {
     if (pin.expires.has_value() && !IsExpired(pin, now) && pin.snapshot < snapshot) return name;
   }

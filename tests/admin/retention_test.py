@@ -32,6 +32,13 @@ class RetentionTest(PastTest):
             self.client.query(expire)
             self.assertEqual(self.snapshots(), list(range(cursor, 6)))
 
+    def test_a_lease_does_not_keep_a_later_snapshot_from_being_tagged(self):
+        for _ in range(3):
+            self.do("insert", 1)
+        self.client.query("CALL varve.pin('consumer', snapshot => 2, lease => '1h')")
+        self.must("tag", "create", "third", "--at=3", self.flag)
+        self.assertEqual(self.client.on("third").read(), self.client.read(3))
+
     def test_the_server_removes_what_a_pin_held_although_the_horizon_stays(self):
         self.do("insert", 10)
         self.must("pin", "audit", self.flag)
