@@ -39,6 +39,11 @@ void RequireCurrentShape(InvariantCheck* check, int64_t table, const RelationSch
     return;
   }
   const int64_t version = *ParseInlinedName(relation.name)->schema_version;
+  // A writer that passes over a newer one has chosen these columns.
+  if (check->after().Any(kInlinedDataTables, {table},
+                         [&](const VisitedRow& listing) { return listing.Key(1) > version; })) {
+    return;
+  }
   const InlinedShape shape = check->after().InlinedShapeOf(table, version);
   if (shape.made_for.empty() || shape.TakesInserts()) return;
   check->Refuse({.rule = InfoOf(Rule::kInlinedColumnsDiffer).name,
