@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/ducklake_type.h"
 #include "base/strings.h"
 #include "lake/guard/invariant_parts.h"
 #include "lake/verify/predicates.h"
@@ -70,11 +71,11 @@ void InspectColumnVersion(LakeSide* lake, int64_t table, const ColumnGroups<int6
   }
 }
 
-void InspectColumnsOf(LakeSide* lake, int64_t table) {
+void InspectColumnsOf(LakeSide* lake, int64_t table, bool needs_fields) {
   ColumnGroups<int64_t> by_id;
   ColumnGroups<int64_t> by_order;
   ColumnGroups<std::pair<int64_t, std::string>> by_name;
-  std::vector<Lifetime> top_level;
+  std::vector<CheckedColumn> all;
   lake->ForEach(kColumn, {table}, [&](const VisitedRow& row) {
     const int64_t parent = row.Int("parent_column");
     const CheckedColumn column = {.id = row.Key(1),
@@ -85,14 +86,20 @@ void InspectColumnsOf(LakeSide* lake, int64_t table) {
     by_id[column.id].push_back(column);
     by_order[row.Int("column_order")].push_back(column);
     by_name[{parent, AsciiStrToLower(column.name)}].push_back(column);
-    if (parent < 0) top_level.push_back(column.lifetime);
+    all.push_back(column);
   });
   InspectClashes(lake, table, by_name, Rule::kNameRepeated, "name");
   InspectClashes(lake, table, by_order, Rule::kColumnOrderRepeated, "column_order");
-  for (const auto& [id, versions] : by_id) {
-    for (const CheckedColumn& column : versions) InspectColumnVersion(lake, table, by_id, column);
+  for (const CheckedColumn& column : all) {
+    InspectColumnVersion(lake, table, by_id, column);
+    if (needs_fields && IsNestedType(TypeToStore(column.type)) &&
+        lake->IsShownOutside(column.lifetime, LifetimesOfFields(all, column.id))) {
+      lake->Report(Rule::kColumnWithoutFields,
+                   StrCat("column ", column.id, " of table ", table, " is a ", column.type,
+                          " without fields, as when one transaction adds and alters it"));
+    }
   }
-  NormalizeLifetimes(&top_level);
+  const std::vector<Lifetime> top_level = LifetimesOfFields(all, std::nullopt);
   for (const Lifetime& lifetime : lake->TableLifetimes(table)) {
     if (lake->IsShownOutside(lifetime, top_level)) {
       lake->Report(Rule::kTableWithoutColumns, StrCat("table ", table, " has no columns"));
@@ -104,8 +111,10 @@ void InspectColumnsOf(LakeSide* lake, int64_t table) {
 
 void RequireSoundColumns(InvariantCheck* check, int64_t table) {
   if (!check->IsFirstVisit(kColumn, table)) return;
+  // A dump that is restored row by row has a struct before its fields.
+  const bool needs_fields = check->commit().adds_snapshot();
   check->Require([&](LakeSide* lake) {
-    InspectColumnsOf(lake, table);
+    InspectColumnsOf(lake, table, needs_fields);
     InspectSchemaVersionOf(lake, table);
   });
   check->after().ForEach(kTableColumnStats, {table}, [&](const VisitedRow& stats) {
@@ -123,7 +132,7 @@ void OnColumn(InvariantCheck* check, const ChangedRow& change) {
       !after.Has(kColumn, {table, change.before->Key(1)})) {
     check->RefuseErasure(*change.before, [&](LakeSide* lake, const VisitedRow& column) {
       InspectValues(lake, column);
-      InspectColumnsOf(lake, table);
+      InspectColumnsOf(lake, table, /*needs_fields=*/true);
     });
   }
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/ducklake_type.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/verify/name_clashes.h"
@@ -55,13 +56,7 @@ void CheckParents(VerifyRun* run, const std::string& relation, const TableContex
 }
 
 void CheckTableHasColumns(VerifyRun* run, const TableContext& table) {
-  std::vector<Lifetime> columns;
-  for (const CheckedColumn& version : table.columns) {
-    if (!version.parent.has_value()) {
-      columns.push_back(version.lifetime);
-    }
-  }
-  NormalizeLifetimes(&columns);
+  const std::vector<Lifetime> columns = LifetimesOfFields(table.columns, std::nullopt);
   for (const Lifetime& lifetime : table.catalog->tables.Of(table.table)) {
     const auto snapshot = run->axis().FirstUncovered(lifetime, columns);
     if (snapshot.has_value()) {
@@ -69,6 +64,19 @@ void CheckTableHasColumns(VerifyRun* run, const TableContext& table) {
                   StrCat("table_id=", table.table),
                   StrCat("the table has no column at snapshot ", *snapshot));
       return;
+    }
+  }
+}
+
+void CheckNestedColumnsHaveFields(VerifyRun* run, const std::string& relation,
+                                  const TableContext& table) {
+  for (const CheckedColumn& version : table.columns) {
+    if (!IsNestedType(TypeToStore(version.type))) continue;
+    const auto snapshot =
+        run->axis().FirstUncovered(version.lifetime, LifetimesOfFields(table.columns, version.id));
+    if (snapshot.has_value()) {
+      run->Report(Rule::kColumnWithoutFields, relation, ColumnKey(table, version.id),
+                  StrCat("the ", version.type, " has no field at snapshot ", *snapshot));
     }
   }
 }
@@ -95,6 +103,16 @@ std::string ScopeOf(std::optional<int64_t> parent) {
 }
 
 }  // namespace
+
+std::vector<Lifetime> LifetimesOfFields(std::span<const CheckedColumn> columns,
+                                        std::optional<int64_t> parent) {
+  std::vector<Lifetime> lifetimes;
+  for (const CheckedColumn& version : columns) {
+    if (version.parent == parent) lifetimes.push_back(version.lifetime);
+  }
+  NormalizeLifetimes(&lifetimes);
+  return lifetimes;
+}
 
 absl::Status CheckColumns(VerifyRun* run, RowReader* rows, TableContext* table) {
   NameClashes names;
@@ -124,6 +142,7 @@ absl::Status CheckColumns(VerifyRun* run, RowReader* rows, TableContext* table) 
   orders.Report(run, Rule::kColumnOrderRepeated);
   CheckParents(run, relation, *table);
   CheckTableHasColumns(run, *table);
+  CheckNestedColumnsHaveFields(run, relation, *table);
   return absl::OkStatus();
 }
 

@@ -48,6 +48,7 @@ constexpr RuleInfo kRules[] = {
     {Rule::kNameRepeated, "name-repeated", kErr, Harm::kRefused, Cure::kHeal},
     {Rule::kSchemaInItself, "schema-in-itself", kErr, Harm::kRefused, Cure::kNone},
     {Rule::kTableWithoutColumns, "table-without-columns", kErr, Harm::kRefused, Cure::kDecide},
+    {Rule::kColumnWithoutFields, "column-without-fields", kErr, Harm::kRefused, Cure::kNone},
     {Rule::kColumnOrderRepeated, "column-order-repeated", kErr, Harm::kWrongRows, Cure::kHeal},
     {Rule::kFileOrderRepeated, "file-order-repeated", kNote, Harm::kNone, Cure::kNone},
     {Rule::kPathNotADirectory, "path-not-a-directory", kErr, Harm::kRefused, Cure::kNone},

@@ -57,6 +57,7 @@ enum class Rule : uint8_t {
   kNameRepeated,
   kSchemaInItself,
   kTableWithoutColumns,
+  kColumnWithoutFields,
   kColumnOrderRepeated,
   kFileOrderRepeated,
   kPathNotADirectory,

@@ -32,6 +32,10 @@ inline bool IsSameColumn(const CheckedColumn& a, const CheckedColumn& b) {
   return a.parent == b.parent && a.name == b.name && a.type == b.type;
 }
 
+// When some field of `parent` is visible; for nullopt, some top-level column. Normalized.
+std::vector<Lifetime> LifetimesOfFields(std::span<const CheckedColumn> columns,
+                                        std::optional<int64_t> parent);
+
 struct FileVersion {
   int64_t id = 0;
   Lifetime lifetime;

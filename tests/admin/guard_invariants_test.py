@@ -152,6 +152,7 @@ MISTAKES = {
     "unknown-transform": [change("partition_column", "transform = 'week'")],
     "unknown-format": [change("data_file", "file_format = 'orc'"), change("delete_file", "format = 'csv'")],
     "table-without-columns": [DDL + table(9, "z"), ALTER + end("column"), "TRUNCATE ducklake_column"],
+    "column-without-fields": [ALTER + column(3, "z", "struct"), ALTER + column(3, "z", "list")],
     "id-reused": [DATA + snapshot("altered_table:3", 1) + table(3, "z", 6) + column(3, "k", table=3, begin=6)],
     "catalog-id-shared": [DDL + add("schema", f"2, {UUID}, 5, NULL, 'z', 'z/', true"),
                           DDL + add("sort_info", "6, 2, 5, NULL")],

@@ -364,6 +364,10 @@ std::vector<VerifyCase> ObjectCases() {
       {"TableWithoutColumns",
        {"+ table table_id=9 begin_snapshot=2 schema_id=1 table_name=x path=x/"},
        {"error table-without-columns ducklake_table | table_id=9"}},
+      {"StructWithoutFields",
+       {"+ column table_id=2 column_id=9 begin_snapshot=11 column_order=9 column_name=s "
+        "column_type=struct"},
+       {"error column-without-fields ducklake_column | table_id=2 column_id=9"}},
       {"ColumnsInOnePlace",
        {"= column column_id=2 begin_snapshot=11 : column_order=1"},
        {"error column-order-repeated ducklake_column | table_id=2 column_id=2"}},

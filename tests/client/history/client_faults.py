@@ -86,7 +86,7 @@ def is_new_float_default_widened(change, earlier):
 
 
 def is_new_field_altered(change, earlier):
-    return any(column.parent is not None and i not in earlier[0].before.columns
+    return any((column.parent is not None or change.before.children(i)) and i not in earlier[0].before.columns
                and change.after.columns.get(i) != column for i, column in change.before.columns.items())
 
 
