@@ -19,6 +19,7 @@
 #include "lake/commit/staged_commit.h"
 #include "lake/commit/statistics_steps.h"
 #include "lake/commit/step_switch.h"
+#include "lake/commit/used_column_ids.h"
 #include "lake/commit_pipeline.h"
 #include "lake/guard/commit_guard.h"
 #include "lake/guard/conflict_rules.h"
@@ -205,6 +206,11 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "current-inlined-table",
      .origins = {kClient, kRestore},
      .run = [](PipelineRun& run) { return AddCurrentInlinedTables(run.rows); },
+     .needs_guard = true},
+    {.stage = Stage::kDerive,
+     .name = "used-column-ids",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return ReserveUsedColumnIds(run.rows); },
      .needs_guard = true},
     {.stage = Stage::kDerive,
      .name = "branch-garbage",

@@ -144,9 +144,9 @@ class Client(Reader):
         yield
         self.cursor.execute("COMMIT")
 
-    def _define(self, column, kind, default=None):
+    def _define(self, column, kind, default=None, **more):
         self.insert("column", column_id=column, begin_snapshot=self.at, table_id=TABLE, column_order=column,
-                    column_name=f"c{column}", column_type=kind, initial_default=default, nulls_allowed=True)
+                    column_name=f"c{column}", column_type=kind, initial_default=default, nulls_allowed=True, **more)
 
     def _set_bounds(self, column, kind, values):
         known = [value for value in values if value is not None]

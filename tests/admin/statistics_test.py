@@ -180,6 +180,32 @@ class ClientTest(ModelLakeTest):
                                        " WHERE column_id = 2 ORDER BY data_file_id"),
                          [("0.5", "0.5"), ("0.8", "0.800000011920929"), ("0.8", "0.8")])
 
+    def test_a_rewrite_writes_the_floats_of_a_widened_column_as_floats(self):
+        client = self.start()
+        client.add_column("float32")
+        client.append(rows_of(as_float32(0.8), as_float32(0.1), column=2))
+        client.widen(2, "float64")
+        with client.commit("rewrite_delete:1", files=1):
+            client.end("data_file")
+            client._add_file(rows_of(0.8, column=2), None)
+        client.append(rows_of(0.8, column=2))
+        self.assertEqual(client.select("SELECT min_value, max_value FROM ducklake_file_column_stats"
+                                       " WHERE column_id = 2 AND data_file_id > 0 ORDER BY data_file_id"),
+                         [("0.8", "0.800000011920929"), ("0.8", "0.8")])
+
+    def test_a_column_that_one_transaction_adds_fills_and_drops_keeps_its_id(self):
+        client = self.start()
+        with client.commit("altered_table:1,inserted_into_table:1", files=1, is_ddl=True):
+            client._add_file(rows_of(1), client._count(rows_of(1))[0]["row_id"])
+            client.insert("file_column_stats", data_file_id=client.file, table_id=1, column_id=2, value_count=1,
+                          null_count=0, min_value="7", max_value="7")
+        client.append(rows_of(2))
+        client.expire_all_but_last()
+        self.run_command("excise", "apply")
+        client.add_column("int32")
+        self.assertEqual(client.columns(client.at).keys(), {1, 3})
+        self.assert_true_answers(client)
+
     def test_widened_float_with_one_value_keeps_exact_bounds(self):
         client = self.start()
         client.add_column("float32")
@@ -200,11 +226,13 @@ class ClientTest(ModelLakeTest):
 
     def test_inlined_structs_are_respelled(self):
         client = self.start()
-        client.add_column("struct")
-        client.add_column("varchar")
-        client.cursor.execute("CREATE TABLE ducklake_inlined_data_1_3 (row_id BIGINT, begin_snapshot BIGINT,"
-                              " end_snapshot BIGINT, c1 INTEGER, c2 VARCHAR, c3 VARCHAR)")
-        client.insert("inlined_data_tables", table_id=1, table_name="ducklake_inlined_data_1_3", schema_version=3)
+        with client.commit("altered_table:1", is_ddl=True):
+            client._define(2, "struct")
+            client._define(3, "varchar")
+            client._define(4, "varchar", parent_column=2)
+            client.cursor.execute("CREATE TABLE ducklake_inlined_data_1_2 (row_id BIGINT, begin_snapshot BIGINT,"
+                                  " end_snapshot BIGINT, c1 INTEGER, c2 VARCHAR, c3 VARCHAR)")
+            client.insert("inlined_data_tables", table_id=1, table_name="ducklake_inlined_data_1_2", schema_version=2)
         for row_id, (sent, stored) in enumerate([
             ("{'d': CAST('2020-01-01' AS VARCHAR), 'n': NULL}", "{'d': '2020-01-01', 'n': NULL}"),
             (r"{'s': {'a': 'it''s \', 'b': ''}}", r"{'s': {'a': 'it\'s \\', 'b': ''}}"),
@@ -214,8 +242,8 @@ class ClientTest(ModelLakeTest):
             ("{'a': 'CAST(1 AS INT)'}", None),
         ]):
             with client.commit("inlined_insert:1"):
-                client.insert("inlined_data_1_3", row_id=row_id, begin_snapshot=client.at, c2=sent, c3=sent)
-            self.assertEqual(client.select(f"SELECT c2, c3 FROM ducklake_inlined_data_1_3 WHERE row_id = {row_id}"),
+                client.insert("inlined_data_1_2", row_id=row_id, begin_snapshot=client.at, c2=sent, c3=sent)
+            self.assertEqual(client.select(f"SELECT c2, c3 FROM ducklake_inlined_data_1_2 WHERE row_id = {row_id}"),
                              [(stored or sent, sent)])
 
     def test_verify_finds_an_unannounced_alteration_by_its_rows(self):
