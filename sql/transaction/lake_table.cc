@@ -25,14 +25,16 @@ namespace {
 std::vector<ResultColumn> ColumnsOf(const RelationSchema& relation,
                                     const LakeTransactionRef& transaction,
                                     InlinedColumns inlined_columns) {
-  const SystemRelation description =
-      DescribeRelation(relation, DescriptionOf(transaction, inlined_columns));
+  const LakeDescription lake = DescriptionOf(transaction, inlined_columns);
+  const Oid oid = OidOfRelation(lake.number, relation.id);
+  std::vector<SystemColumn> described = lake.columns_of(relation);
   std::vector<ResultColumn> columns;
-  for (size_t i = 0; i < description.columns.size(); ++i) {
-    columns.push_back({.name = description.columns[i].name,
-                       .type = description.columns[i].type,
-                       .table = description.oid,
-                       .attribute = static_cast<int16_t>(i + 1)});
+  columns.reserve(described.size());
+  for (SystemColumn& column : described) {
+    columns.push_back({.name = std::move(column.name),
+                       .type = column.type,
+                       .table = oid,
+                       .attribute = static_cast<int16_t>(columns.size() + 1)});
   }
   return columns;
 }
@@ -184,6 +186,7 @@ LakeDescription DescriptionOf(const LakeTransactionRef& transaction,
                             inlined_columns](const RelationSchema& relation) {
     const std::optional<InlinedName> inlined = ParseInlinedName(relation.name);
     std::vector<SystemColumn> columns;
+    columns.reserve(relation.columns.num_columns());
     // No columns, which FindInLake reports, rather than columns in a wrong order.
     for (const size_t i : VisibleColumns(lake->rows, relation).value_or(std::vector<size_t>())) {
       const ColumnSchema& column = relation.columns.column(i);
@@ -222,6 +225,7 @@ LakeTable::LakeTable(LakeTransactionRef transaction, RelationRef relation,
       transaction_(std::move(transaction)),
       relation_(std::move(relation)),
       at_(at) {
+  stored_columns_.reserve(columns().size());
   for (const ResultColumn& shown : columns()) {
     size_t i = stored_columns_.size();
     if (relation_->columns.column(i).name != shown.name) i = *relation_->columns.Find(shown.name);
