@@ -71,6 +71,25 @@ absl::StatusOr<bool> ChangesColumnType(const CommitView& commit) {
   return differs;
 }
 
+// While a table or column is dropped, a query of its past caches that it has no statistics.
+absl::StatusOr<bool> BringsBackColumn(const CommitView& commit) {
+  bool brings_back = false;
+  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kColumn, [&](const VisitedRow& column) {
+    if (brings_back || !column.is_live()) return absl::OkStatus();
+    bool has_ended = false;
+    bool is_live = false;
+    VARVE_RETURN_IF_ERROR(commit.ForEachRow(CommitView::Side::kBefore, kColumn,
+                                            {column.Key(0), column.Key(1)}, VersionSet::kBoth,
+                                            [&](const VisitedRow& earlier) {
+                                              (earlier.is_live() ? is_live : has_ended) = true;
+                                              return absl::OkStatus();
+                                            }));
+    brings_back = has_ended && !is_live;
+    return absl::OkStatus();
+  }));
+  return brings_back;
+}
+
 }  // namespace
 
 absl::Status InvalidateStatisticsCaches(const Catalog& catalog, RowTransaction* rows) {
@@ -105,8 +124,9 @@ absl::Status InvalidateStatisticsCaches(const Catalog& catalog, RowTransaction* 
   }
   VARVE_ASSIGN_OR_RETURN(const bool has_other_statistics, WritesOtherStatistics(commit));
   VARVE_ASSIGN_OR_RETURN(const bool has_other_type, ChangesColumnType(commit));
-  const int64_t raised =
-      SaturatingSum(cached.next_file_id, has_other_statistics || has_other_type ? 1 : 0);
+  VARVE_ASSIGN_OR_RETURN(const bool brings_back, BringsBackColumn(commit));
+  const bool is_outdated = has_other_statistics || has_other_type || brings_back;
+  const int64_t raised = SaturatingSum(cached.next_file_id, is_outdated ? 1 : 0);
   if (raised == sent) return absl::OkStatus();
   last_raise.Set(sent, raised);
   snapshot.Set(counter, Datum::Int64(raised));

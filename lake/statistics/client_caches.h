@@ -12,7 +12,8 @@
 namespace varve {
 
 // Raises next_file_id of the transaction's last snapshot, if it changes statistics or a column's
-// type and has not. A writer that goes on from the number it sent last is raised along.
+// type, or brings back a column, and has not. A writer that goes on from the number it sent last is
+// raised along.
 absl::Status InvalidateStatisticsCaches(const Catalog& catalog, RowTransaction* rows);
 
 // Aborted, with the words on which DuckDB retries, if the commit adds a snapshot whose counters

@@ -206,6 +206,15 @@ class ClientTest(ModelLakeTest):
         self.assertEqual(client.columns(client.at).keys(), {1, 3})
         self.assert_true_answers(client)
 
+    def test_the_undrop_of_a_table_without_files_makes_clients_reload_its_statistics(self):
+        client = self.start()
+        client.inline(1)
+        client.drop()
+        counter = "SELECT next_file_id FROM ducklake_snapshot ORDER BY snapshot_id DESC LIMIT 1"
+        before = client.select(counter)
+        self.run_command("undrop", "main.t")
+        self.assertGreater(client.select(counter), before)
+
     def test_widened_float_with_one_value_keeps_exact_bounds(self):
         client = self.start()
         client.add_column("float32")
