@@ -444,8 +444,10 @@ TEST_F(SharedCatalogs, ABusyWriterMakesWayForItsSuccessor) {
   std::future<std::string> acknowledged =
       std::async(std::launch::async, [catalog = writer->catalog()] {
         std::string words;
-        for (; CommitWord(*catalog, "w").ok(); words += "w ") {
-          absl::SleepFor(absl::Milliseconds(10));
+        for (absl::Time start = absl::Now(); CommitWord(*catalog, "w").ok(); start = absl::Now()) {
+          words += "w ";
+          // The successor has to reach the end of the log, also under a sanitizer.
+          absl::SleepFor(absl::Milliseconds(10) + 10 * (absl::Now() - start));
         }
         return words;
       });
