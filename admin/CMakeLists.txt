@@ -1,3 +1,3 @@
 varve_layer(admin PRECOMPILED varve_lake_headers
-  LAYERS replication refs
+  LAYERS replication refs maintenance
   LIBRARIES OpenSSL::Crypto)

@@ -1,6 +1,7 @@
 #include "admin/call.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/cord.h"
@@ -9,6 +10,8 @@
 #include "catalog/actor.h"
 #include "catalog/audit.h"
 #include "catalog/catalog_state.h"
+#include "lake/protect/revived_files.h"
+#include "maintenance/maintenance.h"
 #include "refs/ref_name.h"
 #include "relations/relation_directory.h"
 #include "replication/shared_catalog_set.h"
@@ -64,6 +67,32 @@ absl::Status AuthorizeOnMain(const Call& call, const Context& context) {
   return absl::PermissionDeniedError(
       StrCat("permission denied: this needs the role ",
              kRoleNames[static_cast<size_t>(*operation.role_on_main)], " on main"));
+}
+
+// A restore or a tag needs files that hold no later changes. Where none are left, they are made.
+absl::StatusOr<Report> RunWithCuts(const Call& call, const Context& context,
+                                   std::shared_ptr<Catalog> catalog) {
+  for (std::set<int64_t> cut_tables;;) {
+    absl::StatusOr<Report> report = call.operation().run(call, context, catalog.get());
+    const std::optional<NeededCut> cut = NeededCutOf(report.status());
+    if (!cut.has_value() || catalog->main() != nullptr || context.worker_program.empty() ||
+        !cut_tables.insert(cut->table).second) {
+      return report;
+    }
+    const auto refusal = [&](std::string_view remark) {
+      return absl::FailedPreconditionError(StrCat(MessageOf(report.status()), ". ", remark));
+    };
+    if (!context.may_write_files) {
+      return refusal("A server with --maintain or --write-delete-files would split the file");
+    }
+    if (call.is_dry_run()) return refusal("Without --dry-run, the file is split first");
+    context.release_turn();
+    const absl::Status status =
+        CutTable(catalog.get(), cut->table, cut->snapshot,
+                 {.worker_program = context.worker_program, .is_cancelled = context.is_cancelled});
+    if (!status.ok()) return refusal(StrCat("The file cannot be split: ", MessageOf(status)));
+    VARVE_ASSIGN_OR_RETURN(catalog, context.open_lake());
+  }
 }
 
 }  // namespace
@@ -179,7 +208,7 @@ absl::StatusOr<Report> Run(const Call& call, const Context& context) {
   }
   const std::string actor = context.caller.actor.empty() ? ThisActor() : context.caller.actor;
   const ActorScope scope(actor);
-  return operation.run(call, context, catalog.get());
+  return RunWithCuts(call, context, std::move(catalog));
 }
 
 absl::Status WithSqlState(absl::Status error, std::string_view state) {

@@ -79,6 +79,11 @@ struct Context {
   std::string metadata_schema = "public";            // of the lake that `open_lake` opens
   GuardMode guard = GuardMode::kRefuse;              // for merges
   const DeleteFileRewriter* delete_files = nullptr;  // null: merges may not write into data paths
+  // The path of varve, which does the Parquet work of maintenance. Empty: this is another program.
+  std::string worker_program;
+  bool may_write_files = false;  // in the data path
+  // Gives up the commit turn that `open_lake` has taken.
+  std::function<void()> release_turn = [] {};
   // The caller with its rights on LAKE@ref, which need not exist. Null: as `caller` everywhere.
   std::function<absl::StatusOr<Caller>(std::string_view ref)> caller_on;
 

@@ -109,7 +109,7 @@ struct Operation {
   bool is_allowed_on_self = false;   // no role is needed if `name` is the caller's
   Target target = Target::kLake;
   Access access = Access::kWrite;
-  // It conflicts with clients' commits, so it queues with them (sql/transaction/commit_turn.h).
+  // It conflicts with clients' commits, so it queues with them (catalog/commit_turn.h).
   bool takes_commit_turn = false;
   bool is_cancellable = false;  // it polls Context::is_cancelled
   std::vector<Column> columns;
@@ -139,6 +139,7 @@ std::vector<Operation> PinOperations();
 std::vector<Operation> RefOperations();
 std::vector<Operation> MergeOperations();
 std::vector<Operation> RetentionOperations();
+std::vector<Operation> MaintenanceOperations();
 std::vector<Operation> RecoveryOperations();
 std::vector<Operation> StorageOperations();
 std::vector<Operation> ServerOperations();

@@ -131,8 +131,8 @@ Restores the object from the last snapshot that contained it.)"}}),
                     .details = R"(
 Creates a new snapshot and leaves history unchanged. TABLE is the name at snapshot S.
 Renames and drops are reverted, including drops of parent schemas. The restore fails
-without changes if a file is scheduled for deletion or was merged with later rows;
-for a merged file, the error names the first restorable snapshot.
+if a file is missing, or was merged with later rows and cannot be split; the error
+then names the first restorable snapshot.
 To restore a backup, see 'varve checkpoint'.)"}}),
       UndoOperation({.name = "restore_schema",
                      .parameters = {kName, to, to_time},

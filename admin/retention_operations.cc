@@ -1,10 +1,8 @@
 // Expiring snapshots, and deleting the rows that only they showed.
 
-#include "absl/time/civil_time.h"
 #include "admin/call.h"
 #include "admin/phrases.h"
 #include "admin/stop_flag.h"
-#include "base/interval.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
@@ -14,7 +12,7 @@
 #include "catalog/upkeep/expire.h"
 #include "catalog/upkeep/flush.h"
 #include "catalog/upkeep/gc.h"
-#include "relations/row_reader.h"
+#include "maintenance/policy.h"
 #include "store/row_store.h"
 #include "tiers/columnar_set.h"
 
@@ -63,39 +61,6 @@ std::function<void(uint64_t)> CountingProgress(const Context& context, const Cat
 
 // --- gc ---
 
-// The lake's own setting, an interval as DuckDB writes it: "30 days", "1 month".
-absl::StatusOr<std::optional<std::string>> ExpireOlderThan(const ReadView& view) {
-  std::optional<std::string> setting;
-  VARVE_RETURN_IF_ERROR(
-      ForEachRow(view, kMetadata, {"key", "value", "scope"}, {}, [&](const RowReader& row) {
-        if (row.Text(0) == "expire_older_than" && row.IsNull(2)) {
-          setting = row.Text(1);
-        }
-      }));
-  return setting;
-}
-
-absl::StatusOr<absl::Duration> AgeOfSetting(const std::string& setting, absl::Time now) {
-  Interval interval;
-  if (ParseInterval(setting, &interval) != TextFault::kNone || interval.months < 0 ||
-      interval.days < 0 || interval.micros < 0) {
-    return WithSqlState(
-        absl::InvalidArgumentError(
-            StrCat("the lake's setting expire_older_than is '", setting,
-                   "', which is not an interval; give --keep-last, --older-than or --retain-from")),
-        kInvalidLakeSetting);
-  }
-  const absl::TimeZone utc = absl::UTCTimeZone();
-  const absl::CivilSecond civil = absl::ToCivilSecond(now, utc);
-  const absl::CivilMonth month = absl::CivilMonth(civil) - interval.months;
-  const absl::Time months_ago =
-      absl::FromCivil(absl::CivilSecond(month.year(), month.month(), civil.day(), civil.hour(),
-                                        civil.minute(), civil.second()),
-                      utc);
-  return (now - months_ago) + absl::Hours(24 * static_cast<int64_t>(interval.days)) +
-         absl::Microseconds(interval.micros);
-}
-
 absl::StatusOr<GcRequest> GcRequestOf(const Call& call, const Catalog& catalog) {
   GcRequest request{.keep_last = call.Number("keep_last"),
                     .older_than = call.Duration("older_than"),
@@ -106,14 +71,20 @@ absl::StatusOr<GcRequest> GcRequestOf(const Call& call, const Catalog& catalog) 
       request.retain_from.has_value() || !request.changes.keeps_all()) {
     return request;
   }
-  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> setting,
-                         ExpireOlderThan(catalog.Current()));
-  if (!setting.has_value()) {
+  VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(catalog.Current()));
+  const auto age = options.Age("expire_older_than", request.now);
+  if (!age.ok()) {
+    return WithSqlState(
+        absl::InvalidArgumentError(
+            StrCat(MessageOf(age.status()), "; give --keep-last, --older-than or --retain-from")),
+        kInvalidLakeSetting);
+  }
+  if (!age->has_value()) {
     return absl::InvalidArgumentError(
         "give --keep-last=N, --older-than=30d or --retain-from=S, or set expire_older_than in the "
         "lake");
   }
-  VARVE_ASSIGN_OR_RETURN(request.older_than, AgeOfSetting(*setting, request.now));
+  request.older_than = **age;
   return request;
 }
 

@@ -50,6 +50,10 @@ inline constexpr auto kFailpoints = std::to_array<Failpoint>({
      "the files of a range are written and synced, no manifest has them"},
     {"compaction/before_install", "all files are written and synced, no manifest has them"},
     {"compaction/installed", "the manifest has the new files, the old ones may still be there"},
+    {"fold/scheduled", "the outputs are scheduled for deletion, none is in the data path"},
+    {"fold/uploaded", "the outputs are in the data path, no row names them"},
+    {"fold/committed", "the outputs have replaced the inputs, the job's folder is still there"},
+    {"delete/before_rows", "scheduled files are deleted, their rows are not"},
 });
 
 // The place of a name in kFailpoints.

@@ -4,9 +4,26 @@
 #include <spawn.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 
 namespace varve {
+
+void KeepVariables(std::span<const std::string_view> beginnings, std::vector<std::string>* kept) {
+  for (char* const* entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view variable = *entry;
+    if (std::ranges::any_of(beginnings, [&](auto begin) { return variable.starts_with(begin); })) {
+      kept->emplace_back(variable);
+    }
+  }
+}
+
+std::vector<char*> PointersTo(std::vector<std::string>* words) {
+  std::vector<char*> pointers;
+  for (std::string& word : *words) pointers.push_back(word.data());
+  pointers.push_back(nullptr);
+  return pointers;
+}
 
 int SpawnProcess(const SpawnOptions& options, pid_t* process) {
   posix_spawn_file_actions_t files;

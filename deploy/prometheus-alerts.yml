@@ -122,3 +122,10 @@ groups:
         annotations:
           summary: 'Asynchronous replication lags.'
           description: 'A failover now would lose acknowledged commits. The log has the errors of the object store.'
+      - alert: VarveMaintenanceFailing
+        expr: 'increase(varve_maintenance_jobs_total{outcome="failed"}[3h]) > 1'
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Maintenance of lake {{ $labels.lake }} keeps failing.'
+          description: 'varve.maintenance_log has the errors.'

@@ -35,6 +35,7 @@ enum class CommitOrigin : uint8_t {
   kHeal,
   kRelocate,
   kLibrary,  // a Transaction, unless it only appends or deletes
+  kFold,
 };
 
 // What the steps need to know of a commit besides its rows. Pointers are borrowed.

@@ -63,6 +63,7 @@ absl::StatusOr<InlinedShape> FindInlinedShape(const CommitView& commit, int64_t 
                                           }));
   InlinedShape shape;
   if (begin.has_value()) {
+    shape.made_at = *begin;
     VARVE_ASSIGN_OR_RETURN(shape.made_for, ShapeAt(commit, table, *begin));
   }
   VARVE_ASSIGN_OR_RETURN(shape.current, ShapeAt(commit, table, commit.last_snapshot(kAfter)));

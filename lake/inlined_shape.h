@@ -27,6 +27,7 @@ struct ShapeColumn {
 
 // Both in order: first the columns, then the fields by parent.
 struct InlinedShape {
+  SnapshotId made_at = 0;
   std::vector<ShapeColumn> made_for;  // empty: the catalog does not say
   std::vector<ShapeColumn> current;   // empty: the table is dropped
 

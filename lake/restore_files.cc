@@ -133,10 +133,13 @@ absl::Status FileRestore::Revive() {
   RevivedFiles files;
   VARVE_RETURN_IF_ERROR(past_.revival.AddTable(table_.id, &files));
   if (files.obstacle.has_value()) {
-    return absl::FailedPreconditionError(StrCat(
-        ObjectText(table_), " cannot be restored to snapshot ", past_.snapshot, ": file ",
-        ShownName(files.obstacle->name), " was merged since and holds rows of snapshots up to ",
-        files.obstacle->last, "; it can be restored to ", files.obstacle->last, " or a later one"));
+    return WithNeededCut(
+        absl::FailedPreconditionError(
+            StrCat(ObjectText(table_), " cannot be restored to snapshot ", past_.snapshot,
+                   ": file ", ShownName(files.obstacle->name),
+                   " was merged since and holds rows of snapshots up to ", files.obstacle->last,
+                   "; it can be restored to ", files.obstacle->last, " or a later one")),
+        {table_.id, past_.snapshot});
   }
   std::erase_if(then_, [&](const auto& file) {
     return files.withdrawn.contains({kDataFile, file.first});

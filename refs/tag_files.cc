@@ -32,11 +32,13 @@ absl::StatusOr<RevivedFiles> ClaimFilesOfTag(const Catalog& main, const Commit& 
   VARVE_ASSIGN_OR_RETURN(RevivedFiles files, ReviveFiles(fork, snapshot));
   if (files.obstacle.has_value()) {
     VARVE_ASSIGN_OR_RETURN(const SnapshotId taggable, FindTaggableFrom(fork, files.obstacle->last));
-    return absl::FailedPreconditionError(StrCat(
-        "snapshot ", snapshot, " cannot be tagged: ", files.obstacle->path,
-        " also holds later changes, and the files or inlined rows that it replaced are gone. "
-        "Snapshot ",
-        taggable, " can be tagged; 'varve pin' keeps any snapshot for time travel"));
+    return WithNeededCut(
+        absl::FailedPreconditionError(StrCat(
+            "snapshot ", snapshot, " cannot be tagged: ", files.obstacle->path,
+            " also holds later changes, and the files or inlined rows that it replaced are gone. "
+            "Snapshot ",
+            taggable, " can be tagged; 'varve pin' keeps any snapshot for time travel")),
+        {files.obstacle->table, snapshot});
   }
   if (files.has_scheduled_files && !main.listener<CleanUps>().TryRevive(commit.csn())) {
     return absl::FailedPreconditionError(

@@ -55,6 +55,9 @@ if show sql -c "UPDATE ducklake_table_stats SET record_count = -5 WHERE table_id
   exit 1
 fi
 
+tell "6. See which tables need maintenance. 'varve serve --maintain' would fold their small files and inlined rows."
+show maintenance plan
+
 cat <<EOF
 
 # Now with your own DuckDB (docs/getting-started.md):

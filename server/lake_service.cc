@@ -277,6 +277,8 @@ absl::StatusOr<admin::Context> LakeService::ContextOf(const LoginRequest& reques
                         .database = name.WithRef(name.ref),
                         .guard = options_.guard,
                         .delete_files = options_.delete_files.get(),
+                        .worker_program = options_.worker_program,
+                        .may_write_files = options_.maintains || options_.delete_files != nullptr,
                         .caller_on = [this, request](std::string_view ref) {
                           LoginRequest elsewhere = request;
                           elsewhere.database = DatabaseName::Split(request.database).WithRef(ref);
@@ -533,6 +535,12 @@ void LakeService::Attach(Offers offers) {
     std::erase_if(catalogs, [](const auto& catalog) { return !catalog->takes_commits(); });
     return catalogs;
   });
+  if (options_.maintains) {
+    maintainer_ = std::make_unique<Maintainer>(
+        Maintainer::Options{.worker_program = options_.worker_program,
+                            .deletes_orphans = options_.deletes_orphans,
+                            .catalogs = all});
+  }
   abandonments_ = std::make_unique<AbandonmentWatch>(
       AbandonmentWatch::Options{.catalogs = all, .retracts = options_.retracts_abandoned});
 }
@@ -546,11 +554,13 @@ void LakeService::Detach() {
   }
   std::unique_ptr<SnapshotNews> news;
   std::unique_ptr<Upkeep> upkeep;
+  std::unique_ptr<Maintainer> maintainer;
   std::unique_ptr<AbandonmentWatch> abandonments;
   {
     const std::lock_guard lock(mutex_);
     news.swap(news_);
     upkeep.swap(upkeep_);
+    maintainer.swap(maintainer_);
     abandonments.swap(abandonments_);
     offers_ = {};
     if (only_ != nullptr) {

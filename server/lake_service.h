@@ -25,6 +25,7 @@
 #include "server/abandonment_watch.h"
 #include "server/failsafe.h"
 #include "server/health_monitor.h"
+#include "server/maintainer.h"
 #include "server/service.h"
 #include "server/shared_lakes.h"
 #include "server/snapshot_news.h"
@@ -58,6 +59,10 @@ struct LakeServiceOptions {
   GuardMode guard = GuardMode::kOff;
   // Null: merges may not write into data paths.
   std::shared_ptr<const DeleteFileRewriter> delete_files;
+  // The path of varve, for the Parquet work of maintenance. `maintains` requires it.
+  std::string worker_program;
+  bool maintains = false;
+  bool deletes_orphans = false;
   absl::Duration log_retention = kDefaultLogRetention;  // for point-in-time recovery
 };
 
@@ -182,6 +187,7 @@ class LakeService : public Service {
   Offers offers_;
   std::unique_ptr<SnapshotNews> news_;
   std::unique_ptr<Upkeep> upkeep_;
+  std::unique_ptr<Maintainer> maintainer_;
   std::unique_ptr<AbandonmentWatch> abandonments_;
   std::unique_ptr<HealthMonitor> monitor_;  // set by Open; last, because it reads the others
 };

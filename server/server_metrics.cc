@@ -190,6 +190,34 @@ std::string ColumnarCacheMetricsText(const ObjectCache::Counters& counters) {
   return TextOf(now.Collect());
 }
 
+std::string MaintenanceMetricsText(const std::map<std::string, MaintenanceJournal::Totals>& lakes) {
+  prometheus::Registry now;
+  const auto counter = [&](const std::string& name, const std::string& help) -> auto& {
+    return prometheus::BuildCounter().Name(name).Help(help).Register(now);
+  };
+  auto& jobs = counter("varve_maintenance_jobs_total", "Jobs of the server's own maintenance.");
+  auto& deleted = counter("varve_maintenance_deleted_files_total", "Files that it has deleted.");
+  auto& written =
+      counter("varve_maintenance_written_bytes_total", "Bytes that folds have written.");
+  auto& orphans = prometheus::BuildGauge()
+                      .Name("varve_orphaned_files")
+                      .Help("Files that the catalog did not know in the last scan.")
+                      .Register(now);
+  for (const auto& [lake, totals] : lakes) {
+    for (const auto& [kind, count] : totals.events) {
+      const MaintenanceEvent event{.action = kind.first, .outcome = kind.second};
+      jobs.Add({{"lake", lake},
+                {"action", std::string(event.action_name())},
+                {"outcome", std::string(event.outcome_name())}})
+          .Increment(static_cast<double>(count));
+    }
+    deleted.Add({{"lake", lake}}).Increment(static_cast<double>(totals.files_deleted));
+    written.Add({{"lake", lake}}).Increment(static_cast<double>(totals.bytes_written));
+    orphans.Add({{"lake", lake}}).Set(static_cast<double>(totals.orphans));
+  }
+  return TextOf(now.Collect());
+}
+
 std::string HealthMetricsText(const ServerHealth& health) {
   prometheus::Registry now;
   prometheus::Family<prometheus::Gauge>& family = prometheus::BuildGauge()

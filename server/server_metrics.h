@@ -5,11 +5,13 @@
 // Thread-safety: any thread. Ownership: the counts live as long as the process.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "maintenance/journal.h"
 #include "objects/object_cache.h"
 #include "replication/shared_catalog.h"
 #include "server/faults.h"
@@ -32,6 +34,9 @@ std::string SharedLogMetricsText(const SharedCatalog::Status& status);
 
 // What was read of columnar files that lie in the object store.
 std::string ColumnarCacheMetricsText(const ObjectCache::Counters& counters);
+
+// The jobs of each lake's maintenance.
+std::string MaintenanceMetricsText(const std::map<std::string, MaintenanceJournal::Totals>& lakes);
 
 // varve_fault, with a sample for each lake and kind of fault.
 std::string HealthMetricsText(const ServerHealth& health);

@@ -177,6 +177,7 @@ absl::StatusOr<admin::Report> RunOperation(const admin::Call& call, admin::Conte
     };
   }
   CommitTurn::Token turn;
+  context.release_turn = [&] { turn.reset(); };
   std::shared_ptr<const Database> target;
   context.open_lake = [&]() -> absl::StatusOr<std::shared_ptr<Catalog>> {
     const auto found = DatabaseFor(call, database);

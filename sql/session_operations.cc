@@ -37,7 +37,7 @@ void SendReportLines(const admin::Report& report, const SessionEvents& events) {
   for (const std::string& line : report.conclusion) events.notice("NOTICE", "00000", line);
 }
 
-absl::StatusOr<admin::Report> RunInSession(const SessionState& state, const admin::Call& call,
+absl::StatusOr<admin::Report> RunInSession(SessionState& state, const admin::Call& call,
                                            bool is_wrapped) {
   const Database& database = *state.names.database;
   VARVE_ASSIGN_OR_RETURN(admin::Context context, state.AdminContext());
@@ -45,6 +45,8 @@ absl::StatusOr<admin::Report> RunInSession(const SessionState& state, const admi
   context.write_refusal = CheckOperationMayWrite(state, call.operation().name, is_wrapped);
   const LakeRef lake = LakeOnSearchPath(database, state.settings.Get("search_path").value_or(""),
                                         state.options.user);
+  // A fold that the operation runs must not wait for this session.
+  if (context.write_refusal.ok()) state.gates.NoteEnd(/*will_retry=*/false);
   VARVE_ASSIGN_OR_RETURN(admin::Report report,
                          RunOperation(call, std::move(context), database, lake));
   SendReportLines(report, state.options.events);

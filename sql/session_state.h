@@ -16,6 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "admin/call.h"
+#include "lake/commit/writer_gate.h"
 #include "sql/commit_receipt.h"
 #include "sql/cursor.h"
 #include "sql/dml/running_statement.h"
@@ -86,6 +87,7 @@ struct SessionState {
   bool is_standby = false;  // as the database was when the transaction began
   CommitRaces races;
   SessionTransaction::ClientBases lost_bases;  // between a lost race and the end of its retries
+  GatePasses gates;
   CommitReceipt receipt;
   // A turn that was waited for before the statement that takes it.
   struct TurnInHand {

@@ -98,6 +98,7 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
   with.retried = lost_bases;
   transaction = std::make_unique<SessionTransaction>(names.database, with);
   transaction->SetCaller(names.caller);
+  gates.NoteBegin();
   is_failed = false;
   settings.BeginTransaction();
   PublishModes(with, &settings);
@@ -110,6 +111,9 @@ absl::Status SessionState::CommitToLakes() {
   if (transaction->has_changes()) {
     VARVE_ASSIGN_OR_RETURN(const GuardMode guard, GuardModeOf(*this));
     transaction->SetGuard(guard);
+    for (const auto& [schema, lake] : transaction->lakes()) {
+      gates.NoteWrites(*lake->lake->catalog, lake->rows);
+    }
     transaction->SetRestoring(IsDumpSession(settings));
     VARVE_RETURN_IF_ERROR(PassCommitsInDoubt(this, /*refuses=*/guard == GuardMode::kRefuse));
     if (options.events.follow_ups != nullptr) receipt.NoteCommitting(*transaction);
@@ -151,6 +155,7 @@ absl::Status SessionState::Commit() {
     races.NoteWon(is_wanted);
     lost_bases.clear();
   }
+  gates.NoteEnd(/*will_retry=*/!lost_bases.empty());
   settings.EndTransaction(/*committed=*/true);
   for (auto it = temporary.begin(); it != temporary.end();) {
     if (it->second->on_commit() == TemporaryTable::OnCommit::kDeleteRows) {
@@ -196,6 +201,7 @@ void SessionState::Rollback() {
   transaction.reset();
   is_block = false;
   is_failed = false;
+  gates.NoteEnd(/*will_retry=*/!lost_bases.empty());
   settings.EndTransaction(/*committed=*/false);
 }
 

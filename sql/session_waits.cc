@@ -30,6 +30,22 @@ class TurnWait : public Wait {
   SessionState::TurnInHand turn_;
 };
 
+class GateWait : public Wait {
+ public:
+  explicit GateWait(SessionState* state) : state_(*state) {}
+  absl::StatusOr<bool> IsOver() override {
+    VARVE_RETURN_IF_ERROR(state_.CheckCancelled());
+    return state_.gates.TryEnter(state_.options.events.wake);
+  }
+  const WaitEvent* event() const override {
+    static constexpr WaitEvent kEvent = {"IPC", "Maintenance"};
+    return &kEvent;
+  }
+
+ private:
+  SessionState& state_;
+};
+
 class PublicationWait : public Wait {
  public:
   explicit PublicationWait(SessionTransaction::Written written) : written_(std::move(written)) {}
@@ -73,6 +89,11 @@ absl::StatusOr<CommitTurn::Token> SessionState::TakeTurn(const LakeRef& lake,
 // it as it runs.
 std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& statement) {
   const std::string_view text = statement.text();
+  if (state_.options.events.wake && state_.transaction == nullptr &&
+      !state_.gates.TryEnter(state_.options.events.wake)) {
+    StartClock();
+    return std::make_unique<GateWait>(&state_);
+  }
   if (state_.options.events.wake && !state_.is_failed && EqualsIgnoreCase(text, "COMMIT")) {
     StartClock();
     return WaitForCommitsInDoubt(&state_);

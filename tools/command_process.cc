@@ -35,21 +35,11 @@ constexpr int kMostProcesses = 16;
 constexpr size_t kPieceSize = size_t{64} << 10;
 // How often it is asked whether the command is to end while it says nothing.
 constexpr int kPatienceMilliseconds = 100;
-// How the variables begin that say where libraries are, and how a store is reached. PATH is for
-// the credential_process of a profile.
-constexpr std::string_view kLibraryVariables[] = {"LD_LIBRARY_PATH=", "VARVE_DUCKDB_LIBRARY="};
+// How the variables begin that say how a store is reached. PATH is for the
+// credential_process of a profile.
 constexpr std::string_view kStoreVariables[] = {
     "AWS_",        "AZURE_STORAGE_", "GS_",          "R2_",       "HOME=",    "PATH=",
     "http_proxy=", "https_proxy=",   "HTTPS_PROXY=", "no_proxy=", "NO_PROXY="};
-
-void KeepVariables(std::span<const std::string_view> beginnings, std::vector<std::string>* kept) {
-  for (char* const* entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view variable = *entry;
-    if (std::ranges::any_of(beginnings, [&](auto begin) { return variable.starts_with(begin); })) {
-      kept->emplace_back(variable);
-    }
-  }
-}
 
 std::atomic<int> running_processes = 0;
 
@@ -162,19 +152,10 @@ class CommandProcess : public sql::RunningStatement {
   }
 
  private:
-  static std::vector<char*> PointersTo(std::vector<std::string>* words) {
-    std::vector<char*> pointers;
-    for (std::string& word : *words) {
-      pointers.push_back(word.data());
-    }
-    pointers.push_back(nullptr);
-    return pointers;
-  }
-
   // Returns an errno.
   int Spawn(char** arguments, char** environment) {
     // The program that runs, also after another one was installed in its place.
-    const int error = SpawnProcess({.program = "/proc/self/exe",
+    const int error = SpawnProcess({.program = kThisProgram,
                                     .arguments = arguments,
                                     .environment = environment,
                                     .output = out_.write_end(),

@@ -33,7 +33,8 @@ std::vector<CommandGroup> AllGroups() {
        {OperationCommand("branch"), OperationCommand("merge"), OperationCommand("tag")}},
       {"retention",
        {OperationCommand("pin"), OperationCommand("unpin"), PinsCommand(), OperationCommand("gc"),
-        OperationCommand("excise"), OperationCommand("expire"), AuditCommand()}},
+        OperationCommand("excise"), OperationCommand("expire"), OperationCommand("maintenance"),
+        AuditCommand()}},
       {"backup and copy", {CheckpointCommand(), CloneCommand(), OperationCommand("relocate")}},
 #ifdef VARVE_HAS_SQL
       {"SQL and server",

@@ -9,6 +9,7 @@
 
 #include "admin/served_directory.h"
 #include "base/log.h"
+#include "base/spawn.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/bootstrap.h"
@@ -98,7 +99,11 @@ absl::StatusOr<admin::Report> RunInThisProcess(const admin::Call& call) {
              .open_lake = [&] { return CatalogOfRef(catalog, call.Text(admin::kRef.name)); },
              .users = catalog,
              .is_cancelled = std::cref(interruption),
-             .progress = [&](auto... state) { progress.Update(state...); }});
+             .progress = [&](auto... state) { progress.Update(state...); },
+#ifdef VARVE_HAS_SQL
+             .worker_program = kThisProgram,
+#endif
+             .may_write_files = true});
   return Classified(std::move(report));
 }
 

@@ -13,6 +13,7 @@
 #include <optional>
 
 #include "base/log.h"
+#include "base/spawn.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "objects/cancel_requests.h"
@@ -47,6 +48,7 @@ DEFINE_string(commit, "shared", "when a commit is acknowledged");
 DEFINE_string(commit_lag, "", "how far the store may be behind");
 DEFINE_bool(retract_abandoned, false, "retract commits whose clients have deleted their files");
 DEFINE_bool(write_delete_files, false, "let merges write delete files into the data path");
+DEFINE_string(maintain, "false", "fold files, expire snapshots and delete files");
 DEFINE_string(guard, "refuse", "what to do about commits that would damage a lake");
 DEFINE_uint64(max_connections, varve::ServerOptions().max_connections, "clients at a time");
 DEFINE_uint64(max_message_mb, varve::ServerOptions().max_message >> 20, "longest statement");
@@ -197,6 +199,12 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   options.follows = FLAGS_follow;
   options.retracts_abandoned = FLAGS_retract_abandoned;
   if (FLAGS_write_delete_files) options.delete_files = std::make_shared<ParquetRewriter>();
+  options.worker_program = kThisProgram;
+  options.deletes_orphans = FLAGS_maintain == "orphans";
+  options.maintains = options.deletes_orphans || FLAGS_maintain == "true";
+  if (!options.maintains && FLAGS_maintain != "false") {
+    return UsageError(StrCat("--maintain=", FLAGS_maintain, ": expected no value, or orphans"));
+  }
   options.leaves_log = FLAGS_new_log;
   options.address = AdvertisedAddress(FLAGS_listen);
   options.run_command = StartCommandProcess;
@@ -389,6 +397,8 @@ Command ServeCommand() {
            {"commit_lag", "DURATION", "with --commit=local: maximum replication lag; default: 1m"},
            {"retract_abandoned", "",
             "retract commits whose clients lost the answer and deleted their files"},
+           {"maintain", "",
+            "fold small files, expire snapshots, delete old files; =orphans: those too"},
            {"write_delete_files", "",
             "let merges write renumbered copies of delete files into the data path"},
            {"listen", "HOST:PORT", "address for clients; default: 127.0.0.1:5477"},

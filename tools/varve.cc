@@ -12,6 +12,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "maintenance/worker/worker.h"
 #include "tools/command_line.h"
 #include "tools/display_width.h"
 #include "tools/help.h"
@@ -32,6 +33,12 @@ absl::StatusOr<ExitCode> PrintText(const std::string& text) {
 }
 
 absl::StatusOr<ExitCode> RunCommand(const std::vector<std::string>& words) {
+#ifdef VARVE_HAS_SQL
+  if (words.size() == 1 && words.front() == "worker") {
+    VARVE_RETURN_IF_ERROR(RunWorker());
+    return kExitOk;
+  }
+#endif
   VARVE_ASSIGN_OR_RETURN(const CommandLine line, ParseCommandLine(words));
   if (line.version) {
     return PrintText(VersionText());

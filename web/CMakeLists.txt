@@ -1,6 +1,6 @@
 # The files of the page become a source of their own: the program is all there is to install.
 set(page_files)
-foreach(file index.html page.css page.js charts.js dialog.js dropped.js health.js refs.js retention.js search.js icon.svg)
+foreach(file index.html page.css page.js charts.js dialog.js dropped.js health.js maintenance.js refs.js retention.js search.js icon.svg)
   set(path "${CMAKE_CURRENT_SOURCE_DIR}/page/${file}")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${path}")
   file(READ "${path}" text)

@@ -476,6 +476,10 @@ constexpr char kAuditRows[] = "SELECT * FROM varve.audit";
 constexpr char kRefRows[] = "SELECT * FROM varve.refs";
 constexpr char kMergeRows[] =
     "SELECT * FROM varve.audit WHERE action = 'merge branch' ORDER BY csn DESC LIMIT 100";
+constexpr char kTableHealthRows[] =
+    "SELECT * FROM varve.table_health ORDER BY jobs_due DESC, small_files DESC";
+constexpr char kMaintenanceRows[] =
+    "SELECT * FROM varve.maintenance_log ORDER BY time DESC LIMIT 100";
 constexpr char kSessionRows[] = "SELECT * FROM varve.sessions";
 
 struct Question {
@@ -505,6 +509,8 @@ const Question kQuestions[] = {
     {"audit", RowsOf<kAuditRows>},
     {"refs", RowsOf<kRefRows>},
     {"merges", RowsOf<kMergeRows>},
+    {"table_health", RowsOf<kTableHealthRows>},
+    {"maintenance_log", RowsOf<kMaintenanceRows>},
     {"sessions", RowsOf<kSessionRows>, {}, Role::kAdmin, false},  // with the statements of others
 };
 

@@ -162,13 +162,16 @@ HttpResponse LakeSite::Metrics(const HttpRequest& request) const {
       return {.type = type, .body = StrCat(MetricsText(lakes), HealthMetricsText(health))};
     }
   }
+  std::map<std::string, MaintenanceJournal::Totals> maintenance;
   for (const auto& [name, catalog] : service_.OpenCatalogs()) {
     lakes.push_back({.name = name, .view = catalog->Current(), .catalog = catalog});
+    maintenance[name] = catalog->listener<MaintenanceJournal>().totals();
   }
   const SharedCatalogSet::Sets beside = service_.SharedBeside();
   return {.type = type,
           .body = StrCat(
-              MetricsText(lakes), HealthMetricsText(health), ServerMetricsText(service_.Sessions()),
+              MetricsText(lakes), HealthMetricsText(health), MaintenanceMetricsText(maintenance),
+              ServerMetricsText(service_.Sessions()),
               service_.shared() == nullptr
                   ? ""
                   : StrCat(SharedLogMetricsText(service_.shared()->status(beside)),

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -17,6 +18,15 @@
 #include "interchange/tables/source.h"
 
 namespace varve {
+
+// What COPY says of the file that it has written.
+struct DuckDbCopy {
+  uint64_t rows = 0;
+  uint64_t bytes = 0;
+  uint64_t footer_bytes = 0;
+  // By the quoted path of a column, then by name: "min", "null_count".
+  std::map<std::string, std::map<std::string, std::string>> statistics;
+};
 
 class DuckDbConnection {
  public:
@@ -35,6 +45,9 @@ class DuckDbConnection {
   // those of Execute, and the first one the visitor returns.
   absl::Status Query(const std::string& sql,
                      absl::FunctionRef<absl::Status(std::span<const SourceValue> row)> visitor);
+  // Writes the rows of a query to one file. `options`: those of COPY, at least one.
+  absl::StatusOr<DuckDbCopy> Copy(const std::string& query, const std::string& file,
+                                  const std::string& options);
 
  private:
   friend class DuckDbRows;

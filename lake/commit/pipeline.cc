@@ -53,7 +53,7 @@ constexpr auto kStageNames =
     std::to_array<std::string_view>({"correct", "authorize", "derive", "validate", "audit"});
 
 constexpr auto kOriginNames = std::to_array<std::string_view>(
-    {"client", "dump", "merge", "restore", "retract", "heal", "relocate", "library"});
+    {"client", "dump", "merge", "restore", "retract", "heal", "relocate", "library", "fold"});
 
 class Origins {
  public:
@@ -218,7 +218,7 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .run = [](PipelineRun& run) { return run.pending.stage_server_rows(); }},
     {.stage = Stage::kDerive,
      .name = "replaced-files",
-     .origins = {kClient, kMerge},
+     .origins = {kClient, kMerge, kFold},
      .run =
          [](PipelineRun& run) {
            return run.pending.is_dry_run ? absl::OkStatus() : KeepReplacedFiles(run.rows);
@@ -230,12 +230,12 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .needs_guard = true},
     {.stage = Stage::kDerive,
      .name = "statistics",
-     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary},
+     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary, kFold},
      .run = [](PipelineRun& run) { return CorrectStatistics(run.catalog, run.pending, run.rows); },
      .needs_guard = true},
     {.stage = Stage::kDerive,
      .name = "statistics-cache",
-     .origins = {kClient, kMerge, kRestore, kRetract, kHeal},
+     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kFold},
      .run = [](PipelineRun& run) { return AnnounceStatistics(run.catalog, run.pending, run.rows); },
      .needs_guard = true},
 
@@ -248,7 +248,10 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .origins = {kClient},
      .run = RequireCurrentCounters,
      .needs_guard = true},
-    {.stage = Stage::kValidate, .name = "guard", .origins = {kClient, kMerge}, .run = Validate},
+    {.stage = Stage::kValidate,
+     .name = "guard",
+     .origins = {kClient, kMerge, kFold},
+     .run = Validate},
     {.stage = Stage::kValidate,
      .name = "concurrent-expiry",
      .origins = {kMerge, kRestore, kRetract},

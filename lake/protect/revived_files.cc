@@ -5,11 +5,14 @@
 #include <filesystem>
 #include <iterator>
 #include <map>
+#include <sstream>
 #include <string_view>
 #include <system_error>
 
 #include "absl/container/flat_hash_set.h"
+#include "absl/strings/cord.h"
 #include "base/status.h"
+#include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "lake/definitions.h"
@@ -19,6 +22,8 @@
 
 namespace varve {
 namespace {
+
+constexpr absl::string_view kNeededCutPayload = "varve/needed-cut";
 
 using FileKey = std::pair<RelationId, int64_t>;
 
@@ -44,7 +49,8 @@ class TableRevival {
     }
     if (const File* const file = FurthestFile()) {
       if (!result->obstacle.has_value() || result->obstacle->last < file->last) {
-        result->obstacle = {.path = file->path, .name = file->name, .last = file->last};
+        result->obstacle = {
+            .path = file->path, .name = file->name, .last = file->last, .table = table_};
       }
     } else {
       MoveTo(result);
@@ -272,6 +278,19 @@ absl::StatusOr<RevivedFiles> ReviveFiles(const ReadView& latest, SnapshotId snap
   VARVE_ASSIGN_OR_RETURN(const FileRevival revival, FileRevival::Open(&latest, snapshot));
   for (const int64_t table : tables) VARVE_RETURN_IF_ERROR(revival.AddTable(table, &result));
   return result;
+}
+
+absl::Status WithNeededCut(absl::Status refusal, const NeededCut& cut) {
+  refusal.SetPayload(kNeededCutPayload, absl::Cord(StrCat(cut.table, " ", cut.snapshot)));
+  return refusal;
+}
+
+std::optional<NeededCut> NeededCutOf(const absl::Status& refusal) {
+  const auto payload = refusal.GetPayload(kNeededCutPayload);
+  if (!payload.has_value()) return std::nullopt;
+  NeededCut cut;
+  std::istringstream(std::string(*payload)) >> cut.table >> cut.snapshot;
+  return cut;
 }
 
 }  // namespace varve

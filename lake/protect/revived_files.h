@@ -37,10 +37,19 @@ struct RevivedFiles {
     std::string path;     // the full path
     std::string name;     // the path in its row
     SnapshotId last = 0;  // the last snapshot that it holds
+    int64_t table = 0;
   };
   // The one that reaches furthest. If there is one, the rest is incomplete.
   std::optional<Obstacle> obstacle;
 };
+
+// What has to be cut so that a refused operation can succeed.
+struct NeededCut {
+  int64_t table = 0;
+  SnapshotId snapshot = 0;
+};
+absl::Status WithNeededCut(absl::Status refusal, const NeededCut& cut);
+std::optional<NeededCut> NeededCutOf(const absl::Status& refusal);
 
 // A replaced file counts as gone if neither the deletion queue nor a row of its table names it, or
 // if it is missing from a local data path in which this process finds the file that spans.

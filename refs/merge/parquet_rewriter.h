@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "refs/merge/data_folder.h"
+#include "objects/data_folder.h"
 #include "refs/merge/delete_file_rewriter.h"
 
 namespace varve {

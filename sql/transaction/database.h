@@ -34,7 +34,7 @@ struct Lake {
   std::string schema;   // as clients call it
   uint32_t number = 0;  // system_context.h: for oids
   std::shared_ptr<Catalog> catalog;
-  std::shared_ptr<CommitTurn> turn = std::make_shared<CommitTurn>();
+  std::shared_ptr<CommitTurn> turn{catalog, &catalog->listener<CommitTurn>()};
   std::shared_ptr<SequenceNumbers> sequences = std::make_shared<SequenceNumbers>();
   // What pg_catalog says of it.
   std::shared_ptr<LakeDescriptionCache> description = std::make_shared<LakeDescriptionCache>();

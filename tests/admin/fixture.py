@@ -61,6 +61,11 @@ class Server:
                 return error.pgcode
             return cursor.fetchall() if cursor.description else []
 
+    def metrics(self):
+        with contextlib.closing(http.client.HTTPConnection(self.http)) as connection:
+            connection.request("GET", "/metrics")
+            return connection.getresponse().read().decode()
+
     def api(self, path, body=None, user="admin"):
         """The status and the JSON of a GET, or of a POST if there is a body."""
         headers = {"Content-Type": "application/json",

@@ -645,6 +645,8 @@ TEST_F(Crash, KilledAtEveryFailpointACatalogIsWhole) {
   constexpr uint64_t kPasses = 3;
   SnapshotId commits = 0;
   for (const Failpoint& failpoint : kFailpoints) {
+    // They need a server and its worker: tests/admin/maintenance_test.py.
+    if (failpoint.name.starts_with("fold/") || failpoint.name.starts_with("delete/")) continue;
     const auto& works = FailpointWorks();
     const auto work = std::find_if(works.begin(), works.end(), [&](const FailpointWork& w) {
       return failpoint.name.starts_with(w.prefix);

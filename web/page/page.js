@@ -217,7 +217,8 @@ async function showSessions() {
 }
 
 const views = {tables: showTables, table: showTable, view: showView, changes: showChanges, snapshots: showSnapshots,
-  branches: showBranches, diff: showDiff, retention: showRetention, storage: showStorage, sessions: showSessions};
+  branches: showBranches, diff: showDiff, retention: showRetention, maintenance: showMaintenance,
+  storage: showStorage, sessions: showSessions};
 const tabs = {table: 'tables', view: 'tables', diff: 'branches'};  // of the views that have none of their own
 
 // --- Moving about ---

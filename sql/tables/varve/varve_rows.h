@@ -20,6 +20,7 @@ struct VarveRows {
 
 std::span<const VarveRows> HistoryRows();  // history_rows.cc: snapshots, files, pins, audit
 std::span<const VarveRows> StorageRows();  // storage_rows.cc: relations, packs, memrowsets, metrics
+std::span<const VarveRows> MaintenanceRows();  // maintenance_rows.cc
 
 // The table function changes: what was committed after one snapshot, up to another.
 inline constexpr std::string_view kChangeColumns =

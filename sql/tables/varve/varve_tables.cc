@@ -94,6 +94,7 @@ struct AllTables {
     }
     tables.push_back(kGuardRows);
     tables.push_back(kHealthRows);
+    std::ranges::copy(MaintenanceRows(), std::back_inserter(tables));
     std::vector<SystemRelation> relations;
     for (const VarveRows& table : tables) {
       relations.push_back(

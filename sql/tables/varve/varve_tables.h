@@ -6,6 +6,7 @@
 //   packs          the packs of the columnar files
 //   memrowsets     what was committed since the last flush
 //   pins, audit    what retention keeps, and what was done to history
+//   table_health, maintenance_log   what maintenance has to do, and has done
 //   held_files     scheduled files that may not be deleted yet, and why
 //   metrics        one figure a row
 //   settings, sessions

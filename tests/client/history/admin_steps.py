@@ -1,12 +1,14 @@
 """Steps that varve commands take on the running server."""
 
+import contextlib
 import json
+import re
 import signal
 import time
 
 from harness import CommandError
 from history import checks
-from history.lake import Mismatch, may_refuse, must_refuse
+from history.lake import Mismatch, Ref, may_refuse, must_refuse
 from history.model import Pin
 from history.steps import NotApplicable, pick, pick_table, step
 
@@ -15,6 +17,8 @@ MAX_LAKES = 3
 
 # These depend on which rows share a file, which the model does not know.
 MERGED_SINCE = "was merged since and holds rows"
+CANNOT_BE_CUT = "cannot be split: the table has (encrypted files|files with|files that were added|files outside)"
+NOT_FOLDED = "Parquet would change a value|has brought deleted rows back"
 INLINED_TOO_WIDE = "flush them first in DuckDB"
 BUILT_UPON = "depends on it"
 CLEANED_UP_SINCE = "such as a clean-up, has changed|was dropped since"
@@ -30,9 +34,20 @@ def returns_undated_rows(lake, before):
         f"SELECT begin_snapshot FROM {source} WHERE begin_snapshot > {before}" for source in sources)))
 
 
+@contextlib.contextmanager
+def cutting(lake, snapshot, refusal):
+    """For a command that needs the files of a snapshot. If a clean-up has deleted them, the server cuts others."""
+    is_deleted = snapshot < lake.model.cleaned_up_at
+    try:
+        with may_refuse(*[refusal if isinstance(lake, Ref) else CANNOT_BE_CUT] * is_deleted):
+            yield
+    finally:
+        folds = lake.query_catalog("SELECT snapshot_id FROM ducklake_snapshot_changes WHERE commit_message = 'Fold'")
+        lake.model.advance(max([lake.model.head, *(fold for fold, in folds)]), lake.model.now)
+
+
 def restore(lake, snapshot, state, *arguments):
-    """The files that later commits have replaced are needed, and a clean-up deletes them."""
-    with may_refuse(INLINED_TOO_WIDE, *[MERGED_SINCE] * (snapshot < lake.model.cleaned_up_at)):
+    with cutting(lake, snapshot, MERGED_SINCE), may_refuse(INLINED_TOO_WIDE):
         lake.varve(*arguments)
     before = lake.model.head
     lake.committed(state)
@@ -183,6 +198,19 @@ def expire(lake, rng):
         lake.varve("expire", snapshot)
     lake.model.expire([snapshot])
     lake.model.excise()
+
+
+@step(5)
+def fold(lake, rng):
+    """The server's own maintenance."""
+    if not lake.model.now.tables:
+        raise NotApplicable
+    try:
+        lake.varve("maintenance", "apply", pick_table(rng, lake.model.now)[1].path)
+    except CommandError as error:
+        if error.code != 1 or not re.search(NOT_FOLDED, error.message):
+            raise
+    lake.committed(lake.model.now)
 
 
 @step(2)

@@ -43,9 +43,8 @@ def create_branch(lake, rng):
 
 @step(3)
 def create_tag(lake, rng):
-    """The files that a later commit has replaced are needed for the tag, and a clean-up deletes them."""
     snapshot = pick(rng, lake.model.retained()[-rng.choice([3, 8, 100]):])
-    with may_refuse("cannot be tagged") if snapshot < lake.model.cleaned_up_at else may_refuse():
+    with admin_steps.cutting(lake, snapshot, "cannot be tagged"):
         tag = create(lake, "tag", snapshot, f"--at={snapshot}")
     checks.check_nothing_later(tag)
 

@@ -54,6 +54,10 @@ MIXES = [
     # Rows are inlined after columns have changed without inlining, or by a restore.
     ["add_column", "drop_column", "rename_column", "widen_column", "add_field", "update", "flush", "retract",
      *["restore_table"] * 2, *["insert_inlined"] * 2, *["start_inlining", "stop_inlining"] * 10],
+    # The server folds what clients write, alter and compact, and cuts it again for restores and tags.
+    ["insert_inlined", "insert_file", "delete", "update", "transaction", "widen_column", "add_column", "drop_column",
+     "partition", "sort", "merge", "flush", "gc", "excise", "drop_table", "undrop_table", "create_tag", "drop_ref",
+     *["restore_table", "clean_up"] * 2, *["fold"] * 3],
 ]
 
 

@@ -1,14 +1,18 @@
-#include "refs/merge/data_folder.h"
+#include "objects/data_folder.h"
 
 #include <fcntl.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <filesystem>
 #include <optional>
+#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_split.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -61,6 +65,24 @@ class BucketFolder : public DataFolder {
   absl::Status Remove(std::string_view path) override {
     VARVE_ASSIGN_OR_RETURN(const std::string_view key, KeyOf(path));
     return bucket_->Delete(key);
+  }
+
+  absl::Status Download(std::string_view path, const std::string& file) override {
+    VARVE_ASSIGN_OR_RETURN(const std::string_view key, KeyOf(path));
+    return bucket_->Download(key, file);
+  }
+
+  absl::Status Upload(const std::string& file, std::string_view path,
+                      std::string_view /*model*/) override {
+    VARVE_ASSIGN_OR_RETURN(const std::string_view key, KeyOf(path));
+    return bucket_->Upload(key, file);
+  }
+
+  absl::StatusOr<std::vector<std::string>> List() override {
+    VARVE_ASSIGN_OR_RETURN(std::vector<std::string> paths,
+                           bucket_->List(std::string_view(root_).substr(bucket_url_size_ + 1)));
+    for (std::string& path : paths) path.insert(0, root_, 0, bucket_url_size_ + 1);
+    return paths;
   }
 
  private:
@@ -125,13 +147,33 @@ absl::Status CopyPermissions(const struct stat& model, const OpenFile& file,
              : FileError("set the permissions of", path);
 }
 
-absl::Status WriteAndSync(const OpenFile& file, std::string_view bytes, std::string_view path) {
+absl::Status WriteBytes(const OpenFile& file, std::string_view bytes, std::string_view path) {
   while (!bytes.empty()) {
     const ssize_t written = ::write(file.get(), bytes.data(), bytes.size());
     if (written < 0 && errno != EINTR) return FileError("write", path);
     if (written > 0) bytes.remove_prefix(static_cast<size_t>(written));
   }
-  return ::fsync(file.get()) == 0 ? absl::OkStatus() : FileError("sync", path);
+  return absl::OkStatus();
+}
+
+absl::Status CopyBytes(const OpenFile& from, const OpenFile& to, std::string_view path) {
+  constexpr size_t kPiece = size_t{1} << 26;
+  while (true) {
+    const ssize_t count = ::sendfile(to.get(), from.get(), nullptr, kPiece);
+    if (count == 0) return absl::OkStatus();
+    if (count < 0 && errno != EINTR) return FileError("copy", path);
+  }
+}
+
+absl::Status MakeFolder(const OpenFile& parent, const std::string& name, std::string_view path) {
+  struct stat facts {};
+  if (::fstat(parent.get(), &facts) != 0) return FileError("examine the folder of", path);
+  if (::mkdirat(parent.get(), name.c_str(), S_IRWXU) != 0) {
+    return errno == EEXIST ? absl::OkStatus() : FileError("create the folder of", path);
+  }
+  VARVE_ASSIGN_OR_RETURN(const OpenFile folder, OpenEntry(parent, name, path));
+  VARVE_RETURN_IF_ERROR(CopyPermissions(facts, folder, path));
+  return ::fsync(parent.get()) == 0 ? absl::OkStatus() : FileError("sync", path);
 }
 
 class LocalFolder : public DataFolder {
@@ -151,27 +193,50 @@ class LocalFolder : public DataFolder {
     return bytes;
   }
 
-  // Written under its own name: what a crash leaves is an orphan that DuckLake's clean-up knows.
   absl::Status Create(std::string_view path, std::string_view bytes,
                       std::string_view model) override {
-    struct stat facts {};
-    VARVE_RETURN_IF_ERROR(OpenRegular(model, &facts).status());
-    VARVE_ASSIGN_OR_RETURN(const Place place, Find(path));
-    const OpenFile file(::openat(place.folder.get(), place.name.c_str(),
-                                 O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
-    if (!file.is_open()) return errno == EEXIST ? NameIsTaken(path) : FileError("create", path);
-    absl::Status status = CopyPermissions(facts, file, path);
-    if (status.ok()) status = WriteAndSync(file, bytes, path);
-    if (status.ok() && ::fsync(place.folder.get()) != 0) status = FileError("sync", path);
-    if (!status.ok()) ::unlinkat(place.folder.get(), place.name.c_str(), 0);
-    return status;
+    return Write(path, model, [&](const OpenFile& file) { return WriteBytes(file, bytes, path); });
   }
 
   absl::Status Remove(std::string_view path) override {
-    VARVE_ASSIGN_OR_RETURN(const Place place, Find(path));
-    return ::unlinkat(place.folder.get(), place.name.c_str(), 0) == 0 || errno == ENOENT
+    const absl::StatusOr<Place> place = Find(path);
+    if (absl::IsNotFound(place.status()) && ::access(LocalRoot().c_str(), F_OK) == 0) {
+      return absl::OkStatus();
+    }
+    VARVE_RETURN_IF_ERROR(place.status());
+    return ::unlinkat(place->folder.get(), place->name.c_str(), 0) == 0 || errno == ENOENT
                ? absl::OkStatus()
                : FileError("remove", path);
+  }
+
+  absl::Status Download(std::string_view path, const std::string& file) override {
+    struct stat facts {};
+    VARVE_ASSIGN_OR_RETURN(const OpenFile from, OpenRegular(path, &facts));
+    const OpenFile to(
+        ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR));
+    return to.is_open() ? CopyBytes(from, to, path) : FileError("create", file);
+  }
+
+  absl::Status Upload(const std::string& file, std::string_view path,
+                      std::string_view model) override {
+    const OpenFile from(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!from.is_open()) return FileError("open", file);
+    return Write(path, model, [&](const OpenFile& to) { return CopyBytes(from, to, path); });
+  }
+
+  absl::StatusOr<std::vector<std::string>> List() override {
+    const std::string root = LocalRoot();
+    std::vector<std::string> paths;
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator entry(root, error), end;
+         !error && entry != end; entry.increment(error)) {
+      std::error_code is_gone;
+      if (std::filesystem::is_regular_file(entry->symlink_status(is_gone))) {
+        paths.push_back(root_ + entry->path().string().substr(root.size()));
+      }
+    }
+    if (error) return absl::ErrnoToStatus(error.value(), StrCat("cannot list '", root_, "'"));
+    return paths;
   }
 
  private:
@@ -180,13 +245,39 @@ class LocalFolder : public DataFolder {
     std::string name;
   };
 
+  std::string LocalRoot() const {
+    return root_.substr(root_.starts_with(kFileScheme) ? kFileScheme.size() : 0);
+  }
+
+  // Written under its own name: what a crash leaves is an orphan that DuckLake's clean-up knows.
+  absl::Status Write(std::string_view path, std::string_view model,
+                     absl::FunctionRef<absl::Status(const OpenFile&)> fill) const {
+    struct stat facts {};
+    if (!model.empty()) VARVE_RETURN_IF_ERROR(OpenRegular(model, &facts).status());
+    VARVE_ASSIGN_OR_RETURN(const Place place, Find(path, /*makes_folders=*/model.empty()));
+    if (model.empty()) {
+      if (::fstat(place.folder.get(), &facts) != 0) return FileError("examine the folder of", path);
+      facts.st_mode &= DEFFILEMODE;
+    }
+    const OpenFile file(::openat(place.folder.get(), place.name.c_str(),
+                                 O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
+    if (!file.is_open()) return errno == EEXIST ? NameIsTaken(path) : FileError("create", path);
+    absl::Status status = CopyPermissions(facts, file, path);
+    if (status.ok()) status = fill(file);
+    if (status.ok() && (::fsync(file.get()) != 0 || ::fsync(place.folder.get()) != 0)) {
+      status = FileError("sync", path);
+    }
+    if (!status.ok()) ::unlinkat(place.folder.get(), place.name.c_str(), 0);
+    return status;
+  }
+
   // Goes folder by folder, so that no link can be put in the way after a check.
-  absl::StatusOr<Place> Find(std::string_view path) const {
+  absl::StatusOr<Place> Find(std::string_view path, bool makes_folders = false) const {
     VARVE_ASSIGN_OR_RETURN(std::vector<std::string> names, NamesBelow(root_, path));
-    const std::string root = root_.substr(root_.starts_with(kFileScheme) ? kFileScheme.size() : 0);
-    OpenFile folder(::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    OpenFile folder(::open(LocalRoot().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!folder.is_open()) return FileError("open the data path", root_);
     for (size_t i = 0; i + 1 < names.size(); ++i) {
+      if (makes_folders) VARVE_RETURN_IF_ERROR(MakeFolder(folder, names[i], path));
       VARVE_ASSIGN_OR_RETURN(folder, OpenEntry(folder, names[i], path));
     }
     return Place{.folder = std::move(folder), .name = std::move(names.back())};

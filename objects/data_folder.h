@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "objects/object_store.h"
@@ -34,6 +35,15 @@ class DataFolder {
                               std::string_view model) = 0;
   // Nothing happens if there is no such file.
   virtual absl::Status Remove(std::string_view path) = 0;
+
+  // These go through in pieces. `file` is on this machine.
+  virtual absl::Status Download(std::string_view path, const std::string& file) = 0;
+  // Like Create, for a name that nobody else uses. Without a model, the file and any folder that is
+  // missing get the permissions of the folder around them.
+  virtual absl::Status Upload(const std::string& file, std::string_view path,
+                              std::string_view model) = 0;
+  // The full paths of all files. Symbolic links are left out.
+  virtual absl::StatusOr<std::vector<std::string>> List() = 0;
 };
 
 }  // namespace varve

@@ -1,0 +1,63 @@
+// Keeps the recent writers of a table out of transactions while the server replaces its files.
+//
+// A DELETE or UPDATE that has read the old files fails if they are replaced before it commits. So
+// the server closes the gate, waits for those writers' open transactions, commits and reopens it.
+// Nothing depends on the gate for its correctness: a transaction that escapes it is refused.
+//
+// Thread-safety: the gate from any thread; GatePasses from its session's. Ownership: of the catalog
+// (Catalog::listener); passes and closures may outlive it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "catalog/catalog.h"
+#include "catalog/commit_listener.h"
+#include "catalog/row_transaction.h"
+
+namespace varve {
+
+class WriterGate : public CommitListener {
+ public:
+  static constexpr absl::Duration kLongestDrain = absl::Seconds(2);
+  static constexpr absl::Duration kLongestHold = absl::Milliseconds(2'400);
+
+  struct State;
+  // Reopens the gate when its last copy goes.
+  using Closure = std::shared_ptr<const void>;
+
+  WriterGate();
+
+  // Null: a writer of the table is still in a transaction after kLongestDrain. Nobody is held if
+  // that is foreseeable. Requires: the gate is open.
+  Closure Close(int64_t table);
+
+ private:
+  friend class GatePasses;
+  const std::shared_ptr<State> state_;
+};
+
+// One session's standing at the gates of the lakes that it has written to.
+class GatePasses {
+ public:
+  GatePasses() = default;
+  ~GatePasses();
+  GatePasses(const GatePasses&) = delete;
+  GatePasses& operator=(const GatePasses&) = delete;
+
+  // The session is about to commit these changes.
+  void NoteWrites(const Catalog& catalog, const RowTransaction& rows);
+  // Whether it may begin a transaction now. If not, `wake` is called when it may.
+  bool TryEnter(const std::function<void()>& wake);
+  void NoteBegin();
+  // A client that has lost the race for a snapshot id keeps what it has read, so it stays inside.
+  void NoteEnd(bool will_retry);
+
+ private:
+  std::vector<std::shared_ptr<WriterGate::State>> gates_;
+};
+
+}  // namespace varve

@@ -1,0 +1,27 @@
+// Deletes files from a lake's data path: scheduled ones, and orphans.
+//
+// Thread-safety: one at a time for a catalog (MaintenanceJournal::BeginRun).
+#pragma once
+
+#include <functional>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "catalog/catalog.h"
+#include "maintenance/journal.h"
+
+namespace varve {
+
+// Deletes the files below the data path that were scheduled before `older_than` and are not held
+// (catalog/upkeep/deletion_queue.h), each before its row. Counts them in `event`.
+absl::Status DeleteScheduledFiles(Catalog* catalog, absl::Time older_than,
+                                  const std::function<bool()>& is_cancelled,
+                                  MaintenanceEvent* event);
+
+// Counts the files named ducklake-* below the data path that neither the lake nor a ref knows. With
+// `deletes`, removes those that a scan of this process found at least three days before `now`.
+// FailedPrecondition: that would be over a tenth of all files, so the path may be shared.
+absl::Status ScanForOrphans(const Catalog& catalog, bool deletes, absl::Time now,
+                            MaintenanceEvent* event);
+
+}  // namespace varve

@@ -1,0 +1,342 @@
+#include "maintenance/fold.h"
+
+#include <cassert>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/time/clock.h"
+#include "base/failpoint.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/commit_queue.h"
+#include "catalog/commit_turn.h"
+#include "catalog/retained.h"
+#include "lake/commit/writer_gate.h"
+#include "maintenance/fold_commit.h"
+#include "maintenance/fold_inputs.h"
+#include "maintenance/lake_folder.h"
+#include "maintenance/worker_process.h"
+#include "refs/lifecycle.h"
+
+namespace varve {
+namespace {
+
+constexpr absl::Duration kAfterRejection = absl::Hours(1);
+constexpr int kGateAttempts = 3;
+constexpr absl::Duration kBetweenGateAttempts = absl::Seconds(1);
+constexpr int kCommitAttempts = 8;
+// Inputs, outputs and what DuckDB spills, in sizes of the inputs.
+constexpr uintmax_t kSpaceFactor = 4;
+
+class FoldJob {
+ public:
+  FoldJob(Catalog* catalog, const FoldPlan* plan, const std::function<bool()>* is_cancelled,
+          std::string scratch)
+      : catalog_(*catalog),
+        plan_(*plan),
+        is_cancelled_(*is_cancelled),
+        scratch_(std::move(scratch)),
+        view_(catalog->Current()) {}
+
+  absl::Status Run(const std::string& worker_program, MaintenanceEvent* event) {
+    VARVE_ASSIGN_OR_RETURN(directories_, TableDirectories::Load(view_.state()));
+    VARVE_ASSIGN_OR_RETURN(folder_, OpenLakeFolder(view_, directories_));
+    proto::FoldRequest request;
+    VARVE_RETURN_IF_ERROR(Prepare(request.mutable_job()));
+    VARVE_ASSIGN_OR_RETURN(worker_, WorkerProcess::Start(worker_program));
+    VARVE_ASSIGN_OR_RETURN(result_, worker_->Ask(request, is_cancelled_));
+    VARVE_RETURN_IF_ERROR(PostponeRejected());
+    carried_ = first_;
+    VARVE_RETURN_IF_ERROR(ScheduleOutputs());
+    VARVE_FAILPOINT("fold/scheduled");
+    absl::Status status = UploadOutputs();
+    VARVE_FAILPOINT("fold/uploaded");
+    if (status.ok()) status = Publish();
+    // After any other error the commit may have been written, so the queue has to decide.
+    if (absl::IsAborted(status)) DiscardOutputs().IgnoreError();
+    VARVE_RETURN_IF_ERROR(status);
+    VARVE_FAILPOINT("fold/committed");
+    Describe(event);
+    return absl::OkStatus();
+  }
+
+ private:
+  std::string Local(const std::string& name) const { return StrCat(scratch_, "/", name); }
+
+  absl::Status Download(const std::string& path, const std::string& name) {
+    if (is_cancelled_()) return absl::CancelledError("the fold was canceled");
+    const absl::Status status = folder_->Download(path, Local(name));
+    // The worker then rejects this input, and folds the others.
+    return absl::IsNotFound(status) ? absl::OkStatus() : status;
+  }
+
+  absl::Status CheckSpace() const {
+    uintmax_t needed = 0;
+    for (const auto& [number, file] : first_.files) needed += kSpaceFactor * file.data.bytes;
+    std::error_code error;
+    if (plan_.only_deletes || std::filesystem::space(scratch_, error).available >= needed) {
+      return absl::OkStatus();
+    }
+    return absl::ResourceExhaustedError(
+        StrCat("the fold needs ", needed >> 20, " MB of free space in ", scratch_));
+  }
+
+  absl::Status Prepare(proto::FoldJob* job) {
+    if (!directories_.directories().contains(plan_.table)) {
+      return absl::AbortedError("the table is gone");
+    }
+    VARVE_ASSIGN_OR_RETURN(first_, ReadFoldInputs(view_, directories_, plan_, job));
+    VARVE_RETURN_IF_ERROR(CheckSpace());
+    directory_ = directories_.directories().at(plan_.table);
+    if (!first_.files.empty() && !plan_.only_deletes) {
+      const std::string& sibling = first_.files.begin()->second.data.path;
+      directory_ = sibling.substr(0, sibling.rfind('/') + 1);
+    }
+    VARVE_ASSIGN_OR_RETURN(const NearestSnapshots oldest,
+                           NearestRetained(*view_.state(), 0, absl::Now()));
+    job->set_folder(scratch_);
+    job->set_directory(directory_);
+    job->set_only_deletes(plan_.only_deletes);
+    job->set_oldest_snapshot(static_cast<int64_t>(oldest.above.value_or(0)));
+    if (plan_.cut.has_value()) job->set_cut(static_cast<int64_t>(*plan_.cut));
+    if (plan_.sorts) {
+      VARVE_ASSIGN_OR_RETURN(const auto sort_keys, ReadSortKeys(view_, plan_.table));
+      job->mutable_sort_keys()->Add(sort_keys.begin(), sort_keys.end());
+    }
+    job->mutable_copy_options()->insert(plan_.policy.copy_options.begin(),
+                                        plan_.policy.copy_options.end());
+    for (const auto& [number, file] : first_.files) {
+      if (plan_.only_deletes) continue;
+      VARVE_RETURN_IF_ERROR(Download(file.data.path, job->inputs(number).file()));
+    }
+    return AddDeletes(first_, nullptr, job->mutable_deletes());
+  }
+
+  absl::Status AddDeletesOfFile(const TableFile& file, proto::FoldDeletes* deletes) {
+    if (!file.is_live()) deletes->set_end(static_cast<int64_t>(file.data.end));
+    for (const StoredFile& stored : file.delete_files) {
+      const auto [name, is_new] = delete_files_.try_emplace(
+          stored.path, StrCat("deletes-", delete_files_.size(), ".parquet"));
+      if (is_new) VARVE_RETURN_IF_ERROR(Download(stored.path, name->second));
+      proto::FoldDeletes::File& sent = *deletes->add_files();
+      sent.set_file(name->second);
+      sent.set_begin(static_cast<int64_t>(stored.begin));
+      if (!IsCurrent(stored.end)) sent.set_end(static_cast<int64_t>(stored.end));
+    }
+    for (const InlinedDelete& row : file.inlined_deletes) {
+      deletes->add_positions(row.position);
+      deletes->add_snapshots(static_cast<int64_t>(row.begin));
+    }
+    return absl::OkStatus();
+  }
+
+  // Those of the inputs that have any or, given `before`, that have other ones than then.
+  absl::Status AddDeletes(const FoldInputs& inputs, const FoldInputs* before,
+                          google::protobuf::RepeatedPtrField<proto::FoldDeletes>* all) {
+    const auto add = [&](int32_t number, proto::FoldDeletes deletes) {
+      if (before == nullptr && deletes.ByteSizeLong() == 0) return;
+      deletes.set_input(number);
+      all->Add(std::move(deletes));
+    };
+    for (const auto& [number, file] : inputs.files) {
+      if (before != nullptr && file == before->files.at(number)) continue;
+      proto::FoldDeletes deletes;
+      VARVE_RETURN_IF_ERROR(AddDeletesOfFile(file, &deletes));
+      add(number, std::move(deletes));
+    }
+    if (before != nullptr && inputs.inlined_rows == before->inlined_rows) return absl::OkStatus();
+    proto::FoldDeletes ends;
+    for (size_t i = 0; i < inputs.inlined_rows.size(); ++i) {
+      if (IsCurrent(inputs.inlined_rows[i].end)) continue;
+      ends.add_positions(static_cast<int64_t>(i));
+      ends.add_snapshots(static_cast<int64_t>(inputs.inlined_rows[i].end));
+    }
+    add(inputs.inlined_input, std::move(ends));
+    return absl::OkStatus();
+  }
+
+  absl::Status PostponeRejected() {
+    std::string reason;
+    for (const auto& [number, why] : result_.rejected()) {
+      const bool is_inlined = number == first_.inlined_input;
+      reason = is_inlined ? StrCat("inlined rows: ", why) : StrCat("a data file: ", why);
+      catalog_.listener<MaintenanceJournal>().Postpone(
+          plan_.table,
+          is_inlined ? first_.inlined_relation->name : StrCat(first_.files.at(number).data.id),
+          reason, absl::Now() + kAfterRejection);
+      first_.Remove(number);
+    }
+    return first_.empty() ? absl::FailedPreconditionError(reason) : absl::OkStatus();
+  }
+
+  // `view_` is older than this commit, so clean-ups leave the files alone while the job lives.
+  absl::Status ScheduleOutputs() {
+    std::vector<ScheduledPath> paths;
+    for (const std::string& path : OutputPaths(result_, directory_)) {
+      paths.push_back(directories_.ToScheduled(path));
+      if (!paths.back().is_relative) {
+        return absl::FailedPreconditionError("the table's folder is outside the data path");
+      }
+    }
+    if (paths.empty()) return absl::OkStatus();
+    return catalog_.Commit(
+        {.prepare = [&](Commit& commit) { return ScheduleDiscardedFiles(&commit, paths); }});
+  }
+
+  absl::Status Upload(const std::string& name) {
+    const std::string model = first_.files.empty() ? "" : first_.files.begin()->second.data.path;
+    return folder_->Upload(Local(name), directory_ + name, model);
+  }
+
+  absl::Status UploadOutputs() {
+    for (const proto::FoldOutput& output : result_.outputs()) {
+      if (output.has_data()) VARVE_RETURN_IF_ERROR(Upload(output.data_name()));
+      if (output.has_deletes()) VARVE_RETURN_IF_ERROR(Upload(output.delete_name()));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status DiscardOutputs() {
+    const std::set<std::string> paths = OutputPaths(result_, directory_);
+    for (const std::string& path : paths) VARVE_RETURN_IF_ERROR(folder_->Remove(path));
+    RowTransaction rows(&catalog_);
+    VARVE_RETURN_IF_ERROR(Unschedule(paths, directories_, &rows).status());
+    return rows.Commit().status();
+  }
+
+  absl::StatusOr<FoldInputs> Reread(const ReadView& view) const {
+    VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
+                           TableDirectories::Load(view.state()));
+    const auto directory = directories.directories().find(plan_.table);
+    if (directory == directories.directories().end() ||
+        directory->second != directories_.directories().at(plan_.table)) {
+      return absl::AbortedError("the table has moved");
+    }
+    for (const auto& [name, ref] : *view.state()->refs) {
+      if (!ref->is_tag && ref->fork > view_.csn())
+        return absl::AbortedError("a branch was created");
+    }
+    return RereadFoldInputs(view, directories, plan_.table, first_);
+  }
+
+  bool IsCarried(const FoldInputs& inputs) const {
+    return inputs.files == carried_.files && inputs.inlined_rows == carried_.inlined_rows;
+  }
+
+  // Puts the deletes that were committed since the job began into the outputs' delete files.
+  absl::Status CarryDeletes() {
+    VARVE_ASSIGN_OR_RETURN(FoldInputs inputs, Reread(catalog_.Written()));
+    if (IsCarried(inputs)) return absl::OkStatus();
+    proto::FoldRequest request;
+    auto* const deletes = request.mutable_carry()->mutable_deletes();
+    VARVE_RETURN_IF_ERROR(AddDeletes(inputs, &first_, deletes));
+    const auto is_ended = [](const proto::FoldDeletes& of_input) { return of_input.has_end(); };
+    if (deletes->empty() || (plan_.only_deletes && std::ranges::any_of(*deletes, is_ended))) {
+      return absl::AbortedError("another commit has replaced some of the rows");
+    }
+    absl::StatusOr<proto::FoldResult> result = worker_->Ask(request, is_cancelled_);
+    if (!result.ok()) return absl::AbortedError(result.status().message());
+    result_ = *std::move(result);
+    for (const proto::FoldOutput& output : result_.outputs()) {
+      if (output.has_end()) continue;
+      VARVE_RETURN_IF_ERROR(folder_->Remove(directory_ + output.delete_name()));
+      if (output.has_deletes()) VARVE_RETURN_IF_ERROR(Upload(output.delete_name()));
+    }
+    carried_ = std::move(inputs);
+    return absl::OkStatus();
+  }
+
+  // false: another commit came first.
+  absl::StatusOr<bool> TryCommit() {
+    const CommitTurn::Token turn =
+        catalog_.listener<CommitTurn>().Take(CommitTurn::kLongestTurn, is_cancelled_);
+    if (turn == nullptr) return absl::AbortedError("the fold was canceled");
+    RowTransaction rows(&catalog_, RowTransaction::Base::kWritten);
+    VARVE_ASSIGN_OR_RETURN(const FoldInputs inputs, Reread(rows.base()));
+    if (!IsCarried(inputs)) return false;
+    // A new branch would inherit the inputs, and its creation does not take the turn.
+    const std::shared_ptr<const RefSet> refs = rows.base().state()->refs;
+    rows.AddCommitCheck([&refs](const CommitView& commit) {
+      return commit.before()->refs == refs ? absl::OkStatus() : absl::AbortedError("new refs");
+    });
+    const absl::Status status = CommitFold(catalog_,
+                                           {.directories = directories_,
+                                            .table = plan_.table,
+                                            .inputs = inputs,
+                                            .result = result_,
+                                            .directory = directory_},
+                                           &rows);
+    if (absl::IsAlreadyExists(status) || absl::IsAborted(status)) return false;
+    VARVE_RETURN_IF_ERROR(status);
+    return true;
+  }
+
+  absl::Status Publish() {
+    WriterGate::Closure closure;
+    for (int attempt = 0; closure == nullptr; ++attempt) {
+      if (attempt == kGateAttempts || is_cancelled_()) {
+        return absl::AbortedError("a writer of the table stays in a transaction");
+      }
+      if (attempt > 0) absl::SleepFor(kBetweenGateAttempts);
+      closure = catalog_.listener<WriterGate>().Close(plan_.table);
+    }
+    for (int attempt = 0; attempt < kCommitAttempts; ++attempt) {
+      VARVE_RETURN_IF_ERROR(CarryDeletes());
+      VARVE_ASSIGN_OR_RETURN(const bool is_committed, TryCommit());
+      if (is_committed) return absl::OkStatus();
+    }
+    return absl::AbortedError("other commits have come first");
+  }
+
+  void Describe(MaintenanceEvent* event) const {
+    size_t inlined_deletes = 0;
+    for (const auto& [number, file] : carried_.files) {
+      event->files_removed += (plan_.only_deletes ? 0 : 1) + std::ssize(file.delete_files);
+      inlined_deletes += file.inlined_deletes.size();
+    }
+    for (const proto::FoldOutput& output : result_.outputs()) {
+      event->files_written += (output.has_data() ? 1 : 0) + (output.has_deletes() ? 1 : 0);
+      event->bytes_written += output.data().bytes() + output.deletes().bytes();
+    }
+    event->detail = plan_.cut.has_value() ? StrCat("at snapshot ", *plan_.cut)
+                                          : StrCat("inlined rows: ", carried_.inlined_rows.size(),
+                                                   ", inlined deletes: ", inlined_deletes);
+  }
+
+  Catalog& catalog_;
+  const FoldPlan& plan_;
+  const std::function<bool()>& is_cancelled_;
+  const std::string scratch_;
+  const ReadView view_;
+  TableDirectories directories_;
+  std::unique_ptr<DataFolder> folder_;
+  std::unique_ptr<WorkerProcess> worker_;
+  std::string directory_;                            // of the outputs
+  std::map<std::string, std::string> delete_files_;  // local names, by path
+  FoldInputs first_;                                 // as in `view_`
+  FoldInputs carried_;                               // with the deletes that the outputs have
+  proto::FoldResult result_;
+};
+
+}  // namespace
+
+absl::Status RunFold(Catalog* catalog, const FoldPlan& plan, const std::string& worker_program,
+                     const std::function<bool()>& is_cancelled, MaintenanceEvent* event) {
+  assert(catalog->main() == nullptr && (!plan.files.empty() || plan.inlined.has_value()));
+  // Always the same folder, so that each job removes what a crash has left.
+  std::error_code error;
+  const std::string scratch = std::filesystem::absolute(catalog->path() + "/fold.tmp", error);
+  std::filesystem::remove_all(scratch, error);
+  if (!std::filesystem::create_directory(scratch, error)) {
+    return absl::ErrnoToStatus(error.value(), StrCat("cannot create ", scratch));
+  }
+  const absl::Cleanup remove = [&] { std::filesystem::remove_all(scratch, error); };
+  return FoldJob(catalog, &plan, &is_cancelled, scratch).Run(worker_program, event);
+}
+
+}  // namespace varve

@@ -1,0 +1,38 @@
+// The commit of a fold: a snapshot in which the outputs have the place of the inputs.
+//
+// Thread-safety: as the transaction.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "catalog/catalog.h"
+#include "catalog/row_transaction.h"
+#include "catalog/upkeep/file_paths.h"
+#include "maintenance/fold.pb.h"
+#include "maintenance/fold_inputs.h"
+
+namespace varve {
+
+struct FoldCommit {
+  const TableDirectories& directories;
+  int64_t table = 0;
+  const FoldInputs& inputs;  // as the transaction has them
+  const proto::FoldResult& result;
+  std::string directory;  // of the outputs
+};
+
+// Erases and schedules the inputs, adds and unschedules the outputs, and commits through the
+// pipeline. Aborted: an output is no longer scheduled, so a clean-up may have deleted it.
+absl::Status CommitFold(const Catalog& catalog, const FoldCommit& fold, RowTransaction* rows);
+
+// Takes these full paths out of the deletion queue. Returns how many of them it has found.
+absl::StatusOr<size_t> Unschedule(const std::set<std::string>& paths,
+                                  const TableDirectories& directories, RowTransaction* rows);
+
+// Those of all files that the result may get.
+std::set<std::string> OutputPaths(const proto::FoldResult& result, const std::string& directory);
+
+}  // namespace varve

@@ -1,0 +1,186 @@
+#include "maintenance/fold_inputs.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/commit_view.h"
+#include "lake/inlined_columns.h"
+
+namespace varve {
+namespace {
+
+// They pass through the server's memory. The next job takes the rest.
+constexpr size_t kMostInlinedBytes = size_t{32} << 20;
+constexpr size_t kMostInlinedRows = 100'000;
+
+absl::Status InputHasChanged() {
+  return absl::AbortedError("another commit has replaced some of the rows");
+}
+
+void AddColumns(const std::vector<ShapeColumn>& shape, int64_t parent,
+                google::protobuf::RepeatedPtrField<proto::FoldColumn>* columns) {
+  for (const ShapeColumn& of_shape : shape) {
+    if (of_shape.parent != parent || of_shape.id <= parent) continue;
+    proto::FoldColumn& column = *columns->Add();
+    column.set_id(of_shape.id);
+    column.set_name(of_shape.name);
+    column.set_type(of_shape.type);
+    AddColumns(shape, of_shape.id, column.mutable_fields());
+  }
+}
+
+absl::StatusOr<std::vector<size_t>> StoredColumnsOf(const RelationSchema& relation,
+                                                    const proto::FoldInput& input) {
+  std::vector<size_t> positions;
+  for (const proto::FoldColumn& column : input.columns()) {
+    const std::optional<size_t> position = relation.columns.Find(column.name());
+    if (!position.has_value() || !relation.in_payload[*position] ||
+        (column.type() == "blob" &&
+         relation.columns.column(*position).type.kind() != TypeKind::kBlob)) {
+      return absl::FailedPreconditionError(
+          StrCat(relation.name, " does not have column ", column.name(), " as DuckDB stores it"));
+    }
+    positions.push_back(*position);
+  }
+  return positions;
+}
+
+absl::Status ReadInlinedInput(const ReadView& view, const FoldPlan& plan, proto::FoldInput* input,
+                              FoldInputs* inputs) {
+  const RelationRef relation = view.relations().FindByName(plan.inlined->relation->name);
+  if (relation != plan.inlined->relation) return InputHasChanged();
+  inputs->inlined_relation = relation;
+  AddColumns(plan.inlined->columns, -1, input->mutable_columns());
+  VARVE_ASSIGN_OR_RETURN(const std::vector<size_t> positions, StoredColumnsOf(*relation, *input));
+  size_t bytes = 0;
+  const auto add = [&](const VisitedRow& row) {
+    if (row.begin() <= plan.inlined_after) return false;
+    inputs->inlined_rows.push_back({std::string(row.version().handle), row.begin(), row.end()});
+    proto::FoldInlinedRow& sent = *input->add_inlined_rows();
+    sent.set_row_id(row.Key(0));
+    sent.set_begin(static_cast<int64_t>(row.begin()));
+    for (const size_t position : positions) {
+      proto::FoldInlinedRow::Value& value = *sent.add_values();
+      if (row.Value(position).is_null()) continue;
+      value.set_text(TextOfInlined(relation->columns.column(position).type, row.Value(position)));
+    }
+    bytes += sent.SpaceUsedLong();
+    return bytes >= kMostInlinedBytes || inputs->inlined_rows.size() >= kMostInlinedRows;
+  };
+  VARVE_RETURN_IF_ERROR(
+      CommitView(view.state())
+          .AnyRow(CommitView::Side::kBefore, relation->id, {}, VersionSet::kBoth, add)
+          .status());
+  if (inputs->inlined_rows.empty()) return InputHasChanged();
+  input->set_rows(std::ssize(inputs->inlined_rows));
+  input->set_begin(static_cast<int64_t>(plan.inlined_after));
+  input->set_partial_max(static_cast<int64_t>(view.last_snapshot()));
+  return absl::OkStatus();
+}
+
+absl::Status RereadInlinedRows(const ReadView& view, FoldInputs* inputs) {
+  if (view.relations().FindByName(inputs->inlined_relation->name) != inputs->inlined_relation) {
+    return InputHasChanged();
+  }
+  std::map<std::pair<std::string_view, SnapshotId>, InlinedVersion*> unseen;
+  for (InlinedVersion& row : inputs->inlined_rows) unseen[{row.handle, row.begin}] = &row;
+  VARVE_RETURN_IF_ERROR(
+      CommitView(view.state())
+          .ForEachRow(CommitView::Side::kBefore, inputs->inlined_relation->id, {},
+                      VersionSet::kBoth, [&](const VisitedRow& row) {
+                        const auto found = unseen.find({row.version().handle, row.begin()});
+                        if (found == unseen.end()) return absl::OkStatus();
+                        InlinedVersion& known = *found->second;
+                        // Only a delete may have written the row since it was read.
+                        const bool is_same = row.version().csn <= inputs->csn ||
+                                             (IsCurrent(known.end) && !row.is_live());
+                        if (!is_same) return InputHasChanged();
+                        known.end = row.end();
+                        unseen.erase(found);
+                        return absl::OkStatus();
+                      }));
+  return unseen.empty() ? absl::OkStatus() : InputHasChanged();
+}
+
+}  // namespace
+
+void FoldInputs::Remove(int32_t input) {
+  files.erase(input);
+  if (input == inlined_input) inlined_rows.clear();
+}
+
+absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirectories& directories,
+                                          const FoldPlan& plan, proto::FoldJob* job) {
+  VARVE_ASSIGN_OR_RETURN(auto files, ReadTableFiles(view, directories, plan.table));
+  FoldInputs inputs{.csn = view.csn()};
+  const auto add_input = [&] {
+    const std::string name = StrCat("input-", job->inputs_size(), ".parquet");
+    job->add_inputs()->set_file(name);
+    return job->inputs_size() - 1;
+  };
+  for (const int64_t id : plan.files) {
+    const auto found = files.find(id);
+    if (found == files.end() || !found->second.obstacle.empty() ||
+        !(found->second.is_live() || plan.cut.has_value())) {
+      return InputHasChanged();
+    }
+    const int32_t number = add_input();
+    const TableFile& file = inputs.files[number] = std::move(found->second);
+    proto::FoldInput& input = *job->mutable_inputs(number);
+    input.set_path(file.data.path);
+    input.set_rows(file.data.rows);
+    input.set_begin(static_cast<int64_t>(file.data.begin));
+    input.set_partial_max(static_cast<int64_t>(file.data.partial_max.value_or(0)));
+    if (file.row_id_start.has_value()) input.set_row_id_start(*file.row_id_start);
+  }
+  if (plan.inlined.has_value()) {
+    inputs.inlined_input = add_input();
+    VARVE_RETURN_IF_ERROR(
+        ReadInlinedInput(view, plan, job->mutable_inputs(inputs.inlined_input), &inputs));
+  }
+  return inputs;
+}
+
+absl::StatusOr<FoldInputs> RereadFoldInputs(const ReadView& view,
+                                            const TableDirectories& directories, int64_t table,
+                                            const FoldInputs& first) {
+  VARVE_ASSIGN_OR_RETURN(auto files, ReadTableFiles(view, directories, table));
+  FoldInputs inputs = first;
+  for (auto& [number, file] : inputs.files) {
+    const auto found = files.find(file.data.id);
+    if (found == files.end() || !found->second.obstacle.empty()) return InputHasChanged();
+    if (file.is_live()) file.data.end = found->second.data.end;
+    file.delete_files = std::move(found->second.delete_files);
+    file.inlined_deletes = std::move(found->second.inlined_deletes);
+    if (file.data != found->second.data) return InputHasChanged();
+  }
+  if (!inputs.inlined_rows.empty()) VARVE_RETURN_IF_ERROR(RereadInlinedRows(view, &inputs));
+  return inputs;
+}
+
+absl::StatusOr<std::vector<std::string>> ReadSortKeys(const ReadView& view, int64_t table) {
+  const CommitView lake(view.state());
+  std::vector<std::string> keys;
+  const auto add_key = [&](const VisitedRow& key) {
+    if (key.Text("dialect") != "duckdb") {
+      return absl::FailedPreconditionError("its sort order is not in DuckDB's dialect");
+    }
+    keys.push_back(StrCat(
+        "(", key.Text("expression"), ")", key.Text("sort_direction") == "DESC" ? " DESC" : " ASC",
+        key.Text("null_order") == "NULLS_FIRST" ? " NULLS FIRST" : " NULLS LAST"));
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(lake.ForEachRow(
+      CommitView::Side::kBefore, kSortInfo, {}, VersionSet::kLive, [&](const VisitedRow& order) {
+        return order.Int("table_id") != table
+                   ? absl::OkStatus()
+                   : lake.ForEachRow(CommitView::Side::kBefore, kSortExpression, {order.Key(0)},
+                                     VersionSet::kLive, add_key);
+      }));
+  return keys;
+}
+
+}  // namespace varve

@@ -1,0 +1,52 @@
+// The inputs of a fold as one state of the catalog has them, and as the worker is told of them.
+//
+// Thread-safety: value types and free functions.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "catalog/read_view.h"
+#include "catalog/upkeep/file_paths.h"
+#include "maintenance/fold.pb.h"
+#include "maintenance/fold_plan.h"
+#include "maintenance/table_files.h"
+
+namespace varve {
+
+struct InlinedVersion {
+  std::string handle;
+  SnapshotId begin = 0;
+  SnapshotId end = kNoEnd;
+
+  friend bool operator==(const InlinedVersion&, const InlinedVersion&) = default;
+};
+
+struct FoldInputs {
+  Csn csn = 0;                         // at which they were first read
+  std::map<int32_t, TableFile> files;  // by their number in the job
+  int32_t inlined_input = -1;          // likewise
+  RelationRef inlined_relation;
+  std::vector<InlinedVersion> inlined_rows;
+
+  bool empty() const { return files.empty() && inlined_rows.empty(); }
+  void Remove(int32_t input);
+};
+
+// Adds the inputs to `job`, without their deletes. Aborted: a planned file is gone.
+absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirectories& directories,
+                                          const FoldPlan& plan, proto::FoldJob* job);
+
+// The same inputs with the deletes that they have in a later state. Aborted: anything else of them
+// has changed.
+absl::StatusOr<FoldInputs> RereadFoldInputs(const ReadView& view,
+                                            const TableDirectories& directories, int64_t table,
+                                            const FoldInputs& first);
+
+// The table's sort order, as items of ORDER BY.
+absl::StatusOr<std::vector<std::string>> ReadSortKeys(const ReadView& view, int64_t table);
+
+}  // namespace varve

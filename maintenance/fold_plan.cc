@@ -1,0 +1,331 @@
+#include "maintenance/fold_plan.h"
+
+#include <algorithm>
+#include <array>
+#include <cassert>
+#include <map>
+#include <set>
+#include <span>
+#include <utility>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/catalog_state.h"
+#include "catalog/commit_view.h"
+#include "lake/table_statistics.h"
+#include "maintenance/journal.h"
+#include "maintenance/reserved_names.h"
+
+namespace varve {
+namespace {
+
+constexpr size_t kFilesPerFold = 12;
+constexpr size_t kMostInputs = 1'000;
+constexpr int64_t kSizeClassFactor = 8;
+constexpr size_t kSizeClasses = 4;
+constexpr int64_t kMostInlined = 1'000;  // rows, or deletes
+constexpr absl::Duration kLongestInlined = absl::Minutes(10);
+
+using FileList = std::vector<const TableFile*>;
+
+// Files that can be folded together.
+struct FoldGroup {
+  std::array<FileList, kSizeClasses> by_size;  // the largest first
+  FileList mostly_deleted;
+  std::vector<InlinedRows> inlined;
+  bool is_inlined_due = false;
+};
+using FoldGroupKey = std::pair<FilePartition, SnapshotId>;
+
+// The last snapshot up to `snapshot` that changed the table's columns.
+SnapshotId LastColumnChange(const ColumnHistories& columns, SnapshotId snapshot) {
+  SnapshotId last = 0;
+  for (const auto& [id, column] : columns) {
+    for (const ColumnHistory::Version& version : column.versions) {
+      for (const SnapshotId change : {version.interval.begin, version.interval.end}) {
+        if (change <= snapshot) last = std::max(last, change);
+      }
+    }
+  }
+  return last;
+}
+
+std::string ObstacleOfColumns(const ColumnHistories& columns) {
+  for (const auto& [id, column] : columns) {
+    for (const ColumnHistory::Version& version : column.versions) {
+      if (version.type == "variant" || version.type == "geometry") {
+        return StrCat("column ", version.name, " has the type ", version.type);
+      }
+      if (!column.parent.has_value() && IsReservedInFolds(version.name)) {
+        return StrCat("the column name ", version.name, " is reserved");
+      }
+    }
+  }
+  return "";
+}
+
+// nullopt: two such files would be larger than the target.
+std::optional<size_t> SizeClassOf(int64_t bytes, int64_t target) {
+  if (bytes > target / 2) return std::nullopt;
+  size_t size_class = 0;
+  for (target /= kSizeClassFactor; bytes <= target && size_class + 1 < kSizeClasses;
+       target /= kSizeClassFactor) {
+    ++size_class;
+  }
+  return size_class;
+}
+
+// DuckDB misdates the first deletes from a file of several snapshots in table_changes.
+bool HasUndatedDeletes(const TableFile& file, SnapshotId after = 0) {
+  return file.data.partial_max.has_value() &&
+         std::ranges::any_of(file.delete_files, [&](const StoredFile& deletes) {
+           return IsCurrent(deletes.end) && !deletes.partial_max.has_value() &&
+                  deletes.begin > after;
+         });
+}
+
+bool Spans(const StoredFile& file, SnapshotId snapshot) {
+  return IsVisible(file.begin, file.end, snapshot) && file.partial_max.value_or(0) > snapshot;
+}
+
+// Cuts the files into jobs like `model`, the oldest first.
+std::vector<FoldPlan> Pack(FileList files, const FoldPlan& model) {
+  std::ranges::sort(
+      files, {}, [](const TableFile* file) { return std::pair(file->data.begin, file->data.id); });
+  std::vector<FoldPlan> jobs;
+  int64_t bytes = 0;
+  for (const TableFile* file : files) {
+    const int64_t size = model.only_deletes ? 0 : file->data.bytes;
+    if (jobs.empty() || jobs.back().files.size() == kMostInputs ||
+        SaturatingSum(bytes, size) > model.policy.target_bytes) {
+      jobs.push_back(model);
+      bytes = 0;
+    }
+    jobs.back().files.push_back(file->data.id);
+    bytes = SaturatingSum(bytes, size);
+  }
+  return jobs;
+}
+
+// The smallest files go along with any other work, which makes a new small file anyway.
+void PlanGroup(const FoldGroup& group, size_t least_files, const FoldPlan& model,
+               std::vector<FoldPlan>* jobs) {
+  FileList chosen = group.mostly_deleted;
+  const bool has_other_work = !chosen.empty() || group.is_inlined_due;
+  bool takes_inlined = group.is_inlined_due;
+  for (size_t i = 0; i < kSizeClasses; ++i) {
+    const bool is_smallest = i + 1 == kSizeClasses;
+    if (group.by_size[i].size() >= least_files || (is_smallest && has_other_work)) {
+      chosen.insert(chosen.end(), group.by_size[i].begin(), group.by_size[i].end());
+      takes_inlined |= is_smallest;
+    }
+  }
+  std::vector<FoldPlan> packed = Pack(std::move(chosen), model);
+  for (const InlinedRows& inlined :
+       takes_inlined ? std::span(group.inlined) : std::span<const InlinedRows>()) {
+    if (packed.empty() || packed.back().inlined.has_value()) packed.push_back(model);
+    packed.back().inlined = inlined;
+  }
+  for (FoldPlan& job : packed) {
+    const auto is_mostly_deleted = [&](int64_t id) {
+      return std::ranges::count(group.mostly_deleted, id,
+                                [](const TableFile* file) { return file->data.id; }) > 0;
+    };
+    if (job.inlined.has_value() || job.files.size() > 1 || is_mostly_deleted(job.files.front())) {
+      jobs->push_back(std::move(job));
+    }
+  }
+}
+
+// Of the files that no other job takes.
+void PlanDeletes(FileList files, int64_t least_inlined, FoldPlan model,
+                 std::vector<FoldPlan>* jobs) {
+  std::set<int64_t> taken;
+  for (const FoldPlan& job : *jobs) taken.insert(job.files.begin(), job.files.end());
+  std::erase_if(files, [&](const TableFile* file) { return taken.contains(file->data.id); });
+  int64_t inlined = 0;
+  for (const TableFile* file : files) inlined += std::ssize(file->inlined_deletes);
+  std::erase_if(files, [&](const TableFile* file) {
+    return !HasUndatedDeletes(*file) && (inlined < least_inlined || file->inlined_deletes.empty());
+  });
+  model.only_deletes = true;
+  for (FoldPlan& job : Pack(std::move(files), model)) jobs->push_back(std::move(job));
+}
+
+void CountFile(const TableFile& file, int64_t target_bytes, TableHealth* health) {
+  ++health->files;
+  if (SizeClassOf(file.data.bytes, target_bytes).has_value()) ++health->small_files;
+  health->bytes = SaturatingSum(health->bytes, file.data.bytes);
+  health->deleted_rows = SaturatingSum(health->deleted_rows, file.deleted_rows());
+  health->inlined_deletes += std::ssize(file.inlined_deletes);
+}
+
+}  // namespace
+
+absl::StatusOr<FoldPlanner> FoldPlanner::Open(const Catalog* catalog, ReadView view,
+                                              Urgency urgency, absl::Time now) {
+  FoldPlanner planner(catalog, std::move(view), urgency, now);
+  VARVE_ASSIGN_OR_RETURN(planner.options_, LakeOptions::Read(planner.view_));
+  VARVE_ASSIGN_OR_RETURN(planner.directories_, TableDirectories::Load(planner.view_.state()));
+  for (const auto& [name, ref] : *planner.view_.state()->refs) {
+    const Ref*& newest = planner.newest_branch_;
+    if (!ref->is_tag && (newest == nullptr || ref->snapshot > newest->snapshot)) newest = ref.get();
+  }
+  return planner;
+}
+
+absl::StatusOr<bool> FoldPlanner::IsDue(const InlinedRows& inlined) const {
+  if (urgency_ == Urgency::kNow || inlined.rows >= kMostInlined) return true;
+  VARVE_ASSIGN_OR_RETURN(
+      const bool is_recent,
+      CommitView(view_.state())
+          .AnyRow(CommitView::Side::kBefore, kSnapshot, {static_cast<int64_t>(inlined.first)},
+                  VersionSet::kLive, [&](const VisitedRow& snapshot) {
+                    return absl::FromUnixMicros(snapshot.Int("snapshot_time")) >
+                           now_ - kLongestInlined;
+                  }));
+  return !is_recent;
+}
+
+absl::StatusOr<bool> FoldPlanner::IsPartitioned(int64_t table) const {
+  const CommitView lake(view_.state());
+  std::optional<int64_t> partitioning;
+  VARVE_RETURN_IF_ERROR(lake.ForEachRow(CommitView::Side::kBefore, kPartitionInfo, {},
+                                        VersionSet::kLive, [&](const VisitedRow& row) {
+                                          if (row.Int("table_id") == table)
+                                            partitioning = row.Key(0);
+                                          return absl::OkStatus();
+                                        }));
+  if (!partitioning.has_value()) return false;
+  return lake.AnyRow(CommitView::Side::kBefore, kPartitionColumn, {*partitioning},
+                     VersionSet::kLive, [](const VisitedRow&) { return true; });
+}
+
+absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
+  const bool is_scheduled = urgency_ == Urgency::kScheduled;
+  const SnapshotId floor = newest_branch_ == nullptr ? 0 : newest_branch_->snapshot;
+  VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(view_, directories_, table.id));
+  VARVE_ASSIGN_OR_RETURN(const auto all_inlined, ReadInlinedRows(view_, table.id, 0));
+  VARVE_ASSIGN_OR_RETURN(
+      const ColumnHistories columns,
+      ReadColumnHistories(CommitView(view_.state()), CommitView::Side::kBefore, table.id));
+  const absl::StatusOr<TablePolicy> policy = options_.PolicyOf(table.id, table.schema_id);
+  const FoldPlan model{
+      .table = table.id, .inlined_after = floor, .policy = policy.value_or(TablePolicy())};
+  TableHealth health{.table = table, .is_paused = model.policy.is_paused};
+  for (const auto& [id, file] : files) {
+    if (file.is_live()) CountFile(file, model.policy.target_bytes, &health);
+  }
+  for (const InlinedRows& inlined : all_inlined) health.inlined_rows += inlined.rows;
+
+  const PostponedWork set_aside =
+      catalog_->listener<MaintenanceJournal>().Postponed(table.id, now_);
+  const auto reason_for = [&](const std::string& what) {
+    return set_aside.contains(what) ? set_aside.at(what) : "";
+  };
+  health.skipped = !policy.ok()                        ? std::string(MessageOf(policy.status()))
+                   : policy->is_exempt                 ? "auto_compact is off"
+                   : is_scheduled && policy->is_paused ? "maintenance is paused"
+                   : options_.is_encrypted()           ? "the lake is encrypted"
+                   : set_aside.contains("")            ? set_aside.at("")
+                                                       : ObstacleOfColumns(columns);
+  if (!health.skipped.empty()) return health;
+
+  std::set<std::string> skipped;
+  const auto skips = [&](const std::string& reason) {
+    if (!reason.empty()) skipped.insert(reason);
+    return !reason.empty();
+  };
+  const auto inherited = [&](SnapshotId begin) {
+    return begin > floor ? "" : StrCat("what ", newest_branch_->Label(), " has inherited");
+  };
+  std::map<FoldGroupKey, FoldGroup> groups;
+  FileList foldable;
+  for (const auto& [id, file] : files) {
+    if (!file.is_live() || skips(file.obstacle) || skips(reason_for(StrCat(id)))) continue;
+    if (floor > 0 && skips(inherited(file.data.begin))) {
+      // The branch's deletes conflict with this one of main anyway.
+      if (HasUndatedDeletes(file, floor)) foldable.push_back(&file);
+      continue;
+    }
+    foldable.push_back(&file);
+    FoldGroup& group = groups[{file.partition, LastColumnChange(columns, file.data.begin)}];
+    const auto deleted = static_cast<double>(file.deleted_rows());
+    if (deleted > 0 && deleted >= policy->deleted_share * static_cast<double>(file.data.rows)) {
+      group.mostly_deleted.push_back(&file);
+    } else if (const auto size_class = SizeClassOf(file.data.bytes, policy->target_bytes)) {
+      group.by_size[*size_class].push_back(&file);
+    }
+  }
+  std::vector<InlinedRows> own_inlined = all_inlined;
+  if (floor > 0 && !all_inlined.empty()) {
+    for (const InlinedRows& inlined : all_inlined) skips(inherited(inlined.first));
+    VARVE_ASSIGN_OR_RETURN(own_inlined, ReadInlinedRows(view_, table.id, floor));
+  }
+  for (const InlinedRows& inlined : own_inlined) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_partitioned, IsPartitioned(table.id));
+    if (skips(is_partitioned ? "inlined rows of a partitioned table" : "") ||
+        skips(inlined.columns.empty() ? "inlined rows whose columns are not known" : "") ||
+        skips(reason_for(inlined.relation->name))) {
+      continue;
+    }
+    FoldGroup& group = groups[{FilePartition(), LastColumnChange(columns, inlined.schema_begin)}];
+    VARVE_ASSIGN_OR_RETURN(const bool is_due, IsDue(inlined));
+    group.is_inlined_due |= is_due;
+    group.inlined.push_back(inlined);
+  }
+  for (const auto& [key, group] : groups) {
+    FoldPlan of_group = model;
+    of_group.sorts = key.second == LastColumnChange(columns, view_.last_snapshot());
+    PlanGroup(group, is_scheduled ? kFilesPerFold : 2, of_group, &health.jobs);
+  }
+  PlanDeletes(std::move(foldable), is_scheduled ? kMostInlined : 1, model, &health.jobs);
+  health.skipped = StrJoin(skipped, "; ");
+  return health;
+}
+
+absl::StatusOr<std::vector<FoldPlan>> FoldPlanner::PlanCut(int64_t table,
+                                                           SnapshotId snapshot) const {
+  const CommitView lake(view_.state());
+  VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
+                         ReadColumnHistories(lake, CommitView::Side::kBefore, table));
+  if (const std::string obstacle = ObstacleOfColumns(columns); !obstacle.empty()) {
+    return absl::FailedPreconditionError(obstacle);
+  }
+  std::optional<int64_t> schema;
+  VARVE_RETURN_IF_ERROR(lake.ForEachRow(CommitView::Side::kBefore, kTable, {table},
+                                        VersionSet::kBoth, [&](const VisitedRow& row) {
+                                          if (!schema || row.is_live())
+                                            schema = row.Int("schema_id");
+                                          return absl::OkStatus();
+                                        }));
+  VARVE_ASSIGN_OR_RETURN(const TablePolicy policy, options_.PolicyOf(table, schema));
+  VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(view_, directories_, table));
+  std::vector<FoldPlan> jobs;
+  for (const auto& [id, file] : files) {
+    const auto spans = [&](const StoredFile& stored) { return Spans(stored, snapshot); };
+    if (!spans(file.data) && std::ranges::none_of(file.delete_files, spans)) continue;
+    if (!file.obstacle.empty()) {
+      return absl::FailedPreconditionError(StrCat("the table has ", file.obstacle));
+    }
+    jobs.push_back({.table = table, .files = {id}, .cut = snapshot, .policy = policy});
+  }
+  return jobs;
+}
+
+absl::StatusOr<std::vector<TableHealth>> SurveyTables(const Catalog& catalog, std::string_view name,
+                                                      FoldPlanner::Urgency urgency,
+                                                      absl::Time now) {
+  const ReadView view = catalog.Current();
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<TableName> tables, names->SelectTables(name));
+  VARVE_ASSIGN_OR_RETURN(const FoldPlanner planner,
+                         FoldPlanner::Open(&catalog, view, urgency, now));
+  std::vector<TableHealth> healths;
+  for (const TableName& table : tables) {
+    VARVE_ASSIGN_OR_RETURN(healths.emplace_back(), planner.Survey(table));
+  }
+  return healths;
+}
+
+}  // namespace varve

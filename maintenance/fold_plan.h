@@ -1,0 +1,82 @@
+// Which files of a table are folded together, and what is left alone (docs/maintenance.md).
+//
+// Thread-safety: as the view.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "catalog/catalog.h"
+#include "catalog/name_index.h"
+#include "catalog/upkeep/file_paths.h"
+#include "maintenance/policy.h"
+#include "maintenance/table_files.h"
+
+namespace varve {
+
+// The inputs of one job, which have the same partition and the same columns.
+struct FoldPlan {
+  int64_t table = 0;
+  std::vector<int64_t> files;
+  std::optional<InlinedRows> inlined;
+  SnapshotId inlined_after = 0;  // older inlined rows stay
+  bool only_deletes = false;     // the data files stay, and each gets one delete file
+  bool sorts = false;            // the table's sort order names the current columns, and no others
+  std::optional<SnapshotId> cut;
+  TablePolicy policy;
+};
+
+struct TableHealth {
+  TableName table;
+  bool is_paused = false;
+  int64_t files = 0;  // live data files
+  int64_t small_files = 0;
+  int64_t bytes = 0;
+  int64_t deleted_rows = 0;  // in live files
+  int64_t inlined_rows = 0;
+  int64_t inlined_deletes = 0;
+  std::vector<FoldPlan> jobs;
+  std::string skipped;  // what is left alone, and why
+};
+
+class FoldPlanner {
+ public:
+  enum class Urgency : uint8_t {
+    kScheduled,  // work waits until enough of it has piled up; pauses and failures count
+    kNow,
+  };
+
+  static absl::StatusOr<FoldPlanner> Open(const Catalog* catalog, ReadView view, Urgency urgency,
+                                          absl::Time now);
+
+  absl::StatusOr<TableHealth> Survey(const TableName& table) const;
+  // The jobs after which no file of the table, which may be dropped, holds changes from both sides
+  // of the snapshot. FailedPrecondition says what cannot be folded.
+  absl::StatusOr<std::vector<FoldPlan>> PlanCut(int64_t table, SnapshotId snapshot) const;
+
+ private:
+  FoldPlanner(const Catalog* catalog, ReadView view, Urgency urgency, absl::Time now)
+      : catalog_(catalog), view_(std::move(view)), urgency_(urgency), now_(now) {}
+
+  absl::StatusOr<bool> IsDue(const InlinedRows& inlined) const;
+  absl::StatusOr<bool> IsPartitioned(int64_t table) const;
+
+  const Catalog* catalog_;
+  ReadView view_;
+  Urgency urgency_;
+  absl::Time now_;
+  LakeOptions options_;
+  TableDirectories directories_;
+  // A merge cannot follow a fold, so what a branch has inherited stays as it is.
+  const Ref* newest_branch_ = nullptr;
+};
+
+// Of a table, of the tables of a schema, or (empty) of all. NotFound.
+absl::StatusOr<std::vector<TableHealth>> SurveyTables(const Catalog& catalog, std::string_view name,
+                                                      FoldPlanner::Urgency urgency, absl::Time now);
+
+}  // namespace varve

@@ -1,0 +1,190 @@
+#include "maintenance/maintenance.h"
+
+#include <algorithm>
+#include <cassert>
+#include <optional>
+#include <utility>
+
+#include "base/log.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/catalog_state.h"
+#include "catalog/upkeep/excise.h"
+#include "catalog/upkeep/gc.h"
+#include "maintenance/file_deletion.h"
+#include "maintenance/fold.h"
+
+namespace varve {
+namespace {
+
+constexpr absl::Duration kDefaultDeleteAge = absl::Hours(48);
+constexpr absl::Duration kAfterFoldFailure = absl::Minutes(1);
+constexpr uint32_t kRowsPerExcisionStep = 2'000;
+// The outputs of one pass may be the inputs of the next, and writers add more.
+constexpr int kMostPasses = 4;
+
+class MaintenanceRound {
+ public:
+  MaintenanceRound(Catalog* catalog, const MaintenanceRequest* request)
+      : catalog_(*catalog), request_(*request), journal_(catalog->listener<MaintenanceJournal>()) {}
+
+  absl::StatusOr<std::vector<MaintenanceEvent>> Maintain() {
+    VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(catalog_.Current()));
+    if (is_scheduled() && options.is_paused()) return std::move(events_);
+    const bool is_of_lake = request_.table.empty();
+    // First, so that folds do not copy rows that no snapshot shows any more.
+    if (is_of_lake && request_.expires) {
+      Do(MaintenanceAction::kExpire, "", [&](auto* event) {
+        return Expire(options, event);
+      }).IgnoreError();
+    }
+    if (request_.folds) VARVE_RETURN_IF_ERROR(FoldTables());
+    if (is_of_lake && request_.expires) {
+      Do(MaintenanceAction::kDelete, "", [&](auto* event) {
+        return Delete(options, event);
+      }).IgnoreError();
+    }
+    if (is_of_lake && request_.orphans != OrphanAction::kIgnore) {
+      Do(MaintenanceAction::kOrphans, "", [&](auto* event) {
+        return ScanForOrphans(catalog_, request_.orphans == OrphanAction::kDelete, request_.now,
+                              event);
+      }).IgnoreError();
+    }
+    if (request_.is_cancelled()) return absl::CancelledError("maintenance was canceled");
+    return std::move(events_);
+  }
+
+  absl::Status Fold(const FoldPlan& plan, const std::string& table) {
+    const MaintenanceAction action = plan.cut.has_value() ? MaintenanceAction::kCut
+                                     : plan.only_deletes  ? MaintenanceAction::kMoveDeletes
+                                                          : MaintenanceAction::kFold;
+    return Do(action, table, [&](MaintenanceEvent* event) {
+      return RunFold(&catalog_, plan, request_.worker_program, request_.is_cancelled, event);
+    });
+  }
+
+ private:
+  bool is_scheduled() const { return request_.urgency == FoldPlanner::Urgency::kScheduled; }
+
+  // Records the outcome, unless there was nothing to do.
+  absl::Status Do(MaintenanceAction action, const std::string& table,
+                  absl::FunctionRef<absl::Status(MaintenanceEvent*)> work) {
+    MaintenanceEvent event{.time = absl::Now(), .action = action, .table = table};
+    absl::Status status = work(&event);
+    const bool has_done_nothing = status.ok() && event.detail.empty() && event.files_removed == 0;
+    if (has_done_nothing || request_.is_cancelled()) return status;
+    event.took = absl::Now() - event.time;
+    if (!status.ok()) {
+      event.outcome =
+          absl::IsAborted(status) ? MaintenanceOutcome::kPostponed : MaintenanceOutcome::kFailed;
+      event.detail = MessageOf(status);
+    }
+    if (is_scheduled() && event.outcome == MaintenanceOutcome::kFailed) {
+      LogWarning(StrCat("maintenance of ", catalog_.path(), ": cannot ", event.action_name(),
+                        table.empty() ? "" : " ", table, ": ", event.detail));
+    }
+    journal_.Record(event);
+    events_.push_back(std::move(event));
+    return status;
+  }
+
+  absl::Status Expire(const LakeOptions& options, MaintenanceEvent* event) {
+    VARVE_ASSIGN_OR_RETURN(const auto age, options.Age("expire_older_than", request_.now));
+    GcPlan plan;
+    if (age.has_value()) {
+      VARVE_ASSIGN_OR_RETURN(plan, ApplyGc(&catalog_, {.older_than = *age, .now = request_.now}));
+    }
+    if (catalog_.LatestState()->retain_from == 0) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(
+        const ExciseResult excised,
+        Excise(&catalog_, {.rows_per_step = kRowsPerExcisionStep, .stop = request_.is_cancelled}));
+    if (!plan.given_up.empty() || excised.steps > 0) {
+      event->detail = StrCat("snapshots expired: ", plan.given_up.size(),
+                             ", files scheduled for deletion: ", excised.scheduled_files);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Delete(const LakeOptions& options, MaintenanceEvent* event) {
+    VARVE_ASSIGN_OR_RETURN(const auto age, options.Age("delete_older_than", request_.now));
+    return DeleteScheduledFiles(&catalog_, absl::Now() - age.value_or(kDefaultDeleteAge),
+                                request_.is_cancelled, event);
+  }
+
+  absl::Status FoldTables() {
+    if (!is_scheduled()) {
+      const ReadView view = catalog_.Current();
+      VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
+      VARVE_ASSIGN_OR_RETURN(const auto tables, names->SelectTables(request_.table));
+      for (const TableName& table : tables) journal_.Forget(table.id);
+    }
+    for (int pass = 0; pass < (is_scheduled() ? 1 : kMostPasses); ++pass) {
+      VARVE_ASSIGN_OR_RETURN(
+          std::vector<TableHealth> tables,
+          SurveyTables(catalog_, request_.table, request_.urgency, request_.now));
+      if (!FoldInTurns(&tables)) break;
+    }
+    return absl::OkStatus();
+  }
+
+  // One job of each table at a time, so that a large backlog keeps no other table waiting.
+  // Returns whether there were any.
+  bool FoldInTurns(std::vector<TableHealth>* tables) {
+    for (size_t turn = 0;; ++turn) {
+      std::erase_if(*tables, [&](const TableHealth& table) { return table.jobs.size() <= turn; });
+      if (tables->empty()) return turn > 0;
+      for (TableHealth& table : *tables) {
+        if (request_.is_cancelled() || (turn > 0 && absl::Now() > request_.deadline)) return false;
+        const size_t set_aside = journal_.Postponed(table.table.id, absl::Now()).size();
+        const absl::Status status = Fold(table.jobs[turn], PathText(table.table.path));
+        if (status.ok() || absl::IsAborted(status) || request_.is_cancelled() ||
+            journal_.Postponed(table.table.id, absl::Now()).size() > set_aside) {
+          continue;
+        }
+        journal_.Postpone(table.table.id, "", std::string(MessageOf(status)),
+                          absl::Now() + std::max(kAfterFoldFailure, 10 * events_.back().took));
+        table.jobs.clear();
+      }
+    }
+  }
+
+  Catalog& catalog_;
+  const MaintenanceRequest& request_;
+  MaintenanceJournal& journal_;
+  std::vector<MaintenanceEvent> events_;
+};
+
+absl::StatusOr<MaintenanceJournal::Run> BeginRound(const Catalog& catalog,
+                                                   const MaintenanceRequest& request) {
+  assert(catalog.main() == nullptr && !request.worker_program.empty());
+  MaintenanceJournal::Run run =
+      catalog.listener<MaintenanceJournal>().BeginRun(request.is_cancelled);
+  if (run == nullptr) return absl::CancelledError("canceled while other maintenance ran");
+  return run;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<MaintenanceEvent>> MaintainLake(Catalog* catalog,
+                                                           const MaintenanceRequest& request) {
+  VARVE_ASSIGN_OR_RETURN(const MaintenanceJournal::Run run, BeginRound(*catalog, request));
+  return MaintenanceRound(catalog, &request).Maintain();
+}
+
+absl::Status CutTable(Catalog* catalog, int64_t table, SnapshotId snapshot,
+                      const MaintenanceRequest& request) {
+  VARVE_ASSIGN_OR_RETURN(const MaintenanceJournal::Run run, BeginRound(*catalog, request));
+  const ReadView view = catalog->Current();
+  VARVE_ASSIGN_OR_RETURN(const FoldPlanner planner,
+                         FoldPlanner::Open(catalog, view, request.urgency, request.now));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<FoldPlan> jobs, planner.PlanCut(table, snapshot));
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
+  const std::vector<TableName> tables = names->Tables();
+  const auto named = std::ranges::find(tables, table, &TableName::id);
+  const std::string name = named == tables.end() ? StrCat("table ", table) : PathText(named->path);
+  MaintenanceRound round(catalog, &request);
+  for (const FoldPlan& job : jobs) VARVE_RETURN_IF_ERROR(round.Fold(job, name));
+  return absl::OkStatus();
+}
+
+}  // namespace varve

@@ -1,0 +1,46 @@
+// A round of maintenance on one lake: fold, expire, delete (docs/maintenance.md).
+//
+// Thread-safety: any thread; the rounds of a catalog follow each other.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "catalog/catalog.h"
+#include "maintenance/fold_plan.h"
+#include "maintenance/journal.h"
+
+namespace varve {
+
+enum class OrphanAction : uint8_t { kIgnore, kCount, kDelete };
+
+struct MaintenanceRequest {
+  std::string worker_program;  // varve
+  FoldPlanner::Urgency urgency = FoldPlanner::Urgency::kNow;
+  // A table or a schema: only its files are folded, and nothing else is done. Empty: the lake.
+  std::string table;
+  bool folds = true;
+  bool expires = true;  // and deletes scheduled files
+  OrphanAction orphans = OrphanAction::kIgnore;
+  // No further job begins after this time, so that other lakes get their turn.
+  absl::Time deadline = absl::InfiniteFuture();
+  absl::Time now = absl::Now();
+  std::function<bool()> is_cancelled = [] { return false; };
+};
+
+// Returns what it did and what failed, which is also in the lake's journal and in the log. Errors:
+// NotFound (the table), Cancelled, those of reading the catalog.
+// Requires: the catalog is a lake's main.
+absl::StatusOr<std::vector<MaintenanceEvent>> MaintainLake(Catalog* catalog,
+                                                           const MaintenanceRequest& request);
+
+// Folds the files of a table apart, so that none holds changes from both sides of the snapshot.
+absl::Status CutTable(Catalog* catalog, int64_t table, SnapshotId snapshot,
+                      const MaintenanceRequest& request);
+
+}  // namespace varve

@@ -1,0 +1,143 @@
+#include "maintenance/policy.h"
+
+#include <array>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/time/civil_time.h"
+#include "absl/time/clock.h"
+#include "base/interval.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/audit.h"
+#include "catalog/commit_view.h"
+#include "catalog/row_transaction.h"
+#include "lake/definitions.h"
+#include "relations/row_reader.h"
+
+namespace varve {
+namespace {
+
+constexpr std::string_view kPausedOption = "varve_maintenance_paused";
+
+// DuckLake's option, and that of COPY.
+constexpr auto kParquetOptions = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"parquet_compression", "compression"},
+    {"parquet_compression_level", "compression_level"},
+    {"parquet_version", "parquet_version"},
+    {"parquet_row_group_size", "row_group_size"},
+    {"parquet_row_group_size_bytes", "row_group_size_bytes"},
+});
+
+absl::Status BadOption(std::string_view key, std::string_view value, std::string_view expected) {
+  return absl::InvalidArgumentError(
+      StrCat("the lake's setting ", key, " is '", value, "', which is not ", expected));
+}
+
+}  // namespace
+
+absl::StatusOr<LakeOptions> LakeOptions::Read(const ReadView& view) {
+  LakeOptions options;
+  VARVE_RETURN_IF_ERROR(ForEachRow(
+      view, kMetadata, {"key", "scope", "scope_id", "value"}, {}, [&](const RowReader& row) {
+        options.values_[{std::string(row.Text(0)), std::string(row.Text(1)), row.Int(2, -1)}] =
+            row.Text(3);
+      }));
+  return options;
+}
+
+const std::string* LakeOptions::Find(std::string_view key, int64_t table,
+                                     std::optional<int64_t> schema) const {
+  const auto scopes = std::to_array<std::pair<std::string, int64_t>>(
+      {{"table", table}, {"schema", schema.value_or(-1)}, {"", -1}});
+  for (const auto& [scope, id] : scopes) {
+    const auto found = values_.find({std::string(key), scope, id});
+    if (found != values_.end()) return &found->second;
+  }
+  return nullptr;
+}
+
+bool LakeOptions::is_paused() const {
+  return Find(kPausedOption) != nullptr;
+}
+
+bool LakeOptions::is_encrypted() const {
+  const std::string* const value = Find("encrypted");
+  return value != nullptr && *value == "true";
+}
+
+absl::StatusOr<std::optional<absl::Duration>> LakeOptions::Age(std::string_view key,
+                                                               absl::Time now) const {
+  const std::string* const setting = Find(key);
+  if (setting == nullptr || setting->empty()) return std::nullopt;
+  Interval interval;
+  if (ParseInterval(*setting, &interval) != TextFault::kNone || interval.months < 0 ||
+      interval.days < 0 || interval.micros < 0) {
+    return BadOption(key, *setting, "an interval");
+  }
+  const absl::TimeZone utc = absl::UTCTimeZone();
+  const absl::CivilSecond civil = absl::ToCivilSecond(now, utc);
+  const absl::CivilMonth month = absl::CivilMonth(civil) - interval.months;
+  const absl::Time months_ago =
+      absl::FromCivil(absl::CivilSecond(month.year(), month.month(), civil.day(), civil.hour(),
+                                        civil.minute(), civil.second()),
+                      utc);
+  return (now - months_ago) + absl::Hours(24 * static_cast<int64_t>(interval.days)) +
+         absl::Microseconds(interval.micros);
+}
+
+absl::StatusOr<TablePolicy> LakeOptions::PolicyOf(int64_t table,
+                                                  std::optional<int64_t> schema) const {
+  TablePolicy policy{.is_paused = Find(kPausedOption, table) != nullptr};
+  if (const std::string* const value = Find("auto_compact", table, schema)) {
+    bool is_on = true;
+    if (!absl::SimpleAtob(*value, &is_on)) return BadOption("auto_compact", *value, "a boolean");
+    policy.is_exempt = !is_on;
+  }
+  if (const std::string* const value = Find("target_file_size", table, schema)) {
+    policy.target_bytes = ParseNumber<int64_t>(*value).value_or(0);
+    if (policy.target_bytes <= 0) return BadOption("target_file_size", *value, "a number of bytes");
+  }
+  if (const std::string* const value = Find("rewrite_delete_threshold", table, schema)) {
+    if (!absl::SimpleAtod(*value, &policy.deleted_share) ||
+        !(policy.deleted_share >= 0 && policy.deleted_share <= 1)) {
+      return BadOption("rewrite_delete_threshold", *value, "between 0 and 1");
+    }
+  }
+  for (const auto& [key, of_copy] : kParquetOptions) {
+    if (const std::string* const value = Find(key, table, schema)) {
+      policy.copy_options[std::string(of_copy)] = key.ends_with("_bytes") ? *value + "B" : *value;
+    }
+  }
+  return policy;
+}
+
+absl::StatusOr<bool> SetMaintenancePaused(Catalog* catalog, const std::optional<TableName>& table,
+                                          bool is_paused) {
+  RowTransaction rows(catalog);
+  const RelationRef metadata = rows.directory()->FindById(kMetadata);
+  std::optional<std::string> stored;
+  VARVE_RETURN_IF_ERROR(ForEachRow(rows, metadata, {"key", "scope_id"}, {.with_handles = true},
+                                   [&](const RowReader& row) {
+                                     if (row.Text(0) == kPausedOption &&
+                                         row.Int(1, -1) == (table.has_value() ? table->id : -1)) {
+                                       stored = row.handle();
+                                     }
+                                   }));
+  if (stored.has_value() == is_paused) return false;
+  const Row option =
+      RowWith(*metadata, {{"key", Datum::Bytes(kPausedOption)},
+                          {"value", Datum::Bytes("true")},
+                          {"scope", table.has_value() ? Datum::Bytes("table") : Datum()},
+                          {"scope_id", table.has_value() ? Datum::Int64(table->id) : Datum()}});
+  VARVE_RETURN_IF_ERROR(is_paused ? rows.Insert(metadata, option.values())
+                                  : rows.Delete(metadata, {.handle = *stored}));
+  rows.SetAudit({{.time = absl::Now(),
+                  .actor = ThisActor(),
+                  .action = is_paused ? "pause maintenance" : "resume maintenance",
+                  .object = table.has_value() ? PathText(table->path) : ""}});
+  VARVE_RETURN_IF_ERROR(rows.Commit().status());
+  return true;
+}
+
+}  // namespace varve

@@ -1,0 +1,54 @@
+// What a lake's options say about its maintenance (docs/maintenance.md, "Policy").
+//
+// Thread-safety: value types.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "catalog/catalog.h"
+#include "catalog/name_index.h"
+#include "catalog/read_view.h"
+
+namespace varve {
+
+struct TablePolicy {
+  bool is_exempt = false;
+  bool is_paused = false;
+  int64_t target_bytes = 512'000'000;
+  double deleted_share = 0.1;
+  std::map<std::string, std::string> copy_options;  // of DuckDB's COPY
+};
+
+class LakeOptions {
+ public:
+  static absl::StatusOr<LakeOptions> Read(const ReadView& view);
+
+  bool is_paused() const;
+  bool is_encrypted() const;
+  // Of an option that is an interval, such as "30 days"; nullopt: it is not set.
+  // InvalidArgument: it is no interval.
+  absl::StatusOr<std::optional<absl::Duration>> Age(std::string_view key, absl::Time now) const;
+  // InvalidArgument names the option that cannot be read.
+  absl::StatusOr<TablePolicy> PolicyOf(int64_t table, std::optional<int64_t> schema) const;
+
+ private:
+  // The table's, else its schema's, else the lake's.
+  const std::string* Find(std::string_view key, int64_t table = -1,
+                          std::optional<int64_t> schema = std::nullopt) const;
+
+  std::map<std::tuple<std::string, std::string, int64_t>, std::string> values_;  // key, scope, id
+};
+
+// Pauses or resumes the schedule for one table, or for the lake. It is stored as an option, so it
+// holds after a restart or failover. Returns false if it was so already.
+absl::StatusOr<bool> SetMaintenancePaused(Catalog* catalog, const std::optional<TableName>& table,
+                                          bool is_paused);
+
+}  // namespace varve

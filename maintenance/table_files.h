@@ -1,0 +1,81 @@
+// The data files and inlined rows of one table, with their deletes, as maintenance needs them.
+//
+// Thread-safety: value types and free functions.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "catalog/read_view.h"
+#include "catalog/upkeep/file_paths.h"
+#include "lake/inlined_shape.h"
+#include "lake/statistics/column_history.h"
+
+namespace varve {
+
+// A row of ducklake_data_file or ducklake_delete_file.
+struct StoredFile {
+  std::string handle;
+  int64_t id = 0;
+  SnapshotId begin = 0;
+  SnapshotId end = kNoEnd;
+  std::optional<SnapshotId> partial_max;
+  std::string path;  // the full path
+  int64_t rows = 0;
+  int64_t bytes = 0;
+
+  friend bool operator==(const StoredFile&, const StoredFile&) = default;
+};
+
+struct InlinedDelete {
+  std::string handle;
+  int64_t position = 0;
+  SnapshotId begin = 0;
+
+  friend bool operator==(const InlinedDelete&, const InlinedDelete&) = default;
+};
+
+struct FilePartition {
+  std::optional<int64_t> id;
+  std::map<int64_t, std::optional<std::string>> values;  // by key index
+
+  friend auto operator<=>(const FilePartition&, const FilePartition&) = default;
+};
+
+struct TableFile {
+  StoredFile data;
+  std::optional<int64_t> row_id_start;
+  FilePartition partition;
+  std::vector<StoredFile> delete_files;  // ended ones too
+  std::vector<InlinedDelete> inlined_deletes;
+  std::string obstacle;  // why it cannot be folded, whatever it holds
+
+  bool is_live() const { return IsCurrent(data.end); }
+  int64_t deleted_rows() const;
+
+  friend bool operator==(const TableFile&, const TableFile&) = default;
+};
+
+// Those that are stored, live or ended, by id.
+absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view,
+                                                            const TableDirectories& directories,
+                                                            int64_t table);
+
+struct InlinedRows {
+  RelationRef relation;
+  SnapshotId schema_begin = 0;       // a snapshot that shows their columns
+  std::vector<ShapeColumn> columns;  // empty: the catalog does not say
+  int64_t rows = 0;
+  SnapshotId first = kNoEnd;  // the begin of the oldest
+};
+
+// The table's inlined tables that have rows which begin after `floor`, counting only those.
+absl::StatusOr<std::vector<InlinedRows>> ReadInlinedRows(const ReadView& view, int64_t table,
+                                                         SnapshotId floor);
+
+}  // namespace varve

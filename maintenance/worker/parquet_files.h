@@ -1,0 +1,62 @@
+// Reads the layout of Parquet files, and writes files as DuckLake does.
+//
+// Thread-safety: as the connection.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "interchange/duckdb/duckdb_connection.h"
+#include "maintenance/fold.pb.h"
+
+namespace varve {
+
+// DuckLake's columns for the id of a row, and the snapshot that inserted or deleted it.
+inline constexpr std::string_view kRowIdColumn = "_ducklake_internal_row_id";
+inline constexpr std::string_view kSnapshotColumn = "_ducklake_internal_snapshot_id";
+inline constexpr int64_t kRowIdField = 2147483540;
+inline constexpr int64_t kSnapshotField = 2147483539;
+
+struct ParquetField {
+  int64_t id = -1;  // -1: it has none
+  std::string name;
+  std::string type;  // of a leaf, as DuckDB reads it
+  std::vector<ParquetField> fields;
+
+  friend bool operator==(const ParquetField&, const ParquetField&) = default;
+};
+
+struct ParquetLayout {
+  std::vector<ParquetField> columns;  // without DuckLake's own two
+  bool has_row_ids = false;
+  bool has_snapshots = false;
+};
+
+absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const std::string& file);
+
+// A table expression.
+std::string ReadParquet(const std::vector<std::string>& files);
+// "a", "b"
+std::string ColumnList(const std::vector<ParquetField>& columns);
+
+using CopyOptions = std::map<std::string, std::string>;
+
+// `query` gives the columns, then the row id and the snapshot under DuckLake's names. Sets the data
+// file and statistics of `output`, and writes to its data_name.
+absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
+                           const std::vector<ParquetField>& columns, const CopyOptions& options,
+                           proto::FoldOutput* output);
+
+// `query` gives positions in `data_path` and their snapshots. Sets or clears the deletes of
+// `output`, and writes to its delete_name.
+absl::Status WriteDeleteFile(DuckDbConnection* duckdb, const std::string& query,
+                             const std::string& data_path, proto::FoldOutput* output);
+
+// The first column of the first row, as text; empty if there is none.
+absl::StatusOr<std::string> QueryText(DuckDbConnection* duckdb, const std::string& query);
+
+}  // namespace varve

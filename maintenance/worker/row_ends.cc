@@ -1,0 +1,83 @@
+#include "maintenance/worker/row_ends.h"
+
+#include <cassert>
+#include <limits>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "maintenance/worker/parquet_files.h"
+
+namespace varve {
+namespace {
+
+constexpr int64_t kNeverEnds = std::numeric_limits<int64_t>::max();
+
+// A position counts from its own snapshot on, but only while the file's row is visible.
+absl::Status AddDeleteFile(DuckDbConnection* duckdb, int32_t input,
+                           const proto::FoldDeletes::File& file) {
+  VARVE_ASSIGN_OR_RETURN(const ParquetLayout layout, ReadParquetLayout(duckdb, file.file()));
+  const bool is_stamped = layout.has_snapshots ||
+                          (layout.columns.size() > 2 && layout.columns[2].name == kSnapshotColumn);
+  if (layout.columns.size() < 2 || layout.columns[1].type != "BIGINT") {
+    return absl::FailedPreconditionError("it does not have the columns of a delete file");
+  }
+  return duckdb->Execute(StrCat("INSERT INTO spans SELECT ", input, ", #2, greatest(", file.begin(),
+                                ", ", is_stamped ? kSnapshotColumn : "0", "), ",
+                                file.has_end() ? file.end() : kNeverEnds, " FROM ",
+                                ReadParquet({file.file()})));
+}
+
+absl::Status AddInlinedDeletes(
+    DuckDbConnection* duckdb,
+    const google::protobuf::RepeatedPtrField<proto::FoldDeletes>& deletes) {
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DuckDbRows> rows,
+                         DuckDbRows::Create(duckdb, std::vector(3, DuckDbRows::Column::kInteger)));
+  for (const proto::FoldDeletes& of_input : deletes) {
+    assert(of_input.positions_size() == of_input.snapshots_size());
+    for (int i = 0; i < of_input.positions_size(); ++i) {
+      rows->SetInteger(0, of_input.input());
+      rows->SetInteger(1, of_input.positions(i));
+      rows->SetInteger(2, of_input.snapshots(i));
+      VARVE_RETURN_IF_ERROR(rows->EndRow());
+    }
+  }
+  VARVE_RETURN_IF_ERROR(rows->Flush());
+  return duckdb->Execute(StrCat("INSERT INTO spans SELECT *, ", kNeverEnds, " FROM varve_rows"));
+}
+
+}  // namespace
+
+absl::StatusOr<RejectedInputs> LoadRowEnds(
+    DuckDbConnection* duckdb, const google::protobuf::RepeatedPtrField<proto::FoldDeletes>& deletes,
+    int64_t oldest, std::string_view table) {
+  VARVE_RETURN_IF_ERROR(duckdb->Execute(
+      "CREATE OR REPLACE TABLE spans (input BIGINT, pos BIGINT, since BIGINT, until BIGINT)"));
+  VARVE_RETURN_IF_ERROR(AddInlinedDeletes(duckdb, deletes));
+  RejectedInputs rejected;
+  for (const proto::FoldDeletes& of_input : deletes) {
+    for (proto::FoldDeletes::File file : of_input.files()) {
+      if (of_input.has_end() && file.end() >= of_input.end()) file.clear_end();
+      const absl::Status added = AddDeleteFile(duckdb, of_input.input(), file);
+      if (!added.ok()) {
+        rejected[of_input.input()] = StrCat("cannot read its delete file: ", MessageOf(added));
+      }
+    }
+  }
+  VARVE_RETURN_IF_ERROR(duckdb->Execute(StrCat(
+      "DELETE FROM spans WHERE since >= until OR until <= ", oldest, "; CREATE OR REPLACE TABLE ",
+      table, " AS SELECT input, pos, min(since) AS snapshot FROM spans GROUP BY ALL")));
+  VARVE_RETURN_IF_ERROR(duckdb->Query(
+      StrCat("SELECT DISTINCT input FROM (FROM spans WHERE until < ", kNeverEnds,
+             ") a ANTI JOIN spans b ON a.input = b.input AND a.pos = b.pos "
+             "AND b.since <= a.until AND b.until > a.until"),
+      [&](std::span<const SourceValue> row) {
+        rejected.emplace(row[0].integer, "a retained snapshot has brought deleted rows back");
+        return absl::OkStatus();
+      }));
+  return rejected;
+}
+
+}  // namespace varve

@@ -1,0 +1,26 @@
+// The snapshot at which each deleted row of a fold's inputs ends, from delete files, their earlier
+// versions and inlined deletes.
+//
+// Thread-safety: as the connection.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "interchange/duckdb/duckdb_connection.h"
+#include "maintenance/fold.pb.h"
+
+namespace varve {
+
+using RejectedInputs = std::map<int32_t, std::string>;  // with the reason
+
+// Makes the table `table` (input, pos, snapshot). Returns the inputs for which one snapshot does
+// not describe a row: it is back at a snapshot after `oldest`, or a delete file cannot be read.
+absl::StatusOr<RejectedInputs> LoadRowEnds(
+    DuckDbConnection* duckdb, const google::protobuf::RepeatedPtrField<proto::FoldDeletes>& deletes,
+    int64_t oldest, std::string_view table);
+
+}  // namespace varve

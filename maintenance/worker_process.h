@@ -1,0 +1,40 @@
+// The child process that reads and writes Parquet for one job (worker/worker.h).
+//
+// Thread-safety: one thread. Ownership: ends the process when it is destroyed.
+#pragma once
+
+#include <sys/types.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "maintenance/fold.pb.h"
+
+namespace varve {
+
+class WorkerProcess {
+ public:
+  static constexpr absl::Duration kLongestRequest = absl::Minutes(30);
+
+  // `program` is varve. It gets none of this process's credentials.
+  static absl::StatusOr<std::unique_ptr<WorkerProcess>> Start(const std::string& program);
+  ~WorkerProcess();
+  WorkerProcess(const WorkerProcess&) = delete;
+  WorkerProcess& operator=(const WorkerProcess&) = delete;
+
+  // Errors: FailedPrecondition with the worker's words, Unavailable (it has ended),
+  // DeadlineExceeded, Cancelled.
+  absl::StatusOr<proto::FoldResult> Ask(const proto::FoldRequest& request,
+                                        const std::function<bool()>& is_cancelled) const;
+
+ private:
+  WorkerProcess(pid_t process, int socket) : process_(process), socket_(socket) {}
+
+  const pid_t process_;
+  const int socket_;
+};
+
+}  // namespace varve

@@ -1,0 +1,435 @@
+"""The server's own maintenance changes no retained snapshot, fails no writer, and leaks no file."""
+
+import contextlib
+import os
+import random
+import shutil
+import signal
+import sys
+import threading
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from fixture import PASSWORD, ROOT, varve
+from operated import wait
+from parquet_client import DUCKDB, ParquetClient
+from past_test import QUEUE, PastTest
+
+sys.path.append(str(ROOT))
+from tests.objects.mock_cloud import Cloud, secret_of  # noqa: E402
+
+SEED = int(os.environ.get("VARVE_TEST_SEED", random.randrange(1 << 30)))
+LIVE_FILES = "SELECT count(*) FROM ducklake_data_file WHERE end_snapshot IS NULL"
+APPLY = "SELECT outcome, action FROM varve.maintenance_apply()"
+
+
+class MaintenanceTest(PastTest):
+    flags = ("--write-delete-files",)
+
+    def start(self, contents=None):
+        self.server = self.serve(f"--lakes={self.folder}/lakes", *self.flags)
+        self.client = ParquetClient(self.server, self.folder / "data", contents)
+
+    def restart_with(self, *flags):
+        self.flags = flags
+        self.restart()
+
+    def set_option(self, key, value):
+        self.client.query(f"DELETE FROM ducklake_metadata WHERE key = '{key}';"
+                          f"INSERT INTO ducklake_metadata VALUES ('{key}', '{value}', NULL, NULL)")
+
+    def apply(self):
+        events = self.client.query("SELECT outcome, action, detail FROM varve.maintenance_apply()")
+        self.assertEqual([event for event in events if event[0] != "done"], [])
+        self.rows.setdefault(self.client.head(), self.rows[max(self.rows)])
+        return [action for _, action, _ in events]
+
+    def live_files(self):
+        return self.client.query(LIVE_FILES)[0][0]
+
+    def skipped(self):
+        return self.client.query("SELECT skipped FROM varve.table_health")[0][0]
+
+    def insert_files(self, files, rows=5):
+        for _ in range(files):
+            self.do("insert", rows)
+
+    def assert_whole(self):
+        self.rows.setdefault(self.client.head(), self.rows[max(self.rows)])
+        self.assert_past()
+        self.must("verify", "--files", self.flag)
+
+    def unreferenced_files(self):
+        named = self.client.query("SELECT path FROM ducklake_data_file WHERE begin_snapshot >= 0 UNION ALL"
+                                  " SELECT path FROM ducklake_delete_file WHERE begin_snapshot >= 0")
+        return {path.name for path in self.client.folder.iterdir()} - {name for name, in named}
+
+
+class FoldTest(MaintenanceTest):
+    def sort_by(self, expression):
+        client = self.client
+        with client.commit("altered_table:1", alters=True, objects=1):
+            client.add("sort_info", client.object, 1, client.snapshot, None)
+            client.batch.append(f"INSERT INTO ducklake_sort_expression VALUES ({client.object}, 1, 0, $${expression}$$,"
+                                " 'duckdb', 'DESC', 'NULLS_LAST')")
+            client.add("schema_versions", client.snapshot, client.version, 1)
+
+    def test_files_from_before_the_sort_column_are_folded_unsorted(self):
+        self.insert_files(2)
+        self.do("alter")
+        self.sort_by("c2")
+        self.assertEqual(self.apply(), ["fold"])
+
+    def test_the_first_deletes_from_a_folded_file_get_their_snapshot_also_under_a_branch(self):
+        self.insert_files(2, 20)
+        self.apply()
+        self.must("branch", "create", "load", self.flag)
+        snapshot = self.do("delete", [7])
+        self.assertEqual(self.apply(), ["move deletes"])
+        (name,), = self.client.query("SELECT path FROM ducklake_delete_file WHERE end_snapshot IS NULL")
+        self.assertEqual(self.client.open(name), {7: snapshot})
+
+    def test_an_empty_name_does_not_stand_for_the_lake(self):
+        self.assertIn("name is empty", varve("maintenance", "apply", "", self.flag).stderr)
+
+    def test_files_deletes_and_inlined_rows_become_one_live_file(self):
+        self.insert_files(3, 10)
+        self.do("insert", 4, inlined=True)
+        for values, how in ([1, 11], "parquet"), ([2, 30], "inlined"), ([3, 31], "parquet"):
+            self.do("delete", values, how)
+        self.assertEqual(self.apply(), ["fold"])
+        self.assertEqual(self.client.query("SELECT files, deleted_rows, inlined_rows, inlined_deletes, jobs_due"
+                                           " FROM varve.table_health"), [(1, 0, 0, 0, 0)])
+        self.assertEqual(self.client.query("SELECT min_value, max_value, value_count FROM ducklake_file_column_stats"
+                                           " ORDER BY data_file_id"), [("0", "33", 28), ("1", "31", 6)])
+        self.assert_whole()
+        self.assertEqual(self.apply(), [])
+
+    def test_a_few_deletes_move_into_a_delete_file_and_leave_the_data_file(self):
+        self.do("insert", 100)
+        self.do("delete", [1], "parquet")
+        self.do("delete", [2], "inlined")
+        self.assertEqual(self.apply(), ["move deletes"])
+        self.assertEqual(self.client.query("SELECT data_file_id, delete_count FROM ducklake_delete_file"),
+                         self.client.query("SELECT data_file_id, 2 FROM ducklake_data_file"))
+        self.assert_whole()
+
+    def test_a_delete_that_was_overtaken_keeps_its_snapshot(self):
+        self.insert_files(2)
+        self.do("delete", [0])
+        self.do("insert", 5)
+        self.do("delete", [1], late_by=1)
+        self.assertEqual(self.apply(), ["fold"])
+        self.assert_whole()
+
+    def test_the_sort_order_and_the_parquet_options_apply(self):
+        self.insert_files(2, 2)
+        self.sort_by("i")
+        self.set_option("parquet_compression", "zstd")
+        self.set_option("parquet_row_group_size_bytes", "1000000")
+        self.apply()
+        (name,), = self.client.query("SELECT path FROM ducklake_data_file WHERE end_snapshot IS NULL")
+        self.assertEqual([value for value, _ in self.client.open(name)], [3, 2, 1, 0])
+        self.assertEqual(DUCKDB.sql(f"SELECT DISTINCT compression FROM parquet_metadata('{self.client.folder / name}')"),
+                         [("ZSTD",)])
+
+    def test_a_sort_expression_cannot_read_the_servers_files(self):
+        self.insert_files(2)
+        (secret := self.folder / "secret").write_text("1")
+        self.sort_by(f"(SELECT content FROM read_text('{secret}'))")
+        done = varve("maintenance", "apply", self.flag)
+        self.assertEqual(done.returncode, 1, done)
+        self.assertIn("Permission Error", self.skipped())
+        self.assertEqual(self.live_files(), 2)
+
+    def test_random_histories_read_and_restore_the_same(self):
+        rng = random.Random(SEED)
+        self.set_option("delete_older_than", "0 seconds")
+        self.do("insert", 8)
+        for _ in range(30):
+            step = rng.choice(["insert", "inline", "delete", "delete", "apply"])
+            if step == "apply":
+                self.apply()
+            elif step == "delete" and (values := self.client.read()):
+                self.do("delete", rng.sample(values, min(len(values), 2)), rng.choice(["parquet", "inlined"]))
+            else:
+                self.do("insert", rng.randint(1, 8), inlined=step == "inline")
+        self.apply()
+        self.assert_whole()
+        for snapshot in rng.sample(sorted(self.rows)[1:], 4):
+            with self.subTest(seed=SEED, snapshot=snapshot):
+                self.assertEqual(self.tag(snapshot).read(), self.rows[snapshot])
+                self.must("restore", "main.t", f"--to={snapshot}", self.flag)
+                self.assertEqual(self.client.read(), self.rows[snapshot])
+                self.assertEqual(self.client.count(), len(self.rows[snapshot]))
+                self.rows[self.client.head()] = self.rows[snapshot]
+                self.apply()
+        self.assert_whole()
+
+
+class SkipTest(MaintenanceTest):
+    def assert_skips(self, reason, files):
+        self.client.query(APPLY)
+        self.assertIn(reason, self.skipped())
+        self.assertEqual(self.live_files(), files)
+
+    def test_an_exempt_table(self):
+        self.insert_files(2)
+        self.set_option("auto_compact", "false")
+        self.assert_skips("auto_compact is off", 2)
+
+    def test_a_bad_option(self):
+        self.insert_files(2)
+        self.set_option("target_file_size", "large")
+        self.assert_skips("target_file_size is 'large'", 2)
+
+    def test_a_file_with_a_deletion_vector(self):
+        self.insert_files(3)
+        self.do("delete", [0], "puffin")
+        self.assert_skips("deletion vectors", 2)
+
+    def test_a_damaged_file(self):
+        self.insert_files(3)
+        next(self.client.folder.iterdir()).write_bytes(b"no Parquet")
+        self.assert_skips("a data file", 2)
+
+    def test_a_missing_file(self):
+        self.insert_files(3)
+        next(self.client.folder.iterdir()).unlink()
+        self.assert_skips("a data file", 2)
+
+    def test_a_file_that_has_other_rows_than_the_catalog_says(self):
+        self.insert_files(2)
+        self.client.query("SET varve.guard = off; UPDATE ducklake_data_file SET record_count = 7")
+        self.assert_skips("but the catalog says 14", 2)
+
+    def test_what_a_branch_has_inherited(self):
+        self.insert_files(2)
+        self.must("branch", "create", "load", self.flag)
+        self.insert_files(2)
+        self.assert_skips("branch 'load'", 3)
+        self.must("branch", "drop", "load", self.flag)
+        self.apply()
+        self.assertEqual(self.live_files(), 1)
+
+    def test_a_data_path_that_the_server_does_not_see(self):
+        self.insert_files(1)
+        self.do("insert", 1, inlined=True)
+        (self.folder / "data").rename(self.folder / "elsewhere")
+        (self.folder / "data").mkdir()
+        self.assert_skips("does not see the lake's files", 1)
+        self.assertEqual(list((self.folder / "data").iterdir()), [])
+
+
+class UndoTest(MaintenanceTest):
+    def fold_and_delete_the_inputs(self):
+        self.set_option("delete_older_than", "0 seconds")
+        self.do("insert", 5)
+        snapshot = self.do("delete", [0])
+        self.do("insert", 5)
+        self.do("delete", [1, 6])
+        self.apply()
+        wait(lambda: self.apply() is not None and not self.unreferenced_files(), "the deletion of the inputs")
+        return snapshot
+
+    def test_restore_cuts_the_file_that_spans_its_snapshot(self):
+        snapshot = self.fold_and_delete_the_inputs()
+        self.must("restore", "main.t", f"--to={snapshot}", self.flag)
+        self.assertEqual((self.client.read(), self.client.count()), ([1, 2, 3, 4], 4))
+        self.assertIn(("cut",), self.client.query("SELECT action FROM varve.maintenance_log"))
+        self.rows[self.client.head()] = [1, 2, 3, 4]
+        self.assert_whole()
+
+    def test_a_tag_is_the_lake_at_its_snapshot(self):
+        snapshot = self.fold_and_delete_the_inputs()
+        self.assert_is_lake_at(snapshot, self.tag(snapshot))
+
+    def test_without_the_right_to_write_the_error_names_the_flag(self):
+        snapshot = self.fold_and_delete_the_inputs()
+        self.restart_with()
+        self.assertIn("--maintain", varve("restore", "main.t", f"--to={snapshot}", self.flag).stderr)
+
+
+class ScheduleTest(MaintenanceTest):
+    flags = ("--maintain",)
+
+    def test_the_lake_ends_with_one_file_and_one_snapshot(self):
+        self.must("maintenance", "pause", self.flag)
+        self.insert_files(12)
+        self.do("delete", [0])
+        for option in "expire_older_than", "delete_older_than":
+            self.set_option(option, "1 second")
+        self.restart()
+        self.assertEqual(self.skipped(), "maintenance is paused")
+        self.must("maintenance", "resume", self.flag)
+        wait(lambda: len(list(self.client.folder.iterdir())) == 1, "the deletion of all other files")
+        self.assertEqual(self.client.read(), list(range(1, 60)))
+        self.assertEqual(self.client.query("SELECT author, committer FROM varve.snapshots"), [("varve", "maintenance")])
+        self.assertRegex(self.server.metrics(), r'varve_maintenance_jobs_total{action="fold",lake="lake",outcome="done"} 1')
+
+    def test_eleven_files_wait(self):
+        self.insert_files(11)
+        self.assertEqual(self.client.query("SELECT jobs_due FROM varve.table_health"), [(0,)])
+        self.assertEqual(self.client.query("SELECT jobs FROM varve.maintenance_plan()"), [(1,)])
+
+
+class DeletionTest(MaintenanceTest):
+    def test_files_stay_for_two_days_and_while_a_pin_holds_them(self):
+        self.insert_files(2)
+        self.must("pin", "backup", self.flag)
+        self.apply()
+        self.must("unpin", "backup", self.flag)
+        self.assertEqual(self.apply(), [])
+        self.must("pin", "backup", self.flag)
+        self.insert_files(1)
+        self.apply()
+        self.set_option("delete_older_than", "0 seconds")
+        wait(lambda: self.apply() is not None and len(self.unreferenced_files()) == 2, "the first two deletions")
+        self.assertEqual(len(self.client.query("SELECT * FROM varve.held_files")), 2)
+
+    def test_orphans_are_counted_and_kept(self):
+        self.insert_files(1)
+        orphan = self.client.write([(0, None)])
+        (self.client.folder / "notes.txt").touch()
+        self.assertEqual(self.client.query("SELECT detail FROM varve.maintenance_apply(orphans => true)"),
+                         [("1 of 3 files are not in the catalog",)])
+        self.assertEqual(self.unreferenced_files(), {orphan, "notes.txt"})
+
+    def test_without_a_flag_only_an_admin_lets_the_server_write(self):
+        self.restart_with()
+        self.client.query(f"CREATE USER admin SUPERUSER PASSWORD '{PASSWORD}'")
+        self.client.query(f"CREATE USER ops PASSWORD '{PASSWORD}'; GRANT maintainer ON DATABASE lake TO ops")
+        self.insert_files(2)
+        self.assertEqual(self.server.sql(APPLY, user="ops"), "42501")
+        self.assertEqual(self.server.sql(APPLY), [("done", "fold")])
+
+
+class CrashTest(MaintenanceTest):
+    def test_a_crash_at_any_step_loses_and_leaks_nothing(self):
+        self.set_option("delete_older_than", "0 seconds")
+        for failpoint in "fold/scheduled", "fold/uploaded", "fold/committed", "delete/before_rows":
+            with self.subTest(failpoint):
+                self.insert_files(2)
+                self.do("insert", 2, inlined=True)
+                self.do("delete", self.client.read()[-3:-1])
+                self.server.kill()
+                with mock.patch.dict(os.environ, VARVE_FAILPOINT=failpoint):
+                    self.start()
+                wait(lambda: varve("maintenance", "apply", self.server.flag + "/lake").returncode != 0, "the crash")
+                self.assertEqual(self.server.process.wait(), -signal.SIGKILL)
+                self.start()
+                self.assert_whole()
+                wait(lambda: self.apply() is not None and not self.unreferenced_files(), "the deletion of the rest")
+                self.assertEqual(self.client.query(QUEUE), [])
+                self.assert_whole()
+
+
+class BucketTest(MaintenanceTest):
+    """The client's folder is copied to and from a mock of S3."""
+
+    PREFIX = "my lake=1/main/t/"
+
+    def setUp(self):
+        self.cloud = self.enterContext(Cloud())
+        threading.Thread(target=self.cloud.serve_forever, args=[0.01], daemon=True).start()
+        self.addCleanup(self.cloud.shutdown)
+        self.enterContext(mock.patch.dict(
+            os.environ, AWS_ENDPOINT_URL=self.cloud.endpoint, AWS_ACCESS_KEY_ID="KEY", AWS_REGION="us-east-1",
+            AWS_SECRET_ACCESS_KEY=secret_of("KEY"), AWS_EC2_METADATA_DISABLED="true"))
+        super().setUp()
+        self.must("relocate", "s3://bucket/my lake=1/", self.flag)
+
+    def test_files_are_folded_deleted_and_counted(self):
+        self.insert_files(3)
+        self.do("delete", [0, 5])
+        self.do("insert", 2, inlined=True)
+        self.cloud.objects = {self.PREFIX + path.name: path.read_bytes() for path in self.client.folder.iterdir()}
+        inputs = set(self.cloud.objects)
+        self.set_option("delete_older_than", "0 seconds")
+        wait(lambda: self.apply() is not None and not inputs & self.cloud.objects.keys(), "the deletion of the inputs")
+        shutil.rmtree(self.client.folder)
+        self.client.folder.mkdir()
+        for name, content in self.cloud.objects.items():
+            (self.client.folder / name.removeprefix(self.PREFIX)).write_bytes(content)
+        self.assertEqual((self.live_files(), self.unreferenced_files()), (1, set()))
+        self.assert_whole()
+        self.cloud.objects[self.PREFIX + "ducklake-orphan.parquet"] = b""
+        self.assertEqual(self.client.query("SELECT detail FROM varve.maintenance_apply(orphans => true)"),
+                         [("1 of 3 files are not in the catalog",)])
+
+
+class FailoverTest(MaintenanceTest):
+    def test_only_the_writer_maintains_and_its_successor_goes_on(self):
+        self.server.kill()
+        flags = ("--maintain", f"--store=file:{self.folder}/store")
+        self.client.server = self.server = self.serve(self.flag, *flags)
+        follower = self.serve(f"--catalog={self.folder}/copy", "--follow", *flags)
+        self.set_option("delete_older_than", "1 second")
+        self.insert_files(12)
+        wait(lambda: self.live_files() == 1, "the first fold")
+        self.assertEqual(follower.sql(APPLY), "25006")
+        self.assertEqual(follower.sql("SELECT * FROM varve.maintenance_log"), [])
+        self.server.kill()
+        self.must("promote", follower.flag)
+        self.client.server = self.server = follower
+        self.flag = f"--catalog={self.folder}/copy"
+        self.insert_files(11)
+        wait(lambda: len(list(self.client.folder.iterdir())) == 1, "the second fold and the deletions")
+        self.assert_whole()
+
+
+class WritersTest(MaintenanceTest):
+    @contextlib.contextmanager
+    def fold_waiting_for_a_writer(self):
+        """The fold has written its outputs, and waits at the gate until the block ends."""
+        events = []
+        with self.server.cursor() as writer:
+            with mock.patch.object(self.client.server, "cursor", lambda **_: contextlib.nullcontext(writer)):
+                self.insert_files(2, 10)
+                self.do("insert", 3, inlined=True)
+            writer.execute("BEGIN")
+            fold = threading.Thread(target=lambda: events.extend(self.client.query(APPLY)))
+            fold.start()
+            wait(lambda: len(self.unreferenced_files()) > 0, "the upload")
+            yield events
+            writer.execute("COMMIT")
+        fold.join()
+
+    def workers(self):
+        return [int(pid) for children in Path(f"/proc/{self.server.process.pid}/task").glob("*/children")
+                for pid in children.read_text().split()]
+
+    def test_deletes_since_the_job_began_are_carried_over(self):
+        with self.fold_waiting_for_a_writer() as events:
+            self.do("delete", [0, 20], "inlined")
+            self.do("delete", [10], "parquet")
+        self.assertIn(("done", "fold"), events)
+        self.assertEqual(self.live_files(), 1)
+        self.assert_whole()
+
+    def test_a_job_whose_inputs_are_replaced_is_discarded(self):
+        with self.fold_waiting_for_a_writer() as events:
+            self.do("merge")
+        self.assertEqual(events[0], ("postponed", "fold"))
+        self.client.clean_up()
+        self.assertEqual(self.unreferenced_files(), set())
+        self.assert_whole()
+
+    def test_a_fold_does_not_wait_for_the_writer_that_runs_it(self):
+        with self.server.cursor() as writer:
+            with mock.patch.object(self.client.server, "cursor", lambda **_: contextlib.nullcontext(writer)):
+                self.insert_files(2)
+                self.assertEqual(self.apply(), ["fold"])
+
+    def test_a_killed_worker_changes_nothing(self):
+        with self.fold_waiting_for_a_writer() as events:
+            (worker,) = self.workers()
+            os.kill(worker, signal.SIGKILL)
+            self.do("delete", [0])
+        self.assertEqual(events[0], ("postponed", "fold"))
+        self.assert_whole()
+
+
+if __name__ == "__main__":
+    unittest.main()

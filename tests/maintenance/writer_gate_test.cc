@@ -1,0 +1,75 @@
+// Whom the gate holds, and for whom it waits.
+
+#include "lake/commit/writer_gate.h"
+
+#include <gtest/gtest.h>
+
+#include <future>
+#include <memory>
+
+#include "lake/definitions.h"
+#include "tests/store/support/temp_dir.h"
+
+namespace varve {
+namespace {
+
+class WriterGateTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_EQ(Catalog::Init(dir_ / "catalog", {.data_path = "data/"}), absl::OkStatus());
+    catalog_ = Catalog::Open(dir_ / "catalog", {}).value();
+  }
+
+  void Write(int64_t table, GatePasses* session) const {
+    RowTransaction rows(catalog_.get());
+    const RelationRef files = rows.directory()->FindById(kDataFile);
+    const Row file = RowWith(*files, {{"table_id", Datum::Int64(table)},
+                                      {"data_file_id", Datum::Int64(1)},
+                                      {"begin_snapshot", Datum::Int64(1)}});
+    ASSERT_EQ(rows.Insert(files, file.values()), absl::OkStatus());
+    session->NoteWrites(*catalog_, rows);
+  }
+  WriterGate::Closure Close(int64_t table) const {
+    return catalog_->listener<WriterGate>().Close(table);
+  }
+
+  const TempDir dir_;
+  std::unique_ptr<Catalog> catalog_;
+  GatePasses writer_;
+};
+
+TEST_F(WriterGateTest, HoldsOnlyTheWritersOfTheTableAndWakesThem) {
+  GatePasses of_other_table;
+  Write(1, &writer_);
+  Write(2, &of_other_table);
+  writer_.NoteEnd(/*will_retry=*/false);
+  WriterGate::Closure closure = Close(1);
+  ASSERT_NE(closure, nullptr);
+  bool is_woken = false;
+  EXPECT_FALSE(writer_.TryEnter([&] { is_woken = true; }));
+  of_other_table.NoteEnd(/*will_retry=*/false);
+  EXPECT_TRUE(of_other_table.TryEnter([] {}));
+  EXPECT_TRUE(GatePasses().TryEnter([] {}));
+  closure.reset();
+  EXPECT_TRUE(is_woken);
+  EXPECT_TRUE(writer_.TryEnter([] {}));
+}
+
+TEST_F(WriterGateTest, GivesUpOnAnOpenTransaction) {
+  Write(1, &writer_);
+  EXPECT_EQ(Close(1), nullptr);
+}
+
+TEST_F(WriterGateTest, LetsARetryThrough) {
+  Write(1, &writer_);
+  writer_.NoteEnd(/*will_retry=*/true);
+  std::future<WriterGate::Closure> closure =
+      std::async(std::launch::async, [&] { return Close(1); });
+  EXPECT_TRUE(writer_.TryEnter([] {}));
+  writer_.NoteBegin();
+  writer_.NoteEnd(/*will_retry=*/false);
+  EXPECT_NE(closure.get(), nullptr);
+}
+
+}  // namespace
+}  // namespace varve
