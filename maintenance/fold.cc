@@ -277,13 +277,16 @@ class FoldJob {
   }
 
   absl::Status Publish() {
+    // A DuckDB that asks for the job has a transaction open on another connection until it is done.
+    const auto laggards =
+        plan_.is_scheduled ? WriterGate::Laggards::kPrevail : WriterGate::Laggards::kIgnored;
     WriterGate::Closure closure;
     for (int attempt = 0; closure == nullptr; ++attempt) {
       if (attempt == kGateAttempts || is_cancelled_()) {
         return absl::AbortedError("a writer of the table stays in a transaction");
       }
       if (attempt > 0) absl::SleepFor(kBetweenGateAttempts);
-      closure = catalog_.listener<WriterGate>().Close(plan_.table);
+      closure = catalog_.listener<WriterGate>().Close(plan_.table, laggards);
     }
     for (int attempt = 0; attempt < kCommitAttempts; ++attempt) {
       VARVE_RETURN_IF_ERROR(CarryDeletes());

@@ -210,8 +210,10 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
       const ColumnHistories columns,
       ReadColumnHistories(CommitView(view_.state()), CommitView::Side::kBefore, table.id));
   const absl::StatusOr<TablePolicy> policy = options_.PolicyOf(table.id, table.schema_id);
-  const FoldPlan model{
-      .table = table.id, .inlined_after = floor, .policy = policy.value_or(TablePolicy())};
+  const FoldPlan model{.table = table.id,
+                       .inlined_after = floor,
+                       .is_scheduled = is_scheduled,
+                       .policy = policy.value_or(TablePolicy())};
   TableHealth health{.table = table, .is_paused = model.policy.is_paused};
   for (const auto& [id, file] : files) {
     if (file.is_live()) CountFile(file, model.policy.target_bytes, &health);

@@ -26,6 +26,7 @@ struct FoldPlan {
   SnapshotId inlined_after = 0;  // older inlined rows stay
   bool only_deletes = false;     // the data files stay, and each gets one delete file
   bool sorts = false;            // the table's sort order names the current columns, and no others
+  bool is_scheduled = false;     // it yields to long transactions of writers
   std::optional<SnapshotId> cut;
   TablePolicy policy;
 };

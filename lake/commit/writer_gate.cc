@@ -61,13 +61,13 @@ struct WriterGate::State {
   std::optional<int64_t> closed_for ABSL_GUARDED_BY(mutex);
   absl::Time closed_at ABSL_GUARDED_BY(mutex);
 
-  // When the longest of the open transactions of the table's writers began.
-  std::optional<absl::Time> FirstEntry(int64_t table) {
+  // When the longest of the open transactions of the table's writers began, from `since` on.
+  std::optional<absl::Time> FirstEntry(int64_t table, absl::Time since) {
     const MutexLock lock(&mutex);
     const absl::Time now = absl::Now();
     std::optional<absl::Time> first;
     for (const auto& [session, writer] : writers) {
-      if (writer.inside_until > now && writer.HasWritten(table, now)) {
+      if (writer.inside_until > now && writer.entered >= since && writer.HasWritten(table, now)) {
         first = std::min(first.value_or(writer.entered), writer.entered);
       }
     }
@@ -85,9 +85,11 @@ struct WriterGate::State {
 
 WriterGate::WriterGate() : state_(std::make_shared<State>()) {}
 
-WriterGate::Closure WriterGate::Close(int64_t table) {
+WriterGate::Closure WriterGate::Close(int64_t table, Laggards laggards) {
   const absl::Time start = absl::Now();
-  if (start - state_->FirstEntry(table).value_or(start) > kLongestDrain) return nullptr;
+  const bool gives_up = laggards == Laggards::kPrevail;
+  const absl::Time since = gives_up ? absl::InfinitePast() : start - kLongestDrain;
+  if (state_->FirstEntry(table, since).value_or(start) < start - kLongestDrain) return nullptr;
   {
     const MutexLock lock(&state_->mutex);
     assert(!state_->closed_for.has_value());
@@ -95,8 +97,8 @@ WriterGate::Closure WriterGate::Close(int64_t table) {
     state_->closed_at = start;
   }
   Closure closure(state_.get(), [state = state_](const void*) { state->Reopen(); });
-  while (state_->FirstEntry(table).has_value()) {
-    if (absl::Now() - start > kLongestDrain) return nullptr;
+  while (state_->FirstEntry(table, since).has_value()) {
+    if (absl::Now() - start > kLongestDrain) return gives_up ? nullptr : closure;
     absl::SleepFor(kBetweenDrainChecks);
   }
   return closure;

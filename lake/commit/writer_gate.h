@@ -31,9 +31,13 @@ class WriterGate : public CommitListener {
 
   WriterGate();
 
-  // Null: a writer of the table is still in a transaction after kLongestDrain. Nobody is held if
-  // that is foreseeable. Requires: the gate is open.
-  Closure Close(int64_t table);
+  // What becomes of a writer whose transaction lasts longer than kLongestDrain.
+  enum class Laggards : uint8_t {
+    kPrevail,  // the result is null, and nobody is held if that is foreseeable
+    kIgnored,
+  };
+  // Requires: the gate is open.
+  Closure Close(int64_t table, Laggards laggards);
 
  private:
   friend class GatePasses;

@@ -3,11 +3,11 @@
 import contextlib
 import os
 import random
-import shutil
 import signal
 import sys
 import threading
 import unittest
+from collections.abc import MutableMapping
 from pathlib import Path
 from unittest import mock
 
@@ -89,6 +89,13 @@ class FoldTest(MaintenanceTest):
         self.assertEqual(self.apply(), ["move deletes"])
         (name,), = self.client.query("SELECT path FROM ducklake_delete_file WHERE end_snapshot IS NULL")
         self.assertEqual(self.client.open(name), {7: snapshot})
+
+    def test_a_writer_that_stays_in_a_transaction_does_not_stop_a_requested_fold(self):
+        with self.server.cursor() as writer:
+            with mock.patch.object(self.server, "cursor", lambda **_: contextlib.nullcontext(writer)):
+                self.insert_files(2)
+            writer.execute("BEGIN")
+            self.assertEqual(self.apply(), ["fold"])
 
     def test_an_empty_name_does_not_stand_for_the_lake(self):
         self.assertIn("name is empty", varve("maintenance", "apply", "", self.flag).stderr)
@@ -325,11 +332,35 @@ class CrashTest(MaintenanceTest):
                 self.assert_whole()
 
 
+class FolderObjects(MutableMapping):
+    """The objects of a mock of S3, as the files that the client sees."""
+
+    def __init__(self, folder, prefix):
+        self.folder, self.prefix = folder, prefix
+
+    def _path(self, name):
+        assert name.startswith(self.prefix), name
+        return self.folder / name.removeprefix(self.prefix)
+
+    def __getitem__(self, name):
+        if not self._path(name).is_file():
+            raise KeyError(name)
+        return self._path(name).read_bytes()
+
+    def __setitem__(self, name, content):
+        self._path(name).write_bytes(content)
+
+    def __delitem__(self, name):
+        self._path(name).unlink()
+
+    def __iter__(self):
+        return (self.prefix + path.name for path in self.folder.iterdir())
+
+    def __len__(self):
+        return len(list(self.folder.iterdir()))
+
+
 class BucketTest(MaintenanceTest):
-    """The client's folder is copied to and from a mock of S3."""
-
-    PREFIX = "my lake=1/main/t/"
-
     def setUp(self):
         self.cloud = self.enterContext(Cloud())
         threading.Thread(target=self.cloud.serve_forever, args=[0.01], daemon=True).start()
@@ -339,24 +370,62 @@ class BucketTest(MaintenanceTest):
             AWS_SECRET_ACCESS_KEY=secret_of("KEY"), AWS_EC2_METADATA_DISABLED="true"))
         super().setUp()
         self.must("relocate", "s3://bucket/my lake=1/", self.flag)
+        self.cloud.objects = FolderObjects(self.client.folder, "my lake=1/main/t/")
+        self.insert_files(2, 10)
+        self.do("insert", 3, inlined=True)
+
+    @contextlib.contextmanager
+    def fold_held_in_its_upload(self):
+        events, is_uploading, goes_on = [], threading.Event(), threading.Event()
+
+        def hold(request):
+            if request.method == "PUT":
+                is_uploading.set()
+                goes_on.wait()
+
+        self.cloud.intercept = hold
+        fold = threading.Thread(target=lambda: events.extend(self.client.query(APPLY)))
+        fold.start()
+        try:
+            wait(is_uploading.is_set, "the upload")
+            yield events
+        finally:
+            goes_on.set()
+            fold.join()
 
     def test_files_are_folded_deleted_and_counted(self):
-        self.insert_files(3)
-        self.do("delete", [0, 5])
-        self.do("insert", 2, inlined=True)
-        self.cloud.objects = {self.PREFIX + path.name: path.read_bytes() for path in self.client.folder.iterdir()}
-        inputs = set(self.cloud.objects)
+        self.do("delete", [0, 15])
         self.set_option("delete_older_than", "0 seconds")
-        wait(lambda: self.apply() is not None and not inputs & self.cloud.objects.keys(), "the deletion of the inputs")
-        shutil.rmtree(self.client.folder)
-        self.client.folder.mkdir()
-        for name, content in self.cloud.objects.items():
-            (self.client.folder / name.removeprefix(self.PREFIX)).write_bytes(content)
-        self.assertEqual((self.live_files(), self.unreferenced_files()), (1, set()))
+        wait(lambda: self.apply() is not None and not self.unreferenced_files(), "the deletion of the inputs")
+        self.assertEqual(self.live_files(), 1)
         self.assert_whole()
-        self.cloud.objects[self.PREFIX + "ducklake-orphan.parquet"] = b""
+        self.client.write([(0, None)])
         self.assertEqual(self.client.query("SELECT detail FROM varve.maintenance_apply(orphans => true)"),
                          [("1 of 3 files are not in the catalog",)])
+
+    def test_deletes_since_the_job_began_are_carried_over(self):
+        with self.fold_held_in_its_upload() as events:
+            self.do("delete", [0, 20], "inlined")
+            self.do("delete", [10], "parquet")
+        self.assertEqual(events[0], ("done", "fold"))
+        self.assertEqual(self.live_files(), 1)
+        self.assert_whole()
+
+    def test_a_job_whose_inputs_are_replaced_is_discarded(self):
+        with self.fold_held_in_its_upload() as events:
+            self.do("merge")
+        self.assertEqual(events[0], ("postponed", "fold"))
+        wait(lambda: self.client.clean_up() or not self.unreferenced_files(), "the clean-up")
+        self.assert_whole()
+
+    def test_a_killed_worker_changes_nothing(self):
+        with self.fold_held_in_its_upload() as events:
+            tasks = Path(f"/proc/{self.server.process.pid}/task")
+            (worker,) = [pid for children in tasks.glob("*/children") for pid in children.read_text().split()]
+            os.kill(int(worker), signal.SIGKILL)
+            self.do("delete", [0])
+        self.assertEqual(events[0], ("postponed", "fold"))
+        self.assert_whole()
 
 
 class FailoverTest(MaintenanceTest):
@@ -376,58 +445,6 @@ class FailoverTest(MaintenanceTest):
         self.flag = f"--catalog={self.folder}/copy"
         self.insert_files(11)
         wait(lambda: len(list(self.client.folder.iterdir())) == 1, "the second fold and the deletions")
-        self.assert_whole()
-
-
-class WritersTest(MaintenanceTest):
-    @contextlib.contextmanager
-    def fold_waiting_for_a_writer(self):
-        """The fold has written its outputs, and waits at the gate until the block ends."""
-        events = []
-        with self.server.cursor() as writer:
-            with mock.patch.object(self.client.server, "cursor", lambda **_: contextlib.nullcontext(writer)):
-                self.insert_files(2, 10)
-                self.do("insert", 3, inlined=True)
-            writer.execute("BEGIN")
-            fold = threading.Thread(target=lambda: events.extend(self.client.query(APPLY)))
-            fold.start()
-            wait(lambda: len(self.unreferenced_files()) > 0, "the upload")
-            yield events
-            writer.execute("COMMIT")
-        fold.join()
-
-    def workers(self):
-        return [int(pid) for children in Path(f"/proc/{self.server.process.pid}/task").glob("*/children")
-                for pid in children.read_text().split()]
-
-    def test_deletes_since_the_job_began_are_carried_over(self):
-        with self.fold_waiting_for_a_writer() as events:
-            self.do("delete", [0, 20], "inlined")
-            self.do("delete", [10], "parquet")
-        self.assertIn(("done", "fold"), events)
-        self.assertEqual(self.live_files(), 1)
-        self.assert_whole()
-
-    def test_a_job_whose_inputs_are_replaced_is_discarded(self):
-        with self.fold_waiting_for_a_writer() as events:
-            self.do("merge")
-        self.assertEqual(events[0], ("postponed", "fold"))
-        self.client.clean_up()
-        self.assertEqual(self.unreferenced_files(), set())
-        self.assert_whole()
-
-    def test_a_fold_does_not_wait_for_the_writer_that_runs_it(self):
-        with self.server.cursor() as writer:
-            with mock.patch.object(self.client.server, "cursor", lambda **_: contextlib.nullcontext(writer)):
-                self.insert_files(2)
-                self.assertEqual(self.apply(), ["fold"])
-
-    def test_a_killed_worker_changes_nothing(self):
-        with self.fold_waiting_for_a_writer() as events:
-            (worker,) = self.workers()
-            os.kill(worker, signal.SIGKILL)
-            self.do("delete", [0])
-        self.assertEqual(events[0], ("postponed", "fold"))
         self.assert_whole()
 
 

@@ -29,8 +29,9 @@ class WriterGateTest : public ::testing::Test {
     ASSERT_EQ(rows.Insert(files, file.values()), absl::OkStatus());
     session->NoteWrites(*catalog_, rows);
   }
-  WriterGate::Closure Close(int64_t table) const {
-    return catalog_->listener<WriterGate>().Close(table);
+  WriterGate::Closure Close(int64_t table,
+                            WriterGate::Laggards laggards = WriterGate::Laggards::kPrevail) const {
+    return catalog_->listener<WriterGate>().Close(table, laggards);
   }
 
   const TempDir dir_;
@@ -55,9 +56,10 @@ TEST_F(WriterGateTest, HoldsOnlyTheWritersOfTheTableAndWakesThem) {
   EXPECT_TRUE(writer_.TryEnter([] {}));
 }
 
-TEST_F(WriterGateTest, GivesUpOnAnOpenTransaction) {
+TEST_F(WriterGateTest, GivesUpOnAnOpenTransactionOrIgnoresIt) {
   Write(1, &writer_);
   EXPECT_EQ(Close(1), nullptr);
+  EXPECT_NE(Close(1, WriterGate::Laggards::kIgnored), nullptr);
 }
 
 TEST_F(WriterGateTest, LetsARetryThrough) {
