@@ -71,8 +71,8 @@ class TypesTest(MaintenanceTest):
 
     def inline(self, table, inlined, values):
         with self.client.commit(f"inlined_insert:{table}"):
-            self.client.batch += [f"INSERT INTO {inlined} VALUES ({50 + i}, {self.client.snapshot}, NULL, {quoted(value)})"
-                                  for i, value in enumerate(values)]
+            rows = (f"({50 + i}, {self.client.snapshot}, NULL, {quoted(value)})" for i, value in enumerate(values))
+            self.client.batch.append(f"INSERT INTO {inlined} VALUES {', '.join(rows)}")
 
     def add_file(self, table, name, kind, rows, count):
         (folder := self.folder / "data/main" / name).mkdir(parents=True)

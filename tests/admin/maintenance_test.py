@@ -138,8 +138,8 @@ class FoldTest(MaintenanceTest):
         self.apply()
         (name,), = self.client.query("SELECT path FROM ducklake_data_file WHERE end_snapshot IS NULL")
         self.assertEqual([value for value, _ in self.client.open(name)], [3, 2, 1, 0])
-        self.assertEqual(DUCKDB.sql(f"SELECT DISTINCT compression FROM parquet_metadata('{self.client.folder / name}')"),
-                         [("ZSTD",)])
+        codecs = DUCKDB.sql(f"SELECT DISTINCT compression FROM parquet_metadata('{self.client.folder / name}')")
+        self.assertEqual(codecs, [("ZSTD",)])
 
     def test_a_sort_expression_cannot_read_the_servers_files(self):
         self.insert_files(2)
@@ -273,7 +273,7 @@ class ScheduleTest(MaintenanceTest):
         wait(lambda: len(list(self.client.folder.iterdir())) == 1, "the deletion of all other files")
         self.assertEqual(self.client.read(), list(range(1, 60)))
         self.assertEqual(self.client.query("SELECT author, committer FROM varve.snapshots"), [("varve", "maintenance")])
-        self.assertRegex(self.server.metrics(), r'varve_maintenance_jobs_total{action="fold",lake="lake",outcome="done"} 1')
+        self.assertIn('varve_maintenance_jobs_total{action="fold",lake="lake",outcome="done"} 1', self.server.metrics())
 
     def test_eleven_files_wait(self):
         self.insert_files(11)
