@@ -10,7 +10,7 @@
 #include "catalog/actor.h"
 #include "catalog/audit.h"
 #include "catalog/catalog_state.h"
-#include "lake/protect/revived_files.h"
+#include "lake/revived_files.h"
 #include "maintenance/maintenance.h"
 #include "refs/ref_name.h"
 #include "relations/relation_directory.h"

@@ -5,7 +5,7 @@
 // mixed in. Rows of the past come back as new versions of the same handles, beginning with the
 // transaction; what is as it was stays untouched. Only data and delete files are registered anew,
 // under new ids: theirs are primary keys. A file that also holds later rows or deletes gives way to
-// the files and inlined rows that it replaced (lake/protect/revived_files.h).
+// the files and inlined rows that it replaced (lake/revived_files.h).
 //
 // Functions on a State run within RunOperation; those that fail may leave it half changed.
 //
@@ -20,7 +20,7 @@
 
 #include "absl/status/statusor.h"
 #include "lake/definitions.h"
-#include "lake/protect/revived_files.h"
+#include "lake/revived_files.h"
 #include "lake/transaction_state.h"
 
 namespace varve {

@@ -117,8 +117,8 @@ class FoldStaging {
   }
 
   const FilePartition& Partition() const {
-    static const auto& kNone = *new FilePartition;
-    return fold_.inputs.files.empty() ? kNone : fold_.inputs.files.begin()->second.partition;
+    static const auto& none = *new FilePartition;
+    return fold_.inputs.files.empty() ? none : fold_.inputs.files.begin()->second.partition;
   }
 
   ScheduledPath PathOf(const std::string& name) const {

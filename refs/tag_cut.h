@@ -2,7 +2,7 @@
 //
 // A tag starts as main at its fork. If it names an earlier snapshot, its first commit
 //   - erases the versions that begin later, with what belongs to them, and removes later ends;
-//   - replaces the files that also hold later rows (lake/protect/revived_files.h);
+//   - replaces the files that also hold later rows (lake/revived_files.h);
 //   - drops later inlined tables, options of later objects, unused mappings and the deletion queue;
 //   - recounts the tables that have changed since, and leaves out their column statistics.
 // Clients take a tag's snapshot for the latest one, and answer from its counts and bounds.
@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/commit.h"
 #include "catalog/read_view.h"
-#include "lake/protect/revived_files.h"
+#include "lake/revived_files.h"
 
 namespace varve {
 

@@ -6,7 +6,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
 #include "catalog/commit.h"
-#include "lake/protect/revived_files.h"
+#include "lake/revived_files.h"
 
 namespace varve {
 

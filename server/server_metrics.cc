@@ -204,7 +204,9 @@ std::string MaintenanceMetricsText(const std::map<std::string, MaintenanceJourna
                       .Help("Files that the catalog did not know in the last scan.")
                       .Register(now);
   for (const auto& [lake, totals] : lakes) {
-    for (const auto& [kind, count] : totals.events) {
+    auto events = totals.events;
+    events.try_emplace({MaintenanceAction::kFold, MaintenanceOutcome::kFailed}, 0);  // for alerts
+    for (const auto& [kind, count] : events) {
       const MaintenanceEvent event{.action = kind.first, .outcome = kind.second};
       jobs.Add({{"lake", lake},
                 {"action", std::string(event.action_name())},

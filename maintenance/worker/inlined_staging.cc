@@ -19,7 +19,7 @@ namespace {
 constexpr size_t kFirstValue = 2;  // after the row id and the snapshot
 
 absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column) {
-  static const auto& kRenamed = *new std::map<std::string_view, std::string_view>{
+  static const auto& renamed = *new std::map<std::string_view, std::string_view>{
       {"int8", "TINYINT"},     {"int16", "SMALLINT"},  {"int32", "INTEGER"},
       {"int64", "BIGINT"},     {"int128", "HUGEINT"},  {"uint8", "UTINYINT"},
       {"uint16", "USMALLINT"}, {"uint32", "UINTEGER"}, {"uint64", "UBIGINT"},
@@ -33,7 +33,7 @@ absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column) {
   }
   if (type == "list" && fields.size() == 1) return fields.front() + "[]";
   if (type == "struct" || type == "map") return StrCat(type, "(", StrJoin(fields, ", "), ")");
-  if (kRenamed.contains(type)) return std::string(kRenamed.at(type));
+  if (renamed.contains(type)) return std::string(renamed.at(type));
   if (type.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_(), ") == std::string::npos) {
     return type;
   }

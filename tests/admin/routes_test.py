@@ -46,6 +46,10 @@ LAKE_STEPS = [
     ("maintainer", "gc apply --keep-last=10", "gc_apply", {"keep_last": 10}),
     ("reader", "excise plan", "excise_plan", {}),
     ("maintainer", "excise apply --now --compact", "excise_apply", {"now": True, "compact": True}),
+    ("reader", "maintenance plan", "maintenance_plan", {}),
+    ("maintainer", "maintenance pause", "maintenance_pause", {}),
+    ("maintainer", "maintenance apply main.last", "maintenance_apply", {"name": "main.last"}),
+    ("maintainer", "maintenance resume", "maintenance_resume", {}),
     ("reader", "migrate --dry-run", "migrate", {"dry_run": True}),
     ("maintainer", "migrate --to=1.1", "migrate", {"to_version": "1.1"}),
     ("maintainer", "flush --format=csv", "flush", {}),
@@ -106,7 +110,7 @@ class RoutesTest(LakeTest):
         """`call` returns whether the step was allowed, and fails on other errors."""
         catalog = self.lake("lakes/lake")
         users = shutil.copytree(self.sample, catalog.with_name(".users"))
-        server = self.serve(f"--lakes={catalog.parent}")
+        server = self.serve(f"--lakes={catalog.parent}", "--write-delete-files")
         for user, grant in GRANTS.items():
             self.assertEqual(server.sql(f"CREATE USER {user} PASSWORD '{PASSWORD}'; GRANT {grant} TO {user}"), [])
         for number, (role, *step) in enumerate(LAKE_STEPS + USER_STEPS):

@@ -31,6 +31,7 @@ VIEWS = [
     ("#lake/snapshots", ['delete from table "sales"."customers"', 'creation of table "main"."last"']),
     ("#lake/branches", ["There are no branches or tags", "93 main"]),
     ("#lake/retention", ["The retention horizon is snapshot 0", "No pins or leases."]),
+    ("#lake/maintenance", ["Tables that need work", "sales.customers 2 3 3 8 3", "No job has run"]),
     ("#lake/storage", ["columnar files good", "ducklake_metadata 5 0", "100 %"]),
     ("#lake/sessions", ["No sessions."]),
 ]

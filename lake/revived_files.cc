@@ -1,4 +1,4 @@
-#include "lake/protect/revived_files.h"
+#include "lake/revived_files.h"
 
 #include <algorithm>
 #include <cassert>

@@ -29,7 +29,7 @@ struct RevivedFiles {
   // Rows as they were erased, so they may begin or end after the snapshot: files with what belongs
   // to them, inlined rows, and inlined tables with their listings, which may still be there.
   std::vector<RowsOfRelation> rows;
-  // Whether some of the files are in the deletion queue (clean_ups.h).
+  // Whether some of the files are in the deletion queue (protect/clean_ups.h).
   bool has_scheduled_files = false;
 
   // A file that spans the snapshot, and whose predecessors are gone.
