@@ -20,6 +20,7 @@
 #include "interchange/location.h"
 #include "interchange/tables/file_guard.h"
 #include "interchange/tables/guard_functions.h"
+#include "interchange/tables/source_database.h"
 #include "lake/migrate/migration.h"
 #include "lake/shared_paths.h"
 #include "relations/ducklake_version.h"
@@ -236,8 +237,8 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
   Exporter exporter(view, options, version, *target, filter.has_value() ? &*filter : nullptr,
                     clone.has_value() ? &*clone : nullptr);
   for (const RelationRef& relation : view.relations().relations()) {
-    // The list of shared files that a restored dump of an export brought along is written anew.
-    if (relation->name == kSharedFilesTable) continue;
+    // What a restored dump of an export brought along is written anew.
+    if (IsMadeByExport(relation->name)) continue;
     if (!relation->absent && (!filter.has_value() || filter->KeepsRelation(*relation))) {
       VARVE_RETURN_IF_ERROR(exporter.Write(relation, inlined_types));
     }
