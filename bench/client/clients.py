@@ -36,6 +36,9 @@ class DuckDb:
             raise RuntimeError(f"{sql[:200]}\n{output[-2000:]}")
         return output
 
+    def pid(self) -> int:
+        return self._shell.pid
+
     def close(self) -> None:
         if self._shell.returncode is None:
             self._shell.kill()

@@ -56,6 +56,11 @@ class Varve:
     def cpu_seconds(self) -> float:
         return cpu_seconds_of(self._process.pid)
 
+    def worker_cpu_seconds(self) -> float:
+        """Of the child processes that have exited."""
+        ticks = Path(f"/proc/{self._process.pid}/stat").read_text().rsplit(")", 1)[1].split()[13:15]
+        return sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
+
     def peak_megabytes(self) -> int:
         peak = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{self._process.pid}/status").read_text())
         assert peak
