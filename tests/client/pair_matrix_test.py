@@ -37,6 +37,12 @@ class PairMatrixTest(unittest.TestCase):
                     outcome = arena.run(pair)
                     self.assertEqual(outcome.verdict, "committed", str(outcome))
 
+    def test_those_pairs_are_refused_without_their_correction(self):
+        for step, group in (("redundant-deletes", both_ways("delete_few", "delete_whole_file")),
+                            ("whole-flush", pairs("flush", "create_table rename_table"))):
+            with self.subTest(step), Arena(environment={"VARVE_TEST_DISABLE_STEP": step}) as arena:
+                self.assertTrue(any(arena.run(pair).is_refused_by_guard for pair in group))
+
     def test_the_pairs_listed_as_harmless_are_so(self):
         with Arena(guard="off") as arena:
             for pair in listed(HARMLESS_BUT_REFUSED):

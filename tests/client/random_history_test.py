@@ -92,6 +92,26 @@ class CorrectionTest(unittest.TestCase):
         self.assert_fails_without("current-inlined-table", "INSERT has more|inlined-columns-differ",
                                   "create_table stop_inlining add_column start_inlining insert_inlined")
 
+    def test_inlined_rows_need_the_version_of_their_columns(self):
+        self.assert_fails_without("inlined-schema-version", "inlined-schema-lost",
+                                  "stop_inlining create_table add_column start_inlining insert_inlined")
+
+    def test_inlined_structs_are_misread_as_clients_spell_them(self):
+        self.assert_fails_without("inlined-structs", f"INTERNAL Error|{WRONG_ANSWER}",
+                                  "create_table add_column add_field add_field add_field insert_inlined")
+
+    def test_a_new_column_shows_dropped_values_unless_their_id_is_reserved(self):
+        self.assert_fails_without("used-column-ids", f"failed to cast column|{WRONG_ANSWER}",
+                                  "create_table add_column+insert_file+drop_column add_column")
+
+    def test_older_rows_lose_their_default_unless_it_is_kept(self):
+        self.assert_fails_without("initial-defaults", WRONG_ANSWER,
+                                  "create_table add_column add_column widen_column widen_column widen_column")
+
+    def test_clients_keep_stale_statistics_unless_the_counter_rises(self):
+        self.assert_fails_without("statistics-cache", f"inequal types|{WRONG_ANSWER}",
+                                  "create_table insert_file widen_column drop_column restore_table")
+
     def test_tags_need_the_replaced_files(self):
         self.assert_fails_without("replaced-files", "cannot be tagged|later snapshots|wrong count",
                                   "stop_inlining create_table insert_file insert_file merge create_tag create_tag")

@@ -14,7 +14,10 @@ class RestoredHistoryTest(unittest.TestCase):
     """Snapshot 1 has table t with a file of 100 rows. DuckDB inlines inserts and deletes of up to 10 rows."""
 
     def setUp(self):
-        self.server = self.enterContext(Server())
+        self.start()
+
+    def start(self, *flags, environment=None):
+        self.server = self.enterContext(Server(*flags, environment=environment))
         self.server.set_role("writer")
         self.duck = self.server.attach()
         self.history = {}
@@ -99,6 +102,13 @@ class RestoredHistoryTest(unittest.TestCase):
             self.sql(FLUSH)
             self.check_history()
         self.assertEqual(self.duck.sql("FROM __ducklake_metadata_lake.ducklake_inlined_delete_1"), [])
+
+    def test_without_the_guard_that_flush_needs_the_correction_of_backdated_deletes(self):
+        self.start("--guard=off")
+        self.test_flush_of_deletes_from_before_the_drop()
+        self.start("--guard=off", environment={"VARVE_TEST_DISABLE_STEP": "backdated-deletes"})
+        with self.assertRaisesRegex(AssertionError, r"^\{1: "):  # the history differs
+            self.test_flush_of_deletes_from_before_the_drop()
 
     def test_flush_of_deletes_from_before_a_rewrite(self):
         self.delete("i < 20", "i = 50")

@@ -127,8 +127,20 @@ def transaction(lake, rng):
         changes.append(Change("create_table", f"CREATE {definition}", replace(table, rows=frozenset()), table))
     else:
         i, table = pick_table(rng, now)
-    for name in rng.choices(list(IN_TRANSACTION), list(IN_TRANSACTION.values()), k=rng.randint(3, 6)):
+    commit_together(lake, rng, i, table, changes,
+                    rng.choices(list(IN_TRANSACTION), list(IN_TRANSACTION.values()), k=rng.randint(3, 6)))
+
+
+def commit_together(lake, rng, table_id, table, changes, names):
+    """Commits the given changes and those of the named steps in one transaction."""
+    for name in names:
         with contextlib.suppress(NotApplicable):
             changes.append(draw_change(lake, rng, name, table, changes))
             table = changes[-1].after
-    lake.commit("; ".join(["BEGIN", *(change.statement for change in changes), "COMMIT"]), now.with_table(i, table))
+    lake.commit("; ".join(["BEGIN", *(change.statement for change in changes), "COMMIT"]),
+                lake.model.now.with_table(table_id, table))
+
+
+def transaction_of(names):
+    """A step that takes the named table steps in one transaction."""
+    return lambda lake, rng: commit_together(lake, rng, *pick_table(rng, lake.model.now), [], names)

@@ -1,6 +1,7 @@
 """Plans, runs and shrinks histories.
 
 A plan is a list of (step name, seed). Each step draws from its own seed, so a plan with steps left out is a plan too.
+Names of table steps that are joined by "+" are one transaction.
 """
 
 import atexit
@@ -13,6 +14,7 @@ from collections import Counter
 
 from harness import CommandError, Server, varve
 from history import access_steps, admin_steps, checks, maintenance_steps, ref_steps, write_steps  # noqa: F401
+from history.alter_steps import transaction_of
 from history.checks import Effort
 from history.lake import Mismatch, Refused, World
 from history.model import State
@@ -131,7 +133,7 @@ def take_step(world, name, rng, tally):
     lake = world.lakes[int(rng.random() * len(world.lakes))]
     before = {each: (each.model.head, each.model.now) for each in world.lakes_and_refs()}
     try:
-        STEPS[name](lake, rng)
+        (transaction_of(name.split("+")) if "+" in name else STEPS[name])(lake, rng)
         tally.done[name] += 1
     except NotApplicable:
         return

@@ -61,9 +61,9 @@ def difference(found, expected):
 class Arena:
     """A context manager. After `race` the lake stays served as `self.lake`, until the next one. Not thread-safe."""
 
-    def __init__(self, layout="plain", guard="refuse"):
+    def __init__(self, layout="plain", guard="refuse", environment=None):
         self.layout = layout
-        self.server = Server("--sync=off", f"--guard={guard}")
+        self.server = Server("--sync=off", f"--guard={guard}", environment=environment)
         self.shells = {}
         self.lake, self.races = "prepared", 0
         self.legal = []  # what the model allows after the last race
