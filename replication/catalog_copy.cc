@@ -345,7 +345,9 @@ absl::Status CatalogCopy::TakeOver(bool is_planned) {
     }
     if (SteadyNow() > *until || link_->gives_up) {
       return absl::UnavailableError(
-          StrCat("the writer of ", options_.store, " leaves no slot for a takeover; end it first"));
+          StrCat("the writer of ", options_.store,
+                 " leaves no slot for a takeover, or commits faster than this server replays; stop "
+                 "it first"));
     }
     asks_for_way_ = true;
     return AskForWay(*link_->store);

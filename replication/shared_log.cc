@@ -74,6 +74,9 @@ absl::StatusOr<bool> RemoveDataEntry(ObjectStore* store, const std::string& name
 
 // Reads slots upwards. It asks for as many ahead as it has found so far: a look at a log that has
 // not grown costs one request, and a thousand entries take forty round trips.
+//
+// A writer may append faster than the entries are applied. So a long read looks ahead for a slot
+// that is missing, and ends there even if it has been filled since.
 class SharedLog::Reader {
  public:
   struct Entry {
@@ -83,8 +86,12 @@ class SharedLog::Reader {
 
   explicit Reader(SharedLog* log) : log_(*log) {}
 
-  // nullopt: the slot is missing. DataLoss: it is damaged.
+  // nullopt: the slot is missing, or was when this reader looked. DataLoss: it is damaged.
   absl::StatusOr<std::optional<Entry>> Read(uint64_t slot) {
+    if (!end_.has_value() && found_ >= kEntriesOfLongRead) {
+      VARVE_ASSIGN_OR_RETURN(end_, FindMissingSlot(slot));
+    }
+    if (slot == end_) return std::nullopt;
     if (ahead_.empty() || slot != first_) {
       VARVE_RETURN_IF_ERROR(Fetch(slot));
     }
@@ -115,15 +122,28 @@ class SharedLog::Reader {
   }
 
   // What has come is older than the base that was just loaded.
-  void Forget() { ahead_.clear(); }
+  void Forget() {
+    ahead_.clear();
+    end_.reset();
+  }
 
  private:
   static constexpr uint64_t kBytesAhead = uint64_t{64} << 20;
+  static constexpr uint64_t kEntriesOfLongRead = 4 * kSlotsAtOnce;
 
   static bool IsWhole(const proto::SharedLogEntry& entry) {
     return entry.kind() == proto::SharedLogEntry::TAKEOVER ||
            (!entry.batch().empty() &&
             (entry.batch_checksum() == 0 || entry.batch_checksum() == HashOf(entry.batch())));
+  }
+
+  // At most twice as far from `from` as the end of the log.
+  absl::StatusOr<uint64_t> FindMissingSlot(uint64_t from) const {
+    for (uint64_t distance = kSlotsAtOnce;; distance *= 2) {
+      VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> head,
+                             log_.store_->Get(SlotName(kLogFolder, from + distance), kHeadBytes));
+      if (!head.has_value()) return from + distance;
+    }
   }
 
   absl::Status Fetch(uint64_t slot) {
@@ -140,6 +160,7 @@ class SharedLog::Reader {
   SharedLog& log_;
   std::deque<std::optional<std::string>> ahead_;
   uint64_t first_ = 0;  // the slot of the first of them
+  std::optional<uint64_t> end_;
   std::optional<Base> base_;
   uint64_t found_ = 0;
   uint64_t bytes_ = 0;  // of those

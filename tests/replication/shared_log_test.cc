@@ -633,6 +633,38 @@ TEST(SharedLog, CatchesUpInFewRoundTripsAndLooksWithOneRequest) {
   EXPECT_THAT(rounds, ElementsAre(1));
 }
 
+TEST(SharedLog, AsksToTakeOverFromAWriterThatOutrunsIt) {
+  MemoryStore store;
+  ModelReplica first;
+  SharedLog writer(&store, &first, {});
+  ASSERT_TRUE(writer.MakeBase().ok());
+  ASSERT_TRUE(writer.TakeOver().ok());
+  constexpr size_t kMostCommits = 100'000;
+  std::vector<std::string> commits;
+  bool is_paused = false;
+  const auto append = [&](size_t count) {
+    for (LogPosition next; count > 0 && !is_paused && commits.size() < kMostCommits; --count) {
+      EXPECT_TRUE(writer.Append(commits.emplace_back(StrCat(commits.size(), ",")), &next).ok());
+    }
+  };
+  append(1'000);
+  ModelReplica second;
+  SharedLog follower(&store, &second, {.together = [&](size_t count, const auto& request) {
+    append(2 * count);
+    return RunTogether(count, request);
+  }});
+
+  ASSERT_TRUE(follower
+                  .TakeOver([&] {
+                    EXPECT_GE(second.commits().size(), 1'000U);
+                    is_paused = true;
+                    return absl::OkStatus();
+                  })
+                  .ok());
+  EXPECT_LT(commits.size(), kMostCommits);
+  EXPECT_EQ(second.commits(), commits);
+}
+
 // Of the last entry there is no successor to tell.
 TEST(SharedLog, NeverAppliesADamagedBatch) {
   MemoryStore store;
