@@ -100,6 +100,7 @@ absl::StatusOr<Report> RunMaintenancePause(const Call& call, const Context& /*co
   const std::string_view state = has_changed ? (kPauses ? "is paused" : "is resumed")
                                              : (kPauses ? "was paused already" : "was not paused");
   return Report{
+      .rows = {{has_changed ? (kPauses ? "paused" : "resumed") : "unchanged"}},
       .conclusion = {StrCat("maintenance of ",
                             table.has_value() ? PathText(table->path) : "the lake", " ", state)}};
 }
@@ -144,13 +145,13 @@ and deletes scheduled files, by the lake's options. Exit code 1: a job has faile
       {.name = "maintenance_pause",
        .parameters = {table},
        .role = Role::kMaintainer,
-       .columns = {{"changed"}},
+       .columns = {{"outcome"}},
        .run = RunMaintenancePause<true>,
        .layout = Layout::kLines},
       {.name = "maintenance_resume",
        .parameters = {table},
        .role = Role::kMaintainer,
-       .columns = {{"changed"}},
+       .columns = {{"outcome"}},
        .run = RunMaintenancePause<false>,
        .layout = Layout::kLines},
   };

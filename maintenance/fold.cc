@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "catalog/commit_queue.h"
 #include "catalog/commit_turn.h"
 #include "catalog/retained.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "lake/commit/writer_gate.h"
 #include "maintenance/fold_commit.h"
 #include "maintenance/fold_inputs.h"
@@ -32,6 +34,20 @@ constexpr absl::Duration kBetweenGateAttempts = absl::Seconds(1);
 constexpr int kCommitAttempts = 8;
 // Inputs, outputs and what DuckDB spills, in sizes of the inputs.
 constexpr uintmax_t kSpaceFactor = 4;
+
+absl::Status OutputsAreTaken() {
+  return absl::AbortedError("a clean-up has taken the outputs");
+}
+
+// Those of all files that the result may get.
+std::set<std::string> OutputPaths(const proto::FoldResult& result, const std::string& directory) {
+  std::set<std::string> paths;
+  for (const proto::FoldOutput& output : result.outputs()) {
+    if (output.has_data_name()) paths.insert(directory + output.data_name());
+    paths.insert(directory + output.delete_name());
+  }
+  return paths;
+}
 
 class FoldJob {
  public:
@@ -50,6 +66,7 @@ class FoldJob {
     VARVE_RETURN_IF_ERROR(Prepare(request.mutable_job()));
     VARVE_ASSIGN_OR_RETURN(worker_, WorkerProcess::Start(worker_program));
     VARVE_ASSIGN_OR_RETURN(result_, worker_->Ask(request, is_cancelled_));
+    event->rejected_inputs = result_.rejected_size();
     VARVE_RETURN_IF_ERROR(PostponeRejected());
     carried_ = first_;
     VARVE_RETURN_IF_ERROR(ScheduleOutputs());
@@ -176,16 +193,21 @@ class FoldJob {
 
   // `view_` is older than this commit, so clean-ups leave the files alone while the job lives.
   absl::Status ScheduleOutputs() {
+    const std::set<std::string> outputs = OutputPaths(result_, directory_);
     std::vector<ScheduledPath> paths;
-    for (const std::string& path : OutputPaths(result_, directory_)) {
+    for (const std::string& path : outputs) {
       paths.push_back(directories_.ToScheduled(path));
       if (!paths.back().is_relative) {
         return absl::FailedPreconditionError("the table's folder is outside the data path");
       }
     }
     if (paths.empty()) return absl::OkStatus();
-    return catalog_.Commit(
-        {.prepare = [&](Commit& commit) { return ScheduleDiscardedFiles(&commit, paths); }});
+    VARVE_RETURN_IF_ERROR(catalog_.Commit(
+        {.prepare = [&](Commit& commit) { return ScheduleDiscardedFiles(&commit, paths); }}));
+    // Now, because the queue may be long, and writers wait during the commit.
+    VARVE_ASSIGN_OR_RETURN(scheduled_, ReadDeletionQueue(*catalog_.LatestState(), directories_));
+    std::erase_if(scheduled_, [&](const QueuedFile& file) { return !outputs.contains(file.path); });
+    return scheduled_.size() == outputs.size() ? absl::OkStatus() : OutputsAreTaken();
   }
 
   absl::Status Upload(const std::string& name) {
@@ -202,11 +224,20 @@ class FoldJob {
   }
 
   absl::Status DiscardOutputs() {
-    const std::set<std::string> paths = OutputPaths(result_, directory_);
-    for (const std::string& path : paths) VARVE_RETURN_IF_ERROR(folder_->Remove(path));
+    for (const QueuedFile& file : scheduled_) VARVE_RETURN_IF_ERROR(folder_->Remove(file.path));
     RowTransaction rows(&catalog_);
-    VARVE_RETURN_IF_ERROR(Unschedule(paths, directories_, &rows).status());
+    VARVE_RETURN_IF_ERROR(UnscheduleOutputs(&rows));
     return rows.Commit().status();
+  }
+
+  absl::Status UnscheduleOutputs(RowTransaction* rows) const {
+    const RelationRef queue = rows->directory()->FindById(kFilesScheduledForDeletion);
+    for (const QueuedFile& file : scheduled_) {
+      VARVE_ASSIGN_OR_RETURN(const auto row, rows->Read(queue, {.handle = file.handle}));
+      if (!row.has_value()) return OutputsAreTaken();
+      VARVE_RETURN_IF_ERROR(rows->Delete(queue, {.handle = file.handle}));
+    }
+    return absl::OkStatus();
   }
 
   absl::StatusOr<FoldInputs> Reread(const ReadView& view) const {
@@ -229,9 +260,7 @@ class FoldJob {
   }
 
   // Puts the deletes that were committed since the job began into the outputs' delete files.
-  absl::Status CarryDeletes() {
-    VARVE_ASSIGN_OR_RETURN(FoldInputs inputs, Reread(catalog_.Written()));
-    if (IsCarried(inputs)) return absl::OkStatus();
+  absl::Status CarryDeletes(FoldInputs inputs) {
     proto::FoldRequest request;
     auto* const deletes = request.mutable_carry()->mutable_deletes();
     VARVE_RETURN_IF_ERROR(AddDeletes(inputs, &first_, deletes));
@@ -251,14 +280,19 @@ class FoldJob {
     return absl::OkStatus();
   }
 
-  // false: another commit came first.
+  // false: another commit came first. If that has deleted rows, they are carried over.
   absl::StatusOr<bool> TryCommit() {
-    const CommitTurn::Token turn =
+    CommitTurn::Token turn =
         catalog_.listener<CommitTurn>().Take(CommitTurn::kLongestTurn, is_cancelled_);
     if (turn == nullptr) return absl::AbortedError("the fold was canceled");
     RowTransaction rows(&catalog_, RowTransaction::Base::kWritten);
-    VARVE_ASSIGN_OR_RETURN(const FoldInputs inputs, Reread(rows.base()));
-    if (!IsCarried(inputs)) return false;
+    VARVE_ASSIGN_OR_RETURN(FoldInputs inputs, Reread(rows.base()));
+    if (!IsCarried(inputs)) {
+      turn.reset();
+      VARVE_RETURN_IF_ERROR(CarryDeletes(std::move(inputs)));
+      return false;
+    }
+    VARVE_RETURN_IF_ERROR(UnscheduleOutputs(&rows));
     // A new branch would inherit the inputs, and its creation does not take the turn.
     const std::shared_ptr<const RefSet> refs = rows.base().state()->refs;
     rows.AddCommitCheck([&refs](const CommitView& commit) {
@@ -289,7 +323,6 @@ class FoldJob {
       closure = catalog_.listener<WriterGate>().Close(plan_.table, laggards);
     }
     for (int attempt = 0; attempt < kCommitAttempts; ++attempt) {
-      VARVE_RETURN_IF_ERROR(CarryDeletes());
       VARVE_ASSIGN_OR_RETURN(const bool is_committed, TryCommit());
       if (is_committed) return absl::OkStatus();
     }
@@ -324,6 +357,7 @@ class FoldJob {
   FoldInputs first_;                                 // as in `view_`
   FoldInputs carried_;                               // with the deletes that the outputs have
   proto::FoldResult result_;
+  std::vector<QueuedFile> scheduled_;  // the outputs
 };
 
 }  // namespace

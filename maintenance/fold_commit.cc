@@ -10,7 +10,6 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
-#include "catalog/upkeep/deletion_queue.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
 #include "lake/guard/guard_mode.h"
@@ -235,34 +234,8 @@ class FoldStaging {
 
 }  // namespace
 
-std::set<std::string> OutputPaths(const proto::FoldResult& result, const std::string& directory) {
-  std::set<std::string> paths;
-  for (const proto::FoldOutput& output : result.outputs()) {
-    if (output.has_data_name()) paths.insert(directory + output.data_name());
-    paths.insert(directory + output.delete_name());
-  }
-  return paths;
-}
-
-absl::StatusOr<size_t> Unschedule(const std::set<std::string>& paths,
-                                  const TableDirectories& directories, RowTransaction* rows) {
-  VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,
-                         ReadDeletionQueue(*rows->base().state(), directories));
-  const RelationRef relation = rows->directory()->FindById(kFilesScheduledForDeletion);
-  std::set<std::string_view> found;
-  for (const QueuedFile& file : queue) {
-    if (!paths.contains(file.path)) continue;
-    VARVE_RETURN_IF_ERROR(rows->Delete(relation, {.handle = file.handle}));
-    found.insert(file.path);
-  }
-  return found.size();
-}
-
 absl::Status CommitFold(const Catalog& catalog, const FoldCommit& fold, RowTransaction* rows) {
-  assert(!rows->has_changes() && !fold.inputs.empty());
-  const std::set<std::string> outputs = OutputPaths(fold.result, fold.directory);
-  VARVE_ASSIGN_OR_RETURN(const size_t scheduled, Unschedule(outputs, fold.directories, rows));
-  if (scheduled != outputs.size()) return absl::AbortedError("a clean-up has taken the outputs");
+  assert(!fold.inputs.empty());
   VARVE_RETURN_IF_ERROR(FoldStaging(&fold, rows).Run());
   VARVE_RETURN_IF_ERROR(RunCommitPipeline(
       catalog, {.origin = CommitOrigin::kFold, .guard = GuardMode::kRefuse}, rows));

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -24,15 +23,7 @@ struct FoldCommit {
   std::string directory;  // of the outputs
 };
 
-// Erases and schedules the inputs, adds and unschedules the outputs, and commits through the
-// pipeline. Aborted: an output is no longer scheduled, so a clean-up may have deleted it.
+// Erases and schedules the inputs, adds the outputs, and commits through the pipeline.
 absl::Status CommitFold(const Catalog& catalog, const FoldCommit& fold, RowTransaction* rows);
-
-// Takes these full paths out of the deletion queue. Returns how many of them it has found.
-absl::StatusOr<size_t> Unschedule(const std::set<std::string>& paths,
-                                  const TableDirectories& directories, RowTransaction* rows);
-
-// Those of all files that the result may get.
-std::set<std::string> OutputPaths(const proto::FoldResult& result, const std::string& directory);
 
 }  // namespace varve

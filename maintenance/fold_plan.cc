@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cassert>
+#include <iterator>
 #include <map>
 #include <set>
 #include <span>
@@ -37,18 +38,24 @@ struct FoldGroup {
 };
 using FoldGroupKey = std::pair<FilePartition, SnapshotId>;
 
-// The last snapshot up to `snapshot` that changed the table's columns.
-SnapshotId LastColumnChange(const ColumnHistories& columns, SnapshotId snapshot) {
-  SnapshotId last = 0;
-  for (const auto& [id, column] : columns) {
-    for (const ColumnHistory::Version& version : column.versions) {
-      for (const SnapshotId change : {version.interval.begin, version.interval.end}) {
-        if (change <= snapshot) last = std::max(last, change);
+// The snapshots that have changed a table's columns.
+class ColumnChanges {
+ public:
+  explicit ColumnChanges(const ColumnHistories& columns) {
+    for (const auto& [id, column] : columns) {
+      for (const ColumnHistory::Version& version : column.versions) {
+        snapshots_.insert({version.interval.begin, version.interval.end});
       }
     }
   }
-  return last;
-}
+
+  SnapshotId LastUpTo(SnapshotId snapshot) const {
+    return *std::prev(snapshots_.upper_bound(snapshot));
+  }
+
+ private:
+  std::set<SnapshotId> snapshots_ = {0};
+};
 
 std::string ObstacleOfColumns(const ColumnHistories& columns) {
   for (const auto& [id, column] : columns) {
@@ -241,6 +248,7 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
   const auto inherited = [&](SnapshotId begin) {
     return begin > floor ? "" : StrCat("what ", newest_branch_->Label(), " has inherited");
   };
+  const ColumnChanges changes(columns);
   std::map<FoldGroupKey, FoldGroup> groups;
   FileList foldable;
   for (const auto& [id, file] : files) {
@@ -251,7 +259,7 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
       continue;
     }
     foldable.push_back(&file);
-    FoldGroup& group = groups[{file.partition, LastColumnChange(columns, file.data.begin)}];
+    FoldGroup& group = groups[{file.partition, changes.LastUpTo(file.data.begin)}];
     const auto deleted = static_cast<double>(file.deleted_rows());
     if (deleted > 0 && deleted >= policy->deleted_share * static_cast<double>(file.data.rows)) {
       group.mostly_deleted.push_back(&file);
@@ -264,21 +272,22 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
     for (const InlinedRows& inlined : all_inlined) skips(inherited(inlined.first));
     VARVE_ASSIGN_OR_RETURN(own_inlined, ReadInlinedRows(view_, table.id, floor));
   }
+  VARVE_ASSIGN_OR_RETURN(const bool is_partitioned,
+                         own_inlined.empty() ? false : IsPartitioned(table.id));
   for (const InlinedRows& inlined : own_inlined) {
-    VARVE_ASSIGN_OR_RETURN(const bool is_partitioned, IsPartitioned(table.id));
     if (skips(is_partitioned ? "inlined rows of a partitioned table" : "") ||
         skips(inlined.columns.empty() ? "inlined rows whose columns are not known" : "") ||
         skips(reason_for(inlined.relation->name))) {
       continue;
     }
-    FoldGroup& group = groups[{FilePartition(), LastColumnChange(columns, inlined.schema_begin)}];
+    FoldGroup& group = groups[{FilePartition(), changes.LastUpTo(inlined.schema_begin)}];
     VARVE_ASSIGN_OR_RETURN(const bool is_due, IsDue(inlined));
     group.is_inlined_due |= is_due;
     group.inlined.push_back(inlined);
   }
   for (const auto& [key, group] : groups) {
     FoldPlan of_group = model;
-    of_group.sorts = key.second == LastColumnChange(columns, view_.last_snapshot());
+    of_group.sorts = key.second == changes.LastUpTo(view_.last_snapshot());
     PlanGroup(group, is_scheduled ? kFilesPerFold : 2, of_group, &health.jobs);
   }
   PlanDeletes(std::move(foldable), is_scheduled ? kMostInlined : 1, model, &health.jobs);

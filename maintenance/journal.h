@@ -39,6 +39,7 @@ struct MaintenanceEvent {
   int64_t files_removed = 0;
   int64_t files_written = 0;
   int64_t bytes_written = 0;
+  int64_t rejected_inputs = 0;  // of a fold; they are postponed
   std::string detail;
 
   std::string_view action_name() const { return kMaintenanceActions[static_cast<size_t>(action)]; }

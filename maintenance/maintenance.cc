@@ -135,10 +135,9 @@ class MaintenanceRound {
       if (tables->empty()) return turn > 0;
       for (TableHealth& table : *tables) {
         if (request_.is_cancelled() || (turn > 0 && absl::Now() > request_.deadline)) return false;
-        const size_t set_aside = journal_.Postponed(table.table.id, absl::Now()).size();
         const absl::Status status = Fold(table.jobs[turn], PathText(table.table.path));
         if (status.ok() || absl::IsAborted(status) || request_.is_cancelled() ||
-            journal_.Postponed(table.table.id, absl::Now()).size() > set_aside) {
+            events_.back().rejected_inputs > 0) {
           continue;
         }
         journal_.Postpone(table.table.id, "", std::string(MessageOf(status)),

@@ -33,8 +33,8 @@ struct MaintenanceRequest {
   std::function<bool()> is_cancelled = [] { return false; };
 };
 
-// Returns what it did and what failed, which is also in the lake's journal and in the log. Errors:
-// NotFound (the table), Cancelled, those of reading the catalog.
+// Returns what it did and what failed, which is also in the lake's journal. A scheduled round logs
+// its failures. Errors: NotFound (the table), Cancelled, those of reading the catalog.
 // Requires: the catalog is a lake's main.
 absl::StatusOr<std::vector<MaintenanceEvent>> MaintainLake(Catalog* catalog,
                                                            const MaintenanceRequest& request);

@@ -275,6 +275,11 @@ class ScheduleTest(MaintenanceTest):
         self.assertEqual(self.client.query("SELECT author, committer FROM varve.snapshots"), [("varve", "maintenance")])
         self.assertIn('varve_maintenance_jobs_total{action="fold",lake="lake",outcome="done"} 1', self.server.metrics())
 
+    def test_pause_and_resume_say_whether_they_changed_anything(self):
+        for operation, outcome in ("pause", "paused"), ("resume", "resumed"):
+            answers = [self.client.query(f"SELECT outcome FROM varve.maintenance_{operation}()") for _ in range(2)]
+            self.assertEqual(answers, [[(outcome,)], [("unchanged",)]])
+
     def test_eleven_files_wait(self):
         self.insert_files(11)
         self.assertEqual(self.client.query("SELECT jobs_due FROM varve.table_health"), [(0,)])
