@@ -274,13 +274,12 @@ class DatetimeParser {
       fields->seconds_east = 0;
       return Fault::kNone;
     }
-    const std::optional<NamedZone> zone = FindZone(name);
-    if (!zone.has_value()) {
+    fields->zone = FindZoneOfValue(name);
+    if (!fields->zone.has_value()) {
       fields->unknown_zone = name;
       // Only what has the look of a zone's name is told of as one.
       return name.find('/') == std::string_view::npos ? Fault::kMalformed : Fault::kUnknownZone;
     }
-    fields->zone = zone->rules.value_or(absl::FixedTimeZone(zone->seconds_east));
     return Fault::kNone;
   }
 

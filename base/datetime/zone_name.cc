@@ -1,7 +1,9 @@
 #include "base/datetime/zone_name.h"
 
+#include <array>
 #include <cmath>
 #include <cstdlib>
+#include <utility>
 
 #include "base/strings.h"
 #include "base/text_scanner.h"
@@ -12,6 +14,17 @@ namespace {
 constexpr double kSecondsPerHour = 3600;
 // PostgreSQL takes no zone further away than a week.
 constexpr double kMaxHours = 168;
+
+// Minutes east of UTC, as PostgreSQL has them by default.
+constexpr auto kAbbreviations = std::to_array<std::pair<std::string_view, int>>({
+    {"HST", -600}, {"AKST", -540}, {"AKDT", -480}, {"PST", -480}, {"PDT", -420}, {"MST", -420},
+    {"MDT", -360}, {"CST", -360},  {"CDT", -300},  {"EST", -300}, {"EDT", -240}, {"AST", -240},
+    {"NST", -210}, {"ADT", -180},  {"BRT", -180},  {"NDT", -150}, {"Z", 0},      {"WET", 0},
+    {"BST", 60},   {"CET", 60},    {"MET", 60},    {"WAT", 60},   {"CEST", 120}, {"MEST", 120},
+    {"EET", 120},  {"IST", 120},   {"SAST", 120},  {"EEST", 180}, {"EAT", 180},  {"HKT", 480},
+    {"AWST", 480}, {"JST", 540},   {"KST", 540},   {"ACST", 570}, {"AEST", 600}, {"ACDT", 630},
+    {"AEDT", 660}, {"NZST", 720},  {"NZDT", 780},
+});
 
 // An abbreviation, <anything> or nothing, then hours[:minutes[:seconds]] west of UTC. Rules for
 // daylight saving time are not taken.
@@ -93,6 +106,16 @@ std::optional<NamedZone> FindZone(std::string_view name) {
     return NamedZone{.name = text, .seconds_east = *east};
   }
   return std::nullopt;
+}
+
+std::optional<absl::TimeZone> FindZoneOfValue(std::string_view name) {
+  for (const auto& [abbreviation, minutes] : kAbbreviations) {
+    if (EqualsIgnoreCase(name, abbreviation)) return absl::FixedTimeZone(minutes * 60);
+  }
+  if (const std::optional<int32_t> east = ParsePosix(name)) return absl::FixedTimeZone(*east);
+  const std::optional<NamedZone> zone = FindZone(name);
+  if (!zone.has_value() || zone->name.empty()) return std::nullopt;
+  return zone->rules.value_or(absl::FixedTimeZone(zone->seconds_east));
 }
 
 int32_t OffsetOfLocalTime(const absl::TimeZone& zone, int64_t local_micros) {

@@ -113,8 +113,14 @@ absl::Status AddColumnsLike(const PgQuery__TableLikeClause& like, const Definiti
   return absl::OkStatus();
 }
 
-ColumnSchema StoredColumn(const ResultColumn& column, bool not_null) {
+ColumnSchema StoredColumn(const ResultColumn& column, bool not_null,
+                          const DefinitionContext& context) {
   const std::string declaration = FormatType(column.type);
+  if (FindPgType(column.type.oid)->is_array()) {
+    context.Tell(sqlstate::kFeatureNotSupported,
+                 StrCat("column \"", column.name, "\" is a varchar; cast it to ", declaration,
+                        " to compare it or to use array operators"));
+  }
   return {.name = column.name,
           .type = TypeFromDeclaration(declaration),
           .nullable = !not_null,
@@ -259,7 +265,7 @@ absl::StatusOr<std::shared_ptr<WritableTable>> MakeTable(const PgQuery__RangeVar
   for (size_t i = 0; i < table.columns.size(); ++i) {
     const bool is_key = std::find(table.primary_key.begin(), table.primary_key.end(),
                                   table.columns[i].name) != table.primary_key.end();
-    columns.push_back(StoredColumn(table.columns[i], table.not_null[i] || is_key));
+    columns.push_back(StoredColumn(table.columns[i], table.not_null[i] || is_key, context));
   }
   VARVE_ASSIGN_OR_RETURN(
       const RelationRef relation,

@@ -40,8 +40,9 @@ absl::Status AddConstraint(const PgQuery__Constraint& constraint, NewTable* tabl
 absl::Status AddColumnsLike(const PgQuery__TableLikeClause& like, const DefinitionContext& context,
                             NewTable* table);
 
-// As an import from PostgreSQL describes the column.
-ColumnSchema StoredColumn(const ResultColumn& column, bool not_null);
+// As an import from PostgreSQL describes the column. Tells the client if it gets another type.
+ColumnSchema StoredColumn(const ResultColumn& column, bool not_null,
+                          const DefinitionContext& context);
 // The default of a column, with its sequence, once its relation is there.
 absl::Status KeepDefaultOf(const LakeTransactionRef& lake, std::string_view relation, size_t column,
                            const NewTable& table);

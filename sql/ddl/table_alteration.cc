@@ -197,8 +197,9 @@ absl::Status AlterTable(const PgQuery__AlterTableStmt& alter, const DefinitionCo
             LakeTable(table->transaction(), relation, std::nullopt).columns();
         order.push_back(added.columns[0]);
         VARVE_ASSIGN_OR_RETURN(
-            relation, rows.AddColumn(relation, StoredColumn(added.columns[0],
-                                                            is_not_null && !relation->dynamic)));
+            relation,
+            rows.AddColumn(relation, StoredColumn(added.columns[0],
+                                                  is_not_null && !relation->dynamic, context)));
         VARVE_RETURN_IF_ERROR(SetVisibleOrder(table->transaction(), *relation, order));
         if (!added.defaults[0].empty() || added.sequences[0].has_value()) {
           VARVE_RETURN_IF_ERROR(KeepDefaultOf(table->transaction(), relation->name, 0, added));

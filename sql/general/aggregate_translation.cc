@@ -22,10 +22,6 @@ constexpr std::string_view kWindowFunctions[] = {
     "row_number", "rank", "dense_rank",  "percent_rank", "cume_dist", "ntile",
     "lag",        "lead", "first_value", "last_value",   "nth_value"};
 
-bool IsAmong(std::string_view name, std::span<const std::string_view> names) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 size_t OuterReferences(const Scope& scope) {
   return scope.outer == nullptr ? 0 : scope.outer->references + OuterReferences(*scope.outer);
 }
@@ -130,8 +126,8 @@ absl::StatusOr<std::string> Translator::TranslateWindow(const PgQuery__WindowDef
 absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCall& call,
                                                           std::string_view name, Scope* scope,
                                                           bool* found) {
-  const bool is_window = IsAmong(name, kWindowFunctions);
-  *found = is_window || IsAmong(name, kAggregates);
+  const bool is_window = std::ranges::count(kWindowFunctions, name) > 0;
+  *found = is_window || std::ranges::count(kAggregates, name) > 0;
   Expression result;
   if (!*found) {
     return result;
@@ -210,53 +206,76 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
     if (call.agg_distinct && order->empty() && (name == "string_agg" || name == "array_agg")) {
       *order = StrCat(" ORDER BY ", OrderOf(arguments[0]), " ASC NULLS LAST");
     }
-    return call.agg_within_group && !order->empty()
-               ? StrCat(function, "(", list, ") WITHIN GROUP (", std::string_view(*order).substr(1),
-                        ")", behind)
-               : StrCat(function, "(", call.agg_distinct ? "DISTINCT " : "", list, *order, ")",
-                        behind);
+    std::string sql =
+        StrCat(function, "(", call.agg_distinct ? "DISTINCT " : "", list, *order, ")", behind);
+    const std::string key = call.agg_distinct && name != "count" ? KeyOf(arguments[0]) : "";
+    if (key.empty() || key == arguments[0].sql) return sql;
+    return StrCat("if(count(DISTINCT ", key, ")", behind, " = count(DISTINCT ", arguments[0].sql,
+                  ")", behind, ", ", sql,
+                  ", error('DISTINCT of values like 1.0 and 1.00 is not supported here'))");
   };
-  const auto no_function = [&] {
-    std::string types;
-    for (const Expression& argument : arguments) {
-      StrAppend(&types, types.empty() ? "" : ", ", FormatType({argument.type.oid}));
-    }
-    return ErrorAt(call.location, sqlstate::kUndefinedFunction,
-                   StrCat("function ", name, "(", types, ") does not exist"),
-                   "No function matches the given name and argument types. You might need to add "
-                   "explicit type casts.");
+  const auto no_function = [&] { return NoFunction(name, arguments, call.location); };
+  const auto known_values = [&](std::string_view value) {
+    return StrCat("list_filter(", apply("list", value), ", lambda x : x IS NOT NULL)");
   };
 
   if (name == "count") {
     result.type = {kInt8Oid};
     result.sql = call.agg_star ? StrCat("count(*)", behind)
-                               : apply("count", arguments.empty() ? "*" : arguments[0].sql);
+                               : apply("count", arguments.empty()   ? "*"
+                                                : call.agg_distinct ? KeyOf(arguments[0])
+                                                                    : arguments[0].sql);
     return result;
   }
-  if (name == "row_number" || name == "rank" || name == "dense_rank") {
-    result.type = {kInt8Oid};
+  if (name == "row_number" || name.ends_with("rank") || name == "cume_dist") {
+    result.type = {name == "percent_rank" || name == "cume_dist" ? kFloat8Oid : kInt8Oid};
     result.sql = apply(name, "");
     return result;
   }
-  if (name == "percent_rank" || name == "cume_dist") {
-    result.type = {kFloat8Oid};
-    result.sql = apply(name, "");
-    return result;
-  }
-  if (arguments.empty()) {
-    if (name != "mode" || !call.agg_within_group) {
+  if (call.agg_within_group) {
+    if (call.n_agg_order != 1 || arguments.size() != (name == "mode" ? 0 : 1) ||
+        (name != "mode" && !name.starts_with("percentile"))) {
       return no_function();
     }
-    arguments.emplace_back();  // what it is of stands behind ORDER BY
+    const PgQuery__SortBy& sort = *call.agg_order[0]->sort_by;
+    ++scope->aggregate_depth;
+    const absl::StatusOr<Expression> value = TranslateExpression(sort.node, scope);
+    --scope->aggregate_depth;
+    VARVE_RETURN_IF_ERROR(value.status());
+    const auto percentile = [&](std::string_view of) {
+      return StrCat(name, "(", arguments[0].sql, ") WITHIN GROUP (ORDER BY ", of, Direction(sort),
+                    ")", behind);
+    };
+    if (name != "mode" && (!IsNumberType(arguments[0].type.oid) ||
+                           (name == "percentile_cont" && !IsNumberType(value->type.oid)))) {
+      return MakeError(sqlstate::kFeatureNotSupported,
+                       StrCat(name, " of these types is not supported"));
+    }
+    if (name == "percentile_cont") {
+      result.type = {kFloat8Oid};
+      result.sql = percentile(AsDouble(*value));
+      return result;
+    }
+    // DuckDB finds a sort key, and the result is the first value that has it.
+    const std::string key = OrderOf(*value);
+    const std::string keys = known_values(key);
+    result.sql = StrCat(known_values(value->sql), "[list_position(", keys, ", ",
+                        name == "mode" ? StrCat("list_mode(", keys, ")") : percentile(key), ")]");
+    result.type = {value->is_unknown() ? kTextOid : value->type.oid};
+    result.form = value->form;
+    result.scale = value->scale;
+    return result;
   }
+  if (arguments.empty() || name.starts_with("percentile")) return no_function();
   Expression& first = arguments[0];
   const Oid type = first.type.oid;
   const bool is_exact = IsIntegerType(type) || type == kNumericOid;
   const bool is_plain_numeric = type == kNumericOid && first.form == Form::kPlain;
   const auto sum = [&]() -> std::string {
-    if (!is_plain_numeric) {
-      return apply("sum", first.sql);
+    if (type == kIntervalOid) {
+      return StrCat("list_reduce(nullif(", known_values(first.sql), ", []), lambda a, b : a + b)");
     }
+    if (!is_plain_numeric) return apply("sum", first.sql);
     // DuckDB has no numbers of this kind to add up: all of them go to one call.
     const std::string texts = apply("string_agg", StrCat(first.sql, ", ' '"));
     return CallOf(NumericSumFunction(), kNumericOid, std::span(&texts, 1), false);
@@ -312,20 +331,18 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
       return no_function();
     }
   } else if (name == "min" || name == "max") {
-    if (type == kBoolOid || type == kUuidOid || type == kByteaOid || type == kJsonOid) {
+    if (type == kBoolOid || type == kUuidOid || type == kByteaOid || type == kJsonOid ||
+        type == kJsonbOid) {
       return no_function();
     }
     result.type = {type == kVarcharOid || type == kNameOid ? Oid{kTextOid} : type};
     result.form = first.form;
     result.scale = first.scale;
-    result.sql = is_plain_numeric || IsArrayType(type)
+    result.sql = OrderOf(first) != first.sql
                      ? apply(StrCat("arg_", name), StrCat(first.sql, ", ", OrderOf(first)))
                      : apply(name, first.sql);
   } else if (name == "string_agg") {
-    if (arguments.size() != 2) {
-      return no_function();
-    }
-    if (!IsTextType(type) || !IsTextType(arguments[1].type.oid)) {
+    if (arguments.size() != 2 || !IsTextType(type) || !IsTextType(arguments[1].type.oid)) {
       return no_function();
     }
     result.type = {kTextOid};
@@ -349,28 +366,11 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
     }
     result.type = {kBoolOid};
     result.sql = apply(name == "bool_or" ? name : "bool_and", first.sql);
-  } else if (name.starts_with("bit_")) {
+  } else if (name.starts_with("bit_") || name == "mode" || name == "any_value") {
     result.type = {type};
+    result.form = first.form;
+    result.scale = first.scale;
     result.sql = apply(name, first.sql);
-  } else if (name == "mode" || name == "percentile_cont" || name == "percentile_disc" ||
-             name == "any_value") {
-    Expression ordered = first;
-    if (call.agg_within_group && call.n_agg_order == 1) {
-      ++scope->aggregate_depth;
-      absl::StatusOr<Expression> value =
-          TranslateExpression(call.agg_order[0]->sort_by->node, scope);
-      --scope->aggregate_depth;
-      VARVE_ASSIGN_OR_RETURN(ordered, std::move(value));
-    }
-    result.type = {name == "percentile_cont" && ordered.type.oid != kIntervalOid
-                       ? Oid{kFloat8Oid}
-                       : ordered.type.oid};
-    result.form = name == "percentile_cont" ? Form::kPlain : ordered.form;
-    result.scale = ordered.scale;
-    result.sql = apply(name, first.sql);
-    if (name == "percentile_cont" && result.type.oid == kFloat8Oid) {
-      result.sql = StrCat("CAST(", result.sql, " AS DOUBLE)");
-    }
   } else {
     // Statistics.
     result.type = {is_exact && !name.starts_with("corr") && arguments.size() == 1 ? kNumericOid

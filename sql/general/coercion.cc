@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <cassert>
-#include <memory>
 #include <utility>
 
 #include "absl/strings/str_replace.h"
-#include "base/interval.h"
 #include "base/status.h"
 #include "base/temporal.h"
 #include "base/text.h"
@@ -16,6 +14,7 @@
 #include "sql/syntax/nodes.h"
 #include "sql/tables/scalar_function.h"
 #include "sql/values/array_text.h"
+#include "sql/values/sort_key.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -274,6 +273,8 @@ absl::Status AtLocation(const absl::Status& status, int32_t location) {
 
 std::string CallOf(int64_t function, Oid result, std::span<const std::string> arguments,
                    bool each_time) {
+  // As constants, DuckDB would take '1 month' and '30 days' for the same expression.
+  each_time |= result == kIntervalOid;
   std::string sql =
       StrCat(CallerOf(result, each_time), "(", std::string_view(&kRunMark, 1), ", ", function);
   for (const std::string& argument : arguments) {
@@ -300,7 +301,6 @@ Expression ConstantOf(const PgType& type, const Datum& value) {
   Expression constant;
   constant.type = type;
   const std::string_view name = DuckDbTypeName(type.oid);
-  constexpr int64_t kDay = int64_t{86400} * 1000000;
   // The years that both write alike.
   constexpr int64_t kFirstDay = -719162;
   constexpr int64_t kLastDay = 2932896;
@@ -316,12 +316,6 @@ Expression ConstantOf(const PgType& type, const Datum& value) {
     case kXidOid:
     case kCidOid:
     case kTidOid: constant.sql = StrCat("CAST(", value.int64_value(), " AS ", name, ")"); break;
-    case kIntervalOid: {
-      const Interval interval = UnpackInterval(value.int128_value());
-      constant.sql = StrCat("(to_months(", interval.months, ") + to_days(", interval.days,
-                            ") + to_microseconds(", interval.micros, "))");
-      break;
-    }
     case kByteaOid:
       constant.sql = StrCat("from_hex('", BytesToHexString(value.bytes()), "')");
       break;
@@ -343,7 +337,7 @@ Expression ConstantOf(const PgType& type, const Datum& value) {
     case kTimestampOid:
     case kTimestampTzOid: {
       const int64_t time = value.int64_value();
-      const int64_t day = type.oid == kDateOid ? time : FloorDivide(time, kDay);
+      const int64_t day = type.oid == kDateOid ? time : FloorDivide(time, kMicrosPerDay);
       const bool is_finite = time != std::numeric_limits<int64_t>::max() &&
                              time != std::numeric_limits<int64_t>::min();
       if (is_finite && (day < kFirstDay || day > kLastDay)) {
@@ -358,7 +352,9 @@ Expression ConstantOf(const PgType& type, const Datum& value) {
       std::string text;
       AppendValueText(type, value, FormatSettings(), &text);
       constant.sql = QuoteLiteral(text);
-      if (name != "VARCHAR") {
+      if (type.oid == kIntervalOid) {
+        constant.sql = CalledCast(constant, {kTextOid}, {kIntervalOid}, CastContext::kExplicit);
+      } else if (name != "VARCHAR") {
         constant.sql = CastTo(constant.sql, name);
       }
     }
@@ -442,25 +438,33 @@ Expression AsList(Expression array) {
 }
 
 std::string OrderOf(const Expression& expression) {
-  if (expression.type.oid == kNumericOid && expression.form == Form::kPlain) {
-    static const int64_t number = FunctionNumber("order of numeric", [] {
+  const Oid type = expression.type.oid;
+  if (HasSortKey(type) && expression.form == Form::kPlain) {
+    const int64_t number = FunctionNumber(StrCat("order of ", type), [&] {
       return CalledFunction{
-          .arguments = {{kNumericOid}},
+          .arguments = {{type}},
           .result = {kByteaOid},
-          .call = [](const RunContext&, std::span<const Datum> arguments, ColumnVector* result) {
-            result->AppendBytes(Decimal::Parse(arguments[0].bytes()).SortKey());
+          .call = [type](const RunContext&, std::span<const Datum> values, ColumnVector* result) {
+            VARVE_ASSIGN_OR_RETURN(const std::string key, SortKeyOf(type, values[0].bytes()));
+            result->AppendBytes(key);
             return absl::OkStatus();
           }};
     });
     return CallOf(number, kByteaOid, std::span(&expression.sql, 1), false);
   }
-  if (IsArrayType(expression.type.oid)) {
+  if (IsArrayType(type)) {
     const std::string list = AsList(expression).sql;
-    if (FindPgType(expression.type.oid)->element != kNumericOid) return list;
-    return StrCat("list_transform(", list,
-                  ", lambda n : ", OrderOf({.sql = "n", .type = {kNumericOid}}), ")");
+    const Expression element = {.sql = "n", .type = {FindPgType(type)->element}};
+    if (!HasSortKey(element.type.oid)) return list;
+    return StrCat("list_transform(", list, ", lambda n : ", OrderOf(element), ")");
   }
   return expression.form == Form::kDecimal ? expression.sql : Plain(expression).sql;
+}
+
+std::string KeyOf(const Expression& expression) {
+  const PgTypeInfo* const info = FindPgType(expression.type.oid);
+  const bool is_text = info != nullptr && HasSortKey(info->is_array() ? info->element : info->oid);
+  return is_text && expression.type.modifier == -1 ? OrderOf(expression) : expression.sql;
 }
 
 absl::StatusOr<Expression> Coerce(Expression expression, const PgType& to, CastContext cast,

@@ -59,6 +59,8 @@ Expression AsOid(Expression expression);
 std::string AsDecimal(const Expression& number, int32_t scale);
 // What a numeric, an interval, … is compared, joined and ordered by.
 std::string OrderOf(const Expression& expression);
+// What it is grouped by: its own text, unless equal values may differ in it, like 1.0 and 1.00.
+std::string KeyOf(const Expression& expression);
 
 // The type that all of them become in a UNION, CASE, COALESCE, VALUES, IN. Quoted constants alone
 // are text. `what`: "UNION", for the error (42804).

@@ -105,6 +105,7 @@ Expression Translator::ReferenceTo(const ScopeColumn& column, const Scope& at, S
       expression.ungrouped = nullptr;
     }
   }
+  expression.sql = at.InGroup(std::move(expression.sql));
   return expression;
 }
 

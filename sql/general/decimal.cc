@@ -377,31 +377,4 @@ absl::StatusOr<Decimal> SquareRoot(const Decimal& a, std::optional<int32_t> plac
   return Decimal(false, std::move(root), root_scale).Rounded(scale);
 }
 
-std::string Decimal::SortKey() const {
-  // Signs and infinities, then the size of the number, then its digits.
-  switch (kind_) {
-    case Kind::kMinusInfinity: return "\x01";
-    case Kind::kInfinity: return "\x05";
-    case Kind::kNaN: return "\x06";
-    case Kind::kFinite: break;
-  }
-  if (digits_.empty()) {
-    return "\x03";
-  }
-  std::string key = is_negative_ ? "\x02" : "\x04";
-  const auto size = static_cast<uint32_t>(exponent() + (1 << 30));
-  for (int shift = 24; shift >= 0; shift -= 8) {
-    key.push_back(static_cast<char>(size >> shift & 0xff));
-  }
-  key.append(digits_, 0, digits_.find_last_not_of('0') + 1);
-  if (is_negative_) {
-    // Larger numbers come first, and longer ones: every digit is above this end.
-    key.push_back('\0');
-    for (size_t i = 1; i < key.size(); ++i) {
-      key[i] = static_cast<char>(~key[i]);
-    }
-  }
-  return key;
-}
-
 }  // namespace varve::sql

@@ -48,9 +48,6 @@ class Decimal {
   // zero.
   friend absl::StatusOr<Decimal> SquareRoot(const Decimal& a, std::optional<int32_t> places);
 
-  // Bytes that are ordered and equal as the numbers are: NaN last, 1.0 and 1.00 the same.
-  std::string SortKey() const;
-
  private:
   enum class Kind : uint8_t { kMinusInfinity, kFinite, kInfinity, kNaN };
   explicit Decimal(Kind kind) : kind_(kind) {}

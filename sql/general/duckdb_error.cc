@@ -41,6 +41,7 @@ constexpr auto kWordings = std::to_array<Wording>({
     {"WHERE clause cannot contain window", "42P20", "window functions are not allowed in WHERE"},
     {"negative substring length", "22011", "negative substring length not allowed"},
     {"interval cannot be 0", sqlstate::kInvalidParameterValue, "step size cannot equal zero"},
+    {"values like 1.0 and 1.00", sqlstate::kFeatureNotSupported, ""},
     {"rows of generate_series", "54000", ""},
     {"LIMIT/OFFSET cannot be negative", "2201W", "LIMIT must not be negative"},
     {"of INT16", sqlstate::kNumericValueOutOfRange, "smallint out of range"},

@@ -23,6 +23,13 @@ void StopFolding(Expression* value) {
   }
 }
 
+absl::Status CheckIsBoolean(const Expression& value, std::string_view what) {
+  if (value.is_unknown() || value.type.oid == kBoolOid) return absl::OkStatus();
+  return ErrorAt(value.location, sqlstate::kDatatypeMismatch,
+                 StrCat("argument of ", what, " must be type boolean, not type ",
+                        FormatType({value.type.oid})));
+}
+
 bool HasOnlyConstantArms(const PgQuery__CaseExpr& node) {
   const auto is_constant = [](const PgQuery__Node* value) {
     return value == nullptr || value->node_case == PG_QUERY__NODE__NODE_A_CONST;
@@ -306,11 +313,7 @@ absl::StatusOr<std::string> Translator::TranslateCondition(const PgQuery__Node* 
   NoteTruths(*node);
   VARVE_ASSIGN_OR_RETURN(Expression condition, TranslateExpression(node, scope));
   const bool has_aggregate = std::exchange(scope->has_aggregate, had_aggregate);
-  if (!condition.is_unknown() && condition.type.oid != kBoolOid) {
-    return ErrorAt(condition.location, sqlstate::kDatatypeMismatch,
-                   StrCat("argument of ", what, " must be type boolean, not type ",
-                          FormatType({condition.type.oid})));
-  }
+  VARVE_RETURN_IF_ERROR(CheckIsBoolean(condition, what));
   if (condition.returns_set) {
     return ErrorAt(condition.location, sqlstate::kFeatureNotSupported,
                    StrCat("set-returning functions are not allowed in ", what));
@@ -335,6 +338,7 @@ absl::StatusOr<Expression> Translator::TranslateExpression(const PgQuery__Node* 
   if (const auto grouped = scope->grouped_nodes.find(node); grouped != scope->grouped_nodes.end()) {
     Expression same = grouped->second;
     same.ungrouped = nullptr;
+    same.sql = scope->InGroup(std::move(same.sql));
     return same;
   }
   VARVE_RETURN_IF_ERROR(budget_.Visit(node));
@@ -347,6 +351,7 @@ absl::StatusOr<Expression> Translator::TranslateExpression(const PgQuery__Node* 
       scope->groups.contains(expression->sql)) {
     expression->ungrouped = nullptr;  // grouped by as a whole
   }
+  if (expression.ok()) expression->sql = scope->InGroup(std::move(expression->sql));
   return expression;
 }
 
@@ -409,15 +414,7 @@ absl::StatusOr<Expression> Translator::TranslateNode(const PgQuery__Node& node, 
         VARVE_ASSIGN_OR_RETURN(Expression argument,
                                TranslateExpression(combination.args[i], scope));
         const Expression before = argument;
-        if (!argument.is_unknown() && argument.type.oid != kBoolOid) {
-          return ErrorAt(
-              argument.location, sqlstate::kDatatypeMismatch,
-              StrCat("argument of ",
-                     is_not           ? "NOT"
-                     : word == " OR " ? "OR"
-                                      : "AND",
-                     " must be type boolean, not type ", FormatType({argument.type.oid})));
-        }
+        VARVE_RETURN_IF_ERROR(CheckIsBoolean(argument, is_not ? "NOT" : Trimmed(word)));
         VARVE_ASSIGN_OR_RETURN(argument, CoerceTo(std::move(argument), {kBoolOid}));
         Combine(before, &result);
         StrAppend(&result.sql, i == 0 ? "" : word, argument.sql);
@@ -482,22 +479,17 @@ absl::StatusOr<Expression> Translator::TranslateNode(const PgQuery__Node& node, 
       VARVE_ASSIGN_OR_RETURN(result.type, Unify(&arguments, name));
       result.form = arguments[0].form;
       result.scale = arguments[0].scale;
-      result.sql = StrCat(name, "(");
-      const bool by_order =
-          !is_coalesce && result.type.oid == kNumericOid && result.form == Form::kPlain;
       std::string list;
       for (const Expression& argument : arguments) {
         Combine(argument, &result);
         StrAppend(&list, list.empty() ? "" : ", ", argument.sql);
       }
-      if (by_order) {
-        // Numbers that are texts: the one that the order of numbers puts first or last.
-        Expression element = arguments[0];
+      if (Expression element = arguments[0]; !is_coalesce && OrderOf(element) != element.sql) {
         element.sql = "a.x";
         result.sql = StrCat("(SELECT arg_", is_greatest ? "max" : "min", "(a.x, ", OrderOf(element),
                             ") FROM unnest([", list, "]) AS a(x))");
       } else {
-        StrAppend(&result.sql, list, ")");
+        result.sql = StrCat(name, "(", list, ")");
       }
       return result;
     }

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <map>
 #include <vector>
 
 namespace varve::sql {
@@ -54,6 +53,7 @@ constexpr auto kRules = std::to_array<FunctionRule>({
     {"length", "y", kInt4Oid, "CAST(octet_length($1) AS INTEGER)", kInt4},
     {"char_length", "t", kInt4Oid, "CAST(length($1) AS INTEGER)", kInt4},
     {"character_length", "t", kInt4Oid, "CAST(length($1) AS INTEGER)", kInt4},
+    {"octet_length", "c", kInt4Oid, "CAST(strlen($1) AS INTEGER)", "the padding counts"},
     {"octet_length", "t", kInt4Oid, "CAST(strlen($1) AS INTEGER)", "texts have their own function"},
     {"octet_length", "y", kInt4Oid, "CAST(octet_length($1) AS INTEGER)", kInt4},
     {"bit_length", "t", kInt4Oid, "CAST(strlen($1) * 8 AS INTEGER)", kInt4},
@@ -91,6 +91,7 @@ constexpr auto kRules = std::to_array<FunctionRule>({
      "the first character's number in Unicode"},
     {"starts_with", "tt", kBoolOid, "starts_with($1, $2)", kSame},
     {"concat", "w*", kTextOid, "concat($*)", kSame, nullptr, false},
+    {"concat_ws", "tw*", kTextOid, "concat_ws($*)", kSame, nullptr, false},
     {"to_hex", "i", kTextOid, "lower(hex(CAST($1 AS BIGINT) & 4294967295))",
      "32 bits of a negative number"},
     {"to_hex", "l", kTextOid, "lower(hex($1))", "small letters"},
@@ -139,8 +140,6 @@ constexpr auto kRules = std::to_array<FunctionRule>({
     {"make_time", "iif", kTimeOid, "make_time($1, $2, $3)", kSame},
     {"make_timestamp", "iiiiif", kTimestampOid,
      "make_timestamp(varve_year($1), $2, $3, $4, $5, $6)", "there is no year 0"},
-    {"timezone", "tz", kTimestampOid, "timezone($1, $2)", kSame},
-    {"timezone", "ts", kTimestampTzOid, "timezone($1, $2)", kSame},
     {"isfinite", "z", kBoolOid, "isfinite($1)", kSame},
     {"isfinite", "s", kBoolOid, "isfinite($1)", kSame},
     {"isfinite", "d", kBoolOid, "isfinite($1)", kSame},
@@ -184,46 +183,30 @@ constexpr auto kRules = std::to_array<FunctionRule>({
      "rows, not an array", nullptr, true, false, true},
 });
 
-class RuleTable {
- public:
-  RuleTable() {
-    for (const std::span<const FunctionRule> rules :
-         {std::span<const FunctionRule>(kRules), TextRules(), TimeRules(), TimePartRules(),
-          JsonRules(), RegexRules()}) {
-      rules_.insert(rules_.end(), rules.begin(), rules.end());
-    }
-    std::stable_sort(rules_.begin(), rules_.end(),
-                     [](const FunctionRule& a, const FunctionRule& b) { return a.name < b.name; });
-    for (size_t i = 0; i < rules_.size();) {
-      size_t end = i;
-      while (end < rules_.size() && rules_[end].name == rules_[i].name) {
-        ++end;
-      }
-      by_name_[rules_[i].name] = std::span(rules_).subspan(i, end - i);
-      i = end;
-    }
+std::vector<FunctionRule> RulesByName() {
+  std::vector<FunctionRule> all;
+  for (const std::span<const FunctionRule> rules :
+       {std::span<const FunctionRule>(kRules), TextRules(), TimeRules(), TimePartRules(),
+        JsonRules(), RegexRules()}) {
+    all.insert(all.end(), rules.begin(), rules.end());
   }
-  std::span<const FunctionRule> Find(std::string_view name) const {
-    const auto it = by_name_.find(name);
-    return it == by_name_.end() ? std::span<const FunctionRule>() : it->second;
-  }
-
- private:
-  std::vector<FunctionRule> rules_;
-  std::map<std::string_view, std::span<const FunctionRule>> by_name_;
-};
+  std::ranges::stable_sort(all, {}, &FunctionRule::name);
+  return all;
+}
 
 }  // namespace
 
 std::span<const FunctionRule> RulesOf(std::string_view name) {
-  static const RuleTable& table = *new RuleTable;
-  return table.Find(name);
+  static const auto& rules = *new std::vector(RulesByName());
+  return {std::ranges::lower_bound(rules, name, {}, &FunctionRule::name),
+          std::ranges::upper_bound(rules, name, {}, &FunctionRule::name)};
 }
 
 Oid TypeOfLetter(char letter) {
   switch (letter) {
     case 't':
     case 'w': return kTextOid;
+    case 'c': return kBpcharOid;
     case 'h': return kInt2Oid;
     case 'i': return kInt4Oid;
     case 'l': return kInt8Oid;

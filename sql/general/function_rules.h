@@ -20,10 +20,11 @@ using RuleFunction = absl::Status (*)(const RunContext& run, std::span<const Dat
 
 struct FunctionRule {
   std::string_view name;
-  // A letter for each argument: t text, h int2, i int4, l int8, n numeric, r float4, f float8, b
-  // boolean, d date, s timestamp, z timestamptz, v interval, y bytea, m time, j json or jsonb, J
-  // jsonb, T text[], a any array, A one that is known to have one dimension, e anything, w anything
-  // as its text. A * behind the last one: any number of it. Those behind a ? may be left out.
+  // A letter for each argument: t text, c bpchar, h int2, i int4, l int8, n numeric, r float4, f
+  // float8, b boolean, d date, s timestamp, z timestamptz, v interval, y bytea, m time, j json or
+  // jsonb, J jsonb, T text[], a any array, A one that is known to have one dimension, e anything, w
+  // anything as its text. A * behind the last one: any number of it. Those behind a ? may be left
+  // out.
   std::string_view arguments;
   Oid result;
   // With $1, $2, … for arguments and $* for all of them; empty: `call`.

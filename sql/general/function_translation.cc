@@ -36,6 +36,7 @@ int Fit(const Expression& argument, char letter) {
     // Texts go first, then the types that their kind prefers.
     return wanted == kTextOid ? 3 : wanted == kFloat8Oid || wanted == kTimestampTzOid ? 2 : 1;
   }
+  if (letter == 'c' && type != wanted) return 0;
   if (type == wanted || (IsTextType(type) && wanted == kTextOid)) {
     return 3;
   }
@@ -97,16 +98,20 @@ bool RepeatsArgument(std::string_view pattern) {
   return false;
 }
 
-std::string ListOfTypes(std::span<const Expression> arguments) {
+}  // namespace
+
+absl::Status Translator::NoFunction(std::string_view name, std::span<const Expression> arguments,
+                                    int32_t location) {
   std::string types;
   for (const Expression& argument : arguments) {
     StrAppend(&types, types.empty() ? "" : ", ",
               argument.is_unknown() ? "unknown" : FormatType({argument.type.oid}));
   }
-  return types;
+  return ErrorAt(location, sqlstate::kUndefinedFunction,
+                 StrCat("function ", name, "(", types, ") does not exist"),
+                 "No function matches the given name and argument types. You might need to add "
+                 "explicit type casts.");
 }
-
-}  // namespace
 
 absl::StatusOr<std::optional<Expression>> Translator::CallByRule(std::string_view name,
                                                                  std::vector<Expression>* arguments,
@@ -141,9 +146,7 @@ absl::StatusOr<std::optional<Expression>> Translator::CallByRule(std::string_vie
     } else if (letter == 'w') {
       VARVE_ASSIGN_OR_RETURN(argument.sql, AsShown(argument));
     } else if (argument.type.oid != wanted || argument.form != Form::kPlain) {
-      VARVE_ASSIGN_OR_RETURN(
-          argument, CoerceTo(std::move(argument), {wanted},
-                             letter == 'w' ? CastContext::kExplicit : CastContext::kImplicit));
+      VARVE_ASSIGN_OR_RETURN(argument, CoerceTo(std::move(argument), {wanted}));
       argument = Plain(std::move(argument));
     }
     if (i == 0) {
@@ -190,14 +193,13 @@ absl::StatusOr<std::optional<Expression>> Translator::CallSystem(
   const ScalarFunction* best = nullptr;
   int best_score = 0;
   for (const ScalarFunction& function : FindScalarFunctions(name)) {
-    const size_t count = function.arguments.size();
-    if (arguments->size() != count) {
+    if (arguments->size() != function.arguments.size()) {
       continue;
     }
     int score = 1;
     for (size_t i = 0; i < arguments->size(); ++i) {
       const Expression& argument = (*arguments)[i];
-      const Oid wanted = function.arguments[std::min(i, count - 1)];
+      const Oid wanted = function.arguments[i];
       const Oid type = argument.type.oid;
       const bool is_any = wanted == kAnyOid || wanted == kAnyElementOid;
       const int fit = wanted == kAnyArrayOid                          ? (IsArrayType(type)       ? 3
@@ -223,7 +225,7 @@ absl::StatusOr<std::optional<Expression>> Translator::CallSystem(
   for (size_t i = 0; i < arguments->size(); ++i) {
     Expression argument = std::move((*arguments)[i]);
     Combine(argument, &result);
-    const Oid wanted = best->arguments[std::min(i, best->arguments.size() - 1)];
+    const Oid wanted = best->arguments[i];
     if (wanted == kAnyArrayOid) {
       if (argument.is_unknown()) {
         VARVE_ASSIGN_OR_RETURN(argument, CoerceTo(std::move(argument), {kTextArrayOid}));
@@ -297,9 +299,7 @@ absl::StatusOr<std::optional<Expression>> Translator::CallDuckDb(std::string_vie
     return std::nullopt;
   }
   result.type = *type;
-  result.form = type->oid == kNumericOid ? Form::kPlain
-                : IsArrayType(type->oid) ? Form::kList
-                                         : Form::kPlain;
+  result.form = IsArrayType(type->oid) ? Form::kList : Form::kPlain;
   result.sql = StrCat("\"", name, "\"(", StrJoin(texts, ", "), ")");
   if (result.type.oid == kNumericOid) {
     result.sql = StrCat("CAST(", result.sql, " AS VARCHAR)");
@@ -338,14 +338,9 @@ absl::StatusOr<Expression> Translator::CallFunction(std::string_view name,
     VARVE_ASSIGN_OR_RETURN(found, CallSystem(name, &arguments));
   }
   if (!found.has_value()) {
-    const std::string types = ListOfTypes(arguments);
+    const absl::Status missing = NoFunction(name, arguments, location);  // before they are coerced
     VARVE_ASSIGN_OR_RETURN(found, CallDuckDb(name, &arguments, location));
-    if (!found.has_value()) {
-      return ErrorAt(location, sqlstate::kUndefinedFunction,
-                     StrCat("function ", name, "(", types, ") does not exist"),
-                     "No function matches the given name and argument types. You might need to add "
-                     "explicit type casts.");
-    }
+    if (!found.has_value()) return missing;
   }
   found->location = location;
   return *std::move(found);

@@ -122,6 +122,13 @@ absl::StatusOr<JsonValue> ByPlace(Arguments arguments) {
   return MemberOf(arguments[0].bytes(), std::nullopt, arguments[1].int64_value());
 }
 
+// A scalar counts as an array of itself.
+absl::StatusOr<JsonValue> ByPlaceInJsonb(Arguments arguments) {
+  const int64_t place = arguments[1].int64_value();
+  const bool is_scalar = arguments[0].bytes().find_first_of("[{") != 0;
+  return is_scalar && (place == 0 || place == -1) ? arguments[0].bytes() : ByPlace(arguments);
+}
+
 absl::StatusOr<JsonValue> BySteps(Arguments arguments) {
   JsonValue json = arguments[0].bytes();
   for (const Datum& step : arguments.subspan(1)) {
@@ -197,9 +204,11 @@ constexpr std::string_view kOnlyArrays = "other values than arrays are errors";
 
 constexpr auto kJsonRules = std::to_array<FunctionRule>({
     {"->", "jt", kLikeFirst, "", kOtherPaths, ExtractJson<ByKey>},
+    {"->", "Ji", kLikeFirst, "", kOtherPaths, ExtractJson<ByPlaceInJsonb>},
     {"->", "ji", kLikeFirst, "", kOtherPaths, ExtractJson<ByPlace>},
     {"#>", "jT", kLikeFirst, "", kOtherPaths, ExtractJson<ByPath>},
     {"->>", "jt", kTextOid, "", kOtherPaths, ExtractText<ByKey>},
+    {"->>", "Ji", kTextOid, "", kOtherPaths, ExtractText<ByPlaceInJsonb>},
     {"->>", "ji", kTextOid, "", kOtherPaths, ExtractText<ByPlace>},
     {"#>>", "jT", kTextOid, "", kOtherPaths, ExtractText<ByPath>},
     {"json_extract_path", "jt*", kLikeFirst, "", kOtherPaths, ExtractJson<BySteps>},

@@ -82,11 +82,8 @@ absl::StatusOr<Expression> Translator::Compare(std::string_view op, Expression l
     VARVE_ASSIGN_OR_RETURN(right, CoerceTo(std::move(right), type));
     return answer(left.sql, right.sql);
   }
-  if (IsArrayType(a) && IsArrayType(b)) {
+  if ((IsArrayType(a) && IsArrayType(b)) || (a == b && a != kJsonOid)) {
     return answer(OrderOf(left), OrderOf(right));
-  }
-  if (a == b && a != kJsonOid) {
-    return answer(Plain(std::move(left)).sql, Plain(std::move(right)).sql);
   }
   const std::string_view shown = op.find("DISTINCT") != std::string_view::npos ? "=" : op;
   return NoOperator(shown, &left, right, location);
@@ -187,7 +184,8 @@ absl::StatusOr<Expression> Translator::Match(std::string_view op, Expression tex
     }
   }
   const std::optional<std::string> constant = pattern.literal;
-  VARVE_ASSIGN_OR_RETURN(text, CoerceTo(std::move(text), {kTextOid}));
+  const Oid type = text.type.oid == kBpcharOid ? kBpcharOid : kTextOid;  // its padding counts
+  VARVE_ASSIGN_OR_RETURN(text, CoerceTo(std::move(text), {type}));
   VARVE_ASSIGN_OR_RETURN(pattern, CoerceTo(std::move(pattern), {kTextOid}));
   Expression result = ResultOf(text, pattern, kBoolOid, location);
   const std::string_view is_not = is_negated ? "NOT " : "";
@@ -409,8 +407,8 @@ absl::StatusOr<Expression> Translator::TranslateIn(const PgQuery__AExpr& node,
 // x = ANY (array), x <> ALL (array).
 absl::StatusOr<Expression> Translator::TranslateAnyOf(const PgQuery__AExpr& node, Scope* scope) {
   // = ANY and <> ALL are IN and NOT IN.
-  const bool asks_any = node.kind == PG_QUERY__A__EXPR__KIND__AEXPR_OP_ANY;
-  const bool is_in = OperatorOf(node) == (asks_any ? "=" : "<>");
+  const bool is_any = node.kind == PG_QUERY__A__EXPR__KIND__AEXPR_OP_ANY;
+  const bool is_in = OperatorOf(node) == (is_any ? "=" : "<>");
   if (is_in && node.rexpr->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR &&
       node.rexpr->a_array_expr->n_elements > 0) {
     const PgQuery__AArrayExpr& array = *node.rexpr->a_array_expr;
@@ -435,7 +433,6 @@ absl::StatusOr<Expression> Translator::TranslateAnyOf(const PgQuery__AExpr& node
   element.form = Form::kPlain;
   element.sql = "a.x";
   element.is_constant = false;
-  const bool is_any = asks_any;
   Expression result = ResultOf(left, right, kBoolOid, node.location);
   VARVE_ASSIGN_OR_RETURN(const Expression comparison, Operate(op, left, element, node.location));
   if (const std::string plain = StrCat("(", left.sql, " ", op, " a.x)");

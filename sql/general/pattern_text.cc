@@ -94,6 +94,8 @@ std::string RegexForDuckDb(std::string_view pattern) {
       case 'M':
       case 'y': regex += "\\b"; break;
       case 'Y': regex += "\\B"; break;
+      case 'b': regex += "\\x08"; break;
+      case 'B': regex += "\\\\"; break;
       case 'Z': regex += "\\z"; break;
       default: regex.push_back('\\'); regex.push_back(letter);
     }

@@ -89,6 +89,7 @@ struct Scope {
   // subquery has another text.
   absl::flat_hash_set<std::string> groups;
   absl::flat_hash_map<const PgQuery__Node*, Expression> grouped_nodes;
+  absl::flat_hash_set<std::string> keyed_groups;  // those of `groups` that KeyOf stands for
   bool is_grouped = false;
   // Columns that are not grouped by follow from a primary key that is: any value is the value.
   bool groups_by_key = false;
@@ -98,6 +99,11 @@ struct Scope {
   int aggregate_depth = 0;
   size_t joined_relations = 0;
   mutable size_t references = 0;  // to its columns so far, also by subqueries
+
+  std::string InGroup(std::string sql) const {
+    const bool is_keyed = aggregate_depth == 0 && keyed_groups.contains(sql);
+    return is_keyed ? StrCat("any_value(", sql, ")") : std::move(sql);
+  }
   std::vector<const PgQuery__WindowDef*> windows;
 };
 

@@ -28,6 +28,11 @@ std::optional<int32_t> PlaceIn(const PgQuery__Node& node) {
              : std::nullopt;
 }
 
+bool HasGroupingSets(const PgQuery__SelectStmt& select) {
+  return std::ranges::count(ListOf(select.n_group_clause, select.group_clause),
+                            PG_QUERY__NODE__NODE_GROUPING_SET, &PgQuery__Node::node_case) > 0;
+}
+
 std::string_view PlainName(const PgQuery__Node& node) {
   return node.node_case == PG_QUERY__NODE__NODE_COLUMN_REF && node.column_ref->n_fields == 1
              ? StringOf(node.column_ref->fields[0])
@@ -182,8 +187,10 @@ absl::Status Translator::AddStar(const PgQuery__ColumnRef& star, Scope* scope,
   VARVE_RETURN_IF_ERROR(CheckLimit(outputs->size() + columns->size(), kMaxListEntries, "columns"));
   for (const ScopeColumn& column : *columns) {
     outputs->push_back({.name = column.name, .value = ReferenceTo(column, *scope, scope, nullptr)});
-    outputs->back().value.ungrouped =
-        scope->groups.contains(outputs->back().value.sql) ? nullptr : &star;
+    Expression& value = outputs->back().value;
+    const bool is_grouped =
+        scope->groups.contains(value.sql) || value.sql.starts_with("any_value(");
+    value.ungrouped = is_grouped ? nullptr : &star;
   }
   return absl::OkStatus();
 }
@@ -279,17 +286,23 @@ absl::StatusOr<std::string> Translator::TranslateGroup(const PgQuery__Node& node
 
 absl::StatusOr<std::string> Translator::TranslateGroups(const PgQuery__SelectStmt& select,
                                                         Scope* scope) {
-  std::string sql;
-  bool has_sets = false;
+  std::vector<std::string> groups;
   for (const PgQuery__Node* node : ListOf(select.n_group_clause, select.group_clause)) {
-    VARVE_ASSIGN_OR_RETURN(const std::string text, TranslateGroup(*node, select, scope));
-    StrAppend(&sql, sql.empty() ? " GROUP BY " : ", ", text);
-    has_sets |= node->node_case == PG_QUERY__NODE__NODE_GROUPING_SET;
+    VARVE_ASSIGN_OR_RETURN(groups.emplace_back(), TranslateGroup(*node, select, scope));
+  }
+  const std::string all = StrJoin(groups, ", ");
+  for (const auto& [node, value] : scope->grouped_nodes) {
+    // A part of another group has to keep its text.
+    const auto group = std::ranges::find(groups, value.sql);
+    if (KeyOf(value) != value.sql && group != groups.end() && !HasGroupingSets(select) &&
+        all.find(value.sql) == all.rfind(value.sql)) {
+      scope->keyed_groups.insert(std::exchange(*group, KeyOf(value)));
+    }
   }
   // DuckDB knows grouping columns by their text alone, so it could not make one of these NULL.
   absl::flat_hash_set<std::string_view> texts;
   for (const PgQuery__Node* target :
-       ListOf(has_sets ? select.n_target_list : 0, select.target_list)) {
+       ListOf(HasGroupingSets(select) ? select.n_target_list : 0, select.target_list)) {
     const auto grouped = scope->grouped_nodes.find(target->res_target->val);
     if (grouped != scope->grouped_nodes.end() &&
         (grouped->second.is_constant || !texts.insert(grouped->second.sql).second)) {
@@ -297,7 +310,7 @@ absl::StatusOr<std::string> Translator::TranslateGroups(const PgQuery__SelectStm
                      "grouping sets over a constant or repeated result column are not supported");
     }
   }
-  return sql;
+  return groups.empty() ? "" : StrCat(" GROUP BY ", StrJoin(groups, ", "));
 }
 
 absl::StatusOr<std::string> Translator::TranslateLimit(const PgQuery__SelectStmt& select,
@@ -486,11 +499,8 @@ absl::StatusOr<Translator::Query> Translator::TranslateSelect(const PgQuery__Sel
   }
 
   // Rows that a condition on the result leaves out must make no difference to the others.
-  bool takes_conditions =
-      select.limit_count == nullptr && select.limit_offset == nullptr && !scope->has_window;
-  for (const PgQuery__Node* node : ListOf(select.n_group_clause, select.group_clause)) {
-    takes_conditions = takes_conditions && node->node_case != PG_QUERY__NODE__NODE_GROUPING_SET;
-  }
+  bool takes_conditions = select.limit_count == nullptr && select.limit_offset == nullptr &&
+                          !scope->has_window && !HasGroupingSets(select);
 
   std::string distinct;
   if (select.n_distinct_clause > 0) {
@@ -527,6 +537,13 @@ absl::StatusOr<Translator::Query> Translator::TranslateSelect(const PgQuery__Sel
       return MakeError(
           sqlstate::kFeatureNotSupported,
           "DISTINCT ON with a set-returning function that it does not sort by is not supported");
+    }
+    const auto is_keyed = [](const Output& o) { return KeyOf(o.value) != o.value.sql; };
+    if (on.empty() && !expands_later && std::ranges::any_of(query.outputs, is_keyed)) {
+      for (size_t i = 0; i < query.outputs.size(); ++i) {
+        const Output& output = query.outputs[i];
+        StrAppend(&on, i == 0 ? "" : ", ", is_keyed(output) ? KeyOf(output.value) : StrCat(i + 1));
+      }
     }
     if (!on.empty()) {
       distinct = StrCat("DISTINCT ON (", on, ") ");

@@ -40,6 +40,12 @@ std::string ColumnNames(size_t count, std::string_view relation = "") {
   return sql;
 }
 
+// Adds what tells equal rows as `k`, and which of them a row is as `n`.
+std::string NumberEqualRows(std::string_view query, std::string_view keys) {
+  return StrCat("(SELECT *, row(", keys, ") AS k, row_number() OVER (PARTITION BY ", keys,
+                ") AS n FROM (", query, ") AS u)");
+}
+
 }  // namespace
 
 // --- WITH ----------------------------------------------------------------------------------------
@@ -163,14 +169,14 @@ absl::StatusOr<Translator::Query> Translator::TranslateSetOperation(
   }
   VARVE_ASSIGN_OR_RETURN(Query query, TranslateQuery(*chain.back()->larg, scope));
   for (size_t i = chain.size(); i-- > 0;) {
-    VARVE_ASSIGN_OR_RETURN(query,
-                           AddArm(std::move(query), *chain[i], scope, i == 0 ? wanted : Wanted()));
+    VARVE_ASSIGN_OR_RETURN(
+        query, AddArm(std::move(query), *chain[i], scope, i == 0 ? wanted : Wanted(), i == 0));
   }
   return query;
 }
 
 absl::StatusOr<Translator::Query> Translator::AddArm(Query left, const PgQuery__SelectStmt& select,
-                                                     Scope* scope, Wanted wanted) {
+                                                     Scope* scope, Wanted wanted, bool is_last) {
   const std::string_view op = SetOperator(select);
   VARVE_ASSIGN_OR_RETURN(Query right, TranslateQuery(*select.rarg, scope));
   if (left.outputs.size() != right.outputs.size()) {
@@ -195,17 +201,28 @@ absl::StatusOr<Translator::Query> Translator::AddArm(Query left, const PgQuery__
     VARVE_ASSIGN_OR_RETURN(query, FitArm(std::move(query), *select.larg, scope, types));
   }
   VARVE_ASSIGN_OR_RETURN(const Query other, FitArm(std::move(right), *select.rarg, scope, types));
+  std::string keys;
   for (size_t i = 0; i < types.size(); ++i) {
-    query.outputs[i].value = NullOf(types[i]);
-    query.outputs[i].value.is_constant = false;
+    query.outputs[i].value = {.sql = StrCat("u.c", i), .type = types[i], .is_constant = false};
+    StrAppend(&keys, i == 0 ? "" : ", ", KeyOf(query.outputs[i].value));
   }
   query.tables = {};
-  StrAppend(&query.sql, " ", op, select.all ? " ALL " : " ", other.sql);
-  if (HasOrderOrLimit(select)) {
+  const std::string columns = ColumnNames(types.size(), "u");
+  if (op == "UNION" || keys == columns) {
+    StrAppend(&query.sql, " ", op, select.all ? " ALL " : " ", other.sql);
+  } else {
+    query.sql =
+        StrCat("(SELECT ", columns, " FROM ", NumberEqualRows(query.sql, keys), " AS u ",
+               op == "EXCEPT" ? "ANTI JOIN " : "SEMI JOIN ", NumberEqualRows(other.sql, keys),
+               " AS r ON u.k IS NOT DISTINCT FROM r.k AND u.n = r.n",
+               select.all ? ")" : " WHERE u.n = 1)");
+  }
+  const bool merges_equal = is_last && op == "UNION" && !select.all && keys != columns;
+  if (merges_equal || HasOrderOrLimit(select)) {
     VARVE_ASSIGN_OR_RETURN(const std::string order,
                            TranslateOrder(select, scope, query.outputs, true));
-    query.sql =
-        StrCat("SELECT ", ColumnNames(types.size(), "u"), " FROM (", query.sql, ") AS u", order);
+    query.sql = StrCat("SELECT ", merges_equal ? StrCat("DISTINCT ON (", keys, ") ") : "", columns,
+                       " FROM (", query.sql, ") AS u", order);
   }
   return query;
 }

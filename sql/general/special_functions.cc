@@ -200,6 +200,36 @@ absl::StatusOr<std::optional<Expression>> Translator::CallSpecially(
       name == "jsonb_build_array") {
     return CallJson(name, arguments);
   }
+  if (name == "make_timestamptz" && (count == 6 || count == 7)) {
+    VARVE_ASSIGN_OR_RETURN(
+        Expression time,
+        CallFunction("make_timestamp", {arguments->begin(), arguments->begin() + 6}, location));
+    if (count == 7) {  // the zone is written as in a time's text
+      VARVE_ASSIGN_OR_RETURN(time, Concatenate(std::move(time), TextConstant(" "), location));
+      VARVE_ASSIGN_OR_RETURN(time, Concatenate(std::move(time), arguments->back(), location));
+    }
+    return CoerceTo(std::move(time), {kTimestampTzOid}, CastContext::kExplicit);
+  }
+  if (name == "generate_series" && count == 3 && !types_.format.time_zone.is_utc()) {
+    VARVE_ASSIGN_OR_RETURN(std::optional<Expression> series, CallByRule(name, arguments, location));
+    if (!series.has_value() || series->type.oid != kTimestampTzOid) return series;
+    // A step of days or months follows the session's clocks.
+    VARVE_ASSIGN_OR_RETURN(const Expression step, CoerceTo((*arguments)[2], {kIntervalOid}));
+    std::string ends;
+    for (Expression end : {(*arguments)[0], (*arguments)[1]}) {
+      VARVE_ASSIGN_OR_RETURN(end, CoerceTo(std::move(end), series->type));
+      VARVE_ASSIGN_OR_RETURN(end,
+                             CoerceTo(std::move(end), {kTimestampOid}, CastContext::kExplicit));
+      StrAppend(&ends, end.sql, ", ");
+    }
+    VARVE_ASSIGN_OR_RETURN(const Expression zoned,
+                           CoerceTo({.sql = "x", .type = {kTimestampOid}}, series->type));
+    series->sql =
+        StrCat("unnest(if(date_trunc('day', ", step.sql, ") = to_days(0), ",
+               series->sql.substr(std::size("unnest") - 1), ", list_transform(generate_series(",
+               ends, step.sql, "), lambda x : ", zoned.sql, ")))");
+    return series;
+  }
   if (name == "pg_typeof" && count == 1) {
     const Expression& value = (*arguments)[0];
     Expression type = TextConstant(value.is_unknown() ? "unknown" : FormatType({value.type.oid}));

@@ -105,25 +105,6 @@ absl::Status Chr(const RunContext&, Arguments arguments, ColumnVector* result) {
   return absl::OkStatus();
 }
 
-// concat_ws(separator, …): without NULLs.
-absl::Status ConcatWith(const RunContext&, Arguments arguments, ColumnVector* result) {
-  if (arguments[0].is_null()) {
-    result->AppendNull();
-    return absl::OkStatus();
-  }
-  std::string text;
-  bool is_first = true;
-  for (const Datum& argument : arguments.subspan(1)) {
-    if (!argument.is_null()) {
-      text += is_first ? std::string_view() : arguments[0].bytes();
-      text += argument.bytes();
-      is_first = false;
-    }
-  }
-  result->AppendBytes(text);
-  return absl::OkStatus();
-}
-
 // format('%s %I %L %1$s %%', …)
 absl::Status Format(const RunContext&, Arguments arguments, ColumnVector* result) {
   if (arguments[0].is_null()) {
@@ -307,7 +288,6 @@ constexpr auto kTextRules = std::to_array<FunctionRule>({
     {"overlay", "ttii", kTextOid, "", kNoSuch, Overlay},
     {"split_part", "tti", kTextOid, "", "the part 0 is an error", SplitPart},
     {"chr", "i", kTextOid, "", "the character 0 is an error", Chr},
-    {"concat_ws", "tw*", kTextOid, "", "the first may be NULL", ConcatWith, false},
     {"format", "tw*", kTextOid, "", "another language of patterns", Format, false},
     {"format", "t", kTextOid, "", "another language of patterns", Format, false},
     {"encode", "yt", kTextOid, "", "another function of this name", Encode},

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "base/datetime/zone_name.h"
 #include "base/interval.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -19,18 +20,36 @@ namespace {
 
 using Arguments = std::span<const Datum>;
 
-constexpr int64_t kSecond = 1000000;
-
 absl::Status Now(const RunContext& run, Arguments, ColumnVector* result) {
   result->AppendInt64(run.format.transaction_time);
   return absl::OkStatus();
 }
 
-// The time a zone's clocks show.
+bool IsInfiniteTime(int64_t time) {
+  return time == kInfinity || time == kMinusInfinity;
+}
+
+// The time that the session's clocks show.
 int64_t LocalOf(const RunContext& run, int64_t utc) {
-  return utc == kInfinity || utc == kMinusInfinity
-             ? utc
-             : utc + run.format.time_zone.OffsetAt(utc) * kSecond;
+  return IsInfiniteTime(utc) ? utc : utc + run.format.time_zone.OffsetAt(utc) * kMicrosPerSecond;
+}
+
+// AT TIME ZONE: from UTC to the zone's clocks, or back.
+template <bool kToLocal>
+absl::Status AtTimeZone(const RunContext&, Arguments arguments, ColumnVector* result) {
+  const std::optional<absl::TimeZone> zone = FindZoneOfValue(arguments[0].bytes());
+  if (!zone.has_value()) {
+    return MakeError(sqlstate::kInvalidParameterValue,
+                     StrCat("time zone \"", arguments[0].bytes(), "\" not recognized"));
+  }
+  int64_t time = arguments[1].int64_value();
+  if (!IsInfiniteTime(time)) {
+    const int128_t offset =
+        kToLocal ? zone->At(absl::FromUnixMicros(time)).offset : -OffsetOfLocalTime(*zone, time);
+    VARVE_ASSIGN_OR_RETURN(time, CheckedTimestamp(time + offset * kMicrosPerSecond));
+  }
+  result->AppendInt64(time);
+  return absl::OkStatus();
 }
 
 // age(a, b): the years, months, days and time from b to a, as a calendar counts them.
@@ -61,54 +80,32 @@ Interval Between(int64_t later, int64_t earlier) {
   return {static_cast<int32_t>(sign * months), static_cast<int32_t>(sign * days), sign * micros};
 }
 
-absl::Status AgeBetween(const RunContext&, Arguments arguments, ColumnVector* result) {
-  result->AppendInt128(
-      PackInterval(Between(arguments[0].int64_value(), arguments[1].int64_value())));
-  return absl::OkStatus();
-}
-
-absl::Status AgeBetweenZoned(const RunContext& run, Arguments arguments, ColumnVector* result) {
-  result->AppendInt128(PackInterval(
-      Between(LocalOf(run, arguments[0].int64_value()), LocalOf(run, arguments[1].int64_value()))));
-  return absl::OkStatus();
-}
-
-// age(a): from a to the beginning of today.
-int64_t Today(const RunContext& run) {
-  const int64_t now = LocalOf(run, run.format.transaction_time);
-  return now - now % kMicrosPerDay;
-}
+// With one argument, from that to the beginning of today.
+template <bool kHasZone>
 absl::Status Age(const RunContext& run, Arguments arguments, ColumnVector* result) {
-  result->AppendInt128(PackInterval(Between(Today(run), arguments[0].int64_value())));
-  return absl::OkStatus();
-}
-absl::Status AgeZoned(const RunContext& run, Arguments arguments, ColumnVector* result) {
-  result->AppendInt128(PackInterval(Between(Today(run), LocalOf(run, arguments[0].int64_value()))));
+  const auto local = [&](const Datum& time) {
+    return kHasZone ? LocalOf(run, time.int64_value()) : time.int64_value();
+  };
+  const int64_t now = LocalOf(run, run.format.transaction_time);
+  const int64_t later = arguments.size() == 2 ? local(arguments[0]) : now - now % kMicrosPerDay;
+  result->AppendInt128(PackInterval(Between(later, local(arguments.back()))));
   return absl::OkStatus();
 }
 
-bool IsInfiniteTime(int64_t time) {
-  return time == kInfinity || time == kMinusInfinity;
-}
-
-absl::Status AppendFormatted(int64_t time, std::string_view pattern, const TimeZone* zone,
-                             ColumnVector* result) {
-  if (IsInfiniteTime(time) || pattern.empty()) {
+template <bool kHasZone>
+absl::Status ToChar(const RunContext& run, Arguments arguments, ColumnVector* result) {
+  const int64_t time = arguments[0].int64_value();
+  if (IsInfiniteTime(time) || arguments[1].bytes().empty()) {
     result->AppendNull();
     return absl::OkStatus();
   }
-  const int32_t offset = zone == nullptr ? 0 : zone->OffsetAt(time);
-  VARVE_ASSIGN_OR_RETURN(const int64_t local, CheckedTimestamp(int128_t{time} + offset * kSecond));
+  const TimeZone& zone = run.format.time_zone;
+  const int32_t offset = kHasZone ? zone.OffsetAt(time) : 0;
+  VARVE_ASSIGN_OR_RETURN(const int64_t local,
+                         CheckedTimestamp(int128_t{time} + offset * kMicrosPerSecond));
   result->AppendBytes(
-      FormatTime(local, pattern, zone == nullptr ? "" : zone->AbbreviationAt(time), offset));
+      FormatTime(local, arguments[1].bytes(), kHasZone ? zone.AbbreviationAt(time) : "", offset));
   return absl::OkStatus();
-}
-absl::Status ToChar(const RunContext&, Arguments arguments, ColumnVector* result) {
-  return AppendFormatted(arguments[0].int64_value(), arguments[1].bytes(), nullptr, result);
-}
-absl::Status ToCharZoned(const RunContext& run, Arguments arguments, ColumnVector* result) {
-  return AppendFormatted(arguments[0].int64_value(), arguments[1].bytes(), &run.format.time_zone,
-                         result);
 }
 
 // Months, then days, both on the session's clocks; then the time.
@@ -121,7 +118,7 @@ absl::Status AddInterval(const RunContext& run, Arguments arguments, ColumnVecto
     if (IsInfiniteTime(time) || step == Interval()) continue;
     VARVE_ASSIGN_OR_RETURN(
         int64_t local,
-        CheckedTimestamp(int128_t{time} + run.format.time_zone.OffsetAt(time) * kSecond));
+        CheckedTimestamp(int128_t{time} + run.format.time_zone.OffsetAt(time) * kMicrosPerSecond));
     const int64_t today = FloorDivide(local, kMicrosPerDay);
     const CivilDay date = CivilFromDays(today);
     const auto first_of = [&](int64_t later) {
@@ -132,7 +129,7 @@ absl::Status AddInterval(const RunContext& run, Arguments arguments, ColumnVecto
     const int64_t day =
         std::min(first_of(0) + date.day, first_of(1)) - 1 + int64_t{kSign} * step.days;
     VARVE_ASSIGN_OR_RETURN(local, CheckedTimestamp(local + int128_t{day - today} * kMicrosPerDay));
-    time = local - run.format.time_zone.OffsetOfLocal(local) * kSecond;
+    time = local - run.format.time_zone.OffsetOfLocal(local) * kMicrosPerSecond;
   }
   if (!IsInfiniteTime(time)) {
     VARVE_ASSIGN_OR_RETURN(time, CheckedTimestamp(time + int128_t{kSign} * interval.micros));
@@ -159,35 +156,36 @@ absl::Status ToDate(const RunContext&, Arguments arguments, ColumnVector* result
 }
 absl::Status ToTimestamp(const RunContext& run, Arguments arguments, ColumnVector* result) {
   VARVE_ASSIGN_OR_RETURN(const int64_t time, ReadTime(arguments[0].bytes(), arguments[1].bytes()));
-  result->AppendInt64(time - run.format.time_zone.OffsetOfLocal(time) * kSecond);
+  result->AppendInt64(time - run.format.time_zone.OffsetOfLocal(time) * kMicrosPerSecond);
   return absl::OkStatus();
 }
 
 // Hours become days, and days months of 30 days.
-absl::Status Justify(bool hours, bool days, const Datum& value, ColumnVector* result) {
-  Interval interval = UnpackInterval(value.int128_value());
+template <bool kHours, bool kDays>
+absl::Status Justify(const RunContext&, Arguments arguments, ColumnVector* result) {
+  Interval interval = UnpackInterval(arguments[0].int128_value());
   int64_t whole_days = interval.days;
-  if (hours) {
+  if (kHours) {
     whole_days += interval.micros / kMicrosPerDay;
     interval.micros %= kMicrosPerDay;
   }
   int64_t months = interval.months;
-  if (days) {
+  if (kDays) {
     months += whole_days / 30;
     whole_days %= 30;
   }
   // All parts with the sign of the largest.
-  if (days && ((months > 0 && (whole_days < 0 || (whole_days == 0 && interval.micros < 0))))) {
+  if (kDays && ((months > 0 && (whole_days < 0 || (whole_days == 0 && interval.micros < 0))))) {
     whole_days += 30;
     --months;
-  } else if (days && months < 0 && (whole_days > 0 || (whole_days == 0 && interval.micros > 0))) {
+  } else if (kDays && months < 0 && (whole_days > 0 || (whole_days == 0 && interval.micros > 0))) {
     whole_days -= 30;
     ++months;
   }
-  if (hours && whole_days > 0 && interval.micros < 0) {
+  if (kHours && whole_days > 0 && interval.micros < 0) {
     interval.micros += kMicrosPerDay;
     --whole_days;
-  } else if (hours && whole_days < 0 && interval.micros > 0) {
+  } else if (kHours && whole_days < 0 && interval.micros > 0) {
     interval.micros -= kMicrosPerDay;
     ++whole_days;
   }
@@ -199,43 +197,37 @@ absl::Status Justify(bool hours, bool days, const Datum& value, ColumnVector* re
   result->AppendInt128(PackInterval(interval));
   return absl::OkStatus();
 }
-absl::Status JustifyHours(const RunContext&, Arguments arguments, ColumnVector* result) {
-  return Justify(true, false, arguments[0], result);
-}
-absl::Status JustifyDays(const RunContext&, Arguments arguments, ColumnVector* result) {
-  return Justify(false, true, arguments[0], result);
-}
-absl::Status JustifyInterval(const RunContext&, Arguments arguments, ColumnVector* result) {
-  return Justify(true, true, arguments[0], result);
-}
 
 constexpr std::string_view kNoSuchFunction = "there is no such function";
 constexpr std::string_view kSession = "the time of the transaction, which is the session's";
 constexpr std::string_view kCalendar = "counts days from the earlier month";
 constexpr std::string_view kMonthsFirst = "months go first, whatever the signs";
 constexpr std::string_view kEqualDays = "every day has 24 hours";
+constexpr std::string_view kZoneNames = "offsets count west, and abbreviations are fixed";
 
 constexpr auto kTimeRules = std::to_array<FunctionRule>({
     {"now", "", kTimestampTzOid, "", kSession, Now, true, true},
     {"transaction_timestamp", "", kTimestampTzOid, "", kSession, Now, true, true},
     {"statement_timestamp", "", kTimestampTzOid, "", kSession, Now, true, true},
-    {"age", "zz", kIntervalOid, "", kCalendar, AgeBetweenZoned, true, true},
-    {"age", "ss", kIntervalOid, "", kCalendar, AgeBetween},
-    {"age", "z", kIntervalOid, "", kCalendar, AgeZoned, true, true},
-    {"age", "s", kIntervalOid, "", kCalendar, Age, true, true},
+    {"age", "zz", kIntervalOid, "", kCalendar, Age<true>, true, true},
+    {"age", "ss", kIntervalOid, "", kCalendar, Age<false>},
+    {"age", "z", kIntervalOid, "", kCalendar, Age<true>, true, true},
+    {"age", "s", kIntervalOid, "", kCalendar, Age<false>, true, true},
     {"timestamptz_pl_interval", "zv", kTimestampTzOid, "", kMonthsFirst, AddInterval<1>, true,
      true},
     {"timestamptz_mi_interval", "zv", kTimestampTzOid, "", kMonthsFirst, AddInterval<-1>, true,
      true},
     {"timestamp_mi", "zz", kIntervalOid, "", kEqualDays, SubtractTimes},
     {"timestamp_mi", "ss", kIntervalOid, "", kEqualDays, SubtractTimes},
-    {"to_char", "zt", kTextOid, "", kNoSuchFunction, ToCharZoned, true, true},
-    {"to_char", "st", kTextOid, "", kNoSuchFunction, ToChar},
+    {"timezone", "tz", kTimestampOid, "", kZoneNames, AtTimeZone<true>},
+    {"timezone", "ts", kTimestampTzOid, "", kZoneNames, AtTimeZone<false>},
+    {"to_char", "zt", kTextOid, "", kNoSuchFunction, ToChar<true>, true, true},
+    {"to_char", "st", kTextOid, "", kNoSuchFunction, ToChar<false>},
     {"to_date", "tt", kDateOid, "", kNoSuchFunction, ToDate},
     {"to_timestamp", "tt", kTimestampTzOid, "", kNoSuchFunction, ToTimestamp, true, true},
-    {"justify_hours", "v", kIntervalOid, "", kNoSuchFunction, JustifyHours},
-    {"justify_days", "v", kIntervalOid, "", kNoSuchFunction, JustifyDays},
-    {"justify_interval", "v", kIntervalOid, "", kNoSuchFunction, JustifyInterval},
+    {"justify_hours", "v", kIntervalOid, "", kNoSuchFunction, Justify<true, false>},
+    {"justify_days", "v", kIntervalOid, "", kNoSuchFunction, Justify<false, true>},
+    {"justify_interval", "v", kIntervalOid, "", kNoSuchFunction, Justify<true, true>},
 });
 
 }  // namespace

@@ -101,7 +101,7 @@ class Translator {
                                               Wanted wanted);
   // Applies one set operation to its translated left side.
   absl::StatusOr<Query> AddArm(Query left, const PgQuery__SelectStmt& select, Scope* scope,
-                               Wanted wanted);
+                               Wanted wanted, bool is_last);
   absl::StatusOr<Query> FitArm(Query query, const PgQuery__SelectStmt& arm, Scope* scope,
                                Wanted wanted);
   absl::StatusOr<std::string> TranslateWith(const PgQuery__WithClause& with, Scope* scope);
@@ -207,6 +207,8 @@ class Translator {
   absl::StatusOr<Expression> Concatenate(Expression left, Expression right, int32_t location);
   absl::StatusOr<Expression> Match(std::string_view op, Expression text, Expression pattern,
                                    int32_t location);
+  static absl::Status NoFunction(std::string_view name, std::span<const Expression> arguments,
+                                 int32_t location);
   absl::Status NoOperator(std::string_view op, const Expression* left, const Expression& right,
                           int32_t location);
 

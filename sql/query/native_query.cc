@@ -17,6 +17,7 @@
 #include "sql/tables/scan_conditions.h"
 #include "sql/tables/sort_clause.h"
 #include "sql/values/literal.h"
+#include "sql/values/sort_key.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -27,7 +28,8 @@ namespace {
 bool IsOrderedAsStored(const PgType& type) {
   const PgTypeInfo* info = FindPgType(type.oid);
   return info != nullptr && (info->value_type.has_value() || info->category == 'S') &&
-         type.oid != kJsonOid && type.oid != kBpcharOid;
+         type.oid != kJsonOid && type.oid != kIntervalOid && !HasSortKey(type.oid) &&
+         type.oid != kBpcharOid;
 }
 
 // A scan evaluates an expression without columns once, not for each row.

@@ -207,5 +207,136 @@ TEST(SameStatementsTest, Sequences) {
   });
 }
 
+TEST(SameStatementsTest, EqualIntervalsStayApart) {
+  ExpectSame({
+      "SELECT d + interval '1 month', d + interval '30 days', d + interval '1 day' * 30, d + (30 "
+      "|| ' days')::interval FROM (VALUES (date '2024-01-31')) v(d)",
+      "SELECT d FROM (VALUES (date '2024-01-31')) v(d) WHERE d+interval '1 month'>'2024-02-29' OR "
+      "d+interval '30 days'>'2024-02-29'",
+      "SELECT max(d+interval '1 month'), max(d+interval '30 days') FROM (VALUES (date "
+      "'2024-01-31')) v(d)",
+      "SELECT d+interval '1 month', d+interval '30 days', count(*) FROM (VALUES (date "
+      "'2024-01-31'),('2024-01-30')) v(d) GROUP BY 1, 2 ORDER BY 2",
+      "PREPARE p(interval, interval) AS SELECT d+$1, d+$2 FROM (VALUES (date '2024-01-31')) v(d)",
+      "EXECUTE p('1 month','30 days')",
+      "SELECT count(*) OVER (ORDER BY d RANGE BETWEEN interval '1 day' PRECEDING AND CURRENT ROW) "
+      "FROM (VALUES (date '2024-01-31'),('2024-01-30')) v(d)",
+      "SELECT sum(x), avg(x) FROM (VALUES (interval '23 hour'),('1 mon 29 days 3 hours'),('2 "
+      "days'),(NULL)) v(x)",
+  });
+}
+
+TEST(SameStatementsTest, OrderedSetAggregates) {
+  ExpectSame({
+      "SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY x), mode() WITHIN GROUP (ORDER BY x), "
+      "percentile_cont(0.5) WITHIN GROUP (ORDER BY x), percentile_cont(0.25) WITHIN GROUP (ORDER "
+      "BY x DESC), percentile_disc(0.1) WITHIN GROUP (ORDER BY x DESC) FROM (VALUES "
+      "(1.5),(1.5),(12.5),(NULL),(3)) v(x)",
+      "SELECT mode() WITHIN GROUP (ORDER BY x), mode() WITHIN GROUP (ORDER BY x DESC), "
+      "percentile_disc(0.5) WITHIN GROUP (ORDER BY x) FILTER (WHERE x > 1), percentile_cont(0.5) "
+      "WITHIN GROUP (ORDER BY x) FROM (VALUES (3),(3),(1),(1),(2),(5),(5),(NULL)) v(x)",
+      "SELECT g, mode() WITHIN GROUP (ORDER BY x), percentile_disc(0.5) WITHIN GROUP (ORDER BY x) "
+      "FROM (VALUES (1,'b'),(1,'a'),(2,NULL)) v(g,x) GROUP BY g ORDER BY g",
+      "SELECT mode() WITHIN GROUP (ORDER BY x), percentile_disc(0.5) WITHIN GROUP (ORDER BY x), "
+      "percentile_cont(0.5) WITHIN GROUP (ORDER BY x) FROM (VALUES (1)) v(x) WHERE false",
+      "SELECT mode() WITHIN GROUP (ORDER BY x), percentile_disc(0.5) WITHIN GROUP (ORDER BY x) "
+      "FROM (VALUES (ARRAY[1,2]),(ARRAY[10])) v(x)",
+  });
+}
+
+TEST(SameStatementsTest, NamesOfTimeZones) {
+  ExpectSame({
+      "SELECT t AT TIME ZONE 'UTC+3', t AT TIME ZONE 'PST', t AT TIME ZONE 'cet', t AT TIME ZONE "
+      "'+05:30', t AT TIME ZONE '-3', t AT TIME ZONE 'Europe/Berlin', t AT TIME ZONE "
+      "'america/new_york', t AT TIME ZONE 'UTC', t AT TIME ZONE 'Etc/GMT+3', t AT TIME ZONE "
+      "'EST5EDT' FROM (VALUES (timestamptz '2026-07-01 12:00+00'), ('infinity'), (NULL), "
+      "('1800-01-01')) v(t)",
+      "SELECT t AT TIME ZONE 'UTC+3', t AT TIME ZONE 'Europe/Berlin' FROM (VALUES (timestamp "
+      "'2026-03-29 02:30'), ('2026-10-25 02:30'), ('-infinity')) v(t)",
+      "SELECT now() AT TIME ZONE 'nowhere'",
+      "SELECT timestamptz '2026-07-01 12:00 CET', timestamptz '2026-07-01 12:00 PST', timestamptz "
+      "'2026-07-01 12:00 Europe/Berlin', timestamptz '2026-07-01 12:00 UTC+3', timetz '12:00 CET'",
+      "SELECT make_timestamptz(2026,7,1,12,0,0,'CET')",
+      "SELECT make_timestamptz(2026,7,1,12,0,0,'+3')",
+      "SET TimeZone = 'Europe/Berlin'",
+      "SELECT make_timestamptz(2026,7,1,12,0,0), date_trunc('day', timestamptz '2026-07-01 "
+      "23:00+00'), * FROM generate_series(timestamptz '2026-03-28', '2026-03-30', '1 day')",
+      "SELECT * FROM generate_series(timestamptz '2026-03-29', '2026-03-29 04:00', '1 hour')",
+      "SELECT generate_series(date '2026-01-31', date '2026-05-01', '1 month'), "
+      "generate_series(1,7,2)",
+  });
+}
+
+TEST(SameStatementsTest, ValuesThatTheirTextDoesNotOrder) {
+  ExpectSame({
+      "SELECT '10'::jsonb>'9'::jsonb, '{\"a\":1.0}'::jsonb='{\"a\":1}', '1.0'::jsonb IN ('1','2'), "
+      "'1'::jsonb IS DISTINCT FROM '1.00', greatest('10'::jsonb,'9'), nullif('1.0'::jsonb,'1')",
+      "SELECT x FROM (VALUES "
+      "('10'::jsonb),('9'),('\"b\"'),('\"ab\"'),('null'),('[]'),('[[]]'),('[null]'),('[1,2]'),('[3]"
+      "'),('{}'),('{\"b\":1,\"aa\":1}'),('{\"c\":1,\"d\":1}'),('{\"a\":[2]}'),('{\"a\":10}'),('"
+      "true'),('false'),('-1.5'),(NULL)) v(x) ORDER BY x",
+      "SELECT x FROM (VALUES "
+      "(-0.05::numeric),(-0.5),(-0.51),(0),(0.001),(0.01),(100),(99.9),(-10),('NaN'),('Infinity'),("
+      "'-Infinity')) v(x) ORDER BY x",
+      "CREATE TABLE j(id int, x jsonb, n numeric, v interval, c char(4), z timetz, u uuid)",
+      "INSERT INTO j VALUES (1,'10',10,'1 mon','ab','12:00+00'),(2,'9',9,'40 "
+      "days','b','13:00+03'),(3,'9.0',9.0,'30 days','ab ','11:00+00')",
+      "SELECT id FROM j ORDER BY x, id",
+      "SELECT id FROM j ORDER BY v, id",
+      "SELECT id FROM j ORDER BY z, id",
+      "SELECT max(n), max(v), max(z) FROM j",
+      "SELECT count(DISTINCT x), count(DISTINCT n), count(DISTINCT v), count(DISTINCT c) FROM j",
+      "SELECT count(*) FROM (SELECT DISTINCT n FROM j) s",
+      "SELECT count(*) FROM j GROUP BY x ORDER BY 1",
+      "SELECT n + 0 = 9, count(*), sum(n), max(id) FROM j GROUP BY n ORDER BY n",
+      "SELECT n > 9, count(*) FROM j GROUP BY n HAVING count(*) > 1 AND n < 10",
+      "SELECT * FROM (SELECT n FROM j WHERE id <> 3) s GROUP BY n ORDER BY 1",
+      "SELECT round(n), (SELECT count(*) FROM j k WHERE k.n = j.n) FROM j GROUP BY n ORDER BY 1",
+      "SELECT round(n + id) FROM j GROUP BY n, n + id ORDER BY 1",
+      "SELECT extract(year FROM d), count(*), rank() OVER (ORDER BY extract(year FROM d)) FROM "
+      "(VALUES (date '2020-01-01'),('2020-02-01'),('2021-01-01'),(NULL)) v(d) GROUP BY 1 ORDER BY "
+      "1",
+      "SELECT count(*) FROM (SELECT n FROM j UNION SELECT 9.00) s",
+      "SELECT round(n) FROM (SELECT n FROM j INTERSECT SELECT 9.000) s",
+      "SELECT round(n) FROM (SELECT n FROM j EXCEPT SELECT 9.000) s",
+      "SELECT round(n) FROM (SELECT n FROM j EXCEPT ALL SELECT 9.000) s ORDER BY 1",
+      "SELECT round(n), z FROM (SELECT n, NULL::int z FROM j INTERSECT ALL SELECT n + 0.00, NULL "
+      "FROM j) s ORDER BY 1",
+      "SELECT sum(DISTINCT n) FROM j WHERE id < 3",
+      "DROP TABLE j",
+  });
+}
+
+TEST(SameStatementsTest, PaddingEscapesAndScalars) {
+  ExpectSame({
+      "SELECT c LIKE 'ab', c ~ 'b$', octet_length(c), length(c) FROM (SELECT 'ab'::char(4)) v(c)",
+      "SELECT 'a b' ~ 'a\\b', 'a\\' ~ 'a\\B', regexp_replace('a b', '\\b', 'X')",
+      "SELECT '5'::jsonb->0, '5'::jsonb->>-1, '5'::jsonb->1, '5'::json->0, '[4]'::jsonb->0, "
+      "'{\"a\":1}'::jsonb->0, '\"x\"'::jsonb->>0, '5'::jsonb#>'{0}'",
+      "SELECT concat_ws(',', 1, NULL, 'a', ''), concat_ws(NULL, 'a', 'b'), concat_ws(',', NULL, "
+      "NULL) = '', concat_ws(s, 'a', ARRAY[1], true, 1.50) FROM (VALUES ('-'),(NULL)) v(s)",
+  });
+}
+
+TEST(SameStatementsTest, SettingsHaveUnits) {
+  ExpectSame({
+      "SET statement_timeout='90s'",
+      "SELECT name::text, setting || '', unit || '' FROM pg_settings WHERE name IN "
+      "('statement_timeout', 'work_mem', 'temp_buffers') ORDER BY 1",
+  });
+}
+
+TEST(SameStatementsTest, OnlyVarveRefusesDistinctAggregatesOfEqualNumerics) {
+  EXPECT_THAT(Answers(BothServers::Get().varve_port,
+                      {"SELECT sum(DISTINCT n) FROM (VALUES (9), (9.0)) v(n)"}),
+              testing::ElementsAre(testing::HasSubstr("0A000")));
+}
+
+TEST(SameStatementsTest, OnlyVarveSaysThatAnArrayColumnIsText) {
+  EXPECT_THAT(
+      Answers(BothServers::Get().varve_port, {"BEGIN; CREATE TABLE listed(a int[]); ROLLBACK"}),
+      testing::ElementsAre(testing::HasSubstr("0A000")));
+}
+
 }  // namespace
 }  // namespace varve

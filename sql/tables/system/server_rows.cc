@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
+#include <span>
 #include <vector>
 
 #include "base/strings.h"
@@ -17,6 +19,33 @@ namespace {
 constexpr Oid kDefaultTablespace = 1663;
 constexpr int kUtf8 = 6;
 
+struct Quantity {
+  int64_t amount = 0;
+  std::string_view unit;
+};
+
+// pg_settings has timeouts and sizes as numbers of a fixed unit, where SHOW says "90s" or "4MB".
+std::optional<Quantity> QuantityOf(const SystemSetting& setting) {
+  constexpr auto kTimes = std::to_array<Quantity>(
+      {{1, "ms"}, {1'000, "s"}, {60'000, "min"}, {3'600'000, "h"}, {86'400'000, "d"}});
+  constexpr auto kSizes =
+      std::to_array<Quantity>({{1, "kB"}, {1 << 10, "MB"}, {1 << 20, "GB"}, {1 << 30, "TB"}});
+  const bool is_time =
+      setting.name.ends_with("_timeout") && setting.name.find('.') == std::string::npos;
+  const bool is_in_pages = setting.name == "temp_buffers";
+  if (!is_time && !is_in_pages && setting.name != "work_mem") return std::nullopt;
+  const std::string_view text = setting.value;
+  const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+  const std::optional<int32_t> number = ParseNumber<int32_t>(text.substr(0, digits));
+  if (!number.has_value()) return std::nullopt;
+  const std::span<const Quantity> units = is_time ? std::span<const Quantity>(kTimes) : kSizes;
+  const std::string_view base = is_in_pages ? "8kB" : units.front().unit;
+  if (digits == text.size()) return Quantity{*number, base};
+  const auto unit = std::ranges::find(units, Trimmed(text.substr(digits)), &Quantity::unit);
+  if (unit == units.end()) return std::nullopt;
+  return Quantity{*number * unit->amount / (is_in_pages ? 8 : 1), base};
+}
+
 void SettingRows(const SystemContext& context, RowWriter* rows) {
   if (context.settings == nullptr) {
     return;
@@ -25,12 +54,14 @@ void SettingRows(const SystemContext& context, RowWriter* rows) {
     const bool is_switch = setting.value == "on" || setting.value == "off";
     rows->Begin();
     rows->Set("name", setting.name);
-    rows->Set("setting", setting.value);
+    const std::optional<Quantity> quantity = QuantityOf(setting);
+    rows->Set("setting", quantity.has_value() ? StrCat(quantity->amount) : setting.value);
+    if (quantity.has_value()) rows->Set("unit", quantity->unit);
     rows->Set("category",
               setting.category.empty() ? std::string_view("Customized Options") : setting.category);
     rows->Set("short_desc", setting.description);
     rows->Set("context", "user");
-    rows->Set("vartype", is_switch ? "bool" : "string");
+    rows->Set("vartype", is_switch ? "bool" : quantity.has_value() ? "integer" : "string");
     rows->Set("source", setting.value == setting.default_value ? "default" : "session");
     rows->Set("boot_val", setting.default_value);
     rows->Set("reset_val", setting.default_value);
