@@ -46,6 +46,9 @@ CASES = {
     "sort-column-changed": (
         f"{INLINED} ALTER TABLE t ADD COLUMN x INT; ALTER TABLE t SET SORTED BY (x); {FLUSH}"
         "SELECT count(*) FROM t", 101),
+    "sort-column-renamed": (
+        "ALTER TABLE t SET SORTED BY (j); BEGIN; ALTER TABLE t RENAME j TO x; ALTER TABLE t ALTER x SET DEFAULT 1;"
+        f"COMMIT; {MORE} SELECT count(*) FROM t", 200),
     "bucket-in-transaction": (
         "BEGIN; ALTER TABLE t SET PARTITIONED BY (bucket(2, i)); SELECT count(*) FROM t WHERE i = 57", 1),
     "bucket-over-rows": ("ALTER TABLE t SET PARTITIONED BY (bucket(2, i)); SELECT count(*) FROM t WHERE i = 57", 1),

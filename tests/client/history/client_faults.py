@@ -24,9 +24,10 @@ LINES = {
     "update-of-new-rows": ("1.5", "2.0"),
     "rewrite-beside-inlined-rows": ("1.5", "2.0"),
     "sort-column-changed": ("1.5", "2.0"),
+    "sort-column-renamed": ("1.5", "2.0"),
     "bucket-in-transaction": ("1.5", "2.0"),
     "bucket-over-rows": ("1.5", "2.0"),
-    "constant-rounded": ("1.5", "2.0"),
+    "constant-rounded": ("1.5",),
     "past-of-widened-column": ("1.5",),
     "sorted-merge-row-ids": ("1.5", "2.0"),
     "first-delete-misdated": ("1.5", "2.0"),
@@ -108,6 +109,14 @@ def is_write_after_reset_partitioning(change, earlier):
         "RESET PARTITIONED BY" in each.statement for each in earlier)
 
 
+def is_sort_column_renamed(change, earlier):
+    i = change.before.sorted_by
+    return (change.name == "set_default" and i is not None
+            and change.after.columns[i] != change.before.columns[i]
+            and any(each.name == "rename_column" and each.after.columns.get(i) != each.before.columns.get(i)
+                    for each in earlier))
+
+
 def is_bucket_in_transaction(change, earlier):
     return change.name in ("delete", "update") and any("bucket(" in each.statement for each in earlier)
 
@@ -123,6 +132,7 @@ def spoils_change(change, earlier):
         "new-float-default-widened": is_new_float_default_widened,
         "update-of-new-rows": is_update_of_new_rows,
         "write-after-reset-partitioning": is_write_after_reset_partitioning,
+        "sort-column-renamed": is_sort_column_renamed,
         "bucket-in-transaction": is_bucket_in_transaction,
     }
     return bool(earlier) and any(has(fault) and test(change, earlier) for fault, test in tests.items())
