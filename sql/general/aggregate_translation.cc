@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/substitute.h"
 #include "base/status.h"
 #include "sql/general/number_functions.h"
 #include "sql/general/translator.h"
@@ -53,6 +54,7 @@ absl::StatusOr<std::string> Translator::TranslateSort(std::span<PgQuery__Node* c
     if (value.is_constant) {
       continue;  // says nothing, and DuckDB refuses it
     }
+    VARVE_RETURN_IF_ERROR(CheckHasOrder(value));
     StrAppend(&sql, sql.empty() ? " ORDER BY " : ", ", OrderOf(value), Direction(*node->sort_by));
   }
   return sql;
@@ -242,10 +244,6 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
     const absl::StatusOr<Expression> value = TranslateExpression(sort.node, scope);
     --scope->aggregate_depth;
     VARVE_RETURN_IF_ERROR(value.status());
-    const auto percentile = [&](std::string_view of) {
-      return StrCat(name, "(", arguments[0].sql, ") WITHIN GROUP (ORDER BY ", of, Direction(sort),
-                    ")", behind);
-    };
     if (name != "mode" && (!IsNumberType(arguments[0].type.oid) ||
                            (name == "percentile_cont" && !IsNumberType(value->type.oid)))) {
       return MakeError(sqlstate::kFeatureNotSupported,
@@ -253,14 +251,19 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
     }
     if (name == "percentile_cont") {
       result.type = {kFloat8Oid};
-      result.sql = percentile(AsDouble(*value));
+      result.sql = StrCat(name, "(", arguments[0].sql, ") WITHIN GROUP (ORDER BY ",
+                          AsDouble(*value), Direction(sort), ")", behind);
       return result;
     }
-    // DuckDB finds a sort key, and the result is the first value that has it.
-    const std::string key = OrderOf(*value);
-    const std::string keys = known_values(key);
-    result.sql = StrCat(known_values(value->sql), "[list_position(", keys, ", ",
-                        name == "mode" ? StrCat("list_mode(", keys, ")") : percentile(key), ")]");
+    const std::string keys = known_values(OrderOf(*value));
+    const std::string place =
+        name == "mode"
+            ? StrCat("list_position(", keys, ", list_mode(", keys, "))")
+            : absl::Substitute(
+                  "CASE WHEN $0 = 0 THEN 1 WHEN abs($0 - 0.5) > 0.5 THEN error('percentile is not "
+                  "between 0 and 1') ELSE CAST(ceil($0 * len($1)) AS BIGINT) END",
+                  AsDouble(arguments[0]), keys);
+    result.sql = StrCat(known_values(value->sql), "[", place, "]");
     result.type = {value->is_unknown() ? kTextOid : value->type.oid};
     result.form = value->form;
     result.scale = value->scale;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "absl/strings/substitute.h"
 #include "base/status.h"
 #include "base/temporal.h"
 #include "base/text.h"
@@ -452,19 +453,29 @@ std::string OrderOf(const Expression& expression) {
     });
     return CallOf(number, kByteaOid, std::span(&expression.sql, 1), false);
   }
+  if (type == kIntervalOid) {  // DuckDB compares parts of mixed signs wrongly
+    return absl::Substitute("if(abs(epoch($0)) < 9e12, to_microseconds(epoch_us($0)), $0)",
+                            expression.sql);
+  }
   if (IsArrayType(type)) {
     const std::string list = AsList(expression).sql;
-    const Expression element = {.sql = "n", .type = {FindPgType(type)->element}};
-    if (!HasSortKey(element.type.oid)) return list;
-    return StrCat("list_transform(", list, ", lambda n : ", OrderOf(element), ")");
+    const std::string key = OrderOf({.sql = "n", .type = {FindPgType(type)->element}});
+    return key == "n" ? list : StrCat("list_transform(", list, ", lambda n : ", key, ")");
   }
   return expression.form == Form::kDecimal ? expression.sql : Plain(expression).sql;
 }
 
 std::string KeyOf(const Expression& expression) {
-  const PgTypeInfo* const info = FindPgType(expression.type.oid);
-  const bool is_text = info != nullptr && HasSortKey(info->is_array() ? info->element : info->oid);
-  return is_text && expression.type.modifier == -1 ? OrderOf(expression) : expression.sql;
+  const Oid type = IsArrayType(expression.type.oid) ? FindPgType(expression.type.oid)->element
+                                                    : expression.type.oid;
+  const bool has_key = type == kIntervalOid || (HasSortKey(type) && expression.type.modifier == -1);
+  return has_key ? OrderOf(expression) : expression.sql;
+}
+
+absl::Status CheckHasOrder(const Expression& value) {
+  if (value.type.oid != kRecordOid) return absl::OkStatus();
+  return ErrorAt(value.location, sqlstate::kFeatureNotSupported,
+                 "ordering by a row is not supported", "List its fields.");
 }
 
 absl::StatusOr<Expression> Coerce(Expression expression, const PgType& to, CastContext cast,

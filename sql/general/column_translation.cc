@@ -5,6 +5,7 @@
 #include "base/status.h"
 #include "sql/general/translator.h"
 #include "sql/syntax/nodes.h"
+#include "sql/values/array_text.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -37,23 +38,7 @@ int64_t RecordFunction() {
         .result = {kRecordOid},
         .is_strict = false,
         .call = [](const RunContext&, std::span<const Datum> arguments, ColumnVector* result) {
-          // Quoted where a value is empty or has what separates values.
-          std::string text = "(";
-          for (const Datum& argument : arguments) {
-            text += text.size() > 1 ? "," : "";
-            if (argument.is_null()) {
-              continue;
-            }
-            const std::string_view value = argument.bytes();
-            const bool quoted =
-                value.empty() || value.find_first_of("\"\\(), \t\n\r\v\f") != std::string::npos;
-            text += quoted ? "\"" : "";
-            for (const char c : value) {
-              text.append(c == '"' || c == '\\' ? 2 : 1, c);
-            }
-            text += quoted ? "\"" : "";
-          }
-          result->AppendBytes(text + ")");
+          result->AppendBytes(RecordText(arguments));
           return absl::OkStatus();
         }};
   });
@@ -141,6 +126,7 @@ absl::StatusOr<std::string> Translator::AsShown(Expression value) {
   if (value.type.oid == kBoolOid) {
     return StrCat("left(CAST(", value.sql, " AS VARCHAR), 1)");
   }
+  if (value.type.oid == kBpcharOid) return value.sql;  // with its padding
   VARVE_ASSIGN_OR_RETURN(value, CoerceTo(std::move(value), {kTextOid}, CastContext::kExplicit));
   return Plain(std::move(value)).sql;
 }

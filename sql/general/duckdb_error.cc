@@ -42,6 +42,7 @@ constexpr auto kWordings = std::to_array<Wording>({
     {"negative substring length", "22011", "negative substring length not allowed"},
     {"interval cannot be 0", sqlstate::kInvalidParameterValue, "step size cannot equal zero"},
     {"values like 1.0 and 1.00", sqlstate::kFeatureNotSupported, ""},
+    {"not between 0 and 1", sqlstate::kNumericValueOutOfRange, ""},
     {"rows of generate_series", "54000", ""},
     {"LIMIT/OFFSET cannot be negative", "2201W", "LIMIT must not be negative"},
     {"of INT16", sqlstate::kNumericValueOutOfRange, "smallint out of range"},

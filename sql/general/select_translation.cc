@@ -290,12 +290,13 @@ absl::StatusOr<std::string> Translator::TranslateGroups(const PgQuery__SelectStm
   for (const PgQuery__Node* node : ListOf(select.n_group_clause, select.group_clause)) {
     VARVE_ASSIGN_OR_RETURN(groups.emplace_back(), TranslateGroup(*node, select, scope));
   }
-  const std::string all = StrJoin(groups, ", ");
+  const std::string all = StrJoin(groups, " ") + " ";
   for (const auto& [node, value] : scope->grouped_nodes) {
     // A part of another group has to keep its text.
     const auto group = std::ranges::find(groups, value.sql);
     if (KeyOf(value) != value.sql && group != groups.end() && !HasGroupingSets(select) &&
-        all.find(value.sql) == all.rfind(value.sql)) {
+        all.find(value.sql + " ") == all.rfind(value.sql + " ") &&
+        all.find(value.sql + ")") == all.npos && all.find(value.sql + ",") == all.npos) {
       scope->keyed_groups.insert(std::exchange(*group, KeyOf(value)));
     }
   }
@@ -389,6 +390,7 @@ absl::StatusOr<std::string> Translator::TranslateOrder(const PgQuery__SelectStmt
     if (value.is_constant && !by_place && !value.returns_set) {
       continue;  // says nothing, and DuckDB would take a number for a place
     }
+    VARVE_RETURN_IF_ERROR(CheckHasOrder(value));
     scope->sorts_by_set |= value.returns_set;
     // Rows made in the result are ordered by what was made there, not made anew.
     const bool is_made = value.returns_set && output.has_value() && !by_place;

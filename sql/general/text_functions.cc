@@ -11,6 +11,7 @@
 #include "sql/general/pattern_text.h"
 #include "sql/limits/limits.h"
 #include "sql/tables/system/definition_text.h"
+#include "sql/values/character_value.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -92,15 +93,7 @@ absl::Status Chr(const RunContext&, Arguments arguments, ColumnVector* result) {
     return MakeError("54000", StrCat("requested character not valid for encoding: ", code));
   }
   std::string text;
-  if (code < 0x80) {
-    text.push_back(static_cast<char>(code));
-  } else {
-    const int more = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-    text.push_back(static_cast<char>((0xf80 >> more & 0xff) | code >> (6 * more)));
-    for (int i = more - 1; i >= 0; --i) {
-      text.push_back(static_cast<char>(0x80 | (code >> (6 * i) & 0x3f)));
-    }
-  }
+  AppendUtf8(static_cast<uint32_t>(code), &text);
   result->AppendBytes(text);
   return absl::OkStatus();
 }

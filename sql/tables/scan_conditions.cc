@@ -185,6 +185,8 @@ bool Taker::TakeIn(const PgQuery__AExpr& expression) {
     return false;
   }
   const std::optional<Column> column = ColumnOf(expression.lexpr);
+  // A list is converted to real, where = would compare in double precision.
+  if (column.has_value() && column->type.oid == kFloat4Oid && items.size() > 1) return false;
   std::vector<Constant> constants(items.size());
   for (size_t i = 0; i < items.size(); ++i) {
     if (!column.has_value() || !ReadConstant(*items[i], parameters_, &constants[i])) {

@@ -17,6 +17,8 @@ bool IsCharacterType(Oid type);
 // Errors: 22021, where a text is no UTF-8 or has a zero byte.
 absl::Status CheckEncoding(std::string_view text);
 
+void AppendUtf8(uint32_t character, std::string* out);
+
 enum class TooLong : uint8_t { kError, kCut };
 
 // Makes a text one of the type: character(n) is filled up with blanks, a name has 63 bytes at most.

@@ -6,6 +6,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/values/character_value.h"
 #include "sql/values/numeric_text.h"
 #include "sql/values/sql_error.h"
 
@@ -23,25 +24,6 @@ absl::Status MalformedJson(std::string detail) {
                   .message = "invalid input syntax for type json",
                   .detail = std::move(detail)}
       .ToStatus();
-}
-
-void AppendUtf8(uint32_t character, std::string* out) {
-  const auto put = [out](uint32_t byte) { out->push_back(static_cast<char>(byte)); };
-  if (character < 0x80) {
-    put(character);
-  } else if (character < 0x800) {
-    put(0xc0 | character >> 6);
-    put(0x80 | (character & 0x3f));
-  } else if (character < 0x10000) {
-    put(0xe0 | character >> 12);
-    put(0x80 | (character >> 6 & 0x3f));
-    put(0x80 | (character & 0x3f));
-  } else {
-    put(0xf0 | character >> 18);
-    put(0x80 | (character >> 12 & 0x3f));
-    put(0x80 | (character >> 6 & 0x3f));
-    put(0x80 | (character & 0x3f));
-  }
 }
 
 struct ByLengthAndBytes {

@@ -207,8 +207,17 @@ TEST(SameStatementsTest, Sequences) {
   });
 }
 
-TEST(SameStatementsTest, EqualIntervalsStayApart) {
+TEST(SameStatementsTest, Intervals) {
   ExpectSame({
+      "SELECT x > interval '23 hours', x = '22 hours', x IN ('22 hours', '1 day'), greatest(x, '23 "
+      "hours') FROM (SELECT interval '1 day' - interval '2 hours') v(x)",
+      "SELECT count(DISTINCT x), max(x), count(*) FILTER (WHERE x = ANY (ARRAY[interval '22 "
+      "hours'] || x * 0)) FROM (VALUES (interval '1 day -2 hours'), ('22 hours'), ('23 hours')) "
+      "v(x)",
+      "SELECT count(*) FROM (VALUES (interval '1 day -2 hours'), ('22 hours'), ('170000000 "
+      "years')) v(x) GROUP BY x ORDER BY x",
+      "SELECT count(*) OVER (ORDER BY x RANGE interval '1 hour' PRECEDING) FROM (VALUES (interval "
+      "'22 hours'), ('23 hours')) v(x)",
       "SELECT d + interval '1 month', d + interval '30 days', d + interval '1 day' * 30, d + (30 "
       "|| ' days')::interval FROM (VALUES (date '2024-01-31')) v(d)",
       "SELECT d FROM (VALUES (date '2024-01-31')) v(d) WHERE d+interval '1 month'>'2024-02-29' OR "
@@ -228,6 +237,9 @@ TEST(SameStatementsTest, EqualIntervalsStayApart) {
 
 TEST(SameStatementsTest, OrderedSetAggregates) {
   ExpectSame({
+      "SELECT percentile_disc(0.07) WITHIN GROUP (ORDER BY x), percentile_disc(0) WITHIN GROUP "
+      "(ORDER BY x), percentile_disc(NULL) WITHIN GROUP (ORDER BY x) FROM generate_series(1, 100) "
+      "x",
       "SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY x), mode() WITHIN GROUP (ORDER BY x), "
       "percentile_cont(0.5) WITHIN GROUP (ORDER BY x), percentile_cont(0.25) WITHIN GROUP (ORDER "
       "BY x DESC), percentile_disc(0.1) WITHIN GROUP (ORDER BY x DESC) FROM (VALUES "
@@ -269,6 +281,8 @@ TEST(SameStatementsTest, NamesOfTimeZones) {
 
 TEST(SameStatementsTest, ValuesThatTheirTextDoesNotOrder) {
   ExpectSame({
+      "SELECT k, count(*) FROM (VALUES (0,1.0,0,0,0,0,0,0,0,0,1), (0,1.00,0,0,0,0,0,0,0,0,1)) "
+      "v(a,n,c,d,e,f,g,h,i,j,k) GROUP BY n, k",
       "SELECT '10'::jsonb>'9'::jsonb, '{\"a\":1.0}'::jsonb='{\"a\":1}', '1.0'::jsonb IN ('1','2'), "
       "'1'::jsonb IS DISTINCT FROM '1.00', greatest('10'::jsonb,'9'), nullif('1.0'::jsonb,'1')",
       "SELECT x FROM (VALUES "
@@ -307,8 +321,17 @@ TEST(SameStatementsTest, ValuesThatTheirTextDoesNotOrder) {
   });
 }
 
-TEST(SameStatementsTest, PaddingEscapesAndScalars) {
+TEST(SameStatementsTest, PaddingEscapesScalarsAndReals) {
   ExpectSame({
+      "SELECT row(NULL, 1), row(NULL, NULL), concat('a'::char(3), '|'), format('%s|', "
+      "'a'::char(3)), chr(8364)",
+      "CREATE TABLE reals(r real)",
+      "INSERT INTO reals VALUES (0.1), (3.3)",
+      "SELECT r FROM reals WHERE r IN (0.1, 3.3)",
+      "SELECT r FROM reals WHERE r NOT IN (0.1, 3.3)",
+      "SELECT r FROM reals WHERE r IN (0.1)",
+      "SELECT r FROM reals WHERE r = ANY (ARRAY[0.1, 3.3])",
+      "DROP TABLE reals",
       "SELECT c LIKE 'ab', c ~ 'b$', octet_length(c), length(c) FROM (SELECT 'ab'::char(4)) v(c)",
       "SELECT 'a b' ~ 'a\\b', 'a\\' ~ 'a\\B', regexp_replace('a b', '\\b', 'X')",
       "SELECT '5'::jsonb->0, '5'::jsonb->>-1, '5'::jsonb->1, '5'::json->0, '[4]'::jsonb->0, "
@@ -326,16 +349,16 @@ TEST(SameStatementsTest, SettingsHaveUnits) {
   });
 }
 
-TEST(SameStatementsTest, OnlyVarveRefusesDistinctAggregatesOfEqualNumerics) {
-  EXPECT_THAT(Answers(BothServers::Get().varve_port,
-                      {"SELECT sum(DISTINCT n) FROM (VALUES (9), (9.0)) v(n)"}),
-              testing::ElementsAre(testing::HasSubstr("0A000")));
-}
-
-TEST(SameStatementsTest, OnlyVarveSaysThatAnArrayColumnIsText) {
-  EXPECT_THAT(
-      Answers(BothServers::Get().varve_port, {"BEGIN; CREATE TABLE listed(a int[]); ROLLBACK"}),
-      testing::ElementsAre(testing::HasSubstr("0A000")));
+TEST(SameStatementsTest, VarveSaysWhereItWouldAnswerOtherwise) {
+  const Statements statements = {
+      "SELECT sum(DISTINCT n) FROM (VALUES (9), (9.0)) v(n)",
+      "SELECT x FROM (VALUES (10, 1), (9, 2)) v(x, y) ORDER BY (x, y)",
+      "SELECT array_agg(x ORDER BY v) FROM (VALUES (10, 1), (9, 2)) v(x, y)",
+      "SELECT a < b FROM (SELECT row(10, 1) AS a, row(9, 1) AS b) v",
+      "BEGIN; CREATE TABLE listed(a int[]); ROLLBACK",
+  };
+  EXPECT_THAT(Answers(BothServers::Get().varve_port, statements),
+              testing::Each(testing::HasSubstr("0A000")));
 }
 
 }  // namespace
