@@ -54,8 +54,8 @@ absl::StatusOr<std::string> Translator::TranslateSort(std::span<PgQuery__Node* c
     if (value.is_constant) {
       continue;  // says nothing, and DuckDB refuses it
     }
-    VARVE_RETURN_IF_ERROR(CheckHasOrder(value));
-    StrAppend(&sql, sql.empty() ? " ORDER BY " : ", ", OrderOf(value), Direction(*node->sort_by));
+    VARVE_ASSIGN_OR_RETURN(const std::string key, SortingOf(value));
+    StrAppend(&sql, sql.empty() ? " ORDER BY " : ", ", key, Direction(*node->sort_by));
   }
   return sql;
 }
@@ -197,9 +197,8 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
   result.location = call.location;
   for (Expression& argument : arguments) {
     if (argument.is_unknown()) {
-      const bool is_share = name.starts_with("percentile");
-      VARVE_ASSIGN_OR_RETURN(argument,
-                             CoerceTo(std::move(argument), {is_share ? kFloat8Oid : kTextOid}));
+      const Oid type = name.starts_with("percentile") ? kFloat8Oid : kTextOid;
+      VARVE_ASSIGN_OR_RETURN(argument, CoerceTo(std::move(argument), {type}));
     }
   }
   // One aggregate of DuckDB over the same rows.

@@ -472,10 +472,11 @@ std::string KeyOf(const Expression& expression) {
   return has_key ? OrderOf(expression) : expression.sql;
 }
 
-absl::Status CheckHasOrder(const Expression& value) {
-  if (value.type.oid != kRecordOid) return absl::OkStatus();
+absl::StatusOr<std::string> SortingOf(const Expression& value) {
+  if (value.type.oid != kRecordOid) return OrderOf(value);
+  if (!value.field_orders.empty()) return StrCat("row(", StrJoin(value.field_orders, ", "), ")");
   return ErrorAt(value.location, sqlstate::kFeatureNotSupported,
-                 "ordering by a row is not supported", "List its fields.");
+                 "ordering by a row of a subquery is not supported", "List its fields.");
 }
 
 absl::StatusOr<Expression> Coerce(Expression expression, const PgType& to, CastContext cast,

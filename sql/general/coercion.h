@@ -61,8 +61,8 @@ std::string AsDecimal(const Expression& number, int32_t scale);
 std::string OrderOf(const Expression& expression);
 // What it is grouped by: its own text, unless equal values may differ in it, like 1.0 and 1.00.
 std::string KeyOf(const Expression& expression);
-// 0A000 for a row, which is a text to DuckDB.
-absl::Status CheckHasOrder(const Expression& value);
+// OrderOf, also for a row, which is a text to DuckDB. Errors: 0A000 if its fields are not known.
+absl::StatusOr<std::string> SortingOf(const Expression& value);
 
 // The type that all of them become in a UNION, CASE, COALESCE, VALUES, IN. Quoted constants alone
 // are text. `what`: "UNION", for the error (42804).

@@ -29,6 +29,15 @@ size_t PlainEditDistance(std::string_view a, std::string_view b) {
   return row[b.size()];
 }
 
+Expression ValueOfColumn(const ScopeColumn& column) {
+  return {.sql = column.merged.empty() ? StrCat("t", column.relation, ".c", column.place)
+                                       : column.merged,
+          .type = column.type,
+          .form = column.form,
+          .scale = column.scale,
+          .is_constant = false};
+}
+
 }  // namespace
 
 int64_t RecordFunction() {
@@ -65,13 +74,7 @@ void Translator::ReferToLifetime(const ScopeColumn& column, const ScanColumn& sc
 Expression Translator::ReferenceTo(const ScopeColumn& column, const Scope& at, Scope* scope,
                                    const PgQuery__ColumnRef* reference) {
   ++at.references;
-  Expression expression;
-  expression.sql =
-      column.merged.empty() ? StrCat("t", column.relation, ".c", column.place) : column.merged;
-  expression.type = column.type;
-  expression.form = column.form;
-  expression.scale = column.scale;
-  expression.is_constant = false;
+  Expression expression = ValueOfColumn(column);
   expression.table = column.table;
   expression.attribute = column.attribute;
   if (reference != nullptr) {
@@ -138,13 +141,8 @@ absl::StatusOr<Expression> Translator::RowOf(const ScopeRelation& relation) {
   row.is_constant = false;
   std::vector<std::string> values;
   for (const ScopeColumn& column : relation.columns) {
-    Expression value;
-    value.sql =
-        column.merged.empty() ? StrCat("t", column.relation, ".c", column.place) : column.merged;
-    value.type = column.type;
-    value.form = column.form;
-    value.scale = column.scale;
-    value.is_constant = false;
+    Expression value = ValueOfColumn(column);
+    row.field_orders.push_back(OrderOf(value));
     VARVE_ASSIGN_OR_RETURN(values.emplace_back(), AsShown(std::move(value)));
   }
   row.sql = CallOf(RecordFunction(), kRecordOid, values, false);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/strings.h"
 #include "sql/syntax/syntax_tree.h"
@@ -27,7 +28,8 @@ struct Expression {
   std::string sql;
   PgType type{kUnknownOid};
   Form form = Form::kPlain;
-  int32_t scale = 0;  // of kDecimal
+  int32_t scale = 0;                      // of kDecimal
+  std::vector<std::string> field_orders;  // of a row that is made here: OrderOf each field
 
   // Of type unknown are quoted constants, NULL, and parameters that nothing has given a type yet.
   // They take the type that is expected where they stand.

@@ -503,6 +503,7 @@ absl::StatusOr<Expression> Translator::TranslateNode(const PgQuery__Node& node, 
       std::vector<std::string> texts;
       for (Expression& field : fields) {
         Combine(field, &result);
+        result.field_orders.push_back(OrderOf(field));
         VARVE_ASSIGN_OR_RETURN(texts.emplace_back(), AsShown(std::move(field)));
       }
       result.sql = CallOf(RecordFunction(), kRecordOid, texts, false);

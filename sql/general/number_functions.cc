@@ -5,6 +5,7 @@
 #include <limits>
 #include <string>
 
+#include "absl/strings/str_split.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/general/called_functions.h"
@@ -232,11 +233,8 @@ int64_t FloatSpreadFunction(std::string_view name) {
           double count = 0;
           double sum = 0;
           double squares = 0;
-          std::string_view rest = arguments[0].bytes();
-          while (!rest.empty()) {
-            const size_t end = std::min(rest.find(' '), rest.size());
-            const double value = ParseNumber<double>(rest.substr(0, end)).value_or(NAN);
-            rest.remove_prefix(std::min(end + 1, rest.size()));
+          for (const absl::string_view text : absl::StrSplit(ToAbsl(arguments[0].bytes()), ' ')) {
+            const double value = ParseNumber<double>(FromAbsl(text)).value_or(NAN);
             ++count;
             sum += value;
             if (!std::isfinite(value)) squares = NAN;

@@ -82,7 +82,9 @@ absl::StatusOr<Expression> Translator::Compare(std::string_view op, Expression l
     VARVE_ASSIGN_OR_RETURN(right, CoerceTo(std::move(right), type));
     return answer(left.sql, right.sql);
   }
-  if (op != "<>" && op.find_first_of("<>") == 0) VARVE_RETURN_IF_ERROR(CheckHasOrder(left));
+  if (a == kRecordOid && op != "<>" && op.find_first_of("<>") == 0) {
+    return ErrorAt(location, sqlstate::kFeatureNotSupported, "use ROW(…) on both sides to compare");
+  }
   if ((IsArrayType(a) && IsArrayType(b)) || (a == b && a != kJsonOid)) {
     return answer(OrderOf(left), OrderOf(right));
   }

@@ -390,12 +390,12 @@ absl::StatusOr<std::string> Translator::TranslateOrder(const PgQuery__SelectStmt
     if (value.is_constant && !by_place && !value.returns_set) {
       continue;  // says nothing, and DuckDB would take a number for a place
     }
-    VARVE_RETURN_IF_ERROR(CheckHasOrder(value));
+    VARVE_ASSIGN_OR_RETURN(const std::string key, SortingOf(value));
     scope->sorts_by_set |= value.returns_set;
     // Rows made in the result are ordered by what was made there, not made anew.
     const bool is_made = value.returns_set && output.has_value() && !by_place;
-    StrAppend(&sql, sql.empty() ? " ORDER BY " : ", ",
-              is_made ? StrCat(*output + 1) : OrderOf(value), Direction(sort));
+    StrAppend(&sql, sql.empty() ? " ORDER BY " : ", ", is_made ? StrCat(*output + 1) : key,
+              Direction(sort));
   }
   return TranslateLimit(select, std::move(sql), scope);
 }

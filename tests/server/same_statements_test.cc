@@ -281,6 +281,9 @@ TEST(SameStatementsTest, NamesOfTimeZones) {
 
 TEST(SameStatementsTest, ValuesThatTheirTextDoesNotOrder) {
   ExpectSame({
+      "SELECT x, y FROM (VALUES (10, 1), (9, 2), (9, NULL), (9.5, 0)) v(x, y) ORDER BY (x, y)",
+      "SELECT x, y FROM (VALUES (10, 1), (9, 2), (9, NULL)) v(x, y) ORDER BY (x, y) DESC",
+      "SELECT array_agg(x ORDER BY v) FROM (VALUES (10, 1), (9, 2)) v(x, y)",
       "SELECT k, count(*) FROM (VALUES (0,1.0,0,0,0,0,0,0,0,0,1), (0,1.00,0,0,0,0,0,0,0,0,1)) "
       "v(a,n,c,d,e,f,g,h,i,j,k) GROUP BY n, k",
       "SELECT '10'::jsonb>'9'::jsonb, '{\"a\":1.0}'::jsonb='{\"a\":1}', '1.0'::jsonb IN ('1','2'), "
@@ -352,8 +355,7 @@ TEST(SameStatementsTest, SettingsHaveUnits) {
 TEST(SameStatementsTest, VarveSaysWhereItWouldAnswerOtherwise) {
   const Statements statements = {
       "SELECT sum(DISTINCT n) FROM (VALUES (9), (9.0)) v(n)",
-      "SELECT x FROM (VALUES (10, 1), (9, 2)) v(x, y) ORDER BY (x, y)",
-      "SELECT array_agg(x ORDER BY v) FROM (VALUES (10, 1), (9, 2)) v(x, y)",
+      "SELECT r FROM (SELECT row(x) AS r FROM (VALUES (10), (9)) v(x)) s ORDER BY r",
       "SELECT a < b FROM (SELECT row(10, 1) AS a, row(9, 1) AS b) v",
       "BEGIN; CREATE TABLE listed(a int[]); ROLLBACK",
   };
