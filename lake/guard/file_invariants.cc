@@ -6,8 +6,10 @@
 #include "base/strings.h"
 #include "lake/guard/client_commit.h"
 #include "lake/guard/invariant_parts.h"
+#include "lake/statistics/inlined_values.h"
 #include "lake/verify/predicates.h"
 #include "relations/id_columns.h"
+#include "relations/inlined_names.h"
 
 namespace varve {
 namespace {
@@ -170,12 +172,35 @@ void InspectStoredDataFile(LakeSide* lake, const VisitedRow& file) {
   if (file.Value(FileColumns().path).is_null()) lake->Report(Rule::kMissingValue, "no path");
 }
 
+// Whether a retained snapshot shows a row of the file that is not deleted there. Deletes count as
+// they were before the commit, which erases them with the file.
+bool ShowsRows(InvariantCheck* check, const VisitedRow& file) {
+  LakeSide& before = check->before();
+  int64_t rows = file.Int(FileColumns().record_count);
+  if (rows < 0) return true;  // not known
+  const auto subtract = [&](SnapshotId since, int64_t deleted) {
+    if (!check->after().IsShown({file.begin(), since}))
+      rows -= std::clamp<int64_t>(deleted, 0, rows);
+  };
+  ForEachDeleteFileOf(&before, file.Key(0), file.Key(1), [&](const VisitedRow& deletes) {
+    if (!deletes.is_live()) return;
+    const auto newest = static_cast<SnapshotId>(std::max<int64_t>(deletes.Int("partial_max"), 0));
+    subtract(std::max(deletes.begin(), newest), deletes.Int("delete_count"));
+  });
+  if (const RelationRef inlined = before.relations().FindByName(InlinedDeleteName(file.Key(0)));
+      inlined != nullptr && IsInlinedDeletesRelation(*inlined)) {
+    before.ForEach(inlined->id, {file.Key(1)},
+                   [&](const VisitedRow& deleted) { subtract(deleted.begin(), 1); });
+  }
+  return rows > 0;
+}
+
 void OnDataFileErased(InvariantCheck* check, const VisitedRow& file) {
   const int64_t table = file.Key(0);
   LakeSide& lake = check->after();
-  if (file.Int(FileColumns().record_count) != 0 &&
-      lake.IsShownInside(LifetimeOf(file), lake.TableLifetimes(table)) &&
-      !ReplacesRowsOf(check, table) && !lake.Has(kDataFile, {table, file.Key(1)})) {
+  if (lake.IsShownInside(LifetimeOf(file), lake.TableLifetimes(table)) &&
+      !ReplacesRowsOf(check, table) && !lake.Has(kDataFile, {table, file.Key(1)}) &&
+      ShowsRows(check, file)) {
     check->RefuseErasure(file, InspectStoredDataFile);
   }
 }

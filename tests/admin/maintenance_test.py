@@ -11,6 +11,7 @@ from collections.abc import MutableMapping
 from pathlib import Path
 from unittest import mock
 
+import psycopg2
 from fixture import PASSWORD, ROOT, varve
 from operated import wait
 from parquet_client import DUCKDB, ParquetClient
@@ -112,6 +113,19 @@ class FoldTest(MaintenanceTest):
                                            " ORDER BY data_file_id"), [("0", "33", 28), ("1", "31", 6)])
         self.assert_whole()
         self.assertEqual(self.apply(), [])
+
+    def test_a_file_whose_rows_no_retained_snapshot_shows_is_folded_into_nothing(self):
+        self.do("insert", 4)
+        self.do("delete", [0, 1], "parquet")
+        self.must("gc", "apply", f"--retain-from={self.client.head()}", self.flag)
+        emptied = self.do("delete", [2, 3], "inlined")
+        with self.assertRaisesRegex(psycopg2.Error, "visible-row-erased"):
+            self.client.query("DELETE FROM ducklake_delete_file; DELETE FROM ducklake_inlined_delete_1;"
+                              "DELETE FROM ducklake_file_column_stats; DELETE FROM ducklake_data_file")
+        self.must("gc", "apply", f"--retain-from={emptied}", self.flag)
+        self.assertIn("fold", self.apply())
+        self.assertEqual(self.client.query("SELECT count(*) FROM ducklake_data_file"), [(0,)])
+        self.must("verify", "--files", self.flag)
 
     def test_a_few_deletes_move_into_a_delete_file_and_leave_the_data_file(self):
         self.do("insert", 100)
