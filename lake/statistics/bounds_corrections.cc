@@ -51,7 +51,11 @@ StatisticsFault FaultOfFormerType(const ColumnHistory& column, const Row& statis
 StatisticsFault FaultOfOutliers(const ColumnHistory& column, const Row& statistics,
                                 const PossibleValues& allowed, Evidence evidence,
                                 const ColumnValues::Outliers& outliers) {
-  if (evidence == Evidence::kFormerType) return FaultOfFormerType(column, statistics);
+  if (evidence == Evidence::kFormerType) {
+    StatisticsFault fault = FaultOfFormerType(column, statistics);
+    fault.misleads_readers = !allowed.has_nans();
+    return fault;
+  }
   const std::string& name = column.versions.back().name;
   const auto [kind, rows] =
       evidence == Evidence::kLive ? std::pair(FaultKind::kLiveRowsOutside, "live rows")
@@ -317,7 +321,7 @@ absl::StatusOr<bool> TableCorrector::AreBoundsExact(const TableCounts& counts) {
     if (AnswersOf(id).has_value()) answering.insert(id);
   }
   if (answering.empty()) return true;
-  if (counts.has_deletes) return false;
+  if (counts.deleted_rows > 0) return false;
   VARVE_RETURN_IF_ERROR(Scan(answering));
   return std::ranges::all_of(answering, [&](int64_t id) {
     const ColumnValues& values = scanned_.at(id);

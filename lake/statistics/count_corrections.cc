@@ -21,6 +21,12 @@ int64_t CountIn(const Row& counts, size_t column) {
   return counts[column].is_null() ? -1 : counts[column].int64_value();
 }
 
+// Above the live rows. DuckDB 2.0 subtracts all rows of a file that it empties, the deleted ones
+// too, and fails if the count is too low for that.
+int64_t InexactCount(const TableCounts& counts) {
+  return SaturatingSum(counts.live_rows, std::max<int64_t>(counts.deleted_rows, 1));
+}
+
 StatisticsFault FaultOfCounts(int64_t table, StatisticsFault::Kind kind, std::string message) {
   return {.kind = kind,
           .relation = BuiltinRelationById(kTableStats)->name,
@@ -65,7 +71,7 @@ absl::Status TableCorrector::AddMissingCounts(int64_t next_row_id) {
   Row row(lake_.relations(CommitView::Side::kAfter).FindById(kTableStats)->columns.num_columns());
   row.Set(0, Datum::Int64(table_));
   row.Set(table_stats::kRecordCount,
-          Datum::Int64(SaturatingSum(counts.live_rows, is_exact ? 0 : 1)));
+          Datum::Int64(is_exact ? counts.live_rows : InexactCount(counts)));
   row.Set(table_stats::kNextRowId, Datum::Int64(std::max(next_row_id, counts.row_id_end)));
   row.Set(table_stats::kFileSize, Datum::Int64(counts.live_bytes));
   corrections_.push_back(
@@ -86,7 +92,7 @@ absl::Status TableCorrector::CorrectRecordCount(const TableCounts& counts, bool 
   }
   const bool is_low = record_count < counts.live_rows;
   if (is_exact && !is_low) return absl::OkStatus();
-  SetCount(table_stats::kRecordCount, SaturatingSum(counts.live_rows, is_exact ? 0 : 1),
+  SetCount(table_stats::kRecordCount, is_exact ? counts.live_rows : InexactCount(counts),
            record_count < 0 ? Kind::kNegativeCount : Kind::kRecordCount,
            StrCat("record_count is ", is_low ? "below" : "equal to", " the ", counts.live_rows,
                   " live rows; DuckDB ",
@@ -137,12 +143,16 @@ absl::Status TableCorrector::CorrectCounts(const TableChange& change, const Stor
       old_count >= 0 && (record_count > same_surplus ||
                          (record_count == same_surplus && only_appends && keeps_exact));
   const bool counts_size =
-      author == StatisticsAuthor::kNobody && (change.new_rows > 0 || change.live_rows_gained > 0);
+      author == StatisticsAuthor::kNobody && (change.new_rows > 0 || change.live_rows_gained >= 0);
   if (is_safe && !counts_size) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const TableCounts counts, census_.Count());
   if (counts_size) {
     SetCount(table_stats::kFileSize, counts.live_bytes, Kind::kRecordCount,
              "it is the size of the live files");
+    if (counts.deleted_rows > 0 && record_count >= 0 && record_count < InexactCount(counts)) {
+      SetCount(table_stats::kRecordCount, InexactCount(counts), Kind::kRecordCount,
+               "it includes the deleted rows of live files");
+    }
   }
   // A restore and a retraction hold the commit lock, and claim no exactness.
   return CorrectRecordCount(counts, /*may_scan=*/author != StatisticsAuthor::kNobody);

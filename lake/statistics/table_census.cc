@@ -70,7 +70,7 @@ absl::StatusOr<TableCounts> TableCensus::Count() {
     const int64_t deleted_rows = deleted == deletes.end() ? 0 : deleted->second;
     counts.live_rows = SaturatingSum(counts.live_rows, file.rows - deleted_rows);
     counts.live_bytes = SaturatingSum(counts.live_bytes, file.bytes);
-    counts.has_deletes |= deleted_rows > 0;
+    counts.deleted_rows = SaturatingSum(counts.deleted_rows, deleted_rows);
   }
   VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> inlined, ListInlinedTables());
   for (const RelationRef& relation : inlined) {

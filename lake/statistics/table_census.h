@@ -22,7 +22,7 @@ struct TableCounts {
   bool has_rows = false;     // at any snapshot
   int64_t live_rows = 0;     // as DuckDB counts them
   int64_t live_bytes = 0;    // of data files
-  bool has_deletes = false;  // in live files
+  int64_t deleted_rows = 0;  // in live files
   int64_t row_id_end = 0;    // as in DataFileFacts
   bool embeds_row_ids = false;
 };

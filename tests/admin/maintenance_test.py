@@ -127,6 +127,19 @@ class FoldTest(MaintenanceTest):
         self.assertEqual(self.client.query("SELECT count(*) FROM ducklake_data_file"), [(0,)])
         self.must("verify", "--files", self.flag)
 
+    def test_the_tables_counts_cover_what_a_client_subtracts_for_the_files_that_it_empties(self):
+        covered = ("SELECT record_count >= rows, file_size_bytes = bytes FROM ducklake_table_stats, (SELECT"
+                   " sum(record_count) AS rows, sum(file_size_bytes) AS bytes FROM ducklake_data_file"
+                   " WHERE end_snapshot IS NULL) AS files")
+        self.insert_files(2, 20)
+        self.apply()
+        self.assertEqual(self.client.query(covered), [(True, True)])
+        before = self.do("delete", [0, 1, 2])
+        self.do("delete", [3], "puffin")
+        self.client.query("UPDATE ducklake_table_stats SET record_count = 37")
+        self.must("restore", "--all", f"--to={before}", self.flag)
+        self.assertEqual(self.client.query(covered), [(True, True)])
+
     def test_a_few_deletes_move_into_a_delete_file_and_leave_the_data_file(self):
         self.do("insert", 100)
         self.do("delete", [1], "parquet")
