@@ -124,8 +124,8 @@ TEST_F(TransactionRestore, AFlushedFileComesBackWithTheDeletesInIt) {
   EndFile(table, 0);
   RestoreAndCompare(table, then);
   EXPECT_THAT(Rows("delete_file"), ElementsAre(HasSubstr("| flushed.deletes |")));
-  // The file holds four versions of one row, so the bounds are not exact.
-  EXPECT_THAT(Rows("table_stats"), ElementsAre("1 | 2 | 1 | 100"));
+  // The file holds four versions of one row, and the count includes the deleted ones.
+  EXPECT_THAT(Rows("table_stats"), ElementsAre("1 | 4 | 1 | 100"));
 }
 
 TEST_F(TransactionRestore, StatisticsOfVariantsAndRepeatedPartitionValuesComeBack) {
