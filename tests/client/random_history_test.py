@@ -7,7 +7,7 @@ import unittest
 
 from history import client_faults, concurrent
 from history.checks import Effort
-from history.runner import MIXES, HistoryFailed, Tally, make_plan, run
+from history.runner import MIXES, SERVER_FLAGS, HistoryFailed, Tally, make_plan, run
 
 FIRST_SEED = int(os.environ.get("VARVE_TEST_SEED", 1))
 HISTORIES = int(os.environ.get("VARVE_TEST_HISTORIES", 20))
@@ -46,15 +46,15 @@ class RandomHistoryTest(unittest.TestCase):
 class CorrectionTest(unittest.TestCase):
     """Each test names the steps that need one correction of commits. Seeds vary their columns and rows."""
 
-    def assert_fails_without(self, correction, symptom, steps, switch="VARVE_TEST_DISABLE_STEP"):
+    def assert_fails_without(self, correction, symptom, steps, switch="VARVE_TEST_DISABLE_STEP", flags=SERVER_FLAGS):
         effort = Effort(sample=6)
         for rng in map(random.Random, range(1, 30)):
             plan = [(name, rng.getrandbits(32)) for name in steps.split()]
             try:
-                run(plan, Tally(), {switch: correction}, effort)
+                run(plan, Tally(), {switch: correction}, effort, flags)
             except HistoryFailed as failure:
                 if re.search(symptom, failure.reason):
-                    run(plan, Tally(), effort=effort)  # the same history passes with the correction
+                    run(plan, Tally(), effort=effort, flags=flags)  # the same history passes with the correction
                     return
         self.fail(f"without {correction}, no history fails with: {symptom}")
 
@@ -114,7 +114,8 @@ class CorrectionTest(unittest.TestCase):
 
     def test_tags_need_the_replaced_files(self):
         self.assert_fails_without("replaced-files", "cannot be tagged|later snapshots|wrong count",
-                                  "stop_inlining create_table insert_file insert_file merge create_tag create_tag")
+                                  "stop_inlining create_table insert_file insert_file merge create_tag create_tag",
+                                  flags=())  # with the right to write files, the server cuts the merged one instead
 
 
 class ConcurrentHistoryTest(unittest.TestCase):

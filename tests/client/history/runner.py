@@ -27,6 +27,8 @@ NEW_SHELL_SHARE = 0.1  # of the sampled tables, those that a newly attached shel
 # Steps that may begin a plan, with the share of plans that they begin.
 SETTINGS = {"encrypt": 0.15, "stop_inlining": 0.2, "start_deletion_vectors": 0.25}
 
+SERVER_FLAGS = ("--write-delete-files",)
+
 # Seeds take turns among these sets of steps. The narrow ones reach chains of steps that are rare in the full set.
 MIXES = [
     sorted(STEPS),
@@ -205,9 +207,9 @@ def create_lake(server):
     server.varve("relocate", f"{server.data_path()}/")
 
 
-def run(plan, tally, environment=None, effort=Effort()):
-    """Runs a plan on a new server, which gets `environment`. Raises HistoryFailed."""
-    with Server("--write-delete-files", environment=environment) as server:
+def run(plan, tally, environment=None, effort=Effort(), flags=SERVER_FLAGS):
+    """Runs a plan on a new server, which gets `environment` and `flags`. Raises HistoryFailed."""
+    with Server(*flags, environment=environment) as server:
         create_lake(server)
         server.set_role("writer")
         world = World(server, effort)
