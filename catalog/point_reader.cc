@@ -9,6 +9,7 @@
 #include "catalog/read_view.h"
 #include "relations/handle.h"
 #include "relations/payload_codec.h"
+#include "store/iterator_pool.h"
 #include "store/row_store.h"
 #include "store/store_format.h"
 #include "store/version_cursor.h"
@@ -88,10 +89,7 @@ absl::StatusOr<bool> PointReader::State::FindOwn(std::span<const Datum> key_valu
   key.clear();
   AppendRelationPrefix(relation->id, &key);
   VARVE_RETURN_IF_ERROR(AppendHandle(*relation, key_values, &key));
-  live_value.Reset();
-  const RowStore& store = *view.state()->store;
-  const rocksdb::Status status =
-      store.db().Get(options, store.family(Family::kLive), ToSlice(key), &live_value);
+  const rocksdb::Status status = GetValue(*view.state(), Family::kLive, key, &live_value);
   const std::string_view handle = std::string_view(key).substr(kRelationPrefixSize);
   if (status.ok()) {
     if (!ParseLive(key, ToView(live_value), version)) {

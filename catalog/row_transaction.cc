@@ -57,6 +57,7 @@ absl::Status RowTransaction::Refresh() {
                          state_->edits.Apply(latest.state()->directory));
   state_->gaps.reset();  // these two read the old base
   state_->reader.versions.reset();
+  state_->iterators.reset();
   state_->base = std::move(latest);
   state_->directory = std::move(directory);
   state_->retained.reset();
@@ -274,6 +275,7 @@ absl::StatusOr<std::optional<Row>> RowTransaction::ReadBase(const RelationRef& r
 absl::Status RowTransaction::State::Insert(const RelationRef& relation, std::span<const Datum> row,
                                            std::optional<std::string_view> replaced) {
   VARVE_RETURN_IF_ERROR(EncodeWithAnyEnd(*relation, row, &encoded));
+  if (iterators == nullptr) iterators = HoldIteratorPool(*base.state());
   // A declared key has one row, so the key of the replaced one is free.
   if (!relation->declared_key || replaced != encoded.handle) {
     VARVE_RETURN_IF_ERROR(CheckKey(relation, encoded.handle));

@@ -20,6 +20,7 @@
 #include "mvcc/retention.h"
 #include "relations/payload_codec.h"
 #include "store/handle_gaps.h"
+#include "store/iterator_pool.h"
 #include "store/version_seeker.h"
 
 namespace varve {
@@ -58,8 +59,9 @@ struct RowTransaction::State {
   bool closes_gaps = false;
   bool ended = false;
 
-  std::optional<HandleGaps> gaps;  // of the base
-  EncodedRow encoded;              // of the last row inserted: buffers that are used again
+  std::optional<HandleGaps> gaps;           // of the base
+  std::shared_ptr<IteratorPool> iterators;  // of the base, once it has written a row
+  EncodedRow encoded;                       // of the last row inserted: buffers that are used again
   // For ReadBase, which scans on several threads may call.
   struct BaseReader {
     std::optional<VersionSeeker> versions;

@@ -1,3 +1,4 @@
 varve_layer(store
   LAYERS base mvcc relations
   LIBRARIES RocksDB::rocksdb-shared PkgConfig::pc_xxhash)
+varve_check_thread_safety(varve_store)

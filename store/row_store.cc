@@ -24,6 +24,7 @@
 #include "store/durable_file.h"
 #include "store/log_check.h"
 #include "store/log_marker.h"
+#include "store/snapshot_holder.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -263,6 +264,8 @@ rocksdb::ColumnFamilyOptions FamilyOptions(Family family,
   options.write_buffer_size = kWriteBufferBytes;
   options.target_file_size_base = kFileBytes;
   options.level_compaction_dynamic_level_bytes = true;
+  // A key is either written once or, like a table's statistics, with every commit.
+  options.max_sequential_skip_in_iterations = 2;
   return options;
 }
 
@@ -449,7 +452,8 @@ StoreSnapshot TakeSnapshot(std::shared_ptr<RowStore> store) {
     }
     store->snapshots_.fetch_sub(1, std::memory_order_release);
   };
-  return {.store = std::move(store), .snapshot = {snapshot, release}};
+  SnapshotHolder holder = {.store = store.get(), .release = release};
+  return {.store = std::move(store), .snapshot = {snapshot, std::move(holder)}};
 }
 
 rocksdb::ReadOptions StoreSnapshot::read_options() const {

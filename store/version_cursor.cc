@@ -3,6 +3,7 @@
 #include "base/key_codec.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "store/iterator_pool.h"
 
 namespace varve {
 
@@ -19,15 +20,11 @@ VersionCursor::VersionCursor(const StoreSnapshot& rows, RelationRef relation, Ve
                            : LiveKey(relation_->id, upper)),
       lower_slice_(lower_),
       upper_slice_(upper_) {
-  rocksdb::ReadOptions options = rows.read_options();
-  options.iterate_lower_bound = &lower_slice_;
-  options.iterate_upper_bound = &upper_slice_;
-  rocksdb::DB& db = rows.store->db();
   if (versions != VersionSet::kEnded) {
-    live_.it.reset(db.NewIterator(options, rows.store->family(Family::kLive)));
+    live_.it = NewRangeIterator(rows, Family::kLive, &lower_slice_, &upper_slice_);
   }
   if (versions != VersionSet::kLive) {
-    ended_.it.reset(db.NewIterator(options, rows.store->family(Family::kEnded)));
+    ended_.it = NewRangeIterator(rows, Family::kEnded, &lower_slice_, &upper_slice_);
   }
 }
 

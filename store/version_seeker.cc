@@ -2,6 +2,7 @@
 
 #include "base/coding.h"
 #include "base/status.h"
+#include "store/iterator_pool.h"
 
 namespace varve {
 namespace {
@@ -41,10 +42,11 @@ absl::StatusOr<std::optional<std::string_view>> VersionSeeker::Lookup(Family fam
     if (!lane.it->Valid() || ToView(lane.it->key()) != key_) return std::nullopt;
     return ToView(lane.it->value());
   }
-  const rocksdb::Status status =
-      rows_.store->db().Get(rows_.read_options(), rows_.store->family(family), key_, &value_);
+  rocksdb::PinnableSlice value(&value_);
+  const rocksdb::Status status = GetValue(rows_, family, key_, &value);
   if (status.IsNotFound()) return std::nullopt;
   VARVE_RETURN_IF_ERROR(FromRocksDb(status, "reading a row"));
+  if (value.IsPinned()) value_.assign(value.data(), value.size());
   return value_;
 }
 

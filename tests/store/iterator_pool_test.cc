@@ -1,0 +1,117 @@
+#include "store/iterator_pool.h"
+
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+#include <random>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "base/strings.h"
+#include "tests/store/support/temp_dir.h"
+
+namespace varve {
+namespace {
+
+constexpr int kKeys = 600;
+
+std::string KeyAt(int number) {
+  return StrCat("k", 1000 + number);
+}
+
+std::optional<std::string> EntryOf(const rocksdb::Iterator& it) {
+  EXPECT_TRUE(it.status().ok());
+  if (!it.Valid()) return std::nullopt;
+  return StrCat(ToView(it.key()), "=", ToView(it.value()));
+}
+
+class IteratorPoolTest : public testing::Test {
+ protected:
+  // Files and memtables, with overwritten keys, runs of tombstones and range tombstones.
+  void SetUp() override {
+    store_ = RowStore::Create(dir_ / "catalog").value();
+    std::mt19937 random(1);
+    for (int round = 0; round < 4; ++round) {
+      ASSERT_TRUE(store_->Flush().ok());
+      rocksdb::WriteBatch batch;
+      for (int i = 0; i < kKeys; ++i) {
+        ASSERT_TRUE(
+            batch.Put(live(), KeyAt(static_cast<int>(random() % kKeys)), StrCat(round, ".", i))
+                .ok());
+      }
+      const int first = static_cast<int>(random() % kKeys);
+      for (int i = first; i < first + 100; ++i) ASSERT_TRUE(batch.Delete(live(), KeyAt(i)).ok());
+      ASSERT_TRUE(batch.DeleteRange(live(), KeyAt(round * 100), KeyAt(round * 100 + 20)).ok());
+      ASSERT_TRUE(store_->Write(&batch, /*sync=*/false).ok());
+    }
+  }
+
+  rocksdb::ColumnFamilyHandle* live() const { return store_->family(Family::kLive); }
+
+  // Ranges mostly follow one another, as those of a commit do.
+  void ExpectSameReads(const StoreSnapshot& pooled, const StoreSnapshot& plain, unsigned seed) {
+    std::mt19937 random(seed);
+    const auto below = [&](int limit) { return static_cast<int>(random() % limit); };
+    for (int round = 0, end = 0; round < 2000; ++round) {
+      const int first = below(4) == 0 ? below(kKeys + 20) : end;
+      end = (first + 1 + below(below(8) == 0 ? 150 : 3)) % (kKeys + 200);
+      if (end < first) continue;
+      const std::string bounds[] = {KeyAt(first), KeyAt(end)};
+      const rocksdb::Slice lower = bounds[0];
+      const rocksdb::Slice upper = bounds[1];
+      const auto ours = NewRangeIterator(pooled, Family::kLive, &lower, &upper);
+      const auto theirs = NewRangeIterator(plain, Family::kLive, &lower, &upper);
+      for (int step = 0, steps = 1 + below(8); step < steps; ++step) {
+        const int move = step == 0 ? 0 : below(theirs->Valid() ? 24 : 4);
+        const std::string target = KeyAt(first - 1 + below(end - first + 2));
+        for (rocksdb::Iterator* const it : {ours.get(), theirs.get()}) Move(move, target, it);
+        ASSERT_EQ(EntryOf(*ours), EntryOf(*theirs)) << "round " << round << ", move " << move;
+      }
+      rocksdb::PinnableSlice values[2];
+      ASSERT_EQ(GetValue(pooled, Family::kLive, bounds[0], &values[0]).code(),
+                GetValue(plain, Family::kLive, bounds[0], &values[1]).code());
+      ASSERT_EQ(ToView(values[0]), ToView(values[1]));
+    }
+  }
+
+  static void Move(int move, const std::string& target, rocksdb::Iterator* it) {
+    switch (move) {
+      case 0: return it->SeekToFirst();
+      case 1: return it->Seek(target);
+      case 2: return it->SeekForPrev(target);
+      case 3: return it->SeekToLast();
+      case 4: return it->Prev();
+      default: return it->Next();
+    }
+  }
+
+  TempDir dir_;
+  std::shared_ptr<RowStore> store_;
+};
+
+TEST_F(IteratorPoolTest, ThreadsReadWhatBoundedIteratorsRead) {
+  const StoreSnapshot pooled = TakeSnapshot(store_);
+  const StoreSnapshot plain = TakeSnapshot(store_);
+  const std::shared_ptr<IteratorPool> pool = HoldIteratorPool(pooled);
+  ASSERT_NE(pool, nullptr);
+  rocksdb::WriteBatch later;
+  ASSERT_TRUE(later.DeleteRange(live(), KeyAt(0), KeyAt(kKeys)).ok());
+  ASSERT_TRUE(store_->Write(&later, /*sync=*/false).ok());
+  ExpectSameReads(pooled, plain, 1);
+  const std::jthread other([&] { ExpectSameReads(pooled, plain, 2); });
+  ExpectSameReads(pooled, plain, 3);
+}
+
+TEST_F(IteratorPoolTest, EndsWithItsLastHolder) {
+  const StoreSnapshot rows = TakeSnapshot(store_);
+  std::shared_ptr<IteratorPool> pool = HoldIteratorPool(rows);
+  EXPECT_EQ(HoldIteratorPool(rows), pool);
+  ExpectSameReads(rows, TakeSnapshot(store_), 1);
+  const std::weak_ptr<IteratorPool> watched = std::exchange(pool, nullptr);
+  EXPECT_TRUE(watched.expired());
+}
+
+}  // namespace
+}  // namespace varve
