@@ -192,17 +192,21 @@ bool MemRowSetIterator::ReplayOne(Replay* replay, RowBlock* block) {
   }
   const RowChangeList list = redo.list();
   replay->dead_at_end = list.is_delete();
-  if (!replay->dead_at_end) {
+  replay->next = redo.next();
+  // Clients write the same statistics again with every commit.
+  const bool is_repeated = replay->next != nullptr &&
+                           replay->next->timestamp() <= scan_.snap_to_include &&
+                           replay->next->list().bytes() == list.bytes();
+  if (!replay->dead_at_end && !is_repeated) {
     Patch(list, replay);
   }
   if (scan_.want_timestamps) {
     block->written_at[replay->row] = at;
   }
-  replay->next = redo.next();
   if (replay->next == nullptr) {
     return false;
   }
-  Prefetch(replay->next, 1);
+  Prefetch(replay->next->next(), 1);
   return true;
 }
 

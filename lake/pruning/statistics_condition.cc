@@ -81,6 +81,24 @@ Outcomes OutcomeOfValue(const StatisticsCondition& leaf, const Datum& value) {
   return value.is_null() ? outcome::kTrue : outcome::kFalse;
 }
 
+// Of `count` texts, by the smallest and the largest. Requires: the comparison keeps their order.
+Outcomes OutcomesOfTexts(const StatisticsCondition& comparison, const ColumnVector& texts,
+                         size_t first, size_t count) {
+  if (std::memchr(texts.nulls().data() + first, 1, count) != nullptr) return outcome::kAny;
+  std::string_view low = texts.bytes(first);
+  std::string_view high = low;
+  for (size_t row = first + 1; row < first + count; ++row) {
+    const std::string_view text = texts.bytes(row);
+    if (text >= high) {
+      high = text;
+    } else {
+      low = std::min(low, text);
+    }
+  }
+  return OutcomesBetween(comparison.order(Datum::Bytes(low)), comparison.order(Datum::Bytes(high)),
+                         comparison.op);
+}
+
 void AddColumnsOf(const StatisticsCondition& condition, std::vector<size_t>* columns) {
   if (IsLeaf(condition) && std::ranges::count(*columns, condition.column) == 0) {
     columns->push_back(condition.column);
@@ -252,12 +270,20 @@ class RunJudge {
     VARVE_ASSIGN_OR_RETURN(const ColumnVector* const values,
                            ColumnAt(request_.slot_of[leaf.column]));
     std::vector<Outcomes> outcomes(run_.to - run_.from);
-    for (size_t i = 0; i < outcomes.size(); ++i) {
-      outcomes[i] = OutcomeOfValue(leaf, values->at(run_.from + i));
+    const bool compares_texts =
+        leaf.kind == ConditionKind::kCompare && values->type() == PhysicalType::kBytes;
+    const bool is_ordered = compares_texts && leaf.keeps_order(Type(TypeKind::kVarchar));
+    constexpr size_t kBlockRows = 64;
+    for (size_t first = 0; first < outcomes.size(); first += kBlockRows) {
+      const size_t count = std::min(kBlockRows, outcomes.size() - first);
+      const Outcomes all =
+          is_ordered ? OutcomesOfTexts(leaf, *values, run_.from + first, count) : outcome::kAny;
+      for (size_t i = first; i < first + count; ++i) {
+        outcomes[i] =
+            std::has_single_bit(all) ? all : OutcomeOfValue(leaf, values->at(run_.from + i));
+      }
     }
-    if (leaf.kind == ConditionKind::kCompare && values->type() == PhysicalType::kBytes) {
-      counters_.rows_by_text += outcomes.size();
-    }
+    if (compares_texts) counters_.rows_by_text += outcomes.size();
     return outcomes;
   }
 

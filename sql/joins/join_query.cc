@@ -171,6 +171,10 @@ class Joiner {
       const ColumnVector& keys = sort_keys_[i];
       const JoinPlan::Order& by = plan_.order[i];
       if (keys.is_null(a) != keys.is_null(b)) return keys.is_null(a) == by.nulls_first;
+      if (keys.type() == PhysicalType::kInt64 && !keys.is_null(a)) {
+        if (keys.int64s()[a] == keys.int64s()[b]) continue;
+        return (keys.int64s()[a] < keys.int64s()[b]) != by.descending;
+      }
       const ValueOrder order = OrderOfValues(by.expression.type.oid, keys.at(a), keys.at(b));
       if (order == ValueOrder::kLess || order == ValueOrder::kGreater) {
         return (order == ValueOrder::kLess) != by.descending;

@@ -300,6 +300,7 @@ std::span<const SourceRows::Entry> JoinEvaluator::CandidatesOf(size_t source) co
 }
 
 bool JoinEvaluator::HasKeys(size_t source, uint32_t row) const {
+  if (plan_.sources[source].keys.size() == 1) return true;  // it is its own hash
   return std::ranges::all_of(plan_.sources[source].keys, [&](const JoinKey& key) {
     return sources_[source].at(key.column, row) == ColumnValue(key.outer);
   });

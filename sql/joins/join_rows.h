@@ -73,7 +73,8 @@ class JoinEvaluator {
   // How an expression compares with another if every column in them has this value.
   ValueOrder OrderFor(const Datum& value, const JoinExpression& left, const JoinExpression& right);
 
-  // Entries of the source's index that may have the keys of the current rows, and whether one has.
+  // Entries of the source's index that may have the keys of the current rows, and whether one of
+  // these has.
   std::span<const SourceRows::Entry> CandidatesOf(size_t source) const;
   bool HasKeys(size_t source, uint32_t row) const;
 

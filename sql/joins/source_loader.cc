@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cassert>
+#include <functional>
+#include <numeric>
 #include <optional>
 #include <utility>
 
@@ -258,17 +260,21 @@ class SourceLoader {
       return std::ranges::all_of(wanted, is_wanted) &&
              std::ranges::all_of(states_[source].filters, passes);
     };
+    const bool is_filtered =
+        !states_[source].filters.empty() || std::ranges::any_of(wanted, [](const WantedKeys& keys) {
+          return keys.values.size() > kMostListedKeys;
+        });
     size_t scanned = 0;
-    for (std::vector<uint32_t> selection;; selection.clear()) {
+    for (std::vector<uint32_t> selection;;) {
       VARVE_RETURN_IF_ERROR(CheckCancellation());
       VARVE_ASSIGN_OR_RETURN(const bool has_rows, reader->Next(&batch));
       if (!has_rows) return true;
       scanned += batch.num_rows();
       if (limit.has_value() && scanned >= *limit) return false;
       if (scanned > most_scanned_rows_) return LeaveToGeneralEngine("it scans too many rows");
-      for (uint32_t row = 0; row < batch.num_rows(); ++row) {
-        if (matches(row)) selection.push_back(row);
-      }
+      selection.resize(batch.num_rows());
+      std::iota(selection.begin(), selection.end(), 0);
+      if (is_filtered) std::erase_if(selection, std::not_fn(matches));
       if (evaluator.has_failed()) return LeaveToGeneralEngine("a cast fails");
       loaded_bytes_ += selection.size() * sizeof(SourceRows::Entry);
       for (size_t i = 0; i < kept->num_columns(); ++i) {

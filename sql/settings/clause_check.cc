@@ -191,7 +191,10 @@ absl::Status CheckMessage(const ProtobufCMessage& message, std::string_view data
 void PushSubclauses(const ProtobufCMessage& message,
                     std::vector<const ProtobufCMessage*>* pending) {
   const ProtobufCMessageDescriptor& type = *message.descriptor;
-  if (&type == &pg_query__a__const__descriptor) return;
+  if (&type == &pg_query__a__const__descriptor || &type == &pg_query__column_ref__descriptor ||
+      &type == &pg_query__string__descriptor) {
+    return;
+  }
   // The fields of a Node are a union of pointers, so the first stands for all.
   const size_t count = &type == &pg_query__node__descriptor ? 1 : type.n_fields;
   for (const ProtobufCFieldDescriptor& field : std::span(type.fields, count)) {
