@@ -10,6 +10,7 @@
 #include "sql/settings/no_effect.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/lake_table.h"
+#include "sql/transaction/temporary_table.h"
 #include "sql/transaction/unique_keys.h"
 #include "sql/values/sql_error.h"
 
@@ -107,10 +108,18 @@ absl::Status CheckConflictTarget(const PgQuery__OnConflictClause& clause, Writab
 absl::StatusOr<std::optional<int64_t>> FindIndexConflict(const PgQuery__OnConflictClause& clause,
                                                          WritableTable* table, const Row& row,
                                                          const absl::Status& violation) {
+  if (const auto* const temporary = dynamic_cast<TemporaryTable*>(table)) {
+    return temporary->FindKey(row.values());
+  }
   auto* const stored = dynamic_cast<LakeTable*>(table);
   if (stored == nullptr || SkipsAnyConflict(clause)) return std::nullopt;
-  VARVE_ASSIGN_OR_RETURN(const Arbiters arbiters, ArbitersOf(clause, table));
+  VARVE_ASSIGN_OR_RETURN(Arbiters arbiters, ArbitersOf(clause, table));
   VARVE_ASSIGN_OR_RETURN(UniqueKeys* const keys, stored->unique_keys());
+  for (const UniqueIndex* index : keys->indexes()) {
+    if (arbiters.has_primary_key && index->definition().id == UniqueIndexDefinition::kImplicit) {
+      arbiters.indexes.push_back(index);
+    }
+  }
   const std::string violated = SqlErrorOf(violation).constraint;
   const bool violates_index = std::ranges::any_of(keys->indexes(), [&](const UniqueIndex* index) {
     return index->definition().name == violated;

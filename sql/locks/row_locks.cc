@@ -214,6 +214,11 @@ absl::Status RowLocks::CheckKeyIsCurrent(const RelationRef& relation, const absl
   if (latest == nullptr) return written;
   VARVE_ASSIGN_OR_RETURN(const bool is_free, latest->IsKeyFree(*relation, handle_));
   if (is_free && written.ok()) return written;
+  if (is_free && relation->dynamic) {  // an equal key, such as 1.0 for 1.00, has another handle
+    VARVE_ASSIGN_OR_RETURN(const bool was_free,
+                           HandleGaps(*rows_.base().state()).IsFree(*relation, handle_));
+    if (was_free) return written;
+  }
   if (!is_free && !written.ok()) {
     VARVE_ASSIGN_OR_RETURN(const std::optional<Csn> writer,
                            WriterOf(latest->view, relation, handle_));

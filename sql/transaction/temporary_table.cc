@@ -5,11 +5,20 @@
 
 #include "base/strings.h"
 #include "sql/transaction/ctid.h"
+#include "sql/values/sort_key.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
 
 namespace {
+
+bool AreEqualValues(const PgType& type, const Datum& a, const Datum& b) {
+  if (!HasSeveralForms(type)) return a == b;
+  std::string keys[2];
+  AppendEqualityKey(type, a, &keys[0]);
+  AppendEqualityKey(type, b, &keys[1]);
+  return keys[0] == keys[1];
+}
 
 class TemporaryReader : public BatchReader {
  public:
@@ -87,22 +96,28 @@ absl::Status TemporaryTable::Check(std::span<const Datum> row, int64_t except) c
           .ToStatus();
     }
   }
-  if (definition_.primary_key.empty()) return absl::OkStatus();
+  const std::optional<int64_t> holder = FindKey(row);
+  if (!holder.has_value() || PlaceOfCtid(*holder) == except) return absl::OkStatus();
+  const std::string constraint = StrCat(name(), "_pkey");
+  return SqlError{
+      .state = std::string(sqlstate::kUniqueViolation),
+      .message = StrCat("duplicate key value violates unique constraint \"", constraint, "\""),
+      .table = name(),
+      .constraint = constraint}
+      .ToStatus();
+}
+
+std::optional<int64_t> TemporaryTable::FindKey(std::span<const Datum> row) const {
+  if (definition_.primary_key.empty()) return std::nullopt;
   for (size_t place = 0; place < rows_->size(); ++place) {
     const std::shared_ptr<const Row>& other = (*rows_)[place];
-    if (other != nullptr && static_cast<int64_t>(place) != except &&
-        std::all_of(definition_.primary_key.begin(), definition_.primary_key.end(),
-                    [&](size_t column) { return (*other)[column] == row[column]; })) {
-      const std::string constraint = StrCat(name(), "_pkey");
-      return SqlError{
-          .state = std::string(sqlstate::kUniqueViolation),
-          .message = StrCat("duplicate key value violates unique constraint \"", constraint, "\""),
-          .table = name(),
-          .constraint = constraint}
-          .ToStatus();
+    if (other != nullptr && std::ranges::all_of(definition_.primary_key, [&](size_t column) {
+          return AreEqualValues(columns()[column].type, (*other)[column], row[column]);
+        })) {
+      return CtidOfPlace(place);
     }
   }
-  return absl::OkStatus();
+  return std::nullopt;
 }
 
 absl::Status TemporaryTable::Insert(std::span<const Datum> row) {

@@ -50,6 +50,8 @@ class TemporaryTable : public WritableTable {
   absl::StatusOr<bool> Update(int64_t ctid, std::span<const Datum> row) override;
   absl::StatusOr<bool> Delete(int64_t ctid) override;
   absl::Status Truncate() override;
+  // The ctid of the row whose primary key equals that of `row`.
+  std::optional<int64_t> FindKey(std::span<const Datum> row) const;
 
  private:
   Rows& MutableRows();

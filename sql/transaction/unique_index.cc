@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/key_codec.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/duplicate_key.h"
@@ -12,6 +11,7 @@
 #include "sql/tables/scan_conditions.h"
 #include "sql/transaction/temporary_table.h"
 #include "sql/values/catalog_value.h"
+#include "sql/values/sort_key.h"
 #include "sql/values/sql_error.h"
 #include "sql/values/value_format.h"
 
@@ -24,19 +24,17 @@ absl::StatusOr<size_t> FindIndexedColumn(const RelationSchema& relation, std::st
   return MakeError(sqlstate::kUndefinedColumn, StrCat("column \"", name, "\" does not exist"));
 }
 
-// Whether values that SQL calls equal are stored alike, apart from the sign of zero.
-bool HasOneStoredForm(const ColumnSchema& column) {
-  const PgType type = PgTypeOf(column);
+bool IsIndexable(const PgType& type) {
   switch (type.oid) {
     case kBoolOid:
+    case kBpcharOid:
     case kByteaOid:
     case kDateOid:
-    case kFloat4Oid:
-    case kFloat8Oid:
     case kInt2Oid:
     case kInt4Oid:
     case kInt8Oid:
     case kNameOid:
+    case kNumericOid:
     case kOidOid:
     case kTextOid:
     case kTimeOid:
@@ -44,9 +42,7 @@ bool HasOneStoredForm(const ColumnSchema& column) {
     case kTimestampTzOid:
     case kUuidOid:
     case kVarcharOid: return true;
-    case kBpcharOid:
-    case kNumericOid: return type.modifier >= 0;
-    default: return false;
+    default: return HasSeveralForms(type);
   }
 }
 
@@ -63,6 +59,19 @@ absl::Status StoreConstants(const ColumnSchema& column, Row* constants) {
 }
 
 }  // namespace
+
+std::optional<UniqueIndexDefinition> ImplicitIndexOf(const RelationSchema& relation) {
+  if (!relation.dynamic || std::ranges::none_of(PrimaryKeyOf(relation), [&](size_t column) {
+        return HasSeveralForms(PgTypeOf(relation.columns.column(column)));
+      })) {
+    return std::nullopt;
+  }
+  return UniqueIndexDefinition{.id = UniqueIndexDefinition::kImplicit,
+                               .kind = UniqueIndexDefinition::Kind::kPrimaryKey,
+                               .name = StrCat(relation.name, "_pkey"),
+                               .table = relation.name,
+                               .columns = DeclaredKeyOf(relation)};
+}
 
 absl::StatusOr<IndexCondition> IndexCondition::Of(const PgQuery__Node* where,
                                                   const RelationSchema& relation) {
@@ -107,12 +116,13 @@ absl::StatusOr<UniqueIndex> UniqueIndex::Bind(UniqueIndexDefinition definition,
   UniqueIndex index;
   for (const std::string& name : definition.columns) {
     VARVE_ASSIGN_OR_RETURN(const size_t place, FindIndexedColumn(*relation, name));
-    const ColumnSchema& column = relation->columns.column(place);
-    if (!HasOneStoredForm(column)) {
-      return RefuseFeature(StrCat("a unique index on type ", FormatType(PgTypeOf(column))),
-                           "Equal values of it can be stored differently. Use another type.");
+    const PgType type = PgTypeOf(relation->columns.column(place));
+    if (definition.id != UniqueIndexDefinition::kImplicit && !IsIndexable(type)) {
+      return RefuseFeature(StrCat("a unique index on type ", FormatType(type)),
+                           "Use another type.");
     }
     index.columns_.push_back(place);
+    index.types_.push_back(type);
   }
   VARVE_ASSIGN_OR_RETURN(IndexCondition condition,
                          IndexCondition::Parse(definition.condition, *relation));
@@ -129,22 +139,24 @@ absl::StatusOr<UniqueIndex> UniqueIndex::Bind(UniqueIndexDefinition definition,
 std::optional<std::string> UniqueIndex::KeyOf(std::span<const Datum> row) const {
   if (!condition_.Matches([&](size_t column) { return row[column]; })) return std::nullopt;
   std::string key;
-  for (const size_t column : columns_) {
-    const Datum& value = row[column];
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    const Datum& value = row[columns_[i]];
     if (value.is_null() && definition_.nulls_are_distinct) return std::nullopt;
-    const bool is_zero = !value.is_null() && value.physical() == PhysicalType::kFloat64 &&
-                         value.float64_value() == 0;
-    AppendKey(is_zero ? Datum::Float64(0) : value, &key);
+    AppendEqualityKey(types_[i], value, &key);
   }
   return key;
 }
 
+bool UniqueIndex::has_several_forms() const {
+  return std::ranges::any_of(types_, HasSeveralForms);
+}
+
 Predicate UniqueIndex::Candidates(std::span<const Row> rows) const {
   std::vector<Term> terms = condition_.terms();
-  for (const size_t column : columns_) {
-    // Predicates match no NULL, and tell -0 from 0.
-    if (rows.empty() ||
-        relation_->columns.column(column).type.physical() == PhysicalType::kFloat64 ||
+  for (size_t place = 0; place < columns_.size(); ++place) {
+    const size_t column = columns_[place];
+    // Predicates match no NULL, and compare stored forms.
+    if (rows.empty() || HasSeveralForms(types_[place]) ||
         std::ranges::any_of(rows, [&](const Row& row) { return row[column].is_null(); })) {
       continue;
     }

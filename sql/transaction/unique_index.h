@@ -18,11 +18,14 @@
 #include "relations/predicate.h"
 #include "relations/relation.h"
 #include "sql/syntax/syntax_tree.h"
+#include "sql/values/pg_type.h"
 
 namespace varve::sql {
 
 struct UniqueIndexDefinition {
-  // kPrimaryKey: of a DuckLake table for which DuckLake declares none.
+  static constexpr int64_t kImplicit = -1;  // the id of what ImplicitIndexOf gives
+
+  // kPrimaryKey: of a DuckLake table for which DuckLake declares none, or implicit.
   // kNotUnique: only a definition, for pg_catalog and dumps.
   enum class Kind : uint8_t { kIndex, kConstraint, kPrimaryKey, kNotUnique };
   int64_t id = 0;
@@ -35,6 +38,10 @@ struct UniqueIndexDefinition {
 
   bool is_constraint() const { return kind == Kind::kConstraint || kind == Kind::kPrimaryKey; }
 };
+
+// A table's handle enforces its primary key by the stored form. Where equal values have several,
+// this index enforces the rest.
+std::optional<UniqueIndexDefinition> ImplicitIndexOf(const RelationSchema& relation);
 
 // The WHERE clause of an index, over the columns of its relation.
 struct IndexCondition {
@@ -60,6 +67,8 @@ class UniqueIndex {
   const RelationRef& relation() const { return relation_; }
   const std::vector<size_t>& columns() const { return columns_; }
   const Predicate& condition() const { return condition_; }
+  // Whether equal keys can be stored differently.
+  bool has_several_forms() const;
 
   // Equal for rows that cannot both be there. nullopt: the row collides with none.
   std::optional<std::string> KeyOf(std::span<const Datum> row) const;
@@ -74,6 +83,7 @@ class UniqueIndex {
   UniqueIndexDefinition definition_;
   RelationRef relation_;
   std::vector<size_t> columns_;
+  std::vector<PgType> types_;  // of `columns_`
   Predicate condition_;
 };
 

@@ -62,9 +62,10 @@ absl::Status ForEachKeyedRow(const auto& source, const UniqueIndex& index,
 // Whether a scan for one key reads the versions of one handle only.
 bool ContainsHandle(const UniqueIndex& index) {
   const std::vector<size_t>& handle = index.relation()->handle;
-  return !handle.empty() && std::ranges::all_of(handle, [&](size_t column) {
-    return std::ranges::count(index.columns(), column) > 0;
-  });
+  return !handle.empty() && !index.has_several_forms() &&
+         std::ranges::all_of(handle, [&](size_t column) {
+           return std::ranges::count(index.columns(), column) > 0;
+         });
 }
 
 absl::Status CheckPrimaryKeyHasValues(const UniqueIndex& index, std::span<const Datum> row) {
@@ -157,7 +158,12 @@ bool IsAffected(const CommitView& commit, const StoredUniqueIndex& index) {
 
 absl::Status CheckIndexesAtCommit(const CommitView& commit, Csn first_base) {
   if (commit.before()->csn == first_base) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const std::vector<StoredUniqueIndex> indexes, ReadUniqueIndexes(commit));
+  VARVE_ASSIGN_OR_RETURN(std::vector<StoredUniqueIndex> indexes, ReadUniqueIndexes(commit));
+  for (const RelationRef& relation : commit.ChangedRelations()) {
+    if (std::optional<UniqueIndexDefinition> implicit = ImplicitIndexOf(*relation)) {
+      indexes.push_back({.definition = *std::move(implicit), .defined_at = first_base});
+    }
+  }
   for (const StoredUniqueIndex& stored : indexes) {
     if (!IsAffected(commit, stored)) continue;
     const RelationDirectory& relations = commit.relations(CommitView::Side::kAfter);
@@ -174,9 +180,13 @@ absl::Status CheckIndexesAtCommit(const CommitView& commit, Csn first_base) {
 absl::StatusOr<UniqueKeys> UniqueKeys::Of(RowTransaction* rows, const RelationRef& relation) {
   UniqueKeys keys;
   keys.rows_ = rows;
-  if (rows->FindRelation(kDefinitionsTable) == nullptr) return keys;
-  VARVE_ASSIGN_OR_RETURN(std::vector<StoredUniqueIndex> indexes,
-                         ReadUniqueIndexes(CommitView(rows)));
+  std::vector<StoredUniqueIndex> indexes;
+  if (rows->FindRelation(kDefinitionsTable) != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(indexes, ReadUniqueIndexes(CommitView(rows)));
+  }
+  if (std::optional<UniqueIndexDefinition> implicit = ImplicitIndexOf(*relation)) {
+    indexes.insert(indexes.begin(), {.definition = *std::move(implicit)});
+  }
   for (StoredUniqueIndex& stored : indexes) {
     if (stored.definition.table != relation->name) continue;
     VARVE_ASSIGN_OR_RETURN(UniqueIndex index,
@@ -341,7 +351,9 @@ absl::Status CheckUniqueKeysAtCommit(RowTransaction* rows, Csn first_base) {
   // A table of DuckLake may get an index at any time. A user's table is rewritten for one, which
   // fails the writers that do not know of it.
   bool needs_check = std::ranges::any_of(rows->row_changes().relations(), [](const auto& entry) {
-    return !entry.second.relation->dynamic && !entry.second.added.empty();
+    const RelationSchema& relation = *entry.second.relation;
+    return !entry.second.added.empty() &&
+           (!relation.dynamic || ImplicitIndexOf(relation).has_value());
   });
   if (!needs_check && rows->FindRelation(kDefinitionsTable) != nullptr) {
     const CommitView own(rows);

@@ -12,9 +12,11 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "base/coding.h"
+#include "base/interval.h"
 #include "base/key_codec.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/temporal.h"
 #include "sql/values/json_text.h"
 
 namespace varve::sql {
@@ -100,6 +102,41 @@ absl::StatusOr<std::string> SortKeyOf(Oid type, std::string_view text) {
   assert(HasSortKey(type));
   if (type == kJsonbOid) return SortKeyOfJsonb(text);
   return type == kNumericOid ? SortKeyOfNumeric(text) : SortKeyOfTimeTz(text);
+}
+
+bool HasSeveralForms(const PgType& type) {
+  switch (type.oid) {
+    case kFloat4Oid:
+    case kFloat8Oid:
+    case kIntervalOid:
+    case kJsonbOid: return true;
+    case kBpcharOid:
+    case kNumericOid: return type.modifier == -1;
+    default: return false;
+  }
+}
+
+void AppendEqualityKey(const PgType& type, const Datum& value, std::string* key) {
+  if (value.is_null() || !HasSeveralForms(type)) return AppendKey(value, key);
+  switch (value.physical()) {
+    case PhysicalType::kFloat64:
+      return AppendKey(value.float64_value() == 0 ? Datum::Float64(0) : value, key);
+    case PhysicalType::kInt128: {
+      constexpr int128_t kDaysPerMonth = 30;
+      const Interval span = UnpackInterval(value.int128_value());
+      return AppendKey(
+          Datum::Int128((span.months * kDaysPerMonth + span.days) * kMicrosPerDay + span.micros),
+          key);
+    }
+    default: break;
+  }
+  const std::string_view text = value.bytes();
+  if (type.oid == kBpcharOid) {
+    return AppendKey(Datum::Bytes(text.substr(0, text.find_last_not_of(' ') + 1)), key);
+  }
+  // An imported column may hold a text that is no value of its type.
+  const absl::StatusOr<std::string> sort_key = SortKeyOf(type.oid, text);
+  AppendKey(Datum::Bytes(sort_key.ok() ? *sort_key : text), key);
 }
 
 }  // namespace varve::sql

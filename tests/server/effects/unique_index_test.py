@@ -43,9 +43,22 @@ class UniqueIndexTest(ComparedTest):
                 ("float8", "0", "-0"), ("float4", "NaN", "NaN"), ("numeric(5,2)", "1.5", "1.50"),
                 ("char(3)", "a", "a "), ("int", "1", "01"), ("time", "1:00", "01:00:00"),
                 ("timestamptz", "2026-01-01 01:00+01", "2026-01-01 00:00Z"), ("bool", "t", "yes"), ("bytea", "a", "a"),
-                ("date", "2026-01-01", "2026-1-1"), ("uuid", "a" * 32, "A" * 32), ("text", "a", "A")]:
-            self.same(f"""CREATE TABLE t (a {type_name} UNIQUE) | INSERT INTO t VALUES ('{first}')
-                          INSERT INTO t VALUES ('{second}') | DROP TABLE t""")
+                ("date", "2026-01-01", "2026-1-1"), ("uuid", "a" * 32, "A" * 32), ("text", "a", "A"),
+                ("numeric", "1.0", "1.00"), ("numeric", "10", "1.0"), ("interval", "1 mon", "720 hours"),
+                ("interval", "1 day", "1 day 1 sec"), ("jsonb", "[1.0]", "[1]"), ("bpchar", "a", "a ")]:
+            for table, key in (("TABLE", "UNIQUE"), ("TABLE", "PRIMARY KEY"), ("TEMP TABLE", "PRIMARY KEY")):
+                self.same(f"""CREATE {table} t (a {type_name} {key}, b int) | INSERT INTO t VALUES ('{first}', 1)
+                              INSERT INTO t VALUES ('{second}', 2)
+                              INSERT INTO t VALUES ('{second}', 3) ON CONFLICT (a) DO UPDATE SET b = excluded.b
+                              UPDATE t SET a = '{second}' WHERE b = 1 | SELECT b FROM t ORDER BY b | DROP TABLE t""")
+
+    def test_a_primary_key_of_equal_values_holds_between_transactions(self):
+        first, second = self.connect(self.varve), self.connect(self.varve)
+        first("CREATE TABLE t (a numeric PRIMARY KEY)")
+        second("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM t")
+        first("INSERT INTO t VALUES (1.0)")
+        self.assertEqual(second("INSERT INTO t VALUES (1.00); COMMIT"), "23505")
+        self.assertEqual(first("SELECT a::text FROM t"), [("1.0",)])
 
     def test_the_words_of_errors(self):
         ours, theirs = self.connect(self.varve), self.connect(self.postgres)
