@@ -245,6 +245,21 @@ int64_t ListTextFunction() {
   return number;
 }
 
+// The callee reads a list as the text of an array of its type.
+std::string PassedThrough(const Expression& expression) {
+  const PgType type = expression.type;
+  const int64_t number = FunctionNumber(StrCat("text of ", type.oid), [&] {
+    return CalledFunction{
+        .arguments = {type},
+        .result = type,
+        .call = [](const RunContext&, std::span<const Datum> arguments, ColumnVector* result) {
+          result->Append(arguments[0]);
+          return absl::OkStatus();
+        }};
+  });
+  return CallOf(number, type.oid, std::span(&expression.sql, 1), false);
+}
+
 absl::Status NoCast(const Expression& expression, const PgType& to, CastContext cast) {
   const std::string names =
       StrCat("type ", FormatType({expression.type.oid}), " to ", FormatType({to.oid}));
@@ -388,21 +403,7 @@ Expression Plain(Expression expression) {
     case Form::kDecimal: expression.sql = CastTo(expression.sql, "VARCHAR"); break;
     case Form::kOid: expression.sql = CalledReg(expression, expression.type.oid, "out"); break;
     case Form::kRecord: expression.sql = CastTo(expression.sql, "VARCHAR"); break;
-    case Form::kList: {
-      // The callee reads a list as the text of an array of its type.
-      const PgType type = expression.type;
-      const int64_t number = FunctionNumber(StrCat("text of ", type.oid), [&] {
-        return CalledFunction{
-            .arguments = {type},
-            .result = type,
-            .call = [](const RunContext&, std::span<const Datum> arguments, ColumnVector* result) {
-              result->Append(arguments[0]);
-              return absl::OkStatus();
-            }};
-      });
-      expression.sql = CallOf(number, type.oid, std::span(&expression.sql, 1), false);
-      break;
-    }
+    case Form::kList: expression.sql = PassedThrough(expression); break;
   }
   expression.form = Form::kPlain;
   return expression;
@@ -453,6 +454,11 @@ std::string OrderOf(const Expression& expression) {
     });
     return CallOf(number, kByteaOid, std::span(&expression.sql, 1), false);
   }
+  if (type == kRecordOid) {
+    if (expression.has_loose_field) return expression.row_order;
+    // The call marks the comparison for ComparesRowTexts.
+    return expression.row_order.empty() ? PassedThrough(Plain(expression)) : expression.sql;
+  }
   if (type == kIntervalOid) {  // DuckDB compares parts of mixed signs wrongly
     return absl::Substitute("if(abs(epoch($0)) < 9e12, to_microseconds(epoch_us($0)), $0)",
                             expression.sql);
@@ -468,13 +474,20 @@ std::string OrderOf(const Expression& expression) {
 std::string KeyOf(const Expression& expression) {
   const Oid type = IsArrayType(expression.type.oid) ? FindPgType(expression.type.oid)->element
                                                     : expression.type.oid;
-  const bool has_key = type == kIntervalOid || (HasSortKey(type) && expression.type.modifier == -1);
+  const bool has_key = type == kIntervalOid || type == kRecordOid ||
+                       (HasSortKey(type) && expression.type.modifier == -1);
   return has_key ? OrderOf(expression) : expression.sql;
+}
+
+bool ComparesRowTexts(std::string_view sql) {
+  std::string call = PassedThrough({.type = {kRecordOid}});
+  call.pop_back();
+  return sql.find(call) != std::string_view::npos;
 }
 
 absl::StatusOr<std::string> SortingOf(const Expression& value) {
   if (value.type.oid != kRecordOid) return OrderOf(value);
-  if (!value.field_orders.empty()) return StrCat("row(", StrJoin(value.field_orders, ", "), ")");
+  if (!value.row_order.empty()) return value.row_order;
   return ErrorAt(value.location, sqlstate::kFeatureNotSupported,
                  "ordering by a row of a subquery is not supported", "List its fields.");
 }

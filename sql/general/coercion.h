@@ -61,6 +61,8 @@ std::string AsDecimal(const Expression& number, int32_t scale);
 std::string OrderOf(const Expression& expression);
 // What it is grouped by: its own text, unless equal values may differ in it, like 1.0 and 1.00.
 std::string KeyOf(const Expression& expression);
+// Whether a query has the OrderOf a row whose fields are not known, which is its text.
+bool ComparesRowTexts(std::string_view sql);
 // OrderOf, also for a row, which is a text to DuckDB. Errors: 0A000 if its fields are not known.
 absl::StatusOr<std::string> SortingOf(const Expression& value);
 

@@ -2,57 +2,15 @@
 
 #include <algorithm>
 
+#include "base/edit_distance.h"
 #include "base/status.h"
 #include "sql/general/translator.h"
 #include "sql/syntax/nodes.h"
-#include "sql/values/array_text.h"
+#include "sql/values/record_text.h"
+#include "sql/values/sort_key.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
-namespace {
-
-// Letters to change, add or take away until one word is the other.
-size_t PlainEditDistance(std::string_view a, std::string_view b) {
-  std::vector<size_t> row(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j) {
-    row[j] = j;
-  }
-  for (size_t i = 1; i <= a.size(); ++i) {
-    size_t diagonal = row[0];
-    row[0] = i;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const size_t above = row[j];
-      row[j] = std::min({above + 1, row[j - 1] + 1, diagonal + (a[i - 1] == b[j - 1] ? 0 : 1)});
-      diagonal = above;
-    }
-  }
-  return row[b.size()];
-}
-
-Expression ValueOfColumn(const ScopeColumn& column) {
-  return {.sql = column.merged.empty() ? StrCat("t", column.relation, ".c", column.place)
-                                       : column.merged,
-          .type = column.type,
-          .form = column.form,
-          .scale = column.scale,
-          .is_constant = false};
-}
-
-}  // namespace
-
-int64_t RecordFunction() {
-  static const int64_t number = FunctionNumber("record", [] {
-    return CalledFunction{
-        .arguments = {{kTextOid}},
-        .result = {kRecordOid},
-        .is_strict = false,
-        .call = [](const RunContext&, std::span<const Datum> arguments, ColumnVector* result) {
-          result->AppendBytes(RecordText(arguments));
-          return absl::OkStatus();
-        }};
-  });
-  return number;
-}
 
 // Takes the column that conditions have for a table's begin or end, if this is one of them.
 void Translator::ReferToLifetime(const ScopeColumn& column, const ScanColumn& scanned,
@@ -74,7 +32,7 @@ void Translator::ReferToLifetime(const ScopeColumn& column, const ScanColumn& sc
 Expression Translator::ReferenceTo(const ScopeColumn& column, const Scope& at, Scope* scope,
                                    const PgQuery__ColumnRef* reference) {
   ++at.references;
-  Expression expression = ValueOfColumn(column);
+  Expression expression = column.value();
   expression.table = column.table;
   expression.attribute = column.attribute;
   if (reference != nullptr) {
@@ -93,8 +51,7 @@ Expression Translator::ReferenceTo(const ScopeColumn& column, const Scope& at, S
       expression.ungrouped = nullptr;
     }
   }
-  expression.sql = at.InGroup(std::move(expression.sql));
-  return expression;
+  return at.InGroup(std::move(expression));
 }
 
 absl::Status Translator::UnknownColumn(const PgQuery__ColumnRef& column, const Scope& scope) {
@@ -109,7 +66,7 @@ absl::Status Translator::UnknownColumn(const PgQuery__ColumnRef& column, const S
     for (const ScopeRelation& candidate :
          at->from == nullptr ? std::span<const ScopeRelation>() : std::span(at->from->relations)) {
       for (const ScopeColumn& other : candidate.columns) {
-        const size_t distance = PlainEditDistance(name, other.name);
+        const size_t distance = EditDistance(name, other.name);
         if (distance < nearest && (relation.empty() || relation == candidate.name)) {
           nearest = distance;
           hint = StrCat("Perhaps you meant to reference the column \"", candidate.name, ".",
@@ -130,22 +87,45 @@ absl::StatusOr<std::string> Translator::AsShown(Expression value) {
     return StrCat("left(CAST(", value.sql, " AS VARCHAR), 1)");
   }
   if (value.type.oid == kBpcharOid) return value.sql;  // with its padding
+  if (value.type.oid == kRecordOid) return Plain(std::move(value)).sql;
   VARVE_ASSIGN_OR_RETURN(value, CoerceTo(std::move(value), {kTextOid}, CastContext::kExplicit));
   return Plain(std::move(value)).sql;
 }
 
-// A whole row: SELECT t FROM t.
-absl::StatusOr<Expression> Translator::RowOf(const ScopeRelation& relation) {
-  Expression row;
-  row.type = {kRecordOid};
-  row.is_constant = false;
-  std::vector<std::string> values;
-  for (const ScopeColumn& column : relation.columns) {
-    Expression value = ValueOfColumn(column);
-    row.field_orders.push_back(OrderOf(value));
-    VARVE_ASSIGN_OR_RETURN(values.emplace_back(), AsShown(std::move(value)));
+absl::StatusOr<Expression> Translator::RowOf(std::span<const Expression> fields, int32_t location) {
+  static const int64_t number = FunctionNumber("record", [] {
+    return CalledFunction{
+        .arguments = {{kTextOid}},
+        .result = {kRecordOid},
+        .is_strict = false,
+        .call = [](const RunContext&, std::span<const Datum> arguments, ColumnVector* result) {
+          result->AppendBytes(RecordText(arguments));
+          return absl::OkStatus();
+        }};
+  });
+  Expression row = {.type = {kRecordOid}, .location = location};
+  std::vector<std::string> texts;
+  std::vector<std::string> orders;
+  for (const Expression& field : fields) {
+    Combine(field, &row);
+    const Oid type = field.type.oid;
+    row.has_loose_field |= field.has_loose_field ||
+                           HasSeveralForms({IsArrayType(type) ? FindPgType(type)->element : type});
+    orders.push_back(OrderOf(type == kNumericOid ? Plain(field) : field));
+    VARVE_ASSIGN_OR_RETURN(texts.emplace_back(), AsShown(field));
   }
-  row.sql = CallOf(RecordFunction(), kRecordOid, values, false);
+  has_loose_row_ |= row.has_loose_field;
+  row.sql = CallOf(number, kRecordOid, texts, false);
+  row.row_order = StrCat("row(", StrJoin(orders, ", "), ")");
+  return row;
+}
+
+Expression Translator::UnlessPadded(const ScopeRelation& relation, Expression row) {
+  if (!relation.is_padded) return row;
+  needs_row_marks_ = true;
+  for (std::string* sql : {&row.sql, &row.row_order}) {
+    *sql = StrCat("if(t", relation.relation, ".is_there, ", *sql, ", NULL)");
+  }
   return row;
 }
 
@@ -212,7 +192,10 @@ absl::StatusOr<Expression> Translator::TranslateColumn(const PgQuery__ColumnRef&
       }
       if (relation_name.empty() && relation.name == name && !name.empty()) {
         // A function's only column has its name.
-        return RowOf(relation);
+        std::vector<Expression> fields;
+        std::ranges::transform(relation.columns, std::back_inserter(fields), &ScopeColumn::value);
+        VARVE_ASSIGN_OR_RETURN(Expression row, RowOf(fields, column.location));
+        return UnlessPadded(relation, std::move(row));
       }
     }
     if (of != nullptr) {

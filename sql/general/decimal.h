@@ -8,10 +8,13 @@
 // Thread-safety: values and free functions.
 #pragma once
 
+#include <gmpxx.h>
+
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/statusor.h"
 
@@ -20,6 +23,8 @@ namespace varve::sql {
 class Decimal {
  public:
   Decimal() = default;  // 0
+  // The value unscaled / 10^scale.
+  Decimal(mpz_class unscaled, int32_t scale) : unscaled_(std::move(unscaled)), scale_(scale) {}
   // Requires: the text of a numeric.
   static Decimal Parse(std::string_view text);
   static Decimal FromInt64(int64_t value);
@@ -27,7 +32,10 @@ class Decimal {
   std::string ToText() const;
   int32_t scale() const { return scale_; }
   bool is_finite() const { return kind_ == Kind::kFinite; }
-  bool is_zero() const { return is_finite() && digits_.empty(); }
+  bool is_zero() const { return is_finite() && unscaled_ == 0; }
+  bool is_negative() const { return kind_ == Kind::kMinusInfinity || unscaled_ < 0; }
+  // The power of ten that the first digit stands for.
+  int32_t exponent() const;
 
   Decimal Negated() const;
   Decimal Absolute() const;
@@ -51,19 +59,24 @@ class Decimal {
  private:
   enum class Kind : uint8_t { kMinusInfinity, kFinite, kInfinity, kNaN };
   explicit Decimal(Kind kind) : kind_(kind) {}
-  // The value digits / 10^scale.
-  Decimal(bool is_negative, std::string digits, int32_t scale);
-  // digits_ with zeros behind them, as if the scale were larger.
-  std::string DigitsAt(int32_t scale) const;
-  // The power of ten that the first digit stands for.
-  int32_t exponent() const { return static_cast<int32_t>(digits_.size()) - scale_ - 1; }
+  // Requires: scale >= scale_.
+  mpz_class UnscaledAt(int32_t scale) const;
+  // PostgreSQL computes in groups of four digits, and a result's scale follows from the first one.
+  struct FirstGroup {
+    int32_t weight = 0;
+    int64_t value = 0;
+  };
+  FirstGroup first_group() const;
 
   Kind kind_ = Kind::kFinite;
-  bool is_negative_ = false;
-  std::string digits_;  // '0' to '9', no zeros in front; empty: 0
+  mpz_class unscaled_;
   int32_t scale_ = 0;
 };
 
 absl::StatusOr<Decimal> SquareRoot(const Decimal& a, std::optional<int32_t> places = std::nullopt);
+
+mpz_class PowerOfTen(int32_t exponent);
+// For 16 significant digits of a result whose first digit stands for 10^`exponent`, or `least`.
+int32_t ScaleOfResult(int32_t exponent, int32_t least);
 
 }  // namespace varve::sql

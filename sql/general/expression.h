@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/strings.h"
 #include "sql/syntax/syntax_tree.h"
@@ -28,8 +27,9 @@ struct Expression {
   std::string sql;
   PgType type{kUnknownOid};
   Form form = Form::kPlain;
-  int32_t scale = 0;                      // of kDecimal
-  std::vector<std::string> field_orders;  // of a row that is made here: OrderOf each field
+  int32_t scale = 0;             // of kDecimal
+  std::string row_order;         // of a row that is made here: a STRUCT of OrderOf each field
+  bool has_loose_field = false;  // … and an equal row may have another text
 
   // Of type unknown are quoted constants, NULL, and parameters that nothing has given a type yet.
   // They take the type that is expected where they stand.

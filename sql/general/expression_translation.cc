@@ -100,7 +100,8 @@ absl::StatusOr<Expression> Translator::TranslateValueFunction(
     if (function.typmod >= 0) {  // digits of the seconds' fraction
       int64_t unit = 1;
       for (int32_t digits = function.typmod; digits < 6; ++digits) unit *= 10;
-      now = ConstantOf({kTimestampTzOid}, Datum::Int64(names_->TransactionTime() / unit * unit));
+      const int64_t rounded = (names_->TransactionTime() + unit / 2) / unit * unit;
+      now = ConstantOf({kTimestampTzOid}, Datum::Int64(rounded));
     }
     return CoerceTo(std::move(now), {type}, CastContext::kExplicit);
   };
@@ -338,21 +339,17 @@ absl::StatusOr<Expression> Translator::TranslateExpression(const PgQuery__Node* 
   if (const auto grouped = scope->grouped_nodes.find(node); grouped != scope->grouped_nodes.end()) {
     Expression same = grouped->second;
     same.ungrouped = nullptr;
-    same.sql = scope->InGroup(std::move(same.sql));
-    return same;
+    return scope->InGroup(std::move(same));
   }
   VARVE_RETURN_IF_ERROR(budget_.Visit(node));
   const int depth = ++expression_depth_;
-  absl::StatusOr<Expression> expression = TranslateNode(*node, scope);
+  absl::StatusOr<Expression> translated = TranslateNode(*node, scope);
   --expression_depth_;
-  if (expression.ok() && depth % kFoldedLevels == 0) StopFolding(&*expression);
-  if (expression.ok()) VARVE_RETURN_IF_ERROR(budget_.CheckLength(expression->sql));
-  if (expression.ok() && expression->ungrouped != nullptr &&
-      scope->groups.contains(expression->sql)) {
-    expression->ungrouped = nullptr;  // grouped by as a whole
-  }
-  if (expression.ok()) expression->sql = scope->InGroup(std::move(expression->sql));
-  return expression;
+  VARVE_ASSIGN_OR_RETURN(Expression expression, std::move(translated));
+  if (depth % kFoldedLevels == 0) StopFolding(&expression);
+  VARVE_RETURN_IF_ERROR(budget_.CheckLength(expression.sql));
+  if (scope->groups.contains(expression.sql)) expression.ungrouped = nullptr;  // as a whole
+  return scope->InGroup(std::move(expression));
 }
 
 absl::StatusOr<Expression> Translator::TranslateNode(const PgQuery__Node& node, Scope* scope) {
@@ -423,25 +420,19 @@ absl::StatusOr<Expression> Translator::TranslateNode(const PgQuery__Node& node, 
       return result;
     }
     case PG_QUERY__NODE__NODE_NULL_TEST: {
-      const PgQuery__Node& tested = *node.null_test->arg;
       const bool asks_null = node.null_test->nulltesttype == PG_QUERY__NULL_TEST_TYPE__IS_NULL;
-      std::vector<Expression> values;
-      if (tested.node_case == PG_QUERY__NODE__NODE_ROW_EXPR) {
-        // Of a row: all of its fields.
-        VARVE_ASSIGN_OR_RETURN(
-            values, TranslateList(ListOf(tested.row_expr->n_args, tested.row_expr->args), scope));
-      } else {
-        VARVE_ASSIGN_OR_RETURN(values.emplace_back(), TranslateExpression(&tested, scope));
-      }
-      Expression result;
-      result.type = {kBoolOid};
-      result.location = node.null_test->location;
-      for (const Expression& value : values) {
-        Combine(value, &result);
-        StrAppend(&result.sql, result.sql.empty() ? "(" : " AND ", value.sql,
-                  asks_null ? " IS NULL" : " IS NOT NULL");
-      }
-      result.sql += ")";
+      VARVE_ASSIGN_OR_RETURN(const Expression value,
+                             TranslateExpression(node.null_test->arg, scope));
+      Expression result = {.type = {kBoolOid}, .location = node.null_test->location};
+      Combine(value, &result);
+      // Of a row: all of its fields. In its text, a NULL is nothing at all.
+      result.sql =
+          value.type.oid != kRecordOid || value.form != Form::kPlain
+              ? StrCat("(", value.sql, asks_null ? " IS NULL)" : " IS NOT NULL)")
+              : StrCat("coalesce(regexp_full_match(", value.sql,
+                       asks_null
+                           ? R"(, '\(,*\)'), true))"
+                           : R"(, '\((("[^"]*")+|[^",]+)(,(("[^"]*")+|[^",]+))*\)'), false))");
       return result;
     }
     case PG_QUERY__NODE__NODE_BOOLEAN_TEST: {
@@ -495,19 +486,9 @@ absl::StatusOr<Expression> Translator::TranslateNode(const PgQuery__Node& node, 
     }
     case PG_QUERY__NODE__NODE_ROW_EXPR: {
       VARVE_ASSIGN_OR_RETURN(
-          std::vector<Expression> fields,
+          const std::vector<Expression> fields,
           TranslateList(ListOf(node.row_expr->n_args, node.row_expr->args), scope));
-      Expression result;
-      result.type = {kRecordOid};
-      result.location = node.row_expr->location;
-      std::vector<std::string> texts;
-      for (Expression& field : fields) {
-        Combine(field, &result);
-        result.field_orders.push_back(OrderOf(field));
-        VARVE_ASSIGN_OR_RETURN(texts.emplace_back(), AsShown(std::move(field)));
-      }
-      result.sql = CallOf(RecordFunction(), kRecordOid, texts, false);
-      return result;
+      return RowOf(fields, node.row_expr->location);
     }
     case PG_QUERY__NODE__NODE_GROUPING_FUNC: {
       Expression result;
@@ -519,7 +500,7 @@ absl::StatusOr<Expression> Translator::TranslateNode(const PgQuery__Node& node, 
       scope->aggregate_depth = depth;
       VARVE_RETURN_IF_ERROR(arguments.status());
       for (const Expression& argument : *arguments) {
-        StrAppend(&result.sql, result.sql.empty() ? "CAST(grouping(" : ", ", argument.sql);
+        StrAppend(&result.sql, result.sql.empty() ? "CAST(grouping(" : ", ", KeyOf(argument));
       }
       result.sql += ") AS INTEGER)";
       return result;

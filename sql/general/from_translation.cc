@@ -13,10 +13,6 @@
 namespace varve::sql {
 namespace {
 
-std::string SqlOf(const ScopeColumn& column) {
-  return column.merged.empty() ? StrCat("t", column.relation, ".c", column.place) : column.merged;
-}
-
 // The texts of a function's arguments that are constants.
 std::optional<std::vector<std::string>> ConstantsOf(const PgQuery__FuncCall& call) {
   std::vector<std::string> texts;
@@ -73,6 +69,7 @@ FromItem Translator::RelationOf(std::string sql, std::vector<ScopeColumn> column
     }
   }
   FromItem item;
+  if (marks_rows_) sql = StrCat("(SELECT *, true AS is_there FROM ", sql, ")");
   item.sql = StrCat(sql, " AS t", number);
   item.columns = columns;
   item.relations.push_back({.name = name, .relation = number, .columns = std::move(columns)});
@@ -322,24 +319,15 @@ absl::Status Translator::MergeColumns(const PgQuery__JoinExpr& join, const FromI
                      StrCat("column \"", name, "\" specified in USING clause does not exist in ",
                             a == left.columns.end() ? "left" : "right", " table"));
     }
-    const auto value = [](const ScopeColumn& column) {
-      Expression expression;
-      expression.sql = SqlOf(column);
-      expression.type = column.type;
-      expression.form = column.form;
-      expression.scale = column.scale;
-      expression.is_constant = false;
-      return expression;
-    };
-    VARVE_ASSIGN_OR_RETURN(const Expression equal, Compare("=", value(*a), value(*b), -1));
+    VARVE_ASSIGN_OR_RETURN(const Expression equal, Compare("=", a->value(), b->value(), -1));
     StrAppend(condition, condition->empty() ? "" : " AND ", equal.sql);
-    const std::optional<ScanColumn> scanned[] = {ScanColumnOf(SqlOf(*a)), ScanColumnOf(SqlOf(*b))};
+    const std::optional<ScanColumn> scanned[] = {ScanColumnOf(a->sql()), ScanColumnOf(b->sql())};
     if (scanned[0].has_value() && scanned[1].has_value()) {
       AddEqual(*scanned[0], *scanned[1], &joined->tables.equal);
     }
     ScopeColumn merged = join.jointype == PG_QUERY__JOIN_TYPE__JOIN_RIGHT ? *b : *a;
     if (join.jointype == PG_QUERY__JOIN_TYPE__JOIN_FULL) {
-      std::vector<Expression> both = {value(*a), value(*b)};
+      std::vector<Expression> both = {a->value(), b->value()};
       VARVE_ASSIGN_OR_RETURN(merged.type, Unify(&both, "JOIN/USING"));
       merged.merged = StrCat("coalesce(", both[0].sql, ", ", both[1].sql, ")");
       merged.form = both[0].form;
@@ -378,19 +366,14 @@ absl::StatusOr<FromItem> Translator::TranslateJoin(const PgQuery__JoinExpr& join
                            join.jointype == PG_QUERY__JOIN_TYPE__JOIN_FULL;
   FromItem item;
   for (const FromItem* side : {&left, &right}) {
-    item.relations.insert(item.relations.end(), side->relations.begin(), side->relations.end());
-    item.tables.Add(side->tables);
-    for (size_t i = item.tables.scans.size() - side->tables.scans.size();
-         i < item.tables.scans.size(); ++i) {
-      item.tables.scans[i].is_padded |= side == &left ? keeps_right : keeps_left;
+    const bool is_padded = side == &left ? keeps_right : keeps_left;
+    for (const ScopeRelation& relation : side->relations) {
+      item.relations.emplace_back(relation).is_padded |= is_padded;
     }
-  }
-  std::string_view kind = "JOIN";
-  switch (join.jointype) {
-    case PG_QUERY__JOIN_TYPE__JOIN_LEFT: kind = "LEFT JOIN"; break;
-    case PG_QUERY__JOIN_TYPE__JOIN_RIGHT: kind = "RIGHT JOIN"; break;
-    case PG_QUERY__JOIN_TYPE__JOIN_FULL: kind = "FULL JOIN"; break;
-    default: break;
+    item.tables.Add(side->tables);
+    for (auto& scan : std::span(item.tables.scans).last(side->tables.scans.size())) {
+      scan.is_padded |= is_padded;
+    }
   }
   std::string condition;
   if (join.is_natural || join.n_using_clause > 0) {
@@ -422,19 +405,18 @@ absl::StatusOr<FromItem> Translator::TranslateJoin(const PgQuery__JoinExpr& join
       }
     }
   }
-  if (condition.empty()) {
-    item.sql = StrCat(
-        "(", left.sql,
-        join.jointype == PG_QUERY__JOIN_TYPE__JOIN_INNER ? " CROSS JOIN " : StrCat(" ", kind, " "),
-        right.sql, join.jointype == PG_QUERY__JOIN_TYPE__JOIN_INNER ? ")" : " ON true)");
-  } else {
-    item.sql = StrCat("(", left.sql, " ", kind, " ", right.sql, " ON ", condition, ")");
-  }
+  const std::string_view kind = keeps_left    ? (keeps_right ? " FULL" : " LEFT")
+                                : keeps_right ? " RIGHT"
+                                              : "";
+  item.sql = condition.empty() && kind.empty()
+                 ? StrCat("(", left.sql, " CROSS JOIN ", right.sql, ")")
+                 : StrCat("(", left.sql, kind, " JOIN ", right.sql, " ON ",
+                          condition.empty() ? "true" : condition, ")");
   if (join.alias != nullptr) {
     // The join under one name, which hides those in it.
     std::vector<ScopeColumn> columns = item.columns;
     for (ScopeColumn& column : columns) {
-      column.merged = SqlOf(column);
+      column.merged = column.sql();
     }
     for (size_t i = 0; i < std::min(join.alias->n_colnames, columns.size()); ++i) {
       columns[i].name = StringOf(join.alias->colnames[i]);

@@ -1,9 +1,7 @@
 #include "sql/general/function_rules.h"
-#include "sql/values/sql_error.h"
 
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <vector>
 
 namespace varve::sql {
@@ -14,36 +12,6 @@ constexpr std::string_view kSame;
 constexpr std::string_view kPartOfText =
     "substr($1, greatest($2, 1), CASE WHEN $3 < 0 THEN error('negative substring length not "
     "allowed') ELSE greatest($3 + least($2, 1) - 1, 0) END)";
-
-constexpr std::string_view kInfinite = "an overflow is an error";
-
-absl::Status AppendIfInRange(double value, std::span<const Datum> arguments, ColumnVector* result) {
-  const auto is_finite = [](const Datum& number) { return std::isfinite(number.float64_value()); };
-  if (std::isinf(value) && std::ranges::all_of(arguments, is_finite)) {
-    return MakeError(sqlstate::kNumericValueOutOfRange, "value out of range: overflow");
-  }
-  result->AppendFloat64(value);
-  return absl::OkStatus();
-}
-
-absl::Status Exponential(const RunContext& /*run*/, std::span<const Datum> arguments,
-                         ColumnVector* result) {
-  return AppendIfInRange(std::exp(arguments[0].float64_value()), arguments, result);
-}
-
-absl::Status Power(const RunContext& /*run*/, std::span<const Datum> arguments,
-                   ColumnVector* result) {
-  const double base = arguments[0].float64_value();
-  const double exponent = arguments[1].float64_value();
-  if (base == 0 && exponent < 0) {
-    return MakeError("2201F", "zero raised to a negative power is undefined");
-  }
-  if (base < 0 && exponent > std::floor(exponent)) {
-    return MakeError("2201F",
-                     "a negative number raised to a non-integer power yields a complex result");
-  }
-  return AppendIfInRange(std::pow(base, exponent), arguments, result);
-}
 
 constexpr auto kRules = std::to_array<FunctionRule>({
     // --- Texts
@@ -111,12 +79,9 @@ constexpr auto kRules = std::to_array<FunctionRule>({
     {"sign", "f", kFloat8Oid, "CAST(sign($1) AS DOUBLE)", "gives a float8"},
     {"sqrt", "f", kFloat8Oid, "sqrt($1)", kSame},
     {"cbrt", "f", kFloat8Oid, "cbrt($1)", kSame},
-    {"exp", "f", kFloat8Oid, "", kInfinite, Exponential},
     {"ln", "f", kFloat8Oid, "ln($1)", kSame},
     {"log", "f", kFloat8Oid, "log10($1)", kSame},
     {"log10", "f", kFloat8Oid, "log10($1)", kSame},
-    {"power", "ff", kFloat8Oid, "", kInfinite, Power},
-    {"pow", "ff", kFloat8Oid, "", kInfinite, Power},
     {"pi", "", kFloat8Oid, "pi()", kSame},
     {"sin", "f", kFloat8Oid, "sin($1)", kSame},
     {"cos", "f", kFloat8Oid, "cos($1)", kSame},
@@ -187,7 +152,7 @@ std::vector<FunctionRule> RulesByName() {
   std::vector<FunctionRule> all;
   for (const std::span<const FunctionRule> rules :
        {std::span<const FunctionRule>(kRules), TextRules(), TimeRules(), TimePartRules(),
-        JsonRules(), RegexRules()}) {
+        JsonRules(), RegexRules(), NumericRules(), PowerRules()}) {
     all.insert(all.end(), rules.begin(), rules.end());
   }
   std::ranges::stable_sort(all, {}, &FunctionRule::name);

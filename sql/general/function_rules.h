@@ -51,5 +51,7 @@ std::span<const FunctionRule> TimeRules();      // time_functions.cc
 std::span<const FunctionRule> TimePartRules();  // time_parts.cc
 std::span<const FunctionRule> JsonRules();      // json_functions.cc
 std::span<const FunctionRule> RegexRules();     // regex_functions.cc
+std::span<const FunctionRule> NumericRules();   // number_functions.cc
+std::span<const FunctionRule> PowerRules();     // power_functions.cc
 
 }  // namespace varve::sql

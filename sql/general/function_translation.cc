@@ -6,8 +6,6 @@
 #include "sql/general/duckdb_database.h"
 #include "sql/general/duckdb_values.h"
 #include "sql/general/function_rules.h"
-#include "sql/general/number_functions.h"
-#include "sql/general/pattern_text.h"
 #include "sql/general/shared_operands.h"
 #include "sql/general/translator.h"
 #include "sql/limits/limits.h"
@@ -183,7 +181,8 @@ absl::StatusOr<std::optional<Expression>> Translator::CallByRule(std::string_vie
       });
   result.sql = CallOf(number, type, texts, rule->each_time && result.is_constant);
   if (rule->returns_set) {
-    result.sql = StrCat("unnest(", AsList({.sql = result.sql, .type = {type}}).sql, ")");
+    result.sql = StrCat("CAST(unnest(", AsList({.sql = result.sql, .type = {type}}).sql, ") AS ",
+                        DuckDbTypeName(result.type.oid), ")");
   }
   return result;
 }
@@ -267,13 +266,13 @@ absl::StatusOr<std::optional<Expression>> Translator::CallSystem(
 
 // What DuckDB has beyond PostgreSQL, with the type that DuckDB says.
 absl::StatusOr<std::optional<Expression>> Translator::CallDuckDb(std::string_view name,
-                                                                 std::vector<Expression>* arguments,
+                                                                 std::vector<Expression> arguments,
                                                                  int32_t location) {
   std::vector<std::string> texts;
   std::vector<DuckDbDatabase::Argument> described;
   Expression result;
   result.location = location;
-  for (Expression& argument : *arguments) {
+  for (Expression& argument : arguments) {
     Combine(argument, &result);
     DuckDbDatabase::Argument& description = described.emplace_back();
     if (argument.literal.has_value()) description.literal = QuoteLiteral(*argument.literal);
@@ -310,7 +309,6 @@ absl::StatusOr<std::optional<Expression>> Translator::CallDuckDb(std::string_vie
 absl::StatusOr<Expression> Translator::CallFunction(std::string_view name,
                                                     std::vector<Expression> arguments,
                                                     int32_t location) {
-  // Numerics have functions of their own; so has what needs a look at its constants.
   VARVE_ASSIGN_OR_RETURN(std::optional<Expression> found,
                          CallSpecially(name, &arguments, location));
   if (!found.has_value()) {
@@ -338,9 +336,8 @@ absl::StatusOr<Expression> Translator::CallFunction(std::string_view name,
     VARVE_ASSIGN_OR_RETURN(found, CallSystem(name, &arguments));
   }
   if (!found.has_value()) {
-    const absl::Status missing = NoFunction(name, arguments, location);  // before they are coerced
-    VARVE_ASSIGN_OR_RETURN(found, CallDuckDb(name, &arguments, location));
-    if (!found.has_value()) return missing;
+    VARVE_ASSIGN_OR_RETURN(found, CallDuckDb(name, arguments, location));
+    if (!found.has_value()) return NoFunction(name, arguments, location);
   }
   found->location = location;
   return *std::move(found);

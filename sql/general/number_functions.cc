@@ -1,6 +1,7 @@
 #include "sql/general/number_functions.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <limits>
 #include <string>
@@ -9,7 +10,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/general/called_functions.h"
-#include "sql/general/decimal.h"
+#include "sql/general/function_rules.h"
 #include "sql/limits/limits.h"
 #include "sql/values/sql_error.h"
 
@@ -20,13 +21,22 @@ absl::Status DivisionByZero() {
   return MakeError(sqlstate::kDivisionByZero, "division by zero");
 }
 
-// Products, quotients and roots take quadratic time. `numbers` are separated by blanks.
-absl::Status CheckFactors(std::string_view numbers) {
-  while (numbers.size() > kMaxFactorDigits) {
-    const size_t length = numbers.find(' ');
-    VARVE_RETURN_IF_ERROR(CheckLimit(length, kMaxFactorDigits, "digits in a numeric factor"));
-    numbers.remove_prefix(length + 1);
-  }
+absl::StatusOr<Decimal> Sign(const Decimal& a) {
+  return a.ToText() == "NaN" ? a : Decimal::FromInt64(a.is_negative() ? -1 : a.is_zero() ? 0 : 1);
+}
+
+absl::StatusOr<Decimal> Root(const Decimal& a) {
+  return SquareRoot(a);
+}
+
+template <Decimal (Decimal::*kCut)(int32_t) const>
+absl::Status ToPlaces(const RunContext& /*run*/, std::span<const Datum> arguments,
+                      ColumnVector* result) {
+  constexpr int64_t kMost = 2000;
+  const int64_t places = arguments.size() > 1 ? arguments[1].int64_value() : 0;
+  const Decimal value = Decimal::Parse(arguments[0].bytes());
+  result->AppendBytes(
+      (value.*kCut)(static_cast<int32_t>(std::clamp(places, -kMost, kMost))).ToText());
   return absl::OkStatus();
 }
 
@@ -44,7 +54,6 @@ absl::StatusOr<Decimal> Apply(char op, const Decimal& a, const Decimal& b) {
     case '-': return Subtract(a, b);
     case '*': return Multiply(a, b);
     case '/': return Divide(a, b);
-    case 'd': return WholeQuotient(a, b);
     default: return Remainder(a, b);
   }
 }
@@ -74,7 +83,29 @@ void EachNumber(std::string_view numbers, const Take& take) {
   }
 }
 
+constexpr auto kNumericRules = std::to_array<FunctionRule>({
+    {"numeric_uminus", "n", kNumericOid, "", kAllDigits, OfNumerics<&Decimal::Negated>},
+    {"abs", "n", kNumericOid, "", kAllDigits, OfNumerics<&Decimal::Absolute>},
+    {"floor", "n", kNumericOid, "", kAllDigits, OfNumerics<&Decimal::Floor>},
+    {"ceil", "n", kNumericOid, "", kAllDigits, OfNumerics<&Decimal::Ceiling>},
+    {"ceiling", "n", kNumericOid, "", kAllDigits, OfNumerics<&Decimal::Ceiling>},
+    {"sign", "n", kNumericOid, "", kAllDigits, OfNumerics<Sign>},
+    {"sqrt", "n", kNumericOid, "", kAllDigits, OfNumerics<Root>},
+    {"div", "nn", kNumericOid, "", kAllDigits, OfNumerics<WholeQuotient>},
+    {"round", "n?i", kNumericOid, "", kAllDigits, ToPlaces<&Decimal::Rounded>},
+    {"trunc", "n?i", kNumericOid, "", kAllDigits, ToPlaces<&Decimal::Truncated>},
+});
+
 }  // namespace
+
+absl::Status CheckFactors(std::string_view numbers) {
+  while (numbers.size() > kMaxFactorDigits) {
+    const size_t length = numbers.find(' ');
+    VARVE_RETURN_IF_ERROR(CheckLimit(length, kMaxFactorDigits, "digits in a numeric factor"));
+    numbers.remove_prefix(length + 1);
+  }
+  return absl::OkStatus();
+}
 
 int64_t ArithmeticFunction(std::string_view op, Oid type) {
   const char sign = op[0];
@@ -113,55 +144,8 @@ int64_t ArithmeticFunction(std::string_view op, Oid type) {
   });
 }
 
-int64_t NumericFunction(std::string_view name) {
-  return FunctionNumber(StrCat("numeric ", name), [&] {
-    return CalledFunction{
-        .arguments = {{kNumericOid}},
-        .result = {kNumericOid},
-        .call = [name = std::string(name)](const RunContext&, std::span<const Datum> arguments,
-                                           ColumnVector* result) {
-          const Decimal value = Decimal::Parse(arguments[0].bytes());
-          Decimal answer;
-          if (name == "-") {
-            answer = value.Negated();
-          } else if (name == "abs") {
-            answer = value.Absolute();
-          } else if (name == "floor") {
-            answer = value.Floor();
-          } else if (name == "ceil") {
-            answer = value.Ceiling();
-          } else if (name == "sign") {
-            const std::string text = value.ToText();
-            answer = text == "NaN"           ? value
-                     : value.is_zero()       ? Decimal()
-                     : text.starts_with('-') ? Decimal::FromInt64(-1)
-                                             : Decimal::FromInt64(1);
-          } else {
-            VARVE_RETURN_IF_ERROR(CheckFactors(arguments[0].bytes()));
-            VARVE_ASSIGN_OR_RETURN(answer, SquareRoot(value));
-          }
-          result->AppendBytes(answer.ToText());
-          return absl::OkStatus();
-        }};
-  });
-}
-
-int64_t NumericPlacesFunction(std::string_view name) {
-  const bool rounds = name == "round";
-  return FunctionNumber(StrCat("places ", name), [&] {
-    return CalledFunction{
-        .arguments = {{kNumericOid}, {kInt4Oid}},
-        .result = {kNumericOid},
-        .call = [rounds](const RunContext&, std::span<const Datum> arguments,
-                         ColumnVector* result) {
-          constexpr int64_t kMost = 2000;
-          const Decimal value = Decimal::Parse(arguments[0].bytes());
-          const auto places =
-              static_cast<int32_t>(std::min(std::max(arguments[1].int64_value(), -kMost), kMost));
-          result->AppendBytes((rounds ? value.Rounded(places) : value.Truncated(places)).ToText());
-          return absl::OkStatus();
-        }};
-  });
+std::span<const FunctionRule> NumericRules() {
+  return kNumericRules;
 }
 
 int64_t NumericSumFunction() {

@@ -4,7 +4,6 @@
 
 #include "base/status.h"
 #include "sql/general/bounded_functions.h"
-#include "sql/general/number_functions.h"
 #include "sql/general/operands.h"
 #include "sql/general/pattern_text.h"
 #include "sql/general/shared_operands.h"
@@ -14,6 +13,8 @@
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
+
+constexpr std::string_view kNotDistinct = "IS NOT DISTINCT FROM";
 
 absl::Status Translator::NoOperator(std::string_view op, const Expression* left,
                                     const Expression& right, int32_t location) {
@@ -107,7 +108,8 @@ absl::StatusOr<Expression> Translator::CompareRows(std::string_view op,
                          TranslateList(ListOf(left.n_args, left.args), scope));
   VARVE_ASSIGN_OR_RETURN(std::vector<Expression> b,
                          TranslateList(ListOf(right.n_args, right.args), scope));
-  const bool by_order = op != "=" && op != "<>";
+  const bool by_order = op != "<>" && op.find_first_of("<>") == 0;
+  const bool asks_equal = op == "=" || op == kNotDistinct;
   Expression result;
   for (size_t i = a.size(); i-- > 0;) {
     // Before the last fields only strictly less, or more, decides.
@@ -121,7 +123,7 @@ absl::StatusOr<Expression> Translator::CompareRows(std::string_view op,
       VARVE_ASSIGN_OR_RETURN(const Expression equal, Compare("=", a[i], b[i], location));
       part.sql = StrCat("(", part.sql, " OR (", equal.sql, " AND ", result.sql, "))");
     } else {
-      part.sql = StrCat("(", part.sql, op == "=" ? " AND " : " OR ", result.sql, ")");
+      part.sql = StrCat("(", part.sql, asks_equal ? " AND " : " OR ", result.sql, ")");
     }
     Combine(result, &part);
     result = std::move(part);
@@ -203,14 +205,16 @@ absl::StatusOr<Expression> Translator::Match(std::string_view op, Expression tex
     return result;
   }
   if (constant.has_value()) {
-    pattern.sql = QuoteLiteral(RegexForDuckDb(*constant));
+    VARVE_ASSIGN_OR_RETURN(const std::string regex, RegexForDuckDb(*constant));
+    pattern.sql = QuoteLiteral(regex);
   } else {
     static const int64_t number = FunctionNumber("regex", [] {
       return CalledFunction{
           .arguments = {{kTextOid}},
           .result = {kTextOid},
           .call = [](const RunContext&, std::span<const Datum> arguments, ColumnVector* out) {
-            out->AppendBytes(RegexForDuckDb(arguments[0].bytes()));
+            VARVE_ASSIGN_OR_RETURN(const std::string regex, RegexForDuckDb(arguments[0].bytes()));
+            out->AppendBytes(regex);
             return absl::OkStatus();
           }};
     });
@@ -245,12 +249,10 @@ absl::StatusOr<Expression> Translator::OperateOnOne(std::string_view op, Express
   if (op == "+") {
     return operand;
   }
-  // The smallest int8 is a number too large, with a sign.
   if (type == kNumericOid && operand.form == Form::kPlain) {
-    operand.sql = CallOf(NumericFunction("-"), type, std::span(&operand.sql, 1), false);
-  } else {
-    operand.sql = StrCat("(", op, operand.sql, ")");
+    return CallFunction("numeric_uminus", {std::move(operand)}, location);
   }
+  operand.sql = StrCat("(", op, operand.sql, ")");
   operand.table = kNoType;
   operand.attribute = 0;
   operand.location = location;
@@ -470,8 +472,10 @@ absl::StatusOr<Expression> Translator::TranslateAnyOf(const PgQuery__AExpr& node
 }
 
 absl::StatusOr<Expression> Translator::TranslateOperator(const PgQuery__AExpr& node, Scope* scope) {
-  const std::string_view op = OperatorOf(node);
+  std::string_view op = OperatorOf(node);
   switch (node.kind) {
+    case PG_QUERY__A__EXPR__KIND__AEXPR_DISTINCT: op = "IS DISTINCT FROM"; break;
+    case PG_QUERY__A__EXPR__KIND__AEXPR_NOT_DISTINCT: op = kNotDistinct; break;
     case PG_QUERY__A__EXPR__KIND__AEXPR_IN:
       return TranslateIn(node, ListOf(node.rexpr->list->n_items, node.rexpr->list->items), scope);
     case PG_QUERY__A__EXPR__KIND__AEXPR_OP_ANY:
@@ -482,7 +486,7 @@ absl::StatusOr<Expression> Translator::TranslateOperator(const PgQuery__AExpr& n
     VARVE_ASSIGN_OR_RETURN(Expression operand, TranslateExpression(node.rexpr, scope));
     return OperateOnOne(op, std::move(operand), node.location);
   }
-  if (node.kind == PG_QUERY__A__EXPR__KIND__AEXPR_OP &&
+  if (node.kind != PG_QUERY__A__EXPR__KIND__AEXPR_NULLIF &&
       node.lexpr->node_case == PG_QUERY__NODE__NODE_ROW_EXPR && node.rexpr != nullptr &&
       node.rexpr->node_case == PG_QUERY__NODE__NODE_ROW_EXPR) {
     return CompareRows(op, *node.lexpr->row_expr, *node.rexpr->row_expr, scope, node.location);
@@ -524,12 +528,8 @@ absl::StatusOr<Expression> Translator::TranslateOperator(const PgQuery__AExpr& n
   VARVE_ASSIGN_OR_RETURN(Expression right, TranslateExpression(node.rexpr, scope));
   switch (node.kind) {
     case PG_QUERY__A__EXPR__KIND__AEXPR_DISTINCT:
-    case PG_QUERY__A__EXPR__KIND__AEXPR_NOT_DISTINCT: {
-      const std::string_view test = node.kind == PG_QUERY__A__EXPR__KIND__AEXPR_DISTINCT
-                                        ? "IS DISTINCT FROM"
-                                        : "IS NOT DISTINCT FROM";
-      return Compare(test, std::move(left), std::move(right), node.location);
-    }
+    case PG_QUERY__A__EXPR__KIND__AEXPR_NOT_DISTINCT:
+      return Compare(op, std::move(left), std::move(right), node.location);
     case PG_QUERY__A__EXPR__KIND__AEXPR_NULLIF: {
       if (left.is_unknown()) {
         VARVE_ASSIGN_OR_RETURN(left, CoerceTo(std::move(left), {kTextOid}));

@@ -13,7 +13,8 @@
 
 namespace varve::sql {
 
-std::string RegexForDuckDb(std::string_view pattern);
+// Errors: 0A000 for \m or \M unless the pattern asks for a word character beside it.
+absl::StatusOr<std::string> RegexForDuckDb(std::string_view pattern);
 
 // For functions that need to know what matched, not only whether.
 struct ExtractingRegex {

@@ -38,13 +38,19 @@ struct ScopeColumn {
   int16_t attribute = 0;
   // What it is instead, where JOIN … USING made one of two columns.
   std::string merged;
+
+  std::string sql() const { return merged.empty() ? StrCat("t", relation, ".c", place) : merged; }
+  Expression value() const {
+    return {.sql = sql(), .type = type, .form = form, .scale = scale, .is_constant = false};
+  }
 };
 
 struct ScopeRelation {
   std::string_view schema;
   std::string_view name;
   int relation = 0;
-  int source = -1;  // its place among the tables that are scanned; -1: it is none of them
+  int source = -1;         // its place among the tables that are scanned; -1: it is none of them
+  bool is_padded = false;  // with NULLs, by an outer join
   std::vector<ScopeColumn> columns;
 };
 
@@ -89,7 +95,8 @@ struct Scope {
   // subquery has another text.
   absl::flat_hash_set<std::string> groups;
   absl::flat_hash_map<const PgQuery__Node*, Expression> grouped_nodes;
-  absl::flat_hash_set<std::string> keyed_groups;  // those of `groups` that KeyOf stands for
+  // If a group's KeyOf differs from its text: what stands for each group outside aggregates.
+  absl::flat_hash_map<std::pair<Oid, std::string>, std::string> group_values;
   bool is_grouped = false;
   // Columns that are not grouped by follow from a primary key that is: any value is the value.
   bool groups_by_key = false;
@@ -100,9 +107,11 @@ struct Scope {
   size_t joined_relations = 0;
   mutable size_t references = 0;  // to its columns so far, also by subqueries
 
-  std::string InGroup(std::string sql) const {
-    const bool is_keyed = aggregate_depth == 0 && keyed_groups.contains(sql);
-    return is_keyed ? StrCat("any_value(", sql, ")") : std::move(sql);
+  Expression InGroup(Expression value) const {
+    if (aggregate_depth > 0 || group_values.empty()) return value;
+    const auto found = group_values.find(std::pair(value.type.oid, value.sql));
+    if (found != group_values.end()) value.sql = found->second;
+    return value;
   }
   std::vector<const PgQuery__WindowDef*> windows;
 };

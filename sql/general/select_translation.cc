@@ -82,6 +82,16 @@ Translator::Translator(const QueryNames& names, std::span<const Oid> parameter_t
 
 absl::StatusOr<TranslatedQuery> Translator::Translate(const PgQuery__SelectStmt& select) {
   VARVE_ASSIGN_OR_RETURN(Query query, TranslateQuery(select, nullptr));
+  if (needs_row_marks_ && !marks_rows_) {
+    Translator again(*names_, types_.parameters);
+    again.marks_rows_ = true;
+    return again.Translate(select);
+  }
+  if (has_loose_row_ && ComparesRowTexts(query.sql)) {
+    return MakeError(sqlstate::kFeatureNotSupported,
+                     "comparing rows of a subquery with fields like 1.0 and 1.00 is not supported",
+                     "List their fields.");
+  }
   // What the client gets has plain forms; numbers and arrays of DuckDB are written as such anyway.
   const bool is_plain = std::all_of(
       query.outputs.begin(), query.outputs.end(),
@@ -148,6 +158,10 @@ absl::StatusOr<Translator::Query> Translator::TranslateQuery(const PgQuery__Sele
                                     : TranslateSelect(select, &scope, wanted);
   if (query.ok()) {
     query->sql.insert(0, with);
+    for (Output& output : query->outputs) {  // outside, a row is its text
+      output.value.row_order.clear();
+      output.value.has_loose_field = false;
+    }
     VARVE_RETURN_IF_ERROR(budget_.CheckLength(query->sql));
   }
   return query;
@@ -188,9 +202,7 @@ absl::Status Translator::AddStar(const PgQuery__ColumnRef& star, Scope* scope,
   for (const ScopeColumn& column : *columns) {
     outputs->push_back({.name = column.name, .value = ReferenceTo(column, *scope, scope, nullptr)});
     Expression& value = outputs->back().value;
-    const bool is_grouped =
-        scope->groups.contains(value.sql) || value.sql.starts_with("any_value(");
-    value.ungrouped = is_grouped ? nullptr : &star;
+    value.ungrouped = scope->groups_by_key || scope->groups.contains(value.sql) ? nullptr : &star;
   }
   return absl::OkStatus();
 }
@@ -273,7 +285,7 @@ absl::StatusOr<std::string> Translator::TranslateGroup(const PgQuery__Node& node
   scope->groups.insert(value.sql);
   scope->grouped_nodes[expression] = value;
   // Two subqueries are never the same to DuckDB, but a place is.
-  if (value.sql.find("(SELECT ") != std::string::npos) {
+  if (KeyOf(value) == value.sql && value.sql.find("(SELECT ") != std::string::npos) {
     for (size_t i = 0; i < targets.size() && !IsStarTarget(*targets[i]); ++i) {
       if (targets[i]->res_target->val == expression) {
         return StrCat(i + 1);
@@ -281,7 +293,31 @@ absl::StatusOr<std::string> Translator::TranslateGroup(const PgQuery__Node& node
     }
   }
   // DuckDB would take a number for a place.
-  return value.is_constant ? StrCat("CAST(", value.sql, " AS VARCHAR)") : value.sql;
+  return value.is_constant ? StrCat("CAST(", value.sql, " AS VARCHAR)") : KeyOf(value);
+}
+
+// A group that is found by its key has the value of one of its rows. That changes the text of each
+// larger group that contains it.
+absl::Status Translator::NameGroups(bool has_sets, Scope* scope) {
+  std::vector<std::pair<const PgQuery__Node*, Expression>> groups(scope->grouped_nodes.begin(),
+                                                                  scope->grouped_nodes.end());
+  std::ranges::sort(groups, {}, [](const auto& group) {
+    return std::pair(group.second.sql.size(), KeyOf(group.second) == group.second.sql);
+  });
+  for (const auto& [node, group] : groups) {
+    std::string value = group.sql;
+    if (const std::string key = KeyOf(group); key != value && !group.is_constant) {
+      value = StrCat("any_value(", value, ")");
+      if (has_sets) value = StrCat("if(grouping(", key, ") = 0, ", value, ", NULL)");
+    } else if (scope->group_values.empty()) {
+      continue;
+    }
+    VARVE_ASSIGN_OR_RETURN(const Expression changed, TranslateNode(*node, scope));
+    scope->groups.insert({changed.sql, value});
+    const Oid type = group.type.oid;
+    scope->group_values.insert({{{type, changed.sql}, value}, {{type, group.sql}, value}});
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> Translator::TranslateGroups(const PgQuery__SelectStmt& select,
@@ -290,16 +326,7 @@ absl::StatusOr<std::string> Translator::TranslateGroups(const PgQuery__SelectStm
   for (const PgQuery__Node* node : ListOf(select.n_group_clause, select.group_clause)) {
     VARVE_ASSIGN_OR_RETURN(groups.emplace_back(), TranslateGroup(*node, select, scope));
   }
-  const std::string all = StrJoin(groups, " ") + " ";
-  for (const auto& [node, value] : scope->grouped_nodes) {
-    // A part of another group has to keep its text.
-    const auto group = std::ranges::find(groups, value.sql);
-    if (KeyOf(value) != value.sql && group != groups.end() && !HasGroupingSets(select) &&
-        all.find(value.sql + " ") == all.rfind(value.sql + " ") &&
-        all.find(value.sql + ")") == all.npos && all.find(value.sql + ",") == all.npos) {
-      scope->keyed_groups.insert(std::exchange(*group, KeyOf(value)));
-    }
-  }
+  VARVE_RETURN_IF_ERROR(NameGroups(HasGroupingSets(select), scope));
   // DuckDB knows grouping columns by their text alone, so it could not make one of these NULL.
   absl::flat_hash_set<std::string_view> texts;
   for (const PgQuery__Node* target :

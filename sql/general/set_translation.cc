@@ -1,6 +1,7 @@
 // What queries are put together of: WITH, UNION and its like, VALUES.
 
 #include <algorithm>
+#include <utility>
 
 #include "base/status.h"
 #include "sql/general/translator.h"
@@ -122,6 +123,19 @@ absl::StatusOr<NamedQuery> Translator::TranslateRecursive(const PgQuery__CommonT
   VARVE_ASSIGN_OR_RETURN(next, FitArm(std::move(next), *select.rarg, &inner, types));
   StrAppend(sql, query.sql_name, "(", ColumnNames(query.columns.size()), ") AS (", first.sql,
             " UNION ", select.all ? "ALL " : "", next.sql, ")");
+  std::string keys;
+  for (const ScopeColumn& column : query.columns) {
+    const Expression value = {.sql = StrCat("c", column.place), .type = column.type};
+    StrAppend(&keys, keys.empty() ? "" : ", ", KeyOf(value));
+  }
+  if (!select.all && keys != ColumnNames(query.columns.size())) {
+    // DuckDB has kept equal rows whose texts differ.
+    const std::string all = std::exchange(query.sql_name, StrCat("w", ++named_queries_));
+    StrAppend(sql, ", ", query.sql_name, " AS (FROM ", all,
+              " WHERE (SELECT if(count(*) = ", "count(DISTINCT row(", keys,
+              ")), true, error('recursive UNION of values like 1.0 ",
+              "and 1.00 is not supported')) FROM ", all, "))");
+  }
   return query;
 }
 

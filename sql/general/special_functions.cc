@@ -1,11 +1,9 @@
-// Functions whose text depends on more than the types of their arguments: those of numerics, which
-// are DECIMAL or text to DuckDB, and those that take any type.
+// Functions whose text depends on more than the types of their arguments, or that take any type.
 
 #include <algorithm>
 
 #include "base/status.h"
 #include "sql/general/json_functions.h"
-#include "sql/general/number_functions.h"
 #include "sql/general/operands.h"
 #include "sql/general/translator.h"
 #include "sql/syntax/nodes.h"
@@ -70,6 +68,7 @@ absl::StatusOr<std::optional<Expression>> Translator::RowAsJson(const PgQuery__N
     StrAppend(&row.sql, " || ", QuoteLiteral(key + ":"), " || coalesce(", value, ", 'null')");
   }
   row.sql += " || '}')";
+  row = {.sql = UnlessPadded(*relation, std::move(row)).sql, .is_constant = false};
   return FinishJson(std::move(row), is_binary);
 }
 
@@ -130,58 +129,6 @@ absl::StatusOr<std::optional<Expression>> Translator::SearchArray(std::string_vi
   return result;
 }
 
-absl::StatusOr<std::optional<Expression>> Translator::CallWithNumeric(
-    std::string_view name, std::vector<Expression>* arguments) {
-  static constexpr std::string_view kOfOne[] = {"abs", "floor", "ceil", "ceiling", "sign", "sqrt"};
-  const bool has_places = (name == "round" || name == "trunc") && arguments->size() == 2;
-  const bool is_numeric =
-      std::any_of(arguments->begin(), arguments->end(),
-                  [](const Expression& e) { return e.type.oid == kNumericOid; });
-  if (!is_numeric && !has_places && name != "div") {
-    return std::nullopt;
-  }
-  if (arguments->size() == 2 && (name == "mod" || name == "div")) {
-    VARVE_ASSIGN_OR_RETURN(const Expression left, CoerceTo((*arguments)[0], {kNumericOid}));
-    VARVE_ASSIGN_OR_RETURN(const Expression right, CoerceTo((*arguments)[1], {kNumericOid}));
-    if (name == "mod") return Calculate("%", left, right, -1);
-    Expression result = ResultOf(left, right, kNumericOid, -1);
-    const std::string texts[] = {Plain(left).sql, Plain(right).sql};
-    result.sql = CallOf(ArithmeticFunction("div", kNumericOid), kNumericOid, texts, false);
-    return result;
-  }
-  Expression result;
-  for (const Expression& argument : *arguments) {
-    Combine(argument, &result);
-  }
-  result.type = {kNumericOid};
-  const bool is_of_one = arguments->size() == 1 &&
-                         std::find(std::begin(kOfOne), std::end(kOfOne), name) != std::end(kOfOne);
-  const bool rounds = (name == "round" || name == "trunc") && arguments->size() <= 2;
-  if (!is_of_one && !rounds) {
-    return std::nullopt;
-  }
-  VARVE_ASSIGN_OR_RETURN(Expression number, CoerceTo((*arguments)[0], {kNumericOid}));
-  if (name == "abs" && number.form == Form::kDecimal) {
-    result.sql = StrCat("abs(", number.sql, ")");
-    result.form = Form::kDecimal;
-    result.scale = number.scale;
-    return result;
-  }
-  std::vector<std::string> texts = {Plain(std::move(number)).sql};
-  if (is_of_one) {
-    result.sql =
-        CallOf(NumericFunction(name == "ceiling" ? "ceil" : name), kNumericOid, texts, false);
-    return result;
-  }
-  texts.emplace_back("0");
-  if (has_places) {
-    VARVE_ASSIGN_OR_RETURN(const Expression places, CoerceTo((*arguments)[1], {kInt4Oid}));
-    texts[1] = places.sql;
-  }
-  result.sql = CallOf(NumericPlacesFunction(name), kNumericOid, texts, false);
-  return result;
-}
-
 absl::StatusOr<std::optional<Expression>> Translator::CallSpecially(
     std::string_view name, std::vector<Expression>* arguments, int32_t location) {
   const size_t count = arguments->size();
@@ -213,22 +160,7 @@ absl::StatusOr<std::optional<Expression>> Translator::CallSpecially(
   if (name == "generate_series" && count == 3 && !types_.format.time_zone.is_utc()) {
     VARVE_ASSIGN_OR_RETURN(std::optional<Expression> series, CallByRule(name, arguments, location));
     if (!series.has_value() || series->type.oid != kTimestampTzOid) return series;
-    // A step of days or months follows the session's clocks.
-    VARVE_ASSIGN_OR_RETURN(const Expression step, CoerceTo((*arguments)[2], {kIntervalOid}));
-    std::string ends;
-    for (Expression end : {(*arguments)[0], (*arguments)[1]}) {
-      VARVE_ASSIGN_OR_RETURN(end, CoerceTo(std::move(end), series->type));
-      VARVE_ASSIGN_OR_RETURN(end,
-                             CoerceTo(std::move(end), {kTimestampOid}, CastContext::kExplicit));
-      StrAppend(&ends, end.sql, ", ");
-    }
-    VARVE_ASSIGN_OR_RETURN(const Expression zoned,
-                           CoerceTo({.sql = "x", .type = {kTimestampOid}}, series->type));
-    series->sql =
-        StrCat("unnest(if(date_trunc('day', ", step.sql, ") = to_days(0), ",
-               series->sql.substr(std::size("unnest") - 1), ", list_transform(generate_series(",
-               ends, step.sql, "), lambda x : ", zoned.sql, ")))");
-    return series;
+    return CallByRule("generate_series in a zone", arguments, location);
   }
   if (name == "pg_typeof" && count == 1) {
     const Expression& value = (*arguments)[0];
@@ -266,11 +198,8 @@ absl::StatusOr<std::optional<Expression>> Translator::CallSpecially(
                       "[i] AS SMALLINT), n := CAST(i AS INTEGER))))");
     return rows;
   }
-  if (name == "mod" && count == 2 && IsIntegerType((*arguments)[0].type.oid) &&
-      IsIntegerType((*arguments)[1].type.oid)) {
-    return Calculate("%", (*arguments)[0], (*arguments)[1], location);
-  }
-  return CallWithNumeric(name, arguments);
+  if (name == "mod" && count == 2) return Operate("%", (*arguments)[0], (*arguments)[1], location);
+  return std::nullopt;
 }
 
 }  // namespace varve::sql

@@ -12,26 +12,34 @@ namespace {
 
 // Whether a row is among those of a query. To DuckDB rows with NULLs in them can be equal; to
 // PostgreSQL nobody knows, unless other fields differ. `only_truth`: false will do for NULL.
+// `has_aggregate`: of the outer query, which a subquery cannot refer to.
 std::string RowIsIn(std::span<const std::string> left, std::span<const std::string> right,
-                    std::string_view query, bool only_truth) {
+                    std::string_view query, bool only_truth, bool has_aggregate) {
   std::string left_nulls;
   std::string right_nulls;
   std::string may_equal;
+  std::string may_equal_element;
   for (size_t i = 0; i < left.size(); ++i) {
     const std::string_view or_else = i == 0 ? "" : " OR ";
     StrAppend(&left_nulls, or_else, left[i], " IS NULL");
     StrAppend(&right_nulls, or_else, right[i], " IS NULL");
     StrAppend(&may_equal, " AND (", left[i], " = ", right[i], " OR ", left[i], " IS NULL OR ",
               right[i], " IS NULL)");
+    StrAppend(&may_equal_element, " AND coalesce(o[1][", i + 1, "] = r[", i + 1, "], true)");
   }
   const std::string from = StrCat(" FROM (", query, ") AS a WHERE ");
   const std::string is_in = StrCat("((", StrJoin(left, ", "), ") IN (SELECT (",
                                    StrJoin(right, ", "), ")", from, "NOT (", right_nulls, ")))");
+  if (only_truth) return is_in;
   // Two subqueries, as in each most rows are ruled out before any are compared.
-  return only_truth ? is_in
-                    : StrCat("(CASE WHEN ", is_in, " THEN true WHEN EXISTS (SELECT 1", from, "(",
-                             right_nulls, ")", may_equal, ") OR EXISTS (SELECT 1", from, "(",
-                             left_nulls, ")", may_equal, ") THEN NULL ELSE false END)");
+  const std::string is_unknown =
+      has_aggregate
+          ? StrCat("len(list_transform([row(row(", StrJoin(left, ", "), "), ARRAY(SELECT row(",
+                   StrJoin(right, ", "), ")", from, "true))], lambda o : list_filter(o[2], ",
+                   "lambda r : true", may_equal_element, "))[1]) > 0")
+          : StrCat("EXISTS (SELECT 1", from, "(", right_nulls, ")", may_equal,
+                   ") OR EXISTS (SELECT 1", from, "(", left_nulls, ")", may_equal, ")");
+  return StrCat("(CASE WHEN ", is_in, " THEN true WHEN ", is_unknown, " THEN NULL ELSE false END)");
 }
 
 }  // namespace
@@ -141,9 +149,8 @@ absl::StatusOr<Expression> Translator::TranslateSubLink(const PgQuery__SubLink& 
   const std::string_view op =
       link.n_oper_name == 0 ? std::string_view("=") : LastName(link.n_oper_name, link.oper_name);
   if (is_row && op == (is_any ? "=" : "<>")) {
-    // An aggregate of this query cannot be looked at in another one.
-    const bool only_truth = tests_aggregate || (is_any && truths_.contains(&link));
-    result.sql = RowIsIn(left, right, query.sql, only_truth);
+    const bool only_truth = is_any && truths_.contains(&link);
+    result.sql = RowIsIn(left, right, query.sql, only_truth, tests_aggregate);
     result.sql = is_any ? result.sql : StrCat("(NOT ", result.sql, ")");
     return result;
   }

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "sql/general/function_rules.h"
 #include "sql/general/time_format.h"
+#include "sql/limits/limits.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -110,9 +111,7 @@ absl::Status ToChar(const RunContext& run, Arguments arguments, ColumnVector* re
 
 // Months, then days, both on the session's clocks; then the time.
 template <int kSign>
-absl::Status AddInterval(const RunContext& run, Arguments arguments, ColumnVector* result) {
-  int64_t time = arguments[0].int64_value();
-  const Interval interval = UnpackInterval(arguments[1].int128_value());
+absl::StatusOr<int64_t> Shifted(const RunContext& run, int64_t time, const Interval& interval) {
   for (const Interval step :
        {Interval{.months = interval.months}, Interval{.days = interval.days}}) {
     if (IsInfiniteTime(time) || step == Interval()) continue;
@@ -131,10 +130,33 @@ absl::Status AddInterval(const RunContext& run, Arguments arguments, ColumnVecto
     VARVE_ASSIGN_OR_RETURN(local, CheckedTimestamp(local + int128_t{day - today} * kMicrosPerDay));
     time = local - run.format.time_zone.OffsetOfLocal(local) * kMicrosPerSecond;
   }
-  if (!IsInfiniteTime(time)) {
-    VARVE_ASSIGN_OR_RETURN(time, CheckedTimestamp(time + int128_t{kSign} * interval.micros));
-  }
+  return IsInfiniteTime(time) ? time : CheckedTimestamp(time + int128_t{kSign} * interval.micros);
+}
+
+template <int kSign>
+absl::Status AddInterval(const RunContext& run, Arguments arguments, ColumnVector* result) {
+  VARVE_ASSIGN_OR_RETURN(
+      const int64_t time,
+      Shifted<kSign>(run, arguments[0].int64_value(), UnpackInterval(arguments[1].int128_value())));
   result->AppendInt64(time);
+  return absl::OkStatus();
+}
+
+absl::Status SeriesInZone(const RunContext& run, Arguments arguments, ColumnVector* result) {
+  const Interval step = UnpackInterval(arguments[2].int128_value());
+  const int128_t length = (int128_t{step.months} * 30 + step.days) * kMicrosPerDay + step.micros;
+  if (length == 0)
+    return MakeError(sqlstate::kInvalidParameterValue, "step size cannot equal zero");
+  const int64_t last = arguments[1].int64_value();
+  const FormatSettings utc;
+  std::string times;
+  for (int64_t time = arguments[0].int64_value(); length > 0 ? time <= last : time >= last;) {
+    VARVE_RETURN_IF_ERROR(CheckLimit(times.size(), kMaxSeriesBytes, "bytes in a series of times"));
+    times += times.empty() ? "\"" : "\",\"";
+    AppendValueText({kTimestampTzOid}, Datum::Int64(time), utc, &times);
+    VARVE_ASSIGN_OR_RETURN(time, Shifted<1>(run, time, step));
+  }
+  result->AppendBytes(StrCat("{", times, times.empty() ? "}" : "\"}"));
   return absl::OkStatus();
 }
 
@@ -217,6 +239,8 @@ constexpr auto kTimeRules = std::to_array<FunctionRule>({
      true},
     {"timestamptz_mi_interval", "zv", kTimestampTzOid, "", kMonthsFirst, AddInterval<-1>, true,
      true},
+    {"generate_series in a zone", "zzv", kTimestampTzOid, "", "days follow the session's clocks",
+     SeriesInZone, true, true, true},
     {"timestamp_mi", "zz", kIntervalOid, "", kEqualDays, SubtractTimes},
     {"timestamp_mi", "ss", kIntervalOid, "", kEqualDays, SubtractTimes},
     {"timezone", "tz", kTimestampOid, "", kZoneNames, AtTimeZone<true>},

@@ -64,10 +64,6 @@ struct TranslatedQuery {
 // " ASC NULLS LAST": always said, as both have defaults of their own.
 std::string_view Direction(const PgQuery__SortBy& sort);
 
-// The function (called_functions.h) that makes the text of a row of the texts in it:
-// (1,abc,"a b",).
-int64_t RecordFunction();
-
 class Translator {
  public:
   Translator(const QueryNames& names, std::span<const Oid> parameter_types);
@@ -111,6 +107,7 @@ class Translator {
                                                        Scope* scope, Wanted wanted);
   absl::Status AddStar(const PgQuery__ColumnRef& star, Scope* scope, std::vector<Output>* outputs);
   absl::StatusOr<std::string> TranslateGroups(const PgQuery__SelectStmt& select, Scope* scope);
+  absl::Status NameGroups(bool has_sets, Scope* scope);
   absl::StatusOr<std::string> TranslateGroup(const PgQuery__Node& node,
                                              const PgQuery__SelectStmt& select, Scope* scope);
   // ORDER BY, LIMIT and OFFSET. `by_place`: the query is a set operation, of which only the outputs
@@ -183,7 +180,9 @@ class Translator {
   Expression ReferenceTo(const ScopeColumn& column, const Scope& at, Scope* scope,
                          const PgQuery__ColumnRef* reference);
   absl::Status UnknownColumn(const PgQuery__ColumnRef& column, const Scope& scope);
-  absl::StatusOr<Expression> RowOf(const ScopeRelation& relation);
+  absl::StatusOr<Expression> RowOf(std::span<const Expression> fields, int32_t location);
+  // The row of a relation is NULL where an outer join has none.
+  Expression UnlessPadded(const ScopeRelation& relation, Expression row);
   absl::StatusOr<std::string> AsShown(Expression value);
 
   // --- operator_translation.cc, calculation_translation.cc
@@ -235,12 +234,10 @@ class Translator {
   absl::StatusOr<std::optional<Expression>> FinishJson(Expression json, bool is_binary);
   absl::StatusOr<std::optional<Expression>> SearchArray(std::string_view name, Expression array,
                                                         Expression wanted);
-  absl::StatusOr<std::optional<Expression>> CallWithNumeric(std::string_view name,
-                                                            std::vector<Expression>* arguments);
   absl::StatusOr<std::optional<Expression>> CallSystem(std::string_view name,
                                                        std::vector<Expression>* arguments);
   absl::StatusOr<std::optional<Expression>> CallDuckDb(std::string_view name,
-                                                       std::vector<Expression>* arguments,
+                                                       std::vector<Expression> arguments,
                                                        int32_t location);
 
   absl::StatusOr<Expression> CoerceTo(Expression expression, const PgType& type,
@@ -263,6 +260,9 @@ class Translator {
   int expression_depth_ = 0;
   absl::flat_hash_set<const PgQuery__SubLink*> truths_;
   bool is_in_condition_ = false;  // of WHERE or ON, outside its subqueries
+  bool has_loose_row_ = false;    // see Expression::has_loose_field
+  bool needs_row_marks_ = false;  // by UnlessPadded
+  bool marks_rows_ = false;       // each relation has a column is_there
 };
 
 }  // namespace varve::sql

@@ -18,8 +18,9 @@ inline constexpr size_t kMaxTokens = 10'000'000;
 inline constexpr size_t kMaxJoinedRelations = 256;
 inline constexpr size_t kMaxWithQueries = 1'000;
 inline constexpr size_t kMaxViewReferences = 2'000;
-inline constexpr size_t kMaxListEntries = 10'000;   // of SELECT, GROUP BY, ORDER BY or a row
-inline constexpr size_t kMaxFactorDigits = 10'000;  // of a numeric that is multiplied or divided
+inline constexpr size_t kMaxListEntries = 10'000;     // of SELECT, GROUP BY, ORDER BY or a row
+inline constexpr size_t kMaxSeriesBytes = 256 << 20;  // of generate_series outside UTC, as text
+inline constexpr size_t kMaxFactorDigits = 10'000;    // of a numeric that is multiplied or divided
 inline constexpr size_t kMaxValueBytes = size_t{1} << 30;
 
 // 54001, with the cause.

@@ -7,13 +7,11 @@
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "base/datum.h"
 
 namespace varve::sql {
 
@@ -33,8 +31,5 @@ inline constexpr size_t kMaxDimensions = 6;
 // Errors: 22P02 (`malformed array literal: "…"` with a detail), 54000.
 absl::Status ParseArray(std::string_view text, ArrayValue* array);
 void AppendArray(const ArrayValue& array, std::string* out);
-
-// (1,,"a b") of a row's fields, which are texts or NULL.
-std::string RecordText(std::span<const Datum> fields);
 
 }  // namespace varve::sql

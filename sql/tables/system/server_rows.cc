@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/strings.h"
+#include "sql/settings/settings.h"
 #include "sql/tables/system/databases.h"
 #include "sql/tables/system/grant_rows.h"
 #include "sql/tables/system/roles.h"
@@ -26,23 +27,21 @@ struct Quantity {
 
 // pg_settings has timeouts and sizes as numbers of a fixed unit, where SHOW says "90s" or "4MB".
 std::optional<Quantity> QuantityOf(const SystemSetting& setting) {
-  constexpr auto kTimes = std::to_array<Quantity>(
-      {{1, "ms"}, {1'000, "s"}, {60'000, "min"}, {3'600'000, "h"}, {86'400'000, "d"}});
   constexpr auto kSizes =
       std::to_array<Quantity>({{1, "kB"}, {1 << 10, "MB"}, {1 << 20, "GB"}, {1 << 30, "TB"}});
-  const bool is_time =
-      setting.name.ends_with("_timeout") && setting.name.find('.') == std::string::npos;
+  if (setting.name.ends_with("_timeout") && setting.name.find('.') == std::string::npos) {
+    return Quantity{absl::ToInt64Milliseconds(DurationOfSetting(setting.value)), "ms"};
+  }
   const bool is_in_pages = setting.name == "temp_buffers";
-  if (!is_time && !is_in_pages && setting.name != "work_mem") return std::nullopt;
+  if (!is_in_pages && setting.name != "work_mem") return std::nullopt;
   const std::string_view text = setting.value;
   const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
   const std::optional<int32_t> number = ParseNumber<int32_t>(text.substr(0, digits));
   if (!number.has_value()) return std::nullopt;
-  const std::span<const Quantity> units = is_time ? std::span<const Quantity>(kTimes) : kSizes;
-  const std::string_view base = is_in_pages ? "8kB" : units.front().unit;
+  const std::string_view base = is_in_pages ? "8kB" : kSizes.front().unit;
   if (digits == text.size()) return Quantity{*number, base};
-  const auto unit = std::ranges::find(units, Trimmed(text.substr(digits)), &Quantity::unit);
-  if (unit == units.end()) return std::nullopt;
+  const auto* const unit = std::ranges::find(kSizes, Trimmed(text.substr(digits)), &Quantity::unit);
+  if (unit == kSizes.end()) return std::nullopt;
   return Quantity{*number * unit->amount / (is_in_pages ? 8 : 1), base};
 }
 

@@ -92,6 +92,73 @@ class RightOrRefusedTest(ComparedTest):
             @ -1.1::float4; power(0::float8, -1); power(-2::float8, 0.5); exp(1000::float8); 2 ^ 10
             var_pop(x) FROM (VALUES ('inf'::float8), (1)) AS v(x); substr('abc', 2, -1)""")
 
+    def test_numerics_have_all_their_digits(self):
+        rng = random.Random(1)
+
+        def number():
+            if rng.random() < 0.15:
+                return f"'{rng.choice('0 1 1.0 10 0.1 100 0.5 0.9 1.1 -1 -2 NaN inf -inf'.split())}'::numeric"
+            whole, fraction = (str(rng.getrandbits(rng.choice(bits))) for bits in ([1, 4, 16, 80], [4, 16, 70]))
+            return f"({rng.choice(['', '', '-'])}{whole}.{'0' * rng.choice([0, 0, 3, 12])}{fraction})"
+
+        forms = ["{} / {}", "{} % {}", "{} * {}", "div({}, {})", "sqrt({})", "round({0}, {2})", "trunc({0}, {2})",
+                 "floor({0}), ceil({0}), sign({0}), abs({0}), -{0}", "exp({})", "ln({})", "log({})", "log({}, {})",
+                 "power({}, {})", "{0} ^ {2}", "{0} ^ ({2} + 0.3)"]
+        self.select([rng.choice(forms).format(number(), number(), rng.randint(-9, 20)) for _ in range(600)])
+        self.select("""log(2, 8); 100 ^ 0.5; 0.05 ^ 9; 10.0 ^ 2147483647; 10.0 ^ -2147483648; exp(-10000.0)
+            1.000000000123 ^ -2147483648; pg_typeof(power(2, 3)), pg_typeof(2 ^ 0.5), pg_typeof(ln(2))""")
+
+    def test_equal_values_that_are_written_differently(self):
+        self.agree("CREATE TABLE n (i int, x numeric, v interval, t text)",
+                   "INSERT INTO n VALUES (1, 1.0, '1 day', 'a'), (2, 1.00, '24 hours', 'a'), (3, 2, '2 days', 'b'), "
+                   "(4, NULL, NULL, NULL)")
+        self.select("""x::float8, count(*), grouping(x) FROM n GROUP BY ROLLUP (x) ORDER BY 3, 1
+            x::float8, extract(epoch FROM v), t, count(*) FROM n GROUP BY CUBE (x, v, t) ORDER BY 1, 2, 3, 4
+            (x + i)::float8, x::float8, count(*) FROM n GROUP BY x, x + i ORDER BY 1
+            (x + 1)::float8, count(*) FROM n GROUP BY x, x + 1 ORDER BY 1
+            x::text, count(*), grouping(x::text, x) FROM n GROUP BY ROLLUP (x::text, x) ORDER BY 1, 3
+            count(*) FROM (SELECT (SELECT x FROM n m WHERE m.i = n.i) FROM n GROUP BY 1) AS q
+            count(DISTINCT (x, t)), count(DISTINCT ROW(v)) FROM n; count(DISTINCT a) FROM (SELECT x, v FROM n) AS a
+            count(*) FROM (SELECT x, v FROM n) AS a JOIN (SELECT x, v FROM n) AS b ON a = b
+            count(DISTINCT r) FROM (SELECT ROW(i, t) AS r FROM n) AS s
+            (x, v) IS DISTINCT FROM (1, interval '1 day') FROM n ORDER BY i
+            * FROM (WITH RECURSIVE r(x) AS (SELECT 1.0 UNION SELECT x + 1 FROM r WHERE x < 3) TABLE r) AS s""")
+        for statement in ("WITH RECURSIVE r(x) AS (SELECT 1.0 UNION SELECT n.x FROM r, n) TABLE r",
+                          "SELECT count(DISTINCT r) FROM (SELECT ROW(x, t) AS r FROM n) AS s"):
+            self.assertEqual(self.sql(statement), "0A000", statement)
+
+    def test_rows_with_nulls(self):
+        self.agree("CREATE TABLE a (i int, t text)",
+                   """INSERT INTO a VALUES (1, NULL), (2, 'x"y,'), (3, ''), (NULL, NULL)""")
+        self.select("""a IS NULL, a IS NOT NULL, (i, t) IS NULL, ROW(ROW(i)) IS NULL, (t, ROW(t)) FROM a ORDER BY i
+            r IS NULL, r IS NOT NULL FROM (SELECT i, (i, t) AS r FROM a) AS s ORDER BY i
+            b, b IS NULL, row_to_json(b) FROM a LEFT JOIN a b ON b.i = a.i + 1 ORDER BY a.i
+            count(b), count(DISTINCT b), count(a) FROM a FULL JOIN (SELECT i / 2.0 AS m FROM a) AS b ON a.i = b.m
+            (t, max(i)) NOT IN (SELECT 'x'::text, NULL::int), (t, max(i)) IN (SELECT '', 3) FROM a GROUP BY t ORDER BY t
+            t FROM a GROUP BY t HAVING (t, max(i)) NOT IN (SELECT t, i FROM a WHERE i = 3) ORDER BY 1""")
+
+    def test_series_follow_the_clocks_of_the_session(self):
+        self.agree("SET TimeZone = 'Europe/Berlin'")
+        self.select([f"generate_series(timestamptz '{first}', '{last}', '{step}')" for first, last, step in (
+            ("2026-03-27 02:30", "2026-04-01", "1 day"), ("2026-10-25 00:30", "2026-10-25 04:00", "1 hour"),
+            ("2026-10-31", "2026-01-01", "-1 month"), ("2026-10-31", "2026-01-01", "1 month"),
+            ("2026-10-24", "2026-10-27", "1 day 1 hour"), ("2026-10-24", "2026-10-27", "0"))])
+        self.select("current_timestamp(0) = now()::timestamptz(0), localtimestamp(2) = now()::timestamp(2)")
+
+    def test_edges_of_words(self):
+        rng = random.Random(1)
+        parts = [r"\m", r"\M", r"\m", r"\M", "a", "b", " ", ".", r"\w+", "[ab]", "[^a]", "b?", "(a|b )", "(?:a|bb)*",
+                 r"(\Mb| )+", "|", "[[:<:]]", "[[:>:]]"]
+        answered = 0
+        for _ in range(600):
+            pattern = "".join(rng.choices(parts, k=rng.randint(1, 4)))
+            statement = f"SELECT t ~ '{pattern}' FROM unnest('{{a,ab,a b,b a.,\" a \",bb ab}}'::text[]) AS t"
+            if self.sql(statement) != "0A000":
+                answered += self.agree(statement) * (r"\m" in pattern or r"\M" in pattern)
+        self.assertGreater(answered, 30)
+        self.select(r"""'a bar' ~ '\m(foo|ba[rz])s?\M'; 'a\m' ~ 'a\\m'; 'a b' ~ '(?i)\m(?:A|B)\M'; 'é.' ~ '***=é.'""")
+        self.assertEqual(self.sql(r"SELECT 'foo bar' ~ 'o\m'"), "0A000")
+
     def test_arrays(self):
         arrays = ["NULL::int[]", "'{}'::int[]", "'{5,5}'::int[]", "'{4,NULL}'::int[]", "ARRAY[5, NULL]", "ARRAY[4, 6]"]
         self.select([", ".join(f"{left} {op} {word} ({array})" for op in ("=", "<>", "<") for word in ("ANY", "ALL"))
