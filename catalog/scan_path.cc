@@ -92,7 +92,7 @@ Coverage CoverageOf(const RelationColumns* columns, const HandleRange& range) {
 
 // Versions from which on a scan of part of a pack is long: the row store takes as long for a few of
 // those as the tiers for decoding the pack once, and they then answer in a fiftieth of the time.
-constexpr uint64_t kLongScan = 256;
+constexpr uint64_t kLongScan = 64;
 
 uint64_t ColumnarRowsOf(const CatalogState& state, RelationId relation) {
   const RelationColumns* const columns = state.columnar->Find(relation);

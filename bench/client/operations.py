@@ -55,11 +55,11 @@ def read_files(run: Comparison) -> None:
     listed("newest snapshot", 201, lambda _: NEWEST_SNAPSHOT)
     listed("file list, small table", 101, lambda n: file_lists.by_integer(SMALL, 200_000 + n))
     run.time("SQL: all statements of one read", 101, lambda catalog, n: clients[catalog].read(200_000 + n))
-    listed("pruned file list", 15, lambda n: file_lists.by_integer(BIG, 200_000 + n))
+    listed("pruned file list", 41, lambda n: file_lists.by_integer(BIG, 200_000 + n))
     listed("pruned file list, in the past", 15, lambda n: file_lists.by_integer(BIG, 200_000 + n, 5000))
     listed("pruned file list, by IN", 5, lambda n: file_lists.by_membership(BIG, 200_000 + n))
     listed("pruned file list, by a timestamp", 5, lambda n: file_lists.by_timestamp(BIG, f"2020-01-02 03:2{n}:00"))
-    listed("pruned file list, by a text", 15, lambda n: file_lists.by_text(BIG, f"key-{200 + n:08}"))
+    listed("pruned file list, by a text", 41, lambda n: file_lists.by_text(BIG, f"key-{200 + n:08}"))
 
 
 def read_files_otherwise(run: Comparison) -> None:
@@ -72,7 +72,7 @@ def read_files_otherwise(run: Comparison) -> None:
             varve.connection.run("CREATE USER boss SUPERUSER PASSWORD 'secret'; CREATE USER ann PASSWORD 'secret'; "
                                  "GRANT SELECT ON main.big TO ann")
         clients = {catalog: catalog.new_client(login if catalog is varve else "") for catalog in run.catalogs}
-        run.time(f"SQL: pruned file list, {label}", 15,
+        run.time(f"SQL: pruned file list, {label}", 41,
                  lambda catalog, n: clients[catalog].query(file_lists.by_integer(BIG, 200_000 + n)))
 
 

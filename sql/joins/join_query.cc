@@ -51,6 +51,7 @@ class Joiner {
     for (const JoinPlan::Order& order : plan.order) {
       sort_keys_.emplace_back(PhysicalOf(order.expression.type));
     }
+    if (IsInOrderOfFirstSource()) sort_keys_.clear();
   }
 
   absl::Status Run() && {
@@ -73,7 +74,7 @@ class Joiner {
     }
     std::vector<uint32_t>& order = result_.order;
     const auto precedes = [&](uint32_t a, uint32_t b) { return Precedes(a, b); };
-    if (!plan_.order.empty() && !std::ranges::is_sorted(order, precedes)) {
+    if (!sort_keys_.empty() && !std::ranges::is_sorted(order, precedes)) {
       std::ranges::stable_sort(order, precedes);
     }
     order.erase(order.begin(), order.begin() + std::min<int64_t>(offset, std::ssize(order)));
@@ -82,6 +83,16 @@ class Joiner {
   }
 
  private:
+  // Whether ORDER BY asks for the order in which the rows are made anyway.
+  bool IsInOrderOfFirstSource() const {
+    if (plan_.order.size() != 1 || plan_.order.front().descending) return false;
+    const JoinExpression& by = plan_.order.front().expression;
+    if (!IsStoredColumn(by) || by.column.source != 0) return false;
+    const ColumnVector& keys = result_.sources.front().column(by.column.column);
+    return keys.type() == PhysicalType::kInt64 && std::ranges::count(keys.nulls(), 1) == 0 &&
+           std::ranges::is_sorted(keys.int64s());
+  }
+
   bool AllHold(const std::vector<JoinExpression>& conditions) {
     return std::ranges::all_of(
         conditions, [&](const JoinExpression& condition) { return evaluator_.IsTrue(condition); });
@@ -171,10 +182,6 @@ class Joiner {
       const ColumnVector& keys = sort_keys_[i];
       const JoinPlan::Order& by = plan_.order[i];
       if (keys.is_null(a) != keys.is_null(b)) return keys.is_null(a) == by.nulls_first;
-      if (keys.type() == PhysicalType::kInt64 && !keys.is_null(a)) {
-        if (keys.int64s()[a] == keys.int64s()[b]) continue;
-        return (keys.int64s()[a] < keys.int64s()[b]) != by.descending;
-      }
       const ValueOrder order = OrderOfValues(by.expression.type.oid, keys.at(a), keys.at(b));
       if (order == ValueOrder::kLess || order == ValueOrder::kGreater) {
         return (order == ValueOrder::kLess) != by.descending;
@@ -211,6 +218,7 @@ class JoinedReader : public BatchReader {
     size_t numbered_source = kNoSource;  // neighboring columns are mostly of one source
     std::vector<uint32_t> numbers;
     bool has_gaps = false;
+    bool is_range = false;
     for (size_t i = 0; i < outputs_.size(); ++i) {
       const auto [source, column] = outputs_[i];
       ColumnVector& values = batch->mutable_column(i);
@@ -224,12 +232,17 @@ class JoinedReader : public BatchReader {
           numbers[r] = rows_.numbers[rows[r] * rows_.sources.size() + source];
         }
         has_gaps = std::ranges::count(numbers, kNoPartner) > 0;
+        const auto jumps = [](uint32_t a, uint32_t b) { return b != a + 1; };
+        is_range = count > 0 && std::ranges::adjacent_find(numbers, jumps) == numbers.end();
       }
-      if (!has_gaps) {
-        values.AppendSelected(rows_.sources[source].column(column), numbers);
-        continue;
+      const SourceRows& from = rows_.sources[source];
+      if (has_gaps) {
+        for (const uint32_t number : numbers) values.Append(from.at(column, number));
+      } else if (is_range) {
+        values.AppendRange(from.column(column), numbers.front(), count);
+      } else {
+        values.AppendSelected(from.column(column), numbers);
       }
-      for (const uint32_t number : numbers) values.Append(rows_.sources[source].at(column, number));
     }
     batch->SetNumRows(count);
     next_ += count;
