@@ -486,10 +486,11 @@ bool ComparesRowTexts(std::string_view sql) {
 }
 
 absl::StatusOr<std::string> SortingOf(const Expression& value) {
-  if (value.type.oid != kRecordOid) return OrderOf(value);
+  const Oid type = value.type.oid;
+  if ((IsArrayType(type) ? FindPgType(type)->element : type) != kRecordOid) return OrderOf(value);
   if (!value.row_order.empty()) return value.row_order;
   return ErrorAt(value.location, sqlstate::kFeatureNotSupported,
-                 "ordering by a row of a subquery is not supported", "List its fields.");
+                 "ordering of rows is not supported here", "List its fields.");
 }
 
 absl::StatusOr<Expression> Coerce(Expression expression, const PgType& to, CastContext cast,

@@ -475,12 +475,13 @@ absl::StatusOr<Expression> Translator::TranslateNode(const PgQuery__Node& node, 
         Combine(argument, &result);
         StrAppend(&list, list.empty() ? "" : ", ", argument.sql);
       }
-      if (Expression element = arguments[0]; !is_coalesce && OrderOf(element) != element.sql) {
-        element.sql = "a.x";
-        result.sql = StrCat("(SELECT arg_", is_greatest ? "max" : "min", "(a.x, ", OrderOf(element),
+      result.sql = StrCat(name, "(", list, ")");
+      if (is_coalesce) return result;
+      const Expression element = {.sql = "a.x", .type = result.type, .form = result.form};
+      VARVE_ASSIGN_OR_RETURN(const std::string key, SortingOf(element));
+      if (key != element.sql) {
+        result.sql = StrCat("(SELECT arg_", is_greatest ? "max" : "min", "(a.x, ", key,
                             ") FROM unnest([", list, "]) AS a(x))");
-      } else {
-        result.sql = StrCat(name, "(", list, ")");
       }
       return result;
     }

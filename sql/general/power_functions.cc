@@ -138,8 +138,9 @@ absl::Status FloatPower(const RunContext& /*run*/, std::span<const Datum> argume
                         ColumnVector* result) {
   const double base = arguments.size() == 2 ? arguments[0].float64_value() : 1;
   const double power = arguments.back().float64_value();
-  if (base == 0 ? power < 0 : base < 0 && power > std::floor(power))
+  if (base == 0 ? power < 0 : base < 0 && power > std::floor(power)) {
     return UndefinedPower(base == 0);
+  }
   const double value = arguments.size() == 2 ? std::pow(base, power) : std::exp(power);
   if (std::isinf(value) && std::isfinite(base) && std::isfinite(power)) {
     return MakeError(sqlstate::kNumericValueOutOfRange, "value out of range: overflow");

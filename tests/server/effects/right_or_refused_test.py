@@ -233,6 +233,7 @@ class RightOrRefusedTest(ComparedTest):
                 "SELECT to_number('123,000', '999G')", "SELECT json_object('{a}', '{1}')", "SELECT to_json(ROW(1, 2))",
                 "SELECT unnest('{{a},{b}}'::text[])", "SELECT ('[0:1]={a,b}'::text[])[1]",
                 "SELECT regexp_match('ll', '(l*){1,1}?(.*)')", "SELECT regexp_match('a', 'a b', 'x')",
+                "SELECT greatest(ROW(9), ROW(10))", "SELECT ARRAY[ROW(a)] FROM t ORDER BY 1",
                 "SELECT 1 AS x, a FROM t GROUP BY GROUPING SETS (1, 2)",
                 "SELECT a AS x, a AS y FROM t GROUP BY x, ROLLUP (y)",
                 "SELECT DISTINCT ON (a) a, generate_series(1, 3) FROM t ORDER BY a",
