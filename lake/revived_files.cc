@@ -281,7 +281,7 @@ absl::StatusOr<RevivedFiles> ReviveFiles(const ReadView& latest, SnapshotId snap
 }
 
 absl::Status WithNeededCut(absl::Status refusal, const NeededCut& cut) {
-  refusal.SetPayload(kNeededCutPayload, absl::Cord(StrCat(cut.table, " ", cut.snapshot)));
+  refusal.SetPayload(kNeededCutPayload, absl::Cord(ToAbsl(StrCat(cut.table, " ", cut.snapshot))));
   return refusal;
 }
 
