@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "sql/limits/duration_setting.h"
 
 namespace varve::sql {
 
@@ -26,11 +27,6 @@ struct SettingInfo {
   std::string description;
 };
 
-// "30s", "5 min", "1500": what settings of durations look like; without a unit they are
-// milliseconds. Zero for anything else.
-absl::Duration DurationOfSetting(std::string_view value);
-// The reverse, as SHOW gives it: in the largest unit that divides it.
-std::string SettingOfDuration(absl::Duration duration);
 // Checks the value of a setting that is a duration. Errors: 22023.
 absl::StatusOr<absl::Duration> ParseDurationSetting(std::string_view name, std::string_view value);
 

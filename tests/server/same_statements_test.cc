@@ -261,7 +261,7 @@ TEST(SameStatementsTest, NamesOfTimeZones) {
       "SELECT t AT TIME ZONE 'UTC+3', t AT TIME ZONE 'PST', t AT TIME ZONE 'cet', t AT TIME ZONE "
       "'+05:30', t AT TIME ZONE '-3', t AT TIME ZONE 'Europe/Berlin', t AT TIME ZONE "
       "'america/new_york', t AT TIME ZONE 'UTC', t AT TIME ZONE 'Etc/GMT+3', t AT TIME ZONE "
-      "'EST5EDT' FROM (VALUES (timestamptz '2026-07-01 12:00+00'), ('infinity'), (NULL), "
+      "'Etc/GMT0' FROM (VALUES (timestamptz '2026-07-01 12:00+00'), ('infinity'), (NULL), "
       "('1800-01-01')) v(t)",
       "SELECT t AT TIME ZONE 'UTC+3', t AT TIME ZONE 'Europe/Berlin' FROM (VALUES (timestamp "
       "'2026-03-29 02:30'), ('2026-10-25 02:30'), ('-infinity')) v(t)",

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/strings.h"
-#include "sql/settings/settings.h"
+#include "sql/limits/duration_setting.h"
 #include "sql/tables/system/databases.h"
 #include "sql/tables/system/grant_rows.h"
 #include "sql/tables/system/roles.h"

@@ -1,5 +1,6 @@
 """Expressions give PostgreSQL's text or error, and the rare forms are refused with 0A000."""
 
+import decimal
 import itertools
 import random
 
@@ -31,6 +32,12 @@ class RightOrRefusedTest(ComparedTest):
             answered += isinstance(ours, list)
         return answered
 
+    def refuse_as_version_15(self, statement, sqlstate):
+        """For what later versions of PostgreSQL answer, or refuse with another code."""
+        self.assertEqual(self.sql(statement), sqlstate, statement)
+        if self.peer.connection.server_version < 160000:
+            self.agree(statement)
+
     def select(self, expressions):
         """They are separated by line breaks or semicolons, unless they come as a list."""
         if isinstance(expressions, str):
@@ -57,7 +64,12 @@ class RightOrRefusedTest(ComparedTest):
                                        for unit in (*UNITS, "isoyear", "dow", "isodow", "doy", "epoch")),
                              ", ".join(f"{value} {op} interval '{step}'" for op in "+-"
                                        for step in ("1 mon -1 sec", "-1 day 3 hours", "11 mons 1 day")),
-                             f"{value} - {kind} '2026-01-01'", f"to_json({value}), to_json(ARRAY[{value}])"])
+                             f"to_json({value}), to_json(ARRAY[{value}])"])
+                difference = f"SELECT {value} - {kind} '2026-01-01'"
+                if "infinity" in time:
+                    self.refuse_as_version_15(difference, "22008")
+                else:
+                    self.agree(difference)
         self.select("""date '0044-03-15 (BC)'; extract(year FROM date '2020-08-11 BC'); extract(day FROM time '1:02')
             make_date(-44, 3, 15); make_date(0, 3, 15); make_timestamp(-44, 3, 15, 1, 2, 3); date_trunc('x', now())
             extract(timezone_hour FROM timestamptz '2026-07-01'); extract(epoch FROM date '1969-01-01')
@@ -103,10 +115,26 @@ class RightOrRefusedTest(ComparedTest):
 
         forms = ["{} / {}", "{} % {}", "{} * {}", "div({}, {})", "sqrt({})", "round({0}, {2})", "trunc({0}, {2})",
                  "floor({0}), ceil({0}), sign({0}), abs({0}), -{0}", "exp({})", "ln({})", "log({})", "log({}, {})",
-                 "power({}, {})", "{0} ^ {2}", "{0} ^ ({2} + 0.3)"]
-        self.select([rng.choice(forms).format(number(), number(), rng.randint(-9, 20)) for _ in range(600)])
-        self.select("""log(2, 8); 100 ^ 0.5; 0.05 ^ 9; 10.0 ^ 2147483647; 10.0 ^ -2147483648; exp(-10000.0)
-            1.000000000123 ^ -2147483648; pg_typeof(power(2, 3)), pg_typeof(2 ^ 0.5), pg_typeof(ln(2))""")
+                 "{0} ^ ({2} + 0.3)"]
+        powers = ["100 ^ 0.5", "0.05 ^ 9", "10.0 ^ 2147483647", "10.0 ^ -2147483648", "1.000000000123 ^ -2147483648"]
+
+        def draw(choices):
+            return rng.choice(choices).format(number(), number(), rng.randint(-9, 20))
+
+        self.select([draw(forms) for _ in range(520)])
+        self.select("log(2, 8); exp(-10000.0); pg_typeof(power(2, 3)), pg_typeof(2 ^ 0.5), pg_typeof(ln(2))")
+        for power in powers + [draw(["power({}, {})", "{0} ^ {2}"]) for _ in range(80)]:
+            self.agree_on_power(f"SELECT {power}")
+
+    def agree_on_power(self, statement):
+        """PostgreSQL 16 changed the scale of a whole power. Against it, the digits that both servers give count."""
+        answers = [self.sql(statement), self.peer(statement)]
+        if self.peer.connection.server_version < 160000 or answers[0] == answers[1] or str in map(type, answers):
+            self.assertEqual(*answers, statement)
+            return
+        ours, theirs = (decimal.Decimal(rows[0][0]) for rows in answers)
+        last_digit = decimal.Decimal(1).scaleb(max(ours.as_tuple().exponent, theirs.as_tuple().exponent))
+        self.assertLessEqual(abs(ours - theirs), last_digit, statement)
 
     def test_equal_values_that_are_written_differently(self):
         self.agree("CREATE TABLE n (i int, x numeric, v interval, t text)",
@@ -180,8 +208,10 @@ class RightOrRefusedTest(ComparedTest):
         for kind in ("json", "jsonb"):
             self.select([f"{DOCUMENT}::{kind} {step}" for step in steps])
             self.select([call.format(kind, value) for value in values for call in (
-                "to_{}({})", "{}_build_array({}, 1)", "{}_build_object('key', {}, 'a', 2)", "{}_build_object({}, 1)",
+                "to_{}({})", "{}_build_array({}, 1)", "{}_build_object('key', {}, 'a', 2)",
                 "{0}_typeof(to_{0}({1}))", "{0}_array_length(to_{0}({1}))", "{}_agg({})")])
+            self.select([f"{kind}_build_object({key}, 1)" for key in values if key != "NULL::int"])
+            self.refuse_as_version_15(f"SELECT {kind}_build_object(NULL::int, 1)", "22023")
             self.select(f"""{kind}_build_object('a'); {kind}_extract_path_text({DOCUMENT}, 'a', 'b')
                 to_{kind}(v) FROM (VALUES (1, 'x')) AS v("long ""name", b); {kind}_agg(v) FROM (VALUES (1), (2)) v""")
         parts = ["""'{"b": 1, "aa": 2}'""", """'{"b": 3}'""", "'[1]'", "'[]'", "'{}'", "'null'"]
