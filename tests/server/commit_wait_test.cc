@@ -159,6 +159,7 @@ TEST_F(CommitWaitTest, AServerEndsThoughClientsWait) {
   server_.reset();
   for (const PqConnection& client : clients) {
     Answer(client);
+    Execute(client, "SELECT 1");  // a client that still got an answer notices only now
     EXPECT_EQ(PQstatus(client.get()), CONNECTION_BAD);
   }
 }
