@@ -28,9 +28,11 @@ constexpr std::chrono::milliseconds kBetweenInterrupts(300);
 Terminal::Terminal(std::vector<std::string> arguments,
                    const std::vector<std::pair<std::string, std::string>>& environment) {
   arguments.insert(arguments.begin(), VARVE_BINARY_PATH);
-  const char* const path = std::getenv("PATH");
-  std::vector<std::string> variables = {"TERM=xterm", "AWS_EC2_METADATA_DISABLED=true",
-                                        StrCat("PATH=", path == nullptr ? "" : path)};
+  std::vector<std::string> variables = {"TERM=xterm", "AWS_EC2_METADATA_DISABLED=true"};
+  for (const char* name :
+       {"PATH", "ASAN_OPTIONS", "LSAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS"}) {
+    if (const char* const value = std::getenv(name)) variables.push_back(StrCat(name, "=", value));
+  }
   for (const auto& [name, value] : environment) {
     variables.push_back(StrCat(name, "=", value));
   }
