@@ -5,14 +5,16 @@
 #include <cstdint>
 #include <new>
 
-#if defined(__SANITIZE_ADDRESS__)
+#include "absl/base/config.h"
+
+#if defined(ABSL_HAVE_ADDRESS_SANITIZER)
 #include <sanitizer/asan_interface.h>
 #endif
 
 namespace varve {
 namespace {
 
-#if defined(__SANITIZE_ADDRESS__)
+#if defined(ABSL_HAVE_ADDRESS_SANITIZER)
 // The shadow has one byte per 8 bytes: threads that unpoison neighbouring allocations must not
 // share one.
 constexpr size_t kMinAlignment = 8;

@@ -11,9 +11,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/base/config.h"
 #include "tests/seed.h"
 
-#if defined(__SANITIZE_ADDRESS__)
+#if defined(ABSL_HAVE_ADDRESS_SANITIZER)
 #include <sanitizer/asan_interface.h>
 #endif
 
@@ -168,7 +169,7 @@ TEST(ArenaTest, TheFootprintIsExactAfterConcurrentAllocation) {
 
 // A5
 TEST(ArenaTest, WhatIsNotGivenOutIsPoisoned) {
-#if defined(__SANITIZE_ADDRESS__)
+#if defined(ABSL_HAVE_ADDRESS_SANITIZER)
   Arena arena;
   auto* const first = static_cast<char*>(arena.Allocate(24));
   EXPECT_EQ(__asan_address_is_poisoned(first + 23), 0);
