@@ -75,7 +75,7 @@ absl::StatusOr<Report> RunWithCuts(const Call& call, const Context& context,
   for (std::set<int64_t> cut_tables;;) {
     absl::StatusOr<Report> report = call.operation().run(call, context, catalog.get());
     const std::optional<NeededCut> cut = NeededCutOf(report.status());
-    if (!cut.has_value() || catalog->main() != nullptr || context.worker_program.empty() ||
+    if (!cut.has_value() || context.worker_program.empty() ||
         !cut_tables.insert(cut->table).second) {
       return report;
     }

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""A fold against DuckDB's own merge, and a query on a streamed table with and without --maintain."""
+"""What maintenance costs: a fold against DuckDB's own merge, a query on a streamed table, and large backlogs."""
 import argparse
+import concurrent.futures
 import contextlib
 import statistics
 import tempfile
@@ -13,6 +14,7 @@ from client.servers import Varve, cpu_seconds_of
 
 ROWS = ("SELECT range AS id, hash(range) % 1000 AS customer, (hash(range) % 100000) / 100 AS amount,"
         " TIMESTAMP '2026-01-01' + to_seconds(range) AS created, md5(range::VARCHAR) AS note FROM range({}, {})")
+FILES_PER_INSERT = 1000
 LIVE_FILES = "SELECT count(*) FROM ducklake_data_file WHERE end_snapshot IS NULL"
 
 
@@ -61,21 +63,79 @@ def streamed_query(options: argparse.Namespace, *flags: str) -> tuple[int, float
         return files, statistics.median(times), answer
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("varve", help="the program")
-    parser.add_argument("duckdb", help="a shell with the ducklake and postgres extensions")
-    parser.add_argument("--files", type=int, default=20, help="to compact")
-    parser.add_argument("--rows", type=int, default=100_000, help="in each of them")
-    parser.add_argument("--commits", type=int, default=500, help="to the streamed table")
-    options = parser.parse_args()
+def write_small_files(shell: DuckDb, catalog: Connection, files: int) -> None:
+    """DuckDB begins a new file after each row group that exceeds the target size, and after the last."""
+    shell.run("CREATE TABLE small (n INT); SET threads = 1; CALL lake.set_option('parquet_row_group_size', 2048);"
+              "CALL lake.set_option('target_file_size', '1B')")
+    for first in range(0, files, FILES_PER_INSERT):
+        shell.run(f"INSERT INTO small SELECT {first} FROM range({min(FILES_PER_INSERT, files - first) * 2048 - 1})")
+        assert catalog.run(LIVE_FILES) == [(min(first + FILES_PER_INSERT, files),)]
+    shell.run("CALL lake.set_option('parquet_row_group_size', 122880);"
+              "CALL lake.set_option('target_file_size', '512MB')")
+
+
+def report_compaction(options: argparse.Namespace) -> None:
     pairs = [(compaction_seconds(options, True), compaction_seconds(options, False)) for _ in range(3)]
     fold, merge = (statistics.median(column) for column in zip(*pairs))
-    print(f"processor seconds: fold {fold:.2f}, DuckDB's merge {merge:.2f}, ratio {fold / merge:.2f}", flush=True)
+    print(f"processor seconds: fold {fold:.2f}, DuckDB's merge {merge:.2f}, ratio {fold / merge:.2f}")
+
+
+def report_streaming(options: argparse.Namespace) -> None:
     plain, maintained = streamed_query(options), streamed_query(options, "--maintain")
     assert plain[2] == maintained[2]
     for name, (files, seconds, _) in ("without --maintain", plain), ("with --maintain", maintained):
         print(f"streamed table {name}: {files} live files, query {seconds * 1000:.0f} ms")
+
+
+def report_backlog(options: argparse.Namespace) -> None:
+    with lake(options) as (server, shell, catalog):
+        write_small_files(shell, catalog, options.backlog)
+        server.restart()
+        with contextlib.closing(Connection(server.conninfo)) as catalog:
+            before, start = server.peak_megabytes(), time.perf_counter()
+            catalog.run("CALL varve.maintenance_apply()")
+            assert catalog.run(LIVE_FILES) == [(1,)]
+        print(f"folding {options.backlog} small files: {time.perf_counter() - start:.1f} s; "
+              f"the server's peak memory grows from {before} to {server.peak_megabytes()} MB")
+
+
+def report_expiry(options: argparse.Namespace) -> None:
+    with lake(options) as (server, shell, catalog), contextlib.closing(Connection(server.conninfo)) as prober:
+        write_small_files(shell, catalog, options.expired)
+        shell.run(f"DROP TABLE small; INSERT INTO t {ROWS.format(0, 50)}; CALL lake.set_option('expire_older_than',"
+                  " '0 seconds'); CALL lake.set_option('delete_older_than', '0 seconds')")
+        prober.run("CREATE TABLE probes (n int)")
+        waits = []
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            start = time.perf_counter()
+            job = pool.submit(catalog.run, "CALL varve.maintenance_apply()")
+            while not job.done():
+                begin = time.perf_counter()
+                prober.run("INSERT INTO probes VALUES (1)")
+                waits.append(time.perf_counter() - begin)
+                time.sleep(0.01)
+            job.result()
+        assert catalog.run("SELECT count(*) FROM ducklake_data_file WHERE begin_snapshot >= 0") == [(1,)]
+        (queued,), = catalog.run("SELECT count(*) FROM ducklake_files_scheduled_for_deletion")
+        print(f"expiring {options.expired} files and deleting {options.expired - queued}: "
+              f"{time.perf_counter() - start:.1f} s; the longest of {len(waits)} commits took {max(waits):.3f} s")
+
+
+def main() -> None:
+    parts = {"compaction": report_compaction, "streaming": report_streaming, "backlog": report_backlog,
+             "expiry": report_expiry}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("varve", help="the program")
+    parser.add_argument("duckdb", help="a shell with the ducklake and postgres extensions")
+    parser.add_argument("--only", choices=parts, help="default: all parts")
+    parser.add_argument("--files", type=int, default=20, help="to compact")
+    parser.add_argument("--rows", type=int, default=100_000, help="in each of them")
+    parser.add_argument("--commits", type=int, default=500, help="to the streamed table")
+    parser.add_argument("--backlog", type=int, default=10_000, help="small files to fold")
+    parser.add_argument("--expired", type=int, default=50_000, help="files of a dropped table")
+    options = parser.parse_args()
+    for name in [options.only] if options.only else parts:
+        parts[name](options)
 
 
 if __name__ == "__main__":

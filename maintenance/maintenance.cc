@@ -23,10 +23,17 @@ constexpr uint32_t kRowsPerExcisionStep = 2'000;
 // The outputs of one pass may be the inputs of the next, and writers add more.
 constexpr int kMostPasses = 4;
 
+// Main and its branches share one journal and one scratch folder, so one job runs at a time.
+const Catalog& MainOf(const Catalog& catalog) {
+  return catalog.main() == nullptr ? catalog : *catalog.main();
+}
+
 class MaintenanceRound {
  public:
   MaintenanceRound(Catalog* catalog, const MaintenanceRequest* request)
-      : catalog_(*catalog), request_(*request), journal_(catalog->listener<MaintenanceJournal>()) {}
+      : catalog_(*catalog),
+        request_(*request),
+        journal_(MainOf(*catalog).listener<MaintenanceJournal>()) {}
 
   absl::StatusOr<std::vector<MaintenanceEvent>> Maintain() {
     VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(catalog_.Current()));
@@ -59,7 +66,8 @@ class MaintenanceRound {
                                      : plan.only_deletes  ? MaintenanceAction::kMoveDeletes
                                                           : MaintenanceAction::kFold;
     return Do(action, table, [&](MaintenanceEvent* event) {
-      return RunFold(&catalog_, plan, request_.worker_program, request_.is_cancelled, event);
+      return RunFold(&catalog_, plan, MainOf(catalog_).path(), request_.worker_program,
+                     request_.is_cancelled, event);
     });
   }
 
@@ -155,9 +163,9 @@ class MaintenanceRound {
 
 absl::StatusOr<MaintenanceJournal::Run> BeginRound(const Catalog& catalog,
                                                    const MaintenanceRequest& request) {
-  assert(catalog.main() == nullptr && !request.worker_program.empty());
+  assert(!request.worker_program.empty());
   MaintenanceJournal::Run run =
-      catalog.listener<MaintenanceJournal>().BeginRun(request.is_cancelled);
+      MainOf(catalog).listener<MaintenanceJournal>().BeginRun(request.is_cancelled);
   if (run == nullptr) return absl::CancelledError("canceled while other maintenance ran");
   return run;
 }
@@ -166,6 +174,7 @@ absl::StatusOr<MaintenanceJournal::Run> BeginRound(const Catalog& catalog,
 
 absl::StatusOr<std::vector<MaintenanceEvent>> MaintainLake(Catalog* catalog,
                                                            const MaintenanceRequest& request) {
+  assert(catalog->main() == nullptr);
   VARVE_ASSIGN_OR_RETURN(const MaintenanceJournal::Run run, BeginRound(*catalog, request));
   return MaintenanceRound(catalog, &request).Maintain();
 }
@@ -180,7 +189,8 @@ absl::Status CutTable(Catalog* catalog, int64_t table, SnapshotId snapshot,
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
   const std::vector<TableName> tables = names->Tables();
   const auto named = std::ranges::find(tables, table, &TableName::id);
-  const std::string name = named == tables.end() ? StrCat("table ", table) : PathText(named->path);
+  std::string name = named == tables.end() ? StrCat("table ", table) : PathText(named->path);
+  if (view.state()->ref != nullptr) StrAppend(&name, " on ", view.state()->ref->Label());
   MaintenanceRound round(catalog, &request);
   for (const FoldPlan& job : jobs) VARVE_RETURN_IF_ERROR(round.Fold(job, name));
   return absl::OkStatus();

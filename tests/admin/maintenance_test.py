@@ -168,6 +168,15 @@ class FoldTest(MaintenanceTest):
         codecs = DUCKDB.sql(f"SELECT DISTINCT compression FROM parquet_metadata('{self.client.folder / name}')")
         self.assertEqual(codecs, [("ZSTD",)])
 
+    def test_outputs_with_other_rows_than_the_inputs_are_not_committed(self):
+        self.insert_files(2)
+        self.sort_by("unnest([1, 2])")  # doubles every row
+        (outcome, detail), = self.client.query("SELECT outcome, detail FROM varve.maintenance_apply()")
+        self.assertEqual(outcome, "failed")
+        self.assertIn("are not those of the inputs", detail)
+        self.assertEqual((self.live_files(), self.unreferenced_files()), (2, set()))
+        self.assert_whole()
+
     def test_a_sort_expression_cannot_read_the_servers_files(self):
         self.insert_files(2)
         (secret := self.folder / "secret").write_text("1")
@@ -273,6 +282,29 @@ class UndoTest(MaintenanceTest):
         self.assertEqual((self.client.read(), self.client.count()), ([1, 2, 3, 4], 4))
         self.assertIn(("cut",), self.client.query("SELECT action FROM varve.maintenance_log"))
         self.rows[self.client.head()] = [1, 2, 3, 4]
+        self.assert_whole()
+
+    def restore_on_a_branch(self):
+        snapshot = self.fold_and_delete_the_inputs()
+        self.must("branch", "create", "past", self.flag)
+        self.must("restore", "--all", f"--to={snapshot}", "--ref=past", self.flag)
+        branch = self.client.on("past")
+        self.assertEqual((branch.read(), branch.count()), ([1, 2, 3, 4], 4))
+        self.assertEqual(branch.read(snapshot), [1, 2, 3, 4])
+        self.must("verify", "--files", "--ref=past", self.flag)
+        self.assert_whole()
+
+    def test_a_branch_cuts_an_inherited_file_and_is_merged(self):
+        self.restore_on_a_branch()
+        self.must("merge", "past", self.flag)
+        self.rows[self.client.head()] = [1, 2, 3, 4]
+        wait(lambda: self.apply() is not None and not self.unreferenced_files(), "the deletion of the cut file")
+        self.assert_whole()
+
+    def test_the_files_that_a_branch_has_cut_go_with_it(self):
+        self.restore_on_a_branch()
+        self.must("branch", "drop", "past", self.flag)
+        wait(lambda: self.apply() is not None and not self.unreferenced_files(), "the deletion of the branch's files")
         self.assert_whole()
 
     def test_a_tag_is_the_lake_at_its_snapshot(self):

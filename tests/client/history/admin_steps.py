@@ -8,7 +8,7 @@ import time
 
 from harness import CommandError
 from history import checks
-from history.lake import Mismatch, Ref, may_refuse, must_refuse
+from history.lake import Mismatch, may_refuse, must_refuse
 from history.model import Pin
 from history.steps import NotApplicable, pick, pick_table, step
 
@@ -16,7 +16,6 @@ MAX_PINS = 2
 MAX_LAKES = 3
 
 # These depend on which rows share a file, which the model does not know.
-MERGED_SINCE = "was merged since and holds rows"
 CANNOT_BE_CUT = "cannot be split: the table has (encrypted files|files with|files that were added|files outside)"
 NOT_FOLDED = "Parquet would change a value|has brought deleted rows back"
 INLINED_TOO_WIDE = "flush them first in DuckDB"
@@ -35,11 +34,11 @@ def returns_undated_rows(lake, before):
 
 
 @contextlib.contextmanager
-def cutting(lake, snapshot, refusal):
+def cutting(lake, snapshot):
     """For a command that needs the files of a snapshot. If a clean-up has deleted them, the server cuts others."""
     is_deleted = snapshot < lake.model.cleaned_up_at
     try:
-        with may_refuse(*[refusal if isinstance(lake, Ref) else CANNOT_BE_CUT] * is_deleted):
+        with may_refuse(*[CANNOT_BE_CUT] * is_deleted):
             yield
     finally:
         folds = lake.query_catalog("SELECT snapshot_id FROM ducklake_snapshot_changes WHERE commit_message = 'Fold'")
@@ -47,7 +46,7 @@ def cutting(lake, snapshot, refusal):
 
 
 def restore(lake, snapshot, state, *arguments):
-    with cutting(lake, snapshot, MERGED_SINCE), may_refuse(INLINED_TOO_WIDE):
+    with cutting(lake, snapshot), may_refuse(INLINED_TOO_WIDE):
         lake.varve(*arguments)
     before = lake.model.head
     lake.committed(state)

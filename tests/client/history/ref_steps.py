@@ -44,7 +44,7 @@ def create_branch(lake, rng):
 @step(3)
 def create_tag(lake, rng):
     snapshot = pick(rng, lake.model.retained()[-rng.choice([3, 8, 100]):])
-    with admin_steps.cutting(lake, snapshot, "cannot be tagged"):
+    with admin_steps.cutting(lake, snapshot):
         tag = create(lake, "tag", snapshot, f"--at={snapshot}")
     checks.check_nothing_later(tag)
 

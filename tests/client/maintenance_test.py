@@ -1,0 +1,138 @@
+"""The server's folds and cuts lose no row and leak no file, also if it or its worker is killed.
+
+$VARVE_TEST_KILLS (default 10) is the number of kills, and $VARVE_TEST_SEED (default 1) chooses the moments.
+"""
+
+import concurrent.futures
+import contextlib
+import os
+import random
+import signal
+import time
+import unittest
+from pathlib import Path
+
+from harness import TIMEOUT_SECONDS, CommandError, Server
+
+KILLS = int(os.environ.get("VARVE_TEST_KILLS", 10))
+SEED = int(os.environ.get("VARVE_TEST_SEED", 1))
+HEAD = "SELECT max(snapshot_id) FROM lake.snapshots()"
+SUMMARY = "SELECT count(*), min(id), max(id), sum(id * v)::BIGINT, count(DISTINCT rowid) FROM t"
+REFERENCED = """FROM postgres_query('__ducklake_metadata_lake',
+    'SELECT path FROM ducklake_data_file UNION SELECT path FROM ducklake_delete_file')"""
+
+
+class KilledMaintenanceTest(unittest.TestCase):
+    def setUp(self):
+        self.rng = random.Random(SEED)
+        self.server = self.enterContext(Server("--write-delete-files"))
+        self.pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
+        self.duck = self.server.attach()
+        self.duck.sql("CREATE TABLE t (id BIGINT, v BIGINT); CALL lake.set_option('expire_older_than', '10 seconds');"
+                      "CALL lake.set_option('delete_older_than', '1 second')")
+        self.rows = {}
+        self.next_id = 0
+
+    def write(self):
+        """Two files and inlined rows, with a delete file and inlined deletes."""
+        for count in 50, 50, 3:
+            ids = range(self.next_id, self.next_id + count)
+            self.duck.sql(f"INSERT INTO t SELECT range, 1 FROM range({ids.start}, {ids.stop})")
+            self.rows.update(dict.fromkeys(ids, 1))
+            self.next_id += count
+        deleted = self.rng.sample(sorted(self.rows), 30)
+        self.duck.sql(f"DELETE FROM t WHERE id IN {deleted}")
+        for row in deleted:
+            del self.rows[row]
+        updated = self.rng.choice(sorted(self.rows))
+        self.duck.sql(f"UPDATE t SET v = v + 1 WHERE id = {updated}")
+        self.rows[updated] += 1
+
+    def summary(self):
+        rows = self.rows
+        return [(len(rows), min(rows), max(rows), sum(row * value for row, value in rows.items()), len(rows))]
+
+    def apply(self):
+        self.server.varve("maintenance", "apply")
+
+    def kill_worker(self):
+        for children in Path(f"/proc/{self.server.process.pid}/task").glob("*/children"):
+            with contextlib.suppress(OSError):  # the thread or the worker has ended
+                for pid in children.read_text().split():
+                    os.kill(int(pid), signal.SIGKILL)
+                    return True
+        return False
+
+    def kill_during_maintenance(self, delay, kills_server):
+        """Returns whether the kill came in time."""
+        job = self.pool.submit(self.apply)
+        time.sleep(delay)
+        if job.done():
+            job.result()
+            return False
+        if kills_server:
+            self.server.stop(signal.SIGKILL)
+        has_killed = kills_server or self.kill_worker()
+        with contextlib.suppress(CommandError) if has_killed else contextlib.nullcontext():
+            job.result()
+        if kills_server:
+            self.server.start()
+            self.duck.close()
+            self.duck = self.server.attach()
+        return has_killed
+
+    def unreferenced_files(self):
+        return {path.name for path in self.server.files()} - {name for name, in self.duck.sql(REFERENCED)}
+
+    def test_no_row_is_lost_and_no_file_leaks(self):
+        self.write()
+        start = time.monotonic()
+        self.apply()
+        longest_delay = time.monotonic() - start
+        kills = 0
+        while kills < KILLS:
+            self.write()
+            (snapshot,), = self.duck.sql(HEAD)
+            self.server.varve("pin", "before", f"--at={snapshot}")
+            is_hit = self.kill_during_maintenance(self.rng.uniform(0, longest_delay), kills_server=kills % 2 == 0)
+            kills += is_hit
+            longest_delay *= 1.05 if is_hit else 0.8  # so that kills also reach the last steps
+            self.assertEqual(self.duck.sql(SUMMARY), self.summary())
+            self.assertEqual(self.duck.sql(f"{SUMMARY} AT (VERSION => {snapshot})"), self.summary())
+            self.server.varve("verify", "--files")
+            self.server.varve("unpin", "before")
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while self.unreferenced_files() and time.monotonic() < deadline:
+            self.apply()
+            time.sleep(1)
+        self.assertEqual(self.unreferenced_files(), set())
+        self.assertEqual(dict(self.duck.sql("FROM t")), self.rows)
+        self.server.varve("verify", "--files")
+
+
+class BranchUndoTest(unittest.TestCase):
+    def test_a_branch_is_restored_into_a_file_that_duckdb_has_merged(self):
+        server = self.enterContext(Server("--write-delete-files"))
+        duck = server.attach()
+        duck.sql("CREATE TABLE t AS SELECT range AS id, 1 AS v FROM range(100)")
+        (snapshot,), = duck.sql(HEAD)
+        then = duck.sql(SUMMARY)
+        duck.sql("INSERT INTO t SELECT range, 2 FROM range(100, 200); CALL ducklake_merge_adjacent_files('lake');"
+                 "DELETE FROM t WHERE id % 3 = 0; CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
+        (fork,), = duck.sql(HEAD)
+        now = duck.sql(SUMMARY)
+        server.varve("branch", "create", "past")
+        server.varve("restore", "--all", f"--to={snapshot}", "--ref=past")
+        self.assertEqual(duck.sql("FROM postgres_query('__ducklake_metadata_lake',"
+                                  " 'SELECT action, outcome FROM varve.maintenance_log')"), [("cut", "done")])
+        branch = server.attach("lake@past")
+        for shell in duck, branch:
+            shell.sql("CALL ducklake_cleanup_old_files('lake', cleanup_all => true);"
+                      "CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)")
+        self.assertEqual((duck.sql(SUMMARY), branch.sql(SUMMARY)), (now, then))
+        self.assertEqual(branch.sql(f"{SUMMARY} AT (VERSION => {fork})"), now)
+        server.varve("merge", "past")
+        duck.sql("CHECKPOINT; CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
+        self.assertEqual(duck.sql(SUMMARY), then)
+        self.assertEqual(duck.sql(f"{SUMMARY} AT (VERSION => {fork})"), now)
+        server.varve("verify", "--files")
