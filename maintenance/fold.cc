@@ -24,6 +24,7 @@
 #include "maintenance/lake_folder.h"
 #include "maintenance/worker_process.h"
 #include "refs/lifecycle.h"
+#include "refs/open_refs.h"
 
 namespace varve {
 namespace {
@@ -362,14 +363,14 @@ class FoldJob {
 
 }  // namespace
 
-absl::Status RunFold(Catalog* catalog, const FoldPlan& plan, const std::string& scratch_parent,
-                     const std::string& worker_program, const std::function<bool()>& is_cancelled,
-                     MaintenanceEvent* event) {
+absl::Status RunFold(Catalog* catalog, const FoldPlan& plan, const std::string& worker_program,
+                     const std::function<bool()>& is_cancelled, MaintenanceEvent* event) {
   assert(catalog->main() == nullptr || plan.cut.has_value());
   assert(!plan.files.empty() || plan.inlined.has_value());
   // Always the same folder, so that each job removes what a crash has left.
   std::error_code error;
-  const std::string scratch = std::filesystem::absolute(scratch_parent + "/fold.tmp", error);
+  const std::string scratch =
+      std::filesystem::absolute(MainOf(*catalog).path() + "/fold.tmp", error);
   std::filesystem::remove_all(scratch, error);
   if (!std::filesystem::create_directory(scratch, error)) {
     return absl::ErrnoToStatus(error.value(), StrCat("cannot create ", scratch));

@@ -18,9 +18,8 @@ namespace varve {
 
 // Sets the counts and the detail of `event`, and postpones the inputs that the worker rejects.
 // Errors: Aborted (a writer came in the way), Cancelled, and those of files, worker and commit.
-// Requires: no other job uses `scratch_parent`; on a branch, the plan is a cut.
-absl::Status RunFold(Catalog* catalog, const FoldPlan& plan, const std::string& scratch_parent,
-                     const std::string& worker_program, const std::function<bool()>& is_cancelled,
-                     MaintenanceEvent* event);
+// Requires: no other job of the lake runs; on a branch, the plan is a cut.
+absl::Status RunFold(Catalog* catalog, const FoldPlan& plan, const std::string& worker_program,
+                     const std::function<bool()>& is_cancelled, MaintenanceEvent* event);
 
 }  // namespace varve

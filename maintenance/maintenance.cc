@@ -13,6 +13,7 @@
 #include "catalog/upkeep/gc.h"
 #include "maintenance/file_deletion.h"
 #include "maintenance/fold.h"
+#include "refs/open_refs.h"
 
 namespace varve {
 namespace {
@@ -22,11 +23,6 @@ constexpr absl::Duration kAfterFoldFailure = absl::Minutes(1);
 constexpr uint32_t kRowsPerExcisionStep = 2'000;
 // The outputs of one pass may be the inputs of the next, and writers add more.
 constexpr int kMostPasses = 4;
-
-// Main and its branches share one journal and one scratch folder, so one job runs at a time.
-const Catalog& MainOf(const Catalog& catalog) {
-  return catalog.main() == nullptr ? catalog : *catalog.main();
-}
 
 class MaintenanceRound {
  public:
@@ -66,8 +62,7 @@ class MaintenanceRound {
                                      : plan.only_deletes  ? MaintenanceAction::kMoveDeletes
                                                           : MaintenanceAction::kFold;
     return Do(action, table, [&](MaintenanceEvent* event) {
-      return RunFold(&catalog_, plan, MainOf(catalog_).path(), request_.worker_program,
-                     request_.is_cancelled, event);
+      return RunFold(&catalog_, plan, request_.worker_program, request_.is_cancelled, event);
     });
   }
 
@@ -164,6 +159,7 @@ class MaintenanceRound {
 absl::StatusOr<MaintenanceJournal::Run> BeginRound(const Catalog& catalog,
                                                    const MaintenanceRequest& request) {
   assert(!request.worker_program.empty());
+  // Branches wait for main's run, because all jobs of a lake use one folder.
   MaintenanceJournal::Run run =
       MainOf(catalog).listener<MaintenanceJournal>().BeginRun(request.is_cancelled);
   if (run == nullptr) return absl::CancelledError("canceled while other maintenance ran");
