@@ -221,7 +221,8 @@ void Connection::Drive() {
           Close(protocol_state::kAdminShutdown,
                 "terminating connection due to administrator command");
         }
-        if (!ReadSoon()) {
+        // A request that arrives after Close() must not overtake it.
+        if (!ReadSoon() || is_closing_) {
           ReleaseLargeBuffer(&out_);
           ReleaseLargeBuffer(&sending_);
           Read();
@@ -335,6 +336,7 @@ void Connection::Close(std::string_view state, std::string_view message) {
     self->next_ = ClientProtocol::Step::kEnds;
     self->Drive();
   });
+  is_closing_ = true;
 }
 
 void Connection::Abort() {

@@ -148,6 +148,7 @@ class Connection : public Client,
   // Set once the client is let in, for other threads.
   std::atomic<Conversation*> conversation_ = nullptr;
   std::atomic<bool> has_listened_ = false;  // until then, no notification wakes it
+  std::atomic<bool> is_closing_ = false;    // Close() has posted its work
   std::shared_ptr<void> subscription_;      // see Service::NoteListener
   mutable std::mutex mutex_;                // of what follows
   std::string user_;

@@ -197,6 +197,17 @@ class AccessTest(LakeTest):
                              [(True,)])
             self.assertRaises(psycopg2.OperationalError, ana.execute, "SELECT 1")
 
+    def test_a_terminated_session_runs_no_further_statement(self):
+        with self.server.cursor() as admin:
+            admin.execute("CREATE TABLE after_termination (n int)")
+            for _ in range(30):
+                with self.server.cursor() as busy:
+                    busy.execute("BEGIN; INSERT INTO after_termination VALUES (1)")
+                    admin.execute(f"SELECT pg_terminate_backend({busy.connection.get_backend_pid()})")
+                    self.assertRaises(psycopg2.OperationalError, busy.execute, "COMMIT")
+            admin.execute("SELECT count(*) FROM after_termination")
+            self.assertEqual(admin.fetchall(), [(0,)])
+
 
 if __name__ == "__main__":
     unittest.main()
