@@ -1,5 +1,6 @@
 #include "maintenance/policy.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -75,15 +76,12 @@ absl::StatusOr<std::optional<absl::Duration>> LakeOptions::Age(std::string_view 
       interval.days < 0 || interval.micros < 0) {
     return BadOption(key, *setting, "an interval");
   }
-  const absl::TimeZone utc = absl::UTCTimeZone();
-  const absl::CivilSecond civil = absl::ToCivilSecond(now, utc);
-  const absl::CivilMonth month = absl::CivilMonth(civil) - interval.months;
-  const absl::Time months_ago =
-      absl::FromCivil(absl::CivilSecond(month.year(), month.month(), civil.day(), civil.hour(),
-                                        civil.minute(), civil.second()),
-                      utc);
-  return (now - months_ago) + absl::Hours(24 * static_cast<int64_t>(interval.days)) +
-         absl::Microseconds(interval.micros);
+  // As in SQL, a month before 31 March is the last day of February.
+  const absl::CivilDay today = absl::ToCivilDay(now, absl::UTCTimeZone());
+  const absl::CivilMonth month = absl::CivilMonth(today) - interval.months;
+  const absl::CivilDay then =
+      std::min(absl::CivilDay(month) + (today.day() - 1), absl::CivilDay(month + 1) - 1);
+  return absl::Hours(24 * (today - then + interval.days)) + absl::Microseconds(interval.micros);
 }
 
 absl::StatusOr<TablePolicy> LakeOptions::PolicyOf(int64_t table,
