@@ -72,6 +72,7 @@ absl::Status AuthorizeOnMain(const Call& call, const Context& context) {
 // A restore or a tag needs files that hold no later changes. Where none are left, they are made.
 absl::StatusOr<Report> RunWithCuts(const Call& call, const Context& context,
                                    std::shared_ptr<Catalog> catalog) {
+  std::optional<ReadView> hold;  // keeps clean-ups from the files that are made
   for (std::set<int64_t> cut_tables;;) {
     absl::StatusOr<Report> report = call.operation().run(call, context, catalog.get());
     const std::optional<NeededCut> cut = NeededCutOf(report.status());
@@ -87,6 +88,7 @@ absl::StatusOr<Report> RunWithCuts(const Call& call, const Context& context,
     }
     if (call.is_dry_run()) return refusal("Without --dry-run, the file is split first");
     context.release_turn();
+    if (!hold.has_value()) hold = catalog->Current();
     const absl::Status status =
         CutTable(catalog.get(), cut->table, cut->snapshot,
                  {.worker_program = context.worker_program, .is_cancelled = context.is_cancelled});

@@ -127,6 +127,21 @@ void AddErasedVersion(const StoredVersion& version, proto::ErasedRelation* erase
   added->set_payload(std::string(version.payload));
 }
 
+absl::StatusOr<proto::ErasedRelation> EncodeErasedRows(const RelationSchema& relation,
+                                                       std::span<const Row> rows) {
+  proto::ErasedRelation erased = DescribeErased(relation);
+  EncodedRow encoded;
+  for (const Row& row : rows) {
+    VARVE_RETURN_IF_ERROR(EncodeRow(relation, row.values(), &encoded));
+    AddErasedVersion({.handle = encoded.handle,
+                      .begin = encoded.interval.begin,
+                      .end = encoded.interval.end,
+                      .payload = encoded.payload},
+                     &erased);
+  }
+  return erased;
+}
+
 absl::StatusOr<std::vector<RowsOfRelation>> DecodeErasedRows(const RelationDirectory& relations,
                                                              const proto::ErasedRows& erased) {
   std::vector<RowsOfRelation> decoded;

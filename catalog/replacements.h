@@ -15,6 +15,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -48,6 +49,8 @@ absl::StatusOr<proto::ErasedRows> ReadErasedRows(const StoreSnapshot& store,
 // An entry without versions.
 proto::ErasedRelation DescribeErased(const RelationSchema& relation);
 void AddErasedVersion(const StoredVersion& version, proto::ErasedRelation* erased);
+absl::StatusOr<proto::ErasedRelation> EncodeErasedRows(const RelationSchema& relation,
+                                                       std::span<const Row> rows);
 
 struct RowsOfRelation {
   RelationRef relation;  // the id of an inlined table means nothing

@@ -42,8 +42,13 @@ class TableRevival {
     if (FurthestFile() == nullptr) return absl::OkStatus();
     sees_files_ = ExistsLocally(FurthestFile()->path);
     VARVE_ASSIGN_OR_RETURN(
-        const std::vector<proto::Replacement> replacements,
+        std::vector<proto::Replacement> replacements,
         ReadReplacementsAfter(*context_.latest().state(), table_, context_.snapshot()));
+    // A cut names a stored file, so it is undone before the commit that wrote that file.
+    std::erase_if(replacements, [&](const proto::Replacement& replacement) {
+      return replacement.is_cut() && replacement.last_snapshot() != context_.snapshot();
+    });
+    std::ranges::stable_sort(replacements, {}, &proto::Replacement::is_cut);
     for (size_t i = replacements.size(); i > 0 && FurthestFile() != nullptr; --i) {
       VARVE_RETURN_IF_ERROR(TryUndo(replacements[i - 1]));
     }
@@ -200,7 +205,8 @@ class TableRevival {
 
   void MoveTo(RevivedFiles* result) {
     for (const FileKey& key : stored_) {
-      if (!files_.contains(key)) result->withdrawn.insert(key);
+      const auto file = files_.find(key);
+      if (file == files_.end() || file->second.revived.has_value()) result->withdrawn.insert(key);
     }
     for (const RelationId id : kFileRelations) {
       RowsOfRelation rows{.relation = context_.latest().relations().FindById(id)};

@@ -195,8 +195,7 @@ absl::Status TransactionCommit::ResolveRow(const RelationRef& relation, Row* row
   for (size_t i = 0; i < row->size(); ++i) {
     const Datum& value = (*row)[i];
     const bool is_id = !relation->dynamic || relation->IsHandleColumn(i);
-    if (is_id && !value.is_null() && value.physical() == PhysicalType::kInt64 &&
-        IsProvisional(value.int64_value())) {
+    if (is_id && HoldsProvisional(*relation, value)) {
       const int64_t id = value.int64_value();
       row->Set(i, Datum::Int64(id == kProvisionalSnapshot ? static_cast<int64_t>(snapshot_)
                                                           : ids_.Resolve(id, table_id)));

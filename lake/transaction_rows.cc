@@ -9,18 +9,19 @@
 #include "catalog/provisional_ids.h"
 #include "lake/transaction_scan.h"
 #include "relations/handle.h"
+#include "relations/id_columns.h"
 #include "relations/payload_codec.h"
 #include "relations/row_reader.h"
 
 namespace varve {
-namespace {
+namespace {}  // namespace
 
-bool HoldsProvisional(const Datum& value) {
-  return !value.is_null() && value.physical() == PhysicalType::kInt64 &&
-         IsProvisional(value.int64_value());
+bool HoldsProvisional(const RelationSchema& relation, const Datum& value) {
+  if (value.is_null() || value.physical() != PhysicalType::kInt64) return false;
+  const int64_t id = value.int64_value();
+  // Discarded files have real ids, in the range of provisional catalog ids.
+  return IsDiscardedFile(relation.id, id) ? id >= kFirstProvisionalFileId : IsProvisional(id);
 }
-
-}  // namespace
 
 absl::StatusOr<VersionedRow> TransactionRows::ToRow(const VersionGroup& group,
                                                     const GroupVersion& version) {
@@ -230,8 +231,8 @@ absl::StatusOr<TransactionRows::Change*> TransactionRows::TouchKey(const Relatio
                                                                    SnapshotId from) {
   std::string handle;
   VARVE_RETURN_IF_ERROR(AppendHandle(*relation, key, &handle));
-  return Touch(relation, std::move(handle), std::any_of(key.begin(), key.end(), HoldsProvisional),
-               from);
+  const auto is_provisional = [&](const Datum& part) { return HoldsProvisional(*relation, part); };
+  return Touch(relation, std::move(handle), std::ranges::any_of(key, is_provisional), from);
 }
 
 absl::StatusOr<TransactionRows::Change*> TransactionRows::TouchRow(const RelationRef& relation,
@@ -245,7 +246,7 @@ absl::StatusOr<TransactionRows::Change*> TransactionRows::TouchRow(const Relatio
   bool in_key = false;
   bool in_payload = false;
   for (size_t i = 0; i < row.size(); ++i) {
-    if (HoldsProvisional(row[i])) {
+    if (HoldsProvisional(*relation, row[i])) {
       in_key |= relation->IsHandleColumn(i);
       // Outside the key, columns of dynamic relations are the user's: a large number is no id.
       in_payload |= relation->in_payload[i] && !relation->dynamic;

@@ -28,6 +28,8 @@
 
 namespace varve {
 
+bool HoldsProvisional(const RelationSchema& relation, const Datum& value);
+
 class TransactionRows {
  public:
   explicit TransactionRows(ReadView base);

@@ -19,6 +19,7 @@
 #include "catalog/retained.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "lake/commit/writer_gate.h"
+#include "maintenance/earlier_deletes.h"
 #include "maintenance/fold_commit.h"
 #include "maintenance/fold_inputs.h"
 #include "maintenance/lake_folder.h"
@@ -44,8 +45,8 @@ absl::Status OutputsAreTaken() {
 std::set<std::string> OutputPaths(const proto::FoldResult& result, const std::string& directory) {
   std::set<std::string> paths;
   for (const proto::FoldOutput& output : result.outputs()) {
-    if (output.has_data_name()) paths.insert(directory + output.data_name());
-    paths.insert(directory + output.delete_name());
+    if (output.has_data_name()) paths.insert(directory + output.folder() + output.data_name());
+    paths.insert(directory + output.folder() + output.delete_name());
   }
   return paths;
 }
@@ -74,7 +75,10 @@ class FoldJob {
     VARVE_FAILPOINT("fold/scheduled");
     absl::Status status = UploadOutputs();
     VARVE_FAILPOINT("fold/uploaded");
-    if (status.ok()) status = Publish();
+    if (status.ok()) {
+      status =
+          plan_.recreates_deletes() ? RecordEarlierDeletes(&catalog_, CommitOf(first_)) : Publish();
+    }
     // After any other error the commit may have been written, so the queue has to decide.
     if (absl::IsAborted(status)) DiscardOutputs().IgnoreError();
     VARVE_RETURN_IF_ERROR(status);
@@ -85,6 +89,14 @@ class FoldJob {
 
  private:
   std::string Local(const std::string& name) const { return StrCat(scratch_, "/", name); }
+
+  FoldCommit CommitOf(const FoldInputs& inputs) const {
+    return {.directories = directories_,
+            .plan = plan_,
+            .inputs = inputs,
+            .result = result_,
+            .directory = directory_};
+  }
 
   absl::Status Download(const std::string& path, const std::string& name) {
     if (is_cancelled_()) return absl::CancelledError("the fold was canceled");
@@ -211,15 +223,18 @@ class FoldJob {
     return scheduled_.size() == outputs.size() ? absl::OkStatus() : OutputsAreTaken();
   }
 
-  absl::Status Upload(const std::string& name) {
-    const std::string model = first_.files.empty() ? "" : first_.files.begin()->second.data.path;
-    return folder_->Upload(Local(name), directory_ + name, model);
+  // The file gets the permissions of an input, if the server may open one.
+  absl::Status Upload(const proto::FoldOutput& output, const std::string& name) {
+    const bool has_sibling =
+        !first_.files.empty() && first_.files.begin()->second.obstacle_of_data.empty();
+    return folder_->Upload(Local(name), directory_ + output.folder() + name,
+                           has_sibling ? first_.files.begin()->second.data.path : "");
   }
 
   absl::Status UploadOutputs() {
     for (const proto::FoldOutput& output : result_.outputs()) {
-      if (output.has_data()) VARVE_RETURN_IF_ERROR(Upload(output.data_name()));
-      if (output.has_deletes()) VARVE_RETURN_IF_ERROR(Upload(output.delete_name()));
+      if (output.has_data()) VARVE_RETURN_IF_ERROR(Upload(output, output.data_name()));
+      if (output.has_deletes()) VARVE_RETURN_IF_ERROR(Upload(output, output.delete_name()));
     }
     return absl::OkStatus();
   }
@@ -253,7 +268,7 @@ class FoldJob {
       if (!ref->is_tag && ref->fork > view_.csn())
         return absl::AbortedError("a branch was created");
     }
-    return RereadFoldInputs(view, directories, plan_.table, first_);
+    return RereadFoldInputs(view, directories, plan_, first_);
   }
 
   bool IsCarried(const FoldInputs& inputs) const {
@@ -274,8 +289,8 @@ class FoldJob {
     result_ = *std::move(result);
     for (const proto::FoldOutput& output : result_.outputs()) {
       if (output.has_end()) continue;
-      VARVE_RETURN_IF_ERROR(folder_->Remove(directory_ + output.delete_name()));
-      if (output.has_deletes()) VARVE_RETURN_IF_ERROR(Upload(output.delete_name()));
+      VARVE_RETURN_IF_ERROR(folder_->Remove(directory_ + output.folder() + output.delete_name()));
+      if (output.has_deletes()) VARVE_RETURN_IF_ERROR(Upload(output, output.delete_name()));
     }
     carried_ = std::move(inputs);
     return absl::OkStatus();
@@ -299,13 +314,7 @@ class FoldJob {
     rows.AddCommitCheck([&refs](const CommitView& commit) {
       return commit.before()->refs == refs ? absl::OkStatus() : absl::AbortedError("new refs");
     });
-    const absl::Status status = CommitFold(catalog_,
-                                           {.directories = directories_,
-                                            .table = plan_.table,
-                                            .inputs = inputs,
-                                            .result = result_,
-                                            .directory = directory_},
-                                           &rows);
+    const absl::Status status = CommitFold(catalog_, CommitOf(inputs), &rows);
     if (absl::IsAlreadyExists(status) || absl::IsAborted(status)) return false;
     VARVE_RETURN_IF_ERROR(status);
     return true;
@@ -333,6 +342,7 @@ class FoldJob {
   void Describe(MaintenanceEvent* event) const {
     size_t inlined_deletes = 0;
     for (const auto& [number, file] : carried_.files) {
+      if (plan_.recreates_deletes()) continue;
       event->files_removed += (plan_.only_deletes ? 0 : 1) + std::ssize(file.delete_files);
       inlined_deletes += file.inlined_deletes.size();
     }

@@ -31,10 +31,10 @@ class FoldStaging {
       : fold_(*fold),
         rows_(*rows),
         lake_(rows->base().state()),
-        table_(Datum::Int64(fold->table)) {}
+        table_(Datum::Int64(fold->plan.table)) {}
 
   absl::Status Run() {
-    VARVE_ASSIGN_OR_RETURN(columns_, ReadColumnHistories(lake_, kBefore, fold_.table));
+    VARVE_ASSIGN_OR_RETURN(columns_, ReadColumnHistories(lake_, kBefore, fold_.plan.table));
     const Datum last = Datum::Int64(static_cast<int64_t>(rows_.base().last_snapshot()));
     VARVE_ASSIGN_OR_RETURN(auto snapshot, rows_.base().Get(*Relation(kSnapshot), {&last, 1}));
     assert(snapshot.has_value());
@@ -43,7 +43,7 @@ class FoldStaging {
         !fold_.result.outputs().empty() && fold_.result.outputs(0).has_input();
     for (const auto& [number, file] : fold_.inputs.files) {
       VARVE_RETURN_IF_ERROR(EraseDeletes(file));
-      if (!keeps_data_files) VARVE_RETURN_IF_ERROR(EraseDataFile(file.data));
+      if (!keeps_data_files) VARVE_RETURN_IF_ERROR(EraseDataFile(file.data, file.partition));
     }
     for (const InlinedVersion& row : fold_.inputs.inlined_rows) {
       VARVE_RETURN_IF_ERROR(rows_.Delete(fold_.inputs.inlined_relation, {row.handle, row.begin}));
@@ -90,7 +90,7 @@ class FoldStaging {
       VARVE_RETURN_IF_ERROR(EraseAndSchedule(kDeleteFile, deletes));
     }
     for (const InlinedDelete& row : file.inlined_deletes) {
-      VARVE_RETURN_IF_ERROR(rows_.Delete(rows_.FindRelation(InlinedDeleteName(fold_.table)),
+      VARVE_RETURN_IF_ERROR(rows_.Delete(rows_.FindRelation(InlinedDeleteName(fold_.plan.table)),
                                          {row.handle, row.begin}));
     }
     return absl::OkStatus();
@@ -101,30 +101,30 @@ class FoldStaging {
     const RelationRef relation = Relation(id);
     for (int64_t number = 0; number <= last; ++number) {
       VARVE_RETURN_IF_ERROR(lake_.ForEachRow(
-          kBefore, id, {fold_.table, number, file}, VersionSet::kLive,
+          kBefore, id, {fold_.plan.table, number, file}, VersionSet::kLive,
           [&](const VisitedRow& row) { return rows_.Delete(relation, {row.version().handle}); }));
     }
     return absl::OkStatus();
   }
 
-  absl::Status EraseDataFile(const StoredFile& file) {
-    const FilePartition& partition = Partition();
+  absl::Status EraseDataFile(const StoredFile& file, const FilePartition& partition) {
     const int64_t last_key = partition.values.empty() ? -1 : partition.values.rbegin()->first;
     VARVE_RETURN_IF_ERROR(EraseParts(kFilePartitionValue, last_key, file.id));
-    VARVE_RETURN_IF_ERROR(EraseParts(kFileColumnStats, columns_.rbegin()->first, file.id));
+    for (const RelationId statistics : {kFileColumnStats, kFileVariantStats}) {
+      VARVE_RETURN_IF_ERROR(EraseParts(statistics, columns_.rbegin()->first, file.id));
+    }
     return EraseAndSchedule(kDataFile, file);
   }
 
-  const FilePartition& Partition() const {
-    static const auto& none = *new FilePartition;
-    return fold_.inputs.files.empty() ? none : fold_.inputs.files.begin()->second.partition;
-  }
-
-  ScheduledPath PathOf(const std::string& name) const {
-    const std::string path = fold_.directory + name;
-    const std::string& of_table = fold_.directories.directories().at(fold_.table);
-    const bool is_relative = path.starts_with(of_table);
-    return {.path = is_relative ? path.substr(of_table.size()) : path, .is_relative = is_relative};
+  FilePartition PartitionOf(const proto::FoldOutput& output) const {
+    if (!fold_.inputs.files.empty()) return fold_.inputs.files.begin()->second.partition;
+    if (!fold_.plan.partitioning.has_value()) return {};
+    FilePartition partition{.id = fold_.plan.partitioning->id};
+    for (int key = 0; key < output.partition_values_size(); ++key) {
+      const proto::FoldValue& value = output.partition_values(key);
+      partition.values[key] = value.has_text() ? std::optional(value.text()) : std::nullopt;
+    }
+    return partition;
   }
 
   absl::Status AddStatistics(int64_t file, proto::FoldStatistics statistics) {
@@ -160,8 +160,8 @@ class FoldStaging {
 
   absl::Status AddDataFile(int64_t id, const proto::FoldOutput& output) {
     const proto::FoldFile& file = output.data();
-    const ScheduledPath path = PathOf(output.data_name());
-    const FilePartition& partition = Partition();
+    const ScheduledPath path = fold_.PathOf(output, output.data_name());
+    const FilePartition partition = PartitionOf(output);
     VARVE_RETURN_IF_ERROR(Insert(
         kDataFile, {{"data_file_id", Datum::Int64(id)},
                     {"table_id", table_},
@@ -190,7 +190,7 @@ class FoldStaging {
 
   absl::Status AddDeleteFile(int64_t data_file, const proto::FoldOutput& output) {
     const proto::FoldFile& file = output.deletes();
-    const ScheduledPath path = PathOf(output.delete_name());
+    const ScheduledPath path = fold_.PathOf(output, output.delete_name());
     return Insert(kDeleteFile, {{"delete_file_id", Datum::Int64(next_file_++)},
                                 {"table_id", table_},
                                 {"begin_snapshot", Datum::Int64(file.first_snapshot())},
@@ -216,7 +216,8 @@ class FoldStaging {
     SetColumn(*snapshots, {"snapshot_time", Datum::Int64(time)}, &last);
     SetColumn(*snapshots, {"next_file_id", Datum::Int64(next_file_)}, &last);
     VARVE_RETURN_IF_ERROR(rows_.Insert(snapshots, last.values()));
-    const std::string words = StrCat("merge_adjacent:", fold_.table, ",inline_flush:", fold_.table);
+    const std::string words =
+        StrCat("merge_adjacent:", fold_.plan.table, ",inline_flush:", fold_.plan.table);
     return Insert(kSnapshotChanges, {{"snapshot_id", id},
                                      {"changes_made", Datum::Bytes(words)},
                                      {"author", Datum::Bytes("varve")},
@@ -233,6 +234,13 @@ class FoldStaging {
 };
 
 }  // namespace
+
+ScheduledPath FoldCommit::PathOf(const proto::FoldOutput& output, const std::string& name) const {
+  const std::string path = directory + output.folder() + name;
+  const std::string& of_table = directories.directories().at(plan.table);
+  const bool is_relative = path.starts_with(of_table);
+  return {.path = is_relative ? path.substr(of_table.size()) : path, .is_relative = is_relative};
+}
 
 absl::Status CommitFold(const Catalog& catalog, const FoldCommit& fold, RowTransaction* rows) {
   assert(!fold.inputs.empty());

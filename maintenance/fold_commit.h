@@ -17,10 +17,13 @@ namespace varve {
 
 struct FoldCommit {
   const TableDirectories& directories;
-  int64_t table = 0;
+  const FoldPlan& plan;
   const FoldInputs& inputs;  // as the transaction has them
   const proto::FoldResult& result;
   std::string directory;  // of the outputs
+
+  // Of one of the output's two files, as its row has it.
+  ScheduledPath PathOf(const proto::FoldOutput& output, const std::string& name) const;
 };
 
 // Erases and schedules the inputs, adds the outputs, and commits through the pipeline.

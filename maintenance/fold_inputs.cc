@@ -1,6 +1,7 @@
 #include "maintenance/fold_inputs.h"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <utility>
 
@@ -63,7 +64,7 @@ absl::Status ReadInlinedInput(const ReadView& view, const FoldPlan& plan, proto:
     sent.set_row_id(row.Key(0));
     sent.set_begin(static_cast<int64_t>(row.begin()));
     for (const size_t position : positions) {
-      proto::FoldInlinedRow::Value& value = *sent.add_values();
+      proto::FoldValue& value = *sent.add_values();
       if (row.Value(position).is_null()) continue;
       value.set_text(TextOfInlined(relation->columns.column(position).type, row.Value(position)));
     }
@@ -105,6 +106,17 @@ absl::Status RereadInlinedRows(const ReadView& view, FoldInputs* inputs) {
   return unseen.empty() ? absl::OkStatus() : InputHasChanged();
 }
 
+// Its end plays no part in what it held at the snapshot.
+absl::Status KeepDeleteFileAt(SnapshotId snapshot, TableFile* file) {
+  file->inlined_deletes.clear();
+  std::erase_if(file->delete_files, [&](const StoredFile& deletes) {
+    return !IsVisible(deletes.begin, deletes.end, snapshot);
+  });
+  if (file->delete_files.size() != 1) return InputHasChanged();
+  file->delete_files.front().end = kNoEnd;
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void FoldInputs::Remove(int32_t input) {
@@ -123,9 +135,12 @@ absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirec
   };
   for (const int64_t id : plan.files) {
     const auto found = files.find(id);
-    if (found == files.end() || !found->second.obstacle.empty() ||
+    if (found == files.end() || !found->second.obstacle(plan.only_deletes).empty() ||
         !(found->second.is_live() || plan.cut.has_value())) {
       return InputHasChanged();
+    }
+    if (plan.recreates_deletes()) {
+      VARVE_RETURN_IF_ERROR(KeepDeleteFileAt(*plan.cut, &found->second));
     }
     const int32_t number = add_input();
     const TableFile& file = inputs.files[number] = std::move(found->second);
@@ -141,17 +156,25 @@ absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirec
     VARVE_RETURN_IF_ERROR(
         ReadInlinedInput(view, plan, job->mutable_inputs(inputs.inlined_input), &inputs));
   }
+  if (plan.partitioning.has_value()) {
+    assert(plan.files.empty());
+    job->mutable_partition_keys()->Add(plan.partitioning->keys.begin(),
+                                       plan.partitioning->keys.end());
+    job->set_has_partition_folders(plan.policy.has_partition_folders);
+  }
   return inputs;
 }
 
 absl::StatusOr<FoldInputs> RereadFoldInputs(const ReadView& view,
-                                            const TableDirectories& directories, int64_t table,
-                                            const FoldInputs& first) {
-  VARVE_ASSIGN_OR_RETURN(auto files, ReadTableFiles(view, directories, table));
+                                            const TableDirectories& directories,
+                                            const FoldPlan& plan, const FoldInputs& first) {
+  VARVE_ASSIGN_OR_RETURN(auto files, ReadTableFiles(view, directories, plan.table));
   FoldInputs inputs = first;
   for (auto& [number, file] : inputs.files) {
     const auto found = files.find(file.data.id);
-    if (found == files.end() || !found->second.obstacle.empty()) return InputHasChanged();
+    if (found == files.end() || !found->second.obstacle(plan.only_deletes).empty()) {
+      return InputHasChanged();
+    }
     if (file.is_live()) file.data.end = found->second.data.end;
     file.delete_files = std::move(found->second.delete_files);
     file.inlined_deletes = std::move(found->second.inlined_deletes);

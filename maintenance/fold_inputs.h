@@ -43,8 +43,8 @@ absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirec
 // The same inputs with the deletes that they have in a later state. Aborted: anything else of them
 // has changed.
 absl::StatusOr<FoldInputs> RereadFoldInputs(const ReadView& view,
-                                            const TableDirectories& directories, int64_t table,
-                                            const FoldInputs& first);
+                                            const TableDirectories& directories,
+                                            const FoldPlan& plan, const FoldInputs& first);
 
 // The table's sort order, as items of ORDER BY.
 absl::StatusOr<std::vector<std::string>> ReadSortKeys(const ReadView& view, int64_t table);

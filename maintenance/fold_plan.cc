@@ -13,8 +13,10 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_view.h"
+#include "lake/flushed_deletes.h"
 #include "lake/table_statistics.h"
 #include "maintenance/journal.h"
+#include "maintenance/partition_keys.h"
 #include "maintenance/reserved_names.h"
 
 namespace varve {
@@ -57,10 +59,11 @@ class ColumnChanges {
   std::set<SnapshotId> snapshots_ = {0};
 };
 
-std::string ObstacleOfColumns(const ColumnHistories& columns) {
+// Outputs have no statistics of variants and geometries. Only a cut is worth that.
+std::string ObstacleOfColumns(const ColumnHistories& columns, bool is_cut) {
   for (const auto& [id, column] : columns) {
     for (const ColumnHistory::Version& version : column.versions) {
-      if (version.type == "variant" || version.type == "geometry") {
+      if (!is_cut && (version.type == "variant" || version.type == "geometry")) {
         return StrCat("column ", version.name, " has the type ", version.type);
       }
       if (!column.parent.has_value() && IsReservedInFolds(version.name)) {
@@ -93,6 +96,18 @@ bool HasUndatedDeletes(const TableFile& file, SnapshotId after = 0) {
 
 bool Spans(const StoredFile& file, SnapshotId snapshot) {
   return IsVisible(file.begin, file.end, snapshot) && file.partial_max.value_or(0) > snapshot;
+}
+
+std::string ObstacleOfKeys(const std::vector<proto::FoldPartitionKey>& keys,
+                           const std::vector<ShapeColumn>& columns) {
+  for (const proto::FoldPartitionKey& key : keys) {
+    const auto column = std::ranges::find(columns, key.column_id(), &ShapeColumn::id);
+    if (column == columns.end() || column->parent >= 0 ||
+        !PartitionKeySql(key.transform(), column->type, column->name).has_value()) {
+      return StrCat("inlined rows of a table that is partitioned by ", key.transform());
+    }
+  }
+  return "";
 }
 
 // Cuts the files into jobs like `model`, the oldest first.
@@ -194,18 +209,39 @@ absl::StatusOr<bool> FoldPlanner::IsDue(const InlinedRows& inlined) const {
   return !is_recent;
 }
 
-absl::StatusOr<bool> FoldPlanner::IsPartitioned(int64_t table) const {
+absl::StatusOr<std::optional<TablePartitioning>> FoldPlanner::ReadPartitioning(
+    int64_t table) const {
   const CommitView lake(view_.state());
-  std::optional<int64_t> partitioning;
-  VARVE_RETURN_IF_ERROR(lake.ForEachRow(CommitView::Side::kBefore, kPartitionInfo, {},
-                                        VersionSet::kLive, [&](const VisitedRow& row) {
-                                          if (row.Int("table_id") == table)
-                                            partitioning = row.Key(0);
-                                          return absl::OkStatus();
-                                        }));
-  if (!partitioning.has_value()) return false;
-  return lake.AnyRow(CommitView::Side::kBefore, kPartitionColumn, {*partitioning},
-                     VersionSet::kLive, [](const VisitedRow&) { return true; });
+  TablePartitioning partitioning;
+  const auto add_key = [&](const VisitedRow& row) {
+    proto::FoldPartitionKey& key = partitioning.keys.emplace_back();
+    key.set_column_id(row.Int("column_id"));
+    key.set_transform(std::string(row.Text("transform")));
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(lake.ForEachRow(
+      CommitView::Side::kBefore, kPartitionInfo, {}, VersionSet::kLive, [&](const VisitedRow& row) {
+        if (row.Int("table_id") != table) return absl::OkStatus();
+        partitioning = {.id = row.Key(0), .begin = row.begin()};
+        return lake.ForEachRow(CommitView::Side::kBefore, kPartitionColumn, {partitioning.id},
+                               VersionSet::kLive, add_key);
+      }));
+  return partitioning.keys.empty() ? std::nullopt : std::optional(std::move(partitioning));
+}
+
+absl::StatusOr<bool> FoldPlanner::DeletesSpan(const TableFile& file, int64_t table,
+                                              SnapshotId snapshot) const {
+  const auto deletes = std::ranges::find_if(file.delete_files, [&](const StoredFile& stored) {
+    return IsVisible(stored.begin, stored.end, snapshot);
+  });
+  if (deletes == file.delete_files.end()) return false;
+  if (deletes->partial_max.has_value() || !file.data.partial_max.has_value()) {
+    return Spans(*deletes, snapshot);
+  }
+  const FlushedDeletes flushed{
+      .id = deletes->id, .table_id = table, .begin = deletes->begin, .count = deletes->rows};
+  VARVE_ASSIGN_OR_RETURN(const SnapshotId last, LastFlushedDelete(view_, flushed, snapshot));
+  return last > snapshot;
 }
 
 absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
@@ -237,7 +273,7 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
                    : is_scheduled && policy->is_paused ? "maintenance is paused"
                    : options_.is_encrypted()           ? "the lake is encrypted"
                    : set_aside.contains("")            ? set_aside.at("")
-                                                       : ObstacleOfColumns(columns);
+                                            : ObstacleOfColumns(columns, /*is_cut=*/false);
   if (!health.skipped.empty()) return health;
 
   std::set<std::string> skipped;
@@ -252,13 +288,16 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
   std::map<FoldGroupKey, FoldGroup> groups;
   FileList foldable;
   for (const auto& [id, file] : files) {
-    if (!file.is_live() || skips(file.obstacle) || skips(reason_for(StrCat(id)))) continue;
+    if (!file.is_live() || skips(file.obstacle_of_deletes) || skips(reason_for(StrCat(id)))) {
+      continue;
+    }
     if (floor > 0 && skips(inherited(file.data.begin))) {
       // The branch's deletes conflict with this one of main anyway.
       if (HasUndatedDeletes(file, floor)) foldable.push_back(&file);
       continue;
     }
     foldable.push_back(&file);
+    if (skips(file.obstacle_of_data)) continue;
     FoldGroup& group = groups[{file.partition, changes.LastUpTo(file.data.begin)}];
     const auto deleted = static_cast<double>(file.deleted_rows());
     if (deleted > 0 && deleted >= policy->deleted_share * static_cast<double>(file.data.rows)) {
@@ -272,22 +311,35 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
     for (const InlinedRows& inlined : all_inlined) skips(inherited(inlined.first));
     VARVE_ASSIGN_OR_RETURN(own_inlined, ReadInlinedRows(view_, table.id, floor));
   }
-  VARVE_ASSIGN_OR_RETURN(const bool is_partitioned,
-                         own_inlined.empty() ? false : IsPartitioned(table.id));
+  std::optional<TablePartitioning> partitioning;
+  if (!own_inlined.empty()) {
+    VARVE_ASSIGN_OR_RETURN(partitioning, ReadPartitioning(table.id));
+  }
+  const SnapshotId last_change = changes.LastUpTo(view_.last_snapshot());
   for (const InlinedRows& inlined : own_inlined) {
-    if (skips(is_partitioned ? "inlined rows of a partitioned table" : "") ||
-        skips(inlined.columns.empty() ? "inlined rows whose columns are not known" : "") ||
+    // Older rows stay outside the partitions, as older files do.
+    const bool is_split = partitioning.has_value() && partitioning->begin <= inlined.first;
+    if (skips(inlined.columns.empty() ? "inlined rows whose columns are not known" : "") ||
+        skips(is_split ? ObstacleOfKeys(partitioning->keys, inlined.columns) : "") ||
         skips(reason_for(inlined.relation->name))) {
       continue;
     }
-    FoldGroup& group = groups[{FilePartition(), changes.LastUpTo(inlined.schema_begin)}];
     VARVE_ASSIGN_OR_RETURN(const bool is_due, IsDue(inlined));
-    group.is_inlined_due |= is_due;
-    group.inlined.push_back(inlined);
+    const SnapshotId columns_since = changes.LastUpTo(inlined.schema_begin);
+    if (!is_split) {
+      FoldGroup& group = groups[{FilePartition(), columns_since}];
+      group.is_inlined_due |= is_due;
+      group.inlined.push_back(inlined);
+    } else if (is_due) {
+      FoldPlan& job = health.jobs.emplace_back(model);
+      job.inlined = inlined;
+      job.partitioning = partitioning;
+      job.sorts = columns_since == last_change;
+    }
   }
   for (const auto& [key, group] : groups) {
     FoldPlan of_group = model;
-    of_group.sorts = key.second == changes.LastUpTo(view_.last_snapshot());
+    of_group.sorts = key.second == last_change;
     PlanGroup(group, is_scheduled ? kFilesPerFold : 2, of_group, &health.jobs);
   }
   PlanDeletes(std::move(foldable), is_scheduled ? kMostInlined : 1, model, &health.jobs);
@@ -300,9 +352,7 @@ absl::StatusOr<std::vector<FoldPlan>> FoldPlanner::PlanCut(int64_t table,
   const CommitView lake(view_.state());
   VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
                          ReadColumnHistories(lake, CommitView::Side::kBefore, table));
-  if (const std::string obstacle = ObstacleOfColumns(columns); !obstacle.empty()) {
-    return absl::FailedPreconditionError(obstacle);
-  }
+  const std::string of_columns = ObstacleOfColumns(columns, /*is_cut=*/true);
   std::optional<int64_t> schema;
   VARVE_RETURN_IF_ERROR(lake.ForEachRow(CommitView::Side::kBefore, kTable, {table},
                                         VersionSet::kBoth, [&](const VisitedRow& row) {
@@ -314,12 +364,18 @@ absl::StatusOr<std::vector<FoldPlan>> FoldPlanner::PlanCut(int64_t table,
   VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(view_, directories_, table));
   std::vector<FoldPlan> jobs;
   for (const auto& [id, file] : files) {
-    const auto spans = [&](const StoredFile& stored) { return Spans(stored, snapshot); };
-    if (!spans(file.data) && std::ranges::none_of(file.delete_files, spans)) continue;
-    if (!file.obstacle.empty()) {
-      return absl::FailedPreconditionError(StrCat("the table has ", file.obstacle));
+    const bool only_deletes = !Spans(file.data, snapshot);
+    VARVE_ASSIGN_OR_RETURN(const bool deletes_span, DeletesSpan(file, table, snapshot));
+    if (only_deletes && !deletes_span) continue;
+    if (!only_deletes && !of_columns.empty()) return absl::FailedPreconditionError(of_columns);
+    if (const std::string& obstacle = file.obstacle(only_deletes); !obstacle.empty()) {
+      return absl::FailedPreconditionError(StrCat("the table has ", obstacle));
     }
-    jobs.push_back({.table = table, .files = {id}, .cut = snapshot, .policy = policy});
+    jobs.push_back({.table = table,
+                    .files = {id},
+                    .only_deletes = only_deletes,
+                    .cut = snapshot,
+                    .policy = policy});
   }
   return jobs;
 }

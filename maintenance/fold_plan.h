@@ -13,10 +13,17 @@
 #include "catalog/catalog.h"
 #include "catalog/name_index.h"
 #include "catalog/upkeep/file_paths.h"
+#include "maintenance/fold.pb.h"
 #include "maintenance/policy.h"
 #include "maintenance/table_files.h"
 
 namespace varve {
+
+struct TablePartitioning {
+  int64_t id = 0;
+  SnapshotId begin = 0;
+  std::vector<proto::FoldPartitionKey> keys;
+};
 
 // The inputs of one job, which have the same partition and the same columns.
 struct FoldPlan {
@@ -28,7 +35,11 @@ struct FoldPlan {
   bool sorts = false;            // the table's sort order names the current columns, and no others
   bool is_scheduled = false;     // it yields to long transactions of writers
   std::optional<SnapshotId> cut;
+  std::optional<TablePartitioning> partitioning;  // by which `inlined`, the only input, is split
   TablePolicy policy;
+
+  // The job writes a delete file again as it was at `cut`, and changes no row of the lake.
+  bool recreates_deletes() const { return only_deletes && cut.has_value(); }
 };
 
 struct TableHealth {
@@ -55,8 +66,8 @@ class FoldPlanner {
                                           absl::Time now);
 
   absl::StatusOr<TableHealth> Survey(const TableName& table) const;
-  // The jobs after which no file of the table, which may be dropped, holds changes from both sides
-  // of the snapshot. FailedPrecondition says what cannot be folded.
+  // The jobs after which the table, which may be dropped, has files that hold the snapshot and
+  // nothing later (lake/revived_files.h). FailedPrecondition says what cannot be folded.
   absl::StatusOr<std::vector<FoldPlan>> PlanCut(int64_t table, SnapshotId snapshot) const;
 
  private:
@@ -64,7 +75,8 @@ class FoldPlanner {
       : catalog_(catalog), view_(std::move(view)), urgency_(urgency), now_(now) {}
 
   absl::StatusOr<bool> IsDue(const InlinedRows& inlined) const;
-  absl::StatusOr<bool> IsPartitioned(int64_t table) const;
+  absl::StatusOr<std::optional<TablePartitioning>> ReadPartitioning(int64_t table) const;
+  absl::StatusOr<bool> DeletesSpan(const TableFile& file, int64_t table, SnapshotId snapshot) const;
 
   const Catalog* catalog_;
   ReadView view_;

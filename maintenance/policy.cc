@@ -87,11 +87,15 @@ absl::StatusOr<std::optional<absl::Duration>> LakeOptions::Age(std::string_view 
 absl::StatusOr<TablePolicy> LakeOptions::PolicyOf(int64_t table,
                                                   std::optional<int64_t> schema) const {
   TablePolicy policy{.is_paused = Find(kPausedOption, table) != nullptr};
-  if (const std::string* const value = Find("auto_compact", table, schema)) {
-    bool is_on = true;
-    if (!absl::SimpleAtob(*value, &is_on)) return BadOption("auto_compact", *value, "a boolean");
-    policy.is_exempt = !is_on;
-  }
+  const auto is_on = [&](std::string_view key) -> absl::StatusOr<bool> {
+    const std::string* const value = Find(key, table, schema);
+    bool result = true;
+    if (value == nullptr || absl::SimpleAtob(*value, &result)) return result;
+    return BadOption(key, *value, "a boolean");
+  };
+  VARVE_ASSIGN_OR_RETURN(const bool compacts, is_on("auto_compact"));
+  policy.is_exempt = !compacts;
+  VARVE_ASSIGN_OR_RETURN(policy.has_partition_folders, is_on("hive_file_pattern"));
   if (const std::string* const value = Find("target_file_size", table, schema)) {
     policy.target_bytes = ParseNumber<int64_t>(*value).value_or(0);
     if (policy.target_bytes <= 0) return BadOption("target_file_size", *value, "a number of bytes");

@@ -21,6 +21,7 @@ namespace varve {
 struct TablePolicy {
   bool is_exempt = false;
   bool is_paused = false;
+  bool has_partition_folders = true;
   int64_t target_bytes = 512'000'000;
   double deleted_share = 0.1;
   std::map<std::string, std::string> copy_options;  // of DuckDB's COPY

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/status.h"
+#include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "lake/statistics/inlined_values.h"
 #include "lake/table_statistics.h"
@@ -32,10 +33,11 @@ StoredFile StoredFileOf(const VisitedRow& row, const TableDirectories& directori
                               .value_or(""),
                   .rows = std::max<int64_t>(row.Int(is_data ? "record_count" : "delete_count"), 0),
                   .bytes = std::max<int64_t>(row.Int("file_size_bytes"), 0)};
+  const std::string_view format = row.Text(is_data ? "file_format" : "format");
   if (!row.Text("encryption_key").empty()) {
     *obstacle = "encrypted files";
-  } else if (row.Text(is_data ? "file_format" : "format") != "parquet") {
-    *obstacle = "files with deletion vectors";
+  } else if (format != "parquet" && (is_data || format != "puffin")) {
+    *obstacle = StrCat("files in the format ", format);
   } else if (is_data && !row.Value("mapping_id").is_null()) {
     *obstacle = "files that were added with a name mapping";
   } else if (!directories.ToScheduled(file.path).is_relative) {
@@ -54,6 +56,10 @@ int64_t TableFile::deleted_rows() const {
   return std::min(deleted, data.rows);
 }
 
+const std::string& TableFile::obstacle(bool only_deletes) const {
+  return only_deletes || obstacle_of_data.empty() ? obstacle_of_deletes : obstacle_of_data;
+}
+
 absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view,
                                                             const TableDirectories& directories,
                                                             int64_t table) {
@@ -62,7 +68,7 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view
   VARVE_RETURN_IF_ERROR(
       lake.ForEachRow(kStored, kDataFile, {table}, VersionSet::kBoth, [&](const VisitedRow& row) {
         TableFile& file = files[row.Key(1)];
-        file.data = StoredFileOf(row, directories, &file.obstacle);
+        file.data = StoredFileOf(row, directories, &file.obstacle_of_data);
         file.row_id_start = IntOrNull(row, "row_id_start");
         file.partition.id = IntOrNull(row, "partition_id");
         return absl::OkStatus();
@@ -82,7 +88,7 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view
       }));
   VARVE_RETURN_IF_ERROR(
       add_parts(kDeleteFile, {table}, "data_file_id", [&](const VisitedRow& row, TableFile* file) {
-        file->delete_files.push_back(StoredFileOf(row, directories, &file->obstacle));
+        file->delete_files.push_back(StoredFileOf(row, directories, &file->obstacle_of_deletes));
       }));
   const RelationRef inlined = view.relations().FindByName(InlinedDeleteName(table));
   if (inlined == nullptr || !IsInlinedDeletesRelation(*inlined)) return files;

@@ -53,10 +53,13 @@ struct TableFile {
   FilePartition partition;
   std::vector<StoredFile> delete_files;  // ended ones too
   std::vector<InlinedDelete> inlined_deletes;
-  std::string obstacle;  // why it cannot be folded, whatever it holds
+  std::string obstacle_of_data;
+  std::string obstacle_of_deletes;
 
   bool is_live() const { return IsCurrent(data.end); }
   int64_t deleted_rows() const;
+  // Why a job cannot take it, whatever it holds; empty if it can.
+  const std::string& obstacle(bool only_deletes) const;
 
   friend bool operator==(const TableFile&, const TableFile&) = default;
 };

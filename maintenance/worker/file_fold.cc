@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "base/uuid.h"
 #include "maintenance/reserved_names.h"
+#include "maintenance/worker/inlined_partitions.h"
 #include "maintenance/worker/inlined_staging.h"
 #include "maintenance/worker/row_ends.h"
 
@@ -137,8 +138,8 @@ std::string FileFold::SortKeys() const {
   return keys + RowKey();
 }
 
-absl::StatusOr<proto::FoldOutput> FileFold::WriteOutput(const std::string& query) {
-  proto::FoldOutput output;
+absl::StatusOr<proto::FoldOutput> FileFold::WriteOutput(const std::string& query,
+                                                        proto::FoldOutput output) {
   output.set_data_name(NewFileName(""));
   output.set_delete_name(NewFileName("-delete"));
   const CopyOptions options(job_.copy_options().begin(), job_.copy_options().end());
@@ -148,7 +149,11 @@ absl::StatusOr<proto::FoldOutput> FileFold::WriteOutput(const std::string& query
   return output;
 }
 
-absl::Status FileFold::WriteLiveFiles(const std::string& rows) {
+std::string FileFold::PathOf(const proto::FoldOutput& output) const {
+  return StrCat(job_.directory(), output.folder(), output.data_name());
+}
+
+absl::Status FileFold::WriteLiveFiles(const std::string& rows, const proto::FoldOutput& model) {
   std::vector<std::string> sides = {"true"};
   if (job_.has_cut()) {
     sides = {StrCat(kSnapshotColumn, " <= ", job_.cut()),
@@ -158,14 +163,15 @@ absl::Status FileFold::WriteLiveFiles(const std::string& rows) {
     VARVE_ASSIGN_OR_RETURN(
         proto::FoldOutput output,
         WriteOutput(StrCat("FROM ", rows, " WHERE _varve_end IS NULL AND ", side,
-                           job_.sort_keys().empty() ? "" : " ORDER BY " + SortKeys())));
+                           job_.sort_keys().empty() ? "" : " ORDER BY " + SortKeys()),
+                    model));
     if (output.data().rows() > 0) *result_.add_outputs() = std::move(output);
   }
   return absl::OkStatus();
 }
 
 // A history file ends with its last row. Its delete file lists the rows that end before.
-absl::Status FileFold::WriteHistoryFiles(const std::string& rows) {
+absl::Status FileFold::WriteHistoryFiles(const std::string& rows, const proto::FoldOutput& model) {
   const int64_t cut = job_.has_cut() ? job_.cut() : -1;
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
       "CREATE TABLE history AS SELECT *, row_number() OVER (PARTITION BY _varve_file ORDER BY ",
@@ -182,11 +188,12 @@ absl::Status FileFold::WriteHistoryFiles(const std::string& rows) {
                      }));
   for (const auto& [file, end] : ends) {
     const std::string of_file = StrCat("FROM history WHERE _varve_file = ", file);
-    VARVE_ASSIGN_OR_RETURN(proto::FoldOutput output, WriteOutput(of_file + " ORDER BY _varve_new"));
+    VARVE_ASSIGN_OR_RETURN(proto::FoldOutput output,
+                           WriteOutput(of_file + " ORDER BY _varve_new", model));
     output.set_end(end);
     VARVE_RETURN_IF_ERROR(WriteDeleteFile(
         duckdb_, StrCat("SELECT _varve_new, _varve_end ", of_file, " AND _varve_end < ", end),
-        job_.directory() + output.data_name(), &output));
+        PathOf(output), &output));
     *result_.add_outputs() = std::move(output);
   }
   return duckdb_->Execute("DROP TABLE history");
@@ -194,24 +201,33 @@ absl::Status FileFold::WriteHistoryFiles(const std::string& rows) {
 
 // Reads the outputs as a client would: each row with its id, its begin and its end.
 absl::Status FileFold::Verify(const std::string& rows) {
-  const auto checksum = [&](const std::string& source) {
-    return QueryText(duckdb_, StrCat("SELECT (count(*), sum(hash(", ColumnList(columns_), ", ",
-                                     RowKey(), ", _varve_end))) FROM ", source));
+  const auto add_checksum = [&](std::string_view side, const std::string& source) {
+    return duckdb_->Execute(StrCat("INSERT INTO sums SELECT '", side, "', count(*), sum(hash(",
+                                   ColumnList(columns_), ", ", RowKey(), ", _varve_end)) FROM ",
+                                   source));
   };
-  std::string written = StrCat("SELECT ", ColumnList(columns_), ", ", RowKey(),
-                               ", _varve_end FROM ", rows, " WHERE false");
+  VARVE_RETURN_IF_ERROR(
+      duckdb_->Execute("CREATE TABLE sums (side VARCHAR, size BIGINT, checksum HUGEINT)"));
+  VARVE_RETURN_IF_ERROR(add_checksum("inputs", rows));
   for (const proto::FoldOutput& output : result_.outputs()) {
     const std::string deletes =
         output.has_deletes()
             ? StrCat("(SELECT #2, #3 FROM ", ReadParquet({output.delete_name()}), ")")
             : "(SELECT NULL::BIGINT, NULL::BIGINT WHERE false)";
-    StrAppend(&written, " UNION ALL SELECT ", ColumnList(columns_), ", ", RowKey(),
-              ", coalesce(_varve_deleted, ", output.has_end() ? StrCat(output.end()) : "NULL",
-              ") FROM ", ReadParquet({output.data_name()}), " LEFT JOIN ", deletes,
-              " AS deletes(_varve_pos, _varve_deleted) ON _varve_pos = file_row_number");
+    VARVE_RETURN_IF_ERROR(add_checksum(
+        "outputs",
+        StrCat("(SELECT *, coalesce(_varve_deleted, ",
+               output.has_end() ? StrCat(output.end()) : "NULL", ") AS _varve_end FROM ",
+               ReadParquet({output.data_name()}), " LEFT JOIN ", deletes,
+               " AS deletes(_varve_pos, _varve_deleted) ON _varve_pos = file_row_number)")));
   }
-  VARVE_ASSIGN_OR_RETURN(const std::string of_inputs, checksum(rows));
-  VARVE_ASSIGN_OR_RETURN(const std::string of_outputs, checksum(StrCat("(", written, ")")));
+  const auto total = [&](std::string_view side) {
+    return QueryText(duckdb_, StrCat("SELECT (coalesce(sum(size), 0), sum(checksum)) FROM sums "
+                                     "WHERE side = '",
+                                     side, "'"));
+  };
+  VARVE_ASSIGN_OR_RETURN(const std::string of_inputs, total("inputs"));
+  VARVE_ASSIGN_OR_RETURN(const std::string of_outputs, total("outputs"));
   if (of_inputs == of_outputs) return absl::OkStatus();
   return absl::FailedPreconditionError(StrCat("the rows and checksum of the outputs, ", of_outputs,
                                               ", are not those of the inputs, ", of_inputs));
@@ -219,9 +235,11 @@ absl::Status FileFold::Verify(const std::string& rows) {
 
 absl::Status FileFold::WriteOnlyDeletes() {
   for (proto::FoldOutput& output : *result_.mutable_outputs()) {
-    VARVE_RETURN_IF_ERROR(WriteDeleteFile(
-        duckdb_, StrCat("SELECT pos, snapshot FROM ends WHERE input = ", output.input()),
-        job_.inputs(output.input()).path(), &output));
+    VARVE_RETURN_IF_ERROR(
+        WriteDeleteFile(duckdb_,
+                        StrCat("SELECT pos, snapshot FROM ends WHERE input = ", output.input(),
+                               job_.has_cut() ? StrCat(" AND snapshot <= ", job_.cut()) : ""),
+                        job_.inputs(output.input()).path(), &output));
   }
   return absl::OkStatus();
 }
@@ -258,8 +276,12 @@ absl::StatusOr<proto::FoldResult> FileFold::Run() {
   const std::string shown =
       StrCat("(FROM ", all, " WHERE _varve_end IS NULL OR _varve_end > greatest(", kSnapshotColumn,
              ", ", job_.oldest_snapshot(), "))");
-  VARVE_RETURN_IF_ERROR(WriteLiveFiles(shown));
-  if (!job_.deletes().empty()) VARVE_RETURN_IF_ERROR(WriteHistoryFiles(shown));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<RowPartition> partitions, FindPartitions(duckdb_, job_));
+  for (const auto& [condition, model] : partitions) {
+    const std::string part = StrCat("(FROM ", shown, " WHERE ", condition, ")");
+    VARVE_RETURN_IF_ERROR(WriteLiveFiles(part, model));
+    if (!job_.deletes().empty()) VARVE_RETURN_IF_ERROR(WriteHistoryFiles(part, model));
+  }
   VARVE_RETURN_IF_ERROR(Verify(shown));
   return result_;
 }
@@ -284,7 +306,7 @@ absl::Status FileFold::CarryToLiveFiles(const proto::FoldCarry& carry) {
         duckdb_,
         StrCat("SELECT file_row_number, _varve_late FROM ", ReadParquet({output.data_name()}),
                " JOIN late USING (", RowKey(), ")"),
-        job_.directory() + output.data_name(), &output));
+        PathOf(output), &output));
     carried += output.deletes().rows();
   }
   VARVE_ASSIGN_OR_RETURN(const std::string late, QueryText(duckdb_, "SELECT count(*) FROM late"));

@@ -36,12 +36,13 @@ class FileFold {
   // The rows of these inputs, with their row id, their snapshot and the _varve_ columns.
   std::string RowsOf(const std::set<int32_t>& inputs) const;
   std::string SortKeys() const;
-  absl::Status WriteLiveFiles(const std::string& rows);
-  absl::Status WriteHistoryFiles(const std::string& rows);
+  absl::Status WriteLiveFiles(const std::string& rows, const proto::FoldOutput& model);
+  absl::Status WriteHistoryFiles(const std::string& rows, const proto::FoldOutput& model);
   absl::Status WriteOnlyDeletes();
   absl::Status Verify(const std::string& rows);
   absl::Status CarryToLiveFiles(const proto::FoldCarry& carry);
-  absl::StatusOr<proto::FoldOutput> WriteOutput(const std::string& query);
+  absl::StatusOr<proto::FoldOutput> WriteOutput(const std::string& query, proto::FoldOutput output);
+  std::string PathOf(const proto::FoldOutput& output) const;
 
   DuckDbConnection* const duckdb_;
   const proto::FoldJob job_;

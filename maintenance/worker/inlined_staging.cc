@@ -18,6 +18,34 @@ namespace {
 
 constexpr size_t kFirstValue = 2;  // after the row id and the snapshot
 
+ParquetField FieldOf(const proto::FoldColumn& column) {
+  ParquetField field{.id = column.id(), .name = column.name()};
+  for (const proto::FoldColumn& inner : column.fields()) field.fields.push_back(FieldOf(inner));
+  return field;
+}
+
+absl::StatusOr<std::unique_ptr<DuckDbRows>> LoadTexts(DuckDbConnection* duckdb,
+                                                      const proto::FoldInput& input) {
+  std::vector<DuckDbRows::Column> columns(kFirstValue, DuckDbRows::Column::kInteger);
+  columns.resize(kFirstValue + input.columns().size(), DuckDbRows::Column::kBytes);
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<DuckDbRows> rows, DuckDbRows::Create(duckdb, columns));
+  for (const proto::FoldInlinedRow& row : input.inlined_rows()) {
+    assert(row.values_size() == input.columns_size());
+    rows->SetInteger(0, row.row_id());
+    rows->SetInteger(1, row.begin());
+    size_t column = kFirstValue;
+    for (const proto::FoldValue& value : row.values()) {
+      if (value.has_text()) rows->SetBytes(column, value.text());
+      ++column;
+    }
+    VARVE_RETURN_IF_ERROR(rows->EndRow());
+  }
+  VARVE_RETURN_IF_ERROR(rows->Flush());
+  return rows;
+}
+
+}  // namespace
+
 absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column) {
   static const auto& renamed = *new std::map<std::string_view, std::string_view>{
       {"int8", "TINYINT"},     {"int16", "SMALLINT"},  {"int32", "INTEGER"},
@@ -39,34 +67,6 @@ absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column) {
   }
   return absl::FailedPreconditionError(StrCat("column ", column.name(), " has an unknown type"));
 }
-
-ParquetField FieldOf(const proto::FoldColumn& column) {
-  ParquetField field{.id = column.id(), .name = column.name()};
-  for (const proto::FoldColumn& inner : column.fields()) field.fields.push_back(FieldOf(inner));
-  return field;
-}
-
-absl::StatusOr<std::unique_ptr<DuckDbRows>> LoadTexts(DuckDbConnection* duckdb,
-                                                      const proto::FoldInput& input) {
-  std::vector<DuckDbRows::Column> columns(kFirstValue, DuckDbRows::Column::kInteger);
-  columns.resize(kFirstValue + input.columns().size(), DuckDbRows::Column::kBytes);
-  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<DuckDbRows> rows, DuckDbRows::Create(duckdb, columns));
-  for (const proto::FoldInlinedRow& row : input.inlined_rows()) {
-    assert(row.values_size() == input.columns_size());
-    rows->SetInteger(0, row.row_id());
-    rows->SetInteger(1, row.begin());
-    size_t column = kFirstValue;
-    for (const proto::FoldInlinedRow::Value& value : row.values()) {
-      if (value.has_text()) rows->SetBytes(column, value.text());
-      ++column;
-    }
-    VARVE_RETURN_IF_ERROR(rows->EndRow());
-  }
-  VARVE_RETURN_IF_ERROR(rows->Flush());
-  return rows;
-}
-
-}  // namespace
 
 absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& input) {
   assert(!input.columns().empty());

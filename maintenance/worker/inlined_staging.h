@@ -3,11 +3,15 @@
 // Thread-safety: as the connection.
 #pragma once
 
-#include "absl/status/status.h"
+#include <string>
+
+#include "absl/status/statusor.h"
 #include "interchange/duckdb/duckdb_connection.h"
 #include "maintenance/fold.pb.h"
 
 namespace varve {
+
+absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column);
 
 // The rows keep their order. Fails unless every value reads back as it is now: Parquet rounds huge
 // integers and intervals, and drops the offset of a time.

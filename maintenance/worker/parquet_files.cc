@@ -20,6 +20,12 @@ struct SchemaNode {
   bool is_repeated = false;
 };
 
+// Unlike those of a struct, its fields have no ids, and differ from file to file.
+bool IsVariant(const ParquetField& field) {
+  return field.id >= 0 && field.fields.size() >= 2 && field.fields[0].id < 0 &&
+         field.fields[0].name == "metadata" && field.fields[1].name == "value";
+}
+
 // Leaves out the repeated group between a list or map and its fields.
 void TakeFields(int64_t count, std::span<SchemaNode>* nodes, std::vector<ParquetField>* fields) {
   for (; count > 0 && !nodes->empty(); --count) {
@@ -29,6 +35,8 @@ void TakeFields(int64_t count, std::span<SchemaNode>* nodes, std::vector<Parquet
       TakeFields(node.children, nodes, fields);
     } else {
       TakeFields(node.children, nodes, &node.field.fields);
+      if (IsVariant(node.field))
+        node.field = {.id = node.field.id, .name = node.field.name, .type = "VARIANT"};
       fields->push_back(std::move(node.field));
     }
   }
@@ -149,8 +157,9 @@ absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
                            const std::vector<ParquetField>& columns, const CopyOptions& options,
                            proto::FoldOutput* output) {
   assert(!columns.empty() && output->has_data_name());
-  std::string clauses = StrCat("FIELD_IDS {", FieldIds(columns), ", ", kRowIdColumn, ": ",
-                               kRowIdField, ", ", kSnapshotColumn, ": ", kSnapshotField, "}");
+  std::string clauses =
+      StrCat("FIELD_IDS {", FieldIds(columns), ", ", kRowIdColumn, ": ", kRowIdField, ", ",
+             kSnapshotColumn, ": ", kSnapshotField, "}, GEOPARQUET_VERSION 'NONE'");
   for (const auto& [name, value] : options) {
     StrAppend(&clauses, ", ", name, " ", QuoteSqlString(value));
   }

@@ -1,13 +1,17 @@
 #include "maintenance/worker/row_ends.h"
 
+#include <array>
 #include <cassert>
+#include <fstream>
 #include <limits>
 #include <memory>
 #include <span>
+#include <sstream>
 #include <vector>
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "maintenance/worker/deletion_vectors.h"
 #include "maintenance/worker/parquet_files.h"
 
 namespace varve {
@@ -16,18 +20,44 @@ namespace {
 constexpr int64_t kNeverEnds = std::numeric_limits<int64_t>::max();
 
 // A position counts from its own snapshot on, but only while the file's row is visible.
+absl::Status AddSpans(DuckDbConnection* duckdb, int32_t input, const proto::FoldDeletes::File& file,
+                      std::string_view positions_and_snapshots) {
+  return duckdb->Execute(StrCat("INSERT INTO spans SELECT ", input, ", #1, greatest(", file.begin(),
+                                ", #2), ", file.has_end() ? file.end() : kNeverEnds, " FROM (",
+                                positions_and_snapshots, ")"));
+}
+
+absl::Status AddDeletionVectors(DuckDbConnection* duckdb, int32_t input,
+                                const proto::FoldDeletes::File& file) {
+  std::ostringstream bytes;
+  bytes << std::ifstream(file.file(), std::ios::binary).rdbuf();
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DuckDbRows> rows,
+                         DuckDbRows::Create(duckdb, std::vector(2, DuckDbRows::Column::kInteger)));
+  VARVE_RETURN_IF_ERROR(ForEachDeletedPosition(bytes.str(), [&](int64_t position, int64_t since) {
+    rows->SetInteger(0, position);
+    rows->SetInteger(1, since);
+    return rows->EndRow();
+  }));
+  VARVE_RETURN_IF_ERROR(rows->Flush());
+  return AddSpans(duckdb, input, file, "SELECT c0, min(c1) FROM varve_rows GROUP BY c0");
+}
+
 absl::Status AddDeleteFile(DuckDbConnection* duckdb, int32_t input,
                            const proto::FoldDeletes::File& file) {
+  std::array<char, 8> start = {};
+  std::ifstream(file.file(), std::ios::binary).read(start.data(), start.size());
+  if (HoldsDeletionVectors({start.data(), start.size()})) {
+    return AddDeletionVectors(duckdb, input, file);
+  }
   VARVE_ASSIGN_OR_RETURN(const ParquetLayout layout, ReadParquetLayout(duckdb, file.file()));
   const bool is_stamped = layout.has_snapshots ||
                           (layout.columns.size() > 2 && layout.columns[2].name == kSnapshotColumn);
   if (layout.columns.size() < 2 || layout.columns[1].type != "BIGINT") {
     return absl::FailedPreconditionError("it does not have the columns of a delete file");
   }
-  return duckdb->Execute(StrCat("INSERT INTO spans SELECT ", input, ", #2, greatest(", file.begin(),
-                                ", ", is_stamped ? kSnapshotColumn : "0", "), ",
-                                file.has_end() ? file.end() : kNeverEnds, " FROM ",
-                                ReadParquet({file.file()})));
+  return AddSpans(duckdb, input, file,
+                  StrCat("SELECT #2, ", is_stamped ? kSnapshotColumn : "0", " FROM ",
+                         ReadParquet({file.file()})));
 }
 
 absl::Status AddInlinedDeletes(

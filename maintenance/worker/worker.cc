@@ -32,6 +32,7 @@ absl::StatusOr<std::unique_ptr<DuckDbConnection>> OpenConfinedTo(const std::stri
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<DuckDbConnection> duckdb, DuckDbConnection::Open());
   // One thread keeps the order anyway, and row_group_size_bytes needs this setting.
   VARVE_RETURN_IF_ERROR(duckdb->Execute("SET preserve_insertion_order = false"));
+  VARVE_RETURN_IF_ERROR(duckdb->Execute("SET TimeZone = 'UTC'"));
   VARVE_RETURN_IF_ERROR(duckdb->Execute(StrCat(
       "SET threads = 1; SET memory_limit = '1GB'; SET temp_directory = ",
       QuoteSqlString(folder + "/spill"), "; SET allowed_directories = [", QuoteSqlString(folder),

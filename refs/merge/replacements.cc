@@ -5,7 +5,6 @@
 
 #include "base/status.h"
 #include "catalog/replacements.h"
-#include "relations/payload_codec.h"
 
 namespace varve {
 namespace {
@@ -16,18 +15,10 @@ absl::StatusOr<proto::ErasedRelation> ShiftErased(const Shifts& shifts, RowsOfRe
                                  .is_created = true};
   RelationSchema on_main = *erased.relation;
   on_main.name = shifts.NameOf(relation);
-  proto::ErasedRelation shifted = DescribeErased(on_main);
-  EncodedRow encoded;
   for (Row& row : erased.rows) {
-    VARVE_ASSIGN_OR_RETURN(const Row moved, shifts.Apply(relation, std::move(row)));
-    VARVE_RETURN_IF_ERROR(EncodeRow(on_main, moved.values(), &encoded));
-    AddErasedVersion({.handle = encoded.handle,
-                      .begin = encoded.interval.begin,
-                      .end = encoded.interval.end,
-                      .payload = encoded.payload},
-                     &shifted);
+    VARVE_ASSIGN_OR_RETURN(row, shifts.Apply(relation, std::move(row)));
   }
-  return shifted;
+  return EncodeErasedRows(on_main, erased.rows);
 }
 
 }  // namespace

@@ -56,6 +56,13 @@ class MaintenanceTest(PastTest):
         for _ in range(files):
             self.do("insert", rows)
 
+    def partition_by(self, transform):
+        client = self.client
+        with client.commit("altered_table:1", alters=True, objects=1):
+            client.add("partition_info", client.object, 1, client.snapshot, None)
+            client.add("partition_column", client.object, 1, 0, 1, transform)
+            client.add("schema_versions", client.snapshot, client.version, 1)
+
     def assert_whole(self):
         self.rows.setdefault(self.client.head(), self.rows[max(self.rows)])
         self.assert_past()
@@ -149,6 +156,26 @@ class FoldTest(MaintenanceTest):
                          self.client.query("SELECT data_file_id, 2 FROM ducklake_data_file"))
         self.assert_whole()
 
+    def test_deletion_vectors_are_folded(self):
+        self.insert_files(2, 10)
+        for values in [0, 11], [1]:
+            self.do("delete", values, "puffin")
+        self.assertEqual(self.apply(), ["fold"])
+        self.assertEqual(self.live_files(), 1)
+        self.assert_whole()
+
+    def test_inlined_rows_go_to_the_folders_of_their_partitions(self):
+        (self.folder / "data").mkdir()
+        self.partition_by("identity")
+        self.do("insert", 3, inlined=True)
+        self.do("delete", [1])
+        self.assertEqual(self.apply(), ["fold"])
+        self.assertEqual(self.client.query(
+            "SELECT split_part(path, '/', 1), partition_value, end_snapshot IS NULL FROM ducklake_data_file"
+            " JOIN ducklake_file_partition_value USING (data_file_id) ORDER BY 1"),
+            [("i=0", "0", True), ("i=1", "1", False), ("i=2", "2", True)])
+        self.assert_whole()
+
     def test_a_delete_that_was_overtaken_keeps_its_snapshot(self):
         self.insert_files(2)
         self.do("delete", [0])
@@ -227,10 +254,17 @@ class SkipTest(MaintenanceTest):
         self.set_option("target_file_size", "large")
         self.assert_skips("target_file_size is 'large'", 2)
 
-    def test_a_file_with_a_deletion_vector(self):
+    def test_a_damaged_deletion_vector(self):
         self.insert_files(3)
         self.do("delete", [0], "puffin")
-        self.assert_skips("deletion vectors", 2)
+        path, = self.client.folder.glob("*.puffin")
+        path.write_bytes(path.read_bytes()[:-6] + b"\1\0" + path.read_bytes()[-4:])
+        self.assert_skips("malformed checksum", 2)
+
+    def test_inlined_rows_in_buckets(self):
+        self.partition_by("bucket(4)")
+        self.do("insert", 2, inlined=True)
+        self.assert_skips("partitioned by bucket(4)", 0)
 
     def test_a_damaged_file(self):
         self.insert_files(3)
@@ -283,6 +317,42 @@ class UndoTest(MaintenanceTest):
         self.assertIn(("cut",), self.client.query("SELECT action FROM varve.maintenance_log"))
         self.rows[self.client.head()] = [1, 2, 3, 4]
         self.assert_whole()
+
+    def assert_deletes_are_cut(self, snapshots):
+        """Each snapshot is tagged and restored without a change to the data file."""
+        data_files = "SELECT DISTINCT path FROM ducklake_data_file"
+        before = self.client.query(data_files)
+        for snapshot in snapshots:
+            self.client.clean_up()
+            self.assert_is_lake_at(snapshot, self.tag(snapshot))
+        for snapshot in snapshots:
+            self.must("tag", "drop", f"at{snapshot}", self.flag)
+            self.client.clean_up()
+            self.must("restore", "main.t", f"--to={snapshot}", self.flag)
+            self.rows[self.client.head()] = self.rows[snapshot]
+            self.client.clean_up()
+            self.assert_whole()
+        self.assertEqual(self.client.query(data_files), before)
+
+    def test_a_delete_file_is_cut_without_its_data_file(self):
+        self.do("insert", 20)
+        self.client.query("SET varve.guard = off; UPDATE ducklake_data_file SET mapping_id = 99;"
+                          "INSERT INTO ducklake_column_mapping VALUES (99, 1, 'map_by_name');"
+                          "INSERT INTO ducklake_name_mapping VALUES (99, 0, 'i', 1, NULL, false);"
+                          "UPDATE ducklake_snapshot SET next_file_id = 100 WHERE snapshot_id = 2")
+        snapshots = [self.do("delete", [value], how) for value, how in enumerate(["parquet", "inlined"] * 2)]
+        self.do("delete", [9])
+        self.assert_deletes_are_cut([snapshots[i] for i in (0, 3, 1)])
+
+    def test_a_puffin_file_of_several_snapshots_is_cut(self):
+        self.do("insert", 20)
+        first = self.do("delete", [0], "puffin")
+        client = self.client
+        (file, old), = client.delete_files(first).items()
+        with client.commit("deleted_from_table:1"):
+            client.add_delete_file(file, client.take_over(old) | {1: first + 1}, first, first + 1, "puffin")
+        self.rows[first + 1] = list(range(2, 20))
+        self.assert_deletes_are_cut([first])
 
     def restore_on_a_branch(self):
         snapshot = self.fold_and_delete_the_inputs()

@@ -114,7 +114,7 @@ class ModelClient:
         texts = ("NULL" if value is None else repr(value) for value in values)
         self.batch.append(f"INSERT INTO ducklake_{relation} VALUES ({', '.join(texts)})")
 
-    def write(self, contents):
+    def write(self, contents, _kind="parquet"):
         name = f"{uuid.uuid4().hex}.parquet"
         self.folder.mkdir(parents=True, exist_ok=True)
         (self.folder / name).touch()
@@ -129,8 +129,8 @@ class ModelClient:
         return file
 
     def add_delete_file(self, file, positions, begin, partial_max=None, kind="parquet"):
-        self.add("delete_file", next(self.file_ids), TABLE, begin, None, file, self.write(positions), True, kind,
-                 len(positions), 9, 1, None, partial_max)
+        self.add("delete_file", next(self.file_ids), TABLE, begin, None, file, self.write(positions, kind), True,
+                 kind, len(positions), 9, 1, None, partial_max)
 
     def release(self, relation, file, name):
         self.batch += [f"DELETE FROM ducklake_{relation} WHERE {relation}_id = {file}",

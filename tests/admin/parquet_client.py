@@ -1,8 +1,11 @@
 """A ModelClient whose files are real Parquet, written and read by the DuckDB library of the build."""
 
 import ctypes
+import json
+import struct
 import threading
 import uuid
+import zlib
 
 from duckdb_script import LIBRARIES
 from model_client import ModelClient
@@ -35,14 +38,39 @@ class DuckDb:
 DUCKDB = DuckDb()
 
 
+def deletion_vector(positions):
+    """One bitmap with one array container."""
+    body = b"\xd1\xd3\x39\x64" + struct.pack(f"<QIIIHHI{len(positions)}H", 1, 0, 12346, 1, 0, len(positions) - 1, 16,
+                                             *sorted(positions))
+    return struct.pack(">I", len(body)) + body + struct.pack(">I", zlib.crc32(body))
+
+
+def deletion_vectors(deletes):
+    """A bare vector, or a Puffin file with one for each snapshot."""
+    if None in deletes.values():
+        return deletion_vector(deletes)
+    file, blobs = b"PFA1", []
+    for snapshot in sorted(set(deletes.values())):
+        vector = deletion_vector([position for position, since in deletes.items() if since <= snapshot])
+        blobs.append({"type": "deletion-vector-v1", "offset": len(file), "length": len(vector),
+                      "properties": {"ducklake-snapshot-id": str(snapshot)}})
+        file += vector
+    footer = json.dumps({"blobs": blobs}).encode()
+    return file + b"PFA1" + footer + struct.pack("<II", len(footer), 0) + b"PFA1"
+
+
 class ParquetClient(ModelClient):
     def on(self, ref=None, **login):
         client = super().on(ref, **login)
         return ParquetClient(self.server, self.data_path, self.contents, **client.login)
 
-    def write(self, contents):
-        name = f"ducklake-{uuid.uuid4()}.parquet"
+    def write(self, contents, kind="parquet"):
+        name = f"ducklake-{uuid.uuid4()}.{kind}"
         self.folder.mkdir(parents=True, exist_ok=True)
+        if kind == "puffin":
+            (self.folder / name).write_bytes(deletion_vectors(contents))
+            self.contents[name] = contents
+            return name
         if isinstance(contents, dict):
             columns, ids = "'' AS file_path, a::BIGINT AS pos", "file_path: 2147483646, pos: 2147483645"
             rows = sorted(contents.items())

@@ -12,7 +12,7 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import TIMEOUT_SECONDS, CommandError, Server
+from harness import TIMEOUT_SECONDS, CommandError, DuckDb, Server
 
 KILLS = int(os.environ.get("VARVE_TEST_KILLS", 10))
 SEED = int(os.environ.get("VARVE_TEST_SEED", 1))
@@ -136,3 +136,61 @@ class BranchUndoTest(unittest.TestCase):
         self.assertEqual(duck.sql(SUMMARY), then)
         self.assertEqual(duck.sql(f"{SUMMARY} AT (VERSION => {fork})"), now)
         server.varve("verify", "--files")
+
+
+class PartitionedFoldTest(unittest.TestCase):
+    """Two tables get the same inlined rows. The server folds those of one, and DuckDB flushes the other's."""
+
+    ROWS = """(1, 'a/b c', '2026-03-01 23:59:59'), (2, 'NULL', '1969-12-31 23:00:00'), (3, NULL, NULL),
+              (4, 'a/b c', '2026-03-01 23:10:00'), (5, 'it''s ü', '2027-12-31 00:00:00')"""
+    PARTITIONS = """SELECT DISTINCT regexp_replace(path, '[^/]*$', ''), string_agg(coalesce(partition_value, '?'), ','
+        ORDER BY partition_key_index) FROM __ducklake_metadata_lake.ducklake_data_file
+        JOIN __ducklake_metadata_lake.ducklake_file_partition_value USING (data_file_id, table_id)
+        WHERE table_id = (SELECT max(table_id) FROM __ducklake_metadata_lake.ducklake_table WHERE table_name = '{}')
+        GROUP BY data_file_id, path ORDER BY ALL"""
+
+    def fold(self, keys, has_folders=True):
+        server = self.enterContext(Server("--write-delete-files"))
+        duck = server.attach()
+        duck.sql(f"CALL lake.set_option('hive_file_pattern', {has_folders})")
+        for table in "folded", "flushed":
+            duck.sql(f"CREATE TABLE {table} (id INT, note VARCHAR, time TIMESTAMP);"
+                     f"ALTER TABLE {table} SET PARTITIONED BY ({keys}); INSERT INTO {table} VALUES {self.ROWS};"
+                     f"DELETE FROM {table} WHERE id = 4")
+        duck.sql("CALL ducklake_flush_inlined_data('lake', table_name => 'flushed')")
+        server.varve("maintenance", "apply", "main.folded")
+        return server, duck
+
+    def compare(self, keys):
+        server, duck = self.fold(keys)
+        self.assertEqual(duck.sql(self.PARTITIONS.format("folded")), duck.sql(self.PARTITIONS.format("flushed")))
+        self.assertGreaterEqual(len(duck.sql(self.PARTITIONS.format("folded"))), 4)
+        for table in "folded", "flushed":
+            duck.sql(f"INSERT INTO {table} SELECT id + 10 * range, note, time FROM {table}, range(1, 20)")
+        duck.sql("CALL ducklake_merge_adjacent_files('lake')")
+        for condition in "true", "note = 'NULL'", "note IS NULL", "time < '1970-01-01'", "year(time) = 2026":
+            answers = [duck.sql(f"SELECT id FROM {table} WHERE {condition} ORDER BY id")
+                       for table in ("folded", "flushed")]
+            self.assertEqual(*answers)
+            self.assertTrue(answers[0], condition)
+        server.varve("verify", "--files")
+
+    def test_values(self):
+        self.compare("note, time")
+
+    def test_calendar_parts(self):
+        self.compare("year(time), month(time), day(time), hour(time)")
+
+    def test_without_hive_folders(self):
+        _, duck = self.fold("note", has_folders=False)
+        self.assertEqual(duck.sql(self.PARTITIONS.format("folded")),
+                         [("", value) for value in ("?", "NULL", "a/b c", "it's ü")])
+
+    def test_units_since_1970(self):
+        keys = "epoch_year(time), epoch_month(time), epoch_day(time), epoch_hour(time)"
+        with contextlib.closing(DuckDb()) as duck:
+            (version,), = duck.sql("SELECT version()")
+        if version.startswith("v1."):
+            self.assertRaisesRegex(CommandError, "epoch_year", self.fold, keys)
+        else:
+            self.compare(keys)

@@ -16,7 +16,7 @@ MAX_PINS = 2
 MAX_LAKES = 3
 
 # These depend on which rows share a file, which the model does not know.
-CANNOT_BE_CUT = "cannot be split: the table has (encrypted files|files with|files that were added|files outside)"
+CANNOT_BE_CUT = "cannot be split: the table has encrypted files"
 NOT_FOLDED = "Parquet would change a value|has brought deleted rows back"
 INLINED_TOO_WIDE = "flush them first in DuckDB"
 BUILT_UPON = "depends on it"

@@ -1,0 +1,75 @@
+#include "maintenance/worker/inlined_partitions.h"
+
+#include <algorithm>
+#include <cassert>
+#include <optional>
+#include <set>
+#include <span>
+
+#include "base/sql_lexer.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "maintenance/partition_keys.h"
+#include "maintenance/worker/inlined_staging.h"
+#include "maintenance/worker/parquet_files.h"
+
+namespace varve {
+namespace {
+
+// As DuckDB names it. Its merge fails if the files of a partition lie in different folders.
+std::string FolderNameOf(const proto::FoldPartitionKey& key, const std::string& column,
+                         std::set<std::string>* taken) {
+  const auto takes = [&](const std::string& name) {
+    return taken->insert(AsciiStrToLower(name)).second;
+  };
+  std::string name =
+      EqualsIgnoreCase(key.transform(), "identity") ? column : AsciiStrToLower(key.transform());
+  if (takes(name)) return name;
+  const std::string longer = StrCat(name, "_", column);
+  name = longer;
+  for (int number = 2; !takes(name); ++number) name = StrCat(longer, "_", number);
+  return name;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<RowPartition>> FindPartitions(DuckDbConnection* duckdb,
+                                                         const proto::FoldJob& job) {
+  if (job.partition_keys().empty()) return std::vector<RowPartition>(1);
+  assert(job.inputs_size() == 1);
+  const proto::FoldInput& input = job.inputs(0);
+  std::vector<std::string> values;
+  std::vector<std::string> folders;
+  std::set<std::string> names;
+  for (const proto::FoldPartitionKey& key : job.partition_keys()) {
+    const auto column = std::ranges::find(input.columns(), key.column_id(), &proto::FoldColumn::id);
+    assert(column != input.columns().end());
+    VARVE_ASSIGN_OR_RETURN(const std::string type, DuckDbTypeOf(*column));
+    const std::optional<std::string> sql = PartitionKeySql(
+        key.transform(), column->type(), StrCat(QuoteSqlName(column->name()), "::", type));
+    values.push_back(StrCat("(", sql.value_or("error('unknown transform')"), ")::VARCHAR"));
+    folders.push_back(StrCat("url_encode(",
+                             QuoteSqlString(FolderNameOf(key, column->name(), &names)),
+                             ") || '=' || coalesce(url_encode(", values.back(),
+                             "), '__HIVE_DEFAULT_PARTITION__') || '/'"));
+  }
+  // In hexadecimal digits, a value of any text can stand in a condition.
+  const std::string label = StrCat("hex([", StrJoin(values, ", "), "]::VARCHAR)");
+  std::vector<RowPartition> partitions;
+  VARVE_RETURN_IF_ERROR(duckdb->Query(
+      StrCat("SELECT DISTINCT ", label, ", ", StrJoin(folders, " || "), ", ", StrJoin(values, ", "),
+             " FROM ", ReadParquet({input.file()}), " ORDER BY 1"),
+      [&](std::span<const SourceValue> row) {
+        RowPartition& partition = partitions.emplace_back();
+        partition.condition = StrCat(label, " = '", row[0].text, "'");
+        if (job.has_partition_folders()) partition.model.set_folder(std::string(row[1].text));
+        for (const SourceValue& value : row.subspan(2)) {
+          proto::FoldValue& stated = *partition.model.add_partition_values();
+          if (value.kind != SourceValue::Kind::kNull) stated.set_text(std::string(value.text));
+        }
+        return absl::OkStatus();
+      }));
+  return partitions;
+}
+
+}  // namespace varve
