@@ -12,6 +12,7 @@
 #include "catalog/catalog_state.h"
 #include "lake/revived_files.h"
 #include "maintenance/maintenance.h"
+#include "refs/open_refs.h"
 #include "refs/ref_name.h"
 #include "relations/relation_directory.h"
 #include "replication/shared_catalog_set.h"
@@ -69,6 +70,16 @@ absl::Status AuthorizeOnMain(const Call& call, const Context& context) {
              kRoleNames[static_cast<size_t>(*operation.role_on_main)], " on main"));
 }
 
+absl::Status CheckMeansMain(const Call& call, const Context& context) {
+  const DatabaseName database = DatabaseName::Split(context.database);
+  if (!call.operation().publishes || database.is_main() || call.Text(kName.name) == database.ref) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      StrCat("cannot execute ", call.operation().name, " through '", database.ref,
+             "': it would act on main; run it on the lake itself"));
+}
+
 // A restore or a tag needs files that hold no later changes. Where none are left, they are made.
 absl::StatusOr<Report> RunWithCuts(const Call& call, const Context& context,
                                    std::shared_ptr<Catalog> catalog) {
@@ -89,6 +100,9 @@ absl::StatusOr<Report> RunWithCuts(const Call& call, const Context& context,
     if (call.is_dry_run()) return refusal("Without --dry-run, the file is split first");
     context.release_turn();
     if (!hold.has_value()) hold = catalog->Current();
+    if (const std::string source = SourceOfNewRef(call, context); !source.empty()) {
+      VARVE_ASSIGN_OR_RETURN(catalog, OpenRef(catalog, source));
+    }
     const absl::Status status =
         CutTable(catalog.get(), cut->table, cut->snapshot,
                  {.worker_program = context.worker_program, .is_cancelled = context.is_cancelled});
@@ -163,6 +177,7 @@ absl::Status Authorize(const Caller& caller, const Call& call) {
       call.Text(kName.name) == caller.user) {
     return absl::OkStatus();
   }
+  if (operation.publishes && caller.has_merge_privilege()) return absl::OkStatus();
   const Role needed =
       call.is_dry_run() ? operation.dry_run_role.value_or(operation.role) : operation.role;
   return Authorize(caller, needed, operation.target);
@@ -173,6 +188,14 @@ absl::Status Authorize(const Caller& caller, const std::vector<UserEdit>& edits)
     return edit.action == kSetPasswordAction && edit.name == caller.user;
   });
   return is_own_password ? absl::OkStatus() : Authorize(caller, Role::kAdmin, Target::kUsers);
+}
+
+std::string SourceOfNewRef(const Call& call, const Context& context) {
+  if (call.operation().FindParameter(kSource.name) == nullptr) return "";
+  std::string source(DatabaseName::Split(context.database).ref);
+  if (source == call.Text(kName.name)) source = kMainRef;
+  if (call.Has(kSource.name)) source = call.Text(kSource.name);
+  return source == kMainRef ? "" : source;
 }
 
 absl::Status WithoutOtherRefs(const absl::Status& error, std::string_view ref,
@@ -188,6 +211,7 @@ absl::StatusOr<Report> Run(const Call& call, const Context& context) {
   VARVE_ASSIGN_OR_RETURN(const Caller caller, CallerFor(call, context));
   VARVE_RETURN_IF_ERROR(Authorize(caller, call));
   VARVE_RETURN_IF_ERROR(AuthorizeOnMain(call, context));
+  VARVE_RETURN_IF_ERROR(CheckMeansMain(call, context));
   if (call.needs_write_access()) {
     if (context.replication != nullptr && context.replication->is_standby()) {
       return WithSqlState(absl::FailedPreconditionError(

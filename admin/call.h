@@ -99,6 +99,10 @@ absl::Status Authorize(const Caller& caller, const Call& call);
 // The same for changes of users: an admin makes any, and a user changes its own password.
 absl::Status Authorize(const Caller& caller, const std::vector<UserEdit>& edits);
 
+// The ref that a call starts a new one from: its argument, else that of the connection, unless it
+// replaces that. Empty: main, or the call creates none.
+std::string SourceOfNewRef(const Call& call, const Context& context);
+
 // The error of looking up a ref, without the names of others unless the caller may see them all.
 absl::Status WithoutOtherRefs(const absl::Status& error, std::string_view ref,
                               const Context& context);

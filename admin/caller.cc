@@ -111,6 +111,10 @@ bool Caller::may_create_schemas() const {
   return lake_role >= Role::kWriter || (HeldOnWhole(*this, "") & privilege::kCreate) != 0;
 }
 
+bool Caller::has_merge_privilege() const {
+  return (HeldOnWhole(*this, "") & privilege::kMerge) != 0;
+}
+
 std::optional<Role> Caller::RoleIn(std::string_view metadata_schema) const {
   return std::max(lake_role, ImpliedRole(*this, metadata_schema, Where::kHere));
 }

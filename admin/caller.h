@@ -44,6 +44,7 @@ struct Caller {
     return lake_role.has_value() || !privileges.empty() || !later_tables.empty();
   }
   bool may_create_schemas() const;
+  bool has_merge_privilege() const;
   // `lake_role`, or the higher one that the privileges on a whole metadata schema amount to.
   std::optional<Role> RoleIn(std::string_view metadata_schema) const;
   LakeRights RightsIn(std::string_view metadata_schema) const;

@@ -38,7 +38,7 @@ absl::Status CheckGrantedDatabase(std::string_view granted) {
   }
   std::string example(name.ref);
   std::ranges::replace(example, '*', '_');
-  return CheckRefName(example).ok()
+  return CheckRefName(example).ok() && !name.id.has_value()
              ? absl::OkStatus()
              : refusal(
                    "expected the name of a branch or tag after '@', with '*' for any characters");

@@ -1,6 +1,7 @@
-// Publishing a branch: merge and branch diff.
+// Publishing a branch: its diff, update, merge and unmerge.
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,13 +10,52 @@
 #include "admin/phrases.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "maintenance/worker_row_merger.h"
 #include "refs/merge/merge.h"
+#include "refs/merge/unmerge.h"
+#include "refs/merge/update.h"
 #include "refs/ref_name.h"
 
 namespace varve::admin {
 namespace {
 
 constexpr size_t kConflictColumn = 4;
+constexpr size_t kUnmergeConflictColumn = 3;
+
+constexpr Parameter kOnly = {"only", &kText, "NAME,…",
+                             "take only these tables or schemas, and discard the other changes"};
+constexpr Parameter kExclude = {"exclude", &kText, "NAME,…",
+                                "discard the changes to these tables, schemas or options"};
+constexpr Parameter kSquash = {"squash", &kBoolean, "",
+                               "make one snapshot, without the rows that the branch has removed"};
+
+// Null in a program that has no worker.
+std::unique_ptr<RowMerger> RowMergerFor(const Context& context, const Catalog& main) {
+  if (context.worker_program.empty()) return nullptr;
+  return MakeWorkerRowMerger(main, {.worker_program = context.worker_program,
+                                    .may_write = context.may_write_files,
+                                    .is_cancelled = context.is_cancelled});
+}
+
+absl::StatusOr<MergeRequest> RequestOf(const Call& call, const Context& context, RowMerger* rows) {
+  for (const Parameter& list : {kOnly, kExclude}) {
+    if (call.Has(list.name) && call.Text(list.name).empty()) {
+      return absl::InvalidArgumentError(StrCat("--", list.name, " needs at least one name"));
+    }
+  }
+  return MergeRequest{
+      .branch = call.Text(kName.name),
+      .guard = context.guard,
+      .delete_files = context.delete_files,
+      .selection = {.only = call.Text(kOnly.name), .exclude = call.Text(kExclude.name)},
+      .squash = call.Boolean(kSquash.name),
+      .rows = rows,
+      .release_turn = context.release_turn};
+}
+
+std::string DiscardedText(const MergeReport& merge) {
+  return merge.discarded.empty() ? "" : StrCat(", without ", StrJoin(merge.discarded, ", "));
+}
 
 std::vector<Column> DiffColumns() {
   return {{"object"},
@@ -49,14 +89,19 @@ std::string ConflictCount(const MergeReport& report) {
 
 absl::StatusOr<Report> RunBranchDiff(const Call& call, const Context& context, Catalog* main) {
   const std::string name = call.Text(kName.name);
-  VARVE_ASSIGN_OR_RETURN(const MergeReport diff,
-                         DiffBranch(main, name, context.delete_files != nullptr, context.guard));
+  const std::unique_ptr<RowMerger> rows = RowMergerFor(context, *main);
+  VARVE_ASSIGN_OR_RETURN(const MergeRequest request, RequestOf(call, context, rows.get()));
+  VARVE_ASSIGN_OR_RETURN(const MergeReport diff, DiffBranch(main, request));
   const auto changed = std::ranges::count_if(
       diff.objects, [](const BranchChange& object) { return object.kind != "branch"; });
   Report report{.conclusion = {StrCat("branch '", name, "' is at snapshot ", diff.head, ": ",
                                       Counted(static_cast<uint64_t>(changed), "changed object"),
                                       ", ", ConflictCount(diff))}};
-  for (const BranchChange& object : diff.objects) report.rows.push_back(DiffRow(object, diff.head));
+  for (const BranchChange& object : diff.objects) {
+    std::vector<std::string>& row = report.rows.emplace_back(DiffRow(object, diff.head));
+    row.push_back(diff.state);
+    row.push_back(object.columns);
+  }
   return report;
 }
 
@@ -70,18 +115,29 @@ std::string MergeConclusion(const MergeRequest& request, const MergeReport& merg
     return StrCat(branch, " was already merged ", how, ", at ",
                   FormatTimestamp(*merge.merged_earlier));
   }
-  return StrCat(branch, request.dry_run ? " would be merged " : " was merged ", how);
+  return StrCat(branch, request.dry_run ? " would be merged " : " was merged ", how,
+                DiscardedText(merge));
+}
+
+// The caller on main. The privilege MERGE on the branch makes it a writer there, for this call.
+absl::StatusOr<Caller> PublisherOf(const Call& call, const Context& context) {
+  VARVE_ASSIGN_OR_RETURN(Caller on_main, context.CallerOn(kMainRef));
+  VARVE_ASSIGN_OR_RETURN(const Caller on_branch, context.CallerOn(call.Text(kName.name)));
+  if (on_branch.has_merge_privilege()) {
+    on_main.lake_role = std::max<std::optional<Role>>(on_main.lake_role, Role::kWriter);
+  }
+  return on_main;
 }
 
 absl::StatusOr<Report> RunMerge(const Call& call, const Context& context, Catalog* main) {
-  VARVE_ASSIGN_OR_RETURN(const Caller on_main, context.CallerOn(kMainRef));
-  const MergeRequest request{.branch = call.Text(kName.name),
-                             .expected_head = call.Number("expect"),
-                             .fast_forward_only = call.Boolean("ff_only"),
-                             .dry_run = call.is_dry_run(),
-                             .rights = on_main.RightsIn(context.metadata_schema),
-                             .guard = context.guard,
-                             .delete_files = context.delete_files};
+  const std::unique_ptr<RowMerger> rows = RowMergerFor(context, *main);
+  VARVE_ASSIGN_OR_RETURN(MergeRequest request, RequestOf(call, context, rows.get()));
+  request.expected_head = call.Number("expect");
+  request.fast_forward_only = call.Boolean("ff_only");
+  request.dry_run = call.is_dry_run();
+  VARVE_ASSIGN_OR_RETURN(const Caller publisher, PublisherOf(call, context));
+  request.rights = publisher.RightsIn(context.metadata_schema);
+  if (call.Has("expect_state")) request.expected_state = call.Text("expect_state");
   VARVE_ASSIGN_OR_RETURN(MergeReport merge, MergeBranch(main, request));
   Report report{.conclusion = {MergeConclusion(request, merge)}};
   const bool has_snapshots = merge.first_snapshot <= merge.last_snapshot && !merge.has_conflicts();
@@ -95,8 +151,47 @@ absl::StatusOr<Report> RunMerge(const Call& call, const Context& context, Catalo
   return report;
 }
 
-Verdict MergeVerdict(const Report& report) {
-  const auto is_clean = [](const auto& row) { return row[kConflictColumn].empty(); };
+absl::StatusOr<Report> RunBranchUpdate(const Call& call, const Context& context, Catalog* main) {
+  const std::unique_ptr<RowMerger> rows = RowMergerFor(context, *main);
+  VARVE_ASSIGN_OR_RETURN(const MergeRequest request, RequestOf(call, context, rows.get()));
+  VARVE_ASSIGN_OR_RETURN(const UpdateReport update, UpdateBranch(main, request));
+  const Ref& branch = *update.branch;
+  const SnapshotId head = update.is_changed ? update.merge.last_snapshot : update.merge.head;
+  return Report{.rows = {{branch.name, StrCat(branch.shared), StrCat(head), StrCat(branch.fork)}},
+                .conclusion = {update.is_changed
+                                   ? StrCat(branch.Label(), " now follows snapshot ", branch.shared,
+                                            " of main", DiscardedText(update.merge),
+                                            ", and is at snapshot ", head, "; attach it again")
+                                   : StrCat(branch.Label(), " is up to date")}};
+}
+
+absl::StatusOr<Report> RunUnmerge(const Call& call, const Context& context, Catalog* main) {
+  VARVE_ASSIGN_OR_RETURN(const Caller publisher, PublisherOf(call, context));
+  VARVE_RETURN_IF_ERROR(Authorize(publisher, Role::kWriter));
+  const std::unique_ptr<RowMerger> rows = RowMergerFor(context, *main);
+  const UnmergeRequest request{.branch = call.Text(kName.name),
+                               .dry_run = call.is_dry_run(),
+                               .rows_only = call.Boolean("rows_only"),
+                               .guard = context.guard,
+                               .rows = rows.get()};
+  VARVE_ASSIGN_OR_RETURN(const UnmergeReport undo, UndoMerge(main, request));
+  const std::string_view outcome = undo.objects.empty()   ? "has left nothing to undo"
+                                   : undo.has_conflicts() ? "cannot be undone"
+                                   : request.dry_run      ? "would be undone"
+                                                          : "was undone";
+  Report report{
+      .conclusion = {StrCat("the merge of branch '", request.branch, "', snapshots ",
+                            undo.first_snapshot, " to ", undo.last_snapshot, ", ", outcome)}};
+  for (const UnmergeReport::Object& object : undo.objects) {
+    report.rows.push_back(
+        {object.name, std::string(object.kind), std::string(object.action), object.conflict});
+  }
+  return report;
+}
+
+template <size_t kColumn>
+Verdict ConflictVerdict(const Report& report) {
+  const auto is_clean = [](const auto& row) { return row[kColumn].empty(); };
   return std::ranges::all_of(report.rows, is_clean) ? Verdict::kOk : Verdict::kFindings;
 }
 
@@ -106,34 +201,73 @@ std::vector<Operation> MergeOperations() {
   std::vector<Column> merge_columns = DiffColumns();
   merge_columns.push_back({"first_snapshot", TypeKind::kInt64});
   merge_columns.push_back({"last_snapshot", TypeKind::kInt64});
+  std::vector<Column> diff_columns = DiffColumns();
+  diff_columns.push_back({"state"});
+  diff_columns.push_back({"columns"});
   return {{.name = "branch_diff",
            .parameters = {kName},
            .role = Role::kReader,
            .access = Access::kRead,
-           .columns = DiffColumns(),
+           .columns = std::move(diff_columns),
            .run = RunBranchDiff,
            .on_ref = OnRef::kRunsOnMain},
+          {.name = "branch_update",
+           .parameters = {kName, kOnly, kExclude, kSquash},
+           .role = Role::kWriter,
+           .is_cancellable = true,
+           .columns = {{"name"},
+                       {"snapshot", TypeKind::kInt64},
+                       {"head", TypeKind::kInt64},
+                       {"id", TypeKind::kInt64}},
+           .run = RunBranchUpdate,
+           .layout = Layout::kLines,
+           .on_ref = OnRef::kRunsOnMain,
+           .alias = "update_branch"},
           {.name = "merge",
            .parameters = {kName,
                           {"expect", &kSnapshotId, "S",
                            "merge only if the branch's head is snapshot S"},
                           {"ff_only", &kBoolean, "",
                            "merge only if main has no snapshot since the branch began"},
-                          kDryRun},
+                          kDryRun,
+                          {"expect_state", &kText, "STATE",
+                           "merge only if 'varve branch diff' still shows this state"},
+                          kOnly,
+                          kExclude,
+                          kSquash},
            .role = Role::kWriter,
            .access = Access::kWriteUnlessDryRun,
            .takes_commit_turn = true,
            .columns = std::move(merge_columns),
            .run = RunMerge,
-           .verdict = MergeVerdict,
+           .verdict = ConflictVerdict<kConflictColumn>,
            .help = {.arguments = "BRANCH",
                     .summary = "publish a branch on main, and drop it",
                     .details = R"(
 Adds the branch's snapshots behind main's in one commit, so readers see all tables
-change at once. Appends to the same table combine. Any other change to an object
-that main has changed too is a conflict: the merge names them all and changes nothing.
+change at once. Changes to different rows of a table combine. If there are
+conflicts, the merge names them all and changes nothing.
 Exit code 1 of a dry run: there are conflicts.)"},
-           .on_ref = OnRef::kRunsOnMain}};
+           .on_ref = OnRef::kRunsOnMain,
+           .publishes = true},
+          {.name = "unmerge",
+           .parameters = {kName,
+                          kDryRun,
+                          {"rows_only", &kBoolean, "", "undo data changes and keep DDL"}},
+           .role = Role::kWriter,
+           .access = Access::kWriteUnlessDryRun,
+           .columns = {{"object"}, {"kind"}, {"action"}, {"conflict"}},
+           .run = RunUnmerge,
+           .verdict = ConflictVerdict<kUnmergeConflictColumn>,
+           .help = {.arguments = "BRANCH",
+                    .summary = "undo the last merge of a branch, and keep later commits",
+                    .details = R"(
+Removes the rows and objects that the merge added, and brings back those that it
+removed, in new snapshots. If a later commit has changed one of them, it names the
+conflicts and changes nothing. Options stay.
+Exit code 1 of a dry run: there are conflicts.)"},
+           .on_ref = OnRef::kRunsOnMain,
+           .publishes = true}};
 }
 
 }  // namespace varve::admin

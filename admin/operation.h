@@ -43,6 +43,9 @@ inline constexpr Parameter kMetadataSchema = {"metadata_schema"};
 // Every operation that is OnRef::kRuns has it.
 inline constexpr Parameter kRef = {"ref", &kText, "NAME", "run on this branch instead of main"};
 
+inline constexpr Parameter kSource = {"source", &kText, "REF",
+                                      "start from this branch or tag instead of main", "from"};
+
 struct Column {
   std::string_view name;
   TypeKind type = TypeKind::kVarchar;  // or kInt64, or kTimestampTz
@@ -123,6 +126,9 @@ struct Operation {
   std::string_view alias;  // another name in SQL and HTTP
   // Needed as well with OnRef::kRunsOnMain: a new ref is a copy of main, and reports tell of it.
   std::optional<Role> role_on_main = Role::kReader;
+  // It changes main by the branch that it names, so through a ref it may name only that ref. The
+  // privilege MERGE on that branch stands for `role`.
+  bool publishes = false;
 
   std::string_view command() const { return name.substr(0, name.find('_')); }
   // An empty name finds the positional parameter. Null if there is none.

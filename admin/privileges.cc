@@ -12,12 +12,13 @@ namespace {
 
 // Synonyms come last.
 constexpr std::pair<std::string_view, Privileges> kPrivilegeNames[] = {
-    {"select", privilege::kSelect},     {"insert", privilege::kInsert},
-    {"update", privilege::kUpdate},     {"delete", privilege::kDelete},
-    {"alter", privilege::kAlter},       {"drop", privilege::kDrop},
-    {"create", privilege::kCreate},     {"usage", privilege::kUsage},
-    {"connect", privilege::kConnect},   {"truncate", privilege::kDelete},
-    {"temporary", privilege::kConnect}, {"temp", privilege::kConnect}};
+    {"select", privilege::kSelect},   {"insert", privilege::kInsert},
+    {"update", privilege::kUpdate},   {"delete", privilege::kDelete},
+    {"alter", privilege::kAlter},     {"drop", privilege::kDrop},
+    {"create", privilege::kCreate},   {"usage", privilege::kUsage},
+    {"connect", privilege::kConnect}, {"merge", privilege::kMerge},
+    {"truncate", privilege::kDelete}, {"temporary", privilege::kConnect},
+    {"temp", privilege::kConnect}};
 
 }  // namespace
 

@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "catalog/ref_state.h"
 #include "refs/lifecycle.h"
+#include "refs/open_refs.h"
 #include "refs/ref_name.h"
 #include "refs/ref_summary.h"
 
@@ -23,7 +24,7 @@ std::string ExpiryOf(const Ref& ref) {
 }
 
 std::vector<std::string> RefRow(const Ref& ref) {
-  return {ref.name, std::string(ref.kind()), StrCat(ref.snapshot), ExpiryOf(ref)};
+  return {ref.name, std::string(ref.kind()), StrCat(ref.snapshot), ExpiryOf(ref), StrCat(ref.fork)};
 }
 
 template <bool kIsTag>
@@ -31,13 +32,20 @@ absl::StatusOr<Report> RunCreateRef(const Call& call, const Context& context, Ca
   RefRequest request{.name = call.Text(kName.name),
                      .is_tag = kIsTag,
                      .lifetime = call.Duration("lifetime"),
-                     .replaces = call.Boolean("replace")};
+                     .replaces = call.Boolean("replace"),
+                     .source = SourceOfNewRef(call, context)};
   VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*main->LatestState()), kNoLake));
-  VARVE_ASSIGN_OR_RETURN(request.snapshot, ChosenSnapshot(call, *main));
+  std::shared_ptr<Catalog> source;
+  if (!request.source.empty()) {
+    VARVE_ASSIGN_OR_RETURN(source, OpenRef(main, request.source));
+    VARVE_RETURN_IF_ERROR(source->Refresh());
+  }
+  VARVE_ASSIGN_OR_RETURN(request.snapshot, ChosenSnapshot(call, source ? *source : *main));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const Ref> ref, CreateRef(main, request));
   const std::string_view lake = DatabaseName::Split(context.database).lake;
   return Report{.rows = {RefRow(*ref)},
                 .conclusion = {StrCat("created ", ref->Label(), " at snapshot ", ref->snapshot,
+                                      source ? " of " + source->LatestState()->ref->Label() : "",
                                       ref->expires.has_value() ? " until " : "", ExpiryOf(*ref),
                                       "; attach it with dbname=", lake.empty() ? "lake" : lake, "@",
                                       ref->name)}};
@@ -58,6 +66,20 @@ absl::StatusOr<Report> RunDropRef(const Call& call, const Context& context, Cata
 }
 
 template <bool kIsTag>
+absl::StatusOr<Report> RunExtendRef(const Call& call, const Context& context, Catalog* main) {
+  if (call.Has("lifetime") == call.Boolean("forever")) {
+    return absl::InvalidArgumentError("give either --for=DURATION or --forever");
+  }
+  const std::string name = call.Text(kName.name);
+  const auto found = FindRefOfKind(*main->LatestState(), name, kIsTag);
+  VARVE_RETURN_IF_ERROR(WithoutOtherRefs(found.status(), name, context));
+  VARVE_ASSIGN_OR_RETURN(const auto ref, SetLifetime(main, **found, call.Duration("lifetime")));
+  return Report{.rows = {RefRow(*ref)},
+                .conclusion = {StrCat(ref->Label(), " stays until ",
+                                      ref->expires ? ExpiryOf(*ref) : "it is dropped")}};
+}
+
+template <bool kIsTag>
 absl::StatusOr<Report> RunListRefs(const Call& /*call*/, const Context& /*context*/,
                                    Catalog* main) {
   VARVE_ASSIGN_OR_RETURN(const std::vector<RefSummary> summaries,
@@ -69,29 +91,31 @@ absl::StatusOr<Report> RunListRefs(const Call& /*call*/, const Context& /*contex
     report.rows.push_back({ref.name, StrCat(ref.snapshot), StrCat(summary.head),
                            StrCat(summary.ahead), StrCat(summary.behind),
                            StrCat(summary.bytes_held), ref.owner, FormatTimestamp(ref.created),
-                           ExpiryOf(ref)});
+                           ExpiryOf(ref), StrCat(ref.fork)});
   }
   return report;
 }
 
 template <bool kIsTag>
-std::vector<Operation> OperationsOfKind(const std::array<std::string_view, 3>& names, Help help) {
-  const std::vector<Column> columns = {
-      {"name"}, {"kind"}, {"snapshot", TypeKind::kInt64}, {"expires", TypeKind::kTimestampTz}};
+std::vector<Operation> OperationsOfKind(const std::array<std::string_view, 4>& names, Help help) {
+  const std::vector<Column> columns = {{"name"},
+                                       {"kind"},
+                                       {"snapshot", TypeKind::kInt64},
+                                       {"expires", TypeKind::kTimestampTz},
+                                       {"id", TypeKind::kInt64}};
   // A tag holds files back from clean-up as a pin does.
   const Role role = kIsTag ? Role::kMaintainer : Role::kWriter;
-  std::vector<Parameter> parameters = {
-      kName,
-      {"lifetime", &kDuration, "DURATION", "drop it after this time: 2h, 30m, 1d12h", "for"},
-      {"replace", &kBoolean, "", "discard an existing one of this name"}};
-  if (kIsTag) {
-    parameters.push_back(
-        {"snapshot", &kSnapshotId, "S", "tag snapshot S; default: the latest", "at"});
-    parameters.push_back(
-        {"at_time", &kTime, "TIME", "tag the snapshot as of TIME: '2026-11-30 08:40:00+00'"});
-  }
+  const Parameter lifetime = {"lifetime", &kDuration, "DURATION",
+                              "drop it after this time: 2h, 30m, 1d12h", "for"};
   return {{.name = names[0],
-           .parameters = std::move(parameters),
+           .parameters = {kName,
+                          lifetime,
+                          {"replace", &kBoolean, "", "discard an existing one of this name"},
+                          {"snapshot", &kSnapshotId, "S",
+                           "start at snapshot S; default: the latest", "at"},
+                          {"at_time", &kTime, "TIME",
+                           "start at the snapshot as of TIME: '2026-11-30 08:40:00+00'"},
+                          kSource},
            .role = role,
            .columns = columns,
            .run = RunCreateRef<kIsTag>,
@@ -110,7 +134,8 @@ std::vector<Operation> OperationsOfKind(const std::array<std::string_view, 3>& n
                        {"bytes_held", TypeKind::kInt64, /*is_byte_size=*/true},
                        {"owner"},
                        {"created", TypeKind::kTimestampTz},
-                       {"expires", TypeKind::kTimestampTz}},
+                       {"expires", TypeKind::kTimestampTz},
+                       {"id", TypeKind::kInt64}},
            .run = RunListRefs<kIsTag>,
            .layout = Layout::kRows,
            .on_ref = OnRef::kRunsOnMain},
@@ -122,6 +147,14 @@ std::vector<Operation> OperationsOfKind(const std::array<std::string_view, 3>& n
            .layout = Layout::kLines,
            .on_ref = OnRef::kRunsOnMain,
            .alias = kIsTag ? "drop_tag" : "drop_branch",
+           .role_on_main = std::nullopt},
+          {.name = names[3],
+           .parameters = {kName, lifetime, {"forever", &kBoolean, "", "remove its lifetime"}},
+           .role = role,
+           .columns = columns,
+           .run = RunExtendRef<kIsTag>,
+           .layout = Layout::kLines,
+           .on_ref = OnRef::kRunsOnMain,
            .role_on_main = std::nullopt}};
 }
 
@@ -129,16 +162,17 @@ std::vector<Operation> OperationsOfKind(const std::array<std::string_view, 3>& n
 
 std::vector<Operation> RefOperations() {
   std::vector<Operation> operations =
-      OperationsOfKind<false>({"branch_create", "branch_list", "branch_drop"},
-                              {.arguments = "create|list|diff|drop [NAME]",
+      OperationsOfKind<false>({"branch_create", "branch_list", "branch_drop", "branch_extend"},
+                              {.arguments = "create|list|diff|update|extend|drop [NAME]",
                                .summary = "manage writable copies of the lake that share its files",
                                .details = R"(
 A branch starts as the lake is now and copies nothing. Clients attach it with
-dbname=LAKE@NAME. 'diff' shows its changes and conflicts, and 'varve merge' publishes it.
+dbname=LAKE@NAME. 'diff' shows its changes and conflicts, 'update' puts them on top
+of main as it is now, and 'varve merge' publishes them. 'extend' sets a new lifetime.
 'drop' discards it and schedules the files that it added for deletion.)"});
   for (Operation& operation :
-       OperationsOfKind<true>({"tag_create", "tag_list", "tag_drop"},
-                              {.arguments = "create|list|drop [NAME]",
+       OperationsOfKind<true>({"tag_create", "tag_list", "tag_drop", "tag_extend"},
+                              {.arguments = "create|list|extend|drop [NAME]",
                               .summary = "manage named, read-only states of the lake",
                               .details = R"(
 Clients attach a tag with dbname=LAKE@NAME. It keeps its rows and files whatever

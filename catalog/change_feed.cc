@@ -292,9 +292,13 @@ namespace {
 absl::StatusOr<bool> PassesTaggedSnapshot(const ReadView& view, Csn csn) {
   const std::shared_ptr<const Ref>& ref = view.state()->ref;
   if (ref == nullptr || !ref->is_tag) return false;
-  VARVE_ASSIGN_OR_RETURN(const std::optional<SnapshotId> last,
-                         LastSnapshotAt(view, std::min(csn, ref->fork)));
-  return last > ref->snapshot;
+  // The tag's own commit is the last one.
+  for (const Csn inherited : {ref->base, view.state()->csn - 1}) {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<SnapshotId> last,
+                           LastSnapshotAt(view, std::min(csn, inherited)));
+    if (last > ref->snapshot) return true;
+  }
+  return false;
 }
 
 }  // namespace

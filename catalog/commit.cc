@@ -139,7 +139,7 @@ void Commit::SetColumnar(std::shared_ptr<const ColumnarSet> columnar) {
 void Commit::DeleteChanges(std::string_view from_key, std::string_view to_key) {
   std::vector<std::pair<std::string, std::string>> spared;
   for (const auto& [name, ref] : refs()) {
-    spared.emplace_back(ChangesKey(ref->flushed_csn, 0, 0), ChangesKey(ref->fork + 1, 0, 0));
+    spared.emplace_back(ChangesKey(ref->flushed_csn, 0, 0), ChangesKey(ref->base + 1, 0, 0));
   }
   spared.emplace_back(to_key, to_key);
   std::ranges::sort(spared);

@@ -103,7 +103,7 @@ absl::Status CommitGroup::Add(const PrepareCommit& prepare) {
 
 absl::StatusOr<std::shared_ptr<CatalogState>> CommitGroup::Write(CommitLog* log) {
   if (!next_.refs->empty()) {
-    VARVE_RETURN_IF_ERROR(KeepForRefs(*base_, ForksOf(*next_.refs), next_.csn, &batch_));
+    VARVE_RETURN_IF_ERROR(KeepForRefs(*base_, BasesOf(*next_.refs), next_.csn, &batch_));
   }
   rocksdb::WriteBatch batch = std::move(batch_);  // freed before the MemRowSets grow
   VARVE_RETURN_IF_ERROR(log->Append(base_->store.get(), &batch, next_.csn));

@@ -20,15 +20,25 @@ namespace varve {
 struct Ref {
   std::string name;
   bool is_tag = false;
-  Csn fork = 0;  // the commit of main that it starts from; no other ref ever has the same
-  SnapshotId snapshot = 0;  // main's last one at the fork; of a tag, the one it shows
-  // Main's tiers at the fork. Main keeps these files, and its changes after `flushed_csn`.
+  Csn fork = 0;  // main's last commit before it was created; no other ref ever has the same
+  SnapshotId snapshot = 0;  // the one that it was created at
+  // Main's tiers at the base. Main keeps these files, and its changes after `flushed_csn`.
   Csn flushed_csn = 0;
   std::vector<uint64_t> columnar_files;
   std::string owner;
   absl::Time created;
   std::optional<absl::Time> expires;
+  // The commit of main whose rows it shows. From another ref, it has that one's.
+  Csn base = fork;
+  SnapshotId shared = snapshot;  // the last one that it has in common with main
+  // Its own snapshots follow this one. It is `shared`, or an empty one above all that earlier
+  // branches of the name had (refs/ref_start.h).
+  SnapshotId start = snapshot;
+  Csn family = fork;           // the same for refs that have own snapshots in common
+  std::string merge_obstacle;  // why neither it nor a branch of it can be merged; empty: they can
 
+  // Programs of format 2 would misread it, or merge it.
+  bool is_derived() const { return base != fork || (!is_tag && !merge_obstacle.empty()); }
   std::string_view kind() const { return is_tag ? "tag" : "branch"; }
   // "branch 'load-17'"
   std::string Label() const;
@@ -39,5 +49,6 @@ using RefSet = std::map<std::string, std::shared_ptr<const Ref>, std::less<>>;
 
 // Ascending.
 std::vector<Csn> ForksOf(const RefSet& refs);
+std::vector<Csn> BasesOf(const RefSet& refs);
 
 }  // namespace varve

@@ -1,5 +1,6 @@
 #include "catalog/ref_state.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <utility>
@@ -33,6 +34,11 @@ absl::StatusOr<std::shared_ptr<const Ref>> ParseRef(const StoreSnapshot& rows,
           .owner = stored.owner(),
           .created = absl::FromUnixMicros(stored.created())};
   if (stored.has_expires()) ref.expires = absl::FromUnixMicros(stored.expires());
+  if (stored.has_start()) ref.start = stored.start();
+  if (stored.has_shared()) ref.shared = stored.shared();
+  if (stored.has_base()) ref.base = stored.base();
+  if (stored.has_family()) ref.family = stored.family();
+  ref.merge_obstacle = stored.merge_obstacle();
   return std::make_shared<const Ref>(std::move(ref));
 }
 
@@ -55,6 +61,11 @@ std::string SerializeRef(const Ref& ref) {
   stored.set_owner(ref.owner);
   stored.set_created(absl::ToUnixMicros(ref.created));
   if (ref.expires.has_value()) stored.set_expires(absl::ToUnixMicros(*ref.expires));
+  if (ref.start != ref.snapshot) stored.set_start(ref.start);
+  if (ref.shared != ref.snapshot) stored.set_shared(ref.shared);
+  if (ref.base != ref.fork) stored.set_base(ref.base);
+  if (ref.family != ref.fork) stored.set_family(ref.family);
+  stored.set_merge_obstacle(ref.merge_obstacle);
   return stored.SerializeAsString();
 }
 
@@ -99,12 +110,12 @@ bool ListsRef(const RefSet& refs, const Ref& ref) {
 
 absl::StatusOr<std::shared_ptr<const CatalogState>> ReadRefState(const CatalogState& main,
                                                                  const Ref& ref) {
-  return ReadViewOfRef(main, {.name = ref.name, .fork = ref.fork});
+  return ReadViewOfRef(main, {.name = ref.name, .fork = ref.fork, .base = ref.base});
 }
 
 absl::StatusOr<std::shared_ptr<const CatalogState>> ReadForkState(const CatalogState& main,
                                                                   const Ref& ref) {
-  return ReadViewOfRef(main, {.name = ref.name, .fork = ref.fork, .with_own_writes = false});
+  return ReadViewOfRef(main, {.name = ref.name, .fork = ref.base, .with_own_writes = false});
 }
 
 absl::StatusOr<Csn> HeadCsnOf(const StoreSnapshot& main, const Ref& ref) {
@@ -148,8 +159,14 @@ void HoldFilesOfRefs(const CatalogState& main, proto::ColumnarManifest* next) {
   }
 }
 
+uint32_t FormatOfRefs(const RefSet& refs) {
+  if (refs.empty()) return kFormatVersion;
+  const auto is_derived = [](const auto& entry) { return entry.second->is_derived(); };
+  return std::ranges::any_of(refs, is_derived) ? kFormatWithDerivedRefs : kFormatWithRefs;
+}
+
 absl::Status MatchFormatToRefs(const CatalogState& main) {
-  return main.store->SetFormat(main.refs->empty() ? kFormatVersion : kFormatWithRefs);
+  return main.store->SetFormat(FormatOfRefs(*main.refs));
 }
 
 }  // namespace varve

@@ -3,6 +3,7 @@
 // Thread-safety: free functions.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -46,6 +47,8 @@ absl::Status CheckHasNoRefs(const CatalogState& state, std::string_view action);
 // Adds to main's next manifest, as entries without tables, the files that only refs still read.
 void HoldFilesOfRefs(const CatalogState& main, proto::ColumnarManifest* next);
 
+// The least format of a catalog with these refs.
+uint32_t FormatOfRefs(const RefSet& refs);
 // Makes the catalog's format say whether it has refs: an older program would not keep their rows.
 absl::Status MatchFormatToRefs(const CatalogState& main);
 

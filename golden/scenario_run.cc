@@ -15,7 +15,6 @@
 #include "golden/native_writer.h"
 #include "refs/lifecycle.h"
 #include "refs/open_refs.h"
-#include "refs/ref_start.h"
 
 namespace varve::golden {
 namespace {
@@ -80,17 +79,9 @@ class Run {
     return catalog.get();
   }
 
-  // Without the option that every branch begins with, which the model does not have.
   absl::Status AddRef(std::string_view name, bool is_tag) {
     VARVE_RETURN_IF_ERROR(MakeWritable(&catalog_));
-    VARVE_RETURN_IF_ERROR(
-        CreateRef(catalog_.writer.get(), {.name = std::string(name), .is_tag = is_tag}).status());
-    if (is_tag) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(Catalog* const branch, CatalogOf(catalog_.writer.get(), name));
-    const std::array key = {Datum::Bytes(kAutoCompactOption), Datum(), Datum()};
-    ChangeSet changes;
-    changes.Erase(branch->Current().relations().FindById(kMetadata), key, 0);
-    return branch->Apply(changes);
+    return CreateRef(catalog_.writer.get(), {.name = std::string(name), .is_tag = is_tag}).status();
   }
 
   // Has main catch up with the work branch, and leaves a ref there.

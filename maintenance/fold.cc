@@ -134,9 +134,13 @@ class FoldJob {
     job->set_only_deletes(plan_.only_deletes);
     job->set_oldest_snapshot(static_cast<int64_t>(oldest.above.value_or(0)));
     if (plan_.cut.has_value()) job->set_cut(static_cast<int64_t>(*plan_.cut));
-    if (plan_.sorts) {
+    if (!plan_.only_deletes && !plan_.cut.has_value()) {
       VARVE_ASSIGN_OR_RETURN(const auto sort_keys, ReadSortKeys(view_, plan_.table));
       job->mutable_sort_keys()->Add(sort_keys.begin(), sort_keys.end());
+      VARVE_ASSIGN_OR_RETURN(
+          const ColumnHistories columns,
+          ReadColumnHistories(CommitView(view_.state()), CommitView::Side::kBefore, plan_.table));
+      DescribeColumns(columns, view_.last_snapshot(), job->mutable_sorted_columns());
     }
     job->mutable_copy_options()->insert(plan_.policy.copy_options.begin(),
                                         plan_.policy.copy_options.end());
@@ -147,22 +151,11 @@ class FoldJob {
     return AddDeletes(first_, nullptr, job->mutable_deletes());
   }
 
-  absl::Status AddDeletesOfFile(const TableFile& file, proto::FoldDeletes* deletes) {
-    if (!file.is_live()) deletes->set_end(static_cast<int64_t>(file.data.end));
-    for (const StoredFile& stored : file.delete_files) {
-      const auto [name, is_new] = delete_files_.try_emplace(
-          stored.path, StrCat("deletes-", delete_files_.size(), ".parquet"));
-      if (is_new) VARVE_RETURN_IF_ERROR(Download(stored.path, name->second));
-      proto::FoldDeletes::File& sent = *deletes->add_files();
-      sent.set_file(name->second);
-      sent.set_begin(static_cast<int64_t>(stored.begin));
-      if (!IsCurrent(stored.end)) sent.set_end(static_cast<int64_t>(stored.end));
-    }
-    for (const InlinedDelete& row : file.inlined_deletes) {
-      deletes->add_positions(row.position);
-      deletes->add_snapshots(static_cast<int64_t>(row.begin));
-    }
-    return absl::OkStatus();
+  absl::StatusOr<std::string> DownloadDeletes(const std::string& path) {
+    const auto [name, is_new] =
+        delete_files_.try_emplace(path, StrCat("deletes-", delete_files_.size(), ".parquet"));
+    if (is_new) VARVE_RETURN_IF_ERROR(Download(path, name->second));
+    return name->second;
   }
 
   // Those of the inputs that have any or, given `before`, that have other ones than then.
@@ -176,17 +169,12 @@ class FoldJob {
     for (const auto& [number, file] : inputs.files) {
       if (before != nullptr && file == before->files.at(number)) continue;
       proto::FoldDeletes deletes;
-      VARVE_RETURN_IF_ERROR(AddDeletesOfFile(file, &deletes));
+      VARVE_RETURN_IF_ERROR(DescribeDeletes(
+          file, [&](const std::string& path) { return DownloadDeletes(path); }, &deletes));
       add(number, std::move(deletes));
     }
     if (before != nullptr && inputs.inlined_rows == before->inlined_rows) return absl::OkStatus();
-    proto::FoldDeletes ends;
-    for (size_t i = 0; i < inputs.inlined_rows.size(); ++i) {
-      if (IsCurrent(inputs.inlined_rows[i].end)) continue;
-      ends.add_positions(static_cast<int64_t>(i));
-      ends.add_snapshots(static_cast<int64_t>(inputs.inlined_rows[i].end));
-    }
-    add(inputs.inlined_input, std::move(ends));
+    add(inputs.inlined_input, DescribeEnds(inputs.inlined_rows));
     return absl::OkStatus();
   }
 
@@ -264,10 +252,6 @@ class FoldJob {
         directory->second != directories_.directories().at(plan_.table)) {
       return absl::AbortedError("the table has moved");
     }
-    for (const auto& [name, ref] : *view.state()->refs) {
-      if (!ref->is_tag && ref->fork > view_.csn())
-        return absl::AbortedError("a branch was created");
-    }
     return RereadFoldInputs(view, directories, plan_, first_);
   }
 
@@ -309,11 +293,6 @@ class FoldJob {
       return false;
     }
     VARVE_RETURN_IF_ERROR(UnscheduleOutputs(&rows));
-    // A new branch would inherit the inputs, and its creation does not take the turn.
-    const std::shared_ptr<const RefSet> refs = rows.base().state()->refs;
-    rows.AddCommitCheck([&refs](const CommitView& commit) {
-      return commit.before()->refs == refs ? absl::OkStatus() : absl::AbortedError("new refs");
-    });
     const absl::Status status = CommitFold(catalog_, CommitOf(inputs), &rows);
     if (absl::IsAlreadyExists(status) || absl::IsAborted(status)) return false;
     VARVE_RETURN_IF_ERROR(status);

@@ -10,35 +10,28 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "catalog/snapshot_counters.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
 #include "lake/guard/guard_mode.h"
 #include "lake/protect/released_files.h"
 #include "lake/statistics/column_history.h"
-#include "lake/widened_float.h"
+#include "maintenance/fold_outputs.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
 namespace {
 
-Datum IntIf(bool is_known, int64_t value) {
-  return is_known ? Datum::Int64(value) : Datum();
-}
-
 class FoldStaging {
  public:
   FoldStaging(const FoldCommit* fold, RowTransaction* rows)
-      : fold_(*fold),
-        rows_(*rows),
-        lake_(rows->base().state()),
-        table_(Datum::Int64(fold->plan.table)) {}
+      : fold_(*fold), rows_(*rows), lake_(rows->base().state()) {}
 
   absl::Status Run() {
     VARVE_ASSIGN_OR_RETURN(columns_, ReadColumnHistories(lake_, kBefore, fold_.plan.table));
-    const Datum last = Datum::Int64(static_cast<int64_t>(rows_.base().last_snapshot()));
-    VARVE_ASSIGN_OR_RETURN(auto snapshot, rows_.base().Get(*Relation(kSnapshot), {&last, 1}));
-    assert(snapshot.has_value());
-    next_file_ = IdOf(*Relation(kSnapshot), snapshot->values, "next_file_id").value_or(0);
+    VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
+                           ReadCounters(rows_.base().state(), rows_.base().last_snapshot()));
+    next_file_ = std::max<int64_t>(counters.next_file_id, 0);
     const bool keeps_data_files =
         !fold_.result.outputs().empty() && fold_.result.outputs(0).has_input();
     for (const auto& [number, file] : fold_.inputs.files) {
@@ -55,7 +48,13 @@ class FoldStaging {
       if (output.has_deletes()) VARVE_RETURN_IF_ERROR(AddDeleteFile(id, output));
     }
     if (!released_.empty()) VARVE_RETURN_IF_ERROR(released_.UnscheduleNeeded(&rows_));
-    return AddSnapshot(std::move(snapshot->values));
+    // With these two words, DuckDB refuses every delete that has read the inputs, and no insert.
+    return InsertNextSnapshot({.next_file_id = next_file_,
+                               .changes_made = StrCat("merge_adjacent:", fold_.plan.table,
+                                                      ",inline_flush:", fold_.plan.table),
+                               .author = "varve",
+                               .message = "Fold"},
+                              &rows_);
   }
 
  private:
@@ -63,26 +62,18 @@ class FoldStaging {
 
   RelationRef Relation(RelationId id) const { return rows_.directory()->FindById(id); }
 
-  // Leaves out the columns that this version of DuckLake does not have.
-  absl::Status Insert(RelationId id, std::initializer_list<NamedValue> values) {
-    const RelationRef relation = Relation(id);
-    Row row = RowWith(*relation, values);
-    for (size_t i = 0; i < row.size(); ++i) {
-      if (relation->IsAbsentColumn(i)) row.Set(i, Datum());
-    }
-    released_.NoteInsert(*relation, row.values());
-    return rows_.Insert(relation, row.values());
-  }
-
   absl::Status EraseAndSchedule(RelationId relation, const StoredFile& file) {
     VARVE_RETURN_IF_ERROR(released_.NoteDelete(*Relation(relation), {file.handle, file.begin}));
     VARVE_RETURN_IF_ERROR(rows_.Delete(Relation(relation), {file.handle, file.begin}));
     const ScheduledPath path = fold_.directories.ToScheduled(file.path);
-    return Insert(kFilesScheduledForDeletion,
-                  {{"data_file_id", Datum::Int64(file.id)},
-                   {"path", Datum::Bytes(path.path)},
-                   {"path_is_relative", Datum::Bool(path.is_relative)},
-                   {"schedule_start", Datum::Int64(absl::ToUnixMicros(absl::Now()))}});
+    const RelationRef queue = Relation(kFilesScheduledForDeletion);
+    const Row row =
+        RowWith(*queue, {{"data_file_id", Datum::Int64(file.id)},
+                         {"path", Datum::Bytes(path.path)},
+                         {"path_is_relative", Datum::Bool(path.is_relative)},
+                         {"schedule_start", Datum::Int64(absl::ToUnixMicros(absl::Now()))}});
+    released_.NoteInsert(*queue, row.values());
+    return rows_.Insert(queue, row.values());
   }
 
   absl::Status EraseDeletes(const TableFile& file) {
@@ -127,107 +118,21 @@ class FoldStaging {
     return partition;
   }
 
-  absl::Status AddStatistics(int64_t file, proto::FoldStatistics statistics) {
-    const auto column = columns_.find(statistics.column_id());
-    if (column == columns_.end()) return absl::OkStatus();
-    if (column->second.type().ends_with("int128")) {  // Parquet has doubles for them
-      statistics.clear_min();
-      statistics.clear_max();
-      statistics.clear_contains_nan();
-    }
-    // The file's begin does not tell that it holds floats, and some snapshots read doubles.
-    const bool is_widened =
-        statistics.is_float32() &&
-        std::ranges::count(column->second.versions, "float64", &ColumnHistory::Version::type) > 0;
-    const auto bound = [&](const std::string& text) {
-      return is_widened ? AsFloat64(text).value_or(text) : text;
-    };
-    const std::string min = bound(statistics.min());
-    const std::string max = bound(statistics.max());
-    return Insert(
-        kFileColumnStats,
-        {{"data_file_id", Datum::Int64(file)},
-         {"table_id", table_},
-         {"column_id", Datum::Int64(statistics.column_id())},
-         {"column_size_bytes", Datum::Int64(statistics.bytes())},
-         {"value_count", IntIf(statistics.has_values(), statistics.values())},
-         {"null_count", IntIf(statistics.has_nulls(), statistics.nulls())},
-         {"min_value", statistics.has_min() ? Datum::Bytes(min) : Datum()},
-         {"max_value", statistics.has_max() ? Datum::Bytes(max) : Datum()},
-         {"contains_nan",
-          statistics.has_contains_nan() ? Datum::Bool(statistics.contains_nan()) : Datum()}});
-  }
-
   absl::Status AddDataFile(int64_t id, const proto::FoldOutput& output) {
-    const proto::FoldFile& file = output.data();
-    const ScheduledPath path = fold_.PathOf(output, output.data_name());
-    const FilePartition partition = PartitionOf(output);
-    VARVE_RETURN_IF_ERROR(Insert(
-        kDataFile, {{"data_file_id", Datum::Int64(id)},
-                    {"table_id", table_},
-                    {"begin_snapshot", Datum::Int64(file.first_snapshot())},
-                    {"end_snapshot", IntIf(output.has_end(), output.end())},
-                    {"path", Datum::Bytes(path.path)},
-                    {"path_is_relative", Datum::Bool(path.is_relative)},
-                    {"file_format", Datum::Bytes("parquet")},
-                    {"record_count", Datum::Int64(file.rows())},
-                    {"file_size_bytes", Datum::Int64(file.bytes())},
-                    {"footer_size", Datum::Int64(file.footer_bytes())},
-                    {"partition_id", IntIf(partition.id.has_value(), partition.id.value_or(0))},
-                    {"partial_max", Datum::Int64(file.last_snapshot())},
-                    {"row_group_count", Datum::Int64(file.row_groups())}}));
-    for (const auto& [key, value] : partition.values) {
-      VARVE_RETURN_IF_ERROR(Insert(kFilePartitionValue, {{"data_file_id", Datum::Int64(id)},
-                                                         {"table_id", table_},
-                                                         {"partition_key_index", Datum::Int64(key)},
-                                                         {"partition_value", TextOrNull(value)}}));
-    }
-    for (const proto::FoldStatistics& statistics : output.statistics()) {
-      VARVE_RETURN_IF_ERROR(AddStatistics(id, statistics));
-    }
-    return absl::OkStatus();
+    WrittenFile file = DataFileOf(output, fold_.PathOf(output, output.data_name()), columns_);
+    file.partition = PartitionOf(output);
+    return InsertDataFile(fold_.plan.table, id, file, &rows_);
   }
 
   absl::Status AddDeleteFile(int64_t data_file, const proto::FoldOutput& output) {
-    const proto::FoldFile& file = output.deletes();
-    const ScheduledPath path = fold_.PathOf(output, output.delete_name());
-    return Insert(kDeleteFile, {{"delete_file_id", Datum::Int64(next_file_++)},
-                                {"table_id", table_},
-                                {"begin_snapshot", Datum::Int64(file.first_snapshot())},
-                                {"end_snapshot", IntIf(output.has_end(), output.end())},
-                                {"data_file_id", Datum::Int64(data_file)},
-                                {"path", Datum::Bytes(path.path)},
-                                {"path_is_relative", Datum::Bool(path.is_relative)},
-                                {"format", Datum::Bytes("parquet")},
-                                {"delete_count", Datum::Int64(file.rows())},
-                                {"file_size_bytes", Datum::Int64(file.bytes())},
-                                {"footer_size", Datum::Int64(file.footer_bytes())},
-                                {"partial_max", Datum::Int64(file.last_snapshot())},
-                                {"row_group_count", Datum::Int64(file.row_groups())}});
-  }
-
-  // With these two words, DuckDB refuses every delete that has read the inputs, and no insert.
-  absl::Status AddSnapshot(Row last) {
-    const RelationRef snapshots = Relation(kSnapshot);
-    const Datum id = Datum::Int64(static_cast<int64_t>(rows_.base().last_snapshot()) + 1);
-    const int64_t time = std::max(absl::ToUnixMicros(absl::Now()),
-                                  IdOf(*snapshots, last, "snapshot_time").value_or(0) + 1);
-    SetColumn(*snapshots, {"snapshot_id", id}, &last);
-    SetColumn(*snapshots, {"snapshot_time", Datum::Int64(time)}, &last);
-    SetColumn(*snapshots, {"next_file_id", Datum::Int64(next_file_)}, &last);
-    VARVE_RETURN_IF_ERROR(rows_.Insert(snapshots, last.values()));
-    const std::string words =
-        StrCat("merge_adjacent:", fold_.plan.table, ",inline_flush:", fold_.plan.table);
-    return Insert(kSnapshotChanges, {{"snapshot_id", id},
-                                     {"changes_made", Datum::Bytes(words)},
-                                     {"author", Datum::Bytes("varve")},
-                                     {"commit_message", Datum::Bytes("Fold")}});
+    return InsertDeleteFile(fold_.plan.table, next_file_++, data_file,
+                            DeleteFileOf(output, fold_.PathOf(output, output.delete_name())),
+                            &rows_);
   }
 
   const FoldCommit& fold_;
   RowTransaction& rows_;
   const CommitView lake_;
-  const Datum table_;
   ColumnHistories columns_;
   ReleasedFiles released_;
   int64_t next_file_ = 0;

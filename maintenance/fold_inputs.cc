@@ -54,32 +54,10 @@ absl::Status ReadInlinedInput(const ReadView& view, const FoldPlan& plan, proto:
   const RelationRef relation = view.relations().FindByName(plan.inlined->relation->name);
   if (relation != plan.inlined->relation) return InputHasChanged();
   inputs->inlined_relation = relation;
-  AddColumns(plan.inlined->columns, -1, input->mutable_columns());
-  VARVE_ASSIGN_OR_RETURN(const std::vector<size_t> positions, StoredColumnsOf(*relation, *input));
-  size_t bytes = 0;
-  const auto add = [&](const VisitedRow& row) {
-    if (row.begin() <= plan.inlined_after) return false;
-    inputs->inlined_rows.push_back({std::string(row.version().handle), row.begin(), row.end()});
-    proto::FoldInlinedRow& sent = *input->add_inlined_rows();
-    sent.set_row_id(row.Key(0));
-    sent.set_begin(static_cast<int64_t>(row.begin()));
-    for (const size_t position : positions) {
-      proto::FoldValue& value = *sent.add_values();
-      if (row.Value(position).is_null()) continue;
-      value.set_text(TextOfInlined(relation->columns.column(position).type, row.Value(position)));
-    }
-    bytes += sent.SpaceUsedLong();
-    return bytes >= kMostInlinedBytes || inputs->inlined_rows.size() >= kMostInlinedRows;
-  };
+  const auto all = [](const VisitedRow&) { return true; };
   VARVE_RETURN_IF_ERROR(
-      CommitView(view.state())
-          .AnyRow(CommitView::Side::kBefore, relation->id, {}, VersionSet::kBoth, add)
-          .status());
-  if (inputs->inlined_rows.empty()) return InputHasChanged();
-  input->set_rows(std::ssize(inputs->inlined_rows));
-  input->set_begin(static_cast<int64_t>(plan.inlined_after));
-  input->set_partial_max(static_cast<int64_t>(view.last_snapshot()));
-  return absl::OkStatus();
+      DescribeInlinedRows(view, *plan.inlined, all, input, &inputs->inlined_rows).status());
+  return inputs->inlined_rows.empty() ? InputHasChanged() : absl::OkStatus();
 }
 
 absl::Status RereadInlinedRows(const ReadView& view, FoldInputs* inputs) {
@@ -119,6 +97,88 @@ absl::Status KeepDeleteFileAt(SnapshotId snapshot, TableFile* file) {
 
 }  // namespace
 
+void DescribeFile(const TableFile& file, proto::FoldInput* input) {
+  input->set_path(file.data.path);
+  input->set_rows(file.data.rows);
+  input->set_begin(static_cast<int64_t>(file.data.begin));
+  input->set_partial_max(static_cast<int64_t>(file.data.partial_max.value_or(0)));
+  if (file.row_id_start.has_value()) input->set_row_id_start(*file.row_id_start);
+}
+
+absl::Status DescribeDeletes(
+    const TableFile& file,
+    absl::FunctionRef<absl::StatusOr<std::string>(const std::string& path)> download,
+    proto::FoldDeletes* deletes) {
+  if (!file.is_live()) deletes->set_end(static_cast<int64_t>(file.data.end));
+  for (const StoredFile& stored : file.delete_files) {
+    proto::FoldDeletes::File& sent = *deletes->add_files();
+    VARVE_ASSIGN_OR_RETURN(*sent.mutable_file(), download(stored.path));
+    sent.set_begin(static_cast<int64_t>(stored.begin));
+    if (!IsCurrent(stored.end)) sent.set_end(static_cast<int64_t>(stored.end));
+  }
+  for (const InlinedDelete& row : file.inlined_deletes) {
+    deletes->add_positions(row.position);
+    deletes->add_snapshots(static_cast<int64_t>(row.begin));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> DescribeInlinedRows(const ReadView& view, const InlinedRows& inlined,
+                                         absl::FunctionRef<bool(const VisitedRow&)> is_chosen,
+                                         proto::FoldInput* input,
+                                         std::vector<InlinedVersion>* versions) {
+  const RelationSchema& relation = *inlined.relation;
+  AddColumns(inlined.columns, -1, input->mutable_columns());
+  VARVE_ASSIGN_OR_RETURN(const std::vector<size_t> positions, StoredColumnsOf(relation, *input));
+  size_t bytes = 0;
+  const auto add = [&](const VisitedRow& row) {
+    if (!is_chosen(row)) return false;
+    versions->push_back({std::string(row.version().handle), row.begin(), row.end()});
+    proto::FoldInlinedRow& sent = *input->add_inlined_rows();
+    sent.set_row_id(row.Key(0));
+    sent.set_begin(static_cast<int64_t>(row.begin()));
+    for (const size_t position : positions) {
+      proto::FoldValue& value = *sent.add_values();
+      if (row.Value(position).is_null()) continue;
+      value.set_text(TextOfInlined(relation.columns.column(position).type, row.Value(position)));
+    }
+    bytes += sent.SpaceUsedLong();
+    return bytes >= kMostInlinedBytes || versions->size() >= kMostInlinedRows;
+  };
+  VARVE_ASSIGN_OR_RETURN(const bool is_full, CommitView(view.state())
+                                                 .AnyRow(CommitView::Side::kBefore, relation.id, {},
+                                                         VersionSet::kBoth, add));
+  input->set_rows(input->inlined_rows_size());
+  input->set_partial_max(static_cast<int64_t>(view.last_snapshot()));
+  return !is_full;
+}
+
+proto::FoldDeletes DescribeEnds(const std::vector<InlinedVersion>& versions) {
+  proto::FoldDeletes ends;
+  for (size_t i = 0; i < versions.size(); ++i) {
+    if (IsCurrent(versions[i].end)) continue;
+    ends.add_positions(static_cast<int64_t>(i));
+    ends.add_snapshots(static_cast<int64_t>(versions[i].end));
+  }
+  return ends;
+}
+
+void DescribeColumns(const ColumnHistories& columns, SnapshotId snapshot,
+                     google::protobuf::RepeatedPtrField<proto::FoldColumn>* described,
+                     std::optional<int64_t> parent) {
+  for (const auto& [id, history] : columns) {
+    const ColumnHistory::Version* const version = history.At(snapshot);
+    if (version == nullptr || history.parent != parent || id <= parent) continue;
+    proto::FoldColumn& column = *described->Add();
+    column.set_id(id);
+    column.set_name(version->name);
+    column.set_type(version->type);
+    const std::string initial = version->initial_default.value_or("NULL");
+    if (initial != "NULL") column.set_initial_default(initial);
+    DescribeColumns(columns, snapshot, column.mutable_fields(), id);
+  }
+}
+
 void FoldInputs::Remove(int32_t input) {
   files.erase(input);
   if (input == inlined_input) inlined_rows.clear();
@@ -144,12 +204,7 @@ absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirec
     }
     const int32_t number = add_input();
     const TableFile& file = inputs.files[number] = std::move(found->second);
-    proto::FoldInput& input = *job->mutable_inputs(number);
-    input.set_path(file.data.path);
-    input.set_rows(file.data.rows);
-    input.set_begin(static_cast<int64_t>(file.data.begin));
-    input.set_partial_max(static_cast<int64_t>(file.data.partial_max.value_or(0)));
-    if (file.row_id_start.has_value()) input.set_row_id_start(*file.row_id_start);
+    DescribeFile(file, job->mutable_inputs(number));
   }
   if (plan.inlined.has_value()) {
     inputs.inlined_input = add_input();

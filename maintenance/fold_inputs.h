@@ -5,9 +5,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "catalog/read_view.h"
 #include "catalog/upkeep/file_paths.h"
@@ -35,6 +37,24 @@ struct FoldInputs {
   bool empty() const { return files.empty() && inlined_rows.empty(); }
   void Remove(int32_t input);
 };
+
+// These tell the worker of an input. The caller names its file in the job's folder.
+void DescribeFile(const TableFile& file, proto::FoldInput* input);
+// `download` fetches a delete file by its full path, and returns its name in the job's folder.
+absl::Status DescribeDeletes(
+    const TableFile& file,
+    absl::FunctionRef<absl::StatusOr<std::string>(const std::string& path)> download,
+    proto::FoldDeletes* deletes);
+// Also appends the chosen rows to `versions`. Returns false if there were too many to take all.
+absl::StatusOr<bool> DescribeInlinedRows(const ReadView& view, const InlinedRows& inlined,
+                                         absl::FunctionRef<bool(const VisitedRow&)> is_chosen,
+                                         proto::FoldInput* input,
+                                         std::vector<InlinedVersion>* versions);
+proto::FoldDeletes DescribeEnds(const std::vector<InlinedVersion>& versions);
+// Those that a snapshot shows, below `parent`.
+void DescribeColumns(const ColumnHistories& columns, SnapshotId snapshot,
+                     google::protobuf::RepeatedPtrField<proto::FoldColumn>* described,
+                     std::optional<int64_t> parent = std::nullopt);
 
 // Adds the inputs to `job`, without their deletes. Aborted: a planned file is gone.
 absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirectories& directories,

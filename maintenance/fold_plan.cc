@@ -86,11 +86,10 @@ std::optional<size_t> SizeClassOf(int64_t bytes, int64_t target) {
 }
 
 // DuckDB misdates the first deletes from a file of several snapshots in table_changes.
-bool HasUndatedDeletes(const TableFile& file, SnapshotId after = 0) {
+bool HasUndatedDeletes(const TableFile& file) {
   return file.data.partial_max.has_value() &&
          std::ranges::any_of(file.delete_files, [&](const StoredFile& deletes) {
-           return IsCurrent(deletes.end) && !deletes.partial_max.has_value() &&
-                  deletes.begin > after;
+           return IsCurrent(deletes.end) && !deletes.partial_max.has_value();
          });
 }
 
@@ -189,10 +188,6 @@ absl::StatusOr<FoldPlanner> FoldPlanner::Open(const Catalog* catalog, ReadView v
   FoldPlanner planner(catalog, std::move(view), urgency, now);
   VARVE_ASSIGN_OR_RETURN(planner.options_, LakeOptions::Read(planner.view_));
   VARVE_ASSIGN_OR_RETURN(planner.directories_, TableDirectories::Load(planner.view_.state()));
-  for (const auto& [name, ref] : *planner.view_.state()->refs) {
-    const Ref*& newest = planner.newest_branch_;
-    if (!ref->is_tag && (newest == nullptr || ref->snapshot > newest->snapshot)) newest = ref.get();
-  }
   return planner;
 }
 
@@ -246,17 +241,14 @@ absl::StatusOr<bool> FoldPlanner::DeletesSpan(const TableFile& file, int64_t tab
 
 absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
   const bool is_scheduled = urgency_ == Urgency::kScheduled;
-  const SnapshotId floor = newest_branch_ == nullptr ? 0 : newest_branch_->snapshot;
   VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(view_, directories_, table.id));
-  VARVE_ASSIGN_OR_RETURN(const auto all_inlined, ReadInlinedRows(view_, table.id, 0));
+  VARVE_ASSIGN_OR_RETURN(const auto all_inlined, ReadInlinedRows(view_, table.id));
   VARVE_ASSIGN_OR_RETURN(
       const ColumnHistories columns,
       ReadColumnHistories(CommitView(view_.state()), CommitView::Side::kBefore, table.id));
   const absl::StatusOr<TablePolicy> policy = options_.PolicyOf(table.id, table.schema_id);
-  const FoldPlan model{.table = table.id,
-                       .inlined_after = floor,
-                       .is_scheduled = is_scheduled,
-                       .policy = policy.value_or(TablePolicy())};
+  const FoldPlan model{
+      .table = table.id, .is_scheduled = is_scheduled, .policy = policy.value_or(TablePolicy())};
   TableHealth health{.table = table, .is_paused = model.policy.is_paused};
   for (const auto& [id, file] : files) {
     if (file.is_live()) CountFile(file, model.policy.target_bytes, &health);
@@ -281,19 +273,11 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
     if (!reason.empty()) skipped.insert(reason);
     return !reason.empty();
   };
-  const auto inherited = [&](SnapshotId begin) {
-    return begin > floor ? "" : StrCat("what ", newest_branch_->Label(), " has inherited");
-  };
   const ColumnChanges changes(columns);
   std::map<FoldGroupKey, FoldGroup> groups;
   FileList foldable;
   for (const auto& [id, file] : files) {
     if (!file.is_live() || skips(file.obstacle_of_deletes) || skips(reason_for(StrCat(id)))) {
-      continue;
-    }
-    if (floor > 0 && skips(inherited(file.data.begin))) {
-      // The branch's deletes conflict with this one of main anyway.
-      if (HasUndatedDeletes(file, floor)) foldable.push_back(&file);
       continue;
     }
     foldable.push_back(&file);
@@ -306,17 +290,11 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
       group.by_size[*size_class].push_back(&file);
     }
   }
-  std::vector<InlinedRows> own_inlined = all_inlined;
-  if (floor > 0 && !all_inlined.empty()) {
-    for (const InlinedRows& inlined : all_inlined) skips(inherited(inlined.first));
-    VARVE_ASSIGN_OR_RETURN(own_inlined, ReadInlinedRows(view_, table.id, floor));
-  }
   std::optional<TablePartitioning> partitioning;
-  if (!own_inlined.empty()) {
+  if (!all_inlined.empty()) {
     VARVE_ASSIGN_OR_RETURN(partitioning, ReadPartitioning(table.id));
   }
-  const SnapshotId last_change = changes.LastUpTo(view_.last_snapshot());
-  for (const InlinedRows& inlined : own_inlined) {
+  for (const InlinedRows& inlined : all_inlined) {
     // Older rows stay outside the partitions, as older files do.
     const bool is_split = partitioning.has_value() && partitioning->begin <= inlined.first;
     if (skips(inlined.columns.empty() ? "inlined rows whose columns are not known" : "") ||
@@ -325,22 +303,18 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
       continue;
     }
     VARVE_ASSIGN_OR_RETURN(const bool is_due, IsDue(inlined));
-    const SnapshotId columns_since = changes.LastUpTo(inlined.schema_begin);
     if (!is_split) {
-      FoldGroup& group = groups[{FilePartition(), columns_since}];
+      FoldGroup& group = groups[{FilePartition(), changes.LastUpTo(inlined.schema_begin)}];
       group.is_inlined_due |= is_due;
       group.inlined.push_back(inlined);
     } else if (is_due) {
       FoldPlan& job = health.jobs.emplace_back(model);
       job.inlined = inlined;
       job.partitioning = partitioning;
-      job.sorts = columns_since == last_change;
     }
   }
   for (const auto& [key, group] : groups) {
-    FoldPlan of_group = model;
-    of_group.sorts = key.second == last_change;
-    PlanGroup(group, is_scheduled ? kFilesPerFold : 2, of_group, &health.jobs);
+    PlanGroup(group, is_scheduled ? kFilesPerFold : 2, model, &health.jobs);
   }
   PlanDeletes(std::move(foldable), is_scheduled ? kMostInlined : 1, model, &health.jobs);
   health.skipped = StrJoin(skipped, "; ");

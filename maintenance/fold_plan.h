@@ -30,10 +30,8 @@ struct FoldPlan {
   int64_t table = 0;
   std::vector<int64_t> files;
   std::optional<InlinedRows> inlined;
-  SnapshotId inlined_after = 0;  // older inlined rows stay
-  bool only_deletes = false;     // the data files stay, and each gets one delete file
-  bool sorts = false;            // the table's sort order names the current columns, and no others
-  bool is_scheduled = false;     // it yields to long transactions of writers
+  bool only_deletes = false;  // the data files stay, and each gets one delete file
+  bool is_scheduled = false;  // it yields to long transactions of writers
   std::optional<SnapshotId> cut;
   std::optional<TablePartitioning> partitioning;  // by which `inlined`, the only input, is split
   TablePolicy policy;
@@ -84,8 +82,6 @@ class FoldPlanner {
   absl::Time now_;
   LakeOptions options_;
   TableDirectories directories_;
-  // A merge cannot follow a fold, so what a branch has inherited stays as it is.
-  const Ref* newest_branch_ = nullptr;
 };
 
 // Of a table, of the tables of a schema, or (empty) of all. NotFound.

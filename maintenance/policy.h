@@ -24,6 +24,7 @@ struct TablePolicy {
   bool has_partition_folders = true;
   int64_t target_bytes = 512'000'000;
   double deleted_share = 0.1;
+  int64_t inlining_limit = 10;                      // rows
   std::map<std::string, std::string> copy_options;  // of DuckDB's COPY
 };
 

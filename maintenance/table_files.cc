@@ -70,6 +70,7 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view
         TableFile& file = files[row.Key(1)];
         file.data = StoredFileOf(row, directories, &file.obstacle_of_data);
         file.row_id_start = IntOrNull(row, "row_id_start");
+        file.mapping = IntOrNull(row, "mapping_id");
         file.partition.id = IntOrNull(row, "partition_id");
         return absl::OkStatus();
       }));
@@ -101,8 +102,7 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view
   return files;
 }
 
-absl::StatusOr<std::vector<InlinedRows>> ReadInlinedRows(const ReadView& view, int64_t table,
-                                                         SnapshotId floor) {
+absl::StatusOr<std::vector<InlinedRows>> ReadInlinedRows(const ReadView& view, int64_t table) {
   const CommitView lake(view.state());
   std::vector<InlinedRows> tables;
   const auto read = [&](const VisitedRow& listing) -> absl::Status {
@@ -112,10 +112,8 @@ absl::StatusOr<std::vector<InlinedRows>> ReadInlinedRows(const ReadView& view, i
     }
     VARVE_RETURN_IF_ERROR(lake.ForEachRow(kStored, inlined.relation->id, {}, VersionSet::kBoth,
                                           [&](const VisitedRow& row) {
-                                            if (row.begin() > floor) {
-                                              ++inlined.rows;
-                                              inlined.first = std::min(inlined.first, row.begin());
-                                            }
+                                            ++inlined.rows;
+                                            inlined.first = std::min(inlined.first, row.begin());
                                             return absl::OkStatus();
                                           }));
     if (inlined.rows == 0) return absl::OkStatus();

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/read_view.h"
 #include "catalog/upkeep/file_paths.h"
+#include "lake/file_rows.h"
 #include "lake/inlined_shape.h"
 #include "lake/statistics/column_history.h"
 
@@ -40,16 +41,10 @@ struct InlinedDelete {
   friend bool operator==(const InlinedDelete&, const InlinedDelete&) = default;
 };
 
-struct FilePartition {
-  std::optional<int64_t> id;
-  std::map<int64_t, std::optional<std::string>> values;  // by key index
-
-  friend auto operator<=>(const FilePartition&, const FilePartition&) = default;
-};
-
 struct TableFile {
   StoredFile data;
   std::optional<int64_t> row_id_start;
+  std::optional<int64_t> mapping;
   FilePartition partition;
   std::vector<StoredFile> delete_files;  // ended ones too
   std::vector<InlinedDelete> inlined_deletes;
@@ -77,8 +72,7 @@ struct InlinedRows {
   SnapshotId first = kNoEnd;  // the begin of the oldest
 };
 
-// The table's inlined tables that have rows which begin after `floor`, counting only those.
-absl::StatusOr<std::vector<InlinedRows>> ReadInlinedRows(const ReadView& view, int64_t table,
-                                                         SnapshotId floor);
+// The table's inlined tables that have rows.
+absl::StatusOr<std::vector<InlinedRows>> ReadInlinedRows(const ReadView& view, int64_t table);
 
 }  // namespace varve

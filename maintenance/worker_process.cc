@@ -49,7 +49,7 @@ absl::StatusOr<proto::FoldResult> WorkerProcess::Ask(
     const proto::FoldRequest& request, const std::function<bool()>& is_cancelled) const {
   const absl::Time deadline = absl::Now() + kLongestRequest;
   const auto check = [&] {
-    if (is_cancelled()) return absl::CancelledError("the fold was canceled");
+    if (is_cancelled()) return absl::CancelledError("the job was canceled");
     return absl::Now() < deadline ? absl::OkStatus()
                                   : absl::DeadlineExceededError("the worker has timed out");
   };

@@ -1,6 +1,7 @@
 #include "refs/lifecycle.h"
 
 #include <algorithm>
+#include <cassert>
 #include <mutex>
 #include <set>
 #include <utility>
@@ -39,18 +40,39 @@ constexpr size_t kKeysPerPruning = 10'000;
 // Drops take their ids from their csn. To share one would be harmless.
 constexpr uint64_t kIdsPerDrop = uint64_t{1} << 20;
 
-absl::Status CheckRefRequest(const RefRequest& request) {
-  VARVE_RETURN_IF_ERROR(CheckRefName(request.name));
-  if (request.snapshot.has_value() && !request.is_tag) {
-    return absl::InvalidArgumentError(
-        "a branch starts at the latest snapshot; create it, then run 'varve restore --all' on it");
+constexpr absl::Duration kLifetimeOfSuccessor = absl::Hours(24);
+
+absl::Status CheckLifetime(std::optional<absl::Duration> lifetime) {
+  if (!lifetime.has_value() || (*lifetime > absl::ZeroDuration() && *lifetime <= kMaxLease)) {
+    return absl::OkStatus();
   }
-  if (request.lifetime.has_value() &&
-      (*request.lifetime <= absl::ZeroDuration() || *request.lifetime > kMaxLease)) {
-    return absl::InvalidArgumentError(StrCat("a lifetime must be positive and at most ",
-                                             absl::ToInt64Hours(kMaxLease) / 24, " days"));
-  }
-  return absl::OkStatus();
+  return absl::InvalidArgumentError(StrCat("a lifetime must be positive and at most ",
+                                           absl::ToInt64Hours(kMaxLease) / 24, " days"));
+}
+
+absl::StatusOr<Ref> ListedRef(const Commit& commit, const Ref& ref) {
+  if (ListsRef(commit.refs(), ref)) return *commit.refs().at(ref.name);
+  return absl::NotFoundError(StrCat(ref.Label(), " was merged or dropped meanwhile"));
+}
+
+// Lists the ref under its name, in place of any other.
+absl::StatusOr<std::shared_ptr<const Ref>> StoreRef(Commit* commit, Ref ref) {
+  auto stored = std::make_shared<const Ref>(std::move(ref));
+  auto refs = std::make_shared<RefSet>(commit->refs());
+  (*refs)[stored->name] = stored;
+  VARVE_RETURN_IF_ERROR(commit->base().store->SetFormat(
+      std::max(FormatOfRefs(*refs), FormatOfRefs(*commit->base().refs))));
+  commit->PutDefault(StrCat(kRefKeyPrefix, stored->name), SerializeRef(*stored));
+  if (stored->is_derived()) commit->PutDefault(std::string(kDerivedRefsKey), "");
+  commit->SetRefs(std::move(refs));
+  return stored;
+}
+
+void UnlistRef(Commit* commit, const Ref& ref) {
+  commit->PutDefault(StrCat(kRefKeyPrefix, ref.name), std::nullopt);
+  auto refs = std::make_shared<RefSet>(commit->refs());
+  refs->erase(ref.name);
+  commit->SetRefs(std::move(refs));
 }
 
 AuditEntry AuditOfRef(const Ref& ref, std::string_view verb, std::string detail) {
@@ -112,46 +134,69 @@ absl::StatusOr<uint64_t> DiscardRef(Commit* commit, const Ref& ref, std::string_
   return files;
 }
 
+// `predecessor` is null, or the branch that the new one is to replace later.
 absl::StatusOr<std::shared_ptr<const Ref>> AddRef(const Catalog& main, Commit* commit,
-                                                  const RefRequest& request) {
-  const CatalogState& fork = commit->base();
-  const absl::Time now = absl::Now();
-  VARVE_RETURN_IF_ERROR(CheckHasLake(fork));
-  auto ref = std::make_shared<Ref>(Ref{.name = request.name,
-                                       .is_tag = request.is_tag,
-                                       .fork = fork.csn,
-                                       .snapshot = request.snapshot.value_or(fork.last_snapshot),
-                                       .flushed_csn = fork.columnar->flushed_csn(),
-                                       .owner = ThisActor(),
-                                       .created = now});
-  VARVE_RETURN_IF_ERROR(CheckReadable(fork, ref->snapshot, now));
-  if (request.lifetime.has_value()) ref->expires = now + *request.lifetime;
-  for (const proto::ColumnarFileEntry& file : fork.columnar->manifest().files()) {
-    if (!file.tables().empty()) ref->columnar_files.push_back(file.number());
+                                                  const RefRequest& request,
+                                                  const Ref* predecessor) {
+  std::shared_ptr<const CatalogState> from = commit->base_state();
+  VARVE_RETURN_IF_ERROR(CheckHasLake(*from));
+  if (!request.source.empty()) {
+    VARVE_ASSIGN_OR_RETURN(const auto source, FindRef(commit->base(), request.source));
+    VARVE_ASSIGN_OR_RETURN(from, ReadRefState(commit->base(), *source));
   }
-  auto refs = std::make_shared<RefSet>(commit->refs());
-  if (const auto [taken, is_new] = refs->emplace(ref->name, ref); !is_new) {
-    const bool is_same_kind = taken->second->is_tag == ref->is_tag;
+  const absl::Time now = absl::Now();
+  Ref ref{.name = request.name,
+          .is_tag = request.is_tag,
+          .fork = commit->base().csn,
+          .snapshot = request.snapshot.value_or(HeadSnapshotOf(*from)),
+          .owner = ThisActor(),
+          .created = now};
+  VARVE_RETURN_IF_ERROR(CheckReadable(*from, ref.snapshot, now));
+  if (request.lifetime.has_value()) ref.expires = now + *request.lifetime;
+  if (const auto taken = commit->refs().find(ref.name); taken != commit->refs().end()) {
+    const bool is_same_kind = taken->second->is_tag == ref.is_tag;
     return absl::AlreadyExistsError(StrCat(taken->second->Label(), " exists already",
                                            is_same_kind ? "; --replace discards it" : ""));
   }
-  if (refs->size() > kMaxRefs) {
+  if (commit->refs().size() >= kMaxRefs) {
     return absl::ResourceExhaustedError(
         StrCat("a lake can have at most ", kMaxRefs, " branches and tags; drop one first"));
   }
-  VARVE_RETURN_IF_ERROR(StartRef(main, commit, *ref));
-  VARVE_RETURN_IF_ERROR(fork.store->SetFormat(kFormatWithRefs));
-  commit->PutDefault(StrCat(kRefKeyPrefix, ref->name), SerializeRef(*ref));
-  commit->SetRefs(std::move(refs));
-  VARVE_RETURN_IF_ERROR(AppendAudit(commit, AuditOfRef(*ref, "create", "")));
-  return ref;
+  VARVE_RETURN_IF_ERROR(StartRef(main, from, commit, &ref));
+  if (predecessor != nullptr) ref.family = predecessor->family;
+  const std::string detail = request.source.empty() ? "" : StrCat("from ", request.source);
+  VARVE_RETURN_IF_ERROR(AppendAudit(commit, AuditOfRef(ref, "create", detail)));
+  return StoreRef(commit, std::move(ref));
+}
+
+absl::StatusOr<std::shared_ptr<const Ref>> CommitNewRef(Catalog* main, const RefRequest& request,
+                                                        const Ref* predecessor) {
+  std::shared_ptr<const Ref> old = FindRef(*main->LatestState(), request.name).value_or(nullptr);
+  if (old != nullptr && (!request.replaces || old->is_tag != request.is_tag)) old = nullptr;
+  std::shared_ptr<const Ref> created;
+  const auto prepare = [&](Commit& commit) -> absl::Status {
+    if (old != nullptr) VARVE_RETURN_IF_ERROR(DiscardRef(&commit, *old, "replaced").status());
+    if (predecessor != nullptr) {
+      VARVE_RETURN_IF_ERROR(ListedRef(commit, *predecessor).status());
+      VARVE_RETURN_IF_ERROR(RetireCounters(&commit, *predecessor));
+    }
+    VARVE_ASSIGN_OR_RETURN(created, AddRef(*main, &commit, request, predecessor));
+    return absl::OkStatus();
+  };
+  // The next manifest must know of the ref.
+  const auto create = [&] {
+    return main->columnar_tier().WithoutInstalls(
+        [&] { return main->Commit({.prepare = prepare, .leads_group = true}); });
+  };
+  VARVE_RETURN_IF_ERROR(old == nullptr ? create() : WithoutCommitsOfRef(*main, *old, create));
+  return created;
 }
 
 // One step. Returns whether there is more to do.
 absl::StatusOr<bool> PruneKeptValues(Commit* commit) {
   VARVE_ASSIGN_OR_RETURN(std::optional<std::string> from, commit->GetDefault(kPruneFromKey));
   if (!from.has_value()) return false;
-  const std::vector<Csn> forks = ForksOf(commit->refs());
+  const std::vector<Csn> forks = BasesOf(commit->refs());
   std::optional<std::string> next;
   size_t seen = 0;
   VARVE_RETURN_IF_ERROR(ForEachWithPrefix(
@@ -189,28 +234,68 @@ absl::Status ReleaseColumnarFiles(Catalog* main) {
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<const Ref>> CreateRef(Catalog* main, const RefRequest& request) {
-  VARVE_RETURN_IF_ERROR(CheckRefRequest(request));
-  std::shared_ptr<const Ref> old = FindRef(*main->LatestState(), request.name).value_or(nullptr);
-  if (old != nullptr && (!request.replaces || old->is_tag != request.is_tag)) old = nullptr;
-  std::shared_ptr<const Ref> created;
+  VARVE_RETURN_IF_ERROR(CheckRefName(request.name));
+  VARVE_RETURN_IF_ERROR(CheckLifetime(request.lifetime));
+  if (request.source == request.name) {
+    return absl::InvalidArgumentError(StrCat("'", request.name, "' cannot start from itself"));
+  }
+  return CommitNewRef(main, request, /*predecessor=*/nullptr);
+}
+
+absl::StatusOr<std::shared_ptr<const Ref>> SetLifetime(Catalog* main, const Ref& ref,
+                                                       std::optional<absl::Duration> lifetime) {
+  VARVE_RETURN_IF_ERROR(CheckLifetime(lifetime));
+  std::shared_ptr<const Ref> stored;
   const auto prepare = [&](Commit& commit) -> absl::Status {
-    if (old != nullptr) VARVE_RETURN_IF_ERROR(DiscardRef(&commit, *old, "replaced").status());
-    VARVE_ASSIGN_OR_RETURN(created, AddRef(*main, &commit, request));
-    return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(Ref changed, ListedRef(commit, ref));
+    changed.expires = std::nullopt;
+    if (lifetime.has_value()) changed.expires = absl::Now() + *lifetime;
+    VARVE_ASSIGN_OR_RETURN(stored, StoreRef(&commit, std::move(changed)));
+    const std::string detail = lifetime.has_value() ? absl::FormatDuration(*lifetime) : "forever";
+    return AppendAudit(&commit, AuditOfRef(ref, "extend", detail));
   };
-  // The next manifest must know of the ref.
-  const auto create = [&] {
-    return main->columnar_tier().WithoutInstalls(
-        [&] { return main->Commit({.prepare = prepare, .leads_group = true}); });
-  };
-  VARVE_RETURN_IF_ERROR(old == nullptr ? create() : WithoutCommitsOfRef(*main, *old, create));
-  return created;
+  VARVE_RETURN_IF_ERROR(main->Commit({.prepare = prepare, .leads_group = true}));
+  return stored;
+}
+
+absl::Status NoteMergeInFamily(Commit* commit, const Ref& merged) {
+  for (const auto& [name, ref] : *commit->base().refs) {
+    if (ref->family != merged.family || ref->fork == merged.fork) continue;
+    Ref relative = *ref;
+    relative.merge_obstacle = StrCat("it has snapshots of ", merged.Label(), ", which was merged");
+    VARVE_RETURN_IF_ERROR(StoreRef(commit, std::move(relative)).status());
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::shared_ptr<const Ref>> CreateSuccessor(Catalog* main, const Ref& branch) {
+  assert(!branch.is_tag);
+  return CommitNewRef(main,
+                      {.name = StrCat(branch.name, kSuccessorSuffix),
+                       .lifetime = kLifetimeOfSuccessor,
+                       .replaces = true},
+                      &branch);
+}
+
+absl::StatusOr<std::shared_ptr<const Ref>> ReplaceBySuccessor(Commit* commit, const Ref& branch,
+                                                              const Ref& successor) {
+  VARVE_ASSIGN_OR_RETURN(const Ref old, ListedRef(*commit, branch));
+  VARVE_ASSIGN_OR_RETURN(Ref next, ListedRef(*commit, successor));
+  VARVE_RETURN_IF_ERROR(RemoveRef(commit, old));
+  UnlistRef(commit, next);
+  next.name = old.name;
+  next.owner = old.owner;
+  next.created = old.created;
+  next.expires = old.expires;
+  next.merge_obstacle = old.merge_obstacle;
+  commit->PutDefault(OwnKey(next.fork, Family::kDefault, kThisRefKey),
+                     EncodeOwnValue(SerializeRef(next)));
+  VARVE_RETURN_IF_ERROR(AppendAudit(commit, AuditOfRef(next, "update", "")));
+  return StoreRef(commit, std::move(next));
 }
 
 absl::Status RemoveRef(Commit* commit, const Ref& ref) {
-  if (!ListsRef(commit->refs(), ref)) {
-    return absl::NotFoundError(StrCat(ref.Label(), " was merged or dropped meanwhile"));
-  }
+  VARVE_RETURN_IF_ERROR(ListedRef(*commit, ref).status());
   VARVE_RETURN_IF_ERROR(RetireCounters(commit, ref));
   VARVE_RETURN_IF_ERROR(RescheduleForPins(commit));
   VARVE_RETURN_IF_ERROR(ForEachWithPrefix(commit->base(), Family::kDefault, OwnPrefix(ref.fork),
@@ -218,11 +303,8 @@ absl::Status RemoveRef(Commit* commit, const Ref& ref) {
                                             commit->PutDefault(std::string(key), std::nullopt);
                                             return true;
                                           }));
-  commit->PutDefault(StrCat(kRefKeyPrefix, ref.name), std::nullopt);
   commit->PutDefault(std::string(kPruneFromKey), "");
-  auto refs = std::make_shared<RefSet>(commit->refs());
-  refs->erase(ref.name);
-  commit->SetRefs(std::move(refs));
+  UnlistRef(commit, ref);
   return absl::OkStatus();
 }
 

@@ -25,14 +25,15 @@ inline constexpr size_t kMaxRefs = 1'000;
 struct RefRequest {
   std::string name;
   bool is_tag = false;
-  std::optional<SnapshotId> snapshot;  // of a tag; unset: the latest
+  std::optional<SnapshotId> snapshot;  // unset: the latest
   std::optional<absl::Duration> lifetime;
   bool replaces = false;  // one of the same name and kind
+  std::string source;     // the branch or tag to start from; empty: main
 };
 
-// Errors: InvalidArgument (the name or the lifetime), AlreadyExists, NotFound (the snapshot is not
-// retained), ResourceExhausted (kMaxRefs), FailedPrecondition (there is no lake; the files of the
-// snapshot are gone, see tag_files.h).
+// Errors: InvalidArgument (the name or the lifetime), AlreadyExists, NotFound (the source; the
+// snapshot is not retained), ResourceExhausted (kMaxRefs), FailedPrecondition (there is no lake;
+// the files of the snapshot are gone, see tag_files.h).
 absl::StatusOr<std::shared_ptr<const Ref>> CreateRef(Catalog* main, const RefRequest& request);
 
 // Discards the ref, and schedules the files that clients wrote for it for deletion. Returns their
@@ -44,6 +45,21 @@ absl::StatusOr<uint64_t> DropRef(Catalog* main, const Ref& ref, std::string_view
 // leaves its files alone. Requires: the commit leads its group; WithoutCommitsOfRef. NotFound: the
 // ref is gone.
 absl::Status RemoveRef(Commit* commit, const Ref& ref);
+
+// The ref expires after `lifetime` from now; without one, never. NotFound: it is gone.
+absl::StatusOr<std::shared_ptr<const Ref>> SetLifetime(Catalog* main, const Ref& ref,
+                                                       std::optional<absl::Duration> lifetime);
+
+// Keeps the refs that have snapshots of this branch from merging them a second time.
+absl::Status NoteMergeInFamily(Commit* commit, const Ref& merged);
+
+// A branch of main as it is now, which no client can attach, and which expires unless it takes the
+// place of `branch`. It replaces an earlier successor.
+absl::StatusOr<std::shared_ptr<const Ref>> CreateSuccessor(Catalog* main, const Ref& branch);
+// Removes `branch`, and gives its name, owner and lifetime to the successor. Returns that.
+// Requires: as RemoveRef. NotFound: one of them is gone.
+absl::StatusOr<std::shared_ptr<const Ref>> ReplaceBySuccessor(Commit* commit, const Ref& branch,
+                                                              const Ref& successor);
 
 // Puts files that only a branch has named into main's deletion queue. Once for each commit.
 absl::Status ScheduleDiscardedFiles(Commit* commit, const std::vector<ScheduledPath>& paths);

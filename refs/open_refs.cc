@@ -83,7 +83,7 @@ absl::StatusOr<std::shared_ptr<const MemorySet>> MemoryAtFork(const CatalogState
   std::shared_ptr<const MemorySet> shared;
   for (; !sets.empty(); sets.pop_back()) {
     auto set = std::make_shared<MemorySet>(
-        MemorySet{.from = sets.back()->from, .older = std::move(shared), .until = ref.fork});
+        MemorySet{.from = sets.back()->from, .older = std::move(shared), .until = ref.base});
     for (const auto& entry : sets.back()->relations) {
       if (fork->directory->FindById(entry.first) != nullptr) set->relations.insert(entry);
     }
@@ -118,7 +118,9 @@ absl::StatusOr<std::shared_ptr<Catalog>> OpenRef(Catalog* main, std::string_view
   const std::shared_ptr<const CatalogState> state = main->LatestState();
   if (!ListsRef(*state->refs, *ref)) return RefIsGone(*ref);
   // A read-only main may go on in another instance of the row store.
-  if (entry->catalog != nullptr && entry->catalog->store().IsViewOf(*state->store)) {
+  // The successor of an updated branch gets its name.
+  if (entry->catalog != nullptr && entry->catalog->store().IsViewOf(*state->store) &&
+      entry->catalog->LatestState()->ref->name == ref->name) {
     return entry->catalog;
   }
   Catalog::RefParts parts{.main = main, .log = std::make_shared<RefCommitLog>(main, ref)};

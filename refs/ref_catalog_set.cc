@@ -13,6 +13,16 @@
 namespace varve {
 namespace {
 
+// `selector` is NAME or NAME~ID.
+absl::StatusOr<std::shared_ptr<const Ref>> FindSelectedRef(const CatalogState& main,
+                                                           std::string_view selector) {
+  const std::string_view name = selector.substr(0, selector.find('~'));
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const Ref> ref, FindRef(main, name));
+  if (selector == name || selector == StrCat(name, "~", ref->fork)) return ref;
+  return absl::NotFoundError(
+      StrCat(ref->Label(), " has been replaced or updated, or never had this id"));
+}
+
 class RefCatalogSet : public CatalogSet {
  public:
   RefCatalogSet(std::shared_ptr<CatalogSet> main, std::string name)
@@ -23,12 +33,13 @@ class RefCatalogSet : public CatalogSet {
     const std::lock_guard lock(mutex_);
     const Members mains = main_->members();
     for (const Member& member : *mains) {
-      const std::shared_ptr<const RefSet> refs = member.catalog->LatestState()->refs;
-      const auto ref = refs->find(name_);
-      if (ref == refs->end()) continue;
-      const Source source = {.main = member.catalog.get(), .fork = ref->second->fork};
+      const std::shared_ptr<const Ref> ref =
+          FindSelectedRef(*member.catalog->LatestState(), name_).value_or(nullptr);
+      if (ref == nullptr) continue;
+      const Source source = {.main = member.catalog.get(), .fork = ref->fork};
       if (sources_[member.schema.number] == source) continue;
-      VARVE_ASSIGN_OR_RETURN(std::shared_ptr<Catalog> catalog, OpenRef(member.catalog, name_));
+      VARVE_ASSIGN_OR_RETURN(std::shared_ptr<Catalog> catalog, OpenRef(member.catalog, ref->name));
+      if (catalog->LatestState()->ref->fork != ref->fork) continue;  // it was replaced just now
       SetMember(member.schema, std::move(catalog));
       sources_[member.schema.number] = source;
     }
@@ -68,9 +79,9 @@ class RefCatalogSet : public CatalogSet {
 absl::Status CheckSetHasRef(const CatalogSet& main, std::string_view name) {
   const CatalogSet::Members members = main.members();
   for (const CatalogSet::Member& member : *members) {
-    if (member.catalog->LatestState()->refs->contains(name)) return absl::OkStatus();
+    if (FindSelectedRef(*member.catalog->LatestState(), name).ok()) return absl::OkStatus();
   }
-  return FindRef(*members->front().catalog->LatestState(), name).status();
+  return FindSelectedRef(*members->front().catalog->LatestState(), name).status();
 }
 
 absl::StatusOr<std::shared_ptr<CatalogSet>> OpenRefCatalogSet(std::shared_ptr<CatalogSet> main,

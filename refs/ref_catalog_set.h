@@ -2,7 +2,7 @@
 // ref. The other schemas are absent, so the connection cannot reach main.
 //
 // A catalog stays in the set after its ref was dropped, and refuses new transactions, until a ref
-// of the same name takes its place.
+// of the same name takes its place. With a name of the form NAME~ID, none does.
 //
 // Thread-safety: any thread. Ownership: keeps main's set open.
 #pragma once

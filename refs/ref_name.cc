@@ -38,7 +38,14 @@ absl::Status CheckRefName(std::string_view name) {
 DatabaseName DatabaseName::Split(std::string_view database) {
   const size_t at = database.find('@');
   if (at == std::string_view::npos) return {.lake = database};
-  return {.lake = database.substr(0, at), .ref = database.substr(at + 1)};
+  DatabaseName name{.lake = database.substr(0, at), .ref = database.substr(at + 1)};
+  const size_t tilde = name.ref.find('~');
+  // Main has no id, so "main~1" names a ref that never exists.
+  if (tilde != std::string_view::npos && name.ref.substr(0, tilde) != kMainRef) {
+    name.id = name.ref.substr(tilde + 1);
+    name.ref = name.ref.substr(0, tilde);
+  }
+  return name;
 }
 
 std::string DatabaseName::WithRef(std::string_view other) const {

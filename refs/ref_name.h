@@ -1,9 +1,10 @@
-// Names of refs, and the database names that select one: LAKE@REF.
+// Names of refs, and the database names that select one: LAKE@REF, or LAKE@REF~ID.
 //
 // Thread-safety: free functions.
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,7 +23,8 @@ absl::Status CheckRefName(std::string_view name);
 // Borrows from the name that was split.
 struct DatabaseName {
   std::string_view lake;
-  std::string_view ref = kMainRef;  // "lake@" names the empty ref, which never exists
+  std::string_view ref = kMainRef;     // "lake@" names the empty ref, which never exists
+  std::optional<std::string_view> id;  // if given, no later ref of the name is meant
 
   static DatabaseName Split(std::string_view database);
   bool is_main() const { return ref == kMainRef; }

@@ -15,6 +15,7 @@
 #include "catalog/refs.pb.h"
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/manifest_edits.h"
+#include "lake/definitions.h"
 #include "refs/tag_cut.h"
 #include "refs/tag_files.h"
 #include "store/refs/ref_batches.h"
@@ -25,7 +26,7 @@ namespace varve {
 namespace {
 
 std::string RetiredKey(const Ref& ref) {
-  return StrCat("retired/", ref.name);
+  return StrCat("retired/", ref.name.substr(0, ref.name.find(kSuccessorSuffix)));
 }
 
 absl::StatusOr<proto::RetiredCounters> ReadRetired(const Commit& commit, const Ref& ref) {
@@ -39,10 +40,11 @@ absl::StatusOr<proto::RetiredCounters> ReadRetired(const Commit& commit, const R
 // Puts the batch of a ref's first commit into the commit of main that creates the ref.
 class StartLog : public CommitLog {
  public:
-  StartLog(Commit* main, Csn fork) : main_(*main), fork_(fork) {}
+  StartLog(Commit* main, const StoreSnapshot* from, Csn fork)
+      : main_(*main), from_(*from), fork_(fork) {}
 
   absl::Status Append(RowStore* /*store*/, rocksdb::WriteBatch* batch, Csn /*csn*/) override {
-    return TranslateToOwnKeys(main_.base(), fork_, *batch, [&](std::string key, std::string value) {
+    return TranslateToOwnKeys(from_, fork_, *batch, [&](std::string key, std::string value) {
       main_.PutDefault(std::move(key), std::move(value));
     });
   }
@@ -50,11 +52,17 @@ class StartLog : public CommitLog {
 
  private:
   Commit& main_;
+  const StoreSnapshot& from_;
   const Csn fork_;
 };
 
-absl::Status RaiseCounters(const proto::RetiredCounters& retired, SnapshotId snapshot,
-                           Commit* start) {
+// The last snapshot of a new branch, whose numbers are above those in `retired`.
+SnapshotId FirstHeadOf(const Ref& ref, const proto::RetiredCounters& retired) {
+  return ref.is_tag || retired.snapshot() <= ref.snapshot ? ref.snapshot : retired.snapshot() + 1;
+}
+
+absl::Status RaiseCounters(const proto::RetiredCounters& retired, const Ref& ref, Commit* start) {
+  const SnapshotId snapshot = ref.snapshot;
   const RelationRef snapshots = start->directory().FindById(kSnapshot);
   const Datum id = Datum::Int64(static_cast<int64_t>(snapshot));
   VARVE_ASSIGN_OR_RETURN(std::optional<VersionedRow> row,
@@ -71,19 +79,51 @@ absl::Status RaiseCounters(const proto::RetiredCounters& retired, SnapshotId sna
   raise("schema_version", retired.schema_version());
   raise("next_catalog_id", retired.next_catalog_id());
   raise("next_file_id", retired.next_file_id());
-  if (!is_raised) return absl::OkStatus();
   ChangeSet changes;
-  changes.Erase(snapshots, {&id, 1}, snapshot);
-  changes.Insert(snapshots, std::move(row->values));
+  if (is_raised) {
+    changes.Erase(snapshots, {&id, 1}, snapshot);
+    changes.Insert(snapshots, row->values);
+  }
+  if (const SnapshotId head = FirstHeadOf(ref, retired); head > snapshot) {
+    const int64_t time = std::max(absl::ToUnixMicros(ref.created),
+                                  IdOf(*snapshots, row->values, "snapshot_time").value_or(0) + 1);
+    for (auto& [relation, values] : EmptySnapshot(start->directory(), row->values, head, time)) {
+      changes.Insert(relation, std::move(values));
+    }
+  }
   return start->Apply(changes);
 }
 
-absl::Status SwitchOffAutoCompact(Commit* start) {
-  const RelationRef metadata = start->directory().FindById(kMetadata);
-  Row row(metadata->columns.num_columns());
-  row.SetBytes(*metadata->columns.Find("key"), kAutoCompactOption);
-  row.SetBytes(*metadata->columns.Find("value"), "false");
-  return start->Put(metadata, row.values());
+// Sets what the ref has from main, or from the ref of `from`. `head` is its last snapshot.
+absl::Status Inherit(const CatalogState& from, SnapshotId head, Commit* commit, Ref* ref) {
+  ref->base = ref->family = ref->fork;
+  ref->shared = ref->snapshot;
+  ref->start = head;
+  const Ref* const source = from.ref.get();
+  if (source == nullptr) {
+    ref->flushed_csn = from.columnar->flushed_csn();
+    for (const proto::ColumnarFileEntry& file : from.columnar->manifest().files()) {
+      if (!file.tables().empty()) ref->columnar_files.push_back(file.number());
+    }
+    return absl::OkStatus();
+  }
+  // The state has its copy from the time of its creation.
+  const Ref& listed = *commit->base().refs->at(source->name);
+  ref->base = listed.base;
+  ref->flushed_csn = listed.flushed_csn;
+  ref->columnar_files = listed.columnar_files;
+  ref->shared = std::min(listed.shared, ref->snapshot);
+  ref->merge_obstacle = listed.merge_obstacle;
+  if (listed.start < ref->snapshot) {
+    ref->start = listed.start;
+    ref->family = listed.family;
+  }
+  const std::string prefix = OwnPrefix(listed.fork);
+  return ForEachWithPrefix(
+      commit->base(), Family::kDefault, prefix, [&](std::string_view key, std::string_view value) {
+        commit->PutDefault(OwnPrefix(ref->fork) += key.substr(prefix.size()), std::string(value));
+        return true;
+      });
 }
 
 // Makes `snapshot` the last one of a state, whose later rows the next commit must remove. Returns
@@ -106,45 +146,80 @@ std::vector<std::string> RewindState(SnapshotId snapshot, CatalogState* state) {
 
 }  // namespace
 
-absl::Status StartRef(const Catalog& main, Commit* commit, const Ref& ref) {
-  VARVE_ASSIGN_OR_RETURN(proto::RetiredCounters taken, ReadRetired(*commit, ref));
-  const ReadView at_fork(commit->base_state(), commit->base().last_snapshot);
-  // The ref has written nothing yet, so main's state is the ref's.
-  auto fork = std::make_shared<CatalogState>(commit->base());
+std::array<std::pair<RelationRef, Row>, 2> EmptySnapshot(const RelationDirectory& relations,
+                                                         Row previous, SnapshotId id,
+                                                         int64_t micros) {
+  const RelationRef snapshots = relations.FindById(kSnapshot);
+  const RelationRef changes = relations.FindById(kSnapshotChanges);
+  const NamedValue number{"snapshot_id", Datum::Int64(static_cast<int64_t>(id))};
+  SetColumn(*snapshots, number, &previous);
+  SetColumn(*snapshots, {"snapshot_time", Datum::Int64(micros)}, &previous);
+  return {{{snapshots, std::move(previous)},
+           {changes, RowWith(*changes, {number, {"changes_made", Datum::Bytes("")}})}}};
+}
+
+absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogState>& from,
+                      Commit* commit, Ref* ref) {
+  VARVE_ASSIGN_OR_RETURN(proto::RetiredCounters taken, ReadRetired(*commit, *ref));
+  const ReadView at_fork(from, from->last_snapshot);
+  const bool is_past = ref->snapshot < at_fork.last_snapshot();
+  if (is_past) taken.set_snapshot(std::max(taken.snapshot(), at_fork.last_snapshot()));
+  VARVE_RETURN_IF_ERROR(Inherit(*from, FirstHeadOf(*ref, taken), commit, ref));
+  std::shared_ptr<const CatalogState> base = from;
+  if (from->ref != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(base, ReadForkState(commit->base(), *ref));
+  }
+  if (is_past || ref->shared < base->last_snapshot) {
+    ref->merge_obstacle = "it starts from a past snapshot";
+    // A file's id tells whether it is the branch's own, and the change feed has later snapshots.
+    VARVE_ASSIGN_OR_RETURN(const SnapshotCounters used, ReadCounters(base, base->last_snapshot));
+    if (!ref->is_tag) {
+      taken.set_next_file_id(std::max(taken.next_file_id(), used.next_file_id));
+      if (ref->shared == ref->snapshot) {
+        taken.set_snapshot(std::max(taken.snapshot(), base->last_snapshot));
+        ref->start = FirstHeadOf(*ref, taken);
+      }
+    }
+  }
+  // The ref has written nothing yet, so the state that it starts from is its own.
+  auto fork = std::make_shared<CatalogState>(*from);
   fork->refs = std::make_shared<const RefSet>();
-  proto::ColumnarManifest manifest = fork->columnar->manifest();
-  RemoveEmptyFiles(&manifest);
-  const std::vector<std::string> later_pins = RewindState(ref.snapshot, fork.get());
+  const std::vector<std::string> later_pins = RewindState(ref->snapshot, fork.get());
   uint64_t overlaps = 0;  // clients write some, and the tag has those that main has
   CommitGroup group(fork);
   VARVE_RETURN_IF_ERROR(group.Add([&](Commit& start) -> absl::Status {
-    start.PutDefault(std::string(kThisRefKey), SerializeRef(ref));
-    start.PutDefault(std::string(kColumnarManifestKey), manifest.SerializeAsString());
-    start.PutDefault(std::string(kChangesFromKey), StrCat(ref.flushed_csn));
-    if (!ref.is_tag) VARVE_RETURN_IF_ERROR(SwitchOffAutoCompact(&start));
-    if (ref.snapshot < at_fork.last_snapshot()) {
+    start.PutDefault(std::string(kThisRefKey), SerializeRef(*ref));
+    if (from->ref == nullptr) {
+      proto::ColumnarManifest manifest = fork->columnar->manifest();
+      RemoveEmptyFiles(&manifest);
+      start.PutDefault(std::string(kColumnarManifestKey), manifest.SerializeAsString());
+      start.PutDefault(std::string(kChangesFromKey), StrCat(ref->flushed_csn));
+    }
+    if (is_past) {
       start.SetRetainFrom(fork->retain_from);
       for (const std::string& key : later_pins) start.PutDefault(key, std::nullopt);
       start.AcceptOverlaps(&overlaps);
       VARVE_ASSIGN_OR_RETURN(const RevivedFiles files,
-                             ClaimFilesOfTag(main, *commit, ref.snapshot));
+                             ClaimFilesOfTag(main, *commit, at_fork, ref->snapshot));
       VARVE_ASSIGN_OR_RETURN(const int64_t highest_file_id,
-                             CutAtSnapshot(at_fork, ref.snapshot, files, &start));
+                             CutAtSnapshot(at_fork, ref->snapshot, files, &start));
       taken.set_next_file_id(std::max(taken.next_file_id(), highest_file_id));
     }
-    return RaiseCounters(taken, ref.snapshot, &start);
+    return RaiseCounters(taken, *ref, &start);
   }));
-  StartLog log(commit, ref.fork);
+  StartLog log(commit, from.get(), ref->fork);
   return group.Write(&log).status();
 }
 
 absl::Status RetireCounters(Commit* commit, const Ref& ref) {
   VARVE_ASSIGN_OR_RETURN(const auto fork, ReadForkState(commit->base(), ref));
   VARVE_ASSIGN_OR_RETURN(const auto head, ReadRefState(commit->base(), ref));
-  VARVE_ASSIGN_OR_RETURN(const SnapshotCounters from, ReadCounters(fork, ref.snapshot));
+  VARVE_ASSIGN_OR_RETURN(const SnapshotCounters from, ReadCounters(fork, ref.shared));
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters to, ReadCounters(head, HeadSnapshotOf(*head)));
-  if (from == to) return absl::OkStatus();
+  const bool has_snapshots = !ref.is_tag && head->last_snapshot > ref.shared;
+  if (from == to && !has_snapshots) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(proto::RetiredCounters retired, ReadRetired(*commit, ref));
+  if (has_snapshots) retired.set_snapshot(std::max(retired.snapshot(), head->last_snapshot));
   const auto highest = [&](int64_t SnapshotCounters::*counter, int64_t before) {
     return to.*counter == from.*counter ? before : std::max(before, to.*counter);
   };

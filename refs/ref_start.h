@@ -4,26 +4,40 @@
 // attached while its branch is replaced would take the old branch's for the new one's. So the
 // counters that a branch gave out are *retired* with its name, and a later ref of that name starts
 // above them: its copy of the fork's snapshot has raised counters. A merge takes that jump out.
+// Snapshot numbers are retired too, so that one never names commits of two branches.
 //
 // Thread-safety: free functions; they need main's commit lock.
 #pragma once
 
+#include <array>
+#include <cstdint>
+#include <memory>
 #include <string_view>
+#include <utility>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "catalog/catalog.h"
 #include "catalog/commit.h"
 #include "catalog/ref_set.h"
 
 namespace varve {
 
-// Branches start with this global option set to false, so that CHECKPOINT does not copy the lake.
-// It is not merged.
+// Release 0.3 started each branch with this global option set to false. That is not merged.
 inline constexpr std::string_view kAutoCompactOption = "auto_compact";
 
-// Adds the ref's first commit to `commit` of `main`, whose base is the fork. A tag of an earlier
-// snapshot is cut off there (tag_cut.h). Errors: those of ClaimFilesOfTag.
-absl::Status StartRef(const Catalog& main, Commit* commit, const Ref& ref);
+// Ends the name of a branch's successor, until that takes its place (lifecycle.h).
+inline constexpr std::string_view kSuccessorSuffix = "~update";
+
+// The two rows of a snapshot that changes nothing after `previous`, a row of ducklake_snapshot.
+std::array<std::pair<RelationRef, Row>, 2> EmptySnapshot(const RelationDirectory& relations,
+                                                         Row previous, SnapshotId id,
+                                                         int64_t micros);
+
+// Completes `ref`, whose name, kind, fork and snapshot are set, and adds its first commit to
+// `commit` of `main`. `from` is the state of main or of another ref. At an earlier snapshot, the
+// lake is cut off there (tag_cut.h). Errors: those of ClaimFilesOfTag.
+absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogState>& from,
+                      Commit* commit, Ref* ref);
 
 // Requires: the base of the commit lists the ref.
 absl::Status RetireCounters(Commit* commit, const Ref& ref);

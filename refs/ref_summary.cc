@@ -44,9 +44,9 @@ absl::StatusOr<std::map<Csn, uint64_t>> BytesHeld(const std::shared_ptr<const Ca
 
 absl::StatusOr<SnapshotId> ReadHeadSnapshot(const CatalogState& main, const Ref& ref) {
   if (ref.is_tag) return ref.snapshot;
-  VARVE_ASSIGN_OR_RETURN(
-      const std::optional<std::string> last,
-      ViewOfRef(main, {.name = ref.name, .fork = ref.fork}).GetDefault(kLastSnapshotKey));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> last,
+                         ViewOfRef(main, {.name = ref.name, .fork = ref.fork, .base = ref.base})
+                             .GetDefault(kLastSnapshotKey));
   const std::optional<SnapshotId> head = ParseNumber<SnapshotId>(last.value_or(""));
   if (head.has_value()) return *head;
   return absl::DataLossError(StrCat("the last snapshot of ", ref.Label(), " is not recorded"));
@@ -62,8 +62,8 @@ absl::StatusOr<std::vector<RefSummary>> SummarizeRefs(
     VARVE_ASSIGN_OR_RETURN(const SnapshotId head, ReadHeadSnapshot(*main, *ref));
     summaries.push_back({.ref = ref,
                          .head = head,
-                         .ahead = head - ref->snapshot,
-                         .behind = main->last_snapshot - ref->snapshot,
+                         .ahead = head - ref->start,
+                         .behind = main->last_snapshot - ref->shared,
                          .bytes_held = bytes[ref->fork]});
   }
   return summaries;

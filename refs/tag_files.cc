@@ -27,8 +27,7 @@ absl::StatusOr<SnapshotId> FindTaggableFrom(const ReadView& fork, SnapshotId fir
 }  // namespace
 
 absl::StatusOr<RevivedFiles> ClaimFilesOfTag(const Catalog& main, const Commit& commit,
-                                             SnapshotId snapshot) {
-  const ReadView fork(commit.base_state(), commit.base().last_snapshot);
+                                             const ReadView& fork, SnapshotId snapshot) {
   VARVE_ASSIGN_OR_RETURN(RevivedFiles files, ReviveFiles(fork, snapshot));
   if (files.obstacle.has_value()) {
     VARVE_ASSIGN_OR_RETURN(const SnapshotId taggable, FindTaggableFrom(fork, files.obstacle->last));

@@ -10,9 +10,10 @@
 
 namespace varve {
 
-// For the commit of `main` that creates a tag of `snapshot`. FailedPrecondition: the files are
-// gone, and the message names a snapshot that can be tagged; or a clean-up may be deleting them.
+// For the commit of `main` that creates a ref at a past snapshot of `fork`. FailedPrecondition: the
+// files are gone, and the message names a snapshot that can be tagged; or a clean-up may be
+// deleting them.
 absl::StatusOr<RevivedFiles> ClaimFilesOfTag(const Catalog& main, const Commit& commit,
-                                             SnapshotId snapshot);
+                                             const ReadView& fork, SnapshotId snapshot);
 
 }  // namespace varve

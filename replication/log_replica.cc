@@ -12,6 +12,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/ref_state.h"
 #include "interchange/checkpoint/checkpoint.h"
 #include "interchange/checkpoint/checkpoint_info.h"
 #include "interchange/checkpoint/file_copy.h"
@@ -260,8 +261,10 @@ absl::Status LogReplica::Apply(std::string_view batch, const LogPosition& next) 
         StrCat("entry ", next.slot - 1, " of ", store_->url(), " is damaged"));
   }
   if (CreatesRef(batch)) {  // first, so that no crash leaves a ref in a directory of format 1
+    const uint32_t format =
+        std::max(FormatOfBatch(batch), FormatOfRefs(*catalog_->LatestState()->refs));
     VARVE_RETURN_IF_ERROR(
-        catalog_->WithoutCommits([&] { return catalog_->store().SetFormat(kFormatWithRefs); }));
+        catalog_->WithoutCommits([&] { return catalog_->store().SetFormat(format); }));
   }
   if (committed.columnar_size() > 0) {
     Fetch(committed);

@@ -61,8 +61,10 @@ absl::Status PrepareFolderOfLakes(const std::string& lakes) {
 absl::StatusOr<std::shared_ptr<sql::Database>> OpenDatabaseOfRef(sql::Database* main,
                                                                  std::string_view database,
                                                                  const admin::Context& context) {
-  const std::string_view name = DatabaseName::Split(database).ref;
-  absl::StatusOr<std::shared_ptr<sql::Database>> ref = main->OpenRef(name);
+  const DatabaseName split = DatabaseName::Split(database);
+  const std::string_view name = split.ref;
+  absl::StatusOr<std::shared_ptr<sql::Database>> ref =
+      main->OpenRef(split.id.has_value() ? StrCat(name, "~", *split.id) : std::string(name));
   if (!absl::IsNotFound(ref.status())) return ref;
   return sql::MakeError(protocol_state::kUndefinedDatabase,
                         StrCat("database \"", database, "\" does not exist: ",

@@ -167,7 +167,7 @@ void SnapshotNews::TellOf(WatchedRef* ref) const {
   const std::shared_ptr<const CatalogState> state = LatestStateOf(*ref);
   if (state == nullptr) return;
   if (std::exchange(ref->fork, state->ref->fork) != state->ref->fork) {
-    ref->told = state->ref->snapshot;
+    ref->told = state->ref->start;
   }
   if (state->ref->is_tag) return;
   while (ref->told < state->last_snapshot) tell_(ref->database, ++ref->told);

@@ -37,8 +37,27 @@ void SendReportLines(const admin::Report& report, const SessionEvents& events) {
   for (const std::string& line : report.conclusion) events.notice("NOTICE", "00000", line);
 }
 
+// DuckDB's postgres_query does not say which METADATA_SCHEMA its attachment has.
+absl::Status CheckLakeIsNamed(const SessionState& state, const admin::Call& call) {
+  const admin::Operation& operation = call.operation();
+  if (operation.FindParameter(admin::kMetadataSchema.name) == nullptr ||
+      call.Has(admin::kMetadataSchema.name)) {
+    return absl::OkStatus();
+  }
+  std::vector<std::string> schemas;
+  for (const LakeRef& lake : state.names.database->lakes()) {
+    if (CheckHasLake(*lake->catalog->LatestState()).ok()) schemas.push_back(lake->schema);
+  }
+  if (schemas.size() < 2) return absl::OkStatus();
+  return MakeError(sqlstate::kInvalidParameterValue,
+                   StrCat("this database has several lakes, so varve.", operation.name,
+                          " needs the argument metadata_schema, such as metadata_schema => '",
+                          schemas.front(), "'"));
+}
+
 absl::StatusOr<admin::Report> RunInSession(SessionState& state, const admin::Call& call,
                                            bool is_wrapped) {
+  if (is_wrapped) VARVE_RETURN_IF_ERROR(CheckLakeIsNamed(state, call));
   const Database& database = *state.names.database;
   VARVE_ASSIGN_OR_RETURN(admin::Context context, state.AdminContext());
   context.is_cancelled = [&] { return !state.CheckCancelled().ok(); };

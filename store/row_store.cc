@@ -294,10 +294,10 @@ absl::Status CheckIsCatalog(const std::string& path) {
                " is not a Varve catalog (it has no valid VARVE file); give --catalog the "
                "directory that `varve init` or `varve import` made"));
   }
-  if (*format > kFormatWithRefs) {
+  if (*format > kFormatWithDerivedRefs) {
     return absl::FailedPreconditionError(StrCat(path, " has format ", *format,
                                                 ", this program reads up to format ",
-                                                kFormatWithRefs, "; use a newer varve"));
+                                                kFormatWithDerivedRefs, "; use a newer varve"));
   }
   return absl::OkStatus();
 }

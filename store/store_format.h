@@ -27,8 +27,10 @@ inline constexpr size_t kBeginSuffixSize = 8;
 
 // The version of everything on disk.
 inline constexpr uint32_t kFormatVersion = 1;
-// … while the catalog has branches or tags (refs/ref_format.h). A newer one is refused.
+// … while the catalog has branches or tags (refs/ref_format.h).
 inline constexpr uint32_t kFormatWithRefs = 2;
+// … while it has derived ones (catalog/ref_set.h). A newer one is refused.
+inline constexpr uint32_t kFormatWithDerivedRefs = 3;
 
 // Keys of the `default` family.
 inline constexpr std::string_view kFormatKey = "format";

@@ -24,6 +24,8 @@ struct OperationRequest {
   std::vector<admin::Argument> arguments;
 };
 absl::StatusOr<OperationRequest> RequestOf(const CommandLine& line);
+// For another command: runs it where the flags say, and prints nothing.
+absl::StatusOr<admin::Report> RunOperationRequest(const OperationRequest& request);
 
 // Runs it on the server of --server, on the server that has --catalog open, or in this process.
 absl::StatusOr<ExitCode> RunOperationCommand(const CommandLine& line);

@@ -147,6 +147,11 @@ absl::StatusOr<admin::Report> Dispatch(const admin::Call& call) {
 
 }  // namespace
 
+absl::StatusOr<admin::Report> RunOperationRequest(const OperationRequest& request) {
+  VARVE_ASSIGN_OR_RETURN(const admin::Call call, BindRequest(request));
+  return Dispatch(call);
+}
+
 absl::StatusOr<ExitCode> RunOperationCommand(const CommandLine& line) {
   VARVE_ASSIGN_OR_RETURN(const OutputFormat format, ChosenFormat());
   VARVE_ASSIGN_OR_RETURN(OperationRequest request, RequestOf(line));

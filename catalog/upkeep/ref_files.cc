@@ -1,5 +1,6 @@
 #include "catalog/upkeep/ref_files.h"
 
+#include <algorithm>
 #include <array>
 #include <iterator>
 #include <map>
@@ -90,6 +91,12 @@ class RefDirectories {
     for (const auto& [name, ref] : *main.refs) refs_.emplace(ref->fork, ref.get());
   }
 
+  // The oldest ref with this base.
+  Csn ForkWithBase(Csn base) const {
+    return std::ranges::find(refs_, base, [](const auto& entry) { return entry.second->base; })
+        ->first;
+  }
+
   absl::StatusOr<const TableDirectories*> Of(Csn fork) {
     if (!loaded_.contains(fork)) {
       VARVE_ASSIGN_OR_RETURN(auto state, read_(main_, *refs_.at(fork)));
@@ -134,19 +141,20 @@ absl::Status AppendWrittenFiles(const CatalogState& main, Csn fork, RefDirectori
 
 absl::Status AppendKeptRows(const CatalogState& main, RelationId relation, Family family,
                             RefDirectories* directories, std::vector<RefFile>* files) {
-  const std::vector<Csn> forks = ForksOf(*main.refs);
+  const std::vector<Csn> bases = BasesOf(*main.refs);
   RefFileDecoder decoder(main.directory->FindById(relation));
   return ForEachWithPrefix(
       main, Family::kDefault, KeptKey(family, RelationPrefix(relation)),
       [&](std::string_view key, std::string_view stored) -> absl::StatusOr<bool> {
         VARVE_ASSIGN_OR_RETURN(const KeptValues kept, KeptValues::ParsePair(key, stored));
         for (size_t i = 0; i < kept.values().size(); ++i) {
-          const std::optional<Csn> fork = kept.FirstForkOf(i, forks);
+          const std::optional<Csn> base = kept.FirstForkOf(i, bases);
           const std::optional<std::string_view>& value = kept.values()[i].value;
-          if (!fork.has_value() || !value.has_value()) continue;
-          VARVE_ASSIGN_OR_RETURN(const TableDirectories* const known, directories->Of(*fork));
+          if (!base.has_value() || !value.has_value()) continue;
+          const Csn fork = directories->ForkWithBase(*base);
+          VARVE_ASSIGN_OR_RETURN(const TableDirectories* const known, directories->Of(fork));
           VARVE_RETURN_IF_ERROR(
-              decoder.Append(family, kept.key(), *value, *known, {.fork = *fork}, files));
+              decoder.Append(family, kept.key(), *value, *known, {.fork = fork}, files));
         }
         return true;
       });
@@ -174,14 +182,27 @@ absl::StatusOr<std::vector<RefFile>> OwnFilesOf(const CatalogState& main, const 
   RefDirectories directories(main, ReadRefState);
   std::vector<RefFile> files;
   VARVE_RETURN_IF_ERROR(AppendWrittenFiles(main, ref.fork, &directories, &files));
+  std::vector<RefFile> of_relatives;
+  for (const auto& [name, other] : *main.refs) {
+    if (other->family != ref.family || other->fork == ref.fork) continue;
+    VARVE_RETURN_IF_ERROR(AppendWrittenFiles(main, other->fork, &directories, &of_relatives));
+  }
+  absl::flat_hash_set<std::string> shared;
+  for (RefFile& file : of_relatives) shared.insert(std::move(file.path));
+  std::erase_if(files, [&](const RefFile& file) { return shared.contains(file.path); });
   if (files.empty()) return files;
   // A file's id tells whether main had it at the fork.
   VARVE_ASSIGN_OR_RETURN(const auto fork, ReadForkState(main, ref));
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters, ReadCounters(fork, fork->last_snapshot));
   std::erase_if(
       files, [&](const RefFile& file) { return file.id < counters.next_file_id || file.is_added; });
-  VARVE_ASSIGN_OR_RETURN(const bool has_restored, HasRestored(ViewOfRef(main, {.fork = ref.fork})));
+  VARVE_ASSIGN_OR_RETURN(const bool has_restored,
+                         HasRestored(ViewOfRef(main, {.fork = ref.fork, .base = ref.base})));
   if (has_restored) VARVE_RETURN_IF_ERROR(RemoveFilesOf(fork, &files));
+  if (!ref.merge_obstacle.empty() &&
+      !files.empty()) {  // main may have them from a merge of another branch
+    VARVE_RETURN_IF_ERROR(RemoveFilesOf(std::make_shared<const CatalogState>(main), &files));
+  }
   return files;
 }
 

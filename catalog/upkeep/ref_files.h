@@ -26,6 +26,7 @@ struct RefFile {
 };
 
 // The files that clients have written for the ref, also those that it has scheduled for deletion.
+// Those that another ref of its family names are left to that one.
 absl::StatusOr<std::vector<RefFile>> OwnFilesOf(const CatalogState& main, const Ref& ref);
 
 // Those of all refs. A path may come more than once.

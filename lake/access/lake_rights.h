@@ -27,6 +27,7 @@ inline constexpr Privileges kDrop = 1 << 5;
 inline constexpr Privileges kCreate = 1 << 6;
 inline constexpr Privileges kUsage = 1 << 7;
 inline constexpr Privileges kConnect = 1 << 8;
+inline constexpr Privileges kMerge = 1 << 9;  // of branches; it is no part of kAll
 
 inline constexpr Privileges kOnRows = kSelect | kInsert | kUpdate | kDelete;
 inline constexpr Privileges kOnTables = kOnRows | kAlter | kDrop;

@@ -45,8 +45,8 @@ absl::StatusOr<std::set<SnapshotId>> SuspectSnapshots(const ReadView& view,
   SnapshotId first = last - std::min(last, kSuspectSnapshots);
   if (const auto& ref = view.state()->ref; ref != nullptr) {
     // The commits up to the fork are main's.
-    if (last <= ref->snapshot) return std::set<SnapshotId>();
-    first = std::max(first, ref->snapshot + 1);
+    if (last <= ref->start) return std::set<SnapshotId>();
+    first = std::max(first, ref->start + 1);
   }
   VARVE_ASSIGN_OR_RETURN(std::set<SnapshotId> snapshots, SnapshotsWithClientFiles(view, first));
   snapshots.insert(record.in_doubt.upper_bound(0), record.in_doubt.upper_bound(last));

@@ -204,11 +204,11 @@ absl::Status Retraction::CheckUpTo(const ReadView& view) {
   if (const std::optional<Dependents::Dependent> dependent = dependents_->Newest()) {
     return RefuseFor(view, *dependent);
   }
-  if (const auto& own = view.state()->ref; own != nullptr && own->snapshot >= snapshot_) {
+  if (const auto& own = view.state()->ref; own != nullptr && own->start >= snapshot_) {
     return absl::FailedPreconditionError(StrCat("it is older than ", own->Label()));
   }
   for (const auto& [name, ref] : *view.state()->refs) {
-    if (ref->snapshot >= snapshot_) {
+    if (ref->shared >= snapshot_) {
       return absl::FailedPreconditionError(StrCat(ref->Label(), " contains it; drop that first"));
     }
   }

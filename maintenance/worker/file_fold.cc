@@ -8,10 +8,8 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "base/uuid.h"
-#include "maintenance/reserved_names.h"
 #include "maintenance/worker/inlined_partitions.h"
-#include "maintenance/worker/inlined_staging.h"
+#include "maintenance/worker/input_layout.h"
 #include "maintenance/worker/row_ends.h"
 
 namespace varve {
@@ -20,13 +18,13 @@ namespace {
 // table_changes confuses two versions of a row in one file. Older ones share the last file.
 constexpr int kMostVersionsApart = 8;
 
-std::string NewFileName(std::string_view suffix) {
-  return StrCat("ducklake-", RandomUuid(), suffix, ".parquet");
-}
-
-bool HasFieldIds(const std::vector<ParquetField>& fields) {
-  return std::ranges::all_of(
-      fields, [](const ParquetField& field) { return field.id >= 0 && HasFieldIds(field.fields); });
+bool HaveSameNames(const google::protobuf::RepeatedPtrField<proto::FoldColumn>& columns,
+                   const std::vector<ParquetField>& fields) {
+  return std::ranges::all_of(columns, [&](const proto::FoldColumn& column) {
+    const auto field = std::ranges::find(fields, column.id(), &ParquetField::id);
+    return field != fields.end() && field->name == column.name() &&
+           HaveSameNames(column.fields(), field->fields);
+  });
 }
 
 std::string RowKey() {
@@ -40,28 +38,12 @@ void FileFold::Reject(int32_t input, std::string_view reason) {
   layouts_.erase(input);
 }
 
-absl::StatusOr<ParquetLayout> FileFold::LayoutOf(const proto::FoldInput& input) {
-  if (!input.columns().empty()) VARVE_RETURN_IF_ERROR(StageInlinedRows(duckdb_, input));
-  VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadParquetLayout(duckdb_, input.file()));
-  const auto reserved =
-      std::ranges::find_if(layout.columns, IsReservedInFolds, &ParquetField::name);
-  const std::string fault =
-      layout.columns.empty() || !HasFieldIds(layout.columns) ? "its columns have no field ids"
-      : reserved != layout.columns.end()
-          ? StrCat("the column name ", reserved->name, " is reserved")
-      : !layout.has_row_ids && !input.has_row_id_start() ? "its rows have no ids"
-      : !layout.has_snapshots && input.partial_max() > input.begin()
-          ? "it has a partial_max, but its rows have no snapshots"
-          : "";
-  if (!fault.empty()) return absl::FailedPreconditionError(fault);
-  return layout;
-}
-
 // The catalog does not always tell the columns of a file. Those that most inputs have are taken.
 void FileFold::ChooseInputs() {
   for (int32_t i = 0; i < job_.inputs_size(); ++i) {
     if (result_.rejected().contains(i)) continue;
-    if (absl::StatusOr<ParquetLayout> layout = LayoutOf(job_.inputs(i)); layout.ok()) {
+    if (absl::StatusOr<ParquetLayout> layout = ReadInputLayout(duckdb_, job_.inputs(i));
+        layout.ok()) {
       layouts_[i] = *std::move(layout);
     } else {
       Reject(i, MessageOf(layout.status()));
@@ -97,7 +79,8 @@ absl::Status FileFold::LoadInputs() {
                             ends.contains(i) ? StrCat(ends.at(i)) : "NULL", ")"));
   }
   return duckdb_->Execute(
-      StrCat("CREATE TABLE inputs (_varve_input BIGINT, _varve_first BIGINT, _varve_last BIGINT, "
+      StrCat("CREATE OR REPLACE TABLE inputs (_varve_input BIGINT, _varve_first BIGINT, "
+             "_varve_last BIGINT, "
              "_varve_start BIGINT, _varve_file_end BIGINT); INSERT INTO inputs VALUES ",
              StrJoin(values, ", ")));
 }
@@ -120,6 +103,11 @@ std::string FileFold::RowsOf(const std::set<int32_t>& inputs) const {
                            "][file_index::BIGINT + 1]::BIGINT AS _varve_input, "
                            "file_row_number AS _varve_pos FROM ",
                            ReadParquet(files)));
+  }
+  if (!versions_.empty()) {
+    return StrCat("(SELECT ", ColumnList(columns_), ", ", RowKey(),
+                  ", _varve_input, _varve_pos, _varve_end FROM (", scans.front(), ") JOIN ",
+                  versions_, " USING (_varve_pos))");
   }
   return StrCat("(SELECT ", ColumnList(columns_),
                 ", coalesce(_varve_id, _varve_start + _varve_pos) AS ", kRowIdColumn,
@@ -159,12 +147,12 @@ absl::Status FileFold::WriteLiveFiles(const std::string& rows, const proto::Fold
     sides = {StrCat(kSnapshotColumn, " <= ", job_.cut()),
              StrCat(kSnapshotColumn, " > ", job_.cut())};
   }
+  const bool sorts = !job_.sort_keys().empty() && HaveSameNames(job_.sorted_columns(), columns_);
   for (const std::string& side : sides) {
-    VARVE_ASSIGN_OR_RETURN(
-        proto::FoldOutput output,
-        WriteOutput(StrCat("FROM ", rows, " WHERE _varve_end IS NULL AND ", side,
-                           job_.sort_keys().empty() ? "" : " ORDER BY " + SortKeys()),
-                    model));
+    VARVE_ASSIGN_OR_RETURN(proto::FoldOutput output,
+                           WriteOutput(StrCat("FROM ", rows, " WHERE _varve_end IS NULL AND ", side,
+                                              sorts ? " ORDER BY " + SortKeys() : ""),
+                                       model));
     if (output.data().rows() > 0) *result_.add_outputs() = std::move(output);
   }
   return absl::OkStatus();
@@ -206,8 +194,8 @@ absl::Status FileFold::Verify(const std::string& rows) {
                                    ColumnList(columns_), ", ", RowKey(), ", _varve_end)) FROM ",
                                    source));
   };
-  VARVE_RETURN_IF_ERROR(
-      duckdb_->Execute("CREATE TABLE sums (side VARCHAR, size BIGINT, checksum HUGEINT)"));
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      "CREATE OR REPLACE TABLE sums (side VARCHAR, size BIGINT, checksum HUGEINT)"));
   VARVE_RETURN_IF_ERROR(add_checksum("inputs", rows));
   for (const proto::FoldOutput& output : result_.outputs()) {
     const std::string deletes =
@@ -269,7 +257,7 @@ absl::StatusOr<proto::FoldResult> FileFold::Run() {
   }
   const std::string all = RowsOf(inputs);
   VARVE_ASSIGN_OR_RETURN(const std::string rows, QueryText(duckdb_, "SELECT count(*) FROM " + all));
-  if (rows != StrCat(stated_rows)) {
+  if (versions_.empty() && rows != StrCat(stated_rows)) {
     return absl::FailedPreconditionError(
         StrCat("the files have ", rows, " rows, but the catalog says ", stated_rows));
   }
@@ -280,7 +268,9 @@ absl::StatusOr<proto::FoldResult> FileFold::Run() {
   for (const auto& [condition, model] : partitions) {
     const std::string part = StrCat("(FROM ", shown, " WHERE ", condition, ")");
     VARVE_RETURN_IF_ERROR(WriteLiveFiles(part, model));
-    if (!job_.deletes().empty()) VARVE_RETURN_IF_ERROR(WriteHistoryFiles(part, model));
+    if (!job_.deletes().empty() || !versions_.empty()) {
+      VARVE_RETURN_IF_ERROR(WriteHistoryFiles(part, model));
+    }
   }
   VARVE_RETURN_IF_ERROR(Verify(shown));
   return result_;

@@ -20,7 +20,10 @@ namespace varve {
 
 class FileFold {
  public:
-  FileFold(DuckDbConnection* duckdb, proto::FoldJob job) : duckdb_(duckdb), job_(std::move(job)) {}
+  // `versions`, if any, is a subquery that says which rows of the job's only input are written, and
+  // how: (_varve_pos, the row id, the snapshot, _varve_end).
+  FileFold(DuckDbConnection* duckdb, proto::FoldJob job, std::string versions = "")
+      : duckdb_(duckdb), job_(std::move(job)), versions_(std::move(versions)) {}
 
   // Writes the outputs, and checks them against the inputs.
   absl::StatusOr<proto::FoldResult> Run();
@@ -30,7 +33,6 @@ class FileFold {
 
  private:
   void Reject(int32_t input, std::string_view reason);
-  absl::StatusOr<ParquetLayout> LayoutOf(const proto::FoldInput& input);
   void ChooseInputs();
   absl::Status LoadInputs();
   // The rows of these inputs, with their row id, their snapshot and the _varve_ columns.
@@ -46,6 +48,7 @@ class FileFold {
 
   DuckDbConnection* const duckdb_;
   const proto::FoldJob job_;
+  const std::string versions_;
   std::map<int32_t, ParquetLayout> layouts_;  // of the inputs that are used
   std::vector<ParquetField> columns_;         // of all of them
   proto::FoldResult result_;

@@ -9,6 +9,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/uuid.h"
 
 namespace varve {
 namespace {
@@ -138,6 +139,10 @@ absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const 
   return layout;
 }
 
+std::string NewFileName(std::string_view suffix) {
+  return StrCat("ducklake-", RandomUuid(), suffix, ".parquet");
+}
+
 std::string ReadParquet(const std::vector<std::string>& files) {
   assert(!files.empty());
   std::vector<std::string> quoted;
@@ -190,6 +195,16 @@ absl::StatusOr<std::string> QueryText(DuckDbConnection* duckdb, const std::strin
                                         return absl::OkStatus();
                                       }));
   return text;
+}
+
+absl::StatusOr<std::vector<int64_t>> QueryNumbers(DuckDbConnection* duckdb,
+                                                  const std::string& query) {
+  std::vector<int64_t> numbers;
+  VARVE_RETURN_IF_ERROR(duckdb->Query(query, [&](std::span<const SourceValue> row) {
+    for (const SourceValue& value : row) numbers.push_back(value.integer);
+    return absl::OkStatus();
+  }));
+  return numbers;
 }
 
 }  // namespace varve

@@ -38,6 +38,9 @@ struct ParquetLayout {
 
 absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const std::string& file);
 
+// `suffix`: "" or "-delete".
+std::string NewFileName(std::string_view suffix);
+
 // A table expression.
 std::string ReadParquet(const std::vector<std::string>& files);
 // "a", "b"
@@ -58,5 +61,8 @@ absl::Status WriteDeleteFile(DuckDbConnection* duckdb, const std::string& query,
 
 // The first column of the first row, as text; empty if there is none.
 absl::StatusOr<std::string> QueryText(DuckDbConnection* duckdb, const std::string& query);
+// All values, row by row. Requires: they are BIGINT and not NULL.
+absl::StatusOr<std::vector<int64_t>> QueryNumbers(DuckDbConnection* duckdb,
+                                                  const std::string& query);
 
 }  // namespace varve

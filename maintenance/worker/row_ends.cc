@@ -3,7 +3,6 @@
 #include <array>
 #include <cassert>
 #include <fstream>
-#include <limits>
 #include <memory>
 #include <span>
 #include <sstream>
@@ -17,14 +16,12 @@
 namespace varve {
 namespace {
 
-constexpr int64_t kNeverEnds = std::numeric_limits<int64_t>::max();
-
 // A position counts from its own snapshot on, but only while the file's row is visible.
 absl::Status AddSpans(DuckDbConnection* duckdb, int32_t input, const proto::FoldDeletes::File& file,
                       std::string_view positions_and_snapshots) {
   return duckdb->Execute(StrCat("INSERT INTO spans SELECT ", input, ", #1, greatest(", file.begin(),
-                                ", #2), ", file.has_end() ? file.end() : kNeverEnds, " FROM (",
-                                positions_and_snapshots, ")"));
+                                ", #2), ", file.has_end() ? file.end() : kNeverEnds,
+                                ", false FROM (", positions_and_snapshots, ")"));
 }
 
 absl::Status AddDeletionVectors(DuckDbConnection* duckdb, int32_t input,
@@ -75,16 +72,18 @@ absl::Status AddInlinedDeletes(
     }
   }
   VARVE_RETURN_IF_ERROR(rows->Flush());
-  return duckdb->Execute(StrCat("INSERT INTO spans SELECT *, ", kNeverEnds, " FROM varve_rows"));
+  return duckdb->Execute(
+      StrCat("INSERT INTO spans SELECT *, ", kNeverEnds, ", true FROM varve_rows"));
 }
 
 }  // namespace
 
-absl::StatusOr<RejectedInputs> LoadRowEnds(
-    DuckDbConnection* duckdb, const google::protobuf::RepeatedPtrField<proto::FoldDeletes>& deletes,
-    int64_t oldest, std::string_view table) {
+absl::StatusOr<RejectedInputs> LoadDeleteSpans(
+    DuckDbConnection* duckdb,
+    const google::protobuf::RepeatedPtrField<proto::FoldDeletes>& deletes) {
   VARVE_RETURN_IF_ERROR(duckdb->Execute(
-      "CREATE OR REPLACE TABLE spans (input BIGINT, pos BIGINT, since BIGINT, until BIGINT)"));
+      "CREATE OR REPLACE TABLE spans "
+      "(input BIGINT, pos BIGINT, since BIGINT, until BIGINT, is_inlined BOOLEAN)"));
   VARVE_RETURN_IF_ERROR(AddInlinedDeletes(duckdb, deletes));
   RejectedInputs rejected;
   for (const proto::FoldDeletes& of_input : deletes) {
@@ -96,9 +95,17 @@ absl::StatusOr<RejectedInputs> LoadRowEnds(
       }
     }
   }
-  VARVE_RETURN_IF_ERROR(duckdb->Execute(StrCat(
-      "DELETE FROM spans WHERE since >= until OR until <= ", oldest, "; CREATE OR REPLACE TABLE ",
-      table, " AS SELECT input, pos, min(since) AS snapshot FROM spans GROUP BY ALL")));
+  VARVE_RETURN_IF_ERROR(duckdb->Execute("DELETE FROM spans WHERE since >= until"));
+  return rejected;
+}
+
+absl::StatusOr<RejectedInputs> LoadRowEnds(
+    DuckDbConnection* duckdb, const google::protobuf::RepeatedPtrField<proto::FoldDeletes>& deletes,
+    int64_t oldest, std::string_view table) {
+  VARVE_ASSIGN_OR_RETURN(RejectedInputs rejected, LoadDeleteSpans(duckdb, deletes));
+  VARVE_RETURN_IF_ERROR(duckdb->Execute(
+      StrCat("DELETE FROM spans WHERE until <= ", oldest, "; CREATE OR REPLACE TABLE ", table,
+             " AS SELECT input, pos, min(since) AS snapshot FROM spans GROUP BY ALL")));
   VARVE_RETURN_IF_ERROR(duckdb->Query(
       StrCat("SELECT DISTINCT input FROM (FROM spans WHERE until < ", kNeverEnds,
              ") a ANTI JOIN spans b ON a.input = b.input AND a.pos = b.pos "

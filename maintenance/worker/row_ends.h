@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <string>
 #include <string_view>
@@ -16,6 +17,14 @@
 namespace varve {
 
 using RejectedInputs = std::map<int32_t, std::string>;  // with the reason
+
+inline constexpr int64_t kNeverEnds = std::numeric_limits<int64_t>::max();
+
+// Makes the table spans (input, pos, since, until, is_inlined): when a position is deleted. Returns
+// the inputs with a delete file that cannot be read.
+absl::StatusOr<RejectedInputs> LoadDeleteSpans(
+    DuckDbConnection* duckdb,
+    const google::protobuf::RepeatedPtrField<proto::FoldDeletes>& deletes);
 
 // Makes the table `table` (input, pos, snapshot). Returns the inputs for which one snapshot does
 // not describe a row: it is back at a snapshot after `oldest`, or a delete file cannot be read.

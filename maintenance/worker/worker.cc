@@ -16,6 +16,7 @@
 #include "base/strings.h"
 #include "maintenance/message_stream.h"
 #include "maintenance/worker/file_fold.h"
+#include "maintenance/worker/row_merge.h"
 
 namespace varve {
 namespace {
@@ -43,15 +44,23 @@ absl::StatusOr<std::unique_ptr<DuckDbConnection>> OpenConfinedTo(const std::stri
 class Worker {
  public:
   absl::StatusOr<proto::FoldResult> Answer(proto::FoldRequest request) {
-    if (request.has_job() == fold_.has_value()) {
-      return absl::InvalidArgumentError("a worker takes one job, and then its late deletes");
+    if (request.has_carry() != fold_.has_value()) {
+      return absl::InvalidArgumentError("a worker takes merges, or one job and its late deletes");
     }
     if (fold_.has_value()) return fold_->Carry(request.carry());
+    const std::string& folder =
+        request.has_job() ? request.job().folder() : request.merge().folder();
     // Names are then relative, so that no character of the folder's path is taken for a pattern.
-    if (::chdir(request.job().folder().c_str()) != 0) {
+    if (::chdir(folder.c_str()) != 0) {
       return absl::ErrnoToStatus(errno, "the worker cannot enter its folder");
     }
-    VARVE_ASSIGN_OR_RETURN(duckdb_, OpenConfinedTo(request.job().folder()));
+    duckdb_.reset();
+    VARVE_ASSIGN_OR_RETURN(duckdb_, OpenConfinedTo(folder));
+    if (request.has_merge()) {
+      proto::FoldResult result;
+      VARVE_ASSIGN_OR_RETURN(*result.mutable_merge(), MergeRows(duckdb_.get(), request.merge()));
+      return result;
+    }
     return fold_.emplace(duckdb_.get(), std::move(*request.mutable_job())).Run();
   }
 

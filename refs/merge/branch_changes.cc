@@ -28,7 +28,7 @@ class ChangeReader {
     for (const Family family : {Family::kLive, Family::kEnded}) {
       const std::string prefix = OwnKey(sides_.ref->fork, family, "");
       VARVE_RETURN_IF_ERROR(ForEachWithPrefix(
-          *sides_.main.state(), Family::kDefault, prefix,
+          *sides_.lake, Family::kDefault, prefix,
           [&](std::string_view key, std::string_view stored) -> absl::StatusOr<bool> {
             VARVE_RETURN_IF_ERROR(
                 ReadKey(family, key.substr(prefix.size()), DecodeOwnValue(stored)));
@@ -112,15 +112,19 @@ class ChangeReader {
     return version.has_value();
   }
 
+  absl::StatusOr<bool> IsOptionOfStart(const ChangedRelation& options, const Row& row) const {
+    if (options.Text(row, "key") != kAutoCompactOption) return false;
+    VARVE_ASSIGN_OR_RETURN(const auto set, LastVersionLike(sides_.branch, *options.schema, row));
+    return set.has_value() && set->csn == sides_.ref->base + 1;
+  }
+
   absl::StatusOr<bool> IsLeftOut(const ChangedRelation& relation,
                                  const ChangedVersion& version) const {
     if (version.before == version.after) return true;
     switch (relation.schema->id) {
       case kSnapshot:
-      case kSnapshotChanges: return version.begin <= sides_.fork.last_snapshot();
-      case kMetadata:
-        return relation.Text(version.row(), "key") == kAutoCompactOption &&
-               relation.Text(version.row(), "scope").empty();
+      case kSnapshotChanges: return version.begin <= sides_.ref->start;
+      case kMetadata: return IsOptionOfStart(relation, version.row());
       case kInlinedDataTables:
         if (version.after.has_value()) return false;
         return BranchHasTable(relation.OwnerOf(version.row()).value_or(-1));
@@ -166,7 +170,9 @@ absl::StatusOr<MergeSides> MergeSides::Read(const ReadView& main, std::string_vi
   return MergeSides{.ref = ref,
                     .fork = ReadView(fork, fork->last_snapshot),
                     .branch = ReadView(head, head->last_snapshot),
-                    .main = main};
+                    .main = main,
+                    .lake = main.state(),
+                    .onto = main.last_snapshot()};
 }
 
 std::optional<int64_t> ChangedRelation::Int(const Row& row, std::string_view column) const {
@@ -177,6 +183,10 @@ std::optional<int64_t> ChangedRelation::Int(const Row& row, std::string_view col
 std::string_view ChangedRelation::Text(const Row& row, std::string_view column) const {
   const Datum& value = row[*schema->columns.Find(column)];
   return value.is_null() ? std::string_view() : value.bytes();
+}
+
+std::string_view ChangedRelation::FileName(const Row& row) const {
+  return BaseNameOf(Text(row, "path"));
 }
 
 bool ChangedRelation::IsLive(const std::optional<Row>& row) const {
@@ -197,6 +207,25 @@ const ChangedRelation& BranchChanges::Of(RelationId relation) const {
   const auto found = std::ranges::find(relations, relation,
                                        [](const ChangedRelation& one) { return one.schema->id; });
   return found == relations.end() ? unchanged : *found;
+}
+
+ChangedRelation* BranchChanges::Find(RelationId relation) {
+  const auto found = std::ranges::find(relations, relation,
+                                       [](const ChangedRelation& one) { return one.schema->id; });
+  return found == relations.end() || found->versions.empty() ? nullptr : &*found;
+}
+
+std::string_view BaseNameOf(std::string_view path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
+bool ChangesContentsOf(const BranchChanges& changes, int64_t table) {
+  return std::ranges::any_of(changes.relations, [&](const ChangedRelation& relation) {
+    return HoldsTableContents(*relation.schema) &&
+           std::ranges::any_of(relation.versions, [&](const ChangedVersion& version) {
+             return relation.OwnerOf(version.row()) == table;
+           });
+  });
 }
 
 absl::StatusOr<BranchChanges> ReadBranchChanges(const MergeSides& sides) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -26,12 +27,19 @@ struct MergeSides {
   std::shared_ptr<const Ref> ref;
   ReadView fork;
   ReadView branch;
-  ReadView main;
+  ReadView main;  // the target; in an update, a branch that has just started from it
+  std::shared_ptr<const CatalogState> lake;  // main's state
+  // The snapshot that the branch's own follow on main. If it is above main's last one, empty
+  // snapshots fill the gap, and the branch's keep their numbers.
+  SnapshotId onto = 0;
 
   // NotFound; FailedPrecondition: it is a tag.
   static absl::StatusOr<MergeSides> Read(const ReadView& main, std::string_view branch);
 
   bool has_diverged() const { return main.last_snapshot() != fork.last_snapshot(); }
+  int64_t snapshot_shift() const {
+    return static_cast<int64_t>(onto) - static_cast<int64_t>(ref->start);
+  }
 };
 
 // A version of a row that the branch has added (no `before`), erased (no `after`) or updated.
@@ -55,6 +63,8 @@ struct ChangedRelation {
   // Require: the relation has the column.
   std::optional<int64_t> Int(const Row& row, std::string_view column) const;
   std::string_view Text(const Row& row, std::string_view column) const;  // NULL is empty
+  // The last part of the column `path`.
+  std::string_view FileName(const Row& row) const;
   // Whether there is a row, and it has no end.
   bool IsLive(const std::optional<Row>& row) const;
   // The schema, table, view or macro that the row belongs to, if any.
@@ -64,10 +74,19 @@ struct ChangedRelation {
 struct BranchChanges {
   std::vector<ChangedRelation> relations;  // DuckLake's and inlined ones, by id
   std::vector<std::string> foreign;        // other tables that were changed, and altered ones
+  // Tables of the fork, with the snapshot of their drop (ended_files.h).
+  std::map<int64_t, int64_t> dropped_tables;
+  bool discards_files = false;  // something was left out, so files may have lost their rows
 
   // An empty one if the built-in relation is unchanged.
   const ChangedRelation& Of(RelationId relation) const;
+  // Null if it is unchanged.
+  ChangedRelation* Find(RelationId relation);
 };
+
+std::string_view BaseNameOf(std::string_view path);
+// Whether a file or an inlined row of the table, or a delete of one, has changed.
+bool ChangesContentsOf(const BranchChanges& changes, int64_t table);
 
 // Leaves out what is never merged: the rows of ref_start.h, and the removal of empty inlined tables
 // after a flush, which main's next flush repeats.

@@ -9,21 +9,14 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/access/row_delta.h"
 #include "refs/merge/statistics.h"
+#include "refs/merge/table_conflicts.h"
 #include "relations/ownership.h"
 #include "relations/row_reader.h"
 
 namespace varve {
 namespace {
-
-// Appends combine with appends, and with what only moves rows.
-bool ActsCombine(const Acts& branch, const Acts& main) {
-  const auto keeps_rows = [](Act act) {
-    return act == Act::kInsert || act == Act::kFlush || act == Act::kCompact;
-  };
-  return branch.empty() || main.empty() ||
-         (branch == Acts{Act::kInsert} && std::ranges::all_of(main, keeps_rows));
-}
 
 // Tables and views share their names.
 using NameKey = std::tuple<RelationId, int64_t, std::string>;
@@ -44,28 +37,34 @@ class ConflictFinder {
   ConflictFinder(const MergeSides* sides, const Shifts* shifts, ObjectChanges* objects)
       : sides_(*sides), shifts_(*shifts), objects_(*objects) {}
 
-  absl::Status CompareActs() {
+  absl::Status CompareActs(const BranchChanges& changes) {
     for (auto& [id, object] : objects_) {
       if (!IsOfFork(id)) continue;
-      VARVE_ASSIGN_OR_RETURN(object.main, ActsSince(*sides_.main.state(), id, sides_.ref->fork));
+      VARVE_ASSIGN_OR_RETURN(object.main, ActsSince(*sides_.lake, id, sides_.ref->base));
       VARVE_RETURN_IF_ERROR(AddActsOfMainRows(id, &object));
-      if (!ActsCombine(object.branch, object.main)) {
-        object.Refuse(StrCat("changed on both sides (branch: ", ActsText(object.branch),
-                             "; main: ", ActsText(object.main), ")"));
-      }
+      if (object.branch.empty() || object.main.empty()) continue;
+      VARVE_RETURN_IF_ERROR(CompareTable(sides_, changes, shifts_, id, &object));
     }
     return absl::OkStatus();
   }
 
   // The branch's snapshots come after main's head, so every name that the branch ever gave must be
   // free there.
-  absl::Status CompareNames(const BranchChanges& changes) {
-    for (const ObjectColumns& of : ObjectRelations()) {
-      for (const ChangedVersion& version : changes.Of(of.relation).versions) {
+  absl::Status CompareNames(BranchChanges* changes) {
+    for (ChangedRelation& relation : changes->relations) {
+      const auto of =
+          std::ranges::find(ObjectRelations(), relation.schema->id, &ObjectColumns::relation);
+      if (of == ObjectRelations().end()) continue;
+      for (ChangedVersion& version : relation.versions) {
         if (!version.after.has_value()) continue;
         VARVE_RETURN_IF_ERROR(LoadNamesOfMain());
-        const Naming naming = NamingOf(of.relation, *version.after);
-        if (!version.before.has_value()) VARVE_RETURN_IF_ERROR(CheckName(naming));
+        Naming naming = NamingOf(of->relation, *version.after);
+        if (!version.before.has_value()) {
+          if (GiveWay(&naming)) {
+            version.after->SetBytes(*relation.schema->columns.Find(of->name), naming.name);
+          }
+          VARVE_RETURN_IF_ERROR(CheckName(naming));
+        }
         if (!naming.is_live && IsOfFork(naming.id) && filled_schemas_.contains(naming.id)) {
           objects_[naming.id].Refuse("main has put an object into this schema");
         }
@@ -87,7 +86,12 @@ class ConflictFinder {
         VARVE_ASSIGN_OR_RETURN(now, main.ReadBase(target, version.name()));
       }
       if (now != version.before && (now.has_value() || version.after.has_value())) {
-        objects_[*owner].Refuse(StrCat("both sides have changed a row of ", relation.schema->name));
+        std::string reason = StrCat("both sides have changed a row of ", relation.schema->name);
+        if (HoldsTableContents(*relation.schema)) {
+          objects_[*owner].MergeByRows(std::move(reason));
+        } else {
+          objects_[*owner].Refuse(std::move(reason));
+        }
       }
     }
     return absl::OkStatus();
@@ -129,6 +133,16 @@ class ConflictFinder {
       }
     }
     return absl::OkStatus();
+  }
+
+  // A name that the branch has given up again becomes NAME@BRANCH in the snapshots that have it.
+  bool GiveWay(Naming* naming) const {
+    if (naming->is_live || naming->relation == kSchema || !IsOfFork(naming->schema) ||
+        !taken_.contains(NameKeyOf(*naming))) {
+      return false;
+    }
+    StrAppend(&naming->name, "@", sides_.ref->name);
+    return true;
   }
 
   absl::Status CheckName(const Naming& naming) {
@@ -177,13 +191,13 @@ absl::StatusOr<BranchChange> CompareOption(const MergeSides& sides, const Change
 
 }  // namespace
 
-absl::Status FindConflicts(const MergeSides& sides, const BranchChanges& changes,
-                           const Shifts& shifts, const RowTransaction& main,
+absl::Status FindConflicts(const MergeSides& sides, const Shifts& shifts,
+                           const RowTransaction& main, BranchChanges* changes,
                            ObjectChanges* objects) {
   ConflictFinder finder(&sides, &shifts, objects);
-  VARVE_RETURN_IF_ERROR(finder.CompareActs());
+  VARVE_RETURN_IF_ERROR(finder.CompareActs(*changes));
   VARVE_RETURN_IF_ERROR(finder.CompareNames(changes));
-  for (const ChangedRelation& relation : changes.relations) {
+  for (const ChangedRelation& relation : changes->relations) {
     VARVE_RETURN_IF_ERROR(finder.CompareRows(relation, main));
   }
   return absl::OkStatus();

@@ -14,9 +14,10 @@
 
 namespace varve {
 
-// Fills in `main` and `conflict`. `main` reads sides.main.
-absl::Status FindConflicts(const MergeSides& sides, const BranchChanges& changes,
-                           const Shifts& shifts, const RowTransaction& main,
+// Fills in `main`, `conflict` and `by_rows`. `main` reads sides.main. Where main has taken a name
+// that the branch no longer uses, `changes` gets another one.
+absl::Status FindConflicts(const MergeSides& sides, const Shifts& shifts,
+                           const RowTransaction& main, BranchChanges* changes,
                            ObjectChanges* objects);
 
 // The options that the branch has set, with their conflicts.

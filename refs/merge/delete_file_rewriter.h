@@ -1,5 +1,5 @@
-// Writes a copy of a delete file in which the snapshot numbers of a branch are shifted. It is the
-// one place where Varve writes into a data path, and it never changes or replaces a file.
+// Writes a copy of a delete file in which the snapshot numbers of a branch are shifted.
+// It never changes or replaces a file.
 //
 // Thread-safety: any thread.
 #pragma once
@@ -18,9 +18,9 @@ class DeleteFileRewriter {
   struct Request {
     std::string from;  // the full path of a Parquet delete file
     std::string to;    // the full path of the copy; nothing is there
-    // Snapshot numbers above `fork` are raised by `shift`.
+    // Snapshot numbers above `fork` move by `shift`.
     SnapshotId fork = 0;
-    uint64_t shift = 0;
+    int64_t shift = 0;
     // Main's data path. Clients chose the two paths, so both must lie below it.
     std::string data_path;
   };

@@ -4,6 +4,7 @@
 // Thread-safety: free functions, from any thread. `main` is never a ref's catalog.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,12 +13,18 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "catalog/catalog.h"
+#include "catalog/commit_turn.h"
 #include "lake/access/lake_rights.h"
 #include "lake/guard/guard_mode.h"
 #include "refs/merge/delete_file_rewriter.h"
 #include "refs/merge/object_changes.h"
+#include "refs/merge/row_merger.h"
+#include "refs/merge/selection.h"
 
 namespace varve {
+
+// In a server, clients wait for the commit turn, so a second attempt is rare.
+inline constexpr int kMergeAttempts = 100;
 
 struct MergeRequest {
   std::string branch;
@@ -27,6 +34,12 @@ struct MergeRequest {
   LakeRights rights = LakeRights::Unlimited();  // of the caller, on main
   GuardMode guard = GuardMode::kRefuse;
   const DeleteFileRewriter* delete_files = nullptr;  // null: none may be written
+  std::optional<std::string> expected_state;         // MergeReport::state
+  MergeSelection selection;
+  bool squash = false;
+  RowMerger* rows = nullptr;  // null: a table that needs one is a conflict
+  // Gives up the commit turn that the caller has taken, before files are read.
+  std::function<void()> release_turn = [] {};
 };
 
 struct MergeReport {
@@ -37,6 +50,8 @@ struct MergeReport {
   SnapshotId last_snapshot = 0;
   // Set if the branch is gone because an earlier call has merged it; `objects` is empty then.
   std::optional<absl::Time> merged_earlier;
+  std::string state;  // of the branch; it changes with every commit, also one without a snapshot
+  std::vector<std::string> discarded;  // what the selection leaves out
 
   bool has_conflicts() const;
 };
@@ -52,5 +67,10 @@ absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& reque
 absl::StatusOr<MergeReport> DiffBranch(Catalog* main, std::string_view branch,
                                        bool can_write_delete_files,
                                        GuardMode guard = GuardMode::kRefuse);
+absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request);
+
+// The files of a merge by rows have its snapshot numbers inside, so main must stand still while
+// they are written.
+CommitTurn::Token TakeTurnForRows(const Catalog& main);
 
 }  // namespace varve

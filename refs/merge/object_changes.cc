@@ -65,6 +65,10 @@ void BranchChange::Refuse(std::string reason) {
   if (conflict.empty()) conflict = std::move(reason);
 }
 
+void BranchChange::MergeByRows(std::string reason) {
+  if (by_rows.empty()) by_rows = std::move(reason);
+}
+
 std::string ActsText(const Acts& acts) {
   std::string text;
   for (const Act act : acts) StrAppend(&text, text.empty() ? "" : ", ", NameOf(act));
@@ -107,7 +111,7 @@ absl::StatusOr<std::optional<Naming>> LastNaming(const ReadView& view, int64_t o
   return std::nullopt;
 }
 
-absl::StatusOr<std::string> PathOfNaming(const ReadView& view, const Naming& naming) {
+absl::StatusOr<NamePath> NamesOfNaming(const ReadView& view, const Naming& naming) {
   NamePath path = {naming.name};
   std::set<int64_t> seen;  // a damaged lake may have a schema within itself
   for (int64_t schema = naming.schema; schema >= 0 && seen.insert(schema).second;) {
@@ -116,6 +120,11 @@ absl::StatusOr<std::string> PathOfNaming(const ReadView& view, const Naming& nam
     path.insert(path.begin(), outer->name);
     schema = outer->schema;
   }
+  return path;
+}
+
+absl::StatusOr<std::string> PathOfNaming(const ReadView& view, const Naming& naming) {
+  VARVE_ASSIGN_OR_RETURN(const NamePath path, NamesOfNaming(view, naming));
   return PathText(path);
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/name_path.h"
 #include "catalog/write_notes.h"
 #include "refs/merge/branch_changes.h"
 
@@ -26,9 +27,12 @@ struct BranchChange {
   int64_t rows_added = 0;
   int64_t rows_deleted = 0;
   int64_t files_added = 0;  // data files
+  std::string columns;      // see DescribeColumnChanges
+  std::string by_rows;      // why a RowMerger must merge this table; empty if it need not
 
   // The first reason stays.
   void Refuse(std::string reason);
+  void MergeByRows(std::string reason);
 };
 
 // "insert, alter"
@@ -53,6 +57,7 @@ struct Naming {
 Naming NamingOf(RelationId relation, const Row& row);
 // nullopt: the lake has no version of the object.
 absl::StatusOr<std::optional<Naming>> LastNaming(const ReadView& view, int64_t object);
+absl::StatusOr<NamePath> NamesOfNaming(const ReadView& view, const Naming& naming);
 // "sales.orders"
 absl::StatusOr<std::string> PathOfNaming(const ReadView& view, const Naming& naming);
 

@@ -43,7 +43,7 @@ class Restamping {
 
   // Returns the copy; nullopt: the file has no snapshot numbers.
   absl::StatusOr<std::optional<std::string>> Run(std::string_view bytes, SnapshotId fork,
-                                                 uint64_t shift) {
+                                                 int64_t shift) {
     std::ofstream original(original_, std::ios::binary);
     original << bytes;
     original.close();
@@ -116,7 +116,7 @@ class Restamping {
 };
 
 absl::StatusOr<std::optional<std::string>> Restamp(std::string_view bytes, SnapshotId fork,
-                                                   uint64_t shift) {
+                                                   int64_t shift) {
   if (!bytes.ends_with(kParquetMagic)) {
     return absl::FailedPreconditionError(
         bytes.ends_with(kEncryptedParquetMagic) ? "it is encrypted" : "it is not a Parquet file");

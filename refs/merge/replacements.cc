@@ -24,7 +24,7 @@ absl::StatusOr<proto::ErasedRelation> ShiftErased(const Shifts& shifts, RowsOfRe
 }  // namespace
 
 absl::Status CarryReplacements(const MergeSides& sides, const Shifts& shifts, Commit* commit) {
-  if (sides.has_diverged()) return absl::OkStatus();
+  if (sides.has_diverged() || sides.snapshot_shift() != 0) return absl::OkStatus();
   const CatalogState& branch = *sides.branch.state();
   VARVE_ASSIGN_OR_RETURN(std::vector<proto::Replacement> replacements, ReadReplacements(branch));
   for (proto::Replacement& replacement : replacements) {

@@ -13,7 +13,8 @@
 
 namespace varve {
 
-// Does nothing if main has moved: those files then hold snapshot numbers that mean something else.
+// Does nothing if main has moved or snapshots are renumbered: those files then hold numbers that
+// mean something else.
 absl::Status CarryReplacements(const MergeSides& sides, const Shifts& shifts, Commit* commit);
 
 }  // namespace varve

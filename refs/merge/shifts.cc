@@ -18,14 +18,6 @@ Shift ShiftBetween(int64_t start, int64_t main) {
   return start < 0 || main < 0 ? Shift() : Shift{.first = start, .by = main - start};
 }
 
-// -1: the table has no statistics.
-absl::StatusOr<int64_t> ReadNextRowId(const ReadView& view, int64_t table) {
-  VARVE_ASSIGN_OR_RETURN(const auto stats, LastVersion(view, kTableStats, table));
-  if (!stats.has_value()) return -1;
-  const Datum& next = stats->values[*BuiltinRelationById(kTableStats)->columns.Find("next_row_id")];
-  return next.is_null() ? -1 : next.int64_value();
-}
-
 void ShiftCell(const Shift& shift, std::optional<size_t> column, Row* row) {
   if (shift.by == 0 || !column.has_value() || (*row)[*column].is_null()) return;
   row->Set(*column, Datum::Int64(shift((*row)[*column].int64_value())));
@@ -57,6 +49,13 @@ std::optional<Counter> CounterOfColumn(std::string_view column) {
   return found == counters.end() ? std::nullopt : std::optional(found->second);
 }
 
+absl::StatusOr<int64_t> ReadNextRowId(const ReadView& view, int64_t table) {
+  VARVE_ASSIGN_OR_RETURN(const auto stats, LastVersion(view, kTableStats, table));
+  if (!stats.has_value()) return -1;
+  const Datum& next = stats->values[*BuiltinRelationById(kTableStats)->columns.Find("next_row_id")];
+  return next.is_null() ? -1 : next.int64_value();
+}
+
 absl::StatusOr<Shifts> Shifts::Read(const MergeSides& sides, const BranchChanges& changes) {
   const SnapshotId fork = sides.fork.last_snapshot();
   const SnapshotId head = sides.main.last_snapshot();
@@ -65,8 +64,7 @@ absl::StatusOr<Shifts> Shifts::Read(const MergeSides& sides, const BranchChanges
   Shifts shifts;
   shifts.counters_ = {
       {Counter::kNone, Shift()},
-      {Counter::kSnapshot,
-       ShiftBetween(static_cast<int64_t>(fork + 1), static_cast<int64_t>(head + 1))},
+      {Counter::kSnapshot, {.first = static_cast<int64_t>(fork + 1), .by = sides.snapshot_shift()}},
       // Also the start's own version moves: clients crash if the version falls.
       {Counter::kSchemaVersion, ShiftBetween(start.schema_version, main.schema_version)},
       {Counter::kCatalogId, ShiftBetween(start.next_catalog_id, main.next_catalog_id)},

@@ -24,6 +24,9 @@ enum class Counter : uint8_t { kNone, kSnapshot, kSchemaVersion, kCatalogId, kFi
 // Of a BIGINT column of DuckLake's relations; nullopt: it is undecided, and cannot be merged.
 std::optional<Counter> CounterOfColumn(std::string_view column);
 
+// -1: the table has no statistics.
+absl::StatusOr<int64_t> ReadNextRowId(const ReadView& view, int64_t table);
+
 struct Shift {
   int64_t first = 0;  // the first value that is the branch's
   int64_t by = 0;

@@ -10,7 +10,12 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/commit_view.h"
+#include "lake/definitions.h"
+#include "refs/merge/ended_files.h"
+#include "refs/merge/merged_rows.h"
 #include "refs/merge/statistics.h"
+#include "refs/ref_start.h"
 
 namespace varve {
 namespace {
@@ -35,8 +40,9 @@ class Stager {
       : sides_(*sides), shifts_(*shifts), main_(*main) {}
 
   // Relations come by id, so files precede the deletion queue.
-  absl::Status Run(const BranchChanges& changes) {
-    VARVE_RETURN_IF_ERROR(ReadLastTime());
+  absl::Status Run(const BranchChanges& changes,
+                   const std::map<int64_t, RowMergeResult>& merged_rows) {
+    VARVE_RETURN_IF_ERROR(FollowMain());
     for (const ChangedRelation& relation : changes.relations) {
       VARVE_ASSIGN_OR_RETURN(const RelationRef target, TargetOf(relation));
       if (target == nullptr) continue;
@@ -46,17 +52,45 @@ class Stager {
       }
       if (relation.is_dropped) VARVE_RETURN_IF_ERROR(main_.DropRelation(target));
     }
-    return absl::OkStatus();
+    if (!merged_rows.empty()) VARVE_RETURN_IF_ERROR(StageRows(merged_rows));
+    return EndFilesOfDroppedTables(changes, shifts_, &main_);
   }
 
  private:
-  absl::Status ReadLastTime() {
+  // Their files take the ids after the branch's.
+  absl::Status StageRows(const std::map<int64_t, RowMergeResult>& merged_rows) {
+    const RelationRef snapshots = main_.directory()->FindById(kSnapshot);
+    const SnapshotId last = main_.last_snapshot().value_or(0);
+    std::string handle;
+    Row row;
+    VARVE_RETURN_IF_ERROR(CommitView(&main_).ForEachRow(
+        CommitView::Side::kAfter, kSnapshot, {static_cast<int64_t>(last)}, VersionSet::kLive,
+        [&](const VisitedRow& snapshot) {
+          handle = snapshot.version().handle;
+          row = Row(snapshot.values());
+          return absl::OkStatus();
+        }));
+    int64_t next_file_id = IdOf(*snapshots, row, "next_file_id").value_or(0);
+    for (const auto& [table, merged] : merged_rows) {
+      VARVE_RETURN_IF_ERROR(StageMergedRows(shifts_.Of(Counter::kCatalogId)(table), merged,
+                                            shifts_.Of(Counter::kFileId), &next_file_id, &main_));
+    }
+    SetColumn(*snapshots, {"next_file_id", Datum::Int64(next_file_id)}, &row);
+    return main_.Update(snapshots, {handle, last}, row.values());
+  }
+
+  // Goes on from its last snapshot to sides.onto.
+  absl::Status FollowMain() {
     VARVE_ASSIGN_OR_RETURN(
         const auto head,
         LastVersion(sides_.main, kSnapshot, static_cast<int64_t>(sides_.main.last_snapshot())));
     const ChangedRelation snapshots{.schema = BuiltinRelationById(kSnapshot)};
-    if (head.has_value()) {
-      time_ = std::max(time_, snapshots.Int(head->values, "snapshot_time").value_or(0));
+    if (!head.has_value()) return absl::OkStatus();
+    time_ = std::max(time_, snapshots.Int(head->values, "snapshot_time").value_or(0));
+    for (SnapshotId id = sides_.main.last_snapshot() + 1; id <= sides_.onto; ++id) {
+      for (auto& [relation, row] : EmptySnapshot(*main_.directory(), head->values, id, ++time_)) {
+        VARVE_RETURN_IF_ERROR(main_.Insert(relation, row.values()));
+      }
     }
     return absl::OkStatus();
   }
@@ -152,8 +186,10 @@ class Stager {
 }  // namespace
 
 absl::Status StageChanges(const MergeSides& sides, const BranchChanges& changes,
-                          const Shifts& shifts, RowTransaction* main) {
-  return Stager(&sides, &shifts, main).Run(changes);
+                          const Shifts& shifts,
+                          const std::map<int64_t, RowMergeResult>& merged_rows,
+                          RowTransaction* main) {
+  return Stager(&sides, &shifts, main).Run(changes, merged_rows);
 }
 
 absl::Status StageOwnGarbage(const BranchChanges& changes, const Shifts& shifts,

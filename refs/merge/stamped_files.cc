@@ -1,5 +1,6 @@
 #include "refs/merge/stamped_files.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -12,14 +13,10 @@
 namespace varve {
 namespace {
 
-// Empty if a copy can be written.
-std::string_view ObstacleToCopy(const ChangedRelation& files, const Row& row, bool can_rewrite) {
-  if (!files.Text(row, "encryption_key").empty()) return "it is encrypted";
+bool CanBeCopied(const ChangedRelation& files, const Row& row) {
   const std::string_view format = files.Text(row, "format");
-  if (!format.empty() && !EqualsIgnoreCase(format, "parquet")) return "it is a Puffin file";
-  return can_rewrite ? ""
-                     : "that needs a server with --write-delete-files: restart it with that flag "
-                       "and merge again";
+  return files.Text(row, "encryption_key").empty() &&
+         (format.empty() || EqualsIgnoreCase(format, "parquet"));
 }
 
 }  // namespace
@@ -27,7 +24,7 @@ std::string_view ObstacleToCopy(const ChangedRelation& files, const Row& row, bo
 std::vector<size_t> FindStampedFiles(const MergeSides& sides, const BranchChanges& changes,
                                      bool can_rewrite, ObjectChanges* objects) {
   std::vector<size_t> stamped;
-  if (!sides.has_diverged()) return stamped;
+  if (!sides.has_diverged() && sides.snapshot_shift() == 0) return stamped;
   const auto fork = static_cast<int64_t>(sides.fork.last_snapshot());
   std::set<std::optional<int64_t>> flushed;
   const ChangedRelation& data = changes.Of(kDataFile);
@@ -37,9 +34,9 @@ std::vector<size_t> FindStampedFiles(const MergeSides& sides, const BranchChange
     BranchChange& table = (*objects)[data.OwnerOf(file.row()).value_or(-1)];
     if (table.branch.contains(Act::kFlush)) flushed.insert(data.Int(file.row(), "data_file_id"));
     if (*newest > fork) {
-      table.Refuse(
+      table.MergeByRows(
           "main has moved, and a file that the branch has flushed or compacted holds the branch's "
-          "snapshot numbers; flush and compact after the merge instead");
+          "snapshot numbers");
     }
   }
   const ChangedRelation& deletes = changes.Of(kDeleteFile);
@@ -52,14 +49,19 @@ std::vector<size_t> FindStampedFiles(const MergeSides& sides, const BranchChange
                                 : flushed.contains(deletes.Int(file.row(), "data_file_id"));
     if (file.before.has_value() || !is_stamped) continue;
     stamped.push_back(i);
-    const std::string_view obstacle = ObstacleToCopy(deletes, file.row(), can_rewrite);
-    if (obstacle.empty()) continue;
-    (*objects)[deletes.OwnerOf(file.row()).value_or(-1)].Refuse(
-        StrCat("main has moved, so a delete file must be written again with other snapshot "
-               "numbers, but ",
-               obstacle));
+    if (can_rewrite && CanBeCopied(deletes, file.row())) continue;
+    (*objects)[deletes.OwnerOf(file.row()).value_or(-1)].MergeByRows(
+        "main has moved, and a delete file holds the branch's snapshot numbers");
   }
   return stamped;
+}
+
+bool HasStampedFiles(const MergeSides& sides, const BranchChanges& changes, ObjectChanges objects) {
+  const bool has_deletes =
+      !FindStampedFiles(sides, changes, /*can_rewrite=*/false, &objects).empty();
+  return has_deletes || std::ranges::any_of(objects, [](const auto& entry) {
+           return !entry.second.by_rows.empty();
+         });
 }
 
 DeleteFileCopies::~DeleteFileCopies() {
@@ -93,16 +95,14 @@ absl::Status DeleteFileCopies::WriteOne(const MergeSides& sides,
   if (!from.has_value() || !to.has_value()) {
     return absl::FailedPreconditionError(StrCat("the delete file ", path, " has no table"));
   }
-  VARVE_ASSIGN_OR_RETURN(
-      const std::optional<DeleteFileRewriter::Written> written,
-      rewriter_->Rewrite({.from = *from,
-                          .to = *to,
-                          .fork = sides.fork.last_snapshot(),
-                          .shift = sides.main.last_snapshot() - sides.fork.last_snapshot(),
-                          .data_path = directories.data_path()}));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<DeleteFileRewriter::Written> written,
+                         rewriter_->Rewrite({.from = *from,
+                                             .to = *to,
+                                             .fork = sides.fork.last_snapshot(),
+                                             .shift = sides.snapshot_shift(),
+                                             .data_path = directories.data_path()}));
   if (!written.has_value()) return absl::OkStatus();
   copies_.push_back(*to);
-  originals_.push_back(directories.ToScheduled(*from));
   row->SetBytes(*columns.Find("path"), copy);
   row->Set(*columns.Find("file_size_bytes"), Datum::Int64(written->bytes));
   row->Set(*columns.Find("footer_size"), Datum::Int64(written->footer_size));

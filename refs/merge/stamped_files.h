@@ -1,10 +1,8 @@
 // Files with snapshot numbers inside: flushed and merged data files, and delete files that hold the
 // deletes of several snapshots. If only the catalog were shifted, the present would be right and
-// the past wrong. So where main has moved, such a delete file is replaced by a shifted copy, and
-// such a data file cannot be merged.
-//
-// Row ids inside files need nothing: only updates, flushes and compactions write them, and these
-// conflict with main's inserts into the table.
+// the past wrong. So where main has moved, such a Parquet delete file is replaced by a shifted
+// copy, without reading its data file. Tables with other such files are merged by rows
+// (row_merger.h).
 //
 // Thread-safety: one thread.
 #pragma once
@@ -21,10 +19,13 @@
 
 namespace varve {
 
-// The versions of changes.Of(kDeleteFile) that need a copy, by index. Refuses the objects with
-// files that cannot be merged.
+// The versions of changes.Of(kDeleteFile) that need a copy, by index. Marks the tables with
+// files that cannot be copied.
 std::vector<size_t> FindStampedFiles(const MergeSides& sides, const BranchChanges& changes,
                                      bool can_rewrite, ObjectChanges* objects);
+
+// Whether FindStampedFiles would find or mark any. Requires: no table is marked yet.
+bool HasStampedFiles(const MergeSides& sides, const BranchChanges& changes, ObjectChanges objects);
 
 // The copies of one attempt to merge. They are removed with it, unless a commit may name them.
 // Ownership: borrows the rewriter.
@@ -38,7 +39,6 @@ class DeleteFileCopies {
   // Writes the copies, and makes the rows of `files` name them.
   absl::Status Write(const MergeSides& sides, const std::vector<size_t>& stamped,
                      ChangedRelation* files);
-  const std::vector<ScheduledPath>& originals() const { return originals_; }
   void Keep() { copies_.clear(); }
 
  private:
@@ -47,7 +47,6 @@ class DeleteFileCopies {
 
   const DeleteFileRewriter* rewriter_;
   std::vector<std::string> copies_;
-  std::vector<ScheduledPath> originals_;
 };
 
 }  // namespace varve

@@ -195,7 +195,7 @@ class GrantPlanner {
     Privileges valid = 0;
     switch (grant.objtype) {
       case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
-        valid = privilege::kConnect | privilege::kCreate;
+        valid = privilege::kConnect | privilege::kCreate | privilege::kMerge;
         break;
       case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
         valid = privilege::kUsage | privilege::kCreate;
@@ -205,9 +205,10 @@ class GrantPlanner {
         return UnsupportedGrant("a privilege on this kind of object",
                                 "Grant on a database, a schema or a table.");
     }
-    // ALL. As in PostgreSQL, it does not let anybody alter or drop a table.
+    // ALL. As in PostgreSQL, it does not let anybody alter or drop a table; nor merge.
     if (grant.n_privileges == 0) {
-      return grant.is_grant ? valid & ~(privilege::kAlter | privilege::kDrop) : valid;
+      return grant.is_grant ? valid & ~(privilege::kAlter | privilege::kDrop | privilege::kMerge)
+                            : valid;
     }
     Privileges listed = 0;
     for (const PgQuery__Node* node : ListOf(grant.n_privileges, grant.privileges)) {
@@ -219,7 +220,7 @@ class GrantPlanner {
       if (!one.has_value() || (!grant.is_grant && name.starts_with("temp"))) {
         return UnsupportedGrant(StrCat("the privilege ", name),
                                 "Privileges are SELECT, INSERT, UPDATE, DELETE, ALTER, DROP, "
-                                "CREATE, USAGE and CONNECT.");
+                                "CREATE, USAGE, CONNECT and MERGE.");
       }
       if ((*one & valid) == 0) {
         return MakeError(kInvalidGrantOperation,

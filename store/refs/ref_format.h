@@ -1,14 +1,16 @@
 // How branches and tags are stored (docs/decisions/0032-branches.md).
 //
-// A ref shows the row store as main had it at one commit, its *fork*, with its own writes on top.
-// No two refs have the same fork, so the fork also identifies it. All keys are in `default`:
+// A ref shows the row store as main had it at one commit, its *base*, with its own writes on top.
+// Its *fork* is main's last commit before it was created, and identifies it. The two are the same
+// unless it starts from another ref: it then has that one's base, and a copy of its own keys.
+// All keys are in `default`:
 //
-//   key                                   value
-//   ref/NAME                              StoredRef (catalog/refs.proto)
-//   own/ | fork u64 | family u8 | key     1 | the value that the ref wrote; or 0: it deleted the
-//   key kept/ | family u8 | key               the values that main has replaced and a fork still
-//   shows,
-//                                         oldest first: until varint | length + 1 varint | value
+//   key                                 value
+//   ref/NAME                            StoredRef (catalog/refs.proto)
+//   own/ | fork u64 | family u8 | key   1 | the value that the ref wrote; or 0: it deleted the key
+//   kept/ | family u8 | key             the values that main has replaced and a base still shows,
+//                                       oldest first: until varint | length + 1 varint | value
+//   derived_refs                        empty; each commit that stores a derived ref writes it
 //
 // `until` is the commit that replaced the value; a length of 0 says that the key was absent. Most
 // values are *stamped* with the commit that wrote them. A fork ignores later ones, so main's
@@ -32,6 +34,7 @@ namespace varve {
 
 inline constexpr std::string_view kRefKeyPrefix = "ref/";
 inline constexpr std::string_view kKeptKeyPrefix = "kept/";
+inline constexpr std::string_view kDerivedRefsKey = "derived_refs";
 // A ref's own copy of its StoredRef.
 inline constexpr std::string_view kThisRefKey = "this_ref";
 

@@ -194,7 +194,7 @@ class RefDatabase : public rocksdb::StackableDB {
   RefDatabase(const std::shared_ptr<RowStore>& main, const RefViewOptions& options)
       : StackableDB(std::shared_ptr<rocksdb::DB>(main, &main->db())),
         main_(main),
-        fork_(options.fork),
+        fork_(options.base),
         // No ref has fork 0: the first commit of every catalog is kBulkLoadCsn.
         owner_(options.with_own_writes ? options.fork : 0) {}
 

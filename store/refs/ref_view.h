@@ -18,7 +18,8 @@ namespace varve {
 struct RefViewOptions {
   std::string_view name;  // for messages
   Csn fork = 0;
-  bool with_own_writes = true;  // false: main at the fork
+  bool with_own_writes = true;  // false: main at the base
+  Csn base = fork;
 };
 
 // The view at the moment of `main`. Later snapshots of its store are valid while the ref exists.

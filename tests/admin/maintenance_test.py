@@ -281,15 +281,6 @@ class SkipTest(MaintenanceTest):
         self.client.query("SET varve.guard = off; UPDATE ducklake_data_file SET record_count = 7")
         self.assert_skips("but the catalog says 14", 2)
 
-    def test_what_a_branch_has_inherited(self):
-        self.insert_files(2)
-        self.must("branch", "create", "load", self.flag)
-        self.insert_files(2)
-        self.assert_skips("branch 'load'", 3)
-        self.must("branch", "drop", "load", self.flag)
-        self.apply()
-        self.assertEqual(self.live_files(), 1)
-
     def test_a_data_path_that_the_server_does_not_see(self):
         self.insert_files(1)
         self.do("insert", 1, inlined=True)

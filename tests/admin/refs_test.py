@@ -85,7 +85,7 @@ class RefsTest(LakeTest):
         self.refused(11, "is a tag", "branch", "drop", "t", self.flag)
         self.refused(4, "no branch or tag 'c'", "branch", "drop", "c", self.flag)
         self.refused(4, "999", "tag", "create", "t", "--at=999", "--replace", self.flag)
-        self.refused(2, "--at", "branch", "create", "old", "--at=60", self.flag)
+        self.refused(4, "999", "branch", "create", "old", "--at=999", self.flag)
         self.start()
         self.assertEqual(self.refs(), [("b", "branch", HEAD), ("t", "tag", 60)])
         self.assertEqual(self.server.api("lake/create_branch", {"name": "b"})[0], 409)

@@ -23,14 +23,13 @@ OTHER_APPEND = insert("t", 2000, 40) + insert("t", 2100, 3)
 ALTER = "ALTER TABLE t ADD COLUMN a INT;"
 RENAME = "ALTER TABLE t RENAME TO r;"
 DROP = "DROP TABLE t;"
-# Without it, a branch skips flushes and compactions.
-AUTO_COMPACT = "CALL set_option('auto_compact', true);"
-FLUSH_T = AUTO_COMPACT + "CALL ducklake_flush_inlined_data(current_catalog(), table_name => 't');"
+FLUSH_T = "CALL ducklake_flush_inlined_data(current_catalog(), table_name => 't');"
+REWRITE = "CALL ducklake_rewrite_data_files(current_catalog(), 't', delete_threshold => 0.01);"
 
 
 class TakenTest(MergeCase):
     def test_a_fast_forward_takes_flushed_and_compacted_files(self):
-        self.assert_merges("", DML + DDL + AUTO_COMPACT + FLUSH + COMPACT)
+        self.assert_merges("", DML + DDL + FLUSH + COMPACT)
 
     def test_changed_rows(self):
         self.assert_merges(ELSEWHERE, DML)
@@ -48,8 +47,7 @@ class TakenTest(MergeCase):
                                       "ALTER TABLE t2 RENAME TO t; DROP TABLE t0;")
 
     def test_a_rewrite(self):
-        self.assert_merges(ELSEWHERE, DELETE + AUTO_COMPACT
-                           + "CALL ducklake_rewrite_data_files(current_catalog(), 't', delete_threshold => 0.1);")
+        self.assert_merges(ELSEWHERE, DELETE + REWRITE)
 
     def test_flushed_deletes(self):
         self.assert_merges(ELSEWHERE, "DELETE FROM t WHERE i = 55; DELETE FROM t WHERE i = 201;"
@@ -94,7 +92,7 @@ class TakenTest(MergeCase):
         self.assertEqual(self.on("m", "SELECT count(*) FROM t"), [(183,)])
         self.varve("verify", "--files")
 
-    def test_options_are_merged_but_not_auto_compact(self):
+    def test_options_are_merged(self):
         self.diverge(ELSEWHERE, "CREATE TABLE n(i INT);"
                                 "CALL set_option('parquet_compression', 'zstd', table_name => 'n');")
         self.varve("merge", "b")
@@ -125,24 +123,79 @@ class TakenTest(MergeCase):
         self.assertEqual([(str(path),) for path in self.server.files(self.lake) if "delete" in path.name], named)
 
 
-class ConflictTest(MergeCase):
-    def test_changes_to_the_same_table(self):
-        acts = {APPEND: "insert", DELETE: "delete", ALTER: "alter", RENAME: "rename", DROP: "drop",
-                FLUSH: "flush", insert("t", 900, 20) + COMPACT: "compact", "COMMENT ON TABLE t IS 'c';": "alter",
-                "UPDATE t SET s = 'x' WHERE i = 201;": "delete", "CREATE OR REPLACE TABLE t(i INT);": "drop"}
-        pairs = [(APPEND, theirs) for theirs in (DELETE, ALTER, RENAME, DROP)]
-        pairs += [(DELETE, theirs) for theirs in acts if "COMMENT" not in theirs]
-        pairs += [(ours, theirs) for ours in acts if acts[ours] in ("alter", "rename", "drop")
-                  for theirs in (APPEND, ALTER)]
-        for ours, theirs in pairs:
-            with self.subTest(branch=ours, main=theirs):
-                sides = f"branch: [a-z, ]*{acts[ours]}[a-z, ]*; main: [a-z, ]*{acts[theirs]}"
-                self.assert_conflict(theirs, ours, rf"table main\.[tr]: changed on both sides \({sides}",
-                                     BASE + insert("t", 600, 20))
+class ByEffectTest(MergeCase):
+    """Both sides change the same table. Snapshots of maintenance differ from those of a serial run."""
+
+    def assert_combines(self, on_main, on_branch, base=BASE, flags=()):
+        self.diverge(on_main, on_branch, base)
+        self.varve("merge", "b", *flags)
+        self.duck.sql("DETACH b")
+        self.attach("serial", self.lake + "serial")
+        self.on("serial", base + on_branch + on_main)
+        (name,), = self.on("serial", "SELECT table_name FROM duckdb_tables() WHERE database_name = 'serial' "
+                                     "AND table_name <> 'u'")
+        for more in "", NO_GRACE + "CHECKPOINT;":
+            self.on("m", more + "SELECT 1")
+            self.assert_same_answers([f"SELECT r::VARCHAR FROM {name} r ORDER BY 1", f"SELECT count(*) FROM {name}",
+                                      f"SELECT min(i), max(i), count(DISTINCT rowid) FROM {name}"])
+            self.varve("verify", "--files")
+
+    def test_changes_to_other_rows_and_maintenance(self):
+        for on_main in (APPEND, ALTER, RENAME, FLUSH + COMPACT + EXPIRE, "DELETE FROM t WHERE i BETWEEN 150 AND 190;",
+                        "UPDATE t SET s = 'y' WHERE i IN (95, 202);" + FLUSH + REWRITE + EXPIRE):
+            for flags in (), ("--squash",):
+                with self.subTest(on_main=on_main, flags=flags):
+                    self.assert_combines(on_main, DML + FLUSH + COMPACT + REWRITE, flags=flags)
+
+    def test_an_insert_beside_an_alter(self):
+        for alter in (ALTER, "ALTER TABLE t ALTER i TYPE BIGINT;", "ALTER TABLE t DROP COLUMN s;"):
+            with self.subTest(alter):
+                self.assert_combines(alter, APPEND)
+
+    def test_nested_values_are_compared_by_field_id(self):
+        base = ("CREATE TABLE t AS SELECT range::INT AS i, {a: range::INT, b: ['x', NULL]} AS n, "
+                "MAP {'k': [{c: range::FLOAT / 10}]} AS m FROM range(100);")
+        evolve = ("ALTER TABLE t RENAME COLUMN n.a TO z; ALTER TABLE t ADD COLUMN n.d INT DEFAULT 4;"
+                  "ALTER TABLE t ADD COLUMN e TEXT DEFAULT 'e'; DELETE FROM t WHERE i > 80;")
+        self.assert_combines(evolve + REWRITE, "DELETE FROM t WHERE i < 15;", base)
+        for change in "m = MAP {'k': [{c: 0.5}]}", "n = {z: 3, b: ['x', 'NULL'], d: 4}", "e = NULL":
+            with self.subTest(change):
+                self.assert_conflict(evolve + f"UPDATE t SET {change} WHERE i = 3;" + FLUSH + REWRITE,
+                                     "DELETE FROM t WHERE i < 15;", "the row with rowid 3", base)
+
+    def test_a_flush_on_a_diverged_branch(self):
+        self.assert_combines(insert("u", 100, 50), APPEND + FLUSH_T)
 
     def test_a_name_that_the_branch_had_for_a_while(self):
-        self.assert_conflict("CREATE VIEW N AS SELECT 1;", "CREATE TABLE n(i INT); DROP TABLE n;",
-                             "table main.n: main has taken the name main.n")
+        self.diverge("CREATE VIEW N AS SELECT 1;", "CREATE TABLE n AS SELECT 2; DROP TABLE n;")
+        self.varve("merge", "b")
+        self.assertEqual(self.on("m", f'FROM n, "n@b" AT (VERSION => {self.head("m") - 1})'), [(1, 2)])
+
+    def test_a_squash_shows_nothing_that_the_audit_has_removed(self):
+        self.diverge(APPEND, OTHER_APPEND + ALTER + insert("t", 3000, 2) + "ALTER TABLE t DROP COLUMN a;"
+                     "CREATE TABLE scratch AS FROM t; DROP TABLE scratch; DELETE FROM t WHERE i > 2000 AND i <> 3001;")
+        before = self.head("m")
+        self.varve("merge", "b", "--squash")
+        self.assertEqual(self.head("m"), before + 1)
+        self.assertEqual(self.on("m", f"SELECT change_type, i FROM table_changes('t', {before + 1}, {before + 1}) "
+                                      "ORDER BY i"), [("insert", 2000), ("insert", 3001)])
+        self.assertEqual([name for _, name, _, _ in self.tables("m", 0)], ["t", "u"])
+        self.varve("verify", "--files")
+
+
+class ConflictTest(MergeCase):
+    def test_changes_to_the_same_table(self):
+        not_null = "ALTER TABLE t ALTER s SET NOT NULL;"
+        for ours, theirs, reason in [
+            (DELETE, "UPDATE t SET s = 'x' WHERE i = 30;", "both sides have changed the row with rowid 30"),
+            ("DELETE FROM t WHERE i = 201;", "DELETE FROM t WHERE i > 200;" + FLUSH, "the row with rowid 201"),
+            (APPEND, DROP, "main has dropped it"), (DROP, APPEND, "main's changes would be lost"),
+            ("CREATE OR REPLACE TABLE t(i INT);", ALTER, "main's changes would be lost"),
+            (ALTER, ALTER, "both have changed its definition"), (RENAME, RENAME, "both have renamed it"),
+            (not_null, APPEND, "the branch has set NOT NULL"), (APPEND, not_null, "main has set NOT NULL"),
+        ]:
+            with self.subTest(branch=ours, main=theirs):
+                self.assert_conflict(theirs, ours, rf"table main\.[tr]: .*{reason}")
 
     def test_a_schema_name(self):
         self.assert_conflict("CREATE SCHEMA x;", "CREATE SCHEMA x;", "schema x: main has taken the name x")
@@ -161,24 +214,21 @@ class ConflictTest(MergeCase):
 
     def test_a_restore_on_main(self):
         self.diverge("", DELETE)
-        self.varve("restore", "t", "--to=3")
-        self.assert_refused("table main.t: changed on both sides")
+        self.varve("restore", "t", "--to=1")
+        self.assert_refused("table main.t: both sides have changed the same 30 rows")
 
     def test_every_object_is_named_also_through_duckdb(self):
-        self.diverge(DELETE + "DROP TABLE u;", APPEND + insert("u", 500, 1) + "CREATE TABLE n(i INT);")
-        with self.assertRaisesRegex(CommandError, "table main.t: changed .* table main.u: changed .*--replace"):
+        self.diverge(DELETE + "DROP TABLE u;", DELETE + insert("u", 500, 1) + "CREATE TABLE n(i INT);")
+        with self.assertRaisesRegex(CommandError, "table main.t: both .* table main.u: changed .*--exclude"):
             self.duck.sql("CALL postgres_execute('__ducklake_metadata_m', 'SELECT * FROM varve.merge(''b'')', "
                           "use_transaction=false)")
         diff = self.report("branch", "diff", "b")
         self.assertEqual({name: (row["branch"], row["main"], bool(row["conflict"])) for name, row in diff.items()},
-                         {"main.n": ("create", "", False), "main.t": ("insert", "delete", True),
+                         {"main.n": ("create", "", False), "main.t": ("delete", "delete", True),
                           "main.u": ("insert", "drop", True)})
         with self.assertRaises(CommandError) as dry_run:
             self.varve("merge", "b", "--dry-run")
         self.assertEqual(dry_run.exception.code, 1)
-
-    def test_a_flush_on_a_diverged_branch(self):
-        self.assert_conflict(ELSEWHERE, APPEND + FLUSH_T, "table main.t: .* flush and compact after the merge")
 
     def test_an_encrypted_delete_file(self):
         self.duck.sql("SET force_mbedtls_unsafe = 'true'")  # a shell without httpfs has no other cipher
@@ -186,13 +236,7 @@ class ConflictTest(MergeCase):
         self.branch()
         self.on("b", DELETE)
         self.on("m", ELSEWHERE)
-        self.assert_refused("table main.t: .* it is encrypted")
-
-    def test_a_deletion_vector_of_several_snapshots(self):
-        self.diverge(ELSEWHERE, DELETE + """CALL postgres_execute('__ducklake_metadata_b',
-            'UPDATE ducklake_delete_file SET format = ''puffin'' WHERE partial_max IS NOT NULL');""")
-        with self.assertRaisesRegex(CommandError, "table main.t: .* it is a Puffin file"):
-            self.varve("merge", "b")
+        self.assert_refused("table main.t: .* the table has encrypted files")
 
     def test_a_table_that_is_not_ducklakes(self):
         self.diverge("", "CALL postgres_execute('__ducklake_metadata_b', 'CREATE TABLE notes(i int)');")
@@ -211,8 +255,12 @@ class ConflictTest(MergeCase):
 class PublishTest(MergeCase):
     FLAGS = ()
 
-    def test_delete_files_need_the_flag(self):
-        self.assert_conflict(ELSEWHERE, DELETE, "table main.t: .*--write-delete-files")
+    def test_large_deletes_need_the_flag(self):
+        self.assert_conflict(ELSEWHERE, "DELETE FROM t WHERE i > 1000; DELETE FROM t WHERE i > 600;",
+                             "table main.t: .*--write-delete-files", BASE + insert("t", 500, 2000))
+
+    def test_small_deletes_need_no_flag(self):
+        self.assert_merges(ELSEWHERE, DELETE)
 
     def test_a_first_delete_needs_no_flag(self):
         self.assert_merges(APPEND, "DELETE FROM u WHERE i < 50;")

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Writes the stored sample of format 2: a catalog with a branch and a tag, its checkpoint, a shared log with the same
-# lake, and the rows of main and of both refs.
+# lake, and the rows of main and of both refs. With --derived, both start from another branch, which makes it format 3.
 #
-# Usage: make_refs_sample.sh <varve> <DuckDB shell with ducklake and postgres> <stored.tar.zst>
+# Usage: make_refs_sample.sh <varve> <DuckDB shell with ducklake and postgres> <stored.tar.zst> [--derived]
 set -euo pipefail
 
 varve="$(realpath "$1")" duckdb="$(realpath "$2")" archive="$(realpath "$3")"
@@ -31,15 +31,21 @@ on main "CREATE TABLE events AS SELECT range AS id FROM range(100); INSERT INTO 
 served flush
 served compact --full
 on main "DELETE FROM events WHERE id < 20"  # in no columnar file of the refs
-served branch create load
+from=()
+if [[ ${4-} == --derived ]]; then
+  served branch create source
+  from=(--from=source)
+fi
+served branch create load "${from[@]}"
 on load "CREATE TABLE discarded (i INT)"
-served branch create load --replace  # retires its counters
-served tag create q3
+served branch create load --replace "${from[@]}"  # retires its counters
+served tag create q3 "${from[@]}"
 on load "INSERT INTO events FROM range(1000, 1100); UPDATE notes SET body = 'uno' WHERE id = 1;
   ALTER TABLE notes ADD COLUMN done BOOLEAN; CREATE TABLE own AS SELECT 1 AS i"
 # Main replaces rows and columnar files that the refs show.
 on main "DROP TABLE notes; DELETE FROM events WHERE id < 40; INSERT INTO events FROM range(200, 300); CREATE SCHEMA s;
   CALL set_option('expire_older_than', '0 seconds'); CALL set_option('delete_older_than', '0 seconds'); CHECKPOINT"
+[[ ${4-} != --derived ]] || served branch drop source
 served flush
 served compact --full
 served user add ana --role=admin <<<ana-password

@@ -144,7 +144,8 @@ class Fe3cd40Test(EveryRelease, SampleTest):
 class Format2Test(SampleTest):
     """A lake with the branch "load" and the tag "q3" (make_refs_sample.sh). The reference is what its writer read."""
 
-    release = "format2"
+    release, format = "format2", 2
+    updated_at = 7  # the snapshot of the branch's UPDATE
 
     def assert_refs_whole(self, catalog, refs=("main", "load", "q3")):
         for ref in refs:
@@ -162,14 +163,14 @@ class Format2Test(SampleTest):
             branch = f"{conninfo} dbname=lake@load"
             inlined = self.psql(branch, "SELECT min(table_name) FROM ducklake_inlined_data_tables WHERE table_id = 2")
             notes = f"SELECT id, begin_snapshot FROM {inlined.stdout.strip()} WHERE end_snapshot IS NULL ORDER BY id"
-            self.assertEqual(self.psql(branch, notes).stdout, "1|7\n2|4\n")
+            self.assertEqual(self.psql(branch, notes).stdout, f"1|{self.updated_at}\n2|4\n")
             self.assertEqual(self.psql(f"{conninfo} dbname=lake@q3", notes).stdout, "1|4\n2|4\n")
             self.psql(branch, NEW_SNAPSHOT)
             new = "SELECT count(*) FROM ducklake_snapshot_changes WHERE commit_message = 'after the upgrade'"
             self.assertEqual([self.psql(each, new).stdout for each in (branch, conninfo)], ["1\n", "0\n"])
 
     def test_catalog(self):
-        self.assertEqual((self.folder / "catalog/VARVE").read_text(), "varve catalog, format 2\n")
+        self.assertEqual((self.folder / "catalog/VARVE").read_text(), f"varve catalog, format {self.format}\n")
         self.assert_refs_whole("catalog")
         self.assert_branch_is_served(f"--store={LOG}")
 
@@ -179,6 +180,13 @@ class Format2Test(SampleTest):
                  for ref in ("main", "load", "q3")]
         self.assertEqual([scan.returncode == 0 for scan in scans], [True, False, False])
 
+    def test_the_branch_is_merged(self):
+        self.assertIn("main.notes", self.varve("merge", "load", check=False).stderr)  # main has dropped it
+        merged = csv_rows(self.varve("merge", "load", "--exclude=notes", "--format=csv").stdout)
+        self.assertEqual([(row["object"], row["rows_added"]) for row in merged],
+                         [("main.events", "100"), ("main.own", "1")])
+        self.varve("verify", "--files")
+
     def test_checkpoint_is_restored(self):
         self.varve("checkpoint", "restore", "checkpoint", "--to=restored")
         self.assert_refs_whole("restored", ["load"])
@@ -187,6 +195,13 @@ class Format2Test(SampleTest):
     def test_log_alone(self):
         self.assert_refs_whole(LOG, ["load"])
         self.assert_branch_is_served("--catalog=fresh", f"--store={LOG}")
+
+
+class Format3Test(Format2Test):
+    """The same lake, whose refs were made from a branch that is gone (make_refs_sample.sh --derived)."""
+
+    release, format = "format3", 3
+    updated_at = 9
 
 
 class EarlierTagTest(SampleTest):

@@ -645,8 +645,9 @@ TEST_F(Crash, KilledAtEveryFailpointACatalogIsWhole) {
   constexpr uint64_t kPasses = 3;
   SnapshotId commits = 0;
   for (const Failpoint& failpoint : kFailpoints) {
-    // They need a server and its worker: tests/admin/maintenance_test.py.
-    if (failpoint.name.starts_with("fold/") || failpoint.name.starts_with("delete/")) continue;
+    // They need a server and its worker: maintenance_test.py and row_merge_test.py in tests/admin.
+    const std::string_view area = failpoint.name.substr(0, failpoint.name.find('/'));
+    if (area == "fold" || area == "delete" || area == "update" || area == "unmerge") continue;
     const auto& works = FailpointWorks();
     const auto work = std::find_if(works.begin(), works.end(), [&](const FailpointWork& w) {
       return failpoint.name.starts_with(w.prefix);

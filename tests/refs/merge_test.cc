@@ -188,23 +188,25 @@ TEST_F(BranchMergeTest, TheJumpOfANameThatIsUsedAgainIsTakenOut) {
 }
 
 TEST_F(BranchMergeTest, ConflictsAreFoundWithoutTheListsOfChanges) {
-  Branch({AppendStep("t", 100), AlterStep("u"), CreateStep("n"), DropStep("n")});
-  RunSteps(catalog_.get(), {DeleteStep(), RenameStep("u", "N")});
+  Branch({DeleteStep(), AlterStep("u"), CreateStep("n")});
+  RunSteps(catalog_.get(), {DeleteStep(), AlterStep("u"), RenameStep("u", "N")});
   RowTransaction expiry(catalog_.get());
   ASSERT_TRUE(expiry.Truncate(expiry.FindRelation("ducklake_snapshot_changes")).ok());
   ASSERT_TRUE(expiry.Commit().ok());
   ExpectRefused(
       "table main.n: main has taken the name main.n. "
-      "table main.t: changed on both sides (branch: insert; main: delete). "
-      "table main.u: changed on both sides (branch: alter; main: rename). ");
+      "table main.t: changed on both sides (branch: delete; main: delete): both sides have deleted "
+      "from the same data file. "
+      "table main.u: changed on both sides (branch: alter; main: alter, rename): both have changed "
+      "its definition. ");
 }
 
-TEST_F(BranchMergeTest, ARetractionOnMainIsAConflict) {
-  Branch({AppendStep("t", 200)});
+TEST_F(BranchMergeTest, ARetractionOnMainIsNoted) {
+  Branch({DropStep("t")});
   RunSteps(catalog_.get(), {AppendStep("t", 100)});
   ASSERT_EQ(Retract(catalog_.get(), catalog_->Current().last_snapshot()).status(),
             absl::OkStatus());
-  ExpectRefused("(branch: insert; main: insert, delete)");
+  ExpectRefused("(branch: drop; main: insert, delete)");
 }
 
 TEST_F(BranchMergeTest, ARepairOnMainIsAConflict) {
@@ -312,7 +314,7 @@ TEST_F(BranchMergeTest, PlansAgainIfMainMovesAndDiscardsTheOutdatedCopy) {
   });
   Branch({DeleteStep(), delete_again});
   RunSteps(catalog_.get(), {AppendStep("u", 600)});
-  ExpectRefused("--write-delete-files");
+  ExpectRefused("a delete file holds the branch's snapshot numbers");
   const OvertakenRewriter rewriter(catalog_.get());
   ASSERT_EQ(Merge({.delete_files = &rewriter}), absl::OkStatus());
   ASSERT_EQ(rewriter.requests.size(), 2);

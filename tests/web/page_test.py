@@ -182,6 +182,27 @@ def check_refs(page, run):
     page.open("#lake/diff/rescue").shows("varve merge rescue --expect=95", "gone.t")
 
 
+def check_branch_actions(page, run):
+    def press(label):
+        page.browser.evaluate(f"[...document.querySelectorAll('main button')].find((b) => b.innerText === {label!r})"
+                              ".click()")
+        page.browser.wait_for("document.querySelector('dialog[open] #dialog-body > :not(.quiet)')")
+        return page
+
+    for name in "fix", "other":
+        page.open("#lake/branches").shows("Create branch from main")
+        page.use(f"element('main input[placeholder=load-17]').value = '{name}'; element('main p button').click()")
+        page.shows(f"{name} branch 0 0")
+    run("restore", "sales.customers", "--to=90", "--ref=fix")
+    page.open("#lake/diff/fix").shows("No conflicts", "sales.customers")
+    press("Merge...").shows("would be merged").confirm("Merge branch").shows("fix merge", "was merged").close_dialog()
+    page.open("#lake/diff/other").shows("No changes")
+    press("Update from main...").confirm("Update branch").shows("now follows snapshot").close_dialog()
+    page.open("#lake/diff/other").shows("No changes")
+    press("Drop...").shows("cannot be undone").confirm("Drop branch").shows("no branches or tags", "dropped branch")
+    page.close_dialog()
+
+
 def check_undrop(page):
     page.log_in("ana").open("#lake/tables").shows("12 tables", "Dropped objects", "gone.t table")
     page.use("element('#dropped a[href*=\"gone.t\"]').click()").shows("gone.t", "Columns").lacks("Dropped objects")
@@ -290,6 +311,7 @@ def main():
             run("import", f"--from=csv:{source}")
             with serving(varve, f"--catalog={catalog}") as (origin, address, pid):
                 check_undrop(Page(tab, origin))
+                check_branch_actions(Page(tab, origin), run)
                 check_unpin(Page(tab, origin), run)
                 check_faults(Page(tab, origin), varve, address, pid)
             tab.wait_for(f"{BANNER}.includes('server: no answer')")

@@ -26,6 +26,44 @@ function graphEntries(refs, merges) {
   return [{kind: 'main', name: 'main', snapshot: head}, ...refs, ...merged].sort((a, b) => b.snapshot - a.snapshot);
 }
 
+// Through a ref's address, a new branch would start from that ref.
+const onMain = (operation, body) => act(operation, body, api(kMain));
+
+function branchForm() {
+  const name = make('input', {placeholder: 'load-17', 'aria-label': 'Branch name'});
+  const create = () => onMain('branch_create', {name: name.value, source: lake.ref, snapshot: lake.at});
+  const from = lake.at === null ? lake.ref : `snapshot ${count(lake.at)} of ${lake.ref}`;
+  return make('p', {}, name, ' ', button(`Create branch from ${from}`, () => create().then(open, complain)));
+}
+
+// The page goes on to the list, since the view of a branch that is gone has nothing to show.
+function leaveBranch(result) {
+  location.hash = address('branches', '', {ref: kMain, at: null});
+  return result;
+}
+
+function dropBranch(name) {
+  return confirmAction({title: `Drop branch ${name}`, label: 'Drop branch',
+    describe: async () => [make('p', {}, 'Its changes are discarded, and the next cleanup may delete its files. ' +
+      'This cannot be undone.')],
+    run: () => onMain('branch_drop', {name}).then(leaveBranch)});
+}
+
+function updateBranch(name) {
+  return confirmAction({title: `Update branch ${name}`, label: 'Update branch',
+    describe: async () => [make('p', {}, 'Its changes are put on top of main as it is now, and get new snapshot ' +
+      'numbers. Its clients must attach again.')],
+    run: () => onMain('branch_update', {name})});
+}
+
+// Only the state whose diff is on the page is merged.
+function mergeBranch(name, state) {
+  const body = {name, expect_state: state};
+  return confirmAction({title: `Merge branch ${name}`, label: 'Merge branch',
+    describe: async () => report(await onMain('merge', {...body, dry_run: true})),
+    run: () => onMain('merge', body).then(leaveBranch)});
+}
+
 function remark(entry) {
   if (entry.kind === 'merge') {
     return `by ${entry.actor}, as snapshots ${count(entry.first_snapshot)} to ${count(entry.snapshot)}, ${when(entry.time)}`;
@@ -67,7 +105,7 @@ async function showBranches() {
     make('p', {class: 'quiet'}, refs.length
       ? `${counted(refs.length - tags, 'branch', 'branches')} and ${counted(tags, 'tag')}, each at the snapshot of ` +
         'main where it starts. Ahead and behind count the snapshots of the branch and of main since then.'
-      : 'There are no branches or tags. "varve branch create NAME" creates a branch.'), list];
+      : 'There are no branches or tags.'), list, branchForm()];
 }
 
 async function showDiff(name) {
@@ -79,12 +117,16 @@ async function showDiff(name) {
     : make('p', {}, 'No conflicts. To merge these changes: ',
       make('code', {}, `varve merge ${name} --expect=${rows[0]?.head}`));
   const table = grid([['object', (r) => r.object], ['kind', (r) => r.kind], ['on the branch', (r) => r.branch],
-    ['on main', (r) => r.main], ['rows added', (r) => number(r.rows_added), true],
+    ['columns', (r) => r.columns || ''], ['on main', (r) => r.main],
+    ['rows added', (r) => number(r.rows_added), true],
     ['rows deleted', (r) => number(r.rows_deleted), true], ['files added', (r) => number(r.files_added), true],
     ['conflict', (r) => make('span', {class: 'bad'}, r.conflict || '')]],
   [...conflicts, ...rows.filter((row) => !row.conflict)], 'No changes on this branch.');
   table.classList.add('diff');
-  return [make('h2', {}, `Changes of branch ${name}`), rows.length ? verdict : null, table];
+  const actions = make('p', {},
+    ...rows.length && !conflicts.length ? [button('Merge...', () => mergeBranch(name, rows[0].state)), ' '] : [],
+    button('Update from main...', () => updateBranch(name)), ' ', button('Drop...', () => dropBranch(name)));
+  return [make('h2', {}, `Changes of branch ${name}`), rows.length ? verdict : null, table, actions];
 }
 
 function listRefs(refs) {

@@ -147,6 +147,7 @@ absl::Status RefRows(const VarveContext& context, RowWriter* rows) {
     rows->Set("owner", summary.ref->owner);
     rows->Set("created", summary.ref->created);
     rows->Set("expires", summary.ref->expires);
+    rows->Set("id", summary.ref->fork);
   }
   return absl::OkStatus();
 }
@@ -225,7 +226,7 @@ std::span<const VarveRows> HistoryRows() {
       {"held_files", "text: path; timestamptz: scheduled; text: held_by", HeldFileRows},
       {"refs",
        "text: name kind; int8: snapshot head ahead behind bytes_held; text: owner; "
-       "timestamptz: created expires",
+       "timestamptz: created expires; int8: id",
        RefRows},
   };
   return kRows;

@@ -17,6 +17,7 @@ def main():
                         help="how many tables of any snapshot or ref are asked after a step, besides the changed ones")
     parser.add_argument("--filters", type=int, default=Effort.filters,
                         help="how many queries with a WHERE clause each of these tables gets")
+    parser.add_argument("--branches", action="store_true", help="only histories of branches and merges")
     parser.add_argument("--shrink", action="store_true", help="reduce a failing history before printing it")
     parser.add_argument("--concurrent", action="store_true", help="four clients at once, with kills and cuts")
     options = parser.parse_args()
@@ -28,7 +29,7 @@ def main():
             if options.concurrent:
                 concurrent.run(concurrent.make_plan(seed), tally)
             else:
-                plan = make_plan(seed, options.length)
+                plan = make_plan(seed, options.length, options.branches)
                 run(plan, tally, effort=effort)
         except HistoryFailed as failure:
             failed.append(seed)

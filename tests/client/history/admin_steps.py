@@ -50,6 +50,8 @@ def restore(lake, snapshot, state, *arguments):
         lake.varve(*arguments)
     before = lake.model.head
     lake.committed(state)
+    for ref in lake.refs.values():
+        ref.has_hidden_changes_on_main = True
     if returns_undated_rows(lake, before):
         lake.model.restores.update(range(before + 1, lake.model.head + 1))
 
@@ -120,6 +122,8 @@ def retract(lake, rng):
     with must_refuse("which is pinned", "contains it", *reasons) if is_held else may_refuse(*reasons):
         lake.varve("retract", snapshot)
     model.retract(snapshot)
+    for ref in lake.refs.values():
+        ref.has_hidden_changes_on_main = True
     lake.committed(model.now)
     lake.reattach()  # as docs/cli.md asks before time travel
 

@@ -107,7 +107,7 @@ def check_nothing_later(tag):
     if not columns:
         raise Mismatch(f"no relations are listed on {tag.name}")
     later = tag.query_catalog(" UNION ALL ".join(f"SELECT '{relation}.{column}' AS place FROM {relation} "
-                                                 f"WHERE {column} > {tag.fork}" for relation, column in columns))
+                                                 f"WHERE {column} > {tag.model.head}" for relation, column in columns))
     if later:
         raise Mismatch(f"later snapshots on {tag.name}: {sorted({place for place, in later})}")
 

@@ -68,6 +68,7 @@ class Lake:
     def __init__(self, world, name, model):
         self.world, self.server, self.name, self.model = world, world.server, name, model
         self.refs = {}  # name -> Ref
+        self.merges = {}  # the name of a branch -> the first and last snapshot of its merge
         self.start_shell()
 
     def start_shell(self):
@@ -137,13 +138,27 @@ class Lake:
 class Ref(Lake):
     """A branch or tag. Steps act on it as on a lake."""
 
-    def __init__(self, main, kind, name, snapshot):
+    def __init__(self, main, kind, name):
         super().__init__(main.world, f"{main.name}@{name}", None)
         self.main, self.kind, self.ref_name = main, kind, name
-        self.start_at(snapshot)
+        self.fork = self.start = 0  # the last snapshot that it shares with main, and the one that its own follow
+        self.family = object()  # the same for refs that share own snapshots
+        self.obstacle = None  # why it cannot be merged
+        self.has_hidden_changes_on_main = False  # ones that no state of the model shows
 
-    def start_at(self, snapshot):
-        self.fork, self.model = snapshot, self.main.model.fork(snapshot)
+    def start_at(self, source, snapshot):
+        """`source` is main or a ref."""
+        self.model = source.model.fork(snapshot)
+        self.model.advance(max(self.snapshots()), self.model.now)  # A branch may pass over some numbers.
+        self.model.expired |= set(range(snapshot + 1, self.model.head))
+        self.fork, self.start, self.family, self.obstacle = snapshot, self.model.head, object(), None
+        if source is not self.main:
+            self.fork, self.obstacle = min(source.fork, snapshot), source.obstacle
+            self.has_hidden_changes_on_main = source.has_hidden_changes_on_main
+            if source.start < snapshot:
+                self.start, self.family = source.start, source.family
+        if snapshot < source.model.head:
+            self.obstacle = "past snapshot|which was merged"
 
     def varve(self, *arguments):
         return self.main.varve(*arguments, f"--ref={self.ref_name}")

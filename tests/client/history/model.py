@@ -81,23 +81,6 @@ class State:
         return self.schemas, {i: replace(table, rows=frozenset()) for i, table in self.tables.items()}
 
 
-def merge_states(base, main, branch):
-    """What main shows once it has the branch's changes since `base`. None: both changed a table, not by appending."""
-    tables = dict(main.tables)
-    for i in base.tables.keys() | branch.tables.keys():
-        old, ours, theirs = (state.tables.get(i) for state in (base, main, branch))
-        if theirs == old:
-            continue
-        if ours == old:
-            tables[i] = theirs
-        elif old and all(new and new.rows >= old.rows and replace(new, rows=old.rows) == old for new in (ours, theirs)):
-            tables[i] = replace(old, rows=ours.rows | theirs.rows)
-        else:
-            return None
-    schemas = main.schemas - (base.schemas - branch.schemas) | (branch.schemas - base.schemas)
-    return State(schemas, {i: table for i, table in tables.items() if table})
-
-
 @dataclass(frozen=True)
 class Pin:
     snapshot: int

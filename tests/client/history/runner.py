@@ -14,6 +14,7 @@ from collections import Counter
 
 from harness import CommandError, Server, varve
 from history import access_steps, admin_steps, checks, maintenance_steps, ref_steps, write_steps  # noqa: F401
+from history import merge_steps  # noqa: F401, isort: skip
 from history.alter_steps import transaction_of
 from history.checks import Effort
 from history.lake import Mismatch, Refused, World
@@ -64,6 +65,13 @@ MIXES = [
      *["restore_table", "clean_up"] * 2, *["fold"] * 3],
 ]
 
+# Two or three branches write and maintain the tables that main writes and maintains.
+BRANCH_MIX = ["insert_inlined", "insert_file", "delete", "update", "add_column", "rename_column", "widen_column",
+              "partition", "checkpoint", "flush", "merge", "rewrite", "fold", "restore_table", "checkpoint_branch",
+              "recover_on_branch", "derive_ref", "drop_ref", "replace_ref",
+              *["maintain_branch", "update_branch", "unmerge", "write_on_branch"] * 2,
+              *["merge_branch", "create_branch"] * 3]
+
 
 class HistoryFailed(AssertionError):
     def __init__(self, cause, transcript):
@@ -88,13 +96,18 @@ class Tally:
         return "\n".join(f"{name:20}{done:>6}{refused:>9}" for name, done, refused in rows)
 
 
-def make_plan(seed, length=PLAN_LENGTH):
+def make_plan(seed, length=PLAN_LENGTH, of_branches=False):
     rng = random.Random(seed)
-    names = MIXES[seed % len(MIXES)]
+    of_branches = of_branches or seed % (2 * len(MIXES)) == len(MIXES) + 4
+    names = BRANCH_MIX if of_branches else MIXES[seed % len(MIXES)]
     # Each history favours some steps, which makes long chains of them likelier than one fixed mix does.
     weights = [WEIGHTS[name] * rng.choice([0.3, 1, 3]) for name in names]
     settings = [name for name, share in SETTINGS.items() if rng.random() < share]
     chosen = [*settings, "create_schema", "create_table", *rng.choices(names, weights, k=length)]
+    if of_branches:
+        first = len(chosen) - length
+        chosen[first:first] = ["insert_file", "insert_inlined", "create_branch", "create_branch"]
+        chosen += ["merge_branch"] * 2
     return [(name, rng.getrandbits(32)) for name in chosen]
 
 

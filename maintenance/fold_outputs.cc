@@ -1,0 +1,62 @@
+#include "maintenance/fold_outputs.h"
+
+#include <algorithm>
+#include <cassert>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "lake/widened_float.h"
+
+namespace varve {
+namespace {
+
+WrittenFile FileOf(const proto::FoldOutput& output, const proto::FoldFile& file,
+                   ScheduledPath path) {
+  return {.path = std::move(path),
+          .rows = file.rows(),
+          .bytes = file.bytes(),
+          .footer_bytes = file.footer_bytes(),
+          .row_groups = file.row_groups(),
+          .first_snapshot = file.first_snapshot(),
+          .last_snapshot = file.last_snapshot(),
+          .end = output.has_end() ? std::optional(output.end()) : std::nullopt};
+}
+
+ColumnStatistics StatisticsOf(const proto::FoldStatistics& stated, const ColumnHistory& column) {
+  ColumnStatistics statistics{.column_id = column.id, .column_size_bytes = stated.bytes()};
+  if (stated.has_values()) statistics.value_count = stated.values();
+  if (stated.has_nulls()) statistics.null_count = stated.nulls();
+  if (column.type().ends_with("int128")) return statistics;  // Parquet has doubles for them
+  // The file's begin does not tell that it holds floats, and some snapshots read doubles.
+  const bool is_widened =
+      stated.is_float32() &&
+      std::ranges::count(column.versions, "float64", &ColumnHistory::Version::type) > 0;
+  const auto bound = [&](const std::string& text) {
+    return is_widened ? AsFloat64(text).value_or(text) : text;
+  };
+  if (stated.has_min()) statistics.min_value = bound(stated.min());
+  if (stated.has_max()) statistics.max_value = bound(stated.max());
+  if (stated.has_contains_nan()) statistics.contains_nan = stated.contains_nan();
+  return statistics;
+}
+
+}  // namespace
+
+WrittenFile DataFileOf(const proto::FoldOutput& output, ScheduledPath path,
+                       const ColumnHistories& columns) {
+  assert(output.has_data());
+  WrittenFile file = FileOf(output, output.data(), std::move(path));
+  for (const proto::FoldStatistics& stated : output.statistics()) {
+    const auto column = columns.find(stated.column_id());
+    if (column != columns.end()) file.statistics.push_back(StatisticsOf(stated, column->second));
+  }
+  return file;
+}
+
+WrittenFile DeleteFileOf(const proto::FoldOutput& output, ScheduledPath path) {
+  assert(output.has_deletes());
+  return FileOf(output, output.deletes(), std::move(path));
+}
+
+}  // namespace varve

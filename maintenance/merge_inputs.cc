@@ -1,0 +1,208 @@
+#include "maintenance/merge_inputs.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/changes_made.h"
+#include "catalog/commit_view.h"
+
+namespace varve {
+namespace {
+
+constexpr auto kAsStored = CommitView::Side::kBefore;
+
+// Whether the file was written for an INSERT, so that its row ids begin at its row_id_start.
+absl::StatusOr<bool> IsOfInsert(const ReadView& view, int64_t table, const TableFile& file) {
+  if (file.data.partial_max.has_value() || !file.row_id_start.has_value()) return false;
+  const auto only_inserts = [&](const VisitedRow& snapshot) {
+    const absl::StatusOr<std::vector<Action>> actions =
+        ParseChangesMade(snapshot.Text("changes_made"));
+    return actions.ok() && std::ranges::none_of(*actions, [&](const Action& action) {
+             return action.id == table && TouchesFiles(action.operation);
+           });
+  };
+  return CommitView(view.state())
+      .AnyRow(kAsStored, kSnapshotChanges, {static_cast<int64_t>(file.data.begin)},
+              VersionSet::kLive, only_inserts);
+}
+
+// Returns false if some columns are in the file's path, and not in the file.
+absl::StatusOr<bool> DescribeMapping(const ReadView& view, int64_t mapping,
+                                     proto::FoldInput* input) {
+  bool is_whole = true;
+  std::map<int64_t, proto::FoldColumn*> fields;  // by their id in the mapping
+  VARVE_RETURN_IF_ERROR(
+      CommitView(view.state())
+          .ForEachRow(
+              kAsStored, kNameMapping, {mapping}, VersionSet::kLive, [&](const VisitedRow& row) {
+                const auto parent = fields.find(row.Int("parent_column"));
+                proto::FoldColumn* const field =
+                    parent == fields.end() ? input->add_mapping() : parent->second->add_fields();
+                field->set_id(row.Int("target_field_id"));
+                field->set_name(std::string(row.Text("source_name")));
+                fields[row.Key(1)] = field;
+                is_whole &= row.Value("is_partition") != Datum::Bool(true);
+                return absl::OkStatus();
+              }));
+  return is_whole;
+}
+
+TableFile WithLiveDeletes(TableFile file) {
+  std::erase_if(file.delete_files, [](const StoredFile& one) { return !IsCurrent(one.end); });
+  return file;
+}
+
+}  // namespace
+
+bool MergeInputs::IsBetween(SnapshotId snapshot) const {
+  const SnapshotId other = request_.net_at.value_or(request_.side.last_snapshot());
+  return snapshot > std::min(request_.base, other) && snapshot <= std::max(request_.base, other) &&
+         snapshot < request_.until;
+}
+
+bool MergeInputs::HasChanged(const TableFile& file) const {
+  const SnapshotId first = std::min(request_.base, request_.net_at.value_or(request_.base));
+  const auto has_changes = [&](const StoredFile& stored) {
+    return IsBetween(stored.begin) || IsBetween(stored.end) ||
+           (stored.begin <= first && stored.partial_max.value_or(0) > first);
+  };
+  // A flush of inlined rows gives its delete files no partial_max (lake/flushed_deletes.h).
+  const auto may_be_flushed = [&](const StoredFile& deletes) {
+    return file.data.partial_max.has_value() && !deletes.partial_max.has_value() &&
+           deletes.id >= request_.first_new_file;
+  };
+  return file.data.end > first &&
+         (has_changes(file.data) || std::ranges::any_of(file.delete_files, has_changes) ||
+          std::ranges::any_of(file.delete_files, may_be_flushed) ||
+          std::ranges::any_of(file.inlined_deletes,
+                              [&](const InlinedDelete& row) { return IsBetween(row.begin); }));
+}
+
+absl::Status MergeInputs::AddFile(const ReadView& view, const TableFile& file,
+                                  proto::MergeInput role, proto::MergeJob* job) {
+  // An added file has no row ids inside, so it need not be read to end its rows.
+  const std::string& obstacle = file.obstacle(/*only_deletes=*/file.mapping.has_value());
+  if (!obstacle.empty()) return absl::FailedPreconditionError(StrCat("the table has ", obstacle));
+  proto::FoldInput& input = *role.mutable_rows();
+  DescribeFile(file, &input);
+  bool is_readable = directories_.ToScheduled(file.data.path).is_relative;
+  if (is_readable && file.mapping.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(is_readable, DescribeMapping(view, *file.mapping, &input));
+  }
+  if (is_readable) {
+    VARVE_ASSIGN_OR_RETURN(*input.mutable_file(), download_(file.data.path));
+  }
+  proto::FoldDeletes& deletes = *job->add_deletes();
+  deletes.set_input(job->inputs_size());
+  VARVE_RETURN_IF_ERROR(DescribeDeletes(file, download_, &deletes));
+  *job->add_inputs() = std::move(role);
+  inputs_.push_back({.file = file});
+  return absl::OkStatus();
+}
+
+absl::Status MergeInputs::AddInlined(const ReadView& view, bool is_target,
+                                     absl::FunctionRef<bool(const VisitedRow&)> is_chosen,
+                                     proto::MergeJob* job) {
+  VARVE_ASSIGN_OR_RETURN(const auto tables, ReadInlinedRows(view, request_.table));
+  for (const InlinedRows& inlined : tables) {
+    Input input{.relation = inlined.relation->name};
+    proto::MergeInput role;
+    VARVE_ASSIGN_OR_RETURN(
+        const bool is_whole,
+        DescribeInlinedRows(view, inlined, is_chosen, role.mutable_rows(), &input.rows));
+    if (input.rows.empty()) continue;
+    if (!is_whole || inlined.columns.empty()) {
+      return absl::FailedPreconditionError(
+          StrCat(is_whole ? "the columns of its inlined rows are not known"
+                          : "more than 100,000 rows or 32 MB of the changes are inlined",
+                 "; run ducklake_flush_inlined_data on both sides"));
+    }
+    role.set_is_target(is_target);
+    role.set_may_keep(request_.keepable_inlined.contains(input.relation));
+    role.mutable_rows()->set_file(StrCat("inlined-", job->inputs_size(), ".parquet"));
+    proto::FoldDeletes& ends = *job->add_deletes() = DescribeEnds(input.rows);
+    ends.set_input(job->inputs_size());
+    *job->add_inputs() = std::move(role);
+    inputs_.push_back(std::move(input));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MergeInputs::AddTargetRows(const std::set<int64_t>& row_ids, proto::MergeJob* job) {
+  if (row_ids.empty()) return absl::OkStatus();
+  return AddInlined(
+      *request_.target, /*is_target=*/true,
+      [&](const VisitedRow& row) { return row.is_live() && row_ids.contains(row.Key(0)); }, job);
+}
+
+absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
+  const ReadView& side = request_.side;
+  VARVE_ASSIGN_OR_RETURN(directories_, TableDirectories::Load(side.state()));
+  VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(side, directories_, request_.table));
+  std::set<std::string> changed_paths;
+  std::set<std::string> seen_paths;  // a restore adds a file again, with a higher id
+  for (const auto& [id, file] : files) {
+    const bool is_first = seen_paths.insert(file.data.path).second;
+    if (!HasChanged(file)) {
+      if (IsVisible(file.data.begin, file.data.end, request_.base)) {
+        unchanged_paths_.insert(file.data.path);
+      }
+      continue;
+    }
+    const bool may_keep = request_.may_keep_files && is_first && file.data.begin > request_.base;
+    if (may_keep && file.data.end >= request_.until && file.delete_files.empty() &&
+        file.inlined_deletes.empty() && file.row_id_start >= request_.row_ids.first) {
+      VARVE_ASSIGN_OR_RETURN(const bool is_appended, IsOfInsert(side, request_.table, file));
+      if (is_appended) {
+        appended_.push_back(file);
+        continue;
+      }
+    }
+    proto::MergeInput role;
+    role.set_may_keep(may_keep);
+    VARVE_RETURN_IF_ERROR(AddFile(side, file, std::move(role), job));
+    changed_paths.insert(file.data.path);
+  }
+  const auto has_changed = [&](const VisitedRow& row) {
+    if (!IsBetween(row.begin()) && !IsBetween(row.end())) return false;
+    if (row.Key(0) < request_.row_ids.first) inlined_ids_.insert(row.Key(0));
+    return true;
+  };
+  VARVE_RETURN_IF_ERROR(AddInlined(side, /*is_target=*/false, has_changed, job));
+  if (!request_.target.has_value() || request_.only_counts || inputs_.empty()) {
+    return absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(request_.target->state()));
+  VARVE_ASSIGN_OR_RETURN(const auto of_target,
+                         ReadTableFiles(*request_.target, directories, request_.table));
+  proto::MergeInput role;
+  role.set_is_target(true);
+  for (const auto& [id, file] : of_target) {
+    if (!file.is_live() || unchanged_paths_.contains(file.data.path)) continue;
+    if (changed_paths.contains(file.data.path)) {
+      VARVE_RETURN_IF_ERROR(AddFile(*request_.target, WithLiveDeletes(file), role, job));
+    } else {
+      other_files_.push_back(WithLiveDeletes(file));
+    }
+  }
+  return AddTargetRows(inlined_ids_, job);
+}
+
+absl::Status MergeInputs::AddRestOfTarget(std::set<int64_t> row_ids, proto::MergeJob* job) {
+  assert(request_.target.has_value() && !row_ids.empty());
+  proto::MergeInput role;
+  role.set_is_target(true);
+  for (const TableFile& file : std::exchange(other_files_, {})) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_of_insert,
+                           IsOfInsert(*request_.target, request_.table, file));
+    if (is_of_insert && file.row_id_start > *row_ids.rbegin()) continue;
+    VARVE_RETURN_IF_ERROR(AddFile(*request_.target, file, role, job));
+  }
+  for (const int64_t id : inlined_ids_) row_ids.erase(id);
+  return AddTargetRows(row_ids, job);
+}
+
+}  // namespace varve

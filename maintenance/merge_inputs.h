@@ -1,0 +1,67 @@
+// Chooses the files and inlined rows that a merge by rows must read, and tells the worker of them.
+//
+// Thread-safety: one thread. Ownership: borrows the request.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "maintenance/fold.pb.h"
+#include "maintenance/fold_inputs.h"
+#include "maintenance/table_files.h"
+#include "refs/merge/row_merger.h"
+
+namespace varve {
+
+class MergeInputs {
+ public:
+  // Fetches a file by its full path, and returns its name in the job's folder.
+  using Download = std::function<absl::StatusOr<std::string>(const std::string& path)>;
+
+  // A data file, or else inlined rows.
+  struct Input {
+    std::optional<TableFile> file;
+    std::string relation;
+    std::vector<InlinedVersion> rows;
+  };
+
+  MergeInputs(const RowMergeRequest* request, Download download)
+      : request_(*request), download_(std::move(download)) {}
+
+  // Adds what the side has changed, and the same files and inlined rows of the target.
+  absl::Status AddChanged(proto::MergeJob* job);
+  // Adds what else of the target may have these rows. Requires: AddChanged has succeeded.
+  absl::Status AddRestOfTarget(std::set<int64_t> row_ids, proto::MergeJob* job);
+
+  const Input& at(int32_t input) const { return inputs_.at(input); }
+  // The side's files that have only new rows and no deletes, and so need not be read.
+  const std::vector<TableFile>& appended() const { return appended_; }
+  const TableDirectories& directories() const { return directories_; }
+
+ private:
+  bool IsBetween(SnapshotId snapshot) const;
+  bool HasChanged(const TableFile& file) const;
+  absl::Status AddFile(const ReadView& view, const TableFile& file, proto::MergeInput role,
+                       proto::MergeJob* job);
+  absl::Status AddInlined(const ReadView& view, bool is_target,
+                          absl::FunctionRef<bool(const VisitedRow&)> is_chosen,
+                          proto::MergeJob* job);
+  absl::Status AddTargetRows(const std::set<int64_t>& row_ids, proto::MergeJob* job);
+
+  const RowMergeRequest& request_;
+  const Download download_;
+  TableDirectories directories_;  // the side's
+  std::vector<Input> inputs_;
+  std::vector<TableFile> appended_;
+  std::set<std::string> unchanged_paths_;  // of the side's files that are live at the base
+  std::vector<TableFile> other_files_;     // the target's live ones that are no inputs yet
+  std::set<int64_t> inlined_ids_;          // that were looked for in the target
+};
+
+}  // namespace varve

@@ -1,0 +1,60 @@
+#include "maintenance/worker/input_layout.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "maintenance/reserved_names.h"
+#include "maintenance/worker/inlined_staging.h"
+
+namespace varve {
+namespace {
+
+bool HasFieldIds(const std::vector<ParquetField>& fields) {
+  return std::ranges::all_of(
+      fields, [](const ParquetField& field) { return field.id >= 0 && HasFieldIds(field.fields); });
+}
+
+// Writers give the element of a list various names.
+void ApplyMapping(const google::protobuf::RepeatedPtrField<proto::FoldColumn>& mapping,
+                  bool is_nested, std::vector<ParquetField>* fields) {
+  for (ParquetField& field : *fields) {
+    field.id = -1;
+    for (const proto::FoldColumn& mapped : mapping) {
+      const bool is_element = is_nested && mapping.size() == 1 && fields->size() == 1;
+      if (!is_element && !EqualsIgnoreCase(mapped.name(), field.name)) continue;
+      field.id = mapped.id();
+      ApplyMapping(mapped.fields(), /*is_nested=*/true, &field.fields);
+    }
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<ParquetLayout> ReadInputLayout(DuckDbConnection* duckdb,
+                                              const proto::FoldInput& input) {
+  if (!input.columns().empty()) VARVE_RETURN_IF_ERROR(StageInlinedRows(duckdb, input));
+  VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadParquetLayout(duckdb, input.file()));
+  const auto reserved =
+      std::ranges::find_if(layout.columns, IsReservedInFolds, &ParquetField::name);
+  if (reserved != layout.columns.end()) {
+    return absl::FailedPreconditionError(
+        StrCat("the column name ", reserved->name, " is reserved"));
+  }
+  if (!input.mapping().empty()) {
+    ApplyMapping(input.mapping(), /*is_nested=*/false, &layout.columns);
+    std::erase_if(layout.columns, [](const ParquetField& column) { return column.id < 0; });
+  }
+  const std::string fault =
+      layout.columns.empty() || !HasFieldIds(layout.columns) ? "its columns have no field ids"
+      : !layout.has_row_ids && !input.has_row_id_start()     ? "its rows have no ids"
+      : !layout.has_snapshots && input.partial_max() > input.begin()
+          ? "it has a partial_max, but its rows have no snapshots"
+          : "";
+  if (!fault.empty()) return absl::FailedPreconditionError(fault);
+  return layout;
+}
+
+}  // namespace varve

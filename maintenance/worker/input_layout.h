@@ -1,0 +1,18 @@
+// The columns of an input, be it a data file, an added file or inlined rows.
+//
+// Thread-safety: as the connection.
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "interchange/duckdb/duckdb_connection.h"
+#include "maintenance/fold.pb.h"
+#include "maintenance/worker/parquet_files.h"
+
+namespace varve {
+
+// Writes inlined rows to the input's file first. The fields of an added file get their ids from
+// its mapping. FailedPrecondition says why the worker cannot read the rows.
+absl::StatusOr<ParquetLayout> ReadInputLayout(DuckDbConnection* duckdb,
+                                              const proto::FoldInput& input);
+
+}  // namespace varve

@@ -1,0 +1,202 @@
+#include "maintenance/worker/row_comparison.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+#include <vector>
+
+#include "base/sql_lexer.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "maintenance/worker/input_layout.h"
+#include "maintenance/worker/row_ends.h"
+
+namespace varve {
+namespace {
+
+constexpr std::string_view kPairColumns =
+    " (row_id BIGINT, a_input BIGINT, a_pos BIGINT, input BIGINT, pos BIGINT)";
+
+}  // namespace
+
+const ParquetLayout* RowComparison::LayoutOf(int32_t input) const {
+  const auto found = layouts_.find(input);
+  return found == layouts_.end() ? nullptr : &found->second;
+}
+
+absl::Status RowComparison::LoadInputs() {
+  VARVE_ASSIGN_OR_RETURN(const RejectedInputs rejected, LoadDeleteSpans(duckdb_, job_.deletes()));
+  if (!rejected.empty()) return absl::FailedPreconditionError(rejected.begin()->second);
+  std::map<int32_t, int64_t> ends;
+  for (const proto::FoldDeletes& deletes : job_.deletes()) {
+    if (deletes.has_end()) ends[deletes.input()] = deletes.end();
+  }
+  std::vector<std::string> sources;
+  for (int32_t i = 0; i < job_.inputs_size(); ++i) {
+    const proto::FoldInput& input = job_.inputs(i).rows();
+    sources.push_back(StrCat("(", i, ", ",
+                             QuoteSqlString(input.has_path() ? input.path() : input.file()), ", ",
+                             ends.contains(i) ? ends.at(i) : kNeverEnds, ")"));
+    if (!input.has_file()) continue;
+    VARVE_ASSIGN_OR_RETURN(layouts_[i], ReadInputLayout(duckdb_, input));
+  }
+  return duckdb_->Execute(StrCat(
+      "CREATE TABLE sources (input BIGINT, path VARCHAR, file_end BIGINT); "
+      "INSERT INTO sources VALUES ",
+      StrJoin(sources, ", "), "; CREATE MACRO never() AS ", kNeverEnds, "; CREATE MACRO base() AS ",
+      job_.base(), "::BIGINT; CREATE MACRO first_id() AS ", job_.first_row_id(),
+      "::BIGINT; CREATE TABLE places (input BIGINT, pos BIGINT, row_id BIGINT, born BIGINT); "
+      "CREATE TABLE moved",
+      kPairColumns, "; CREATE TABLE taken_back", kPairColumns, "; CREATE TABLE located",
+      kPairColumns));
+}
+
+absl::Status RowComparison::LoadPlaces(int32_t input, const std::string& condition) {
+  const proto::FoldInput& given = job_.inputs(input).rows();
+  const ParquetLayout* const layout = LayoutOf(input);
+  const bool has_ids = layout != nullptr && layout->has_row_ids;
+  const bool has_snapshots = layout != nullptr && layout->has_snapshots;
+  const std::string source = layout != nullptr
+                                 ? ReadParquet({given.file()})
+                                 : StrCat("range(", given.rows(), ") AS rows(file_row_number)");
+  return duckdb_->Execute(
+      StrCat("INSERT INTO places FROM (SELECT ", input, ", file_row_number AS pos, coalesce(",
+             has_ids ? kRowIdColumn : "NULL", ", ",
+             given.has_row_id_start() ? StrCat(given.row_id_start()) : "NULL",
+             " + file_row_number) AS _varve_id, greatest(", given.begin(), ", least(",
+             has_snapshots ? kSnapshotColumn : "0", ", ", given.partial_max(),
+             ")) AS _varve_born FROM ", source, ") WHERE ", condition));
+}
+
+// A restore can bring a deleted row back, so one place may hold several versions.
+absl::Status RowComparison::FindStoredVersions() {
+  const int64_t first = job_.has_net_at() ? std::min(job_.base(), job_.net_at()) : job_.base();
+  for (int32_t i = 0; i < job_.inputs_size(); ++i) {
+    if (job_.inputs(i).is_target()) continue;
+    VARVE_RETURN_IF_ERROR(LoadPlaces(
+        i, StrCat("_varve_born > ", first, " OR (SELECT file_end FROM sources WHERE input = ", i,
+                  ") < never() OR pos IN (SELECT pos FROM spans WHERE input = ", i, ")")));
+  }
+  const std::string stored =
+      "(SELECT input, pos, row_id, born AS b, "
+      "least(any_value(file_end), min(since) FILTER (since > born)) AS e "
+      "FROM (FROM places UNION ALL SELECT DISTINCT input, pos, row_id, until FROM places "
+      "JOIN spans USING (input, pos) WHERE until > born AND until < never()) "
+      "JOIN sources USING (input) LEFT JOIN spans USING (input, pos) "
+      "GROUP BY input, pos, row_id, born "
+      "HAVING NOT coalesce(bool_or(since <= born AND born < until), false))";
+  if (job_.has_net_at()) {
+    return duckdb_->Execute(StrCat(
+        "CREATE TABLE steps AS SELECT input, pos, row_id, if(was, base(), ", job_.step(),
+        ") AS b, if(was, ", job_.step(),
+        ", never()) AS e FROM (SELECT input, pos, row_id, b <= base() AND base() < e AS was, b <= ",
+        job_.net_at(), " AND ", job_.net_at(), " < e AS stays FROM ", stored,
+        ") WHERE was <> stays"));
+  }
+  const int64_t last = job_.has_until() ? job_.until() : kNeverEnds;
+  return duckdb_->Execute(
+      StrCat("CREATE TABLE steps AS FROM (SELECT input, pos, row_id, greatest(s.b, base()) AS b, "
+             "if(s.e < ",
+             last, ", s.e, never()) AS e FROM ", stored, " s WHERE s.b < least(s.e, ", last,
+             ") AND s.e > base()) WHERE b > base() OR e < never()"));
+}
+
+// Makes `versions`, in which each keeps the place where it began, and `ended`, those of the base.
+absl::Status RowComparison::JoinEqualVersions() {
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      "CREATE TABLE chain AS SELECT *, lag(input) OVER w AS a_input, lag(pos) OVER w AS a_pos, "
+      "lag(e) OVER w AS a_e FROM steps WINDOW w AS (PARTITION BY row_id ORDER BY b); "
+      "DROP TABLE steps; DELETE FROM places"));
+  VARVE_ASSIGN_OR_RETURN(const std::string ambiguous,
+                         QueryText(duckdb_, "SELECT 1 FROM chain WHERE a_e > b OR row_id IS NULL"));
+  if (!ambiguous.empty()) return absl::FailedPreconditionError("its rows have no unique ids");
+  assert(!job_.epochs().empty());
+  for (int i = 0; i < job_.epochs_size(); ++i) {
+    const int64_t next = i + 1 < job_.epochs_size() ? job_.epochs(i + 1).begin() : kNeverEnds;
+    VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
+        StrCat("SELECT row_id, a_input, a_pos, input, pos FROM chain WHERE a_e = b AND b >= ",
+               job_.epochs(i).begin(), " AND b < ", next),
+        job_.epochs(i).columns(), "moved"));
+  }
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      "CREATE TABLE versions AS FROM (SELECT row_id, min(c.b) AS b, max(c.e) AS e, "
+      "arg_min(c.input, c.b) AS input, arg_min(c.pos, c.b) AS pos FROM (SELECT chain.*, "
+      "sum((is_move IS NULL OR a_e < b)::INT) OVER (PARTITION BY row_id ORDER BY b) AS life "
+      "FROM chain LEFT JOIN (SELECT DISTINCT *, true AS is_move FROM moved) "
+      "USING (row_id, a_input, a_pos, input, pos)) c GROUP BY row_id, life) "
+      "WHERE b > base() OR e < never(); DROP TABLE chain; "
+      "CREATE TABLE ended AS FROM versions WHERE b = base()"));
+  return values_.AddEqualPairs(
+      "SELECT row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos "
+      "FROM ended a JOIN versions z USING (row_id) WHERE z.e = never()",
+      job_.epochs().rbegin()->columns(), "taken_back");
+}
+
+// `revived` has the rows that the side brings back from before the base.
+absl::Status RowComparison::LocateInTarget() {
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      "CREATE TABLE revived AS SELECT DISTINCT row_id FROM versions ANTI JOIN ended USING (row_id) "
+      "WHERE row_id < first_id(); "
+      "CREATE TABLE sought AS SELECT row_id FROM ended UNION ALL FROM revived"));
+  for (int32_t i = 0; i < job_.inputs_size(); ++i) {
+    if (job_.inputs(i).is_target()) {
+      VARVE_RETURN_IF_ERROR(LoadPlaces(i, "_varve_id IN (FROM sought)"));
+    }
+  }
+  VARVE_RETURN_IF_ERROR(
+      duckdb_->Execute("CREATE TABLE live AS FROM places ANTI JOIN spans USING (input, pos)"));
+  return values_.AddEqualPairs(
+      "SELECT row_id, ended.input AS a_input, ended.pos AS a_pos, live.input, live.pos "
+      "FROM ended JOIN live USING (row_id)",
+      job_.target_columns(), "located");
+}
+
+// A change that was taken back keeps its history only if the target has the row, which is copied.
+absl::Status RowComparison::Renumber() {
+  const std::string by = StrCat(" + ", job_.snapshot_shift());
+  return duckdb_->Execute(StrCat(
+      "CREATE TABLE forgotten AS SELECT row_id FROM taken_back",
+      job_.may_write() ? " ANTI JOIN located USING (row_id)" : "",
+      "; CREATE TABLE own AS SELECT input, pos, if(v.row_id < first_id(), v.row_id, v.row_id + ",
+      job_.row_id_shift(), ") AS row_id, b", by, " AS since, nullif(e, never())", by,
+      " AS until FROM versions v ANTI JOIN forgotten USING (row_id) WHERE b > base(); "
+      "CREATE TABLE cuts AS SELECT DISTINCT ON (row_id) located.input, located.pos, e",
+      by,
+      " AS snapshot FROM located JOIN ended USING (row_id) ANTI JOIN forgotten USING (row_id)"));
+}
+
+absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
+  VARVE_RETURN_IF_ERROR(LoadInputs());
+  VARVE_RETURN_IF_ERROR(FindStoredVersions());
+  VARVE_RETURN_IF_ERROR(JoinEqualVersions());
+  VARVE_ASSIGN_OR_RETURN(
+      const std::vector<int64_t> counts,
+      QueryNumbers(duckdb_,
+                   "SELECT count(*) FILTER (e = never()), count(*) FILTER (b = base()) "
+                   "FROM versions ANTI JOIN taken_back USING (row_id)"));
+  result->set_rows_added(counts[0]);
+  result->set_rows_deleted(counts[1]);
+  const bool is_unchanged = counts[0] == 0 && counts[1] == 0;
+  if (job_.only_counts() || (is_unchanged && job_.skips_if_unchanged())) return false;
+
+  VARVE_RETURN_IF_ERROR(LocateInTarget());
+  if (!job_.has_whole_target()) {
+    VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> unlocated,
+                           QueryNumbers(duckdb_, "FROM sought ANTI JOIN located USING (row_id)"));
+    result->mutable_unlocated()->Add(unlocated.begin(), unlocated.end());
+    if (!unlocated.empty()) return false;
+  }
+  VARVE_ASSIGN_OR_RETURN(
+      const std::vector<int64_t> conflicts,
+      QueryNumbers(duckdb_,
+                   "SELECT count(*), coalesce(min(row_id), 0) FROM (SELECT row_id FROM ended "
+                   "ANTI JOIN located USING (row_id) ANTI JOIN taken_back USING (row_id) "
+                   "UNION ALL FROM revived SEMI JOIN live USING (row_id))"));
+  result->set_conflicts(conflicts[0]);
+  result->set_conflicting_row_id(conflicts[1]);
+  if (result->conflicts() > 0) return false;
+  VARVE_RETURN_IF_ERROR(Renumber());
+  return true;
+}
+
+}  // namespace varve

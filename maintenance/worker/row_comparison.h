@@ -1,0 +1,50 @@
+// What one side of a merge has made of a table's rows, and where the target has the rows that it
+// ends (docs/decisions/0034-merge.md). Rows are followed by their ids. One that moves to another
+// file with the same values has not changed.
+//
+// Thread-safety: as the connection. Ownership: borrows all, and keeps tables in the connection.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "interchange/duckdb/duckdb_connection.h"
+#include "maintenance/fold.pb.h"
+#include "maintenance/worker/parquet_files.h"
+#include "maintenance/worker/row_values.h"
+
+namespace varve {
+
+class RowComparison {
+ public:
+  RowComparison(DuckDbConnection* duckdb, const proto::MergeJob* job)
+      : duckdb_(duckdb), job_(*job), values_(duckdb, job, &layouts_) {}
+
+  // Fills in the counts, `unlocated` and `conflicts`. If the changes are to be written, returns
+  // true and leaves these tables, with the target's numbers:
+  //   own (input, pos, row_id, since, until)    the versions that the side adds; NULL: no end
+  //   cuts (input, pos, snapshot)               the rows of the target that end
+  //   spans                                     see LoadDeleteSpans
+  absl::StatusOr<bool> Run(proto::MergeResult* result);
+
+  // Null: the file is not there.
+  const ParquetLayout* LayoutOf(int32_t input) const;
+
+ private:
+  absl::Status LoadInputs();
+  // Into the table `places`: those rows of an input that meet a condition.
+  absl::Status LoadPlaces(int32_t input, const std::string& condition);
+  absl::Status FindStoredVersions();
+  absl::Status JoinEqualVersions();
+  absl::Status LocateInTarget();
+  absl::Status Renumber();
+
+  DuckDbConnection* const duckdb_;
+  const proto::MergeJob& job_;
+  std::map<int32_t, ParquetLayout> layouts_;
+  const RowValues values_;
+};
+
+}  // namespace varve

@@ -1,0 +1,37 @@
+// Whether two stored rows have the same values, whatever columns their files were written with.
+//
+// Thread-safety: as the connection.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "interchange/duckdb/duckdb_connection.h"
+#include "maintenance/fold.pb.h"
+#include "maintenance/worker/parquet_files.h"
+
+namespace varve {
+
+using FoldColumns = google::protobuf::RepeatedPtrField<proto::FoldColumn>;
+
+class RowValues {
+ public:
+  // Borrows all. `layouts` has the inputs whose files are there.
+  RowValues(DuckDbConnection* duckdb, const proto::MergeJob* job,
+            const std::map<int32_t, ParquetLayout>* layouts)
+      : duckdb_(duckdb), job_(*job), layouts_(*layouts) {}
+
+  // `pairs` is a query for (row_id, a_input, a_pos, input, pos). Adds those to the table `into`
+  // that are equal when both are read with `columns`. Requires: the table `sources` (input, path).
+  absl::Status AddEqualPairs(const std::string& pairs, const FoldColumns& columns,
+                             std::string_view into) const;
+
+ private:
+  DuckDbConnection* const duckdb_;
+  const proto::MergeJob& job_;
+  const std::map<int32_t, ParquetLayout>& layouts_;
+};
+
+}  // namespace varve

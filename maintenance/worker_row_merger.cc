@@ -1,0 +1,342 @@
+#include "maintenance/worker_row_merger.h"
+
+#include <unistd.h>
+
+#include <cassert>
+#include <cerrno>
+#include <csignal>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <system_error>
+#include <utility>
+
+#include "base/log.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "base/uuid.h"
+#include "catalog/commit_view.h"
+#include "maintenance/fold_outputs.h"
+#include "maintenance/lake_folder.h"
+#include "maintenance/merge_inputs.h"
+#include "maintenance/policy.h"
+#include "maintenance/worker_process.h"
+#include "refs/merge/object_changes.h"
+
+namespace varve {
+namespace {
+
+// For one file, by a server that cannot write a delete file.
+constexpr int64_t kMostInlinedDeletes = 1'000;
+
+// Named PID-UUID, so that a later merge can remove what a crash has left.
+absl::StatusOr<std::string> MakeScratchFolder(const std::string& catalog) {
+  std::error_code error;
+  const std::filesystem::path root = std::filesystem::absolute(catalog + "/merge.tmp", error);
+  for (const auto& entry : std::filesystem::directory_iterator(root, error)) {
+    const std::string name = entry.path().filename();
+    const pid_t process = ParseNumber<pid_t>(name.substr(0, name.find('-'))).value_or(0);
+    if (process > 0 && ::kill(process, 0) != 0 && errno == ESRCH) {
+      std::filesystem::remove_all(entry.path(), error);
+    }
+  }
+  const std::string folder = root / StrCat(::getpid(), "-", RandomUuid());
+  if (std::filesystem::create_directories(folder, error)) return folder;
+  return absl::FailedPreconditionError(StrCat("cannot create ", folder, ": ", error.message()));
+}
+
+absl::StatusOr<ColumnHistories> ColumnsOfTable(const ReadView& view, int64_t table) {
+  return ReadColumnHistories(CommitView(view.state()), CommitView::Side::kBefore, table);
+}
+
+void DescribeEpochs(const RowMergeRequest& request, const ColumnHistories& columns,
+                    proto::MergeJob* job) {
+  if (request.net_at.has_value()) {
+    DescribeColumns(columns, std::max(request.base, *request.net_at),
+                    job->add_epochs()->mutable_columns());
+    return;
+  }
+  std::set<SnapshotId> begins = {request.base};
+  for (const auto& [id, column] : columns) {
+    for (const ColumnHistory::Version& version : column.versions) {
+      for (const SnapshotId change : {version.interval.begin, version.interval.end}) {
+        if (change > request.base && change < request.until) begins.insert(change);
+      }
+    }
+  }
+  for (const SnapshotId begin : begins) {
+    proto::MergeEpoch& epoch = *job->add_epochs();
+    epoch.set_begin(static_cast<int64_t>(begin));
+    DescribeColumns(columns, begin, epoch.mutable_columns());
+  }
+}
+
+// Turns the worker's answer into RowMergeResult.
+class MergedRowsBuilder {
+ public:
+  MergedRowsBuilder(const proto::MergeJob* job, const MergeInputs* inputs,
+                    const ColumnHistories* columns, RowMergeResult* rows)
+      : job_(*job), inputs_(*inputs), columns_(*columns), rows_(*rows) {}
+
+  void Add(const proto::MergedInput& merged) {
+    const MergeInputs::Input& input = inputs_.at(merged.input());
+    const bool is_target = job_.inputs(merged.input()).is_target();
+    const bool is_inlined = merged.is_kept() && !input.file.has_value();
+    for (const int64_t snapshot : merged.insert_snapshots()) {
+      rows_.operations[snapshot].insert(is_inlined ? Operation::kInlinedInsert
+                                                   : Operation::kInsert);
+    }
+    for (const int64_t snapshot : merged.delete_snapshots()) {
+      rows_.operations[snapshot].insert(merged.positions().empty() ? Operation::kDelete
+                                                                   : Operation::kInlinedDelete);
+    }
+    if (!merged.is_kept()) {
+      AddNewFiles(merged, input.file.has_value() ? input.file->partition : FilePartition());
+    } else if (is_inlined) {
+      AddInlinedRows(merged, input, is_target ? &rows_.target_rows : &rows_.kept_rows);
+      if (!is_target) rows_.stored_rows += merged.positions_size();
+    } else if (is_target) {
+      rows_.target_files[input.file->data.id] = EndsOf(merged);
+    } else {
+      Keep(*input.file, EndsOf(merged));
+    }
+  }
+
+  void AddAppended(const TableFile& file) {
+    const int64_t begin = job_.has_net_at() ? job_.step() : static_cast<int64_t>(file.data.begin);
+    rows_.operations[begin + job_.snapshot_shift()].insert(Operation::kInsert);
+    Keep(file, {});
+  }
+
+ private:
+  void Keep(const TableFile& file, RowMergeResult::FileEnds ends) {
+    rows_.kept_files[file.data.id] = std::move(ends);
+    rows_.stored_rows += file.data.rows;
+    rows_.stored_bytes += file.data.bytes;
+  }
+
+  ScheduledPath Place(const std::string& name) {
+    rows_.paths.push_back(job_.directory() + name);
+    return {.path = name, .is_relative = true};
+  }
+
+  std::optional<WrittenFile> DeletesOf(const proto::FoldOutput& output) {
+    if (!output.has_deletes()) return std::nullopt;
+    return DeleteFileOf(output, Place(output.delete_name()));
+  }
+
+  RowMergeResult::FileEnds EndsOf(const proto::MergedInput& merged) {
+    RowMergeResult::FileEnds ends;
+    if (merged.has_end()) ends.end = merged.end();
+    for (int i = 0; i < merged.positions_size(); ++i) {
+      ends.inlined.emplace_back(merged.positions(i), merged.ends(i));
+    }
+    if (!merged.outputs().empty()) ends.deletes = DeletesOf(merged.outputs(0));
+    return ends;
+  }
+
+  void AddNewFiles(const proto::MergedInput& merged, const FilePartition& partition) {
+    for (const proto::FoldOutput& output : merged.outputs()) {
+      WrittenFile data = DataFileOf(output, Place(output.data_name()), columns_);
+      data.partition = partition;
+      rows_.stored_rows += data.rows;
+      rows_.stored_bytes += data.bytes;
+      rows_.new_files.push_back({.data = std::move(data), .deletes = DeletesOf(output)});
+    }
+  }
+
+  static void AddInlinedRows(const proto::MergedInput& merged, const MergeInputs::Input& input,
+                             std::vector<RowMergeResult::InlinedEnd>* rows) {
+    for (int i = 0; i < merged.positions_size(); ++i) {
+      const InlinedVersion& row = input.rows.at(merged.positions(i));
+      rows->push_back({.relation = input.relation,
+                       .handle = row.handle,
+                       .begin = row.begin,
+                       .end = merged.ends(i) == 0 ? std::nullopt : std::optional(merged.ends(i))});
+    }
+  }
+
+  const proto::MergeJob& job_;
+  const MergeInputs& inputs_;
+  const ColumnHistories& columns_;
+  RowMergeResult& rows_;
+};
+
+class WorkerRowMerger : public RowMerger {
+ public:
+  WorkerRowMerger(std::string catalog, RowMergerOptions options)
+      : catalog_(std::move(catalog)), options_(std::move(options)) {}
+  WorkerRowMerger(const WorkerRowMerger&) = delete;
+  WorkerRowMerger& operator=(const WorkerRowMerger&) = delete;
+
+  ~WorkerRowMerger() override {
+    worker_.reset();
+    for (const std::string& path : uploaded_) {
+      if (kept_.contains(path)) continue;
+      if (const absl::Status status = folder_->Remove(path); !status.ok()) {
+        LogWarning(StrCat("a merge leaves the orphaned file ", path, ": ", MessageOf(status)));
+      }
+    }
+    std::error_code error;
+    if (!scratch_.empty()) std::filesystem::remove_all(scratch_, error);
+  }
+
+  absl::StatusOr<RowMergeResult> Merge(const RowMergeRequest& request) override {
+    VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(request.side));
+    VARVE_ASSIGN_OR_RETURN(const auto columns, ColumnsOfTable(request.side, request.table));
+    MergeInputs inputs(&request, [&](const std::string& path) -> absl::StatusOr<std::string> {
+      if (options.is_encrypted()) return absl::FailedPreconditionError("the lake is encrypted");
+      return Download(request.side, path);
+    });
+    proto::FoldRequest asked;
+    proto::MergeJob& job = *asked.mutable_merge();
+    VARVE_RETURN_IF_ERROR(inputs.AddChanged(&job));
+    VARVE_RETURN_IF_ERROR(Describe(request, options, inputs.directories(), &job));
+    DescribeEpochs(request, columns, &job);
+    if (!inputs.appended().empty()) job.set_skips_if_unchanged(false);
+    VARVE_ASSIGN_OR_RETURN(proto::MergeResult result, Ask(&asked));
+    if (!result.unlocated().empty()) {
+      VARVE_RETURN_IF_ERROR(
+          inputs.AddRestOfTarget({result.unlocated().begin(), result.unlocated().end()}, &job));
+      job.set_has_whole_target(true);
+      VARVE_ASSIGN_OR_RETURN(result, Ask(&asked));
+    }
+    RowMergeResult rows{.rows_added = result.rows_added(),
+                        .rows_deleted = result.rows_deleted(),
+                        .conflict = ConflictOf(result, job)};
+    for (const TableFile& file : inputs.appended()) rows.rows_added += file.data.rows;
+    if (!rows.conflict.empty()) return rows;
+    // Statistics must hold for the types of both.
+    ColumnHistories of_both = columns;
+    if (request.target.has_value()) {
+      VARVE_ASSIGN_OR_RETURN(const auto of_target, ColumnsOfTable(*request.target, request.table));
+      for (const auto& [id, column] : of_target) {
+        if (column.was_retyped()) of_both[id] = column;
+      }
+    }
+    MergedRowsBuilder builder(&job, &inputs, &of_both, &rows);
+    for (const proto::MergedInput& merged : result.inputs()) builder.Add(merged);
+    for (const TableFile& file : inputs.appended()) builder.AddAppended(file);
+    if (!rows.paths.empty()) VARVE_RETURN_IF_ERROR(OpenFolder(request.side));
+    return rows;
+  }
+
+  absl::Status Upload(const RowMergeResult& rows) override {
+    for (const std::string& path : rows.paths) {
+      if (uploaded_.contains(path)) continue;
+      const std::string local = StrCat(scratch_, path.substr(path.rfind('/')));
+      VARVE_RETURN_IF_ERROR(folder_->Upload(local, path, /*model=*/""));
+      uploaded_.insert(path);
+    }
+    return absl::OkStatus();
+  }
+
+  void Keep(const RowMergeResult& rows) override {
+    kept_.insert(rows.paths.begin(), rows.paths.end());
+  }
+
+ private:
+  static std::string ConflictOf(const proto::MergeResult& result, const proto::MergeJob& job) {
+    if (result.conflicts() == 1) {
+      return StrCat("both sides have changed the row with rowid ", result.conflicting_row_id());
+    }
+    if (result.conflicts() > 1) {
+      return StrCat("both sides have changed the same ", result.conflicts(),
+                    " rows, the first with rowid ", result.conflicting_row_id());
+    }
+    if (!result.needs_files() || job.may_write()) return "";
+    return "its changes must be written to new files, which needs a server with "
+           "--write-delete-files or --maintain: restart it with that flag and try again";
+  }
+
+  absl::Status Describe(const RowMergeRequest& request, const LakeOptions& options,
+                        const TableDirectories& directories, proto::MergeJob* job) const {
+    VARVE_ASSIGN_OR_RETURN(const auto naming, LastNaming(request.side, request.table));
+    if (!naming.has_value() || !directories.directories().contains(request.table)) {
+      return absl::FailedPreconditionError("the table has expired");
+    }
+    VARVE_ASSIGN_OR_RETURN(const auto policy, options.PolicyOf(request.table, naming->schema));
+    job->set_directory(directories.directories().at(request.table));
+    job->set_base(static_cast<int64_t>(request.base));
+    if (request.net_at.has_value()) job->set_net_at(static_cast<int64_t>(*request.net_at));
+    job->set_step(static_cast<int64_t>(request.step));
+    if (request.until != kNoEnd) job->set_until(static_cast<int64_t>(request.until));
+    job->set_snapshot_shift(request.snapshot_shift);
+    job->set_first_row_id(request.row_ids.first);
+    job->set_row_id_shift(request.row_ids.by);
+    job->set_only_counts(request.only_counts);
+    job->set_skips_if_unchanged(request.skips_if_unchanged);
+    job->set_has_whole_target(!request.target.has_value());
+    job->set_may_write(options_.may_write && !options.is_encrypted());
+    job->set_most_inlined_deletes(job->may_write() || policy.inlining_limit == 0
+                                      ? policy.inlining_limit
+                                      : std::max(policy.inlining_limit, kMostInlinedDeletes));
+    job->mutable_copy_options()->insert(policy.copy_options.begin(), policy.copy_options.end());
+    if (request.target.has_value()) {
+      VARVE_ASSIGN_OR_RETURN(const auto columns, ColumnsOfTable(*request.target, request.table));
+      DescribeColumns(columns, request.target->last_snapshot(), job->mutable_target_columns());
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status OpenScratch() {
+    if (!scratch_.empty()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(scratch_, MakeScratchFolder(catalog_));
+    return absl::OkStatus();
+  }
+
+  absl::Status OpenFolder(const ReadView& view) {
+    if (folder_ != nullptr) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(view.state()));
+    VARVE_ASSIGN_OR_RETURN(folder_, OpenLakeFolder(view, directories));
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::string> Download(const ReadView& view, const std::string& path) {
+    if (const auto known = downloads_.find(path); known != downloads_.end()) return known->second;
+    if (options_.is_cancelled()) return absl::CancelledError("the merge was canceled");
+    VARVE_RETURN_IF_ERROR(OpenScratch());
+    VARVE_RETURN_IF_ERROR(OpenFolder(view));
+    const std::string name = StrCat("input-", downloads_.size(), ".parquet");
+    const absl::Status status = folder_->Download(path, StrCat(scratch_, "/", name));
+    if (absl::IsNotFound(status)) {
+      return absl::FailedPreconditionError(StrCat("the file ", path, " is not in storage"));
+    }
+    VARVE_RETURN_IF_ERROR(status);
+    return downloads_[path] = name;
+  }
+
+  // A merge plans again once it has the commit turn. If main has stood still, nothing is repeated.
+  absl::StatusOr<proto::MergeResult> Ask(proto::FoldRequest* request) {
+    if (request->merge().inputs().empty()) return proto::MergeResult();
+    VARVE_RETURN_IF_ERROR(OpenScratch());
+    request->mutable_merge()->set_folder(scratch_);
+    std::string question = request->SerializeAsString();
+    if (const auto known = answers_.find(question); known != answers_.end()) return known->second;
+    if (worker_ == nullptr) {
+      VARVE_ASSIGN_OR_RETURN(worker_, WorkerProcess::Start(options_.worker_program));
+    }
+    VARVE_ASSIGN_OR_RETURN(const proto::FoldResult result,
+                           worker_->Ask(*request, options_.is_cancelled));
+    return answers_[std::move(question)] = result.merge();
+  }
+
+  const std::string catalog_;
+  const RowMergerOptions options_;
+  std::string scratch_;
+  std::unique_ptr<DataFolder> folder_;
+  std::unique_ptr<WorkerProcess> worker_;
+  std::map<std::string, std::string> downloads_;  // local names, by path
+  std::map<std::string, proto::MergeResult> answers_;
+  std::set<std::string> uploaded_;
+  std::set<std::string> kept_;
+};
+
+}  // namespace
+
+std::unique_ptr<RowMerger> MakeWorkerRowMerger(const Catalog& main, RowMergerOptions options) {
+  assert(!options.worker_program.empty() && main.main() == nullptr);
+  return std::make_unique<WorkerRowMerger>(main.path(), std::move(options));
+}
+
+}  // namespace varve

@@ -1,0 +1,123 @@
+#include "refs/merge/merge_commit.h"
+
+#include <algorithm>
+#include <cassert>
+#include <string>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/actor.h"
+#include "catalog/audit.h"
+#include "catalog/committers.h"
+#include "catalog/restore_guard.h"
+#include "lake/access/permitted_rows.h"
+#include "lake/commit_pipeline.h"
+#include "lake/retract/merge_action.h"
+#include "refs/merge/replacements.h"
+#include "refs/merge/staging.h"
+#include "refs/merge/stamped_files.h"
+
+namespace varve {
+namespace {
+
+AuditEntry AuditOfMerge(const MergePlan& plan) {
+  AuditEntry entry{
+      .time = absl::Now(),
+      .actor = ThisActor(),
+      .action = std::string(kMergeAction),
+      .object = plan.sides.ref->name,
+      .detail = StrCat(kHeadDetail, plan.report.head, kStateDetail, plan.report.state)};
+  if (plan.report.first_snapshot <= plan.report.last_snapshot) {
+    entry.first_snapshot = plan.report.first_snapshot;
+    entry.last_snapshot = plan.report.last_snapshot;
+  }
+  return entry;
+}
+
+absl::Status StageMerge(const Catalog& target, const MergeRequest& request, const MergePlan& plan,
+                        bool is_dry_run, RowTransaction* rows) {
+  VARVE_RETURN_IF_ERROR(
+      StageChanges(plan.sides, plan.changes, plan.shifts, plan.merged_rows, rows));
+  const ProtectedRows protected_rows(&target, rows);
+  PermittedRows permitted(rows, &protected_rows);
+  permitted.SetRights(request.rights);
+  PendingCommit pending{
+      .origin = CommitOrigin::kMerge,
+      .guard = request.guard,
+      .is_dry_run = is_dry_run,
+      .permitted = &permitted,
+      .stage_server_rows = [&] { return StageOwnGarbage(plan.changes, plan.shifts, rows); },
+      .audit = [&] { return std::vector{AuditOfMerge(plan)}; }};
+  VARVE_ASSIGN_OR_RETURN(const bool has_restored, HasRestored(*plan.sides.branch.state()));
+  if (has_restored) pending.restores_from = plan.sides.main.csn();
+  return RunCommitPipeline(target, pending, rows);
+}
+
+absl::Status CarryHistory(const MergePlan& plan, bool is_whole, Commit* commit) {
+  const MergeSides& sides = plan.sides;
+  if (is_whole) VARVE_RETURN_IF_ERROR(CarryReplacements(sides, plan.shifts, commit));
+  const Shift shift = plan.shifts.Of(Counter::kSnapshot);
+  const auto on_target = [&](SnapshotId id) {  // a squash has the committer of the last one
+    return std::min(static_cast<SnapshotId>(shift(static_cast<int64_t>(id))),
+                    plan.report.last_snapshot);
+  };
+  return CarryCommitters(*sides.branch.state(), sides.ref->start, on_target, commit);
+}
+
+}  // namespace
+
+absl::Status CheckMergeable(const MergeSides& sides, std::string_view verb) {
+  std::string_view obstacle = sides.ref->merge_obstacle;
+  if (sides.main.state()->draft_reach.has_value() ||
+      sides.branch.state()->draft_reach.has_value()) {
+    obstacle = "a client has committed rows without their snapshot";
+  }
+  if (obstacle.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat("cannot ", verb, " ", sides.ref->Label(), ": ", obstacle));
+}
+
+absl::Status PreviewMerge(const Catalog& target, const MergeRequest& request, const MergePlan& plan,
+                          RowTransaction* rows) {
+  const uint64_t empty = rows->Savepoint();
+  const absl::Status status = StageMerge(target, request, plan, /*is_dry_run=*/true, rows);
+  rows->RollbackTo(empty);
+  return status;
+}
+
+absl::Status CommitMerge(const Catalog& target, const MergeRequest& request, MergePlan* plan,
+                         RowTransaction* rows, const FinishMerge& finish) {
+  assert(!plan->report.has_conflicts());
+  const auto has_files = [](const auto& entry) { return !entry.second.paths.empty(); };
+  // No file is written for a merge that will be refused.
+  if (!plan->stamped.empty() || std::ranges::any_of(plan->merged_rows, has_files)) {
+    VARVE_RETURN_IF_ERROR(PreviewMerge(target, request, *plan, rows));
+  }
+  DeleteFileCopies copies(request.delete_files);
+  if (!plan->stamped.empty()) {
+    VARVE_RETURN_IF_ERROR(
+        copies.Write(plan->sides, plan->stamped, plan->changes.Find(kDeleteFile)));
+  }
+  for (const auto& [table, merged] : plan->merged_rows) {
+    VARVE_RETURN_IF_ERROR(request.rows->Upload(merged));
+  }
+  VARVE_RETURN_IF_ERROR(StageMerge(target, request, *plan, /*is_dry_run=*/false, rows));
+  VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> discarded, FindDiscardedFiles(*plan));
+  const bool is_whole = !plan->changes.discards_files && !request.squash;
+  plan->changes = {};  // makes room for the commit
+  rows->AddCommitStep([&](Commit& commit) -> absl::Status {
+    VARVE_RETURN_IF_ERROR(CarryHistory(*plan, is_whole, &commit));
+    VARVE_RETURN_IF_ERROR(finish(&commit, std::move(discarded)));
+    // If the write fails from here on, the commit may yet turn out to be there.
+    copies.Keep();
+    for (const auto& [table, merged] : plan->merged_rows) request.rows->Keep(merged);
+    return absl::OkStatus();
+  });
+  // The snapshots keep their committers. The audit entry names who merged them.
+  const ActorScope no_committer("");
+  return rows->Commit().status();
+}
+
+}  // namespace varve

@@ -1,0 +1,20 @@
+// Puts the result of a RowMerger into a transaction on the target.
+//
+// Thread-safety: as the transaction.
+#pragma once
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "catalog/row_transaction.h"
+#include "refs/merge/row_merger.h"
+#include "refs/merge/shifts.h"
+
+namespace varve {
+
+// `table` is the target's id. New files get their ids from `next_file_id`.
+// Requires: the kept files are staged, with their ids moved by `file_ids`.
+absl::Status StageMergedRows(int64_t table, const RowMergeResult& merged, Shift file_ids,
+                             int64_t* next_file_id, RowTransaction* target);
+
+}  // namespace varve

@@ -1,0 +1,177 @@
+#include "refs/merge/selection.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <span>
+#include <string_view>
+
+#include "base/name_path.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "refs/merge/left_out.h"
+
+namespace varve {
+namespace {
+
+class NameList {
+ public:
+  explicit NameList(std::string_view list) {
+    if (list.empty()) return;
+    bool is_quoted = false;
+    std::string name;
+    for (const char c : StrCat(list, ",")) {
+      is_quoted ^= c == '"';
+      if (c == ',' && !is_quoted) {
+        names_.emplace_back(Trimmed(name));
+        name.clear();
+      } else {
+        name += c;
+      }
+    }
+    if (is_quoted) names_.push_back(name);  // it will match nothing
+  }
+
+  bool empty() const { return names_.empty(); }
+
+  // Whether a name means the path, or a schema around it.
+  bool Covers(const NamePath& path) {
+    bool is_covered = false;
+    for (const std::string& name : names_) {
+      for (size_t length = 1; length <= path.size(); ++length) {
+        if (WrittenPath(name).Match(std::span(path).first(length)) == PathMatch::kNone) continue;
+        matched_.insert(name);
+        is_covered = true;
+      }
+    }
+    return is_covered;
+  }
+
+  absl::Status CheckAllMatched(const Ref& branch) const {
+    for (const std::string& name : names_) {
+      if (matched_.contains(name)) continue;
+      return absl::NotFoundError(StrCat(branch.Label(), " has changed nothing that is called '",
+                                        name, "'; see 'varve branch diff'"));
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  std::vector<std::string> names_;
+  std::set<std::string> matched_;
+};
+
+class Selector {
+ public:
+  Selector(const MergeSides* sides, const MergeSelection& selection)
+      : sides_(*sides), only_(selection.only), exclude_(selection.exclude) {}
+
+  absl::StatusOr<std::set<int64_t>> FindOthers(const ObjectChanges& objects) {
+    std::set<int64_t> others;
+    for (const auto& [id, object] : objects) {
+      VARVE_ASSIGN_OR_RETURN(const std::vector<NamePath> paths, PathsOf(id));
+      if (!IsChosen(paths)) others.insert(id);
+    }
+    // A chosen object needs its new schema, and one that stays as it is needs its old one.
+    for (const auto& [id, object] : objects) {
+      if (object.kind == "schema") continue;
+      const bool is_chosen = !others.contains(id);
+      VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> schemas,
+                             SchemasAround(is_chosen ? sides_.branch : sides_.fork, id));
+      for (const int64_t schema : schemas) {
+        if (!objects.contains(schema)) continue;
+        const Acts& acts = objects.at(schema).branch;
+        if (is_chosen && acts.contains(Act::kCreate)) others.erase(schema);
+        if (!is_chosen && acts.contains(Act::kDrop)) others.insert(schema);
+      }
+    }
+    return others;
+  }
+
+  // An option of an object follows that, unless its key is excluded.
+  absl::StatusOr<bool> IsChosen(const ChangedRelation& options, const Row& row) {
+    VARVE_ASSIGN_OR_RETURN(std::vector<NamePath> paths, PathsOf(options.OwnerOf(row).value_or(-1)));
+    paths.push_back({std::string(options.Text(row, "key"))});
+    return IsChosen(paths);
+  }
+
+  absl::Status CheckAllMatched() const {
+    VARVE_RETURN_IF_ERROR(only_.CheckAllMatched(*sides_.ref));
+    return exclude_.CheckAllMatched(*sides_.ref);
+  }
+
+  bool IsChosen(const std::vector<NamePath>& paths) {
+    bool is_listed = only_.empty();
+    bool is_excluded = false;
+    for (const NamePath& path : paths) {
+      is_listed |= only_.Covers(path);
+      is_excluded |= exclude_.Covers(path);
+    }
+    return is_listed && !is_excluded;
+  }
+
+ private:
+  absl::StatusOr<std::vector<NamePath>> PathsOf(int64_t object) const {
+    std::vector<NamePath> paths;
+    for (const ReadView* const view : {&sides_.fork, &sides_.branch}) {
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(*view, object));
+      if (!naming.has_value()) continue;
+      VARVE_ASSIGN_OR_RETURN(paths.emplace_back(), NamesOfNaming(*view, *naming));
+    }
+    return paths;
+  }
+
+  static absl::StatusOr<std::vector<int64_t>> SchemasAround(const ReadView& view, int64_t object) {
+    std::vector<int64_t> schemas;
+    for (;;) {
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(view, object));
+      if (!naming.has_value() || naming->schema < 0 ||
+          std::ranges::count(schemas, naming->schema) > 0) {
+        return schemas;
+      }
+      object = schemas.emplace_back(naming->schema);
+    }
+  }
+
+  const MergeSides& sides_;
+  NameList only_;
+  NameList exclude_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> ApplySelection(const MergeSides& sides,
+                                                        const MergeSelection& selection,
+                                                        BranchChanges* changes,
+                                                        ObjectChanges* objects) {
+  if (selection.empty()) return std::vector<std::string>();
+  Selector selector(&sides, selection);
+  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> others, selector.FindOthers(*objects));
+  std::set<std::string> names;
+  if (ChangedRelation* const options = changes->Find(kMetadata)) {
+    std::vector<ChangedVersion> chosen;
+    for (ChangedVersion& option : options->versions) {
+      VARVE_ASSIGN_OR_RETURN(const bool is_chosen, selector.IsChosen(*options, option.row()));
+      if (is_chosen) {
+        chosen.push_back(std::move(option));
+      } else {
+        names.emplace(options->Text(option.row(), "key"));
+      }
+    }
+    options->versions = std::move(chosen);
+  }
+  std::erase_if(changes->foreign, [&](const std::string& table) {
+    if (selector.IsChosen({NamePath{table}})) return false;
+    names.insert(table);
+    return true;
+  });
+  VARVE_RETURN_IF_ERROR(selector.CheckAllMatched());
+  VARVE_RETURN_IF_ERROR(LeaveOut(others, changes));
+  for (const int64_t id : others) {
+    if (!objects->at(id).branch.empty()) names.insert(objects->at(id).name);
+    objects->erase(id);
+  }
+  return std::vector(names.begin(), names.end());
+}
+
+}  // namespace varve
