@@ -201,6 +201,9 @@ class WorkerRowMerger : public RowMerger {
       job.set_has_whole_target(true);
       VARVE_ASSIGN_OR_RETURN(result, Ask(&asked));
     }
+    if (result.needs_files() && options.is_encrypted()) {
+      return absl::FailedPreconditionError("the server cannot write encrypted files");
+    }
     RowMergeResult rows{.rows_added = result.rows_added(),
                         .rows_deleted = result.rows_deleted(),
                         .conflict = ConflictOf(result, job)};

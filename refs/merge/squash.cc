@@ -115,6 +115,7 @@ absl::Status Squash(const MergeSides& sides, BranchChanges* changes) {
     if (relation.schema->end_column.has_value()) KeepLastVersions(&relation);
   }
   VARVE_RETURN_IF_ERROR(JoinSnapshots(changes));
+  for (auto& [table, drop] : changes->dropped_tables) drop = first;
   for (ChangedRelation& relation : changes->relations) {
     for (ChangedVersion& version : relation.versions) {
       for (const auto column : {relation.schema->begin_column, relation.schema->end_column}) {

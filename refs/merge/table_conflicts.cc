@@ -274,7 +274,8 @@ absl::StatusOr<std::set<std::string>> FindKeepableInlined(const MergeSides& side
   const auto add = [&](const VisitedRow& listing) -> absl::Status {
     const std::string_view name = listing.Text("table_name");
     const bool is_of_fork = sides.fork.relations().FindByName(name) != nullptr;
-    if (is_altered && (!is_of_fork || sides.main.relations().FindByName(name) == nullptr)) {
+    // Attached clients would not notice a table that a flush has dropped, and that is listed again.
+    if (is_of_fork ? sides.main.relations().FindByName(name) == nullptr : is_altered) {
       return absl::OkStatus();
     }
     if (is_squashed && !is_of_fork) {

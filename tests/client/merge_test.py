@@ -171,6 +171,19 @@ class ByEffectTest(MergeCase):
         self.varve("merge", "b")
         self.assertEqual(self.on("m", f'FROM n, "n@b" AT (VERSION => {self.head("m") - 1})'), [(1, 2)])
 
+    def test_inlined_rows_of_an_updated_branch_after_main_has_flushed_their_table(self):
+        self.diverge(ALTER, insert("t", 1100, 2))
+        self.varve("branch", "update", "b")
+        self.on("m", FLUSH + "CREATE TABLE later(i INT); SELECT count(i) FROM t")
+        self.varve("merge", "b")
+        self.assertEqual(self.on("m", "SELECT i FROM t WHERE i > 1000 ORDER BY i"), [(1100,), (1101,)])
+
+    def test_a_squash_of_a_delete_and_a_drop(self):
+        self.diverge("", DELETE + DROP)
+        self.varve("merge", "b", "--squash")
+        self.assertEqual([end for _, _, _, end in self.tables("m", 0)], [self.fork + 1, None])
+        self.varve("verify", "--files")
+
     def test_a_squash_shows_nothing_that_the_audit_has_removed(self):
         self.diverge(APPEND, OTHER_APPEND + ALTER + insert("t", 3000, 2) + "ALTER TABLE t DROP COLUMN a;"
                      "CREATE TABLE scratch AS FROM t; DROP TABLE scratch; DELETE FROM t WHERE i > 2000 AND i <> 3001;")

@@ -157,7 +157,8 @@ def unmerge(lake: Lake, rng: random.Random) -> None:
             report = list(map(json.loads, lake.varve("unmerge", name, "--format=json").splitlines()))
     except CommandError as error:
         is_real = merging.touched([merged, now]) & merging.touched([merged, before]) or merged.schemas != before.schemas
-        if (error.code in (9, 11) and is_real) or re.search(f"{UNREADABLE}|{admin_steps.INLINED_TOO_WIDE}", error.message):
+        is_limit = re.search(f"{UNREADABLE}|{admin_steps.INLINED_TOO_WIDE}", error.message)
+        if (error.code in (9, 11) and is_real) or is_limit:
             raise Refused(error.message) from error
         raise
     del lake.merges[name]
