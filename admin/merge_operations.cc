@@ -255,7 +255,7 @@ Exit code 1 of a dry run: there are conflicts.)"},
                           kDryRun,
                           {"rows_only", &kBoolean, "", "undo data changes and keep DDL"}},
            .role = Role::kWriter,
-           .access = Access::kWriteUnlessDryRun,
+           .access = Access::kWrite,  // a dry run stages a transaction too
            .columns = {{"object"}, {"kind"}, {"action"}, {"conflict"}},
            .run = RunUnmerge,
            .verdict = ConflictVerdict<kUnmergeConflictColumn>,

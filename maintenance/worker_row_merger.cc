@@ -122,7 +122,7 @@ class MergedRowsBuilder {
 
   std::optional<WrittenFile> DeletesOf(const proto::FoldOutput& output) {
     if (!output.has_deletes()) return std::nullopt;
-    return DeleteFileOf(output, Place(output.delete_name()));
+    return DeleteFileOf(output, Place(output.folder() + output.delete_name()));
   }
 
   RowMergeResult::FileEnds EndsOf(const proto::MergedInput& merged) {
@@ -137,7 +137,7 @@ class MergedRowsBuilder {
 
   void AddNewFiles(const proto::MergedInput& merged, const FilePartition& partition) {
     for (const proto::FoldOutput& output : merged.outputs()) {
-      WrittenFile data = DataFileOf(output, Place(output.data_name()), columns_);
+      WrittenFile data = DataFileOf(output, Place(output.folder() + output.data_name()), columns_);
       data.partition = partition;
       rows_.stored_rows += data.rows;
       rows_.stored_bytes += data.bytes;

@@ -138,13 +138,17 @@ class RowMerge {
     result_.set_needs_files(true);
     if (!job_.may_write()) return absl::OkStatus();
     proto::FoldJob fold;
-    fold.set_directory(job_.directory());
     *fold.mutable_copy_options() = job_.copy_options();
     const proto::FoldInput& input = *fold.add_inputs() = job_.inputs(merged->input()).rows();
     if (!input.has_file()) {
       return absl::FailedPreconditionError(
           StrCat("the added file ", input.path(), " cannot be copied"));
     }
+    // DuckDB compacts a partition only if all its files are in one folder.
+    const std::string directory = input.path().starts_with(job_.directory())
+                                      ? input.path().substr(0, input.path().rfind('/') + 1)
+                                      : job_.directory();
+    fold.set_directory(directory);
     const std::string versions = StrCat(
         "(SELECT pos AS _varve_pos, row_id AS ", kRowIdColumn, ", since AS ", kSnapshotColumn,
         ", until AS _varve_end FROM own WHERE input = ", merged->input(), ")");
@@ -154,6 +158,9 @@ class RowMerge {
       return absl::FailedPreconditionError(folded.rejected().begin()->second);
     }
     merged->mutable_outputs()->Swap(folded.mutable_outputs());
+    for (proto::FoldOutput& output : *merged->mutable_outputs()) {
+      output.set_folder(directory.substr(job_.directory().size()));
+    }
     return absl::OkStatus();
   }
 

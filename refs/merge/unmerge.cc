@@ -87,6 +87,8 @@ class Unmerge {
         later_, ReadListedChanges(now_, report_.last_snapshot + 1, now_.last_snapshot()));
     VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> objects, FindObjects());
     for (const int64_t id : objects) VARVE_RETURN_IF_ERROR(PlanObject(id));
+    // Drops come first, since they free the names of replaced objects.
+    std::ranges::stable_sort(steps_, {}, [](const Step& step) { return !step.drops; });
     std::ranges::stable_sort(report_.objects, {}, &UnmergeReport::Object::name);
     if (report_.has_conflicts() || steps_.empty()) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(Transaction trial, BeginTransaction(&main_));
@@ -199,9 +201,10 @@ class Unmerge {
       object.conflict = "its definition has changed since";
     } else if (has_later_rows) {
       VARVE_ASSIGN_OR_RETURN(const RowMergeResult rows, MergeRows(id, now_.last_snapshot(), true));
-      object.conflict = !rows.conflict.empty() || rows.is_unchanged()
-                            ? rows.conflict
-                            : "the merge has defined it, and its rows have changed since";
+      object.conflict =
+          !rows.conflict.empty() || rows.is_unchanged()
+              ? rows.conflict
+              : "the merge has created or altered it, and its rows have changed since";
     }
     if (object.action != kRevertAction) {
       steps_.push_back({.relation = naming->relation, .id = id, .drops = !before.exists()});

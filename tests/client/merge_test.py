@@ -178,6 +178,18 @@ class ByEffectTest(MergeCase):
         self.varve("merge", "b")
         self.assertEqual(self.on("m", "SELECT i FROM t WHERE i > 1000 ORDER BY i"), [(1100,), (1101,)])
 
+    def test_copied_files_stay_in_the_folder_of_their_partition(self):
+        base = "CREATE TABLE t(i INT, s TEXT); ALTER TABLE t SET PARTITIONED BY (s);"
+        rows = "INSERT INTO t SELECT range, 'p' FROM range({0}, {0} + 50);".format
+        self.assert_combines(rows(200), rows(100) + "UPDATE t SET i = -i WHERE i BETWEEN 110 AND 130;", base + rows(0))
+
+    def test_a_replaced_table_is_unmerged(self):
+        self.diverge("", "CREATE OR REPLACE TABLE u AS SELECT 1 AS i;")
+        self.varve("merge", "b")
+        self.assertIn("would be undone", self.varve("unmerge", "b", "--dry-run"))
+        self.varve("unmerge", "b")
+        self.assertEqual(self.on("m", "SELECT count(i) FROM u"), [(100,)])
+
     def test_a_squash_of_a_delete_and_a_drop(self):
         self.diverge("", DELETE + DROP)
         self.varve("merge", "b", "--squash")
