@@ -93,6 +93,12 @@ absl::Status InsertDeleteFile(int64_t table, int64_t id, int64_t data_file, cons
                      rows);
 }
 
+std::vector<ColumnSchema> InlinedDeleteColumns() {
+  return {{.name = "file_id", .type = TypeKind::kInt64},
+          {.name = "row_id", .type = TypeKind::kInt64},
+          {.name = "begin_snapshot", .type = TypeKind::kInt64}};
+}
+
 absl::Status InsertNextSnapshot(const NextSnapshot& snapshot, RowTransaction* rows) {
   const RelationRef snapshots = rows->directory()->FindById(kSnapshot);
   const Datum last_id = Datum::Int64(static_cast<int64_t>(rows->base().last_snapshot()));

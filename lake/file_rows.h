@@ -43,6 +43,8 @@ absl::Status InsertDataFile(int64_t table, int64_t id, const WrittenFile& file,
 absl::Status InsertDeleteFile(int64_t table, int64_t id, int64_t data_file, const WrittenFile& file,
                               RowTransaction* rows);
 
+std::vector<ColumnSchema> InlinedDeleteColumns();
+
 // Adds the snapshot after that of the transaction's base. `changes_made`, `author`, `message`: as
 // in ducklake_snapshot_changes; an empty author is NULL.
 struct NextSnapshot {

@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "lake/definitions.h"
+#include "lake/file_rows.h"
 #include "relations/ducklake_version.h"
 #include "relations/handle.h"
 
@@ -269,11 +270,8 @@ absl::StatusOr<RelationRef> RelationForInlinedDeletes(Transaction::State* state,
   if (RelationRef relation = state->rows.FindRelation(name); relation != nullptr) {
     return relation;
   }
-  VARVE_ASSIGN_OR_RETURN(
-      RelationSchema relation,
-      MakeDynamicRelation(
-          name, {SystemColumn("file_id"), SystemColumn("row_id"), SystemColumn("begin_snapshot")},
-          {}));
+  VARVE_ASSIGN_OR_RETURN(RelationSchema relation,
+                         MakeDynamicRelation(name, InlinedDeleteColumns(), {}));
   return state->rows.CreateRelation(std::move(relation));
 }
 

@@ -19,6 +19,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/changes_made_value.h"
 #include "catalog/recent_commits.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
@@ -516,7 +517,7 @@ absl::Status TransactionCommit::WriteSnapshot() {
   const std::string changes_made = footprint_.ChangesMade();
   VARVE_RETURN_IF_ERROR(
       Insert(kSnapshotChanges,
-             Row(std::array{id, Datum::Bytes(changes_made), TextOrNull(message_.author),
+             Row(std::array{id, ChangesMadeValue(changes_made), TextOrNull(message_.author),
                             TextOrNull(message_.message), TextOrNull(message_.extra_info)})));
   for (const int64_t table_id : state_.altered_tables) {
     if (!IsDropped(table_id)) {

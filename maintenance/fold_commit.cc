@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "catalog/snapshot_counters.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
 #include "lake/guard/guard_mode.h"
@@ -67,11 +67,7 @@ class FoldStaging {
     VARVE_RETURN_IF_ERROR(rows_.Delete(Relation(relation), {file.handle, file.begin}));
     const ScheduledPath path = fold_.directories.ToScheduled(file.path);
     const RelationRef queue = Relation(kFilesScheduledForDeletion);
-    const Row row =
-        RowWith(*queue, {{"data_file_id", Datum::Int64(file.id)},
-                         {"path", Datum::Bytes(path.path)},
-                         {"path_is_relative", Datum::Bool(path.is_relative)},
-                         {"schedule_start", Datum::Int64(absl::ToUnixMicros(absl::Now()))}});
+    const Row row = ScheduledRow(*queue, file.id, path);
     released_.NoteInsert(*queue, row.values());
     return rows_.Insert(queue, row.values());
   }

@@ -131,11 +131,11 @@ absl::Status MergeInputs::AddInlined(const ReadView& view, bool is_target,
   return absl::OkStatus();
 }
 
-absl::Status MergeInputs::AddTargetRows(const std::set<int64_t>& row_ids, proto::MergeJob* job) {
-  if (row_ids.empty()) return absl::OkStatus();
+absl::Status MergeInputs::AddTargetRows(absl::FunctionRef<bool(int64_t row_id)> is_chosen,
+                                        proto::MergeJob* job) {
   return AddInlined(
       *request_.target, /*is_target=*/true,
-      [&](const VisitedRow& row) { return row.is_live() && row_ids.contains(row.Key(0)); }, job);
+      [&](const VisitedRow& row) { return row.is_live() && is_chosen(row.Key(0)); }, job);
 }
 
 absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
@@ -188,21 +188,26 @@ absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
       other_files_.push_back(WithLiveDeletes(file));
     }
   }
-  return AddTargetRows(inlined_ids_, job);
+  if (inlined_ids_.empty()) return absl::OkStatus();
+  return AddTargetRows([&](int64_t id) { return inlined_ids_.contains(id); }, job);
 }
 
-absl::Status MergeInputs::AddRestOfTarget(std::set<int64_t> row_ids, proto::MergeJob* job) {
+absl::Status MergeInputs::AddRestOfTarget(const std::set<int64_t>& row_ids, proto::MergeJob* job) {
   assert(request_.target.has_value() && !row_ids.empty());
+  const bool may_be_any = job->has_spare_row_id();
+  const int64_t last_id = may_be_any ? request_.row_ids.first - 1 : *row_ids.rbegin();
   proto::MergeInput role;
   role.set_is_target(true);
   for (const TableFile& file : std::exchange(other_files_, {})) {
     VARVE_ASSIGN_OR_RETURN(const bool is_of_insert,
                            IsOfInsert(*request_.target, request_.table, file));
-    if (is_of_insert && file.row_id_start > *row_ids.rbegin()) continue;
+    if (is_of_insert && file.row_id_start > last_id) continue;
     VARVE_RETURN_IF_ERROR(AddFile(*request_.target, file, role, job));
   }
-  for (const int64_t id : inlined_ids_) row_ids.erase(id);
-  return AddTargetRows(row_ids, job);
+  const auto may_be_sought = [&](int64_t id) {
+    return (may_be_any ? id <= last_id : row_ids.contains(id)) && !inlined_ids_.contains(id);
+  };
+  return AddTargetRows(may_be_sought, job);
 }
 
 }  // namespace varve

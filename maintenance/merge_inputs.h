@@ -37,7 +37,7 @@ class MergeInputs {
   // Adds what the side has changed, and the same files and inlined rows of the target.
   absl::Status AddChanged(proto::MergeJob* job);
   // Adds what else of the target may have these rows. Requires: AddChanged has succeeded.
-  absl::Status AddRestOfTarget(std::set<int64_t> row_ids, proto::MergeJob* job);
+  absl::Status AddRestOfTarget(const std::set<int64_t>& row_ids, proto::MergeJob* job);
 
   const Input& at(int32_t input) const { return inputs_.at(input); }
   // The side's files that have only new rows and no deletes, and so need not be read.
@@ -52,7 +52,8 @@ class MergeInputs {
   absl::Status AddInlined(const ReadView& view, bool is_target,
                           absl::FunctionRef<bool(const VisitedRow&)> is_chosen,
                           proto::MergeJob* job);
-  absl::Status AddTargetRows(const std::set<int64_t>& row_ids, proto::MergeJob* job);
+  absl::Status AddTargetRows(absl::FunctionRef<bool(int64_t row_id)> is_chosen,
+                             proto::MergeJob* job);
 
   const RowMergeRequest& request_;
   const Download download_;

@@ -71,6 +71,22 @@ void DescribeEpochs(const RowMergeRequest& request, const ColumnHistories& colum
   }
 }
 
+absl::StatusOr<bool> WasSorted(const ReadView& view, int64_t table) {
+  return CommitView(view.state())
+      .AnyRow(CommitView::Side::kBefore, kSortInfo, {}, VersionSet::kBoth,
+              [&](const VisitedRow& order) { return order.Int("table_id") == table; });
+}
+
+// Requires: the request has a target.
+absl::Status AllowForExchangedIds(const RowMergeRequest& request, proto::MergeJob* job) {
+  VARVE_ASSIGN_OR_RETURN(const bool on_side, WasSorted(request.side, request.table));
+  VARVE_ASSIGN_OR_RETURN(const bool on_target, WasSorted(*request.target, request.table));
+  if (!on_side && !on_target) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const int64_t next, ReadNextRowId(request.side, request.table));
+  job->set_spare_row_id(next + request.row_ids.by);
+  return absl::OkStatus();
+}
+
 // Turns the worker's answer into RowMergeResult.
 class MergedRowsBuilder {
  public:
@@ -192,6 +208,16 @@ class WorkerRowMerger : public RowMerger {
     proto::MergeJob& job = *asked.mutable_merge();
     VARVE_RETURN_IF_ERROR(inputs.AddChanged(&job));
     VARVE_RETURN_IF_ERROR(Describe(request, options, inputs.directories(), &job));
+    // Statistics must hold for the types of both.
+    ColumnHistories of_both = columns;
+    if (request.target.has_value()) {
+      VARVE_ASSIGN_OR_RETURN(const auto of_target, ColumnsOfTable(*request.target, request.table));
+      DescribeColumns(of_target, request.target->last_snapshot(), job.mutable_target_columns());
+      for (const auto& [id, column] : of_target) {
+        if (column.was_retyped()) of_both[id] = column;
+      }
+      VARVE_RETURN_IF_ERROR(AllowForExchangedIds(request, &job));
+    }
     DescribeEpochs(request, columns, &job);
     if (!inputs.appended().empty()) job.set_skips_if_unchanged(false);
     VARVE_ASSIGN_OR_RETURN(proto::MergeResult result, Ask(&asked));
@@ -209,14 +235,7 @@ class WorkerRowMerger : public RowMerger {
                         .conflict = ConflictOf(result, job)};
     for (const TableFile& file : inputs.appended()) rows.rows_added += file.data.rows;
     if (!rows.conflict.empty()) return rows;
-    // Statistics must hold for the types of both.
-    ColumnHistories of_both = columns;
-    if (request.target.has_value()) {
-      VARVE_ASSIGN_OR_RETURN(const auto of_target, ColumnsOfTable(*request.target, request.table));
-      for (const auto& [id, column] : of_target) {
-        if (column.was_retyped()) of_both[id] = column;
-      }
-    }
+    rows.spare_row_ids_used = result.spare_row_ids_used();
     MergedRowsBuilder builder(&job, &inputs, &of_both, &rows);
     for (const proto::MergedInput& merged : result.inputs()) builder.Add(merged);
     for (const TableFile& file : inputs.appended()) builder.AddAppended(file);
@@ -275,10 +294,6 @@ class WorkerRowMerger : public RowMerger {
                                       ? policy.inlining_limit
                                       : std::max(policy.inlining_limit, kMostInlinedDeletes));
     job->mutable_copy_options()->insert(policy.copy_options.begin(), policy.copy_options.end());
-    if (request.target.has_value()) {
-      VARVE_ASSIGN_OR_RETURN(const auto columns, ColumnsOfTable(*request.target, request.table));
-      DescribeColumns(columns, request.target->last_snapshot(), job->mutable_target_columns());
-    }
     return absl::OkStatus();
   }
 

@@ -312,11 +312,7 @@ absl::Status ScheduleDiscardedFiles(Commit* commit, const std::vector<ScheduledP
   const RelationRef queue = commit->directory().FindById(kFilesScheduledForDeletion);
   auto number = static_cast<int64_t>(commit->csn() * kIdsPerDrop);
   for (const ScheduledPath& path : paths) {
-    Row row(queue->columns.num_columns());
-    row.Set(*queue->columns.Find("data_file_id"), Datum::Int64(kFirstDiscardedFileId + ++number));
-    row.SetBytes(*queue->columns.Find("path"), path.path);
-    row.Set(*queue->columns.Find("path_is_relative"), Datum::Bool(path.is_relative));
-    row.Set(*queue->columns.Find("schedule_start"), Datum::Int64(absl::ToUnixMicros(absl::Now())));
+    const Row row = ScheduledRow(*queue, kFirstDiscardedFileId + ++number, path);
     VARVE_RETURN_IF_ERROR(commit->Insert(queue, row.values()));
   }
   return absl::OkStatus();

@@ -154,8 +154,7 @@ std::array<std::pair<RelationRef, Row>, 2> EmptySnapshot(const RelationDirectory
   const NamedValue number{"snapshot_id", Datum::Int64(static_cast<int64_t>(id))};
   SetColumn(*snapshots, number, &previous);
   SetColumn(*snapshots, {"snapshot_time", Datum::Int64(micros)}, &previous);
-  return {{{snapshots, std::move(previous)},
-           {changes, RowWith(*changes, {number, {"changes_made", Datum::Bytes("")}})}}};
+  return {{{snapshots, std::move(previous)}, {changes, RowWith(*changes, {number})}}};
 }
 
 absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogState>& from,

@@ -27,6 +27,7 @@ class ConnectionAuthority : public sql::Authority {
   absl::StatusOr<Users> KnownUsers() const override;
   std::vector<sql::SystemSession> Sessions() const override;
   absl::StatusOr<bool> Signal(int32_t pid, sql::BackendSignal signal) const override;
+  std::vector<HealthCheck> Findings() const override { return service_.FindingsFor(login_); }
   std::vector<std::string> OtherDatabases() const override;
   absl::Status CreateDatabase(const std::string& name) const override;
   absl::Status DropDatabase(const std::string& name, bool force) const override;

@@ -14,7 +14,6 @@
 #include "catalog/catalog_set.h"
 #include "catalog/catalog_state.h"
 #include "catalog/upkeep/background_work.h"
-#include "lake/inspect/server_findings.h"
 #include "store/durable_file.h"
 #include "store/store_health.h"
 
@@ -110,6 +109,16 @@ ServerHealth HealthMonitor::health() const {
   return health_;
 }
 
+std::vector<HealthCheck> HealthMonitor::FindingsOn(const std::string& lake) {
+  {
+    const MutexLock lock(&mutex_);
+    if (const auto known = findings_.find(lake); known != findings_.end()) return known->second;
+  }
+  Look();  // the lake has just been opened
+  const MutexLock lock(&mutex_);
+  return findings_[lake];
+}
+
 std::optional<std::string> HealthMonitor::reason_to_reopen() const {
   const MutexLock lock(&mutex_);
   return reason_to_reopen_;
@@ -155,6 +164,7 @@ void HealthMonitor::CheckCatalog(const std::string& lake, const Catalog& catalog
 }
 
 void HealthMonitor::Look() {
+  const MutexLock one_at_a_time(&look_mutex_);
   const std::map<std::string, Catalogs> lakes = sources_.open_lakes();
   std::map<std::string, std::optional<SharedCatalog::Status>> replication;
   ServerHealth now;
@@ -169,10 +179,9 @@ void HealthMonitor::Look() {
   const MutexLock lock(&mutex_);
   for (const auto& [lake, damage] : damage_) now.lakes[lake][Fault::kCorruption] = damage.cause;
   for (const auto& [lake, faults] : now.lakes) LogChanges(lake, health_.lakes[lake], faults);
-  for (const auto& [lake, catalogs] : lakes) {
-    for (const auto& catalog : catalogs) {
-      catalog->listener<ServerFindings>().Set(FindingsOf(now.lakes[lake], replication[lake]));
-    }
+  findings_.clear();
+  for (const auto& [lake, status] : replication) {
+    findings_[lake] = FindingsOf(now.lakes[lake], status);
   }
   health_ = std::move(now);
 }

@@ -19,6 +19,7 @@
 #include "absl/time/time.h"
 #include "base/mutex.h"
 #include "catalog/catalog.h"
+#include "lake/inspect/health.h"
 #include "replication/periodic_task.h"
 #include "replication/shared_catalog.h"
 #include "server/faults.h"
@@ -42,6 +43,8 @@ class HealthMonitor {
                     const absl::Status& error);
 
   ServerHealth health() const;
+  // The same for one open lake, as varve.health, doctor and the page list it.
+  std::vector<HealthCheck> FindingsOn(const std::string& lake);
   // Why the catalogs should be opened again, which would clear a fault; nullopt: they should not.
   std::optional<std::string> reason_to_reopen() const;
 
@@ -61,9 +64,11 @@ class HealthMonitor {
   const Sources sources_;
   const absl::Time started_ = SteadyNow();
 
+  Mutex look_mutex_ ABSL_ACQUIRED_BEFORE(mutex_);
   mutable Mutex mutex_;
   ServerHealth health_ ABSL_GUARDED_BY(mutex_);
-  std::map<std::string, Damage> damage_ ABSL_GUARDED_BY(mutex_);  // by lake
+  std::map<std::string, std::vector<HealthCheck>> findings_ ABSL_GUARDED_BY(mutex_);  // by lake
+  std::map<std::string, Damage> damage_ ABSL_GUARDED_BY(mutex_);                      // by lake
   std::optional<std::string> reason_to_reopen_ ABSL_GUARDED_BY(mutex_);
 
   PeriodicTask looks_;

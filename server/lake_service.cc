@@ -131,9 +131,17 @@ bool LakeService::is_follower() const {
   return shared_ != nullptr && !shared_->of_public().is_last_writer();
 }
 
+std::string LakeService::LakeOf(const LoginRequest& request) const {
+  return std::string(only_ != nullptr ? kOnlyLake : DatabaseName::Split(request.database).lake);
+}
+
+std::vector<HealthCheck> LakeService::FindingsFor(const LoginRequest& request) const {
+  return monitor_->FindingsOn(LakeOf(request));
+}
+
 void LakeService::NoteFailure(const LoginRequest& request, const absl::Status& error) {
   if (!IsRowStoreDamage(error)) return;
-  const std::string name(only_ != nullptr ? kOnlyLake : DatabaseName::Split(request.database).lake);
+  const std::string name = LakeOf(request);
   std::vector<std::string> paths;
   for (const auto& [schema, catalog] :
        OpenCatalogs([&](const std::string&lake, std::string_view) { return lake == name; })) {

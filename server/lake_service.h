@@ -110,6 +110,8 @@ class LakeService : public Service {
   void Resign();
   // With --lakes, the users' catalog counts as a lake named admin::kUsersFolder.
   ServerHealth health() const { return monitor_->health(); }
+  // Of the lake that a connection is to.
+  std::vector<HealthCheck> FindingsFor(const LoginRequest& request) const;
 
   // --- CREATE DATABASE and DROP DATABASE (lake_statements.cc); the caller checks the rights ---
   // 0A000 with a single catalog.
@@ -150,6 +152,7 @@ class LakeService : public Service {
   absl::StatusOr<std::shared_ptr<sql::Database>> OpenDatabase(const std::string& path);
   absl::Status OpenStore();
   void StartHealthMonitor();
+  std::string LakeOf(const LoginRequest& request) const;
   // Of the set that has the users, and of these. Requires: there is a store.
   SharedCatalog::Status ReplicationStatus(const SharedCatalogSet::Sets& lakes) const;
   // By the names of their lakes.

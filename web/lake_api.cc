@@ -17,7 +17,6 @@
 #include "lake/inspect/dropped_objects.h"
 #include "lake/inspect/health.h"
 #include "lake/inspect/listing.h"
-#include "lake/inspect/server_findings.h"
 #include "lake/inspect/stored_bytes.h"
 #include "lake/inspect/table_history.h"
 #include "lake/inspect/tier_stats.h"
@@ -450,7 +449,7 @@ Json JsonOfChecks(const std::vector<HealthCheck>& checks) {
 
 JsonAnswer HealthAnswer(const LakeVisit& visit, const HttpRequest& request) {
   const Catalog& catalog = *visit.lake->catalog;
-  std::vector<HealthCheck> checks = MainOf(catalog).listener<ServerFindings>().Get();
+  std::vector<HealthCheck> checks = visit.service->FindingsFor(visit.login);
   if (const std::optional<std::string> scope = request.Parameter("scope")) {
     if (*scope != "server") return absl::InvalidArgumentError("scope must be 'server'");
     return JsonOfChecks(checks);

@@ -2,15 +2,27 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/upkeep/ref_files.h"
 #include "store/version_cursor.h"
 
 namespace varve {
+
+Row ScheduledRow(const RelationSchema& queue, int64_t file_id, const ScheduledPath& path) {
+  assert(queue.id == kFilesScheduledForDeletion);
+  Row row(queue.columns.num_columns());
+  row.Set(*queue.columns.Find("data_file_id"), Datum::Int64(file_id));
+  row.SetBytes(*queue.columns.Find("path"), path.path);
+  row.Set(*queue.columns.Find("path_is_relative"), Datum::Bool(path.is_relative));
+  row.Set(*queue.columns.Find("schedule_start"), Datum::Int64(absl::ToUnixMicros(absl::Now())));
+  return row;
+}
 
 std::vector<FileHolder> FindHolders(const CatalogState& state, const ViewRegistry& views,
                                     absl::Time now) {

@@ -56,6 +56,9 @@ struct QueuedFile {
   FileHold hold = FileHold::kNone;
 };
 
+// The row of ducklake_files_scheduled_for_deletion that schedules a file now.
+Row ScheduledRow(const RelationSchema& queue, int64_t file_id, const ScheduledPath& path);
+
 // The stored rows that have a path, in key order. Their holds are not decided yet.
 absl::StatusOr<std::vector<QueuedFile>> ReadDeletionQueue(const CatalogState& state,
                                                           const TableDirectories& directories);

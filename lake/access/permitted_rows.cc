@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/changes_made_value.h"
 #include "lake/access/object_rights_cache.h"
 #include "lake/access/row_delta.h"
 #include "lake/protect/keeper_rows.h"
@@ -116,8 +117,7 @@ class RowPolicy {
     for (size_t column = 0; column < row.size(); ++column) {
       if (Masks(column)) row[column] = Datum();
     }
-    // Clients join the lists with commas, so an empty one must stay NULL.
-    if (!changes_.text.empty()) made = Datum::Bytes(changes_.text);
+    made = ChangesMadeValue(changes_.text);
   }
 
   RelationRef relation_;

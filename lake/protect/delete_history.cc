@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "absl/time/clock.h"
 #include "base/status.h"
 #include "catalog/commit_view.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/file_paths.h"
 #include "lake/definitions.h"
 #include "lake/protect/erased_rows.h"
@@ -177,12 +177,7 @@ class DeleteHistory {
         table_, TextOf(*files_, file.values, "path"), IsRelative(*files_, file.values));
     if (!whole.has_value()) return absl::OkStatus();
     const ScheduledPath path = directories_->ToScheduled(*whole);
-    const Row row =
-        RowWith(*queue_, {{"data_file_id", Datum::Int64(file.id)},
-                          {"path", Datum::Bytes(path.path)},
-                          {"path_is_relative", Datum::Bool(path.is_relative)},
-                          {"schedule_start", Datum::Int64(absl::ToUnixMicros(absl::Now()))}});
-    return rows_.Insert(queue_, row.values());
+    return rows_.Insert(queue_, ScheduledRow(*queue_, file.id, path).values());
   }
 
   RowTransaction& rows_;

@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "catalog/audit.h"
 #include "catalog/changes_made.h"
+#include "catalog/changes_made_value.h"
 #include "catalog/commit_queue.h"
 #include "catalog/footprint.h"
 #include "catalog/name_index.h"
@@ -337,7 +338,7 @@ absl::Status Retraction::AddSnapshot(const ReadView& view, Commit* commit) {
   report_.snapshot = view.last_snapshot() + 1;
 
   const RelationRef changes = view.relations().FindById(kSnapshotChanges);
-  const Row said(std::array{Datum::Int64(last_id + 1), Datum::Bytes(changes_made), Datum(),
+  const Row said(std::array{Datum::Int64(last_id + 1), ChangesMadeValue(changes_made), Datum(),
                             Datum::Bytes(Message())});
   return commit->Insert(changes, PaddedRow(*changes, said).values());
 }

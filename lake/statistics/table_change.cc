@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -27,7 +28,7 @@ class TableChangeReader {
     VARVE_RETURN_IF_ERROR(FindTables());
     if (tables_.empty()) return std::move(tables_);
     VARVE_RETURN_IF_ERROR(ReadFiles());
-    FindRewrites();
+    VARVE_RETURN_IF_ERROR(FindRewrites());
     VARVE_RETURN_IF_ERROR(ReadFileStatistics());
     for (const RelationRef& relation : commit_.ChangedRelations()) {
       if (IsInlinedRowsRelation(*relation)) VARVE_RETURN_IF_ERROR(ReadInlinedRows(*relation));
@@ -133,12 +134,36 @@ class TableChangeReader {
                                  });
   }
 
-  void FindRewrites() {
+  absl::Status FindRewrites() {
     std::map<int64_t, std::vector<DataFileFacts*>> by_table;
     for (auto& [key, file] : files_) {
       if (file.after.has_value()) by_table[key.first].push_back(&*file.after);
     }
-    for (const auto& [table, files] : by_table) InheritSchemasOfRewrites(files);
+    for (auto& [table, files] : by_table) {
+      VARVE_ASSIGN_OR_RETURN(std::vector<DataFileFacts> ended, EndedEarlier(table, files));
+      for (DataFileFacts& file : ended) files.push_back(&file);
+      InheritSchemasOfRewrites(files);
+    }
+    return absl::OkStatus();
+  }
+
+  // A compaction adds files that begin in the past, where a census may take them for rewrites.
+  absl::StatusOr<std::vector<DataFileFacts>> EndedEarlier(
+      int64_t table, std::span<DataFileFacts* const> changed) const {
+    std::vector<DataFileFacts> ended;
+    const auto was_retyped = [](const auto& column) { return column.second.was_retyped(); };
+    const auto is_new = [&](const DataFileFacts* file) { return IsNew(file->interval.begin); };
+    if (std::ranges::none_of(tables_.at(table).columns, was_retyped) ||
+        std::ranges::all_of(changed, is_new)) {
+      return ended;
+    }
+    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(Side::kAfter, kDataFile, {table}, VersionSet::kBoth,
+                                             [&](const VisitedRow& file) {
+                                               if (!file.is_live() && !IsNew(file.end()))
+                                                 ended.push_back(DataFileFacts::Of(file));
+                                               return absl::OkStatus();
+                                             }));
+    return ended;
   }
 
   absl::Status ReadFileStatistics() {

@@ -137,18 +137,54 @@ absl::Status RowComparison::LocateInTarget() {
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(
       "CREATE TABLE revived AS SELECT DISTINCT row_id FROM versions ANTI JOIN ended USING (row_id) "
       "WHERE row_id < first_id(); "
-      "CREATE TABLE sought AS SELECT row_id FROM ended UNION ALL FROM revived"));
+      "CREATE TABLE sought AS SELECT row_id FROM ended UNION ALL FROM revived; "
+      "CREATE TABLE new_ids (row_id BIGINT, id BIGINT)"));
+  const bool needs_all = job_.has_spare_row_id() && job_.has_whole_target();
   for (int32_t i = 0; i < job_.inputs_size(); ++i) {
     if (job_.inputs(i).is_target()) {
-      VARVE_RETURN_IF_ERROR(LoadPlaces(i, "_varve_id IN (FROM sought)"));
+      VARVE_RETURN_IF_ERROR(LoadPlaces(i, needs_all ? "true" : "_varve_id IN (FROM sought)"));
     }
   }
   VARVE_RETURN_IF_ERROR(
       duckdb_->Execute("CREATE TABLE live AS FROM places ANTI JOIN spans USING (input, pos)"));
-  return values_.AddEqualPairs(
+  VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
       "SELECT row_id, ended.input AS a_input, ended.pos AS a_pos, live.input, live.pos "
       "FROM ended JOIN live USING (row_id)",
-      job_.target_columns(), "located");
+      job_.target_columns(), "located"));
+  return needs_all ? LocateByValues() : absl::OkStatus();
+}
+
+// Equal rows are interchangeable. `new_ids` gets the target's id for each row that is found so, and
+// a spare one for each new row whose id a different row of the target has.
+absl::Status RowComparison::LocateByValues() {
+  VARVE_RETURN_IF_ERROR(
+      duckdb_->Execute("CREATE TABLE strays AS FROM ended ANTI JOIN located USING (row_id) "
+                       "ANTI JOIN taken_back USING (row_id); "
+                       "CREATE TABLE unclaimed AS FROM live ANTI JOIN located USING (input, pos) "
+                       "WHERE EXISTS (FROM strays)"));
+  VARVE_RETURN_IF_ERROR(
+      values_.Digest("SELECT input, pos FROM strays UNION ALL SELECT input, pos FROM unclaimed",
+                     job_.target_columns()));
+  const auto numbered = [](std::string_view rows) {
+    return StrCat("(SELECT *, row_number() OVER (PARTITION BY digest ORDER BY row_id) AS n FROM ",
+                  rows, " JOIN digests USING (input, pos))");
+  };
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
+      "CREATE TABLE found AS SELECT a.row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos, "
+      "z.row_id AS id FROM ",
+      numbered("strays"), " a JOIN ", numbered("unclaimed"),
+      " z USING (digest, n); INSERT INTO located SELECT * EXCLUDE (id) FROM found; "
+      "INSERT INTO new_ids SELECT row_id, id FROM found; CREATE TABLE duplicates",
+      kPairColumns)));
+  VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
+      "SELECT row_id, v.input AS a_input, v.pos AS a_pos, live.input, live.pos "
+      "FROM revived JOIN versions v USING (row_id) JOIN live USING (row_id)",
+      job_.target_columns(), "duplicates"));
+  return duckdb_->Execute(StrCat(
+      "INSERT INTO new_ids SELECT row_id, ", job_.spare_row_id(),
+      " - 1 + row_number() OVER (ORDER BY row_id) FROM revived SEMI JOIN live USING (row_id) "
+      "ANTI JOIN duplicates USING (row_id); "
+      "DELETE FROM revived WHERE row_id IN (SELECT row_id FROM new_ids)"));
 }
 
 // A change that was taken back keeps its history only if the target has the row, which is copied.
@@ -157,9 +193,11 @@ absl::Status RowComparison::Renumber() {
   return duckdb_->Execute(StrCat(
       "CREATE TABLE forgotten AS SELECT row_id FROM taken_back",
       job_.may_write() ? " ANTI JOIN located USING (row_id)" : "",
-      "; CREATE TABLE own AS SELECT input, pos, if(v.row_id < first_id(), v.row_id, v.row_id + ",
-      job_.row_id_shift(), ") AS row_id, b", by, " AS since, nullif(e, never())", by,
-      " AS until FROM versions v ANTI JOIN forgotten USING (row_id) WHERE b > base(); "
+      "; CREATE TABLE own AS SELECT input, pos, id IS NOT NULL AS has_new_id, "
+      "coalesce(id, if(v.row_id < first_id(), v.row_id, v.row_id + ",
+      job_.row_id_shift(), ")) AS row_id, b", by, " AS since, nullif(e, never())", by,
+      " AS until FROM versions v LEFT JOIN new_ids USING (row_id) "
+      "ANTI JOIN forgotten USING (row_id) WHERE b > base(); "
       "CREATE TABLE cuts AS SELECT DISTINCT ON (row_id) located.input, located.pos, e",
       by,
       " AS snapshot FROM located JOIN ended USING (row_id) ANTI JOIN forgotten USING (row_id)"));
@@ -196,6 +234,10 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
   result->set_conflicting_row_id(conflicts[1]);
   if (result->conflicts() > 0) return false;
   VARVE_RETURN_IF_ERROR(Renumber());
+  VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> spares,
+                         QueryNumbers(duckdb_, StrCat("SELECT count(*) FROM new_ids WHERE id >= ",
+                                                      job_.spare_row_id())));
+  result->set_spare_row_ids_used(spares[0]);
   return true;
 }
 

@@ -1,6 +1,7 @@
 // What one side of a merge has made of a table's rows, and where the target has the rows that it
 // ends (docs/decisions/0034-merge.md). Rows are followed by their ids. One that moves to another
-// file with the same values has not changed.
+// file with the same values has not changed. DuckDB's merge of a sorted table makes rows exchange
+// their ids; they are then followed by their values.
 //
 // Thread-safety: as the connection. Ownership: borrows all, and keeps tables in the connection.
 #pragma once
@@ -24,9 +25,9 @@ class RowComparison {
 
   // Fills in the counts, `unlocated` and `conflicts`. If the changes are to be written, returns
   // true and leaves these tables, with the target's numbers:
-  //   own (input, pos, row_id, since, until)    the versions that the side adds; NULL: no end
-  //   cuts (input, pos, snapshot)               the rows of the target that end
-  //   spans                                     see LoadDeleteSpans
+  //   own (input, pos, has_new_id, row_id, since, until)  the versions that the side adds
+  //   cuts (input, pos, snapshot)                         the rows of the target that end
+  //   spans                                               see LoadDeleteSpans
   absl::StatusOr<bool> Run(proto::MergeResult* result);
 
   // Null: the file is not there.
@@ -39,6 +40,7 @@ class RowComparison {
   absl::Status FindStoredVersions();
   absl::Status JoinEqualVersions();
   absl::Status LocateInTarget();
+  absl::Status LocateByValues();
   absl::Status Renumber();
 
   DuckDbConnection* const duckdb_;

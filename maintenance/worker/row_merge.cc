@@ -123,7 +123,9 @@ class RowMerge {
         Collect("SELECT DISTINCT since FROM " + own, merged->mutable_insert_snapshots()));
     VARVE_RETURN_IF_ERROR(
         Collect("SELECT DISTINCT snapshot FROM " + ends, merged->mutable_delete_snapshots()));
-    if (!job_.inputs(merged->input()).may_keep()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const std::string renumbered,
+                           QueryText(duckdb_, StrCat("SELECT 1 FROM ", own, " WHERE has_new_id")));
+    if (!job_.inputs(merged->input()).may_keep() || !renumbered.empty()) return absl::OkStatus();
     if (IsInlined(*merged)) {
       merged->set_is_kept(true);
       return ListEnds(StrCat("(SELECT pos, coalesce(until, 0) AS snapshot FROM ", own, ")"),

@@ -61,21 +61,15 @@ absl::StatusOr<std::string> TextOfValue(const proto::FoldColumn& column, const P
 
 }  // namespace
 
-absl::Status RowValues::AddEqualPairs(const std::string& pairs, const FoldColumns& columns,
-                                      std::string_view into) const {
-  VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
-      "CREATE OR REPLACE TABLE pairs AS SELECT p.*, a.path = b.path AND a_pos = pos AS is_same "
-      "FROM (",
-      pairs,
-      ") p JOIN sources a ON a.input = p.a_input JOIN sources b ON b.input = p.input; "
-      "CREATE OR REPLACE TABLE wanted AS SELECT input, pos FROM pairs WHERE NOT is_same "
-      "UNION SELECT a_input, a_pos FROM pairs WHERE NOT is_same; "
-      "CREATE OR REPLACE TABLE digests (input BIGINT, pos BIGINT, digest UHUGEINT)")));
+absl::Status RowValues::Digest(const std::string& rows, const FoldColumns& columns) const {
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      StrCat("CREATE OR REPLACE TABLE wanted AS ", rows,
+             "; CREATE OR REPLACE TABLE digests (input BIGINT, pos BIGINT, digest UHUGEINT)")));
   VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> inputs,
                          QueryNumbers(duckdb_, "SELECT DISTINCT input FROM wanted"));
   for (const int64_t input : inputs) {
     const auto layout = layouts_.find(static_cast<int32_t>(input));
-    if (layout == layouts_.end()) continue;  // its rows equal no others
+    if (layout == layouts_.end()) continue;
     VARVE_ASSIGN_OR_RETURN(const std::string text,
                            TextOfFields(columns, layout->second.columns, ""));
     VARVE_RETURN_IF_ERROR(duckdb_->Execute(
@@ -83,6 +77,19 @@ absl::Status RowValues::AddEqualPairs(const std::string& pairs, const FoldColumn
                ") FROM ", ReadParquet({job_.inputs(layout->first).rows().file()}),
                " WHERE file_row_number IN (SELECT pos FROM wanted WHERE input = ", input, ")")));
   }
+  return absl::OkStatus();
+}
+
+absl::Status RowValues::AddEqualPairs(const std::string& pairs, const FoldColumns& columns,
+                                      std::string_view into) const {
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
+      "CREATE OR REPLACE TABLE pairs AS SELECT p.*, a.path = b.path AND a_pos = pos AS is_same "
+      "FROM (",
+      pairs, ") p JOIN sources a ON a.input = p.a_input JOIN sources b ON b.input = p.input")));
+  VARVE_RETURN_IF_ERROR(
+      Digest("SELECT input, pos FROM pairs WHERE NOT is_same "
+             "UNION SELECT a_input, a_pos FROM pairs WHERE NOT is_same",
+             columns));
   return duckdb_->Execute(StrCat("INSERT INTO ", into,
                                  " SELECT row_id, a_input, a_pos, p.input, p.pos FROM pairs p "
                                  "LEFT JOIN digests a ON a.input = a_input AND a.pos = a_pos "

@@ -28,6 +28,10 @@ class RowValues {
   absl::Status AddEqualPairs(const std::string& pairs, const FoldColumns& columns,
                              std::string_view into) const;
 
+  // Makes the table digests (input, pos, digest) for the rows of a query for (input, pos). Rows of
+  // files that are not there get none.
+  absl::Status Digest(const std::string& rows, const FoldColumns& columns) const;
+
  private:
   DuckDbConnection* const duckdb_;
   const proto::MergeJob& job_;

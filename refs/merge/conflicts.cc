@@ -124,10 +124,12 @@ class ConflictFinder {
           RowReader::Open(sides_.main, sides_.main.relations().FindById(of.relation),
                           ScanOptions()));
       while (rows.valid()) {
+        const Naming naming = NamingOf(of.relation, rows.Copy());
         if (rows.begin() > sides_.fork.last_snapshot()) {
-          const Naming naming = NamingOf(of.relation, rows.Copy());
           taken_.insert(NameKeyOf(naming));
           filled_schemas_.insert(naming.schema);
+        } else if (!objects_.contains(naming.id)) {
+          kept_.insert(NameKeyOf(naming));
         }
         VARVE_RETURN_IF_ERROR(rows.Next());
       }
@@ -135,10 +137,14 @@ class ConflictFinder {
     return absl::OkStatus();
   }
 
+  bool IsInUse(const Naming& naming) const {
+    return taken_.contains(NameKeyOf(naming)) || kept_.contains(NameKeyOf(naming));
+  }
+
   // A name that the branch has given up again becomes NAME@BRANCH in the snapshots that have it.
   bool GiveWay(Naming* naming) const {
     if (naming->is_live || naming->relation == kSchema || !IsOfFork(naming->schema) ||
-        !taken_.contains(NameKeyOf(*naming))) {
+        !IsInUse(*naming)) {
       return false;
     }
     StrAppend(&naming->name, "@", sides_.ref->name);
@@ -147,9 +153,11 @@ class ConflictFinder {
 
   absl::Status CheckName(const Naming& naming) {
     if (!IsOfFork(naming.schema)) return absl::OkStatus();
-    if (taken_.contains(NameKeyOf(naming))) {
+    if (IsInUse(naming)) {
       VARVE_ASSIGN_OR_RETURN(const std::string path, PathOfNaming(sides_.branch, naming));
-      objects_[naming.id].Refuse(StrCat("main has taken the name ", path));
+      objects_[naming.id].Refuse(taken_.contains(NameKeyOf(naming))
+                                     ? StrCat("main has taken the name ", path)
+                                     : StrCat("an object that is left out keeps the name ", path));
     }
     VARVE_ASSIGN_OR_RETURN(const bool is_gone, HasMainDropped(sides_, naming.schema));
     if (is_gone) objects_[naming.id].Refuse("main has dropped its schema");
@@ -163,6 +171,7 @@ class ConflictFinder {
   bool has_names_ = false;
   std::set<NameKey> taken_;
   std::set<int64_t> filled_schemas_;
+  std::set<NameKey> kept_;  // of the older ones that the merge does not change
 };
 
 absl::StatusOr<BranchChange> CompareOption(const MergeSides& sides, const ChangedRelation& options,
@@ -200,6 +209,27 @@ absl::Status FindConflicts(const MergeSides& sides, const Shifts& shifts,
   for (const ChangedRelation& relation : changes->relations) {
     VARVE_RETURN_IF_ERROR(finder.CompareRows(relation, main));
   }
+  return absl::OkStatus();
+}
+
+absl::Status RemoveAgreedOptions(const MergeSides& sides, BranchChanges* changes) {
+  ChangedRelation* const options = changes->Find(kMetadata);
+  if (options == nullptr) return absl::OkStatus();
+  std::vector<ChangedVersion> others;
+  for (ChangedVersion& version : options->versions) {
+    const Row& row = version.row();
+    bool is_shared = true;
+    if (const std::optional<int64_t> scope = options->OwnerOf(row)) {
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> at_fork, LastNaming(sides.fork, *scope));
+      is_shared = at_fork.has_value();
+    }
+    VARVE_ASSIGN_OR_RETURN(const auto ours, LastVersionLike(sides.branch, *options->schema, row));
+    VARVE_ASSIGN_OR_RETURN(const auto theirs, LastVersionLike(sides.main, *options->schema, row));
+    if (!is_shared || !ours.has_value() || !theirs.has_value() || ours->values != theirs->values) {
+      others.push_back(std::move(version));
+    }
+  }
+  options->versions = std::move(others);
   return absl::OkStatus();
 }
 

@@ -20,6 +20,8 @@ absl::Status FindConflicts(const MergeSides& sides, const Shifts& shifts,
                            const RowTransaction& main, BranchChanges* changes,
                            ObjectChanges* objects);
 
+// Leaves out the options that main has with the same value.
+absl::Status RemoveAgreedOptions(const MergeSides& sides, BranchChanges* changes);
 // The options that the branch has set, with their conflicts.
 absl::StatusOr<std::vector<BranchChange>> CompareOptions(const MergeSides& sides,
                                                          const BranchChanges& changes);

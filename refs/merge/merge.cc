@@ -15,6 +15,7 @@
 #include "refs/lifecycle.h"
 #include "refs/merge/merge_commit.h"
 #include "refs/merge/merge_plan.h"
+#include "refs/merge/unmerge.h"
 #include "refs/open_refs.h"
 
 namespace varve {
@@ -167,6 +168,18 @@ absl::StatusOr<MergeReport> FindEarlierMerge(Catalog* main, const MergeRequest& 
     return absl::FailedPreconditionError(StrCat("branch '", request.branch,
                                                 "' was merged with its head at snapshot ", head,
                                                 ", not the expected ", *request.expected_head));
+  }
+  if (last.first_snapshot.has_value() && last.last_snapshot.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(
+        const bool is_undone,
+        WasMergeUndone(view, request.branch, *last.first_snapshot, *last.last_snapshot));
+    if (is_undone) {
+      return absl::FailedPreconditionError(
+          StrCat("branch '", request.branch,
+                 "' was merged, and the merge was undone; to get its "
+                 "rows back, run 'varve restore' with --to=",
+                 *last.last_snapshot));
+    }
   }
   return MergeReport{.head = head,
                      .first_snapshot = last.first_snapshot.value_or(1),

@@ -33,6 +33,7 @@ class MergePlanner {
     VARVE_RETURN_IF_ERROR(CountChangedRows(sides_, changes_, &objects_));
     VARVE_ASSIGN_OR_RETURN(plan_.report.discarded,
                            ApplySelection(sides_, request_.selection, &changes_, &objects_));
+    VARVE_RETURN_IF_ERROR(RemoveAgreedOptions(sides_, &changes_));
     VARVE_ASSIGN_OR_RETURN(transient_, FindTransientObjects(sides_, objects_));
     if (request_.squash) {
       VARVE_RETURN_IF_ERROR(Forget(transient_));

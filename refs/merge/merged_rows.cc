@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "lake/definitions.h"
 #include "lake/table_statistics.h"
 #include "relations/inlined_names.h"
@@ -89,12 +89,8 @@ class MergedRowStaging {
         table_, TextOf(*files, file.row, "path"), IsRelative(*files, file.row));
     const ScheduledPath path = directories_.ToScheduled(whole.value_or(""));
     const RelationRef queue = Relation(kFilesScheduledForDeletion);
-    const Row row =
-        RowWith(*queue, {{"data_file_id", ColumnOf(*files, file.row, "delete_file_id")},
-                         {"path", Datum::Bytes(path.path)},
-                         {"path_is_relative", Datum::Bool(path.is_relative)},
-                         {"schedule_start", Datum::Int64(absl::ToUnixMicros(absl::Now()))}});
-    return target_.Insert(queue, row.values());
+    const int64_t id = IdOf(*files, file.row, "delete_file_id").value_or(0);
+    return target_.Insert(queue, ScheduledRow(*queue, id, path).values());
   }
 
   absl::Status InlineDeletes(int64_t file, const RowMergeResult::FileEnds& ends) {
@@ -102,11 +98,7 @@ class MergedRowStaging {
     const std::string name = InlinedDeleteName(table_);
     RelationRef relation = target_.FindRelation(name);
     if (relation == nullptr) {
-      std::vector<ColumnSchema> columns;
-      for (const char* const column : {"file_id", "row_id", "begin_snapshot"}) {
-        columns.push_back({.name = column, .type = TypeKind::kInt64});
-      }
-      VARVE_ASSIGN_OR_RETURN(relation, target_.CreateRelation(name, std::move(columns), {}));
+      VARVE_ASSIGN_OR_RETURN(relation, target_.CreateRelation(name, InlinedDeleteColumns(), {}));
     }
     for (const auto& [position, snapshot] : ends.inlined) {
       const Row row = RowWith(*relation, {{"file_id", Datum::Int64(file)},
@@ -149,6 +141,9 @@ class MergedRowStaging {
     };
     add("record_count", merged.stored_rows);
     add("file_size_bytes", merged.stored_bytes);
+    const int64_t next_row_id = IdOf(*stats, after->row, "next_row_id").value_or(0);
+    SetColumn(*stats, {"next_row_id", Datum::Int64(next_row_id + merged.spare_row_ids_used)},
+              &after->row);
     return target_.Update(stats, {.handle = after->handle}, after->row.values());
   }
 

@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/changes_made_value.h"
 #include "catalog/commit_view.h"
 #include "lake/definitions.h"
 #include "refs/merge/ended_files.h"
@@ -135,6 +136,10 @@ class Stager {
     if (version.before.has_value()) return main_.Update(target, version.name(), row.values());
     switch (target->id) {
       case kSnapshot: row.Set(*target->columns.Find("snapshot_time"), Datum::Int64(++time_)); break;
+      case kSnapshotChanges:
+        SetColumn(*target, {"changes_made", ChangesMadeValue(TextOf(*target, row, "changes_made"))},
+                  &row);
+        break;
       case kInlinedDataTables: return List(row);
       case kFilesScheduledForDeletion:
         if (IsOwnGarbage(relation, version, shifts_) ||

@@ -38,12 +38,21 @@ struct ListedChanges {
   std::set<std::string> messages;
   bool is_complete = true;  // none has expired
 
-  bool MayChangeRowsOf(int64_t table) const {
+  bool MayHaveDone(Act act, int64_t table) const {
     const auto found = acts.find(table);
-    return !is_complete || (found != acts.end() && (found->second.contains(Act::kInsert) ||
-                                                    found->second.contains(Act::kDelete)));
+    return !is_complete || (found != acts.end() && found->second.contains(act));
+  }
+  bool MayChangeRowsOf(int64_t table) const {
+    return MayHaveDone(Act::kInsert, table) || MayHaveDone(Act::kDelete, table);
   }
 };
+
+// The commit message of an undo, by which a later call knows of it.
+std::string UndoMessage(std::string_view part, std::string_view branch, SnapshotId first,
+                        SnapshotId last) {
+  return StrCat("undid ", part, "the merge of branch '", branch, "' (snapshots ", first, " to ",
+                last, ")");
+}
 
 absl::StatusOr<ListedChanges> ReadListedChanges(const ReadView& view, SnapshotId first,
                                                 SnapshotId last) {
@@ -118,8 +127,7 @@ class Unmerge {
   static absl::Status LakeHasChanged() { return absl::AbortedError("the lake has changed"); }
 
   std::string Message(std::string_view part) const {
-    return StrCat("undid ", part, "the merge of branch '", request_.branch, "' (snapshots ",
-                  report_.first_snapshot, " to ", report_.last_snapshot, ")");
+    return UndoMessage(part, request_.branch, report_.first_snapshot, report_.last_snapshot);
   }
 
   absl::StatusOr<ReadView> ViewAt(SnapshotId snapshot) const {
@@ -183,20 +191,29 @@ class Unmerge {
     const bool is_table = naming->relation == kTable && now.exists();
     const bool has_later_rows = is_table && later_.MayChangeRowsOf(id);
     const bool keeps_definition = before == merged || request_.rows_only;
+    UnmergeReport::Object object{.kind = BuiltinRelationById(naming->relation)->short_name(),
+                                 .action = before.exists() ? kRestoreAction : kDropAction};
+    VARVE_ASSIGN_OR_RETURN(object.name, PathOfNaming(now_, *naming));
+    if (naming->relation == kTable && before.exists() && !merged.exists()) {
+      dropped_tables_.insert(object.name);
+    }
     if (keeps_definition ? !is_table || !merged.exists() || !of_merge_.MayChangeRowsOf(id)
                          : !before.exists() && !now.exists()) {
       return absl::OkStatus();
     }
-    UnmergeReport::Object object{.kind = BuiltinRelationById(naming->relation)->short_name(),
-                                 .action = before.exists() ? kRestoreAction : kDropAction};
-    VARVE_ASSIGN_OR_RETURN(object.name, PathOfNaming(now_, *naming));
-    if (keeps_definition && (has_later_rows || now != merged || before != merged)) {
+    const bool can_restore = !has_later_rows && now == merged && before == merged;
+    if (keeps_definition && !before.exists() && dropped_tables_.contains(object.name)) {
+      object.conflict = "the merge has replaced it, so its rows come back only with its definition";
+    } else if (keeps_definition && (!can_restore || of_merge_.MayHaveDone(Act::kDelete, id))) {
+      // DuckDB's table_changes lists the deleted rows of a restored file as inserted.
       if (later_.messages.contains(Message("rows of "))) return absl::OkStatus();
       VARVE_ASSIGN_OR_RETURN(RowMergeResult rows, MergeRows(id, report_.first_snapshot - 1, false));
       if (rows.conflict.empty() && rows.is_unchanged()) return absl::OkStatus();
-      object.action = kRevertAction;
-      object.conflict = rows.conflict;
-      reverted_[id] = std::move(rows);
+      if (rows.conflict.empty() || !can_restore) {
+        object.action = kRevertAction;
+        object.conflict = rows.conflict;
+        reverted_[id] = std::move(rows);
+      }
     } else if (now != merged || (naming->relation == kSchema && before.exists() && now.exists())) {
       object.conflict = "its definition has changed since";
     } else if (has_later_rows) {
@@ -287,6 +304,7 @@ class Unmerge {
   std::optional<ReadView> merged_;
   ListedChanges of_merge_;
   ListedChanges later_;
+  std::set<std::string> dropped_tables_;  // by the merge; their ids precede their successors'
   std::vector<Step> steps_;
   std::map<int64_t, RowMergeResult> reverted_;  // by table
 };
@@ -307,21 +325,31 @@ absl::StatusOr<AuditEntry> FindLastMerge(const Catalog& main, const std::string&
 
 absl::Status UnmergeConflicts(const UnmergeRequest& request, const UnmergeReport& report) {
   std::string text;
+  bool is_of_definitions = !request.rows_only;
   for (const UnmergeReport::Object& object : report.objects) {
     if (object.conflict.empty()) continue;
     StrAppend(&text, object.kind, " ", object.name, ": ", object.conflict, ". ");
+    is_of_definitions &= object.action != kRevertAction;
   }
-  return absl::FailedPreconditionError(
-      StrCat("cannot undo the merge of branch '", request.branch, "': ", text,
-             "Nothing was changed. --rows-only leaves definitions as they are. To discard the "
-             "later commits too, run 'varve restore' with --to=",
-             report.first_snapshot - 1));
+  return absl::FailedPreconditionError(StrCat(
+      "cannot undo the merge of branch '", request.branch, "': ", text, "Nothing was changed. ",
+      is_of_definitions ? "--rows-only leaves definitions as they are. " : "",
+      "To discard the later commits too, run 'varve restore' with --to=",
+      report.first_snapshot - 1));
 }
 
 }  // namespace
 
 bool UnmergeReport::has_conflicts() const {
   return std::ranges::any_of(objects, [](const Object& one) { return !one.conflict.empty(); });
+}
+
+absl::StatusOr<bool> WasMergeUndone(const ReadView& main, std::string_view branch, SnapshotId first,
+                                    SnapshotId last) {
+  VARVE_ASSIGN_OR_RETURN(const ListedChanges later,
+                         ReadListedChanges(main, last + 1, main.last_snapshot()));
+  return later.messages.contains(UndoMessage("", branch, first, last)) ||
+         later.messages.contains(UndoMessage("rows of ", branch, first, last));
 }
 
 absl::StatusOr<UnmergeReport> UndoMerge(Catalog* main, const UnmergeRequest& request) {

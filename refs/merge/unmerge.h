@@ -1,8 +1,8 @@
 // Undoes a merge by its effect, in new snapshots. History and later commits stay.
 //
-// An object that has not changed since is restored or dropped. A table whose rows have is merged by
-// rows, from the merge's last snapshot back to the one before it. Options have no history, and
-// stay.
+// An object that has not changed since is restored or dropped. A table whose rows have, or that
+// gets rows back, is merged by rows, from the merge's last snapshot back to the one before it.
+// Options have no history, and stay.
 //
 // Thread-safety: a free function, from any thread. `main` is never a ref's catalog.
 #pragma once
@@ -45,5 +45,9 @@ struct UnmergeReport {
 // conflicts. Errors: NotFound, FailedPrecondition (a conflict; the snapshots have expired),
 // Aborted, and those of a restore. Requires: the caller does not have the commit turn.
 absl::StatusOr<UnmergeReport> UndoMerge(Catalog* main, const UnmergeRequest& request);
+
+// Whether a retained snapshot has undone the merge with these snapshots, or its rows.
+absl::StatusOr<bool> WasMergeUndone(const ReadView& main, std::string_view branch, SnapshotId first,
+                                    SnapshotId last);
 
 }  // namespace varve

@@ -136,6 +136,11 @@ bool MayMention(const SyntaxTree& tree, std::initializer_list<std::string_view> 
          });
 }
 
+std::function<std::vector<HealthCheck>()> FindingsOf(const SessionNames::State& session) {
+  if (session.authority == nullptr) return nullptr;
+  return std::bind_front(&Authority::Findings, session.authority);
+}
+
 // VarveContext::reads_ref.
 std::function<bool(std::string_view)> RefFilterOf(const SessionNames::State& session,
                                                   const LakeRights& rights) {
@@ -432,7 +437,8 @@ absl::StatusOr<TableRef> SessionNames::FindWithoutLock(const PgQuery__RangeVar& 
                                  .view = std::move(view),
                                  .system = System(),
                                  .objects = std::move(objects),
-                                 .reads_ref = RefFilterOf(state_, lake->permitted.rights())});
+                                 .reads_ref = RefFilterOf(state_, lake->permitted.rights()),
+                                 .server_findings = FindingsOf(state_)});
       if (found == nullptr) continue;
       if (lake->reads != nullptr && !IsAboutSessions(table)) lake->reads->AddWholeLake();
       return found;

@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "admin/caller.h"
+#include "lake/inspect/health.h"
 #include "sql/tables/system/system_context.h"
 
 namespace varve::sql {
@@ -34,6 +35,9 @@ class Authority {
   virtual std::vector<SystemSession> Sessions() const = 0;
   // false: it is not among Sessions. Errors: 42501.
   virtual absl::StatusOr<bool> Signal(int32_t pid, BackendSignal signal) const = 0;
+
+  // What the server finds of the health of the connection's lake.
+  virtual std::vector<HealthCheck> Findings() const = 0;
 
   // Those that the caller may connect to, without that of the connection.
   virtual std::vector<std::string> OtherDatabases() const = 0;

@@ -238,6 +238,10 @@ class SeveralLakesTest(OperationTest):
         self.assertTrue(server.is_writer())
         self.assertEqual(server.sql("INSERT INTO t VALUES (1)"), [])
 
+    def test_the_first_connection_to_a_lake_learns_its_health(self):
+        server = self.serve(f"--lakes={self.folder}/lakes")
+        self.assertEqual(server.sql("SELECT about, health FROM varve.health"), [("server", "good")])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -93,6 +93,16 @@ class MergeByRowsTest(BranchTest):
         self.do("delete", [1, 40])
         self.assert_merges([[1, 40]] * 2)
 
+    def test_an_option_conflicts_only_with_another_value(self):
+        option = "INSERT INTO ducklake_metadata VALUES ('auto_compact', '{}', NULL, NULL)".format
+        self.run_varve("branch", "create", "other")
+        for client, value in (self.branch, "false"), (self.client.on("other"), "true"), (self.client, "false"):
+            client.query(option(value))
+        self.assertIn("set on both sides", self.refusal("merge", "other"))
+        self.run_varve("merge", "b")
+        self.assertEqual(self.client.query("SELECT value FROM ducklake_metadata WHERE key = 'auto_compact'"),
+                         [("false",)])
+
     def test_a_server_that_may_not_write_inlines_the_deletes(self):
         self.restart_with()
         self.branch.delete(range(15))
@@ -136,6 +146,9 @@ class SelectionTest(BranchTest):
         self.assertIn("nothing that is called 'typo'", self.refusal("merge", "b", "--exclude=t,typo"))
         self.assert_merges([[1]] * 3, "--only=main.kept")
         self.assertEqual((self.tables(self.client), len(self.client.read())), (["kept", "t"], 42))
+        # A client that the merge has overtaken parses this list.
+        (joined,), = self.client.query("SELECT string_agg(changes_made, ',') FROM ducklake_snapshot_changes")
+        self.assertNotIn("", joined.split(","))
 
     def test_an_update_keeps_the_other_work(self):
         self.assertIn("cannot update branch 'b'", self.refusal("branch", "update", "b"))
@@ -180,6 +193,7 @@ class UnmergeTest(BranchTest):
         self.assertEqual(self.client.read(), rows)
         self.assertEqual(self.client.query("SELECT table_name FROM current.ducklake_table"), [("t",)])
         self.assertIn("nothing to undo", self.run_varve("unmerge", "b"))
+        self.assertIn("the merge was undone", self.refusal("merge", "b"))
         self.assert_sound()
 
     def test_the_last_commit(self):

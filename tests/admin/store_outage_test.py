@@ -81,6 +81,21 @@ class StoreOutageTest(OperationTest):
         self.a.relay.is_cut = False
         wait(lambda: self.a.numbers() == [(1,), (4,)])
 
+    def test_health_has_no_gap_while_the_writer_steps_down(self):
+        self.a.relay.is_cut = self.b.relay.is_cut = True
+        answers = []
+
+        def has_stepped_down():
+            for _ in range(50):
+                answers.append(self.a.sql("SELECT about FROM varve.health"))
+            return "follower" in str(self.a.sql("TABLE varve.health"))
+
+        insert = threading.Thread(target=self.a.sql, args=["INSERT INTO t VALUES (2)"])
+        insert.start()
+        wait(has_stepped_down)
+        insert.join()
+        self.assertNotIn([], answers)
+
     def test_a_standby_that_has_stopped_is_no_obstacle(self):
         self.b.stop()
         wait(lambda: f"127.0.0.1:{self.b.port}" not in str(self.a.sql("TABLE varve.health")))

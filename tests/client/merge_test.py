@@ -147,6 +147,37 @@ class ByEffectTest(MergeCase):
                 with self.subTest(on_main=on_main, flags=flags):
                     self.assert_combines(on_main, DML + FLUSH + COMPACT + REWRITE, flags=flags)
 
+    def test_rows_whose_ids_a_sorted_merge_has_exchanged(self):
+        base = ("CREATE TABLE t(i INT, s TEXT); CREATE TABLE u(i INT);" + insert("t", 0, 100) + insert("t", 100, 100)
+                + insert("t", 95, 20) + "ALTER TABLE t SET SORTED BY (i DESC);")
+        changes = DELETE + "UPDATE t SET s = 'x' WHERE i BETWEEN 60 AND 99; UPDATE t SET s = 'y' WHERE i = 110;"
+        for on_main, before in (APPEND + COMPACT, ""), (APPEND, OTHER_APPEND + COMPACT), (COMPACT, APPEND + COMPACT):
+            with self.subTest(on_main=on_main, before=before):
+                self.assert_combines(on_main, before + changes, base)
+                self.on("m", insert("t", 5000, 50))
+                self.assertEqual(self.on("m", "SELECT count(*) - count(DISTINCT rowid) FROM t"), [(0,)])
+        self.assert_conflict(COMPACT + "UPDATE t SET s = 'z' WHERE i = 3;", DELETE, "the row with rowid 3", base)
+
+    def test_an_unmerge_lists_only_the_rows_that_come_back(self):
+        self.diverge("", DELETE)
+        self.varve("merge", "b")
+        self.varve("unmerge", "b")
+        head = self.head("m")
+        self.assertEqual(self.on("m", f"SELECT snapshot_id, change_type, count(*) FROM table_changes('t', {head - 1}, "
+                                      f"{head}) WHERE snapshot_id = {head} GROUP BY ALL"), [(head, "insert", 30)])
+
+    def test_rows_only_refuses_a_replaced_table(self):
+        self.diverge("", "CREATE OR REPLACE TABLE t AS SELECT 1 AS i;")
+        self.varve("merge", "b")
+        with self.assertRaisesRegex(CommandError, "the merge has replaced it"):
+            self.varve("unmerge", "b", "--rows-only")
+        self.assertEqual(self.on("m", "FROM t"), [(1,)])
+
+    def test_half_of_a_swap_is_a_conflict(self):
+        self.diverge("", "ALTER TABLE t RENAME TO old; CREATE TABLE n AS SELECT 1 AS i; ALTER TABLE n RENAME TO t;")
+        with self.assertRaisesRegex(CommandError, "left out keeps the name main.t"):
+            self.varve("merge", "b", "--exclude=old")
+
     def test_an_insert_beside_an_alter(self):
         for alter in (ALTER, "ALTER TABLE t ALTER i TYPE BIGINT;", "ALTER TABLE t DROP COLUMN s;"):
             with self.subTest(alter):

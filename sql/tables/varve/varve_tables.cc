@@ -6,7 +6,6 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "lake/inspect/server_findings.h"
 #include "lake/inspect/violation_counts.h"
 #include "refs/open_refs.h"
 #include "sql/tables/system/rows_table.h"
@@ -72,7 +71,8 @@ constexpr VarveRows kGuardRows = {
     GuardRows};
 
 absl::Status HealthRows(const VarveContext& context, RowWriter* rows) {
-  for (const HealthCheck& check : MainOf(*context.catalog).listener<ServerFindings>().Get()) {
+  if (context.server_findings == nullptr) return absl::OkStatus();
+  for (const HealthCheck& check : context.server_findings()) {
     rows->Begin();
     rows->Set("about", check.about);
     rows->Set("health", kHealthNames[static_cast<size_t>(check.health)]);

@@ -25,6 +25,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
 #include "lake/access/object_rights.h"
+#include "lake/inspect/health.h"
 #include "sql/tables/system/system_context.h"
 #include "sql/tables/table.h"
 
@@ -39,6 +40,7 @@ struct VarveContext {
   std::shared_ptr<const ObjectRights> objects;  // null: the user reads the whole lake
   // Whether the user may read a branch or tag. Null: it reads main, and so all of them.
   std::function<bool(std::string_view ref)> reads_ref;
+  std::function<std::vector<HealthCheck>()> server_findings;  // null: there is no server
 };
 
 // Whether the table shows nothing of the lake.

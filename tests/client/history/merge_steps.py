@@ -6,7 +6,7 @@ import re
 from collections import Counter
 
 from harness import CommandError
-from history import admin_steps, client_faults, merging
+from history import admin_steps, merging
 from history.lake import Lake, Mismatch, Ref, Refused, must_refuse
 from history.model import State
 from history.ref_steps import pick_branch
@@ -65,9 +65,8 @@ class Merge:
         tables = {i for i, path in self.paths.items() if path == row["object"]}
         if re.search(UNREADABLE, reason) or re.search(EXPIRED, reason):
             return True
-        if re.search(SAME_ROWS, reason) or "no unique ids" in reason:
-            return any(i in merging.conflicts(self.base, main.now, self.branch.model.now)
-                       or client_faults.spoils_row_ids(model, i) for i in tables for model in (main, self.branch.model))
+        if re.search(SAME_ROWS, reason):
+            return bool(tables & merging.conflicts(self.base, main.now, self.branch.model.now))
         if re.search(SAME_DEFINITION, reason) or row["kind"] == "schema":
             # Main's changes count here even if it has taken them back.
             on_main = main.states[self.branch.fork:]
