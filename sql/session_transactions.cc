@@ -141,6 +141,7 @@ absl::Status SessionState::Commit() {
   const absl::Status status = receipt.NoteOutcome(CommitToLakes());
   if (!status.ok()) {
     Note(status);
+    is_failed = true;  // the client has not given up, and may retry
     Rollback();
     return status;
   }

@@ -142,13 +142,17 @@ class GuardTest(LakeTest):
                 return error
         return None
 
-    def retry_without_base(self, change, rival, gives_up=False):
+    def retry_without_base(self, change, rival, gives_up=False, loses_at_commit=False):
         """Loses the race to `rival`, then reads all changes, as DuckLake 1.1 does. Returns the error, or None."""
         begin = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT snapshot_id, changes_made FROM ducklake_snapshot_changes"
         with self.server.cursor() as cursor:
             cursor.execute(begin)
-            self.server.sql(rival.at(BASE + 1))
-            self.assertRaises(psycopg2.errors.UniqueViolation, cursor.execute, change.at(BASE + 1))
+            losing = change.at(BASE + 1)
+            if loses_at_commit:  # The rival waits until this client's turn has expired.
+                cursor.execute(losing)
+                losing = "COMMIT"
+            self.assertEqual(self.server.sql(rival.at(BASE + 1)), [])
+            self.assertRaises(psycopg2.errors.UniqueViolation, cursor.execute, losing)
             for text in "ROLLBACK", "SELECT 1", "DISCARD ALL", *([begin, "ROLLBACK"] if gives_up else []), begin:
                 cursor.execute(text)
             try:
@@ -225,6 +229,9 @@ class GuardTest(LakeTest):
     def test_a_retry_that_names_no_base_has_that_of_its_first_try(self):
         self.start()
         self.assertRegex(str(self.retry_without_base(delete_inline(21), delete_by_file(21))), "rule same-file")
+        self.start()
+        self.assertRegex(str(self.retry_without_base(delete_inline(21), delete_by_file(21), loses_at_commit=True)),
+                         "rule same-file")
         self.start()
         self.assertIsNone(self.retry_without_base(delete_inline(21), delete_by_file(21), gives_up=True))
 
