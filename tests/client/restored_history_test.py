@@ -55,6 +55,14 @@ class RestoredHistoryTest(unittest.TestCase):
         self.server.varve("undrop", "t")
         self.assertEqual(self.record(), before)
 
+    def test_a_merged_file_that_begins_where_files_of_floats_end(self):
+        self.sql("ALTER TABLE t ADD COLUMN f FLOAT", "INSERT INTO t SELECT range, 0.3 FROM range(100, 200)",
+                 "ALTER TABLE t ALTER f TYPE DOUBLE", "INSERT INTO t SELECT range, -0.1 FROM range(200, 300)",
+                 "UPDATE t SET f = 48.8 WHERE i BETWEEN 100 AND 199",
+                 "INSERT INTO t SELECT range, 48.8 FROM range(300, 400)", "DELETE FROM t WHERE i BETWEEN 200 AND 299",
+                 MERGE)
+        self.check_history()
+
     def test_delete_after_undrop_of_repeated_deletes(self):
         self.delete("i < 20", "i < 40")
         self.drop_and_undrop()
