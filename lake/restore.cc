@@ -301,30 +301,36 @@ void NoteRestored(Transaction::State* state, std::string object, SnapshotId snap
                           .last_snapshot = snapshot});
 }
 
-// One table, view or macro.
-absl::Status RestoreOne(Transaction::State* state, RelationId relation, int64_t id,
-                        SnapshotId snapshot) {
+}  // namespace
+
+absl::Status Transaction::RestoreTogether(std::span<const std::pair<RelationId, int64_t>> objects,
+                                          SnapshotId snapshot) {
+  State* const state = state_.get();
   return RunOperation(state, [&]() -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(const RestorePoint past, OpenRestorePoint(state, snapshot));
-    VARVE_ASSIGN_OR_RETURN(const LiveObject then, FindThen(*state, past, relation, id));
-    VARVE_ASSIGN_OR_RETURN(const int64_t schema_id, Places(state, past).Now(then.schema_id));
-    VARVE_RETURN_IF_ERROR(RestoreObject(state, past, then, schema_id));
-    VARVE_RETURN_IF_ERROR(CheckRestoredName(*state, relation, id));
-    NoteRestored(state, ObjectText(then), snapshot);
+    std::vector<LiveObject> restored;
+    for (const auto& [relation, id] : objects) {
+      VARVE_ASSIGN_OR_RETURN(LiveObject then, FindThen(*state, past, relation, id));
+      VARVE_ASSIGN_OR_RETURN(const int64_t schema_id, Places(state, past).Now(then.schema_id));
+      VARVE_RETURN_IF_ERROR(RestoreObject(state, past, then, schema_id));
+      restored.push_back(std::move(then));
+    }
+    for (const LiveObject& object : restored) {
+      VARVE_RETURN_IF_ERROR(CheckRestoredName(*state, object.relation, object.id));
+    }
+    for (const LiveObject& object : restored) NoteRestored(state, ObjectText(object), snapshot);
     return absl::OkStatus();
   });
 }
 
-}  // namespace
-
 absl::Status Transaction::RestoreTable(int64_t table_id, SnapshotId snapshot) {
-  return RestoreOne(state_.get(), kTable, table_id, snapshot);
+  return RestoreTogether({{{kTable, table_id}}}, snapshot);
 }
 absl::Status Transaction::RestoreView(int64_t view_id, SnapshotId snapshot) {
-  return RestoreOne(state_.get(), kView, view_id, snapshot);
+  return RestoreTogether({{{kView, view_id}}}, snapshot);
 }
 absl::Status Transaction::RestoreMacro(int64_t macro_id, SnapshotId snapshot) {
-  return RestoreOne(state_.get(), kMacro, macro_id, snapshot);
+  return RestoreTogether({{{kMacro, macro_id}}}, snapshot);
 }
 
 absl::Status Transaction::RestoreSchema(int64_t schema_id, SnapshotId snapshot) {

@@ -28,6 +28,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -371,6 +372,9 @@ class Transaction {
   absl::Status RestoreTable(int64_t table_id, SnapshotId snapshot);
   absl::Status RestoreView(int64_t view_id, SnapshotId snapshot);
   absl::Status RestoreMacro(int64_t macro_id, SnapshotId snapshot);
+  // Tables, views and macros, by relation and id, which may get each other's names.
+  absl::Status RestoreTogether(std::span<const std::pair<RelationId, int64_t>> objects,
+                               SnapshotId snapshot);
   absl::Status RestoreSchema(int64_t schema_id, SnapshotId snapshot);
   absl::Status RestoreAll(SnapshotId snapshot);
 

@@ -219,6 +219,11 @@ class WorkerRowMerger : public RowMerger {
       VARVE_RETURN_IF_ERROR(AllowForExchangedIds(request, &job));
     }
     DescribeEpochs(request, columns, &job);
+    for (const auto& [id, column] : columns) {
+      if (request.first_foreign_id.has_value() && column.At(request.base) != nullptr) {
+        job.add_only_columns(id);
+      }
+    }
     if (!inputs.appended().empty()) job.set_skips_if_unchanged(false);
     VARVE_ASSIGN_OR_RETURN(proto::MergeResult result, Ask(&asked));
     if (!result.unlocated().empty()) {
@@ -239,6 +244,12 @@ class WorkerRowMerger : public RowMerger {
     MergedRowsBuilder builder(&job, &inputs, &of_both, &rows);
     for (const proto::MergedInput& merged : result.inputs()) builder.Add(merged);
     for (const TableFile& file : inputs.appended()) builder.AddAppended(file);
+    for (RowMergeResult::NewFile& file : rows.new_files) {
+      if (request.first_foreign_id.has_value() &&
+          file.data.partition.id >= request.first_foreign_id) {
+        file.data.partition = {};
+      }
+    }
     if (!rows.paths.empty()) VARVE_RETURN_IF_ERROR(OpenFolder(request.side));
     return rows;
   }

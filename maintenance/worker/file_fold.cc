@@ -44,6 +44,10 @@ void FileFold::ChooseInputs() {
     if (result_.rejected().contains(i)) continue;
     if (absl::StatusOr<ParquetLayout> layout = ReadInputLayout(duckdb_, job_.inputs(i));
         layout.ok()) {
+      std::erase_if(layout->columns, [&](const ParquetField& column) {
+        return !job_.only_columns().empty() &&
+               std::ranges::count(job_.only_columns(), column.id) == 0;
+      });
       layouts_[i] = *std::move(layout);
     } else {
       Reject(i, MessageOf(layout.status()));

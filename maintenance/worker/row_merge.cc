@@ -141,6 +141,7 @@ class RowMerge {
     if (!job_.may_write()) return absl::OkStatus();
     proto::FoldJob fold;
     *fold.mutable_copy_options() = job_.copy_options();
+    *fold.mutable_only_columns() = job_.only_columns();
     const proto::FoldInput& input = *fold.add_inputs() = job_.inputs(merged->input()).rows();
     if (!input.has_file()) {
       return absl::FailedPreconditionError(

@@ -18,6 +18,7 @@
 #include "refs/merge/squash.h"
 #include "refs/merge/stamped_files.h"
 #include "refs/merge/table_conflicts.h"
+#include "refs/merge/taken_back.h"
 
 namespace varve {
 namespace {
@@ -41,6 +42,7 @@ class MergePlanner {
       plan_.sides.onto = sides_.ref->start;  // a fast-forward never has to write a file
     }
     VARVE_ASSIGN_OR_RETURN(plan_.shifts, Shifts::Read(sides_, changes_));
+    VARVE_RETURN_IF_ERROR(RemoveTakenBackDefinitions(sides_, &changes_, &objects_));
     VARVE_RETURN_IF_ERROR(RemoveIncidentalEnds(sides_, objects_, &changes_));
     VARVE_RETURN_IF_ERROR(FindConflicts(sides_, plan_.shifts, target, &changes_, &objects_));
     if (request_.squash) {
@@ -94,6 +96,7 @@ class MergePlanner {
                             .row_ids = {.first = std::max<int64_t>(next_row_id, 0),
                                         .by = plan_.shifts.OfRowIds(table).by}};
     VARVE_ASSIGN_OR_RETURN(request.may_keep_files, MayKeepFiles(sides_, table, object));
+    if (object.sheds_definition) request.first_foreign_id = counters.next_catalog_id;
     if (table < counters.next_catalog_id) request.target = sides_.main;
     const auto drop = changes_.dropped_tables.find(table);
     if (drop != changes_.dropped_tables.end()) request.until = drop->second;

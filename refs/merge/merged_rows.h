@@ -12,9 +12,15 @@
 
 namespace varve {
 
-// `table` is the target's id. New files get their ids from `next_file_id`.
-// Requires: the kept files are staged, with their ids moved by `file_ids`.
-absl::Status StageMergedRows(int64_t table, const RowMergeResult& merged, Shift file_ids,
+// From the side's ids to the target's.
+struct IdShifts {
+  Shift catalog;
+  Shift files;
+};
+
+// `table` is the side's id. New files get their ids from `next_file_id`.
+// Requires: the kept files are staged.
+absl::Status StageMergedRows(int64_t table, const RowMergeResult& merged, IdShifts shifts,
                              int64_t* next_file_id, RowTransaction* target);
 
 }  // namespace varve

@@ -26,9 +26,10 @@ struct BranchChange {
   // Net. An update counts as both.
   int64_t rows_added = 0;
   int64_t rows_deleted = 0;
-  int64_t files_added = 0;  // data files
-  std::string columns;      // see DescribeColumnChanges
-  std::string by_rows;      // why a RowMerger must merge this table; empty if it need not
+  int64_t files_added = 0;        // data files
+  std::string columns;            // see DescribeColumnChanges
+  std::string by_rows;            // why a RowMerger must merge this table; empty if it need not
+  bool sheds_definition = false;  // its rows are merged with the fork's columns and partitioning
 
   // The first reason stays.
   void Refuse(std::string reason);

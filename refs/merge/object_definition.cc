@@ -34,6 +34,23 @@ absl::StatusOr<std::vector<Row>> ReadPart(const ReadView& view, const Ownership&
   return found;
 }
 
+// RESET PARTITIONED BY leaves a partitioning without keys.
+absl::Status ReplacePartitioningByKeys(const ReadView& view, ObjectDefinition* table) {
+  const RelationRef keys = view.relations().FindById(kPartitionColumn);
+  const size_t id = *keys->columns.Find("partition_id");
+  for (const Row& partitioning : std::exchange(table->parts[kPartitionInfo], {})) {
+    const Datum wanted =
+        ColumnOf(*BuiltinRelationById(kPartitionInfo), partitioning, "partition_id");
+    VARVE_ASSIGN_OR_RETURN(RowReader rows, RowReader::Open(view, keys, ScanOptions()));
+    while (rows.valid()) {
+      if (rows.value(id) == wanted)
+        table->parts[kPartitionColumn].emplace_back(rows.Copy()).Set(id, Datum());
+      VARVE_RETURN_IF_ERROR(rows.Next());
+    }
+  }
+  return absl::OkStatus();
+}
+
 // "address.city"
 std::string PathOfColumn(const std::map<int64_t, Row>& columns, int64_t id) {
   const RelationSchema& relation = *BuiltinRelationById(kColumn);
@@ -55,6 +72,19 @@ std::map<int64_t, Row> ObjectDefinition::Columns() const {
   return columns;
 }
 
+// DuckDB also marks the fields that it retypes, but checks only columns.
+std::set<int64_t> ObjectDefinition::NotNullColumns() const {
+  const RelationSchema& relation = *BuiltinRelationById(kColumn);
+  std::set<int64_t> ids;
+  for (const auto& [id, row] : Columns()) {
+    if (ColumnOf(relation, row, "parent_column").is_null() &&
+        ColumnOf(relation, row, "nulls_allowed") == Datum::Bool(false)) {
+      ids.insert(id);
+    }
+  }
+  return ids;
+}
+
 absl::StatusOr<ObjectDefinition> ReadDefinition(const ReadView& view, int64_t object) {
   ObjectDefinition definition;
   const Datum key = Datum::Int64(object);
@@ -67,6 +97,7 @@ absl::StatusOr<ObjectDefinition> ReadDefinition(const ReadView& view, int64_t ob
       if (!IsPartOfDefinition(*BuiltinRelationById(part.relation))) continue;
       VARVE_ASSIGN_OR_RETURN(definition.parts[part.relation], ReadPart(view, part, object));
     }
+    if (of.relation == kTable) VARVE_RETURN_IF_ERROR(ReplacePartitioningByKeys(view, &definition));
     break;
   }
   return definition;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,7 @@
 
 namespace varve {
 
-// Its rows have neither a begin nor an end.
+// Its rows have neither a begin nor an end. A partitioning is represented by its keys alone.
 struct ObjectDefinition {
   std::optional<Row> naming;  // none if the snapshot does not show the object
   std::map<RelationId, std::vector<Row>> parts;
@@ -24,6 +25,8 @@ struct ObjectDefinition {
   bool exists() const { return naming.has_value(); }
   // Those of a table, by id.
   std::map<int64_t, Row> Columns() const;
+  // The ids of its columns that have this constraint.
+  std::set<int64_t> NotNullColumns() const;
   bool operator==(const ObjectDefinition&) const = default;
 };
 

@@ -42,6 +42,8 @@ struct RowMergeRequest {
   // What the target can take over. Other rows of the side are written to new files.
   bool may_keep_files = false;
   std::set<std::string> keepable_inlined;  // relations
+  // If set, new files have only the columns of `base`, and no partitioning from this id on.
+  std::optional<int64_t> first_foreign_id;
 };
 
 // All snapshots and row ids are the target's.

@@ -72,9 +72,10 @@ class Stager {
           return absl::OkStatus();
         }));
     int64_t next_file_id = IdOf(*snapshots, row, "next_file_id").value_or(0);
+    const IdShifts ids = {.catalog = shifts_.Of(Counter::kCatalogId),
+                          .files = shifts_.Of(Counter::kFileId)};
     for (const auto& [table, merged] : merged_rows) {
-      VARVE_RETURN_IF_ERROR(StageMergedRows(shifts_.Of(Counter::kCatalogId)(table), merged,
-                                            shifts_.Of(Counter::kFileId), &next_file_id, &main_));
+      VARVE_RETURN_IF_ERROR(StageMergedRows(table, merged, ids, &next_file_id, &main_));
     }
     SetColumn(*snapshots, {"next_file_id", Datum::Int64(next_file_id)}, &row);
     return main_.Update(snapshots, {handle, last}, row.values());

@@ -55,20 +55,9 @@ absl::Status ReadFileDeletes(const ReadView& view, int64_t table, DeletesOfFiles
   });
 }
 
-// DuckDB also marks the fields that it retypes, but checks only columns.
-bool IsNotNull(const std::map<int64_t, Row>& columns, int64_t id) {
-  const RelationSchema& relation = *BuiltinRelationById(kColumn);
-  return columns.contains(id) && ColumnOf(relation, columns.at(id), "parent_column").is_null() &&
-         ColumnOf(relation, columns.at(id), "nulls_allowed") == Datum::Bool(false);
-}
-
 // The rows of the other side were not checked against the constraint.
 bool SetsNotNull(const ObjectDefinition& fork, const ObjectDefinition& side) {
-  const std::map<int64_t, Row> before = fork.Columns();
-  const std::map<int64_t, Row> after = side.Columns();
-  return std::ranges::any_of(after, [&](const auto& column) {
-    return IsNotNull(after, column.first) && !IsNotNull(before, column.first);
-  });
+  return !std::ranges::includes(fork.NotNullColumns(), side.NotNullColumns());
 }
 
 // The bounds of a file that begins later are taken for those of doubles.
@@ -259,6 +248,7 @@ absl::Status CompareTable(const MergeSides& sides, const BranchChanges& changes,
 
 absl::StatusOr<bool> MayKeepFiles(const MergeSides& sides, int64_t table,
                                   const BranchChange& object) {
+  if (object.sheds_definition) return false;
   if (!object.main.contains(Act::kAlter)) return true;
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition fork, ReadDefinition(sides.fork, table));
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main, ReadDefinition(sides.main, table));

@@ -77,6 +77,23 @@ absl::StatusOr<ListedChanges> ReadListedChanges(const ReadView& view, SnapshotId
   return listed;
 }
 
+// Rows come back in new files, whose statistics tell.
+bool MayBreakNotNull(const ObjectDefinition& before, const ObjectDefinition& now,
+                     const RowMergeResult& rows) {
+  const std::set<int64_t> checked = before.NotNullColumns();
+  for (const int64_t column : now.NotNullColumns()) {
+    for (const RowMergeResult::NewFile& file : rows.new_files) {
+      const auto has_no_nulls = [&](const ColumnStatistics& statistics) {
+        return statistics.column_id == column && statistics.null_count == 0;
+      };
+      if (!checked.contains(column) && std::ranges::none_of(file.data.statistics, has_no_nulls)) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
 class Unmerge {
  public:
   Unmerge(Catalog* main, const UnmergeRequest* request, const AuditEntry& merge)
@@ -101,7 +118,14 @@ class Unmerge {
     std::ranges::stable_sort(report_.objects, {}, &UnmergeReport::Object::name);
     if (report_.has_conflicts() || steps_.empty()) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(Transaction trial, BeginTransaction(&main_));
-    return StageSteps(&trial);
+    Step blocked;
+    absl::Status status = StageSteps(&trial, &blocked);
+    // A name has been taken since, or a schema is not empty.
+    if (absl::IsAlreadyExists(status) || (absl::IsFailedPrecondition(status) && blocked.drops)) {
+      std::ranges::find(report_.objects, blocked.id, &UnmergeReport::Object::id)->conflict =
+          MessageOf(std::exchange(status, absl::OkStatus()));
+    }
+    return status;
   }
 
   absl::Status Commit() {
@@ -111,7 +135,8 @@ class Unmerge {
     const SnapshotId planned = now_.last_snapshot() + (reverted_.empty() ? 0 : 1);
     VARVE_ASSIGN_OR_RETURN(Transaction transaction, BeginTransaction(&main_));
     if (transaction.base().last_snapshot() != planned) return LakeHasChanged();
-    VARVE_RETURN_IF_ERROR(StageSteps(&transaction));
+    Step blocked;
+    VARVE_RETURN_IF_ERROR(StageSteps(&transaction, &blocked));
     return transaction.Commit({.message = Message(request_.rows_only ? "rows of " : "")}).status();
   }
 
@@ -192,7 +217,8 @@ class Unmerge {
     const bool has_later_rows = is_table && later_.MayChangeRowsOf(id);
     const bool keeps_definition = before == merged || request_.rows_only;
     UnmergeReport::Object object{.kind = BuiltinRelationById(naming->relation)->short_name(),
-                                 .action = before.exists() ? kRestoreAction : kDropAction};
+                                 .action = before.exists() ? kRestoreAction : kDropAction,
+                                 .id = id};
     VARVE_ASSIGN_OR_RETURN(object.name, PathOfNaming(now_, *naming));
     if (naming->relation == kTable && before.exists() && !merged.exists()) {
       dropped_tables_.insert(object.name);
@@ -203,12 +229,15 @@ class Unmerge {
     }
     const bool can_restore = !has_later_rows && now == merged && before == merged;
     if (keeps_definition && !before.exists() && dropped_tables_.contains(object.name)) {
-      object.conflict = "the merge has replaced it, so its rows come back only with its definition";
+      object.conflict = "the merge has replaced it, so its rows come back only without --rows-only";
     } else if (keeps_definition && (!can_restore || of_merge_.MayHaveDone(Act::kDelete, id))) {
       // DuckDB's table_changes lists the deleted rows of a restored file as inserted.
       if (later_.messages.contains(Message("rows of "))) return absl::OkStatus();
       VARVE_ASSIGN_OR_RETURN(RowMergeResult rows, MergeRows(id, report_.first_snapshot - 1, false));
       if (rows.conflict.empty() && rows.is_unchanged()) return absl::OkStatus();
+      if (MayBreakNotNull(before, now, rows)) {
+        rows.conflict = "rows with NULLs would come back, and NOT NULL has been set since";
+      }
       if (rows.conflict.empty() || !can_restore) {
         object.action = kRevertAction;
         object.conflict = rows.conflict;
@@ -241,18 +270,35 @@ class Unmerge {
     }
   }
 
-  // One step may free the name or the schema that another needs.
-  absl::Status StageSteps(Transaction* lake) const {
+  // One step may free the name or the schema that another needs. `blocked` is the one that fails.
+  absl::Status StageSteps(Transaction* lake, Step* blocked) const {
     for (std::vector<Step> left = steps_; !left.empty();) {
       absl::Status failure;
-      const size_t done = std::erase_if(left, [&](const Step& step) {
+      size_t done = std::erase_if(left, [&](const Step& step) {
         const absl::Status status = StageStep(step, lake);
+        if (failure.ok()) *blocked = step;
         failure.Update(status);
         return status.ok();
       });
+      if (done == 0) done = RestoreSwapped(&left, lake);
       if (done == 0) return failure;
     }
     return absl::OkStatus();
+  }
+
+  // Of objects that have swapped their names, none can be restored first. Returns their number.
+  size_t RestoreSwapped(std::vector<Step>* steps, Transaction* lake) const {
+    const auto may_be_swapped = [](const Step& step) {
+      return !step.drops && step.relation != kSchema;
+    };
+    std::vector<std::pair<RelationId, int64_t>> objects;
+    for (const Step& step : *steps) {
+      if (may_be_swapped(step)) objects.emplace_back(step.relation, step.id);
+    }
+    if (objects.size() < 2 || !lake->RestoreTogether(objects, report_.first_snapshot - 1).ok()) {
+      return 0;
+    }
+    return std::erase_if(*steps, may_be_swapped);
   }
 
   absl::Status CommitRevertedRows() {
@@ -264,7 +310,7 @@ class Unmerge {
     std::vector<Action> actions;
     for (const auto& [table, merged] : reverted_) {
       VARVE_RETURN_IF_ERROR(request_.rows->Upload(merged));
-      VARVE_RETURN_IF_ERROR(StageMergedRows(table, merged, Shift(), &next_file_id, &rows));
+      VARVE_RETURN_IF_ERROR(StageMergedRows(table, merged, IdShifts(), &next_file_id, &rows));
       for (const auto& [snapshot, operations] : merged.operations) {
         for (const Operation operation : operations) {
           actions.push_back({.operation = operation, .id = table});
@@ -334,8 +380,8 @@ absl::Status UnmergeConflicts(const UnmergeRequest& request, const UnmergeReport
   return absl::FailedPreconditionError(StrCat(
       "cannot undo the merge of branch '", request.branch, "': ", text, "Nothing was changed. ",
       is_of_definitions ? "--rows-only leaves definitions as they are. " : "",
-      "To discard the later commits too, run 'varve restore' with --to=",
-      report.first_snapshot - 1));
+      "'varve restore' with --to=", report.first_snapshot - 1,
+      " discards the merge and all later commits"));
 }
 
 }  // namespace

@@ -32,6 +32,7 @@ struct UnmergeReport {
     std::string_view kind;
     std::string_view action;  // "restore", "drop" or "revert rows"
     std::string conflict;
+    int64_t id = 0;
   };
   std::vector<Object> objects;    // by name; empty: it has been undone before
   SnapshotId first_snapshot = 0;  // of the merge

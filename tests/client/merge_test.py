@@ -133,7 +133,7 @@ class ByEffectTest(MergeCase):
         self.attach("serial", self.lake + "serial")
         self.on("serial", base + on_branch + on_main)
         (name,), = self.on("serial", "SELECT table_name FROM duckdb_tables() WHERE database_name = 'serial' "
-                                     "AND table_name <> 'u'")
+                                     "AND table_name IN ('t', 'r')")
         for more in "", NO_GRACE + "CHECKPOINT;":
             self.on("m", more + "SELECT 1")
             self.assert_same_answers([f"SELECT r::VARCHAR FROM {name} r ORDER BY 1", f"SELECT count(*) FROM {name}",
@@ -172,6 +172,51 @@ class ByEffectTest(MergeCase):
         with self.assertRaisesRegex(CommandError, "the merge has replaced it"):
             self.varve("unmerge", "b", "--rows-only")
         self.assertEqual(self.on("m", "FROM t"), [(1,)])
+
+    def test_an_unmerge_swaps_names_back(self):
+        swap = "ALTER {0} {1} RENAME TO x; ALTER {0} {2} RENAME TO {1}; ALTER {0} x RENAME TO {2};".format
+        self.diverge("", swap("TABLE", "t", "u") + swap("VIEW", "v", "w"),
+                     BASE + "CREATE VIEW v AS SELECT 1; CREATE VIEW w AS SELECT 2;")
+        self.varve("merge", "b")
+        self.varve("unmerge", "b")
+        self.assertEqual(self.on("m", "SELECT (SELECT count(*) FROM t), (FROM v), (FROM w)"), [(183, 1, 2)])
+        self.varve("verify", "--files")
+
+    def test_an_unmerge_keeps_a_later_not_null(self):
+        for deleted, is_refused in ("j IS NULL", True), ("i < 15", False):
+            self.diverge("", f"DELETE FROM t WHERE {deleted};",
+                         f"CREATE TABLE t AS SELECT range AS i, nullif(range, {50 if is_refused else -1}) AS j "
+                         "FROM range(100);")
+            self.varve("merge", "b")
+            self.varve("maintenance", "apply")
+            self.on("m", "ALTER TABLE t ALTER j SET NOT NULL")
+            if is_refused:
+                self.assertRaisesRegex(CommandError, "NOT NULL has been set since", self.varve, "unmerge", "b")
+            else:
+                self.varve("unmerge", "b")
+            self.assertEqual(self.on("m", "SELECT count(*), count(j) FROM t"), [(100 - is_refused,) * 2])
+
+    def test_an_unmerge_names_a_schema_that_is_in_use(self):
+        self.diverge("", "CREATE SCHEMA s;")
+        self.varve("merge", "b")
+        self.on("m", "CREATE TABLE s.later(i INT)")
+        self.assertRaisesRegex(CommandError, "is not empty.*Nothing was changed", self.varve, "unmerge", "b")
+
+    def test_definitions_that_were_taken_back(self):
+        filled = "INSERT INTO t BY NAME SELECT range AS i, 7 AS q FROM range({}, {});".format
+        for on_branch in ("ALTER TABLE t ADD COLUMN q INT;" + filled(500, 530) + filled(600, 602)
+                          + "ALTER TABLE t DROP COLUMN q;" + OTHER_APPEND,
+                          "ALTER TABLE t SET PARTITIONED BY (i);" + insert("t", 500, 12)
+                          + "ALTER TABLE t RESET PARTITIONED BY;" + DELETE,
+                          "ALTER TABLE t SET PARTITIONED BY (i); ALTER TABLE t RESET PARTITIONED BY;",
+                          "ALTER TABLE t RENAME TO x; ALTER TABLE x RENAME TO t;" + DELETE):
+            for flags in (), ("--squash",):
+                with self.subTest(on_branch=on_branch, flags=flags):
+                    self.assert_combines(ALTER + RENAME, on_branch, flags=flags)
+
+    def test_copied_files_keep_a_new_partitioning(self):
+        self.assert_combines(ELSEWHERE + APPEND, "ALTER TABLE t SET PARTITIONED BY (s);" + OTHER_APPEND
+                             + "UPDATE t SET i = -i WHERE i >= 2000;")
 
     def test_half_of_a_swap_is_a_conflict(self):
         self.diverge("", "ALTER TABLE t RENAME TO old; CREATE TABLE n AS SELECT 1 AS i; ALTER TABLE n RENAME TO t;")

@@ -1,0 +1,17 @@
+// Removes the ALTERs and renames that a branch has taken back, where main has made its own.
+// Elsewhere they stay part of the branch's history.
+//
+// Thread-safety: a free function.
+#pragma once
+
+#include "absl/status/status.h"
+#include "refs/merge/branch_changes.h"
+#include "refs/merge/object_changes.h"
+
+namespace varve {
+
+// A table that loses its ALTERs gets `sheds_definition`, and is merged by rows.
+absl::Status RemoveTakenBackDefinitions(const MergeSides& sides, BranchChanges* changes,
+                                        ObjectChanges* objects);
+
+}  // namespace varve
