@@ -86,6 +86,11 @@ bool CommitTurn::Turn::HasCome() const {
   return queue_->HasCome(ticket_, &pause);
 }
 
+bool CommitTurn::Turn::IsOver() const {
+  const std::lock_guard<std::mutex> lock(queue_->mutex);
+  return queue_->Find(ticket_) == queue_->waiting.end();
+}
+
 void CommitTurn::Turn::Write() const {
   const std::lock_guard<std::mutex> lock(queue_->mutex);
   if (const auto place = queue_->Find(ticket_); place != queue_->waiting.end()) {

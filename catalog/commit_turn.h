@@ -79,6 +79,8 @@ class CommitTurn::Turn {
 
   // Whether it is there, or is over already.
   bool HasCome() const;
+  // Whether it has lasted too long, and the next one has gone on.
+  bool IsOver() const;
   // From now on it writes.
   void Write() const;
 

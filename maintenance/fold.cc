@@ -280,7 +280,13 @@ class FoldJob {
     return absl::OkStatus();
   }
 
-  // false: another commit came first. If that has deleted rows, they are carried over.
+  // A scheduled job does not overtake the writers that the gate lets go.
+  bool MayCommit() const {
+    return !plan_.is_scheduled || catalog_.listener<WriterGate>().HasTimeToCommit();
+  }
+
+  // false: it is too late, or another commit came first. Rows that this has deleted are carried
+  // over.
   absl::StatusOr<bool> TryCommit() {
     CommitTurn::Token turn =
         catalog_.listener<CommitTurn>().Take(CommitTurn::kLongestTurn, is_cancelled_);
@@ -292,6 +298,7 @@ class FoldJob {
       VARVE_RETURN_IF_ERROR(CarryDeletes(std::move(inputs)));
       return false;
     }
+    if (!MayCommit()) return false;
     VARVE_RETURN_IF_ERROR(UnscheduleOutputs(&rows));
     const absl::Status status = CommitFold(catalog_, CommitOf(inputs), &rows);
     if (absl::IsAlreadyExists(status) || absl::IsAborted(status)) return false;
@@ -303,19 +310,17 @@ class FoldJob {
     // A DuckDB that asks for the job has a transaction open on another connection until it is done.
     const auto laggards =
         plan_.is_scheduled ? WriterGate::Laggards::kPrevail : WriterGate::Laggards::kIgnored;
-    WriterGate::Closure closure;
-    for (int attempt = 0; closure == nullptr; ++attempt) {
-      if (attempt == kGateAttempts || is_cancelled_()) {
-        return absl::AbortedError("a writer of the table stays in a transaction");
-      }
+    for (int attempt = 0; attempt < kGateAttempts && !is_cancelled_(); ++attempt) {
       if (attempt > 0) absl::SleepFor(kBetweenGateAttempts);
-      closure = catalog_.listener<WriterGate>().Close(plan_.table, laggards);
+      const WriterGate::Closure closure =
+          catalog_.listener<WriterGate>().Close(plan_.table, laggards);
+      for (int lost = 0; closure != nullptr && MayCommit(); ++lost) {
+        if (lost == kCommitAttempts) return absl::AbortedError("other commits have come first");
+        VARVE_ASSIGN_OR_RETURN(const bool is_committed, TryCommit());
+        if (is_committed) return absl::OkStatus();
+      }
     }
-    for (int attempt = 0; attempt < kCommitAttempts; ++attempt) {
-      VARVE_ASSIGN_OR_RETURN(const bool is_committed, TryCommit());
-      if (is_committed) return absl::OkStatus();
-    }
-    return absl::AbortedError("other commits have come first");
+    return absl::AbortedError("a writer of the table stays in a transaction");
   }
 
   void Describe(MaintenanceEvent* event) const {

@@ -117,7 +117,7 @@ std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& stateme
   }();
   const bool writes_snapshot = target != nullptr &&
                                TextOf(target->relname) == "ducklake_snapshot" &&
-                               (open == nullptr || open->turn == nullptr);
+                               (open == nullptr || open->turn == nullptr || open->turn->IsOver());
   const absl::Duration reading = state_.races.reading_turn();
   const bool reads_first = open == nullptr && reading > absl::ZeroDuration();
   if (!writes_snapshot && !reads_first) return nullptr;

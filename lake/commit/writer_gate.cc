@@ -18,6 +18,7 @@ namespace {
 constexpr absl::Duration kRecentWrite = absl::Minutes(5);
 // From passing the gate to BEGIN, or from a lost race to the retry.
 constexpr absl::Duration kLongestPause = absl::Seconds(3);
+constexpr absl::Duration kTimeToCommit = absl::Milliseconds(300);
 constexpr absl::Duration kBetweenDrainChecks = absl::Milliseconds(2);
 
 struct GatedWriter {
@@ -102,6 +103,12 @@ WriterGate::Closure WriterGate::Close(int64_t table, Laggards laggards) {
     absl::SleepFor(kBetweenDrainChecks);
   }
   return closure;
+}
+
+bool WriterGate::HasTimeToCommit() const {
+  const MutexLock lock(&state_->mutex);
+  return state_->closed_for.has_value() &&
+         absl::Now() + kTimeToCommit < state_->closed_at + kLongestHold;
 }
 
 GatePasses::~GatePasses() {

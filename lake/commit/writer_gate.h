@@ -38,6 +38,8 @@ class WriterGate : public CommitListener {
   };
   // Requires: the gate is open.
   Closure Close(int64_t table, Laggards laggards);
+  // Whether it is closed, and will hold writers long enough for a commit.
+  bool HasTimeToCommit() const;
 
  private:
   friend class GatePasses;

@@ -70,11 +70,11 @@ absl::StatusOr<Row> LakeTable::Store(std::span<const Datum> row) const {
 // once, as PostgreSQL does when the other one has committed.
 absl::Status LakeTable::CheckSnapshotIsFree(const Datum& id) {
   const LakeRef& lake = transaction_->lake;
-  if (transaction_->turn == nullptr) {
+  if (transaction_->turn != nullptr) transaction_->turn->Write();
+  // Without the turn it could lose at COMMIT, after which DuckDB retries on a new connection.
+  if (transaction_->turn == nullptr || transaction_->turn->IsOver()) {
     VARVE_ASSIGN_OR_RETURN(transaction_->turn,
                            transaction_->take_turn(lake, CommitTurn::kLongestTurn));
-  } else {
-    transaction_->turn->Write();
   }
   const ReadView latest = lake->catalog->Written();
   if (id.is_null() ||

@@ -2,6 +2,7 @@
 
 import subprocess
 import tempfile
+import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -234,6 +235,21 @@ class GuardTest(LakeTest):
                          "rule same-file")
         self.start()
         self.assertIsNone(self.retry_without_base(delete_inline(21), delete_by_file(21), gives_up=True))
+
+    def test_a_client_whose_turn_is_over_loses_before_its_commit(self):
+        """After an error at COMMIT, DuckDB retries on a new connection, of which nothing is known."""
+        self.start()
+        begin = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT max(snapshot_id) FROM ducklake_snapshot"
+        with self.server.cursor() as slow, self.server.cursor() as rival:
+            slow.execute(begin)
+            self.server.sql(insert().at(BASE + 1))
+            self.assertRaises(psycopg2.errors.UniqueViolation, slow.execute, insert().at(BASE + 1))
+            slow.execute(f"ROLLBACK; {begin}")  # takes the turn, and loses it to the rival
+            rival.execute(f"{begin}; {insert().at(BASE + 2)}")
+            commit = threading.Timer(0.3, rival.execute, ["COMMIT"])
+            commit.start()
+            self.assertRaises(psycopg2.errors.UniqueViolation, slow.execute, insert(1).at(BASE + 2))
+            commit.join()
 
     def test_harmless_pairs_commit(self):
         for mine, rival in [(rewrite(21), delete_inline(20)), (delete_inline(20), delete_by_file(21)),

@@ -217,6 +217,11 @@ class ByEffectTest(MergeCase):
     def test_copied_files_keep_a_new_partitioning(self):
         self.assert_combines(ELSEWHERE + APPEND, "ALTER TABLE t SET PARTITIONED BY (s);" + OTHER_APPEND
                              + "UPDATE t SET i = -i WHERE i >= 2000;")
+        self.diverge(ELSEWHERE + APPEND, "ALTER TABLE t SET PARTITIONED BY (s);" + OTHER_APPEND + FLUSH + COMPACT)
+        self.varve("merge", "b")
+        self.assertEqual(self.duck.sql("""FROM postgres_query('__ducklake_metadata_m', 'SELECT partition_id
+            FROM ducklake_data_file WHERE partition_id NOT IN (SELECT partition_id FROM ducklake_partition_info)')"""),
+                         [])
 
     def test_half_of_a_swap_is_a_conflict(self):
         self.diverge("", "ALTER TABLE t RENAME TO old; CREATE TABLE n AS SELECT 1 AS i; ALTER TABLE n RENAME TO t;")

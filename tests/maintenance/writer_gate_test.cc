@@ -7,6 +7,7 @@
 #include <future>
 #include <memory>
 
+#include "absl/time/clock.h"
 #include "lake/definitions.h"
 #include "tests/store/support/temp_dir.h"
 
@@ -60,6 +61,14 @@ TEST_F(WriterGateTest, GivesUpOnAnOpenTransactionOrIgnoresIt) {
   Write(1, &writer_);
   EXPECT_EQ(Close(1), nullptr);
   EXPECT_NE(Close(1, WriterGate::Laggards::kIgnored), nullptr);
+}
+
+TEST_F(WriterGateTest, HasNoTimeToCommitOnceWritersAreLetGo) {
+  Write(1, &writer_);
+  writer_.NoteEnd(/*will_retry=*/false);
+  const WriterGate::Closure closure = Close(1);
+  while (!writer_.TryEnter([] {})) absl::SleepFor(absl::Milliseconds(50));
+  EXPECT_FALSE(catalog_->listener<WriterGate>().HasTimeToCommit());
 }
 
 TEST_F(WriterGateTest, LetsARetryThrough) {
