@@ -91,6 +91,7 @@ std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& stateme
   const std::string_view text = statement.text();
   if (state_.options.events.wake && state_.transaction == nullptr &&
       !state_.gates.TryEnter(state_.options.events.wake)) {
+    state_.receipt.NoteStatement(text);  // a writer that the fold waits for may be waiting for it
     StartClock();
     return std::make_unique<GateWait>(&state_);
   }
