@@ -1,6 +1,7 @@
 #include "refs/merge/branch_changes.h"
 
 #include <algorithm>
+#include <cassert>
 #include <map>
 #include <utility>
 
@@ -176,11 +177,13 @@ absl::StatusOr<MergeSides> MergeSides::Read(const ReadView& main, std::string_vi
 }
 
 std::optional<int64_t> ChangedRelation::Int(const Row& row, std::string_view column) const {
+  assert(schema->columns.Find(column).has_value());
   const Datum& value = row[*schema->columns.Find(column)];
   return value.is_null() ? std::nullopt : std::optional(value.int64_value());
 }
 
 std::string_view ChangedRelation::Text(const Row& row, std::string_view column) const {
+  assert(schema->columns.Find(column).has_value());
   const Datum& value = row[*schema->columns.Find(column)];
   return value.is_null() ? std::string_view() : value.bytes();
 }

@@ -105,7 +105,8 @@ class TableComparison {
       }
     } else if (relation.inlined.has_value() && !version.before.has_value()) {
       has_inlined_rows_ = true;
-      NoteOwnDelete(number("end_snapshot"));
+      // DuckLake 1.1 gives the column another name.
+      NoteOwnDelete(number(relation.schema->columns.column(*relation.schema->end_column).name));
     }
   }
 

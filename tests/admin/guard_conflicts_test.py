@@ -227,6 +227,16 @@ class GuardTest(LakeTest):
         self.assert_refused(rewrite(21), "same-file")
         self.assertIsNone(self.retry(rewrite(20)))
 
+    def test_inlined_rows_of_both_ducklake_versions_merge_beside_an_insert(self):
+        for prefix in "", "_ducklake_":
+            self.start()
+            self.server.sql("CALL varve.create_branch('b')")
+            self.assertEqual(self.server.sql(insert_inline(prefix).at(BASE + 1), lake="lake@b"), [])
+            self.assertEqual(self.server.sql(insert().at(BASE + 1)), [])
+            self.must("merge", "b", self.catalog)
+            self.assertEqual(self.server.sql(f"SELECT {prefix}begin_snapshot FROM ducklake_inlined_data_1_1"),
+                             [(BASE + 2,)])
+
     def test_a_retry_that_names_no_base_has_that_of_its_first_try(self):
         self.start()
         self.assertRegex(str(self.retry_without_base(delete_inline(21), delete_by_file(21))), "rule same-file")
