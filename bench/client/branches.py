@@ -4,6 +4,7 @@ import contextlib
 import statistics
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 from . import file_lists
 from .clients import Connection
@@ -73,8 +74,8 @@ class Writer:
         self._commit("inlined_insert", SMALL, 1, 0, f"INSERT INTO ducklake_inlined_data_{SMALL}_{SMALL} VALUES "
                      f"({self._row_ids[SMALL]}, {self.snapshot + 1}, NULL{', 50' * 10})")
 
-    def append_files(self, prefix: str) -> None:
-        """Adds MERGED_FILES files to `big`, none of which the pruned file lists select."""
+    def append_files(self, prefix: str) -> list[str]:
+        """Adds MERGED_FILES files to `big`, none of which the pruned file lists select. Returns their names."""
         first, self._file_id = self._file_id, self._file_id + MERGED_FILES
         ids = f"generate_series({first}::bigint, {self._file_id - 1}) i"
         bound = (f"CASE c WHEN {TIME_COLUMN} THEN '2099-01-01 00:00:00' WHEN {TEXT_COLUMN} THEN 'y' "
@@ -88,6 +89,7 @@ class Writer:
                 null_count, min_value, max_value)
               SELECT i, {BIG}, c, 4000, {ROWS_PER_FILE}, 0, {bound}, {bound}
               FROM {ids}, generate_series(1, {TIME_COLUMN}) c ORDER BY 1, 3""")
+        return [f"{prefix}-{number}.parquet" for number in range(first, self._file_id)]
 
 
 class BranchBench:
@@ -132,10 +134,15 @@ class BranchBench:
 
     def merge(self) -> float:
         """Main has appended to the same table since the fork."""
+        (root,), = self._main.connection.run("SELECT value FROM ducklake_metadata WHERE key = 'data_path'")
+        folder = Path(str(root), "main/big")
+        folder.mkdir(parents=True, exist_ok=True)
+
         def load(_: int) -> None:
             self._call("create_branch", "load")
             with self._connect("load") as connection:
-                Writer(connection).append_files("load")
+                for name in Writer(connection).append_files("load"):
+                    (folder / name).touch()  # a merge looks for the branch's files
             Writer(self._main.connection).append_files("main")
 
         merged, = medians(15, lambda _: self._call("merge", "load"), before=load)

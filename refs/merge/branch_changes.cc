@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "catalog/ref_state.h"
 #include "lake/access/row_delta.h"
+#include "lake/statistics/inlined_values.h"
 #include "refs/ref_start.h"
 #include "relations/ownership.h"
 #include "relations/payload_codec.h"
@@ -148,7 +149,8 @@ class ChangeReader {
       return absl::OkStatus();
     }
     if (pending.is_altered || !IsLakeRelation(*relation.schema) ||
-        (relation.schema->dynamic && !relation.schema->begin_column.has_value())) {
+        (relation.schema->dynamic && !IsInlinedRowsRelation(*relation.schema) &&
+         !IsInlinedDeletesRelation(*relation.schema))) {
       changes_.foreign.push_back(relation.schema->name);
     } else {
       changes_.relations.push_back(std::move(relation));
