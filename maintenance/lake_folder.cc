@@ -38,7 +38,9 @@ absl::StatusOr<std::unique_ptr<DataFolder>> OpenLakeFolder(const ReadView& view,
   }
   std::error_code error;
   if (missing.empty() && root.starts_with('/') && !std::filesystem::is_directory(root, error)) {
-    missing = root;
+    return absl::FailedPreconditionError(
+        StrCat("the server does not see the lake's files: there is no '", root,
+               "'. If the clients have the same path and have written no file yet, create it"));
   }
   if (missing.empty()) return folder;
   return absl::FailedPreconditionError(

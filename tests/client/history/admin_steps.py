@@ -178,6 +178,7 @@ def clone(lake, rng):
     hold(lake, "clone", lake.model.head)
     name = f"lake{lake.serial()}"
     lake.varve("clone", lake.server.catalog(name), f"--data-path={lake.server.data_path(name)}/")
+    lake.server.data_path(name).mkdir(exist_ok=True)  # for maintenance, which may write first
     lake.world.add_lake(name, lake.model.clone())
 
 
