@@ -1,5 +1,6 @@
 #include "interchange/clone_rows.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -10,6 +11,16 @@
 #include "store/store_format.h"
 
 namespace varve {
+namespace {
+
+void FillSetting(const RelationSchema& metadata, std::string_view key, std::string_view value,
+                 std::span<Datum> row) {
+  std::ranges::fill(row, Datum::Null());
+  row[*metadata.columns.Find("key")] = Datum::Bytes(key);
+  row[*metadata.columns.Find("value")] = Datum::Bytes(value);
+}
+
+}  // namespace
 
 absl::StatusOr<CloneRows> CloneRows::Make(const ReadView& origin, std::string data_path) {
   if (data_path.empty() || data_path.find('\0') != std::string::npos || !IsValidUtf8(data_path)) {
@@ -46,7 +57,8 @@ bool CloneRows::Adapt(const RelationSchema& relation, std::span<Datum> row) {
       if (at("scope").is_null() && text("key") == "data_path") {
         at("value") = Datum::Bytes(data_path_);
       }
-      return !at("scope").is_null() || text("key") != kCloneOfSetting;
+      return !at("scope").is_null() ||
+             (text("key") != kCloneOfSetting && text("key") != kReadablePathsSetting);
     case kSchema:
     case kTable:
       // One that keeps its files elsewhere gets a directory below the new data path.
@@ -81,11 +93,12 @@ bool CloneRows::Adapt(const RelationSchema& relation, std::span<Datum> row) {
 }
 
 void CloneRows::SetOrigin(const RelationSchema& metadata, std::span<Datum> row) const {
-  for (Datum& value : row) {
-    value = Datum::Null();
-  }
-  row[*metadata.columns.Find("key")] = Datum::Bytes(kCloneOfSetting);
-  row[*metadata.columns.Find("value")] = Datum::Bytes(origin_);
+  FillSetting(metadata, kCloneOfSetting, origin_, row);
+}
+
+void CloneRows::SetReadablePaths(const RelationSchema& metadata, std::span<Datum> row) {
+  scratch_ = StrJoin(directories_.readable_roots(), "\n");
+  FillSetting(metadata, kReadablePathsSetting, scratch_, row);
 }
 
 }  // namespace varve

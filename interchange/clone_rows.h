@@ -6,7 +6,8 @@
 //     its data path a clone never deletes (catalog/upkeep/file_paths.h).
 //   - Nothing is scheduled for deletion: that is the origin's to do.
 //   - It has only the retained snapshots: clients' expiry may have erased rows of the others.
-//   - The setting varve_clone_of names the origin.
+//   - The setting varve_clone_of names the origin, and varve_readable_paths the folders of its
+//   files.
 //
 // Thread-safety: one thread.
 #pragma once
@@ -34,8 +35,9 @@ class CloneRows {
   // Whether the clone has the row; if so, makes it what it is there. `row` has every column of the
   // relation; texts put into it are valid until the next call.
   bool Adapt(const RelationSchema& relation, std::span<Datum> row);
-  // The row that the clone's settings have beyond those.
+  // The rows that the clone's settings have beyond those.
   void SetOrigin(const RelationSchema& metadata, std::span<Datum> row) const;
+  void SetReadablePaths(const RelationSchema& metadata, std::span<Datum> row);
 
  private:
   CloneRows(ReadView view, TableDirectories directories, std::string data_path, std::string origin)

@@ -146,6 +146,8 @@ class Exporter {
     if (clone_ != nullptr && relation->id == kMetadata) {
       clone_->SetOrigin(*relation, row);
       VARVE_RETURN_IF_ERROR(WriteRow(*relation, columns, row));
+      clone_->SetReadablePaths(*relation, row);
+      VARVE_RETURN_IF_ERROR(WriteRow(*relation, columns, row));
     }
     summary_.relations += described->absent ? 0 : 1;
     return absl::OkStatus();

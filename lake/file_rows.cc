@@ -45,6 +45,7 @@ absl::Status InsertDataFile(int64_t table, int64_t id, const WrittenFile& file,
                                      {"file_size_bytes", Datum::Int64(file.bytes)},
                                      {"footer_size", Datum::Int64(file.footer_bytes)},
                                      {"partition_id", NumberOrNull(file.partition.id)},
+                                     {"encryption_key", TextOrNull(file.encryption_key)},
                                      {"partial_max", Datum::Int64(file.last_snapshot)},
                                      {"row_group_count", Datum::Int64(file.row_groups)}},
                                     rows));
@@ -88,6 +89,7 @@ absl::Status InsertDeleteFile(int64_t table, int64_t id, int64_t data_file, cons
                       {"delete_count", Datum::Int64(file.rows)},
                       {"file_size_bytes", Datum::Int64(file.bytes)},
                       {"footer_size", Datum::Int64(file.footer_bytes)},
+                      {"encryption_key", TextOrNull(file.encryption_key)},
                       {"partial_max", Datum::Int64(file.last_snapshot)},
                       {"row_group_count", Datum::Int64(file.row_groups)}},
                      rows);

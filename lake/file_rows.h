@@ -33,6 +33,7 @@ struct WrittenFile {
   int64_t first_snapshot = 0;
   int64_t last_snapshot = 0;
   std::optional<int64_t> end;
+  NullableText encryption_key;
   // Of a data file, which also carries the ids of its rows.
   FilePartition partition;
   std::vector<ColumnStatistics> statistics;

@@ -2,7 +2,7 @@ find_library(roaring_library roaring REQUIRED)
 find_library(z_library z REQUIRED)
 varve_layer(maintenance PRECOMPILED varve_lake_headers
   LAYERS refs
-  LIBRARIES "${roaring_library}" "${z_library}" nlohmann_json::nlohmann_json)
+  LIBRARIES "${roaring_library}" "${z_library}" nlohmann_json::nlohmann_json OpenSSL::Crypto)
 varve_check_thread_safety(varve_maintenance)
 if(NOT VARVE_SQL)  # the worker needs DuckDB
   file(GLOB worker_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/worker/*.cc")

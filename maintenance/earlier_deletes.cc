@@ -8,6 +8,7 @@
 #include "catalog/commit_queue.h"
 #include "catalog/replacements.h"
 #include "lake/definitions.h"
+#include "maintenance/fold_outputs.h"
 
 namespace varve {
 namespace {
@@ -24,16 +25,16 @@ proto::FileName NameOfDeleteFile(const RelationSchema& relation, const Row& row)
 
 Row EarlierRow(const RelationSchema& relation, Row row, const FoldCommit& fold) {
   const proto::FoldOutput& output = fold.result.outputs(0);
-  const proto::FoldFile& file = output.deletes();
-  const ScheduledPath path = fold.PathOf(output, output.delete_name());
+  const WrittenFile file = DeleteFileOf(output, fold.PathOf(output, output.delete_name()));
   for (const NamedValue& value :
-       std::initializer_list<NamedValue>{{"path", Datum::Bytes(path.path)},
-                                         {"path_is_relative", Datum::Bool(path.is_relative)},
+       std::initializer_list<NamedValue>{{"path", Datum::Bytes(file.path.path)},
+                                         {"path_is_relative", Datum::Bool(file.path.is_relative)},
                                          {"format", Datum::Bytes("parquet")},
-                                         {"delete_count", Datum::Int64(file.rows())},
-                                         {"file_size_bytes", Datum::Int64(file.bytes())},
-                                         {"footer_size", Datum::Int64(file.footer_bytes())},
-                                         {"partial_max", Datum::Int64(file.last_snapshot())},
+                                         {"delete_count", Datum::Int64(file.rows)},
+                                         {"file_size_bytes", Datum::Int64(file.bytes)},
+                                         {"footer_size", Datum::Int64(file.footer_bytes)},
+                                         {"encryption_key", TextOrNull(file.encryption_key)},
+                                         {"partial_max", Datum::Int64(file.last_snapshot)},
                                          {"row_group_count", Datum()}}) {
     SetColumn(relation, value, &row);
   }

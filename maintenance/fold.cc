@@ -2,14 +2,12 @@
 
 #include <cassert>
 #include <filesystem>
-#include <map>
 #include <memory>
 #include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/time/clock.h"
 #include "base/failpoint.h"
 #include "base/status.h"
@@ -22,6 +20,7 @@
 #include "maintenance/earlier_deletes.h"
 #include "maintenance/fold_commit.h"
 #include "maintenance/fold_inputs.h"
+#include "maintenance/job_folder.h"
 #include "maintenance/lake_folder.h"
 #include "maintenance/worker_process.h"
 #include "refs/lifecycle.h"
@@ -53,17 +52,15 @@ std::set<std::string> OutputPaths(const proto::FoldResult& result, const std::st
 
 class FoldJob {
  public:
-  FoldJob(Catalog* catalog, const FoldPlan* plan, const std::function<bool()>* is_cancelled,
-          std::string scratch)
-      : catalog_(*catalog),
-        plan_(*plan),
-        is_cancelled_(*is_cancelled),
-        scratch_(std::move(scratch)),
-        view_(catalog->Current()) {}
+  FoldJob(Catalog* catalog, const FoldPlan* plan, const std::function<bool()>* is_cancelled)
+      : catalog_(*catalog), plan_(*plan), is_cancelled_(*is_cancelled), view_(catalog->Current()) {}
 
   absl::Status Run(const std::string& worker_program, MaintenanceEvent* event) {
     VARVE_ASSIGN_OR_RETURN(directories_, TableDirectories::Load(view_.state()));
     VARVE_ASSIGN_OR_RETURN(folder_, OpenLakeFolder(view_, directories_));
+    // Always the same folder, so that each job removes what a crash has left.
+    VARVE_ASSIGN_OR_RETURN(scratch_,
+                           JobFolder::Create(MainOf(catalog_).path() + "/fold.tmp", directories_));
     proto::FoldRequest request;
     VARVE_RETURN_IF_ERROR(Prepare(request.mutable_job()));
     VARVE_ASSIGN_OR_RETURN(worker_, WorkerProcess::Start(worker_program));
@@ -88,7 +85,14 @@ class FoldJob {
   }
 
  private:
-  std::string Local(const std::string& name) const { return StrCat(scratch_, "/", name); }
+  // An input in the data path, whose folder and permissions the outputs get; empty if there is
+  // none.
+  std::string Sibling() const {
+    if (first_.files.empty()) return "";
+    const TableFile& file = first_.files.begin()->second;
+    const bool is_own = directories_.ToScheduled(file.data.path).is_relative;
+    return is_own && file.obstacle_of_data.empty() ? file.data.path : "";
+  }
 
   FoldCommit CommitOf(const FoldInputs& inputs) const {
     return {.directories = directories_,
@@ -98,22 +102,23 @@ class FoldJob {
             .directory = directory_};
   }
 
-  absl::Status Download(const std::string& path, const std::string& name) {
+  absl::StatusOr<std::string> Download(const std::string& path) {
     if (is_cancelled_()) return absl::CancelledError("the fold was canceled");
-    const absl::Status status = folder_->Download(path, Local(name));
+    absl::StatusOr<std::string> name = scratch_->Download(path);
     // The worker then rejects this input, and folds the others.
-    return absl::IsNotFound(status) ? absl::OkStatus() : status;
+    if (absl::IsNotFound(name.status())) name = "missing.parquet";
+    return name;
   }
 
   absl::Status CheckSpace() const {
     uintmax_t needed = 0;
     for (const auto& [number, file] : first_.files) needed += kSpaceFactor * file.data.bytes;
     std::error_code error;
-    if (plan_.only_deletes || std::filesystem::space(scratch_, error).available >= needed) {
+    if (plan_.only_deletes || std::filesystem::space(scratch_->path(), error).available >= needed) {
       return absl::OkStatus();
     }
     return absl::ResourceExhaustedError(
-        StrCat("the fold needs ", needed >> 20, " MB of free space in ", scratch_));
+        StrCat("the fold needs ", needed >> 20, " MB of free space in ", scratch_->path()));
   }
 
   absl::Status Prepare(proto::FoldJob* job) {
@@ -123,13 +128,13 @@ class FoldJob {
     VARVE_ASSIGN_OR_RETURN(first_, ReadFoldInputs(view_, directories_, plan_, job));
     VARVE_RETURN_IF_ERROR(CheckSpace());
     directory_ = directories_.directories().at(plan_.table);
-    if (!first_.files.empty() && !plan_.only_deletes) {
-      const std::string& sibling = first_.files.begin()->second.data.path;
+    if (const std::string sibling = Sibling(); !sibling.empty() && !plan_.only_deletes) {
       directory_ = sibling.substr(0, sibling.rfind('/') + 1);
     }
     VARVE_ASSIGN_OR_RETURN(const NearestSnapshots oldest,
                            NearestRetained(*view_.state(), 0, absl::Now()));
-    job->set_folder(scratch_);
+    job->set_folder(scratch_->path());
+    job->set_encrypts(plan_.policy.is_encrypted);
     job->set_directory(directory_);
     job->set_only_deletes(plan_.only_deletes);
     job->set_oldest_snapshot(static_cast<int64_t>(oldest.above.value_or(0)));
@@ -146,16 +151,10 @@ class FoldJob {
                                         plan_.policy.copy_options.end());
     for (const auto& [number, file] : first_.files) {
       if (plan_.only_deletes) continue;
-      VARVE_RETURN_IF_ERROR(Download(file.data.path, job->inputs(number).file()));
+      VARVE_ASSIGN_OR_RETURN(*job->mutable_inputs(number)->mutable_file(),
+                             Download(file.data.path));
     }
     return AddDeletes(first_, nullptr, job->mutable_deletes());
-  }
-
-  absl::StatusOr<std::string> DownloadDeletes(const std::string& path) {
-    const auto [name, is_new] =
-        delete_files_.try_emplace(path, StrCat("deletes-", delete_files_.size(), ".parquet"));
-    if (is_new) VARVE_RETURN_IF_ERROR(Download(path, name->second));
-    return name->second;
   }
 
   // Those of the inputs that have any or, given `before`, that have other ones than then.
@@ -170,7 +169,7 @@ class FoldJob {
       if (before != nullptr && file == before->files.at(number)) continue;
       proto::FoldDeletes deletes;
       VARVE_RETURN_IF_ERROR(DescribeDeletes(
-          file, [&](const std::string& path) { return DownloadDeletes(path); }, &deletes));
+          file, [&](const std::string& path) { return Download(path); }, &deletes));
       add(number, std::move(deletes));
     }
     if (before != nullptr && inputs.inlined_rows == before->inlined_rows) return absl::OkStatus();
@@ -211,18 +210,17 @@ class FoldJob {
     return scheduled_.size() == outputs.size() ? absl::OkStatus() : OutputsAreTaken();
   }
 
-  // The file gets the permissions of an input, if the server may open one.
-  absl::Status Upload(const proto::FoldOutput& output, const std::string& name) {
-    const bool has_sibling =
-        !first_.files.empty() && first_.files.begin()->second.obstacle_of_data.empty();
-    return folder_->Upload(Local(name), directory_ + output.folder() + name,
-                           has_sibling ? first_.files.begin()->second.data.path : "");
+  absl::Status Upload(const proto::FoldOutput& output, const proto::FoldFile& file,
+                      const std::string& name) {
+    if (!file.has_file()) return absl::OkStatus();
+    return folder_->Upload(scratch_->PathOf(file.file()), directory_ + output.folder() + name,
+                           Sibling());
   }
 
   absl::Status UploadOutputs() {
     for (const proto::FoldOutput& output : result_.outputs()) {
-      if (output.has_data()) VARVE_RETURN_IF_ERROR(Upload(output, output.data_name()));
-      if (output.has_deletes()) VARVE_RETURN_IF_ERROR(Upload(output, output.delete_name()));
+      VARVE_RETURN_IF_ERROR(Upload(output, output.data(), output.data_name()));
+      VARVE_RETURN_IF_ERROR(Upload(output, output.deletes(), output.delete_name()));
     }
     return absl::OkStatus();
   }
@@ -274,7 +272,7 @@ class FoldJob {
     for (const proto::FoldOutput& output : result_.outputs()) {
       if (output.has_end()) continue;
       VARVE_RETURN_IF_ERROR(folder_->Remove(directory_ + output.folder() + output.delete_name()));
-      if (output.has_deletes()) VARVE_RETURN_IF_ERROR(Upload(output, output.delete_name()));
+      VARVE_RETURN_IF_ERROR(Upload(output, output.deletes(), output.delete_name()));
     }
     carried_ = std::move(inputs);
     return absl::OkStatus();
@@ -342,15 +340,14 @@ class FoldJob {
   Catalog& catalog_;
   const FoldPlan& plan_;
   const std::function<bool()>& is_cancelled_;
-  const std::string scratch_;
   const ReadView view_;
   TableDirectories directories_;
   std::unique_ptr<DataFolder> folder_;
+  std::unique_ptr<JobFolder> scratch_;
   std::unique_ptr<WorkerProcess> worker_;
-  std::string directory_;                            // of the outputs
-  std::map<std::string, std::string> delete_files_;  // local names, by path
-  FoldInputs first_;                                 // as in `view_`
-  FoldInputs carried_;                               // with the deletes that the outputs have
+  std::string directory_;  // of the outputs
+  FoldInputs first_;       // as in `view_`
+  FoldInputs carried_;     // with the deletes that the outputs have
   proto::FoldResult result_;
   std::vector<QueuedFile> scheduled_;  // the outputs
 };
@@ -361,16 +358,7 @@ absl::Status RunFold(Catalog* catalog, const FoldPlan& plan, const std::string& 
                      const std::function<bool()>& is_cancelled, MaintenanceEvent* event) {
   assert(catalog->main() == nullptr || plan.cut.has_value());
   assert(!plan.files.empty() || plan.inlined.has_value());
-  // Always the same folder, so that each job removes what a crash has left.
-  std::error_code error;
-  const std::string scratch =
-      std::filesystem::absolute(MainOf(*catalog).path() + "/fold.tmp", error);
-  std::filesystem::remove_all(scratch, error);
-  if (!std::filesystem::create_directory(scratch, error)) {
-    return absl::ErrnoToStatus(error.value(), StrCat("cannot create ", scratch));
-  }
-  const absl::Cleanup remove = [&] { std::filesystem::remove_all(scratch, error); };
-  return FoldJob(catalog, &plan, &is_cancelled, scratch).Run(worker_program, event);
+  return FoldJob(catalog, &plan, &is_cancelled).Run(worker_program, event);
 }
 
 }  // namespace varve

@@ -100,6 +100,7 @@ absl::Status KeepDeleteFileAt(SnapshotId snapshot, TableFile* file) {
 void DescribeFile(const TableFile& file, proto::FoldInput* input) {
   input->set_path(file.data.path);
   input->set_rows(file.data.rows);
+  input->set_encryption_key(file.data.encryption_key);
   input->set_begin(static_cast<int64_t>(file.data.begin));
   input->set_partial_max(static_cast<int64_t>(file.data.partial_max.value_or(0)));
   if (file.row_id_start.has_value()) input->set_row_id_start(*file.row_id_start);
@@ -113,6 +114,7 @@ absl::Status DescribeDeletes(
   for (const StoredFile& stored : file.delete_files) {
     proto::FoldDeletes::File& sent = *deletes->add_files();
     VARVE_ASSIGN_OR_RETURN(*sent.mutable_file(), download(stored.path));
+    sent.set_encryption_key(stored.encryption_key);
     sent.set_begin(static_cast<int64_t>(stored.begin));
     if (!IsCurrent(stored.end)) sent.set_end(static_cast<int64_t>(stored.end));
   }
@@ -188,11 +190,6 @@ absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirec
                                           const FoldPlan& plan, proto::FoldJob* job) {
   VARVE_ASSIGN_OR_RETURN(auto files, ReadTableFiles(view, directories, plan.table));
   FoldInputs inputs{.csn = view.csn()};
-  const auto add_input = [&] {
-    const std::string name = StrCat("input-", job->inputs_size(), ".parquet");
-    job->add_inputs()->set_file(name);
-    return job->inputs_size() - 1;
-  };
   for (const int64_t id : plan.files) {
     const auto found = files.find(id);
     if (found == files.end() || !found->second.obstacle(plan.only_deletes).empty() ||
@@ -202,12 +199,13 @@ absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirec
     if (plan.recreates_deletes()) {
       VARVE_RETURN_IF_ERROR(KeepDeleteFileAt(*plan.cut, &found->second));
     }
-    const int32_t number = add_input();
+    const int32_t number = job->inputs_size();
     const TableFile& file = inputs.files[number] = std::move(found->second);
-    DescribeFile(file, job->mutable_inputs(number));
+    DescribeFile(file, job->add_inputs());
   }
   if (plan.inlined.has_value()) {
-    inputs.inlined_input = add_input();
+    inputs.inlined_input = job->inputs_size();
+    job->add_inputs()->set_file("inlined.parquet");
     VARVE_RETURN_IF_ERROR(
         ReadInlinedInput(view, plan, job->mutable_inputs(inputs.inlined_input), &inputs));
   }

@@ -56,7 +56,7 @@ void DescribeColumns(const ColumnHistories& columns, SnapshotId snapshot,
                      google::protobuf::RepeatedPtrField<proto::FoldColumn>* described,
                      std::optional<int64_t> parent = std::nullopt);
 
-// Adds the inputs to `job`, without their deletes. Aborted: a planned file is gone.
+// Adds the inputs to `job`, without their files and deletes. Aborted: a planned file is gone.
 absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirectories& directories,
                                           const FoldPlan& plan, proto::FoldJob* job);
 

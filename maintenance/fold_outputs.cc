@@ -20,7 +20,9 @@ WrittenFile FileOf(const proto::FoldOutput& output, const proto::FoldFile& file,
           .row_groups = file.row_groups(),
           .first_snapshot = file.first_snapshot(),
           .last_snapshot = file.last_snapshot(),
-          .end = output.has_end() ? std::optional(output.end()) : std::nullopt};
+          .end = output.has_end() ? std::optional(output.end()) : std::nullopt,
+          .encryption_key =
+              file.has_encryption_key() ? NullableText(file.encryption_key()) : std::nullopt};
 }
 
 ColumnStatistics StatisticsOf(const proto::FoldStatistics& stated, const ColumnHistory& column) {

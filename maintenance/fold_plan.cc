@@ -263,7 +263,6 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
   health.skipped = !policy.ok()                        ? std::string(MessageOf(policy.status()))
                    : policy->is_exempt                 ? "auto_compact is off"
                    : is_scheduled && policy->is_paused ? "maintenance is paused"
-                   : options_.is_encrypted()           ? "the lake is encrypted"
                    : set_aside.contains("")            ? set_aside.at("")
                                             : ObstacleOfColumns(columns, /*is_cut=*/false);
   if (!health.skipped.empty()) return health;
@@ -281,7 +280,8 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
       continue;
     }
     foldable.push_back(&file);
-    if (skips(file.obstacle_of_data)) continue;
+    const bool is_own = directories_.ToScheduled(file.data.path).is_relative;
+    if (skips(is_own ? file.obstacle_of_data : "files outside the data path")) continue;
     FoldGroup& group = groups[{file.partition, changes.LastUpTo(file.data.begin)}];
     const auto deleted = static_cast<double>(file.deleted_rows());
     if (deleted > 0 && deleted >= policy->deleted_share * static_cast<double>(file.data.rows)) {

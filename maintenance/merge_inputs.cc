@@ -88,7 +88,7 @@ absl::Status MergeInputs::AddFile(const ReadView& view, const TableFile& file,
   if (!obstacle.empty()) return absl::FailedPreconditionError(StrCat("the table has ", obstacle));
   proto::FoldInput& input = *role.mutable_rows();
   DescribeFile(file, &input);
-  bool is_readable = directories_.ToScheduled(file.data.path).is_relative;
+  bool is_readable = directories_.ReadableRootOf(file.data.path).has_value();
   if (is_readable && file.mapping.has_value()) {
     VARVE_ASSIGN_OR_RETURN(is_readable, DescribeMapping(view, *file.mapping, &input));
   }

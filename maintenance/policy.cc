@@ -62,11 +62,6 @@ bool LakeOptions::is_paused() const {
   return Find(kPausedOption) != nullptr;
 }
 
-bool LakeOptions::is_encrypted() const {
-  const std::string* const value = Find("encrypted");
-  return value != nullptr && *value == "true";
-}
-
 absl::StatusOr<std::optional<absl::Duration>> LakeOptions::Age(std::string_view key,
                                                                absl::Time now) const {
   const std::string* const setting = Find(key);
@@ -86,7 +81,9 @@ absl::StatusOr<std::optional<absl::Duration>> LakeOptions::Age(std::string_view 
 
 absl::StatusOr<TablePolicy> LakeOptions::PolicyOf(int64_t table,
                                                   std::optional<int64_t> schema) const {
-  TablePolicy policy{.is_paused = Find(kPausedOption, table) != nullptr};
+  const std::string* const encrypted = Find("encrypted");
+  TablePolicy policy{.is_paused = Find(kPausedOption, table) != nullptr,
+                     .is_encrypted = encrypted != nullptr && *encrypted == "true"};
   const auto is_on = [&](std::string_view key) -> absl::StatusOr<bool> {
     const std::string* const value = Find(key, table, schema);
     bool result = true;

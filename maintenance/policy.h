@@ -21,6 +21,7 @@ namespace varve {
 struct TablePolicy {
   bool is_exempt = false;
   bool is_paused = false;
+  bool is_encrypted = false;
   bool has_partition_folders = true;
   int64_t target_bytes = 512'000'000;
   double deleted_share = 0.1;
@@ -33,7 +34,6 @@ class LakeOptions {
   static absl::StatusOr<LakeOptions> Read(const ReadView& view);
 
   bool is_paused() const;
-  bool is_encrypted() const;
   // Of an option that is an interval, such as "30 days"; nullopt: it is not set.
   // InvalidArgument: it is no interval.
   absl::StatusOr<std::optional<absl::Duration>> Age(std::string_view key, absl::Time now) const;

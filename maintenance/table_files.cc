@@ -32,16 +32,16 @@ StoredFile StoredFileOf(const VisitedRow& row, const TableDirectories& directori
                                        row.Value("path_is_relative") != Datum::Bool(false))
                               .value_or(""),
                   .rows = std::max<int64_t>(row.Int(is_data ? "record_count" : "delete_count"), 0),
-                  .bytes = std::max<int64_t>(row.Int("file_size_bytes"), 0)};
+                  .bytes = std::max<int64_t>(row.Int("file_size_bytes"), 0),
+                  .encryption_key = std::string(row.Text("encryption_key"))};
   const std::string_view format = row.Text(is_data ? "file_format" : "format");
-  if (!row.Text("encryption_key").empty()) {
-    *obstacle = "encrypted files";
-  } else if (format != "parquet" && (is_data || format != "puffin")) {
+  if (format != "parquet" && (is_data || format != "puffin")) {
     *obstacle = StrCat("files in the format ", format);
   } else if (is_data && !row.Value("mapping_id").is_null()) {
     *obstacle = "files that were added with a name mapping";
-  } else if (!directories.ToScheduled(file.path).is_relative) {
-    *obstacle = "files outside the data path";
+  } else if (!directories.ReadableRootOf(file.path).has_value()) {
+    *obstacle = StrCat("files outside the data path, in a folder that the setting ",
+                       kReadablePathsSetting, " does not list");
   }
   return file;
 }

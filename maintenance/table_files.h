@@ -29,6 +29,7 @@ struct StoredFile {
   std::string path;  // the full path
   int64_t rows = 0;
   int64_t bytes = 0;
+  std::string encryption_key;  // empty: none
 
   friend bool operator==(const StoredFile&, const StoredFile&) = default;
 };

@@ -17,6 +17,7 @@
 #include "base/uuid.h"
 #include "catalog/commit_view.h"
 #include "maintenance/fold_outputs.h"
+#include "maintenance/job_folder.h"
 #include "maintenance/lake_folder.h"
 #include "maintenance/merge_inputs.h"
 #include "maintenance/policy.h"
@@ -30,7 +31,7 @@ namespace {
 constexpr int64_t kMostInlinedDeletes = 1'000;
 
 // Named PID-UUID, so that a later merge can remove what a crash has left.
-absl::StatusOr<std::string> MakeScratchFolder(const std::string& catalog) {
+std::string NewScratchPath(const std::string& catalog) {
   std::error_code error;
   const std::filesystem::path root = std::filesystem::absolute(catalog + "/merge.tmp", error);
   for (const auto& entry : std::filesystem::directory_iterator(root, error)) {
@@ -40,9 +41,7 @@ absl::StatusOr<std::string> MakeScratchFolder(const std::string& catalog) {
       std::filesystem::remove_all(entry.path(), error);
     }
   }
-  const std::string folder = root / StrCat(::getpid(), "-", RandomUuid());
-  if (std::filesystem::create_directories(folder, error)) return folder;
-  return absl::FailedPreconditionError(StrCat("cannot create ", folder, ": ", error.message()));
+  return root / StrCat(::getpid(), "-", RandomUuid());
 }
 
 absl::StatusOr<ColumnHistories> ColumnsOfTable(const ReadView& view, int64_t table) {
@@ -131,14 +130,14 @@ class MergedRowsBuilder {
     rows_.stored_bytes += file.data.bytes;
   }
 
-  ScheduledPath Place(const std::string& name) {
-    rows_.paths.push_back(job_.directory() + name);
+  ScheduledPath Place(const std::string& name, const proto::FoldFile& file) {
+    rows_.uploads[job_.directory() + name] = file.file();
     return {.path = name, .is_relative = true};
   }
 
   std::optional<WrittenFile> DeletesOf(const proto::FoldOutput& output) {
     if (!output.has_deletes()) return std::nullopt;
-    return DeleteFileOf(output, Place(output.folder() + output.delete_name()));
+    return DeleteFileOf(output, Place(output.folder() + output.delete_name(), output.deletes()));
   }
 
   RowMergeResult::FileEnds EndsOf(const proto::MergedInput& merged) {
@@ -153,7 +152,8 @@ class MergedRowsBuilder {
 
   void AddNewFiles(const proto::MergedInput& merged, const FilePartition& partition) {
     for (const proto::FoldOutput& output : merged.outputs()) {
-      WrittenFile data = DataFileOf(output, Place(output.folder() + output.data_name()), columns_);
+      WrittenFile data =
+          DataFileOf(output, Place(output.folder() + output.data_name(), output.data()), columns_);
       data.partition = partition;
       rows_.stored_rows += data.rows;
       rows_.stored_bytes += data.bytes;
@@ -186,24 +186,20 @@ class WorkerRowMerger : public RowMerger {
   WorkerRowMerger& operator=(const WorkerRowMerger&) = delete;
 
   ~WorkerRowMerger() override {
-    worker_.reset();
     for (const std::string& path : uploaded_) {
       if (kept_.contains(path)) continue;
       if (const absl::Status status = folder_->Remove(path); !status.ok()) {
         LogWarning(StrCat("a merge leaves the orphaned file ", path, ": ", MessageOf(status)));
       }
     }
-    std::error_code error;
-    if (!scratch_.empty()) std::filesystem::remove_all(scratch_, error);
   }
 
   absl::StatusOr<RowMergeResult> Merge(const RowMergeRequest& request) override {
+    VARVE_RETURN_IF_ERROR(OpenScratch(request.side));
     VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(request.side));
     VARVE_ASSIGN_OR_RETURN(const auto columns, ColumnsOfTable(request.side, request.table));
-    MergeInputs inputs(&request, [&](const std::string& path) -> absl::StatusOr<std::string> {
-      if (options.is_encrypted()) return absl::FailedPreconditionError("the lake is encrypted");
-      return Download(request.side, path);
-    });
+    MergeInputs inputs(&request,
+                       [&](const std::string& path) { return Download(request.side, path); });
     proto::FoldRequest asked;
     proto::MergeJob& job = *asked.mutable_merge();
     VARVE_RETURN_IF_ERROR(inputs.AddChanged(&job));
@@ -232,9 +228,6 @@ class WorkerRowMerger : public RowMerger {
       job.set_has_whole_target(true);
       VARVE_ASSIGN_OR_RETURN(result, Ask(&asked));
     }
-    if (result.needs_files() && options.is_encrypted()) {
-      return absl::FailedPreconditionError("the server cannot write encrypted files");
-    }
     RowMergeResult rows{.rows_added = result.rows_added(),
                         .rows_deleted = result.rows_deleted(),
                         .conflict = ConflictOf(result, job)};
@@ -250,22 +243,21 @@ class WorkerRowMerger : public RowMerger {
         file.data.partition = {};
       }
     }
-    if (!rows.paths.empty()) VARVE_RETURN_IF_ERROR(OpenFolder(request.side));
+    if (!rows.uploads.empty()) VARVE_RETURN_IF_ERROR(OpenFolder(request.side));
     return rows;
   }
 
   absl::Status Upload(const RowMergeResult& rows) override {
-    for (const std::string& path : rows.paths) {
+    for (const auto& [path, file] : rows.uploads) {
       if (uploaded_.contains(path)) continue;
-      const std::string local = StrCat(scratch_, path.substr(path.rfind('/')));
-      VARVE_RETURN_IF_ERROR(folder_->Upload(local, path, /*model=*/""));
+      VARVE_RETURN_IF_ERROR(folder_->Upload(scratch_->PathOf(file), path, /*model=*/""));
       uploaded_.insert(path);
     }
     return absl::OkStatus();
   }
 
   void Keep(const RowMergeResult& rows) override {
-    kept_.insert(rows.paths.begin(), rows.paths.end());
+    for (const auto& [path, file] : rows.uploads) kept_.insert(path);
   }
 
  private:
@@ -300,7 +292,8 @@ class WorkerRowMerger : public RowMerger {
     job->set_only_counts(request.only_counts);
     job->set_skips_if_unchanged(request.skips_if_unchanged);
     job->set_has_whole_target(!request.target.has_value());
-    job->set_may_write(options_.may_write && !options.is_encrypted());
+    job->set_may_write(options_.may_write);
+    job->set_encrypts(policy.is_encrypted);
     job->set_most_inlined_deletes(job->may_write() || policy.inlining_limit == 0
                                       ? policy.inlining_limit
                                       : std::max(policy.inlining_limit, kMostInlinedDeletes));
@@ -308,9 +301,10 @@ class WorkerRowMerger : public RowMerger {
     return absl::OkStatus();
   }
 
-  absl::Status OpenScratch() {
-    if (!scratch_.empty()) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(scratch_, MakeScratchFolder(catalog_));
+  absl::Status OpenScratch(const ReadView& view) {
+    if (scratch_ != nullptr) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(TableDirectories lake, TableDirectories::Load(view.state()));
+    VARVE_ASSIGN_OR_RETURN(scratch_, JobFolder::Create(NewScratchPath(catalog_), std::move(lake)));
     return absl::OkStatus();
   }
 
@@ -322,24 +316,17 @@ class WorkerRowMerger : public RowMerger {
   }
 
   absl::StatusOr<std::string> Download(const ReadView& view, const std::string& path) {
-    if (const auto known = downloads_.find(path); known != downloads_.end()) return known->second;
     if (options_.is_cancelled()) return absl::CancelledError("the merge was canceled");
-    VARVE_RETURN_IF_ERROR(OpenScratch());
-    VARVE_RETURN_IF_ERROR(OpenFolder(view));
-    const std::string name = StrCat("input-", downloads_.size(), ".parquet");
-    const absl::Status status = folder_->Download(path, StrCat(scratch_, "/", name));
-    if (absl::IsNotFound(status)) {
-      return absl::FailedPreconditionError(StrCat("the file ", path, " is not in storage"));
-    }
-    VARVE_RETURN_IF_ERROR(status);
-    return downloads_[path] = name;
+    absl::StatusOr<std::string> name = scratch_->Download(path);
+    if (!absl::IsNotFound(name.status())) return name;
+    VARVE_RETURN_IF_ERROR(OpenFolder(view));  // says why, if the server sees none of the files
+    return absl::FailedPreconditionError(StrCat("the file ", path, " is not in storage"));
   }
 
   // A merge plans again once it has the commit turn. If main has stood still, nothing is repeated.
   absl::StatusOr<proto::MergeResult> Ask(proto::FoldRequest* request) {
     if (request->merge().inputs().empty()) return proto::MergeResult();
-    VARVE_RETURN_IF_ERROR(OpenScratch());
-    request->mutable_merge()->set_folder(scratch_);
+    request->mutable_merge()->set_folder(scratch_->path());
     std::string question = request->SerializeAsString();
     if (const auto known = answers_.find(question); known != answers_.end()) return known->second;
     if (worker_ == nullptr) {
@@ -352,10 +339,9 @@ class WorkerRowMerger : public RowMerger {
 
   const std::string catalog_;
   const RowMergerOptions options_;
-  std::string scratch_;
+  std::unique_ptr<JobFolder> scratch_;
   std::unique_ptr<DataFolder> folder_;
   std::unique_ptr<WorkerProcess> worker_;
-  std::map<std::string, std::string> downloads_;  // local names, by path
   std::map<std::string, proto::MergeResult> answers_;
   std::set<std::string> uploaded_;
   std::set<std::string> kept_;

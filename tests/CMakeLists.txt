@@ -34,7 +34,7 @@ varve_test(refs_test "${CMAKE_CURRENT_SOURCE_DIR}/refs"
   PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_refs SQL parquet_rewriter_test.cc)
 target_link_libraries(refs_test PRIVATE "${civetweb_library}")
 varve_test(maintenance_test "${CMAKE_CURRENT_SOURCE_DIR}/maintenance"
-  PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_maintenance)
+  PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_maintenance SQL thrift_value_test.cc)
 varve_test(interchange_test "${CMAKE_CURRENT_SOURCE_DIR}/interchange"
   PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_interchange SQL duckdb_test.cc)
 if(VARVE_SQL)
@@ -102,7 +102,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
   foreach(name committers failed_logins remote_backup
       access commits_in_doubt copy_out demo guard_conflicts guard_invariants limits random_definitions requests
       ref_access ref_failover refs routes served_directory shared_lakes unix_users duckdb_file other_layout typed_input
-      public_grants past statistics revoke merge_checks inlined_versions inlined_shape restore retention maintenance fold_types https row_ids buckets undrop_changes
+      public_grants past statistics revoke merge_checks inlined_versions inlined_shape restore retention maintenance fold_types foreign_files https row_ids buckets undrop_changes
       row_merge)
     add_test(NAME tests/admin/${name}_test  # Debian installs psycopg2 for its own Python
       COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/admin/${name}_test.py")

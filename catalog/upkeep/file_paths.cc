@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_split.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
@@ -59,7 +60,14 @@ absl::StatusOr<TableDirectories> TableDirectories::Load(std::shared_ptr<const Ca
           result.data_path_ = row.Text(1);
         }
         result.is_clone_ |= row.Text(0) == kCloneOfSetting && row.IsNull(2);
+        if (row.Text(0) == kReadablePathsSetting && row.IsNull(2)) {
+          result.readable_roots_ = absl::StrSplit(ToAbsl(row.Text(1)), '\n', absl::SkipEmpty());
+        }
       }));
+  for (std::string& root : result.readable_roots_) {
+    if (!root.ends_with('/')) root.push_back('/');
+  }
+  result.readable_roots_.insert(result.readable_roots_.begin(), result.data_path_);
   absl::flat_hash_map<int64_t, Place> schemas;
   VARVE_RETURN_IF_ERROR(
       ForEachRow(view, kSchema, {"schema_id", "path", "path_is_relative"},
@@ -97,6 +105,12 @@ std::optional<std::string> TableDirectories::Resolve(std::optional<int64_t> tabl
   return directory == directories_.end()
              ? std::nullopt
              : std::optional<std::string>(StrCat(directory->second, path));
+}
+
+std::optional<std::string> TableDirectories::ReadableRootOf(std::string_view whole_path) const {
+  const auto root = std::ranges::find_if(
+      readable_roots_, [&](const std::string& one) { return whole_path.starts_with(one); });
+  return root == readable_roots_.end() ? std::nullopt : std::optional(*root);
 }
 
 ScheduledPath TableDirectories::ToScheduled(std::string_view whole_path) const {

@@ -16,6 +16,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
@@ -31,6 +32,8 @@ namespace varve {
 
 // The setting that makes a lake a clone; its value names the lake it was made of.
 inline constexpr std::string_view kCloneOfSetting = "varve_clone_of";
+// The folders besides the data path from which the server may read files, one on each line.
+inline constexpr std::string_view kReadablePathsSetting = "varve_readable_paths";
 
 // A path as files_scheduled_for_deletion keeps it: what is behind the data path, or the whole.
 struct ScheduledPath {
@@ -52,6 +55,11 @@ class TableDirectories {
   const absl::flat_hash_map<int64_t, std::string>& directories() const { return directories_; }
   const std::string& data_path() const { return data_path_; }
 
+  // The data path and the folders of kReadablePathsSetting.
+  const std::vector<std::string>& readable_roots() const { return readable_roots_; }
+  // The first of them that the path begins with.
+  std::optional<std::string> ReadableRootOf(std::string_view whole_path) const;
+
   bool is_clone() const { return is_clone_; }
   // Whether the lake may delete the file once no row names it.
   bool IsOwn(const ScheduledPath& path) const { return !is_clone_ || path.is_relative; }
@@ -62,6 +70,7 @@ class TableDirectories {
 
  private:
   std::string data_path_;
+  std::vector<std::string> readable_roots_;
   bool is_clone_ = false;
   absl::flat_hash_map<int64_t, std::string> directories_;
 };

@@ -16,6 +16,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/relation_edits.h"
 #include "catalog/row_changes.h"
+#include "catalog/upkeep/file_paths.h"
 #include "lake/access/commit_check.h"
 #include "lake/access/row_delta.h"
 #include "lake/statistics/inlined_values.h"
@@ -200,7 +201,8 @@ class HistoryCheck {
   absl::StatusOr<bool> IsAllowed(const RowDelta& delta) {
     if (delta.relation->id == kMetadata) {
       const std::string_view key = delta.Text("key");
-      return key != "version" && key != "encrypted" && (key != "data_path" || sets_data_path_);
+      return key != "version" && key != "encrypted" && key != kReadablePathsSetting &&
+             (key != "data_path" || sets_data_path_);
     }
     switch (delta.kind) {
       case RowDelta::Kind::kAdded: return MayAdd(delta);

@@ -27,6 +27,13 @@ bool HaveSameNames(const google::protobuf::RepeatedPtrField<proto::FoldColumn>& 
   });
 }
 
+void KeepOnlyFields(const google::protobuf::RepeatedField<int64_t>& ids,
+                    std::vector<ParquetField>* fields) {
+  std::erase_if(*fields,
+                [&](const ParquetField& field) { return std::ranges::count(ids, field.id) == 0; });
+  for (ParquetField& field : *fields) KeepOnlyFields(ids, &field.fields);
+}
+
 std::string RowKey() {
   return StrCat(kRowIdColumn, ", ", kSnapshotColumn);
 }
@@ -44,10 +51,7 @@ void FileFold::ChooseInputs() {
     if (result_.rejected().contains(i)) continue;
     if (absl::StatusOr<ParquetLayout> layout = ReadInputLayout(duckdb_, job_.inputs(i));
         layout.ok()) {
-      std::erase_if(layout->columns, [&](const ParquetField& column) {
-        return !job_.only_columns().empty() &&
-               std::ranges::count(job_.only_columns(), column.id) == 0;
-      });
+      if (!job_.only_columns().empty()) KeepOnlyFields(job_.only_columns(), &layout->columns);
       layouts_[i] = *std::move(layout);
     } else {
       Reject(i, MessageOf(layout.status()));
@@ -96,14 +100,15 @@ std::string FileFold::RowsOf(const std::set<int32_t>& inputs) const {
   for (const int32_t i : inputs) {
     alike[{layouts_.at(i).has_row_ids, layouts_.at(i).has_snapshots}].push_back(i);
   }
+  const std::string columns =
+      job_.only_columns().empty() ? ColumnList(columns_) : NarrowedColumnList(columns_);
   std::vector<std::string> scans;
   for (const auto& [has, members] : alike) {
     std::vector<std::string> files;
     for (const int32_t i : members) files.push_back(job_.inputs(i).file());
-    scans.push_back(StrCat("SELECT ", ColumnList(columns_), ", ",
-                           has.first ? kRowIdColumn : "NULL::BIGINT", " AS _varve_id, ",
-                           has.second ? kSnapshotColumn : "0::BIGINT", " AS _varve_stamp, [",
-                           StrJoin(members, ", "),
+    scans.push_back(StrCat("SELECT ", columns, ", ", has.first ? kRowIdColumn : "NULL::BIGINT",
+                           " AS _varve_id, ", has.second ? kSnapshotColumn : "0::BIGINT",
+                           " AS _varve_stamp, [", StrJoin(members, ", "),
                            "][file_index::BIGINT + 1]::BIGINT AS _varve_input, "
                            "file_row_number AS _varve_pos FROM ",
                            ReadParquet(files)));
@@ -236,6 +241,13 @@ absl::Status FileFold::WriteOnlyDeletes() {
   return absl::OkStatus();
 }
 
+absl::StatusOr<proto::FoldResult> FileFold::Finish() {
+  for (proto::FoldOutput& output : *result_.mutable_outputs()) {
+    if (job_.encrypts()) VARVE_RETURN_IF_ERROR(EncryptOutput(duckdb_, &output));
+  }
+  return result_;
+}
+
 absl::StatusOr<proto::FoldResult> FileFold::Run() {
   VARVE_ASSIGN_OR_RETURN(const RejectedInputs rejected,
                          LoadRowEnds(duckdb_, job_.deletes(), job_.oldest_snapshot(), "ends"));
@@ -248,10 +260,10 @@ absl::StatusOr<proto::FoldResult> FileFold::Run() {
       output.set_delete_name(NewFileName("-delete"));
     }
     VARVE_RETURN_IF_ERROR(WriteOnlyDeletes());
-    return result_;
+    return Finish();
   }
   ChooseInputs();
-  if (layouts_.empty()) return result_;
+  if (layouts_.empty()) return Finish();
   VARVE_RETURN_IF_ERROR(LoadInputs());
   std::set<int32_t> inputs;
   int64_t stated_rows = 0;
@@ -277,7 +289,7 @@ absl::StatusOr<proto::FoldResult> FileFold::Run() {
     }
   }
   VARVE_RETURN_IF_ERROR(Verify(shown));
-  return result_;
+  return Finish();
 }
 
 // A row is found again by its id and its snapshot.
@@ -322,13 +334,13 @@ absl::StatusOr<proto::FoldResult> FileFold::Carry(const proto::FoldCarry& carry)
     VARVE_RETURN_IF_ERROR(
         duckdb_->Execute("DELETE FROM ends" + of_inputs + "; INSERT INTO ends FROM later_ends"));
     VARVE_RETURN_IF_ERROR(WriteOnlyDeletes());
-    return result_;
+    return Finish();
   }
   VARVE_ASSIGN_OR_RETURN(const std::string changed,
                          QueryText(duckdb_, "FROM ends" + of_inputs + " EXCEPT FROM later_ends"));
   if (!changed.empty()) return absl::FailedPreconditionError("earlier deletes have changed");
   VARVE_RETURN_IF_ERROR(CarryToLiveFiles(carry));
-  return result_;
+  return Finish();
 }
 
 }  // namespace varve

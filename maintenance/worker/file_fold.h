@@ -41,6 +41,7 @@ class FileFold {
   absl::Status WriteLiveFiles(const std::string& rows, const proto::FoldOutput& model);
   absl::Status WriteHistoryFiles(const std::string& rows, const proto::FoldOutput& model);
   absl::Status WriteOnlyDeletes();
+  absl::StatusOr<proto::FoldResult> Finish();
   absl::Status Verify(const std::string& rows);
   absl::Status CarryToLiveFiles(const proto::FoldCarry& carry);
   absl::StatusOr<proto::FoldOutput> WriteOutput(const std::string& query, proto::FoldOutput output);

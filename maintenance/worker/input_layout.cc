@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "maintenance/reserved_names.h"
 #include "maintenance/worker/inlined_staging.h"
+#include "maintenance/worker/parquet_cipher.h"
 
 namespace varve {
 namespace {
@@ -36,6 +37,7 @@ void ApplyMapping(const google::protobuf::RepeatedPtrField<proto::FoldColumn>& m
 absl::StatusOr<ParquetLayout> ReadInputLayout(DuckDbConnection* duckdb,
                                               const proto::FoldInput& input) {
   if (!input.columns().empty()) VARVE_RETURN_IF_ERROR(StageInlinedRows(duckdb, input));
+  VARVE_RETURN_IF_ERROR(DecryptParquet(input.file(), input.encryption_key()));
   VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadParquetLayout(duckdb, input.file()));
   const auto reserved =
       std::ranges::find_if(layout.columns, IsReservedInFolds, &ParquetField::name);

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/uuid.h"
+#include "maintenance/worker/parquet_cipher.h"
 
 namespace varve {
 namespace {
@@ -35,6 +36,8 @@ void TakeFields(int64_t count, std::span<SchemaNode>* nodes, std::vector<Parquet
     if (node.is_repeated && node.children > 0 && node.field.id < 0) {
       TakeFields(node.children, nodes, fields);
     } else {
+      node.field.is_collection =
+          node.children == 1 && !nodes->empty() && nodes->front().is_repeated;
       TakeFields(node.children, nodes, &node.field.fields);
       if (IsVariant(node.field))
         node.field = {.id = node.field.id, .name = node.field.name, .type = "VARIANT"};
@@ -53,6 +56,17 @@ std::string FieldIds(const std::vector<ParquetField>& fields) {
                                                            FieldIds(field.fields), "}")));
   }
   return StrJoin(entries, ", ");
+}
+
+std::string TypeOfField(const ParquetField& field) {
+  if (field.fields.empty()) return field.type;
+  std::vector<std::string> parts;
+  parts.reserve(field.fields.size());
+  for (const ParquetField& part : field.fields) {
+    parts.push_back((field.is_collection ? "" : QuoteSqlName(part.name) + " ") + TypeOfField(part));
+  }
+  if (field.is_collection && parts.size() == 1) return parts.front() + "[]";
+  return StrCat(field.is_collection ? "MAP(" : "STRUCT(", StrJoin(parts, ", "), ")");
 }
 
 void AddStatistics(const std::vector<ParquetField>& fields, const std::string& prefix,
@@ -91,6 +105,8 @@ absl::StatusOr<DuckDbCopy> WriteParquet(DuckDbConnection* duckdb, const std::str
                                         proto::FoldFile* file) {
   VARVE_ASSIGN_OR_RETURN(DuckDbCopy copy,
                          duckdb->Copy(query, name, StrCat("FORMAT parquet, ", options)));
+  file->Clear();
+  file->set_file(name);
   file->set_rows(static_cast<int64_t>(copy.rows));
   file->set_bytes(static_cast<int64_t>(copy.bytes));
   file->set_footer_bytes(static_cast<int64_t>(copy.footer_bytes));
@@ -106,6 +122,27 @@ absl::StatusOr<DuckDbCopy> WriteParquet(DuckDbConnection* duckdb, const std::str
                       return absl::OkStatus();
                     }));
   return copy;
+}
+
+absl::Status EncryptFile(DuckDbConnection* duckdb, proto::FoldFile* file) {
+  if (file->has_encryption_key()) return absl::OkStatus();
+  const std::string name = "encrypted-" + file->file();
+  VARVE_ASSIGN_OR_RETURN(const EncryptedParquet copy, EncryptParquet(file->file(), name));
+  const auto checksum = [&](const std::string& rows) {
+    return QueryText(duckdb,
+                     "SELECT (count(*), sum(hash(*COLUMNS(*), file_row_number))) FROM " + rows);
+  };
+  VARVE_ASSIGN_OR_RETURN(const std::string expected, checksum(ReadParquet({file->file()})));
+  VARVE_ASSIGN_OR_RETURN(const std::string found,
+                         checksum(StrCat("read_parquet(", QuoteSqlString(name),
+                                         ", encryption_config = {footer_key_value: from_base64(",
+                                         QuoteSqlString(copy.key), ")})")));
+  if (found != expected) return absl::InternalError("encryption has changed the rows of a file");
+  file->set_file(name);
+  file->set_encryption_key(copy.key);
+  file->set_bytes(copy.bytes);
+  file->set_footer_bytes(copy.footer_bytes);
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -158,6 +195,17 @@ std::string ColumnList(const std::vector<ParquetField>& columns) {
   return StrJoin(names, ", ");
 }
 
+std::string NarrowedColumnList(const std::vector<ParquetField>& columns) {
+  std::vector<std::string> items;
+  items.reserve(columns.size());
+  for (const ParquetField& column : columns) {
+    const std::string name = QuoteSqlName(column.name);
+    items.push_back(column.fields.empty() ? name
+                                          : StrCat(name, "::", TypeOfField(column), " AS ", name));
+  }
+  return StrJoin(items, ", ");
+}
+
 absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
                            const std::vector<ParquetField>& columns, const CopyOptions& options,
                            proto::FoldOutput* output) {
@@ -185,6 +233,11 @@ absl::Status WriteDeleteFile(DuckDbConnection* duckdb, const std::string& query,
       WriteParquet(duckdb, rows, output->delete_name(), ids, output->mutable_deletes()).status());
   if (output->deletes().rows() == 0) output->clear_deletes();
   return absl::OkStatus();
+}
+
+absl::Status EncryptOutput(DuckDbConnection* duckdb, proto::FoldOutput* output) {
+  if (output->has_data()) VARVE_RETURN_IF_ERROR(EncryptFile(duckdb, output->mutable_data()));
+  return output->has_deletes() ? EncryptFile(duckdb, output->mutable_deletes()) : absl::OkStatus();
 }
 
 absl::StatusOr<std::string> QueryText(DuckDbConnection* duckdb, const std::string& query) {

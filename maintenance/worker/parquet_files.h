@@ -26,6 +26,7 @@ struct ParquetField {
   std::string name;
   std::string type;  // of a leaf, as DuckDB reads it
   std::vector<ParquetField> fields;
+  bool is_collection = false;  // a list, or with two fields a map
 
   friend bool operator==(const ParquetField&, const ParquetField&) = default;
 };
@@ -45,6 +46,8 @@ std::string NewFileName(std::string_view suffix);
 std::string ReadParquet(const std::vector<std::string>& files);
 // "a", "b"
 std::string ColumnList(const std::vector<ParquetField>& columns);
+// The same, with each nested column cast to a type that has only the listed fields.
+std::string NarrowedColumnList(const std::vector<ParquetField>& columns);
 
 using CopyOptions = std::map<std::string, std::string>;
 
@@ -58,6 +61,10 @@ absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
 // `output`, and writes to its delete_name.
 absl::Status WriteDeleteFile(DuckDbConnection* duckdb, const std::string& query,
                              const std::string& data_path, proto::FoldOutput* output);
+
+// Encrypts those files of `output` that are still plain, and checks that DuckDB reads the same rows
+// from the copies. The plain files stay under their names.
+absl::Status EncryptOutput(DuckDbConnection* duckdb, proto::FoldOutput* output);
 
 // The first column of the first row, as text; empty if there is none.
 absl::StatusOr<std::string> QueryText(DuckDbConnection* duckdb, const std::string& query);

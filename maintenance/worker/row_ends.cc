@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "maintenance/worker/deletion_vectors.h"
+#include "maintenance/worker/parquet_cipher.h"
 #include "maintenance/worker/parquet_files.h"
 
 namespace varve {
@@ -46,6 +47,7 @@ absl::Status AddDeleteFile(DuckDbConnection* duckdb, int32_t input,
   if (HoldsDeletionVectors({start.data(), start.size()})) {
     return AddDeletionVectors(duckdb, input, file);
   }
+  VARVE_RETURN_IF_ERROR(DecryptParquet(file.file(), file.encryption_key()));
   VARVE_ASSIGN_OR_RETURN(const ParquetLayout layout, ReadParquetLayout(duckdb, file.file()));
   const bool is_stamped = layout.has_snapshots ||
                           (layout.columns.size() > 2 && layout.columns[2].name == kSnapshotColumn);

@@ -34,6 +34,9 @@ class RowMerge {
     // Last, because a fold replaces the table of spans.
     for (proto::MergedInput& merged : *result_.mutable_inputs()) {
       if (!merged.is_kept()) VARVE_RETURN_IF_ERROR(Rewrite(&merged));
+      for (proto::FoldOutput& output : *merged.mutable_outputs()) {
+        if (job_.encrypts()) VARVE_RETURN_IF_ERROR(EncryptOutput(duckdb_, &output));
+      }
     }
     return std::move(result_);
   }
@@ -145,7 +148,9 @@ class RowMerge {
     const proto::FoldInput& input = *fold.add_inputs() = job_.inputs(merged->input()).rows();
     if (!input.has_file()) {
       return absl::FailedPreconditionError(
-          StrCat("the added file ", input.path(), " cannot be copied"));
+          StrCat("the added file ", input.path(),
+                 " cannot be copied: some of its columns are in its path, or the setting "
+                 "varve_readable_paths does not list its folder"));
     }
     // DuckDB compacts a partition only if all its files are in one folder.
     const std::string directory = input.path().starts_with(job_.directory())

@@ -90,7 +90,7 @@ absl::Status PreviewMerge(const Catalog& target, const MergeRequest& request, co
 absl::Status CommitMerge(const Catalog& target, const MergeRequest& request, MergePlan* plan,
                          RowTransaction* rows, const FinishMerge& finish) {
   assert(!plan->report.has_conflicts());
-  const auto has_files = [](const auto& entry) { return !entry.second.paths.empty(); };
+  const auto has_files = [](const auto& entry) { return !entry.second.uploads.empty(); };
   // No file is written for a merge that will be refused.
   if (!plan->stamped.empty() || std::ranges::any_of(plan->merged_rows, has_files)) {
     VARVE_RETURN_IF_ERROR(PreviewMerge(target, request, *plan, rows));

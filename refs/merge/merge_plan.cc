@@ -103,6 +103,10 @@ class MergePlanner {
     if (request_.squash) {
       request.net_at = request.until == kNoEnd ? sides_.branch.last_snapshot() : fork;
     }
+    if (object.sheds_steps && !request_.squash) {
+      request.net_at = request.step = sides_.branch.last_snapshot();
+      return request;
+    }
     VARVE_ASSIGN_OR_RETURN(request.keepable_inlined,
                            FindKeepableInlined(sides_, table, object, request_.squash));
     return request;

@@ -81,7 +81,8 @@ struct RowMergeResult {
   int64_t stored_rows = 0;
   int64_t stored_bytes = 0;
   int64_t spare_row_ids_used = 0;  // after those that the two sides have given out
-  std::vector<std::string> paths;  // the full ones of all new data and delete files
+  // All new data and delete files: what the merger calls them, by their full paths.
+  std::map<std::string, std::string> uploads;
 
   bool is_unchanged() const { return rows_added == 0 && rows_deleted == 0; }
 };

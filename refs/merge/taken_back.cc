@@ -17,16 +17,14 @@ namespace {
 
 using Columns = std::map<int64_t, Row>;
 
-// Whether the branch's files fit the fork's columns once whole columns are left out.
-bool FitsColumns(const BranchChanges& changes, int64_t table, const Columns& of_fork) {
+// Whether a column of the fork has had another type on the branch.
+bool HasRetyped(const BranchChanges& changes, int64_t table, const Columns& of_fork) {
   const ChangedRelation& columns = changes.Of(kColumn);
-  return std::ranges::all_of(columns.versions, [&](const ChangedVersion& version) {
+  return std::ranges::any_of(columns.versions, [&](const ChangedVersion& version) {
     const Row& row = version.row();
-    if (columns.OwnerOf(row) != table) return true;
     const auto known = of_fork.find(columns.Int(row, "column_id").value_or(-1));
-    return known == of_fork.end()
-               ? !of_fork.contains(columns.Int(row, "parent_column").value_or(-1))
-               : columns.Text(row, "column_type") == columns.Text(known->second, "column_type");
+    return columns.OwnerOf(row) == table && known != of_fork.end() &&
+           columns.Text(row, "column_type") != columns.Text(known->second, "column_type");
   });
 }
 
@@ -84,8 +82,8 @@ absl::Status RemoveTakenBackDefinitions(const MergeSides& sides, BranchChanges* 
       VARVE_RETURN_IF_ERROR(RemoveRenames(table, changes));
     }
     const Columns columns = fork.Columns();
-    if (branch.parts == fork.parts && main.parts != fork.parts &&
-        FitsColumns(*changes, table, columns) && acts.erase(Act::kAlter) > 0) {
+    if (branch.parts == fork.parts && main.parts != fork.parts && acts.erase(Act::kAlter) > 0) {
+      object.sheds_steps = HasRetyped(*changes, table, columns);
       VARVE_RETURN_IF_ERROR(RemoveAlters(table, columns, changes));
       object.sheds_definition = true;
       object.MergeByRows("its files and inlined tables may have columns that it has dropped");

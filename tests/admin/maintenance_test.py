@@ -27,10 +27,11 @@ APPLY = "SELECT outcome, action FROM varve.maintenance_apply()"
 
 class MaintenanceTest(PastTest):
     flags = ("--write-delete-files",)
+    client_class = ParquetClient
 
     def start(self, contents=None):
         self.server = self.serve(f"--lakes={self.folder}/lakes", *self.flags)
-        self.client = ParquetClient(self.server, self.folder / "data", contents)
+        self.client = self.client_class(self.server, self.folder / "data", contents)
 
     def restart_with(self, *flags):
         self.flags = flags

@@ -121,16 +121,21 @@ class ModelClient:
         self.contents[name] = contents
         return name
 
+    def key_of(self, _name):
+        return None
+
     def add_data_file(self, rows, begin, first_row_id=None, partial_max=None):
         file, values = next(self.file_ids), [value for value, _ in rows]
-        self.add("data_file", file, TABLE, begin, None, None, self.write(rows), True, "parquet", len(rows), 9, 1,
-                 first_row_id, None, None, None, partial_max)
+        name = self.write(rows)
+        self.add("data_file", file, TABLE, begin, None, None, name, True, "parquet", len(rows), 9, 1,
+                 first_row_id, None, self.key_of(name), None, partial_max)
         self.add("file_column_stats", file, TABLE, 1, 9, len(rows), 0, str(min(values)), str(max(values)), None, None)
         return file
 
     def add_delete_file(self, file, positions, begin, partial_max=None, kind="parquet"):
-        self.add("delete_file", next(self.file_ids), TABLE, begin, None, file, self.write(positions, kind), True,
-                 kind, len(positions), 9, 1, None, partial_max)
+        name = self.write(positions, kind)
+        self.add("delete_file", next(self.file_ids), TABLE, begin, None, file, name, True,
+                 kind, len(positions), 9, 1, self.key_of(name), partial_max)
 
     def release(self, relation, file, name):
         self.batch += [f"DELETE FROM ducklake_{relation} WHERE {relation}_id = {file}",

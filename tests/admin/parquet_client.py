@@ -1,5 +1,6 @@
 """A ModelClient whose files are real Parquet, written and read by the DuckDB library of the build."""
 
+import base64
 import ctypes
 import json
 import struct
@@ -20,7 +21,7 @@ class DuckDb:
         database, self._connection = ctypes.c_void_p(), ctypes.c_void_p()
         assert self._library.duckdb_open(None, ctypes.byref(database)) == 0
         assert self._library.duckdb_connect(database, ctypes.byref(self._connection)) == 0
-        self.sql("SET TimeZone = 'UTC'; SET threads = 1")
+        self.sql("SET TimeZone = 'UTC'; SET threads = 1; SET force_mbedtls_unsafe = true")
 
     def sql(self, text):
         """Rows of texts. Nested values must be cast to VARCHAR."""
@@ -62,7 +63,11 @@ def deletion_vectors(deletes):
 class ParquetClient(ModelClient):
     def on(self, ref=None, **login):
         client = super().on(ref, **login)
-        return ParquetClient(self.server, self.data_path, self.contents, **client.login)
+        return type(self)(self.server, self.data_path, self.contents, **client.login)
+
+    def encryption(self, name, separator):
+        key = self.key_of(name)
+        return f", encryption_config {separator} {{footer_key_value: from_base64('{key}')}}" if key else ""
 
     def write(self, contents, kind="parquet"):
         name = f"ducklake-{uuid.uuid4()}.{kind}"
@@ -82,16 +87,27 @@ class ParquetClient(ModelClient):
             columns, ids = f"{columns}, b::BIGINT AS {SNAPSHOT}", f"{ids}, {SNAPSHOT}: 2147483539"
         values = ", ".join(f"({a}, {b or 0})" for a, b in rows)
         DUCKDB.sql(f"COPY (SELECT {columns} FROM (VALUES {values}) AS v(a, b)) TO '{self.folder / name}'"
-                   f" (FIELD_IDS {{{ids}}})")
+                   f" (FIELD_IDS {{{ids}}}{self.encryption(name, '')})")
         return name
 
     def open(self, name):
         assert (self.folder / name).exists(), f"{name} was deleted"
         if name not in self.contents:
-            names = [row[0] for row in DUCKDB.sql(f"DESCRIBE FROM '{self.folder / name}'")]
+            file = f"read_parquet('{self.folder / name}'{self.encryption(name, '=')})"
+            names = [row[0] for row in DUCKDB.sql(f"DESCRIBE FROM {file}")]
             rows = DUCKDB.sql(f"SELECT {'pos' if 'pos' in names else 'i'}, {SNAPSHOT if SNAPSHOT in names else 'NULL'},"
-                              f" {f'{ROW_ID} = i' if ROW_ID in names else 'true'} FROM '{self.folder / name}'")
+                              f" {f'{ROW_ID} = i' if ROW_ID in names else 'true'} FROM {file}")
             assert all(keeps_id == "true" for *_, keeps_id in rows), f"{name} has changed a row id"
             pairs = [(int(value), snapshot and int(snapshot)) for value, snapshot, _ in rows]
             self.contents[name] = dict(pairs) if "pos" in names else pairs
         return self.contents[name]
+
+
+class EncryptingClient(ParquetClient):
+    """Reads no Parquet file that is not encrypted."""
+
+    def key_of(self, name):
+        stored = self.query(" UNION ".join(f"SELECT encryption_key FROM ducklake_{kind}_file WHERE path = '{name}'"
+                                           for kind in ("data", "delete")))
+        assert stored != [(None,)], f"{name} has no key"
+        return stored[0][0] if stored else base64.b64encode(name[:16].encode()).decode()

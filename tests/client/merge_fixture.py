@@ -9,7 +9,7 @@ from harness import CommandError, DuckDb, Server
 
 FLUSH = "CALL ducklake_flush_inlined_data(current_catalog());"
 COMPACT = "CALL ducklake_merge_adjacent_files(current_catalog());"
-EXPIRE = "CALL ducklake_expire_snapshots(current_catalog(), older_than => now() + INTERVAL 1 DAY);"
+EXPIRE = "CALL ducklake_expire_snapshots(current_catalog(), older_than => '9999-01-01 00:00:00+00');"
 NO_GRACE = "CALL set_option('expire_older_than', '0 seconds'); CALL set_option('delete_older_than', '0 seconds');"
 
 

@@ -6,6 +6,7 @@ import threading
 import unittest
 
 from harness import CommandError
+from history.lake import allow_encryption
 from merge_fixture import BASE, COMPACT, EXPIRE, FLUSH, NO_GRACE, MergeCase, insert
 
 ELSEWHERE = (insert("u", 100, 50) + "CREATE TABLE m AS SELECT 1 AS i; ALTER TABLE u ADD COLUMN z INT;"
@@ -214,6 +215,27 @@ class ByEffectTest(MergeCase):
                 with self.subTest(on_branch=on_branch, flags=flags):
                     self.assert_combines(ALTER + RENAME, on_branch, flags=flags)
 
+    def test_a_nested_field_that_was_taken_back(self):
+        base = BASE + "ALTER TABLE t ADD COLUMN n STRUCT(a INT, l STRUCT(b DATE)[], m MAP(TEXT, INT));"
+        filled = ("INSERT INTO t SELECT range, 'x', if(range % 5 = 0, NULL, {{a: range, q: 7, m: MAP {{'k': 1}},"
+                  " l: [{{b: DATE '2026-01-01', q: 8}}, NULL]}}) FROM range({}, {});").format
+        self.assert_combines(ALTER, "ALTER TABLE t ADD COLUMN n.q INT; ALTER TABLE t ADD COLUMN n.l.element.q INT;"
+                             + filled(500, 530) + filled(600, 602)
+                             + "ALTER TABLE t DROP COLUMN n.q; ALTER TABLE t DROP COLUMN n.l.element.q;", base)
+
+    def test_a_type_that_was_taken_back(self):
+        self.diverge(ALTER, DELETE + insert("t", 700, 2))
+        narrow = self.head("b")
+        self.on("b", "ALTER TABLE t ALTER i TYPE BIGINT;" + insert("t", 1 << 40, 30))
+        self.varve("restore", "t", f"--to={narrow}", "--ref=b")
+        self.on("b", OTHER_APPEND + insert("t", 800, 2))
+        questions = "SELECT i, s FROM t ORDER BY i; SELECT count(*), min(i), max(i) FROM t"
+        answers = self.on("b", questions)
+        self.varve("merge", "b")
+        for more in "", "CHECKPOINT;":
+            self.assertEqual(self.on("m", more + questions), answers)
+            self.varve("verify", "--files")
+
     def test_copied_files_keep_a_new_partitioning(self):
         self.assert_combines(ELSEWHERE + APPEND, "ALTER TABLE t SET PARTITIONED BY (s);" + OTHER_APPEND
                              + "UPDATE t SET i = -i WHERE i >= 2000;")
@@ -289,6 +311,12 @@ class ByEffectTest(MergeCase):
         self.varve("verify", "--files")
 
 
+class EncryptedByEffectTest(ByEffectTest):
+    def start(self, base=BASE, *options):
+        allow_encryption(self.duck)
+        super().start(base, "ENCRYPTED", *options)
+
+
 class ConflictTest(MergeCase):
     def test_changes_to_the_same_table(self):
         not_null = "ALTER TABLE t ALTER s SET NOT NULL;"
@@ -335,14 +363,6 @@ class ConflictTest(MergeCase):
         with self.assertRaises(CommandError) as dry_run:
             self.varve("merge", "b", "--dry-run")
         self.assertEqual(dry_run.exception.code, 1)
-
-    def test_an_encrypted_delete_file(self):
-        self.duck.sql("SET force_mbedtls_unsafe = 'true'")  # a shell without httpfs has no other cipher
-        self.start(BASE, "ENCRYPTED")
-        self.branch()
-        self.on("b", DELETE)
-        self.on("m", ELSEWHERE)
-        self.assert_refused("table main.t: .* the table has encrypted files")
 
     def test_a_table_that_is_not_ducklakes(self):
         self.diverge("", "CALL postgres_execute('__ducklake_metadata_b', 'CREATE TABLE notes(i int)');")

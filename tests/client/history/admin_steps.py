@@ -16,7 +16,6 @@ MAX_PINS = 2
 MAX_LAKES = 3
 
 # These depend on which rows share a file, which the model does not know.
-CANNOT_BE_CUT = "cannot be split: the table has encrypted files"
 NOT_FOLDED = "Parquet would change a value|has brought deleted rows back"
 INLINED_TOO_WIDE = "flush them first in DuckDB"
 BUILT_UPON = "depends on it"
@@ -34,19 +33,17 @@ def returns_undated_rows(lake, before):
 
 
 @contextlib.contextmanager
-def cutting(lake, snapshot):
+def cutting(lake):
     """For a command that needs the files of a snapshot. If a clean-up has deleted them, the server cuts others."""
-    is_deleted = snapshot < lake.model.cleaned_up_at
     try:
-        with may_refuse(*[CANNOT_BE_CUT] * is_deleted):
-            yield
+        yield
     finally:
         folds = lake.query_catalog("SELECT snapshot_id FROM ducklake_snapshot_changes WHERE commit_message = 'Fold'")
         lake.model.advance(max([lake.model.head, *(fold for fold, in folds)]), lake.model.now)
 
 
 def restore(lake, snapshot, state, *arguments):
-    with cutting(lake, snapshot), may_refuse(INLINED_TOO_WIDE):
+    with cutting(lake), may_refuse(INLINED_TOO_WIDE):
         lake.varve(*arguments)
     before = lake.model.head
     lake.committed(state)

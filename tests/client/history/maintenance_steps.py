@@ -51,7 +51,6 @@ def client_expire_all(lake, rng):
 @step(4)
 def clean_up(lake, rng):
     lake.sql("CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
-    lake.model.cleaned_up_at = lake.model.head
 
 
 @step(3)
@@ -67,7 +66,6 @@ def checkpoint(lake, rng):
     lake.committed(lake.model.now)
     lake.model.merge_files()
     lake.model.expire(range(before))
-    lake.model.cleaned_up_at = lake.model.head
     # Expiry runs after the flush, which may or may not have made a snapshot.
     lake.model.expire({before} - lake.snapshots())
 

@@ -13,8 +13,7 @@ from history.ref_steps import pick_branch
 from history.steps import NotApplicable, pick, step
 
 # The server cannot read or copy these files (docs/branches.md, "What is refused").
-UNREADABLE = ("encrypted|files outside the data path|the added file .* cannot be copied"
-              "|Parquet would change a value")
+UNREADABLE = "the added file .* cannot be copied|Parquet would change a value"
 SAME_ROWS = "both sides have changed the (same [0-9]+ )?row"
 SAME_DEFINITION = "would be lost|main has dropped it$|both have (changed its definition|renamed it)"
 OF_SCHEMAS = "main has dropped its schema|main has put an object into this schema|main has taken the name"
@@ -106,7 +105,6 @@ class Merge:
             model.advance(model.head + 1, merging.merge_states(self.base, main, state, self.left_out))
         model.expired |= set(range(first, model.head)) - listed  # numbers that were passed over
         model.merged_while_sorted |= source.merged_while_sorted
-        model.cleaned_up_at = model.head  # A merge does not always bring the replaced files along.
 
 
 @step(3)
@@ -152,7 +150,7 @@ def unmerge(lake: Lake, rng: random.Random) -> None:
         raise NotApplicable
     merged, before, now, head = model.states[last], model.states[first - 1], model.now, model.head
     try:
-        with admin_steps.cutting(lake, first - 1):
+        with admin_steps.cutting(lake):
             report = list(map(json.loads, lake.varve("unmerge", name, "--format=json").splitlines()))
     except CommandError as error:
         is_real = merging.touched([merged, now]) & merging.touched([merged, before]) or merged.schemas != before.schemas

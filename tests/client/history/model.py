@@ -98,7 +98,6 @@ class Model:
     merged_while_sorted: set = field(default_factory=set)  # table ids
     restores: set = field(default_factory=set)  # the snapshots of restores that table_changes cannot show
     granted: set | None = None  # the ids of the tables that the guest may read; None before the first grant
-    cleaned_up_at: int = 0  # the head when files were last deleted
 
     @property
     def head(self):
@@ -152,11 +151,11 @@ class Model:
         """A clone has the retained history, and neither pins nor a change feed."""
         return Model(list(self.states), set(range(self.head)) - set(self.retained()),
                      row_ids=dict(self.row_ids), merged_while_sorted=set(self.merged_while_sorted),
-                     restores=set(self.restores), cleaned_up_at=self.head)
+                     restores=set(self.restores))
 
     def fork(self, snapshot):
         """A ref has the history up to its snapshot, whatever main expires later, but not the replaced files."""
         return Model(self.states[:snapshot + 1], set(self.expired), self.floor,
                      {name: pin for name, pin in self.pins.items() if pin.snapshot <= snapshot},
                      row_ids=dict(self.row_ids), merged_while_sorted=set(self.merged_while_sorted),
-                     restores=set(self.restores), cleaned_up_at=snapshot)
+                     restores=set(self.restores))

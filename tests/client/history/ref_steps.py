@@ -25,7 +25,7 @@ def create(lake, kind, source, snapshot):
     name = f"{kind}{lake.serial()}"
     flags = [f"--from={source.ref_name}"] if source is not lake else []
     is_of_tag = source is not lake and source.kind == "tag"  # Its files cannot be cut.
-    with admin_steps.cutting(source, snapshot), may_refuse(*["cannot be tagged"] * is_of_tag):
+    with admin_steps.cutting(source), may_refuse(*["cannot be tagged"] * is_of_tag):
         lake.varve(kind, "create", name, f"--at={snapshot}", *flags)
     ref = lake.refs[name] = Ref(lake, kind, name)
     ref.start_at(source, snapshot)

@@ -1,0 +1,44 @@
+// The folder in which a worker finds its inputs and leaves its outputs. Only the server's user can
+// open it, because it holds the rows of encrypted files in plain form.
+//
+// Thread-safety: one thread. Ownership: removes the folder.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "catalog/upkeep/file_paths.h"
+#include "objects/data_folder.h"
+
+namespace varve {
+
+class JobFolder {
+ public:
+  // Replaces whatever is at `path`. `lake` says from where files may be read.
+  static absl::StatusOr<std::unique_ptr<JobFolder>> Create(const std::string& path,
+                                                           TableDirectories lake);
+  JobFolder(const JobFolder&) = delete;
+  JobFolder& operator=(const JobFolder&) = delete;
+  ~JobFolder();
+
+  const std::string& path() const { return path_; }  // absolute
+  std::string PathOf(const std::string& name) const { return path_ + "/" + name; }
+
+  // Fetches a file of the lake by its full path, once, and returns its name in this folder.
+  // NotFound: it is not in storage.
+  absl::StatusOr<std::string> Download(const std::string& path);
+
+ private:
+  JobFolder(std::string path, TableDirectories lake)
+      : path_(std::move(path)), lake_(std::move(lake)) {}
+
+  const std::string path_;
+  const TableDirectories lake_;
+  std::map<std::string, std::unique_ptr<DataFolder>> sources_;  // by root
+  std::map<std::string, std::string> names_;                    // by path
+};
+
+}  // namespace varve

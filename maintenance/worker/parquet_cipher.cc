@@ -1,0 +1,254 @@
+#include "maintenance/worker/parquet_cipher.h"
+
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+
+#include <cassert>
+#include <cerrno>
+#include <climits>
+#include <cstdio>
+#include <fstream>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "base/coding.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "maintenance/worker/thrift_value.h"
+
+namespace varve {
+namespace {
+
+constexpr std::string_view kPlainMagic = "PAR1";
+constexpr std::string_view kEncryptedMagic = "PARE";
+constexpr int64_t kTrailerBytes = 8;  // the footer's size, and the magic
+// A FileCryptoMetaData that names AES_GCM_V1, without parameters.
+constexpr std::string_view kCryptoMetadata("\x1c\x1c\0\0\0", 5);
+constexpr int kKeyBytes = 16;
+constexpr int kNonceBytes = 12;
+constexpr int kTagBytes = 16;
+
+// Field ids of parquet.thrift.
+enum FileMetaDataField { kRowGroups = 4 };
+enum RowGroupField { kChunks = 1, kGroupOffset = 5, kGroupBytes = 6 };
+enum ColumnChunkField { kChunkMetadata = 3, kFirstOfPageIndex = 4, kLastOfPageIndex = 7 };
+enum ColumnMetaDataField {
+  kChunkBytes = 7,
+  kDataPageOffset = 9,
+  kDictionaryOffset = 11,
+  kBloomFilterOffset = 14,
+  kBloomFilterBytes = 15,
+};
+enum PageHeaderField { kPageBytes = 3 };  // DuckDB does not count what encryption adds
+
+absl::Status MalformedParquet(std::string_view part) {
+  return absl::FailedPreconditionError(StrCat("its Parquet ", part, " is corrupt"));
+}
+
+unsigned char* BytesOf(std::string* text) {
+  return reinterpret_cast<unsigned char*>(text->data());
+}
+
+absl::StatusOr<std::string> SecureRandomBytes(int count) {
+  std::string bytes(count, '\0');
+  if (RAND_bytes(BytesOf(&bytes), count) == 1) return bytes;
+  return absl::UnavailableError("the system gives no random bytes");
+}
+
+class ParquetTranscoder {
+ public:
+  ParquetTranscoder(const std::string& from, const std::string& to, std::string key, bool encrypts)
+      : in_(from, std::ios::binary | std::ios::ate),
+        in_bytes_(in_.tellg()),
+        out_(to, std::ios::binary),
+        key_(std::move(key)),
+        encrypts_(encrypts) {}
+
+  // Returns the sizes of the output.
+  absl::StatusOr<EncryptedParquet> Run() && {
+    VARVE_ASSIGN_OR_RETURN(const std::string plain_footer, ReadFooter());
+    std::string_view unread = plain_footer;
+    std::optional<ThriftValue> metadata = ThriftValue::ReadStruct(&unread);
+    if (!metadata.has_value()) return MalformedParquet("footer");
+    const std::string_view magic = encrypts_ ? kEncryptedMagic : kPlainMagic;
+    Write(magic);
+    for (ThriftValue& group : metadata->List(kRowGroups)) {
+      const int64_t start = out_bytes_;
+      for (ThriftValue& chunk : group.List(kChunks)) VARVE_RETURN_IF_ERROR(CopyChunk(&chunk));
+      group.ReplaceInteger(kGroupOffset, start);
+      group.ReplaceInteger(kGroupBytes, out_bytes_ - start);
+    }
+    const int64_t footer_start = out_bytes_;
+    if (encrypts_) Write(kCryptoMetadata);
+    std::string footer;
+    metadata->AppendTo(&footer);
+    VARVE_RETURN_IF_ERROR(WriteModule(std::move(footer)));
+    const int64_t footer_bytes = out_bytes_ - footer_start;
+    WriteSize(footer_bytes);
+    Write(magic);
+    out_.close();
+    if (out_.fail()) return absl::ErrnoToStatus(errno, "the worker cannot write a file");
+    return EncryptedParquet{.bytes = out_bytes_, .footer_bytes = footer_bytes};
+  }
+
+ private:
+  absl::StatusOr<std::string> ReadRange(int64_t offset, int64_t size) {
+    if (offset < 0 || size < 0 || size > INT_MAX || offset > in_bytes_ - size) {
+      return MalformedParquet("footer");
+    }
+    std::string bytes(size, '\0');
+    if (in_.seekg(offset).read(bytes.data(), size)) return bytes;
+    return absl::UnavailableError("the worker cannot read a file");
+  }
+
+  absl::StatusOr<std::string> ReadFooter() {
+    const int64_t end = in_bytes_ - kTrailerBytes;
+    VARVE_ASSIGN_OR_RETURN(const std::string trailer, ReadRange(end, kTrailerBytes));
+    const int64_t size = LoadLittleEndian<uint32_t>(trailer.data());
+    VARVE_ASSIGN_OR_RETURN(std::string footer, ReadRange(end - size, size));
+    if (encrypts_) return footer;
+    if (!footer.starts_with(kCryptoMetadata)) {
+      return absl::FailedPreconditionError("it is not encrypted as DuckDB does it");
+    }
+    std::string_view module = std::string_view(footer).substr(kCryptoMetadata.size());
+    return DecryptModule(&module);
+  }
+
+  // Transforms `text` in place, and sets or checks `tag`.
+  bool RunCipher(std::string* nonce, std::string* text, std::string* tag) {
+    assert(nonce->size() == kNonceBytes && tag->size() == kTagBytes && text->size() <= INT_MAX);
+    const EVP_CIPHER* const cipher =
+        EVP_get_cipherbyname(StrCat("aes-", key_.size() * CHAR_BIT, "-gcm").c_str());
+    const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> owned(
+        EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free);
+    EVP_CIPHER_CTX* const context = owned.get();
+    const auto pass_tag = [&](int request) {
+      return EVP_CIPHER_CTX_ctrl(context, request, kTagBytes, tag->data()) == 1;
+    };
+    int size = static_cast<int>(text->size());
+    return cipher != nullptr && context != nullptr &&
+           EVP_CipherInit_ex(context, cipher, nullptr, BytesOf(&key_), BytesOf(nonce),
+                             encrypts_ ? 1 : 0) == 1 &&
+           EVP_CipherUpdate(context, BytesOf(text), &size, BytesOf(text), size) == 1 &&
+           (encrypts_ || pass_tag(EVP_CTRL_GCM_SET_TAG)) &&
+           EVP_CipherFinal_ex(context, BytesOf(text), &size) == 1 &&
+           (!encrypts_ || pass_tag(EVP_CTRL_GCM_GET_TAG));
+  }
+
+  absl::StatusOr<std::string> DecryptModule(std::string_view* bytes) {
+    uint32_t size = 0;
+    if (!GetLittleEndian(bytes, &size) || size < kNonceBytes + kTagBytes || size > bytes->size()) {
+      return MalformedParquet("encryption");
+    }
+    std::string nonce(bytes->substr(0, kNonceBytes));
+    std::string text(bytes->substr(kNonceBytes, size - kNonceBytes - kTagBytes));
+    std::string tag(bytes->substr(size - kTagBytes, kTagBytes));
+    bytes->remove_prefix(size);
+    if (RunCipher(&nonce, &text, &tag)) return text;
+    return absl::FailedPreconditionError("its encryption key is wrong, or it is corrupt");
+  }
+
+  void Write(std::string_view bytes) {
+    out_ << bytes;
+    out_bytes_ += std::ssize(bytes);
+  }
+
+  void WriteSize(int64_t size) {
+    std::string bytes;
+    PutLittleEndian(&bytes, static_cast<uint32_t>(size));
+    Write(bytes);
+  }
+
+  absl::Status WriteModule(std::string text) {
+    std::string tag;
+    if (encrypts_) {
+      VARVE_ASSIGN_OR_RETURN(std::string nonce, SecureRandomBytes(kNonceBytes));
+      tag.resize(kTagBytes);
+      if (!RunCipher(&nonce, &text, &tag)) return absl::InternalError("OpenSSL has no AES-GCM");
+      WriteSize(kNonceBytes + std::ssize(text) + kTagBytes);
+      Write(nonce);
+    }
+    Write(text);
+    Write(tag);
+    return absl::OkStatus();
+  }
+
+  // Returns the plain header and contents of the first page.
+  absl::StatusOr<std::pair<std::string, std::string>> TakePage(std::string_view* pages) {
+    if (!encrypts_) {
+      VARVE_ASSIGN_OR_RETURN(std::string header, DecryptModule(pages));
+      VARVE_ASSIGN_OR_RETURN(std::string contents, DecryptModule(pages));
+      return std::pair(std::move(header), std::move(contents));
+    }
+    std::string_view rest = *pages;
+    std::optional<ThriftValue> header = ThriftValue::ReadStruct(&rest);
+    const int64_t size = header.has_value() ? header->Integer(kPageBytes).value_or(-1) : -1;
+    if (size < 0 || size > std::ssize(rest)) return MalformedParquet("page header");
+    const std::string_view all = std::exchange(*pages, rest.substr(size));
+    return std::pair<std::string, std::string>(all.substr(0, all.size() - rest.size()),
+                                               rest.substr(0, size));
+  }
+
+  absl::Status CopyChunk(ThriftValue* chunk) {
+    for (int field = kFirstOfPageIndex; field <= kLastOfPageIndex; ++field) chunk->Erase(field);
+    ThriftValue* const metadata = chunk->Struct(kChunkMetadata);
+    if (metadata == nullptr) return MalformedParquet("footer");
+    metadata->Erase(kBloomFilterOffset);
+    metadata->Erase(kBloomFilterBytes);
+    const int64_t data_offset = metadata->Integer(kDataPageOffset).value_or(-1);
+    const int64_t offset = metadata->Integer(kDictionaryOffset).value_or(data_offset);
+    VARVE_ASSIGN_OR_RETURN(const std::string bytes,
+                           ReadRange(offset, metadata->Integer(kChunkBytes).value_or(-1)));
+    const int64_t start = out_bytes_;
+    for (std::string_view pages = bytes; !pages.empty();) {
+      if (offset + (pages.data() - bytes.data()) == data_offset) {
+        metadata->ReplaceInteger(kDataPageOffset, out_bytes_);
+      }
+      VARVE_ASSIGN_OR_RETURN(auto page, TakePage(&pages));
+      VARVE_RETURN_IF_ERROR(WriteModule(std::move(page.first)));
+      VARVE_RETURN_IF_ERROR(WriteModule(std::move(page.second)));
+    }
+    metadata->ReplaceInteger(kDictionaryOffset, start);
+    metadata->ReplaceInteger(kChunkBytes, out_bytes_ - start);
+    return absl::OkStatus();
+  }
+
+  std::ifstream in_;
+  const int64_t in_bytes_;
+  std::ofstream out_;
+  int64_t out_bytes_ = 0;
+  std::string key_;
+  const bool encrypts_;
+};
+
+}  // namespace
+
+absl::StatusOr<EncryptedParquet> EncryptParquet(const std::string& from, const std::string& to) {
+  assert(from != to);
+  VARVE_ASSIGN_OR_RETURN(const std::string key, SecureRandomBytes(kKeyBytes));
+  VARVE_ASSIGN_OR_RETURN(EncryptedParquet file,
+                         ParquetTranscoder(from, to, key, /*encrypts=*/true).Run());
+  file.key = absl::Base64Escape(key);
+  return file;
+}
+
+absl::Status DecryptParquet(const std::string& file, const std::string& key) {
+  if (key.empty()) return absl::OkStatus();
+  std::string magic(kEncryptedMagic.size(), '\0');
+  std::ifstream(file, std::ios::binary).read(magic.data(), std::ssize(magic));
+  if (magic != kEncryptedMagic) return absl::OkStatus();
+  std::string secret;
+  if (!absl::Base64Unescape(key, &secret)) {
+    return absl::FailedPreconditionError("its encryption key is not in Base64");
+  }
+  const std::string plain = file + ".plain";
+  VARVE_RETURN_IF_ERROR(
+      ParquetTranscoder(file, plain, std::move(secret), /*encrypts=*/false).Run().status());
+  return std::rename(plain.c_str(), file.c_str()) == 0
+             ? absl::OkStatus()
+             : absl::ErrnoToStatus(errno, "the worker cannot replace a file");
+}
+
+}  // namespace varve
