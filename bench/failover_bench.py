@@ -169,19 +169,6 @@ def write_in_the_past(server: Server, data: Path, writers: Writers) -> tuple[str
     return moment.isoformat(" ", "seconds"), numbers
 
 
-def start_minio(folder: Path, stack: contextlib.ExitStack) -> None:
-    address = f"127.0.0.1:{harness.free_port()}"
-    os.environ.update(
-        MINIO_UPDATE="off", MINIO_BROWSER="off", MINIO_ROOT_USER="testkey", MINIO_ROOT_PASSWORD="testsecret",
-        AWS_ACCESS_KEY_ID="testkey", AWS_SECRET_ACCESS_KEY="testsecret", AWS_REGION="us-east-1",
-        AWS_ENDPOINT_URL=f"http://{address}", AWS_EC2_METADATA_DISABLED="true")
-    minio = stack.enter_context(subprocess.Popen(
-        [harness.program("MINIO"), "server", "--quiet", f"--address={address}", folder],
-        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-    stack.callback(minio.kill)
-    wait(lambda: urllib.request.urlopen(f"http://{address}/minio/health/cluster").read() is not None)
-
-
 def run_all(folder: Path, rounds: int, commits: int, stack: contextlib.ExitStack) -> None:
     def make_server(name: str, store: str) -> Server:
         server = Server(folder / name, store)
@@ -192,7 +179,7 @@ def run_all(folder: Path, rounds: int, commits: int, stack: contextlib.ExitStack
     (folder / "minio/original").mkdir(parents=True)
     os.environ["XDG_CACHE_HOME"] = str(folder / "cache")
     with contextlib.ExitStack() as first_minio:
-        start_minio(folder / "minio", first_minio)
+        harness.start_minio(folder / "minio", first_minio)
         pair = [make_server(name, store) for name in "ab"]
         moment, numbers_then = write_in_the_past(pair[0], data, writers)
         for server in pair:
@@ -215,7 +202,7 @@ def run_all(folder: Path, rounds: int, commits: int, stack: contextlib.ExitStack
 
     (folder / "minio/original").rename(folder / "original")
     shutil.copytree(folder / "original", folder / "minio/replica")
-    start_minio(folder / "minio", stack)
+    harness.start_minio(folder / "minio", stack)
     copy = make_server("copy", "s3://replica/catalog")
     begin = time.monotonic()
     copy.start()

@@ -6,6 +6,7 @@ import contextlib
 import statistics
 import tempfile
 import time
+import uuid
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -20,9 +21,10 @@ LIVE_FILES = "SELECT count(*) FROM ducklake_data_file WHERE end_snapshot IS NULL
 
 @contextlib.contextmanager
 def lake(options: argparse.Namespace, *flags: str) -> Iterator[tuple[Varve, DuckDb, Connection]]:
+    in_bucket = options.bucket and f"{options.bucket}/{uuid.uuid4()}"
     with (tempfile.TemporaryDirectory() as folder,
           contextlib.closing(Varve(options.varve, Path(folder) / "catalog", list(flags))) as server,
-          contextlib.closing(DuckDb(options.duckdb, server.conninfo, Path(folder) / "data")) as shell,
+          contextlib.closing(DuckDb(options.duckdb, server.conninfo, in_bucket or Path(folder) / "data")) as shell,
           contextlib.closing(Connection(server.conninfo)) as catalog):
         shell.run(f"USE lake; CREATE TABLE t AS {ROWS.format(0, 0)}")
         yield server, shell, catalog
@@ -128,6 +130,7 @@ def main() -> None:
     parser.add_argument("varve", help="the program")
     parser.add_argument("duckdb", help="a shell with the ducklake and postgres extensions")
     parser.add_argument("--only", choices=parts, help="default: all parts")
+    parser.add_argument("--bucket", help="s3://NAME, for which server and shell have credentials; default: a folder")
     parser.add_argument("--files", type=int, default=20, help="to compact")
     parser.add_argument("--rows", type=int, default=100_000, help="in each of them")
     parser.add_argument("--commits", type=int, default=500, help="to the streamed table")

@@ -12,7 +12,7 @@ class DuckDb:
 
     END = "-- end of output --\n"
 
-    def __init__(self, program: str, conninfo: str, data_path: Path) -> None:
+    def __init__(self, program: str, conninfo: str, data_path: Path | str) -> None:
         self.attach = f"ATTACH 'ducklake:postgres:{conninfo}' AS lake (DATA_PATH '{data_path}/')"
         self._shell = subprocess.Popen([program, "-batch", "-csv", "-noheader"], text=True, stdin=subprocess.PIPE,
                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT)

@@ -3,7 +3,7 @@
 import itertools
 import unittest
 
-from harness import Server
+from harness import writing_server
 
 HEAD = "SELECT max(snapshot_id) FROM lake.snapshots()"
 CLEAN_UP = "CALL ducklake_cleanup_old_files('lake', cleanup_all => true)"
@@ -13,7 +13,7 @@ CUTS = """FROM postgres_query('__ducklake_metadata_lake',
 
 class CutTest(unittest.TestCase):
     def setUp(self):
-        self.server = self.enterContext(Server("--write-delete-files"))
+        self.server = self.enterContext(writing_server())
         self.duck = self.server.attach()
         self.answers = {}
 

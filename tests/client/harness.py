@@ -9,6 +9,7 @@ $VARVE names the varve program and $DUCKDB a DuckDB shell with the ducklake and 
         assert duck.sql("SELECT count(*) FROM t") == [(100,)]
 """
 
+import contextlib
 import json
 import os
 import re
@@ -19,6 +20,7 @@ import socket
 import subprocess
 import tempfile
 import time
+import urllib.request
 from pathlib import Path
 
 # Only ends a test that hangs; no result depends on it.
@@ -57,6 +59,25 @@ def free_port():
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         return probe.getsockname()[1]
+
+
+def start_minio(folder, stack):
+    """Serves the buckets in `folder` on loopback until `stack` closes, and points the environment at them."""
+    address = f"127.0.0.1:{free_port()}"
+    os.environ.update(
+        MINIO_UPDATE="off", MINIO_BROWSER="off", MINIO_ROOT_USER="testkey", MINIO_ROOT_PASSWORD="testsecret",
+        AWS_ACCESS_KEY_ID="testkey", AWS_SECRET_ACCESS_KEY="testsecret", AWS_REGION="us-east-1",
+        AWS_ENDPOINT_URL=f"http://{address}", AWS_EC2_METADATA_DISABLED="true")
+    minio = stack.enter_context(subprocess.Popen(
+        [program("MINIO"), "server", "--quiet", f"--address={address}", folder],
+        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+    stack.callback(minio.kill)
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while minio.poll() is None and time.monotonic() < deadline:
+        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://{address}/minio/health/cluster"):
+            return address
+        time.sleep(0.1)
+    raise RuntimeError("MinIO did not start")
 
 
 class DuckDb:
@@ -164,10 +185,13 @@ class Server:
         varve("user", action, "client", f"--role={role}", f"--lakes={self.folder / 'lakes'}", stdin="pw\n")
         self.login = " user=client password=pw"
 
+    def new_shell(self):
+        self.shells.append(DuckDb())
+        return self.shells[-1]
+
     def attach(self, lake="lake", *options):
         """A new shell that has the lake, created if missing, attached as `lake` and in use. Options are ATTACH's."""
-        shell = DuckDb()
-        self.shells.append(shell)
+        shell = self.new_shell()
         listed = ", ".join([f"DATA_PATH '{self.data_path(lake)}/'", *options])
         shell.sql(f"ATTACH 'ducklake:postgres:{self.conninfo(lake)}' AS lake ({listed}); USE lake")
         return shell
@@ -175,3 +199,37 @@ class Server:
     def varve(self, *arguments, lake="lake"):
         """Runs a varve command with --catalog of a served lake and returns its standard output."""
         return varve(*arguments, f"--catalog={self.catalog(lake)}")
+
+
+class BucketServer(Server):
+    """Its lakes have their files in a MinIO of their own. The shell needs the httpfs extension."""
+
+    def __enter__(self):
+        with contextlib.ExitStack() as stack:
+            self.bucket = Path(stack.enter_context(tempfile.TemporaryDirectory())) / "bucket"
+            self.bucket.mkdir()
+            self.address = start_minio(self.bucket.parent, stack)
+            super().__enter__()
+            self.minio = stack.pop_all()
+        return self
+
+    def __exit__(self, *_):
+        with getattr(self, "minio", contextlib.nullcontext()):
+            super().__exit__()
+
+    def data_path(self, lake="lake"):
+        return f"s3://bucket/{super().data_path(lake).name}"
+
+    def files(self, lake="lake"):
+        return {path.parent for path in (self.bucket / super().data_path(lake).name).rglob("xl.meta")}
+
+    def new_shell(self):
+        shell = super().new_shell()
+        shell.sql(f"CREATE SECRET (TYPE s3, KEY_ID 'testkey', SECRET 'testsecret', ENDPOINT '{self.address}',"
+                  " URL_STYLE 'path', USE_SSL false)")
+        return shell
+
+
+def writing_server():
+    """A server that may write to the data path, which is a bucket if $MINIO names that program."""
+    return (BucketServer if "MINIO" in os.environ else Server)("--write-delete-files")

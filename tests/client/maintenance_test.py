@@ -12,7 +12,7 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import TIMEOUT_SECONDS, CommandError, DuckDb, Server
+from harness import TIMEOUT_SECONDS, CommandError, DuckDb, writing_server
 
 KILLS = int(os.environ.get("VARVE_TEST_KILLS", 10))
 SEED = int(os.environ.get("VARVE_TEST_SEED", 1))
@@ -25,7 +25,7 @@ REFERENCED = """FROM postgres_query('__ducklake_metadata_lake',
 class KilledMaintenanceTest(unittest.TestCase):
     def setUp(self):
         self.rng = random.Random(SEED)
-        self.server = self.enterContext(Server("--write-delete-files"))
+        self.server = self.enterContext(writing_server())
         self.pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
         self.duck = self.server.attach()
         self.duck.sql("CREATE TABLE t (id BIGINT, v BIGINT); CALL lake.set_option('expire_older_than', '10 seconds');"
@@ -112,7 +112,7 @@ class KilledMaintenanceTest(unittest.TestCase):
 
 class BranchUndoTest(unittest.TestCase):
     def test_a_branch_is_restored_into_a_file_that_duckdb_has_merged(self):
-        server = self.enterContext(Server("--write-delete-files"))
+        server = self.enterContext(writing_server())
         duck = server.attach()
         duck.sql("CREATE TABLE t AS SELECT range AS id, 1 AS v FROM range(100)")
         (snapshot,), = duck.sql(HEAD)
@@ -150,7 +150,7 @@ class PartitionedFoldTest(unittest.TestCase):
         GROUP BY data_file_id, path ORDER BY ALL"""
 
     def fold(self, keys, has_folders=True):
-        server = self.enterContext(Server("--write-delete-files"))
+        server = self.enterContext(writing_server())
         duck = server.attach()
         duck.sql(f"CALL lake.set_option('hive_file_pattern', {has_folders})")
         for table in "folded", "flushed":
