@@ -180,7 +180,10 @@ absl::Status Authorize(const Caller& caller, const Call& call) {
   if (operation.publishes && caller.has_merge_privilege()) return absl::OkStatus();
   const Role needed =
       call.is_dry_run() ? operation.dry_run_role.value_or(operation.role) : operation.role;
-  return Authorize(caller, needed, operation.target);
+  absl::Status status = Authorize(caller, needed, operation.target);
+  if (status.ok() || !operation.publishes) return status;
+  return absl::PermissionDeniedError(
+      StrCat(MessageOf(status), "; the privilege MERGE on the branch would do too"));
 }
 
 absl::Status Authorize(const Caller& caller, const std::vector<UserEdit>& edits) {

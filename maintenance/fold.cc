@@ -56,7 +56,7 @@ class FoldJob {
       : catalog_(*catalog), plan_(*plan), is_cancelled_(*is_cancelled), view_(catalog->Current()) {}
 
   absl::Status Run(const std::string& worker_program, MaintenanceEvent* event) {
-    VARVE_ASSIGN_OR_RETURN(directories_, TableDirectories::Load(view_.state()));
+    VARVE_ASSIGN_OR_RETURN(directories_, LoadDirectories(catalog_, view_));
     VARVE_ASSIGN_OR_RETURN(folder_, OpenLakeFolder(view_, directories_));
     // Always the same folder, so that each job removes what a crash has left.
     VARVE_ASSIGN_OR_RETURN(scratch_,
@@ -243,8 +243,7 @@ class FoldJob {
   }
 
   absl::StatusOr<FoldInputs> Reread(const ReadView& view) const {
-    VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
-                           TableDirectories::Load(view.state()));
+    VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, LoadDirectories(catalog_, view));
     const auto directory = directories.directories().find(plan_.table);
     if (directory == directories.directories().end() ||
         directory->second != directories_.directories().at(plan_.table)) {

@@ -187,7 +187,7 @@ absl::StatusOr<FoldPlanner> FoldPlanner::Open(const Catalog* catalog, ReadView v
                                               Urgency urgency, absl::Time now) {
   FoldPlanner planner(catalog, std::move(view), urgency, now);
   VARVE_ASSIGN_OR_RETURN(planner.options_, LakeOptions::Read(planner.view_));
-  VARVE_ASSIGN_OR_RETURN(planner.directories_, TableDirectories::Load(planner.view_.state()));
+  VARVE_ASSIGN_OR_RETURN(planner.directories_, LoadDirectories(*planner.catalog_, planner.view_));
   return planner;
 }
 

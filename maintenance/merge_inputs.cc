@@ -140,7 +140,7 @@ absl::Status MergeInputs::AddTargetRows(absl::FunctionRef<bool(int64_t row_id)> 
 
 absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
   const ReadView& side = request_.side;
-  VARVE_ASSIGN_OR_RETURN(directories_, TableDirectories::Load(side.state()));
+  VARVE_ASSIGN_OR_RETURN(directories_, LoadDirectories(catalog_, side));
   VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(side, directories_, request_.table));
   std::set<std::string> changed_paths;
   std::set<std::string> seen_paths;  // a restore adds a file again, with a higher id
@@ -175,7 +175,7 @@ absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
   if (!request_.target.has_value() || request_.only_counts || inputs_.empty()) {
     return absl::OkStatus();
   }
-  VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(request_.target->state()));
+  VARVE_ASSIGN_OR_RETURN(const auto directories, LoadDirectories(catalog_, *request_.target));
   VARVE_ASSIGN_OR_RETURN(const auto of_target,
                          ReadTableFiles(*request_.target, directories, request_.table));
   proto::MergeInput role;

@@ -31,8 +31,8 @@ class MergeInputs {
     std::vector<InlinedVersion> rows;
   };
 
-  MergeInputs(const RowMergeRequest* request, Download download)
-      : request_(*request), download_(std::move(download)) {}
+  MergeInputs(const Catalog* catalog, const RowMergeRequest* request, Download download)
+      : catalog_(*catalog), request_(*request), download_(std::move(download)) {}
 
   // Adds what the side has changed, and the same files and inlined rows of the target.
   absl::Status AddChanged(proto::MergeJob* job);
@@ -55,6 +55,7 @@ class MergeInputs {
   absl::Status AddTargetRows(absl::FunctionRef<bool(int64_t row_id)> is_chosen,
                              proto::MergeJob* job);
 
+  const Catalog& catalog_;
   const RowMergeRequest& request_;
   const Download download_;
   TableDirectories directories_;  // the side's

@@ -7,6 +7,7 @@
 #include "catalog/commit_view.h"
 #include "lake/statistics/inlined_values.h"
 #include "lake/table_statistics.h"
+#include "refs/open_refs.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -58,6 +59,14 @@ int64_t TableFile::deleted_rows() const {
 
 const std::string& TableFile::obstacle(bool only_deletes) const {
   return only_deletes || obstacle_of_data.empty() ? obstacle_of_deletes : obstacle_of_data;
+}
+
+absl::StatusOr<TableDirectories> LoadDirectories(const Catalog& catalog, const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(TableDirectories directories, TableDirectories::Load(view.state()));
+  if (view.state()->ref == nullptr) return directories;
+  VARVE_ASSIGN_OR_RETURN(const auto of_main, TableDirectories::Load(MainOf(catalog).LatestState()));
+  directories.set_readable_roots(of_main.readable_roots());
+  return directories;
 }
 
 absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view,

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "catalog/catalog.h"
 #include "catalog/read_view.h"
 #include "catalog/upkeep/file_paths.h"
 #include "lake/file_rows.h"
@@ -59,6 +60,9 @@ struct TableFile {
 
   friend bool operator==(const TableFile&, const TableFile&) = default;
 };
+
+// Of a view of `catalog` or of one of its refs. Main says which folders the server may read.
+absl::StatusOr<TableDirectories> LoadDirectories(const Catalog& catalog, const ReadView& view);
 
 // Those that are stored, live or ended, by id.
 absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view,

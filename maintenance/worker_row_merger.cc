@@ -180,8 +180,8 @@ class MergedRowsBuilder {
 
 class WorkerRowMerger : public RowMerger {
  public:
-  WorkerRowMerger(std::string catalog, RowMergerOptions options)
-      : catalog_(std::move(catalog)), options_(std::move(options)) {}
+  WorkerRowMerger(const Catalog* catalog, RowMergerOptions options)
+      : catalog_(*catalog), options_(std::move(options)) {}
   WorkerRowMerger(const WorkerRowMerger&) = delete;
   WorkerRowMerger& operator=(const WorkerRowMerger&) = delete;
 
@@ -198,7 +198,7 @@ class WorkerRowMerger : public RowMerger {
     VARVE_RETURN_IF_ERROR(OpenScratch(request.side));
     VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(request.side));
     VARVE_ASSIGN_OR_RETURN(const auto columns, ColumnsOfTable(request.side, request.table));
-    MergeInputs inputs(&request,
+    MergeInputs inputs(&catalog_, &request,
                        [&](const std::string& path) { return Download(request.side, path); });
     proto::FoldRequest asked;
     proto::MergeJob& job = *asked.mutable_merge();
@@ -228,6 +228,7 @@ class WorkerRowMerger : public RowMerger {
       job.set_has_whole_target(true);
       VARVE_ASSIGN_OR_RETURN(result, Ask(&asked));
     }
+    if (result.conflicts() > 0) VARVE_RETURN_IF_ERROR(CheckWereCompared(job));
     RowMergeResult rows{.rows_added = result.rows_added(),
                         .rows_deleted = result.rows_deleted(),
                         .conflict = ConflictOf(result, job)};
@@ -261,6 +262,23 @@ class WorkerRowMerger : public RowMerger {
   }
 
  private:
+  // The rows of a file that is not read can be found only in the same file.
+  static absl::Status CheckWereCompared(const proto::MergeJob& job) {
+    std::set<std::string_view> of_target;
+    for (const proto::MergeInput& input : job.inputs()) {
+      if (input.is_target()) of_target.insert(input.rows().path());
+    }
+    for (const proto::MergeInput& input : job.inputs()) {
+      const proto::FoldInput& file = input.rows();
+      if (file.has_file() || file.begin() > job.base() || of_target.contains(file.path())) continue;
+      return absl::FailedPreconditionError(
+          StrCat("the added file ", file.path(),
+                 " cannot be compared: some of its columns are in its path, or the setting ",
+                 kReadablePathsSetting, " does not list its folder"));
+    }
+    return absl::OkStatus();
+  }
+
   static std::string ConflictOf(const proto::MergeResult& result, const proto::MergeJob& job) {
     if (result.conflicts() == 1) {
       return StrCat("both sides have changed the row with rowid ", result.conflicting_row_id());
@@ -303,8 +321,9 @@ class WorkerRowMerger : public RowMerger {
 
   absl::Status OpenScratch(const ReadView& view) {
     if (scratch_ != nullptr) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(TableDirectories lake, TableDirectories::Load(view.state()));
-    VARVE_ASSIGN_OR_RETURN(scratch_, JobFolder::Create(NewScratchPath(catalog_), std::move(lake)));
+    VARVE_ASSIGN_OR_RETURN(TableDirectories lake, LoadDirectories(catalog_, view));
+    VARVE_ASSIGN_OR_RETURN(scratch_,
+                           JobFolder::Create(NewScratchPath(catalog_.path()), std::move(lake)));
     return absl::OkStatus();
   }
 
@@ -337,7 +356,7 @@ class WorkerRowMerger : public RowMerger {
     return answers_[std::move(question)] = result.merge();
   }
 
-  const std::string catalog_;
+  const Catalog& catalog_;
   const RowMergerOptions options_;
   std::unique_ptr<JobFolder> scratch_;
   std::unique_ptr<DataFolder> folder_;
@@ -351,7 +370,7 @@ class WorkerRowMerger : public RowMerger {
 
 std::unique_ptr<RowMerger> MakeWorkerRowMerger(const Catalog& main, RowMergerOptions options) {
   assert(!options.worker_program.empty() && main.main() == nullptr);
-  return std::make_unique<WorkerRowMerger>(main.path(), std::move(options));
+  return std::make_unique<WorkerRowMerger>(&main, std::move(options));
 }
 
 }  // namespace varve

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cassert>
-#include <iterator>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -11,6 +10,7 @@
 #include "base/strings.h"
 #include "catalog/actor.h"
 #include "catalog/catalog_state.h"
+#include "lake/access/commit_check.h"
 #include "maintenance/maintenance.h"
 
 namespace varve {
@@ -89,11 +89,15 @@ void Maintainer::Run() {
     next = absl::Now() + absl::Seconds(1);
     // A long job must not keep other lakes from being closed or reopened.
     std::vector<std::weak_ptr<Catalog>> lakes;
-    std::ranges::copy(options_.catalogs(), std::back_inserter(lakes));
+    for (const std::shared_ptr<Catalog>& catalog : options_.catalogs()) {
+      if (catalog->main() != nullptr) continue;
+      NoteExpiryByServer(*catalog);
+      lakes.push_back(catalog);
+    }
     for (const std::weak_ptr<Catalog>& lake : lakes) {
       const std::shared_ptr<Catalog> catalog = lake.lock();
-      if (is_stopped_ || catalog == nullptr || catalog->main() != nullptr ||
-          !catalog->takes_commits() || catalog->LatestState()->last_snapshot == 0) {
+      if (is_stopped_ || catalog == nullptr || !catalog->takes_commits() ||
+          catalog->LatestState()->last_snapshot == 0) {
         continue;
       }
       const Schedule first = {.next_orphan_scan = absl::Now() + kBeforeFirstOrphanScan};

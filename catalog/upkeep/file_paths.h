@@ -57,6 +57,7 @@ class TableDirectories {
 
   // The data path and the folders of kReadablePathsSetting.
   const std::vector<std::string>& readable_roots() const { return readable_roots_; }
+  void set_readable_roots(std::vector<std::string> roots) { readable_roots_ = std::move(roots); }
   // The first of them that the path begins with.
   std::optional<std::string> ReadableRootOf(std::string_view whole_path) const;
 

@@ -20,5 +20,7 @@ absl::Status CheckPrivileges(const RowTransaction& rows, const PermittedRows& pe
 // It leaves the lake and its history in place, unless the user may change them (history_check.cc).
 absl::Status CheckHistoryIsKept(const Catalog& catalog, const RowTransaction& rows,
                                 const LakeRights& rights);
+// The server expires this lake's snapshots, so from now on `expire_older_than` changes history.
+void NoteExpiryByServer(const Catalog& catalog);
 
 }  // namespace varve

@@ -4,6 +4,8 @@
 //   repeated delete   a delete file or inlined deletes, by a delete file of the same data file
 
 #include <algorithm>
+#include <atomic>
+#include <cassert>
 #include <limits>
 #include <map>
 #include <set>
@@ -14,6 +16,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit_listener.h"
 #include "catalog/relation_edits.h"
 #include "catalog/row_changes.h"
 #include "catalog/upkeep/file_paths.h"
@@ -77,6 +80,25 @@ absl::Status CheckRelationsAreKept(const RowTransaction& rows) {
     }
     if (changes.emptied == RowChanges::kNever) continue;
     VARVE_RETURN_IF_ERROR(CheckMayBeEmptied(rows, rows.base().relations().FindById(id)));
+  }
+  return absl::OkStatus();
+}
+
+struct ExpiryByServer : CommitListener {
+  std::atomic<bool> is_on = false;
+};
+
+// The server acts on these with its own rights.
+absl::Status CheckServerSettingsAreKept(const Catalog& catalog, const RowTransaction& rows) {
+  if (rows.row_changes().Find(kMetadata) == nullptr) return absl::OkStatus();
+  const auto is_setting = [](const RelationSchema& relation) { return relation.id == kMetadata; };
+  VARVE_ASSIGN_OR_RETURN(const std::vector<RowDelta> deltas, RowDeltasOf(rows, is_setting));
+  for (const RowDelta& delta : deltas) {
+    const std::string_view key = delta.Text("key");
+    if (key == kReadablePathsSetting ||
+        (key == "expire_older_than" && catalog.listener<ExpiryByServer>().is_on)) {
+      return NeedsMaintainer("changing the option", key);
+    }
   }
   return absl::OkStatus();
 }
@@ -201,8 +223,7 @@ class HistoryCheck {
   absl::StatusOr<bool> IsAllowed(const RowDelta& delta) {
     if (delta.relation->id == kMetadata) {
       const std::string_view key = delta.Text("key");
-      return key != "version" && key != "encrypted" && key != kReadablePathsSetting &&
-             (key != "data_path" || sets_data_path_);
+      return key != "version" && key != "encrypted" && (key != "data_path" || sets_data_path_);
     }
     switch (delta.kind) {
       case RowDelta::Kind::kAdded: return MayAdd(delta);
@@ -316,7 +337,13 @@ absl::Status CheckHistoryIsKept(const Catalog& catalog, const RowTransaction& ro
   }
   if (rights.may_change_history) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckRelationsAreKept(rows));
+  VARVE_RETURN_IF_ERROR(CheckServerSettingsAreKept(catalog, rows));
   return HistoryCheck(*latest, rows, rights).Run();
+}
+
+void NoteExpiryByServer(const Catalog& catalog) {
+  assert(catalog.main() == nullptr);
+  catalog.listener<ExpiryByServer>().is_on = true;
 }
 
 }  // namespace varve

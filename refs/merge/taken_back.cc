@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "catalog/write_notes.h"
 #include "lake/access/row_delta.h"
 #include "lake/definitions.h"
 #include "refs/merge/left_out.h"
@@ -47,7 +48,7 @@ absl::Status RemoveAlters(int64_t table, const Columns& of_fork, BranchChanges* 
   });
 }
 
-absl::Status RemoveRenames(int64_t table, BranchChanges* changes) {
+absl::Status RemoveNamings(int64_t table, BranchChanges* changes) {
   std::set<std::pair<SnapshotId, std::string>> given;
   std::erase_if(changes->Find(kTable)->versions, [&](const ChangedVersion& version) {
     const Naming naming = NamingOf(kTable, version.row());
@@ -56,6 +57,7 @@ absl::Status RemoveRenames(int64_t table, BranchChanges* changes) {
   });
   return EditActions(changes, [&](int64_t snapshot, std::vector<Action>* actions) {
     std::erase_if(*actions, [&](const Action& action) {
+      if (action.operation == Operation::kDropTable) return action.id == table;
       return action.operation == Operation::kCreateTable &&
              given.contains({static_cast<SnapshotId>(snapshot), action.name});
     });
@@ -68,8 +70,8 @@ absl::Status RemoveTakenBackDefinitions(const MergeSides& sides, BranchChanges* 
                                         ObjectChanges* objects) {
   for (auto& [table, object] : *objects) {
     Acts& acts = object.branch;
-    if (object.kind != "table" || acts.contains(Act::kDrop) ||
-        (!acts.contains(Act::kAlter) && !acts.contains(Act::kRename))) {
+    // An undrop gives the table a new row, as a rename does.
+    if (object.kind != "table" || (!acts.contains(Act::kAlter) && !acts.contains(Act::kRename))) {
       continue;
     }
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition fork, ReadDefinition(sides.fork, table));
@@ -77,13 +79,21 @@ absl::Status RemoveTakenBackDefinitions(const MergeSides& sides, BranchChanges* 
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main, ReadDefinition(sides.main, table));
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition branch, ReadDefinition(sides.branch, table));
     if (!main.exists()) continue;
-    if (branch.naming == fork.naming && main.naming != fork.naming &&
+    const bool was_dropped = acts.contains(Act::kDrop);
+    if (was_dropped) {
+      VARVE_ASSIGN_OR_RETURN(const Acts of_main, ActsSince(*sides.lake, table, sides.ref->base));
+      if (branch != fork || of_main.empty()) continue;
+      acts.erase(Act::kDrop);
+      acts.insert(Act::kAlter);
+    }
+    if (branch.naming == fork.naming && (was_dropped || main.naming != fork.naming) &&
         acts.erase(Act::kRename) > 0) {
-      VARVE_RETURN_IF_ERROR(RemoveRenames(table, changes));
+      VARVE_RETURN_IF_ERROR(RemoveNamings(table, changes));
     }
     const Columns columns = fork.Columns();
-    if (branch.parts == fork.parts && main.parts != fork.parts && acts.erase(Act::kAlter) > 0) {
-      object.sheds_steps = HasRetyped(*changes, table, columns);
+    if (branch.parts == fork.parts && (was_dropped || main.parts != fork.parts) &&
+        acts.erase(Act::kAlter) > 0) {
+      object.sheds_steps = was_dropped || HasRetyped(*changes, table, columns);
       VARVE_RETURN_IF_ERROR(RemoveAlters(table, columns, changes));
       object.sheds_definition = true;
       object.MergeByRows("its files and inlined tables may have columns that it has dropped");

@@ -1,4 +1,4 @@
-// Removes the ALTERs and renames that a branch has taken back, where main has made its own.
+// Removes the ALTERs, renames and drops that a branch has taken back, where they would conflict.
 // Elsewhere they stay part of the branch's history.
 //
 // Thread-safety: a free function.

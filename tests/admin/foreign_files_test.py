@@ -91,9 +91,19 @@ class InheritedFilesTest(maintenance_test.MaintenanceTest):
 
     def test_a_writer_cannot_list_a_folder(self):
         self.must("user", "add", "ann", "--role=writer", f"--lakes={self.folder}/lakes")
-        with self.assertRaises(psycopg2.errors.InsufficientPrivilege):
-            self.clone.on(user="ann").query(
-                "UPDATE ducklake_metadata SET value = '/' WHERE key = 'varve_readable_paths'")
+        for statement in ("UPDATE ducklake_metadata SET value = '/' WHERE key = 'varve_readable_paths'",
+                          "INSERT INTO ducklake_metadata VALUES ('varve_readable_paths', '/', NULL, NULL)"):
+            with self.assertRaises(psycopg2.errors.InsufficientPrivilege):
+                self.clone.on(user="ann").query(statement)
+
+    def test_a_branch_reads_the_folders_that_main_lists(self):
+        rename = "UPDATE ducklake_metadata SET key = '{1}' WHERE key = '{0}'".format
+        self.clone.query(rename("varve_readable_paths", "other"))
+        self.must("branch", "create", "b", self.on_clone)
+        self.clone.query(rename("other", "varve_readable_paths"))
+        self.must("restore", "t", f"--to={self.first}", "--ref=b", self.on_clone)
+        self.must("merge", "b", self.on_clone)
+        self.assertEqual(self.clone.read(), list(range(20)))
 
 
 if __name__ == "__main__":

@@ -396,6 +396,17 @@ class ScheduleTest(MaintenanceTest):
         self.assertEqual(self.client.query("SELECT author, committer FROM varve.snapshots"), [("varve", "maintenance")])
         self.assertIn('varve_maintenance_jobs_total{action="fold",lake="lake",outcome="done"} 1', self.server.metrics())
 
+    def test_a_writer_cannot_make_the_server_expire_snapshots(self):
+        self.insert_files(12)
+        wait(lambda: self.live_files() == 1, "the first fold")
+        self.must("branch", "create", "b", self.flag)
+        self.must("user", "add", "ann", "--role=writer", f"--lakes={self.folder}/lakes")
+        set_option = "INSERT INTO ducklake_metadata VALUES ('expire_older_than', '1 second', NULL, NULL)"
+        self.client.on("b", user="ann").query(set_option)
+        for statement in set_option, "SELECT * FROM varve.merge('b')":
+            with self.assertRaisesRegex(psycopg2.Error, "expire_older_than needs the role maintainer"):
+                self.client.on(user="ann").query(statement)
+
     def test_pause_and_resume_say_whether_they_changed_anything(self):
         for operation, outcome in ("pause", "paused"), ("resume", "resumed"):
             answers = [self.client.query(f"SELECT outcome FROM varve.maintenance_{operation}()") for _ in range(2)]

@@ -236,6 +236,19 @@ class ByEffectTest(MergeCase):
             self.assertEqual(self.on("m", more + questions), answers)
             self.varve("verify", "--files")
 
+    def test_a_drop_that_was_taken_back(self):
+        questions = "SELECT i, s FROM t ORDER BY i; SELECT count(*), min(i), max(i) FROM t"
+        for on_main, flags in (APPEND, ()), (APPEND + ALTER, ("--squash",)), (APPEND + "CHECKPOINT;", ()):
+            with self.subTest(on_main=on_main):
+                self.diverge(on_main, insert("t", 700, 2) + DROP)
+                self.varve("undrop", "t", "--ref=b")
+                self.on("b", DELETE + OTHER_APPEND + insert("t", 800, 2))
+                answers = self.on("b", f"BEGIN; {APPEND} {questions}; ROLLBACK")
+                self.varve("merge", "b", *flags)
+                for more in "", "CHECKPOINT;":
+                    self.assertEqual(self.on("m", more + questions), answers)
+                    self.varve("verify", "--files")
+
     def test_copied_files_keep_a_new_partitioning(self):
         self.assert_combines(ELSEWHERE + APPEND, "ALTER TABLE t SET PARTITIONED BY (s);" + OTHER_APPEND
                              + "UPDATE t SET i = -i WHERE i >= 2000;")
