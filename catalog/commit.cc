@@ -255,7 +255,8 @@ absl::Status Commit::Put(const RelationRef& relation, std::span<const Datum> row
         StrCat(relation->name, " is versioned: insert a new version instead of overwriting"));
   }
   VARVE_ASSIGN_OR_RETURN(EncodedRow encoded, Encode(relation, row));
-  VARVE_ASSIGN_OR_RETURN(VersionGroup* const group, Group(relation, std::move(encoded.handle), 0));
+  VARVE_ASSIGN_OR_RETURN(VersionGroup* const group,
+                         GroupToInsert(relation, std::move(encoded.handle), 0));
   group->Put(std::move(encoded.payload));
   return absl::OkStatus();
 }

@@ -25,7 +25,6 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "catalog/catalog_state.h"
 #include "catalog/change_set.h"
@@ -35,6 +34,7 @@
 #include "store/handle_gaps.h"
 #include "store/key_eraser.h"
 #include "store/version_group.h"
+#include "store/version_seeker.h"
 
 namespace varve {
 
@@ -182,11 +182,10 @@ class Commit {
   // Takes in the snapshots that are inserted; returns up to which one rows may reach.
   absl::StatusOr<SnapshotId> CheckSnapshots();
   void NoteChanged(RelationId relation);
-  // The version that the store holds under this name, in `value`; nullopt: there is none.
-  absl::StatusOr<std::optional<StoredVersion>> FindStored(const RelationRef& relation,
-                                                          const std::string& key,
-                                                          const SnapshotInterval& interval,
-                                                          rocksdb::PinnableSlice* value) const;
+  // The version that the store holds under this name, until the next call; null: there is none.
+  absl::StatusOr<const StoredVersion*> FindStored(const RelationSchema& relation,
+                                                  std::string_view handle,
+                                                  const SnapshotInterval& interval);
   // Deletes the key of a version, for EraseFound and EndFound.
   absl::Status DeleteFound(const RelationSchema& relation, const StoredVersion& version,
                            bool follows_last);
@@ -212,8 +211,10 @@ class Commit {
   absl::flat_hash_map<std::string, VersionGroup*> group_of_key_;
   std::map<std::string, std::optional<std::string>, std::less<>> defaults_;
   std::map<std::string, std::string> index_puts_;  // index key -> handle
-  absl::flat_hash_set<std::string> index_deletes_;
+  std::vector<std::string> index_deletes_;
   std::optional<HandleGaps> gaps_;
+  std::optional<VersionSeeker> stored_;
+  bool keeps_found_ = false;  // a version that `stored_` has found stays
   uint64_t* kept_overlaps_ = nullptr;
   bool gives_up_lake_ = false;
   ChangeRecorder recorder_;

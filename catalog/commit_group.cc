@@ -13,7 +13,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "base/coding.h"
 #include "base/key_codec.h"
 #include "base/status.h"
@@ -278,7 +277,7 @@ absl::Status Commit::NoteIndex(const VersionGroup& group) {
   }
   const std::string key = IndexKey(relation.id, *id);
   if (group.IsEmpty()) {
-    index_deletes_.insert(key);
+    index_deletes_.push_back(key);
     return absl::OkStatus();
   }
   if (!index_puts_.emplace(key, group.handle()).second) {
@@ -291,6 +290,7 @@ absl::Status Commit::NoteIndex(const VersionGroup& group) {
 }
 
 absl::Status Commit::WriteIndex() {
+  std::ranges::sort(index_deletes_);  // a memtable also takes keys faster in order
   const auto held_by_store = [&](const std::string& key) -> absl::StatusOr<std::string> {
     if (const auto it = group_->index_.find(key); it != group_->index_.end()) {
       return it->second.value_or("");
@@ -305,7 +305,7 @@ absl::Status Commit::WriteIndex() {
   };
   for (const auto& [key, handle] : index_puts_) {
     VARVE_ASSIGN_OR_RETURN(const std::string held, held_by_store(key));
-    if (!held.empty() && held != handle && !index_deletes_.contains(key)) {
+    if (!held.empty() && held != handle && !std::ranges::binary_search(index_deletes_, key)) {
       std::string_view rest = key;
       uint32_t prefix = 0;
       GetBigEndian(&rest, &prefix);
@@ -318,9 +318,7 @@ absl::Status Commit::WriteIndex() {
     }
   }
   // Only now: nothing of a refused commit may remain in the group.
-  std::vector<std::string> deletes(index_deletes_.begin(), index_deletes_.end());
-  std::ranges::sort(deletes);  // a memtable takes keys faster in order
-  for (const std::string& key : deletes) {
+  for (const std::string& key : index_deletes_) {
     if (!index_puts_.contains(key)) {
       batch().Delete(family(Family::kLive), key).PermitUncheckedError();
       if (!closes_group_) group_->index_[key] = std::nullopt;

@@ -18,49 +18,33 @@
 #include "store/store_format.h"
 
 namespace varve {
-namespace {
 
-std::string StoredKey(RelationId relation, std::string_view handle,
-                      const SnapshotInterval& interval) {
-  return IsCurrent(interval.end) ? LiveKey(relation, handle)
-                                 : EndedKey(relation, handle, interval.begin);
-}
-
-}  // namespace
-
-absl::StatusOr<std::optional<StoredVersion>> Commit::FindStored(
-    const RelationRef& relation, const std::string& key, const SnapshotInterval& interval,
-    rocksdb::PinnableSlice* value) const {
+absl::StatusOr<const StoredVersion*> Commit::FindStored(const RelationSchema& relation,
+                                                        std::string_view handle,
+                                                        const SnapshotInterval& interval) {
   if (!is_first()) {
     return absl::InternalError("stored versions are changed behind other commits of a group");
   }
-  const bool is_live = IsCurrent(interval.end);
-  const rocksdb::Status status = base().store->db().Get(
-      base().read_options(), family(is_live ? Family::kLive : Family::kEnded), key, value);
-  if (status.IsNotFound()) {
-    return std::nullopt;
+  closes_group_ = true;
+  if (!stored_.has_value()) stored_.emplace(base(), VersionSeeker::Order::kAscending);
+  VARVE_ASSIGN_OR_RETURN(const StoredVersion* const version,
+                         stored_->FindIn(IsCurrent(interval.end) ? Family::kLive : Family::kEnded,
+                                         relation, handle, interval.begin));
+  if (version == nullptr || (version->begin == interval.begin && version->end == interval.end)) {
+    return version;
   }
-  VARVE_RETURN_IF_ERROR(FromRocksDb(status, StrCat("reading ", relation->name)));
-  StoredVersion version;
-  if (!(is_live ? ParseLive(key, ToView(*value), &version)
-                : ParseEnded(key, ToView(*value), &version))) {
-    return MalformedPair(*relation, key);
-  }
-  return version.begin == interval.begin && version.end == interval.end ? std::optional(version)
-                                                                        : std::nullopt;
+  keeps_found_ = true;
+  return nullptr;
 }
 
 absl::StatusOr<bool> Commit::EraseStored(const RelationRef& relation, std::string_view handle,
                                          SnapshotId begin, SnapshotId end) {
-  const std::string key = StoredKey(relation->id, handle, {.begin = begin, .end = end});
-  rocksdb::PinnableSlice value;
-  VARVE_ASSIGN_OR_RETURN(const std::optional<StoredVersion> version,
-                         FindStored(relation, key, {.begin = begin, .end = end}, &value));
-  closes_group_ = true;
-  if (!version.has_value()) {
+  VARVE_ASSIGN_OR_RETURN(const StoredVersion* const version,
+                         FindStored(*relation, handle, {.begin = begin, .end = end}));
+  if (version == nullptr) {
     return false;
   }
-  VARVE_RETURN_IF_ERROR(EraseFound(*relation, *version));
+  VARVE_RETURN_IF_ERROR(EraseFound(*relation, *version, stored_->follows_last() && !keeps_found_));
   return true;
 }
 
@@ -107,7 +91,7 @@ absl::Status Commit::EraseFound(const RelationSchema& relation, const StoredVers
   if (relation.unique_column.has_value()) {
     VARVE_ASSIGN_OR_RETURN(const std::optional<int64_t> id, UniqueIdOf(relation, version.handle));
     if (id.has_value()) {
-      index_deletes_.insert(IndexKey(relation.id, *id));
+      index_deletes_.push_back(IndexKey(relation.id, *id));
     }
   }
   return absl::OkStatus();
@@ -115,12 +99,10 @@ absl::Status Commit::EraseFound(const RelationSchema& relation, const StoredVers
 
 absl::Status Commit::OverwriteStored(const RelationRef& relation, std::string_view handle,
                                      const SnapshotInterval& interval, std::string_view payload) {
-  const std::string key = StoredKey(relation->id, handle, interval);
-  rocksdb::PinnableSlice stored;
-  VARVE_ASSIGN_OR_RETURN(const std::optional<StoredVersion> version,
-                         FindStored(relation, key, interval, &stored));
-  closes_group_ = true;
-  if (!version.has_value()) {
+  VARVE_ASSIGN_OR_RETURN(const StoredVersion* const version,
+                         FindStored(*relation, handle, interval));
+  keeps_found_ = true;
+  if (version == nullptr) {
     return absl::NotFoundError(StrCat(relation->name, " ", HandleToText(*relation, handle),
                                       ": there is no version ",
                                       DescribeInterval(interval.begin, interval.end)));

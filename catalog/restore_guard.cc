@@ -38,6 +38,10 @@ absl::StatusOr<bool> HasRestored(const StoreSnapshot& rows) {
   return last.has_value();
 }
 
+absl::StatusOr<bool> HasRestoredSince(const Commit& commit, Csn base) {
+  return HasCommittedSince(commit, kLastRestoreKey, base);
+}
+
 absl::Status GuardExpiry(const RowChanges& rows, Commit* commit) {
   const RowChanges::OfRelation* const snapshots = rows.Find(kSnapshot);
   if (snapshots == nullptr) return absl::OkStatus();
@@ -47,7 +51,7 @@ absl::Status GuardExpiry(const RowChanges& rows, Commit* commit) {
     if (!is_update) base = std::min(base.value_or(version.seen), version.seen);
   }
   if (!base.has_value()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const bool is_late, HasCommittedSince(*commit, kLastRestoreKey, *base));
+  VARVE_ASSIGN_OR_RETURN(const bool is_late, HasRestoredSince(*commit, *base));
   if (is_late) {
     return absl::AbortedError(
         "no snapshot was expired: a restore or retraction has committed meanwhile; expire again");

@@ -19,6 +19,8 @@ absl::Status GuardRestore(Csn base, Commit* commit);
 
 // Whether any commit has passed GuardRestore.
 absl::StatusOr<bool> HasRestored(const StoreSnapshot& rows);
+// Whether a restore or retraction has committed after `base`.
+absl::StatusOr<bool> HasRestoredSince(const Commit& commit, Csn base);
 
 // For every commit of a RowTransaction; does nothing unless it deletes a snapshot.
 absl::Status GuardExpiry(const RowChanges& rows, Commit* commit);

@@ -133,29 +133,36 @@ absl::StatusOr<RetainedSnapshots> FindRetained(const CatalogState& state,
   if (state.draft_reach.has_value()) {
     return RetainedSnapshots::All();  // what its rows belong to is not there yet
   }
-  now = LeaseClock(state, now);
-  std::vector<SnapshotId> pinned;
-  for (const auto& [name, pin] : *state.pins) {
-    if (!IsExpired(pin, now)) {
-      pinned.push_back(pin.snapshot);
-    }
-  }
-  std::sort(pinned.begin(), pinned.end());
-  std::vector<SnapshotId> retained(held.begin(), held.end());
-  retained.push_back(state.last_snapshot);
-  retained.push_back(HeadSnapshotOf(state));
+  VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots existing, ReadSnapshotIds(state));
+  return RetainedAmong(existing, state, held, now, floor.value_or(state.retain_from));
+}
+
+absl::StatusOr<RetainedSnapshots> ReadSnapshotIds(const CatalogState& state) {
+  std::vector<SnapshotId> ids;
   VersionCursor cursor(state, state.directory->FindById(kSnapshot), VersionSet::kLive, "");
   VARVE_RETURN_IF_ERROR(cursor.Start());
   while (cursor.valid()) {
-    // retained := retain_from <= id or a pin or lease holds it
-    const SnapshotId snapshot = cursor.version().begin;
-    if (snapshot >= floor.value_or(state.retain_from) ||
-        std::binary_search(pinned.begin(), pinned.end(), snapshot)) {
-      retained.push_back(snapshot);
-    }
+    ids.push_back(cursor.version().begin);
     VARVE_RETURN_IF_ERROR(cursor.Next());
   }
-  return RetainedSnapshots(std::move(retained));
+  return RetainedSnapshots(std::move(ids));
+}
+
+// retained := retain_from <= id or a pin or lease holds it
+RetainedSnapshots RetainedAmong(const RetainedSnapshots& existing, const CatalogState& state,
+                                std::span<const SnapshotId> held, absl::Time now,
+                                SnapshotId floor) {
+  RetainedSnapshots retained = existing;
+  retained.Remove({0, floor});
+  const auto keep = [&](SnapshotId id) { retained.Add({id, id + 1}); };
+  now = LeaseClock(state, now);
+  for (const auto& [name, pin] : *state.pins) {
+    if (!IsExpired(pin, now) && existing.Contains(pin.snapshot)) keep(pin.snapshot);
+  }
+  std::ranges::for_each(held, keep);
+  keep(state.last_snapshot);
+  keep(HeadSnapshotOf(state));
+  return retained;
 }
 
 absl::StatusOr<NearestSnapshots> NearestRetained(const CatalogState& state, SnapshotId snapshot,

@@ -25,6 +25,10 @@ namespace varve {
 absl::StatusOr<RetainedSnapshots> FindRetained(const CatalogState& state,
                                                std::span<const SnapshotId> held, absl::Time now,
                                                std::optional<SnapshotId> floor = std::nullopt);
+// Its two parts: the ids in ducklake_snapshot, and the rule. Requires: the state is no draft.
+absl::StatusOr<RetainedSnapshots> ReadSnapshotIds(const CatalogState& state);
+RetainedSnapshots RetainedAmong(const RetainedSnapshots& existing, const CatalogState& state,
+                                std::span<const SnapshotId> held, absl::Time now, SnapshotId floor);
 
 // Whether a snapshot that exists is retained by the state: what may be read, and pinned, anew. What
 // only readers hold is not. Costs a look at the pins.

@@ -15,14 +15,16 @@
 namespace varve {
 namespace {
 
-// Beyond that, reading ducklake_snapshot is quicker.
-constexpr Csn kMostCommits = 64;
+// Following a commit takes as long as reading so many rows of ducklake_snapshot.
+constexpr uint64_t kSnapshotsPerCommit = 16;
+constexpr Csn kFewCommits = 64;
+// Transactions ask for the state at which they began, which need not be the newest.
+constexpr size_t kKnownStates = 32;
 constexpr size_t kMostBytes = 10'000;
 
 // Takes what a commit did to ducklake_snapshot into a list of snapshots. false: it is too much, or
 // they are others altogether.
-absl::StatusOr<bool> Follow(const CatalogState& state, Csn csn,
-                            std::vector<SnapshotId>* snapshots) {
+absl::StatusOr<bool> Follow(const CatalogState& state, Csn csn, RetainedSnapshots* snapshots) {
   std::string records;
   const rocksdb::Status status =
       state.store->db().Get(state.read_options(), state.store->family(Family::kChanges),
@@ -37,48 +39,44 @@ absl::StatusOr<bool> Follow(const CatalogState& state, Csn csn,
   VARVE_ASSIGN_OR_RETURN(const std::vector<ChangeRecord> changes, ParseChanges(records));
   for (const ChangeRecord& change : changes) {
     if (change.kind == ChangeKind::kErase) {
-      std::erase(*snapshots, change.begin);
+      snapshots->Remove({change.begin, change.begin + 1});
     } else if (change.kind == ChangeKind::kInsert) {
-      snapshots->push_back(change.begin);
+      snapshots->Add({change.begin, change.begin + 1});
     }
   }
   return true;
+}
+
+// Starts from the nearest earlier state that is known, where that is quicker.
+absl::StatusOr<RetainedSnapshots> SnapshotIdsAt(const CatalogState& state,
+                                                const std::map<Csn, RetainedSnapshots>& known) {
+  const auto later = known.upper_bound(state.csn);
+  if (later == known.begin()) return ReadSnapshotIds(state);
+  auto [csn, ids] = *std::prev(later);
+  VARVE_ASSIGN_OR_RETURN(const Csn feed_begin, FeedBegin(state));
+  bool follows =
+      feed_begin <= csn && state.csn - csn <= kFewCommits + ids.size() / kSnapshotsPerCommit;
+  for (Csn next = csn + 1; follows && next <= state.csn; ++next) {
+    VARVE_ASSIGN_OR_RETURN(follows, Follow(state, next, &ids));
+  }
+  return follows ? std::move(ids) : ReadSnapshotIds(state);
 }
 
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<const RetainedSnapshots>> RetainedCache::Find(
     const CatalogState& state) {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  const bool same_floor = retained_ != nullptr && floor_ == state.retain_from;
-  if (same_floor && csn_ == state.csn) {
-    return retained_;
+  if (state.draft_reach.has_value()) {
+    return std::make_shared<const RetainedSnapshots>(RetainedSnapshots::All());
   }
-  // Pins hold snapshots below the floor, some of them for a time only.
-  const bool has_pins = state.retain_from > 0 && !state.pins->empty();
-  std::optional<RetainedSnapshots> found;
-  if (same_floor && !has_pins && !state.draft_reach.has_value() && state.csn > csn_ &&
-      state.csn - csn_ <= kMostCommits) {
-    VARVE_ASSIGN_OR_RETURN(const Csn feed_begin, FeedBegin(state));
-    std::vector<SnapshotId> snapshots = retained_->snapshots();
-    bool follows = feed_begin <= csn_;
-    for (Csn csn = csn_ + 1; follows && csn <= state.csn; ++csn) {
-      VARVE_ASSIGN_OR_RETURN(follows, Follow(state, csn, &snapshots));
-    }
-    if (follows) {
-      found = RetainedSnapshots(std::move(snapshots));
-    }
+  const MutexLock lock(&mutex_);
+  if (!existing_.contains(state.csn)) {
+    VARVE_ASSIGN_OR_RETURN(RetainedSnapshots ids, SnapshotIdsAt(state, existing_));
+    if (existing_.size() == kKnownStates) existing_.erase(existing_.begin());
+    existing_.emplace(state.csn, std::move(ids));
   }
-  if (!found.has_value()) {
-    VARVE_ASSIGN_OR_RETURN(found, FindRetained(state, {&state.last_snapshot, 1}, absl::Now()));
-  }
-  auto retained = std::make_shared<const RetainedSnapshots>(*std::move(found));
-  if (!has_pins && !state.draft_reach.has_value() && state.csn >= csn_) {
-    retained_ = retained;
-    csn_ = state.csn;
-    floor_ = state.retain_from;
-  }
-  return retained;
+  return std::make_shared<const RetainedSnapshots>(
+      RetainedAmong(existing_.at(state.csn), state, {}, absl::Now(), state.retain_from));
 }
 
 }  // namespace varve

@@ -5,11 +5,12 @@
 // Thread-safety: any thread. Ownership: of the catalog (Catalog::listener).
 #pragma once
 
+#include <map>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_listener.h"
 #include "mvcc/retention.h"
@@ -24,11 +25,9 @@ class RetainedCache : public CommitListener {
   void Note(const std::vector<CommitFootprint>& /*commits*/) override {}
 
  private:
-  std::mutex mutex_;
-  // Of the newest state that was asked for.
-  std::shared_ptr<const RetainedSnapshots> retained_;
-  Csn csn_ = 0;
-  SnapshotId floor_ = 0;
+  Mutex mutex_;
+  // The ids in ducklake_snapshot, by the csns that were asked for last.
+  std::map<Csn, RetainedSnapshots> existing_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace varve

@@ -163,6 +163,15 @@ absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> RowTransaction::ScanInPart
   return state_->ScanInParts(relation, std::move(options), at, most);
 }
 
+absl::StatusOr<std::shared_ptr<const RetainedSnapshots>> RowTransaction::RetainedAfterCommit()
+    const {
+  return state_->RetainedAfterCommit();
+}
+
+void RowTransaction::HideExpiredRows() {
+  state_->hides_expired = true;
+}
+
 // --- Keys ---
 
 absl::StatusOr<bool> RowTransaction::State::HasBaseRow(const RelationRef& relation,

@@ -51,6 +51,7 @@ class CommitView;
 class ConflictHistory;
 class Publication;
 struct RelationEdits;
+class RetainedSnapshots;
 class RowChanges;
 
 // Names a version of a row within its transaction: what a scan with_handles and with_intervals
@@ -156,6 +157,11 @@ class RowTransaction {
                                                                     ScanOptions options,
                                                                     std::optional<SnapshotId> at,
                                                                     size_t most) const;
+
+  // The snapshots that the base retains, less those that the transaction has deleted.
+  absl::StatusOr<std::shared_ptr<const RetainedSnapshots>> RetainedAfterCommit() const;
+  // From now on kRetainedVersions goes by those, as it will after the commit. Any thread may call.
+  void HideExpiredRows();
 
   // One version, whole: a value for every column. nullopt: this transaction has changed or deleted
   // it before, or it was never there.

@@ -16,6 +16,7 @@
 #include "relations/handle.h"
 #include "store/version_cursor.h"
 #include "tiers/columnar_format.h"
+#include "tiers/memory_format.h"
 
 namespace varve {
 namespace {
@@ -201,6 +202,23 @@ absl::StatusOr<std::shared_ptr<const RetainedSnapshots>> RowTransaction::State::
         std::make_shared<const RetainedSnapshots>(RetainedSnapshots::All()));
     return all;
   }
+  return hides_expired ? RetainedAfterCommit() : RetainedByBase();
+}
+
+absl::StatusOr<std::shared_ptr<const RetainedSnapshots>>
+RowTransaction::State::RetainedAfterCommit() {
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const RetainedSnapshots> of_base, RetainedByBase());
+  const RowChanges::OfRelation* const snapshots = rows.Find(kSnapshot);
+  if (snapshots == nullptr) return of_base;
+  auto left = std::make_shared<RetainedSnapshots>(*of_base);
+  for (const auto& [key, version] : snapshots->removed) {
+    const SnapshotId id = BeginOfVersionKey(key);
+    if (!snapshots->HasRow(HandleOfVersionKey(key))) left->Remove({id, id + 1});
+  }
+  return left;
+}
+
+absl::StatusOr<std::shared_ptr<const RetainedSnapshots>> RowTransaction::State::RetainedByBase() {
   const std::lock_guard<std::mutex> lock(retained_mutex);
   if (retained == nullptr) {
     VARVE_ASSIGN_OR_RETURN(retained, catalog->listener<RetainedCache>().Find(*base.state()));

@@ -1,6 +1,7 @@
 // What a RowTransaction is made of. For its own parts only: row_transaction*.cc.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -75,6 +76,7 @@ struct RowTransaction::State {
   // What the base retains: found out by the first scan that needs it.
   std::mutex retained_mutex;
   std::shared_ptr<const RetainedSnapshots> retained;
+  std::atomic<bool> hides_expired = false;
 
   absl::Status CheckOpen() const;
   // NotFound unless the transaction has the relation.
@@ -110,6 +112,8 @@ struct RowTransaction::State {
   absl::StatusOr<std::unique_ptr<RowScan>> ScanBase(const ReadView& view,
                                                     const RelationRef& relation,
                                                     ScanOptions options);
+  absl::StatusOr<std::shared_ptr<const RetainedSnapshots>> RetainedByBase();
+  absl::StatusOr<std::shared_ptr<const RetainedSnapshots>> RetainedAfterCommit();
   // For scans of several versions of a relation of the base.
   absl::StatusOr<std::shared_ptr<const RetainedSnapshots>> Retained(const RelationSchema& relation);
   // `replaced`: the handle of the row that it takes the place of, if any.

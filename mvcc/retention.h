@@ -13,10 +13,12 @@
 //
 // Which snapshots are retained is the catalog's to say (catalog/retained.h).
 //
-// Thread-safety: immutable once built; a value type.
+// Thread-safety: a value type; const methods from any thread.
 #pragma once
 
 #include <cstddef>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -35,8 +37,13 @@ class RetainedSnapshots {
   // Every snapshot there may be: reclaimable is only what no snapshot could show.
   static RetainedSnapshots All();
 
-  // Ascending, each once.
-  const std::vector<SnapshotId>& snapshots() const { return snapshots_; }
+  // With the ids in [begin, end) and without them. These take time by the number of gaps.
+  void Add(SnapshotInterval ids);
+  void Remove(SnapshotInterval ids);
+
+  // Ascending, each once. Made at the first call, and valid until the next change.
+  const std::vector<SnapshotId>& snapshots() const;
+  uint64_t size() const;
   bool Contains(SnapshotId snapshot) const;
 
   // The first retained snapshot in [begin, end).
@@ -51,7 +58,7 @@ class RetainedSnapshots {
     if (begin >= end) {
       return true;
     }
-    if (IsCurrent(end) || (end > dense_from_ && begin <= snapshots_.back())) {
+    if (RetainsAll(begin, end)) {
       return false;
     }
     return !FirstIn(begin, end).has_value();
@@ -65,16 +72,22 @@ class RetainedSnapshots {
   // min_end, and not where it begins. False: it is not known.
   bool RetainsAll(SnapshotId max_begin, SnapshotId min_end) const {
     return IsCurrent(min_end) ||
-           (min_end > dense_from_ && !snapshots_.empty() && max_begin <= snapshots_.back());
+           (!runs_.empty() && min_end > runs_.back().begin && max_begin < runs_.back().end);
   }
 
-  friend bool operator==(const RetainedSnapshots&, const RetainedSnapshots&) = default;
+  friend bool operator==(const RetainedSnapshots& a, const RetainedSnapshots& b) {
+    return a.runs_ == b.runs_;
+  }
 
  private:
-  std::vector<SnapshotId> snapshots_;
-  // From here to the last one every id is retained: mostly everything above the floor is, and a
-  // version that reaches it needs no search. kNoEnd while nothing is retained.
-  SnapshotId dense_from_ = kNoEnd;
+  struct List {
+    std::once_flag made;
+    std::vector<SnapshotId> snapshots;
+  };
+
+  // Of consecutive ids; ascending, with a gap between any two. Mostly there is one.
+  std::vector<SnapshotInterval> runs_;
+  std::shared_ptr<List> list_ = std::make_shared<List>();
 };
 
 }  // namespace varve

@@ -101,6 +101,8 @@ void Upkeep::Run() {
              [&] { return MaintainRefs(catalog); });
       RunJob(catalog, "pruning of replaced files", kBetweenPrunings, &kept.pruning_due,
              [&] { return PruneReplacements(catalog, absl::Now()); });
+      RunJob(catalog, "excision of expired rows", absl::ZeroDuration(), &kept.excision_due,
+             [&] { return ExciseExpiredRows(catalog, [this] { return IsStopped(); }).status(); });
       if (!has_retention) continue;
       RunJob(catalog, "retention", kBetweenRetentions, &kept.retention_due,
              [&] { return ApplyRetention(catalog); });

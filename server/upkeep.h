@@ -42,6 +42,7 @@ class Upkeep {
     std::shared_ptr<Catalog> catalog;
     std::unique_ptr<TierMaintenance> tiers;
     absl::Time refs_due = absl::InfinitePast();
+    absl::Time excision_due = absl::InfinitePast();
     absl::Time pruning_due = absl::InfinitePast();
     absl::Time retention_due = absl::InfinitePast();
   };

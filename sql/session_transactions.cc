@@ -2,8 +2,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/upkeep/excise.h"
 #include "sql/session_state.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/dump_session.h"
@@ -12,6 +14,19 @@
 namespace varve::sql {
 
 namespace {
+
+// The client's clean-up expects the files in the deletion queue.
+absl::Status FinishExpiry(const SessionState& session, Catalog* catalog) {
+  constexpr absl::Duration kBetweenTries = absl::Milliseconds(20);
+  VARVE_RETURN_IF_ERROR(catalog->WaitForPublication(catalog->Written()));
+  const auto stop = [&] { return !session.CheckCancelled().ok(); };
+  while (true) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_done, ExciseExpiredRows(catalog, stop));
+    if (is_done) return absl::OkStatus();
+    VARVE_RETURN_IF_ERROR(session.CheckCancelled());
+    absl::SleepFor(kBetweenTries);
+  }
+}
 
 // `transaction_isolation` 'repeatable read', `transaction_read_only` 1 and so on, as the grammar
 // gives them for BEGIN and SET TRANSACTION.
@@ -138,6 +153,10 @@ absl::Status SessionState::Commit() {
       transaction->has_changes() &&
       std::any_of(transaction->lakes().begin(), transaction->lakes().end(),
                   [](const auto& entry) { return entry.second->lake->turn->IsWanted(); });
+  LakeRef expired;
+  for (const auto& [schema, lake] : transaction->lakes()) {
+    if (lake->protected_rows.leaves_expired_rows()) expired = lake->lake;
+  }
   const absl::Status status = receipt.NoteOutcome(CommitToLakes());
   if (!status.ok()) {
     Note(status);
@@ -164,6 +183,14 @@ absl::Status SessionState::Commit() {
     }
     it = it->second->on_commit() == TemporaryTable::OnCommit::kDrop ? temporary.erase(it)
                                                                     : std::next(it);
+  }
+  const absl::Status finished =
+      expired == nullptr ? absl::OkStatus() : FinishExpiry(*this, expired->catalog.get());
+  if (!finished.ok() && options.events.notice) {
+    options.events.notice("WARNING", "01000",
+                          StrCat("the snapshots have expired, and the server will schedule their "
+                                 "files for deletion later: ",
+                                 MessageOf(finished)));
   }
   return absl::OkStatus();
 }

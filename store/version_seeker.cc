@@ -55,25 +55,32 @@ absl::StatusOr<const StoredVersion*> VersionSeeker::Find(const RelationSchema& r
                                                          SnapshotId begin) {
   for (const bool is_live : {last_was_live_, !last_was_live_}) {
     if (!is_live && relation.versioning != Versioning::kInterval) continue;
-    key_.clear();
-    AppendRelationPrefix(relation.id, &key_);
-    key_.append(handle);
-    if (!is_live) PutBigEndian(&key_, begin);
-    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string_view> value,
-                           Lookup(is_live ? Family::kLive : Family::kEnded));
-    if (!value.has_value()) continue;
-    if (!(is_live ? ParseLive : ParseEnded)(key_, *value, &version_)) {
-      return MalformedPair(relation, key_);
-    }
-    if (!relation.begin_column.has_value() || version_.begin == begin) {
-      Lane& lane = is_live ? live_ : ended_;
-      follows_last_ = lane.steps == 1;
-      lane.steps = lane.has_answered ? std::optional<size_t>(0) : std::nullopt;
-      last_was_live_ = is_live;
-      return &version_;
-    }
+    auto found = FindIn(is_live ? Family::kLive : Family::kEnded, relation, handle, begin);
+    if (!found.ok() || *found != nullptr) return found;
   }
   return nullptr;
+}
+
+absl::StatusOr<const StoredVersion*> VersionSeeker::FindIn(Family family,
+                                                           const RelationSchema& relation,
+                                                           std::string_view handle,
+                                                           SnapshotId begin) {
+  const bool is_live = family == Family::kLive;
+  key_.clear();
+  AppendRelationPrefix(relation.id, &key_);
+  key_.append(handle);
+  if (!is_live) PutBigEndian(&key_, begin);
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string_view> value, Lookup(family));
+  if (!value.has_value()) return nullptr;
+  if (!(is_live ? ParseLive : ParseEnded)(key_, *value, &version_)) {
+    return MalformedPair(relation, key_);
+  }
+  if (relation.begin_column.has_value() && version_.begin != begin) return nullptr;
+  Lane& lane = is_live ? live_ : ended_;
+  follows_last_ = lane.steps == 1;
+  lane.steps = lane.has_answered ? std::optional<size_t>(0) : std::nullopt;
+  last_was_live_ = is_live;
+  return &version_;
 }
 
 absl::StatusOr<std::optional<std::string_view>> VersionSeeker::HandleOfId(RelationId relation,

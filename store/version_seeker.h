@@ -35,6 +35,9 @@ class VersionSeeker {
   // there is no such version. The result is valid until the next call.
   absl::StatusOr<const StoredVersion*> Find(const RelationSchema& relation, std::string_view handle,
                                             SnapshotId begin);
+  // The same among the live or the ended ones.
+  absl::StatusOr<const StoredVersion*> FindIn(Family family, const RelationSchema& relation,
+                                              std::string_view handle, SnapshotId begin);
   // The handle of the row with this id in the relation's unique column; valid until the next call.
   absl::StatusOr<std::optional<std::string_view>> HandleOfId(RelationId relation, int64_t id);
   // Whether the version that Find has just returned is known to be the next key, in its column

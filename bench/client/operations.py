@@ -142,7 +142,7 @@ def with_inlined_rows(run: Comparison) -> None:
 
 
 def longest_wait(catalog: Catalog, statement: str) -> float:
-    """Of one-row inserts, half a second apart, while another client runs the statement."""
+    """Of one-row inserts, 10 ms apart, while another client runs the statement."""
     writer = catalog.new_duck()
     done = threading.Event()
 
@@ -153,7 +153,7 @@ def longest_wait(catalog: Catalog, statement: str) -> float:
 
     def keep_inserting() -> float:
         longest = insert()
-        while not done.wait(0.5):
+        while not done.wait(0.01):
             longest = max(longest, insert())
         return longest
 

@@ -2,19 +2,25 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
+#include <cassert>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "base/failpoint.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit_listener.h"
 #include "catalog/commit_queue.h"
 #include "catalog/conflict_history.h"
 #include "catalog/pins.h"
+#include "catalog/restore_guard.h"
 #include "catalog/retained.h"
 #include "catalog/retention.pb.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/prune_replacements.h"
 #include "catalog/view_registry.h"
@@ -23,6 +29,8 @@ namespace varve {
 namespace {
 
 constexpr std::string_view kExciseKey = "excise";
+// The csn of the last expiry that has left its rows to an excision.
+constexpr std::string_view kExpiredRowsKey = "expired_rows";
 
 // How often an excision begins anew because the change feed was truncated under it.
 constexpr int kMaxRestarts = 3;
@@ -79,6 +87,10 @@ std::string Counted(uint64_t n, std::string_view what) {
   return StrCat(n, " ", what, n == 1 ? "" : "s");
 }
 
+struct ExpiryExcision : CommitListener {
+  std::atomic<bool> is_running = false;
+};
+
 // A row the walk found, until a step erases it.
 struct Victim {
   RelationRef relation;
@@ -104,6 +116,8 @@ class ExciseRun {
   absl::StatusOr<ExciseResult> Close();
 
   uint64_t rows() const { return rows_; }
+  // Whether the pass has failed only because it must begin anew.
+  bool is_outdated() const { return is_outdated_; }
 
  private:
   absl::Status Add(const ReclaimableRow& row);
@@ -129,9 +143,12 @@ class ExciseRun {
   uint64_t rows_ = 0;  // erased by this run
   uint64_t versions_ = 0;
   bool stepped_ = false;
+  Csn walked_ = 0;  // the state of the pass
+  bool is_outdated_ = false;
 };
 
 absl::Status ExciseRun::Pass() {
+  is_outdated_ = false;
   // What has expired holds nothing from here on, whatever clocks do.
   if (HasExpiredLeases(*catalog_->LatestState()->pins, now_)) {
     VARVE_RETURN_IF_ERROR(catalog_->Commit({.prepare = [&](Commit& commit) {
@@ -142,6 +159,7 @@ absl::Status ExciseRun::Pass() {
   const std::shared_ptr<const CatalogState> state = catalog_->LatestState();
   VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained, RetainedOf(*catalog_, *state, now_));
   VARVE_ASSIGN_OR_RETURN(paths_, PathsInUse::Find(state, retained));
+  walked_ = state->csn;
   data_files_.emplace(state->directory->FindById(kDataFile));
   delete_files_.emplace(state->directory->FindById(kDeleteFile));
   victims_.clear();
@@ -157,7 +175,15 @@ absl::Status ExciseRun::Pass() {
                                                 },
                                             .stop = options_.stop},
                                            [&](const ReclaimableRow& row) { return Add(row); }));
-  return victims_.empty() ? absl::OkStatus() : Step();
+  if (!victims_.empty()) VARVE_RETURN_IF_ERROR(Step());
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> expiry,
+                         state->GetDefault(kExpiredRowsKey));
+  if (!expiry.has_value()) return absl::OkStatus();
+  return catalog_->Commit({.prepare = [&](Commit& commit) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const auto last_expiry, commit.GetDefault(kExpiredRowsKey));
+    if (last_expiry == expiry) commit.PutDefault(std::string(kExpiredRowsKey), std::nullopt);
+    return absl::OkStatus();
+  }});
 }
 
 absl::Status ExciseRun::Add(const ReclaimableRow& row) {
@@ -221,6 +247,9 @@ absl::StatusOr<proto::ExciseProgress> ExciseRun::LoadProgress(const Commit& comm
 }
 
 absl::Status ExciseRun::PrepareStep(Commit* commit) {
+  // A retraction, or the merge of a branch's undrop, may have revived what the walk has found.
+  VARVE_ASSIGN_OR_RETURN(is_outdated_, HasRestoredSince(*commit, walked_));
+  if (is_outdated_) return absl::AbortedError("a restore has committed during the excision");
   VARVE_RETURN_IF_ERROR(paths_->CatchUp(commit->base_state()));
   VARVE_ASSIGN_OR_RETURN(proto::ExciseProgress progress, LoadProgress(*commit));
   RowCounts erased;
@@ -277,15 +306,8 @@ absl::Status ExciseRun::ScheduleFile(const Victim& victim, Commit* commit,
     progress->set_foreign_files(progress->foreign_files() + 1);
     return absl::OkStatus();
   }
-  std::vector<Datum> row(relation->columns.num_columns());
-  const auto set = [&](std::string_view column, Datum value) {
-    row[*relation->columns.Find(column)] = value;
-  };
-  set("data_file_id", Datum::Int64(victim.file_id));
-  set("path", Datum::Bytes(path.path));
-  set("path_is_relative", Datum::Bool(path.is_relative));
-  set("schedule_start", Datum::Int64(absl::ToUnixMicros(now_)));
-  VARVE_RETURN_IF_ERROR(commit->Put(relation, row));
+  VARVE_RETURN_IF_ERROR(
+      commit->Put(relation, ScheduledRow(*relation, victim.file_id, path).values()));
   progress->set_scheduled_files(progress->scheduled_files() + 1);
   return absl::OkStatus();
 }
@@ -350,8 +372,15 @@ absl::Status CompactStore(const RowStore& store) {
 
 absl::StatusOr<RetainedSnapshots> RetainedOf(const Catalog& catalog, const CatalogState& state,
                                              absl::Time now) {
+  // A client's expiry does not wait for readers: the deletion queue holds their files.
+  VARVE_ASSIGN_OR_RETURN(const bool is_after_expiry, HasExpiredRows(state));
   // After the state was taken: see view_registry.h.
-  return FindRetained(state, catalog.views().HeldSnapshots(), now);
+  std::vector<SnapshotId> held;
+  for (const SnapshotId snapshot : catalog.views().HeldSnapshots()) {
+    VARVE_ASSIGN_OR_RETURN(const bool exists, SnapshotExists(state, snapshot));
+    if (exists || !is_after_expiry) held.push_back(snapshot);
+  }
+  return FindRetained(state, held, now);
 }
 
 absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& options) {
@@ -365,7 +394,8 @@ absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& optio
   }
   ExciseRun run(catalog, options, absl::Now());
   absl::Status status = run.Pass();
-  for (int restarts = 0; absl::IsOutOfRange(status) && restarts < kMaxRestarts; ++restarts) {
+  for (int restarts = 0;
+       run.is_outdated() || (absl::IsOutOfRange(status) && restarts++ < kMaxRestarts);) {
     status = run.Pass();
   }
   if (absl::IsCancelled(status)) {
@@ -380,6 +410,32 @@ absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& optio
     VARVE_RETURN_IF_ERROR(CompactStore(catalog->store()));
   }
   return result;
+}
+
+void NoteExpiredRows(Commit* commit) {
+  assert(commit->base().ref == nullptr);
+  commit->PutDefault(std::string(kExpiredRowsKey), StrCat(commit->csn()));
+}
+
+absl::StatusOr<bool> HasExpiredRows(const CatalogState& state) {
+  if (state.ref != nullptr) return false;
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> expiry,
+                         state.GetDefault(kExpiredRowsKey));
+  return expiry.has_value();
+}
+
+absl::StatusOr<bool> IsExcisionUnfinished(const CatalogState& state) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> progress, state.GetDefault(kExciseKey));
+  return progress.has_value() ? true : HasExpiredRows(state);
+}
+
+absl::StatusOr<bool> ExciseExpiredRows(Catalog* catalog, const std::function<bool()>& stop) {
+  std::atomic<bool>& is_running = catalog->listener<ExpiryExcision>().is_running;
+  if (is_running.exchange(true)) return false;
+  const absl::Cleanup release = [&] { is_running = false; };
+  VARVE_ASSIGN_OR_RETURN(const bool has_rows, HasExpiredRows(*catalog->LatestState()));
+  if (has_rows) VARVE_RETURN_IF_ERROR(Excise(catalog, {.stop = stop}).status());
+  return true;
 }
 
 absl::StatusOr<ExcisePlan> PlanExcise(const Catalog& catalog,

@@ -23,6 +23,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit.h"
 #include "catalog/upkeep/reclaimable.h"
 
 namespace varve {
@@ -58,6 +59,16 @@ struct ExciseResult {
 // no commit. Errors: InvalidArgument (rows_per_step), FailedPrecondition (read-only), Cancelled
 // (stopped; the message says how far it came), those of commits.
 absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& options = {});
+
+// A client's large expiry deletes only snapshots, and notes in its commit that the rows which they
+// alone showed are still stored. The next excision that finishes removes the note.
+void NoteExpiredRows(Commit* commit);
+absl::StatusOr<bool> HasExpiredRows(const CatalogState& state);
+// Excises if there is such a note. false: another thread is doing that.
+absl::StatusOr<bool> ExciseExpiredRows(Catalog* catalog, const std::function<bool()>& stop);
+
+// Whether a reclaimable file may have lost some of its statistics or deletes, or is about to.
+absl::StatusOr<bool> IsExcisionUnfinished(const CatalogState& state);
 
 // What Excise would remove. Works on catalogs that are open read-only, too.
 struct ExcisePlan {

@@ -148,22 +148,9 @@ absl::StatusOr<PathsInUse> PathsInUse::Find(const std::shared_ptr<const CatalogS
   VARVE_ASSIGN_OR_RETURN(paths.directories_, TableDirectories::Load(state));
   VARVE_RETURN_IF_ERROR(paths.CollectReclaimable(state, retained));
   const ReadView view(state, state->last_snapshot);
-  for (const RelationId id : {kDataFile, kDeleteFile}) {
-    const RelationRef relation = state->directory->FindById(id);
-    if (paths.some_lie_outside_) {
-      VARVE_RETURN_IF_ERROR(paths.AskFilesThatStay(view, relation, std::nullopt));
-      continue;
-    }
-    // A file below the directory of its table can only be one of a table with the same directory.
-    absl::flat_hash_set<std::string> directories;
-    for (const int64_t table : paths.tables_) {
-      directories.insert(paths.directories_.directories().at(table));
-    }
-    for (const auto& [table, directory] : paths.directories_.directories()) {
-      if (directories.contains(directory)) {
-        VARVE_RETURN_IF_ERROR(paths.AskFilesThatStay(view, relation, table));
-      }
-    }
+  if (paths.hashes_.empty()) return paths;
+  for (const RelationId id : kFileRelations) {
+    VARVE_RETURN_IF_ERROR(paths.AskFilesThatStay(view, state->directory->FindById(id)));
   }
   return paths;
 }
@@ -186,25 +173,12 @@ absl::Status PathsInUse::CollectReclaimable(const std::shared_ptr<const CatalogS
         if (!hashes_.insert(HashOf(*path)).second) {
           repeated_.insert(*path);
         }
-        const auto directory = file.table_id.has_value()
-                                   ? directories_.directories().find(*file.table_id)
-                                   : directories_.directories().end();
-        if (directory == directories_.directories().end() ||
-            !path->starts_with(directory->second)) {
-          some_lie_outside_ = true;
-        } else {
-          tables_.insert(*file.table_id);
-        }
         return absl::OkStatus();
       });
 }
 
-absl::Status PathsInUse::AskFilesThatStay(const ReadView& view, const RelationRef& relation,
-                                          std::optional<int64_t> table) {
+absl::Status PathsInUse::AskFilesThatStay(const ReadView& view, const RelationRef& relation) {
   ScanOptions options{.columns = FileColumns(*relation), .rows = ScanRows::kAllVersions};
-  if (table.has_value()) {
-    options.key_prefix = {Datum::Int64(*table)};
-  }
   VARVE_ASSIGN_OR_RETURN(RowReader rows, RowReader::Open(view, relation, std::move(options)));
   while (rows.valid()) {
     const std::optional<int64_t> id = rows.IntOrNull(0);

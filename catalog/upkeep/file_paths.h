@@ -129,8 +129,8 @@ class FileRowReader {
 
 // Which paths of reclaimable files are also those of files that stay.
 //
-// Costs some 20 bytes a reclaimable file, and a walk over the files of the tables that have such;
-// over all files if one lies outside the directory of its table.
+// Costs some 20 bytes a reclaimable file, and a walk over all files if there are any such: a table
+// may have added a file from the directory of another.
 class PathsInUse {
  public:
   // For what `retained` makes reclaimable in the state.
@@ -150,8 +150,7 @@ class PathsInUse {
  private:
   absl::Status CollectReclaimable(const std::shared_ptr<const CatalogState>& state,
                                   const RetainedSnapshots& retained);
-  absl::Status AskFilesThatStay(const ReadView& view, const RelationRef& relation,
-                                std::optional<int64_t> table);
+  absl::Status AskFilesThatStay(const ReadView& view, const RelationRef& relation);
   // A path that some file has which stays.
   void Note(std::optional<int64_t> table, std::string_view path, bool is_relative);
 
@@ -160,8 +159,6 @@ class PathsInUse {
   // Of the reclaimable files:
   absl::flat_hash_set<uint64_t> hashes_;  // of their whole paths
   absl::flat_hash_set<int64_t> ids_;
-  absl::flat_hash_set<int64_t> tables_;
-  bool some_lie_outside_ = false;
   std::set<std::string, std::less<>>
       repeated_;  // paths that several have, until the first is taken
   // Paths of files that stay, and of repeated ones once one was taken.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
+#include <chrono>
 #include <iterator>
 #include <limits>
 
@@ -11,13 +13,19 @@
 #include "catalog/change_feed.h"
 #include "catalog/name_index.h"
 #include "catalog/read_view.h"
+#include "mvcc/retention.h"
+#include "tiers/scan_request.h"
 
 namespace varve {
 namespace {
 
-// Beyond either limit the index starts empty again.
+// Beyond any of these limits the index starts empty again.
 constexpr size_t kMaxIndexEntries = 16'000'000;
+constexpr size_t kMaxRowsBehind = 100'000;
 constexpr Csn kMaxCommitsBehind = 100'000;
+// So many files are read at once, and so many scans take about as long as reading all.
+constexpr uint64_t kFewIndexedFiles = 4'096;
+constexpr int kMostScansPerCommit = 16;
 
 constexpr RelationId kIndexedRelations[] = {kSchema,     kTable,         kView,  kDataFile,
                                             kDeleteFile, kPartitionInfo, kMacro, kSortInfo};
@@ -65,6 +73,84 @@ std::pair<RelationId, int64_t> LoadUnit(RelationId relation, int64_t owner) {
   return {relation, IsLoadedByTable(relation) ? owner : -1};
 }
 
+// The entries of the rows that match, by the fastest scan. Of the relations that are read whole,
+// the probe's owner does not count. Rows that no snapshot shows may be missing.
+absl::StatusOr<IndexEntries> ReadEntries(const std::shared_ptr<const CatalogState>& state,
+                                         const IndexProbe& probe,
+                                         std::optional<uint64_t> limit = std::nullopt) {
+  IndexEntries entries;
+  const RelationRef relation = state->directory->FindById(probe.relation);
+  const IndexedColumns& indexed = IndexedColumnsOf(probe.relation);
+  std::vector<size_t> columns = {indexed.owner, relation->handle.back()};
+  if (indexed.term.has_value()) columns.push_back(*indexed.term);
+  ScanOptions options{.columns = columns,
+                      .rows = ScanRows::kAllVersions,
+                      .limit = limit,
+                      .order = ScanOrder::kAny,
+                      .with_intervals = false};
+  if (IsLoadedByTable(probe.relation)) {
+    options.rows = ScanRows::kRetainedVersions;
+    options.key_prefix = {Datum::Int64(probe.owner)};
+  }
+  if (probe.term.has_value() && !probe.term->is_null()) {
+    options.predicate = Predicate({Term{.column = columns.back(),
+                                        .op = Comparison::kEqual,
+                                        .constants = Row(std::span(&*probe.term, 1))}});
+  }
+  const ReadView view(state, state->last_snapshot);
+  VARVE_ASSIGN_OR_RETURN(ScanRequest request,
+                         ResolveScan(relation, std::move(options), view.snapshot()));
+  if (!request.all_versions()) {
+    request.retained = std::make_shared<const RetainedSnapshots>(RetainedSnapshots::All());
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<RowScan> scan, view.Scan(std::move(request)));
+  for (ScanBatch batch;;) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next(&batch));
+    if (!has_rows) return entries;
+    for (size_t row = 0; row < batch.num_rows(); ++row) {
+      entries.Apply(*relation, 1, [&](size_t column) {
+        return batch.columns.column(std::ranges::find(columns, column) - columns.begin()).at(row);
+      });
+    }
+  }
+}
+
+// Applies the commits after `from` to the entries of `units`. OutOfRange: the feed cannot tell.
+absl::Status FollowChanges(const CommitView& commit, Csn from,
+                           const absl::flat_hash_set<std::pair<RelationId, int64_t>>& units,
+                           IndexEntries* entries) {
+  if (commit.before()->csn < from || commit.before()->csn - from > kMaxCommitsBehind) {
+    return absl::OutOfRangeError("");
+  }
+  size_t followed = 0;
+  const ReadView view(commit.before(), commit.before()->last_snapshot);
+  VARVE_ASSIGN_OR_RETURN(
+      const auto feed,
+      Changes(view, from, view.csn(),
+              {.relations = {std::begin(kIndexedRelations), std::end(kIndexedRelations)},
+               .with_before = true}));
+  ChangeBatch batch;
+  while (true) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, feed->Next(&batch));
+    if (!has_rows) return absl::OkStatus();
+    followed += batch.num_rows();
+    if (followed > kMaxRowsBehind) return absl::OutOfRangeError("");
+    const RelationSchema& relation = *batch.relation;
+    for (size_t row = 0; row < batch.num_rows(); ++row) {
+      const auto apply = [&](const ColumnBatch& image, int sign) {
+        const auto value_at = [&](size_t column) { return image.column(column).at(row); };
+        const int64_t owner = IdOrNone(value_at(IndexedColumnsOf(relation.id).owner));
+        if (units.contains(LoadUnit(relation.id, owner))) entries->Apply(relation, sign, value_at);
+      };
+      const FeedKind kind = batch.kinds[row];
+      if (kind == FeedKind::kRelationDropped) return absl::OutOfRangeError("");
+      if (kind == FeedKind::kEnded) continue;
+      if (kind != FeedKind::kInserted) apply(batch.before, -1);
+      if (kind != FeedKind::kErased) apply(batch.columns, 1);
+    }
+  }
+}
+
 }  // namespace
 
 void IndexEntries::Apply(const RelationSchema& relation, int sign,
@@ -102,6 +188,12 @@ void IndexEntries::Merge(const IndexEntries& other,
   }
 }
 
+void IndexEntries::Adopt(IndexEntries other) {
+  size_ += other.size_;
+  by_owner_.merge(other.by_owner_);
+  assert(other.by_owner_.empty());
+}
+
 void ReverseIndex::Stage(const CommitView& commit, IndexEntries written) {
   staged_.reset();
   const RowChanges& rows = commit.transaction().row_changes();
@@ -129,31 +221,61 @@ absl::Status ReverseIndex::Find(const CommitView& commit, const IndexProbe& prob
                                 std::vector<int64_t>* ids) {
   if (csn_ != commit.before()->csn) VARVE_RETURN_IF_ERROR(CatchUp(commit));
   const auto unit = LoadUnit(probe.relation, probe.owner);
-  if (loaded_.insert(unit).second) {
-    const auto load = [&](CommitView::KeyPrefix key) {
-      return commit.ForEachRow(CommitView::Side::kBefore, probe.relation, key, VersionSet::kBoth,
-                               [&](const VisitedRow& row) {
-                                 entries_.Apply(row.relation(), 1,
-                                                [&](size_t column) { return row.Value(column); });
-                                 return absl::OkStatus();
-                               });
-    };
-    absl::Status status = IsLoadedByTable(probe.relation) ? load({probe.owner}) : load({});
-    if (!status.ok()) {
-      loaded_.erase(unit);
-      return status;
-    }
+  VARVE_ASSIGN_OR_RETURN(const bool is_loaded, TryLoad(commit, unit));
+  if (is_loaded) {
+    entries_.Find(probe, ids);
+    return absl::OkStatus();
   }
-  entries_.Find(probe, ids);
+  ++scans_;
+  VARVE_ASSIGN_OR_RETURN(const IndexEntries matching, ReadEntries(commit.before(), probe));
+  matching.Find(probe, ids);
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> ReverseIndex::TryLoad(const CommitView& commit, Unit unit) {
+  const bool waits = !IsLoadedByTable(unit.first) || scans_ >= kMostScansPerCommit;
+  if (loading_.has_value() &&
+      ((waits && loading_->unit == unit) ||
+       loading_->entries.wait_for(std::chrono::seconds(0)) == std::future_status::ready)) {
+    FinishLoading(commit);
+  }
+  if (loaded_.contains(unit)) return true;
+  const IndexProbe all{.relation = unit.first, .owner = unit.second};
+  if (!waits && large_.contains(unit)) {
+    if (loading_.has_value()) return false;
+    auto read = [state = commit.before(), all]() mutable {
+      absl::StatusOr<IndexEntries> entries = ReadEntries(std::exchange(state, nullptr), all);
+      return entries.ok() ? std::optional(*std::move(entries)) : std::nullopt;
+    };
+    loading_ = {unit, csn_, std::async(std::launch::async, std::move(read))};
+    return false;
+  }
+  const auto limit = waits ? std::nullopt : std::optional(kFewIndexedFiles);
+  VARVE_ASSIGN_OR_RETURN(IndexEntries entries, ReadEntries(commit.before(), all, limit));
+  const bool is_whole = entries.size() != limit;
+  if (is_whole) entries_.Adopt(std::move(entries));
+  (is_whole ? loaded_ : large_).insert(unit);
+  return is_whole;
+}
+
+// After an error the files are read again, by a scan that reports it.
+void ReverseIndex::FinishLoading(const CommitView& commit) {
+  assert(loading_.has_value() && !loaded_.contains(loading_->unit));
+  std::optional<IndexEntries> entries = loading_->entries.get();
+  if (entries.has_value() &&
+      FollowChanges(commit, loading_->csn, {loading_->unit}, &*entries).ok()) {
+    entries_.Adopt(*std::move(entries));
+    loaded_.insert(loading_->unit);
+  }
+  loading_.reset();
 }
 
 absl::Status ReverseIndex::CatchUp(const CommitView& commit) {
   const Csn csn = commit.before()->csn;
-  const bool can_follow = !loaded_.empty() && csn > csn_ && csn - csn_ <= kMaxCommitsBehind &&
-                          entries_.size() <= kMaxIndexEntries;
+  const bool can_follow = !loaded_.empty() && entries_.size() <= kMaxIndexEntries;
   const absl::Status status = can_follow ? ApplyChanges(commit) : absl::OutOfRangeError("");
   csn_ = csn;
+  scans_ = 0;
   staged_.reset();
   if (!status.ok()) {
     entries_ = IndexEntries();
@@ -167,31 +289,7 @@ absl::Status ReverseIndex::ApplyChanges(const CommitView& commit) {
     entries_.Merge(staged_->entries, loaded_);
     return absl::OkStatus();
   }
-  const ReadView view(commit.before(), commit.before()->last_snapshot);
-  VARVE_ASSIGN_OR_RETURN(
-      const auto feed,
-      Changes(view, csn_, view.csn(),
-              {.relations = {std::begin(kIndexedRelations), std::end(kIndexedRelations)},
-               .with_before = true}));
-  ChangeBatch batch;
-  while (true) {
-    VARVE_ASSIGN_OR_RETURN(const bool has_rows, feed->Next(&batch));
-    if (!has_rows) return absl::OkStatus();
-    const RelationSchema& relation = *batch.relation;
-    for (size_t row = 0; row < batch.num_rows(); ++row) {
-      const auto apply = [&](const ColumnBatch& image, int sign) {
-        const auto value_at = [&](size_t column) { return image.column(column).at(row); };
-        const int64_t owner = IdOrNone(value_at(IndexedColumnsOf(relation.id).owner));
-        if (loaded_.contains(LoadUnit(relation.id, owner)))
-          entries_.Apply(relation, sign, value_at);
-      };
-      const FeedKind kind = batch.kinds[row];
-      if (kind == FeedKind::kRelationDropped) return absl::OutOfRangeError("");
-      if (kind == FeedKind::kEnded) continue;
-      if (kind != FeedKind::kInserted) apply(batch.before, -1);
-      if (kind != FeedKind::kErased) apply(batch.columns, 1);
-    }
-  }
+  return FollowChanges(commit, csn_, loaded_, &entries_);
 }
 
 }  // namespace varve

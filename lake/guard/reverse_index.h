@@ -6,10 +6,14 @@
 // read once. (PathIndex reads it once per table.) Results are candidates: the caller checks the
 // rows.
 //
+// A small commit never waits for the files of a large table to be read. Scans with a predicate
+// answer it, which skip most packs since DuckDB names files by time, while another thread reads.
+//
 // Thread-safety: requires the commit lock. Ownership: of the catalog (Catalog::listener).
 #pragma once
 
 #include <cstdint>
+#include <future>
 #include <optional>
 #include <string>
 #include <utility>
@@ -46,6 +50,8 @@ class IndexEntries {
   // Takes in those of `other` whose relation and owner are `wanted`.
   void Merge(const IndexEntries& other,
              const absl::flat_hash_set<std::pair<RelationId, int64_t>>& wanted);
+  // Requires: it has no entries of the owners in `other`.
+  void Adopt(IndexEntries other);
   size_t size() const { return size_; }
 
  private:
@@ -63,6 +69,13 @@ class ReverseIndex : public CommitListener {
   void Stage(const CommitView& commit, IndexEntries written);
 
  private:
+  // Relation and table for files; relation and -1 for the others, which are read whole.
+  using Unit = std::pair<RelationId, int64_t>;
+  struct Loading {
+    Unit unit;
+    Csn csn = 0;
+    std::future<std::optional<IndexEntries>> entries;  // nullopt: they cannot be read
+  };
   // A commit can still fail after it is checked. Its snapshot row tells whether it did.
   struct Staged {
     IndexEntries entries;
@@ -71,12 +84,18 @@ class ReverseIndex : public CommitListener {
   absl::StatusOr<bool> WasCommitted(const CommitView& commit, const Staged& staged) const;
   absl::Status CatchUp(const CommitView& commit);
   absl::Status ApplyChanges(const CommitView& commit);
+  // false: the files are many, and not read yet.
+  absl::StatusOr<bool> TryLoad(const CommitView& commit, Unit unit);
+  // Waits for `loading_`, and takes its entries if the change feed can bring them up to date.
+  void FinishLoading(const CommitView& commit);
 
   Csn csn_ = 0;
   std::optional<Staged> staged_;
   IndexEntries entries_;
-  // Relation and table for files; relation and -1 for the others, which are read whole.
-  absl::flat_hash_set<std::pair<RelationId, int64_t>> loaded_;
+  absl::flat_hash_set<Unit> loaded_;
+  absl::flat_hash_set<Unit> large_;
+  std::optional<Loading> loading_;
+  int scans_ = 0;  // in place of look-ups, at `csn_`
 };
 
 }  // namespace varve

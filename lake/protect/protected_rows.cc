@@ -12,6 +12,7 @@
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/row_changes.h"
+#include "catalog/upkeep/excise.h"
 #include "lake/definitions.h"
 #include "lake/protect/bucket_rows.h"
 #include "lake/protect/file_rules.h"
@@ -108,6 +109,7 @@ bool ProtectedRows::Alters(const RelationSchema& relation, const ScanOptions& op
   switch (relation.id) {
     case kFilesScheduledForDeletion: return IsEnabled(FileRule::kHide);
     case kSnapshot: return base.retain_from > 0 || HeadSnapshotOf(base) != base.last_snapshot;
+    case kTable: return leaves_expired_rows();
     case kFilePartitionValue:
       return LooksUpPartition(relation, options) && IsEnabled(FileRule::kBucket);
     default:
@@ -137,6 +139,12 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
           [relation, state = rows_.base().state(), now = holders.now](const RowVersion& row) {
             return IsUnretained(*state, *relation, row, now);
           });
+    case kTable: {
+      VARVE_ASSIGN_OR_RETURN(auto expired, expiry_.FindExpiredTables());
+      return std::make_unique<HidingOverlay>([expired = std::move(expired)](const RowVersion& row) {
+        return expired.contains(row.handle);
+      });
+    }
     case kFilePartitionValue: return BucketRows(rows_, relation, options);
     case kDeleteFile: {
       VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths,
@@ -151,7 +159,8 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
 // An expiry deletes the tables that no snapshot shows. It has to find their files too, or those
 // rows would stay behind without a table.
 ScanOptions ProtectedRows::WithUnretainedRows(ScanOptions options) const {
-  if (expiring_.contains(kSnapshot) && options.rows == ScanRows::kRetainedVersions) {
+  if (expiring_.contains(kSnapshot) && expiring_.at(kSnapshot) && !leaves_expired_rows() &&
+      options.rows == ScanRows::kRetainedVersions) {
     options.rows = ScanRows::kAllVersions;
   }
   return options;
@@ -160,6 +169,7 @@ ScanOptions ProtectedRows::WithUnretainedRows(ScanOptions options) const {
 absl::StatusOr<std::unique_ptr<RowScan>> ProtectedRows::Scan(const RelationRef& relation,
                                                              ScanOptions options,
                                                              std::optional<SnapshotId> at) const {
+  VARVE_RETURN_IF_ERROR(expiry_.NoteScan(*relation, options));
   options = WithUnretainedRows(std::move(options));
   std::unique_ptr<ScanOverlay> overlay;
   if (Alters(*relation, options)) {
@@ -176,6 +186,7 @@ absl::StatusOr<std::unique_ptr<RowScan>> ProtectedRows::Scan(const RelationRef& 
 absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> ProtectedRows::ScanInParts(
     const RelationRef& relation, ScanOptions options, std::optional<SnapshotId> at,
     size_t most) const {
+  VARVE_RETURN_IF_ERROR(expiry_.NoteScan(*relation, options));
   if (!Alters(*relation, options)) {
     return rows_.ScanInParts(relation, WithUnretainedRows(std::move(options)), at, most);
   }
@@ -213,9 +224,10 @@ absl::StatusOr<std::optional<std::string>> ProtectedRows::ReasonToSkip(
 
 absl::StatusOr<std::optional<std::string>> ProtectedRows::Delete(const RelationRef& relation,
                                                                  const RowVersion& version) {
-  if (HasRowPerSnapshot(*relation) && rows_.base().state()->retain_from > 0 &&
-      catalog_.main() == nullptr) {
-    expiring_.insert(relation->id);
+  if (HasRowPerSnapshot(*relation) && catalog_.main() == nullptr &&
+      !expiring_.contains(relation->id)) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_expired, HasExpiredRows(*rows_.base().state()));
+    expiring_[relation->id] = has_expired || rows_.base().state()->retain_from > 0;
   }
   VARVE_ASSIGN_OR_RETURN(std::optional<std::string> reason, ReasonToSkip(relation, version));
   if (!reason.has_value()) {
@@ -246,9 +258,17 @@ absl::Status ProtectedRows::DeleteUnretainedSnapshots(const RelationRef& relatio
 }
 
 absl::Status ProtectedRows::CompleteExpiry() {
-  for (const RelationId id : expiring_) {
+  if (leaves_expired_rows()) {
+    rows_.AddCommitStep([](Commit& commit) {
+      NoteExpiredRows(&commit);
+      return absl::OkStatus();
+    });
+    return absl::OkStatus();
+  }
+  for (const auto& [id, has_expired] : expiring_) {
     const RelationRef relation = rows_.directory()->FindById(id);
-    if (!relation->absent) VARVE_RETURN_IF_ERROR(DeleteUnretainedSnapshots(relation));
+    if (has_expired && !relation->absent)
+      VARVE_RETURN_IF_ERROR(DeleteUnretainedSnapshots(relation));
   }
   return absl::OkStatus();
 }

@@ -18,10 +18,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -34,15 +34,19 @@
 #include "catalog/upkeep/deletion_queue.h"
 #include "lake/protect/backdated_deletes.h"
 #include "lake/protect/clean_ups.h"
+#include "lake/protect/large_expiry.h"
 #include "lake/protect/released_files.h"
 
 namespace varve {
 
 class ProtectedRows {
  public:
-  ProtectedRows(const Catalog* catalog, RowTransaction* rows) : catalog_(*catalog), rows_(*rows) {}
+  ProtectedRows(const Catalog* catalog, RowTransaction* rows)
+      : catalog_(*catalog), rows_(*rows), expiry_(rows) {}
 
   const Catalog& catalog() const { return catalog_; }
+  // Whether the commit is a large expiry, which ExciseExpiredRows must follow.
+  bool leaves_expired_rows() const { return expiry_.is_taken_over(); }
 
   // These take the place of RowTransaction's methods of the same names.
   absl::StatusOr<std::unique_ptr<RowScan>> Scan(const RelationRef& relation, ScanOptions options,
@@ -88,11 +92,12 @@ class ProtectedRows {
 
   const Catalog& catalog_;
   RowTransaction& rows_;
+  mutable LargeExpiry expiry_;
   ReleasedFiles released_;
   BackdatedDeletes backdated_;
-  // Of ducklake_snapshot and ducklake_snapshot_changes, those that the client has deleted from in a
-  // lake with a retention horizon. Such an expiry also removes what `varve gc` has expired.
-  std::set<RelationId> expiring_;
+  // Of ducklake_snapshot and ducklake_snapshot_changes, those that the client has deleted from, and
+  // whether the lake may store rows that had expired before. Such an expiry also removes those.
+  std::map<RelationId, bool> expiring_;
   mutable std::mutex holders_mutex_;
   mutable std::optional<Holders> holders_;
   mutable CleanUps::Token clean_up_;  // under holders_mutex_

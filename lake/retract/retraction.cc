@@ -15,7 +15,9 @@
 #include "catalog/commit_queue.h"
 #include "catalog/footprint.h"
 #include "catalog/name_index.h"
+#include "catalog/retained.h"
 #include "catalog/retraction_guard.h"
+#include "catalog/upkeep/excise.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
 #include "lake/retract/abandoned_commits.h"
@@ -77,6 +79,22 @@ absl::StatusOr<RelationRef> RelationToRestore(const RowEdit& edit, Commit* commi
     VARVE_RETURN_IF_ERROR(commit->Put(registry, PaddedRow(*registry, entry).values()));
   }
   return commit->CreateRelation(*edit.relation);
+}
+
+// An excision removes what belongs to a row before the row itself.
+absl::Status CheckNoneIsBeingExcised(const CatalogState& state, const std::vector<RowEdit>& edits) {
+  VARVE_ASSIGN_OR_RETURN(const bool is_unfinished, IsExcisionUnfinished(state));
+  if (!is_unfinished) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained, FindRetained(state, {}, absl::Now()));
+  for (const RowEdit& edit : edits) {
+    if (!edit.before.has_value() || !edit.after.has_value()) continue;
+    EncodedRow stored;
+    VARVE_RETURN_IF_ERROR(EncodeRow(*edit.relation, edit.after->values(), &stored));
+    if (retained.IsReclaimable(stored.interval.begin, stored.interval.end)) {
+      return absl::FailedPreconditionError("the rows that it ended have expired");
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status InvertEdit(const RowEdit& edit, Commit* commit) {
@@ -246,6 +264,7 @@ absl::Status Retraction::RefuseFor(const ReadView& view,
 absl::Status Retraction::Apply(Catalog* catalog, Commit* commit) {
   const ReadView view(commit->base_state(), commit->last_snapshot());
   VARVE_RETURN_IF_ERROR(CheckUpTo(view));
+  VARVE_RETURN_IF_ERROR(CheckNoneIsBeingExcised(commit->base(), edits_));
   commit->AcceptOverlaps(&overlaps_);  // those that a client had written before
   VARVE_ASSIGN_OR_RETURN(const std::set<std::string> dropped, DropOwnRelations(commit));
   for (const RowEdit& edit : edits_) {

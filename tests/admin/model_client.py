@@ -253,9 +253,11 @@ class ModelClient:
                            "SELECT data_file_id, path FROM ducklake_files_scheduled_for_deletion")
             files = cursor.fetchall()
             yield
-            for file, path in files:
+            for _, path in files:
                 (self.data_path / path).unlink()
-                cursor.execute(f"DELETE FROM ducklake_files_scheduled_for_deletion WHERE data_file_id = {file}")
+            if files:
+                cursor.execute("DELETE FROM ducklake_files_scheduled_for_deletion WHERE data_file_id IN %s",
+                               [tuple(file for file, _ in files)])
             cursor.execute("COMMIT")
 
     def clean_up(self):

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 #include <random>
+#include <set>
 #include <vector>
 
 #include "tests/seed.h"
@@ -83,6 +84,26 @@ TEST(RetentionTest, AgreesWithTheDefinitionAndIsMonotone) {
                                   [&](SnapshotId at) { return IsVisible(begin, end, at); });
     ASSERT_EQ(now.IsReclaimable(begin, end), !seen) << "[" << begin << ", " << end << ")";
     ASSERT_TRUE(!now.IsReclaimable(begin, end) || later.IsReclaimable(begin, end));
+  }
+}
+
+TEST(RetentionTest, AddsAndRemovesAsASetDoes) {
+  std::mt19937_64 random(TestSeed());
+  RetainedSnapshots retained;
+  std::set<SnapshotId> expected;
+  for (int round = 0; round < 2'000; ++round) {
+    const SnapshotId begin = random() % 40;
+    const SnapshotInterval ids = {begin, begin + 1 + random() % 8};
+    if (random() % 2 == 0) {
+      retained.Add(ids);
+      for (SnapshotId id = ids.begin; id < ids.end; ++id) expected.insert(id);
+    } else {
+      retained.Remove(ids);
+      expected.erase(expected.lower_bound(ids.begin), expected.lower_bound(ids.end));
+    }
+    const std::vector<SnapshotId> listed(expected.begin(), expected.end());
+    ASSERT_EQ(retained.snapshots(), listed);
+    ASSERT_EQ(retained, RetainedSnapshots(listed));
   }
 }
 
