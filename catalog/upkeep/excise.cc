@@ -87,8 +87,9 @@ std::string Counted(uint64_t n, std::string_view what) {
   return StrCat(n, " ", what, n == 1 ? "" : "s");
 }
 
-struct ExpiryExcision : CommitListener {
-  std::atomic<bool> is_running = false;
+struct RunningExcisions : CommitListener {
+  std::atomic<int> count = 0;
+  std::atomic<bool> follows_expiry = false;
 };
 
 // A row the walk found, until a step erases it.
@@ -156,7 +157,8 @@ absl::Status ExciseRun::Pass() {
       return absl::OkStatus();
     }}));
   }
-  const std::shared_ptr<const CatalogState> state = catalog_->LatestState();
+  // The walk reads the row store, and must not keep flushed MemRowSets alive.
+  const std::shared_ptr<const CatalogState> state = WithMemory(*catalog_->LatestState(), nullptr);
   VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained, RetainedOf(*catalog_, *state, now_));
   VARVE_ASSIGN_OR_RETURN(paths_, PathsInUse::Find(state, retained));
   walked_ = state->csn;
@@ -392,6 +394,9 @@ absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& optio
     return absl::FailedPreconditionError(StrCat(
         "catalog ", catalog->path(), " is open read-only; open it for writing to change it"));
   }
+  std::atomic<int>& running = catalog->listener<RunningExcisions>().count;
+  ++running;
+  const absl::Cleanup done = [&] { --running; };
   ExciseRun run(catalog, options, absl::Now());
   absl::Status status = run.Pass();
   for (int restarts = 0;
@@ -412,6 +417,10 @@ absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& optio
   return result;
 }
 
+bool IsExcising(const Catalog& catalog) {
+  return catalog.listener<RunningExcisions>().count > 0;
+}
+
 void NoteExpiredRows(Commit* commit) {
   assert(commit->base().ref == nullptr);
   commit->PutDefault(std::string(kExpiredRowsKey), StrCat(commit->csn()));
@@ -430,7 +439,7 @@ absl::StatusOr<bool> IsExcisionUnfinished(const CatalogState& state) {
 }
 
 absl::StatusOr<bool> ExciseExpiredRows(Catalog* catalog, const std::function<bool()>& stop) {
-  std::atomic<bool>& is_running = catalog->listener<ExpiryExcision>().is_running;
+  std::atomic<bool>& is_running = catalog->listener<RunningExcisions>().follows_expiry;
   if (is_running.exchange(true)) return false;
   const absl::Cleanup release = [&] { is_running = false; };
   VARVE_ASSIGN_OR_RETURN(const bool has_rows, HasExpiredRows(*catalog->LatestState()));

@@ -59,6 +59,8 @@ struct ExciseResult {
 // no commit. Errors: InvalidArgument (rows_per_step), FailedPrecondition (read-only), Cancelled
 // (stopped; the message says how far it came), those of commits.
 absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& options = {});
+// Whether a call of it is running.
+bool IsExcising(const Catalog& catalog);
 
 // A client's large expiry deletes only snapshots, and notes in its commit that the rows which they
 // alone showed are still stored. The next excision that finishes removes the note.

@@ -13,6 +13,7 @@
 #include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/compaction_policy.h"
 #include "catalog/upkeep/damage_check.h"
+#include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/flush.h"
 #include "store/store_format.h"
 #include "tiers/columnar_set.h"
@@ -25,6 +26,8 @@ constexpr double kSecondsBetweenLooks = 1;
 // The pause after a failure is ten times as long as the attempt took, within these bounds.
 constexpr double kLeastSecondsAfterFailure = 3;
 constexpr double kMostSecondsAfterFailure = 30;
+// An excision fills memory about as fast as a flush empties it.
+constexpr uint64_t kFlushesPerBudgetWhileExcising = 4;
 constexpr std::string_view kTierJob = "flush or compaction";
 
 absl::Status RebuildOutdatedColumns(Catalog& catalog) {
@@ -84,7 +87,7 @@ bool TierMaintenance::IsOverBudget() const {
   for (const MemorySet* set = state->memory.get(); set != nullptr; set = set->older.get()) {
     bytes += set->bytes();
   }
-  return bytes > budget_;
+  return bytes > (IsExcising(*catalog_) ? budget_ / kFlushesPerBudgetWhileExcising : budget_);
 }
 
 absl::Status TierMaintenance::Rebuild() {
@@ -114,6 +117,7 @@ absl::Status TierMaintenance::Compact(const std::vector<RelationId>& eager) {
 
 void TierMaintenance::Run() {
   BackgroundWork& work = catalog_->listener<BackgroundWork>();
+  bool owes_compaction = false;
   while (Sleep(kSecondsBetweenLooks)) {
     if (!catalog_->takes_commits()) {
       continue;
@@ -125,7 +129,10 @@ void TierMaintenance::Run() {
       needs_files = IsDamageSeen(*state->columnar) || LacksColumns(*state);
       need = FindCompactionNeed(*state, merged_);
     }
-    const bool flushes = need.is_due || IsOverBudget();
+    // During an excision, compactions would rewrite rows that are about to go, and delay flushes.
+    const bool may_compact = !IsExcising(*catalog_);
+    const bool flushes = (may_compact && (need.is_due || owes_compaction)) || IsOverBudget();
+    if (flushes) owes_compaction = !may_compact;
     if (!flushes && !needs_files) {
       work.Report(kTierJob, absl::OkStatus());
       continue;
@@ -134,7 +141,7 @@ void TierMaintenance::Run() {
     const absl::Status status = work.Run(kTierJob, [&]() -> absl::Status {
       if (flushes) VARVE_RETURN_IF_ERROR(FlushMemory(*catalog_, {.stop = &stop_}).status());
       VARVE_RETURN_IF_ERROR(Rebuild());  // what has no files, or damaged ones
-      return flushes ? Compact(need.relations) : absl::OkStatus();
+      return flushes && may_compact ? Compact(need.relations) : absl::OkStatus();
     });
     if (!status.ok() && !stop_) {
       LogWarning(StrCat("flushing and compacting ", catalog_->path(),

@@ -118,6 +118,7 @@ class TableFiles {
     const rocksdb::Slice lower_slice(lower);
     const rocksdb::Slice upper_slice(upper);
     rocksdb::ReadOptions options = state.read_options();
+    options.fill_cache = false;
     options.iterate_lower_bound = &lower_slice;
     options.iterate_upper_bound = &upper_slice;
     const std::unique_ptr<rocksdb::Iterator> it(
