@@ -11,12 +11,33 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/read_view.h"
 #include "catalog/ref_state.h"
 #include "store/store_format.h"
 #include "store/version_cursor.h"
 
 namespace varve {
 namespace {
+
+constexpr SnapshotId kSnapshotsWorthScanning = 8'192;
+
+// From the columnar files, where the state has them.
+absl::StatusOr<RetainedSnapshots> ScanSnapshotIds(const CatalogState& state) {
+  const ReadView view(WithMemory(state, state.memory), state.last_snapshot);
+  VARVE_ASSIGN_OR_RETURN(
+      const std::unique_ptr<RowScan> scan,
+      view.Scan(state.directory->FindById(kSnapshot), {.columns = std::vector<size_t>()}));
+  RetainedSnapshots ids;
+  for (ScanBatch batch;;) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next(&batch));
+    if (!has_rows) return ids;
+    for (auto id = batch.begins.begin(); id != batch.begins.end();) {
+      SnapshotInterval run = {*id, *id};
+      for (; id != batch.begins.end() && *id == run.end; ++id) ++run.end;
+      ids.Add(run);
+    }
+  }
+}
 
 // A tag never changes, so the leases that it has inherited do not end.
 absl::Time LeaseClock(const CatalogState& state, absl::Time now) {
@@ -138,6 +159,7 @@ absl::StatusOr<RetainedSnapshots> FindRetained(const CatalogState& state,
 }
 
 absl::StatusOr<RetainedSnapshots> ReadSnapshotIds(const CatalogState& state) {
+  if (state.last_snapshot >= kSnapshotsWorthScanning) return ScanSnapshotIds(state);
   std::vector<SnapshotId> ids;
   VersionCursor cursor(state, state.directory->FindById(kSnapshot), VersionSet::kLive, "");
   VARVE_RETURN_IF_ERROR(cursor.Start());

@@ -100,7 +100,7 @@ absl::StatusOr<IndexEntries> ReadEntries(const std::shared_ptr<const CatalogStat
   const ReadView view(state, state->last_snapshot);
   VARVE_ASSIGN_OR_RETURN(ScanRequest request,
                          ResolveScan(relation, std::move(options), view.snapshot()));
-  if (!request.all_versions()) {
+  if (request.options.rows == ScanRows::kRetainedVersions) {
     request.retained = std::make_shared<const RetainedSnapshots>(RetainedSnapshots::All());
   }
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<RowScan> scan, view.Scan(std::move(request)));

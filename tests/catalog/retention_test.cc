@@ -13,7 +13,9 @@
 #include "catalog/commit_queue.h"
 #include "catalog/pins.h"
 #include "catalog/retained.h"
+#include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/excise.h"
+#include "catalog/upkeep/flush.h"
 #include "catalog/upkeep/gc.h"
 #include "catalog/view_registry.h"
 #include "store/row_store.h"
@@ -273,6 +275,24 @@ TEST_F(RetentionTest, RetainedAreThoseAboveTheFloorPinnedLeasedAndHeld) {
               ElementsAre(2, 4, 8, 9, 10));
   EXPECT_THAT(FindRetained(*catalog_->LatestState(), {}, now_, 10)->snapshots(),
               ElementsAre(2, 4, 10));
+}
+
+TEST_F(RetentionTest, ALongHistoryIsReadFromEveryTier) {
+  ASSERT_TRUE(catalog_->WaitForMemory().ok());
+  std::vector<SnapshotId> expected = Retained();
+  for (SnapshotId id = 10'000; id < 10'040; id += 1 + id % 7 / 4) {
+    MustApply(StrCat("snapshot ", id));
+    expected.push_back(id);
+    if (id % 3 == 0) {
+      MustApply(StrCat("erase snapshot ", expected[1], " @ ", expected[1]));
+      expected.erase(expected.begin() + 1);
+    }
+    if (id % 4 == 0) ASSERT_TRUE(FlushMemory(*catalog_, {}).ok());
+    if (id % 8 == 0) ASSERT_TRUE(CompactColumns(*catalog_, {.full = true}).ok());
+    ASSERT_EQ(ReadSnapshotIds(*catalog_->LatestState())->snapshots(), expected);
+    ASSERT_EQ(ReadSnapshotIds(*WithMemory(*catalog_->LatestState(), nullptr))->snapshots(),
+              expected);
+  }
 }
 
 TEST_F(RetentionTest, WhatAReaderHoldsIsRetainedThoughItsRowIsGone) {
