@@ -8,6 +8,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/conflict_history.h"
 #include "catalog/relation_edits.h"
 #include "lake/guard/client_commit.h"
 #include "lake/guard/violation.h"
@@ -49,7 +50,9 @@ absl::StatusOr<std::vector<FlushTarget>> FindFlushTargets(const CommitView& comm
   std::vector<FlushTarget> targets;
   if (!commit.Changes(kDeleteFile) || !commit.adds_snapshot()) return targets;
   VARVE_ASSIGN_OR_RETURN(const auto flushed, FindFlushedTables(commit));
-  const bool is_retry = IsOvertaken(commit);
+  // It may have lost to a commit without a snapshot, such as an excision of rows that it flushed.
+  const bool is_retry =
+      IsOvertaken(commit) || commit.transaction().history().checked_since().has_value();
   if (!is_retry && flushed.empty()) return targets;
   const SnapshotId base = ClientBase(commit);
   absl::flat_hash_set<int64_t> replaced;  // their ids are lower, so they are visited first

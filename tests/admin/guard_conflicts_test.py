@@ -303,6 +303,11 @@ class GuardTest(LakeTest):
         self.assertIsNone(self.retry(RETRIED_FLUSH))
         self.assertEqual(self.inlined_deletes(), [(20, 7)])
 
+    def test_a_flush_is_retried_although_no_snapshot_has_overtaken_it(self):
+        self.start()
+        self.assertIsNone(self.retry(RETRIED_FLUSH))
+        self.assertEqual(self.inlined_deletes(), [])
+
     def test_a_retried_delete_is_not_taken_for_a_flush(self):
         self.start(delete_by_file(20), RENAME)
         again = delete_by_file(20, count=40, begin=BASE + 1, partial_max=BASE + 2)
