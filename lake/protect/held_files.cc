@@ -37,13 +37,16 @@ absl::StatusOr<std::vector<QueuedFile>> ReadHeld(const RowTransaction& rows,
   return files;
 }
 
-absl::Status AddUnretainedFiles(const ReadView& view, const TableDirectories& directories,
+absl::Status AddUnretainedFiles(const RowTransaction& rows, const TableDirectories& directories,
                                 std::set<std::string>* paths) {
+  const ReadView& view = rows.base();
+  VARVE_ASSIGN_OR_RETURN(const auto left, rows.RetainedAfterCommit());
   // As if all leases had expired: one may do so between two scans of the client.
   VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
                          FindRetained(*view.state(), /*held=*/{}, absl::InfiniteFuture()));
   return ForEachFileRow(view, directories, [&](const RowReader& row, std::string_view path) {
-    if (retained.IsReclaimable(row.begin(), row.end())) {
+    if (retained.IsReclaimable(row.begin(), row.end()) ||
+        left->IsReclaimable(row.begin(), row.end())) {
       paths->emplace(path);
     }
     return absl::OkStatus();
@@ -83,8 +86,9 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& row
   VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> held, ReadHeld(rows, directories, oldest));
   std::set<std::string> paths;
   for (QueuedFile& file : held) paths.insert(std::move(file.path));
-  if (oldest.has_value() || !rows.base().state()->refs->empty()) {
-    VARVE_RETURN_IF_ERROR(AddUnretainedFiles(rows.base(), directories, &paths));
+  const bool may_expire = rows.row_changes().Find(kSnapshot) != nullptr;  // and then roll back
+  if (may_expire || oldest.has_value() || !rows.base().state()->refs->empty()) {
+    VARVE_RETURN_IF_ERROR(AddUnretainedFiles(rows, directories, &paths));
   }
   VARVE_RETURN_IF_ERROR(AddFilesOfRefs(*rows.base().state(), &paths));
   return AsScheduled(paths, directories);

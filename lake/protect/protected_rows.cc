@@ -109,14 +109,15 @@ bool ProtectedRows::Alters(const RelationSchema& relation, const ScanOptions& op
   switch (relation.id) {
     case kFilesScheduledForDeletion: return IsEnabled(FileRule::kHide);
     case kSnapshot: return base.retain_from > 0 || HeadSnapshotOf(base) != base.last_snapshot;
-    case kTable: return leaves_expired_rows();
     case kFilePartitionValue:
       return LooksUpPartition(relation, options) && IsEnabled(FileRule::kBucket);
     default:
+      if (!ShowsKeeperRows(relation, options))
+        return relation.id == kTable && leaves_expired_rows();
       // With no holder, a held file in the data path has a row, unless this transaction deleted it.
-      return ShowsKeeperRows(relation, options) && IsEnabled(FileRule::kKeeper) &&
+      return IsEnabled(FileRule::kKeeper) &&
              (base.ref != nullptr || !base.refs->empty() || FindHolders().oldest.has_value() ||
-              !released_.empty());
+              !released_.empty() || leaves_expired_rows());
   }
 }
 
@@ -140,6 +141,7 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
             return IsUnretained(*state, *relation, row, now);
           });
     case kTable: {
+      if (ShowsKeeperRows(*relation, options)) break;
       VARVE_ASSIGN_OR_RETURN(auto expired, expiry_.FindExpiredTables());
       return std::make_unique<HidingOverlay>([expired = std::move(expired)](const RowVersion& row) {
         return expired.contains(row.handle);
@@ -152,8 +154,9 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
                                              : PathsToKeepOnRef(rows_, main->Current()));
       return KeeperRows(relation, std::move(paths));
     }
-    default: return KeeperRows(relation, {{.is_relative = true}});
+    default: break;
   }
+  return KeeperRows(relation, {{.is_relative = true}});
 }
 
 // An expiry deletes the tables that no snapshot shows. It has to find their files too, or those
@@ -267,8 +270,8 @@ absl::Status ProtectedRows::CompleteExpiry() {
   }
   for (const auto& [id, has_expired] : expiring_) {
     const RelationRef relation = rows_.directory()->FindById(id);
-    if (has_expired && !relation->absent)
-      VARVE_RETURN_IF_ERROR(DeleteUnretainedSnapshots(relation));
+    if (!has_expired || relation->absent) continue;
+    VARVE_RETURN_IF_ERROR(DeleteUnretainedSnapshots(relation));
   }
   return absl::OkStatus();
 }

@@ -122,6 +122,14 @@ class ManyFilesTest(PastTest):
         self.assert_files_after_clean_up(1 + FILES)
         self.assertEqual(len(self.client.read(self.full)), 1 + FILES)
 
+    def test_no_file_is_an_orphan_before_the_commit(self):
+        known = " UNION ".join(f"SELECT s.path || t.path || f.path FROM ducklake_{kind} f JOIN ducklake_table t"
+                               " USING (table_id) JOIN ducklake_schema s USING (schema_id)"
+                               for kind in ("data_file", "delete_file"))
+        with self.server.cursor() as cursor:
+            expire(cursor, range(self.full + 1), end=known)
+            self.assertEqual(cursor.rowcount, 1 + FILES)
+
     def test_a_pin_keeps_its_rows(self):
         self.client.query(f"CALL varve.pin('kept', snapshot => {self.full})")
         self.expire()

@@ -45,3 +45,25 @@ class OpenTransactionsTest(unittest.TestCase):
         rival.sql(f"INSERT INTO t FROM range(100); {EXPIRE_ALL}")
         duck.sql("COMMIT")
         self.assertEqual(len(rival.sql("FROM t")), 300)
+
+    def test_a_flush_beside_an_excision_of_its_rows(self):
+        duck, rival = self.server.attach(), self.server.attach()
+        duck.sql("CREATE TABLE t AS SELECT range AS id FROM range(40); DELETE FROM t WHERE id < 20;"
+                 "DELETE FROM t WHERE id < 25; CREATE TABLE u (i INT); INSERT INTO u VALUES (1), (2);"
+                 "DELETE FROM u WHERE i = 1; BEGIN; CALL ducklake_flush_inlined_data('lake')")
+        self.server.varve("expire", *range(rival.sql("SELECT max(snapshot_id) FROM snapshots()")[0][0]))
+        duck.sql("COMMIT")
+        self.assertEqual(rival.sql("SELECT count(*) FROM t; SELECT count(id), min(id) FROM t; FROM u"),
+                         [(15,), (15, 25), (2,)])
+
+    def test_orphan_deletion_inside_an_expiry_that_rolls_back(self):
+        duck = self.server.attach()
+        duck.sql("CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100); DELETE FROM s.t WHERE range < 50;"
+                 "DROP SCHEMA s CASCADE; BEGIN; CALL ducklake_expire_snapshots('lake', older_than => now());"
+                 "CALL ducklake_delete_orphaned_files('lake', cleanup_all => true); ROLLBACK")
+        self.assertEqual(duck.sql("SELECT min(range) FROM s.t AT (VERSION => 3)"), [(50,)])
+
+
+class LargeExpiryTest(OpenTransactionsTest):
+    def setUp(self):
+        self.server = self.enterContext(Server(environment={"VARVE_TEST_LARGE_EXPIRY": "0"}))
