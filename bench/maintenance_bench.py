@@ -70,7 +70,7 @@ def write_small_files(shell: DuckDb, catalog: Connection, files: int) -> None:
     shell.run("CREATE TABLE small (n INT); SET threads = 1; CALL lake.set_option('parquet_row_group_size', 2048);"
               "CALL lake.set_option('target_file_size', '1B')")
     for first in range(0, files, FILES_PER_INSERT):
-        shell.run(f"INSERT INTO small SELECT {first} FROM range({min(FILES_PER_INSERT, files - first) * 2048 - 1})")
+        shell.run(f"INSERT INTO small FROM range({min(FILES_PER_INSERT, files - first) * 2048 - 1})")
         assert catalog.run(LIVE_FILES) == [(min(first + FILES_PER_INSERT, files),)]
     shell.run("CALL lake.set_option('parquet_row_group_size', 122880);"
               "CALL lake.set_option('target_file_size', '512MB')")
@@ -103,7 +103,10 @@ def report_backlog(options: argparse.Namespace) -> None:
 
 def report_expiry(options: argparse.Namespace) -> None:
     with lake(options) as (server, shell, catalog), contextlib.closing(Connection(server.conninfo)) as prober:
-        write_small_files(shell, catalog, options.expired)
+        shell.run("CREATE TABLE small (n INT); ALTER TABLE small SET PARTITIONED BY (n); SET threads = 1")
+        for first in range(0, options.expired, FILES_PER_INSERT):
+            shell.run(f"INSERT INTO small FROM range({min(FILES_PER_INSERT, options.expired - first)})")
+        assert catalog.run(LIVE_FILES) == [(options.expired,)]
         shell.run(f"DROP TABLE small; INSERT INTO t {ROWS.format(0, 50)}; CALL lake.set_option('expire_older_than',"
                   " '0 seconds'); CALL lake.set_option('delete_older_than', '0 seconds')")
         prober.run("CREATE TABLE probes (n int)")
