@@ -46,8 +46,10 @@ absl::Status LargeExpiry::NoteScan(const RelationSchema& relation, const ScanOpt
   const MutexLock lock(&mutex_);
   if (is_decided_ || (!expires && relation.id == kTable)) return absl::OkStatus();
   is_decided_ = true;
-  // A client that has listed files before, or that deletes without asking, must find its rows.
-  if (!expires || options.with_handles || !OnlyDeletesSnapshots(rows_)) return absl::OkStatus();
+  // DuckLake asks for the tables first. A script that goes another way must find its rows.
+  if (relation.id != kTable || options.with_handles || !OnlyDeletesSnapshots(rows_)) {
+    return absl::OkStatus();
+  }
   VARVE_ASSIGN_OR_RETURN(is_taken_over_, IsLarge());
   if (is_taken_over_) rows_.HideExpiredRows();
   return absl::OkStatus();

@@ -130,6 +130,11 @@ class ManyFilesTest(PastTest):
             expire(cursor, range(self.full + 1), end=known)
             self.assertEqual(cursor.rowcount, 1 + FILES)
 
+    def test_a_script_that_asks_for_the_files_first_finds_them(self):
+        found = self.client.query(f"BEGIN; DELETE FROM ducklake_snapshot WHERE snapshot_id <= {self.full};"
+                                  f"SELECT count(*) FROM ducklake_data_file WHERE NOT {IS_SHOWN}")
+        self.assertEqual(found, [(FILES,)])
+
     def test_a_pin_keeps_its_rows(self):
         self.client.query(f"CALL varve.pin('kept', snapshot => {self.full})")
         self.expire()

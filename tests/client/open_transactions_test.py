@@ -67,3 +67,9 @@ class OpenTransactionsTest(unittest.TestCase):
 class LargeExpiryTest(OpenTransactionsTest):
     def setUp(self):
         self.server = self.enterContext(Server(environment={"VARVE_TEST_LARGE_EXPIRY": "0"}))
+
+    def test_the_server_takes_it_over(self):
+        self.server.attach().sql(f"CREATE TABLE t AS FROM range(100); DROP TABLE t; {EXPIRE_ALL};"
+                                 "CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
+        self.assertIn("1 file scheduled for deletion", self.server.varve("audit"))
+        self.assertEqual(self.server.files(), set())
