@@ -199,7 +199,14 @@ void SessionState::Note(const absl::Status& error) {
   const bool has_lost = SqlErrorOf(error).constraint == "ducklake_snapshot_pkey";
   if (has_lost) races.NoteLost();
   if (transaction != nullptr && !is_failed) {
-    lost_bases = has_lost ? transaction->client_bases() : SessionTransaction::ClientBases();
+    // DuckLake also retries if a commit without a snapshot has taken one of its rows.
+    const bool will_retry =
+        has_lost || (SqlErrorOf(error).state == sqlstate::kSerializationFailure &&
+                     MessageOf(error).find("concurrent") != std::string_view::npos &&
+                     std::ranges::any_of(transaction->lakes(), [](const auto& entry) {
+                       return entry.second->rows.last_snapshot() > entry.second->first_snapshot;
+                     }));
+    lost_bases = will_retry ? transaction->client_bases() : SessionTransaction::ClientBases();
   }
   receipt.NoteError(*names.database);
 }

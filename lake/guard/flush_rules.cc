@@ -1,6 +1,7 @@
 #include "lake/guard/flush_rules.h"
 
 #include <algorithm>
+#include <cassert>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/conflict_history.h"
+#include "catalog/duplicate_key.h"
 #include "catalog/relation_edits.h"
 #include "lake/guard/client_commit.h"
 #include "lake/guard/violation.h"
@@ -135,6 +137,23 @@ absl::Status CheckFlushIsWhole(const CommitView& commit) {
     }));
   }
   return absl::OkStatus();
+}
+
+bool FlushesInlinedDeletes(const RowTransaction& transaction) {
+  const auto erases_deletes = [](const auto& entry) {
+    const RowChanges::OfRelation& changes = entry.second;
+    const std::optional<InlinedName> name = ParseInlinedName(changes.relation->name);
+    return name.has_value() && name->has_deletes() && !changes.removed.empty();
+  };
+  return transaction.last_snapshot() > transaction.base().last_snapshot() &&
+         std::ranges::any_of(transaction.row_changes().relations(), erases_deletes);
+}
+
+absl::Status ForbidRetryOfFlush(const absl::Status& failure) {
+  assert(!failure.ok());
+  const bool has_lost = absl::IsAborted(failure) || DuplicateKeyOf(failure).has_value();
+  if (!has_lost || ViolatedRule(failure).has_value()) return failure;
+  return RefusalFor(StaleCommit("whole-flush", "another commit has overtaken the flush"));
 }
 
 absl::StatusOr<bool> IsFlushCleanUp(const CommitView& commit) {

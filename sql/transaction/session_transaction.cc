@@ -10,6 +10,7 @@
 #include "interchange/tables/source.h"
 #include "lake/access/commit_check.h"
 #include "lake/commit_pipeline.h"
+#include "lake/guard/flush_rules.h"
 #include "sql/transaction/dump_session.h"
 #include "sql/transaction/serializable_commit.h"
 #include "sql/transaction/unique_keys.h"
@@ -312,7 +313,13 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
   if (changed != nullptr) {
     const LakeRef lake = changed->lake;
     if (changed->turn != nullptr) changed->turn->Write();
-    VARVE_RETURN_IF_ERROR(WithSqlWords(PrepareToCommit(changed.get()), *lake));
+    const bool is_flush = guard_ == GuardMode::kRefuse && FlushesInlinedDeletes(changed->rows);
+    const auto error_of = [&](const absl::Status& failure) {
+      return WithSqlWords(is_flush ? ForbidRetryOfFlush(failure) : failure, *lake);
+    };
+    if (const absl::Status status = PrepareToCommit(changed.get()); !status.ok()) {
+      return error_of(status);
+    }
     changed->shown.clear();  // a large commit needs the memory
     // The next one need not wait for the sync.
     SessionLocks* const locks = options_.locks;
@@ -328,7 +335,7 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
     const ActorScope scope(committer);
     const absl::Status status =
         changed->rows.Commit(std::move(on_written), written_.publication.get()).status();
-    if (!status.ok()) return WithSqlWords(PreferSerializationFailure(status, *changed), *lake);
+    if (!status.ok()) return error_of(PreferSerializationFailure(status, *changed));
   }
   created_schemas_.clear();
   lakes_.clear();

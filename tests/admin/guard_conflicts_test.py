@@ -308,6 +308,15 @@ class GuardTest(LakeTest):
         self.assertIsNone(self.retry(RETRIED_FLUSH))
         self.assertEqual(self.inlined_deletes(), [])
 
+    def test_a_flush_that_loses_at_commit_is_not_retried(self):
+        self.start()
+        with self.server.cursor() as cursor:
+            cursor.execute(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {FLUSH.at(BASE + 1)}")
+            self.assertEqual(self.server.sql(RENAME.at(BASE + 1)), [])
+            with self.assertRaisesRegex(psycopg2.errors.SerializationFailure, "whole-flush") as caught:
+                cursor.execute("COMMIT")
+        self.assertNotRegex(str(caught.exception), "primary key|unique|conflict|concurrent")
+
     def test_a_retried_delete_is_not_taken_for_a_flush(self):
         self.start(delete_by_file(20), RENAME)
         again = delete_by_file(20, count=40, begin=BASE + 1, partial_max=BASE + 2)

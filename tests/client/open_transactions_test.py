@@ -52,7 +52,8 @@ class OpenTransactionsTest(unittest.TestCase):
                  "DELETE FROM t WHERE id < 25; CREATE TABLE u (i INT); INSERT INTO u VALUES (1), (2);"
                  "DELETE FROM u WHERE i = 1; BEGIN; CALL ducklake_flush_inlined_data('lake')")
         self.server.varve("expire", *range(rival.sql("SELECT max(snapshot_id) FROM snapshots()")[0][0]))
-        duck.sql("COMMIT")
+        self.assertRaisesRegex(CommandError, "run the transaction again", duck.sql, "COMMIT")
+        duck.sql("CALL ducklake_flush_inlined_data('lake')")
         self.assertEqual(rival.sql("SELECT count(*) FROM t; SELECT count(id), min(id) FROM t; FROM u"),
                          [(15,), (15, 25), (2,)])
 
