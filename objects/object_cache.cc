@@ -11,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "base/coding.h"
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 #include "base/uuid.h"
 #include "objects/together.h"
@@ -159,7 +160,7 @@ void ObjectCache::MakeRoom() {
 
 absl::Status ObjectCache::CheckIsWorthAsking(const std::string& object) {
   const std::lock_guard lock(mutex_);
-  const absl::Time now = absl::Now();
+  const absl::Time now = SteadyNow();
   if (now < store_rests_until_) {
     return absl::UnavailableError(StrCat(store_->url(), " could not be reached a moment ago"));
   }
@@ -174,7 +175,7 @@ void ObjectCache::Note(const std::string& object, const absl::Status& status) {
   const std::lock_guard lock(mutex_);
   if (!status.ok() && !absl::IsNotFound(status) && !absl::IsDataLoss(status)) {
     // Of several requests that fail at once, one counts.
-    if (const absl::Time now = absl::Now(); now >= store_rests_until_) {
+    if (const absl::Time now = SteadyNow(); now >= store_rests_until_) {
       failures_ = std::min(failures_ + 1, kMostDoublings);
       store_rests_until_ = now + options_.rest * (1 << (failures_ - 1));
     }
@@ -187,7 +188,7 @@ void ObjectCache::Note(const std::string& object, const absl::Status& status) {
   if (object_rests_until_.size() >= kMostRemembered) {
     object_rests_until_.clear();
   }
-  object_rests_until_[object] = absl::Now() + options_.rest_of_object;
+  object_rests_until_[object] = SteadyNow() + options_.rest_of_object;
 }
 
 absl::Status ObjectCache::Fetch(const Source& source, const Run& run) {

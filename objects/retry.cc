@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/time/clock.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 
 namespace varve {
@@ -22,10 +23,10 @@ void Backoff::Wait() {
 
 absl::StatusOr<bool> RepeatWhileUnavailable(const Persistence& persistence,
                                             const std::function<absl::StatusOr<bool>()>& request) {
-  const absl::Time until = absl::Now() + persistence.patience;
+  const absl::Time until = SteadyNow() + persistence.patience;
   for (Backoff backoff(persistence.pause);; backoff.Wait()) {
     absl::StatusOr<bool> result = request();
-    if (!absl::IsUnavailable(result.status()) || absl::Now() >= until || persistence.gives_up()) {
+    if (!absl::IsUnavailable(result.status()) || SteadyNow() >= until || persistence.gives_up()) {
       return result;
     }
   }

@@ -13,6 +13,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/time/clock.h"
 #include "base/spawn.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 
 namespace varve {
@@ -36,7 +37,7 @@ absl::StatusOr<std::string> ReadShellOutput(int pipe, absl::Time until) {
   std::string output;
   std::array<char, 4096> piece{};
   while (output.size() <= kMostShellOutput) {
-    const int64_t left = absl::ToInt64Milliseconds(until - absl::Now());
+    const int64_t left = absl::ToInt64Milliseconds(until - SteadyNow());
     if (left <= 0) {
       return absl::DeadlineExceededError("did not finish in time");
     }
@@ -57,7 +58,7 @@ absl::StatusOr<std::string> ReadShellOutput(int pipe, absl::Time until) {
 int ReapShell(pid_t process, absl::Time until) {
   int status = 0;
   while (::waitpid(process, &status, WNOHANG) == 0) {
-    if (absl::Now() >= until) {
+    if (SteadyNow() >= until) {
       ::kill(-process, SIGKILL);
     }
     absl::SleepFor(absl::Milliseconds(2));
@@ -85,7 +86,7 @@ absl::StatusOr<std::string> OutputOfShellCommand(const std::string& command,
   if (error != 0) {
     return ShellNotStarted(error);
   }
-  const absl::Time until = absl::Now() + timeout;
+  const absl::Time until = SteadyNow() + timeout;
   absl::StatusOr<std::string> output = ReadShellOutput(ends[0], until);
   const int status = ReapShell(process, output.ok() ? until : absl::InfinitePast());
   if (output.ok() && status != 0) {

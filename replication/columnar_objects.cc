@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 #include "columnar/format.h"
 #include "objects/together.h"
@@ -87,8 +88,8 @@ struct ColumnarObjects::Source {
   // Another object with the same bytes. Looks once a minute: a listing is dear.
   std::optional<std::string> FindAgain(std::string_view object) {
     std::unique_lock lock(mutex);
-    if (absl::Now() - searched > kBetweenSearches) {
-      searched = absl::Now();
+    if (SteadyNow() - searched > kBetweenSearches) {
+      searched = SteadyNow();
       lock.unlock();  // others do without for now
       absl::StatusOr<std::vector<std::string>> listed = store->List(kFilesFolder);
       lock.lock();

@@ -7,6 +7,7 @@
 
 #include "absl/time/clock.h"
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "catalog/catalog_state.h"
 #include "catalog/changes_made.h"
 #include "relations/inlined_names.h"
@@ -68,9 +69,9 @@ absl::Status FlushCleanupWait::Run(const Catalog& catalog,
     VARVE_ASSIGN_OR_RETURN(const std::optional<SnapshotId> flush, RecentFlush(view));
     if (due < fewest) {
       fewest = due;
-      deadline = absl::Now() + kCleanupTimeout;
+      deadline = SteadyNow() + kCleanupTimeout;
     }
-    if (!flush.has_value() || flush == abandoned_ || absl::Now() > deadline) {
+    if (!flush.has_value() || flush == abandoned_ || SteadyNow() > deadline) {
       abandoned_ = flush;
       return absl::OkStatus();
     }

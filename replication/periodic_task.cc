@@ -8,10 +8,6 @@
 
 namespace varve {
 
-absl::Time SteadyNow() {
-  return absl::UnixEpoch() + absl::FromChrono(std::chrono::steady_clock::now().time_since_epoch());
-}
-
 void PeriodicTask::Start(std::string doing, absl::Duration period,
                          std::function<absl::Status()> work) {
   thread_ = std::thread([this, doing = std::move(doing), period, work = std::move(work)] {

@@ -12,11 +12,9 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "base/steady_time.h"
 
 namespace varve {
-
-// The time by a clock that nobody sets: only differences mean something.
-absl::Time SteadyNow();
 
 class PeriodicTask {
  public:

@@ -8,6 +8,7 @@
 
 #include "absl/time/clock.h"
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/catalog_set.h"
 #include "lake/retract/doubt_record.h"
@@ -39,11 +40,11 @@ bool IsPartOfCatalog(std::string_view name) {
 
 // A catalog gives up its lock last, so whoever gets it knows that the files are closed.
 absl::StatusOr<std::unique_ptr<CatalogLock>> LockOnceClosed(const std::string& catalog) {
-  const absl::Time deadline = absl::Now() + kCatalogClosesWithin;
+  const absl::Time deadline = SteadyNow() + kCatalogClosesWithin;
   while (true) {
     absl::StatusOr<std::unique_ptr<CatalogLock>> lock = CatalogLock::Acquire(catalog);
     if (!absl::IsUnavailable(lock.status())) return lock;
-    if (absl::Now() > deadline) {
+    if (SteadyNow() > deadline) {
       return sql::MakeError(protocol_state::kObjectInUse,
                             StrCat("the catalog ", catalog, " is still in use"), "Try again.");
     }

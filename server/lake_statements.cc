@@ -7,6 +7,7 @@
 
 #include "absl/time/clock.h"
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "server/lake_removal.h"
@@ -143,8 +144,8 @@ absl::Status LakeService::CloseLake(const std::string& name, LakeCheck check,
   VARVE_RETURN_IF_ERROR(check(*database));
   VARVE_RETURN_IF_ERROR(evict());
   // Sessions and requests of the page share the database; beside them, only the map and this do.
-  for (const absl::Time deadline = absl::Now() + kSessionsEndWithin; database.use_count() > 2;) {
-    if (absl::Now() > deadline) {
+  for (const absl::Time deadline = SteadyNow() + kSessionsEndWithin; database.use_count() > 2;) {
+    if (SteadyNow() > deadline) {
       return sql::MakeError(protocol_state::kObjectInUse,
                             StrCat("database \"", name, "\" is being accessed by other users"),
                             "DROP DATABASE ... WITH (FORCE) terminates their sessions.");

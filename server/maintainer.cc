@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "base/log.h"
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/actor.h"
 #include "catalog/catalog_state.h"
@@ -50,7 +51,7 @@ Maintainer::~Maintainer() {
 }
 
 void Maintainer::Maintain(Catalog* catalog, Schedule* schedule) {
-  const absl::Time start = absl::Now();
+  const absl::Time start = SteadyNow();
   const Csn csn = catalog->LatestState()->csn;
   const MaintenanceRequest request{
       .worker_program = options_.worker_program,
@@ -60,7 +61,7 @@ void Maintainer::Maintain(Catalog* catalog, Schedule* schedule) {
       .orphans = start < schedule->next_orphan_scan ? OrphanAction::kIgnore
                  : options_.deletes_orphans         ? OrphanAction::kDelete
                                                     : OrphanAction::kCount,
-      .deadline = start + kLongestRound,
+      .deadline = absl::Now() + kLongestRound,
       .is_cancelled = [&] { return is_stopped_ || !catalog->takes_commits(); }};
   const absl::StatusOr<std::vector<MaintenanceEvent>> events = MaintainLake(catalog, request);
   if (!events.ok() && !absl::IsCancelled(events.status())) {
@@ -74,7 +75,7 @@ void Maintainer::Maintain(Catalog* catalog, Schedule* schedule) {
   if (request.orphans != OrphanAction::kIgnore) {
     schedule->next_orphan_scan = start + kBetweenOrphanScans;
   }
-  const absl::Time end = absl::Now();
+  const absl::Time end = SteadyNow();
   absl::Duration searching = end - start;
   for (const MaintenanceEvent& event : events.value_or(std::vector<MaintenanceEvent>())) {
     searching -= event.took;
@@ -84,9 +85,9 @@ void Maintainer::Maintain(Catalog* catalog, Schedule* schedule) {
 
 void Maintainer::Run() {
   const ActorScope actor("maintenance");
-  for (absl::Time next = absl::Now(); !is_stopped_; absl::SleepFor(kBetweenStopChecks)) {
-    if (absl::Now() < next) continue;
-    next = absl::Now() + absl::Seconds(1);
+  for (absl::Time next = SteadyNow(); !is_stopped_; absl::SleepFor(kBetweenStopChecks)) {
+    if (SteadyNow() < next) continue;
+    next = SteadyNow() + absl::Seconds(1);
     // A long job must not keep other lakes from being closed or reopened.
     std::vector<std::weak_ptr<Catalog>> lakes;
     for (const std::shared_ptr<Catalog>& catalog : options_.catalogs()) {
@@ -100,9 +101,9 @@ void Maintainer::Run() {
           catalog->LatestState()->last_snapshot == 0) {
         continue;
       }
-      const Schedule first = {.next_orphan_scan = absl::Now() + kBeforeFirstOrphanScan};
+      const Schedule first = {.next_orphan_scan = SteadyNow() + kBeforeFirstOrphanScan};
       Schedule& schedule = schedules_.try_emplace(catalog->path(), first).first->second;
-      if (absl::Now() >= schedule.next_round) Maintain(catalog.get(), &schedule);
+      if (SteadyNow() >= schedule.next_round) Maintain(catalog.get(), &schedule);
     }
   }
 }

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 #include "server/listen_address.h"
 #include "server/owner_listener.h"
@@ -44,7 +45,7 @@ int FirstReservedDescriptor() {
 template <typename Condition>
 void SleepWhile(const Condition& condition, absl::Time deadline) {
   constexpr absl::Duration kPause = absl::Milliseconds(20);
-  while (condition() && absl::Now() < deadline) {
+  while (condition() && SteadyNow() < deadline) {
     absl::SleepFor(kPause);
   }
 }
@@ -257,7 +258,7 @@ TlsCertificate* Server::certificate() const {
 }
 
 void Server::Drain(absl::Duration patience) {
-  const absl::Time deadline = absl::Now() + patience;
+  const absl::Time deadline = SteadyNow() + patience;
   sql::CommitFollowUps& follow_ups = state_->follow_ups;
   // 1. Open transactions end; a client may need further connections for that, and for its retry.
   const std::weak_ptr<const void> open = follow_ups.WatchOpenTransactions();
@@ -265,7 +266,7 @@ void Server::Drain(absl::Duration patience) {
   SleepWhile([&] { return !open.expired(); }, deadline);
   constexpr absl::Duration kForRetries = absl::Seconds(2);
   SleepWhile([&] { return had_open || (connections() > 0 && follow_ups.HasRecentCommit()); },
-             std::min(deadline, absl::Now() + kForRetries));
+             std::min(deadline, SteadyNow() + kForRetries));
   // 2. Flushes finish, also one that committed just before the deadline.
   follow_ups.RefuseFlushes();
   SleepWhile([&] { return state_->HasUnfinishedFlush(); }, deadline + patience);

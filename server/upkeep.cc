@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/upkeep/background_work.h"
@@ -28,12 +29,12 @@ constexpr absl::Duration kAfterFailure = absl::Minutes(1);
 // Runs the job if it is due, and sets when it is due again.
 void RunJob(Catalog* catalog, std::string_view job, absl::Duration period, absl::Time* due,
             absl::FunctionRef<absl::Status()> work) {
-  if (absl::Now() < *due || !catalog->takes_commits()) return;
+  if (SteadyNow() < *due || !catalog->takes_commits()) return;
   const absl::Status status = catalog->listener<BackgroundWork>().Run(job, work);
   if (!status.ok() && !absl::IsCancelled(status)) {
     LogWarning(StrCat(job, " of ", catalog->path(), ": ", MessageOf(status)));
   }
-  *due = absl::Now() + (status.ok() ? period : std::min(period, kAfterFailure));
+  *due = SteadyNow() + (status.ok() ? period : std::min(period, kAfterFailure));
 }
 
 }  // namespace

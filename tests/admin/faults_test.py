@@ -1,6 +1,7 @@
 """Each fault shows in every signal of a single server, a writer and a follower, clears, and loses no commit."""
 
 import contextlib
+import glob
 import itertools
 import json
 import re
@@ -68,7 +69,11 @@ class Faults:
         self.assertIn(f"`{fault}`", (ROOT / "docs/monitoring.md").read_text())
 
     def assert_recovers(self):
-        wait(self.commit, "a commit")
+        try:
+            wait(self.commit, "a commit")
+        except AssertionError as error:
+            error.add_note(f"the writer's exit code: {self.writer.process.poll()}; its log:\n{self.writer.log()}")
+            raise
         wait(lambda: set(self.acknowledged) <= set(self.server.numbers()), "all acknowledged commits")
         wait(lambda: not any(self.shown().values()), "no fault")
         wait(self.writer.is_writer)
@@ -178,6 +183,20 @@ class SingleServerTest(CommittingFaults, OperationTest):
         self.assertIn("is missing", varve("verify", self.flags[0]).stderr)
         (self.catalog / "rows/UNFLUSHED").unlink()
         self.assertEqual(self.serve(*self.flags).numbers(), self.acknowledged)
+
+    def test_a_shutdown_ends_although_the_clock_is_set_back(self):
+        library, = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
+        clock = self.folder / "clock"
+        clock.write_text("+0")
+        self.serve_own(["env", f"LD_PRELOAD={library}", f"FAKETIME_TIMESTAMP_FILE={clock}",
+                        "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"], "--drain=5s")
+        with self.server.cursor() as client:
+            client.execute("BEGIN; CREATE TABLE t (n int)")
+            self.server.process.terminate()
+            wait(lambda: "to finish" in self.server.log())
+            (self.folder / "earlier").write_text("-1d")
+            (self.folder / "earlier").replace(clock)
+            self.assertEqual(self.server.process.wait(120), 0)
 
     def test_connections_leave_descriptors_to_storage(self):
         self.start(prefix=["prlimit", "--nofile=128"])

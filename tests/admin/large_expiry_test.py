@@ -98,10 +98,12 @@ class ManyFilesTest(PastTest):
         with client.commit(f"inserted_into_table:{TABLE}"):
             for row_id in range(1, 1 + FILES):
                 client.add_data_file([(0, None)], client.snapshot, row_id)
-            client.batch.append(f"UPDATE ducklake_table_stats SET record_count = {1 + FILES}, next_row_id = {1 + FILES}")
+            client.batch.append(f"UPDATE ducklake_table_stats SET record_count = {1 + FILES},"
+                                f" next_row_id = {1 + FILES}")
         self.full = client.head()
         with client.commit(f"deleted_from_table:{TABLE}"):
-            client.batch.append(f"UPDATE ducklake_data_file SET end_snapshot = {client.snapshot} WHERE row_id_start > 0")
+            client.batch.append(f"UPDATE ducklake_data_file SET end_snapshot = {client.snapshot}"
+                                " WHERE row_id_start > 0")
 
     def expire(self, end="COMMIT", **login):
         with self.server.cursor(**login) as cursor:
