@@ -1,5 +1,5 @@
-// A RowMerger that leaves the Parquet work to a worker, as a fold does. It starts that, and makes a
-// folder in the catalog's directory, only when it has rows to compare.
+// A RowMerger that leaves the Parquet work to a worker, as a fold does. It makes a folder in the
+// catalog's directory for its first table, and starts the worker only when it has rows to compare.
 //
 // Thread-safety: one thread.
 #pragma once

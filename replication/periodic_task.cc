@@ -1,6 +1,5 @@
 #include "replication/periodic_task.h"
 
-#include <chrono>
 #include <utility>
 
 #include "base/log.h"

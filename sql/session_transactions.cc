@@ -28,6 +28,16 @@ absl::Status FinishExpiry(const SessionState& session, Catalog* catalog) {
   }
 }
 
+// Whether a concurrent commit has taken a row from one that adds a snapshot. DuckLake then retries,
+// as it does when it has lost the snapshot's id.
+bool HasLostRow(const SessionTransaction& transaction, const absl::Status& error) {
+  return SqlErrorOf(error).state == sqlstate::kSerializationFailure &&
+         MessageOf(error).find("concurrent") != std::string_view::npos &&
+         std::ranges::any_of(transaction.lakes(), [](const auto& entry) {
+           return entry.second->rows.last_snapshot() > entry.second->first_snapshot;
+         });
+}
+
 // `transaction_isolation` 'repeatable read', `transaction_read_only` 1 and so on, as the grammar
 // gives them for BEGIN and SET TRANSACTION.
 absl::Status Apply(std::span<PgQuery__Node* const> nodes, SessionTransaction::Options* how) {
@@ -199,13 +209,7 @@ void SessionState::Note(const absl::Status& error) {
   const bool has_lost = SqlErrorOf(error).constraint == "ducklake_snapshot_pkey";
   if (has_lost) races.NoteLost();
   if (transaction != nullptr && !is_failed) {
-    // DuckLake also retries if a commit without a snapshot has taken one of its rows.
-    const bool will_retry =
-        has_lost || (SqlErrorOf(error).state == sqlstate::kSerializationFailure &&
-                     MessageOf(error).find("concurrent") != std::string_view::npos &&
-                     std::ranges::any_of(transaction->lakes(), [](const auto& entry) {
-                       return entry.second->rows.last_snapshot() > entry.second->first_snapshot;
-                     }));
+    const bool will_retry = has_lost || HasLostRow(*transaction, error);
     lost_bases = will_retry ? transaction->client_bases() : SessionTransaction::ClientBases();
   }
   receipt.NoteError(*names.database);

@@ -374,15 +374,17 @@ absl::Status CompactStore(const RowStore& store) {
 
 absl::StatusOr<RetainedSnapshots> RetainedOf(const Catalog& catalog, const CatalogState& state,
                                              absl::Time now) {
-  // A client's expiry does not wait for readers: the deletion queue holds their files.
-  VARVE_ASSIGN_OR_RETURN(const bool is_after_expiry, HasExpiredRows(state));
   // After the state was taken: see view_registry.h.
-  std::vector<SnapshotId> held;
-  for (const SnapshotId snapshot : catalog.views().HeldSnapshots()) {
+  const std::vector<SnapshotId> held = catalog.views().HeldSnapshots();
+  VARVE_ASSIGN_OR_RETURN(const bool is_after_expiry, HasExpiredRows(state));
+  if (!is_after_expiry) return FindRetained(state, held, now);
+  // A client's expiry does not wait for readers: the deletion queue holds their files.
+  std::vector<SnapshotId> unexpired;
+  for (const SnapshotId snapshot : held) {
     VARVE_ASSIGN_OR_RETURN(const bool exists, SnapshotExists(state, snapshot));
-    if (exists || !is_after_expiry) held.push_back(snapshot);
+    if (exists) unexpired.push_back(snapshot);
   }
-  return FindRetained(state, held, now);
+  return FindRetained(state, unexpired, now);
 }
 
 absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& options) {

@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/upkeep/file_paths.h"
 #include "maintenance/worker/file_fold.h"
 #include "maintenance/worker/parquet_files.h"
 #include "maintenance/worker/row_comparison.h"
@@ -149,8 +150,8 @@ class RowMerge {
     if (!input.has_file()) {
       return absl::FailedPreconditionError(
           StrCat("the added file ", input.path(),
-                 " cannot be copied: some of its columns are in its path, or the setting "
-                 "varve_readable_paths does not list its folder"));
+                 " cannot be copied: some of its columns are in its path, or the setting ",
+                 kReadablePathsSetting, " does not list its folder"));
     }
     // DuckDB compacts a partition only if all its files are in one folder.
     const std::string directory = input.path().starts_with(job_.directory())
