@@ -57,7 +57,7 @@ class ConflictFinder {
       if (of == ObjectRelations().end()) continue;
       for (ChangedVersion& version : relation.versions) {
         if (!version.after.has_value()) continue;
-        VARVE_RETURN_IF_ERROR(LoadNamesOfMain());
+        VARVE_RETURN_IF_ERROR(LoadNamesOfMain(*changes));
         Naming naming = NamingOf(of->relation, *version.after);
         if (!version.before.has_value()) {
           if (GiveWay(&naming)) {
@@ -116,9 +116,13 @@ class ConflictFinder {
     return absl::OkStatus();
   }
 
-  absl::Status LoadNamesOfMain() {
+  absl::Status LoadNamesOfMain(const BranchChanges& changes) {
     if (std::exchange(has_names_, true)) return absl::OkStatus();
     for (const ObjectColumns& of : ObjectRelations()) {
+      std::set<int64_t> changed;
+      for (const ChangedVersion& version : changes.Of(of.relation).versions) {
+        changed.insert(NamingOf(of.relation, version.row()).id);
+      }
       VARVE_ASSIGN_OR_RETURN(
           RowReader rows,
           RowReader::Open(sides_.main, sides_.main.relations().FindById(of.relation),
@@ -128,7 +132,7 @@ class ConflictFinder {
         if (rows.begin() > sides_.fork.last_snapshot()) {
           taken_.insert(NameKeyOf(naming));
           filled_schemas_.insert(naming.schema);
-        } else if (!objects_.contains(naming.id)) {
+        } else if (!changed.contains(naming.id)) {
           kept_.insert(NameKeyOf(naming));
         }
         VARVE_RETURN_IF_ERROR(rows.Next());

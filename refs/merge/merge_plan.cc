@@ -141,6 +141,10 @@ class MergePlanner {
     object->Refuse(merged->conflict);
     if (!object->conflict.empty()) return false;
     object->files_added = std::ssize(merged->kept_files) + std::ssize(merged->new_files);
+    if (object->sheds_steps && !object->sheds_definition) {  // clients need one for the new columns
+      VARVE_ASSIGN_OR_RETURN(request.keepable_inlined,
+                             FindKeepableInlined(sides_, table, *object, request_.squash));
+    }
     VARVE_RETURN_IF_ERROR(KeepOnlyMergedRows(request, *merged, &changes_));
     plan_.merged_rows[table] = *std::move(merged);
     return false;

@@ -30,7 +30,7 @@ struct BranchChange {
   std::string columns;            // see DescribeColumnChanges
   std::string by_rows;            // why a RowMerger must merge this table; empty if it need not
   bool sheds_definition = false;  // its rows are merged with the fork's columns and partitioning
-  bool sheds_steps = false;       // and only their net change, since those between had other types
+  bool sheds_steps = false;       // only the net change of its rows is merged
 
   // The first reason stays.
   void Refuse(std::string reason);

@@ -249,7 +249,7 @@ absl::Status CompareTable(const MergeSides& sides, const BranchChanges& changes,
 
 absl::StatusOr<bool> MayKeepFiles(const MergeSides& sides, int64_t table,
                                   const BranchChange& object) {
-  if (object.sheds_definition) return false;
+  if (object.sheds_definition || object.sheds_steps) return false;
   if (!object.main.contains(Act::kAlter)) return true;
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition fork, ReadDefinition(sides.fork, table));
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main, ReadDefinition(sides.main, table));

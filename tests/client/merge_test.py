@@ -1,5 +1,6 @@
 """Merging branches, judged by DuckDB. $VARVE_RANDOM_MERGES is the number of random merges, from seed $VARVE_SEED."""
 
+import itertools
 import os
 import random
 import threading
@@ -247,6 +248,30 @@ class ByEffectTest(MergeCase):
                 self.varve("merge", "b", *flags)
                 for more in "", "CHECKPOINT;":
                     self.assertEqual(self.on("m", more + questions), answers)
+                    self.varve("verify", "--files")
+
+    def test_other_changes_beside_a_drop_that_was_taken_back(self):
+        partition = "ALTER TABLE t SET PARTITIONED BY (s); COMMENT ON TABLE t IS 'c';"
+        stand_in = "CREATE TABLE t AS SELECT 1 AS i;" + DROP
+        for (on_main, before, between, after), flags in itertools.product(
+                [(APPEND, "", "", ALTER), (APPEND, ALTER, stand_in, ""), (APPEND + ALTER, "", stand_in, RENAME),
+                 (APPEND + "CHECKPOINT;", partition, "", "ALTER TABLE t ALTER i TYPE BIGINT;" + RENAME),
+                 (RENAME, "", "", ALTER)], [(), ("--squash",)]):
+            with self.subTest(on_main=on_main, before=before, between=between, after=after, flags=flags):
+                rows = DELETE + insert("t", 800, 2)
+                self.diverge(on_main, before + insert("t", 700, 2) + DROP + between)
+                self.varve("restore", "t", f"--to={self.head('b') - 1 - between.count(';')}", "--ref=b")
+                self.on("b", rows + after)
+                self.varve("merge", "b", *flags)
+                name = "r" if RENAME in on_main + after else "t"
+                self.attach("serial", self.lake + "serial")
+                self.on("serial", (BASE + on_main + before + insert("t", 700, 2) + rows + after).replace(RENAME, "")
+                        + (RENAME if name == "r" else ""))
+                for more in "", insert(name, 900, 2), NO_GRACE + "CHECKPOINT;":
+                    self.on("m", more)
+                    self.on("serial", more)
+                    self.assert_same_answers([f"FROM {name} ORDER BY i", f"DESCRIBE {name}",
+                                              f"SELECT count(*), min(i), max(i) FROM {name}"])
                     self.varve("verify", "--files")
 
     def test_copied_files_keep_a_new_partitioning(self):
