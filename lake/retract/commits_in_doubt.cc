@@ -1,6 +1,7 @@
 #include "lake/retract/commits_in_doubt.h"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "base/log.h"
@@ -9,10 +10,12 @@
 #include "catalog/change_feed.h"
 #include "catalog/commit_view.h"
 #include "catalog/view_registry.h"
+#include "catalog/write_notes.h"
 #include "lake/inspect/table_history.h"
 #include "lake/retract/abandoned_commits.h"
 #include "lake/retract/dependents.h"
 #include "lake/retract/pending_commit.h"
+#include "relations/row_reader.h"
 
 namespace varve {
 namespace {
@@ -51,6 +54,19 @@ bool IsRecentSnapshot(const ReadView& view, SnapshotId snapshot) {
   const std::optional<absl::Time> made =
       TimeOf(ReadView(view.state(), snapshot)).value_or(std::nullopt);
   return made.has_value() && absl::Now() - *made < kRecentInheritedCommit;
+}
+
+absl::StatusOr<bool> HasDeletedFrom(const ReadView& view, SnapshotId snapshot, int64_t table) {
+  bool has_deleted = false;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kSnapshotChanges, {"changes_made"},
+                 {.rows = ScanRows::kAllVersions,
+                  .key_prefix = {Datum::Int64(static_cast<int64_t>(snapshot))}},
+                 [&](const RowReader& row) {
+                   const absl::StatusOr<Footprint> listed = Footprint::FromChangesMade(row.Text(0));
+                   has_deleted = listed.ok() && ActsOf(*listed)[table].contains(Act::kDelete);
+                 }));
+  return has_deleted;
 }
 
 }  // namespace
@@ -253,6 +269,33 @@ std::optional<SnapshotId> CommitsInDoubt::FindAbandoned(std::span<const Id> ids)
   return std::nullopt;
 }
 
+absl::Status CommitsInDoubt::AwaitDeletes(const ReadView& view, int64_t table) {
+  const SnapshotId last = view.last_snapshot();
+  std::map<Id, SnapshotId> candidates;
+  {
+    const std::lock_guard lock(mutex_);
+    const Clock::time_point now = Clock::now();
+    for (const auto& [id, entry] : entries_) {
+      if (entry.snapshot <= last && (entry.Holds(now) || entry.retracted_by > last)) {
+        candidates.emplace(id, entry.snapshot);
+      }
+    }
+  }
+  for (const auto& [id, snapshot] : candidates) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_deleted, HasDeletedFrom(view, snapshot, table));
+    if (!has_deleted) continue;
+    while (MustWaitFor({&id, 1}, nullptr))
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    const std::lock_guard lock(mutex_);
+    const auto found = entries_.find(id);
+    if (found != entries_.end() && found->second.retracted_by > last) {
+      return absl::AbortedError(StrCat("nothing was committed: the transaction reads snapshot ",
+                                       snapshot, ", which has been retracted; run it again"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 std::vector<CommitsInDoubt::Check> CommitsInDoubt::DueChecks() {
   const std::lock_guard lock(mutex_);
   const Clock::time_point now = Clock::now();
@@ -306,11 +349,12 @@ void CommitsInDoubt::NoteCheckFailed(const Check& check) {
   });
 }
 
-void CommitsInDoubt::NoteRetracted(SnapshotId snapshot) {
+void CommitsInDoubt::NoteRetracted(SnapshotId snapshot, SnapshotId by) {
   const std::lock_guard lock(mutex_);
   for (auto& [id, entry] : entries_) {
     if (entry.snapshot != snapshot) continue;
     entry.abandonment.reset();
+    entry.retracted_by = by;
     // A clean-up that began before the retraction still sees the revived files as scheduled.
     entry.retained_until = Clock::now() + kDoubtHold;
     entry.Release();

@@ -74,6 +74,13 @@ class CommitsInDoubt : public CommitListener {
   // The snapshot of one that is abandoned, and can be retracted.
   std::optional<SnapshotId> FindAbandoned(std::span<const Id> ids) const;
 
+  // --- For sessions that read ---
+
+  // Waits while the view has an unsettled commit that deleted rows of the table. Otherwise a DELETE
+  // could miss rows that a retraction brings back. Aborted: such a commit was retracted after the
+  // view was taken.
+  absl::Status AwaitDeletes(const ReadView& view, int64_t table);
+
   // --- For the server ---
 
   struct Check {
@@ -89,7 +96,7 @@ class CommitsInDoubt : public CommitListener {
   bool NoteChecked(const Catalog& catalog, const Check& check, std::optional<Abandonment> found);
   // The storage cannot be asked, so waiting is of no use.
   void NoteCheckFailed(const Check& check);
-  void NoteRetracted(SnapshotId snapshot);
+  void NoteRetracted(SnapshotId snapshot, SnapshotId by);
 
   // The newest first.
   std::vector<Abandonment> Abandoned() const;
@@ -112,6 +119,7 @@ class CommitsInDoubt : public CommitListener {
     Clock::time_point next_check;
     Clock::duration pause{};
     std::optional<Abandonment> abandonment;
+    SnapshotId retracted_by = 0;                   // 0: it is not retracted
     std::shared_ptr<const Dependents> dependents;  // of no commit yet; null: not read yet
     std::vector<std::function<void()>> waiters;
 

@@ -143,7 +143,7 @@ class Retraction {
       VARVE_RETURN_IF_ERROR(
           catalog->Commit({.prepare = [&](Commit& commit) { return Apply(catalog, &commit); },
                            .reads_widely = true}));
-      catalog->listener<CommitsInDoubt>().NoteRetracted(snapshot_);
+      catalog->listener<CommitsInDoubt>().NoteRetracted(snapshot_, *report_.snapshot);
     }
     return std::move(report_);
   }

@@ -8,6 +8,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/row_changes.h"
 #include "lake/guard/violation.h"
+#include "lake/retract/commits_in_doubt.h"
 #include "relations/inlined_names.h"
 #include "sql/tables/scan_conditions.h"
 #include "sql/tables/system/system_context.h"
@@ -125,6 +126,23 @@ class LakeReader : public BatchReader {
 };
 
 constexpr size_t kInlinedSystemColumns = 3;  // row id, begin and end
+
+// Every read of a table begins with the list of its files.
+absl::Status AwaitDeletesInDoubt(const LakeTransaction& transaction, const RelationSchema& relation,
+                                 std::span<const Term> terms) {
+  if (relation.id != kDataFile) return absl::OkStatus();
+  for (const Term& term : terms) {
+    if (term.column != relation.handle[0] || term.op != Comparison::kEqual ||
+        term.constants[0].is_null()) {
+      continue;
+    }
+    auto& doubts = transaction.lake->catalog->listener<CommitsInDoubt>();
+    return WithSqlWords(
+        doubts.AwaitDeletes(transaction.rows.base(), term.constants[0].int64_value()),
+        *transaction.lake);
+  }
+  return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -303,6 +321,7 @@ absl::StatusOr<LakeTable::Plan> LakeTable::PlanScan(const TableScan& scan) const
     }
     terms.push_back(std::move(mine));
   }
+  VARVE_RETURN_IF_ERROR(AwaitDeletesInDoubt(*transaction_, *relation_, terms));
   plan.options.predicate = Predicate(std::move(terms));
   if (at_.has_value()) {
     plan.options.rows = ScanRows::kVisible;

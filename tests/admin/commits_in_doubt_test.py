@@ -113,6 +113,19 @@ class LostAnswerTest(DoubtTest):
         self.await_true(lambda: self.live_files() == [20])
         self.must("verify", "--files", self.catalog)
 
+    def test_nobody_reads_deletes_that_are_retracted(self):
+        self.start("--retract-abandoned")
+        files = "SELECT data_file_id FROM ducklake_data_file WHERE end_snapshot IS NULL AND table_id = "
+        writer, reader = self.commit(OVERWRITE), self.connect().cursor()
+        reader.execute(f"{BEGIN}; {files} 7")
+        self.file(DOUBTFUL).unlink()
+        self.cut(writer)
+        with self.assertRaisesRegex(psycopg2.Error, f"snapshot {DOUBTFUL}, which has been retracted") as caught:
+            reader.execute(f"{files} 1")
+        self.assertEqual(caught.exception.pgcode, "40001")
+        reader.execute(f"ROLLBACK; {files} 1")
+        self.assertEqual(reader.fetchall(), [(20,)])
+
     def test_the_only_file_of_a_lake_is_missed(self):
         self.server = self.serve(self.catalog, "--retract-abandoned")
         self.commit(CREATE).close()
