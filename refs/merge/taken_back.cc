@@ -104,6 +104,7 @@ absl::Status FillGapsInDefinition(int64_t table, const Gaps& gaps, BranchChanges
 // Each drop becomes a rename to NAME@BRANCH, since another table may have had the name meanwhile.
 absl::Status FillGapsInNamings(const MergeSides& sides, int64_t table, const Gaps& gaps,
                                BranchChanges* changes) {
+  if (gaps.empty()) return absl::OkStatus();  // a retraction leaves none
   ChangedRelation& tables = *changes->Find(kTable);
   std::map<int64_t, Action> renames;
   for (auto version = tables.versions.begin(); version != tables.versions.end(); ++version) {

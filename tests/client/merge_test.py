@@ -250,6 +250,13 @@ class ByEffectTest(MergeCase):
                     self.assertEqual(self.on("m", more + questions), answers)
                     self.varve("verify", "--files")
 
+    def test_a_drop_that_was_retracted(self):
+        self.diverge(APPEND, DELETE + DROP)
+        self.varve("retract", str(self.head("b")), "--ref=b")
+        self.varve("merge", "b")
+        self.assertEqual(self.on("m", "SELECT count(*), min(i), max(i) FROM t"), [(185, 50, 1101)])
+        self.varve("verify", "--files")
+
     def test_other_changes_beside_a_drop_that_was_taken_back(self):
         partition = "ALTER TABLE t SET PARTITIONED BY (s); COMMENT ON TABLE t IS 'c';"
         stand_in = "CREATE TABLE t AS SELECT 1 AS i;" + DROP
