@@ -40,6 +40,14 @@ void StoreValue(std::string_view value, PhysicalType type, char* cell) {
   }
 }
 
+bool SetsAllCells(const RowLayout& layout, RowChangeList list) {
+  if (list.is_delete()) return false;
+  RowChangeListDecoder decoder(list);
+  size_t cells = 0;
+  for (ColumnChange change; decoder.Next(&change) && layout.IndexOf(change.id) == cells;) ++cells;
+  return cells == layout.num_columns();
+}
+
 }  // namespace
 
 MemRowSetIterator::MemRowSetIterator(std::shared_ptr<const MemRowSet> rows, MemRowSetScan scan)
@@ -162,6 +170,14 @@ void MemRowSetIterator::JudgeInserts(RowBlock* block) {
 }
 
 void MemRowSetIterator::ReplayRedos(RowBlock* block) {
+  // A table's statistics are overwritten by every commit, and only the last one counts.
+  for (Replay& replay : replays_) {
+    const Mutation* const last = rows_[replay.row]->redo_tail();
+    if (last != nullptr && last != replay.next && !scan_.snap_to_exclude.has_value() &&
+        last->timestamp() <= scan_.snap_to_include && SetsAllCells(layout_, last->list())) {
+      replay.next = last;
+    }
+  }
   // One change of every row per round; rows that are through are judged and dropped.
   size_t under_way = replays_.size();
   while (under_way > 0) {
