@@ -1,5 +1,6 @@
 #include "base/column_batch.h"
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -192,6 +193,7 @@ void ColumnVector::Select(std::span<const uint32_t> selection) {
 
 void ColumnBatch::Reset(std::span<const PhysicalType> types) {
   num_rows_ = 0;
+  selection_.clear();
   while (columns_.size() > types.size()) {
     columns_.pop_back();
   }
@@ -209,6 +211,7 @@ void ColumnBatch::Reset(std::span<const PhysicalType> types) {
 
 void ColumnBatch::ShareColumn(size_t i, std::shared_ptr<const ColumnVector> column) {
   assert(column != nullptr && column->type() == columns_[i].own.type());
+  ApplySelection();
   columns_[i].own.Clear();
   columns_[i].shared = std::move(column);
 }
@@ -218,7 +221,16 @@ void ColumnBatch::MakeOwn(Column* column) {
   column->shared.reset();
 }
 
+void ColumnBatch::CopySelected() const {
+  for (Column& column : columns_) {
+    column.own.AppendSelected(*column.shared, selection_);
+    column.shared.reset();
+  }
+  selection_.clear();
+}
+
 void ColumnBatch::Clear() {
+  selection_.clear();
   num_rows_ = 0;
   for (Column& column : columns_) {
     column.shared.reset();
@@ -230,12 +242,21 @@ void ColumnBatch::SetNumRows(size_t rows) {
   num_rows_ = rows;
 #ifndef NDEBUG
   for (size_t i = 0; i < columns_.size(); ++i) {
-    assert(column(i).size() == rows);
+    assert((selection_.empty() ? column(i).size() : selection_.size()) == rows);
   }
 #endif
 }
 
 void ColumnBatch::Select(std::span<const uint32_t> selection) {
+  ApplySelection();
+  const auto can_wait = [&](const Column& column) {
+    return column.shared != nullptr && selection.size() < column.shared->size();
+  };
+  if (!selection.empty() && !columns_.empty() && std::ranges::all_of(columns_, can_wait)) {
+    selection_.assign(selection.begin(), selection.end());
+    num_rows_ = selection.size();
+    return;
+  }
   for (Column& column : columns_) {
     if (column.shared == nullptr) {
       column.own.Select(selection);
@@ -248,6 +269,8 @@ void ColumnBatch::Select(std::span<const uint32_t> selection) {
 }
 
 void ColumnBatch::Truncate(size_t rows) {
+  if (rows == selection_.size() && rows > 0) return;
+  ApplySelection();
   for (Column& column : columns_) {
     if (column.shared == nullptr) {
       column.own.Truncate(rows);

@@ -7,9 +7,12 @@
 // A column of a batch is the batch's own, or one that others have too (a decoded pack of the cache)
 // and nobody may change: the batch makes a copy of its own before it changes one.
 //
-// Thread-safety: none; shared columns may be read from any thread. Ownership: a vector owns its
-// values; datums read from it borrow them until the next change. A batch owns its own columns and a
-// share in the others.
+// Selecting rows of shared columns copies nothing until column() is called. A reader that follows
+// selection() itself needs no copy at all.
+//
+// Thread-safety: none, not even for const methods; shared columns may be read from any thread.
+// Ownership: a vector owns its values; datums read from it borrow them until the next change. A
+// batch owns its own columns and a share in the others.
 #pragma once
 
 #include <cassert>
@@ -140,12 +143,14 @@ class ColumnBatch {
   size_t num_columns() const { return columns_.size(); }
   size_t num_rows() const { return num_rows_; }
   const ColumnVector& column(size_t i) const {
+    ApplySelection();
     const Column& column = columns_[i];
     return column.shared != nullptr ? *column.shared : column.own;
   }
   // A shared column is copied first; the reference lives until the column is shared again, or
   // dropped.
   ColumnVector& mutable_column(size_t i) {
+    ApplySelection();
     Column& column = columns_[i];
     if (column.shared != nullptr) {
       MakeOwn(&column);
@@ -157,7 +162,15 @@ class ColumnBatch {
   void ShareColumn(size_t i, std::shared_ptr<const ColumnVector> column);
   // Null: the column is the batch's own.
   const std::shared_ptr<const ColumnVector>& shared_column(size_t i) const {
+    ApplySelection();
     return columns_[i].shared;
+  }
+
+  // If it is not empty, row r of the batch is row selection()[r] of each source_column. Both are
+  // valid until a column is accessed in another way.
+  std::span<const uint32_t> selection() const { return selection_; }
+  const ColumnVector& source_column(size_t i) const {
+    return selection_.empty() ? column(i) : *columns_[i].shared;
   }
 
   void Clear();
@@ -176,8 +189,13 @@ class ColumnBatch {
   };
 
   static void MakeOwn(Column* column);
+  void ApplySelection() const {
+    if (!selection_.empty()) CopySelected();
+  }
+  void CopySelected() const;
 
-  std::vector<Column> columns_;
+  mutable std::vector<Column> columns_;
+  mutable std::vector<uint32_t> selection_;  // if not empty, all columns are shared
   size_t num_rows_ = 0;
 };
 

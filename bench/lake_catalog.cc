@@ -279,6 +279,24 @@ std::vector<size_t> ColumnsNamed(const ReadView& view, RelationId relation,
   return columns;
 }
 
+namespace {
+
+void AddSelected(const ColumnVector& column, std::span<const uint32_t> rows, ReadTexts texts,
+                 ScanResult* result) {
+  uint64_t sum = 0;
+  if (column.type() == PhysicalType::kInt64) {
+    for (const uint32_t row : rows) sum += static_cast<uint64_t>(column.int64s()[row]);
+  } else if (column.type() == PhysicalType::kBytes) {
+    for (const uint32_t row : rows) sum += column.bytes(row).size();
+    if (texts == ReadTexts::kBytes) {
+      for (const uint32_t row : rows) result->text_words += SumOfWords(column.bytes(row));
+    }
+  }
+  result->sum += sum;
+}
+
+}  // namespace
+
 ScanResult ReadAll(const ReadView& view, RelationId relation, ScanOptions options,
                    ReadTexts texts) {
   const auto scan = view.Scan(view.relations().FindById(relation), std::move(options));
@@ -293,8 +311,10 @@ ScanResult ReadAll(const ReadView& view, RelationId relation, ScanOptions option
     }
     result.rows += batch.num_rows();
     for (size_t i = 0; i < batch.columns.num_columns(); ++i) {
-      const ColumnVector& column = batch.columns.column(i);
-      if (column.type() == PhysicalType::kInt64) {
+      const ColumnVector& column = batch.columns.source_column(i);
+      if (!batch.columns.selection().empty()) {
+        AddSelected(column, batch.columns.selection(), texts, &result);
+      } else if (column.type() == PhysicalType::kInt64) {
         for (const int64_t value : column.int64s()) {
           result.sum += static_cast<uint64_t>(value);
         }

@@ -329,10 +329,10 @@ void TieredScan::Append(ScanBatch* batch) {
   next_chosen_ += count;
 }
 
-// Small packs are better copied into one batch.
-bool TieredScan::IsWholePack() const {
-  return run_.pack != nullptr && next_chosen_ == 0 && chosen_.size() == run_.pack->bounds().rows &&
-         chosen_.size() <= remaining_ && chosen_.size() * 2 >= request_.options.batch_rows &&
+// A few rows are better copied into one batch.
+bool TieredScan::CanHandOn() const {
+  return run_.pack != nullptr && next_chosen_ == 0 && chosen_.size() <= remaining_ &&
+         chosen_.size() * 2 >= request_.options.batch_rows &&
          std::all_of(slot_rows_.begin(),
                      slot_rows_.begin() + static_cast<std::ptrdiff_t>(request_.num_returned),
                      [](SlotRows rows) { return rows == SlotRows::kAll; });
@@ -343,7 +343,7 @@ void TieredScan::HandOn(ScanBatch* batch) {
     batch->columns.ShareColumn(slot, pack_columns_.shared_column(slot));
   }
   AppendVersions(chosen_, batch);
-  batch->columns.SetNumRows(chosen_.size());
+  batch->columns.Select(chosen_);
   next_chosen_ = chosen_.size();
 }
 
@@ -364,7 +364,7 @@ absl::StatusOr<bool> TieredScan::NextBatch(ScanBatch* batch) {
       if (!*more) {
         break;
       }
-    } else if (!IsWholePack()) {
+    } else if (!CanHandOn()) {
       Append(batch);
     } else {
       if (batch->num_rows() == 0) {

@@ -63,8 +63,8 @@ class TieredScan : public RowScan {
   absl::Status FilterPack();
   bool TakesWholeColumns() const;
   absl::Status ReadSlot(size_t slot, bool whole);
-  // Whether the pack can be handed on as it is.
-  bool IsWholePack() const;
+  // Whether the pack can be handed on without a copy.
+  bool CanHandOn() const;
   void HandOn(ScanBatch* batch);
   // Appends chosen rows, as many as fit.
   void Append(ScanBatch* batch);

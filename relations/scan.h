@@ -66,7 +66,7 @@ struct ScanOptions {
   // Also return each row's encoded handle (ScanBatch::handles).
   bool with_handles = false;
   // Rows of a batch that is put together. Range: 1 … 65,536. A pack of a columnar file that is
-  // handed on as it is makes a batch of its own, which may be longer; none is longer than a pack.
+  // handed on makes a batch of its own, which may be longer; none is longer than a pack.
   uint32_t batch_rows = 1024;
 };
 

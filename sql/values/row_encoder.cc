@@ -4,6 +4,7 @@
 #include <bit>
 #include <charconv>
 #include <cstring>
+#include <numeric>
 
 #include "base/int128.h"
 #include "sql/values/character_value.h"
@@ -114,53 +115,46 @@ size_t RowEncoder::MostBytesOf(Way way) {
   }
 }
 
-RowEncoder::View RowEncoder::ViewOf(const ColumnVector& values, size_t first, size_t count,
+RowEncoder::View RowEncoder::ViewOf(const ColumnVector& values, std::span<const uint32_t> rows,
                                     Column* column, size_t* most_bytes) const {
-  View view{.way = column->way, .nulls = values.nulls().data() + first};
-  const auto see_bytes = [&](std::string_view heap, const size_t* ends, size_t begin) {
-    view.way = Way::kBytes;
+  const size_t count = rows.size();
+  View view{.way = column->way, .nulls = values.nulls().data()};
+  const auto see_bytes = [&](std::string_view heap, const size_t* ends, size_t bytes) {
     view.ends = ends;
-    view.begin = begin;
     view.heap = heap.data();
     view.heap_end = heap.data() + heap.size();
-    *most_bytes = count * kLengthBytes + ends[count - 1] - begin;
+    *most_bytes = count * kLengthBytes + bytes;
   };
   *most_bytes = count * (kLengthBytes + MostBytesOf(column->way));
   switch (column->way) {
-    case Way::kBool: view.values = values.bools().data() + first; break;
-    case Way::kFloat64: view.values = values.float64s().data() + first; break;
-    case Way::kUuid: view.values = values.int128s().data() + first; break;
+    case Way::kBool: view.values = values.bools().data(); break;
+    case Way::kFloat64: view.values = values.float64s().data(); break;
+    case Way::kUuid: view.values = values.int128s().data(); break;
     case Way::kBytes:
-      see_bytes(values.heap(), values.ends().data() + first,
-                first == 0 ? 0 : values.ends()[first - 1]);
+      see_bytes(values.heap(), values.ends().data(),
+                values.ends()[rows.back()] - (rows[0] == 0 ? 0 : values.ends()[rows[0] - 1]));
       break;
     case Way::kFormat: {
       column->formatted.clear();
       column->ends.clear();
-      for (size_t row = first; row < first + count; ++row) {
+      for (const uint32_t row : rows) {
         if (!values.is_null(row)) {
           AppendValue(column->column.format, column->column.type, values.at(row), settings_,
                       &column->formatted);
         }
         column->ends.push_back(column->formatted.size());
       }
-      see_bytes(column->formatted, column->ends.data(), 0);
+      see_bytes(column->formatted, column->ends.data(), column->formatted.size());
       break;
     }
-    default: view.values = values.int64s().data() + first; break;
+    default: view.values = values.int64s().data(); break;
   }
   return view;
 }
 
 // In line with the loop over rows: a call for each field would cost as much as writing it.
-[[gnu::always_inline]] inline char* RowEncoder::AppendField(View* view, size_t row, char* to) {
-  if (view->way == Way::kBytes) {  // what is under a NULL has to be stepped over as well
-    const size_t begin = view->begin;
-    const size_t end = view->ends[row];
-    view->begin = end;
-    return view->nulls[row] != 0 ? Store(to, kNullLength)
-                                 : StoreBytes(to, view->heap + begin, end - begin, view->heap_end);
-  }
+[[gnu::always_inline]] inline char* RowEncoder::AppendField(const View* view, size_t row,
+                                                            size_t place, char* to) {
   if (view->nulls[row] != 0) {
     return Store(to, kNullLength);
   }
@@ -189,19 +183,23 @@ RowEncoder::View RowEncoder::ViewOf(const ColumnVector& values, size_t first, si
       Store(to, static_cast<uint32_t>(end - digits));
       return end;
     }
-    case Way::kBytes:
-    case Way::kFormat: break;  // see above, and ViewOf
+    case Way::kFormat: row = place; [[fallthrough]];
+    case Way::kBytes: {
+      const size_t begin = row == 0 ? 0 : view->ends[row - 1];
+      return StoreBytes(to, view->heap + begin, view->ends[row] - begin, view->heap_end);
+    }
   }
   return to;
 }
 
-void RowEncoder::AppendRows(const ColumnBatch& batch, size_t first, size_t count, std::string* out,
-                            std::vector<size_t>* ends) {
+void RowEncoder::AppendRows(const ColumnBatch& batch, std::span<const uint32_t> rows,
+                            std::string* out, std::vector<size_t>* ends) {
+  const size_t count = rows.size();
   const size_t frame_bytes = frame_ == RowFrame::kNone ? 0 : 1 + kLengthBytes;
   size_t most_bytes = count * (frame_bytes + sizeof(uint16_t)) + kBlock;
   for (size_t i = 0; i < columns_.size(); ++i) {
     size_t column_bytes = 0;
-    views_[i] = ViewOf(batch.column(i), first, count, &columns_[i], &column_bytes);
+    views_[i] = ViewOf(batch.source_column(i), rows, &columns_[i], &column_bytes);
     most_bytes += column_bytes;
   }
   const size_t old_size = out->size();
@@ -219,9 +217,10 @@ void RowEncoder::AppendRows(const ColumnBatch& batch, size_t first, size_t count
   const RowFrame frame = frame_;
   for (size_t row = 0; row < count; ++row) {
     char* const begin = to;
+    const size_t source = rows[row];
     to = Store(to + frame_bytes, num_columns);
     for (size_t i = 0; i < num_views; ++i) {
-      to = AppendField(&views[i], row, to);
+      to = AppendField(&views[i], source, row, to);
     }
     if (frame_bytes != 0) {  // the length counts itself
       *begin = frame == RowFrame::kDataRow ? 'D' : 'd';
@@ -241,7 +240,14 @@ void RowEncoder::Append(const ColumnBatch& batch, std::string* out, std::vector<
 void RowEncoder::Append(const ColumnBatch& batch, size_t first, size_t count, std::string* out,
                         std::vector<size_t>* ends) {
   for (size_t done = 0; done < count; done += kRowsAtOnce) {
-    AppendRows(batch, first + done, std::min(kRowsAtOnce, count - done), out, ends);
+    const size_t rows = std::min(kRowsAtOnce, count - done);
+    if (batch.selection().empty()) {
+      consecutive_.resize(rows);
+      std::iota(consecutive_.begin(), consecutive_.end(), static_cast<uint32_t>(first + done));
+      AppendRows(batch, consecutive_, out, ends);
+    } else {
+      AppendRows(batch, batch.selection().subspan(first + done, rows), out, ends);
+    }
   }
 }
 

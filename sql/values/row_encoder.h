@@ -68,25 +68,25 @@ class RowEncoder {
     Way way = Way::kFormat;
     const uint8_t* nulls = nullptr;
     const void* values = nullptr;
-    const size_t* ends = nullptr;  // of bytes; the first begins at `begin`
+    const size_t* ends = nullptr;  // of bytes; with kFormat, by place among the rows at hand
     const char* heap = nullptr;
     const char* heap_end = nullptr;
-    size_t begin = 0;
   };
 
   static Way WayOf(const EncodedColumn& column);
   static size_t MostBytesOf(Way way);
   // Also says how many bytes the column's fields can take at most.
-  View ViewOf(const ColumnVector& values, size_t first, size_t count, Column* column,
+  View ViewOf(const ColumnVector& values, std::span<const uint32_t> rows, Column* column,
               size_t* most_bytes) const;
-  static char* AppendField(View* view, size_t row, char* to);
-  void AppendRows(const ColumnBatch& batch, size_t first, size_t count, std::string* out,
+  static char* AppendField(const View* view, size_t row, size_t place, char* to);
+  void AppendRows(const ColumnBatch& batch, std::span<const uint32_t> rows, std::string* out,
                   std::vector<size_t>* ends);
 
   RowFrame frame_;
   FormatSettings settings_;
   std::vector<Column> columns_;
   std::vector<View> views_;
+  std::vector<uint32_t> consecutive_;  // the rows at hand, if the batch has no selection
 };
 
 }  // namespace varve::sql

@@ -187,7 +187,10 @@ TEST_F(HandedOn, APredicateThatLeavesAllRowsLeavesThePackWhole) {
   term.constants = Row(path);
   ScanOptions options = Names();
   options.predicate = Predicate({term});
-  EXPECT_EQ(SharedSizes(Batches(now, options)), std::vector<size_t>(5, 4));
+  const std::vector<ScanBatch> batches = Batches(now, options);
+  const std::span<const uint32_t> left = batches.at(1).columns.selection();
+  EXPECT_EQ(std::vector(left.begin(), left.end()), (std::vector<uint32_t>{0, 2, 3}));
+  EXPECT_EQ(SharedSizes(batches), std::vector<size_t>(5, 4));
   Scan(now, options);
 }
 

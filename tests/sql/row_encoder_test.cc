@@ -72,7 +72,7 @@ TEST(RowEncoderTest, BatchesAreEncodedAsSingleValuesAre) {
     }
     ColumnBatch batch;
     batch.Reset(physical);
-    const size_t rows = random.Below(random.OneIn(4) ? 2000 : 20);
+    size_t rows = random.Below(random.OneIn(4) ? 2000 : 20);
     for (size_t row = 0; row < rows; ++row) {
       for (size_t i = 0; i < columns.size(); ++i) {
         batch.mutable_column(i).Append(random.OneIn(5) ? Datum::Null()
@@ -83,6 +83,17 @@ TEST(RowEncoderTest, BatchesAreEncodedAsSingleValuesAre) {
     // What a NULL hides must not show.
     if (rows > 0 && !columns.empty()) {
       batch.mutable_column(0).SetNull(random.Below(rows));
+    }
+    if (random.OneIn(2)) {  // as a partly visible pack comes
+      for (size_t i = 0; i < columns.size(); ++i) {
+        batch.ShareColumn(i, std::make_shared<const ColumnVector>(batch.column(i)));
+      }
+      std::vector<uint32_t> selection;
+      for (uint32_t row = 0; row < rows; ++row) {
+        if (!random.OneIn(3)) selection.push_back(row);
+      }
+      batch.Select(selection);
+      rows = selection.size();
     }
     const auto frame = static_cast<RowFrame>(random.Below(3));
     RowEncoder encoder(columns, frame, {});
