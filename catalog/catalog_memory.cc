@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/change_feed.h"
+#include "store/change_record.h"
 #include "store/store_format.h"
 #include "tiers/columnar_set.h"
 
@@ -37,6 +38,7 @@ absl::Status ApplyChangeLog(const CatalogState& state, const std::atomic<bool>& 
     if (!ParseChangesKey(ToView(it->key()), &key)) {
       return absl::DataLossError("a key of the change log is malformed");
     }
+    if (RoleOfChunk(key.chunk) == ChunkRole::kErasedRange) continue;
     VARVE_RETURN_IF_ERROR(
         writer->ApplyEntry(key.csn, key.relation, ToView(it->value()), *state.directory));
   }

@@ -59,6 +59,7 @@ absl::StatusOr<std::shared_ptr<const CatalogState>> ReadState(StoreSnapshot rows
   state->pins = std::make_shared<const PinSet>(std::move(pins));
   VARVE_RETURN_IF_ERROR(LoadRefs(state.get()));
   VARVE_ASSIGN_OR_RETURN(state->directory, LoadDirectory(*state));
+  VARVE_ASSIGN_OR_RETURN(state->range_ends, LoadRangeEnds(*state));
   state->names_csn = state->csn;
   state->table_shapes_csn = state->csn;
   return state;

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "catalog/pin_set.h"
+#include "catalog/range_end.h"
 #include "catalog/ref_set.h"
 #include "mvcc/visibility.h"
 #include "relations/relation_directory.h"
@@ -41,6 +42,8 @@ struct CatalogState : StoreSnapshot {
   std::shared_ptr<const MemorySet> memory;
   // The columnar files; null only while a catalog is being opened.
   std::shared_ptr<const ColumnarSet> columnar;
+  // Those whose rows are not all written yet.
+  RangeEnds range_ends;
 };
 
 // Whether transactions read from the relation what rows and files of a table have to be like

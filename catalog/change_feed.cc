@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/dropped_relations.h"
+#include "catalog/range_end_records.h"
 #include "store/row_store.h"
 #include "store/store_format.h"
 
@@ -158,6 +159,10 @@ absl::Status ChangeReader::ReadEntry() {
       return absl::DataLossError(StrCat("the change feed's key 0x",
                                         BytesToHexString(ToView(it_->key())), " is malformed"));
     }
+    if (RoleOfChunk(key.chunk) == ChunkRole::kRangeEndRest) {  // it belongs to an earlier commit
+      it_->Next();
+      continue;
+    }
     if (key.relation != kCommitEntry && WantsRelation(key.relation)) {
       csn_ = key.csn;
       relation_ = key.relation;
@@ -166,6 +171,9 @@ absl::Status ChangeReader::ReadEntry() {
       if (records_.empty()) {
         return absl::DataLossError(StrCat("the change feed's entry of csn ", csn_, " and relation ",
                                           relation_, " is empty"));
+      }
+      if (RoleOfChunk(key.chunk) == ChunkRole::kRangeEndHead && options_.with_ranges) {
+        VARVE_ASSIGN_OR_RETURN(range_, RangeEndRecords::Open(view_.state().get(), key, records_));
       }
       position_ = csn_ - 1;
       return absl::OkStatus();
@@ -184,6 +192,18 @@ absl::Status ChangeReader::ReadEntry() {
   VARVE_RETURN_IF_ERROR(FromRocksDb(it_->status(), "reading the change feed"));
   position_ = to_;
   return absl::OkStatus();
+}
+
+absl::Status ChangeReader::ReadNextEntry() {
+  if (range_ != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(value_, range_->Next());
+    VARVE_ASSIGN_OR_RETURN(records_, ParseChanges(value_));
+    next_record_ = 0;
+    if (!records_.empty()) return absl::OkStatus();
+    range_.reset();
+  }
+  it_->Next();
+  return ReadEntry();
 }
 
 absl::StatusOr<const ChangeReader::Decoding*> ChangeReader::DecodingOf(RelationId relation) {
@@ -279,8 +299,7 @@ absl::StatusOr<bool> ChangeReader::Next(ChangeBatch* batch) {
     batch->before.SetNumRows(batch->num_rows());
   }
   if (next_record_ == records_.size()) {
-    it_->Next();
-    VARVE_RETURN_IF_ERROR(ReadEntry());
+    VARVE_RETURN_IF_ERROR(ReadNextEntry());
   }
   return true;
 }
@@ -327,6 +346,27 @@ absl::StatusOr<std::unique_ptr<ChangeReader>> ChangesBetween(const ReadView& vie
   VARVE_ASSIGN_OR_RETURN(const Csn from_csn, CsnOfSnapshot(view, from));
   VARVE_ASSIGN_OR_RETURN(const Csn to_csn, CsnOfSnapshot(view, to));
   return Changes(view, from_csn, to_csn, std::move(options));
+}
+
+absl::StatusOr<bool> HasChangeSince(const CatalogState& state, Csn since, RelationId relation,
+                                    absl::FunctionRef<bool(const ChangeRecord&)> matches) {
+  if (since == state.csn) return false;
+  VARVE_ASSIGN_OR_RETURN(const Csn begin, FeedBegin(state));
+  if (since < begin) return true;
+  const std::unique_ptr<rocksdb::Iterator> feed(
+      state.store->db().NewIterator(state.read_options(), state.store->family(Family::kChanges)));
+  for (feed->Seek(ChangesKey(since + 1, 0, 0)); feed->Valid(); feed->Next()) {
+    ChangesKeyParts key;
+    if (!ParseChangesKey(ToView(feed->key()), &key)) {
+      return absl::DataLossError(
+          StrCat("catalog ", state.store->path(), ": the change feed has a malformed key"));
+    }
+    if (key.relation != relation) continue;
+    VARVE_ASSIGN_OR_RETURN(const auto records, ParseChanges(ToView(feed->value())));
+    if (std::ranges::any_of(records, matches)) return true;
+  }
+  VARVE_RETURN_IF_ERROR(FromRocksDb(feed->status(), "reading the change feed"));
+  return false;
 }
 
 absl::StatusOr<Csn> FeedBegin(const CatalogState& state) {

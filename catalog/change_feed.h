@@ -37,6 +37,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "base/column_batch.h"
 #include "catalog/catalog_state.h"
@@ -73,8 +74,13 @@ struct ChangeFeedOptions {
   // Rows a batch holds at most. Range: 1 … 65,536.
   uint32_t batch_rows = 1024;
   // Fills ChangeBatch::before. Then Next gives OutOfRange for a change without its pre-image.
+  // Of the statistics and partition values that a large excision erases, it has only the keys.
   bool with_before = false;
+  // False: of the files that a range end (range_end.h) ends, only the first comes.
+  bool with_ranges = true;
 };
+
+class RangeEndRecords;
 
 class ChangeReader {
  public:
@@ -105,6 +111,7 @@ class ChangeReader {
   ChangeReader(ReadView view, Csn from, Csn to, ChangeFeedOptions options);
   // Goes to the next entry asked for, from where the iterator stands, and reads it.
   absl::Status ReadEntry();
+  absl::Status ReadNextEntry();
   bool WantsRelation(RelationId relation) const;
   absl::StatusOr<const Decoding*> DecodingOf(RelationId relation);
   absl::Status Append(const Decoding& decoding, const ChangeRecord& record, ChangeBatch* batch);
@@ -128,6 +135,7 @@ class ChangeReader {
   std::string value_;
   std::vector<ChangeRecord> records_;
   size_t next_record_ = 0;
+  std::unique_ptr<RangeEndRecords> range_;  // what follows the entry; may be null
   bool started_ = false;
 
   DecodedHandle scratch_;
@@ -156,6 +164,11 @@ absl::StatusOr<std::unique_ptr<ChangeReader>> ChangesBetween(const ReadView& vie
 inline constexpr std::string_view kWholeSinceKey = "whole_since";
 // Likewise the csn at which a lake was last dropped. Snapshot ids may start again after it.
 inline constexpr std::string_view kDroppedAtKey = "dropped_at";
+
+// Whether a commit after `since` has a record of the relation that `matches`. Also true if the feed
+// no longer reaches back.
+absl::StatusOr<bool> HasChangeSince(const CatalogState& state, Csn since, RelationId relation,
+                                    absl::FunctionRef<bool(const ChangeRecord&)> matches);
 
 // The lowest csn that a window may begin at.
 absl::StatusOr<Csn> FeedBegin(const CatalogState& state);

@@ -174,12 +174,13 @@ absl::Status ColumnarTier::Install(Catalog& catalog, proto::ColumnarManifest man
     }
     may_be_installed = true;
     return catalog.Commit({.prepare = [&](Commit& commit) -> absl::Status {
-      if (prepare) {
-        VARVE_RETURN_IF_ERROR(prepare(commit));
-      }
-      commit.SetColumnar(set);
-      return absl::OkStatus();
-    }});
+                             if (prepare) {
+                               VARVE_RETURN_IF_ERROR(prepare(commit));
+                             }
+                             commit.SetColumnar(set);
+                             return absl::OkStatus();
+                           },
+                           .leads_group = true});
   };
   absl::Status status = install();
   if (!status.ok()) {

@@ -294,6 +294,7 @@ absl::Status Commit::Apply(const ChangeSet& changes) {
 
 void Commit::GiveUpLake(SnapshotId reach) {
   gives_up_lake_ = true;
+  for (const RangeEnd& range : group_->next_.range_ends) RemoveRangeEnd(range);
   next_.draft_reach = reach;
   next_.last_snapshot = 0;
   next_.retain_from = 0;

@@ -26,6 +26,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
+#include "base/column_batch.h"
 #include "catalog/catalog_state.h"
 #include "catalog/change_set.h"
 #include "catalog/recent_commits.h"
@@ -117,6 +118,19 @@ class Commit {
   absl::Status OverwriteStored(const RelationRef& relation, std::string_view handle,
                                const SnapshotInterval& interval, std::string_view payload);
 
+  // --- Sets of rows, with the requirements of EraseStored ---
+
+  // Ends the rows for every reader, and writes only the first.
+  absl::Status AddRangeEnd(const RangeEnd& range);
+  // Writes up to `most` more rows of one that base() has, and removes it after the last.
+  absl::Status WriteRangeEnd(const RangeEnd& range, size_t most);
+  void RemoveRangeEnd(const RangeEnd& range);
+
+  // Erases stored rows of a child relation unread, so the change log gets only their keys.
+  // `is_range`: they are neighbours, no MemRowSet has one, and SetColumnar takes them out.
+  absl::Status EraseChildren(const RelationSchema& relation, const ColumnVector& handles,
+                             bool is_range);
+
   // --- Relations ---
 
   // Describes relations anew: how their columns are called, and what of them the catalog has. Their
@@ -193,6 +207,10 @@ class Commit {
   absl::Status CheckSnapshotMayGo(SnapshotId snapshot) const;
   // Refs share main's version of DuckLake and its data path.
   absl::Status CheckRefsAllow(const VersionGroup& group) const;
+  // A table must not come back while its files are being ended.
+  absl::Status CheckRangeEndsAllow(const VersionGroup& group) const;
+  // Returns whether rows are left.
+  absl::StatusOr<bool> EndRowsOf(const RangeEnd& range, size_t most, ChunkRole role);
   absl::Status NoteIndex(const VersionGroup& group);
   absl::Status WriteIndex();
   void WriteGroups();

@@ -153,6 +153,7 @@ absl::Status Commit::Check() {
       VARVE_RETURN_IF_ERROR(EraseCommitter(this, group->versions().front().begin));
     }
     VARVE_RETURN_IF_ERROR(CheckRefsAllow(*group));
+    VARVE_RETURN_IF_ERROR(CheckRangeEndsAllow(*group));
     VARVE_RETURN_IF_ERROR(NoteIndex(*group));
   }
   return absl::OkStatus();
@@ -359,6 +360,7 @@ void Commit::WriteChanges() {
   if (bytes < kLargeChangeBytes) {
     changes_.emplace();
   } else if (is_first()) {
+    for (const auto& [key, value] : defaults_) bytes += value.has_value() ? value->size() : 0;
     ReserveMore(bytes + kLargeChangeBytes, &batch());  // with room for what follows them
   }
   for (auto& [key, value] : entries) {
@@ -367,6 +369,7 @@ void Commit::WriteChanges() {
     if (!changes_.has_value()) continue;
     ChangesKeyParts parts;
     ParseChangesKey(key, &parts);
+    if (RoleOfChunk(parts.chunk) == ChunkRole::kErasedRange) continue;
     changes_->push_back(
         {.csn = next_.csn, .relation = parts.relation, .records = std::move(records)});
   }

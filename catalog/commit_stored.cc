@@ -71,11 +71,8 @@ absl::Status Commit::EndFound(const RelationSchema& relation, const StoredVersio
                               SnapshotId end, bool follows_last) {
   VARVE_RETURN_IF_ERROR(DeleteFound(relation, version, follows_last));
   ended_eraser_.Finish();  // no range may come later and span the new key
-  const SnapshotInterval interval = {.begin = version.begin, .end = end};
-  WriteVersion(relation.id, version.handle, interval, version.payload);
-  const PreImage before = {.csn = version.csn, .end = version.end, .payload = version.payload};
-  recorder_.RecordImage(ChangeKind::kUpdate, relation.id, version.handle, interval, version.payload,
-                        &before);
+  WriteVersion(relation.id, version.handle, {.begin = version.begin, .end = end}, version.payload);
+  recorder_.RecordEnd(relation.id, version, end);
   return absl::OkStatus();
 }
 

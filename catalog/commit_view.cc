@@ -8,6 +8,7 @@
 #include "base/key_codec.h"
 #include "base/status.h"
 #include "catalog/relation_edits.h"
+#include "catalog/removed_versions.h"
 #include "relations/handle.h"
 #include "store/store_format.h"
 #include "store/version_seeker.h"
@@ -22,18 +23,36 @@ StoredVersion AsVersion(const RowChanges::AddedRows::value_type& added) {
       .handle = name, .begin = row.interval.begin, .end = row.interval.end, .payload = row.payload};
 }
 
-// Valid until the seeker's next use.
-absl::StatusOr<StoredVersion> ReadRemovedVersion(VersionSeeker* stored,
-                                                 const RelationSchema& relation,
-                                                 std::string_view version_key) {
-  VARVE_ASSIGN_OR_RETURN(
-      const StoredVersion* const version,
-      stored->Find(relation, HandleOfVersionKey(version_key), BeginOfVersionKey(version_key)));
-  if (version == nullptr) {
+// Reads the stored versions that a transaction has removed from a relation, in key order.
+class RemovedReader {
+ public:
+  RemovedReader(const CatalogState* state, const RowChanges::OfRelation* rows,
+                RemovedVersions* cache)
+      : state_(*state), rows_(*rows), cache_(*cache), few_(*state) {}
+
+  // Valid until the next call.
+  absl::StatusOr<StoredVersion> Next(std::string_view key) {
+    if (rows_.removed.size() < RemovedVersions::kMany) {
+      VARVE_ASSIGN_OR_RETURN(
+          const StoredVersion* const version,
+          few_.Find(*rows_.relation, HandleOfVersionKey(key), BeginOfVersionKey(key)));
+      if (version != nullptr) return *version;
+    } else {
+      if (!many_.has_value()) {
+        VARVE_ASSIGN_OR_RETURN(many_, cache_.Read(state_, rows_));
+      }
+      if (const auto found = many_->Next(key)) return found->version;
+    }
     return absl::AbortedError("could not serialize access due to concurrent update");
   }
-  return *version;
-}
+
+ private:
+  const CatalogState& state_;
+  const RowChanges::OfRelation& rows_;
+  RemovedVersions& cache_;
+  VersionSeeker few_;
+  std::optional<RemovedVersions::Cursor> many_;
+};
 
 // Takes the version that `old` was updated to out of the written ones of its handle.
 std::optional<StoredVersion> TakeSuccessor(const StoredVersion& old,
@@ -128,6 +147,13 @@ bool CommitView::Empties(RelationId relation) const {
   return changes != nullptr && changes->emptied != RowChanges::kNever;
 }
 
+bool CommitView::EndsRange(RelationId files, int64_t table) const {
+  return transaction_ != nullptr &&
+         std::ranges::any_of(transaction_->range_ends(), [&](const RangeEnd& range) {
+           return range.relation == files && range.table == table;
+         });
+}
+
 absl::Status CommitView::ForEachChange(RelationId relation, ChangeVisitor visit) const {
   const RowChanges::OfRelation* const changes = ChangesOf(relation);
   if (changes == nullptr) return absl::OkStatus();
@@ -144,7 +170,7 @@ absl::Status CommitView::ForEachChange(RelationId relation, ChangeVisitor visit)
     return absl::OkStatus();
   };
   std::vector<StoredVersion> written;
-  VersionSeeker stored(*before_);
+  RemovedReader stored(before_.get(), changes, &transaction_->removed_versions());
   while (removed != changes->removed.end()) {
     const std::string_view handle =
         HandleWithoutOrdinal(*schema, HandleOfVersionKey(removed->first));
@@ -154,8 +180,7 @@ absl::Status CommitView::ForEachChange(RelationId relation, ChangeVisitor visit)
       if (added->second.is_there()) written.push_back(AsVersion(*added));
     }
     for (; removed != changes->removed.end() && removed->first.starts_with(handle); ++removed) {
-      VARVE_ASSIGN_OR_RETURN(const StoredVersion old,
-                             ReadRemovedVersion(&stored, *schema, removed->first));
+      VARVE_ASSIGN_OR_RETURN(const StoredVersion old, stored.Next(removed->first));
       const std::optional<StoredVersion> next = TakeSuccessor(old, &written);
       if (next && next->end == old.end && next->payload == old.payload) continue;
       const absl::Status status = visit(&before.Reset(old), next ? &after.Reset(*next) : nullptr);

@@ -115,6 +115,8 @@ class CommitView {
   bool Changes(RelationId relation) const;
   // Truncated, dropped or rebuilt. Its earlier rows are not visited as changes.
   bool Empties(RelationId relation) const;
+  // Whether it ends all of a table's files as a range, which the visitors do not show.
+  bool EndsRange(RelationId files, int64_t table) const;
 
   // An update keeps the handle and the begin; any other is a delete and an insert. Updates that
   // change nothing are left out. Costs a point read for each `before`.

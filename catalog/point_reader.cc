@@ -95,6 +95,7 @@ absl::StatusOr<bool> PointReader::State::FindOwn(std::span<const Datum> key_valu
     if (!ParseLive(key, ToView(live_value), version)) {
       return MalformedPair(*relation, key);
     }
+    *version = WithRangeEnds(view.state()->range_ends, relation->id, *version);
     const bool timeless = relation->versioning == Versioning::kUnversioned ||
                           relation->versioning == Versioning::kViaParent;
     if (timeless || IsVisible(version->begin, version->end, view.snapshot())) {

@@ -93,7 +93,7 @@ absl::StatusOr<std::vector<VersionedRow>> ReadView::Versions(const RelationSchem
   VARVE_RETURN_IF_ERROR(cursor.Start());
   std::vector<VersionedRow> rows;
   while (cursor.valid()) {
-    const StoredVersion& version = cursor.version();
+    const StoredVersion version = WithRangeEnds(state_->range_ends, ref->id, cursor.version());
     const SnapshotInterval interval = {.begin = version.begin, .end = version.end};
     VARVE_ASSIGN_OR_RETURN(Row values, DecodeRow(ref, version.handle, interval, version.payload));
     rows.push_back({.values = std::move(values),

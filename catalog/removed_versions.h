@@ -1,19 +1,21 @@
 // What the store holds of the versions that a large transaction has deleted or updated.
 //
-// They are read before the commit lock is taken. Under the lock, a relation is read again only if a
-// commit in between has written to it between the first and the last of these versions.
+// They are read once for the commit pipeline and the commit, before its lock is taken. A relation
+// is read again only if the transaction has changed it, or another commit has written between the
+// first and the last of these versions.
 //
-// Thread-safety: one thread at a time. Ownership: borrows the changes, which must stay as they are.
+// Thread-safety: one thread at a time. Ownership: shares its copies with its cursors.
 #pragma once
 
 #include <cstddef>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
-#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "catalog/catalog_state.h"
 #include "catalog/row_changes.h"
@@ -23,6 +25,9 @@ namespace varve {
 
 class RemovedVersions {
  public:
+  // From so many on, a transaction is large.
+  static constexpr size_t kMany = 1'000;
+
   struct Found {
     StoredVersion version;
     // In its column family it comes directly after the last one found there, of the same relation.
@@ -30,39 +35,30 @@ class RemovedVersions {
   };
 
   // Those of one relation, in the order of RowChanges::OfRelation::removed.
-  class Queue {
+  class Cursor {
    public:
-    // `key`: the next of `removed`. nullopt: the store does not hold that version. The result is
-    // valid until ReleaseTaken.
-    std::optional<Found> Take(std::string_view key);
-    void ReleaseTaken();
+    explicit Cursor(std::shared_ptr<const std::deque<std::string>> chunks)
+        : chunks_(std::move(chunks)) {}
+    // `key`: the next of `removed`. nullopt: the store does not hold that version. The result
+    // borrows from the cursor.
+    std::optional<Found> Next(std::string_view key);
 
    private:
-    friend class RemovedVersions;
-    // `version` null: there is none.
-    void Add(const StoredVersion* version, bool follows_last);
-
-    std::deque<std::string> chunks_;
+    std::shared_ptr<const std::deque<std::string>> chunks_;
     size_t chunk_ = 0;  // where the next one is
     size_t offset_ = 0;
   };
 
-  explicit RemovedVersions(const RowChanges* rows) : rows_(*rows) {}
-
-  // Makes the queues tell what `state` holds. Requires: it is no older than the state of an earlier
-  // call, and nothing was taken.
-  absl::Status ReadAt(const CatalogState& state);
-
-  // Requires: ReadAt, and that the relation has removed versions and is not emptied.
-  Queue& Of(RelationId relation) { return queues_.at(relation); }
+  // What `state` holds. Requires: the relation has removed versions and is not emptied.
+  absl::StatusOr<Cursor> Read(const CatalogState& state, const RowChanges::OfRelation& rows);
 
  private:
-  absl::Status DropOutdated(const CatalogState& state);
-  static absl::StatusOr<Queue> Read(const CatalogState& state, const RowChanges::OfRelation& rows);
-
-  const RowChanges& rows_;
-  Csn read_at_ = 0;
-  std::map<RelationId, Queue> queues_;
+  struct Copy {
+    Csn read_at = 0;
+    uint64_t edition = 0;  // of `removed`
+    std::shared_ptr<const std::deque<std::string>> chunks;
+  };
+  std::map<RelationId, Copy> copies_;
 };
 
 }  // namespace varve

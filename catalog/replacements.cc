@@ -67,9 +67,13 @@ absl::StatusOr<RelationRef> RelationOfErased(const RelationDirectory& relations,
 
 void PutReplacement(Commit* commit, const proto::Replacement& replacement,
                     const proto::ErasedRows& rows) {
+  PutReplacement(commit, replacement, rows.SerializeAsString());
+}
+
+void PutReplacement(Commit* commit, const proto::Replacement& replacement, std::string rows) {
   commit->PutDefault(ReplacementKey(kReplacementPrefix, replacement),
                      replacement.SerializeAsString());
-  commit->PutDefault(ReplacementKey(kErasedPrefix, replacement), rows.SerializeAsString());
+  commit->PutDefault(ReplacementKey(kErasedPrefix, replacement), std::move(rows));
 }
 
 void DropReplacement(Commit* commit, const proto::Replacement& replacement) {
@@ -121,10 +125,10 @@ proto::ErasedRelation DescribeErased(const RelationSchema& relation) {
 
 void AddErasedVersion(const StoredVersion& version, proto::ErasedRelation* erased) {
   proto::ErasedVersion* const added = erased->add_versions();
-  added->set_handle(std::string(version.handle));
+  added->mutable_handle()->assign(version.handle);
   added->set_begin(version.begin);
   added->set_end(version.end);
-  added->set_payload(std::string(version.payload));
+  added->mutable_payload()->assign(version.payload);
 }
 
 absl::StatusOr<proto::ErasedRelation> EncodeErasedRows(const RelationSchema& relation,

@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -30,6 +31,8 @@ namespace varve {
 // Requires: the replacement has a replacing file.
 void PutReplacement(Commit* commit, const proto::Replacement& replacement,
                     const proto::ErasedRows& rows);
+// The same with the rows serialized.
+void PutReplacement(Commit* commit, const proto::Replacement& replacement, std::string rows);
 void DropReplacement(Commit* commit, const proto::Replacement& replacement);
 // Requires: the commit leads its group.
 absl::Status DropAllReplacements(Commit* commit);

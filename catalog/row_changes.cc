@@ -45,15 +45,17 @@ bool RowChanges::IsOwnName(const RelationSchema& relation, std::string_view name
          (marked & ~kOrdinalMark) > kMaxOrdinal;
 }
 
-bool RowChanges::OfRelation::Removes(std::string_view handle, SnapshotId begin,
-                                     uint64_t before) const {
+bool RowChanges::OfRelation::Removes(std::string_view handle, SnapshotId begin, uint64_t before,
+                                     VersionMap<RemovedVersion>::Hint* hint) const {
   if (emptied < before) {
     return true;
   }
   if (removed.empty()) {
     return false;
   }
-  const RemovedVersion* const version = removed.Find(RemovalKey(*relation, handle, begin));
+  const std::string_view key = RemovalKey(*relation, handle, begin);
+  const RemovedVersion* const version =
+      hint == nullptr ? removed.Find(key) : removed.Find(key, hint);
   return version != nullptr && version->removed < before;
 }
 

@@ -58,7 +58,8 @@ class RowChanges {
 
     bool empty() const { return added.empty() && removed.empty() && emptied == kNever; }
     // Whether the transaction has removed a version of the base, before a change.
-    bool Removes(std::string_view handle, SnapshotId begin, uint64_t before = kNever) const;
+    bool Removes(std::string_view handle, SnapshotId begin, uint64_t before = kNever,
+                 VersionMap<RemovedVersion>::Hint* hint = nullptr) const;
     // Whether it has a row of its own with this handle (without ordinal).
     bool HasRow(std::string_view handle) const;
   };

@@ -5,6 +5,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/commit.h"
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/row_transaction_state.h"
@@ -84,6 +85,9 @@ const RowChanges& RowTransaction::row_changes() const {
 }
 const RelationEdits& RowTransaction::relation_edits() const {
   return state_->edits;
+}
+RemovedVersions& RowTransaction::removed_versions() const {
+  return state_->removed_versions;
 }
 void RowTransaction::AssumeRetryOf(SnapshotId base) {
   state_->history.AssumeRetryOf(base);
@@ -276,8 +280,9 @@ absl::StatusOr<std::optional<Row>> RowTransaction::ReadBase(const RelationRef& r
     reader.decoder.emplace(relation, AllColumns(*relation));
     reader.values.resize(relation->columns.num_columns());
   }
-  VARVE_RETURN_IF_ERROR(reader.decoder->Decode(stored->handle, stored->begin, stored->end,
-                                               stored->payload, &reader.scratch, reader.values));
+  const SnapshotId end = WithRangeEnds(base().state()->range_ends, relation->id, *stored).end;
+  VARVE_RETURN_IF_ERROR(reader.decoder->Decode(stored->handle, stored->begin, end, stored->payload,
+                                               &reader.scratch, reader.values));
   return Row(reader.values);
 }
 
@@ -326,6 +331,7 @@ uint64_t RowTransaction::Savepoint() const {
 void RowTransaction::RollbackTo(uint64_t savepoint) {
   state_->rows.UndoFrom(savepoint);
   state_->UndoEditsFrom(savepoint);
+  state_->UndoRangeEndsFrom(savepoint);
   state_->history.UndoFrom(savepoint);
 }
 
@@ -348,6 +354,9 @@ void RowTransaction::SetAudit(std::vector<AuditEntry> entries) {
 absl::StatusOr<RowTransaction::Result> RowTransaction::Commit(std::function<void()> on_written,
                                                               Publication* publication) {
   VARVE_RETURN_IF_ERROR(state_->CheckOpen());
+  for (const RangeEnd& range : range_ends()) {
+    AddCommitStep([range](varve::Commit& commit) { return commit.AddRangeEnd(range); });
+  }
   state_->ended = true;
   return state_->Commit(this, std::move(on_written), publication);
 }

@@ -27,6 +27,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,6 +39,7 @@
 #include "base/schema.h"
 #include "catalog/catalog.h"
 #include "catalog/duplicate_key.h"
+#include "catalog/range_end.h"
 #include "catalog/read_view.h"
 #include "relations/relation.h"
 #include "relations/relation_directory.h"
@@ -51,6 +53,7 @@ class CommitView;
 class ConflictHistory;
 class Publication;
 struct RelationEdits;
+class RemovedVersions;
 class RetainedSnapshots;
 class RowChanges;
 
@@ -88,6 +91,8 @@ class RowTransaction {
   // What it would commit.
   const RowChanges& row_changes() const;
   const RelationEdits& relation_edits() const;
+  // A cache for those who read all that it has removed; not for scans on other threads.
+  RemovedVersions& removed_versions() const;
   // What its scans tell of the client's conflict check.
   const ConflictHistory& history() const;
   // The client's last transaction, which began at `base`, has lost the race for a snapshot id.
@@ -181,6 +186,21 @@ class RowTransaction {
                       std::span<const Datum> row);
   // NotFound as for Update.
   absl::Status Delete(const RelationRef& relation, const RowVersion& version);
+
+  // --- Ranges (range_end.h) ---
+
+  // Ends the live data files or delete files of tables that it has dropped in its snapshot `end`,
+  // and returns their number. nullopt: nothing was done, since that does not hold, or they are
+  // fewer than `least`. Its own scans show the change only after ExpandRangeEnds.
+  absl::StatusOr<std::optional<uint64_t>> EndFilesAsRange(RelationId files,
+                                                          const std::set<int64_t>& tables,
+                                                          SnapshotId end, uint64_t least);
+  // Replaces those of the relation by changes of single rows.
+  absl::Status ExpandRangeEnds(RelationId relation);
+  // The same where it has taken the drop back since. Call it before judging what it would commit.
+  absl::Status ExpandUnlessDropped();
+  // Those that it would commit. WriteRangeEnds should follow the commit.
+  RangeEnds range_ends() const;
 
   // --- Savepoints ---
 

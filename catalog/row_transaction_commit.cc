@@ -35,10 +35,6 @@ namespace {
 
 using AddedRow = RowChanges::AddedRow;
 
-// From so many on, versions that are deleted are read before the commit lock is taken, and
-// erased without a look at their handles.
-constexpr size_t kManyRemoved = 1'000;
-
 // From so many on, the memtables are flushed first, so that runs of keys become range tombstones
 // (store/key_eraser.h). Point tombstones for them would cost more than the flush, and under the
 // lock.
@@ -93,7 +89,6 @@ class RowTransactionCommit {
     VARVE_RETURN_IF_ERROR(state_.CheckEmptiedAreUnchanged(commit_.base()));
     VARVE_RETURN_IF_ERROR(CheckAgainstRetractions(state_.rows, commit_));
     VARVE_RETURN_IF_ERROR(GuardExpiry(state_.rows, &commit_));
-    if (stored_ != nullptr) VARVE_RETURN_IF_ERROR(stored_->ReadAt(commit_.base()));
     if (state_.edits.gives_up_lake || DropsRestOfLake()) {
       commit_.GiveUpLake(HasRest() ? commit_.last_snapshot() : 0);
     }
@@ -254,8 +249,10 @@ absl::Status RowTransactionCommit::ApplyRelation(RowChanges::OfRelation* rows) {
       created != created_.end() ? created->second : commit_.directory().FindById(id);
   auto added = rows->added.begin();
   auto removed = rows->emptied == RowChanges::kNever ? rows->removed.begin() : rows->removed.end();
-  RemovedVersions::Queue* const queue =
-      stored_ == nullptr || removed == rows->removed.end() ? nullptr : &stored_->Of(id);
+  std::optional<RemovedVersions::Cursor> stored;
+  if (stored_ != nullptr && removed != rows->removed.end()) {
+    VARVE_ASSIGN_OR_RETURN(stored, stored_->Read(commit_.base(), *rows));
+  }
   while (true) {
     while (added != rows->added.end() && !added->second.is_there()) {
       ++added;
@@ -280,10 +277,9 @@ absl::Status RowTransactionCommit::ApplyRelation(RowChanges::OfRelation* rows) {
       removed_.push_back({.name = HandleOfVersionKey(removed->first),
                           .begin = BeginOfVersionKey(removed->first),
                           .seen = removed->second.seen,
-                          .found = queue == nullptr ? std::nullopt : queue->Take(removed->first)});
+                          .found = stored ? stored->Next(removed->first) : std::nullopt});
     }
     VARVE_RETURN_IF_ERROR(ApplyHandle(relation, handle));
-    if (queue != nullptr) queue->ReleaseTaken();
   }
 }
 
@@ -481,17 +477,22 @@ absl::StatusOr<RowTransaction::Result> RowTransaction::State::Commit(
                   [](const auto& edit) { return AddsToBuiltin(*edit.before, *edit.after); })) {
     VARVE_RETURN_IF_ERROR(catalog->WaitForMemory());
   }
-  std::optional<RemovedVersions> stored;
   const size_t removed = CountRemoved(rows);
-  if (removed >= kManyRemoved) {
+  // Its versions are read before the commit lock, and erased without a look at their handles.
+  const bool is_large = removed >= RemovedVersions::kMany;
+  if (is_large) {
     if (removed >= kRemovedWorthFlushing && base.state()->ref == nullptr) {
       VARVE_RETURN_IF_ERROR(catalog->store().Flush());
     }
     ReturnFreedMemory(removed);
-    VARVE_RETURN_IF_ERROR(stored.emplace(&rows).ReadAt(*catalog->Written().state()));
+    const ReadView latest = catalog->Written();
+    for (const auto& [id, changes] : rows.relations()) {
+      if (changes.removed.empty() || changes.emptied != RowChanges::kNever) continue;
+      VARVE_RETURN_IF_ERROR(removed_versions.Read(*latest.state(), changes).status());
+    }
   }
   const bool erases_widely =
-      stored.has_value() ||
+      is_large ||
       std::any_of(rows.relations().begin(), rows.relations().end(),
                   [](const auto& entry) { return entry.second.emptied != RowChanges::kNever; });
   const absl::Status status = catalog->Commit(
@@ -503,14 +504,13 @@ absl::StatusOr<RowTransaction::Result> RowTransaction::State::Commit(
              VARVE_RETURN_IF_ERROR(CheckExtraColumns(edits, commit.base()));
              VARVE_RETURN_IF_ERROR(AppendAudit(&commit, audit));
              VARVE_RETURN_IF_ERROR(
-                 RowTransactionCommit(this, stored.has_value() ? &*stored : nullptr, &commit)
-                     .Run());
+                 RowTransactionCommit(this, is_large ? &removed_versions : nullptr, &commit).Run());
              VARVE_RETURN_IF_ERROR(RunCommitChecks(self, checks, commit));
              for (const auto& step : steps) {
                VARVE_RETURN_IF_ERROR(step(commit));
              }
-             if (stored.has_value()) {  // makes room for the batch and the MemRowSets
-               stored.reset();
+             if (is_large) {  // makes room for the batch and the MemRowSets
+               removed_versions = {};
                rows = RowChanges();
                ReturnFreedMemory(removed);
              }

@@ -66,7 +66,8 @@ class ParentSight {
     VersionCursor cursor(*state_.base.state(), parent_, VersionSet::kBoth, handle);
     VARVE_RETURN_IF_ERROR(cursor.Start());
     while (cursor.valid()) {
-      const StoredVersion& version = cursor.version();
+      const StoredVersion version =
+          WithRangeEnds(state_.base.state()->range_ends, parent_->id, cursor.version());
       if (varve::IsVisible(version.begin, version.end, at_) &&
           !changes_->Removes(version.handle, version.begin, before_)) {
         return true;
@@ -106,7 +107,7 @@ class ChangesOverlay : public ScanOverlay {
   bool HidesAny() const override { return hides_any_; }
 
   absl::StatusOr<bool> Hides(std::string_view handle, SnapshotId begin) override {
-    if (rows_ != nullptr && rows_->Removes(handle, begin, before_)) {
+    if (rows_ != nullptr && rows_->Removes(handle, begin, before_, &last_hidden_)) {
       return true;
     }
     if (!parents_.has_value()) {
@@ -144,6 +145,7 @@ class ChangesOverlay : public ScanOverlay {
   std::optional<ParentSight> parents_;
   const bool hides_any_;
   RowChanges::AddedRows::const_iterator next_;
+  VersionMap<RowChanges::RemovedVersion>::Hint last_hidden_;
   StoredVersion version_;
 };
 

@@ -16,6 +16,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/conflict_history.h"
 #include "catalog/relation_edits.h"
+#include "catalog/removed_versions.h"
 #include "catalog/row_changes.h"
 #include "catalog/row_transaction.h"
 #include "mvcc/retention.h"
@@ -42,6 +43,7 @@ struct RowTransaction::State {
   const Base begins_at;
   ReadView base;
   RowChanges rows;
+  RemovedVersions removed_versions;
   RelationEdits edits;
   std::shared_ptr<const RelationDirectory> directory;  // of the base, with the edits
   ConflictHistory history;
@@ -53,6 +55,12 @@ struct RowTransaction::State {
     std::shared_ptr<const RelationDirectory> directory_before;
   };
   std::vector<EditStep> edit_steps;
+  struct OwnRangeEnd {
+    RangeEnd range;
+    uint64_t added = 0;  // by this change
+    uint64_t expanded = RowChanges::kNever;
+  };
+  std::vector<OwnRangeEnd> range_ends;
   RelationId next_relation = kFirstProvisionalRelation;
   std::vector<AuditEntry> audit;  // for the commit
   std::vector<CommitCheck> checks;
@@ -124,6 +132,8 @@ struct RowTransaction::State {
   absl::Status CheckId(const RelationRef& relation, std::string_view handle);
   // Whether a version of the base under the handle is a row of the transaction.
   absl::StatusOr<bool> HasBaseRow(const RelationRef& relation, std::string_view handle) const;
+
+  void UndoRangeEndsFrom(uint64_t change);
 
   // --- Conflicts over whole relations (row_transaction_conflicts.cc); all fail with Aborted ---
 

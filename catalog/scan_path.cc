@@ -41,6 +41,14 @@ std::string WhyNot(const CatalogState& state, const RelationSchema& relation, Sc
   return "";
 }
 
+// Only a scan of the row store applies those.
+bool MeetsRangeEnd(const CatalogState& state, const ScanRequest& request) {
+  return std::ranges::any_of(state.range_ends, [&](const RangeEnd& ended) {
+    return ended.relation == request.relation->id &&
+           !Intersection(HandleRange::OfPrefix(ended.prefix), request.range).empty();
+  });
+}
+
 // How packs lie in the range of a scan.
 struct Coverage {
   bool is_wide = false;           // one of them whole, or none at all
@@ -176,7 +184,7 @@ bool IsMemoryWorthRebuilding(const CatalogState& state) {
 absl::StatusOr<bool> IsAnsweredByTiers(const CatalogState& state, const ScanRequest& request) {
   const RelationSchema& relation = *request.relation;
   const ScanPath path = request.options.path;
-  if (path == ScanPath::kRow) {
+  if (path == ScanPath::kRow || MeetsRangeEnd(state, request)) {
     return false;
   }
   // An upgrade must not fail a scan that worked before, and a checkpoint is never rebuilt.

@@ -26,7 +26,8 @@ VersionSet VersionsRead(const ReadView& view, const ScanRequest& request) {
 StoreScan::StoreScan(ReadView view, ScanRequest request, std::string fell_back)
     : view_(std::move(view)),
       request_(std::move(request)),
-      by_interval_(request_.by_interval() && !view_.is_current()),
+      by_interval_(request_.by_interval() &&
+                   (!view_.is_current() || !view_.state()->range_ends.empty())),
       decoder_(request_.relation, request_.columns),
       cursor_(*view_.state(), request_.relation, VersionsRead(view_, request_),
               request_.range.lower, request_.range.upper),
@@ -68,8 +69,10 @@ absl::Status StoreScan::Fill(ScanBatch* batch) {
   const uint64_t wanted = request_.options.predicate.empty()
                               ? std::min<uint64_t>(remaining_, request_.options.batch_rows)
                               : request_.options.batch_rows;
+  const RangeEnds& range_ends = view_.state()->range_ends;
   while (cursor_.valid() && batch->begins.size() < wanted) {
-    const StoredVersion& version = cursor_.version();
+    const StoredVersion version =
+        WithRangeEnds(range_ends, request_.relation->id, cursor_.version());
     SnapshotInterval interval{.begin = version.begin, .end = version.end};
     VARVE_ASSIGN_OR_RETURN(const bool is_row, IsRow(version, &interval));
     if (is_row) {

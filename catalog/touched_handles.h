@@ -6,6 +6,7 @@
 //
 //   the window did                                          the feed   memory
 //   insert a version and erase it again                     names it   names it or not
+//   erase a version as one of many                          names it   names it or not
 //   write a version anew with the values it had before      names it   names it or not
 //   anything to a relation that was dropped by the view     names it   names nothing
 //

@@ -7,7 +7,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -30,27 +32,45 @@ class VersionMap {
     return empty() || entries_.rbegin()->first < key ? end() : entries_.lower_bound(key);
   }
 
+  // Another number after every change.
+  uint64_t edition() const { return edition_; }
+
   // nullptr: there is none.
   const Value* Find(std::string_view key) const {
     const Iterator found = lower_bound(key);
     return found != end() && found->first == key ? &found->second : nullptr;
   }
 
+  // The same without a search if the key follows the last one that was found with this hint.
+  struct Hint {
+    Iterator next;
+    std::optional<uint64_t> edition;
+  };
+  const Value* Find(std::string_view key, Hint* hint) const {
+    if (hint->edition != edition_ || hint->next == end() || hint->next->first != key) {
+      *hint = {.next = lower_bound(key), .edition = edition_};
+      if (hint->next == end() || hint->next->first != key) return nullptr;
+    }
+    return &hint->next++->second;
+  }
+
   // The entry with this key, and whether it is new.
   std::pair<Iterator, bool> Insert(std::string_view key, const Value& value) {
     const Iterator place = lower_bound(key);
     if (place != end() && place->first == key) return {place, false};
+    ++edition_;
     if (keys_ == nullptr) keys_ = std::make_unique<Arena>(ArenaOptions{.first_chunk_bytes = 512});
     auto* const bytes = static_cast<char*>(keys_->Allocate(key.size(), /*alignment=*/1));
     std::ranges::copy(key, bytes);
     return {entries_.insert(place, {std::string_view(bytes, key.size()), value}), true};
   }
 
-  void Erase(std::string_view key) { entries_.erase(key); }
+  void Erase(std::string_view key) { edition_ += entries_.erase(key); }
 
  private:
   std::unique_ptr<Arena> keys_;
   Entries entries_;
+  uint64_t edition_ = 0;
 };
 
 }  // namespace varve

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <set>
 #include <string>
 
@@ -72,13 +73,14 @@ SnapshotText Reachable(SnapshotText text) {
 
 class RetentionOfScenarios : public testing::TestWithParam<std::string> {
  protected:
-  void SetUp() override {
+  void RunIn(const StorageState& state) {
+    catalog_.reset();
+    std::filesystem::remove_all(path_.path());
     const absl::StatusOr<std::string> text = ReadFile(ScenarioDirectory(GetParam()) / "script.txt");
     ASSERT_TRUE(text.ok()) << text.status();
     const absl::StatusOr<Scenario> scenario = ParseScenario("script.txt", *text);
     ASSERT_TRUE(scenario.ok()) << scenario.status();
-    const absl::StatusOr<Observations> run =
-        RunScenario(*scenario, StorageStates().front(), path_.path());
+    const absl::StatusOr<Observations> run = RunScenario(*scenario, state, path_.path());
     ASSERT_TRUE(run.ok()) << run.status();
     absl::StatusOr<Observations> expected =
         ReadExpectations(ScenarioDirectory(GetParam()) / "expected");
@@ -115,6 +117,7 @@ class RetentionOfScenarios : public testing::TestWithParam<std::string> {
 };
 
 TEST_P(RetentionOfScenarios, WhatIsRetainedShowsTheSameRowsAfterGcAndAfterExcision) {
+  ASSERT_NO_FATAL_FAILURE(RunIn(StorageStates().front()));
   for (const size_t keep : {size_t{3}, size_t{1}}) {
     const absl::StatusOr<GcPlan> gc = ApplyGc(catalog_.get(), {.keep_last = keep});
     ASSERT_TRUE(gc.ok()) << gc.status();
@@ -123,6 +126,18 @@ TEST_P(RetentionOfScenarios, WhatIsRetainedShowsTheSameRowsAfterGcAndAfterExcisi
     const absl::StatusOr<ExciseResult> excised = Excise(catalog_.get(), {.rows_per_step = 3});
     ASSERT_TRUE(excised.ok()) << excised.status();
     ExpectOnlyTheNewest(keep, /*excised=*/true);
+  }
+}
+
+TEST_P(RetentionOfScenarios, SetsOfStatisticsAreExcisedInEveryStorageState) {
+  for (const StorageState& state : StorageStates()) {
+    SCOPED_TRACE(state.name);
+    ASSERT_NO_FATAL_FAILURE(RunIn(state));
+    ASSERT_TRUE(ApplyGc(catalog_.get(), {.keep_last = 2}).ok());
+    const RowCounts row_by_row = PlanExcise(*catalog_, nullptr).value().reclaimable.rows;
+    EXPECT_EQ(Excise(catalog_.get(), {.many_files = 0}).value().rows, row_by_row);
+    ExpectOnlyTheNewest(2, /*excised=*/true);
+    if (!row_by_row.contains("ducklake_file_column_stats")) break;  // then states do not matter
   }
 }
 

@@ -260,6 +260,7 @@ absl::Status PathIndex::ReadRows(const ReadView& view, int64_t table_id, Table* 
 absl::StatusOr<bool> PathIndex::ReadChanges(const ReadView& view, int64_t table_id, Table* table) {
   for (const RelationId id : kFileRelations) {
     ChangeFeedOptions options;
+    options.with_ranges = false;
     options.relations = {id};
     options.columns = PathColumns(*view.relations().FindById(id));
     absl::StatusOr<std::unique_ptr<ChangeReader>> changes =

@@ -13,6 +13,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/commit_queue.h"
 #include "catalog/recent_commits.h"
+#include "catalog/upkeep/write_range_ends.h"
 #include "lake/lake_cache.h"
 #include "lake/transaction_commit.h"
 #include "lake/transaction_state.h"
@@ -231,7 +232,9 @@ absl::StatusOr<CommitResult> Transaction::Commit(const CommitMessage& message) {
       VARVE_ASSIGN_OR_RETURN(result, PrepareTransaction(&state, message, &commit));
       return absl::OkStatus();
     };
-    status = state.catalog->Commit({.prepare = prepare, .reads_widely = reads_widely});
+    if (!state.restored_from.empty()) status = WriteRangeEnds(state.catalog);
+    if (status.ok())
+      status = state.catalog->Commit({.prepare = prepare, .reads_widely = reads_widely});
   }
   Abort();
   VARVE_RETURN_IF_ERROR(status);

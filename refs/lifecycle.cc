@@ -20,6 +20,7 @@
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/manifest_edits.h"
 #include "catalog/upkeep/ref_files.h"
+#include "catalog/upkeep/write_range_ends.h"
 #include "catalog/write_notes.h"
 #include "refs/open_refs.h"
 #include "refs/ref_name.h"
@@ -175,6 +176,7 @@ absl::StatusOr<std::shared_ptr<const Ref>> CommitNewRef(Catalog* main, const Ref
   if (old != nullptr && (!request.replaces || old->is_tag != request.is_tag)) old = nullptr;
   std::shared_ptr<const Ref> created;
   const auto prepare = [&](Commit& commit) -> absl::Status {
+    if (!commit.base().range_ends.empty()) return absl::OkStatus();  // a ref would not inherit them
     if (old != nullptr) VARVE_RETURN_IF_ERROR(DiscardRef(&commit, *old, "replaced").status());
     if (predecessor != nullptr) {
       VARVE_RETURN_IF_ERROR(ListedRef(commit, *predecessor).status());
@@ -188,7 +190,10 @@ absl::StatusOr<std::shared_ptr<const Ref>> CommitNewRef(Catalog* main, const Ref
     return main->columnar_tier().WithoutInstalls(
         [&] { return main->Commit({.prepare = prepare, .leads_group = true}); });
   };
-  VARVE_RETURN_IF_ERROR(old == nullptr ? create() : WithoutCommitsOfRef(*main, *old, create));
+  while (created == nullptr) {
+    VARVE_RETURN_IF_ERROR(WriteRangeEnds(main));
+    VARVE_RETURN_IF_ERROR(old == nullptr ? create() : WithoutCommitsOfRef(*main, *old, create));
+  }
   return created;
 }
 

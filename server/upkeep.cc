@@ -14,6 +14,7 @@
 #include "catalog/upkeep/gc.h"
 #include "catalog/upkeep/maintenance.h"
 #include "catalog/upkeep/prune_replacements.h"
+#include "catalog/upkeep/write_range_ends.h"
 #include "refs/lifecycle.h"
 
 namespace varve {
@@ -102,6 +103,8 @@ void Upkeep::Run() {
              [&] { return MaintainRefs(catalog); });
       RunJob(catalog, "pruning of replaced files", kBetweenPrunings, &kept.pruning_due,
              [&] { return PruneReplacements(catalog, absl::Now()); });
+      RunJob(catalog, "completion of drops", absl::ZeroDuration(), &kept.drops_due,
+             [&] { return WriteRangeEnds(catalog, {.stop = [this] { return IsStopped(); }}); });
       RunJob(catalog, "excision of expired rows", absl::ZeroDuration(), &kept.excision_due,
              [&] { return ExciseExpiredRows(catalog, [this] { return IsStopped(); }).status(); });
       if (!has_retention) continue;

@@ -43,6 +43,7 @@ class Upkeep {
     std::unique_ptr<TierMaintenance> tiers;
     absl::Time refs_due = absl::InfinitePast();
     absl::Time excision_due = absl::InfinitePast();
+    absl::Time drops_due = absl::InfinitePast();
     absl::Time pruning_due = absl::InfinitePast();
     absl::Time retention_due = absl::InfinitePast();
   };

@@ -6,6 +6,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/upkeep/excise.h"
+#include "catalog/upkeep/write_range_ends.h"
 #include "sql/session_state.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/dump_session.h"
@@ -164,8 +165,10 @@ absl::Status SessionState::Commit() {
       std::any_of(transaction->lakes().begin(), transaction->lakes().end(),
                   [](const auto& entry) { return entry.second->lake->turn->IsWanted(); });
   LakeRef expired;
+  LakeRef dropped;
   for (const auto& [schema, lake] : transaction->lakes()) {
     if (lake->protected_rows.leaves_expired_rows()) expired = lake->lake;
+    if (!lake->rows.range_ends().empty()) dropped = lake->lake;
   }
   const absl::Status status = receipt.NoteOutcome(CommitToLakes());
   if (!status.ok()) {
@@ -193,6 +196,10 @@ absl::Status SessionState::Commit() {
     }
     it = it->second->on_commit() == TemporaryTable::OnCommit::kDrop ? temporary.erase(it)
                                                                     : std::next(it);
+  }
+  if (dropped != nullptr) {  // after a failure, the server's upkeep goes on and reports it
+    WriteRangeEnds(dropped->catalog.get(), {.stop = [&] { return !CheckCancelled().ok(); }})
+        .IgnoreError();
   }
   const absl::Status finished =
       expired == nullptr ? absl::OkStatus() : FinishExpiry(*this, expired->catalog.get());

@@ -97,10 +97,27 @@ void AppendPreImage(const PreImage& before, std::optional<std::string_view> imag
   out->append(before.payload);
 }
 
+void AppendImageRecord(ChangeKind kind, std::string_view handle, const SnapshotInterval& interval,
+                       std::string_view payload, const PreImage* before, std::string* out) {
+  AppendHead(kind, before != nullptr, handle, interval.begin, out);
+  AppendEnd(interval.end, out);
+  PutVarint64(out, payload.size());
+  out->append(payload);
+  if (before != nullptr) {
+    AppendPreImage(*before, payload, out);
+  }
+}
+
 }  // namespace
 
+void AppendEndRecord(const StoredVersion& version, SnapshotId end, std::string* out) {
+  const PreImage before = {.csn = version.csn, .end = version.end, .payload = version.payload};
+  AppendImageRecord(ChangeKind::kUpdate, version.handle, {.begin = version.begin, .end = end},
+                    version.payload, &before, out);
+}
+
 std::string* ChangeRecorder::Open(RelationId relation) {
-  std::vector<std::string>& chunks = chunks_[relation];
+  std::vector<std::string>& chunks = chunks_[{relation, role_}];
   if (chunks.empty()) {
     chunks.emplace_back();
   } else if (chunks.back().size() >= kChunkBytes) {
@@ -128,14 +145,11 @@ void ChangeRecorder::Record(const VersionGroup& group, const GroupVersion& versi
 void ChangeRecorder::RecordImage(ChangeKind kind, RelationId relation, std::string_view handle,
                                  const SnapshotInterval& interval, std::string_view payload,
                                  const PreImage* before) {
-  std::string* const out = Open(relation);
-  AppendHead(kind, before != nullptr, handle, interval.begin, out);
-  AppendEnd(interval.end, out);
-  PutVarint64(out, payload.size());
-  out->append(payload);
-  if (before != nullptr) {
-    AppendPreImage(*before, payload, out);
-  }
+  AppendImageRecord(kind, handle, interval, payload, before, Open(relation));
+}
+
+void ChangeRecorder::RecordEnd(RelationId relation, const StoredVersion& version, SnapshotId end) {
+  AppendEndRecord(version, end, Open(relation));
 }
 
 void ChangeRecorder::RecordErase(RelationId relation, std::string_view handle, SnapshotId begin,
@@ -155,9 +169,10 @@ std::vector<std::pair<std::string, std::string>> ChangeRecorder::Finish(Csn csn,
                                                                         SnapshotId last_snapshot) {
   std::vector<std::pair<std::string, std::string>> entries;
   entries.emplace_back(ChangesKey(csn, kCommitEntry, 0), CommitEntry(last_snapshot));
-  for (auto& [relation, chunks] : chunks_) {
+  for (auto& [owner, chunks] : chunks_) {
+    const auto [relation, role] = owner;
     for (size_t i = 0; i < chunks.size(); ++i) {
-      entries.emplace_back(ChangesKey(csn, relation, static_cast<uint32_t>(i)),
+      entries.emplace_back(ChangesKey(csn, relation, FirstChunkOf(role) + static_cast<uint32_t>(i)),
                            std::move(chunks[i]));
     }
   }

@@ -19,7 +19,11 @@
 //
 // A payload length of 0 there says that the payload is the image's. A MemRowSet that has not got
 // the version begins with the pre-image (tiers/), and a retraction puts it back (lake/retract/).
-// Older programs left it out where memory had the version.
+// Older programs left it out where memory had the version. A row that is erased by its key alone
+// has an empty one with the commit's own csn, which no reader sees.
+//
+// The two highest bits of a chunk's number give its ChunkRole. A program that ignores them reads
+// the same rows, so they need no format version.
 //
 // Each commit's entries begin with its own, under relation number 0, even if it changed no row: so
 // it can be told of any csn which snapshot was the last then. A bulk load writes that entry alone.
@@ -37,6 +41,7 @@
 
 #include "absl/status/statusor.h"
 #include "mvcc/visibility.h"
+#include "store/store_format.h"
 #include "store/version_group.h"
 
 namespace varve {
@@ -48,6 +53,23 @@ enum class ChangeKind : uint8_t {
   kDropRelation = 4,
   kCommit = 5,
 };
+
+enum class ChunkRole : uint8_t {
+  kRows,
+  // Of a RangeEnd (catalog/range_end.h): its first row, in the commit that makes it, and the other
+  // rows, in the commits that write them.
+  kRangeEndHead,
+  kRangeEndRest,
+  // Rows that the commit's manifest takes out of the columnar files, and that memory has not got.
+  kErasedRange,
+};
+inline constexpr int kChunkRoleShift = 30;
+constexpr ChunkRole RoleOfChunk(uint32_t chunk) {
+  return static_cast<ChunkRole>(chunk >> kChunkRoleShift);
+}
+constexpr uint32_t FirstChunkOf(ChunkRole role) {
+  return static_cast<uint32_t>(role) << kChunkRoleShift;
+}
 
 // The relation number of the entry of a commit itself.
 inline constexpr RelationId kCommitEntry = 0;
@@ -71,6 +93,8 @@ struct ChangeRecord {
 // Collects the records of one commit.
 class ChangeRecorder {
  public:
+  // For the records that follow.
+  void SetRole(ChunkRole role) { role_ = role; }
   // With its pre-image, if the store has the version.
   void Record(const VersionGroup& group, const GroupVersion& version);
   // A version is there now, or is another one than it was; `handle` with its ordinal. `before`
@@ -78,6 +102,7 @@ class ChangeRecorder {
   void RecordImage(ChangeKind kind, RelationId relation, std::string_view handle,
                    const SnapshotInterval& interval, std::string_view payload,
                    const PreImage* before);
+  void RecordEnd(RelationId relation, const StoredVersion& version, SnapshotId end);
   // A stored version is erased; `handle` with its ordinal. `before` null: without a pre-image.
   void RecordErase(RelationId relation, std::string_view handle, SnapshotId begin,
                    const PreImage* before);
@@ -88,8 +113,12 @@ class ChangeRecorder {
 
  private:
   std::string* Open(RelationId relation);
-  std::map<RelationId, std::vector<std::string>> chunks_;
+  ChunkRole role_ = ChunkRole::kRows;
+  std::map<std::pair<RelationId, ChunkRole>, std::vector<std::string>> chunks_;
 };
+
+// Appends the record of a live version that gets an end.
+void AppendEndRecord(const StoredVersion& version, SnapshotId end, std::string* out);
 
 // The value of a commit's own entry.
 std::string CommitEntry(SnapshotId last_snapshot);

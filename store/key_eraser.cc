@@ -1,10 +1,9 @@
 #include "store/key_eraser.h"
 
-#include <rocksdb/iterator.h>
-
-#include <memory>
 #include <span>
 #include <utility>
+
+#include "store/bulk_writes.h"
 
 namespace varve {
 
@@ -26,7 +25,7 @@ void KeyEraser::ReleaseHeld() {
   if (keys.empty()) return;
   if (keys.size() == kShortestRange || !range_first_.empty()) {
     std::string end = keys.back() + '\0';
-    if (!IsInMemtable(keys.front(), end)) {
+    if (!HasKeysInMemtable(store_, family_, keys.front(), end)) {
       if (range_first_.empty()) range_first_ = keys.front();
       range_end_ = std::move(end);
       return;
@@ -40,20 +39,6 @@ void KeyEraser::EndRange() {
   if (range_first_.empty()) return;
   batch_.DeleteRange(family_, range_first_, range_end_).PermitUncheckedError();
   range_first_.clear();
-}
-
-// A seek jumps over what a range tombstone covers in files. In the tombstone's own memtable it
-// steps over every key, and max_skippable_internal_keys does not stop it.
-bool KeyEraser::IsInMemtable(std::string_view first, std::string_view end) const {
-  const rocksdb::Slice upper = ToSlice(end);
-  rocksdb::ReadOptions options;
-  options.read_tier = rocksdb::kMemtableTier;
-  options.iterate_upper_bound = &upper;
-  options.max_skippable_internal_keys = 1;
-  options.ignore_range_deletions = true;
-  const std::unique_ptr<rocksdb::Iterator> it(store_.db().NewIterator(options, family_));
-  it->Seek(ToSlice(first));
-  return it->Valid() || !it->status().ok();
 }
 
 }  // namespace varve

@@ -20,6 +20,9 @@ std::vector<HandleRange> AnsweredRanges(const proto::ColumnarTableEntry& table) 
   for (const proto::HandleRange& range : table.ranges()) {
     ranges.push_back({.lower = range.lower(), .upper = range.upper()});
   }
+  for (const proto::HandleRange& range : table.erased()) {
+    ranges = Without(ranges, {.lower = range.lower(), .upper = range.upper()});
+  }
   return ranges;
 }
 
@@ -65,7 +68,7 @@ uint64_t ColumnarSegment::rows() const {
 }
 
 void ColumnarSet::AddToSegment(ColumnarPart part, bool ended, RelationColumns* columns) {
-  const HandleRange range = part.ranges.empty() ? HandleRange() : part.ranges.front();
+  const HandleRange range = part.written;
   auto segment = std::find_if(columns->segments.begin(), columns->segments.end(),
                               [&](const ColumnarSegment& s) { return s.range == range; });
   if (segment == columns->segments.end()) {
@@ -99,6 +102,9 @@ void ColumnarSet::AddFile(const proto::ColumnarFileEntry& entry,
     } else if (entry.level() == 1) {
       columns.l1.push_back(std::move(part));
     } else {
+      if (!table.ranges().empty())
+        part.written = {table.ranges(0).lower(), table.ranges(0).upper()};
+      part.has_erased = !table.erased().empty();
       AddToSegment(std::move(part), entry.ended(), &columns);
     }
   }

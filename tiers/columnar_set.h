@@ -16,6 +16,7 @@
 
 #include <rocksdb/file_system.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -83,6 +84,9 @@ struct ColumnarPart {
   std::shared_ptr<const StoredColumnarFile> file;
   const ColumnarTable* table = nullptr;
   std::vector<HandleRange> ranges;  // ascending
+  // In L2: the segment's range, and whether `ranges` has lost some of it.
+  HandleRange written;
+  bool has_erased = false;
 };
 
 // A range of handles of a relation in L2.
@@ -91,6 +95,7 @@ struct ColumnarSegment {
   std::optional<ColumnarPart> live;
   std::optional<ColumnarPart> ended;
   uint64_t rows() const;
+  bool has_erased() const { return live.has_value() && live->has_erased; }
 };
 
 struct RelationColumns {
@@ -100,6 +105,7 @@ struct RelationColumns {
   absl::Status damage;
 
   bool has_files() const { return !(l1.empty() && segments.empty()); }
+  bool has_erased() const { return std::ranges::any_of(segments, &ColumnarSegment::has_erased); }
 };
 
 class ColumnarSet {

@@ -12,6 +12,9 @@
 namespace varve {
 namespace {
 
+// In an entry of so many, tombstones get no values, which a flush would have to encode.
+constexpr size_t kManyRecords = 1'000;
+
 absl::Status Unknown(const RelationSchema& relation, const ChangeRecord& record) {
   return absl::DataLossError(StrCat("the change log speaks of ", relation.name, " ",
                                     HandleToText(relation, record.handle), " from snapshot ",
@@ -159,8 +162,12 @@ absl::Status MemoryWriter::ApplyEntry(Csn csn, RelationId relation, std::string_
   if (relation == kCommitEntry) {
     return absl::OkStatus();
   }
-  VARVE_ASSIGN_OR_RETURN(const std::vector<ChangeRecord> parsed, ParseChanges(records));
-  for (const ChangeRecord& record : parsed) {
+  VARVE_ASSIGN_OR_RETURN(std::vector<ChangeRecord> parsed, ParseChanges(records));
+  for (ChangeRecord& record : parsed) {
+    // Earlier readers do not see such a tombstone, and find the row in its own tier.
+    if (record.kind == ChangeKind::kErase && parsed.size() >= kManyRecords) {
+      record.before = PreImage{.csn = csn};
+    }
     if (record.kind == ChangeKind::kDropRelation) {
       Drop(relation);
       continue;

@@ -267,6 +267,16 @@ absl::Status VersionMerger::TakeRows(Input* first, Run* run) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<bool> VersionMerger::NextBlock(Run* run) {
+  assert(!cuts_packs_);
+  VARVE_ASSIGN_OR_RETURN(const bool has_rows, Next(run));
+  if (has_rows && run->pack != nullptr) {
+    VARVE_RETURN_IF_ERROR(run->pack->ReadBlock(&pack_block_));
+    *run = {.block = &pack_block_, .from = 0, .to = pack_block_.num_rows()};
+  }
+  return has_rows;
+}
+
 absl::StatusOr<bool> VersionMerger::Next(Run* run) {
   while (true) {
     Input* first = nullptr;

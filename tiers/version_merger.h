@@ -72,6 +72,8 @@ class VersionMerger {
   };
   // false: there are no more.
   absl::StatusOr<bool> Next(Run* run);
+  // The same, with every pack read into a block. Requires: all versions are asked for.
+  absl::StatusOr<bool> NextBlock(Run* run);
 
   bool has_lanes() const { return !inputs_.empty() && inputs_.back().lane != kNoLane; }
   // Packs that had to be merged because they did not stand alone.
@@ -133,7 +135,8 @@ class VersionMerger {
   const bool cuts_packs_ = false;
   const ScanRequest* const request_ = nullptr;  // null: there are no lanes
   std::vector<Input> inputs_;
-  std::string scratch_;  // a key
+  std::string scratch_;      // a key
+  VersionBlock pack_block_;  // of NextBlock
   uint64_t packs_merged_ = 0;
   uint64_t block_rows_ = 0;
   std::function<void(uint64_t)> report_;

@@ -218,7 +218,7 @@ class Compaction {
                         [](uint64_t sum, const Work& work) { return sum + work.l1_rows; });
     const bool is_eager = std::ranges::count(options_.eager, relation->id) > 0;
     const double min_share = is_eager ? 0 : options_.min_changed_share;
-    if (!options_.full && !is_eager && l1_rows < options_.min_rows) {
+    if (!options_.full && !is_eager && l1_rows < options_.min_rows && !columns.has_erased()) {
       return;
     }
     std::vector<Work> chosen_ranges;
@@ -228,7 +228,7 @@ class Compaction {
                               ? work.l1_rows > 0 || (work.segment != nullptr && work.segment->ended)
                               : work.l1_rows > 0 && static_cast<double>(work.l1_rows) >=
                                                         min_share * static_cast<double>(l2_rows);
-      if (chosen) {
+      if (chosen || (work.segment != nullptr && work.segment->has_erased())) {
         rows_to_read_ += work.l1_rows + l2_rows;
         chosen_ranges.push_back(work);
       } else if (work.l1_rows == 0) {  // so that a file whose rows are all taken goes

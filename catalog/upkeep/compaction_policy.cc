@@ -42,7 +42,10 @@ CompactionNeed FindCompactionNeed(const CatalogState& state, const MergedRows& m
   if (state.memory == nullptr) return need;
   for (const RelationRef& relation : state.directory->relations()) {
     const auto [changed, in_l2] = CountRows(state, relation->id);
-    if (changed == 0 || !state.columnar->IsComplete(relation->id)) continue;
+    if (!state.columnar->IsComplete(relation->id)) continue;
+    const RelationColumns* const columns = state.columnar->Find(relation->id);
+    need.is_due |= columns != nullptr && columns->has_erased();
+    if (changed == 0) continue;
     const uint64_t merged_rows = merged.Of(relation->id);
     const bool has_changed_much = changed * kL2RowsPerChangedRow >= in_l2;
     const bool is_merged_often = merged_rows * kRewrittenRowsPerMergedRow >= changed + in_l2;

@@ -4,6 +4,7 @@
 #include <array>
 #include <atomic>
 #include <cassert>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -20,9 +21,11 @@
 #include "catalog/restore_guard.h"
 #include "catalog/retained.h"
 #include "catalog/retention.pb.h"
+#include "catalog/upkeep/child_eraser.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/prune_replacements.h"
+#include "catalog/upkeep/write_range_ends.h"
 #include "catalog/view_registry.h"
 
 namespace varve {
@@ -122,8 +125,12 @@ class ExciseRun {
 
  private:
   absl::Status Add(const ReclaimableRow& row);
+  absl::StatusOr<bool> TakeChildren(const ReclaimableChildren& children);
+  absl::Status BeginStep();
   absl::Status Step();
-  absl::Status PrepareStep(Commit* commit);
+  void EndStep();
+  // `erased`: what the caller erases in this commit, besides the victims.
+  absl::Status PrepareStep(Commit* commit, RowCounts erased = {});
   absl::StatusOr<proto::ExciseProgress> LoadProgress(const Commit& commit);
   absl::Status EraseOne(const Victim& victim, Commit* commit, RowCounts* erased_rows,
                         proto::ExciseProgress* progress);
@@ -157,26 +164,31 @@ absl::Status ExciseRun::Pass() {
       return absl::OkStatus();
     }}));
   }
-  // The walk reads the row store, and must not keep flushed MemRowSets alive.
-  const std::shared_ptr<const CatalogState> state = WithMemory(*catalog_->LatestState(), nullptr);
+  std::shared_ptr<const CatalogState> state;
+  do {
+    VARVE_RETURN_IF_ERROR(WriteRangeEnds(catalog_, {.stop = options_.stop}));
+    state = catalog_->LatestState();
+  } while (!state->range_ends.empty());
   VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained, RetainedOf(*catalog_, *state, now_));
   VARVE_ASSIGN_OR_RETURN(paths_, PathsInUse::Find(state, retained));
+  // The walk reads the row store, and must not keep flushed MemRowSets alive.
+  state = WithMemory(*state, nullptr);
   walked_ = state->csn;
   data_files_.emplace(state->directory->FindById(kDataFile));
   delete_files_.emplace(state->directory->FindById(kDeleteFile));
   victims_.clear();
   weight_ = 0;
-  VARVE_RETURN_IF_ERROR(ForEachReclaimable({.state = state,
-                                            .sets = {&retained, 1},
-                                            .on_progress =
-                                                [&](uint64_t versions) {
-                                                  versions_ = versions;
-                                                  if (options_.on_progress != nullptr) {
-                                                    options_.on_progress(rows_, versions_);
-                                                  }
-                                                },
-                                            .stop = options_.stop},
-                                           [&](const ReclaimableRow& row) { return Add(row); }));
+  const auto note_progress = [&](uint64_t versions) {
+    versions_ = versions;
+    if (options_.on_progress != nullptr) options_.on_progress(rows_, versions_);
+  };
+  VARVE_RETURN_IF_ERROR(
+      ForEachReclaimable({.state = state,
+                          .sets = {&retained, 1},
+                          .on_progress = note_progress,
+                          .stop = options_.stop,
+                          .take_children = std::bind_front(&ExciseRun::TakeChildren, this)},
+                         std::bind_front(&ExciseRun::Add, this)));
   if (!victims_.empty()) VARVE_RETURN_IF_ERROR(Step());
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> expiry,
                          state->GetDefault(kExpiredRowsKey));
@@ -212,7 +224,27 @@ absl::Status ExciseRun::Add(const ReclaimableRow& row) {
   return absl::OkStatus();
 }
 
-absl::Status ExciseRun::Step() {
+absl::StatusOr<bool> ExciseRun::TakeChildren(const ReclaimableChildren& children) {
+  // Every range costs a commit, and an entry in the manifest until the next compaction.
+  constexpr size_t kShortestRangePerFile = 8;
+  if (children.files.empty() || children.files.size() < options_.many_files ||
+      catalog_->main() != nullptr) {
+    return false;
+  }
+  if (!victims_.empty()) VARVE_RETURN_IF_ERROR(Step());
+  const auto count = [&](size_t rows, Commit* commit) {
+    return PrepareStep(commit, {{children.relation->name, rows}});
+  };
+  return EraseChildren(
+      catalog_, children,
+      {.rows_per_step = options_.rows_per_step,
+       .shortest_range = std::max<size_t>(kShortestRangePerFile * options_.many_files, 2),
+       .before_step = std::bind_front(&ExciseRun::BeginStep, this),
+       .in_step = count,
+       .after_step = std::bind_front(&ExciseRun::EndStep, this)});
+}
+
+absl::Status ExciseRun::BeginStep() {
   if (stepped_) {
     VARVE_FAILPOINT("excise/between_steps");
     if (options_.stop != nullptr && options_.stop()) {
@@ -221,9 +253,18 @@ absl::Status ExciseRun::Step() {
   }
   VARVE_FAILPOINT("excise/before_step");
   // Most of what has come since, outside the lock.
-  VARVE_RETURN_IF_ERROR(paths_->CatchUp(catalog_->LatestState()));
+  return paths_->CatchUp(catalog_->LatestState());
+}
+
+absl::Status ExciseRun::Step() {
+  VARVE_RETURN_IF_ERROR(BeginStep());
   VARVE_RETURN_IF_ERROR(catalog_->Commit(
       {.prepare = [&](Commit& commit) { return PrepareStep(&commit); }, .reads_widely = true}));
+  EndStep();
+  return absl::OkStatus();
+}
+
+void ExciseRun::EndStep() {
   stepped_ = true;
   rows_ += step_rows_;
   victims_.clear();
@@ -231,7 +272,6 @@ absl::Status ExciseRun::Step() {
   if (options_.on_progress != nullptr) {
     options_.on_progress(rows_, versions_);
   }
-  return absl::OkStatus();
 }
 
 absl::StatusOr<proto::ExciseProgress> ExciseRun::LoadProgress(const Commit& commit) {
@@ -248,13 +288,12 @@ absl::StatusOr<proto::ExciseProgress> ExciseRun::LoadProgress(const Commit& comm
   return *std::move(progress);
 }
 
-absl::Status ExciseRun::PrepareStep(Commit* commit) {
+absl::Status ExciseRun::PrepareStep(Commit* commit, RowCounts erased) {
   // A retraction, or the merge of a branch's undrop, may have revived what the walk has found.
   VARVE_ASSIGN_OR_RETURN(is_outdated_, HasRestoredSince(*commit, walked_));
   if (is_outdated_) return absl::AbortedError("a restore has committed during the excision");
   VARVE_RETURN_IF_ERROR(paths_->CatchUp(commit->base_state()));
   VARVE_ASSIGN_OR_RETURN(proto::ExciseProgress progress, LoadProgress(*commit));
-  RowCounts erased;
   for (const Victim& victim : victims_) {
     VARVE_RETURN_IF_ERROR(EraseOne(victim, commit, &erased, &progress));
   }

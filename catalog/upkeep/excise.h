@@ -24,6 +24,7 @@
 #include "catalog/catalog.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit.h"
+#include "catalog/large_change.h"
 #include "catalog/upkeep/reclaimable.h"
 
 namespace varve {
@@ -40,6 +41,8 @@ struct ExciseOptions {
   std::function<void(uint64_t rows, uint64_t versions)> on_progress;
   // Rewrites the store's files at the end, so that what was erased is gone from the disk, too.
   bool compact = false;
+  // From so many files of a table on, their statistics are erased as sets (child_eraser.h).
+  size_t many_files = FilesOfLargeChange();
 };
 
 // What an excision did, with what was done before it was interrupted.

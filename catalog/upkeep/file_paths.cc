@@ -12,6 +12,7 @@
 #include "catalog/change_feed.h"
 #include "relations/relative_path.h"
 #include "relations/row_reader.h"
+#include "tiers/scan_request.h"
 
 namespace varve {
 namespace {
@@ -150,7 +151,7 @@ absl::StatusOr<PathsInUse> PathsInUse::Find(const std::shared_ptr<const CatalogS
   const ReadView view(state, state->last_snapshot);
   if (paths.hashes_.empty()) return paths;
   for (const RelationId id : kFileRelations) {
-    VARVE_RETURN_IF_ERROR(paths.AskFilesThatStay(view, state->directory->FindById(id)));
+    VARVE_RETURN_IF_ERROR(paths.AskFilesThatStay(view, state->directory->FindById(id), retained));
   }
   return paths;
 }
@@ -177,17 +178,28 @@ absl::Status PathsInUse::CollectReclaimable(const std::shared_ptr<const CatalogS
       });
 }
 
-absl::Status PathsInUse::AskFilesThatStay(const ReadView& view, const RelationRef& relation) {
-  ScanOptions options{.columns = FileColumns(*relation), .rows = ScanRows::kAllVersions};
-  VARVE_ASSIGN_OR_RETURN(RowReader rows, RowReader::Open(view, relation, std::move(options)));
-  while (rows.valid()) {
-    const std::optional<int64_t> id = rows.IntOrNull(0);
-    if (!rows.IsNull(2) && !(id.has_value() && ids_.contains(*id))) {
-      Note(rows.IntOrNull(1), rows.Text(2), rows.Bool(3, true));
+absl::Status PathsInUse::AskFilesThatStay(const ReadView& view, const RelationRef& relation,
+                                          const RetainedSnapshots& retained) {
+  VARVE_ASSIGN_OR_RETURN(ScanRequest request, ResolveScan(relation,
+                                                          {.columns = FileColumns(*relation),
+                                                           .rows = ScanRows::kRetainedVersions,
+                                                           .order = ScanOrder::kAny,
+                                                           .with_intervals = false},
+                                                          view.snapshot()));
+  request.retained = std::make_shared<const RetainedSnapshots>(retained);
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<RowScan> scan, view.Scan(std::move(request)));
+  ScanBatch batch;
+  while (true) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next(&batch));
+    if (!has_rows) return absl::OkStatus();
+    const ColumnBatch& files = batch.columns;
+    for (size_t row = 0; row < batch.num_rows(); ++row) {
+      const std::optional<int64_t> id = IntAt(files.column(0), row);
+      if (files.column(2).is_null(row) || (id.has_value() && ids_.contains(*id))) continue;
+      Note(IntAt(files.column(1), row), files.column(2).bytes(row),
+           BoolAt(files.column(3), row, true));
     }
-    VARVE_RETURN_IF_ERROR(rows.Next());
   }
-  return absl::OkStatus();
 }
 
 void PathsInUse::Note(std::optional<int64_t> table, std::string_view path, bool is_relative) {
@@ -208,7 +220,8 @@ absl::Status PathsInUse::CatchUp(const std::shared_ptr<const CatalogState>& stat
     const RelationRef relation = state->directory->FindById(id);
     VARVE_ASSIGN_OR_RETURN(
         const std::unique_ptr<ChangeReader> changes,
-        Changes(view, csn_, state->csn, {.relations = {id}, .columns = FileColumns(*relation)}));
+        Changes(view, csn_, state->csn,
+                {.relations = {id}, .columns = FileColumns(*relation), .with_ranges = false}));
     ChangeBatch batch;
     while (true) {
       VARVE_ASSIGN_OR_RETURN(const bool more, changes->Next(&batch));

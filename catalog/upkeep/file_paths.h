@@ -150,7 +150,8 @@ class PathsInUse {
  private:
   absl::Status CollectReclaimable(const std::shared_ptr<const CatalogState>& state,
                                   const RetainedSnapshots& retained);
-  absl::Status AskFilesThatStay(const ReadView& view, const RelationRef& relation);
+  absl::Status AskFilesThatStay(const ReadView& view, const RelationRef& relation,
+                                const RetainedSnapshots& retained);
   // A path that some file has which stays.
   void Note(std::optional<int64_t> table, std::string_view path, bool is_relative);
 

@@ -15,6 +15,7 @@
 #include "catalog/upkeep/damage_check.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/flush.h"
+#include "store/bulk_writes.h"
 #include "store/store_format.h"
 #include "tiers/columnar_set.h"
 #include "tiers/memory_set.h"
@@ -29,6 +30,10 @@ constexpr double kMostSecondsAfterFailure = 30;
 // An excision fills memory about as fast as a flush empties it.
 constexpr uint64_t kFlushesPerBudgetWhileExcising = 4;
 constexpr std::string_view kTierJob = "flush or compaction";
+
+bool IsChangingInSteps(const Catalog& catalog) {
+  return IsExcising(catalog) || !catalog.LatestState()->range_ends.empty();
+}
 
 absl::Status RebuildOutdatedColumns(Catalog& catalog) {
   const std::shared_ptr<const CatalogState> state = catalog.LatestState();
@@ -118,6 +123,7 @@ absl::Status TierMaintenance::Compact(const std::vector<RelationId>& eager) {
 void TierMaintenance::Run() {
   BackgroundWork& work = catalog_->listener<BackgroundWork>();
   bool owes_compaction = false;
+  bool is_store_delayed = false;
   while (Sleep(kSecondsBetweenLooks)) {
     if (!catalog_->takes_commits()) {
       continue;
@@ -129,8 +135,12 @@ void TierMaintenance::Run() {
       needs_files = IsDamageSeen(*state->columnar) || LacksColumns(*state);
       need = FindCompactionNeed(*state, merged_);
     }
-    // During an excision, compactions would rewrite rows that are about to go, and delay flushes.
-    const bool may_compact = !IsExcising(*catalog_);
+    // Compactions would rewrite rows that are about to change, and delay flushes.
+    const bool may_compact = !IsChangingInSteps(*catalog_);
+    if (is_store_delayed == may_compact &&
+        DelayStoreCompactions(catalog_->store(), !may_compact).ok()) {
+      is_store_delayed = !may_compact;
+    }
     const bool flushes = (may_compact && (need.is_due || owes_compaction)) || IsOverBudget();
     if (flushes) owes_compaction = !may_compact;
     if (!flushes && !needs_files) {

@@ -14,6 +14,8 @@ namespace varve {
 
 // Takes a range of a relation away from the L1 files.
 void TakeFromL1(RelationId relation, const HandleRange& range, proto::ColumnarManifest* manifest);
+// No file answers for the range any more. Requires: its rows are children of expired rows.
+void EraseRange(RelationId relation, const HandleRange& range, proto::ColumnarManifest* manifest);
 
 // Takes a relation away from all files.
 void RemoveRelation(RelationId relation, proto::ColumnarManifest* manifest);

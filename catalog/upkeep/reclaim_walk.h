@@ -84,6 +84,10 @@ class ReclaimWalk {
   // Hands a row out, unless no set makes it reclaimable.
   absl::Status Emit(const RelationRef& relation, const StoredVersion& version, ReclaimMask by,
                     uint64_t unit = 0);
+  // Returns whether the request has taken them.
+  absl::StatusOr<bool> Offer(const ReclaimableChildren& children) const {
+    return request_.take_children == nullptr ? false : request_.take_children(children);
+  }
   // Hands a whole dynamic relation out. Requires: some set makes it reclaimable.
   absl::Status EmitRelation(const RelationRef& relation, ReclaimMask by, uint64_t unit);
 

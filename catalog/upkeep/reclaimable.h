@@ -47,6 +47,13 @@ namespace varve {
 using ReclaimMask = uint8_t;
 inline constexpr size_t kMaxReclaimSets = 8;
 
+// The rows that some files of one table have in a child relation.
+struct ReclaimableChildren {
+  RelationRef relation;
+  std::string_view table;          // the prefix of its handles
+  std::span<const int64_t> files;  // ascending
+};
+
 struct ReclaimRequest {
   std::shared_ptr<const CatalogState> state;
   std::span<const RetainedSnapshots> sets;  // 1 to kMaxReclaimSets
@@ -56,6 +63,9 @@ struct ReclaimRequest {
   std::function<void(uint64_t versions)> on_progress;
   // Asked now and then; true ends the walk with Cancelled.
   std::function<bool()> stop;
+  // Is offered such rows as a set. If it returns true, they are not visited. Requires: one of
+  // `sets`.
+  std::function<absl::StatusOr<bool>(const ReclaimableChildren&)> take_children;
 };
 
 struct ReclaimableRow {

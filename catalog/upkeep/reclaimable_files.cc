@@ -60,8 +60,12 @@ class TableFiles {
   absl::Status Run(bool only_files) {
     VARVE_RETURN_IF_ERROR(FindFates());
     if (!only_files) {
+      std::vector<int64_t> ids(files_.size());
+      std::ranges::transform(files_, ids.begin(), &FileFate::id);
       for (const RelationId id : {kFileColumnStats, kFileVariantStats, kFilePartitionValue}) {
-        VARVE_RETURN_IF_ERROR(WalkBelongings(walk_->relation(id)));
+        VARVE_ASSIGN_OR_RETURN(const bool is_taken,
+                               walk_->Offer({walk_->relation(id), table_, ids}));
+        if (!is_taken) VARVE_RETURN_IF_ERROR(WalkBelongings(walk_->relation(id)));
       }
       VARVE_RETURN_IF_ERROR(WalkInlinedDeletes());
     }

@@ -293,6 +293,7 @@ absl::Status RunCommitSteps(PipelineRun run) {
 
 absl::Status RunCommitPipeline(const Catalog& catalog, const PendingCommit& pending,
                                RowTransaction* rows) {
+  VARVE_RETURN_IF_ERROR(rows->ExpandUnlessDropped());
   return RunCommitSteps({.catalog = catalog, .pending = pending, .rows = rows, .commit = nullptr});
 }
 

@@ -184,7 +184,7 @@ void AddFeedBatch(const ChangeBatch& batch, EffectCollector* collector) {
 }
 
 absl::StatusOr<std::unique_ptr<ChangeReader>> ChangesAfter(const ReadView& view, SnapshotId base) {
-  ChangeFeedOptions options = {.relations = {kSnapshot}, .with_before = true};
+  ChangeFeedOptions options = {.relations = {kSnapshot}, .with_before = true, .with_ranges = false};
   for (const RelationRef& relation : view.relations().relations()) {
     if (ShowsEffects(*relation)) options.relations.push_back(relation->id);
   }

@@ -144,6 +144,7 @@ void RequireNoDependents(InvariantCheck* check, RelationId relation, int64_t id,
   }
   for (const Ownership& part : VersionedPartsOf(relation)) {
     if (part.relation == kColumn) continue;  // RequireSoundColumns checks them together
+    if (check->commit().EndsRange(part.relation, id)) continue;
     const bool is_file = part.relation == kDataFile || part.relation == kDeleteFile;
     const auto visit = [&](const VisitedRow& row) {
       check->Require(row, is_file ? InspectFileInTable : InspectAttachment);

@@ -128,7 +128,8 @@ absl::Status FollowChanges(const CommitView& commit, Csn from,
       const auto feed,
       Changes(view, from, view.csn(),
               {.relations = {std::begin(kIndexedRelations), std::end(kIndexedRelations)},
-               .with_before = true}));
+               .with_before = true,
+               .with_ranges = false}));
   ChangeBatch batch;
   while (true) {
     VARVE_ASSIGN_OR_RETURN(const bool has_rows, feed->Next(&batch));

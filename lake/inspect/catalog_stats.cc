@@ -33,7 +33,8 @@ absl::StatusOr<RelationStats> CountRelation(const ReadView& view, const Relation
   VersionCursor cursor(*view.state(), relation, VersionSet::kBoth, "");
   VARVE_RETURN_IF_ERROR(cursor.Start());
   while (cursor.valid()) {
-    const StoredVersion& version = cursor.version();
+    const StoredVersion version =
+        WithRangeEnds(view.state()->range_ends, relation->id, cursor.version());
     if (IsCurrent(version.end)) {
       ++stats.live;
       stats.live_bytes += PairBytes(version);

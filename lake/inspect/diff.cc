@@ -64,7 +64,8 @@ absl::StatusOr<bool> Diff::FeedIsWorthReading(Csn from,
 }
 
 absl::Status Diff::Prepare(std::span<const RelationRef> relations) {
-  if (path_ == DiffPath::kScan) {
+  // Only scans apply range ends.
+  if (path_ == DiffPath::kScan || !from_.state()->range_ends.empty()) {
     return absl::OkStatus();
   }
   const SnapshotId earlier = std::min(from_.snapshot(), to_.snapshot());

@@ -2,13 +2,12 @@
 
 #include <algorithm>
 #include <cassert>
-#include <cstdlib>
 #include <map>
 #include <vector>
 
 #include "base/status.h"
-#include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "catalog/large_change.h"
 #include "catalog/relation_edits.h"
 #include "catalog/row_changes.h"
 #include "catalog/upkeep/excise.h"
@@ -16,14 +15,6 @@
 
 namespace varve {
 namespace {
-
-// The number of data files from which an expiry is large. Tests compare the two paths.
-size_t FilesOfLargeExpiry() {
-  constexpr size_t kDefault = 1'000;
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): the program never changes its environment
-  static const char* const given = std::getenv("VARVE_TEST_LARGE_EXPIRY");
-  return ParseNumber<size_t>(given == nullptr ? "" : given).value_or(kDefault);
-}
 
 bool OnlyDeletesSnapshots(const RowTransaction& rows) {
   return rows.relation_edits().empty() &&
@@ -58,10 +49,10 @@ absl::Status LargeExpiry::NoteScan(const RelationSchema& relation, const ScanOpt
 absl::StatusOr<bool> LargeExpiry::IsLarge() const {
   const std::shared_ptr<const CatalogState>& base = rows_.base().state();
   if (base->ref != nullptr || base->draft_reach.has_value()) return false;
-  // It would race with the excision for the rest of an earlier one.
+  // It would race with the excision for the rest of an earlier one, or with a drop.
   VARVE_ASSIGN_OR_RETURN(const bool follows_another, HasExpiredRows(*base));
-  const size_t least = FilesOfLargeExpiry();
-  if (follows_another || least == 0) return true;
+  const size_t least = FilesOfLargeChange();
+  if (follows_another || !base->range_ends.empty() || least == 0) return true;
   VARVE_ASSIGN_OR_RETURN(const auto retained, rows_.RetainedAfterCommit());
   size_t files = 0;
   return CommitView(base).AnyRow(

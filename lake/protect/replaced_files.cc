@@ -31,17 +31,22 @@ proto::FileName NameOfFile(const VisitedRow& file) {
 
 struct ReplacementDraft {
   proto::Replacement replacement;
-  std::map<RelationId, proto::ErasedRelation> erased;
+  // Serialized row by row, since a flush may have millions. Concatenated messages merge.
+  std::map<RelationId, std::string> erased;
+  proto::ErasedRelation one_row;
   // Rows of the replacing data files less the erased ones; modulo 2^64, as clients choose them.
   uint64_t surplus = 0;
 
-  proto::ErasedRelation& Of(const RelationSchema& relation) {
-    if (!erased.contains(relation.id)) erased.emplace(relation.id, DescribeErased(relation));
+  std::string& Of(const RelationSchema& relation) {
+    if (!erased.contains(relation.id))
+      erased.emplace(relation.id, DescribeErased(relation).SerializeAsString());
     return erased.at(relation.id);
   }
   void Add(const VisitedRow& row) {
     const RelationSchema& relation = row.relation();
-    AddErasedVersion(row.version(), &Of(relation));
+    one_row.Clear();
+    AddErasedVersion(row.version(), &one_row);
+    one_row.AppendToString(&Of(relation));
     if (relation.dynamic) replacement.set_has_inlined_rows(true);
     if (relation.id == kDataFile || relation.id == kDeleteFile) {
       *replacement.add_replaced() = NameOfFile(row);
@@ -49,7 +54,7 @@ struct ReplacementDraft {
   }
 };
 
-using FinishedReplacements = std::vector<std::pair<proto::Replacement, proto::ErasedRows>>;
+using FinishedReplacements = std::vector<std::pair<proto::Replacement, std::string>>;
 
 class ReplacementFinder {
  public:
@@ -172,9 +177,9 @@ class ReplacementFinder {
         std::ranges::min_element(replacement.replacing(), {}, &proto::FileName::begin)->begin());
     replacement.set_last_snapshot(last_);
     replacement.set_time(absl::ToUnixMicros(absl::Now()));
-    proto::ErasedRows rows;
+    proto::SerializedErasedRows rows;
     for (auto& [id, relation] : draft->erased) *rows.add_relations() = std::move(relation);
-    finished->emplace_back(std::move(replacement), std::move(rows));
+    finished->emplace_back(std::move(replacement), rows.SerializeAsString());
   }
 
   const CommitView commit_;
@@ -214,8 +219,9 @@ absl::Status KeepReplacedFiles(RowTransaction* rows) {
   if (!MayEraseContents(rows->row_changes()) || !KeepsItsLake(*rows)) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(FinishedReplacements found, ReplacementFinder(rows).Run());
   if (found.empty()) return absl::OkStatus();
-  rows->AddCommitStep([found = std::move(found)](Commit& commit) {
-    for (const auto& [replacement, erased] : found) PutReplacement(&commit, replacement, erased);
+  rows->AddCommitStep([found = std::move(found)](Commit& commit) mutable {
+    for (auto& [replacement, erased] : found)
+      PutReplacement(&commit, replacement, std::move(erased));
     return absl::OkStatus();
   });
   return absl::OkStatus();

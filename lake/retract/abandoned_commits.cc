@@ -38,7 +38,8 @@ absl::Status ForEachAddedFile(const ReadView& view, Csn from, Csn to,
                               const std::function<absl::Status(const AddedFile&)>& visit) {
   VARVE_ASSIGN_OR_RETURN(
       const std::unique_ptr<ChangeReader> reader,
-      Changes(view, from, to, {.relations = {kSnapshotChanges, kDataFile, kDeleteFile}}));
+      Changes(view, from, to,
+              {.relations = {kSnapshotChanges, kDataFile, kDeleteFile}, .with_ranges = false}));
   std::pair<Csn, SnapshotId> made;  // a commit's snapshot comes before its files
   ChangeBatch batch;
   while (true) {

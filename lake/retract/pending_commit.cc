@@ -60,7 +60,9 @@ absl::StatusOr<std::shared_ptr<const Dependents>> DependentsOf(const ReadView& v
     return absl::OkStatus();
   };
   const absl::StatusOr<Csn> csn = CsnOfSnapshot(view, snapshot);
-  const absl::Status read = csn.ok() ? ForEachEdit(view, *csn - 1, *csn, keep) : csn.status();
+  // A dropped table stands for its files.
+  const absl::Status read =
+      csn.ok() ? ForEachEdit(view, *csn - 1, *csn, keep, /*with_ranges=*/false) : csn.status();
   if (!absl::IsOutOfRange(read) && !absl::IsNotFound(read)) VARVE_RETURN_IF_ERROR(read);
   return std::make_shared<const Dependents>(EditsOfWhole(edits));
 }

@@ -18,6 +18,7 @@
 #include "catalog/retained.h"
 #include "catalog/retraction_guard.h"
 #include "catalog/upkeep/excise.h"
+#include "catalog/upkeep/write_range_ends.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
 #include "lake/retract/abandoned_commits.h"
@@ -140,6 +141,7 @@ class Retraction {
     VARVE_RETURN_IF_ERROR(Choose(view, all));
     VARVE_RETURN_IF_ERROR(CheckUpTo(view));
     if (!options_.dry_run) {
+      VARVE_RETURN_IF_ERROR(WriteRangeEnds(catalog));
       VARVE_RETURN_IF_ERROR(
           catalog->Commit({.prepare = [&](Commit& commit) { return Apply(catalog, &commit); },
                            .reads_widely = true}));

@@ -75,9 +75,10 @@ RowRole RoleOf(const RelationSchema& relation) {
 }
 
 absl::Status ForEachEdit(const ReadView& view, Csn from, Csn to,
-                         absl::FunctionRef<absl::Status(RowEdit edit)> visit) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ChangeReader> reader,
-                         Changes(view, from, to, {.with_before = true}));
+                         absl::FunctionRef<absl::Status(RowEdit edit)> visit, bool with_ranges) {
+  VARVE_ASSIGN_OR_RETURN(
+      const std::unique_ptr<ChangeReader> reader,
+      Changes(view, from, to, {.with_before = true, .with_ranges = with_ranges}));
   ChangeBatch batch;
   while (true) {
     VARVE_ASSIGN_OR_RETURN(const bool has_more, reader->Next(&batch));

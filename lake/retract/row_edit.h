@@ -51,6 +51,7 @@ RowRole RoleOf(const RelationSchema& relation);
 
 // The edits of the csns (from, to]. Errors: those of Changes.
 absl::Status ForEachEdit(const ReadView& view, Csn from, Csn to,
-                         absl::FunctionRef<absl::Status(RowEdit edit)> visit);
+                         absl::FunctionRef<absl::Status(RowEdit edit)> visit,
+                         bool with_ranges = true);
 
 }  // namespace varve

@@ -92,8 +92,7 @@ class PackStatisticsCheck {
         Wrong(where, StrCat("row ", row, " does not belong into a file of its kind"));
       }
       const std::string handle = EncodedHandle(table_.schema().handle, handles_.at(row));
-      if (part_.file->level() != 1 && !part_.ranges.empty() &&
-          !part_.ranges.front().Contains(handle)) {
+      if (part_.file->level() != 1 && !part_.written.Contains(handle)) {
         Wrong(where, StrCat("row ", row, " lies outside of the file's range of handles"));
       }
     }

@@ -84,13 +84,9 @@ class TierVersions {
  private:
   absl::Status NextRun() {
     VersionMerger::Run run;
-    VARVE_ASSIGN_OR_RETURN(valid_, merger_->Next(&run));
+    VARVE_ASSIGN_OR_RETURN(valid_, merger_->NextBlock(&run));
     if (!valid_) {
       return absl::OkStatus();
-    }
-    if (run.pack != nullptr) {
-      VARVE_RETURN_IF_ERROR(run.pack->ReadBlock(&own_));
-      run = {.block = &own_, .from = 0, .to = own_.num_rows()};
     }
     block_ = run.block;
     row_ = run.from;
@@ -100,7 +96,6 @@ class TierVersions {
 
   const ScanRequest request_;
   const std::unique_ptr<VersionMerger> merger_;
-  VersionBlock own_;
   const VersionBlock* block_ = nullptr;
   size_t row_ = 0;
   size_t end_ = 0;

@@ -11,6 +11,7 @@
 #include "relations/relation_directory.h"
 #include "sql/dml/assigned_values.h"
 #include "sql/dml/changed_rows.h"
+#include "sql/dml/dropped_files.h"
 #include "sql/dml/file_removals.h"
 #include "sql/dml/returning.h"
 #include "sql/dml/values_join.h"
@@ -340,6 +341,9 @@ absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
   VARVE_ASSIGN_OR_RETURN(const AssignedValues set,
                          AssignedValuesOf(ListOf(update.n_target_list, update.target_list), *table,
                                           context.statement, &arena));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<uint64_t> ended,
+                         EndDroppedFiles(update, *table, ParametersOf(context)));
+  if (ended.has_value()) return Modification{.rows = static_cast<int64_t>(*ended)};
   RowFinder finder(*update.relation, *table, context);
   FoundRows found;
   const std::vector<ValuesJoinRow> joined = SplitValuesJoin(update, *table, &arena);

@@ -374,6 +374,10 @@ absl::StatusOr<TableRef> SessionNames::FindTable(const PgQuery__RangeVar& name) 
   VARVE_ASSIGN_OR_RETURN(TableRef found, FindWithoutLock(name));
   if (const auto* const stored = dynamic_cast<const LakeTable*>(found.get())) {
     VARVE_RETURN_IF_ERROR(Lock(*stored, lock_mode::kRead));
+    const RelationSchema& relation = *stored->relation();
+    const bool reads_parent = stored->at() && relation.versioning == Versioning::kViaParent;
+    VARVE_RETURN_IF_ERROR(
+        stored->transaction()->rows.ExpandRangeEnds(reads_parent ? relation.parent : relation.id));
   }
   return found;
 }

@@ -73,7 +73,7 @@ class BothPathsTest(LakeTest):
 
     def test_random_snapshots_of_the_sample(self):
         plain = self.serve(f"--catalog={self.lake('plain')}")
-        with mock.patch.dict(os.environ, VARVE_TEST_LARGE_EXPIRY="0"):
+        with mock.patch.dict(os.environ, VARVE_TEST_LARGE_CHANGE="0"):
             large = self.serve(f"--catalog={self.lake('large')}")
         *snapshots, _ = (s for s, in plain.sql("SELECT snapshot_id FROM ducklake_snapshot ORDER BY 1"))
         random.Random(SEED).shuffle(snapshots)

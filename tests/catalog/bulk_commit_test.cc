@@ -26,10 +26,12 @@ class BulkCommitTest : public CatalogFixture {
   }
 
   // A line for each removed data file: its csn, and whether it follows the one before.
-  static std::vector<std::string> TakeAll(const RowChanges& rows, RemovedVersions* versions) {
+  std::vector<std::string> TakeAll(const RowChanges& rows, RemovedVersions* versions) const {
+    RemovedVersions::Cursor stored =
+        versions->Read(*catalog_->LatestState(), *rows.Find(kDataFile)).value();
     std::vector<std::string> lines;
     for (const auto& [key, removed] : rows.Find(kDataFile)->removed) {
-      const std::optional<RemovedVersions::Found> found = versions->Of(kDataFile).Take(key);
+      const std::optional<RemovedVersions::Found> found = stored.Next(key);
       lines.push_back(found.has_value()
                           ? StrCat(found->version.csn, found->follows_last ? " follows" : "")
                           : "missing");
@@ -55,18 +57,26 @@ TEST_F(BulkCommitTest, VersionsReadEarlyAreThoseOfTheCommitsBase) {
         Rival{StrCat("update ", File(2), " => 2 | 1 | 0 | - | - | g")},
         Rival{StrCat("delete ", File(200))}}) {
     SCOPED_TRACE(rival.change);
-    RemovedVersions outdated(&rows);
-    RemovedVersions early(&rows);
-    RemovedVersions late(&rows);
-    ASSERT_TRUE(outdated.ReadAt(*catalog_->LatestState()).ok());
-    ASSERT_TRUE(early.ReadAt(*catalog_->LatestState()).ok());
+    RemovedVersions early;
+    RemovedVersions late;
+    const std::vector<std::string> outdated = TakeAll(rows, &early);
     ASSERT_TRUE(RunAndCommit(catalog_.get(), rival.change).ok());
-    ASSERT_TRUE(early.ReadAt(*catalog_->LatestState()).ok());
-    ASSERT_TRUE(late.ReadAt(*catalog_->LatestState()).ok());
     const std::vector<std::string> expected = TakeAll(rows, &late);
     EXPECT_EQ(TakeAll(rows, &early), expected);
-    EXPECT_EQ(TakeAll(rows, &outdated) != expected, rival.matters);
+    EXPECT_EQ(outdated != expected, rival.matters);
   }
+}
+
+TEST_F(BulkCommitTest, VersionsAreReadAgainWhenOthersAreRemoved) {
+  for (const int id : {1, 2}) ASSERT_TRUE(RunAndCommit(catalog_.get(), "insert " + File(id)).ok());
+  TableClient client(catalog_.get());
+  RowTransaction& rows = client.transaction();
+  const uint64_t start = rows.Savepoint();
+  ASSERT_TRUE(client.Run("delete " + File(1)).ok());
+  const std::vector<std::string> first = TakeAll(rows.row_changes(), &rows.removed_versions());
+  rows.RollbackTo(start);
+  ASSERT_TRUE(client.Run("delete " + File(2)).ok());
+  EXPECT_NE(TakeAll(rows.row_changes(), &rows.removed_versions()), first);
 }
 
 TEST_F(BulkCommitTest, OnlyLongRunsOutsideTheMemtableBecomeRanges) {

@@ -67,7 +67,7 @@ class OpenTransactionsTest(unittest.TestCase):
 
 class LargeExpiryTest(OpenTransactionsTest):
     def setUp(self):
-        self.server = self.enterContext(Server(environment={"VARVE_TEST_LARGE_EXPIRY": "0"}))
+        self.server = self.enterContext(Server(environment={"VARVE_TEST_LARGE_CHANGE": "0"}))
 
     def test_the_server_takes_it_over(self):
         self.server.attach().sql(f"CREATE TABLE t AS FROM range(100); DROP TABLE t; {EXPIRE_ALL};"

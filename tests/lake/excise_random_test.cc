@@ -14,8 +14,10 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/pins.h"
+#include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/expire.h"
+#include "catalog/upkeep/flush.h"
 #include "catalog/upkeep/gc.h"
 #include "lake/verify/verify.h"
 #include "tests/catalog/support/catalog_fixture.h"
@@ -357,8 +359,12 @@ class ExciseRandom : public CatalogFixture {
     const std::set<std::string> used_before = PathsInUse();
     const auto plan = PlanExcise(*catalog_, nullptr);
     ASSERT_TRUE(plan.ok()) << plan.status();
+    if (OneIn(2)) ASSERT_TRUE(FlushMemory(*catalog_).ok());
+    if (OneIn(2)) ASSERT_TRUE(CompactColumns(*catalog_, {.full = true}).ok());
+    ASSERT_TRUE(catalog_->WaitForMemory().ok());
     const auto result =
-        Excise(catalog_.get(), {.rows_per_step = static_cast<uint32_t>(1 + Below(40))});
+        Excise(catalog_.get(),
+               {.rows_per_step = static_cast<uint32_t>(1 + Below(40)), .many_files = Below(3)});
     ASSERT_TRUE(result.ok()) << result.status();
     ASSERT_EQ(result->rows, plan->reclaimable.rows);
     ASSERT_EQ(ShownAtRetained(), before);
