@@ -4,6 +4,7 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 from . import file_lists
 from .comparison import Catalog, Comparison, Operation
@@ -141,8 +142,8 @@ def with_inlined_rows(run: Comparison) -> None:
     run.time("flush inlined data", 1, duck(FLUSH))
 
 
-def longest_wait(catalog: Catalog, statement: str) -> float:
-    """Of one-row inserts, 10 ms apart, while another client runs the statement."""
+def longest_wait(catalog: Catalog, work: Callable[[], object]) -> float:
+    """Of one-row inserts, 10 ms apart, while the work runs."""
     writer = catalog.new_duck()
     done = threading.Event()
 
@@ -161,7 +162,7 @@ def longest_wait(catalog: Catalog, statement: str) -> float:
     with ThreadPoolExecutor(1) as pool:
         waited = pool.submit(keep_inserting)
         try:
-            catalog.duck.run(statement)
+            work()
         finally:
             done.set()
         return waited.result()
@@ -171,4 +172,5 @@ def write_during_bulk_changes(run: Comparison) -> None:
     for what, statement in (("the drop", DROP), ("the expiry", EXPIRE)):
         label = f"longest one-row insert during {what}"
         if run.wants(label):
-            run.print_row(label, [longest_wait(catalog, statement) for catalog in run.catalogs], [])
+            waits = [longest_wait(catalog, partial(catalog.duck.run, statement)) for catalog in run.catalogs]
+            run.print_row(label, waits, [])
