@@ -10,6 +10,7 @@ namespace {
 
 // Otherwise each key that comes out of order walks through all that a bulk change has deleted.
 constexpr uint64_t kMostTombstonesPerSeek = 32;
+constexpr int kStepsBeforeGapSeek = 2;  // where new keys alternate with stored ones
 
 // Whether an iterator that gave up among tombstones has passed every key with this prefix.
 bool GaveUpBehind(rocksdb::Iterator* it, std::string_view prefix) {
@@ -42,6 +43,14 @@ absl::StatusOr<bool> HandleGaps::HasNone(Family family, std::string_view key) {
   }
   rocksdb::Iterator& it = *gap.it;
   if (!gap.from.empty() && key >= gap.from) {
+    const auto is_near = [&] {
+      return it.Valid() && ToView(it.key()) < key &&
+             ToView(it.key()).starts_with(key.substr(0, kRelationPrefixSize));
+    };
+    for (int step = 0; step < kStepsBeforeGapSeek && is_near(); ++step) {
+      gap.from.assign(key);
+      it.Next();
+    }
     if (it.Valid() && key <= ToView(it.key())) {
       return !ToView(it.key()).starts_with(key);
     }

@@ -4,6 +4,7 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include <malloc.h>
 #include <csignal>
 #include <cstdio>
 #include <exception>
@@ -81,6 +82,10 @@ int Main(const std::vector<std::string>& words) {
 }  // namespace varve
 
 int main(int argc, char** argv) {
+  // Memtables and MemRowSets come in blocks of 1 MiB. By default glibc keeps such blocks after a
+  // flush, in the heap of each thread that has written.
+  mallopt(M_MMAP_THRESHOLD, 1'000'000);   // NOLINT(concurrency-mt-unsafe): no other thread runs yet
+  mallopt(M_TRIM_THRESHOLD, 16'000'000);  // NOLINT(concurrency-mt-unsafe)
   try {
     return varve::Main(std::vector<std::string>(argv + 1, argv + argc));
   } catch (const std::exception& error) {  // out of memory, from the standard library

@@ -58,7 +58,8 @@ class TableFiles {
         delete_files_(walk->relation(kDeleteFile)) {}
 
   absl::Status Run(bool only_files) {
-    VARVE_RETURN_IF_ERROR(FindFates());
+    const bool goes_whole = only_files && gone_ == walk_->all();
+    if (!goes_whole) VARVE_RETURN_IF_ERROR(FindFates());
     if (!only_files) {
       std::vector<int64_t> ids(files_.size());
       std::ranges::transform(files_, ids.begin(), &FileFate::id);
@@ -70,7 +71,7 @@ class TableFiles {
       VARVE_RETURN_IF_ERROR(WalkInlinedDeletes());
     }
     VARVE_RETURN_IF_ERROR(WalkDeleteFiles());
-    if (files_.empty()) {
+    if (files_.empty() && !goes_whole) {
       return absl::OkStatus();
     }
     return walk_->ForEachVersion(

@@ -3,13 +3,20 @@
 #include <array>
 #include <vector>
 
+#include "base/mutex.h"
 #include "base/status.h"
 #include "catalog/commit.h"
+#include "catalog/commit_listener.h"
 #include "catalog/commit_queue.h"
 #include "store/bulk_writes.h"
 
 namespace varve {
 namespace {
+
+// Other commits wait for one step at most, however many threads call.
+struct RangeEndSteps : CommitListener {
+  Mutex one_at_a_time;
+};
 
 absl::Status WriteNextRangeEnd(size_t rows, Commit* commit) {
   if (commit->base().range_ends.empty()) return absl::OkStatus();
@@ -40,6 +47,7 @@ absl::Status WriteRangeEnds(Catalog* catalog, const WriteRangeEndsOptions& optio
   };
   while (!catalog->Written().state()->range_ends.empty()) {
     if (options.stop != nullptr && options.stop()) return absl::CancelledError("stopped");
+    const MutexLock lock(&catalog->listener<RangeEndSteps>().one_at_a_time);
     VARVE_RETURN_IF_ERROR(catalog->Commit({.prepare = step, .leads_group = true}));
   }
   return catalog->WaitForPublication(catalog->Written());
