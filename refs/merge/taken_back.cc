@@ -6,6 +6,8 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "base/status.h"
@@ -67,69 +69,103 @@ absl::Status RemoveNamings(int64_t table, BranchChanges* changes) {
   });
 }
 
-// The snapshot of each undrop of the table, by that of its drop.
-using Gaps = std::map<int64_t, int64_t>;
+// The snapshots without a table, and its versions around them.
+struct DropGap {
+  int64_t drop = 0;
+  int64_t undrop = 0;
+  ChangedVersion before;
+  ChangedVersion after;
+};
 
-Gaps FindGaps(const ChangedRelation& tables, int64_t table) {
-  Gaps gaps;
-  std::optional<int64_t> end;
+// A drop that was retracted leaves none.
+std::vector<DropGap> FindGaps(const ChangedRelation& tables, int64_t table) {
+  std::vector<DropGap> gaps;
+  const ChangedVersion* last = nullptr;
   for (const ChangedVersion& version : tables.versions) {
     if (tables.OwnerOf(version.row()) != table) continue;
     const auto begin = static_cast<int64_t>(version.begin);
-    if (end.has_value() && *end < begin) gaps.emplace(*end, begin);
-    end = tables.Int(version.row(), "end_snapshot");
+    const int64_t end =
+        last == nullptr ? begin : tables.Int(last->row(), "end_snapshot").value_or(begin);
+    if (end < begin) gaps.push_back({end, begin, *last, version});
+    last = &version;
   }
   return gaps;
 }
 
 // Columns, partitioning and the like last until the undrop replaces them.
-absl::Status FillGapsInDefinition(int64_t table, const Gaps& gaps, BranchChanges* changes) {
+absl::Status FillGapInDefinition(int64_t table, const DropGap& gap, BranchChanges* changes) {
   for (ChangedRelation& relation : changes->relations) {
     if (!IsPartOfDefinition(*relation.schema) || !relation.schema->end_column) continue;
     for (ChangedVersion& version : relation.versions) {
       if (!version.after.has_value() || relation.OwnerOf(*version.after) != table) continue;
-      const auto gap = gaps.find(relation.Int(*version.after, "end_snapshot").value_or(-1));
-      if (gap != gaps.end()) {
-        version.after->Set(*relation.schema->end_column, Datum::Int64(gap->second));
+      if (relation.Int(*version.after, "end_snapshot") == gap.drop) {
+        version.after->Set(*relation.schema->end_column, Datum::Int64(gap.undrop));
       }
     }
   }
   return EditActions(changes, [&](int64_t snapshot, std::vector<Action>* actions) {
-    if (std::ranges::count(gaps, snapshot, &Gaps::value_type::second) > 0) {
+    if (snapshot == gap.undrop) {
       actions->push_back({.operation = Operation::kAlterTable, .id = table});
     }
   });
 }
 
-// Each drop becomes a rename to NAME@BRANCH, since another table may have had the name meanwhile.
-absl::Status FillGapsInNamings(const MergeSides& sides, int64_t table, const Gaps& gaps,
-                               BranchChanges* changes) {
-  if (gaps.empty()) return absl::OkStatus();  // a retraction leaves none
-  ChangedRelation& tables = *changes->Find(kTable);
-  std::map<int64_t, Action> renames;
-  for (auto version = tables.versions.begin(); version != tables.versions.end(); ++version) {
-    const auto gap = gaps.find(tables.Int(version->row(), "end_snapshot").value_or(-1));
-    if (gap == gaps.end() || tables.OwnerOf(version->row()) != table) continue;
-    Row row = version->row();
-    VARVE_ASSIGN_OR_RETURN(NamePath path, NamesOfNaming(sides.branch, NamingOf(kTable, row)));
-    const std::string name = StrCat(path.back(), "@", sides.ref->name);
-    path.pop_back();
-    renames[gap->first] = {.operation = Operation::kCreateTable, .schema_path = path, .name = name};
-    SetColumn(*tables.schema, {"table_name", Datum::Bytes(name)}, &row);
-    row.Set(*tables.schema->begin_column, Datum::Int64(gap->first));
-    row.Set(*tables.schema->end_column, Datum::Int64(gap->second));
-    version = tables.versions.insert(version + 1, {.handle = version->handle,
-                                                   .begin = static_cast<SnapshotId>(gap->first),
-                                                   .after = std::move(row)});
-  }
-  return EditActions(changes, [&](int64_t snapshot, std::vector<Action>* actions) {
-    for (Action& action : *actions) {
-      if (action.operation == Operation::kDropTable && action.id == table &&
-          renames.contains(snapshot)) {
-        action = renames.at(snapshot);
-      }
-    }
+// Lets a schema and those around it last until a snapshot, if the branch has dropped them before.
+absl::Status KeepSchemaUntil(int64_t schema, int64_t until, BranchChanges* changes) {
+  ChangedRelation* const schemas = changes->Find(kSchema);
+  if (schemas == nullptr) return absl::OkStatus();
+  const auto dropped = std::ranges::find_if(schemas->versions, [&](const ChangedVersion& version) {
+    return version.after.has_value() && schemas->OwnerOf(*version.after) == schema &&
+           schemas->Int(*version.after, "end_snapshot").value_or(until) < until;
   });
+  if (dropped == schemas->versions.end()) return absl::OkStatus();
+  dropped->after->Set(*schemas->schema->end_column, Datum::Int64(until));
+  VARVE_RETURN_IF_ERROR(EditActions(changes, [&](int64_t snapshot, std::vector<Action>* actions) {
+    std::erase_if(*actions, [&](const Action& action) {
+      return action.operation == Operation::kDropSchema && action.id == schema;
+    });
+    if (snapshot == until) actions->push_back({.operation = Operation::kDropSchema, .id = schema});
+  }));
+  return KeepSchemaUntil(NamingOf(kSchema, *dropped->after).schema, until, changes);
+}
+
+// Adds a version like `like` that is called NAME@BRANCH, since another table may have had the name.
+absl::Status AddInterimNaming(const MergeSides& sides, const ChangedVersion& like, int64_t begin,
+                              int64_t end, BranchChanges* changes) {
+  if (begin == end) return absl::OkStatus();
+  ChangedRelation& tables = *changes->Find(kTable);
+  Row row = like.row();
+  const Naming naming = NamingOf(kTable, row);
+  Action rename{.operation = Operation::kCreateTable,
+                .name = StrCat(naming.name, "@", sides.ref->name)};
+  VARVE_ASSIGN_OR_RETURN(rename.schema_path, NamesOfNaming(sides.branch, naming));
+  rename.schema_path.pop_back();
+  SetColumn(*tables.schema, {"table_name", Datum::Bytes(rename.name)}, &row);
+  row.Set(*tables.schema->begin_column, Datum::Int64(begin));
+  row.Set(*tables.schema->end_column, Datum::Int64(end));
+  tables.versions.push_back(
+      {.handle = like.handle, .begin = static_cast<SnapshotId>(begin), .after = std::move(row)});
+  std::ranges::sort(tables.versions, {}, [](const ChangedVersion& version) {
+    return std::tie(version.handle, version.begin);
+  });
+  VARVE_RETURN_IF_ERROR(KeepSchemaUntil(naming.schema, end, changes));
+  return EditActions(changes, [&](int64_t snapshot, std::vector<Action>* actions) {
+    if (snapshot != begin) return;
+    std::erase_if(*actions, [&](const Action& action) {
+      return action.operation == Operation::kDropTable && action.id == naming.id;
+    });
+    actions->push_back(rename);
+  });
+}
+
+// The drop becomes a rename. A schema comes back under a new id, and the table then moves into it.
+absl::Status FillGapInNamings(const MergeSides& sides, const DropGap& gap, BranchChanges* changes) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> schema,
+                         LastNaming(sides.branch, NamingOf(kTable, gap.after.row()).schema));
+  const int64_t moved =
+      std::clamp(static_cast<int64_t>(schema.value_or(Naming()).begin), gap.drop, gap.undrop);
+  VARVE_RETURN_IF_ERROR(AddInterimNaming(sides, gap.before, gap.drop, moved, changes));
+  return AddInterimNaming(sides, gap.after, moved, gap.undrop, changes);
 }
 
 // Turns the drops and undrops of a live table into renames and ALTERs, so that main's rows have a
@@ -137,9 +173,10 @@ absl::Status FillGapsInNamings(const MergeSides& sides, int64_t table, const Gap
 absl::Status RemoveDrops(const MergeSides& sides, int64_t table, BranchChanges* changes,
                          BranchChange* object) {
   assert(object->branch.contains(Act::kDrop));
-  const Gaps gaps = FindGaps(changes->Of(kTable), table);
-  VARVE_RETURN_IF_ERROR(FillGapsInDefinition(table, gaps, changes));
-  VARVE_RETURN_IF_ERROR(FillGapsInNamings(sides, table, gaps, changes));
+  for (const DropGap& gap : FindGaps(changes->Of(kTable), table)) {
+    VARVE_RETURN_IF_ERROR(FillGapInDefinition(table, gap, changes));
+    VARVE_RETURN_IF_ERROR(FillGapInNamings(sides, gap, changes));
+  }
   object->branch.erase(Act::kDrop);
   object->branch.insert(Act::kAlter);
   object->sheds_steps = true;

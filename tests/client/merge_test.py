@@ -257,6 +257,18 @@ class ByEffectTest(MergeCase):
         self.assertEqual(self.on("m", "SELECT count(*), min(i), max(i) FROM t"), [(185, 50, 1101)])
         self.varve("verify", "--files")
 
+    def test_the_drop_of_a_schema_that_was_taken_back(self):
+        base = "CREATE SCHEMA x; CREATE TABLE x.t(i INT, s TEXT);" + insert("x.t", 0, 50)
+        for between in "", "CREATE SCHEMA x; CREATE TABLE other(i INT);":
+            with self.subTest(between=between):
+                self.diverge(insert("x.t", 100, 20) + insert("x.t", 200, 2), "DROP SCHEMA x CASCADE;" + between, base)
+                self.varve("undrop", "x.t", "--ref=b")
+                self.on("b", "DELETE FROM x.t WHERE i < 20")
+                self.varve("merge", "b")
+                for more in "", NO_GRACE + "CHECKPOINT;":
+                    self.assertEqual(self.on("m", more + "SELECT count(*), min(i), max(i) FROM x.t"), [(52, 20, 201)])
+                    self.varve("verify", "--files")
+
     def test_other_changes_beside_a_drop_that_was_taken_back(self):
         partition = "ALTER TABLE t SET PARTITIONED BY (s); COMMENT ON TABLE t IS 'c';"
         stand_in = "CREATE TABLE t AS SELECT 1 AS i;" + DROP
