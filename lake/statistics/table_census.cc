@@ -11,6 +11,9 @@
 
 namespace varve {
 
+namespace {
+
+// The live deletes of a table, by data file, from delete files and inlined ones.
 absl::StatusOr<absl::flat_hash_map<int64_t, int64_t>> CountDeletesByFile(const CommitView& lake,
                                                                          CommitView::Side side,
                                                                          int64_t table) {
@@ -31,6 +34,8 @@ absl::StatusOr<absl::flat_hash_map<int64_t, int64_t>> CountDeletesByFile(const C
       }));
   return deletes;
 }
+
+}  // namespace
 
 absl::Status TableCensus::LoadFiles() {
   if (files_.has_value()) return absl::OkStatus();

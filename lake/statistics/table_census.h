@@ -27,11 +27,6 @@ struct TableCounts {
   bool embeds_row_ids = false;
 };
 
-// The live deletes of a table, by data file, from delete files and inlined ones.
-absl::StatusOr<absl::flat_hash_map<int64_t, int64_t>> CountDeletesByFile(const CommitView& lake,
-                                                                         CommitView::Side side,
-                                                                         int64_t table);
-
 class TableCensus {
  public:
   TableCensus(const CommitView* lake, CommitView::Side side, int64_t table,

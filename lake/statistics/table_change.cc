@@ -14,6 +14,7 @@
 #include "lake/statistics/table_census.h"
 #include "lake/table_statistics.h"
 #include "relations/inlined_names.h"
+#include "relations/row_reader.h"
 
 namespace varve {
 namespace {
@@ -218,12 +219,39 @@ class TableChangeReader {
                                  });
   }
 
-  absl::StatusOr<int64_t> DeletesBefore(int64_t table, int64_t file) {
-    if (!deletes_before_.contains(table)) {
-      VARVE_ASSIGN_OR_RETURN(deletes_before_[table],
-                             CountDeletesByFile(commit_, Side::kBefore, table));
+  // Of the table's changed files. Columnar statistics skip most of the other delete files.
+  absl::Status ReadDeleteFilesBefore(int64_t table) {
+    std::vector<Datum> ids;
+    for (auto file = files_.lower_bound({table, INT64_MIN});
+         file != files_.end() && file->first.first == table; ++file) {
+      if (file->second.before.has_value()) ids.push_back(Datum::Int64(file->first.second));
     }
-    return deletes_before_[table][file];
+    const CatalogState& state = *commit_.before();
+    const ReadView before(commit_.before(), state.draft_reach.value_or(state.last_snapshot));
+    const Term of_files{.column = *BuiltinRelationById(kDeleteFile)->columns.Find("data_file_id"),
+                        .op = Comparison::kIn,
+                        .constants = Row(ids)};
+    absl::flat_hash_map<int64_t, int64_t>& counts = deletes_before_[table];
+    return ForEachRow(before, kDeleteFile, {"data_file_id", "delete_count"},
+                      {.predicate = Predicate({of_files}), .key_prefix = {Datum::Int64(table)}},
+                      [&](const RowReader& row) {
+                        int64_t& count = counts[row.Int(0)];
+                        count = SaturatingSum(count, std::max<int64_t>(row.Int(1, 0), 0));
+                      });
+  }
+
+  absl::StatusOr<int64_t> DeletesBefore(int64_t table, int64_t file) {
+    if (!deletes_before_.contains(table)) VARVE_RETURN_IF_ERROR(ReadDeleteFilesBefore(table));
+    int64_t deletes = deletes_before_[table][file];
+    const RelationRef inlined =
+        commit_.relations(Side::kBefore).FindByName(InlinedDeleteName(table));
+    if (inlined == nullptr || !IsInlinedDeletesRelation(*inlined)) return deletes;
+    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(Side::kBefore, inlined->id, {file}, VersionSet::kLive,
+                                             [&](const VisitedRow& /*row*/) {
+                                               deletes = SaturatingSum(deletes, 1);
+                                               return absl::OkStatus();
+                                             }));
+    return deletes;
   }
 
   absl::StatusOr<int64_t> LiveRowsGained(int64_t table, int64_t id, const ChangedFile& file) {
