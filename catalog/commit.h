@@ -124,7 +124,6 @@ class Commit {
   absl::Status AddRangeEnd(const RangeEnd& range);
   // Writes up to `most` more rows of one that base() has, and removes it after the last.
   absl::Status WriteRangeEnd(const RangeEnd& range, size_t most);
-  void RemoveRangeEnd(const RangeEnd& range);
 
   // Erases stored rows of a child relation unread, so the change log gets only their keys.
   // `is_range`: they are neighbours, no MemRowSet has one, and SetColumnar takes them out.
@@ -209,6 +208,7 @@ class Commit {
   absl::Status CheckRefsAllow(const VersionGroup& group) const;
   // A table must not come back while its files are being ended.
   absl::Status CheckRangeEndsAllow(const VersionGroup& group) const;
+  void RemoveRangeEnd(const RangeEnd& range);
   // Returns whether rows are left.
   absl::StatusOr<bool> EndRowsOf(const RangeEnd& range, size_t most, ChunkRole role);
   absl::Status NoteIndex(const VersionGroup& group);

@@ -1,13 +1,32 @@
 #include "catalog/range_end.h"
 
+#include <algorithm>
 #include <cassert>
 
 #include "base/key_codec.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/range_end.pb.h"
+#include "store/version_cursor.h"
 
 namespace varve {
+namespace {
+
+// A release that ignores range ends may have restored the table with the files that were left.
+absl::StatusOr<bool> IsStillDropped(const StoreSnapshot& rows, const proto::RangeEnd& range) {
+  std::string handle;
+  AppendIntHandle(range.table_id(), &handle);
+  VersionCursor versions(rows, BuiltinRelationById(kTable), VersionSet::kBoth, handle);
+  VARVE_RETURN_IF_ERROR(versions.Start());
+  SnapshotId end = 0;
+  while (versions.valid()) {
+    end = std::max(end, versions.version().end);
+    VARVE_RETURN_IF_ERROR(versions.Next());
+  }
+  return end == range.end();
+}
+
+}  // namespace
 
 RangeEnd RangeEnd::Of(RelationId relation, int64_t table, SnapshotId end) {
   assert(relation == kDataFile || relation == kDeleteFile);
@@ -27,7 +46,8 @@ absl::StatusOr<RangeEnds> LoadRangeEnds(const StoreSnapshot& rows) {
   RangeEnds ranges;
   for (const proto::RangeEnd& range : stored.ranges()) {
     if (range.relation() != kDataFile && range.relation() != kDeleteFile) return malformed();
-    ranges.push_back(RangeEnd::Of(range.relation(), range.table_id(), range.end()));
+    VARVE_ASSIGN_OR_RETURN(const bool holds, IsStillDropped(rows, range));
+    if (holds) ranges.push_back(RangeEnd::Of(range.relation(), range.table_id(), range.end()));
   }
   return ranges;
 }

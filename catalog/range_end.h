@@ -48,7 +48,7 @@ inline StoredVersion WithRangeEnds(const RangeEnds& ranges, RelationId relation,
   return version;
 }
 
-// DataLoss: the record is malformed.
+// Those of tables that are still dropped. DataLoss: the record is malformed.
 absl::StatusOr<RangeEnds> LoadRangeEnds(const StoreSnapshot& rows);
 // nullopt if there are none.
 std::optional<std::string> SerializeRangeEnds(const RangeEnds& ranges);

@@ -197,8 +197,9 @@ class RowTransaction {
                                                           SnapshotId end, uint64_t least);
   // Replaces those of the relation by changes of single rows.
   absl::Status ExpandRangeEnds(RelationId relation);
-  // The same where it has taken the drop back since. Call it before judging what it would commit.
-  absl::Status ExpandUnlessDropped();
+  // The same where it has taken the drop back, or added files to the table. Call it before judging
+  // what it would commit.
+  absl::Status ExpandUnlessOnlyDropped();
   // Those that it would commit. WriteRangeEnds should follow the commit.
   RangeEnds range_ends() const;
 

@@ -91,10 +91,18 @@ RangeEnds RowTransaction::range_ends() const {
   return ranges;
 }
 
-absl::Status RowTransaction::ExpandUnlessDropped() {
+absl::Status RowTransaction::ExpandUnlessOnlyDropped() {
   for (const RangeEnd& range : range_ends()) {
-    VARVE_ASSIGN_OR_RETURN(const SnapshotId dropped, LastEndOfTable(CommitView(this), range.table));
-    if (dropped != range.end) VARVE_RETURN_IF_ERROR(ExpandRangeEnds(range.relation));
+    const CommitView commit(this);
+    VARVE_ASSIGN_OR_RETURN(const SnapshotId dropped, LastEndOfTable(commit, range.table));
+    bool only_drops = dropped == range.end;
+    for (const RelationId files : {kDataFile, kDeleteFile}) {
+      VARVE_RETURN_IF_ERROR(commit.ForEachWritten(files, [&](const VisitedRow& file) {
+        only_drops = only_drops && !(file.is_live() && file.Key(0) == range.table);
+        return absl::OkStatus();
+      }));
+    }
+    if (!only_drops) VARVE_RETURN_IF_ERROR(ExpandRangeEnds(range.relation));
   }
   return absl::OkStatus();
 }

@@ -99,6 +99,18 @@ absl::Status MemRowSet::InsertPreImage(Timestamp written_at, const RowKeyProbe& 
   return absl::OkStatus();
 }
 
+absl::Status MemRowSet::InsertGhost(Timestamp at, const RowKeyProbe& key,
+                                    std::span<const Datum> cells) {
+  VARVE_RETURN_IF_ERROR(CheckWrite(key));
+  VARVE_RETURN_IF_ERROR(layout_.CheckCells(cells));
+  RowTree::PreparedMutation place(&tree_, key.key());
+  if (place.exists()) return absl::AlreadyExistsError("");
+  MrsRow* const row = MrsRow::Create(&arena_, layout_, at, key.key(), cells);
+  AppendMutation(at, row, RowChangeList::Delete());
+  place.InsertWithStoredKey(row->stored_key(layout_), row);
+  return absl::OkStatus();
+}
+
 absl::Status MemRowSet::Mutate(Timestamp at, const RowKeyProbe& key, RowChangeList list) {
   VARVE_RETURN_IF_ERROR(CheckWrite(key));
   VARVE_RETURN_IF_ERROR(layout_.CheckChanges(list));

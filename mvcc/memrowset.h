@@ -85,6 +85,9 @@ class MemRowSet : public std::enable_shared_from_this<MemRowSet> {
   // it sets no anchor. AlreadyExists: there is an image, live or not.
   absl::Status InsertPreImage(Timestamp written_at, const RowKeyProbe& key,
                               std::span<const Datum> cells);
+  // Deletes a row that lies elsewhere, without its image: readers before `at` see nothing of it
+  // here. Errors: those of InsertPreImage.
+  absl::Status InsertGhost(Timestamp at, const RowKeyProbe& key, std::span<const Datum> cells);
 
   // Appends an UPDATE or a DELETE. NotFound: the row is absent or a ghost.
   absl::Status Mutate(Timestamp at, const RowKeyProbe& key, RowChangeList list);

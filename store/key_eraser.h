@@ -33,7 +33,6 @@ class KeyEraser {
   // Makes the held keys a part of the range, or deletes them one by one.
   void ReleaseHeld();
   void EndRange();
-  bool IsInMemtable(std::string_view first, std::string_view end) const;
 
   const RowStore& store_;
   rocksdb::ColumnFamilyHandle* const family_;

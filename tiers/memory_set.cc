@@ -134,7 +134,12 @@ absl::Status MemoryWriter::ApplyRecord(Csn csn, const ChangeRecord& record,
   AppendVersionKey(record.handle, record.begin, &key_);
   const RowKeyProbe probe(key_);
   cells_.resize(memory.format.num_cells());
-  if (record.before.has_value() && memory.rows->CheckRowPresent(probe) == RowPresence::kAbsent) {
+  if (record.kind == ChangeKind::kErase && record.before.has_value() && record.before->csn == csn) {
+    std::ranges::fill(cells_, Datum());
+    absl::Status inserted = memory.rows->InsertGhost(csn, probe, cells_);
+    if (!absl::IsAlreadyExists(inserted)) return inserted;
+  } else if (record.before.has_value() &&
+             memory.rows->CheckRowPresent(probe) == RowPresence::kAbsent) {
     VARVE_RETURN_IF_ERROR(memory.format.Decode(record.handle, record.begin, record.before->end,
                                                record.before->payload, &scratch_, cells_));
     VARVE_RETURN_IF_ERROR(memory.rows->InsertPreImage(record.before->csn, probe, cells_));
@@ -164,7 +169,6 @@ absl::Status MemoryWriter::ApplyEntry(Csn csn, RelationId relation, std::string_
   }
   VARVE_ASSIGN_OR_RETURN(std::vector<ChangeRecord> parsed, ParseChanges(records));
   for (ChangeRecord& record : parsed) {
-    // Earlier readers do not see such a tombstone, and find the row in its own tier.
     if (record.kind == ChangeKind::kErase && parsed.size() >= kManyRecords) {
       record.before = PreImage{.csn = csn};
     }

@@ -47,10 +47,9 @@ void TakeFromL1(RelationId relation, const HandleRange& range, proto::ColumnarMa
 }
 
 void EraseRange(RelationId relation, const HandleRange& range, proto::ColumnarManifest* manifest) {
-  TakeFromL1(relation, range, manifest);
   for (proto::ColumnarFileEntry& file : *manifest->mutable_files()) {
     for (proto::ColumnarTableEntry& table : *file.mutable_tables()) {
-      if (file.level() != 2 || table.relation() != relation) continue;
+      if (table.relation() != relation) continue;
       const std::vector<HandleRange> answered = AnsweredRanges(table);
       if (Without(answered, range) == answered) continue;
       if (table.erased().empty() || table.erased().rbegin()->upper() != range.lower) {
@@ -59,7 +58,6 @@ void EraseRange(RelationId relation, const HandleRange& range, proto::ColumnarMa
       table.mutable_erased()->rbegin()->set_upper(range.upper);
     }
   }
-  RemoveEmptyFiles(manifest);
 }
 
 void RemoveRelation(RelationId relation, proto::ColumnarManifest* manifest) {

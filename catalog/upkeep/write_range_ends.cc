@@ -1,8 +1,5 @@
 #include "catalog/upkeep/write_range_ends.h"
 
-#include <array>
-#include <vector>
-
 #include "base/mutex.h"
 #include "base/status.h"
 #include "catalog/commit.h"
@@ -18,21 +15,6 @@ struct RangeEndSteps : CommitListener {
   Mutex one_at_a_time;
 };
 
-absl::Status WriteNextRangeEnd(size_t rows, Commit* commit) {
-  if (commit->base().range_ends.empty()) return absl::OkStatus();
-  const RangeEnd& range = commit->base().range_ends.front();
-  const ReadView view(commit->base_state(), commit->last_snapshot());
-  VARVE_ASSIGN_OR_RETURN(
-      const std::vector<VersionedRow> table,
-      view.Versions(*view.relations().FindById(kTable), std::array{Datum::Int64(range.table)}));
-  // A release that ignores range ends may have restored the table with the files that were left.
-  if (table.empty() || table.back().end != range.end) {
-    commit->RemoveRangeEnd(range);
-    return absl::OkStatus();
-  }
-  return commit->WriteRangeEnd(range, rows);
-}
-
 }  // namespace
 
 absl::Status WriteRangeEnds(Catalog* catalog, const WriteRangeEndsOptions& options) {
@@ -43,7 +25,9 @@ absl::Status WriteRangeEnds(Catalog* catalog, const WriteRangeEndsOptions& optio
     VARVE_RETURN_IF_ERROR(FlushLiveKeys(&catalog->store(), LiveKey(range.relation, range.prefix)));
   }
   const auto step = [&](Commit& commit) {
-    return WriteNextRangeEnd(options.rows_per_step, &commit);
+    const RangeEnds& left = commit.base().range_ends;
+    return left.empty() ? absl::OkStatus()
+                        : commit.WriteRangeEnd(left.front(), options.rows_per_step);
   };
   while (!catalog->Written().state()->range_ends.empty()) {
     if (options.stop != nullptr && options.stop()) return absl::CancelledError("stopped");

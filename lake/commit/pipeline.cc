@@ -12,6 +12,7 @@
 #include "catalog/row_changes.h"
 #include "lake/access/commit_check.h"
 #include "lake/commit/current_inlined_table.h"
+#include "lake/commit/dropped_tables.h"
 #include "lake/commit/initial_defaults.h"
 #include "lake/commit/inlined_schema_version.h"
 #include "lake/commit/inlined_structs.h"
@@ -187,6 +188,11 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .run = [](PipelineRun& run) { return KeepDeleteHistory(run.rows); },
      .needs_guard = true},
     {.stage = Stage::kCorrect,
+     .name = "dropped-tables",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return EndLateFilesOfDrops(run.rows); },
+     .needs_guard = true},
+    {.stage = Stage::kCorrect,
      .name = "unretained-snapshots",
      .origins = {kClient, kDump},
      .run = [](PipelineRun& run) { return run.pending.statements->CompleteExpiry(); }},
@@ -293,7 +299,7 @@ absl::Status RunCommitSteps(PipelineRun run) {
 
 absl::Status RunCommitPipeline(const Catalog& catalog, const PendingCommit& pending,
                                RowTransaction* rows) {
-  VARVE_RETURN_IF_ERROR(rows->ExpandUnlessDropped());
+  VARVE_RETURN_IF_ERROR(rows->ExpandUnlessOnlyDropped());
   return RunCommitSteps({.catalog = catalog, .pending = pending, .rows = rows, .commit = nullptr});
 }
 

@@ -46,7 +46,8 @@ def create(number):
 
 
 def end(relation, number):
-    return f"UPDATE ducklake_{relation} SET end_snapshot = {number} WHERE end_snapshot IS NULL AND table_id IN ({TABLE});"
+    return (f"UPDATE ducklake_{relation} SET end_snapshot = {number}"
+            f" WHERE end_snapshot IS NULL AND table_id IN ({TABLE});")
 
 
 def drop(number):
@@ -106,7 +107,8 @@ class LargeDropTest(LakeTest):
     def assert_same_lakes(self, *flags):
         for relation in *OF_FILES, "file_column_stats":
             self.same_lines("scan", relation, *flags)
-            self.same_lines("sql", "-c", f"SELECT * FROM ducklake_{relation}")
+            if not flags:
+                self.same_lines("sql", "-c", f"SELECT * FROM ducklake_{relation}")
         self.same_lines("verify", *flags)
 
     def assert_dropped(self):
@@ -133,9 +135,14 @@ class LargeDropTest(LakeTest):
         self.run_on_both("compact")
         self.both(drop(self.dropped))
         self.assert_dropped()
+        sums = ("SELECT sum(record_count) FROM ducklake_data_file UNION ALL"
+                " SELECT count(min_value) FROM ducklake_file_column_stats")
         for server in self.servers.values():
-            with server.cursor() as cursor:
+            with server.cursor() as cursor, server.cursor() as earlier:
+                earlier.execute(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {LIVE}")
                 expire(cursor, [self.full])
+                earlier.execute(sums)
+                self.assertCountEqual(earlier.fetchall(), [(2 * FILES,), (FILES,)])
         self.assertEqual(len(self.same_changes("file_column_stats")), FILES)
         self.assert_same_lakes()
         self.run_on_both("compact")
@@ -166,7 +173,8 @@ class LargeDropTest(LakeTest):
         self.run_on_both("tag", "create", "past", f"--at={self.full}")
         self.run_on_both("gc", "apply", "--keep-last=1")
         self.run_on_both("excise", "apply")
-        for ref in "main", "before", "between", "past":
+        self.assert_same_lakes()
+        for ref in "before", "between", "past":
             self.assert_same_lakes(f"--ref={ref}")
 
     def test_the_transaction_sees_its_own_change(self):

@@ -204,6 +204,26 @@ class Format3Test(Format2Test):
     updated_at = 9
 
 
+class RangesTest(SampleTest):
+    """Three tables had three files each. Table 2 has expired, and 3 is being dropped (make_ranges_sample.sh)."""
+
+    release = "ranges"
+
+    def tables(self, *command):
+        return "".join(row["table_id"] for row in csv_rows(self.varve(*command, "--format=csv").stdout))
+
+    def test_the_ranges_apply(self):
+        self.assertEqual(self.tables("scan", "data_file"), "111")
+        self.assertEqual(self.tables("scan", "file_column_stats", "--at=10"), "111333")
+        feed = csv_rows(self.varve("changes", "data_file", "--from-snapshot=10", "--format=csv").stdout)
+        self.assertEqual([row["change"] for row in feed], 3 * ["erased"] + 3 * ["ended"])
+        self.varve("verify", "--files")
+        self.varve("undrop", "dropped")
+        self.varve("compact")
+        self.assertEqual(self.tables("scan", "data_file"), "111333")
+        self.varve("verify", "--files")
+
+
 class EarlierTagTest(SampleTest):
     """A tag of snapshot 1 that has the rows of snapshot 3. A lease that has ended retained it (make_tag_sample.sh)."""
 

@@ -75,6 +75,19 @@ TEST(MemRowSetTest, AnEmptyOneHasNothing) {
   EXPECT_THAT(ScanAt(*rows, kMaxTimestamp), IsEmpty());
 }
 
+TEST(MemRowSetTest, OnlyAVisibleChangeOfAllCellsReplacesTheEarlierOnes) {
+  for (const char* const columns : {"a:bigint", "a:bigint b:bigint"}) {
+    const auto schema = SchemaOf(columns);
+    const size_t cells = schema->num_columns();
+    const auto rows = MemRowSet::Create(schema);
+    ASSERT_TRUE(InsertRow(rows.get(), 1, "k", std::vector(cells, Int(1))).ok());
+    ASSERT_TRUE(UpdateRow(rows.get(), 2, "k", schema->column(0).field, Int(2)).ok());
+    ASSERT_TRUE(UpdateRow(rows.get(), 3, "k", schema->column(cells - 1).field, Int(3)).ok());
+    EXPECT_THAT(ScanAt(*rows, 2), ElementsAre("6b: 2"));
+    EXPECT_THAT(ScanAt(*rows, 3), ElementsAre(cells == 1 ? "6b: 3" : "6b: 2"));
+  }
+}
+
 // R: order. Keys of all lengths, inline in the tree's slots and not, in any order of insertion.
 TEST(MemRowSetTest, RowsComeInKeyOrder) {
   RandomValues random(TestSeed());
