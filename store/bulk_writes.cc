@@ -30,7 +30,7 @@ absl::Status FlushLiveKeys(RowStore* store, std::string_view prefix) {
 }
 
 absl::Status DelayStoreCompactions(const RowStore& store, bool are_delayed) {
-  constexpr int kDelayedTrigger = 12;  // RocksDB slows writes down from 20 files on
+  constexpr int kDelayedTrigger = 24;  // each file costs every seek a little
   const int trigger = are_delayed
                           ? kDelayedTrigger
                           : rocksdb::ColumnFamilyOptions().level0_file_num_compaction_trigger;

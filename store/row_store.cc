@@ -264,6 +264,10 @@ rocksdb::ColumnFamilyOptions FamilyOptions(Family family,
   options.write_buffer_size = kWriteBufferBytes;
   options.target_file_size_base = kFileBytes;
   options.level_compaction_dynamic_level_bytes = true;
+  // A large excision flushes dozens of small files during one compaction. A stall would hold the
+  // commit lock.
+  options.level0_slowdown_writes_trigger = 100;
+  options.level0_stop_writes_trigger = 150;
   // A key is either written once or, like a table's statistics, with every commit.
   options.max_sequential_skip_in_iterations = 2;
   return options;

@@ -6,7 +6,6 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/scan_path.h"
 #include "sql/values/value_format.h"
 #include "tools/flags.h"
 #include "tools/served_session.h"
@@ -78,11 +77,6 @@ absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(Notice notice
   std::unique_ptr<SqlConnection> connection(new SqlConnection);
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<CatalogSet> catalogs, OpenAllCatalogs(/*writes=*/false));
   connection->database_ = std::make_shared<sql::Database>(std::move(catalogs));
-  for (const auto& lake : connection->database_->lakes()) {
-    if (IsMemoryWorthRebuilding(*lake->catalog->Current().state())) {
-      lake->catalog->WaitForMemory().IgnoreError();  // without it the row store answers
-    }
-  }
   VARVE_ASSIGN_OR_RETURN(
       connection->session_,
       sql::Session::Open(connection->database_, {.application_name = "varve sql",

@@ -22,6 +22,11 @@ SNAPSHOTS_PER_COMMIT = 10
 Figures = Iterator[tuple[str, float]]
 
 
+def administer(options: argparse.Namespace, catalog: Path, *commands: str) -> None:
+    for command in commands:
+        subprocess.run([options.varve, *command.split(), f"--catalog={catalog}"], check=True, capture_output=True)
+
+
 def grow(options: argparse.Namespace, folder: Path, files: int) -> None:
     """Leaves the catalog `grown` in the folder, with half of the files in each large table."""
     shutil.rmtree(folder, ignore_errors=True)
@@ -33,7 +38,7 @@ def grow(options: argparse.Namespace, folder: Path, files: int) -> None:
         for first in range(lakes.LAST_SNAPSHOT + 1, files // FILES_PER_SNAPSHOT, lakes.SNAPSHOTS):
             execute(server.conninfo, lakes.add_snapshots(first, first + lakes.SNAPSHOTS - 1,
                                                          f"'inlined_insert:{lakes.SMALL}'"))
-        subprocess.run([options.varve, "compact", f"--catalog={folder}/growing"], check=True, capture_output=True)
+        administer(options, folder / "growing", "flush", "compact --full")
         print(f"{files:,} files: {server.peak_megabytes():,} MB of memory while growing", flush=True)
     (folder / "growing").rename(folder / "grown")
 
@@ -59,11 +64,7 @@ def measure(options: argparse.Namespace, folder: Path) -> Figures:
     shutil.rmtree(served, ignore_errors=True)
     shutil.copytree(folder / "grown", served)
     yield "disk, MB", sum(file.stat().st_size for file in served.rglob("*")) / 10**6
-
-    def expire() -> None:
-        for command in ("gc", "apply", "--keep-last=1"), ("excise", "apply"):
-            subprocess.run([options.varve, *command, f"--catalog={served}"], check=True, capture_output=True)
-
+    expire = partial(administer, options, served, "gc apply --keep-last=1", "excise apply")
     with contextlib.ExitStack() as cleanup:
         server = cleanup.enter_context(contextlib.closing(Varve(options.varve, served, [])))
         yield "restart", milliseconds(server.restart, 3)

@@ -106,7 +106,7 @@ class Compaction {
         shared_(tier_.place(), {.level = 2, .flushed_csn = state_->csn, .table = options.table}) {}
 
   absl::StatusOr<CompactionSummary> Compact() {
-    VARVE_RETURN_IF_ERROR(Prepare());
+    VARVE_RETURN_IF_ERROR(tier_.PrepareDirectory());
     std::vector<RelationRef> missing;
     for (const RelationRef& relation : state_->directory->relations()) {
       const RelationColumns* const columns = state_->columnar->Find(relation->id);
@@ -147,7 +147,7 @@ class Compaction {
   // `from_scratch`: without memory, so that nothing of the files counts any more. The change log is
   // then read from this state on.
   absl::StatusOr<CompactionSummary> Rebuild(bool from_scratch) {
-    VARVE_RETURN_IF_ERROR(Prepare());
+    VARVE_RETURN_IF_ERROR(tier_.PrepareDirectory());
     if (from_scratch) {
       manifest_.set_flushed_csn(state_->csn);
     }
@@ -204,8 +204,9 @@ class Compaction {
     return absl::OkStatus();
   }
 
-  absl::Status Prepare() {
-    VARVE_RETURN_IF_ERROR(tier_.PrepareDirectory());
+  // It reads all snapshot ids, and most rounds rewrite nothing.
+  absl::Status LoadRetained() {
+    if (retained_.has_value()) return absl::OkStatus();
     const std::vector<SnapshotId> held = catalog_.views().HeldSnapshots();
     VARVE_ASSIGN_OR_RETURN(retained_, FindRetained(*state_, held, begun_));
     return absl::OkStatus();
@@ -319,6 +320,7 @@ class Compaction {
   absl::Status WriteSegments(const RelationRef& relation, const HandleRange& range,
                              std::vector<std::unique_ptr<VersionSource>> sources,
                              std::vector<proto::ColumnarFileEntry>* written) {
+    VARVE_RETURN_IF_ERROR(LoadRetained());
     VersionMerger merger(std::move(sources));
     const std::unique_ptr<DerivedColumns> derived = DerivedColumnsOf(*relation, state_);
     ColumnarTableBuilderOptions table = options_.table;
@@ -341,7 +343,7 @@ class Compaction {
       for (size_t row = run.from; row < run.to; ++row) {
         if (run.block->is_erased(row)) {
           ++summary_.markers_dropped;
-        } else if (IsReclaimableAlone(*relation, retained_, run.block->begins[row],
+        } else if (IsReclaimableAlone(*relation, *retained_, run.block->begins[row],
                                       run.block->ends[row])) {
           ++summary_.reclaimed;
         } else {
@@ -550,7 +552,7 @@ class Compaction {
   const std::shared_ptr<const CatalogState> state_;
   proto::ColumnarManifest manifest_;
   SharedL2Files shared_;
-  RetainedSnapshots retained_;
+  std::optional<RetainedSnapshots> retained_;
   std::vector<std::pair<RelationRef, std::vector<Work>>> chosen_;
   absl::flat_hash_set<RelationId> skipped_;
   absl::flat_hash_set<RelationId> damaged_;  // inside of files that can be opened, or not

@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/actor.h"
+#include "catalog/scan_path.h"
 #include "interchange/tables/source.h"
 #include "lake/access/commit_check.h"
 #include "lake/commit_pipeline.h"
@@ -123,6 +124,11 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::BeginIn(std::string_view 
   }
   const LakeRef lake = database_->FindLake(schema);
   if (lake == nullptr) return nullptr;
+  // Just after a start, the row store would take far longer to scan a large lake.
+  if (const auto state = lake->catalog->LatestState();
+      state->memory == nullptr && IsMemoryWorthRebuilding(*state)) {
+    lake->catalog->WaitForMemory().IgnoreError();  // without it the row store answers
+  }
   CommitTurn::Token turn;
   if (options_.reading_turn > absl::ZeroDuration()) {
     VARVE_ASSIGN_OR_RETURN(turn, options_.take_turn(lake, options_.reading_turn));
