@@ -83,8 +83,8 @@ TEST(MemRowSetTest, OnlyAVisibleChangeOfAllCellsReplacesTheEarlierOnes) {
     ASSERT_TRUE(InsertRow(rows.get(), 1, "k", std::vector(cells, Int(1))).ok());
     ASSERT_TRUE(UpdateRow(rows.get(), 2, "k", schema->column(0).field, Int(2)).ok());
     ASSERT_TRUE(UpdateRow(rows.get(), 3, "k", schema->column(cells - 1).field, Int(3)).ok());
-    EXPECT_THAT(ScanAt(*rows, 2), ElementsAre("6b: 2"));
-    EXPECT_THAT(ScanAt(*rows, 3), ElementsAre(cells == 1 ? "6b: 3" : "6b: 2"));
+    EXPECT_THAT(ScanAt(*rows, 2), ElementsAre("6b 1-2: 2"));
+    EXPECT_THAT(ScanAt(*rows, 3), ElementsAre(cells == 1 ? "6b 1-3: 3" : "6b 1-3: 2"));
   }
 }
 
