@@ -82,8 +82,9 @@ def main() -> None:
                 operations.with_many_tables(Comparison(f"{MANY_TABLES:,} tables", catalogs, options.only))
         if "inlined" in options.scenarios:
             bench.generate("inlined_rows", 10, lambda _: [lakes.inlined_rows(INLINED_ROWS)])
-            with bench.serve("inlined_rows") as catalogs:
-                operations.with_inlined_rows(Comparison(f"{INLINED_ROWS:,} inlined rows", catalogs, options.only))
+            for run in (operations.with_inlined_rows, operations.write_during_flush):
+                with bench.serve("inlined_rows") as catalogs:
+                    run(Comparison(f"{INLINED_ROWS:,} inlined rows", catalogs, options.only))
 
 
 if __name__ == "__main__":

@@ -149,7 +149,7 @@ def longest_wait(catalog: Catalog, work: Callable[[], object]) -> float:
 
     def insert() -> float:
         start = time.perf_counter()
-        writer.run("INSERT INTO lake.small (c0) VALUES (1)")
+        writer.run("INSERT INTO lake.t0 (c0) VALUES (1)")
         return time.perf_counter() - start
 
     def keep_inserting() -> float:
@@ -168,9 +168,17 @@ def longest_wait(catalog: Catalog, work: Callable[[], object]) -> float:
         return waited.result()
 
 
+def write_during(run: Comparison, what: str, statement: str) -> None:
+    label = f"longest one-row insert during {what}"
+    if run.wants(label):
+        waits = [longest_wait(catalog, partial(catalog.duck.run, statement)) for catalog in run.catalogs]
+        run.print_row(label, waits, [])
+
+
 def write_during_bulk_changes(run: Comparison) -> None:
-    for what, statement in (("the drop", DROP), ("the expiry", EXPIRE)):
-        label = f"longest one-row insert during {what}"
-        if run.wants(label):
-            waits = [longest_wait(catalog, partial(catalog.duck.run, statement)) for catalog in run.catalogs]
-            run.print_row(label, waits, [])
+    write_during(run, "the drop", DROP)
+    write_during(run, "the expiry", EXPIRE)
+
+
+def write_during_flush(run: Comparison) -> None:
+    write_during(run, "the flush", "FROM ducklake_flush_inlined_data('lake', table_name => 'small')")
