@@ -55,6 +55,8 @@ CASES = {
     "constant-rounded": ("ALTER TABLE t ALTER i TYPE DOUBLE; SELECT count(*) FROM t WHERE i = 10.4", 0),
     "past-of-widened-column": (
         "ALTER TABLE t ALTER i TYPE BIGINT; SELECT count(*) FROM t AT (VERSION => 1) WHERE i >= 50", 50),
+    "filtered-past-of-merged-file": (
+        f"{INLINED} {MORE} {MERGE} {FLUSH} SELECT count(*) FROM t AT (VERSION => 2) WHERE i > 5", 95),
     "sorted-merge-row-ids": (
         f"{MORE} ALTER TABLE t SET SORTED BY (i DESC); {MERGE} SELECT rowid FROM t WHERE i = 0", 0),
     "first-delete-misdated": (

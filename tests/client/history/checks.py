@@ -66,7 +66,13 @@ def check_answers(lake, rng, snapshot, table_id, shell=None):
     asked = [about.scan(conditions), *(about.filter_around(rng, conditions) for _ in range(lake.world.effort.filters))]
     # In the past DuckDB scans for these, so there one column stands for all.
     columns = about.leaves if snapshot == lake.model.head else [rng.choice(list(about.leaves))]
-    ask(lake, shell or lake.duck, [*asked, about.count(), *map(about.extremes, columns)])
+    shell = shell or lake.duck
+    avoids_pushdown = snapshot != lake.model.head and client_faults.spoils_pushdown(lake, snapshot)
+    if avoids_pushdown:
+        shell.sql("SET disabled_optimizers = 'filter_pushdown'")
+    ask(lake, shell, [*asked, about.count(), *map(about.extremes, columns)])
+    if avoids_pushdown:
+        shell.sql("RESET disabled_optimizers")
     check_row_ids(lake, table_id, about)
 
 

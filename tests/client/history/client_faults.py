@@ -29,6 +29,7 @@ LINES = {
     "bucket-over-rows": ("1.5", "2.0"),
     "constant-rounded": ("1.5",),
     "past-of-widened-column": ("1.5",),
+    "filtered-past-of-merged-file": ("2.0",),
     "sorted-merge-row-ids": ("1.5", "2.0"),
     "first-delete-misdated": ("1.5", "2.0"),
     "flushed-row-changed-twice": ("1.5", "2.0"),
@@ -170,6 +171,12 @@ def spoils_conditions(model, snapshot, table_id, column_id):
     values = {record[column_id] for record in then.records.values()} - {None}
     return (has("past-of-widened-column") and bool(now) and len(values) <= 1
             and column.type != now.columns.get(column_id, column).type == "DOUBLE")
+
+
+def spoils_pushdown(lake, snapshot):
+    """Whether the snapshot shows only a part of some file."""
+    return has("filtered-past-of-merged-file") and bool(lake.query_catalog(
+        f"SELECT path FROM ducklake_data_file WHERE begin_snapshot <= {snapshot} AND partial_max > {snapshot}"))
 
 
 def spoils_constant(column, constant):
