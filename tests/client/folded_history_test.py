@@ -1,9 +1,9 @@
 """After a fold and a clean-up, a history reads as before, and each of its snapshots can be restored."""
 
-import contextlib
 import unittest
 
-from harness import DuckDb, writing_server
+from harness import writing_server
+from history import client_faults
 from history.lake import allow_encryption
 
 HEAD = "SELECT max(snapshot_id) FROM lake.snapshots()"
@@ -53,9 +53,7 @@ class FoldedHistoryTest(unittest.TestCase):
                          "DELETE FROM t WHERE id IN (40, 61)"])
 
     def test_updates(self):
-        # The 2.0 line cannot filter the past of these files (docs/compatibility.md, "Faults of DuckDB").
-        with contextlib.closing(DuckDb()) as duck:
-            workaround = ["SET disabled_optimizers = 'filter_pushdown'"] * (duck.sql("SELECT version()") > [("v2",)])
+        workaround = ["SET disabled_optimizers = 'filter_pushdown'"] * client_faults.has("filtered-past-of-merged-file")
         self.check(workaround,
                    [f"UPDATE t SET c0 = c0 + 1 WHERE {rows}" for rows in ("id < 20", "id IN (3, 61)", "id = 3")])
 

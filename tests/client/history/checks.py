@@ -67,7 +67,7 @@ def check_answers(lake, rng, snapshot, table_id, shell=None):
     # In the past DuckDB scans for these, so there one column stands for all.
     columns = about.leaves if snapshot == lake.model.head else [rng.choice(list(about.leaves))]
     shell = shell or lake.duck
-    avoids_pushdown = snapshot != lake.model.head and client_faults.spoils_pushdown(lake, snapshot)
+    avoids_pushdown = snapshot != lake.model.head and client_faults.spoils_pushdown(lake, snapshot, about.table)
     if avoids_pushdown:
         shell.sql("SET disabled_optimizers = 'filter_pushdown'")
     ask(lake, shell, [*asked, about.count(), *map(about.extremes, columns)])

@@ -173,10 +173,11 @@ def spoils_conditions(model, snapshot, table_id, column_id):
             and column.type != now.columns.get(column_id, column).type == "DOUBLE")
 
 
-def spoils_pushdown(lake, snapshot):
-    """Whether the snapshot shows only a part of some file."""
+def spoils_pushdown(lake, snapshot, table):
+    """Whether the snapshot shows only a part of one of the table's files."""
     return has("filtered-past-of-merged-file") and bool(lake.query_catalog(
-        f"SELECT path FROM ducklake_data_file WHERE begin_snapshot <= {snapshot} AND partial_max > {snapshot}"))
+        "SELECT f.path FROM ducklake_data_file f JOIN ducklake_table USING (table_id) "
+        f"WHERE table_name = '{table.name}' AND f.begin_snapshot <= {snapshot} AND partial_max > {snapshot}"))
 
 
 def spoils_constant(column, constant):
