@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <cassert>
 #include <cstdint>
+#include <memory>
 #include <new>
+#include <utility>
 
 #include "absl/base/config.h"
+#include "base/spill.h"
 
 #if defined(ABSL_HAVE_ADDRESS_SANITIZER)
 #include <sanitizer/asan_interface.h>
@@ -65,6 +68,7 @@ struct alignas(Arena::kMaxAlignment) Arena::Chunk {
   const size_t bytes;  // with this head
   Chunk* const older;
   std::atomic<size_t> used = sizeof(Chunk);
+  std::unique_ptr<SpillableBlock> block;  // null: it is on the heap
 };
 
 Arena::Arena(const ArenaOptions& options)
@@ -79,8 +83,9 @@ Arena::~Arena() {
     Chunk* const older = chunk->older;
     const size_t bytes = chunk->bytes;
     Unpoison(chunk, bytes);
+    const std::unique_ptr<SpillableBlock> block = std::move(chunk->block);
     chunk->~Chunk();
-    ::operator delete (chunk, std::align_val_t{kMaxAlignment});
+    if (block == nullptr) ::operator delete (chunk, std::align_val_t{kMaxAlignment});
     chunk = older;
   }
 }
@@ -98,8 +103,15 @@ void* Arena::Allocate(size_t size, size_t alignment) {
 }
 
 Arena::Chunk* Arena::AddChunk(size_t bytes) {
-  void* const memory = ::operator new (bytes, std::align_val_t{kMaxAlignment});
+  static_assert(kMaxAlignment <= SpillableBlock::kAlignment);
+  std::unique_ptr<SpillableBlock> block;
+  if (options_.may_spill && bytes >= options_.max_chunk_bytes) {
+    block = std::make_unique<SpillableBlock>(bytes);
+  }
+  void* const memory =
+      block != nullptr ? block->data() : ::operator new (bytes, std::align_val_t{kMaxAlignment});
   auto* const chunk = new (memory) Chunk(bytes, chunks_);
+  chunk->block = std::move(block);
   Poison(chunk->data() + sizeof(Chunk), bytes - sizeof(Chunk));
   chunks_ = chunk;
   footprint_.fetch_add(bytes, std::memory_order_relaxed);

@@ -27,6 +27,7 @@ namespace varve {
 struct ArenaOptions {
   size_t first_chunk_bytes = size_t{4} << 10;
   size_t max_chunk_bytes = size_t{1} << 20;  // at least first_chunk_bytes
+  bool may_spill = false;                    // chunks of that size are SpillableBlocks (spill.h)
 };
 
 class Arena {

@@ -113,6 +113,12 @@ class Commit {
   absl::Status EndFound(const RelationSchema& relation, const StoredVersion& version,
                         SnapshotId end, bool follows_last);
 
+  // Writes the first version of a handle in the same way. false: it needs a Group, because the
+  // handle has versions, or the commit checks such rows as a whole. Requires: handles ascend with
+  // those of EraseFound, and the interval does not reach beyond the last snapshot with this commit.
+  absl::StatusOr<bool> TryInsertFirst(const RelationSchema& relation, std::string_view handle,
+                                      const SnapshotInterval& interval, std::string_view payload);
+
   // Gives one stored version another payload, named and with the same requirements as for
   // EraseStored: for rewriting many rows. NotFound when the store does not hold it.
   absl::Status OverwriteStored(const RelationRef& relation, std::string_view handle,

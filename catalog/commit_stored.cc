@@ -4,6 +4,7 @@
 
 #include <rocksdb/write_batch.h>
 
+#include <cassert>
 #include <optional>
 #include <string>
 
@@ -92,6 +93,26 @@ absl::Status Commit::EraseFound(const RelationSchema& relation, const StoredVers
     }
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Commit::TryInsertFirst(const RelationSchema& relation, std::string_view handle,
+                                            const SnapshotInterval& interval,
+                                            std::string_view payload) {
+  assert(is_first());
+  if ((!relation.dynamic && relation.versioning != Versioning::kViaParent) ||
+      relation.handle_kind == HandleKind::kRowNumber || relation.unique_column.has_value() ||
+      is_draft()) {
+    return false;
+  }
+  if (!gaps_.has_value()) gaps_.emplace(base());
+  VARVE_ASSIGN_OR_RETURN(const bool is_free, gaps_->IsFree(relation, handle));
+  if (!is_free) return false;
+  closes_group_ = true;
+  NoteChanged(relation.id);
+  (IsCurrent(interval.end) ? live_eraser_ : ended_eraser_).Finish();  // as in EndFound
+  WriteVersion(relation.id, handle, interval, payload);
+  recorder_.RecordImage(ChangeKind::kInsert, relation.id, handle, interval, payload, nullptr);
+  return true;
 }
 
 absl::Status Commit::OverwriteStored(const RelationRef& relation, std::string_view handle,

@@ -12,6 +12,7 @@
 #include "relations/handle.h"
 #include "store/store_format.h"
 #include "store/version_seeker.h"
+#include "tiers/large_change.h"
 #include "tiers/memory_format.h"
 
 namespace varve {
@@ -32,7 +33,7 @@ class RemovedReader {
 
   // Valid until the next call.
   absl::StatusOr<StoredVersion> Next(std::string_view key) {
-    if (rows_.removed.size() < RemovedVersions::kMany) {
+    if (!IsLargeChange(rows_.removed.size())) {
       VARVE_ASSIGN_OR_RETURN(
           const StoredVersion* const version,
           few_.Find(*rows_.relation, HandleOfVersionKey(key), BeginOfVersionKey(key)));

@@ -16,15 +16,11 @@
 namespace varve {
 namespace {
 
-constexpr size_t kRemovedChunkBytes = size_t{1} << 20;
-
-// In a chunk, the payload follows it.
 struct RemovedEntry {
   SnapshotId begin = 0;
   SnapshotId end = kNoEnd;
   Csn csn = 0;
   uint32_t payload_bytes = 0;
-  bool is_found = false;
   bool follows_last = false;
 };
 
@@ -43,44 +39,32 @@ absl::StatusOr<bool> HasChangeAmongRemoved(const CatalogState& state, Csn since,
   });
 }
 
-// `version` null: there is none.
-void AppendRemoved(const StoredVersion* version, bool follows_last,
-                   std::deque<std::string>* chunks) {
-  RemovedEntry entry;
-  if (version != nullptr) {
-    entry = {.begin = version->begin,
-             .end = version->end,
-             .csn = version->csn,
-             .payload_bytes = static_cast<uint32_t>(version->payload.size()),
-             .is_found = true,
-             .follows_last = follows_last};
-  }
-  if (chunks->empty()) {
-    chunks->emplace_back();
-  } else if (chunks->back().size() + sizeof(entry) + entry.payload_bytes > kRemovedChunkBytes) {
-    chunks->emplace_back().reserve(kRemovedChunkBytes);
-  }
-  chunks->back().append(reinterpret_cast<const char*>(&entry), sizeof(entry));
-  if (version != nullptr) chunks->back().append(version->payload);
+const char* CopyRemoved(const StoredVersion& version, bool follows_last,
+                        ArenaAllocator<char>* arena) {
+  const RemovedEntry entry = {.begin = version.begin,
+                              .end = version.end,
+                              .csn = version.csn,
+                              .payload_bytes = static_cast<uint32_t>(version.payload.size()),
+                              .follows_last = follows_last};
+  char* const bytes = arena->allocate(sizeof(entry) + entry.payload_bytes);
+  std::memcpy(bytes, &entry, sizeof(entry));
+  version.payload.copy(bytes + sizeof(entry), entry.payload_bytes);
+  return bytes;
 }
 
 }  // namespace
 
 std::optional<RemovedVersions::Found> RemovedVersions::Cursor::Next(std::string_view key) {
-  if (offset_ == (*chunks_)[chunk_].size()) {
-    ++chunk_;
-    offset_ = 0;
-  }
-  const std::string_view rest = std::string_view((*chunks_)[chunk_]).substr(offset_);
+  assert(next_ != entries_->end());
+  const char* const bytes = *next_++;
+  if (bytes == nullptr) return std::nullopt;
   RemovedEntry entry;
-  std::memcpy(&entry, rest.data(), sizeof(entry));
-  offset_ += sizeof(entry) + entry.payload_bytes;
-  if (!entry.is_found) return std::nullopt;
+  std::memcpy(&entry, bytes, sizeof(entry));
   return Found{.version = {.handle = HandleOfVersionKey(key),
                            .begin = entry.begin,
                            .end = entry.end,
                            .csn = entry.csn,
-                           .payload = rest.substr(sizeof(entry), entry.payload_bytes)},
+                           .payload = {bytes + sizeof(entry), entry.payload_bytes}},
                .follows_last = entry.follows_last};
 }
 
@@ -93,20 +77,22 @@ absl::StatusOr<RemovedVersions::Cursor> RemovedVersions::Read(const CatalogState
                            HasChangeAmongRemoved(state, copy.read_at, rows));
     if (!is_outdated) {
       copy.read_at = state.csn;
-      return Cursor(copy.chunks);
+      return Cursor(copy.entries);
     }
   }
   copy = {};
-  auto chunks = std::make_shared<std::deque<std::string>>();
+  ArenaAllocator<char> arena;
+  auto entries = std::make_shared<Entries>(arena);
   VersionSeeker stored(state, VersionSeeker::Order::kAscending);
   for (const auto& [key, removed] : rows.removed) {
     VARVE_ASSIGN_OR_RETURN(
         const StoredVersion* const version,
         stored.Find(*rows.relation, HandleOfVersionKey(key), BeginOfVersionKey(key)));
-    AppendRemoved(version, stored.follows_last(), chunks.get());
+    entries->push_back(version == nullptr ? nullptr
+                                          : CopyRemoved(*version, stored.follows_last(), &arena));
   }
-  copy = {.read_at = state.csn, .edition = rows.removed.edition(), .chunks = std::move(chunks)};
-  return Cursor(copy.chunks);
+  copy = {.read_at = state.csn, .edition = rows.removed.edition(), .entries = std::move(entries)};
+  return Cursor(copy.entries);
 }
 
 }  // namespace varve

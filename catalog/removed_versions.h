@@ -8,15 +8,14 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "base/arena_allocator.h"
 #include "catalog/catalog_state.h"
 #include "catalog/row_changes.h"
 #include "store/store_format.h"
@@ -25,28 +24,27 @@ namespace varve {
 
 class RemovedVersions {
  public:
-  // From so many on, a transaction is large.
-  static constexpr size_t kMany = 1'000;
-
   struct Found {
     StoredVersion version;
     // In its column family it comes directly after the last one found there, of the same relation.
     bool follows_last = false;
   };
 
+  // Each is a header followed by the payload; null: not stored.
+  using Entries = ArenaDeque<const char*>;
+
   // Those of one relation, in the order of RowChanges::OfRelation::removed.
   class Cursor {
    public:
-    explicit Cursor(std::shared_ptr<const std::deque<std::string>> chunks)
-        : chunks_(std::move(chunks)) {}
+    explicit Cursor(std::shared_ptr<const Entries> entries)
+        : entries_(std::move(entries)), next_(entries_->begin()) {}
     // `key`: the next of `removed`. nullopt: the store does not hold that version. The result
     // borrows from the cursor.
     std::optional<Found> Next(std::string_view key);
 
    private:
-    std::shared_ptr<const std::deque<std::string>> chunks_;
-    size_t chunk_ = 0;  // where the next one is
-    size_t offset_ = 0;
+    std::shared_ptr<const Entries> entries_;
+    Entries::const_iterator next_;
   };
 
   // What `state` holds. Requires: the relation has removed versions and is not emptied.
@@ -56,7 +54,7 @@ class RemovedVersions {
   struct Copy {
     Csn read_at = 0;
     uint64_t edition = 0;  // of `removed`
-    std::shared_ptr<const std::deque<std::string>> chunks;
+    std::shared_ptr<const Entries> entries;
   };
   std::map<RelationId, Copy> copies_;
 };

@@ -103,18 +103,19 @@ void RowChanges::Count(OfRelation* rows, std::string_view name, int change) {
 }
 
 void RowChanges::Add(const RelationRef& relation, std::string_view handle,
-                     SnapshotInterval interval, std::string payload) {
+                     SnapshotInterval interval, std::string_view payload) {
   OfRelation* const rows = Open(relation);
-  std::string name(handle);
+  name_.assign(handle);
   if (relation->handle_kind == HandleKind::kRowNumber) {
-    name.clear();
-    AppendIntHandle(kFirstOwnRowNumber + names_, &name);
+    name_.clear();
+    AppendIntHandle(kFirstOwnRowNumber + names_, &name_);
   }
-  AppendOrdinal(kMaxOrdinal + 1 + names_++, &name);
+  AppendOrdinal(kMaxOrdinal + 1 + names_++, &name_);
+  const auto arena = rows->added.get_allocator();
+  const AddedRow row = {
+      .payload = arena.Copy(payload), .interval = interval, .added = next_change_};
   // Clients mostly send rows in key order.
-  const auto it = rows->added.emplace_hint(
-      rows->added.end(), std::move(name),
-      AddedRow{.payload = std::move(payload), .interval = interval, .added = next_change_});
+  const auto it = rows->added.emplace_hint(rows->added.end(), arena.Copy(name_), row);
   Count(rows, it->first, 1);
   bytes_ += BytesOfAdded(*it);
   undo_.push_back({.change = next_change_++, .rows = rows, .added = it, .kind = Kind::kAdd});

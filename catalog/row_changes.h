@@ -13,13 +13,13 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <limits>
 #include <map>
 #include <string>
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/arena_allocator.h"
 #include "catalog/version_map.h"
 #include "mvcc/visibility.h"
 #include "relations/payload_codec.h"
@@ -32,7 +32,7 @@ class RowChanges {
   static constexpr uint64_t kNever = std::numeric_limits<uint64_t>::max();
 
   struct AddedRow {
-    std::string payload;
+    std::string_view payload;
     SnapshotInterval interval;
     uint64_t added = 0;         // by this change
     uint64_t removed = kNever;  // by that one
@@ -44,7 +44,9 @@ class RowChanges {
     uint64_t removed = 0;
     Csn seen = 0;  // of the base that the transaction read it from
   };
-  using AddedRows = std::map<std::string, AddedRow, std::less<>>;  // by name
+  // By name. Names and payloads are in the map's arena.
+  using AddedRows = std::map<std::string_view, AddedRow, std::less<>,
+                             ArenaAllocator<std::pair<const std::string_view, AddedRow>>>;
 
   struct OfRelation {
     RelationRef relation;
@@ -79,7 +81,7 @@ class RowChanges {
 
   // `handle` without ordinal.
   void Add(const RelationRef& relation, std::string_view handle, SnapshotInterval interval,
-           std::string payload);
+           std::string_view payload);
   // Removes the row or version of this name (RowVersion). `csn`: of the base, if it is one of its
   // versions. false: it was removed before.
   bool Remove(const RelationRef& relation, std::string_view name, SnapshotId begin, Csn csn);
@@ -110,8 +112,9 @@ class RowChanges {
   static void Count(OfRelation* rows, std::string_view name, int change);
 
   std::map<RelationId, OfRelation> relations_;
-  std::deque<Undo> undo_;
-  std::deque<std::string_view> removal_order_;  // keys of removed versions
+  ArenaDeque<Undo> undo_;
+  ArenaDeque<std::string_view> removal_order_;  // keys of removed versions
+  std::string name_;                            // a buffer
   uint64_t bytes_ = 0;
   uint64_t next_change_ = 1;
   uint32_t names_ = 0;  // given so far

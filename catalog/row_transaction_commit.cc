@@ -3,8 +3,6 @@
 // Rows of one handle are put into its VersionGroup together. A version that the transaction removed
 // must be there as it was read; one that it added again at the same begin is that version changed.
 
-#include <malloc.h>
-
 #include <algorithm>
 #include <array>
 #include <limits>
@@ -27,6 +25,7 @@
 #include "catalog/row_transaction_state.h"
 #include "relations/handle.h"
 #include "store/version_cursor.h"
+#include "tiers/large_change.h"
 #include "tiers/memory_format.h"
 #include "tiers/memory_set.h"
 
@@ -48,11 +47,8 @@ size_t CountRemoved(const RowChanges& rows) {
   return count;
 }
 
-// What a very large transaction has freed lies in small blocks, in the heaps of the threads that
-// ran its statements. The large blocks of its commit would come on top.
-void ReturnFreedMemory(size_t removed_versions) {
-  constexpr size_t kWorthTrimming = 250'000;
-  if (removed_versions >= kWorthTrimming) malloc_trim(0);
+bool AddsMany(const RowChanges::OfRelation& rows) {
+  return IsLargeChange(rows.added.size());
 }
 
 absl::Status ConcurrentUpdate(const RelationSchema& relation, std::string_view handle) {
@@ -128,11 +124,6 @@ class RowTransactionCommit {
            state_.history.IsHeldByOthers(snapshot);
   }
 
-  // Commit checks read the rows after they are applied.
-  std::string TakePayload(AddedRow* row) const {
-    return state_.checks.empty() ? std::move(row->payload) : row->payload;
-  }
-
   absl::Status CheckBuiltins() const;
   bool HasRest() const;
   bool DropsRestOfLake() const;
@@ -146,6 +137,8 @@ class RowTransactionCommit {
   bool UpdatesKey(const RelationSchema& relation, std::string_view handle) const;
   // Whether such an update does nothing but end a live version at a snapshot of the lake.
   bool OnlyEndsKey() const;
+  // Whether the one change of the handle is a new row within the snapshots of the lake.
+  bool OnlyInsertsOne() const;
   // For a version that the caller gives to EraseFound or EndFound.
   bool FollowsLastDeleted(const RemovedVersions::Found& found);
   // The versions of the handle, to put the rows at hand among them.
@@ -279,6 +272,12 @@ absl::Status RowTransactionCommit::ApplyRelation(RowChanges::OfRelation* rows) {
                           .seen = removed->second.seen,
                           .found = stored ? stored->Next(removed->first) : std::nullopt});
     }
+    if (AddsMany(*rows) && OnlyInsertsOne()) {
+      const AddedRow& row = *added_.front();
+      VARVE_ASSIGN_OR_RETURN(const bool is_written,
+                             commit_.TryInsertFirst(*relation, handle, row.interval, row.payload));
+      if (is_written) continue;
+    }
     VARVE_RETURN_IF_ERROR(ApplyHandle(relation, handle));
   }
 }
@@ -296,6 +295,13 @@ bool RowTransactionCommit::OnlyEndsKey() const {
   return IsCurrent(before.end) && before.begin < after.interval.end &&
          after.interval.end <= last_snapshot_ && before.payload == after.payload &&
          !commit_.is_draft() && !state_.closes_gaps;
+}
+
+bool RowTransactionCommit::OnlyInsertsOne() const {
+  if (!removed_.empty() || added_.size() != 1) return false;
+  const SnapshotInterval& interval = added_.front()->interval;
+  return interval.begin < interval.end &&
+         !ReachesBeyond(interval.begin, interval.end, last_snapshot_);
 }
 
 bool RowTransactionCommit::FollowsLastDeleted(const RemovedVersions::Found& found) {
@@ -365,7 +371,7 @@ absl::Status RowTransactionCommit::ApplyRemoved(VersionGroup* group) {
     version->changed = true;
     version->end = row.interval.end;
     if (version->payload != row.payload) {
-      version->SetPayload(TakePayload(&row));
+      version->SetPayload(std::string(row.payload));
     }
     added_.erase(successor);
   }
@@ -390,7 +396,8 @@ absl::Status RowTransactionCommit::ApplyHandle(const RelationRef& relation,
     is_run_broken_.fill(true);
     return absl::OkStatus();
   }
-  if (stored_ != nullptr && added_.empty()) {
+  // The commit checks a change of metadata in its group.
+  if (stored_ != nullptr && added_.empty() && relation->id != kMetadata) {
     return EraseRemoved(*relation, handle);
   }
   if (UpdatesKey(*relation, handle)) {
@@ -419,7 +426,7 @@ absl::Status RowTransactionCommit::ApplyHandle(const RelationRef& relation,
           StrCat("snapshot ", row->interval.begin, " cannot be added: the last one is ",
                  commit_.last_snapshot(), ", and ids of snapshots only grow"));
     }
-    group->Insert(row->interval, TakePayload(row));
+    group->Insert(row->interval, std::string(row->payload));
   }
   return absl::OkStatus();
 }
@@ -479,18 +486,19 @@ absl::StatusOr<RowTransaction::Result> RowTransaction::State::Commit(
   }
   const size_t removed = CountRemoved(rows);
   // Its versions are read before the commit lock, and erased without a look at their handles.
-  const bool is_large = removed >= RemovedVersions::kMany;
+  const bool is_large = IsLargeChange(removed);
   if (is_large) {
     if (removed >= kRemovedWorthFlushing && base.state()->ref == nullptr) {
       VARVE_RETURN_IF_ERROR(catalog->store().Flush());
     }
-    ReturnFreedMemory(removed);
     const ReadView latest = catalog->Written();
     for (const auto& [id, changes] : rows.relations()) {
       if (changes.removed.empty() || changes.emptied != RowChanges::kNever) continue;
       VARVE_RETURN_IF_ERROR(removed_versions.Read(*latest.state(), changes).status());
     }
   }
+  const bool adds_many = std::ranges::any_of(
+      rows.relations(), [](const auto& entry) { return AddsMany(entry.second); });
   const bool erases_widely =
       is_large ||
       std::any_of(rows.relations().begin(), rows.relations().end(),
@@ -509,17 +517,16 @@ absl::StatusOr<RowTransaction::Result> RowTransaction::State::Commit(
              for (const auto& step : steps) {
                VARVE_RETURN_IF_ERROR(step(commit));
              }
-             if (is_large) {  // makes room for the batch and the MemRowSets
+             if (is_large || adds_many) {  // makes room for the batch and the MemRowSets
                removed_versions = {};
                rows = RowChanges();
-               ReturnFreedMemory(removed);
              }
              return absl::OkStatus();
            },
        .reads_widely = erases_widely || !edits.dropped.empty() || !edits.described.empty(),
        .on_written = std::move(on_written),
        .publication = publication,
-       .leads_group = !checks.empty() || !steps.empty()});
+       .leads_group = adds_many || !checks.empty() || !steps.empty()});
   rows = RowChanges();
   if (const std::optional<DuplicateKey> key = DuplicateKeyOf(status); key.has_value()) {
     return DuplicateKeyError(*key);

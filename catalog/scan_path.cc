@@ -1,6 +1,7 @@
 #include "catalog/scan_path.h"
 
 #include <algorithm>
+#include <cassert>
 #include <string>
 #include <utility>
 #include <vector>
@@ -184,7 +185,8 @@ bool IsMemoryWorthRebuilding(const CatalogState& state) {
 absl::StatusOr<bool> IsAnsweredByTiers(const CatalogState& state, const ScanRequest& request) {
   const RelationSchema& relation = *request.relation;
   const ScanPath path = request.options.path;
-  if (path == ScanPath::kRow || MeetsRangeEnd(state, request)) {
+  if (path == ScanPath::kRow || MeetsRangeEnd(state, request) ||
+      (state.memory != nullptr && state.memory->IsBypassed(relation.id))) {
     return false;
   }
   // An upgrade must not fail a scan that worked before, and a checkpoint is never rebuilt.
@@ -232,6 +234,7 @@ void NoteScanOfStore(const CatalogState& state, const ScanRequest& request,
 
 std::unique_ptr<VersionMerger> MergeTiers(const CatalogState& state, const ScanRequest& request,
                                           ColumnarCounters* counters) {
+  assert(state.memory == nullptr || !state.memory->IsBypassed(request.relation->id));
   const RelationColumns* const columns = state.columnar->Find(request.relation->id);
   const bool has_files = columns != nullptr && columns->has_files();
   const ColumnarSourceOptions options = {.cache = state.columnar->cache(), .counters = counters};

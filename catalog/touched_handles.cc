@@ -14,7 +14,8 @@ namespace {
 
 // Whether the sets have every change after `from`.
 bool ReachBackTo(const MemorySet* newest, Csn from) {
-  for (const MemorySet* set = newest; set != nullptr; set = set->older.get()) {
+  for (const MemorySet* set = newest; set != nullptr && set->bypassed.empty();
+       set = set->older.get()) {
     if (set->from <= from) {
       return true;
     }

@@ -1,27 +1,27 @@
-// An ordered map from version keys (tiers/memory_format.h) for millions of versions: the keys lie
-// in an arena, and one that sorts last is added without a search.
+// An ordered map from version keys (tiers/memory_format.h) for millions of versions: it lies in
+// an arena, and a key that sorts last is added without a search.
 //
 // Thread-safety: as a standard container. Ownership: a key's bytes stay until the map goes, also
 // after Erase; iterators last until the next change.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
+#include <functional>
 #include <optional>
 #include <string_view>
 #include <utility>
 
 #include "absl/container/btree_map.h"
-#include "base/arena.h"
+#include "base/arena_allocator.h"
 
 namespace varve {
 
 template <typename Value>
 class VersionMap {
  public:
-  using Entries = absl::btree_map<std::string_view, Value>;
+  using Entries = absl::btree_map<std::string_view, Value, std::less<std::string_view>,
+                                  ArenaAllocator<std::pair<const std::string_view, Value>>>;
   using Iterator = typename Entries::const_iterator;
 
   bool empty() const { return entries_.empty(); }
@@ -59,17 +59,14 @@ class VersionMap {
     const Iterator place = lower_bound(key);
     if (place != end() && place->first == key) return {place, false};
     ++edition_;
-    if (keys_ == nullptr) keys_ = std::make_unique<Arena>(ArenaOptions{.first_chunk_bytes = 512});
-    auto* const bytes = static_cast<char*>(keys_->Allocate(key.size(), /*alignment=*/1));
-    std::ranges::copy(key, bytes);
-    return {entries_.insert(place, {std::string_view(bytes, key.size()), value}), true};
+    return {entries_.insert(place, {arena_.Copy(key), value}), true};
   }
 
   void Erase(std::string_view key) { edition_ += entries_.erase(key); }
 
  private:
-  std::unique_ptr<Arena> keys_;
-  Entries entries_;
+  typename Entries::allocator_type arena_;
+  Entries entries_{arena_};
   uint64_t edition_ = 0;
 };
 

@@ -15,12 +15,14 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "golden/expectations.h"
 #include "golden/scenario_files.h"
 #include "golden/scenario_run.h"
 #include "golden/snapshot_text.h"
 #include "golden/storage_state.h"
 #include "golden/temporary_path.h"
+#include "tiers/large_change.h"
 
 DEFINE_bool(update, false, "write the expected snapshots of the scenarios instead of comparing");
 
@@ -55,6 +57,24 @@ TEST_P(ScenarioTest, ShowsTheExpectedRowsAtEverySnapshot) {
   if (state.reads_clean) {
     EXPECT_GT(seen->packs.clean, 0U) << "nothing was read clean, catalog " << state.says;
   }
+}
+
+TEST_P(ScenarioTest, ShowsThemWhenEveryChangeCountsAsLarge) {
+  auto [name, state] = GetParam();
+  state.as_client = !state.native;
+  const absl::Cleanup reset = [rows = RowsOfLargeChange()] { SetRowsOfLargeChange(rows); };
+  SetRowsOfLargeChange(0);
+  const TemporaryPath path;
+  const absl::StatusOr<Scenario> scenario = LoadScenario(name);
+  ASSERT_TRUE(scenario.ok()) << scenario.status().message();
+
+  const absl::StatusOr<Observations> seen = RunScenario(*scenario, state, path.path());
+
+  ASSERT_TRUE(seen.ok()) << seen.status().message();
+  const absl::StatusOr<Observations> expected =
+      ReadExpectations(ScenarioDirectory(name) / "expected");
+  ASSERT_TRUE(expected.ok()) << expected.status().message();
+  EXPECT_EQ(CompareExpectations(*expected, *seen), "") << "catalog " << state.says;
 }
 
 // The same script in a catalog of DuckLake 1.1. There, too, all that is read is compared with the

@@ -13,6 +13,7 @@
 #include "golden/model.h"
 #include "golden/model_check.h"
 #include "golden/native_writer.h"
+#include "golden/row_writer.h"
 #include "refs/lifecycle.h"
 #include "refs/open_refs.h"
 
@@ -104,6 +105,7 @@ class Run {
   }
 
   absl::Status Write(const ChangeSet& changes, const Block* block, Catalog* catalog) const {
+    if (state_.as_client) return CommitAsClient(changes, catalog);
     return state_.native && block != nullptr && IsNative(*block)
                ? CommitNatively(kScriptName, *block, catalog)
                : catalog->Apply(changes);

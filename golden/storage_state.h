@@ -44,6 +44,8 @@ struct StorageState {
   bool native = false;
   // Readings without intervals find packs that may be read clean.
   bool reads_clean = false;
+  // Blocks are committed by row_writer.h.
+  bool as_client = false;
 };
 
 std::span<const StorageState> StorageStates();

@@ -1,34 +1,42 @@
 #include "lake/file_verdicts.h"
 
 #include <algorithm>
+#include <cassert>
+#include <optional>
 #include <utility>
+
+#include "absl/container/inlined_vector.h"
 
 namespace varve {
 
-void FileVerdicts::AddChunk(std::span<const int64_t> ids) {
+void FileVerdicts::AddChunk(std::span<const int64_t> ids,
+                            std::shared_ptr<const ColumnVector> shared) {
   if (!ids.empty()) {
-    chunks_.push_back({.ids = ids, .first = num_files_});
+    chunks_.push_back({.ids = ids, .shared = std::move(shared)});
     num_files_ += ids.size();
   }
 }
 
 void FileVerdicts::AddFiles(std::vector<int64_t> ids) {
-  AddChunk(owned_.emplace_back(std::move(ids)));
+  AddChunk(owned_.emplace_back(std::move(ids)), nullptr);
 }
 
 void FileVerdicts::AddFiles(std::shared_ptr<const ColumnVector> ids) {
-  AddChunk(shared_.emplace_back(std::move(ids))->int64s());
+  const std::span<const int64_t> values = ids->int64s();
+  AddChunk(values, std::move(ids));
 }
 
 void FileVerdicts::ClearFiles() {
   chunks_.clear();
-  shared_.clear();
   owned_.clear();
   num_files_ = 0;
 }
 
 void FileVerdicts::Start() {
-  verdicts_.assign(num_files_, kSaysNothing);
+  for (Chunk& chunk : chunks_) {
+    chunk.verdicts.clear();
+    chunk.excluded.clear();
+  }
   chunk_ = 0;
   next_ = 0;
 }
@@ -58,9 +66,10 @@ void FileVerdicts::Add(std::span<const int64_t> ids, std::span<const uint8_t> ve
     if (!MoveTo(ids[i])) {
       return;
     }
-    const Chunk& chunk = chunks_[chunk_];
+    Chunk& chunk = chunks_[chunk_];
+    chunk.verdicts.resize(chunk.ids.size(), kSaysNothing);
     // Mostly the rows are those of the next files, with rows of ended files between them.
-    uint8_t* const of_files = verdicts_.data() + chunk.first;
+    uint8_t* const of_files = chunk.verdicts.data();
     const std::span<const int64_t> files = chunk.ids;
     size_t next = next_;
     for (; i < ids.size(); ++i) {
@@ -74,19 +83,48 @@ void FileVerdicts::Add(std::span<const int64_t> ids, std::span<const uint8_t> ve
   }
 }
 
-std::vector<int64_t> FileVerdicts::Remaining() const {
+bool FileVerdicts::TryExclude(const std::shared_ptr<const ColumnVector>& ids) {
+  assert(ids->size() > 0);
+  if (ids->is_null(0) || !MoveTo(ids->int64s().front())) return false;
+  absl::InlinedVector<IdRange, 4> ranges;  // of the chunks from the current one on
+  for (size_t i = chunk_; i < chunks_.size() && chunks_[i].ids.front() <= ids->int64s().back();
+       ++i) {
+    if (chunks_[i].shared == nullptr) return false;
+    const std::optional<IdRange> covered = FindCoveredFiles(ids, chunks_[i].shared);
+    if (!covered.has_value()) return false;
+    ranges.push_back(*covered);
+  }
+  for (size_t i = 0; i < ranges.size(); ++i) chunks_[chunk_ + i].excluded.push_back(ranges[i]);
+  return !ranges.empty();
+}
+
+void FileVerdicts::AppendRemaining(const Chunk& chunk, IdRange range,
+                                   std::vector<int64_t>* remaining) {
+  if (chunk.verdicts.empty()) {
+    remaining->insert(remaining->end(), chunk.ids.data() + range.from, chunk.ids.data() + range.to);
+    return;
+  }
   // Most files are pruned, so whole blocks are compared first.
   static const std::vector<uint8_t> kNoMatches(256, kNoMatch);
+  const uint8_t* const verdicts = chunk.verdicts.data();
+  for (size_t block = range.from; block < range.to; block += kNoMatches.size()) {
+    const size_t end = std::min(block + kNoMatches.size(), range.to);
+    if (std::equal(verdicts + block, verdicts + end, kNoMatches.begin())) continue;
+    for (size_t i = block; i < end; ++i) {
+      if (verdicts[i] != kNoMatch) remaining->push_back(chunk.ids[i]);
+    }
+  }
+}
+
+std::vector<int64_t> FileVerdicts::Remaining() const {
   std::vector<int64_t> remaining;
   for (const Chunk& chunk : chunks_) {
-    const uint8_t* const verdicts = verdicts_.data() + chunk.first;
-    for (size_t block = 0; block < chunk.ids.size(); block += kNoMatches.size()) {
-      const size_t end = std::min(block + kNoMatches.size(), chunk.ids.size());
-      if (std::equal(verdicts + block, verdicts + end, kNoMatches.begin())) continue;
-      for (size_t i = block; i < end; ++i) {
-        if (verdicts[i] != kNoMatch) remaining.push_back(chunk.ids[i]);
-      }
+    size_t from = 0;
+    for (const IdRange& excluded : chunk.excluded) {
+      AppendRemaining(chunk, {from, excluded.from}, &remaining);
+      from = excluded.to;
     }
+    AppendRemaining(chunk, {from, chunk.ids.size()}, &remaining);
   }
   return remaining;
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/column_batch.h"
+#include "lake/pruning/id_coverage.h"
 
 namespace varve {
 
@@ -34,6 +35,11 @@ class FileVerdicts {
   // repeat.
   void Add(std::span<const int64_t> ids, std::span<const uint8_t> verdicts);
 
+  // Gives kNoMatch for all rows of `ids` but the last, without visiting them if it has met these
+  // columns before. false: nothing was done, since an id repeats or is NULL, a file among them has
+  // no row, or the files are not in shared columns. Requires: as Add; no earlier row has these ids.
+  bool TryExclude(const std::shared_ptr<const ColumnVector>& ids);
+
   // The files, ascending, but for those of which every row of statistics, and there is one, says
   // that nothing matches.
   std::vector<int64_t> Remaining() const;
@@ -42,17 +48,18 @@ class FileVerdicts {
   // Some of the files.
   struct Chunk {
     std::span<const int64_t> ids;
-    size_t first = 0;  // the number of its first file
+    std::shared_ptr<const ColumnVector> shared;  // null: `owned_` has the ids
+    std::vector<uint8_t> verdicts;               // empty until a row speaks of one
+    std::vector<IdRange> excluded;               // ascending; their verdicts do not count
   };
-  void AddChunk(std::span<const int64_t> ids);
+  void AddChunk(std::span<const int64_t> ids, std::shared_ptr<const ColumnVector> shared);
+  static void AppendRemaining(const Chunk& chunk, IdRange range, std::vector<int64_t>* remaining);
   // Moves to the first file at or behind `id`; false if there is none.
   bool MoveTo(int64_t id);
 
   std::vector<Chunk> chunks_;
-  std::vector<std::shared_ptr<const ColumnVector>> shared_;
   std::deque<std::vector<int64_t>> owned_;
   size_t num_files_ = 0;
-  std::vector<uint8_t> verdicts_;
   // No row that comes is of a file before this one.
   size_t chunk_ = 0;
   size_t next_ = 0;  // in the chunk

@@ -87,6 +87,9 @@ absl::StatusOr<std::shared_ptr<const MemorySet>> MemoryAtFork(const CatalogState
     for (const auto& entry : sets.back()->relations) {
       if (fork->directory->FindById(entry.first) != nullptr) set->relations.insert(entry);
     }
+    for (const auto& [relation, since] : sets.back()->bypassed) {
+      if (since <= ref.base) set->bypassed.emplace(relation, since);
+    }
     shared = std::move(set);
   }
   return shared;

@@ -9,7 +9,7 @@
 // Tables of L2 can have derived columns, which are made from the row and which no relation has:
 // those of file column statistics have their bounds as order-preserving numbers
 // (statistics_keys.h), and the texts of the bounds only where these do not say them
-// (bound_texts.h).
+// (bound_texts.h). Those of data files have the time in the name (path_time.h).
 //
 // Thread-safety: free functions.
 #pragma once
@@ -33,6 +33,7 @@ inline constexpr uint32_t kMinKeyColumn = 0xffff'0000;
 inline constexpr uint32_t kMaxKeyColumn = 0xffff'0001;
 inline constexpr uint32_t kKeyTypeColumn = 0xffff'0002;
 inline constexpr uint32_t kKeyTextsColumn = 0xffff'0003;
+inline constexpr uint32_t kPathTimeColumn = 0xffff'0004;
 // Those of file column statistics, in the order in which they stand in a table.
 struct DerivedColumnId {
   uint32_t id = 0;

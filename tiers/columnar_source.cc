@@ -8,6 +8,7 @@
 #include "mvcc/visibility.h"
 #include "tiers/columnar_format.h"
 #include "tiers/memory_format.h"
+#include "tiers/path_time.h"
 
 namespace varve {
 namespace {
@@ -69,6 +70,23 @@ bool MayHoldRowsOf(const ColumnarTable& table, const HandleRange& range) {
                              range.lower.size() == kIntHandleSize &&
                              range.upper == PrefixSuccessor(range.lower);
   return !is_one_handle || table.MayContain(DecodeTableHandle(HandleType::kInt, range.lower));
+}
+
+// Whether the term asks for one path, whose time no file of the pack has.
+bool LacksTimeOfPath(const RelationSchema& relation, const Term& term, const ColumnarTable& table,
+                     size_t pack) {
+  if (term.op != Comparison::kEqual || term.constants[0].is_null() ||
+      relation.columns.column(term.column).name != "path") {
+    return false;
+  }
+  const ColumnarTable::Column* const column = table.FindColumn(kPathTimeColumn);
+  if (column == nullptr || !column->min_max.has_value() ||
+      column->info.type.physical() != PhysicalType::kInt64)
+    return false;
+  const PackMinMax times = column->min_max->pack(pack);
+  const std::optional<int64_t> time = TimeOfPath(term.constants[0].bytes());
+  if (!time.has_value()) return !times.has_null;
+  return !times.has_value || *time < times.min.int64_value() || *time > times.max.int64_value();
 }
 
 constexpr size_t kAtOnce = 64;  // packs looked at for one read ahead
@@ -152,6 +170,7 @@ bool ColumnarSource::IsSkipped(size_t pack) const {
     return true;
   }
   for (const Term& term : request_.options.predicate.terms()) {
+    if (LacksTimeOfPath(*request_.relation, term, table(), pack)) return true;
     const ColumnSlot slot = SlotOfColumn(*request_.relation, term.column);
     if (bounds != nullptr && slot.kind() != ColumnSlot::Kind::kData &&
         !MayMatch(term, MinMaxOf(*bounds, slot))) {

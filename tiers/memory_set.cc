@@ -6,14 +6,18 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "relations/handle.h"
+#include "relations/inlined_names.h"
 #include "relations/relation_directory.h"
 #include "store/change_record.h"
+#include "tiers/large_change.h"
 
 namespace varve {
 namespace {
 
 // In an entry of so many, tombstones get no values, which a flush would have to encode.
 constexpr size_t kManyRecords = 1'000;
+// Fewer tombstones cost less than the flush that a bypass needs.
+constexpr size_t kLargeChangesPerBypass = 30;
 
 absl::Status Unknown(const RelationSchema& relation, const ChangeRecord& record) {
   return absl::DataLossError(StrCat("the change log speaks of ", relation.name, " ",
@@ -30,11 +34,16 @@ bool OnlyEnds(const ChangeRecord& record) {
 }  // namespace
 
 RelationMemory::RelationMemory(RelationRef relation)
-    : format(std::move(relation)), rows(MemRowSet::Create(format.schema())) {}
+    : format(std::move(relation)),
+      rows(MemRowSet::Create(format.schema(), {.arena = {.may_spill = true}})) {}
 
 const RelationMemory* MemorySet::Find(RelationId relation) const {
   const auto it = relations.find(relation);
   return it == relations.end() ? nullptr : it->second.get();
+}
+
+bool MemorySet::IsBypassed(RelationId relation) const {
+  return bypassed.contains(relation) || (older != nullptr && older->IsBypassed(relation));
 }
 
 uint64_t MemorySet::bytes() const {
@@ -80,6 +89,21 @@ void MemoryWriter::Drop(RelationId relation) {
     return std::shared_ptr<const MemorySet>(std::move(next));
   };
   set_ = without(set_, without);
+}
+
+bool MemoryWriter::TryBypass(Csn csn, const RelationSchema& relation,
+                             std::span<const ChangeRecord> records) {
+  if (erasures_.csn != csn || erasures_.relation != relation.id) {
+    erasures_ = {.csn = csn, .relation = relation.id};
+  }
+  erasures_.count += std::ranges::count(records, ChangeKind::kErase, &ChangeRecord::kind);
+  if (erasures_.count <= kLargeChangesPerBypass * RowsOfLargeChange() ||
+      !ParseInlinedName(relation.name).has_value())
+    return false;
+  auto next = std::make_shared<MemorySet>(*set_);
+  next->bypassed.emplace(relation.id, csn);
+  set_ = std::move(next);
+  return true;
 }
 
 void MemoryWriter::Freeze() {
@@ -167,7 +191,10 @@ absl::Status MemoryWriter::ApplyEntry(Csn csn, RelationId relation, std::string_
   if (relation == kCommitEntry) {
     return absl::OkStatus();
   }
+  const RelationRef schema = directory.FindById(relation);
+  if (schema != nullptr && set_->bypassed.contains(relation)) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(std::vector<ChangeRecord> parsed, ParseChanges(records));
+  if (schema != nullptr && TryBypass(csn, *schema, parsed)) return absl::OkStatus();
   for (ChangeRecord& record : parsed) {
     if (record.kind == ChangeKind::kErase && parsed.size() >= kManyRecords) {
       record.before = PreImage{.csn = csn};

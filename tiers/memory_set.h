@@ -19,6 +19,7 @@
 #include <limits>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -50,7 +51,12 @@ struct MemorySet {
   std::shared_ptr<const MemorySet> older;
   // Later changes are not read: a ref shares main's sets up to its fork, while main adds to them.
   Csn until = std::numeric_limits<Csn>::max();
+  // Inlined tables whose changes are missing from this csn on, because it erased many of their
+  // rows. The row store answers for them, and the next flush copies what is left from there.
+  absl::flat_hash_map<RelationId, Csn> bypassed;
 
+  // By this set or an older one.
+  bool IsBypassed(RelationId relation) const;
   // Of this set alone. nullptr: nothing of the relation was changed.
   const RelationMemory* Find(RelationId relation) const;
   uint64_t bytes() const;  // of this set alone
@@ -91,11 +97,18 @@ class MemoryWriter {
  private:
   const RelationMemory* Open(RelationId relation, const RelationDirectory& directory);
   void Drop(RelationId relation);
+  // Counts the erasures of an entry, and returns whether they make the relation bypassed.
+  bool TryBypass(Csn csn, const RelationSchema& relation, std::span<const ChangeRecord> records);
   absl::Status ApplyRecord(Csn csn, const ChangeRecord& record, const RelationMemory& memory);
   absl::Status Update(Csn csn, const ChangeRecord& record, const RelationMemory& memory);
 
   std::shared_ptr<const MemorySet> set_;
   Csn applied_;
+  struct Erasures {
+    Csn csn = 0;
+    RelationId relation = 0;
+    size_t count = 0;
+  } erasures_;
   // Buffers reused from record to record.
   std::string key_;
   std::string change_;

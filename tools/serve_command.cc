@@ -14,6 +14,7 @@
 
 #include "base/log.h"
 #include "base/spawn.h"
+#include "base/spill.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "objects/cancel_requests.h"
@@ -53,6 +54,7 @@ DEFINE_string(guard, "refuse", "what to do about commits that would damage a lak
 DEFINE_uint64(max_connections, varve::ServerOptions().max_connections, "clients at a time");
 DEFINE_uint64(max_message_mb, varve::ServerOptions().max_message >> 20, "longest statement");
 DEFINE_uint64(message_memory_mb, 0, "memory for the statements of all clients");
+DEFINE_uint64(spill_after_mb, 0, "memory for all large changes, beyond which they spill to disk");
 DEFINE_uint64(transaction_memory_mb, 0, "memory for the changes of one transaction");
 DEFINE_string(statement_timeout, "", "longest time a statement may take");
 DEFINE_string(idle_transaction_timeout, "", "longest time a transaction may stand idle");
@@ -338,6 +340,10 @@ absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/)
   std::signal(SIGXFSZ, SIG_IGN);  // a file size limit is a failed write like any other
   sql::GeneralEngine::LimitMemory(FLAGS_query_memory_mb << 20);
   sql::SetTransactionMemoryLimit(FLAGS_transaction_memory_mb << 20);
+  ConfigureSpilling(
+      {.directory = serving.lakes.lakes.empty() ? serving.lakes.catalog : serving.lakes.lakes,
+       .budget_bytes =
+           FLAGS_spill_after_mb != 0 ? FLAGS_spill_after_mb << 20 : sql::AvailableMemory() / 8});
   // Loaded before the first client waits for it.
   if (const auto engine = sql::GeneralEngine::Get(); !engine.ok()) {
     LogWarning(StrCat("DuckDB cannot attach this lake: ", MessageOf(engine.status())));
@@ -418,6 +424,7 @@ Command ServeCommand() {
            {"max_message_mb", "N", "statement size limit; default: 256"},
            {"message_memory_mb", "N", "total memory for large statements; default: up to 1024"},
            {"query_memory_mb", "N", "query memory; default: a quarter of available memory"},
+           {"spill_after_mb", "N", "large changes spill beyond it; default: an eighth of memory"},
            {"transaction_memory_mb", "N", "for one transaction's changes; default: half of memory"},
            {"statement_timeout", "DURATION", "cancel statements that run longer"},
            {"idle_transaction_timeout", "DURATION",

@@ -45,6 +45,10 @@ CompactionNeed FindCompactionNeed(const CatalogState& state, const MergedRows& m
     if (!state.columnar->IsComplete(relation->id)) continue;
     const RelationColumns* const columns = state.columnar->Find(relation->id);
     need.is_due |= columns != nullptr && columns->has_erased();
+    if (state.memory->IsBypassed(relation->id)) {
+      need.is_due = true;
+      continue;
+    }
     if (changed == 0) continue;
     const uint64_t merged_rows = merged.Of(relation->id);
     const bool has_changed_much = changed * kL2RowsPerChangedRow >= in_l2;

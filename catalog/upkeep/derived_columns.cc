@@ -1,6 +1,7 @@
 #include "catalog/upkeep/derived_columns.h"
 
 #include <algorithm>
+#include <cassert>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -20,6 +21,7 @@
 #include "relations/row_reader.h"
 #include "tiers/bound_texts.h"
 #include "tiers/columnar_format.h"
+#include "tiers/path_time.h"
 #include "tiers/statistics_keys.h"
 
 namespace varve {
@@ -258,10 +260,38 @@ absl::Status StatisticsKeys::FindColumn(int64_t table_id, int64_t column_id) {
   return absl::OkStatus();
 }
 
+class PathTimes : public DerivedColumns {
+ public:
+  explicit PathTimes(const RelationSchema& relation) {
+    const std::vector<size_t> of_block = TableColumnsOf(relation);
+    path_ = std::ranges::find(of_block, *relation.columns.Find("path")) - of_block.begin();
+    assert(path_ < of_block.size());
+  }
+
+  std::span<const ColumnarColumn> columns() const override { return {&column_, 1}; }
+  std::span<const size_t> rewritten() const override { return {}; }
+  absl::Status Append(const VersionBlock& block, std::span<const uint32_t> rows, size_t first,
+                      ColumnBatch* out) override {
+    const ColumnVector& paths = block.columns.column(path_);
+    ColumnVector& times = out->mutable_column(first);
+    for (const uint32_t row : rows) {
+      const auto time = paths.is_null(row) ? std::nullopt : TimeOfPath(paths.bytes(row));
+      time.has_value() ? times.AppendInt64(*time) : times.AppendNull();
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  const ColumnarColumn column_ = {
+      .id = kPathTimeColumn, .name = "path_time", .type = TypeKind::kInt64};
+  size_t path_ = 0;  // in blocks
+};
+
 }  // namespace
 
 std::unique_ptr<DerivedColumns> DerivedColumnsOf(const RelationSchema& relation,
                                                  std::shared_ptr<const CatalogState> state) {
+  if (relation.id == kDataFile) return std::make_unique<PathTimes>(relation);
   return relation.id == kFileColumnStats
              ? std::make_unique<StatisticsKeys>(relation, std::move(state))
              : nullptr;

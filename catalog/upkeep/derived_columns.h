@@ -1,5 +1,5 @@
 // The columns that tables of L2 have beside those of their relation: the bounds of file column
-// statistics as keys (tiers/statistics_keys.h).
+// statistics as keys (tiers/statistics_keys.h), and the times in the names of data files.
 //
 // Thread-safety: free functions; DerivedColumns belong to one thread.
 #pragma once

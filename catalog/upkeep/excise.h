@@ -24,8 +24,8 @@
 #include "catalog/catalog.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit.h"
-#include "catalog/large_change.h"
 #include "catalog/upkeep/reclaimable.h"
+#include "tiers/large_change.h"
 
 namespace varve {
 
@@ -42,7 +42,7 @@ struct ExciseOptions {
   // Rewrites the store's files at the end, so that what was erased is gone from the disk, too.
   bool compact = false;
   // From so many files of a table on, their statistics are erased as sets (child_eraser.h).
-  size_t many_files = FilesOfLargeChange();
+  size_t many_files = RowsOfLargeChange();
 };
 
 // What an excision did, with what was done before it was interrupted.

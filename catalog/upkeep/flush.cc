@@ -21,6 +21,7 @@
 #include "tiers/columnar_format.h"
 #include "tiers/columnar_writer.h"
 #include "tiers/memory_source.h"
+#include "tiers/store_source.h"
 #include "tiers/tier_metrics.h"
 #include "tiers/version_merger.h"
 
@@ -55,12 +56,19 @@ class Flush {
     return rows_ > 0;
   }
   uint64_t rows() const { return rows_; }
-  bool has_rows() const { return total_ > 0; }
+  bool has_rows() const {
+    return total_ > 0 ||
+           std::ranges::any_of(sets_, [](const MemorySet* set) { return !set->bypassed.empty(); });
+  }
 
  private:
-  absl::Status WriteRelation(const RelationRef& relation, ColumnarFileWriter* writer) {
-    const ScanRequest request{.relation = relation, .columns = TableColumnsOf(*relation)};
+  std::vector<std::unique_ptr<VersionSource>> SourcesOf(const ScanRequest& request) const {
+    const RelationRef& relation = request.relation;
     std::vector<std::unique_ptr<VersionSource>> sources;
+    if (state_.memory->IsBypassed(relation->id)) {
+      sources.push_back(std::make_unique<StoreSource>(state_, relation, request.columns));
+      return sources;
+    }
     for (const MemorySet* set : sets_) {
       if (const auto memory = set->relations.find(relation->id); memory != set->relations.end()) {
         sources.push_back(std::make_unique<MemorySource>(
@@ -68,7 +76,12 @@ class Flush {
             MemorySourceOptions{.csn = state_.memory->from, .with_erased = true}));
       }
     }
-    VersionMerger merger(std::move(sources));
+    return sources;
+  }
+
+  absl::Status WriteRelation(const RelationRef& relation, ColumnarFileWriter* writer) {
+    const ScanRequest request{.relation = relation, .columns = TableColumnsOf(*relation)};
+    VersionMerger merger(SourcesOf(request));
     bool begun = false;
     return AppendMerged(*relation, &merger, [&](const ColumnarRows& rows) -> absl::Status {
       if (options_.stop != nullptr && *options_.stop) {
@@ -81,7 +94,7 @@ class Flush {
       rows_ += rows.num_rows();
       if (options_.on_progress && rows_ - reported_ >= kRowsPerPack) {
         reported_ = rows_;
-        options_.on_progress(rows_, total_);
+        options_.on_progress(rows_, std::max(rows_, total_));
       }
       return absl::OkStatus();
     });
@@ -110,6 +123,9 @@ absl::StatusOr<FlushSummary> FlushMemory(Catalog& catalog, const FlushOptions& o
   proto::ColumnarManifest manifest = state->columnar->manifest();
   manifest.set_flushed_csn(summary.flushed_csn);
   RemoveVanished(*state->directory, &manifest);
+  for (const MemorySet* set : FrozenSets(*state)) {
+    for (const auto& [relation, since] : set->bypassed) RemoveRelation(relation, &manifest);
+  }
   RemoveEmptyFiles(&manifest);
   std::vector<proto::ColumnarFileEntry> written;
   if (flush.has_rows()) {

@@ -21,6 +21,7 @@ absl::Status WriteRangeEnds(Catalog* catalog, const WriteRangeEndsOptions& optio
   const RangeEnds ranges = catalog->Written().state()->range_ends;
   if (ranges.empty()) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(catalog->CheckWritable());
+  VARVE_RETURN_IF_ERROR(catalog->WaitForPublication(catalog->Written()));  // the drop itself
   for (const RangeEnd& range : ranges) {
     VARVE_RETURN_IF_ERROR(FlushLiveKeys(&catalog->store(), LiveKey(range.relation, range.prefix)));
   }

@@ -67,11 +67,11 @@ absl::Status CopyRow(const RelationRef& relation, std::string_view name,
     return !version.erased && version.begin == row.interval.begin;
   });
   if (same == versions.end()) {
-    group->Insert(row.interval, row.payload);
+    group->Insert(row.interval, std::string(row.payload));
   } else {
     assert(same->end == row.interval.end);
     same->changed = true;
-    same->SetPayload(row.payload);
+    same->SetPayload(std::string(row.payload));
   }
   return absl::OkStatus();
 }

@@ -204,7 +204,7 @@ void ReverseIndex::Stage(const CommitView& commit, IndexEntries written) {
   });
   if (!only_appends || !commit.adds_snapshot()) return;
   const RowChanges::AddedRow& snapshot = rows.Find(kSnapshot)->added.rbegin()->second;
-  staged_ = {.entries = std::move(written), .snapshot_payload = snapshot.payload};
+  staged_ = {.entries = std::move(written), .snapshot_payload = std::string(snapshot.payload)};
 }
 
 absl::StatusOr<bool> ReverseIndex::WasCommitted(const CommitView& commit,

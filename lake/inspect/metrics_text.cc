@@ -10,6 +10,7 @@
 #include <system_error>
 #include <vector>
 
+#include "base/spill.h"
 #include "catalog/catalog.h"
 #include "catalog/catalog_state.h"
 #include "lake/inspect/abandoned_count.h"
@@ -122,6 +123,7 @@ void SetViolations(const Catalog& catalog, Gauges* gauges) {
 
 std::string MetricsText(std::span<const NamedLake> lakes) {
   Gauges gauges;
+  gauges.Set("varve_spilled_bytes", "Bytes of large changes in temporary files.", SpilledBytes());
   for (const NamedLake& lake : lakes) {
     gauges.Describe(lake.name);
     SetLake(lake.view, &gauges);

@@ -7,11 +7,11 @@
 
 #include "base/status.h"
 #include "catalog/commit_view.h"
-#include "catalog/large_change.h"
 #include "catalog/relation_edits.h"
 #include "catalog/row_changes.h"
 #include "catalog/upkeep/excise.h"
 #include "mvcc/retention.h"
+#include "tiers/large_change.h"
 
 namespace varve {
 namespace {
@@ -51,7 +51,7 @@ absl::StatusOr<bool> LargeExpiry::IsLarge() const {
   if (base->ref != nullptr || base->draft_reach.has_value()) return false;
   // It would race with the excision for the rest of an earlier one, or with a drop.
   VARVE_ASSIGN_OR_RETURN(const bool follows_another, HasExpiredRows(*base));
-  const size_t least = FilesOfLargeChange();
+  const size_t least = RowsOfLargeChange();
   if (follows_another || !base->range_ends.empty() || least == 0) return true;
   VARVE_ASSIGN_OR_RETURN(const auto retained, rows_.RetainedAfterCommit());
   size_t files = 0;

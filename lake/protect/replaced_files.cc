@@ -9,6 +9,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/time/clock.h"
+#include "base/coding.h"
 #include "base/status.h"
 #include "catalog/commit_view.h"
 #include "catalog/replacements.h"
@@ -29,7 +30,21 @@ proto::FileName NameOfFile(const VisitedRow& file) {
   return name;
 }
 
+// A proto::ErasedRows of serialized relations, in the buffer of the largest.
+std::string JoinErasedRelations(std::map<RelationId, std::string> relations) {
+  constexpr int kLengthDelimited = 2;
+  std::string joined;
+  for (auto& [id, relation] : relations) {
+    PutVarint64(&joined, proto::ErasedRows::kRelationsFieldNumber << 3 | kLengthDelimited);
+    PutVarint64(&joined, relation.size());
+    joined = std::move(joined) + std::move(relation);
+  }
+  return joined;
+}
+
 struct ReplacementDraft {
+  static constexpr size_t kMostReservedPerRow = 256;
+
   proto::Replacement replacement;
   // Serialized row by row, since a flush may have millions. Concatenated messages merge.
   std::map<RelationId, std::string> erased;
@@ -42,11 +57,16 @@ struct ReplacementDraft {
       erased.emplace(relation.id, DescribeErased(relation).SerializeAsString());
     return erased.at(relation.id);
   }
-  void Add(const VisitedRow& row) {
+  // `expected`: about so many rows of the relation will come.
+  void Add(const VisitedRow& row, size_t expected = 1) {
     const RelationSchema& relation = row.relation();
     one_row.Clear();
     AddErasedVersion(row.version(), &one_row);
-    one_row.AppendToString(&Of(relation));
+    const bool is_first = !erased.contains(relation.id);
+    std::string& rows = Of(relation);
+    if (is_first)
+      rows.reserve(expected * std::min(2 * one_row.ByteSizeLong(), kMostReservedPerRow));
+    one_row.AppendToString(&rows);
     if (relation.dynamic) replacement.set_has_inlined_rows(true);
     if (relation.id == kDataFile || relation.id == kDeleteFile) {
       *replacement.add_replaced() = NameOfFile(row);
@@ -119,20 +139,21 @@ class ReplacementFinder {
     }
     const std::optional<InlinedName> inlined = ParseInlinedName(relation.name);
     if (!inlined.has_value() || !relation.begin_column.has_value()) return absl::OkStatus();
+    const size_t expected = commit_.transaction().row_changes().Find(relation.id)->removed.size();
     return for_each([&](const VisitedRow& row) {
       if (inlined->has_deletes()) {
         AddPart(inlined->table_id, row.Key(0), row);
       } else {
-        AddRows(inlined->table_id, row, 1);
+        AddRows(inlined->table_id, row, 1, expected);
       }
     });
   }
 
   // Of a data file or an inlined row. False: nothing replaces it.
-  bool AddRows(int64_t table, const VisitedRow& row, int64_t count) {
+  bool AddRows(int64_t table, const VisitedRow& row, int64_t count, size_t expected = 1) {
     const auto draft = of_rows_.find(table);
     if (draft == of_rows_.end()) return false;
-    draft->second.Add(row);
+    draft->second.Add(row, expected);
     draft->second.surplus -= static_cast<uint64_t>(count);
     return true;
   }
@@ -177,9 +198,7 @@ class ReplacementFinder {
         std::ranges::min_element(replacement.replacing(), {}, &proto::FileName::begin)->begin());
     replacement.set_last_snapshot(last_);
     replacement.set_time(absl::ToUnixMicros(absl::Now()));
-    proto::SerializedErasedRows rows;
-    for (auto& [id, relation] : draft->erased) *rows.add_relations() = std::move(relation);
-    finished->emplace_back(std::move(replacement), rows.SerializeAsString());
+    finished->emplace_back(std::move(replacement), JoinErasedRelations(std::move(draft->erased)));
   }
 
   const CommitView commit_;

@@ -138,6 +138,7 @@ class RunJudge {
     const bool is_decided =
         all == outcome::kTrue || (all & (outcome::kTrue | outcome::kError)) == 0;
     if (run.pack != nullptr) ++(is_decided ? counters_.packs_skipped : counters_.packs_read);
+    if (is_decided && all != outcome::kTrue) VARVE_RETURN_IF_ERROR(ExcludePack());
     verdicts_.assign(run_.to - run_.from, all == outcome::kTrue ? kMayMatch : kNoMatch);
     if (!is_decided) {
       VARVE_ASSIGN_OR_RETURN(const std::vector<Outcomes> outcomes, OfRows(condition_));
@@ -161,6 +162,18 @@ class RunJudge {
     if (run_.pack == nullptr) return &run_.block->columns.column(slot);
     VARVE_ASSIGN_OR_RETURN(const auto column, run_.pack->ReadWholeColumn(slot));
     return column.get();
+  }
+
+  // For a pack without a match. Leaves only its last row in the run, if that is enough: the next
+  // run may have another row of that file.
+  absl::Status ExcludePack() {
+    ColumnarPack& pack = *run_.pack;
+    if (run_.to - run_.from != pack.bounds().rows || !pack.hidden_rows().empty()) {
+      return absl::OkStatus();
+    }
+    VARVE_ASSIGN_OR_RETURN(const auto ids, pack.ReadWholeColumn(0));
+    if (last_file_ != ids->int64s().front() && files_.TryExclude(ids)) run_.from = run_.to - 1;
+    return absl::OkStatus();
   }
 
   absl::Status AddVerdicts() {

@@ -234,7 +234,8 @@ class TierComparison {
 
 absl::Status CompareTiers(VerifyRun* run, const RelationRef& relation) {
   const CatalogState& state = *run->view().state();
-  if (state.memory == nullptr && state.csn != state.columnar->flushed_csn()) {
+  if (state.memory == nullptr ? state.csn != state.columnar->flushed_csn()
+                              : state.memory->IsBypassed(relation->id)) {
     return absl::OkStatus();
   }
   TierComparison comparison(run, relation);

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/status.h"
-#include "catalog/large_change.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/lake_table.h"
 #include "sql/transaction/unique_keys.h"
+#include "tiers/large_change.h"
 
 namespace varve::sql {
 namespace {
@@ -82,7 +82,7 @@ absl::StatusOr<std::optional<uint64_t>> EndDroppedFiles(const PgQuery__UpdateStm
   LakeTransaction& lake = *files->transaction();
   VARVE_ASSIGN_OR_RETURN(const UniqueKeys keys, UniqueKeys::Of(&lake.rows, files->relation()));
   if (lake.reads != nullptr || !keys.indexes().empty()) return std::nullopt;
-  return lake.rows.EndFilesAsRange(id, tables, static_cast<SnapshotId>(*end), FilesOfLargeChange());
+  return lake.rows.EndFilesAsRange(id, tables, static_cast<SnapshotId>(*end), RowsOfLargeChange());
 }
 
 }  // namespace varve::sql

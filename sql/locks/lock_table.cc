@@ -8,8 +8,7 @@ namespace varve::sql {
 
 LockModes LockTable::Holding::ModesOf(const std::optional<uint64_t>& row) const {
   if (!row.has_value()) return transaction | session;
-  const auto found = rows.find(*row);
-  return found == rows.end() ? 0 : found->second;
+  return rows.ModesOf(*row);
 }
 
 LockTable::Object* LockTable::FindOrAdd(const LockName& name) {
@@ -156,9 +155,11 @@ LockTable::Owner::~Owner() {
 
 LockTable::Owner::Outcome LockTable::Owner::Acquire(const LockRequest& request, bool may_queue) {
   const std::lock_guard lock(table_->mutex_);
-  Object* const object = table_->FindOrAdd(request.name);
-  const auto holding = holdings_.find(object);
-  if (holding != holdings_.end() && (request.modes & ~holding->second->ModesOf(request.row)) == 0) {
+  Object* const object = recent_ != nullptr && recent_->object->name() == request.name
+                             ? recent_->object
+                             : table_->FindOrAdd(request.name);
+  const Holding* const holding = FindHolding(object);
+  if (holding != nullptr && (request.modes & ~holding->ModesOf(request.row)) == 0) {
     if (!request.row.has_value()) Hold(object, request);  // it may be for the other duration
     return Outcome::kHeldAlready;
   }
@@ -192,19 +193,30 @@ LockTable::Owner::Outcome LockTable::Owner::Enqueue(const LockRequest& request) 
   return Outcome::kAcquired;
 }
 
+LockTable::Holding* LockTable::Owner::FindHolding(const Object* object) {
+  if (recent_ != nullptr && recent_->object == object) return recent_;
+  const auto found = holdings_.find(object);
+  return found == holdings_.end() ? nullptr : found->second.get();
+}
+
 void LockTable::Owner::Hold(Object* object, const LockRequest& request) {
-  std::unique_ptr<Holding>& holding = holdings_[object];
+  Holding* holding = FindHolding(object);
   if (holding == nullptr) {
-    holding = std::make_unique<Holding>(Holding{.owner = this, .object = object});
-    object->holdings.push_back(holding.get());
+    auto made = std::make_unique<Holding>(Holding{.owner = this, .object = object});
+    holding = object->holdings.emplace_back(made.get());
+    holdings_[object] = std::move(made);
   }
-  LockModes& held = request.row.has_value()  ? holding->rows[*request.row]
-                    : request.is_for_session ? holding->session
-                                             : holding->transaction;
+  recent_ = holding;
+  LockModes& of_object = request.is_for_session ? holding->session : holding->transaction;
+  const LockModes held = request.row.has_value() ? holding->rows.ModesOf(*request.row) : of_object;
   const auto added = static_cast<LockModes>(request.modes & ~held);
-  held |= added;
+  if (request.row.has_value()) {
+    holding->rows.Set(*request.row, held | added);
+  } else {
+    of_object |= added;
+  }
   if (undo_.has_value() && added != 0 && !request.is_for_session) {
-    undo_->push_back({.holding = holding.get(),
+    undo_->push_back({.holding = holding,
                       .row = request.row.value_or(0),
                       .modes = added,
                       .is_row = request.row.has_value()});
@@ -247,9 +259,8 @@ void LockTable::Owner::Clear(Holding* holding, const std::optional<uint64_t>& ro
       ++table_->strong_releases_;
     }
     holding->transaction &= ~modes;
-  } else if (const auto found = holding->rows.find(*row); found != holding->rows.end()) {
-    found->second &= ~modes;
-    if (found->second == 0) holding->rows.erase(found);
+  } else {
+    holding->rows.Set(*row, holding->rows.ModesOf(*row) & ~modes);
   }
 }
 
@@ -258,6 +269,7 @@ void LockTable::Owner::Settle(Holding* holding) {
   if (holding->ModesOf(std::nullopt) == 0 && holding->rows.empty() && !undo_.has_value()) {
     std::erase(object->holdings, holding);
     holdings_.erase(object);
+    recent_ = nullptr;
   }
   table_->Advance(object);
 }
@@ -294,7 +306,7 @@ void LockTable::Owner::RollbackTo(size_t savepoint) {
 }
 
 void LockTable::Owner::EndTransaction() {
-  std::vector<absl::flat_hash_map<uint64_t, LockModes>> rows;  // freed outside of the mutex
+  std::vector<RowLockSet> rows;  // freed outside of the mutex
   const std::lock_guard lock(table_->mutex_);
   Dequeue();
   undo_.reset();

@@ -1,8 +1,8 @@
 // Who holds and who waits for the locks of one database (docs/decisions/0030-locks.md).
 //
 // An object is a table or an advisory key. The rows of a table are locked within its object: each
-// owner keeps a hash table of 64-bit row fingerprints there, so a row costs 20 to 40 bytes and all
-// are released in one step.
+// owner keeps a set of 64-bit row fingerprints there (row_lock_set.h), which is released in one
+// step.
 //
 // Nothing here blocks but Owner::AwaitGrant. A request that has to wait joins its object's queue.
 // When its time has come the lock is reserved for it, and its owner is woken and asks again.
@@ -31,6 +31,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "sql/locks/lock_modes.h"
+#include "sql/locks/row_lock_set.h"
 
 namespace varve::sql {
 
@@ -93,7 +94,7 @@ class LockTable {
     Object* object = nullptr;
     LockModes transaction = 0;
     LockModes session = 0;
-    absl::flat_hash_map<uint64_t, LockModes> rows;
+    RowLockSet rows;
 
     LockModes ModesOf(const std::optional<uint64_t>& row) const;
   };
@@ -195,6 +196,7 @@ class LockTable::Owner {
 
   // All of these require that the table's mutex is held.
   Outcome Enqueue(const LockRequest& request);
+  Holding* FindHolding(const Object* object);  // null: none
   void Hold(Object* object, const LockRequest& request);
   void Clear(Holding* holding, const std::optional<uint64_t>& row, LockModes modes);
   void Dequeue();
@@ -209,6 +211,7 @@ class LockTable::Owner {
   // Under the table's mutex:
   std::condition_variable reserved_;
   absl::flat_hash_map<const Object*, std::unique_ptr<Holding>> holdings_;
+  Holding* recent_ = nullptr;  // the one of them that got the last lock
   std::optional<Claim> queued_;
   // Since the transaction's first savepoint; it points to holdings, so none is forgotten meanwhile.
   std::optional<std::deque<Acquired>> undo_;

@@ -25,16 +25,30 @@ bool HasPrimaryKey(const RelationSchema& relation) {
   return relation.declared_key || relation.unique_column.has_value();
 }
 
+// Keeps the lowest bits of the number, so that neighbours share a bitmap of RowLockSet.
+template <typename... Rest>
+uint64_t Fingerprint(uint64_t number, const Rest&... rest) {
+  constexpr uint64_t kRows = RowLockSet::kRowsPerBitmap;
+  return absl::HashOf(number / kRows, rest...) / kRows * kRows + number % kRows;
+}
+
+uint64_t HandleFingerprint(std::string_view handle, SnapshotId begin = 0) {
+  if (handle.empty()) return Fingerprint(begin);
+  return Fingerprint(static_cast<uint8_t>(handle.back()), handle.substr(0, handle.size() - 1),
+                     begin);
+}
+
 // Requires: HasPrimaryKey. `handle`: without ordinal.
 uint64_t KeyFingerprint(const RelationSchema& relation, std::string_view handle) {
-  if (!relation.unique_column.has_value()) return absl::HashOf(handle);
-  return absl::HashOf(UniqueIdOf(relation, handle).value_or(std::nullopt).value_or(0));
+  if (!relation.unique_column.has_value()) return HandleFingerprint(handle);
+  return Fingerprint(UniqueIdOf(relation, handle).value_or(std::nullopt).value_or(0));
 }
 
 uint64_t RowFingerprint(const RelationSchema& relation, const RowVersion& version) {
   return HasPrimaryKey(relation)
              ? KeyFingerprint(relation, HandleWithoutOrdinal(relation, version.handle))
-             : absl::HashOf(version.handle, relation.begin_column.has_value() ? version.begin : 0);
+             : HandleFingerprint(version.handle,
+                                 relation.begin_column.has_value() ? version.begin : 0);
 }
 
 // The commit that wrote the first version of a handle; nullopt: the state has none.
@@ -98,7 +112,9 @@ LockRequest RowLocks::RequestFor(const RelationSchema& relation, uint64_t row,
                                  LockModes modes) const {
   LockRequest request = {
       .name = {.schema = schema_, .table = relation.name}, .row = row, .modes = modes};
-  request.passes_stalled = locks_->MayPassStalled(request, /*is_builtin_row=*/!relation.dynamic);
+  // Of the dynamic relations, only inlined tables have a begin.
+  const bool is_of_lake = !relation.dynamic || relation.begin_column.has_value();
+  request.passes_stalled = locks_->MayPassStalled(request, is_of_lake);
   return request;
 }
 

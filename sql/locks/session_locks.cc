@@ -92,19 +92,18 @@ absl::StatusOr<SessionLocks::Taken> SessionLocks::Take(const LockRequest& reques
 // DuckDB keeps a flush or an expiry open for as long as its user does. These write rows of
 // DuckLake's tables, and drop tables of inlined rows. Of two transactions that have written the
 // same, the second to commit fails, so only one that expects serialization failures may pass.
-bool SessionLocks::MayPassStalled(const LockRequest& request, bool is_builtin_row) const {
+bool SessionLocks::MayPassStalled(const LockRequest& request, bool is_lake_row) const {
   const bool is_write = request.row.has_value() ? (request.modes & lock_mode::kKeyWrite) != 0
                                                 : request.modes == lock_mode::kRowExclusive ||
                                                       request.modes == lock_mode::kDefinition;
-  return is_write && !rereads_ &&
-         (is_builtin_row || ParseInlinedName(request.name.table).has_value());
+  return is_write && !rereads_ && (is_lake_row || ParseInlinedName(request.name.table).has_value());
 }
 
 absl::Status SessionLocks::TakeTable(std::string_view schema, std::string_view table,
                                      LockModes mode, IfLocked if_locked) {
   if (!is_in_attempt_) return absl::OkStatus();
   LockRequest request = {.name = {.schema = schema, .table = table}, .modes = mode};
-  request.passes_stalled = MayPassStalled(request, /*is_builtin_row=*/false);
+  request.passes_stalled = MayPassStalled(request, /*is_lake_row=*/false);
   VARVE_ASSIGN_OR_RETURN(const Taken taken, Take(request, if_locked == IfLocked::kWait));
   if (taken == Taken::kNot) {
     return MakeError(kLockNotAvailable,

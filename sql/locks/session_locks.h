@@ -55,8 +55,8 @@ class SessionLocks {
   enum class Taken : uint8_t { kAlready, kNow, kNot };
   // kNot: only without `waits`. Errors: that of Repeat; 40P01.
   absl::StatusOr<Taken> Take(const LockRequest& request, bool waits);
-  // For LockRequest::passes_stalled. `is_builtin_row`: it is for a row of DuckLake's own tables.
-  bool MayPassStalled(const LockRequest& request, bool is_builtin_row) const;
+  // For LockRequest::passes_stalled. `is_lake_row`: it is for a row of a lake's table.
+  bool MayPassStalled(const LockRequest& request, bool is_lake_row) const;
   // Does nothing outside of an attempt, where a statement is only described. Errors: also 55P03.
   absl::Status TakeTable(std::string_view schema, std::string_view table, LockModes mode,
                          IfLocked if_locked = IfLocked::kWait);

@@ -4,12 +4,13 @@
 // Thread-safety: as a standard container. Ownership: owns the handles that it returns.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/arena_allocator.h"
 #include "catalog/row_transaction.h"
 #include "catalog/version_map.h"
 #include "sql/transaction/ctid.h"
@@ -23,6 +24,11 @@ class ShownVersions {
   int64_t NumberOf(std::string_view handle, SnapshotId begin) {
     key_.clear();
     AppendVersionKey(handle, begin, &key_);
+    if (num_ascending_ == keys_.size() && (keys_.empty() || keys_.back() < key_)) {
+      keys_.push_back(arena_.Copy(key_));
+      return CtidOfPlace(num_ascending_++);
+    }
+    if (const std::optional<size_t> place = FindAmongAscending(key_)) return CtidOfPlace(*place);
     const auto [entry, is_new] = numbers_.Insert(key_, CtidOfPlace(keys_.size()));
     if (is_new) keys_.push_back(entry->first);
     return entry->second;
@@ -37,8 +43,22 @@ class ShownVersions {
   }
 
  private:
-  VersionMap<int64_t> numbers_;
-  std::deque<std::string_view> keys_;  // of numbers_; place i: the i-th number
+  std::optional<size_t> FindAmongAscending(std::string_view key) {
+    if (next_ >= num_ascending_ || keys_[next_] != key) {
+      if (keys_[num_ascending_ - 1] < key) return std::nullopt;
+      const auto end = keys_.begin() + static_cast<std::ptrdiff_t>(num_ascending_);
+      next_ = std::lower_bound(keys_.begin(), end, key) - keys_.begin();
+      if (keys_[next_] != key) return std::nullopt;
+    }
+    return next_++;
+  }
+
+  ArenaAllocator<std::string_view> arena_;
+  ArenaDeque<std::string_view> keys_{arena_};  // place i: the i-th number
+  // The first so many are in key order, as a scan gives them, and need no map.
+  size_t num_ascending_ = 0;
+  size_t next_ = 0;              // among them, after the last one that was shown again
+  VersionMap<int64_t> numbers_;  // of the others
   std::string key_;
 };
 

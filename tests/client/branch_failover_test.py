@@ -1,36 +1,16 @@
 """With --store, a follower serves branches, and a writer that is killed leaves each operation whole or undone."""
 
-import os
 import signal
-import subprocess
 import tempfile
-import unittest
 
-from harness import TIMEOUT_SECONDS, CommandError, DuckDb, free_port, program, varve
+from harness import TIMEOUT_SECONDS, CommandError, DuckDb, varve
+from shared_log_fixture import SharedLogTest
 
 MAIN = list(range(100)) + list(range(300, 400))
 BRANCH = list(range(200))
 
 
-class BranchFailoverTest(unittest.TestCase):
-    def serve(self, name, *flags, failpoint=None):
-        port = free_port()
-        process = self.enterContext(subprocess.Popen(
-            [program("VARVE"), "serve", f"--catalog={self.folder}/{name}", f"--store=file:{self.folder}/store",
-             f"--listen=127.0.0.1:{port}", "--log-level=error", *flags], stdout=subprocess.PIPE, text=True,
-            env=os.environ | ({"VARVE_FAILPOINT": failpoint} if failpoint else {})))
-        self.addCleanup(process.kill)
-        self.assertIn("ready", process.stdout.readline())
-        process.port, process.flag = port, f"--server=127.0.0.1:{port}"
-        return process
-
-    def on(self, server, ref, statements):
-        try:
-            return self.duck.sql(f"ATTACH 'ducklake:postgres:host=127.0.0.1 port={server.port} dbname=lake@{ref}' "
-                                 f"AS lake (DATA_PATH '{self.folder}/data/');\n{statements}")
-        finally:
-            self.duck.sql("DETACH DATABASE IF EXISTS lake")
-
+class BranchFailoverTest(SharedLogTest):
     def rows_by_ref(self, server):
         names = varve("sql", "-c", "SELECT name FROM varve.refs", "--format=csv", server.flag).split()[1:]
         return {ref: [i for i, in self.on(server, ref, "FROM lake.t ORDER BY i")] for ref in {"main", *names}}

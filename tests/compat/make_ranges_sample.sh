@@ -25,7 +25,8 @@ for table in kept expired dropped; do
   run "CREATE TABLE $table AS FROM range(20); INSERT INTO $table FROM range(20); INSERT INTO $table FROM range(20)"
 done
 run "DROP TABLE expired"
-"$varve" compact
+"$varve" flush
+"$varve" compact --full
 "$varve" gc apply --keep-last=1
 "$varve" excise apply
 if VARVE_FAILPOINT=commit/after_write run "DROP TABLE dropped"; then

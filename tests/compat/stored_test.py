@@ -224,6 +224,18 @@ class RangesTest(SampleTest):
         self.varve("verify", "--files")
 
 
+class PathTimesTest(RangesTest):
+    """The same, with the derived column path_time in its columnar files."""
+
+    release = "path-times"
+
+    def test_every_path_is_found(self):
+        self.varve("tag", "create", "t")  # finishes the drop, so that the columnar files answer
+        scan = ("scan", "data_file", "--at=10", "--path=columnar")
+        paths = [row["path"] for row in csv_rows(self.varve(*scan, "--format=csv").stdout)]
+        self.assertEqual([self.tables(*scan, f"--where=path = '{path}'") for path in paths], list("111333"))
+
+
 class EarlierTagTest(SampleTest):
     """A tag of snapshot 1 that has the rows of snapshot 3. A lease that has ended retained it (make_tag_sample.sh)."""
 

@@ -124,6 +124,52 @@ TEST(FileVerdicts, RandomRowsSayOfFilesWhatTheySayOneByOne) {
   }
 }
 
+// Ids up to 100, of which some are missing or come twice.
+std::vector<std::shared_ptr<ColumnVector>> RandomIdPacks(bool may_repeat, RandomValues* random) {
+  std::vector<std::shared_ptr<ColumnVector>> packs;
+  for (int64_t id = 0; id < 100; ++id) {
+    if (random->OneIn(20)) continue;
+    if (packs.empty() || random->OneIn(10)) {
+      packs.push_back(std::make_shared<ColumnVector>(PhysicalType::kInt64));
+    }
+    packs.back()->AppendInt64(id);
+    if (may_repeat && random->OneIn(40)) packs.back()->AppendInt64(id);
+  }
+  return packs;
+}
+
+TEST(FileVerdicts, ExcludingAPackEqualsAddingItsRows) {
+  RandomValues random(TestSeed());
+  int excluded = 0;
+  for (int round = 0; round < 500; ++round) {
+    FileVerdicts by_packs;
+    FileVerdicts by_rows;
+    for (const auto& pack : RandomIdPacks(/*may_repeat=*/false, &random)) {
+      const Ids ids(pack->int64s().begin(), pack->int64s().end());
+      by_rows.AddFiles(ids);
+      random.OneIn(8) ? by_packs.AddFiles(ids) : by_packs.AddFiles(pack);
+    }
+    const auto statistics = RandomIdPacks(/*may_repeat=*/true, &random);
+    for (int query = 0; query < 2; ++query) {  // the second finds remembered answers
+      by_packs.Start();
+      by_rows.Start();
+      for (const auto& pack : statistics) {
+        const Verdict verdict = random.OneIn(4) ? kMayMatch : kNoMatch;
+        std::span<const int64_t> ids = pack->int64s();
+        by_rows.Add(ids, Verdicts(ids.size(), verdict));
+        if (verdict == kNoMatch && by_packs.TryExclude(pack)) {
+          ASSERT_EQ(std::ranges::adjacent_find(ids), ids.end());
+          ids = ids.last(1);
+          ++excluded;
+        }
+        by_packs.Add(ids, Verdicts(ids.size(), verdict));
+      }
+      ASSERT_EQ(by_packs.Remaining(), by_rows.Remaining()) << "round " << round;
+    }
+  }
+  EXPECT_GT(excluded, 1'000);
+}
+
 TEST(FileVerdicts, WithoutFilesNothingRemains) {
   FileVerdicts files = FilesWithIds({});
   files.Add(Ids{1}, Verdicts{kMayMatch});

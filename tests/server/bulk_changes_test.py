@@ -2,6 +2,7 @@
 
 import io
 import random
+import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -12,6 +13,7 @@ from tests.admin.fixture import LakeTest
 ROWS = 3000  # well above the 1,000 from which a commit counts as large
 PIECE = 10  # rows of a statement that takes the plain paths
 FIRST_FILE = 1_000_000
+INLINED = "ducklake_inlined_data_77_1"
 
 
 def listed(values):
@@ -167,6 +169,92 @@ class BulkChangesTest(LakeTest):
                 cursor.copy_expert("COPY t (id) FROM STDIN", io.StringIO("\n".join(map(str, range(20000, 40000)))))
             cursor.execute("ROLLBACK TO s; DELETE FROM t WHERE id < 5000; COMMIT")
         self.assertEqual(self.ask(server, "SELECT count(*), min(id), max(v) FROM t"), [(15000, 5000, 0)])
+
+    def test_a_spilled_transaction_commits_or_leaves_nothing(self):
+        flags = (f"--catalog={self.lake()}", "--spill-after-mb=1")
+        server = self.serve(*flags)
+        self.fill(server)
+        summary = "SELECT count(*), sum(v) FROM t"
+
+        def spilled():
+            return float(re.search(r"(?m)^varve_spilled_bytes (.*)", server.metrics())[1])
+
+        before = self.ask(server, summary)
+        for end, expected in ("ROLLBACK", before), ("kill", before), ("COMMIT", [(30000, 30000 * 30001)]):
+            with server.cursor() as cursor:
+                files = set((self.folder / "catalog").iterdir())
+                cursor.execute(f"""BEGIN; INSERT INTO t SELECT i, i FROM generate_series({ROWS + 1}, 60000) i;
+                                   SAVEPOINT s; UPDATE t SET v = 0; ROLLBACK TO s; DELETE FROM t WHERE id % 2 = 1""")
+                self.assertGreater(spilled(), 5e6)
+                self.assertEqual(set((self.folder / "catalog").iterdir()), files)
+                if end == "kill":
+                    server.kill()
+                    server = self.serve(*flags)
+                else:
+                    cursor.execute(end)
+            self.assertEqual(self.ask(server, summary), expected)
+            if end == "COMMIT":  # its MemRowSet has spilled too
+                self.must("flush", server.flag)
+            self.assertEqual(spilled(), 0)
+
+    def test_many_new_rows_among_stored_and_repeated_ones(self):
+        def prepare(server):
+            self.fill(server)
+            self.ask(server, f"""CREATE TABLE {INLINED} (row_id bigint, begin_snapshot bigint, end_snapshot bigint);
+                                 INSERT INTO {INLINED} SELECT 7 * id, 1, 2 FROM t WHERE id < 400""")
+        insert = f"INSERT INTO {INLINED} SELECT row_id, {{}} FROM (SELECT id AS row_id FROM t) ids WHERE".format
+        self.compare_runs(prepare, INLINED, "row_id", (
+            [(insert("2, nullif(3 * (row_id % 2), 0)"), 1, 2000), (insert("4, NULL"), 1990, 2010)],
+            [(f"DELETE FROM {INLINED} WHERE", 1, 2500), (insert("3, 4"), 1500, 3000)]))
+
+    def test_a_rival_takes_one_of_many_new_keys(self):
+        server, _ = self.start()
+        self.fill(server)
+        with server.cursor() as cursor:
+            cursor.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM t")
+            self.ask(server, "INSERT INTO t VALUES (-2000)")
+            with self.assertRaises(psycopg2.errors.UniqueViolation):
+                cursor.execute("INSERT INTO t SELECT -id FROM t; COMMIT")
+        self.assertEqual(self.ask(server, "SELECT count(*) FROM t"), [(ROWS + 1,)])
+
+    def test_an_inlined_table_loses_most_of_its_rows(self):
+        server, flags = self.start()
+        insert = f"INSERT INTO {INLINED} SELECT i, 1 FROM generate_series({{}}, {{}}) i".format
+        self.ask(server, f"""CREATE TABLE {INLINED} (row_id bigint, begin_snapshot bigint, end_snapshot bigint);
+                             {insert(1, 40000)}""")
+        self.must("flush", server.flag)
+        self.must("compact", "--full", server.flag)
+        self.ask(server, insert(40001, 40010))
+        server.kill()
+
+        def run(statement):  # without a server, nothing is flushed in between
+            return self.must("sql", "-c", statement, flags[0])
+
+        def row_ids(ref):
+            printed = self.must("scan", INLINED, "--columns=row_id", "--path=columnar", "--format=csv", f"--ref={ref}",
+                                flags[0])
+            return list(map(int, printed.split()[1:]))
+
+        self.must("branch", "create", "before", flags[0])
+        run(f"SET varve.guard = off; DELETE FROM {INLINED} WHERE row_id NOT IN (5, 40005)")
+        self.must("branch", "create", "after", flags[0])
+        run(f"SET varve.guard = off; {insert(40001, 40002)}")
+        for step, path in (("stats", "row"), ("flush", "columnar"), ("compact", "columnar")):
+            self.must(step, flags[0])
+            self.assertTrue(row_ids("before") == list(range(1, 40011)), step)
+            self.assertEqual((row_ids("after"), row_ids("main")), ([5, 40005], [5, 40001, 40002, 40005]), step)
+            self.assertRegex(self.must("scan", INLINED, "--path=columnar", "--explain", flags[0]), f"path +{path}")
+
+    def test_a_row_keeps_its_ctid_in_any_order_of_scans(self):
+        server, _ = self.start()
+        self.fill(server)
+        shown = set()
+        with server.cursor() as cursor:
+            cursor.execute("BEGIN")
+            for condition in (f"id IN ({listed(range(500, 900, 3))})", "id > 2000", "id < 600", "true", "true"):
+                cursor.execute(f"SELECT id, ctid FROM t WHERE {condition}")
+                shown.update(cursor.fetchall())
+        self.assertEqual((len(shown), len(set(dict(shown).values()))), (ROWS, ROWS))
 
     def compare(self, prepare, table, key, ids, changes):
         """Makes each change to random rows: in one server at once, in the other piece by piece."""
