@@ -224,8 +224,9 @@ absl::Status CommitView::ForEachRowInRange(Side side, RelationId relation, std::
   const RowChanges::OfRelation* const changes =
       side == Side::kAfter ? ChangesOf(relation) : nullptr;
   VisitedRow row(this, schema);
-  if (relation < kFirstProvisionalRelation && (changes == nullptr || !Empties(relation))) {
-    VersionCursor cursor(*before_, schema, versions, lower, upper);
+  const auto visit_stored = [&](VersionSet set, std::string_view from,
+                                std::string_view to) -> absl::Status {
+    VersionCursor cursor(*before_, schema, set, from, to);
     VARVE_RETURN_IF_ERROR(cursor.Start());
     while (cursor.valid()) {
       const StoredVersion& version = cursor.version();
@@ -234,6 +235,24 @@ absl::Status CommitView::ForEachRowInRange(Side side, RelationId relation, std::
       }
       VARVE_RETURN_IF_ERROR(cursor.Next());
     }
+    return absl::OkStatus();
+  };
+  if (relation < kFirstProvisionalRelation && (changes == nullptr || !Empties(relation))) {
+    std::vector<HandleRange> gone;  // what a large flush has left of an inlined table is little
+    if (changes != nullptr && schema->dynamic && lower.empty() && upper.empty() &&
+        IsLargeChange(changes->removed.size())) {
+      VARVE_ASSIGN_OR_RETURN(gone,
+                             transaction_->removed_versions().FindLiveRuns(*before_, *changes));
+    }
+    std::string_view from = lower;
+    for (const HandleRange& run : gone) {
+      VARVE_RETURN_IF_ERROR(visit_stored(versions, from, run.lower));
+      if (versions != VersionSet::kLive) {
+        VARVE_RETURN_IF_ERROR(visit_stored(VersionSet::kEnded, run.lower, run.upper));
+      }
+      from = run.upper;
+    }
+    VARVE_RETURN_IF_ERROR(visit_stored(versions, from, upper));
   }
   if (changes == nullptr) return absl::OkStatus();
   for (auto added = changes->added.lower_bound(lower);

@@ -3,14 +3,17 @@
 #include <cassert>
 #include <cstdint>
 #include <cstring>
+#include <future>
 #include <iterator>
 #include <utility>
 
+#include "base/key_codec.h"
 #include "base/status.h"
 #include "catalog/change_feed.h"
 #include "relations/handle.h"
 #include "store/change_record.h"
 #include "store/version_seeker.h"
+#include "tiers/large_change.h"
 #include "tiers/memory_format.h"
 
 namespace varve {
@@ -52,6 +55,48 @@ const char* CopyRemoved(const StoredVersion& version, bool follows_last,
   return bytes;
 }
 
+using RemovedKey = VersionMap<RowChanges::RemovedVersion>::Iterator;
+
+// Fills the entries from `entry` on.
+absl::Status ReadRemoved(const CatalogState& state, const RelationSchema& relation, RemovedKey key,
+                         RemovedKey end, RemovedVersions::Entries::iterator entry,
+                         ArenaAllocator<char>* arena) {
+  VersionSeeker stored(state, VersionSeeker::Order::kAscending);
+  for (; key != end; ++key, ++entry) {
+    VARVE_ASSIGN_OR_RETURN(
+        const StoredVersion* const version,
+        stored.Find(relation, HandleOfVersionKey(key->first), BeginOfVersionKey(key->first)));
+    if (version != nullptr) *entry = CopyRemoved(*version, stored.follows_last(), arena);
+  }
+  return absl::OkStatus();
+}
+
+// Other commits mostly wait for this, so a second thread takes half of very many.
+absl::StatusOr<std::shared_ptr<const RemovedVersions::Entries>> ReadAllRemoved(
+    const CatalogState& state, const RowChanges::OfRelation& rows) {
+  constexpr size_t kWorthAThread = 30'000;
+  struct Halves {
+    RemovedVersions::Entries entries;
+    ArenaAllocator<char> first;
+    ArenaAllocator<char> second;
+  };
+  const auto all = std::make_shared<Halves>();
+  const size_t count = rows.removed.size();
+  all->entries.resize(count);
+  const auto split = static_cast<std::ptrdiff_t>(count < kWorthAThread ? count : count / 2);
+  const RemovedKey middle = std::next(rows.removed.begin(), split);
+  const std::launch policy =
+      count < kWorthAThread ? std::launch::deferred : std::launch::async | std::launch::deferred;
+  std::future<absl::Status> second = std::async(policy, [&] {
+    return ReadRemoved(state, *rows.relation, middle, rows.removed.end(),
+                       all->entries.begin() + split, &all->second);
+  });
+  VARVE_RETURN_IF_ERROR(ReadRemoved(state, *rows.relation, rows.removed.begin(), middle,
+                                    all->entries.begin(), &all->first));
+  VARVE_RETURN_IF_ERROR(second.get());
+  return std::shared_ptr<const RemovedVersions::Entries>(all, &all->entries);
+}
+
 }  // namespace
 
 std::optional<RemovedVersions::Found> RemovedVersions::Cursor::Next(std::string_view key) {
@@ -81,18 +126,34 @@ absl::StatusOr<RemovedVersions::Cursor> RemovedVersions::Read(const CatalogState
     }
   }
   copy = {};
-  ArenaAllocator<char> arena;
-  auto entries = std::make_shared<Entries>(arena);
-  VersionSeeker stored(state, VersionSeeker::Order::kAscending);
-  for (const auto& [key, removed] : rows.removed) {
-    VARVE_ASSIGN_OR_RETURN(
-        const StoredVersion* const version,
-        stored.Find(*rows.relation, HandleOfVersionKey(key), BeginOfVersionKey(key)));
-    entries->push_back(version == nullptr ? nullptr
-                                          : CopyRemoved(*version, stored.follows_last(), &arena));
-  }
+  VARVE_ASSIGN_OR_RETURN(auto entries, ReadAllRemoved(state, rows));
   copy = {.read_at = state.csn, .edition = rows.removed.edition(), .entries = std::move(entries)};
   return Cursor(copy.entries);
+}
+
+absl::StatusOr<std::vector<HandleRange>> RemovedVersions::FindLiveRuns(
+    const CatalogState& state, const RowChanges::OfRelation& rows) {
+  VARVE_ASSIGN_OR_RETURN(Cursor stored, Read(state, rows));
+  std::vector<HandleRange> runs;
+  std::string_view first;
+  std::string_view last;
+  size_t length = 0;
+  const auto end_run = [&] {
+    if (!IsLargeChange(std::exchange(length, 0))) return;
+    // The handles at its ends may have other ordinals that stay.
+    const std::string_view lowest = HandleWithoutOrdinal(*rows.relation, first);
+    const std::string_view highest = HandleWithoutOrdinal(*rows.relation, last);
+    if (lowest < highest) runs.push_back({PrefixSuccessor(lowest), std::string(highest)});
+  };
+  for (const auto& [key, removed] : rows.removed) {
+    const std::optional<Found> found = stored.Next(key);
+    if (!found.has_value() || !IsCurrent(found->version.end)) continue;
+    if (!found->follows_last) end_run();
+    last = found->version.handle;
+    if (length++ == 0) first = last;
+  }
+  end_run();
+  return runs;
 }
 
 }  // namespace varve

@@ -13,12 +13,14 @@
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/arena_allocator.h"
 #include "catalog/catalog_state.h"
 #include "catalog/row_changes.h"
 #include "store/store_format.h"
+#include "tiers/handle_range.h"
 
 namespace varve {
 
@@ -49,6 +51,9 @@ class RemovedVersions {
 
   // What `state` holds. Requires: the relation has removed versions and is not emptied.
   absl::StatusOr<Cursor> Read(const CatalogState& state, const RowChanges::OfRelation& rows);
+  // Long ranges of handles whose live versions are all removed, ascending. Requires: as Read.
+  absl::StatusOr<std::vector<HandleRange>> FindLiveRuns(const CatalogState& state,
+                                                        const RowChanges::OfRelation& rows);
 
  private:
   struct Copy {

@@ -29,7 +29,7 @@ class VersionMap {
   Iterator begin() const { return entries_.begin(); }
   Iterator end() const { return entries_.end(); }
   Iterator lower_bound(std::string_view key) const {
-    return empty() || entries_.rbegin()->first < key ? end() : entries_.lower_bound(key);
+    return highest_ < key ? end() : entries_.lower_bound(key);
   }
 
   // Another number after every change.
@@ -59,7 +59,9 @@ class VersionMap {
     const Iterator place = lower_bound(key);
     if (place != end() && place->first == key) return {place, false};
     ++edition_;
-    return {entries_.insert(place, {arena_.Copy(key), value}), true};
+    key = arena_.Copy(key);
+    if (place == end()) highest_ = key;
+    return {entries_.insert(place, {key, value}), true};
   }
 
   void Erase(std::string_view key) { edition_ += entries_.erase(key); }
@@ -67,6 +69,7 @@ class VersionMap {
  private:
   typename Entries::allocator_type arena_;
   Entries entries_{arena_};
+  std::string_view highest_;  // no key is above it
   uint64_t edition_ = 0;
 };
 

@@ -12,9 +12,10 @@ namespace {
 
 // Whether a blank stands between two pieces of a statement, as people write them.
 bool NeedsBlank(std::string_view before, std::string_view next) {
-  constexpr std::string_view kTight = "(.";
+  constexpr std::string_view kTight = "(.$";
   constexpr std::string_view kClosing = "),;.";
-  return !before.empty() && kTight.find(before.back()) == std::string_view::npos &&
+  const bool is_arrow = before.ends_with('=') && next == ">";
+  return !before.empty() && !is_arrow && kTight.find(before.back()) == std::string_view::npos &&
          kClosing.find(next.front()) == std::string_view::npos;
 }
 

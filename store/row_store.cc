@@ -262,6 +262,7 @@ rocksdb::ColumnFamilyOptions FamilyOptions(Family family,
   options.bottommost_compression = rocksdb::kZSTD;
   options.bottommost_compression_opts.enabled = true;
   options.write_buffer_size = kWriteBufferBytes;
+  options.max_write_buffer_number = 3;  // with two, commits stall behind a large change's flushes
   options.target_file_size_base = kFileBytes;
   options.level_compaction_dynamic_level_bytes = true;
   // A large excision flushes dozens of small files during one compaction. A stall would hold the

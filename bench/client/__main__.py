@@ -12,7 +12,7 @@ from .comparison import Comparison
 from .servers import Postgres
 from .workbench import Workbench
 
-SCENARIOS = ("imported", "grown", "rights", "busy", "branches", "tables", "inlined")
+SCENARIOS = ("imported", "grown", "rights", "busy", "branches", "tables", "inlined", "bulk")
 MANY_TABLES = 10_000
 INLINED_ROWS = 1_000_000
 SNAPSHOTS_PER_COMMIT = 10
@@ -85,6 +85,10 @@ def main() -> None:
             for run in (operations.with_inlined_rows, operations.write_during_flush):
                 with bench.serve("inlined_rows") as catalogs:
                     run(Comparison(f"{INLINED_ROWS:,} inlined rows", catalogs, options.only))
+        if "bulk" in options.scenarios:
+            bench.generate("few_tables", 10, lambda _: [])
+            with bench.serve("few_tables") as catalogs:
+                operations.insert_in_bulk(Comparison("A bulk insert", catalogs, options.only))
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ from functools import partial
 
 from . import file_lists
 from .comparison import Catalog, Comparison, Operation
-from .lakes import BIG, COLUMNS, SMALL
+from .lakes import BIG, COLUMNS, SMALL, SNAPSHOTS, History
 from .released_client import NEWEST_SNAPSHOT
 
 WRITERS = 8
@@ -178,6 +178,11 @@ def write_during(run: Comparison, what: str, statement: str) -> None:
 def write_during_bulk_changes(run: Comparison) -> None:
     write_during(run, "the drop", DROP)
     write_during(run, "the expiry", EXPIRE)
+
+
+def insert_in_bulk(run: Comparison) -> None:
+    commit, = History(50_000).commits(SNAPSHOTS)
+    run.time("SQL: 100,000 files and their statistics in one commit", 1, query(lambda _: commit))
 
 
 def write_during_flush(run: Comparison) -> None:

@@ -2,6 +2,7 @@
 
 import argparse
 import contextlib
+import os
 import shutil
 import statistics
 import subprocess
@@ -18,6 +19,7 @@ from .servers import Varve
 
 FILES_PER_SNAPSHOT = 5
 SNAPSHOTS_PER_COMMIT = 10
+MEMORY_LIMIT = 4 * 10**9
 
 Figures = Iterator[tuple[str, float]]
 
@@ -39,6 +41,7 @@ def grow(options: argparse.Namespace, folder: Path, files: int) -> None:
             execute(server.conninfo, lakes.add_snapshots(first, first + lakes.SNAPSHOTS - 1,
                                                          f"'inlined_insert:{lakes.SMALL}'"))
         administer(options, folder / "growing", "flush", "compact --full")
+        server.await_idle()
         print(f"{files:,} files: {server.peak_megabytes():,} MB of memory while growing", flush=True)
     (folder / "growing").rename(folder / "grown")
 
@@ -52,23 +55,24 @@ def milliseconds(work: Callable[[], object], rounds: int = 1) -> float:
     return statistics.median(times)
 
 
-def beside_inserts(catalog: Catalog, label: str, work: Callable[[], object]) -> Figures:
-    taken: list[float] = []
-    longest = operations.longest_wait(catalog, lambda: taken.append(milliseconds(work)))
-    yield label, taken[0]
-    yield "… longest insert beside it", 1000 * longest
+@contextlib.contextmanager
+def serve_copy(options: argparse.Namespace, folder: Path) -> Iterator[tuple[Varve, Catalog, float]]:
+    """Also gives the milliseconds of a restart."""
+    shutil.rmtree(folder / "served", ignore_errors=True)
+    shutil.copytree(folder / "grown", folder / "served")
+    os.sync()
+    with contextlib.ExitStack() as cleanup:
+        server = cleanup.enter_context(contextlib.closing(Varve(options.varve, folder / "served", [])))
+        restart = milliseconds(server.restart, 3)
+        server.limit_memory(MEMORY_LIMIT)
+        yield server, Catalog(server, server.conninfo, options.duckdb, folder / "data", cleanup), restart
 
 
 def measure(options: argparse.Namespace, folder: Path) -> Figures:
-    served = folder / "served"
-    shutil.rmtree(served, ignore_errors=True)
-    shutil.copytree(folder / "grown", served)
-    yield "disk, MB", sum(file.stat().st_size for file in served.rglob("*")) / 10**6
-    expire = partial(administer, options, served, "gc apply --keep-last=1", "excise apply")
-    with contextlib.ExitStack() as cleanup:
-        server = cleanup.enter_context(contextlib.closing(Varve(options.varve, served, [])))
-        yield "restart", milliseconds(server.restart, 3)
-        catalog = Catalog(server, server.conninfo, options.duckdb, folder / "data", cleanup)
+    yield "disk, MB", sum(file.stat().st_size for file in (folder / "grown").rglob("*")) / 10**6
+    expire = partial(administer, options, folder / "served", "gc apply --keep-last=1", "excise apply")
+    with serve_copy(options, folder) as (server, catalog, restart):
+        yield "restart", restart
         for label, rounds, statement in (
                 ("attach and first query", 5, f"DETACH lake; {catalog.duck.attach}; SELECT sum(c1) FROM lake.small"),
                 ("first file into a large table", 1, "INSERT INTO lake.big (c0) FROM range(20)"),
@@ -77,9 +81,12 @@ def measure(options: argparse.Namespace, folder: Path) -> Figures:
             yield label, milliseconds(partial(catalog.duck.run, statement), rounds)
         pruned = partial(catalog.new_client().query, file_lists.by_integer(lakes.BIG, 200_000))
         yield "SQL: pruned file list", milliseconds(pruned, 21)
-        yield from beside_inserts(catalog, "drop a large table", partial(catalog.duck.run, operations.DROP))
-        yield from beside_inserts(catalog, "expire and excise all old snapshots", expire)
+        yield "drop a large table", milliseconds(partial(catalog.duck.run, operations.DROP))
+        yield "expire and excise all old snapshots", milliseconds(expire)
         yield "peak memory, MB", server.peak_megabytes()
+    with serve_copy(options, folder) as (_, catalog, _):
+        for label, work in ("drop", partial(catalog.duck.run, operations.DROP)), ("expiry", expire):
+            yield f"longest one-row insert during the {label}", 1000 * operations.longest_wait(catalog, work)
 
 
 def main() -> None:

@@ -4,6 +4,7 @@ import ctypes
 import os
 import pwd
 import re
+import resource
 import shutil
 import signal
 import socket
@@ -49,6 +50,16 @@ class Varve:
         """On another port."""
         self.close()
         self._start()
+
+    def limit_memory(self, size: int) -> None:
+        """Until a restart. It counts all private memory, resident or not."""
+        resource.prlimit(self._process.pid, resource.RLIMIT_DATA, (size, size))
+
+    def await_idle(self) -> None:
+        before = -1.0
+        while self.cpu_seconds() - before > 0.1:
+            before = self.cpu_seconds()
+            time.sleep(2)
 
     def threads(self) -> int:
         return len(os.listdir(f"/proc/{self._process.pid}/task"))

@@ -106,6 +106,8 @@ std::vector<LongList> BlankLongLists(std::string_view text, std::string* blanked
     const size_t begin = text.rfind(',', list.blanked.front().data() - text.data());
     const size_t end = list.blanked.back().data() + list.blanked.back().size() - text.data();
     std::fill_n(blanked->data() + begin, end - begin, ' ');
+    // No location follows, and the short text is the same for lists of any length.
+    if (text.substr(end) == ")") blanked->replace(begin, std::string::npos, ")");
   }
   return lists;
 }

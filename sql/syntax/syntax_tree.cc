@@ -201,13 +201,35 @@ absl::StatusOr<std::unique_ptr<OwningRoot>> ParseWhole(const std::string& text,
   return root;
 }
 
+TreeTemplates& SharedTemplates() {
+  static TreeTemplates& templates = *new TreeTemplates;
+  return templates;
+}
+
+// nullptr: there is none for the text.
+std::unique_ptr<OwningRoot> CopyTemplate(const std::string& text) {
+  auto root = std::make_unique<OwningRoot>();
+  const PgQuery__ParseResult* const copy = SharedTemplates().Instantiate(text, &root->copied);
+  if (copy == nullptr) return nullptr;
+  static_cast<PgQuery__ParseResult&>(*root) = *copy;
+  return root;
+}
+
+absl::StatusOr<std::unique_ptr<OwningRoot>> ParseAndKeep(const std::string& text,
+                                                         const SyntaxTree& tree) {
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<OwningRoot> root, ParseWhole(text, tree));
+  SharedTemplates().Keep(text, *root);
+  return root;
+}
+
 // nullptr: the text has no long lists, or only ParseWhole can tell what it means.
 std::unique_ptr<OwningRoot> ParseAroundLongLists(const std::string& text, const SyntaxTree& tree) {
   if (text.size() <= kLongText) return nullptr;
   std::string blanked;
   const std::vector<LongList> lists = BlankLongLists(text, &blanked);
   if (lists.empty()) return nullptr;
-  std::unique_ptr<OwningRoot> root = ParseWhole(blanked, tree).value_or(nullptr);
+  std::unique_ptr<OwningRoot> root = CopyTemplate(blanked);
+  if (root == nullptr) root = ParseAndKeep(blanked, tree).value_or(nullptr);
   if (root == nullptr || !RestoreLongLists(text, lists, root.get(), &root->added.emplace())) {
     return nullptr;
   }
@@ -216,19 +238,13 @@ std::unique_ptr<OwningRoot> ParseAroundLongLists(const std::string& text, const 
 
 absl::StatusOr<std::unique_ptr<OwningRoot>> RootOf(const std::string& text,
                                                    const SyntaxTree& tree) {
-  static TreeTemplates& templates = *new TreeTemplates;
-  auto root = std::make_unique<OwningRoot>();
-  if (const PgQuery__ParseResult* const copy = templates.Instantiate(text, &root->copied)) {
-    static_cast<PgQuery__ParseResult&>(*root) = *copy;
-    return root;
-  }
+  std::unique_ptr<OwningRoot> root = CopyTemplate(text);
+  if (root != nullptr) return root;
   // A shorter text cannot reach any limit.
   if (text.size() >= kMaxNesting) VARVE_RETURN_IF_ERROR(MeasureStatement(text).status());
   root = ParseAroundLongLists(text, tree);
   if (root != nullptr) return root;
-  VARVE_ASSIGN_OR_RETURN(root, ParseWhole(text, tree));
-  templates.Keep(text, *root);
-  return root;
+  return ParseAndKeep(text, tree);
 }
 
 }  // namespace

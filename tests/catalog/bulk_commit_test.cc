@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,8 +11,10 @@
 
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit_view.h"
 #include "catalog/removed_versions.h"
 #include "catalog/row_transaction.h"
+#include "relations/row_reader.h"
 #include "store/key_eraser.h"
 #include "tests/catalog/support/catalog_fixture.h"
 #include "tests/catalog/support/table_client.h"
@@ -77,6 +80,49 @@ TEST_F(BulkCommitTest, VersionsAreReadAgainWhenOthersAreRemoved) {
   rows.RollbackTo(start);
   ASSERT_TRUE(client.Run("delete " + File(2)).ok());
   EXPECT_NE(TakeAll(rows.row_changes(), &rows.removed_versions()), first);
+}
+
+TEST_F(BulkCommitTest, AViewPassesOverRunsOfRemovedRowsAndNoOthers) {
+  const std::string name = "ducklake_inlined_data_1_1";
+  RowTransaction filling(catalog_.get());
+  const auto column = [](const char* of) {
+    return ColumnSchema{.name = of, .type = TypeKind::kInt64};
+  };
+  const RelationRef created =
+      filling
+          .CreateRelation(name,
+                          {column("row_id"), column("begin_snapshot"), column("end_snapshot")}, {})
+          .value();
+  for (int64_t id = 0; id < 5'000; ++id) {
+    const Datum zero = Datum::Int64(0);
+    ASSERT_TRUE(
+        filling.Insert(created, {{Datum::Int64(id), zero, id % 700 == 1 ? zero : Datum()}}).ok());
+  }
+  ASSERT_TRUE(filling.Commit().ok());
+  RowTransaction rows(catalog_.get());
+  const RelationRef relation = rows.FindRelation(name);
+  const std::vector<int64_t> kept = {0, 701, 1'500, 1'501, 2'801, 3'500, 4'999};
+  const auto remove = [&](const RowReader& row) {
+    return std::ranges::count(kept, row.Int(0)) > 0 ? absl::OkStatus()
+                                                    : rows.Delete(relation, {row.handle()});
+  };
+  ASSERT_TRUE(ForEachRow(rows.base(), relation, {"row_id"},
+                         {.rows = ScanRows::kAllVersions, .with_handles = true}, remove)
+                  .ok());
+
+  EXPECT_EQ(rows.removed_versions()
+                .FindLiveRuns(*rows.base().state(), *rows.row_changes().Find(relation->id))
+                ->size(),
+            3);
+  std::vector<int64_t> seen;
+  const auto note = [&](const VisitedRow& row) {
+    seen.push_back(row.Key(0));
+    return absl::OkStatus();
+  };
+  ASSERT_TRUE(CommitView(&rows)
+                  .ForEachRow(CommitView::Side::kAfter, relation->id, {}, VersionSet::kBoth, note)
+                  .ok());
+  EXPECT_EQ(seen, kept);
 }
 
 TEST_F(BulkCommitTest, OnlyLongRunsOutsideTheMemtableBecomeRanges) {
