@@ -23,7 +23,7 @@ TESTS ?= *
 SOAK_MINUTES ?= 10
 
 .PHONY: build install dist deb test test-client test-ecosystem test-asan test-tsan fuzz soak demo bench bench-client lint format
-.PHONY: build-packages packaging-packages packages test-packages
+.PHONY: build-packages packaging-packages packages pyiceberg test-packages
 .DEFAULT_GOAL := build
 
 # What building the program needs, without the tools of tests and lint.
@@ -38,8 +38,12 @@ packages:
 	@scripts/install_packages.sh
 	@scripts/install_duckdb.sh
 
-# Large optional dependencies of tests, which are skipped without them: an object store, drivers, a browser.
-test-packages: packages
+PYICEBERG_PACKAGES := python=3.13 pyiceberg=0.11 pyarrow
+pyiceberg:
+	@scripts/install_conda_packages.sh pyiceberg $(PYICEBERG_PACKAGES)
+
+# Large optional dependencies of tests, which are skipped without them: an object store, drivers, a browser, PyIceberg.
+test-packages: packages pyiceberg
 	@scripts/install_packages.sh scripts/ceph_packages.txt
 	@scripts/install_packages.sh scripts/packages-clients.txt
 	@scripts/install_node_postgres.sh
@@ -91,7 +95,7 @@ test: packages
 	  exit $$status
 
 # All tests that need a real DuckDB (tests/client/README.md).
-test-client: packages
+test-client: packages pyiceberg
 	@test -n "$(DUCKDB)" && command -v "$(DUCKDB)" >/dev/null || { \
 	  echo "test-client needs a DuckDB shell with the ducklake and postgres extensions:" \
 	    "make test-client DUCKDB=/path/to/duckdb" >&2; exit 2; }
@@ -107,6 +111,9 @@ test-ecosystem: packages
 	    "make test-ecosystem DUCKDB=/path/to/duckdb POSTGRES=/path/to/postgresql/bin" >&2; exit 2; }
 	@scripts/install_packages.sh scripts/packages-ecosystem.txt
 	@scripts/install_azurite.sh
+	@scripts/install_npm_package.sh chdb 3.4.0 chdb
+	@scripts/install_conda_packages.sh trino --no-deps trino-server=434
+	@scripts/install_conda_packages.sh polars $(PYICEBERG_PACKAGES) polars=1.44
 	$(call build,checked,varve varve_shared objects_test)
 	@echo "== test (ecosystem)"
 	@AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/checked/bin/varve" DUCKDB="$(DUCKDB)" POSTGRES="$(POSTGRES)" \

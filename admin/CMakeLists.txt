@@ -1,3 +1,3 @@
 varve_layer(admin PRECOMPILED varve_lake_headers
-  LAYERS replication refs maintenance
+  LAYERS replication refs maintenance iceberg
   LIBRARIES OpenSSL::Crypto)

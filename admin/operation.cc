@@ -34,7 +34,7 @@ const std::vector<Operation>& Operations() {
     std::vector<Operation> all;
     for (const auto section :
          {PinOperations, RefOperations, MergeOperations, RetentionOperations, MaintenanceOperations,
-          RecoveryOperations, StorageOperations, ServerOperations}) {
+          RecoveryOperations, StorageOperations, ServerOperations, IcebergOperations}) {
       for (Operation& operation : section()) {
         if (operation.on_ref == OnRef::kRuns) {
           operation.parameters.push_back(kRef);

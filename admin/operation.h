@@ -149,5 +149,6 @@ std::vector<Operation> MaintenanceOperations();
 std::vector<Operation> RecoveryOperations();
 std::vector<Operation> StorageOperations();
 std::vector<Operation> ServerOperations();
+std::vector<Operation> IcebergOperations();
 
 }  // namespace varve::admin

@@ -1,10 +1,14 @@
 #include "maintenance/job_folder.h"
 
+#include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <system_error>
 
+#include "base/coding.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/uuid.h"
 
 namespace varve {
 
@@ -24,14 +28,41 @@ JobFolder::~JobFolder() {
   std::filesystem::remove_all(path_, error);
 }
 
-absl::StatusOr<std::string> JobFolder::Download(const std::string& path) {
-  if (const auto known = names_.find(path); known != names_.end()) return known->second;
+absl::StatusOr<DataFolder*> JobFolder::SourceOf(const std::string& path) {
   // A DataFolder refuses every path that is not below it.
   const std::string root = lake_.ReadableRootOf(path).value_or(lake_.data_path());
   std::unique_ptr<DataFolder>& source = sources_[root];
   if (source == nullptr) {
     VARVE_ASSIGN_OR_RETURN(source, DataFolder::Open(root, OpenObjectStore));
   }
+  return source.get();
+}
+
+absl::StatusOr<std::string> JobFolder::DownloadFooter(const std::string& path, uint64_t size) {
+  constexpr std::string_view kMagic = "PAR1";
+  constexpr uint64_t kTailBytes = sizeof(uint32_t) + kMagic.size();
+  constexpr uint64_t kMaxFooterBytes = uint64_t{256} << 20;
+  VARVE_ASSIGN_OR_RETURN(DataFolder* const source, SourceOf(path));
+  VARVE_ASSIGN_OR_RETURN(const std::string tail,
+                         source->ReadRange(path, size - std::min(size, kTailBytes), kTailBytes));
+  std::string_view rest = tail;
+  uint32_t length = 0;
+  if (!GetLittleEndian(&rest, &length) || rest != kMagic || length == 0 ||
+      length + kTailBytes > std::min(size, kMaxFooterBytes)) {
+    return absl::NotFoundError(StrCat("'", path, "' is not a Parquet file of ", size, " bytes"));
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::string footer,
+                         source->ReadRange(path, size - kTailBytes - length, length));
+  std::string name = RandomUuid();
+  if (!(std::ofstream(PathOf(name), std::ios::binary) << kMagic << footer << tail).flush()) {
+    return absl::UnavailableError(StrCat("cannot write to ", path_));
+  }
+  return name;
+}
+
+absl::StatusOr<std::string> JobFolder::Download(const std::string& path) {
+  if (const auto known = names_.find(path); known != names_.end()) return known->second;
+  VARVE_ASSIGN_OR_RETURN(DataFolder* const source, SourceOf(path));
   const std::string name = StrCat("input-", names_.size(), ".parquet");
   VARVE_RETURN_IF_ERROR(source->Download(path, PathOf(name)));
   return names_[path] = name;

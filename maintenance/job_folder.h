@@ -30,10 +30,15 @@ class JobFolder {
   // Fetches a file of the lake by its full path, once, and returns its name in this folder.
   // NotFound: it is not in storage.
   absl::StatusOr<std::string> Download(const std::string& path);
+  // Fetches only the footer of a Parquet file of this size, as a file whose schema can be read.
+  // NotFound also if no footer ends there.
+  absl::StatusOr<std::string> DownloadFooter(const std::string& path, uint64_t size);
 
  private:
   JobFolder(std::string path, TableDirectories lake)
       : path_(std::move(path)), lake_(std::move(lake)) {}
+
+  absl::StatusOr<DataFolder*> SourceOf(const std::string& path);
 
   const std::string path_;
   const TableDirectories lake_;

@@ -5,7 +5,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <filesystem>
 #include <optional>
 #include <system_error>
@@ -78,9 +80,25 @@ class BucketFolder : public DataFolder {
     return bucket_->Upload(key, file);
   }
 
-  absl::StatusOr<std::vector<std::string>> List() override {
+  absl::StatusOr<std::string> ReadRange(std::string_view path, uint64_t offset,
+                                        uint64_t size) override {
+    VARVE_ASSIGN_OR_RETURN(const std::string_view key, KeyOf(path));
+    VARVE_ASSIGN_OR_RETURN(std::optional<std::string> bytes, bucket_->GetRange(key, offset, size));
+    if (!bytes.has_value()) return absl::NotFoundError(StrCat("there is no object '", path, "'"));
+    return *std::move(bytes);
+  }
+
+  absl::Status Put(std::string_view path, std::string_view bytes) override {
+    VARVE_ASSIGN_OR_RETURN(const std::string_view key, KeyOf(path));
+    return bucket_->Put(key, bytes);
+  }
+
+  absl::StatusOr<std::vector<std::string>> List() override { return ListFolder(root_); }
+
+  absl::StatusOr<std::vector<std::string>> ListFolder(const std::string& folder) override {
+    VARVE_RETURN_IF_ERROR(KeyOf(folder + "file").status());
     VARVE_ASSIGN_OR_RETURN(std::vector<std::string> paths,
-                           bucket_->List(std::string_view(root_).substr(bucket_url_size_ + 1)));
+                           bucket_->List(std::string_view(folder).substr(bucket_url_size_ + 1)));
     for (std::string& path : paths) path.insert(0, root_, 0, bucket_url_size_ + 1);
     return paths;
   }
@@ -181,11 +199,18 @@ class LocalFolder : public DataFolder {
   explicit LocalFolder(std::string root) : root_(std::move(root)) {}
 
   absl::StatusOr<std::string> Read(std::string_view path) override {
+    return ReadRange(path, 0, UINT64_MAX);
+  }
+
+  absl::StatusOr<std::string> ReadRange(std::string_view path, uint64_t offset,
+                                        uint64_t size) override {
     struct stat facts {};
     VARVE_ASSIGN_OR_RETURN(const OpenFile file, OpenRegular(path, &facts));
-    std::string bytes(static_cast<size_t>(facts.st_size), '\0');
+    const auto end = static_cast<uint64_t>(facts.st_size);
+    std::string bytes(std::min(size, end - std::min(offset, end)), '\0');
     for (size_t done = 0; done < bytes.size();) {
-      const ssize_t count = ::read(file.get(), bytes.data() + done, bytes.size() - done);
+      const ssize_t count = ::pread(file.get(), bytes.data() + done, bytes.size() - done,
+                                    static_cast<off_t>(offset + done));
       if (count == 0) return absl::UnavailableError(StrCat("'", path, "' changed while read"));
       if (count < 0 && errno != EINTR) return FileError("read", path);
       if (count > 0) done += static_cast<size_t>(count);
@@ -200,7 +225,7 @@ class LocalFolder : public DataFolder {
 
   absl::Status Remove(std::string_view path) override {
     const absl::StatusOr<Place> place = Find(path);
-    if (absl::IsNotFound(place.status()) && ::access(LocalRoot().c_str(), F_OK) == 0) {
+    if (IsMissingFolder(place.status())) {
       return absl::OkStatus();
     }
     VARVE_RETURN_IF_ERROR(place.status());
@@ -222,6 +247,25 @@ class LocalFolder : public DataFolder {
     const OpenFile from(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
     if (!from.is_open()) return FileError("open", file);
     return Write(path, model, [&](const OpenFile& to) { return CopyBytes(from, to, path); });
+  }
+
+  absl::Status Put(std::string_view path, std::string_view bytes) override {
+    const std::string partial = StrCat(path, kPartialSuffix);
+    VARVE_RETURN_IF_ERROR(Remove(partial));
+    VARVE_RETURN_IF_ERROR(Create(partial, bytes, /*model=*/""));
+    VARVE_ASSIGN_OR_RETURN(const Place place, Find(path));
+    const int folder = place.folder.get();
+    return ::renameat(folder, StrCat(place.name, kPartialSuffix).c_str(), folder,
+                      place.name.c_str()) == 0
+               ? absl::OkStatus()
+               : FileError("rename", partial);
+  }
+
+  absl::StatusOr<std::vector<std::string>> ListFolder(const std::string& folder) override {
+    const absl::Status found = Find(folder + "file").status();
+    if (IsMissingFolder(found)) return std::vector<std::string>();
+    VARVE_RETURN_IF_ERROR(found);
+    return LocalFolder(folder).List();
   }
 
   absl::StatusOr<std::vector<std::string>> List() override {
@@ -247,6 +291,11 @@ class LocalFolder : public DataFolder {
 
   std::string LocalRoot() const {
     return root_.substr(root_.starts_with(kFileScheme) ? kFileScheme.size() : 0);
+  }
+
+  // Not if the data path itself is missing, as when it is not mounted.
+  bool IsMissingFolder(const absl::Status& found) const {
+    return absl::IsNotFound(found) && ::access(LocalRoot().c_str(), F_OK) == 0;
   }
 
   // Written under its own name: what a crash leaves is an orphan that DuckLake's clean-up knows.

@@ -6,6 +6,7 @@
 // Thread-safety: one thread. Ownership: keeps its connections.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -33,6 +34,13 @@ class DataFolder {
   // Makes a durable file with the permissions of `model`. AlreadyExists: something is at `path`.
   virtual absl::Status Create(std::string_view path, std::string_view bytes,
                               std::string_view model) = 0;
+  // Fewer bytes where the file ends before. Requires: size > 0.
+  virtual absl::StatusOr<std::string> ReadRange(std::string_view path, uint64_t offset,
+                                                uint64_t size) = 0;
+  // Makes or replaces a file as a whole, with permissions as for Upload. A crash may leave a file
+  // whose name has kPartialSuffix appended.
+  virtual absl::Status Put(std::string_view path, std::string_view bytes) = 0;
+  static constexpr std::string_view kPartialSuffix = ".partial";
   // Nothing happens if there is no such file.
   virtual absl::Status Remove(std::string_view path) = 0;
 
@@ -44,6 +52,8 @@ class DataFolder {
                               std::string_view model) = 0;
   // The full paths of all files. Symbolic links are left out.
   virtual absl::StatusOr<std::vector<std::string>> List() = 0;
+  // The same below a folder, which ends with '/' and may be missing.
+  virtual absl::StatusOr<std::vector<std::string>> ListFolder(const std::string& folder) = 0;
 };
 
 }  // namespace varve

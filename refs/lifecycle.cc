@@ -13,6 +13,7 @@
 #include "catalog/audit.h"
 #include "catalog/columnar_tier.h"
 #include "catalog/commit_queue.h"
+#include "catalog/file_leases.h"
 #include "catalog/pins.h"
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
@@ -101,10 +102,12 @@ absl::StatusOr<uint64_t> ScheduleOwnFiles(Commit* commit, const Ref& ref) {
   return paths.size();
 }
 
-// A pin holds the files that were scheduled after it. It must go on holding those that refs held
-// when it was placed, since a backup of that time has the refs. So their rows are written again.
+// A pin or file lease holds the files that were scheduled after it. It must go on holding those
+// that refs held when it was placed, since a backup of that time has the refs. So their rows are
+// written again.
 absl::Status RescheduleForPins(Commit* commit) {
-  Csn newest_pin = 0;
+  VARVE_ASSIGN_OR_RETURN(const auto leases, ReadFileLeases(commit->base(), absl::Now()));
+  Csn newest_pin = leases.empty() ? 0 : leases.back().csn;
   for (const auto& [name, pin] : commit->pins()) newest_pin = std::max(newest_pin, pin.csn);
   const RelationRef queue = commit->directory().FindById(kFilesScheduledForDeletion);
   if (newest_pin == 0 || queue->absent) return absl::OkStatus();

@@ -82,7 +82,7 @@ add_test(NAME tests/replication/model_test
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/replication/model_test.sh" "${CMAKE_CURRENT_SOURCE_DIR}/replication")
 
 if(VARVE_SQL)  # these start no program but varve, so they run under sanitizers too
-  foreach(name faults failover recovery store_outage)
+  foreach(name faults failover recovery store_outage iceberg_files iceberg_rest)
     add_test(NAME tests/admin/${name}_test COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/admin/${name}_test.py")
     set_tests_properties(tests/admin/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
   endforeach()
@@ -103,7 +103,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
       access commits_in_doubt copy_out demo guard_conflicts guard_invariants limits random_definitions requests
       ref_access ref_failover refs routes served_directory shared_lakes unix_users duckdb_file other_layout typed_input
       public_grants past statistics revoke merge_checks inlined_versions inlined_shape restore retention maintenance fold_types foreign_files https row_ids buckets undrop_changes
-      row_merge large_drop large_expiry large_table_guard pack_skipping)
+      row_merge large_drop large_expiry large_table_guard pack_skipping pyiceberg)
     add_test(NAME tests/admin/${name}_test  # Debian installs psycopg2 for its own Python
       COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/admin/${name}_test.py")
     set_tests_properties(tests/admin/${name}_test PROPERTIES

@@ -12,7 +12,7 @@ import pathlib
 import re
 import sys
 
-FOLDERS = ["base", "mvcc", "columnar", "relations", "store", "tiers", "catalog", "lake", "interchange", "objects", "replication", "refs", "maintenance", "admin", "capi", "sql", "server",
+FOLDERS = ["base", "mvcc", "columnar", "relations", "store", "tiers", "catalog", "lake", "interchange", "objects", "replication", "refs", "maintenance", "iceberg", "admin", "capi", "sql", "server",
            "web", "tools", "golden", "bench", "tests"]
 FUNCTION = re.compile(r"^(?!return\b|using\b|namespace\b|struct\b|class\b|enum\b|static_assert\b|[A-Z_]+\()"
                       r"[A-Za-z][\w:<>,&*\[\]. ]*[ &*>](\w+)\(", re.M)

@@ -39,7 +39,8 @@ std::vector<CommandGroup> AllGroups() {
       {"backup and copy", {CheckpointCommand(), CloneCommand(), OperationCommand("relocate")}},
 #ifdef VARVE_HAS_SQL
       {"SQL and server",
-       {SqlCommand(), ServeCommand(), OperationCommand("promote"), OperationCommand("user")}},
+       {SqlCommand(), ServeCommand(), OperationCommand("promote"), OperationCommand("user"),
+        OperationCommand("iceberg")}},
 #endif
   };
   // An operation without a place above is still a command, and is listed in the last group.

@@ -30,12 +30,17 @@
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/store_copy.h"
-#include "web/https_server.h"
+#include "web/iceberg/responses.h"
+#include "web/iceberg/rest_catalog.h"
 #include "web/lake_site.h"
+#include "web/listeners.h"
 
 DEFINE_string(listen, "127.0.0.1:5477", "where clients reach the server");
 DEFINE_string(http, "", "where the page, its data and metrics are");
 DEFINE_string(https, "", "the same with TLS");
+DEFINE_string(iceberg, "", "address of the Iceberg REST catalog");
+DEFINE_string(iceberg_https, "", "the same with TLS");
+DEFINE_string(iceberg_lease, "", "how long a table that an engine has loaded stays readable");
 DEFINE_string(keep_log, "", "how far back the shared log reaches");
 DEFINE_string(keep_last, "", "snapshots to keep");
 DEFINE_string(older_than, "", "age of the snapshots to give up");
@@ -134,11 +139,13 @@ absl::StatusOr<ServerOptions> ChosenServerOptions() {
                         .slow_statement = absl::Milliseconds(FLAGS_slow_ms),
                         .certificate = FLAGS_tls_certificate,
                         .private_key = FLAGS_tls_key};
-  if (!FLAGS_https.empty()) {
+  for (const auto& [flag, address] :
+       {std::pair("--https", FLAGS_https), {"--iceberg-https", FLAGS_iceberg_https}}) {
+    if (address.empty()) continue;
     if (FLAGS_tls_certificate.empty()) {
-      return UsageError("--https needs --tls-certificate and --tls-key");
+      return UsageError(StrCat(flag, " needs --tls-certificate and --tls-key"));
     }
-    VARVE_RETURN_IF_ERROR(AsUsageError(ParseListenAddress(FLAGS_https).status()));
+    VARVE_RETURN_IF_ERROR(AsUsageError(ParseListenAddress(address).status()));
   }
   VARVE_ASSIGN_OR_RETURN(options.limits.login, DurationOf("login-timeout", FLAGS_login_timeout));
   VARVE_ASSIGN_OR_RETURN(options.limits.timeouts.statement,
@@ -251,12 +258,30 @@ void ReloadCertificate(TlsCertificate* certificate) {
   }
 }
 
+// nullopt: there is no Iceberg catalog.
+absl::StatusOr<std::optional<iceberg::ServeOptions>> ChosenIceberg() {
+  if (FLAGS_iceberg.empty() && FLAGS_iceberg_https.empty()) {
+    if (FLAGS_iceberg_lease.empty()) return std::nullopt;
+    return UsageError("--iceberg-lease needs --iceberg or --iceberg-https");
+  }
+  iceberg::ServeOptions options = {.worker_program = std::string(kThisProgram)};
+  if (FLAGS_iceberg_lease.empty()) return options;
+  VARVE_ASSIGN_OR_RETURN(options.lease, ParseDurationFlag("iceberg-lease", FLAGS_iceberg_lease));
+  if (options.lease < absl::Seconds(1) || options.lease > absl::Hours(48)) {
+    return UsageError(StrCat("--iceberg-lease=", FLAGS_iceberg_lease, ": expected 1s to 2d"));
+  }
+  return options;
+}
+
 // What stays the same when the catalogs are opened again.
 struct Serving {
   LakeServiceOptions lakes;
   ServerOptions server;
-  std::string http = FLAGS_http;
-  std::string https = FLAGS_https;
+  SiteAddresses page = {"the page", {"--http", FLAGS_http}, {"--https", FLAGS_https}};
+  SiteAddresses rest_catalog = {"the Iceberg catalog",
+                                {"--iceberg", FLAGS_iceberg},
+                                {"--iceberg-https", FLAGS_iceberg_https}};
+  std::optional<iceberg::ServeOptions> iceberg;
   absl::Duration drain;
   bool has_served = false;
 };
@@ -279,22 +304,15 @@ absl::StatusOr<bool> Serve(Serving* serving, const Signals& signals) {
   }
   const LakeSite site(service.get(), {.authenticates_metrics = FLAGS_metrics_auth});
   const auto answer = [&](const HttpRequest& request) { return site.Answer(request); };
-  std::unique_ptr<HttpServer> http;
-  if (!serving->http.empty()) {
-    auto started_http = HttpServer::Start(serving->http, answer);
-    VARVE_RETURN_IF_ERROR(AsUsageError(started_http.status()));
-    http = *std::move(started_http);
-    serving->http = http->address();
-    LogInfo(StrCat("the page is at http://", http->address()));
-  }
-  std::unique_ptr<HttpsServer> https;
-  if (!serving->https.empty()) {
-    auto started_https = HttpsServer::Start(serving->https, server->certificate(), answer);
-    VARVE_RETURN_IF_ERROR(AsUsageError(started_https.status()));
-    https = *std::move(started_https);
-    serving->https = https->address();
-    LogInfo(StrCat("the page is at https://", https->address()));
-  }
+  const auto page = StartListeners(&serving->page, server->certificate(), answer);
+  VARVE_RETURN_IF_ERROR(AsUsageError(page.status()));
+  std::optional<iceberg::RestCatalog> catalog;
+  if (serving->iceberg.has_value()) catalog.emplace(service.get(), *serving->iceberg);
+  const auto rest_catalog = StartListeners(
+      &serving->rest_catalog, server->certificate(),
+      [&](const HttpRequest& request) { return catalog->Answer(request); },
+      {.refuse = [](int status, std::string_view why) { return iceberg::ErrorBody(status, why); }});
+  VARVE_RETURN_IF_ERROR(AsUsageError(rest_catalog.status()));
   // What a supervisor waits for.
   std::printf("ready: %s on %s\n",
               lakes.catalog.empty() ? lakes.lakes.c_str() : lakes.catalog.c_str(),
@@ -335,6 +353,7 @@ absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/)
   VARVE_ASSIGN_OR_RETURN(serving.server, ChosenServerOptions());
   VARVE_ASSIGN_OR_RETURN(serving.lakes, ChosenLakes());
   VARVE_ASSIGN_OR_RETURN(serving.drain, DurationOf("drain", FLAGS_drain));
+  VARVE_ASSIGN_OR_RETURN(serving.iceberg, ChosenIceberg());
   const Signals signals;
   AllowManyFiles();
   std::signal(SIGXFSZ, SIG_IGN);  // a file size limit is a failed write like any other
@@ -410,6 +429,11 @@ Command ServeCommand() {
            {"listen", "HOST:PORT", "address for clients; default: 127.0.0.1:5477"},
            {"http", "HOST:PORT", "address for the web interface, HTTP API and metrics"},
            {"https", "HOST:PORT", "the same with TLS, also for other machines"},
+           {"iceberg", "HOST:PORT",
+            "address for the Iceberg REST catalog; it writes into data paths"},
+           {"iceberg_https", "HOST:PORT", "the same with TLS, also for other machines"},
+           {"iceberg_lease", "DURATION",
+            "how long a loaded Iceberg table stays readable; default: 1h"},
            kSyncFlag,
            {"guard", "refuse|log|off", "commits that would damage a lake; default: refuse"},
            {"keep_last", "N", "expire all but the newest N snapshots, every hour"},

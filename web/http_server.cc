@@ -3,8 +3,10 @@
 #include <civetweb.h>
 
 #include <algorithm>
+#include <array>
 #include <exception>
 
+#include "base/percent_encoding.h"
 #include "base/status.h"
 #include "base/strings.h"
 
@@ -13,29 +15,11 @@ namespace {
 
 constexpr long long kMaxBody = 64 << 10;
 
-std::string Decoded(std::string_view text, bool is_form) {
-  std::string decoded(text.size() + 1, '\0');
-  const int length = mg_url_decode(text.data(), static_cast<int>(text.size()), decoded.data(),
-                                   static_cast<int>(decoded.size()), is_form ? 1 : 0);
-  decoded.resize(length < 0 ? 0 : static_cast<size_t>(length));
-  return decoded;
-}
-
 HttpRequest RequestOf(const mg_request_info& info) {
   HttpRequest request = {.method = info.request_method,
-                         .path = info.local_uri == nullptr ? "/" : info.local_uri};
-  std::string_view query = info.query_string == nullptr ? "" : info.query_string;
-  while (!query.empty()) {
-    const std::string_view pair = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(pair.size() + 1, query.size()));
-    if (pair.empty()) {
-      continue;
-    }
-    const size_t equals = std::min(pair.find('='), pair.size());
-    request.query.insert_or_assign(
-        Decoded(pair.substr(0, equals), true),
-        equals < pair.size() ? Decoded(pair.substr(equals + 1), true) : std::string());
-  }
+                         .path = PercentDecode(info.local_uri == nullptr ? "/" : info.local_uri),
+                         .query = ParseForm(info.query_string == nullptr ? "" : info.query_string),
+                         .encoded_path = info.local_uri_raw == nullptr ? "/" : info.local_uri_raw};
   for (int i = 0; i < info.num_headers; ++i) {
     request.headers.insert_or_assign(AsciiStrToLower(info.http_headers[i].name),
                                      info.http_headers[i].value);
@@ -59,40 +43,18 @@ void Send(const HttpResponse& response, bool with_body, mg_connection* connectio
   mg_write(connection, head.data(), head.size());
 }
 
-// The library is C: nothing may be thrown through it.
-HttpResponse AnswerOf(const HttpServer::Handler& handler, const HttpRequest& request) {
-  try {
-    return handler(request);
-  } catch (const std::exception& error) {
-    return {.status = 500, .body = StrCat(error.what(), "\n")};
+// false: it is too long. A chunked one has no length to check beforehand.
+bool ReadBody(mg_connection* connection, HttpRequest* request) {
+  const long long length = mg_get_request_info(connection)->content_length;
+  if (length > kMaxBody) return false;
+  if (length <= 0 && request->Header("transfer-encoding").empty()) return true;
+  std::array<char, 4096> piece{};
+  while (std::ssize(request->body) <= kMaxBody) {
+    const int read = mg_read(connection, piece.data(), piece.size());
+    if (read <= 0) return true;
+    request->body.append(piece.data(), static_cast<size_t>(read));
   }
-}
-
-int AnswerRequest(mg_connection* connection, void* handler) {
-  const mg_request_info& info = *mg_get_request_info(connection);
-  HttpRequest request = RequestOf(info);
-  HttpResponse response;
-  if (info.content_length > kMaxBody) {
-    response = {.status = 413, .body = "the request is too long\n"};
-    mg_disable_keep_alive(connection);  // the rest of it is not read
-  } else {
-    if (info.content_length > 0) {
-      request.body.resize(static_cast<size_t>(info.content_length));
-      size_t have = 0;
-      while (have < request.body.size()) {
-        const int read =
-            mg_read(connection, request.body.data() + have, request.body.size() - have);
-        if (read <= 0) {
-          break;
-        }
-        have += static_cast<size_t>(read);
-      }
-      request.body.resize(have);
-    }
-    response = AnswerOf(*static_cast<const HttpServer::Handler*>(handler), request);
-  }
-  Send(response, request.method != "HEAD", connection);
-  return response.status;
+  return false;
 }
 
 // Errors of requests that never reach the handler are answered by the library, without pages.
@@ -101,6 +63,42 @@ int LogNothing(const mg_connection* /*connection*/, const char* /*message*/) {
 }
 
 }  // namespace
+
+// The library is C: nothing may be thrown through it.
+HttpResponse HttpServer::AnswerOf(const HttpRequest& request) const {
+  try {
+    return handler_(request);
+  } catch (const std::exception& error) {
+    return options_.refuse(500, error.what());
+  }
+}
+
+int HttpServer::AnswerRequest(mg_connection* connection, void* server) {
+  const HttpServer& self = *static_cast<const HttpServer*>(server);
+  HttpRequest request = RequestOf(*mg_get_request_info(connection));
+  HttpResponse response;
+  if (ReadBody(connection, &request)) {
+    response = self.AnswerOf(request);
+  } else {
+    response = self.options_.refuse(413, "the request is too long");
+    mg_disable_keep_alive(connection);  // the rest of it is not read
+  }
+  Send(response, request.method != "HEAD", connection);
+  return response.status;
+}
+
+HttpParameters ParseForm(std::string_view text) {
+  HttpParameters parameters;
+  while (!text.empty()) {
+    const std::string_view pair = text.substr(0, text.find('&'));
+    text.remove_prefix(std::min(pair.size() + 1, text.size()));
+    if (pair.empty()) continue;
+    const size_t equals = std::min(pair.find('='), pair.size());
+    parameters[PercentDecode(pair.substr(0, equals), /*is_form=*/true)] =
+        PercentDecode(pair.substr(std::min(equals + 1, pair.size())), /*is_form=*/true);
+  }
+  return parameters;
+}
 
 void HttpRequest::SetClient(std::string_view from) {
   address = from;
@@ -121,7 +119,8 @@ std::string_view HttpRequest::Header(std::string_view name) const {
 }
 
 absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string& listen,
-                                                              Handler handler) {
+                                                              Handler handler,
+                                                              HttpOptions options) {
   const size_t colon = listen.rfind(':');
   std::string host = listen.substr(0, colon == std::string::npos ? 0 : colon);
   const std::optional<uint16_t> port =
@@ -135,30 +134,31 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string&
   } else if (host == "*") {
     host = "0.0.0.0";
   }
-  std::unique_ptr<HttpServer> server(new HttpServer(std::move(handler)));
+  std::unique_ptr<HttpServer> server(new HttpServer(std::move(handler), std::move(options)));
   const std::string address = StrCat(host, ":", *port);
-  const char* options[] = {"listening_ports",
-                           address.c_str(),
-                           "num_threads",
-                           "8",
-                           "request_timeout_ms",
-                           "10000",
-                           "enable_keep_alive",
-                           "yes",
-                           "keep_alive_timeout_ms",
-                           "5000",
-                           "tcp_nodelay",
-                           "1",
-                           nullptr};
+  const char* settings[] = {"listening_ports",
+                            address.c_str(),
+                            "num_threads",
+                            "8",
+                            "request_timeout_ms",
+                            "10000",
+                            "enable_keep_alive",
+                            "yes",
+                            "keep_alive_timeout_ms",
+                            "5000",
+                            "decode_url",
+                            "no",
+                            "tcp_nodelay",
+                            "1",
+                            nullptr};
   mg_callbacks callbacks{};
   callbacks.log_message = LogNothing;
-  server->context_ = mg_start(&callbacks, /*user_data=*/nullptr, options);
+  server->context_ = mg_start(&callbacks, /*user_data=*/nullptr, settings);
   if (server->context_ == nullptr) {
-    return absl::UnavailableError(
-        StrCat("cannot listen on ", listen, " for HTTP", "; --http chooses another address"));
+    return absl::UnavailableError(StrCat("cannot listen on ", listen, " for HTTP; ",
+                                         server->options_.flag, " chooses another address"));
   }
-  mg_set_request_handler(server->context_, "/**", AnswerRequest,
-                         const_cast<Handler*>(&server->handler_));
+  mg_set_request_handler(server->context_, "/**", AnswerRequest, server.get());
   mg_server_port ports{};
   mg_get_server_ports(server->context_, 1, &ports);
   server->port_ = static_cast<uint16_t>(ports.port);
@@ -166,11 +166,12 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string&
   return server;
 }
 
-HttpServer::HttpServer(Handler handler)
+HttpServer::HttpServer(Handler handler, HttpOptions options)
     : handler_([this, handler = std::move(handler)](HttpRequest request) {
         request.is_cancelled = [this] { return is_stopping_.load(); };
         return handler(request);
-      }) {}
+      }),
+      options_(std::move(options)) {}
 
 HttpServer::~HttpServer() {
   is_stopping_ = true;

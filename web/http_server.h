@@ -20,14 +20,20 @@
 
 #include "absl/status/statusor.h"
 
+struct mg_connection;
 struct mg_context;
 
 namespace varve {
 
+using HttpParameters = std::map<std::string, std::string, std::less<>>;
+
+// Of a query, or of a body of the type application/x-www-form-urlencoded.
+HttpParameters ParseForm(std::string_view text);
+
 struct HttpRequest {
   std::string method;  // "GET"
   std::string path;    // decoded, without the query: "/api/lake/tables"
-  std::map<std::string, std::string, std::less<>> query;
+  HttpParameters query;
   std::map<std::string, std::string, std::less<>> headers;  // names in lower case
   std::string body;
   bool is_from_this_machine = false;
@@ -37,6 +43,7 @@ struct HttpRequest {
   std::function<bool()> is_cancelled = [] { return false; };
   uint16_t port = 0;  // of the client
   bool is_encrypted = false;
+  std::string encoded_path = {};  // as it was sent
 
   // Sets `address`, and what follows from it and the headers.
   void SetClient(std::string_view from);
@@ -51,13 +58,23 @@ struct HttpResponse {
   std::vector<std::pair<std::string, std::string>> headers;
 };
 
+struct HttpOptions {
+  std::string flag = "--http";  // that chooses the address
+  // The answer to a request that is too long, or whose handler has thrown.
+  std::function<HttpResponse(int status, std::string_view why)> refuse = [](int status,
+                                                                            std::string_view why) {
+    return HttpResponse{.status = status, .body = std::string(why) + "\n"};
+  };
+};
+
 class HttpServer {
  public:
   using Handler = std::function<HttpResponse(const HttpRequest&)>;
   // `listen`: "HOST:PORT"; port 0 takes any that is free. Serves when it returns. Errors:
   // InvalidArgument (the address), Unavailable (it is in use).
   static absl::StatusOr<std::unique_ptr<HttpServer>> Start(const std::string& listen,
-                                                           Handler handler);
+                                                           Handler handler,
+                                                           HttpOptions options = {});
   // Waits for requests that are being answered.
   ~HttpServer();
   HttpServer(const HttpServer&) = delete;
@@ -67,10 +84,13 @@ class HttpServer {
   const std::string& address() const { return address_; }  // "127.0.0.1:9477"
 
  private:
-  explicit HttpServer(Handler handler);
+  HttpServer(Handler handler, HttpOptions options);
+  static int AnswerRequest(mg_connection* connection, void* server);
+  HttpResponse AnswerOf(const HttpRequest& request) const;
 
   std::atomic<bool> is_stopping_ = false;
   const Handler handler_;
+  const HttpOptions options_;
   mg_context* context_ = nullptr;
   uint16_t port_ = 0;
   std::string address_;

@@ -163,13 +163,14 @@ HttpsServer::HttpsServer(std::unique_ptr<State> state) : state_(std::move(state)
 
 absl::StatusOr<std::unique_ptr<HttpsServer>> HttpsServer::Start(const std::string& listen,
                                                                 const TlsCertificate* certificate,
-                                                                HttpServer::Handler handler) {
+                                                                HttpServer::Handler handler,
+                                                                const HttpOptions& options) {
   assert(certificate != nullptr);
   auto state = std::make_unique<State>();
   State* const self = state.get();
   self->certificate = certificate;
   VARVE_ASSIGN_OR_RETURN(const tcp::endpoint endpoint, ParseListenAddress(listen));
-  VARVE_ASSIGN_OR_RETURN(self->address, Listen(endpoint, "--https", &self->acceptor));
+  VARVE_ASSIGN_OR_RETURN(self->address, Listen(endpoint, options.flag, &self->acceptor));
   const auto answer = [self, handler = std::move(handler)](HttpRequest request) -> HttpResponse {
     const std::optional<std::string> client = self->ClientOf(request);
     if (!client.has_value()) return {.status = 403, .body = "this port is internal\n"};
@@ -177,7 +178,7 @@ absl::StatusOr<std::unique_ptr<HttpsServer>> HttpsServer::Start(const std::strin
     request.is_encrypted = true;
     return handler(request);
   };
-  VARVE_ASSIGN_OR_RETURN(self->backend, HttpServer::Start("127.0.0.1:0", answer));
+  VARVE_ASSIGN_OR_RETURN(self->backend, HttpServer::Start("127.0.0.1:0", answer, options));
   self->Accept();
   self->thread = std::thread([self] { self->io.run(); });
   return std::unique_ptr<HttpsServer>(new HttpsServer(std::move(state)));

@@ -19,9 +19,9 @@ namespace varve {
 class HttpsServer {
  public:
   // As HttpServer::Start. Requests have the address of the TLS client.
-  static absl::StatusOr<std::unique_ptr<HttpsServer>> Start(const std::string& listen,
-                                                            const TlsCertificate* certificate,
-                                                            HttpServer::Handler handler);
+  static absl::StatusOr<std::unique_ptr<HttpsServer>> Start(
+      const std::string& listen, const TlsCertificate* certificate, HttpServer::Handler handler,
+      const HttpOptions& options = {.flag = "--https"});
   ~HttpsServer();
   HttpsServer(const HttpsServer&) = delete;
   HttpsServer& operator=(const HttpsServer&) = delete;

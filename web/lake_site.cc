@@ -7,16 +7,15 @@
 #include <utility>
 #include <vector>
 
-#include "admin/scram.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "lake/inspect/metrics_text.h"
 #include "refs/ref_name.h"
-#include "server/login_log.h"
 #include "server/replies.h"
 #include "server/server_metrics.h"
 #include "sql/values/sql_error.h"
+#include "web/http_login.h"
 #include "web/lake_api.h"
 #include "web/page_files.h"
 
@@ -70,32 +69,6 @@ HttpResponse ErrorResponse(const absl::Status& status) {
     response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"Varve\", charset=\"UTF-8\"");
   }
   return response;
-}
-
-struct Credentials {
-  std::string user;
-  std::string password;
-};
-std::optional<Credentials> CredentialsOf(const HttpRequest& request) {
-  constexpr std::string_view kBasic = "Basic ";
-  const std::string_view header = request.Header("authorization");
-  std::string text;
-  if (!StartsWithIgnoreCase(header, kBasic) ||
-      !absl::Base64Unescape(ToAbsl(header.substr(kBasic.size())), &text)) {
-    return std::nullopt;
-  }
-  const size_t colon = std::min(text.find(':'), text.size());
-  return Credentials{.user = text.substr(0, colon),
-                     .password = colon < text.size() ? text.substr(colon + 1) : ""};
-}
-
-// Whether the client was told to come to this machine by a name that is always this machine's.
-bool NamesThisMachine(std::string_view host) {
-  const size_t colon = host.rfind(':');
-  if (colon != std::string_view::npos && !host.ends_with(']')) {
-    host = host.substr(0, colon);
-  }
-  return host == "localhost" || host == "127.0.0.1" || host == "[::1]";
 }
 
 // Whether a request that changes something was made by the page itself, or by no page at all. A
@@ -180,24 +153,9 @@ HttpResponse LakeSite::Metrics(const HttpRequest& request) const {
 
 absl::StatusOr<LoginRequest> LakeSite::LogIn(const HttpRequest& request,
                                              const std::string& lake) const {
-  const std::optional<Credentials> given = CredentialsOf(request);
-  LoginRequest login = {.user = given.has_value() ? given->user : "varve",
-                        .database = lake,
-                        .address = request.address};
+  VARVE_ASSIGN_OR_RETURN(LoginRequest login,
+                         LogInOverHttp(&service_, request, BasicCredentialsOf(request), lake));
   login.settings.emplace("application_name", "varve page");
-  VARVE_ASSIGN_OR_RETURN(const std::optional<ScramVerifier> verifier,
-                         service_.VerifierFor(login, request.is_local));
-  if (!verifier.has_value()) {
-    return NamesThisMachine(request.Header("host"))
-               ? absl::StatusOr<LoginRequest>(std::move(login))
-               : absl::PermissionDeniedError("without users the page is at http://127.0.0.1 only");
-  }
-  if (!given.has_value() || !IsPassword(*verifier, given->password)) {
-    // A browser asks without a password first.
-    if (given.has_value()) LogFailedLogin(login, "password authentication failed (HTTP)");
-    return absl::UnauthenticatedError("authentication required: give a user and its password");
-  }
-  login.is_proven = true;
   return login;
 }
 

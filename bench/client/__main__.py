@@ -6,13 +6,13 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from . import branches, lakes, operations
+from . import branches, iceberg, lakes, operations
 from .clients import Connection
 from .comparison import Comparison
 from .servers import Postgres
 from .workbench import Workbench
 
-SCENARIOS = ("imported", "grown", "rights", "busy", "branches", "tables", "inlined", "bulk")
+SCENARIOS = ("imported", "grown", "rights", "busy", "branches", "tables", "inlined", "bulk", "iceberg")
 MANY_TABLES = 10_000
 INLINED_ROWS = 1_000_000
 SNAPSHOTS_PER_COMMIT = 10
@@ -50,6 +50,9 @@ def compare_large_lakes(bench: Workbench, options: argparse.Namespace, files: in
             name = generate_large_lake(bench, files)
             with bench.serve(name, history.commits(SNAPSHOTS_PER_COMMIT) if scenario == "grown" else None) as catalogs:
                 run(Comparison(f"{files:,} files, {title}", catalogs, options.only))
+    if "iceberg" in options.scenarios:
+        with bench.serve(generate_large_lake(bench, files), alone=True, flags=[iceberg.SERVE_FLAG]) as (catalog,):
+            iceberg.measure(catalog, files)
 
 
 def measure_branches(bench: Workbench, sizes: list[int]) -> None:

@@ -18,7 +18,7 @@ class Catalog:
     def __init__(self, server: Varve | Postgres, conninfo: str, duckdb: str, data_path: Path,
                  cleanup: contextlib.ExitStack) -> None:
         self.server, self._conninfo = server, conninfo
-        self._duckdb, self._data_path, self._cleanup = duckdb, data_path, cleanup
+        self._duckdb, self.data_path, self._cleanup = duckdb, data_path, cleanup
         self.duck = self.new_duck()
         self.connection = cleanup.enter_context(contextlib.closing(Connection(conninfo)))
 
@@ -27,7 +27,7 @@ class Catalog:
         return self._cleanup.enter_context(contextlib.closing(ReleasedClient(f"{self._conninfo} {login}")))
 
     def new_duck(self) -> DuckDb:
-        return self._cleanup.enter_context(contextlib.closing(DuckDb(self._duckdb, self._conninfo, self._data_path)))
+        return self._cleanup.enter_context(contextlib.closing(DuckDb(self._duckdb, self._conninfo, self.data_path)))
 
 
 # Gets the catalog and the number of the round, and returns what must be the same on all catalogs.

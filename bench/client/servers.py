@@ -61,6 +61,12 @@ class Varve:
             before = self.cpu_seconds()
             time.sleep(2)
 
+    def logged(self, pattern: str) -> str:
+        """The pattern's first group."""
+        found = re.search(pattern, self._log.read_text())
+        assert found
+        return found[1]
+
     def threads(self) -> int:
         return len(os.listdir(f"/proc/{self._process.pid}/task"))
 

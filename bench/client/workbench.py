@@ -47,7 +47,8 @@ class Workbench:
         self._import(name, saved / "filled")
 
     @contextlib.contextmanager
-    def serve(self, name: str, growth: Iterable[str] | None = None, *, alone: bool = False) -> Iterator[list[Catalog]]:
+    def serve(self, name: str, growth: Iterable[str] | None = None, *, alone: bool = False,
+              flags: Iterable[str] = ()) -> Iterator[list[Catalog]]:
         """With `growth`, Varve starts with the unfilled lake and gets these commits. `alone`: without peers."""
         saved = self._folder / name
         for copy, original in (("served", "filled" if growth is None else "unfilled"), ("data", "first-data")):
@@ -56,7 +57,7 @@ class Workbench:
         templates = [("indexed", f"{name}_indexed"), ("stock", name)][:0 if alone else self._options.peers]
         peers = [self._postgres.create_database(peer, template) for peer, template in templates]
         with contextlib.ExitStack() as cleanup:
-            varve = Varve(self._options.varve, saved / "served", self._options.serve_flag)
+            varve = Varve(self._options.varve, saved / "served", [*self._options.serve_flag, *flags])
             cleanup.callback(varve.close)
             execute(varve.conninfo, *(growth or ()))
             os.sync()

@@ -9,6 +9,7 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/file_leases.h"
 #include "catalog/upkeep/ref_files.h"
 #include "store/version_cursor.h"
 
@@ -33,6 +34,12 @@ std::vector<FileHolder> FindHolders(const CatalogState& state, const ViewRegistr
                          .description = StrCat(pin.expires.has_value() ? "lease '" : "pin '", name,
                                                "' on snapshot ", pin.snapshot)});
     }
+  }
+  if (const auto leases = ReadFileLeases(state, now); !leases.ok()) {
+    holders.push_back({.csn = 0, .description = std::string(MessageOf(leases.status()))});
+  } else if (!leases->empty()) {
+    holders.push_back(
+        {.csn = leases->front().csn, .description = "a lease of the Iceberg catalog"});
   }
   if (const Csn reader = views.OldestCsn().value_or(state.csn); reader < state.csn) {
     holders.push_back({.csn = reader, .description = "a reader of this process"});

@@ -16,6 +16,7 @@
 #include "base/strings.h"
 #include "maintenance/message_stream.h"
 #include "maintenance/worker/file_fold.h"
+#include "maintenance/worker/iceberg_files.h"
 #include "maintenance/worker/row_merge.h"
 
 namespace varve {
@@ -48,14 +49,15 @@ class Worker {
       return absl::InvalidArgumentError("a worker takes merges, or one job and its late deletes");
     }
     if (fold_.has_value()) return fold_->Carry(request.carry());
-    const std::string& folder =
-        request.has_job() ? request.job().folder() : request.merge().folder();
-    // Names are then relative, so that no character of the folder's path is taken for a pattern.
-    if (::chdir(folder.c_str()) != 0) {
-      return absl::ErrnoToStatus(errno, "the worker cannot enter its folder");
+    if (request.has_iceberg()) {  // one of many, in the same folder
+      if (duckdb_ == nullptr) VARVE_RETURN_IF_ERROR(Enter(request.iceberg().folder()));
+      proto::FoldResult result;
+      VARVE_ASSIGN_OR_RETURN(*result.mutable_iceberg(),
+                             RunIcebergJob(duckdb_.get(), std::move(*request.mutable_iceberg())));
+      return result;
     }
-    duckdb_.reset();
-    VARVE_ASSIGN_OR_RETURN(duckdb_, OpenConfinedTo(folder));
+    VARVE_RETURN_IF_ERROR(
+        Enter(request.has_job() ? request.job().folder() : request.merge().folder()));
     if (request.has_merge()) {
       proto::FoldResult result;
       VARVE_ASSIGN_OR_RETURN(*result.mutable_merge(), MergeRows(duckdb_.get(), request.merge()));
@@ -65,6 +67,16 @@ class Worker {
   }
 
  private:
+  absl::Status Enter(const std::string& folder) {
+    // Names are then relative, so that no character of the folder's path is taken for a pattern.
+    if (::chdir(folder.c_str()) != 0) {
+      return absl::ErrnoToStatus(errno, "the worker cannot enter its folder");
+    }
+    duckdb_.reset();
+    VARVE_ASSIGN_OR_RETURN(duckdb_, OpenConfinedTo(folder));
+    return absl::OkStatus();
+  }
+
   std::unique_ptr<DuckDbConnection> duckdb_;
   std::optional<FileFold> fold_;
 };

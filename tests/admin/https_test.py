@@ -14,18 +14,19 @@ from fixture import PASSWORD, varve
 from operated import OperationTest, wait
 
 
-class HttpsTest(OperationTest):
-    def issue(self, name):
-        """Returns a copy of the new certificate."""
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key", "-out",
-                        "certificate"], cwd=self.folder, check=True, capture_output=True)
-        (self.folder / name).write_bytes((self.folder / "certificate").read_bytes())
-        return self.folder / name
+def issue_certificate(folder, name):
+    """Returns a copy of the new certificate."""
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key", "-out",
+                    "certificate"], cwd=folder, check=True, capture_output=True)
+    (folder / name).write_bytes((folder / "certificate").read_bytes())
+    return folder / name
 
+
+class HttpsTest(OperationTest):
     def setUp(self):
         super().setUp()
-        self.first = self.issue("first")
+        self.first = issue_certificate(self.folder, "first")
         catalog = f"--catalog={self.folder}/catalog"
         self.must("init", catalog)
         self.must("user", "add", "admin", "--role=admin", catalog)
@@ -60,7 +61,7 @@ class HttpsTest(OperationTest):
         self.server.stop()
 
     def test_sighup_loads_a_renewed_certificate_and_no_broken_one(self):
-        second = self.issue("second")
+        second = issue_certificate(self.folder, "second")
         self.assert_presents(self.first)
         with self.server.cursor() as earlier:
             self.server.process.send_signal(signal.SIGHUP)

@@ -33,6 +33,15 @@ class MaintenanceTest(PastTest):
         self.server = self.serve(f"--lakes={self.folder}/lakes", *self.flags)
         self.client = self.client_class(self.server, self.folder / "data", contents)
 
+    def start_cloud(self):
+        """Servers that start from now on have the bucket s3://bucket."""
+        self.cloud = self.enterContext(Cloud())
+        threading.Thread(target=self.cloud.serve_forever, args=[0.01], daemon=True).start()
+        self.addCleanup(self.cloud.shutdown)
+        self.enterContext(mock.patch.dict(
+            os.environ, AWS_ENDPOINT_URL=self.cloud.endpoint, AWS_ACCESS_KEY_ID="KEY", AWS_REGION="us-east-1",
+            AWS_SECRET_ACCESS_KEY=secret_of("KEY"), AWS_EC2_METADATA_DISABLED="true"))
+
     def restart_with(self, *flags):
         self.flags = flags
         self.restart()
@@ -499,12 +508,7 @@ class FolderObjects(MutableMapping):
 
 class BucketTest(MaintenanceTest):
     def setUp(self):
-        self.cloud = self.enterContext(Cloud())
-        threading.Thread(target=self.cloud.serve_forever, args=[0.01], daemon=True).start()
-        self.addCleanup(self.cloud.shutdown)
-        self.enterContext(mock.patch.dict(
-            os.environ, AWS_ENDPOINT_URL=self.cloud.endpoint, AWS_ACCESS_KEY_ID="KEY", AWS_REGION="us-east-1",
-            AWS_SECRET_ACCESS_KEY=secret_of("KEY"), AWS_EC2_METADATA_DISABLED="true"))
+        self.start_cloud()
         super().setUp()
         self.must("relocate", "s3://bucket/my lake=1/", self.flag)
         self.cloud.objects = FolderObjects(self.client.folder, "my lake=1/main/t/")

@@ -54,6 +54,7 @@ LAKE_STEPS = [
     ("maintainer", "maintenance pause", "maintenance_pause", {}),
     ("maintainer", "maintenance apply main.last", "maintenance_apply", {"name": "main.last"}),
     ("maintainer", "maintenance resume", "maintenance_resume", {}),
+    ("admin", "iceberg check main.last", "iceberg_check", {"name": "main.last"}),
     ("reader", "migrate --dry-run", "migrate", {"dry_run": True}),
     ("maintainer", "migrate --to=1.1", "migrate", {"to_version": "1.1"}),
     ("maintainer", "flush --format=csv", "flush", {}),

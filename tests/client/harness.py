@@ -18,10 +18,14 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import urllib.request
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2]))
+from tests.iceberg import reader as iceberg  # noqa: E402, F401
 
 # Only ends a test that hangs; no result depends on it.
 TIMEOUT_SECONDS = 300
@@ -230,6 +234,6 @@ class BucketServer(Server):
         return shell
 
 
-def writing_server():
+def writing_server(*flags):
     """A server that may write to the data path, which is a bucket if $MINIO names that program."""
-    return (BucketServer if "MINIO" in os.environ else Server)("--write-delete-files")
+    return (BucketServer if "MINIO" in os.environ else Server)("--write-delete-files", *flags)

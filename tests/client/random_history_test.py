@@ -25,6 +25,13 @@ class RandomHistoryTest(unittest.TestCase):
         print(f"\n{tally}")
         self.assertGreater(tally.done.total(), tally.refused.total())
 
+    def test_pyiceberg_reads_as_the_model_says(self):
+        tally = Tally()
+        for seed in range(FIRST_SEED, FIRST_SEED + len(MIXES)):
+            with self.subTest(seed=seed):
+                run(make_plan(seed), tally, effort=Effort(sample=0, iceberg=True))
+        self.assertGreater(tally.done["pyiceberg"], 0)
+
     def assert_fails_without(self, rule, symptom):
         with self.assertRaises(HistoryFailed) as caught:
             for seed in range(1, 100, len(MIXES)):  # the histories of pins and clones

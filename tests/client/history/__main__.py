@@ -18,12 +18,15 @@ def main():
     parser.add_argument("--filters", type=int, default=Effort.filters,
                         help="how many queries with a WHERE clause each of these tables gets")
     parser.add_argument("--branches", action="store_true", help="only histories of branches and merges")
+    parser.add_argument("--iceberg", action="store_true", help="PyIceberg also reads a table after each step")
     parser.add_argument("--shrink", action="store_true", help="reduce a failing history before printing it")
     parser.add_argument("--concurrent", action="store_true", help="four clients at once, with kills and cuts")
     options = parser.parse_args()
     if options.concurrent and options.shrink:
         parser.error("concurrent histories depend on timing and cannot be shrunk")
-    tally, failed, effort = Tally(), [], Effort(options.sample, options.filters)
+    if options.concurrent and options.iceberg:
+        parser.error("concurrent histories have no second reader")
+    tally, failed, effort = Tally(), [], Effort(options.sample, options.filters, options.iceberg)
     for seed in range(options.seed, options.seed + options.count):
         try:
             if options.concurrent:

@@ -17,6 +17,7 @@ class Effort:
 
     sample: int = 2  # tables at other snapshots or on other refs, besides those that the step changed
     filters: int = 2  # queries with a WHERE clause, for each table
+    iceberg: bool = False  # whether PyIceberg reads too
 
 
 def difference(expected, found):

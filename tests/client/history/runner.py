@@ -14,7 +14,7 @@ from collections import Counter
 
 from harness import CommandError, Server, varve
 from history import access_steps, admin_steps, checks, maintenance_steps, ref_steps, write_steps  # noqa: F401
-from history import merge_steps  # noqa: F401, isort: skip
+from history import iceberg_checks, merge_steps  # noqa: F401, isort: skip
 from history.alter_steps import transaction_of
 from history.checks import Effort
 from history.lake import Mismatch, Refused, World
@@ -162,6 +162,8 @@ def take_step(world, name, rng, tally):
         elif each in (lake, *lake.refs.values()):
             checks.check_snapshots(each)
     check_sample(world, rng)
+    if world.effort.iceberg:
+        iceberg_checks.check_table(rng.choice(world.lakes_and_refs()), rng, tally)
 
 
 def await_no_file_left_over(lake):
@@ -222,6 +224,8 @@ def create_lake(server):
 
 def run(plan, tally, environment=None, effort=Effort(), flags=SERVER_FLAGS):
     """Runs a plan on a new server, which gets `environment` and `flags`. Raises HistoryFailed."""
+    if effort.iceberg:
+        flags += iceberg_checks.SERVER_FLAGS
     with Server(*flags, environment=environment) as server:
         create_lake(server)
         server.set_role("writer")

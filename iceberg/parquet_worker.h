@@ -1,0 +1,55 @@
+// The Parquet work of one load. The worker of maintenance does it, since users wrote the files. It
+// starts when it is first needed.
+//
+// Thread-safety: one thread. Ownership: ends the process, and removes its folder.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "iceberg/derived_folder.h"
+#include "maintenance/fold.pb.h"
+#include "maintenance/job_folder.h"
+#include "maintenance/table_files.h"
+#include "maintenance/worker_process.h"
+
+namespace varve::iceberg {
+
+using ParquetColumns = google::protobuf::RepeatedPtrField<proto::FoldColumn>;
+
+struct WorkerOptions {
+  std::string program;  // varve
+  std::string scratch;  // a folder on this machine
+  std::function<bool()> is_cancelled = [] { return false; };
+};
+
+class ParquetWorker {
+ public:
+  ParquetWorker(WorkerOptions options, const TableDirectories* lake)
+      : options_(std::move(options)), lake_(*lake) {}
+
+  // From its footer, with DuckDB's names of types. A missing id is -1.
+  absl::StatusOr<ParquetColumns> ReadColumns(const StoredFile& file);
+  // A position delete file, of those of the file's deletes that were made up to `cut`.
+  absl::StatusOr<NewFile> WriteDeletes(const TableFile& file, SnapshotId cut);
+  absl::StatusOr<NewFile> WriteRows(proto::FoldInput rows);
+
+  absl::Status CheckNotCancelled() const;
+
+ private:
+  absl::Status Start();
+  // `subject`: for messages.
+  absl::StatusOr<proto::IcebergResult> Ask(proto::IcebergJob job, std::string_view subject);
+  absl::StatusOr<NewFile> Write(proto::IcebergJob job, std::string_view subject);
+
+  const WorkerOptions options_;
+  const TableDirectories& lake_;
+  std::unique_ptr<JobFolder> folder_;
+  std::unique_ptr<WorkerProcess> process_;
+};
+
+}  // namespace varve::iceberg

@@ -1,0 +1,38 @@
+// Gives a lake's tables to engines, and keeps what an answer names for one lease period.
+//
+// An engine holds no transaction. So a file lease keeps the lake's files, and a sweep spares the
+// derived ones. The catalog lists the folders that have any, so the next writer finds them, also
+// after their table has expired. Loads of one table take turns; commits wait for none of them.
+//
+// Thread-safety: free functions, from any thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "catalog/catalog.h"
+#include "iceberg/table_metadata.h"
+
+namespace varve::iceberg {
+
+struct ServeOptions {
+  std::string worker_program;
+  absl::Duration lease = absl::Hours(1);
+  std::function<bool()> is_cancelled = [] { return false; };
+};
+
+// `catalog`: main or a ref. Errors: a refusal (refusal.h), Unavailable on a follower.
+absl::StatusOr<TableMetadata> LoadTable(Catalog* catalog, int64_t table,
+                                        const ServeOptions& options);
+
+// As a load of the latest snapshot, but nothing is written or held.
+absl::Status CheckTable(const ReadView& view, const TableDirectories& directories, int64_t table,
+                        ParquetWorker* worker);
+
+// Deletes the derived files that no answer has named for a lease period. Only the writer does.
+absl::Status SweepDerivedFiles(Catalog* main, const ServeOptions& options);
+
+}  // namespace varve::iceberg

@@ -1,0 +1,141 @@
+"""PyIceberg reads what DuckDB reads, or is refused. With $MINIO, the files are in a bucket."""
+
+import itertools
+import unittest
+
+from harness import CommandError, iceberg, writing_server
+from history import client_faults
+
+# Each type with two values, which are also PyIceberg's constants where it has any.
+SCALARS = {"BOOLEAN": ("false", "true"), "TINYINT": ("-128", "127"), "UTINYINT": ("0", "255"),
+           "SMALLINT": ("-32768", "1"), "USMALLINT": ("1", "65535"), "INTEGER": ("-2147483648", "2147483647"),
+           "BIGINT": ("-4294967297", "9007199254740992"), "FLOAT": ("-0.1", "0.1"), "DOUBLE": ("-0.0", "1e300"),
+           "DECIMAL(3,2)": ("-1.29", "1.28"), "DECIMAL(18,1)": ("-0.1", "3276.8"),
+           "DECIMAL(38,1)": ("-12.8", "9" * 25 + ".9"), "DATE": ("1969-12-31", "9999-12-31"),
+           "TIME": ("00:00:00", "23:59:59.999999"), "TIMESTAMP": ("1969-12-31T23:59:59.5", "2024-02-29T00:00:00"),
+           "TIMESTAMP_S": ("1969-12-31T23:59:59", "2024-02-29T00:00:01"),
+           "TIMESTAMP_MS": ("1969-12-31T23:59:59.5", "2024-02-29T00:00:00.001"),
+           "TIMESTAMPTZ": ("1970-01-01T00:00:00+09:00", "2024-02-29T00:00:00-03:30"), "VARCHAR": ("", "😀" * 100)}
+UNORDERED = {"UUID": ("00000000-0000-0000-0000-000000000001", "ffffffff-0000-0000-0000-000000000000"),
+             "BLOB": ("", r"\x00\xFF"), "JSON": ("1", '{"a": null}'), "INTEGER[][]": ("[]", "[[1, NULL], NULL]"),
+             "STRUCT(a DATE, b VARCHAR[])": ("{a: NULL, b: []}", "{a: 2024-01-01, b: [x]}"),
+             "MAP(VARCHAR, DOUBLE)": ("{}", "{a=0.1, b=NULL}")}
+
+
+class IcebergTest(unittest.TestCase):
+    numbers = itertools.count()
+
+    @classmethod
+    def setUpClass(cls):
+        cls.server = cls.enterClassContext(writing_server(iceberg.SERVE_FLAG))
+
+    def setUp(self):
+        self.lake = f"lake{next(self.numbers)}"
+        self.duck = self.server.attach(self.lake)
+        self.addCleanup(self.duck.close)
+        self.engine = iceberg.pyiceberg(self.server, self.lake)
+
+    def assert_reads(self, source, **scan):
+        path = self.server.folder / f"{next(self.numbers)}.parquet"
+        self.engine.save(str(path), **scan)
+        self.duck.sql(f"CREATE OR REPLACE TEMP TABLE seen AS FROM {source} LIMIT 0;"
+                      f"INSERT INTO seen BY NAME FROM '{path}'")
+        texts = "SELECT COLUMNS(*)::VARCHAR FROM "
+        self.assertCountEqual(self.duck.sql(texts + "seen"), self.duck.sql(texts + source), source)
+
+    def assert_agrees(self, *conditions):
+        for snapshot in self.engine.load("main", "t"):
+            self.assert_reads(f"t AT (VERSION => {snapshot})", snapshot=snapshot)
+        for condition in "true", *conditions:
+            self.assert_reads(f"t WHERE {condition}", where=condition)
+
+    def assert_refused(self, cause):
+        self.assertRaisesRegex(iceberg.ReaderError, f"BadRequest.*{cause}", self.engine.load, "main", "t")
+        self.assertRaisesRegex(CommandError, cause, self.server.varve, "iceberg", "check", lake=self.lake)
+
+    def add_file(self, folder, query, options=""):
+        path = f"{self.server.data_path(self.lake)}/{folder}"
+        if not hasattr(self.server, "bucket"):
+            (self.server.data_path(self.lake) / folder).mkdir(parents=True)
+        self.duck.sql(f"COPY ({query}) TO '{path}/f.parquet' {options}; CALL ducklake_add_data_files('lake', 't', "
+                      f"'{path}/f.parquet', allow_missing => true, ignore_extra_columns => true)")
+
+    def test_every_type_in_files_and_inlined(self):
+        for name, pair in (SCALARS | UNORDERED).items():
+            with self.subTest(name):
+                self.duck.sql(f"CREATE OR REPLACE TABLE t (x {name})")
+                for rows, value in itertools.product((20, 1), pair):
+                    self.duck.sql(f"INSERT INTO t SELECT if(range = 1, NULL, '{value}') FROM range({rows})")
+                self.assert_agrees(*([f"x = '{value}'" for value in pair] + ["x IS NULL"] if name in SCALARS else []))
+
+    def test_types_that_iceberg_lacks(self):
+        for name in ("UINTEGER", "UBIGINT", "HUGEINT", "UHUGEINT", "TIMESTAMP_NS", "TIMETZ", "INTERVAL", "VARIANT",
+                     "GEOMETRY", "UBIGINT[]"):
+            with self.subTest(name):
+                self.duck.sql(f"CREATE OR REPLACE TABLE t (x {name})")
+                self.assert_refused("column x.* has the type")
+
+    def test_values_that_iceberg_lacks(self):
+        for value, rows in itertools.product(("DATE 'infinity'", "[TIMESTAMP '-infinity']", "TIME '24:00'"), (1, 20)):
+            with self.subTest(value, rows=rows):
+                self.duck.sql(f"CREATE OR REPLACE TABLE t AS SELECT {value} AS x FROM range({rows})")
+                self.assert_refused("out of Iceberg's range")
+
+    def test_the_remedy_of_a_refusal_works(self):
+        self.duck.sql("CREATE TABLE t AS SELECT DATE '2024-01-01' AS x FROM range(20);"
+                      "ALTER TABLE t ALTER x TYPE TIMESTAMP")
+        self.assert_refused("column x has a type in .*parquet")
+        self.duck.sql("CREATE OR REPLACE TABLE t AS FROM t")
+        self.assert_agrees("x = '2024-01-01T00:00:00'")
+
+    def test_hive_partitions_of_added_files(self):
+        self.duck.sql("CREATE TABLE t (i INTEGER, hour INTEGER, city VARCHAR)")
+        for folder in "hour=0/city=a%20b", "hour=1/city=NULL":
+            self.add_file(folder, "SELECT range::INT AS i, 'x' AS extra FROM range(30)")
+        self.duck.sql("INSERT INTO t (i) FROM range(20); DELETE FROM t WHERE i % 2 = 0")
+        self.assert_agrees("hour = 0", "hour < 1", "hour IS NULL", "city = 'a b'", "city IS NULL")
+        self.add_file("hour=NULL/city=c", "SELECT 1 AS i")
+        self.assert_refused("column hour is not in")
+
+    def test_nested_columns_of_added_files(self):
+        self.duck.sql("CREATE TABLE t (r STRUCT(a INTEGER, b VARCHAR), l BIGINT[], m MAP(INTEGER, INTEGER), n DATE)")
+        self.add_file("first", "SELECT MAP {1: 2} AS m, [3] AS L, {b: 'x', a: 4} AS r")
+        self.duck.sql("ALTER TABLE t RENAME l TO k")
+        self.assert_agrees("n IS NULL")
+
+    def test_added_files_with_other_ids(self):
+        self.duck.sql("CREATE TABLE t (x INTEGER, y INTEGER)")
+        self.add_file("same", "SELECT 3 AS y", "(FIELD_IDS {y: 2})")
+        self.add_file("none", "SELECT 3 AS y")
+        self.assert_agrees()
+        self.duck.sql("ALTER TABLE t RENAME y TO z; ALTER TABLE t RENAME x TO y")
+        self.add_file("reused", "SELECT 3 AS y")
+        self.assert_refused("has the name of another column")
+        self.duck.sql("CREATE OR REPLACE TABLE t (x INTEGER, y INTEGER)")
+        self.add_file("other", "SELECT 3 AS y", "(FIELD_IDS {y: 1})")
+        self.assert_refused("field id that is not the table's")
+
+    def test_a_query_outlives_a_drop_and_a_checkpoint(self):
+        self.duck.sql("""CALL lake.set_option('expire_older_than', '0 seconds');
+            CALL lake.set_option('delete_older_than', '0 seconds');
+            CREATE TABLE t AS FROM range(100); CREATE TEMP TABLE earlier AS FROM t; DELETE FROM t;
+            INSERT INTO t FROM range(50); INSERT INTO t VALUES (-1); DELETE FROM t WHERE range > 20;
+            CREATE TEMP TABLE latest AS FROM t""")
+        first = self.engine.load("main", "t")[0]
+        self.duck.sql("CHECKPOINT; DROP TABLE t; CREATE SCHEMA s; CHECKPOINT")
+        self.server.varve("maintenance", "apply", "--orphans", lake=self.lake)
+        self.assert_reads("latest")
+        self.assert_reads("earlier", snapshot=first)
+
+    def test_names(self):
+        names = [["a b", "c/d+é%41"], ["main", "x.y"]]
+        self.duck.sql('CREATE SCHEMA "a b"; CREATE VIEW v AS SELECT 1')
+        if client_faults.client_line() != "1.5":
+            self.duck.sql('CREATE SCHEMA lake."a b".deep')
+            names.append(["a b", "deep", "t"])
+        for name in names:
+            table = ".".join(f'"{part}"' for part in ["lake", *name])
+            self.duck.sql(f"""CREATE TABLE {table} AS SELECT 1 AS "it's"; ALTER TABLE {table} ADD "ü 1" INT DEFAULT 2""")
+            self.engine.load(*name)
+            self.assert_reads(table)
+        self.assertEqual(self.engine.tables(), sorted(names))

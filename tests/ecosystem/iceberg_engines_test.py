@@ -1,0 +1,77 @@
+"""Trino, ClickHouse and Polars agree with DuckDB, before and after its maintenance. With $MINIO, on a bucket."""
+
+import contextlib
+import os
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "client"))
+from harness import iceberg, writing_server  # noqa: E402
+from iceberg_engines import ClickHouse, Polars, Trino  # noqa: E402
+
+QUERIES = ["SELECT * FROM {}", "SELECT count(*) FROM {}", "SELECT min(k) AS low, max(k) AS high FROM {}",
+           "SELECT k FROM {} WHERE k >= 59", "SELECT k FROM {} WHERE n = 0", "SELECT k FROM {} WHERE n = 2",
+           "SELECT k FROM {} WHERE n IS NULL"]
+ROWS = "SELECT range AS k, nullif(range % 4, 3) AS n FROM range"
+
+
+class EnginesTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
+        cls.server = cls.enterClassContext(writing_server(iceberg.SERVE_FLAG))
+        cls.server.attach().close()
+        cls.server.set_role("admin")
+        cls.duck = cls.server.attach()
+        cls.trino = cls.enterClassContext(contextlib.closing(Trino(cls.server)))
+        cls.clickhouse = cls.enterClassContext(contextlib.closing(ClickHouse(cls.server)))
+        cls.polars = Polars(cls.server)
+
+    def assert_agree(self, table, but_for=()):
+        """`but_for`: the engines with a fault that docs/iceberg.md lists."""
+        for step in "SELECT 1", "CHECKPOINT":
+            self.duck.sql(step)
+            for engine in {self.trino, self.clickhouse, self.polars} - set(but_for):
+                with self.subTest(type(engine).__name__, after=step):
+                    for query in QUERIES:
+                        self.assertCountEqual(map(tuple, engine.query(query, table)),
+                                              self.duck.sql(query.format(table)), query)
+
+    def test_deletes(self):
+        for table in "deletes", "vectors":
+            self.duck.sql(f"""CREATE TABLE {table} AS {ROWS}(60); INSERT INTO {table} {ROWS}(60, 200);
+                CALL lake.set_option('write_deletion_vectors', {table == 'vectors'}, table_name => '{table}');
+                DELETE FROM {table} WHERE k < 20 OR k > 180; UPDATE {table} SET n = 2 WHERE k % 3 = 0;
+                DELETE FROM {table} WHERE k = 61""")
+            self.assert_agree(table)
+
+    def test_inlined_rows(self):
+        self.duck.sql(f"""CREATE TABLE inlined AS {ROWS}(8); ALTER TABLE inlined ADD s VARCHAR;
+            INSERT INTO inlined VALUES (70, 0, 'é'); DELETE FROM inlined WHERE k = 0;
+            UPDATE inlined SET s = '' WHERE k = 2""")
+        self.assert_agree("inlined")
+
+    def test_defaults(self):
+        self.duck.sql(f"""CREATE TABLE defaults AS SELECT range AS k FROM range(50); INSERT INTO defaults VALUES (50);
+            ALTER TABLE defaults ADD n BIGINT DEFAULT 2; INSERT INTO defaults {ROWS}(60, 90);
+            ALTER TABLE defaults ADD s VARCHAR DEFAULT 'none'; DELETE FROM defaults WHERE k < 20""")
+        self.assert_agree("defaults", but_for=[self.clickhouse])
+
+    def test_added_files_with_hive_partitions(self):
+        folder = f"{self.server.data_path()}/hive"
+        self.duck.sql(f"""CREATE TABLE added AS {ROWS}(30);
+            COPY ({ROWS}(30, 90) WHERE n >= 0) TO '{folder}' (FORMAT parquet, PARTITION_BY n);
+            CALL ducklake_add_data_files('lake', 'added', '{folder}/*/*')""")
+        self.assert_agree("added", but_for=[self.clickhouse, self.polars])
+
+    def test_trino_lists_travels_and_cannot_write(self):
+        self.duck.sql(f"CREATE TABLE past AS {ROWS}(30)")
+        (snapshot,), = self.duck.sql("SELECT max(snapshot_id) FROM lake.snapshots()")
+        self.duck.sql("DELETE FROM past WHERE k > 4")
+        self.assertIn(["past"], self.trino.sql("SHOW TABLES FROM lake.main"))
+        self.assertEqual(self.trino.query("SELECT count(*) FROM {}", f"past FOR VERSION AS OF BIGINT '{snapshot}'"),
+                         [[30]])
+        for write in "INSERT INTO {} VALUES (1, 1)", "DELETE FROM {}", "DROP TABLE {}":
+            self.assertRaisesRegex(iceberg.ReaderError, "read-only", self.trino.query, write, "past")
+        self.assert_agree("past")

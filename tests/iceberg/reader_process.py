@@ -1,0 +1,66 @@
+"""Runs in PyIceberg's Python. Each line of input calls a method of Reader, and gets a line of JSON."""
+
+import json
+import os
+import sys
+
+import pyarrow.parquet
+from pyiceberg import expressions
+from pyiceberg.catalog.rest import RestCatalog
+
+PREDICATES = {"=": expressions.EqualTo, "<": expressions.LessThan, "<=": expressions.LessThanOrEqual,
+              ">": expressions.GreaterThan, ">=": expressions.GreaterThanOrEqual, "IS NULL": expressions.IsNull,
+              "IS NOT NULL": expressions.NotNull}
+
+
+class Reader:
+    def connect(self, **properties):
+        self.catalog = RestCatalog("varve", **properties)
+
+    def tables(self, parent=()):
+        found = self.catalog.list_tables(parent) if parent else []
+        return sorted(found + [name for inner in self.catalog.list_namespaces(parent) for name in self.tables(inner)])
+
+    def load(self, *name):
+        """Returns the ids of its snapshots. The other methods read this table."""
+        self.table = self.catalog.load_table(name)
+        return [snapshot.snapshot_id for snapshot in self.table.snapshots()]
+
+    def scan(self, where="true", snapshot=None):
+        """`where` is a text, or a list of a column, a predicate and its constant."""
+        if isinstance(where, list):
+            where = PREDICATES[where[1]](where[0], *where[2:])
+        return self.table.scan(where, snapshot_id=snapshot)
+
+    def rows(self, **scan):
+        return self.scan(**scan).to_arrow().to_pylist()
+
+    def count(self, **scan):
+        return self.scan(**scan).count()
+
+    def planned_files(self, **scan):
+        return len(list(self.scan(**scan).plan_files()))
+
+    def save(self, path, **scan):
+        pyarrow.parquet.write_table(self.scan(**scan).to_arrow(), path)
+
+    def drop(self):
+        self.catalog.drop_table(self.table.name())
+
+    def query_with_polars(self, query):
+        import polars
+        return polars.SQLContext(t=polars.scan_iceberg(self.table)).execute(query).collect().rows()
+
+
+def main():
+    os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
+    reader = Reader()
+    for method, arguments, options in map(json.loads, sys.stdin):
+        try:
+            answer = {"result": getattr(reader, method)(*arguments, **options)}
+        except Exception as error:
+            answer = {"error": f"{type(error).__name__}: {error}"}
+        print(json.dumps(answer, default=str), flush=True)
+
+
+main()

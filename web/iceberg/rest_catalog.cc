@@ -1,0 +1,150 @@
+#include "web/iceberg/rest_catalog.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_split.h"
+#include "admin/served_directory.h"
+#include "base/percent_encoding.h"
+#include "base/strings.h"
+#include "catalog/action.h"
+#include "catalog/catalog_state.h"
+#include "server/replies.h"
+#include "sql/transaction/database.h"
+#include "sql/values/sql_error.h"
+#include "web/iceberg/responses.h"
+#include "web/iceberg/tokens.h"
+#include "web/iceberg/warehouse.h"
+
+namespace varve::iceberg {
+namespace {
+
+constexpr auto kEndpoints = std::to_array<std::string_view>({
+    "GET /v1/{prefix}/namespaces",
+    "GET /v1/{prefix}/namespaces/{namespace}",
+    "HEAD /v1/{prefix}/namespaces/{namespace}",
+    "GET /v1/{prefix}/namespaces/{namespace}/tables",
+    "GET /v1/{prefix}/namespaces/{namespace}/tables/{table}",
+    "HEAD /v1/{prefix}/namespaces/{namespace}/tables/{table}",
+});
+// Not announced, since reports are discarded. Older clients send them anyway.
+constexpr std::string_view kMetricsEndpoint =
+    "POST /v1/{prefix}/namespaces/{namespace}/tables/{table}/metrics";
+
+// Java clients write a space as '+'.
+std::vector<std::string> SegmentsOf(const HttpRequest& request) {
+  std::vector<std::string> segments = absl::StrSplit(request.encoded_path, '/', absl::SkipEmpty());
+  for (std::string& segment : segments) segment = PercentDecode(segment, /*is_form=*/true);
+  return segments;
+}
+
+bool IsEndpoint(std::string_view endpoint, std::string_view method,
+                std::span<const std::string> segments) {
+  const std::vector<std::string> parts = absl::StrSplit(ToAbsl(endpoint), '/');
+  return parts.front() == StrCat(method, " ") &&
+         std::ranges::equal(std::span(parts).subspan(1), segments,
+                            [](const auto& part, const auto& segment) {
+                              return part.starts_with('{') || part == segment;
+                            });
+}
+
+HttpResponse NoSuchWarehouse(std::string_view name) {
+  return ErrorBody(404,
+                   StrCat("there is no warehouse ", ShownName(name), "; expected LAKE or LAKE@REF"),
+                   "NoSuchWarehouseException");
+}
+
+HttpResponse AdmissionError(const absl::Status& status, std::string_view warehouse) {
+  const sql::SqlError error = sql::SqlErrorOf(status);
+  if (absl::IsUnauthenticated(status)) return ErrorBody(401, error.message);
+  if (absl::IsPermissionDenied(status) || error.state == sql::sqlstate::kInsufficientPrivilege ||
+      error.state == protocol_state::kInvalidAuthorization) {
+    return ErrorBody(403, error.message);
+  }
+  if (absl::IsNotFound(status) || error.state == protocol_state::kUndefinedDatabase) {
+    return NoSuchWarehouse(warehouse);
+  }
+  return ErrorBody(absl::IsInvalidArgument(status) ? 400 : 503, error.message);
+}
+
+}  // namespace
+
+RestCatalog::RestCatalog(LakeService* service, ServeOptions options)
+    : service_(*service), options_(std::move(options)) {
+  sweeper_.Start("sweeping Iceberg files", options_.lease / 4, [this] { return Sweep(); });
+}
+
+absl::Status RestCatalog::Sweep() const {
+  ServeOptions options = options_;
+  options.is_cancelled = [this] { return is_stopping_.load(); };
+  absl::Status status;
+  for (const auto& [name, catalog] : service_.OpenCatalogs()) {
+    status.Update(SweepDerivedFiles(catalog.get(), options));
+  }
+  return status;
+}
+
+HttpResponse RestCatalog::Answer(const HttpRequest& request) const {
+  HttpResponse response = Route(request);
+  response.headers.emplace_back("Cache-Control", "no-store");
+  response.headers.emplace_back("X-Content-Type-Options", "nosniff");
+  response.headers.emplace_back("Connection", "close");  // an idle one would hold a thread
+  return response;
+}
+
+HttpResponse RestCatalog::Route(const HttpRequest& request) const {
+  if (!request.is_from_this_machine && !request.is_encrypted) {
+    return ErrorBody(403, "HTTP is not encrypted: use the server's --iceberg-https address");
+  }
+  const std::vector<std::string> segments = SegmentsOf(request);
+  const auto is = [&](std::string_view endpoint) {
+    return IsEndpoint(endpoint, request.method, segments);
+  };
+  if (is("POST /v1/oauth/tokens")) return AnswerTokenRequest(&service_, request);
+  if (is("GET /v1/config")) {
+    const std::string named = request.Parameter("warehouse").value_or("");
+    return AnswerIn(named.empty() ? "lake" : named, request, std::nullopt);
+  }
+  if (std::ranges::any_of(kEndpoints, is) || is(kMetricsEndpoint)) {
+    std::string warehouse;
+    if (!absl::WebSafeBase64Unescape(segments[1], &warehouse)) {
+      return ErrorBody(400, "the prefix is not one that /v1/config gives");
+    }
+    return AnswerIn(warehouse, request, std::span(segments).subspan(3));
+  }
+  if (request.method == "GET" || request.method == "HEAD") {
+    return ErrorBody(404, "there is no such endpoint; /v1/config lists them");
+  }
+  return ErrorBody(403, "this Iceberg catalog is read-only; write to the lake with DuckDB");
+}
+
+HttpResponse RestCatalog::AnswerIn(const std::string& warehouse, const HttpRequest& request,
+                                   std::optional<std::span<const std::string>> path) const {
+  absl::StatusOr<LoginRequest> login = Authenticate(&service_, request, warehouse);
+  if (!login.ok()) return AdmissionError(login.status(), warehouse);
+  login->settings.emplace(admin::kCreateLakeSetting, "off");
+  const absl::StatusOr<LakeService::Admission> admission = service_.Admit(*login);
+  if (!admission.ok()) return AdmissionError(admission.status(), warehouse);
+  const sql::LakeRef lake = admission->database->DefaultLake();
+  if (lake == nullptr || !lake->catalog->Refresh().ok() ||
+      !CheckHasLake(*lake->catalog->LatestState()).ok()) {
+    return NoSuchWarehouse(warehouse);
+  }
+  if (!path.has_value()) {
+    const Json overrides = {{"prefix", absl::WebSafeBase64Escape(warehouse)}};
+    return JsonBody(
+        {{"defaults", Json::object()}, {"overrides", overrides}, {"endpoints", kEndpoints}});
+  }
+  const absl::StatusOr<Warehouse> opened =
+      Warehouse::Open(lake->catalog.get(), admission->caller.RightsIn(lake->schema));
+  if (!opened.ok()) return ErrorBody(500, MessageOf(opened.status()));
+  ServeOptions options = options_;
+  options.is_cancelled = request.is_cancelled;
+  return opened->Answer(request, *path, options);
+}
+
+}  // namespace varve::iceberg

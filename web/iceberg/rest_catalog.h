@@ -1,0 +1,41 @@
+// The lakes of a server as a read-only Iceberg REST catalog (docs/iceberg.md). A warehouse is LAKE
+// or LAKE@REF, and its prefix in paths is that name in Base64.
+//
+// Thread-safety: any thread. Ownership: the service outlives it. Owns the thread that sweeps.
+#pragma once
+
+#include <atomic>
+
+#include <optional>
+#include <span>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "iceberg/served_tables.h"
+#include "replication/periodic_task.h"
+#include "server/lake_service.h"
+#include "web/http_server.h"
+
+namespace varve::iceberg {
+
+class RestCatalog {
+ public:
+  RestCatalog(LakeService* service, ServeOptions options);
+  ~RestCatalog() { is_stopping_ = true; }
+
+  HttpResponse Answer(const HttpRequest& request) const;
+
+ private:
+  HttpResponse Route(const HttpRequest& request) const;
+  // `path`: the segments after "namespaces"; nullopt: the configuration.
+  HttpResponse AnswerIn(const std::string& warehouse, const HttpRequest& request,
+                        std::optional<std::span<const std::string>> path) const;
+  absl::Status Sweep() const;
+
+  LakeService& service_;
+  std::atomic<bool> is_stopping_ = false;
+  const ServeOptions options_;
+  PeriodicTask sweeper_;
+};
+
+}  // namespace varve::iceberg
