@@ -61,8 +61,9 @@ std::optional<StoredVersion> TakeSuccessor(const StoredVersion& old,
   auto found = std::find_if(written->begin(), written->end(), [&](const StoredVersion& version) {
     return version.begin == old.begin && version.payload == old.payload;
   });
-  if (found == written->end())
+  if (found == written->end()) {
     found = std::ranges::find(*written, old.begin, &StoredVersion::begin);
+  }
   if (found == written->end()) return std::nullopt;
   const StoredVersion successor = *found;
   written->erase(found);

@@ -131,8 +131,9 @@ std::vector<ScenarioTest::ParamType> PairsForRefs() {
   std::vector<ScenarioTest::ParamType> pairs;
   for (size_t i = 0; i < names.size(); ++i) {
     for (size_t j = 0; j < StorageStates().size(); ++j) {
-      if (wants_all || j == i % StorageStates().size())
+      if (wants_all || j == i % StorageStates().size()) {
         pairs.emplace_back(names[i], StorageStates()[j]);
+      }
     }
   }
   return pairs;

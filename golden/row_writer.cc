@@ -31,8 +31,9 @@ absl::Status ApplyAsClient(const RowChange& change, RowTransaction* rows) {
   VARVE_ASSIGN_OR_RETURN(RowReader stored, RowReader::Open(*rows, relation, versions));
   while (stored.valid()) {
     const RowVersion version = {.handle = stored.handle(), .begin = stored.begin()};
-    if (change.kind == ChangeType::kPut)
+    if (change.kind == ChangeType::kPut) {
       return rows->Update(relation, version, change.row.values());
+    }
     if (change.kind == ChangeType::kErase &&
         (!relation->begin_column.has_value() || version.begin == change.begin)) {
       return rows->Delete(relation, version);

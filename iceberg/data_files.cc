@@ -48,8 +48,9 @@ absl::StatusOr<DataFiles> DataFiles::Read(TableLoad* load) {
   DataFiles files(load);
   VARVE_ASSIGN_OR_RETURN(files.files_, ReadTableFiles(load->view, load->directories, load->table));
   for (const auto& [id, file] : files.files_) {
-    if (file.mapping.has_value())
+    if (file.mapping.has_value()) {
       VARVE_RETURN_IF_ERROR(files.names_.AddHiveValues(file, &files.hive_values_));
+    }
   }
   return files;
 }

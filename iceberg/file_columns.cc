@@ -21,8 +21,9 @@ absl::StatusOr<Constants> FindConstants(const TableSchema& schema, const FileCol
     const auto& text = in_path == columns.in_path.end() ? field.initial_default : in_path->second;
     if (!text.has_value() && !field.served_default.has_value()) continue;
     std::optional<Constant> constant;
-    if (text.has_value() && field.type.has_value() && !is_nested)
+    if (text.has_value() && field.type.has_value() && !is_nested) {
       constant = ParseConstant(*field.type, *text);
+    }
     if (!constant.has_value()) {
       return Refusal(StrCat("column ", schema.PathOf(field), " is not in ", file,
                             ", and Iceberg cannot give its default or partition value"),

@@ -19,9 +19,12 @@ namespace {
 
 void AddBounds(const Field& field, const VisitedRow& statistics, FileMetrics* metrics) {
   const Type& type = *field.type;
-  // Writers and engines do not agree on the order or the text of these two.
-  if (!field.has_stable_bounds || type.kind() == TypeKind::kUuid || type.kind() == TypeKind::kBlob)
+  // Writers and engines do not agree on the order or the text of the first two. PyIceberg compares
+  // a float's bound with a double.
+  if (!field.has_stable_bounds || type.kind() == TypeKind::kUuid ||
+      type.kind() == TypeKind::kBlob || type.kind() == TypeKind::kFloat32) {
     return;
+  }
   const auto parse = [&](std::string_view column, std::string* scratch, Datum* value) {
     return !statistics.Value(column).is_null() &&
            ParseBound(type, statistics.Text(column), scratch, value).ok();
@@ -35,8 +38,10 @@ void AddBounds(const Field& field, const VisitedRow& statistics, FileMetrics* me
     return;
   }
   if (type.physical() == PhysicalType::kFloat64) {
-    if (statistics.Value("contains_nan") != Datum::Bool(false) || std::isnan(upper.float64_value()))
+    if (statistics.Value("contains_nan") != Datum::Bool(false) ||
+        std::isnan(upper.float64_value())) {
       return;
+    }
     metrics->nan_counts[field.id] = 0;
     // Iceberg orders the two zeros.
     if (lower.float64_value() == 0) lower = Datum::Float64(-0.0);
@@ -53,8 +58,9 @@ absl::Status AddStatistics(const TableSchema& schema, const Field& field, const 
   }
   if (field.parent != kNoParent || file.constants.contains(field.id)) return absl::OkStatus();
   metrics->value_counts[field.id] = file.rows;  // DuckLake's value_count leaves out NULLs
-  if (const int64_t nulls = statistics.Int("null_count"); nulls >= 0)
+  if (const int64_t nulls = statistics.Int("null_count"); nulls >= 0) {
     metrics->null_counts[field.id] = nulls;
+  }
   AddBounds(field, statistics, metrics);
   return absl::OkStatus();
 }

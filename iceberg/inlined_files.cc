@@ -84,8 +84,9 @@ class InlinedParts {
   absl::Status CheckValue(const proto::FoldColumn& column, std::string_view text) const {
     const auto field = schema_.fields.find(column.id());
     if (field == schema_.fields.end()) return absl::OkStatus();
-    for (const proto::FoldColumn& inner : column.fields())
+    for (const proto::FoldColumn& inner : column.fields()) {
       VARVE_RETURN_IF_ERROR(CheckValue(inner, text));
+    }
     return CheckInRange(schema_, field->second, text, inlined_.relation->name);
   }
 

@@ -144,8 +144,9 @@ void EncodeListed(const Manifest& manifest, AvroEncoder* out) {
   out->Long(file.bytes);
   out->Long(manifest.spec.id);
   out->Long(manifest.has_deletes() ? 1 : 0);
-  for (const SnapshotId number : {file.snapshot, oldest, file.snapshot})
+  for (const SnapshotId number : {file.snapshot, oldest, file.snapshot}) {
     out->Long(static_cast<int64_t>(number));
+  }
   for (const int64_t existing : {std::ssize(manifest.entries), file.rows}) {
     out->Long(0);  // added
     out->Long(existing);

@@ -32,8 +32,9 @@ absl::StatusOr<std::string> ReadTableUuid(const ReadView& view, int64_t table) {
   VARVE_RETURN_IF_ERROR(ForEachRow(view, kTable, {"table_uuid"},
                                    {.key_prefix = {Datum::Int64(table)}},
                                    [&](const RowReader& row) {
-                                     if (!row.IsNull(0))
+                                     if (!row.IsNull(0)) {
                                        uuid = ToText(TypeKind::kUuid, row.value(0));
+                                     }
                                    }));
   const std::shared_ptr<const Ref>& ref = view.state()->ref;
   if (ref == nullptr && !uuid.empty()) return uuid;

@@ -61,8 +61,9 @@ std::optional<std::string> ServedDefaultOf(const Field& field, const HiveValues&
 class SchemaWriter {
  public:
   explicit SchemaWriter(const TableSchema* schema) : schema_(*schema) {
-    for (const auto& [id, field] : schema_.fields)
+    for (const auto& [id, field] : schema_.fields) {
       children_[field.parent].emplace(field.order, &field);
+    }
   }
 
   // All are optional: DuckDB's files say so, and Iceberg has no SET NOT NULL.
@@ -72,8 +73,9 @@ class SchemaWriter {
       VARVE_ASSIGN_OR_RETURN(const Json type, TypeOf(*field, depth));
       fields.push_back(
           {{"id", field->id}, {"name", field->name}, {"required", false}, {"type", type}});
-      if (parent != kNoParent || !field->type.has_value() || !field->served_default.has_value())
+      if (parent != kNoParent || !field->type.has_value() || !field->served_default.has_value()) {
         continue;
+      }
       if (const auto constant = ParseConstant(*field->type, *field->served_default)) {
         fields.back()["initial-default"] = constant->json;
       }

@@ -195,8 +195,14 @@ std::string EncodeSingleValue(const Type& type, const Datum& value) {
 std::optional<Constant> ParseConstant(const Type& type, std::string_view text) {
   std::string scratch;
   Datum value;
-  if (IsOutOfRange(type, text) || !ParseBound(type, text, &scratch, &value).ok())
+  if (IsOutOfRange(type, text) || !ParseBound(type, text, &scratch, &value).ok()) {
     return std::nullopt;
+  }
+  // PyIceberg rounds Avro's doubles to floats.
+  if (type.kind() == kFloat64 &&
+      static_cast<float>(value.float64_value()) != value.float64_value()) {
+    return std::nullopt;
+  }
   Constant constant = {.avro = EncodeAsAvro(type, value), .json = EncodeAsJson(type, value)};
   if (constant.json.is_null()) return std::nullopt;
   return constant;

@@ -46,7 +46,7 @@ struct Constant {
   // Also false, the empty string and the epoch.
   bool is_zero() const { return avro.find_first_not_of('\0') == std::string::npos; }
 };
-// nullopt: the text is no value of the type that both forms can hold.
+// nullopt: the text is no value of the type that engines read exactly in both forms.
 std::optional<Constant> ParseConstant(const Type& type, std::string_view text);
 
 }  // namespace varve::iceberg

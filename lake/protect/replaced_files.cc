@@ -53,8 +53,9 @@ struct ReplacementDraft {
   uint64_t surplus = 0;
 
   std::string& Of(const RelationSchema& relation) {
-    if (!erased.contains(relation.id))
+    if (!erased.contains(relation.id)) {
       erased.emplace(relation.id, DescribeErased(relation).SerializeAsString());
+    }
     return erased.at(relation.id);
   }
   // `expected`: about so many rows of the relation will come.
@@ -64,8 +65,9 @@ struct ReplacementDraft {
     AddErasedVersion(row.version(), &one_row);
     const bool is_first = !erased.contains(relation.id);
     std::string& rows = Of(relation);
-    if (is_first)
+    if (is_first) {
       rows.reserve(expected * std::min(2 * one_row.ByteSizeLong(), kMostReservedPerRow));
+    }
     one_row.AppendToString(&rows);
     if (relation.dynamic) replacement.set_has_inlined_rows(true);
     if (relation.id == kDataFile || relation.id == kDeleteFile) {
@@ -239,8 +241,9 @@ absl::Status KeepReplacedFiles(RowTransaction* rows) {
   VARVE_ASSIGN_OR_RETURN(FinishedReplacements found, ReplacementFinder(rows).Run());
   if (found.empty()) return absl::OkStatus();
   rows->AddCommitStep([found = std::move(found)](Commit& commit) mutable {
-    for (auto& [replacement, erased] : found)
+    for (auto& [replacement, erased] : found) {
       PutReplacement(&commit, replacement, std::move(erased));
+    }
     return absl::OkStatus();
   });
   return absl::OkStatus();

@@ -69,6 +69,7 @@ class IcebergTest(unittest.TestCase):
                 self.assert_agrees(*([f"x = '{value}'" for value in pair] + ["x IS NULL"] if name in SCALARS else []))
 
     def test_types_that_iceberg_lacks(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(20)")
         for name in ("UINTEGER", "UBIGINT", "HUGEINT", "UHUGEINT", "TIMESTAMP_NS", "TIMETZ", "INTERVAL", "VARIANT",
                      "GEOMETRY", "UBIGINT[]"):
             with self.subTest(name):

@@ -75,10 +75,11 @@ class ClickHouse(iceberg.ReaderProcess):
         keys = storage = ""
         if hasattr(server, "bucket"):
             keys = ", 'testkey', 'testsecret'"
-            storage = f", storage_endpoint = 'http://{server.address}/bucket', vended_credentials = false"
+            storage = f", storage_endpoint = 'http://{server.address}/bucket'"
         self.sql("SET allow_database_iceberg = 1, output_format_json_quote_64bit_integers = 0")
         self.sql(f"CREATE DATABASE lake ENGINE = DataLakeCatalog('{iceberg.catalog_uri(server)}/v1'{keys}) SETTINGS "
-                 f"catalog_type = 'rest', warehouse = 'lake', catalog_credential = '{CREDENTIAL}'{storage}")
+                 f"catalog_type = 'rest', warehouse = 'lake', vended_credentials = false, "
+                 f"catalog_credential = '{CREDENTIAL}'{storage}")
 
     def query(self, query, table):
         return self.sql(query.format(f"lake.`main.{table}`"))

@@ -18,8 +18,9 @@ TEST(RowLockSetTest, HoldsWhatAnArrayOfModesHolds) {
     const uint64_t changed = random() % expected.size();
     expected[changed] = random() % 4;
     rows.Set(changed, expected[changed]);
-    for (uint64_t row = 0; row < expected.size(); ++row)
+    for (uint64_t row = 0; row < expected.size(); ++row) {
       ASSERT_EQ(rows.ModesOf(row), expected[row]);
+    }
   }
   EXPECT_FALSE(rows.empty());
   for (uint64_t row = 0; row < expected.size(); ++row) rows.Set(row, 0);

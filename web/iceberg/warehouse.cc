@@ -73,8 +73,9 @@ HttpResponse Warehouse::ListTables(int64_t schema) const {
 HttpResponse Warehouse::Load(const HttpRequest& request, int64_t table, std::string_view name,
                              const ServeOptions& options) const {
   const std::string snapshots = request.Parameter("snapshots").value_or("all");
-  if (snapshots != "all" && snapshots != "refs")
+  if (snapshots != "all" && snapshots != "refs") {
     return ErrorBody(400, "snapshots must be all or refs");
+  }
   const absl::StatusOr<TableMetadata> loaded = LoadTable(catalog_, table, options);
   if (!loaded.ok()) {
     const std::string message =
@@ -88,9 +89,7 @@ HttpResponse Warehouse::Load(const HttpRequest& request, int64_t table, std::str
   if (request.Header("if-none-match") != tag) {
     Json metadata = Json::parse(loaded->json);
     if (snapshots == "refs") KeepCurrentSnapshot(&metadata);
-    response = JsonBody({{"metadata-location", LocationOf(loaded->path)},
-                         {"metadata", metadata},
-                         {"config", Json::object()}});
+    response = JsonBody({{"metadata-location", LocationOf(loaded->path)}, {"metadata", metadata}});
   }
   response.headers.emplace_back("ETag", tag);
   return response;

@@ -16,6 +16,12 @@ FILTERS = 4
 UNPROMOTABLE = {("SMALLINT", "DOUBLE"), ("INTEGER", "DOUBLE"), ("DECIMAL(9,2)", "DECIMAL(18,4)"), ("DATE", "TIMESTAMP")}
 
 
+def allow_added_files(server):
+    """They are outside the data path, as are those of a clone's origin."""
+    server.varve("sql", "-c",
+                 f"INSERT INTO ducklake_metadata VALUES ('varve_readable_paths', '{server.folder}/', NULL, NULL)")
+
+
 def allowed_refusals(lake, table):
     """Patterns for those of docs/iceberg.md."""
     if lake.world.is_encrypted:
@@ -26,7 +32,10 @@ def allowed_refusals(lake, table):
             yield f"column {name} has the type int128"
         if any((former, column.type) in UNPROMOTABLE for former in column.former_types):
             yield f"column {name} has a type in .* that Iceberg cannot promote"
-        if column.initial == NAN or (column.initial is not None and column.parent is not None):
+        if column.initial is None:
+            continue
+        is_rounded = column.type == "DOUBLE" and values.single_precision(column.initial) != column.initial
+        if is_rounded or column.initial == NAN or column.parent is not None:
             yield f"column {name} is not in .* cannot give its default"
 
 

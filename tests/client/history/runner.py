@@ -228,6 +228,8 @@ def run(plan, tally, environment=None, effort=Effort(), flags=SERVER_FLAGS):
         flags += iceberg_checks.SERVER_FLAGS
     with Server(*flags, environment=environment) as server:
         create_lake(server)
+        if effort.iceberg:
+            iceberg_checks.allow_added_files(server)
         server.set_role("writer")
         world = World(server, effort)
         world.add_lake("lake")
