@@ -37,6 +37,8 @@ void AddBounds(const Field& field, const VisitedRow& statistics, FileMetrics* me
       CompareDatums(lower, upper) > 0) {
     return;
   }
+  // Polars reads the bound of a decimal as unsigned.
+  if (type.kind() == TypeKind::kDecimal && statistics.Text("min_value").starts_with('-')) return;
   if (type.physical() == PhysicalType::kFloat64) {
     if (statistics.Value("contains_nan") != Datum::Bool(false) ||
         std::isnan(upper.float64_value())) {

@@ -25,6 +25,7 @@
 #include "lake/retract/chosen_edits.h"
 #include "lake/retract/commits_in_doubt.h"
 #include "lake/retract/dependents.h"
+#include "lake/retract/leased_files.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -274,6 +275,7 @@ absl::Status Retraction::Apply(Catalog* catalog, Commit* commit) {
       VARVE_RETURN_IF_ERROR(InvertEdit(edit, commit));
     }
   }
+  VARVE_RETURN_IF_ERROR(ScheduleLeasedFiles(*catalog, edits_, commit));
   VARVE_RETURN_IF_ERROR(AddSnapshot(view, commit));
   NoteRetraction(commit);
   AuditEntry entry{.time = absl::Now(),

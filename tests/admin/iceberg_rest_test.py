@@ -25,7 +25,7 @@ class ProtocolTest(IcebergTest):
         self.assertEqual(self.ask(f"{TABLE}/metrics", "POST", body="{}").status, 204)
 
     def test_unknown_objects(self):
-        for warehouse in "other", "lake@other":
+        for warehouse in "other", "lake@other", "lake/other":
             self.assert_error(self.request(f"config?warehouse={warehouse}"), 404, "NoSuchWarehouse", warehouse)
         self.assertFalse((self.folder / "lakes/other").exists())
         for path in "/other", "/other/tables", "?parent=other", "/main%1Fother", "/%FF%00":
@@ -35,7 +35,7 @@ class ProtocolTest(IcebergTest):
         self.assert_error(self.request("other"), 404, "NotFound")
 
     def test_bad_requests(self):
-        self.assert_error(self.request("!/namespaces"), 400, "BadRequest", "prefix")
+        self.assert_error(self.request("lake/namespaces"), 400, "BadRequest", "prefix")
         self.assert_error(self.ask(f"{TABLE}?snapshots=some"), 400, "BadRequest", "all or refs")
         too_long = self.request("oauth/tokens", "POST", headers={"Content-Length": str(1 << 30)})
         self.assert_error(too_long, 413, "BadRequest", "too long")
@@ -120,6 +120,13 @@ class AccessTest(IcebergTest):
             self.client.query("REVOKE SELECT ON main.t FROM ana")
         self.client.query("REVOKE SELECT ON main.other FROM ana")
         self.assert_error(self.ask("", headers=basic("ana")), 403, "Forbidden")
+
+    def test_only_admins_check_tables(self):
+        query = "SELECT table_name, status FROM varve.iceberg_check('t')"
+        self.assertEqual(self.server.sql(query), [("main.t", "served")])
+        self.assertEqual(self.server.sql(query, user="ana"), "42501")
+        self.assertEqual(self.server.api("lake/iceberg_check", {})[0], 200)
+        self.assertEqual(self.server.api("lake/iceberg_check", {}, "ana")[0], 403)
 
     def test_wrong_credentials(self):
         for headers in {}, basic("ana", "wrong"), {"Authorization": "Bearer local"}:

@@ -88,6 +88,7 @@ class PyIcebergTest(IcebergTest):
         self.open()
         self.must("retract", self.client.head(), self.flag)
         self.client.clean_up()
+        self.assertEqual(self.client.query("SELECT count(*) FROM varve.held_files"), [(1,)])
         self.assertEqual(self.read(), list(range(10)))
         self.assert_agrees(self.client)
 

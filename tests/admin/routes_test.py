@@ -54,7 +54,6 @@ LAKE_STEPS = [
     ("maintainer", "maintenance pause", "maintenance_pause", {}),
     ("maintainer", "maintenance apply main.last", "maintenance_apply", {"name": "main.last"}),
     ("maintainer", "maintenance resume", "maintenance_resume", {}),
-    ("admin", "iceberg check main.last", "iceberg_check", {"name": "main.last"}),
     ("reader", "migrate --dry-run", "migrate", {"dry_run": True}),
     ("maintainer", "migrate --to=1.1", "migrate", {"to_version": "1.1"}),
     ("maintainer", "flush --format=csv", "flush", {}),
@@ -141,7 +140,8 @@ class RoutesTest(LakeTest):
     def test_every_operation_is_tested_and_documented(self):
         _, answer = self.serve(f"--catalog={self.lake()}").api("lake/nothing", {})
         operations = set(answer["error"].split("operations: ")[1].split(", "))
-        self.assertEqual(operations, {step[2] for step in LAKE_STEPS + USER_STEPS} | {"promote", "wait_for"})
+        with_own_tests = {"promote", "wait_for", "iceberg_check"}
+        self.assertEqual(operations, {step[2] for step in LAKE_STEPS + USER_STEPS} | with_own_tests)
         page = (ROOT / "docs/administration.md").read_text()
         self.assertEqual(operations, set(re.findall(r"^\| `(\w+)` \|", page, re.MULTILINE)))
 

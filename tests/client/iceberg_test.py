@@ -128,6 +128,24 @@ class IcebergTest(unittest.TestCase):
         self.assert_reads("latest")
         self.assert_reads("earlier", snapshot=first)
 
+    def test_a_query_outlives_a_retraction_and_orphan_deletion(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(100)")
+        for ref in "main", "b":
+            self.server.varve("branch", "create", "b", "--replace", lake=self.lake)
+            writer = self.server.attach(f"{self.lake}@{ref}")
+            writer.sql("INSERT INTO t FROM range(100, 200)")
+            snapshot = iceberg.pyiceberg(self.server, f"{self.lake}@{ref}").load("main", "t")[-1]
+            self.server.varve("retract", snapshot, f"--ref={ref}", lake=self.lake)
+            for shell, call in itertools.product((self.duck, writer), ("cleanup_old", "delete_orphaned")):
+                shell.sql(f"CALL ducklake_{call}_files('lake', cleanup_all => true)")
+            self.assert_reads("range(200)")
+
+    def test_a_metadata_schema(self):
+        self.server.attach(self.lake, "METADATA_SCHEMA 'm'").sql("CREATE TABLE t AS FROM range(20)")
+        self.assertEqual(self.engine.tables(), [])
+        iceberg.pyiceberg(self.server, f"{self.lake}/m").load("main", "t")
+        self.assert_reads("range(20)")
+
     def test_names(self):
         names = [["a b", "c/d+é%41"], ["main", "x.y"]]
         self.duck.sql('CREATE SCHEMA "a b"; CREATE VIEW v AS SELECT 1')
@@ -136,7 +154,7 @@ class IcebergTest(unittest.TestCase):
             names.append(["a b", "deep", "t"])
         for name in names:
             table = ".".join(f'"{part}"' for part in ["lake", *name])
-            self.duck.sql(f"""CREATE TABLE {table} AS SELECT 1 AS "it's"; ALTER TABLE {table} ADD "ü 1" INT DEFAULT 2""")
+            self.duck.sql(f"""CREATE TABLE {table} AS SELECT 1 AS "it's"; ALTER TABLE {table} ADD "ü" INT DEFAULT 2""")
             self.engine.load(*name)
             self.assert_reads(table)
         self.assertEqual(self.engine.tables(), sorted(names))

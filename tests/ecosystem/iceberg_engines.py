@@ -44,7 +44,7 @@ class Trino:
         while self.process.poll() is None and time.monotonic() < deadline:
             time.sleep(1)
             with contextlib.suppress(OSError, iceberg.ReaderError):
-                self.sql("SHOW CATALOGS")
+                self.sql("SHOW SCHEMAS FROM lake")
                 return
         self.close()
         raise RuntimeError(f"Trino did not start: {(folder / 'log').read_text()[-3000:]}")

@@ -65,6 +65,11 @@ class EnginesTest(unittest.TestCase):
             CALL ducklake_add_data_files('lake', 'added', '{folder}/*/*')""")
         self.assert_agree("added", but_for=[self.clickhouse, self.polars])
 
+    def test_negative_bounds(self):
+        self.duck.sql("CREATE TABLE debts AS SELECT (-range)::DECIMAL(9, 2) AS d FROM range(1, 21)")
+        for engine in self.trino, self.clickhouse, self.polars:
+            self.assertEqual(engine.query("SELECT count(*) FROM {} WHERE d < 0", "debts"), [[20]])
+
     def test_trino_lists_travels_and_cannot_write(self):
         self.duck.sql(f"CREATE TABLE past AS {ROWS}(30)")
         (snapshot,), = self.duck.sql("SELECT max(snapshot_id) FROM lake.snapshots()")

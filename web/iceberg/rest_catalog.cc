@@ -11,6 +11,7 @@
 #include "admin/served_directory.h"
 #include "base/percent_encoding.h"
 #include "base/strings.h"
+#include "base/text.h"
 #include "catalog/action.h"
 #include "catalog/catalog_state.h"
 #include "server/replies.h"
@@ -53,9 +54,10 @@ bool IsEndpoint(std::string_view endpoint, std::string_view method,
 }
 
 HttpResponse NoSuchWarehouse(std::string_view name) {
-  return ErrorBody(404,
-                   StrCat("there is no warehouse ", ShownName(name), "; expected LAKE or LAKE@REF"),
-                   "NoSuchWarehouseException");
+  return ErrorBody(
+      404,
+      StrCat("there is no warehouse ", ShownName(name), "; expected LAKE[/METADATA_SCHEMA][@REF]"),
+      "NoSuchWarehouseException");
 }
 
 HttpResponse AdmissionError(const absl::Status& status, std::string_view warehouse) {
@@ -111,7 +113,7 @@ HttpResponse RestCatalog::Route(const HttpRequest& request) const {
   }
   if (std::ranges::any_of(kEndpoints, is) || is(kMetricsEndpoint)) {
     std::string warehouse;
-    if (!absl::WebSafeBase64Unescape(segments[1], &warehouse)) {
+    if (!absl::WebSafeBase64Unescape(segments[1], &warehouse) || !IsValidUtf8(warehouse)) {
       return ErrorBody(400, "the prefix is not one that /v1/config gives");
     }
     return AnswerIn(warehouse, request, std::span(segments).subspan(3));
@@ -124,12 +126,16 @@ HttpResponse RestCatalog::Route(const HttpRequest& request) const {
 
 HttpResponse RestCatalog::AnswerIn(const std::string& warehouse, const HttpRequest& request,
                                    std::optional<std::span<const std::string>> path) const {
-  absl::StatusOr<LoginRequest> login = Authenticate(&service_, request, warehouse);
+  const size_t ref = std::min(warehouse.find('@'), warehouse.size());
+  const size_t schema = std::min(warehouse.find('/'), ref);
+  const std::string database = warehouse.substr(0, schema) + warehouse.substr(ref);
+  absl::StatusOr<LoginRequest> login = Authenticate(&service_, request, database);
   if (!login.ok()) return AdmissionError(login.status(), warehouse);
   login->settings.emplace(admin::kCreateLakeSetting, "off");
   const absl::StatusOr<LakeService::Admission> admission = service_.Admit(*login);
   if (!admission.ok()) return AdmissionError(admission.status(), warehouse);
-  const sql::LakeRef lake = admission->database->DefaultLake();
+  const sql::LakeRef lake = admission->database->FindLake(
+      schema == ref ? std::string(kPublicSchema) : warehouse.substr(schema + 1, ref - schema - 1));
   if (lake == nullptr || !lake->catalog->Refresh().ok() ||
       !CheckHasLake(*lake->catalog->LatestState()).ok()) {
     return NoSuchWarehouse(warehouse);

@@ -1,5 +1,5 @@
-// The lakes of a server as a read-only Iceberg REST catalog (docs/iceberg.md). A warehouse is LAKE
-// or LAKE@REF, and its prefix in paths is that name in Base64.
+// The lakes of a server as a read-only Iceberg REST catalog (docs/iceberg.md). A warehouse is
+// LAKE[/METADATA_SCHEMA][@REF], and its prefix in paths is that name in Base64.
 //
 // Thread-safety: any thread. Ownership: the service outlives it. Owns the thread that sweeps.
 #pragma once
