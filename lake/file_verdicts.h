@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/column_batch.h"
-#include "lake/pruning/id_coverage.h"
+#include "lake/id_coverage.h"
 
 namespace varve {
 

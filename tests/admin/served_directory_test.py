@@ -86,7 +86,7 @@ class ServedDirectoryTest(LakeTest):
             self.assertNotRegex(command, "host=db|=db:")
             done = varve("-c", f'"$0" {command}', VARVE, program="bash", cwd=self.folder,
                          environment={"VARVE_CATALOG": "lake.varve"})
-            reports_findings = re.match("doctor|heal --dry-run|verify --files", command)
+            reports_findings = re.match("doctor|heal --dry-run|verify --files|iceberg check", command)
             self.assertIn(done.returncode, (0, 1) if reports_findings else (0,), done)
         self.assertIsNone(server.process.poll())
 

@@ -71,9 +71,9 @@ const std::map<std::string, std::vector<Words>, std::less<>>& Calls() {
 
 // They ask the server by themselves: of SQL, or functions of schema varve.
 constexpr std::string_view kAskingThemselves[] = {
-    "heal",        "promote", "relocate", "retract",    "restore", "sql",  "undrop",
-    "pin",         "unpin",   "flush",    "compact",    "repair",  "user", "branch",
-    "maintenance", "merge",   "tag",      "checkpoint", "unmerge"};
+    "heal",        "promote", "relocate", "retract",    "restore", "sql",    "undrop",
+    "pin",         "unpin",   "flush",    "compact",    "repair",  "user",   "branch",
+    "maintenance", "merge",   "tag",      "checkpoint", "unmerge", "iceberg"};
 // They read the catalog, and write files where they run.
 constexpr std::string_view kWritingFiles[] = {"clone", "export"};
 

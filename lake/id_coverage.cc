@@ -1,4 +1,4 @@
-#include "lake/pruning/id_coverage.h"
+#include "lake/id_coverage.h"
 
 #include <algorithm>
 #include <cassert>
