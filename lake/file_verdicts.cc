@@ -105,11 +105,11 @@ void FileVerdicts::AppendRemaining(const Chunk& chunk, IdRange range,
     return;
   }
   // Most files are pruned, so whole blocks are compared first.
-  static const std::vector<uint8_t> kNoMatches(256, kNoMatch);
+  static const std::vector<uint8_t> no_matches(256, kNoMatch);
   const uint8_t* const verdicts = chunk.verdicts.data();
-  for (size_t block = range.from; block < range.to; block += kNoMatches.size()) {
-    const size_t end = std::min(block + kNoMatches.size(), range.to);
-    if (std::equal(verdicts + block, verdicts + end, kNoMatches.begin())) continue;
+  for (size_t block = range.from; block < range.to; block += no_matches.size()) {
+    const size_t end = std::min(block + no_matches.size(), range.to);
+    if (std::equal(verdicts + block, verdicts + end, no_matches.begin())) continue;
     for (size_t i = block; i < end; ++i) {
       if (verdicts[i] != kNoMatch) remaining->push_back(chunk.ids[i]);
     }

@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "catalog/change_feed.h"
 #include "catalog/footprint.h"
+#include "catalog/upkeep/file_paths.h"
 
 namespace varve {
 namespace {
@@ -20,8 +21,6 @@ constexpr uint64_t kRowsPerCommit = 20;
 bool MayRegisterFiles(Operation operation) {
   return operation == Operation::kInsert || TouchesFiles(operation);
 }
-
-constexpr std::array<RelationId, 2> kFileRelations = {kDataFile, kDeleteFile};
 
 // Where a file relation has its id, table, path and whether it is relative.
 std::vector<size_t> PathColumns(const RelationSchema& relation) {

@@ -85,8 +85,9 @@ def measure(options: argparse.Namespace, folder: Path) -> Figures:
         yield "expire and excise all old snapshots", milliseconds(expire)
         yield "peak memory, MB", server.peak_megabytes()
     with serve_copy(options, folder) as (_, catalog, _):
-        for label, work in ("drop", partial(catalog.duck.run, operations.DROP)), ("expiry", expire):
-            yield f"longest one-row insert during the {label}", 1000 * operations.longest_wait(catalog, work)
+        drop = partial(catalog.duck.run, operations.DROP)
+        yield "longest one-row insert during the drop", 1000 * operations.longest_wait(catalog, drop)
+        yield "longest one-row insert during the expiry", 1000 * operations.longest_wait(catalog, expire)
 
 
 def main() -> None:
