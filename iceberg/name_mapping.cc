@@ -16,8 +16,8 @@ namespace varve::iceberg {
 namespace {
 
 // nullopt: NULL.
-absl::StatusOr<std::optional<std::string>> HiveValueOf(std::string_view path,
-                                                       std::string_view key) {
+absl::StatusOr<std::optional<std::string>> HiveValueOf(std::string_view path, std::string_view key,
+                                                       bool is_text) {
   const std::string start = StrCat("/", key, "=");
   const size_t found = path.find(start);
   if (found == std::string_view::npos || path.rfind(start) != found) {
@@ -26,8 +26,12 @@ absl::StatusOr<std::optional<std::string>> HiveValueOf(std::string_view path,
   }
   std::string_view value = path.substr(found + start.size());
   value = value.substr(0, value.find('/'));
-  if (EqualsIgnoreCase(value, "NULL") || value == "__HIVE_DEFAULT_PARTITION__") return std::nullopt;
-  return PercentDecode(value);
+  if (value == "__HIVE_DEFAULT_PARTITION__") return std::nullopt;
+  if (!EqualsIgnoreCase(value, "NULL")) return PercentDecode(value);
+  if (!is_text) return std::nullopt;
+  return Refusal(
+      StrCat("the partition ", key, " of ", path, " is NULL in DuckDB 1.5, and a text in 2.0"),
+      kCopyTable);
 }
 
 }  // namespace
@@ -92,8 +96,10 @@ absl::StatusOr<FileColumns> NameMapping::Add(const TableFile& file, const Parque
                    kCopyTable);
   }
   for (const Source& source : *sources) {
-    if (!source.is_partition) continue;
-    VARVE_ASSIGN_OR_RETURN(walk.found.in_path[source.target], HiveValueOf(walk.path, source.name));
+    if (!source.is_partition || !schema.fields.contains(source.target)) continue;
+    const bool is_text = schema.fields.at(source.target).type == Type(TypeKind::kVarchar);
+    VARVE_ASSIGN_OR_RETURN(walk.found.in_path[source.target],
+                           HiveValueOf(walk.path, source.name, is_text));
   }
   return std::move(walk.found);
 }
@@ -104,7 +110,8 @@ absl::Status NameMapping::AddHiveValues(const TableFile& file, HiveValues* value
   for (const Source& source : *sources) {
     if (!source.is_partition) continue;
     // Add refuses a path without one.
-    const auto value = HiveValueOf(file.data.path, source.name).value_or(std::nullopt);
+    const auto value =
+        HiveValueOf(file.data.path, source.name, /*is_text=*/false).value_or(std::nullopt);
     if (value.has_value()) (*values)[source.target].insert(*value);
   }
   return absl::OkStatus();

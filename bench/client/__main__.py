@@ -51,7 +51,7 @@ def compare_large_lakes(bench: Workbench, options: argparse.Namespace, files: in
             with bench.serve(name, history.commits(SNAPSHOTS_PER_COMMIT) if scenario == "grown" else None) as catalogs:
                 run(Comparison(f"{files:,} files, {title}", catalogs, options.only))
     if "iceberg" in options.scenarios:
-        with bench.serve(generate_large_lake(bench, files), alone=True, flags=[iceberg.SERVE_FLAG]) as (catalog,):
+        with bench.serve(generate_large_lake(bench, files), alone=True, flags=iceberg.SERVE_FLAGS) as (catalog,):
             iceberg.measure(catalog, files)
 
 

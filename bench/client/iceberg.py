@@ -10,7 +10,7 @@ from pathlib import Path
 from .comparison import Catalog, figure
 from .servers import Varve
 
-SERVE_FLAG = "--iceberg=127.0.0.1:0"
+SERVE_FLAGS = ("--iceberg=127.0.0.1:0", "--guard=off")  # the guard would keep the rows of the delete files
 ROUNDS = 5
 
 

@@ -3,6 +3,7 @@
 import random
 import sys
 import unittest
+import uuid
 
 from fixture import PASSWORD
 from iceberg_fixture import IcebergTest, reader
@@ -100,6 +101,19 @@ class PyIcebergTest(IcebergTest):
         self.must("tag", "drop", "at3", self.flag)
         self.client.clean_up()
         self.assertEqual(self.read(), list(range(10)))
+
+    def test_nested_schemas(self):
+        client = self.client
+        self.must("migrate", "--to=1.1", self.flag)
+        with client.commit('created_schema:"main"."in.ner",created_table:"main"."in.ner"."t"', alters=True, objects=2):
+            schema, table = client.object, client.object + 1
+            client.add("schema", schema, str(uuid.uuid4()), client.snapshot, None, "in.ner", "inner/", True, 0)
+            client.add("table", table, str(uuid.uuid4()), client.snapshot, None, schema, "t", "t/", True)
+            client.add("column", 1, client.snapshot, None, table, 1, "i", "int32", None, None, True)
+            client.add("schema_versions", client.snapshot, client.version, table)
+        self.assertEqual(self.open(), [1])
+        self.assertEqual(self.engine.tables(), [["main", "in.ner", "t"], ["main", "t"]])
+        self.assertEqual((self.engine.load("main", "in.ner", "t"), self.read()), ([client.head()], []))
 
     def test_bounds_skip_files(self):
         self.insert_files(4)

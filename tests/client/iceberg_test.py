@@ -4,7 +4,6 @@ import itertools
 import unittest
 
 from harness import CommandError, iceberg, writing_server
-from history import client_faults
 
 # Each type with two values, which are also PyIceberg's constants where it has any.
 SCALARS = {"BOOLEAN": ("false", "true"), "TINYINT": ("-128", "127"), "UTINYINT": ("0", "255"),
@@ -91,12 +90,15 @@ class IcebergTest(unittest.TestCase):
 
     def test_hive_partitions_of_added_files(self):
         self.duck.sql("CREATE TABLE t (i INTEGER, hour INTEGER, city VARCHAR)")
-        for folder in "hour=0/city=a%20b", "hour=1/city=NULL":
+        for folder in "hour=0/city=a%20b", "hour=1/city=__HIVE_DEFAULT_PARTITION__":
             self.add_file(folder, "SELECT range::INT AS i, 'x' AS extra FROM range(30)")
         self.duck.sql("INSERT INTO t (i) FROM range(20); DELETE FROM t WHERE i % 2 = 0")
         self.assert_agrees("hour = 0", "hour < 1", "hour IS NULL", "city = 'a b'", "city IS NULL")
         self.add_file("hour=NULL/city=c", "SELECT 1 AS i")
         self.assert_refused("column hour is not in")
+        self.duck.sql("CREATE OR REPLACE TABLE t (i INTEGER, city VARCHAR)")
+        self.add_file("city=NULL", "SELECT 1 AS i")
+        self.assert_refused("is NULL in DuckDB 1.5, and a text")
 
     def test_nested_columns_of_added_files(self):
         self.duck.sql("CREATE TABLE t (r STRUCT(a INTEGER, b VARCHAR), l BIGINT[], m MAP(INTEGER, INTEGER), n DATE)")
@@ -149,9 +151,6 @@ class IcebergTest(unittest.TestCase):
     def test_names(self):
         names = [["a b", "c/d+é%41"], ["main", "x.y"]]
         self.duck.sql('CREATE SCHEMA "a b"; CREATE VIEW v AS SELECT 1')
-        if client_faults.client_line() != "1.5":
-            self.duck.sql('CREATE SCHEMA lake."a b".deep')
-            names.append(["a b", "deep", "t"])
         for name in names:
             table = ".".join(f'"{part}"' for part in ["lake", *name])
             self.duck.sql(f"""CREATE TABLE {table} AS SELECT 1 AS "it's"; ALTER TABLE {table} ADD "ü" INT DEFAULT 2""")
