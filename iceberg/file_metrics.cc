@@ -64,6 +64,10 @@ absl::Status AddStatistics(const TableSchema& schema, const Field& field, const 
     metrics->null_counts[field.id] = nulls;
   }
   AddBounds(field, statistics, metrics);
+  // Polars skips a file that has a null count for a decimal, but no bounds.
+  if (field.type->kind() == TypeKind::kDecimal && !metrics->lower_bounds.contains(field.id)) {
+    metrics->null_counts.erase(field.id);
+  }
   return absl::OkStatus();
 }
 

@@ -20,7 +20,8 @@ def write_properties(path, properties):
 class Trino:
     HOME = iceberg.THIRD_PARTY / "trino/opt/trino-server"
 
-    def __init__(self, server):
+    def __init__(self, server, table):
+        """Waits until it can read the table: it answers other queries before it has a worker."""
         folder, port = server.folder / "trino", free_port()
         self.url = f"http://127.0.0.1:{port}"
         catalog = {"connector.name": "iceberg", "iceberg.catalog.type": "rest",
@@ -44,7 +45,7 @@ class Trino:
         while self.process.poll() is None and time.monotonic() < deadline:
             time.sleep(1)
             with contextlib.suppress(OSError, iceberg.ReaderError):
-                self.sql("SHOW SCHEMAS FROM lake")
+                self.query("SELECT * FROM {}", table)
                 return
         self.close()
         raise RuntimeError(f"Trino did not start: {(folder / 'log').read_text()[-3000:]}")

@@ -24,7 +24,8 @@ class EnginesTest(unittest.TestCase):
         cls.server.attach().close()
         cls.server.set_role("admin")
         cls.duck = cls.server.attach()
-        cls.trino = cls.enterClassContext(contextlib.closing(Trino(cls.server)))
+        cls.duck.sql("CREATE TABLE probe AS FROM range(20)")
+        cls.trino = cls.enterClassContext(contextlib.closing(Trino(cls.server, "probe")))
         cls.clickhouse = cls.enterClassContext(contextlib.closing(ClickHouse(cls.server)))
         cls.polars = Polars(cls.server)
 
@@ -61,14 +62,20 @@ class EnginesTest(unittest.TestCase):
     def test_added_files_with_hive_partitions(self):
         folder = f"{self.server.data_path()}/hive"
         self.duck.sql(f"""CREATE TABLE added AS {ROWS}(30);
-            COPY ({ROWS}(30, 90) WHERE n >= 0) TO '{folder}' (FORMAT parquet, PARTITION_BY n);
+            COPY (FROM ({ROWS}(30, 90)) WHERE n >= 0) TO '{folder}' (FORMAT parquet, PARTITION_BY (n));
             CALL ducklake_add_data_files('lake', 'added', '{folder}/*/*')""")
         self.assert_agree("added", but_for=[self.clickhouse, self.polars])
 
     def test_negative_bounds(self):
-        self.duck.sql("CREATE TABLE debts AS SELECT (-range)::DECIMAL(9, 2) AS d FROM range(1, 21)")
-        for engine in self.trino, self.clickhouse, self.polars:
-            self.assertEqual(engine.query("SELECT count(*) FROM {} WHERE d < 0", "debts"), [[20]])
+        self.duck.sql("""CREATE TABLE debts AS SELECT range::DECIMAL(9, 2) AS d FROM range(-20, -1);
+            INSERT INTO debts FROM range(1, 20); INSERT INTO debts FROM range(-9, 9);
+            INSERT INTO debts VALUES (-5), (5), (NULL)""")
+        for condition in "< 0", "> 0", "= -5", "= 5", "<> 0", "<= -5", "BETWEEN -6 AND -4", "IS NULL":
+            query = f"SELECT count(*) FROM {{}} WHERE d {condition}"
+            for engine in self.trino, self.clickhouse, self.polars:
+                with self.subTest(type(engine).__name__, condition=condition):
+                    self.assertCountEqual(map(tuple, engine.query(query, "debts")),
+                                          self.duck.sql(query.format("debts")))
 
     def test_trino_lists_travels_and_cannot_write(self):
         self.duck.sql(f"CREATE TABLE past AS {ROWS}(30)")
