@@ -60,10 +60,11 @@ class EnginesTest(unittest.TestCase):
         self.assert_agree("defaults", but_for=[self.clickhouse])
 
     def test_added_files_with_hive_partitions(self):
-        folder = f"{self.server.data_path()}/hive"
-        self.duck.sql(f"""CREATE TABLE added AS {ROWS}(30);
-            COPY (FROM ({ROWS}(30, 90)) WHERE n >= 0) TO '{folder}' (FORMAT parquet, PARTITION_BY (n));
-            CALL ducklake_add_data_files('lake', 'added', '{folder}/*/*')""")
+        self.duck.sql(f"CREATE TABLE added AS {ROWS}(30)")
+        for value in 0, 2:
+            folder = f"{self.server.data_path()}/n={value}"
+            self.duck.sql(f"""COPY (FROM range(50, 70) r(k)) TO '{folder}' (FORMAT parquet, PER_THREAD_OUTPUT);
+                CALL ducklake_add_data_files('lake', 'added', '{folder}/*')""")
         self.assert_agree("added", but_for=[self.clickhouse, self.polars])
 
     def test_negative_bounds(self):
