@@ -33,7 +33,7 @@ class ProgramsTest(SampleTest):
                 self.assertRegex(done.stdout + done.stderr, expected)
 
     def test_commands_keep_their_flags(self):
-        for release in "d0b0062", "fe3cd40", "9244bd1":
+        for release in "d0b0062", "fe3cd40", "9244bd1", "a90f1a0":
             for command, *flags in map(str.split, lines_of(HERE / release / "flags.txt")):
                 with self.subTest(release=release, command=command):
                     listed = re.findall(r"^  (--[a-z-]+)", self.varve("help", command).stdout, re.MULTILINE)

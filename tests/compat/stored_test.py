@@ -270,5 +270,14 @@ class Release9244bd1RefsTest(Format2Test):
     archive = "refs.tar.zst"
 
 
+class ReleaseA90f1a0Test(Release9244bd1Test):
+    release = "a90f1a0"
+
+
+class ReleaseA90f1a0RefsTest(Format3Test):
+    release = "a90f1a0"
+    archive = "refs.tar.zst"
+
+
 if __name__ == "__main__":
     unittest.main()
