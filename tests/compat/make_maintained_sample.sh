@@ -2,7 +2,7 @@
 # Writes the stored sample of a lake in use: folded files, a branch and a tag, Iceberg's derived files under a lease, and a
 # large drop whose steps have not run. NAME.csv has the rows that DuckDB read before the drop.
 #
-# Usage: make_maintained_sample.sh <varve with test switches> <DuckDB shell with ducklake and postgres> <stored.tar.zst>
+# Usage: make_maintained_sample.sh <varve_with_switches> <DuckDB shell with ducklake and postgres> <stored.tar.zst>
 set -euo pipefail
 
 varve="$(realpath "$1")" duckdb="$(realpath "$2")" archive="$(realpath "$3")"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Writes the stored sample of a catalog with erased ranges in its manifest, and a drop whose steps have not run.
 #
-# Usage: make_ranges_sample.sh <varve> <DuckDB shell with ducklake and postgres> <stored.tar.zst>
+# Usage: make_ranges_sample.sh <varve_with_switches> <DuckDB shell with ducklake and postgres> <stored.tar.zst>
 set -euo pipefail
 
 varve="$(realpath "$1")" duckdb="$(realpath "$2")" archive="$(realpath "$3")"
