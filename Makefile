@@ -82,9 +82,9 @@ deb: packaging-packages
 	@scripts/make_deb.sh build/release $(LIBDUCKDB) build
 
 test: packages
-	$(call build,checked)
-	@echo "== test (checked)"
-	@JOBS=$(JOBS) scripts/run_tests.sh checked; status=$$?; \
+	$(call build,release)
+	@echo "== test"
+	@JOBS=$(JOBS) scripts/run_tests.sh release; status=$$?; \
 	  printf '%s\n' "== not run by make test" \
 	    "make test-client      tests/client: a real DuckDB, with the random histories" \
 	    "make test-ecosystem   tests/ecosystem: other programs and other systems" \
@@ -99,9 +99,9 @@ test-client: packages pyiceberg
 	@test -n "$(DUCKDB)" && command -v "$(DUCKDB)" >/dev/null || { \
 	  echo "test-client needs a DuckDB shell with the ducklake and postgres extensions:" \
 	    "make test-client DUCKDB=/path/to/duckdb" >&2; exit 2; }
-	$(call build,checked,varve)
+	$(call build,release,varve varve_with_switches)
 	@echo "== test (client)"
-	@AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/checked/bin/varve" DUCKDB="$(DUCKDB)" \
+	@AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(DUCKDB)" \
 	  python3 -B -m unittest discover --verbose --start-directory tests/client --pattern '*_test.py'
 
 # Slow tests with other programs and other systems (tests/ecosystem/README.md).
@@ -114,9 +114,9 @@ test-ecosystem: packages
 	@scripts/install_npm_package.sh chdb 3.4.0 chdb
 	@scripts/install_conda_packages.sh trino --no-deps trino-server=434
 	@scripts/install_conda_packages.sh polars $(PYICEBERG_PACKAGES) polars=1.44
-	$(call build,checked,varve varve_shared objects_test)
+	$(call build,release,varve varve_shared objects_test)
 	@echo "== test (ecosystem)"
-	@AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/checked/bin/varve" DUCKDB="$(DUCKDB)" POSTGRES="$(POSTGRES)" \
+	@AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(DUCKDB)" POSTGRES="$(POSTGRES)" \
 	  /usr/bin/python3 -B -m unittest discover --verbose --start-directory tests/ecosystem --pattern '$(TESTS)_test.py'
 
 test-asan: packages
@@ -163,7 +163,7 @@ bench-client: packages
 	  --postgres="$(POSTGRES)" $(BENCH_FLAGS)
 
 lint: packages
-	$(call build,checked,varve_generated)
+	$(call build,release,varve_generated)
 	@scripts/lint.py --jobs=$(JOBS) $(FILES)
 
 format: packages

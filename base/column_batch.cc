@@ -1,4 +1,5 @@
 #include "base/column_batch.h"
+#include "base/debug_assert.h"
 
 #include <algorithm>
 #include <cstring>
@@ -240,9 +241,9 @@ void ColumnBatch::Clear() {
 
 void ColumnBatch::SetNumRows(size_t rows) {
   num_rows_ = rows;
-#ifndef NDEBUG
+#ifdef VARVE_DEBUG_ASSERTIONS
   for (size_t i = 0; i < columns_.size(); ++i) {
-    assert((selection_.empty() ? column(i).size() : selection_.size()) == rows);
+    VARVE_DEBUG_ASSERT((selection_.empty() ? column(i).size() : selection_.size()) == rows);
   }
 #endif
 }

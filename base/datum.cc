@@ -1,6 +1,7 @@
 #include "base/datum.h"
 
 #include "base/float_order.h"
+#include "base/debug_assert.h"
 
 namespace varve {
 
@@ -8,7 +9,7 @@ std::strong_ordering CompareDatums(const Datum& a, const Datum& b) {
   if (a.is_null() || b.is_null()) {
     return b.is_null() <=> a.is_null();
   }
-  assert(a.physical() == b.physical());
+  VARVE_DEBUG_ASSERT(a.physical() == b.physical());
   switch (a.physical()) {
     case PhysicalType::kBool: return a.bool_value() <=> b.bool_value();
     case PhysicalType::kInt64: return a.int64_value() <=> b.int64_value();

@@ -5,13 +5,13 @@
 #pragma once
 
 #include <bit>
-#include <cassert>
 #include <compare>
 #include <cstdint>
 #include <string_view>
 
 #include "base/int128.h"
 #include "base/type.h"
+#include "base/debug_assert.h"
 
 namespace varve {
 
@@ -39,23 +39,23 @@ class Datum {
   // The accessors require a non-null datum of that physical type.
   constexpr PhysicalType physical() const { return physical_; }
   constexpr bool bool_value() const {
-    assert(Is(PhysicalType::kBool));
+    VARVE_DEBUG_ASSERT(Is(PhysicalType::kBool));
     return low_ != 0;
   }
   constexpr int64_t int64_value() const {
-    assert(Is(PhysicalType::kInt64));
+    VARVE_DEBUG_ASSERT(Is(PhysicalType::kInt64));
     return static_cast<int64_t>(low_);
   }
   constexpr int128_t int128_value() const {
-    assert(Is(PhysicalType::kInt128));
+    VARVE_DEBUG_ASSERT(Is(PhysicalType::kInt128));
     return static_cast<int128_t>((static_cast<uint128_t>(high_) << 64) | low_);
   }
   constexpr double float64_value() const {
-    assert(Is(PhysicalType::kFloat64));
+    VARVE_DEBUG_ASSERT(Is(PhysicalType::kFloat64));
     return std::bit_cast<double>(low_);
   }
   std::string_view bytes() const {
-    assert(Is(PhysicalType::kBytes));
+    VARVE_DEBUG_ASSERT(Is(PhysicalType::kBytes));
     return {reinterpret_cast<const char*>(low_), high_};  // NOLINT(performance-no-int-to-ptr)
   }
 

@@ -4,8 +4,6 @@
 
 #include <algorithm>
 #include <csignal>
-#include <cstdio>
-#include <cstdlib>
 #include <optional>
 #include <string>
 
@@ -14,25 +12,7 @@
 namespace varve {
 namespace {
 
-constexpr const char* kVariable = "VARVE_FAILPOINT";
-
 std::atomic<uint64_t> passes_left = 0;
-
-// A misspelt name must not look like a run that survived it, so the program does not start.
-bool ArmFromEnvironment() {
-  const char* text = std::getenv(kVariable);  // NOLINT(concurrency-mt-unsafe): before main
-  if (text == nullptr || *text == '\0') {
-    return false;
-  }
-  if (const absl::Status status = ArmFailpointFromText(text); !status.ok()) {
-    std::fprintf(stderr, "%s: %s\n", kVariable, std::string(MessageOf(status)).c_str());
-    std::_Exit(EXIT_FAILURE);
-  }
-  return true;
-}
-
-// Read before main, so that every process that passes a failpoint has read it.
-const bool kArmedFromEnvironment = ArmFromEnvironment();
 
 }  // namespace
 

@@ -2,9 +2,8 @@
 //
 //   VARVE_FAILPOINT("commit/before_write");
 //
-// While none is armed, passing one costs a relaxed atomic load. One is armed by the environment
-// variable VARVE_FAILPOINT="name" or "name:n" (read once, when the program starts), or by a test
-// through ArmFailpoint; its n-th pass from then on sends SIGKILL to the process: nothing is closed,
+// While none is armed, passing one costs a relaxed atomic load. A test arms one through
+// ArmFailpoint, or in the program varve_with_switches (tests/switches.cc); its n-th pass from then on sends SIGKILL to the process: nothing is closed,
 // flushed or released. Every name stands in kFailpoints, so that tests can try them all; one that
 // does not is an error of the compiler.
 //
@@ -95,7 +94,7 @@ inline void PassFailpoint(FailpointName name) {
 // name; InvalidArgument: a pass of 0.
 absl::Status ArmFailpoint(std::string_view name, uint64_t pass = 1);
 
-// "name" or "name:n", as the environment variable has it. InvalidArgument: n is no number.
+// "name" or "name:n". InvalidArgument: n is no number.
 absl::Status ArmFailpointFromText(std::string_view text);
 
 void DisarmFailpoint();

@@ -34,6 +34,15 @@ if(VARVE_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(varve_options INTERFACE -Wno-maybe-uninitialized)
 endif()
 
+# The assertions of inner loops (base/debug_assert.h).
+target_compile_definitions(varve_options INTERFACE $<$<CONFIG:Debug>:VARVE_DEBUG_ASSERTIONS>)
+
+# ccache, where it is installed. It accepts precompiled headers only with this sloppiness.
+find_program(VARVE_CCACHE ccache)
+if(VARVE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros "${VARVE_CCACHE}")
+endif()
+
 # Builds all generated sources, for tools that read the code without compiling it (clang-tidy).
 add_custom_target(varve_generated)
 
@@ -74,7 +83,7 @@ endfunction()
 set(catalog_headers
   <base/column_batch.h> <base/status.h> <base/strings.h> <base/text.h> <catalog/catalog.h> <catalog/catalog_state.h>
   <relations/row_reader.h> <store/row_store.h>)
-set(lake_headers ${catalog_headers} <lake/files.h> <lake/transaction_state.h>)
+set(lake_headers ${catalog_headers} <lake/files.h>)
 set(catalog_protos relations tiers catalog)
 varve_precompiled(varve_headers)
 varve_precompiled(varve_catalog_headers PROTOS ${catalog_protos} HEADERS ${catalog_headers})
@@ -246,7 +255,7 @@ function(varve_test name folder)
   target_link_libraries(${name} PRIVATE varve_test_main GTest::gmock GTest::gtest)
   # The tests of one room link that room and run nothing else.
   if(TARGET varve AND name STREQUAL "tools_test")
-    add_dependencies(${name} varve)
+    add_dependencies(${name} varve varve_with_switches)
     target_compile_definitions(${name} PRIVATE VARVE_BINARY_PATH="$<TARGET_FILE:varve>")
   endif()
   foreach(test IN LISTS tests)

@@ -15,6 +15,7 @@
 #include "columnar/encoding/key_tuples.h"
 #include "columnar/encoding/null_bitmap.h"
 #include "columnar/format.h"
+#include "base/debug_assert.h"
 
 namespace varve {
 namespace {
@@ -492,7 +493,7 @@ absl::Status PackDecoder::DecodeRange(std::string_view encoded, PhysicalType typ
 absl::Status PackDecoder::DecodeSelected(std::string_view encoded, PhysicalType type, size_t rows,
                                          std::span<const uint32_t> selection,
                                          ColumnVector* column) {
-  assert(std::is_sorted(selection.begin(), selection.end()));
+  VARVE_DEBUG_ASSERT(std::is_sorted(selection.begin(), selection.end()));
   assert(selection.empty() || selection.back() < rows);
   return scratch_->Append(encoded, type, rows, RowSelection{.rows = selection}, column);
 }

@@ -12,7 +12,6 @@
 // shows are valid until the iterator is moved to another entry.
 #pragma once
 
-#include <cassert>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -21,6 +20,7 @@
 #include "mvcc/btree_key.h"
 #include "mvcc/btree_node.h"
 #include "mvcc/btree_root.h"
+#include "base/debug_assert.h"
 
 namespace varve {
 
@@ -65,7 +65,7 @@ class BTreeIterator {
   bool IsValid() const { return index_ < count_; }
 
   void Next() {
-    assert(IsValid());
+    VARVE_DEBUG_ASSERT(IsValid());
     if (++index_ == count_) {
       ReadNext();
     }
@@ -73,7 +73,7 @@ class BTreeIterator {
 
   // One entry back inside the leaf. False, and nothing happened: this was its first one.
   bool Prev() {
-    assert(IsValid());
+    VARVE_DEBUG_ASSERT(IsValid());
     if (index_ == 0) {
       return false;
     }
@@ -83,7 +83,7 @@ class BTreeIterator {
 
   std::string_view key() const { return LeafKey(0); }
   Value value() const {
-    assert(IsValid());
+    VARVE_DEBUG_ASSERT(IsValid());
     return values()[index_];
   }
 
@@ -91,11 +91,11 @@ class BTreeIterator {
   // them, and a step over the first n of them.
   std::span<const Value> LeafValues() const { return {values() + index_, count_ - index_}; }
   std::string_view LeafKey(size_t i) const {
-    assert(index_ + i < count_);
+    VARVE_DEBUG_ASSERT(index_ + i < count_);
     return keys()[index_ + i].view();
   }
   void SkipLeaf(size_t n) {
-    assert(n <= count_ - index_);
+    VARVE_DEBUG_ASSERT(n <= count_ - index_);
     index_ += static_cast<uint32_t>(n);
     if (index_ == count_) {
       ReadNext();

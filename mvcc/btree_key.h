@@ -19,13 +19,13 @@
 #pragma once
 
 #include <bit>
-#include <cassert>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <string_view>
 
 #include "base/coding.h"
+#include "base/debug_assert.h"
 
 namespace varve {
 
@@ -40,7 +40,7 @@ class BTreeKey {
 
   // Requires: key.size() <= kMaxInline.
   static BTreeKey Inline(std::string_view key) {
-    assert(key.size() <= kMaxInline);
+    VARVE_DEBUG_ASSERT(key.size() <= kMaxInline);
     uint64_t word = 0;
     if (!key.empty()) {
       std::memcpy(&word, key.data(), key.size());
@@ -51,13 +51,13 @@ class BTreeKey {
   // Requires: a stored form of more than kMaxInline bytes.
   static BTreeKey Stored(const char* stored) {
     const auto address = reinterpret_cast<uintptr_t>(stored);
-    assert((address & kMarkMask) == 0);
+    VARVE_DEBUG_ASSERT((address & kMarkMask) == 0);
     return BTreeKey(address | kMarkMask);
   }
 
   static size_t StoredSize(std::string_view key) { return sizeof(uint16_t) + key.size(); }
   static void Store(std::string_view key, char* out) {
-    assert(key.size() <= kMaxSize);
+    VARVE_DEBUG_ASSERT(key.size() <= kMaxSize);
     const auto size = static_cast<uint16_t>(key.size());
     std::memcpy(out, &size, sizeof(size));
     if (!key.empty()) {

@@ -21,13 +21,13 @@
 #pragma once
 
 #include <atomic>
-#include <cassert>
 #include <cstddef>
 #include <cstdint>
 #include <type_traits>
 
 #include "mvcc/btree_key.h"
 #include "mvcc/btree_version.h"
+#include "base/debug_assert.h"
 
 namespace varve {
 
@@ -114,7 +114,7 @@ struct alignas(kCacheLine) BTreeLeaf : BTreeNode {
   // Requires: the lock and a flag; there is room.
   void InsertAt(uint32_t index, BTreeKey key, Value value) {
     const uint32_t entries = size();
-    assert(index <= entries && entries < kEntries);
+    VARVE_DEBUG_ASSERT(index <= entries && entries < kEntries);
     for (uint32_t i = entries; i > index; --i) {
       StoreRelease(keys[i], keys[i - 1]);
       StoreRelease(values[i], values[i - 1]);
@@ -161,7 +161,7 @@ struct alignas(kCacheLine) BTreeInner : BTreeNode {
     uint32_t index = 0;
     while (children[index] != child) {
       ++index;
-      assert(index <= size());
+      VARVE_DEBUG_ASSERT(index <= size());
     }
     return index;
   }
@@ -170,7 +170,7 @@ struct alignas(kCacheLine) BTreeInner : BTreeNode {
   // this node. Requires: the lock and a flag; there is room.
   void InsertBehind(uint32_t left_index, BTreeKey separator, BTreeNode* right) {
     const uint32_t old_count = size();
-    assert(left_index <= old_count && old_count < kKeys);
+    VARVE_DEBUG_ASSERT(left_index <= old_count && old_count < kKeys);
     right->parent.store(this, std::memory_order_release);
     for (uint32_t i = old_count; i > left_index; --i) {
       StoreRelease(children[i + 1], children[i]);

@@ -27,9 +27,9 @@
 #pragma once
 
 #include <atomic>
-#include <cassert>
 #include <cstdint>
 #include <thread>
+#include "base/debug_assert.h"
 
 namespace varve {
 
@@ -106,7 +106,7 @@ class BTreeVersion {
 
   void Unlock() {
     const uint64_t word = word_.load(std::memory_order_relaxed);
-    assert((word & kLocked) != 0);
+    VARVE_DEBUG_ASSERT((word & kLocked) != 0);
     uint64_t inserts = word & kInsertCounter;
     uint64_t splits = word & kSplitCounter;
     if ((word & kInserting) != 0) {
@@ -133,7 +133,7 @@ class BTreeVersion {
 
   void SetFlag(uint64_t flag) {
     const uint64_t word = word_.load(std::memory_order_relaxed);
-    assert((word & kLocked) != 0);
+    VARVE_DEBUG_ASSERT((word & kLocked) != 0);
     word_.store(word | flag, std::memory_order_relaxed);
   }
 

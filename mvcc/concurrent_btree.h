@@ -46,6 +46,7 @@
 #include "mvcc/btree_key.h"
 #include "mvcc/btree_node.h"
 #include "mvcc/btree_root.h"
+#include "base/debug_assert.h"
 
 namespace varve {
 
@@ -165,7 +166,7 @@ class ConcurrentBTree<Value, Traits>::PreparedMutation {
   // Copies nothing: the tree points to `stored_key`. A key of at most 7 bytes is taken over anyway.
   // Requires: as Insert; the stored form of the very key, as StoreKey writes it.
   void InsertWithStoredKey(const char* stored_key, Value value) {
-    assert(BTreeKey::ReadStored(stored_key) == probe_.key());
+    VARVE_DEBUG_ASSERT(BTreeKey::ReadStored(stored_key) == probe_.key());
     Insert(probe_.key().size() <= BTreeKey::kMaxInline ? BTreeKey::Inline(probe_.key())
                                                        : BTreeKey::Stored(stored_key),
            value);

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/strings.h"
+#include "base/debug_assert.h"
 
 namespace varve {
 namespace {
@@ -114,7 +115,7 @@ bool FitsType(std::string_view value, PhysicalType type) {
 }
 
 Datum DecodeValue(std::string_view value, PhysicalType type) {
-  assert(FitsType(value, type));
+  VARVE_DEBUG_ASSERT(FitsType(value, type));
   switch (type) {
     case PhysicalType::kBool: return Datum::Bool(value[0] != 0);
     case PhysicalType::kInt64: return Datum::Int64(ValueOf<int64_t>(value));

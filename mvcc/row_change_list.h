@@ -16,7 +16,6 @@
 // Ownership: a list borrows its bytes, an encoder writes into its caller's buffer.
 #pragma once
 
-#include <cassert>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -24,6 +23,7 @@
 #include "absl/status/status.h"
 #include "base/coding.h"
 #include "base/datum.h"
+#include "base/debug_assert.h"
 
 namespace varve {
 
@@ -41,7 +41,7 @@ class RowChangeList {
 
   // Require: the list is well-formed (CheckForm).
   ChangeType type() const {
-    assert(!bytes_.empty());
+    VARVE_DEBUG_ASSERT(!bytes_.empty());
     return static_cast<ChangeType>(bytes_[0]);
   }
   bool is_delete() const { return type() == ChangeType::kDelete; }

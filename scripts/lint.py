@@ -107,7 +107,7 @@ def check(files: Sequence[Path], *command: str) -> bool:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("files", nargs="*", type=Path, help="check only these")
-    parser.add_argument("--build", type=Path, default=ROOT / "build/checked",
+    parser.add_argument("--build", type=Path, default=ROOT / "build/release",
                         help="a build folder inside the repository, with the protobuf headers generated")
     parser.add_argument("--jobs", type=int, default=1, help="clang-tidy processes to run at once")
     options = parser.parse_args()

@@ -12,6 +12,7 @@
 #include "base/mutex.h"
 #include "base/strings.h"
 #include "store/snapshot_holder.h"
+#include "base/debug_assert.h"
 
 namespace varve {
 
@@ -122,7 +123,7 @@ class PooledIterator : public rocksdb::Iterator {
   }
 
   void Next() override {
-    assert(is_valid_);
+    VARVE_DEBUG_ASSERT(is_valid_);
     if (!is_bounded_) entry_.from->assign(ToView(key())).push_back('\0');
     entry_.it->Next();
     if (NeedsBounds()) Bounded().Seek(*entry_.from);
@@ -141,7 +142,7 @@ class PooledIterator : public rocksdb::Iterator {
   }
 
   void Prev() override {
-    assert(is_valid_);
+    VARVE_DEBUG_ASSERT(is_valid_);
     if (!is_bounded_) SeekForPrev(key());
     entry_.it->Prev();
     Settle();

@@ -1,6 +1,9 @@
 add_library(varve_test_main STATIC test_main.cc)
 target_link_libraries(varve_test_main PUBLIC varve_options GTest::gtest gflags::gflags_shared)
 
+add_executable(varve_with_switches switches.cc)
+target_link_libraries(varve_with_switches PRIVATE varve_program $<TARGET_NAME_IF_EXISTS:varve_allocation_hooks>)
+
 # What the tests of a room share with those of the rooms above: tests/<room>/support.
 set(below)
 foreach(room relations store catalog lake)

@@ -1,30 +1,20 @@
 #include "tiers/large_change.h"
 
 #include <atomic>
-#include <cstdlib>
-
-#include "base/strings.h"
 
 namespace varve {
 namespace {
 
-std::atomic<size_t>& LargeChangeSetting() {
-  constexpr size_t kDefault = 1'000;
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): the program never changes its environment
-  static const char* const given = std::getenv("VARVE_TEST_LARGE_CHANGE");
-  static std::atomic<size_t> rows =
-      ParseNumber<size_t>(given == nullptr ? "" : given).value_or(kDefault);
-  return rows;
-}
+constinit std::atomic<size_t> rows_of_large_change = 1'000;
 
 }  // namespace
 
 size_t RowsOfLargeChange() {
-  return LargeChangeSetting();
+  return rows_of_large_change;
 }
 
 void SetRowsOfLargeChange(size_t rows) {
-  LargeChangeSetting() = rows;
+  rows_of_large_change = rows;
 }
 
 }  // namespace varve

@@ -15,7 +15,7 @@ inline bool IsLargeChange(size_t rows) {
   return rows > 0 && rows >= RowsOfLargeChange();
 }
 
-// For tests that compare the paths. Those of the program set VARVE_TEST_LARGE_CHANGE.
+// For tests that compare the paths.
 void SetRowsOfLargeChange(size_t rows);
 
 }  // namespace varve

@@ -1,4 +1,5 @@
 #include "columnar/encoding/bit_packing.h"
+#include "base/debug_assert.h"
 
 #include <algorithm>
 #include <array>
@@ -75,7 +76,7 @@ void PackBits(std::span<const uint64_t> values, int width, std::string* out) {
   uint64_t word = 0;
   int used = 0;
   for (const uint64_t value : values) {
-    assert((value & ~MaskOf(width)) == 0);
+    VARVE_DEBUG_ASSERT((value & ~MaskOf(width)) == 0);
     word |= value << used;
     used += width;
     if (used >= 64) {
@@ -126,7 +127,7 @@ void UnpackBits(std::string_view packed, int width, size_t from, size_t to, uint
 }
 
 uint64_t UnpackOne(std::string_view packed, int width, size_t index) {
-  assert(PackedBytes(index + 1, width) <= packed.size());
+  VARVE_DEBUG_ASSERT(PackedBytes(index + 1, width) <= packed.size());
   if (width == 0) {
     return 0;
   }

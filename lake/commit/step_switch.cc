@@ -1,25 +1,21 @@
 #include "lake/commit/step_switch.h"
 
-#include <atomic>
 #include <cassert>
-#include <cstdlib>
-
-#include "base/log.h"
-#include "base/strings.h"
 
 namespace varve {
+namespace {
+
+constinit std::string_view switched_off_step;
+
+}  // namespace
+
+void SwitchOffStep(std::string_view step) {
+  switched_off_step = step;
+}
 
 bool IsSwitchedOff(std::string_view step) {
   assert(!step.empty());
-  constexpr const char* kVariable = "VARVE_TEST_DISABLE_STEP";
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): the program never changes its environment
-  static const char* const disabled = std::getenv(kVariable);
-  if (disabled == nullptr || step != disabled) return false;
-  static std::atomic_flag has_warned;
-  if (!has_warned.test_and_set()) {
-    LogWarning(StrCat(kVariable, " disables '", step, "': readers can get wrong answers"));
-  }
-  return true;
+  return step == switched_off_step;
 }
 
 }  // namespace varve

@@ -1,14 +1,15 @@
 // Lets a test switch off one correction of the commit pipeline, to show that it would notice the
-// loss. VARVE_TEST_DISABLE_STEP=NAME is read once.
+// loss. The installed program never does (tests/switches.cc).
 //
-// Thread-safety: any thread.
+// Thread-safety: SwitchOffStep before any other thread starts; IsSwitchedOff from any thread.
 #pragma once
 
 #include <string_view>
 
 namespace varve {
 
-// Logs a warning the first time that it returns true.
+// Borrows the name for the life of the process.
+void SwitchOffStep(std::string_view step);
 bool IsSwitchedOff(std::string_view step);
 
 }  // namespace varve

@@ -1,6 +1,7 @@
 // Lets a test switch off one rule of protected_rows.h, to show that it would notice the loss.
+// The installed program never does (tests/switches.cc).
 //
-// VARVE_TEST_DISABLE_FILE_RULE=hide|keeper|skip|bucket is read once. Thread-safety: any thread.
+// Thread-safety: Disable before any other thread starts; IsEnabled from any thread.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +10,7 @@ namespace varve {
 
 enum class FileRule : uint8_t { kHide, kKeeper, kSkip, kBucket };
 
+void Disable(FileRule rule);
 bool IsEnabled(FileRule rule);
 
 }  // namespace varve

@@ -8,6 +8,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -15,21 +16,26 @@ from pathlib import Path
 import psycopg2
 
 ROOT = Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT))
+from tests.switches import program_for  # noqa: E402
+
 VARVE = os.path.abspath(os.environ["VARVE"])
 PASSWORD = "secret"
 
 
 def varve(*words, environment=None, program=VARVE, **options):
     """Runs a command, with the password on standard input."""
-    return subprocess.run([program, *map(str, words)], input=PASSWORD + "\n", capture_output=True, text=True,
-                          env=os.environ | (environment or {}), **options)
+    environment = os.environ | (environment or {})
+    return subprocess.run([program_for(program, environment), *map(str, words)], input=PASSWORD + "\n",
+                          capture_output=True, text=True, env=environment, **options)
 
 
 class Server:
     def __init__(self, *flags):
         self._log = tempfile.NamedTemporaryFile("w")
-        self.process = subprocess.Popen([VARVE, "serve", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", *flags],
-                                        stdout=subprocess.PIPE, stderr=self._log, text=True)
+        self.process = subprocess.Popen(
+            [program_for(VARVE), "serve", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", *flags],
+            stdout=subprocess.PIPE, stderr=self._log, text=True)
         ready = self.process.stdout.readline()
         self.startup_log = self.log()
         assert ready.startswith("ready"), self.startup_log

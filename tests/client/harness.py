@@ -26,6 +26,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[2]))
 from tests.iceberg import reader as iceberg  # noqa: E402, F401
+from tests.switches import program_for  # noqa: E402
 
 # Only ends a test that hangs; no result depends on it.
 TIMEOUT_SECONDS = 300
@@ -51,7 +52,7 @@ def program(variable):
 def varve(*arguments, stdin=""):
     """Runs a varve command and returns its standard output."""
     words = [str(argument) for argument in arguments]
-    done = subprocess.run([program("VARVE"), *words], input=stdin, capture_output=True, text=True,
+    done = subprocess.run([program_for(program("VARVE")), *words], input=stdin, capture_output=True, text=True,
                           timeout=TIMEOUT_SECONDS)
     if done.returncode != 0:
         raise CommandError("varve " + " ".join(words), (done.stderr + done.stdout).strip(), done.returncode,
@@ -150,9 +151,11 @@ class Server:
     def start(self):
         """Starts the server, always on the same port, and waits until it is ready."""
         with open(self.folder / "server.log", "w") as log:
+            environment = os.environ | self.environment
             self.process = subprocess.Popen(
-                [program("VARVE"), "serve", f"--lakes={self.folder / 'lakes'}", f"--listen=127.0.0.1:{self.port}",
-                 *self.flags], stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=os.environ | self.environment)
+                [program_for(program("VARVE"), environment), "serve", f"--lakes={self.folder / 'lakes'}",
+                 f"--listen=127.0.0.1:{self.port}", *self.flags],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while not re.search("^ready", self.log(), re.MULTILINE):
             if self.process.poll() is not None or time.monotonic() > deadline:

@@ -5,7 +5,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import DuckDb, free_port, program, varve
+from harness import DuckDb, free_port, program, program_for, varve
 
 
 class SharedLogTest(unittest.TestCase):
@@ -13,10 +13,11 @@ class SharedLogTest(unittest.TestCase):
 
     def serve(self, name, *flags, failpoint=None, binary=None):
         port = free_port()
+        environment = os.environ | ({"VARVE_FAILPOINT": failpoint} if failpoint else {})
         process = self.enterContext(subprocess.Popen(
-            [binary or program("VARVE"), "serve", f"--catalog={self.folder}/{name}", f"--listen=127.0.0.1:{port}",
-             f"--store=file:{self.folder}/store", "--log-level=error", *flags], stdout=subprocess.PIPE, text=True,
-            env=os.environ | ({"VARVE_FAILPOINT": failpoint} if failpoint else {})))
+            [binary or program_for(program("VARVE"), environment), "serve", f"--catalog={self.folder}/{name}",
+             f"--listen=127.0.0.1:{port}", f"--store=file:{self.folder}/store", "--log-level=error", *flags],
+            stdout=subprocess.PIPE, text=True, env=environment))
         self.addCleanup(process.kill)
         self.assertIn("ready", process.stdout.readline())
         process.port, process.flag = port, f"--server=127.0.0.1:{port}"

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <memory>
 #include <sstream>
+#include <algorithm>
 
 #include "base/strings.h"
 #include "tests/store/support/temp_dir.h"
@@ -86,7 +87,10 @@ Outcome RunVarve(const std::string& catalog, std::vector<std::string> arguments,
   if (!catalog.empty()) {
     arguments.insert(arguments.begin(), StrCat("--catalog=", catalog));
   }
-  arguments.insert(arguments.begin(), VARVE_BINARY_PATH);
+  const bool needs_switches = std::ranges::any_of(
+      options.environment, [](const auto& entry) { return entry.first == "VARVE_FAILPOINT"; });
+  arguments.insert(arguments.begin(),
+                   StrCat(VARVE_BINARY_PATH, needs_switches ? "_with_switches" : ""));
   std::vector<std::string> environment = {"AWS_EC2_METADATA_DISABLED=true"};
   for (const char* kept :
        {"PATH", "ASAN_OPTIONS", "LSAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"}) {
@@ -114,7 +118,7 @@ Outcome RunVarve(const std::string& catalog, std::vector<std::string> arguments,
     ::dup2(in, STDIN_FILENO);
     ::dup2(out, STDOUT_FILENO);
     ::dup2(err, STDERR_FILENO);
-    ::execve(VARVE_BINARY_PATH, argv.data(), envp.data());
+    ::execve(argv.front(), argv.data(), envp.data());
     ::_exit(127);
   }
   ::close(in);

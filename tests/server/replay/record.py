@@ -1,6 +1,6 @@
 """Renews the recordings in varve/ by running scenarios.py with a real DuckDB, through a proxy.
 
-    VARVE=build/checked/bin/varve DUCKDB=/path/to/duckdb python3 -m tests.server.replay.record [SCENARIO...]
+    VARVE=build/release/bin/varve DUCKDB=/path/to/duckdb python3 -m tests.server.replay.record [SCENARIO...]
 
 A recording is saved only if its scenario passes and its replay passes.
 """
