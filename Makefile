@@ -22,8 +22,18 @@ TESTS ?= *
 # How long the soak test runs, in minutes.
 SOAK_MINUTES ?= 10
 
+# The DuckDB that tests, benchmarks and the demo attach: a release of scripts/clients/, unless DUCKDB names a shell.
+DEFAULT_CLIENT := 1.5.5
+OLDEST_CLIENT := 1.5.2
+CLIENT ?= $(DEFAULT_CLIENT)
+installed_client = $(CURDIR)/build/third_party/client-$(1)/duckdb
+CLIENT_SHELL := $(if $(DUCKDB),$(abspath $(shell command -v "$(DUCKDB)")),$(call installed_client,$(CLIENT)))
+WITH_CLIENT := AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(CLIENT_SHELL)"
+
 .PHONY: build install dist deb test test-client test-ecosystem test-asan test-tsan fuzz soak demo bench bench-client lint format
-.PHONY: build-packages packaging-packages packages pyiceberg test-packages
+.PHONY: build-packages packaging-packages packages pyiceberg test-packages client quick-start-clients
+# Prerequisites run in order: apt takes one caller at a time, and a client that cannot be installed ends a target early.
+.NOTPARALLEL:
 .DEFAULT_GOAL := build
 
 # What building the program needs, without the tools of tests and lint.
@@ -37,6 +47,19 @@ packaging-packages: build-packages
 packages:
 	@scripts/install_packages.sh
 	@scripts/install_duckdb.sh
+
+client:
+ifeq ($(DUCKDB),)
+	@scripts/install_client.sh $(CLIENT)
+else
+	@test -x "$(CLIENT_SHELL)" || { \
+	  echo "DUCKDB=$(DUCKDB) is no program: name a DuckDB shell with the ducklake and postgres extensions," \
+	    "or leave DUCKDB out" >&2; exit 2; }
+endif
+
+quick-start-clients:
+	@scripts/install_client.sh $(DEFAULT_CLIENT)
+	@scripts/install_client.sh $(OLDEST_CLIENT)
 
 PYICEBERG_PACKAGES := python=3.13 pyiceberg=0.11 pyarrow
 pyiceberg:
@@ -81,12 +104,12 @@ deb: packaging-packages
 	$(call build,release,varve varve_shared)
 	@scripts/make_deb.sh build/release $(LIBDUCKDB) build
 
-test: packages
+test: client quick-start-clients packages
 	$(call build,release)
 	@echo "== test"
-	@JOBS=$(JOBS) scripts/run_tests.sh release; status=$$?; \
+	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh release; status=$$?; \
 	  printf '%s\n' "== not run by make test" \
-	    "make test-client      tests/client: a real DuckDB, with the random histories" \
+	    "make test-client      the rest of tests/client, with more random histories and pairs" \
 	    "make test-ecosystem   tests/ecosystem: other programs and other systems" \
 	    "make test-asan        these tests under AddressSanitizer" \
 	    "make test-tsan        these tests under ThreadSanitizer" \
@@ -94,21 +117,21 @@ test: packages
 	    "make soak             the long soak test"; \
 	  exit $$status
 
-# All tests that need a real DuckDB (tests/client/README.md).
-test-client: packages pyiceberg
-	@test -n "$(DUCKDB)" && command -v "$(DUCKDB)" >/dev/null || { \
-	  echo "test-client needs a DuckDB shell with the ducklake and postgres extensions:" \
-	    "make test-client DUCKDB=/path/to/duckdb" >&2; exit 2; }
+# The modules of tests/client that make test does not run in full; with another client than the default, all.
+# The quick start chooses its own clients.
+CLIENT_TESTS := $(filter-out quick_start_test,$(sort $(basename $(notdir $(wildcard tests/client/*_test.py)))))
+ifeq ($(CLIENT_SHELL),$(call installed_client,$(DEFAULT_CLIENT)))
+CLIENT_TESTS := $(filter-out $(shell grep -x '[a-z0-9_]*' tests/client/core.txt),$(CLIENT_TESTS))
+endif
+test-client: client packages pyiceberg
 	$(call build,release,varve varve_with_switches)
 	@echo "== test (client)"
-	@AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(DUCKDB)" \
-	  python3 -B -m unittest discover --verbose --start-directory tests/client --pattern '*_test.py'
+	@$(WITH_CLIENT) PYTHONPATH="$(CURDIR)/tests/client" /usr/bin/python3 -B -m unittest --verbose $(CLIENT_TESTS)
 
 # Slow tests with other programs and other systems (tests/ecosystem/README.md).
-test-ecosystem: packages
-	@test -n "$(DUCKDB)" && command -v "$(DUCKDB)" >/dev/null && test -x "$(POSTGRES)/pg_dump" || { \
-	  echo "test-ecosystem needs a DuckDB shell with the ducklake and postgres extensions, and PostgreSQL 18's programs:" \
-	    "make test-ecosystem DUCKDB=/path/to/duckdb POSTGRES=/path/to/postgresql/bin" >&2; exit 2; }
+test-ecosystem: client packages
+	@test -x "$(POSTGRES)/pg_dump" || { \
+	  echo "test-ecosystem needs PostgreSQL 18's programs: make test-ecosystem POSTGRES=/path/to/postgresql/bin" >&2; exit 2; }
 	@scripts/install_packages.sh scripts/packages-ecosystem.txt
 	@scripts/install_azurite.sh
 	@scripts/install_npm_package.sh chdb 3.4.0 chdb
@@ -116,18 +139,18 @@ test-ecosystem: packages
 	@scripts/install_conda_packages.sh polars $(PYICEBERG_PACKAGES) polars=1.44
 	$(call build,release,varve varve_shared objects_test)
 	@echo "== test (ecosystem)"
-	@AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(DUCKDB)" POSTGRES="$(POSTGRES)" \
+	@$(WITH_CLIENT) POSTGRES="$(POSTGRES)" \
 	  /usr/bin/python3 -B -m unittest discover --verbose --start-directory tests/ecosystem --pattern '$(TESTS)_test.py'
 
-test-asan: packages
+test-asan: client packages
 	$(call build,asan)
 	@echo "== test (asan)"
-	@JOBS=$(JOBS) scripts/run_tests.sh asan
+	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh asan
 
-test-tsan: packages
+test-tsan: client packages
 	$(call build,tsan)
 	@echo "== test (tsan)"
-	@JOBS=$(JOBS) $(NO_ASLR) scripts/run_tests.sh tsan
+	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" $(NO_ASLR) scripts/run_tests.sh tsan
 
 FUZZERS := columnar_file_fuzzer record_fuzzer protocol_fuzzer copy_reader_fuzzer statement_fuzzer
 fuzz: packages
@@ -143,9 +166,9 @@ soak: packages
 	$(call build,release,varve)
 	@python3 tests/soak/soak.py --varve="$(CURDIR)/build/release/bin/varve" --minutes=$(SOAK_MINUTES)
 
-demo: build-packages
+demo: client build-packages
 	$(call build,release,varve)
-	@VARVE="$(CURDIR)/build/release/bin/varve" scripts/demo.sh
+	@$(WITH_CLIENT) scripts/demo.sh
 
 bench: packages
 	$(call build,release,varve_bench)
@@ -154,12 +177,11 @@ bench: packages
 	@! grep -q '"Compare/' build/bench/figures.json || bench/report.py build/bench/figures.json build/bench
 
 # A real DuckDB on Varve and on PostgreSQL (docs/benchmarks.md).
-bench-client: packages
-	@test -n "$(DUCKDB)" && test -x "$(POSTGRES)/postgres" || { \
-	  echo "bench-client needs a DuckDB shell with the ducklake and postgres extensions, and PostgreSQL's programs:" \
-	    "make bench-client DUCKDB=/path/to/duckdb POSTGRES=/path/to/postgresql/bin" >&2; exit 2; }
+bench-client: client packages
+	@test -x "$(POSTGRES)/postgres" || { \
+	  echo "bench-client needs PostgreSQL's programs: make bench-client POSTGRES=/path/to/postgresql/bin" >&2; exit 2; }
 	$(call build,release,varve)
-	@/usr/bin/python3 -B -m bench.client --varve="$(CURDIR)/build/release/bin/varve" --duckdb="$(DUCKDB)" \
+	@/usr/bin/python3 -B -m bench.client --varve="$(CURDIR)/build/release/bin/varve" --duckdb="$(CLIENT_SHELL)" \
 	  --postgres="$(POSTGRES)" $(BENCH_FLAGS)
 
 lint: packages

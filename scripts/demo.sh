@@ -1,62 +1,86 @@
 #!/usr/bin/env bash
-# A short tour of a small real DuckLake catalog: import it, serve it, recover a dropped table on a branch, and see a
-# harmful commit refused. VARVE is the program; `make demo` sets it.
+# A short tour with a real DuckDB: write a table, overwrite a column by mistake, undo that, load on a branch, and merge it.
+# It fails if a step does, or if DuckDB reads other rows than it should.
+#
+# VARVE is the program and DUCKDB a shell with the ducklake and postgres extensions; `make demo` sets both.
 # Works in a directory of its own and removes it.
 set -euo pipefail
-cd "$(dirname "$0")/.."
 
 : "${VARVE:?set VARVE to the path of the varve program, or run make demo}"
+: "${DUCKDB:?set DUCKDB to the path of a DuckDB shell, or run make demo}"
 work="$(mktemp -d -t varve-demo.XXXXXX)"
 trap 'rm -rf "$work"' EXIT
 export VARVE_CATALOG="$work/lake.varve"
 
 tell() { printf '\n# %s\n' "$*"; }
 
+fail() {
+  echo "demo: $*" >&2
+  exit 1
+}
+
 # Runs a command, shown as a user would type it.
 show() {
-  printf '$ varve'
-  local word
-  for word in "$@"; do
-    if [[ $word == *[[:space:]]* ]]; then word="\"$word\""; fi
-    printf ' %s' "$word"
-  done
-  printf '\n'
+  echo "\$ varve $*"
   "$VARVE" "$@" 2>&1
 }
 
-tell "1. Import a DuckLake catalog with its whole history, repair the statistics that DuckDB left wrong, and serve it."
-show import --heal --from=csv:golden/data/ducklake-small
+# duck <database> <flag of the output format> <statements>
+duck() {
+  "$DUCKDB" -bail -init /dev/null "$2" -c "SET autoinstall_known_extensions = false;
+    ATTACH 'ducklake:postgres:host=127.0.0.1 port=$port dbname=$1' AS lake (DATA_PATH '$work/data/');
+    USE lake; $3" </dev/null
+}
+
+# sql <database> <statement>
+sql() {
+  echo "duckdb $1> $2;"
+  duck "$1" -box "$2"
+}
+
+# orders <database> <expected row, as CSV>...: shows the table, and checks the rows that it has shown.
+orders() {
+  local shown found
+  shown="$(sql "$1" "FROM orders ORDER BY id")"
+  echo "$shown"
+  found="$(sed -n '/^│ *[0-9]/ { s/ //g; s/│/,/g; s/^,//; s/,$//; p }' <<<"$shown" | paste -sd ' ')"
+  [[ $found == "${*:2}" ]] || fail "orders in $1 should have the rows '${*:2}', and has '$found'"
+}
+
+tell "1. Start a server, attach DuckDB, and write a table."
 echo '$ varve serve &'
 "$VARVE" serve --listen=127.0.0.1:0 >"$work/ready" 2>"$work/log" &
 server=$!
 trap 'kill "$server" 2>/dev/null || true; wait "$server" || true; rm -rf "$work"' EXIT
 until grep -qs '^ready:' "$work/ready"; do
-  kill -0 "$server" 2>/dev/null || { cat "$work/log" >&2; exit 1; }
+  kill -0 "$server" 2>/dev/null || fail "the server did not start: $(cat "$work/log")"
   sleep 0.1
 done
-sed "s|$work/||" "$work/ready"
+port="$(sed -n 's/^ready:.*://p' "$work/ready")"
+echo "duckdb> ATTACH 'ducklake:postgres:host=127.0.0.1 port=$port dbname=lake' AS lake (DATA_PATH '$work/data/'); USE lake;"
+sql lake "CREATE TABLE orders (id INT, item TEXT, amount INT)"
+sql lake "INSERT INTO orders VALUES (1, 'kayak', 900), (2, 'paddle', 80), (3, 'rope', 15)"
+orders lake 1,kayak,900 2,paddle,80 3,rope,15
 
-tell "2. Look at any snapshot. At 81 there was a table hr.copy with two rows, which someone has dropped since."
-show ls tables hr --at=81
-show ls tables hr
+tell "2. Make a mistake: an update without its WHERE."
+sql lake "UPDATE orders SET amount = 0"
+orders lake 1,kayak,0 2,paddle,0 3,rope,0
 
-tell "3. Recover it on a branch, which copies nothing and leaves the lake as it is."
-show branch create rescue
-show undrop hr.copy --ref=rescue
+tell "3. Undo it while the server runs: find the last good snapshot, and restore the table."
+show log
+show restore orders --to=2
+orders lake 1,kayak,900 2,paddle,80 3,rope,15
 
-tell "4. Review the branch, and publish it in one commit."
-show branch diff rescue
-show merge rescue
-show ls tables hr
+tell "4. Load into a branch, which copies nothing. The lake does not see that, and takes other writes."
+show branch create load
+sql lake@load "INSERT INTO orders VALUES (4, 'tent', 300)"
+sql lake "UPDATE orders SET amount = 70 WHERE id = 2"
+orders lake@load 1,kayak,900 2,paddle,80 3,rope,15 4,tent,300
+orders lake 1,kayak,900 2,paddle,70 3,rope,15
 
-tell "5. A faulty client writes a negative row count. The commit guard refuses it."
-if show sql -c "UPDATE ducklake_table_stats SET record_count = -5 WHERE table_id = 4"; then
-  echo "demo: the commit was not refused" >&2
-  exit 1
-fi
-
-tell "6. See which tables need maintenance. 'varve serve --maintain' would fold their small files and inlined rows."
-show maintenance plan
+tell "5. Merge the branch in one commit. The lake has both changes."
+show merge load
+orders lake 1,kayak,900 2,paddle,70 3,rope,15 4,tent,300
 
 cat <<EOF
 

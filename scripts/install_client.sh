@@ -18,11 +18,11 @@ fail() {
 }
 
 [[ -f $pins ]] || fail "unknown client '$version'; choose one of: $(basename -a -s .txt scripts/clients/*.txt | xargs)"
-wanted="$(cat "$pins" "$0" <(echo "$folder") <(/usr/bin/python3 --version 2>&1) | sha256sum)"
+scripts/install_packages.sh scripts/packages.txt client
+wanted="$(cat "$pins" scripts/install_client.sh <(echo "$folder") <(/usr/bin/python3 --version 2>&1) | sha256sum)"
 if grep -qsxF -- "$wanted" "$folder/installed"; then
   exit 0
 fi
-scripts/install_packages.sh scripts/packages.txt client
 
 echo "install_client: fetching DuckDB $version" >&2
 rm -rf "$folder"

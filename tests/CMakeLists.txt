@@ -63,14 +63,37 @@ if(VARVE_SQL)
     add_test(NAME tests/server/replay/${session}
       COMMAND varve_replay "${CMAKE_CURRENT_SOURCE_DIR}/server/replay/postgres/${session}.jsonl.zst")
   endforeach()
-  add_test(NAME tests/server/replay/replay_test
-    COMMAND python3 -m tests.server.replay.replay_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-  set_tests_properties(tests/server/replay/replay_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>")
 endif()
 varve_test(tools_test "${CMAKE_CURRENT_SOURCE_DIR}/tools"
   PRECOMPILED varve_catalog_test_headers varve_interchange nlohmann_json::nlohmann_json
   SQL serve_command_test.cc served_catalog.cc served_commands_test.cc sql_command_test.cc store_catalog_test.cc
     sql_documentation_test.cc sql_prompt_test.cc)
+
+# varve_client_test(<name> <argument of python3>... [ENVIRONMENT <NAME=value>...])
+#
+# A test that attaches $DUCKDB, or else the DuckDB that scripts/install_client.sh installs by default.
+function(varve_client_test name)
+  cmake_parse_arguments(ARG "" "" ENVIRONMENT ${ARGN})
+  add_test(NAME ${name} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
+    COMMAND sh -c [[DUCKDB="${DUCKDB:-$0}" exec "$@"]] "${PROJECT_SOURCE_DIR}/build/third_party/client-1.5.5/duckdb"
+      /usr/bin/python3 -B ${ARG_UNPARSED_ARGUMENTS})
+  list(APPEND ARG_ENVIRONMENT "VARVE=$<TARGET_FILE:varve>")
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT "${ARG_ENVIRONMENT}" TIMEOUT 900)
+endfunction()
+
+if(VARVE_SQL)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS client/core.txt)
+  file(STRINGS client/core.txt core REGEX "^[a-z]")
+  if(VARVE_SANITIZE)  # the others would take too long
+    list(FILTER core INCLUDE REGEX "^data_loss_test")
+  endif()
+  foreach(line IN LISTS core)
+    separate_arguments(settings UNIX_COMMAND "${line}")
+    list(POP_FRONT settings name)
+    varve_client_test(tests/client/${name} -m unittest ${name}
+      ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/client" ${settings})
+  endforeach()
+endif()
 
 add_subdirectory(compat)
 
@@ -103,7 +126,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
     COMMAND python3 "${CMAKE_CURRENT_SOURCE_DIR}/replication/ceph_test.py" $<TARGET_FILE:varve> $<TARGET_FILE:objects_test>)
   set_tests_properties(tests/replication/partition_test tests/replication/ceph_test PROPERTIES SKIP_RETURN_CODE 77)
   foreach(name committers failed_logins remote_backup
-      access commits_in_doubt copy_out demo guard_conflicts guard_invariants limits random_definitions requests
+      access commits_in_doubt copy_out guard_conflicts guard_invariants limits random_definitions requests
       ref_access ref_failover refs routes served_directory shared_lakes unix_users duckdb_file other_layout typed_input
       public_grants past statistics revoke merge_checks inlined_versions inlined_shape restore retention maintenance fold_types foreign_files https row_ids buckets undrop_changes
       row_merge large_drop large_expiry large_table_guard pack_skipping pyiceberg)
@@ -112,6 +135,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
     set_tests_properties(tests/admin/${name}_test PROPERTIES
       ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" SKIP_RETURN_CODE 77 TIMEOUT 900)
   endforeach()
+  varve_client_test(tests/admin/demo_test "${CMAKE_CURRENT_SOURCE_DIR}/admin/demo_test.py")
   foreach(name s3_service s3_credentials store_settings relocate)
     add_test(NAME tests/objects/${name}_test
       COMMAND /usr/bin/python3 -B -m unittest tests.objects.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

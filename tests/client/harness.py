@@ -45,7 +45,7 @@ def program(variable):
     path = shutil.which(os.environ.get(variable, ""))
     if path is None:
         raise RuntimeError(f"${variable} must name a program, found {os.environ.get(variable)!r}; "
-                           "run `make test-client DUCKDB=/path/to/duckdb`")
+                           "`make test` and `make test-client` set it")
     return os.path.abspath(path)
 
 

@@ -11,4 +11,5 @@ if(VARVE_SQL)
     set_tests_properties(tests/compat/${test} PROPERTIES
       ENVIRONMENT "VARVE=$<TARGET_FILE:varve>;WRITE_CATALOG=$<TARGET_FILE:d0b0062_write_catalog>")
   endforeach()
+  varve_client_test(tests/compat/maintained_test -m tests.compat.maintained_test)
 endif()
