@@ -77,6 +77,19 @@ CASES = {
     "changes-repeated": (
         "BEGIN; UPDATE t SET j = 1; UPDATE t SET j = 2 WHERE i < 50; COMMIT;"
         "SELECT count(*) FROM table_changes('t', 2, 2) WHERE i = 0 AND j = 2", 1),
+    "parquet-changes-values": (
+        "CREATE TABLE u AS SELECT 9007199254740993::HUGEINT AS h, INTERVAL '1 us' AS n, '12:00:00+05'::TIMETZ AS z"
+        " FROM t; SELECT concat_ws(' ', h, n, z) FROM u", "9007199254740993 00:00:00.000001 12:00:00+05"),
+    "equal-values-confused": (
+        "CREATE TABLE u AS SELECT ['0.0', '-0.0'][i % 2 + 1]::DOUBLE AS x,"
+        " ['1 month', '30 days'][i % 2 + 1]::INTERVAL AS n FROM t;"
+        "SELECT count(DISTINCT x::VARCHAR) = 2 OR count(DISTINCT n::VARCHAR) = 2 FROM u", True),
+    "bloom-filter-misses": (
+        r"CREATE TABLE u AS SELECT ['a', '\xFF'][i % 2 + 1]::BLOB AS b, (i % 2)::DOUBLE AS x FROM t;"
+        r"SELECT (SELECT count(*) FROM u WHERE b = '\xFF') + (SELECT count(*) FROM u WHERE x = '-0.0') > 0", True),
+    "blob-partition": (
+        "CREATE TABLE u (i INT, b BLOB); ALTER TABLE u SET PARTITIONED BY (b);"
+        r"INSERT INTO u SELECT i, '\xFF' FROM t; SELECT count(*) FROM u", 100),
 }
 
 

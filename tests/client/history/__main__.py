@@ -5,7 +5,7 @@ import sys
 
 from history import concurrent
 from history.checks import Effort
-from history.runner import PLAN_LENGTH, HistoryFailed, Tally, make_plan, run, shrink
+from history.runner import BRANCH_MIX, OUTAGE_MIX, PLAN_LENGTH, HistoryFailed, Tally, make_plan, run, shrink
 
 
 def main():
@@ -17,7 +17,10 @@ def main():
                         help="how many tables of any snapshot or ref are asked after a step, besides the changed ones")
     parser.add_argument("--filters", type=int, default=Effort.filters,
                         help="how many queries with a WHERE clause each of these tables gets")
-    parser.add_argument("--branches", action="store_true", help="only histories of branches and merges")
+    parser.add_argument("--branches", dest="mix", action="store_const", const=BRANCH_MIX,
+                        help="only histories of branches and merges")
+    parser.add_argument("--outages", dest="mix", action="store_const", const=OUTAGE_MIX,
+                        help="only histories in which the object store fails")
     parser.add_argument("--iceberg", action="store_true", help="PyIceberg also reads a table after each step")
     parser.add_argument("--shrink", action="store_true", help="reduce a failing history before printing it")
     parser.add_argument("--concurrent", action="store_true", help="four clients at once, with kills and cuts")
@@ -32,7 +35,7 @@ def main():
             if options.concurrent:
                 concurrent.run(concurrent.make_plan(seed), tally)
             else:
-                plan = make_plan(seed, options.length, options.branches)
+                plan = make_plan(seed, options.length, options.mix)
                 run(plan, tally, effort=effort)
         except HistoryFailed as failure:
             failed.append(seed)

@@ -36,7 +36,7 @@ def add(lake, rng, table, parent):
     statement = f"ALTER TABLE {table.path} ADD COLUMN {table.column_path(i)} {type_text(table, i)}"
     if column.type == STRUCT or rng.random() < 0.5:
         return statement, table
-    default = values.draw(rng, column.type)
+    default = lake.draw(rng, i, column.type)
     return (f"{statement} DEFAULT {values.literal(column.type, default)}",
             table.with_column(i, initial=default, default=default))
 
@@ -58,7 +58,7 @@ def widen_column(lake, rng, table):
     column = table.columns[i]
     wider, default = rng.choice(TYPES[column.type].wider), column.default
     if column.type == "FLOAT" and default is not None:
-        default = float(f"{default:.6g}")  # The default of later inserts is the text that the user wrote.
+        default = values.parse_double(values.show_float(default))  # Later inserts get the text that the user wrote.
     table = table.with_column(i, type=wider, default=default, former_types=(*column.former_types, column.type))
     top = column.parent or i
     return f"ALTER TABLE {table.path} ALTER {table.columns[top].name} TYPE {type_text(table, top)}", table
@@ -68,7 +68,7 @@ def widen_column(lake, rng, table):
 def set_default(lake, rng, table):
     i = pick(rng, scalar_columns(table).keys() - {VALUE})
     column = table.columns[i]
-    default = values.draw(rng, column.type)
+    default = lake.draw(rng, i, column.type)
     return (f"ALTER TABLE {table.path} ALTER {column.name} SET DEFAULT {values.literal(column.type, default)}",
             table.with_column(i, default=default))
 
@@ -99,10 +99,12 @@ def partition(lake, rng, table):
     if table.partitioned_by is not None and rng.random() < 0.5:
         return f"ALTER TABLE {table.path} RESET PARTITIONED BY", replace(table, partitioned_by=None)
     i = pick(rng, (scalar_columns(table).keys() | {KEY}) - {VALUE, table.partitioned_by})
-    name, is_date = table.columns[i].name, table.columns[i].type in ("DATE", "TIMESTAMP")
+    name, is_date = table.columns[i].name, table.columns[i].type.startswith(("DATE", "TIMESTAMP"))
     by_value = f"year({name})" if is_date else name
-    by_bucket = (i == KEY or rng.random() < 0.4) and not client_faults.spoils_buckets(lake.model, table, i)
-    if i == KEY and not by_bucket:  # each row would get a file
+    # By its key, each row would get a file. A TEXT is too long for the name of a folder.
+    needs_bucket = i == KEY or table.columns[i].type == "TEXT" or client_faults.spoils_partitions(table.columns[i])
+    by_bucket = (needs_bucket or rng.random() < 0.4) and not client_faults.spoils_buckets(lake.model, table, i)
+    if needs_bucket and not by_bucket:
         raise NotApplicable
     key = f"bucket({rng.choice([2, 3])}, {name})" if by_bucket else by_value
     return f"ALTER TABLE {table.path} SET PARTITIONED BY ({key})", replace(table, partitioned_by=i)
@@ -113,6 +115,7 @@ def sort(lake, rng, table):
     if table.sorted_by is not None:
         return f"ALTER TABLE {table.path} RESET SORTED BY", replace(table, sorted_by=None)
     i = pick(rng, scalar_columns(table))
+    lake.world.sort_columns.add(i)
     return (f"ALTER TABLE {table.path} SET SORTED BY ({table.columns[i].name} {rng.choice(['ASC', 'DESC'])})",
             replace(table, sorted_by=i))
 

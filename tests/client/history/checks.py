@@ -1,9 +1,11 @@
 """Comparisons of a lake with its model. Each raises Mismatch."""
 
+import contextlib
 from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
+from harness import CommandError
 from history import client_faults, questions
 from history.lake import Mismatch
 from history.questions import Questions
@@ -34,19 +36,32 @@ def compare(what, expected, found):
 
 
 def ask(lake, shell, asked):
-    """Sends the questions in one transaction, which saves the client most of its queries of the catalog."""
-    answers = shell.sql("; ".join(["BEGIN", *(question.query for question in asked), "COMMIT"]))
+    """Sends the questions in one transaction, which saves the client most of its queries of the catalog.
+
+    A user has seen the answers before the transaction ends, so they must be right even if it then fails.
+    """
+    try:
+        check_all(lake, shell, asked, shell.sql("; ".join(["BEGIN", *(question.query for question in asked)])))
+    except (CommandError, Mismatch):
+        with contextlib.suppress(CommandError):
+            shell.sql("ROLLBACK")
+        raise
+    shell.sql("COMMIT")
+
+
+def check_all(lake, shell, asked, answers):
     for question, answer in zip(asked, answers, strict=True):
         for (part, expected), found in zip(question.expected.items(), question.read(answer), strict=True):
             if found != expected:
-                reader = "" if shell is lake.duck else ", newly attached"
+                reader = "" if shell is lake.duck else ", in another shell"
                 raise Mismatch(f"wrong {question.kind} on {lake.name}{reader}: {part}: {difference(expected, found)}\n"
                                f"{question.query}")
 
 
 def questions_about(lake, snapshot, table_id):
     table = lake.model.states[snapshot].tables[table_id]
-    return Questions(table, table.path if snapshot == lake.model.head else f"{table.path} AT (VERSION => {snapshot})")
+    return Questions(table, table.path if snapshot == lake.model.head else f"{table.path} AT (VERSION => {snapshot})",
+                     {i: client_faults.confused_ranks(lake.world, i) for i in table.columns})
 
 
 def check_row_ids(lake, table_id, about):
@@ -99,10 +114,10 @@ def check_rows(lake, snapshots):
         check_row_ids(lake, i, about)
 
 
-def check_names(lake):
-    now = lake.model.now
-    found = lake.duck.sql("SELECT schema_name FROM duckdb_schemas() WHERE database_name = 'lake' UNION ALL "
-                          "SELECT schema_name || '.' || table_name FROM duckdb_tables() WHERE database_name = 'lake'")
+def check_names(lake, shell=None):
+    now, shell = lake.model.now, shell or lake.duck
+    found = shell.sql("SELECT schema_name FROM duckdb_schemas() WHERE database_name = 'lake' UNION ALL "
+                      "SELECT schema_name || '.' || table_name FROM duckdb_tables() WHERE database_name = 'lake'")
     compare(f"names of {lake.name}", [*now.schemas, *(table.path for table in now.tables.values())],
             [name for name, in found])
 

@@ -10,7 +10,7 @@ from collections import Counter
 
 from harness import DuckDb
 from history.model import INLINING_LIMIT, KEY
-from history.values import TYPES
+from history.values import NEGATIVE_ZERO, TYPES, has_twins, in_order, rank
 
 # The lines of DuckDB that have each fault. A line that is not listed is asked everything.
 LINES = {
@@ -37,6 +37,10 @@ LINES = {
     "changes-of-replaced-vector": ("1.5", "2.0"),
     "orphaned-vectors-stay": ("1.5",),
     "changes-repeated": ("1.5", "2.0"),
+    "parquet-changes-values": ("1.5", "2.0"),
+    "equal-values-confused": ("1.5", "2.0"),
+    "bloom-filter-misses": ("1.5", "2.0"),
+    "blob-partition": ("1.5", "2.0"),
 }
 
 
@@ -183,6 +187,30 @@ def spoils_pushdown(lake, snapshot, table):
 def spoils_constant(column, constant):
     """Whether a WHERE clause compares the rows of older files with another constant."""
     return has("constant-rounded") and any(TYPES[former].round(constant) != constant for former in column.former_types)
+
+
+def confused_ranks(world, column_id):
+    """The ranks whose values DuckDB may have exchanged in the column, each with a value that stands for all.
+
+    That takes two of them in the column, or a sort by it.
+    """
+    drawn = in_order(value for value in world.drawn.get(column_id, ()) if has_twins(value) or value == 0)
+    counts, is_sorted = Counter(map(rank, drawn)), column_id in world.sort_columns
+    return {rank(value): value for value in drawn
+            if has("equal-values-confused") and (is_sorted or counts[rank(value)] > 1)}
+
+
+def spoils_equality(constant, confused):
+    """Whether the Bloom filter of a file may lack the constant, although a row is equal to it."""
+    if isinstance(constant, bytes):
+        is_missed = any(byte not in range(32, 127) or byte in b"\\'\"" for byte in constant)
+    else:
+        is_missed = rank(constant) == rank(NEGATIVE_ZERO) and rank(constant) in confused
+    return has("bloom-filter-misses") and is_missed
+
+
+def spoils_partitions(column):
+    return has("blob-partition") and column.type == "BLOB"
 
 
 def spares_orphan(path):

@@ -3,7 +3,7 @@
 import re
 
 from harness import iceberg
-from history import values
+from history import times, values
 from history.checks import compare
 from history.lake import Mismatch
 from history.model import KEY
@@ -57,7 +57,7 @@ def check_rows(what, table, rows):
 
 def constant(type_name, value):
     if type_name in ("DATE", "TIMESTAMP"):
-        return (value.date() if type_name == "DATE" else value).isoformat()
+        return times.show_date(value) if type_name == "DATE" else times.show_moment(value).replace(" ", "T")
     return f"{value:.{type_name[-2]}f}" if type_name.startswith("DECIMAL") else value
 
 

@@ -4,8 +4,10 @@ import contextlib
 import functools
 import itertools
 import re
+from collections import defaultdict
 
 from harness import CommandError, DuckDb
+from history import values
 from history.model import Model
 
 
@@ -43,8 +45,12 @@ def allow_encryption(shell):
 class World:
     """The lakes of one history, each after its origin, and the transcript of what was done to them."""
 
-    def __init__(self, server, effort):
-        self.server, self.effort = server, effort
+    def __init__(self, server, effort, store=None):
+        self.server, self.effort, self.store = server, effort, store
+        self.palette = values.ORDINARY
+        self.focus = {}  # column id -> what the palette has drawn for it
+        self.drawn = defaultdict(set)  # column id -> all values that it was ever to get
+        self.sort_columns = set()  # the ids of all that ever were one
         self.is_encrypted = False
         self.lakes = []
         self.transcript = []
@@ -71,14 +77,31 @@ class Lake:
         self.merges = {}  # the name of a branch -> the first and last snapshot of its merge
         self.start_shell()
 
-    def start_shell(self):
-        self.duck = self.server.attach(self.name)
+    def new_shell(self):
+        shell = self.server.attach(self.name)
         if self.world.is_encrypted:
-            allow_encryption(self.duck)
+            allow_encryption(shell)
+        return shell
+
+    def start_shell(self):
+        self.duck = self.new_shell()
+
+    @functools.cached_property
+    def clients(self):
+        """The lake's own shell and two more, which stay attached too."""
+        return [self.duck, self.new_shell(), self.new_shell()]
 
     def serial(self):
         """A number that no name or value of this history has yet."""
         return next(self.world.serials)
+
+    def draw(self, rng, column_id, type_name):
+        world = self.world
+        if column_id not in world.focus:
+            world.focus[column_id] = world.palette.draw_focus(rng)
+        value = world.palette.draw(rng, type_name, world.focus[column_id])
+        world.drawn[column_id].add(value)
+        return value
 
     def note(self, text):
         self.world.transcript.append(f"{self.name} at {self.model.head}: {text}")
@@ -87,11 +110,18 @@ class Lake:
         self.note(statements)
         return self.duck.sql(statements)
 
-    def maintain(self, statements):
-        """Runs statements that need more than the role writer, which the shell has otherwise."""
+    @contextlib.contextmanager
+    def as_maintainer(self):
+        """For statements that need more than the role writer, which the shell has otherwise."""
         self.server.set_role("maintainer")
-        self.sql(statements)
-        self.server.set_role("writer")
+        try:
+            yield
+        finally:
+            self.server.set_role("writer")
+
+    def maintain(self, statements):
+        with self.as_maintainer():
+            self.sql(statements)
 
     def varve(self, *arguments):
         self.note(" ".join(map(str, ("varve", *arguments))))

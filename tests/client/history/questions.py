@@ -15,7 +15,7 @@ from dataclasses import dataclass
 
 from history import client_faults, values
 from history.model import KEY, VALUE
-from history.values import NAN, STRUCT
+from history.values import NAN, STRUCT, rank
 
 COMPARISONS = {"=": operator.eq, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
 
@@ -42,15 +42,15 @@ def split_rows(text):
 
 def joined_rows(expressions):
     """An aggregate of all rows as one text. A NULL is empty, and any other value follows an equals sign."""
-    cells = ", '|', ".join(f"'=' || {expression}" for expression in expressions)
+    cells = ", '|', ".join(f"'=' || {expression}::VARCHAR" for expression in expressions)
     return f"string_agg(concat({cells}), ';') AS rows"
 
 
 class Questions:
-    """About `table`, which a FROM clause names as `source`."""
+    """About `table`, which a FROM clause names as `source`. `confused` has client_faults.confused_ranks by column."""
 
-    def __init__(self, table, source):
-        self.table, self.source = table, source
+    def __init__(self, table, source, confused):
+        self.table, self.source, self.confused = table, source, confused
         self.leaves = {i: column for i, column in table.columns.items() if column.type != STRUCT}
         self.row_ids = {}  # by key, once the answer of `scan` was read
 
@@ -60,8 +60,13 @@ class Questions:
             groups.setdefault(record[column_id], set()).add(key)
         return groups
 
+    def stored(self, column_id, value):
+        """As much of a value as DuckDB keeps."""
+        confused = self.confused[column_id]
+        return confused.get(rank(value), value) if confused else value
+
     def parse(self, column_id, text):
-        return None if text is None else values.parse(self.leaves[column_id].type, text)
+        return None if text is None else self.stored(column_id, values.parse(self.leaves[column_id].type, text))
 
     def conditions(self, rng, column_id):
         """Bounds that are too narrow lose the extreme values, so those are the constants, with one other value."""
@@ -73,18 +78,23 @@ class Questions:
                       Condition(f"{name} IS NOT NULL", frozenset(self.table.records.keys() - nulls))]
         if type_name == STRUCT or not groups:
             return conditions
-        present = sorted(groups)
+        present = values.in_order(groups)
         low, high, other = present[0], present[-1], rng.choice(present)
         tests = [("<=", low), (">=", high), ("=", other), (rng.choice(list(COMPARISONS)), rng.choice([low, high]))]
+        if other is values.NEGATIVE_ZERO:
+            tests.append(("<=", 0.0))
         if high == NAN and low != NAN:
             tests.append((">=", present[-2]))
-        if type_name == "DOUBLE" and other != NAN and round(other, 1) != other:
+        if type_name == "DOUBLE" and isinstance(other, float) and round(other, 1) != other:
             # The value was a FLOAT, and its bound may still be the shorter text.
             tests.append((">" if other > round(other, 1) else "<", round(other, 1)))
         for symbol, constant in dict.fromkeys(tests):
-            keys = frozenset().union(*(groups[value] for value in present if COMPARISONS[symbol](value, constant)))
-            conditions.append(Condition(f"{name} {symbol} {values.literal(type_name, constant)}::{type_name}", keys,
-                                        not client_faults.spoils_constant(column, constant)))
+            keys = frozenset().union(*(groups[value] for value in present
+                                       if COMPARISONS[symbol](rank(value), rank(constant))))
+            written = f"{values.literal(type_name, constant)}::{type_name}"
+            is_range = symbol == "=" and client_faults.spoils_equality(constant, self.confused[column_id])
+            text = f"{name} BETWEEN {written} AND {written}" if is_range else f"{name} {symbol} {written}"
+            conditions.append(Condition(text, keys, not client_faults.spoils_constant(column, constant)))
         return conditions
 
     def scan(self, conditions):
@@ -98,7 +108,7 @@ class Questions:
         counts = {condition.text: len(condition.keys) for condition in conditions}
         selected = [joined_rows(["rowid", *map(self.table.column_path, self.leaves)]),
                     *(f"count_if({text}) AS n" for text in counts)]
-        rows = Counter(tuple(record[i] for i in self.leaves) for record in self.table.records.values())
+        rows = Counter(tuple(self.stored(i, record[i]) for i in self.leaves) for record in self.table.records.values())
         return Question("scan", f"SELECT {', '.join(selected)} FROM {self.source}",
                         {"rows": rows, "distinct row ids": rows.total(), **counts}, read)
 
@@ -106,10 +116,17 @@ class Questions:
         return Question("count", f"SELECT count(*) FROM {self.source}", {"count": len(self.table.records)})
 
     def extremes(self, column_id):
-        name, present = self.table.column_path(column_id), self.keys_by_value(column_id).keys() - {None}
+        """Of values that compare as equal, any is right that the column has."""
+        def read(answer):
+            found = (self.parse(column_id, text) for text in answer)
+            return [right if value in present and rank(value) == rank(right) else value
+                    for value, right in zip(found, expected.values())]
+
+        name = self.table.column_path(column_id)
+        present = values.in_order({self.stored(column_id, value) for value in self.keys_by_value(column_id)} - {None})
+        expected = {"min": present[0] if present else None, "max": present[-1] if present else None}
         return Question("extremes", f"SELECT min({name})::VARCHAR, max({name})::VARCHAR FROM {self.source}",
-                        {"min": min(present, default=None), "max": max(present, default=None)},
-                        lambda answer: [self.parse(column_id, text) for text in answer])
+                        expected, read)
 
     def filter(self, conditions):
         keys = frozenset.intersection(*(condition.keys for condition in conditions))

@@ -5,6 +5,7 @@ Names of table steps that are joined by "+" are one transaction.
 """
 
 import atexit
+import contextlib
 import functools
 import random
 import re
@@ -14,7 +15,7 @@ from collections import Counter
 
 from harness import CommandError, Server, varve
 from history import access_steps, admin_steps, checks, maintenance_steps, ref_steps, write_steps  # noqa: F401
-from history import iceberg_checks, merge_steps  # noqa: F401, isort: skip
+from history import iceberg_checks, merge_steps, outage_steps, store  # noqa: F401, isort: skip
 from history.alter_steps import transaction_of
 from history.checks import Effort
 from history.lake import Mismatch, Refused, World
@@ -26,13 +27,17 @@ CHANGES_SHARE = 0.2  # of the tables asked, those that are also asked for their 
 NEW_SHELL_SHARE = 0.1  # of the sampled tables, those that a newly attached shell asks
 
 # Steps that may begin a plan, with the share of plans that they begin.
-SETTINGS = {"encrypt": 0.15, "stop_inlining": 0.2, "start_deletion_vectors": 0.25}
+SETTINGS = {"encrypt": 0.15, "stop_inlining": 0.2, "start_deletion_vectors": 0.25, "draw_edges": 0.65}
 
 SERVER_FLAGS = ("--write-delete-files",)
 
+# A plan with an outage runs on a replicated server.
+ALL_STEPS = sorted(STEPS.keys() - {"outage"})
+OUTAGE_MIX = ["insert_inlined", "insert_file", "delete", "add_column", "drop_table", "merge", "outage"]
+
 # Seeds take turns among these sets of steps. The narrow ones reach chains of steps that are rare in the full set.
 MIXES = [
-    sorted(STEPS),
+    ALL_STEPS,
     # Files are replaced and deleted under pins and clones.
     ["insert_inlined", "insert_file", "delete", "restore_table", "pin", "unpin", "restart", "merge", "clean_up",
      "delete_orphans", "checkpoint", *["clone"] * 3],
@@ -44,7 +49,7 @@ MIXES = [
     # One table is restored and compacted repeatedly, and all snapshots stay for the final check.
     ["insert_inlined", "insert_file", "delete", "update", "drop_table", "undrop_table", "retract", "rewrite",
      "clean_up", *["restore_table", "flush", "merge"] * 2],
-    sorted(STEPS),
+    ALL_STEPS,
     # Main replaces and deletes the files of refs, and branches are merged.
     ["insert_inlined", "insert_file", "delete", "create_table", "checkpoint", "restart", "compact_columns",
      "create_tag", "replace_ref", "drop_ref", "maintain_branch", "checkpoint_branch", "recover_on_branch",
@@ -63,6 +68,10 @@ MIXES = [
     ["insert_inlined", "insert_file", "delete", "update", "transaction", "widen_column", "add_column", "drop_column",
      "partition", "sort", "merge", "flush", "gc", "excise", "drop_table", "undrop_table", "create_tag", "drop_ref",
      *["restore_table", "clean_up"] * 2, *["fold"] * 3],
+    # One transaction maintains several tables, or one table twice.
+    ["insert_inlined", "delete", "update", "create_table", "partition", "sort", "pin", "clean_up", "restore_table",
+     *["insert_file"] * 2, *["maintain_together"] * 4],
+    OUTAGE_MIX,
 ]
 
 # Two or three branches write and maintain the tables that main writes and maintains.
@@ -96,15 +105,18 @@ class Tally:
         return "\n".join(f"{name:20}{done:>6}{refused:>9}" for name, done, refused in rows)
 
 
-def make_plan(seed, length=PLAN_LENGTH, of_branches=False):
+def make_plan(seed, length=PLAN_LENGTH, mix=None):
     rng = random.Random(seed)
-    of_branches = of_branches or seed % (2 * len(MIXES)) == len(MIXES) + 4
-    names = BRANCH_MIX if of_branches else MIXES[seed % len(MIXES)]
+    names = mix or (BRANCH_MIX if seed % (2 * len(MIXES)) == len(MIXES) + 4 else MIXES[seed % len(MIXES)])
+    if names is OUTAGE_MIX:
+        length //= 5  # An outage has many commits and questions.
     # Each history favours some steps, which makes long chains of them likelier than one fixed mix does.
     weights = [WEIGHTS[name] * rng.choice([0.3, 1, 3]) for name in names]
     settings = [name for name, share in SETTINGS.items() if rng.random() < share]
     chosen = [*settings, "create_schema", "create_table", *rng.choices(names, weights, k=length)]
-    if of_branches:
+    if names is OUTAGE_MIX:
+        chosen += ["create_table", "outage"]
+    if names is BRANCH_MIX:
         first = len(chosen) - length
         chosen[first:first] = ["insert_file", "insert_inlined", "create_branch", "create_branch"]
         chosen += ["merge_branch"] * 2
@@ -226,12 +238,14 @@ def run(plan, tally, environment=None, effort=Effort(), flags=SERVER_FLAGS):
     """Runs a plan on a new server, which gets `environment` and `flags`. Raises HistoryFailed."""
     if effort.iceberg:
         flags += iceberg_checks.SERVER_FLAGS
-    with Server(*flags, environment=environment) as server:
+    with contextlib.ExitStack() as stack:
+        bucket = stack.enter_context(store.serving()) if any(name == "outage" for name, _ in plan) else None
+        server = stack.enter_context(Server(*flags, *[store.FLAG] * bool(bucket), environment=environment))
         create_lake(server)
         if effort.iceberg:
             iceberg_checks.allow_added_files(server)
         server.set_role("writer")
-        world = World(server, effort)
+        world = World(server, effort, bucket)
         world.add_lake("lake")
         try:
             for name, seed in plan:

@@ -9,6 +9,7 @@ from history.steps import NotApplicable, pick, pick_table, step, table_step
 from history.values import STRUCT
 
 MAX_TABLES = 3
+NOT_IN_PARQUET = ("HUGEINT", "UHUGEINT", "TIMETZ")
 
 
 def new_column(lake, rng, parent=None):
@@ -16,10 +17,10 @@ def new_column(lake, rng, parent=None):
     i = lake.serial()
     if parent is None and rng.random() < 0.25:
         return {i: Column(f"c{i}", STRUCT)} | new_column(lake, rng, i) | new_column(lake, rng, i)
-    return {i: Column(f"c{i}", values.draw_type(rng), parent)}
+    return {i: Column(f"c{i}", lake.world.palette.draw_type(rng), parent)}
 
 
-def new_values(rng, table, column_id):
+def new_values(lake, rng, table, column_id):
     """An expression of `range`, and for the column and its fields the values that it takes in turn.
 
     There are few, so that most values are a bound of their file.
@@ -28,12 +29,12 @@ def new_values(rng, table, column_id):
     if column.type == STRUCT:
         cycles, fields = {column_id: rng.choice([[True], [True], [None, True]])}, []
         for i, field in table.children(column_id).items():
-            expression, cycle = new_values(rng, table, i)
+            expression, cycle = new_values(lake, rng, table, i)
             fields.append(f"{field.name}: {expression}")
             cycles |= cycle
         struct = "{" + ", ".join(fields) + "}"
         return f"if(range % 2 = 0, NULL, {struct})" if None in cycles[column_id] else struct, cycles
-    cycle = [None if rng.random() < 0.12 else values.draw(rng, column.type) for _ in range(rng.randint(1, 3))]
+    cycle = [None if rng.random() < 0.12 else lake.draw(rng, column_id, column.type) for _ in range(rng.randint(1, 3))]
     listed = ", ".join(values.literal(column.type, value) for value in cycle)
     return f"[{listed}][range % {len(cycle)} + 1]::{column.type}", {column_id: cycle}
 
@@ -46,7 +47,7 @@ def new_rows(lake, rng, table, count, omitted=None):
     cycles = {i: [value] for i, value in omitted.items()}
     for i, column in table.children().items():
         if i not in (KEY, VALUE, *omitted):
-            expression, cycle = new_values(rng, table, i)
+            expression, cycle = new_values(lake, rng, table, i)
             selected.append(f"{expression} AS {column.name}")
             cycles |= cycle
     rows = {((KEY, key), (VALUE, key + 1), *((i, cycle[key % len(cycle)]) for i, cycle in cycles.items()))
@@ -90,11 +91,11 @@ def insert_file(lake, rng, table):
 
 @table_step(3)
 def add_file(lake, rng, table):
-    """The file has neither a key nor partition values, and Parquet has no HUGEINT."""
+    """The file has neither a key nor partition values, and Parquet lacks some types."""
     if lake.world.is_encrypted or table.partitioned_by is not None:
         raise NotApplicable
-    huge = {column.parent or i for i, column in table.columns.items() if column.type == "HUGEINT"}
-    missing = {i: table.columns[i].initial for i in sorted(huge | some_columns(rng, table, 0.3).keys())}
+    lacking = {column.parent or i for i, column in table.columns.items() if column.type in NOT_IN_PARQUET}
+    missing = {i: table.columns[i].initial for i in sorted(lacking | some_columns(rng, table, 0.3).keys())}
     query, rows = new_rows(lake, rng, table, rng.randint(1, 40), missing)
     path = lake.server.folder / f"added{lake.serial()}.parquet"
     lake.sql(f"COPY ({query}) TO '{path}'")
@@ -111,7 +112,7 @@ def delete(lake, rng, table):
 @table_step(4)
 def update(lake, rng, table):
     predicate, rows = some_rows(rng, table)
-    assigned = {VALUE: -lake.serial()} | {i: rng.choice([None, values.draw(rng, column.type)])
+    assigned = {VALUE: -lake.serial()} | {i: rng.choice([None, lake.draw(rng, i, column.type)])
                                           for i, column in some_columns(rng, table, 0.3).items()
                                           if column.type != STRUCT}
     listed = ", ".join(f"{table.columns[i].name} = {values.literal(table.columns[i].type, value)}"
@@ -123,7 +124,7 @@ def update(lake, rng, table):
 def new_table(lake, rng, schema, name):
     """What follows CREATE in the statement, and the table."""
     columns = {KEY: Column("k", "BIGINT"), VALUE: Column("v", "BIGINT")}
-    for _ in range(rng.randint(0, 2)):
+    for _ in range(rng.choice(lake.world.palette.columns)):
         columns |= new_column(lake, rng)
     table = Table(schema, name, columns)
     query, rows = new_rows(lake, rng, table, rng.choice([0, 3, 3, 80, 80, 80]))
@@ -183,6 +184,14 @@ def start_deletion_vectors(lake, rng):
 @step(0.5)
 def stop_deletion_vectors(lake, rng):
     lake.sql("CALL lake.set_option('write_deletion_vectors', false)")
+
+
+@step(0)
+def draw_edges(lake, rng):
+    """From here on, columns have any type and most values are edges. Iceberg can represent few of those."""
+    if lake.world.effort.iceberg:
+        raise NotApplicable
+    lake.world.palette = values.EDGES
 
 
 @step(0)
