@@ -66,15 +66,14 @@ bool Upkeep::IsStopped() {
 
 void Upkeep::TakeIn() {
   const std::vector<std::shared_ptr<Catalog>> catalogs = catalogs_();
-  const auto is_there = [&](const Kept& kept) {
-    return std::find(catalogs.begin(), catalogs.end(), kept.catalog) != catalogs.end();
-  };
-  std::erase_if(kept_, [&](const Kept& kept) { return !is_there(kept); });
+  const auto catalog_of = [](const Kept& kept) { return kept.tiers->catalog(); };
+  std::erase_if(kept_, [&](const Kept& kept) {
+    return std::ranges::none_of(catalogs,
+                                [&](const auto& open) { return open.get() == catalog_of(kept); });
+  });
   for (const std::shared_ptr<Catalog>& catalog : catalogs) {
-    if (std::none_of(kept_.begin(), kept_.end(),
-                     [&](const Kept& kept) { return kept.catalog == catalog; })) {
-      kept_.push_back(
-          {.catalog = catalog, .tiers = std::make_unique<TierMaintenance>(catalog.get())});
+    if (std::ranges::find(kept_, catalog.get(), catalog_of) == kept_.end()) {
+      kept_.push_back({.tiers = std::make_unique<TierMaintenance>(catalog)});
     }
   }
 }
@@ -98,7 +97,7 @@ void Upkeep::Run() {
   while (!IsStopped()) {
     TakeIn();
     for (Kept& kept : kept_) {
-      Catalog* const catalog = kept.catalog.get();
+      Catalog* const catalog = kept.tiers->catalog();
       RunJob(catalog, "expiry of branches and tags", absl::ZeroDuration(), &kept.refs_due,
              [&] { return MaintainRefs(catalog); });
       RunJob(catalog, "pruning of replaced files", kBetweenPrunings, &kept.pruning_due,

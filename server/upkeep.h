@@ -39,8 +39,7 @@ class Upkeep {
 
  private:
   struct Kept {
-    std::shared_ptr<Catalog> catalog;
-    std::unique_ptr<TierMaintenance> tiers;
+    std::unique_ptr<TierMaintenance> tiers;  // holds the catalog
     absl::Time refs_due = absl::InfinitePast();
     absl::Time excision_due = absl::InfinitePast();
     absl::Time drops_due = absl::InfinitePast();

@@ -71,6 +71,11 @@ TierMaintenance::TierMaintenance(Catalog* catalog, uint64_t memory_budget_bytes,
       merged_(catalog->LatestState()->store.get()),
       thread_([this] { Run(); }) {}
 
+TierMaintenance::TierMaintenance(std::shared_ptr<Catalog> catalog)
+    : TierMaintenance(catalog.get()) {
+  owned_ = std::move(catalog);
+}
+
 TierMaintenance::~TierMaintenance() {
   {
     const std::lock_guard lock(mutex_);

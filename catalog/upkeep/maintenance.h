@@ -8,13 +8,14 @@
 // Catalog::Open starts one that acts on the budget alone. The server runs its own, which also
 // compacts for the sake of reads (compaction_policy.h).
 //
-// Thread-safety: any thread. Ownership: owns its thread; the catalog outlives it. The destructor
-// gives up what is under way.
+// Thread-safety: any thread. Ownership: owns its thread; a borrowed catalog outlives it. The
+// destructor gives up what is under way.
 #pragma once
 
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <thread>
 #include <vector>
@@ -35,9 +36,13 @@ class TierMaintenance {
   // `memory_budget_bytes`: of MemRowSets.
   explicit TierMaintenance(Catalog* catalog, uint64_t memory_budget_bytes = uint64_t{256} << 20,
                            Trigger trigger = Trigger::kBudgetOrMissingFiles);
+  // Keeps the catalog open until its thread has ended.
+  explicit TierMaintenance(std::shared_ptr<Catalog> catalog);
   ~TierMaintenance();
   TierMaintenance(const TierMaintenance&) = delete;
   TierMaintenance& operator=(const TierMaintenance&) = delete;
+
+  Catalog* catalog() const { return catalog_; }
 
  private:
   void Run();
@@ -48,6 +53,7 @@ class TierMaintenance {
   absl::Status Rebuild();
   absl::Status Compact(const std::vector<RelationId>& eager);
 
+  std::shared_ptr<Catalog> owned_;  // null: it is borrowed. First, so that it goes last.
   Catalog* const catalog_;
   const uint64_t budget_;
   const Trigger trigger_;

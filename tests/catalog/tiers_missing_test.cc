@@ -107,5 +107,17 @@ TEST_F(TiersMissing, AreMadeInTheBackground) {
   CompareAll(catalog_->Current(), &questions, 1);
 }
 
+TEST_F(TiersMissing, AreMadeInACatalogThatOnlyTheThreadHolds) {
+  std::shared_ptr<Catalog> shared = std::move(catalog_);
+  const std::weak_ptr<Catalog> watched = shared;
+  std::optional<TierMaintenance> maintenance(std::in_place, std::move(shared));
+  while (LacksColumns(*maintenance->catalog()->LatestState())) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  EXPECT_FALSE(watched.expired());
+  maintenance.reset();
+  EXPECT_TRUE(watched.expired());
+}
+
 }  // namespace
 }  // namespace varve

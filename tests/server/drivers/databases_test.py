@@ -52,6 +52,15 @@ class DatabasesTest(unittest.TestCase):
         self.assertEqual(self.sql("CREATE DATABASE a"), [])
         self.assertEqual(self.sql("SELECT * FROM t", lake="a"), "42P01")
 
+    def test_a_database_is_dropped_while_it_is_flushed(self):
+        for number in range(3):
+            self.assertEqual(self.sql(f"CREATE DATABASE d{number}"), [])
+        for number in range(6):
+            self.assertEqual(self.sql(f"CREATE DATABASE d{number + 3}"), [])
+            self.assertEqual(self.sql("CREATE TABLE t AS SELECT n, md5(n::text) FROM generate_series(1, 200000) n",
+                                      lake=f"d{number}"), [])
+            self.assertEqual(self.sql(f"DROP DATABASE d{number}"), [])
+
     def test_a_maintenance_database_stays_once_it_is_written_to(self):
         self.assertEqual(self.sql("CREATE TABLE t AS SELECT 1 AS x", lake="postgres"), [])
         self.assertEqual(self.tool("createdb", "a"), (0, ""))
