@@ -9,11 +9,12 @@ import contextlib
 import functools
 import random
 import re
+import shutil
 import tempfile
 import time
 from collections import Counter
 
-from harness import CommandError, Server, varve
+from harness import CommandError, Server
 from history import access_steps, admin_steps, checks, maintenance_steps, ref_steps, write_steps  # noqa: F401
 from history import iceberg_checks, merge_steps, outage_steps, store  # noqa: F401, isort: skip
 from history.alter_steps import transaction_of
@@ -219,18 +220,20 @@ def wind_up(lake):
 
 @functools.cache
 def empty_lake():
-    """A folder with a checkpoint of a new lake without grace periods. DuckDB takes long to create one."""
+    """A folder with the catalog of a new lake without grace periods. DuckDB takes long to create one."""
     folder = tempfile.TemporaryDirectory(prefix="varve-empty-")
     atexit.register(folder.cleanup)
-    with Server() as server:
+    with Server("--drain=0s") as server:
         server.attach().sql("CALL lake.set_option('expire_older_than', '0 seconds'); "
                             "CALL lake.set_option('delete_older_than', '0 seconds')")
-        server.varve("checkpoint", "create", f"{folder.name}/checkpoint")
+        server.stop()
+        shutil.copytree(server.catalog(), folder.name, dirs_exist_ok=True)
     return folder.name
 
 
 def create_lake(server):
-    varve("checkpoint", "restore", f"{empty_lake()}/checkpoint", f"--to={server.catalog()}")
+    """A copy, because a restored checkpoint skips snapshot ids."""
+    shutil.copytree(empty_lake(), server.catalog())
     server.varve("relocate", f"{server.data_path()}/")
 
 
