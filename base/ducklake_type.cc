@@ -10,12 +10,10 @@
 namespace varve {
 namespace {
 
-struct NamedType {
-  std::string_view name;
-  TypeKind kind;
-};
+using enum DuckLakeType::Support;
 
-constexpr auto kScalarTypes = std::to_array<NamedType>({
+// Sources: the specification's data types, and src/common/ducklake_types.cpp of DuckLake.
+constexpr auto kDuckLakeTypes = std::to_array<DuckLakeType>({
     {"boolean", TypeKind::kBoolean},
     {"int8", TypeKind::kInt8},
     {"int16", TypeKind::kInt16},
@@ -42,54 +40,57 @@ constexpr auto kScalarTypes = std::to_array<NamedType>({
     {"json", TypeKind::kJson},
     {"blob", TypeKind::kBlob},
     {"uuid", TypeKind::kUuid},
+    // Their values are kept as text, though their order is not that of the text.
+    {"timetz"},
+    {"list"},
+    {"struct"},
+    {"map"},
+    {"variant"},
+    {"geometry"},
+    {.name = "time_ns", .support = kClientOnly},
+    {.name = "decimal", .support = kClientOnly},  // with a precision and a scale, it has a kind
+    {.name = "unknown", .support = kClientOnly},
+    {.name = "timestamptz_ns", .support = kClientOnly, .since = "1.1"},
+    {.name = "null", .support = kClientOnly, .since = "1.1"},
+    {.name = "point", .support = kGeometryKind},
+    {.name = "linestring", .support = kGeometryKind},
+    {.name = "polygon", .support = kGeometryKind},
+    {.name = "multipoint", .support = kGeometryKind},
+    {.name = "multilinestring", .support = kGeometryKind},
+    {.name = "multipolygon", .support = kGeometryKind},
+    {.name = "linestring z", .support = kGeometryKind},
+    {.name = "linestring_z", .support = kGeometryKind},
+    {.name = "geometrycollection", .support = kGeometryKind},
 });
 
-// Types whose values are kept as text, though their order is not that of the text.
-constexpr auto kOtherTypes = std::to_array<std::string_view>({
-    "timetz",
-    "list",
-    "struct",
-    "map",
-    "variant",
-    "geometry",
-});
-
-constexpr auto kGeometryKinds = std::to_array<std::string_view>({
-    "point",
-    "linestring",
-    "polygon",
-    "multipoint",
-    "multilinestring",
-    "multipolygon",
-    "linestring z",
-    "geometrycollection",
-});
-
-// From src/common/ducklake_types.cpp of DuckLake; timestamptz_ns came with 1.1.
-constexpr auto kClientOnlyTypes =
-    std::to_array<std::string_view>({"time_ns", "timestamptz_ns", "decimal", "unknown"});
-
-bool IsAmongTypes(std::span<const std::string_view> names, std::string_view type) {
-  return std::ranges::any_of(names,
-                             [&](std::string_view name) { return EqualsIgnoreCase(name, type); });
-}
-
-// nullopt: not one of kScalarTypes, nor a decimal.
+// nullopt: it has no kind, and is no decimal.
 std::optional<Type> ScalarType(std::string_view name) {
-  for (const NamedType& type : kScalarTypes) {
-    if (EqualsIgnoreCase(type.name, name)) {
-      return type.kind;
-    }
+  if (!StartsWithIgnoreCase(name, "decimal(")) {
+    const DuckLakeType* const type = FindDuckLakeType(name);
+    return type != nullptr && type->kind.has_value() ? std::optional<Type>(*type->kind)
+                                                     : std::nullopt;
   }
-  const Type type = StartsWithIgnoreCase(name, "decimal(") ? TypeFromDeclaration(name) : Type();
+  const Type type = TypeFromDeclaration(name);
   return type.kind() == TypeKind::kDecimal ? std::optional(type) : std::nullopt;
 }
 
 }  // namespace
 
+std::span<const DuckLakeType> DuckLakeTypes() {
+  return kDuckLakeTypes;
+}
+
+const DuckLakeType* FindDuckLakeType(std::string_view ducklake_type) {
+  const std::string_view name =
+      StartsWithIgnoreCase(ducklake_type, "decimal(") ? "decimal" : ducklake_type;
+  const auto* const found = std::ranges::find_if(
+      kDuckLakeTypes, [&](const DuckLakeType& type) { return EqualsIgnoreCase(type.name, name); });
+  return found == kDuckLakeTypes.end() ? nullptr : found;
+}
+
 bool IsDuckLakeType(std::string_view ducklake_type) {
-  return HasBounds(ducklake_type) || IsAmongTypes(kOtherTypes, ducklake_type) ||
-         IsAmongTypes(kGeometryKinds, ducklake_type);
+  const DuckLakeType* const type = FindDuckLakeType(ducklake_type);
+  return HasBounds(ducklake_type) || (type != nullptr && type->support != kClientOnly);
 }
 
 bool IsClientColumnType(std::string_view ducklake_type) {
@@ -97,8 +98,8 @@ bool IsClientColumnType(std::string_view ducklake_type) {
     return ducklake_type.starts_with("decimal(") && ducklake_type.ends_with(')') &&
            std::ranges::count(ducklake_type, ',') == 1 && HasBounds(ducklake_type);
   }
-  return HasBounds(ducklake_type) || IsAmongTypes(kOtherTypes, ducklake_type) ||
-         IsAmongTypes(kClientOnlyTypes, ducklake_type);
+  const DuckLakeType* const type = FindDuckLakeType(ducklake_type);
+  return type != nullptr && type->support != kGeometryKind;
 }
 
 Type TypeOfColumn(std::string_view ducklake_type) {
@@ -112,6 +113,13 @@ bool HasBounds(std::string_view ducklake_type) {
 std::optional<Type> OrderedType(std::string_view ducklake_type) {
   const std::optional<Type> type = ScalarType(ducklake_type);
   return type == Type(TypeKind::kInterval) ? std::nullopt : type;
+}
+
+std::strong_ordering CompareAsClient(const Datum& a, const Datum& b) {
+  const bool are_equal_floats = !a.is_null() && !b.is_null() &&
+                                a.physical() == PhysicalType::kFloat64 &&
+                                a.float64_value() == b.float64_value();
+  return are_equal_floats ? std::strong_ordering::equal : CompareDatums(a, b);
 }
 
 absl::Status ParseBound(const Type& type, std::string_view text, std::string* scratch,

@@ -5,8 +5,11 @@
 // Pure functions; any thread. Names are case-insensitive unless said otherwise.
 #pragma once
 
+#include <compare>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -15,6 +18,22 @@
 #include "base/type.h"
 
 namespace varve {
+
+struct DuckLakeType {
+  enum class Support : uint8_t {
+    kEverywhere,
+    kClientOnly,    // DuckLake's client loads it; native transactions do not create it
+    kGeometryKind,  // the specification lists it; the client does not load it
+  };
+  std::string_view name;
+  std::optional<TypeKind> kind;  // nullopt: its values are not read here
+  Support support = Support::kEverywhere;
+  std::string_view since = "1.0";
+};
+// Every type of DuckLake 1.0 and 1.1.
+std::span<const DuckLakeType> DuckLakeTypes();
+// Null: it is none of them.
+const DuckLakeType* FindDuckLakeType(std::string_view ducklake_type);
 
 // Whether it is a type of DuckLake 1.0, nested ones by their bare name.
 bool IsDuckLakeType(std::string_view ducklake_type);
@@ -28,6 +47,9 @@ bool HasBounds(std::string_view ducklake_type);
 // The type that bounds are compared by where all clients must agree on the order; nullopt: they do
 // not. DuckDB compares intervals with months taken for 30 days.
 std::optional<Type> OrderedType(std::string_view ducklake_type);
+
+// The order of two values of one type in DuckDB: that of CompareDatums, but -0.0 equals 0.0.
+std::strong_ordering CompareAsClient(const Datum& a, const Datum& b);
 
 bool IsStruct(std::string_view ducklake_type);
 bool IsNestedType(std::string_view ducklake_type);  // struct, list, map

@@ -2,7 +2,7 @@
 """Figures of servers that share a log, with a stand-in for S3 whose answers take as long as a real one's.
 
 A lake of a million files is served, and clients commit to it as DuckLake's do: each reads the newest snapshot, writes the
-next one, and begins again if another had its number first.
+next one, and looks for conflicts and begins again if another had its number first.
 """
 import argparse
 import concurrent.futures
@@ -50,8 +50,9 @@ class Server(servers.Server):
 
 def commit(cursor):
     """Adds a file; returns the snapshot."""
+    conflicts = ""
     while True:
-        cursor.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT max(snapshot_id) FROM ducklake_snapshot")
+        cursor.execute(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {conflicts} SELECT max(snapshot_id) FROM ducklake_snapshot")
         snapshot = cursor.fetchone()[0] + 1
         try:
             cursor.execute(f"INSERT INTO ducklake_snapshot VALUES ({snapshot}, now(), 0, 1, {FILES + snapshot + 1}); "
@@ -60,6 +61,7 @@ def commit(cursor):
             return snapshot
         except psycopg2.IntegrityError:
             cursor.execute("ROLLBACK")
+            conflicts = f"SELECT * FROM ducklake_snapshot_changes WHERE snapshot_id >= {snapshot};"
 
 
 def commit_for(server, clients, seconds):

@@ -18,12 +18,14 @@
 #include "catalog/commit_log.h"
 #include "catalog/commit_queue.h"
 #include "catalog/committers.h"
+#include "catalog/lost_commits.h"
 #include "catalog/recent_commits.h"
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/store_follower.h"
 #include "catalog/view_registry.h"
 #include "relations/row_reader.h"
+#include "store/log_marker.h"
 #include "store/log_syncer.h"
 #include "store/row_store.h"
 #include "store/store_format.h"
@@ -145,11 +147,14 @@ Catalog::~Catalog() = default;
 
 absl::StatusOr<std::unique_ptr<Catalog>> Catalog::Open(const std::string& path,
                                                        const CatalogOptions& options) {
+  const bool may_lack_commits = !options.read_only && options.sync != SyncMode::kAlways &&
+                                WasLogInUseBeforeBoot(StrCat(path, "/", kRowsDirectory));
   while (true) {
     VARVE_ASSIGN_OR_RETURN(std::shared_ptr<RowStore> store,
                            RowStore::Open(path, {.read_only = options.read_only,
                                                  .block_cache_bytes = options.block_cache_bytes,
                                                  .file_system = options.file_system}));
+    if (may_lack_commits) VARVE_RETURN_IF_ERROR(NoteLostCommits(store.get()));
     VARVE_ASSIGN_OR_RETURN(const bool stays, WillStay(TakeSnapshot(store), options.waits_for_log));
     if (stays) {
       VARVE_ASSIGN_OR_RETURN(std::unique_ptr<Catalog> catalog, Over(std::move(store), options));

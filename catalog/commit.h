@@ -210,8 +210,8 @@ class Commit {
                            bool follows_last);
   // Whether a snapshot's row may go: it is not the last one, and not pinned.
   absl::Status CheckSnapshotMayGo(SnapshotId snapshot) const;
-  // Refs share main's version of DuckLake and its data path.
-  absl::Status CheckRefsAllow(const VersionGroup& group) const;
+  // A new version of DuckLake must be a known one. Refs share main's version and its data path.
+  absl::Status CheckSetting(const VersionGroup& group) const;
   // A table must not come back while its files are being ended.
   absl::Status CheckRangeEndsAllow(const VersionGroup& group) const;
   void RemoveRangeEnd(const RangeEnd& range);

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,6 +27,7 @@
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/write_notes.h"
+#include "relations/ducklake_version.h"
 #include "relations/handle.h"
 #include "relations/payload_codec.h"
 #include "store/change_record.h"
@@ -50,6 +52,18 @@ void ReserveMore(size_t bytes, rocksdb::WriteBatch* batch) {
   data.reserve(batch->GetDataSize() + bytes);
   data.append(batch->Data());
   *batch = rocksdb::WriteBatch(std::move(data));
+}
+
+bool ChangesPayloads(const VersionGroup& group) {
+  std::set<std::string_view> before;
+  std::set<std::string_view> after;
+  for (const GroupVersion& version : group.versions()) {
+    if (version.stored) {
+      before.insert(version.stored_payload.has_value() ? *version.stored_payload : version.payload);
+    }
+    if (!version.erased) after.insert(version.payload);
+  }
+  return before != after;
 }
 
 }  // namespace
@@ -152,22 +166,28 @@ absl::Status Commit::Check() {
       VARVE_RETURN_IF_ERROR(CheckSnapshotMayGo(group->versions().front().begin));
       VARVE_RETURN_IF_ERROR(EraseCommitter(this, group->versions().front().begin));
     }
-    VARVE_RETURN_IF_ERROR(CheckRefsAllow(*group));
+    VARVE_RETURN_IF_ERROR(CheckSetting(*group));
     VARVE_RETURN_IF_ERROR(CheckRangeEndsAllow(*group));
     VARVE_RETURN_IF_ERROR(NoteIndex(*group));
   }
   return absl::OkStatus();
 }
 
-absl::Status Commit::CheckRefsAllow(const VersionGroup& group) const {
-  if (group.relation()->id != kMetadata || (next_.ref == nullptr && next_.refs->empty())) {
-    return absl::OkStatus();
-  }
+absl::Status Commit::CheckSetting(const VersionGroup& group) const {
+  if (group.relation()->id != kMetadata) return absl::OkStatus();
   DecodedHandle handle;
   VARVE_RETURN_IF_ERROR(DecodeHandle(*group.relation(), group.handle(), &handle));
   const std::string_view key = handle.key[0].bytes();
-  if (key != "version" && key != "data_path") {
-    return absl::OkStatus();
+  // Clients lock the version's row by an update that changes nothing.
+  if ((key != "version" && key != "data_path") || !ChangesPayloads(group)) return absl::OkStatus();
+  for (const GroupVersion& version : group.versions()) {
+    if (key != "version" || version.erased || !handle.key[1].is_null()) continue;
+    VARVE_ASSIGN_OR_RETURN(const Row row, group.RowOf(version));
+    const Datum& value = row[*group.relation()->columns.Find("value")];
+    if (!value.is_null() && !ParseDuckLakeVersion(value.bytes(), "").ok()) {
+      return absl::FailedPreconditionError(
+          StrCat("unknown DuckLake version '", value.bytes(), "'; ", kLaterDuckLakeAdvice));
+    }
   }
   return CheckHasNoRefs(next_, key == "version" ? "migrate" : "change the data path");
 }

@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/duplicate_key.h"
+#include "relations/ducklake_version.h"
 
 namespace varve {
 namespace {
@@ -108,9 +109,9 @@ absl::StatusOr<RelationSchema> DeclaredBuiltin(const RelationSchema& builtin,
     // Without a scope, every setting is the whole lake's.
     const bool is_scope = builtin.id == kMetadata && builtin.columns.column(i).nullable;
     if (relation.absent_columns[i] && IsStructural(builtin, i) && !is_scope) {
-      return absl::InvalidArgumentError(StrCat("table ", builtin.name,
-                                               " is one of DuckLake's and needs a column \"",
-                                               builtin.columns.column(i).name, "\""));
+      return absl::InvalidArgumentError(
+          StrCat("table ", builtin.name, " is one of DuckLake's and needs a column \"",
+                 builtin.columns.column(i).name, "\"; ", kLaterDuckLakeAdvice));
     }
   }
   if (std::none_of(relation.absent_columns.begin(), relation.absent_columns.end(),

@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/row_transaction_state.h"
+#include "relations/ducklake_version.h"
 #include "relations/handle.h"
 #include "relations/row_reader.h"
 
@@ -16,8 +17,9 @@ namespace varve {
 namespace {
 
 absl::Status KeepsName(const RelationSchema& relation, std::string_view what) {
-  return absl::FailedPreconditionError(StrCat(
-      "table \"", relation.name, "\" is one of DuckLake's: its ", what, " cannot be changed"));
+  return absl::FailedPreconditionError(StrCat("table \"", relation.name,
+                                              "\" is one of DuckLake's: its ", what,
+                                              " cannot be changed; ", kLaterDuckLakeAdvice));
 }
 
 absl::StatusOr<size_t> FindColumn(const RelationSchema& relation, std::string_view name) {

@@ -34,7 +34,7 @@ void AddBounds(const Field& field, const VisitedRow& statistics, FileMetrics* me
   Datum lower;
   Datum upper;
   if (!parse("min_value", &lower_scratch, &lower) || !parse("max_value", &upper_scratch, &upper) ||
-      CompareDatums(lower, upper) > 0) {
+      CompareAsClient(lower, upper) > 0) {
     return;
   }
   // Polars reads the bound of a decimal as unsigned.

@@ -231,7 +231,7 @@ absl::Status DataFileWriter::CheckStatistics(const DataFile& file,
     VARVE_RETURN_IF_ERROR(ParseBound(type, max->text, &max_scratch_, &max->value));
   }
   if (min.has_value() && max.has_value() && !IsNan(min->value) && !IsNan(max->value) &&
-      CompareDatums(min->value, max->value) == std::strong_ordering::greater) {
+      CompareAsClient(min->value, max->value) == std::strong_ordering::greater) {
     return absl::InvalidArgumentError(
         StrCat("min_value ", ShownName(min->text), " is above max_value ", ShownName(max->text)));
   }

@@ -328,4 +328,15 @@ absl::Status EraseOwn(Transaction::State* state, RelationId relation, std::span<
   return absl::OkStatus();
 }
 
+std::array<std::pair<RelationRef, Row>, 2> EmptySnapshot(const RelationDirectory& relations,
+                                                         Row previous, SnapshotId id,
+                                                         int64_t micros) {
+  const RelationRef snapshots = relations.FindById(kSnapshot);
+  const RelationRef changes = relations.FindById(kSnapshotChanges);
+  const NamedValue number{"snapshot_id", Datum::Int64(static_cast<int64_t>(id))};
+  SetColumn(*snapshots, number, &previous);
+  SetColumn(*snapshots, {"snapshot_time", Datum::Int64(micros)}, &previous);
+  return {{{snapshots, std::move(previous)}, {changes, RowWith(*changes, {number})}}};
+}
+
 }  // namespace varve

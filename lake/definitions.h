@@ -7,11 +7,13 @@
 // Thread-safety: as the State, one thread at a time.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -129,5 +131,10 @@ absl::Status EndAll(Transaction::State* state, RelationId relation, std::span<co
 // whose `column` has a value. Base rows stay.
 absl::Status EraseOwn(Transaction::State* state, RelationId relation, std::span<const Datum> prefix,
                       const std::optional<NamedValue>& where = std::nullopt);
+
+// The two rows of a snapshot that changes nothing after `previous`, a row of ducklake_snapshot.
+std::array<std::pair<RelationRef, Row>, 2> EmptySnapshot(const RelationDirectory& relations,
+                                                         Row previous, SnapshotId id,
+                                                         int64_t micros);
 
 }  // namespace varve

@@ -26,6 +26,7 @@ enum class OptionKind : uint8_t {
   kShare,     // 0 to 1
   kCompression,
   kParquetVersion,
+  kColumnIds,  // separated by commas
 };
 
 struct Option {
@@ -47,6 +48,7 @@ constexpr auto kOptions = std::to_array<Option>({
     {"per_thread_output", OptionKind::kBoolean},
     {"require_commit_message", OptionKind::kBoolean},
     {"rewrite_delete_threshold", OptionKind::kShare},
+    {"skip_stats_columns", OptionKind::kColumnIds},
     {"sort_on_insert", OptionKind::kBoolean},
     {"target_file_size", OptionKind::kSize},
     {"write_deletion_vectors", OptionKind::kBoolean},
@@ -140,6 +142,10 @@ std::optional<std::string> StoredValue(OptionKind kind, std::string_view value) 
       return std::find(kCompressions.begin(), kCompressions.end(), lower) != kCompressions.end()
                  ? std::optional(lower)
                  : std::nullopt;
+    case OptionKind::kColumnIds:
+      return value.find_first_not_of("0123456789,") == std::string_view::npos
+                 ? std::optional(std::string(value))
+                 : std::nullopt;
     case OptionKind::kParquetVersion:
       return lower == "1" || lower == "v1"   ? std::optional<std::string>("V1")
              : lower == "2" || lower == "v2" ? std::optional<std::string>("V2")
@@ -159,11 +165,17 @@ std::string Expected(OptionKind kind) {
     case OptionKind::kShare: return "a number from 0 to 1";
     case OptionKind::kCompression: return StrCat("one of ", StrJoin(kCompressions, ", "));
     case OptionKind::kParquetVersion: return "1 or 2";
+    case OptionKind::kColumnIds: return "column ids, as in 2,5";
   }
   return "another value";
 }
 
 }  // namespace
+
+bool IsKnownOption(std::string_view key) {
+  return FindOption(key) != nullptr || std::ranges::count(kFixed, key) > 0 ||
+         key.starts_with("varve_");
+}
 
 absl::Status CheckOption(std::string_view key) {
   if (FindOption(key) != nullptr) {

@@ -21,6 +21,9 @@ absl::StatusOr<std::string> OptionToStore(std::string_view key, std::string_view
 // Whether the option can be set for one schema or table. Requires: there is one of this name.
 bool HasScopes(std::string_view key);
 
+// Whether it is a setting of DuckLake 1.0 or 1.1, or one of Varve's own.
+bool IsKnownOption(std::string_view key);
+
 // OK when there is an option of this name that can be set.
 absl::Status CheckOption(std::string_view key);
 

@@ -9,6 +9,7 @@
 #include <span>
 #include <utility>
 
+#include "base/ducklake_type.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
@@ -63,7 +64,10 @@ class ColumnChanges {
 std::string ObstacleOfColumns(const ColumnHistories& columns, bool is_cut) {
   for (const auto& [id, column] : columns) {
     for (const ColumnHistory::Version& version : column.versions) {
-      if (!is_cut && (version.type == "variant" || version.type == "geometry")) {
+      const DuckLakeType* const type = FindDuckLakeType(version.type);
+      // The worker's DuckDB has the types of DuckLake 1.0.
+      if (type == nullptr || type->since != "1.0" ||
+          (!is_cut && (version.type == "variant" || version.type == "geometry"))) {
         return StrCat("column ", version.name, " has the type ", version.type);
       }
       if (!column.parent.has_value() && IsReservedInFolds(version.name)) {

@@ -9,8 +9,10 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/lake_version.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/gc.h"
+#include "lake/lost_ids.h"
 #include "maintenance/file_deletion.h"
 #include "maintenance/fold.h"
 #include "refs/open_refs.h"
@@ -34,6 +36,7 @@ class MaintenanceRound {
   absl::StatusOr<std::vector<MaintenanceEvent>> Maintain() {
     VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(catalog_.Current()));
     if (is_scheduled() && options.is_paused()) return std::move(events_);
+    VARVE_RETURN_IF_ERROR(options.CheckAreKnown());
     const bool is_of_lake = request_.table.empty();
     // First, so that folds do not copy rows that no snapshot shows any more.
     if (is_of_lake && request_.expires) {
@@ -156,12 +159,14 @@ class MaintenanceRound {
   std::vector<MaintenanceEvent> events_;
 };
 
-absl::StatusOr<MaintenanceJournal::Run> BeginRound(const Catalog& catalog,
+absl::StatusOr<MaintenanceJournal::Run> BeginRound(Catalog* catalog,
                                                    const MaintenanceRequest& request) {
   assert(!request.worker_program.empty());
+  VARVE_RETURN_IF_ERROR(CheckVersionIsKnown(catalog->Current()));
+  VARVE_RETURN_IF_ERROR(SkipLostIds(catalog));
   // Branches wait for main's run, because all jobs of a lake use one folder.
   MaintenanceJournal::Run run =
-      MainOf(catalog).listener<MaintenanceJournal>().BeginRun(request.is_cancelled);
+      MainOf(*catalog).listener<MaintenanceJournal>().BeginRun(request.is_cancelled);
   if (run == nullptr) return absl::CancelledError("canceled while other maintenance ran");
   return run;
 }
@@ -171,13 +176,13 @@ absl::StatusOr<MaintenanceJournal::Run> BeginRound(const Catalog& catalog,
 absl::StatusOr<std::vector<MaintenanceEvent>> MaintainLake(Catalog* catalog,
                                                            const MaintenanceRequest& request) {
   assert(catalog->main() == nullptr);
-  VARVE_ASSIGN_OR_RETURN(const MaintenanceJournal::Run run, BeginRound(*catalog, request));
+  VARVE_ASSIGN_OR_RETURN(const MaintenanceJournal::Run run, BeginRound(catalog, request));
   return MaintenanceRound(catalog, &request).Maintain();
 }
 
 absl::Status CutTable(Catalog* catalog, int64_t table, SnapshotId snapshot,
                       const MaintenanceRequest& request) {
-  VARVE_ASSIGN_OR_RETURN(const MaintenanceJournal::Run run, BeginRound(*catalog, request));
+  VARVE_ASSIGN_OR_RETURN(const MaintenanceJournal::Run run, BeginRound(catalog, request));
   const ReadView view = catalog->Current();
   VARVE_ASSIGN_OR_RETURN(const FoldPlanner planner,
                          FoldPlanner::Open(catalog, view, request.urgency, request.now));

@@ -10,10 +10,12 @@
 #include "base/interval.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/action.h"
 #include "catalog/audit.h"
 #include "catalog/commit_view.h"
 #include "catalog/row_transaction.h"
 #include "lake/definitions.h"
+#include "lake/option_values.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -43,6 +45,7 @@ absl::StatusOr<LakeOptions> LakeOptions::Read(const ReadView& view) {
       view, kMetadata, {"key", "scope", "scope_id", "value"}, {}, [&](const RowReader& row) {
         options.values_[{std::string(row.Text(0)), std::string(row.Text(1)), row.Int(2, -1)}] =
             row.Text(3);
+        if (!IsKnownOption(row.Text(0))) options.unknown_keys_.emplace(row.Text(0));
       }));
   return options;
 }
@@ -56,6 +59,17 @@ const std::string* LakeOptions::Find(std::string_view key, int64_t table,
     if (found != values_.end()) return &found->second;
   }
   return nullptr;
+}
+
+absl::Status LakeOptions::CheckAreKnown(int64_t table, std::optional<int64_t> schema) const {
+  for (const std::string& key : unknown_keys_) {
+    if (Find(key, table, schema) == nullptr) continue;
+    return absl::FailedPreconditionError(
+        StrCat("the option ", ShownName(key),
+               " is unknown, so maintenance changes nothing; use a newer varve, or delete the "
+               "option from ducklake_metadata"));
+  }
+  return absl::OkStatus();
 }
 
 bool LakeOptions::is_paused() const {
@@ -81,6 +95,7 @@ absl::StatusOr<std::optional<absl::Duration>> LakeOptions::Age(std::string_view 
 
 absl::StatusOr<TablePolicy> LakeOptions::PolicyOf(int64_t table,
                                                   std::optional<int64_t> schema) const {
+  VARVE_RETURN_IF_ERROR(CheckAreKnown(table, schema));
   const std::string* const encrypted = Find("encrypted");
   TablePolicy policy{.is_paused = Find(kPausedOption, table) != nullptr,
                      .is_encrypted = encrypted != nullptr && *encrypted == "true"};

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -34,10 +35,14 @@ class LakeOptions {
   static absl::StatusOr<LakeOptions> Read(const ReadView& view);
 
   bool is_paused() const;
+  // FailedPrecondition: the lake, or else the table or its schema, has an option that this release
+  // does not know. It may forbid what maintenance would do.
+  absl::Status CheckAreKnown(int64_t table = -1,
+                             std::optional<int64_t> schema = std::nullopt) const;
   // Of an option that is an interval, such as "30 days"; nullopt: it is not set.
   // InvalidArgument: it is no interval.
   absl::StatusOr<std::optional<absl::Duration>> Age(std::string_view key, absl::Time now) const;
-  // InvalidArgument names the option that cannot be read.
+  // InvalidArgument names the option that cannot be read; also the errors of CheckAreKnown.
   absl::StatusOr<TablePolicy> PolicyOf(int64_t table, std::optional<int64_t> schema) const;
 
  private:
@@ -46,6 +51,7 @@ class LakeOptions {
                           std::optional<int64_t> schema = std::nullopt) const;
 
   std::map<std::tuple<std::string, std::string, int64_t>, std::string> values_;  // key, scope, id
+  std::set<std::string> unknown_keys_;
 };
 
 // Pauses or resumes the schedule for one table, or for the lake. It is stored as an option, so it

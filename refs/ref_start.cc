@@ -146,17 +146,6 @@ std::vector<std::string> RewindState(SnapshotId snapshot, CatalogState* state) {
 
 }  // namespace
 
-std::array<std::pair<RelationRef, Row>, 2> EmptySnapshot(const RelationDirectory& relations,
-                                                         Row previous, SnapshotId id,
-                                                         int64_t micros) {
-  const RelationRef snapshots = relations.FindById(kSnapshot);
-  const RelationRef changes = relations.FindById(kSnapshotChanges);
-  const NamedValue number{"snapshot_id", Datum::Int64(static_cast<int64_t>(id))};
-  SetColumn(*snapshots, number, &previous);
-  SetColumn(*snapshots, {"snapshot_time", Datum::Int64(micros)}, &previous);
-  return {{{snapshots, std::move(previous)}, {changes, RowWith(*changes, {number})}}};
-}
-
 absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogState>& from,
                       Commit* commit, Ref* ref) {
   VARVE_ASSIGN_OR_RETURN(proto::RetiredCounters taken, ReadRetired(*commit, *ref));

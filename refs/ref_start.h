@@ -9,11 +9,9 @@
 // Thread-safety: free functions; they need main's commit lock.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <string_view>
-#include <utility>
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
@@ -27,11 +25,6 @@ inline constexpr std::string_view kAutoCompactOption = "auto_compact";
 
 // Ends the name of a branch's successor, until that takes its place (lifecycle.h).
 inline constexpr std::string_view kSuccessorSuffix = "~update";
-
-// The two rows of a snapshot that changes nothing after `previous`, a row of ducklake_snapshot.
-std::array<std::pair<RelationRef, Row>, 2> EmptySnapshot(const RelationDirectory& relations,
-                                                         Row previous, SnapshotId id,
-                                                         int64_t micros);
 
 // Completes `ref`, whose name, kind, fork and snapshot are set, and adds its first commit to
 // `commit` of `main`. `from` is the state of main or of another ref. At an earlier snapshot, the

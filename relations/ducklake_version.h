@@ -22,6 +22,11 @@ inline constexpr std::string_view kNewestDuckLake = "1.1";
 // What a catalog has whose relation directory does not describe a built-in relation.
 inline constexpr std::string_view kUndescribedDuckLake = "1.0";
 
+// Ends the errors that a client meets when it creates or migrates to a later version.
+inline constexpr std::string_view kLaterDuckLakeAdvice =
+    "this release serves DuckLake up to 1.1: attach with DUCKLAKE_VERSION '1.0' and without "
+    "AUTOMATIC_MIGRATION, or use a newer varve";
+
 // Position of a version on the line 0.3-dev < 0.3 < 0.4-dev < 0.4 < 1.0 < 1.1-dev < 1.1.
 struct DuckLakeVersion {
   std::string text;       // as the catalog says it

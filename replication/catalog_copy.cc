@@ -12,6 +12,7 @@
 #include "catalog/catalog_set.h"
 #include "catalog/catalog_state.h"
 #include "catalog/columnar_tier.h"
+#include "catalog/lost_commits.h"
 #include "replication/periodic_task.h"
 #include "replication/set_aside.h"
 #include "replication/writer_sign.h"
@@ -304,24 +305,34 @@ absl::Status CatalogCopy::CatchUp(bool looks_for_bases) {
 }
 
 absl::Status CatalogCopy::TakeOverIf(const std::function<absl::Status()>& may_try) {
-  return AsFollower([&](SharedLog& log) {
+  bool may_lose_commits = false;
+  VARVE_RETURN_IF_ERROR(AsFollower([&](SharedLog& log) {
     VARVE_RETURN_IF_ERROR(Probe());
     VARVE_RETURN_IF_ERROR(log.CatchUp(/*looks_for_bases=*/false).status());
     VARVE_RETURN_IF_ERROR(link_->replica.is_of_copied_store() && !log.is_last_writer()
                               ? log.CheckHasNoGap()
                               : absl::OkStatus());
+    // The former writer has acknowledged commits before this store had them. Those that wait here
+    // show that it was this server.
+    may_lose_commits = link_->replica.position().slot > 0 && !log.is_last_writer() &&
+                       link_->replica.waiting().origin.empty() &&
+                       (options_.commit_lag.has_value() || link_->replica.is_of_copied_store());
     const absl::Status taken = log.TakeOver(may_try);
     if (std::exchange(asks_for_way_, false)) {
       StopAskingForWay(*link_->store);  // before this process could heed it
     }
     VARVE_RETURN_IF_ERROR(taken);
+    if (may_lose_commits) NoteLostCommits(*catalog());
     commit_log()->BeginWriting();
     if (!options_.address.empty()) {
       LogInfo(StrCat("writing to ", options_.store, " from slot ", link_->replica.position().slot,
                      " on"));
     }
     return absl::OkStatus();
-  });
+  }));
+  // After a failure, the first writer tries again.
+  if (may_lose_commits) SaveLatestLoss(catalog().get()).IgnoreError();
+  return absl::OkStatus();
 }
 
 absl::Status CatalogCopy::FollowFlushCleanup(SharedLog& log) {

@@ -7,12 +7,31 @@
 #include <utility>
 #include <vector>
 
+#include "base/key_codec.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_listener.h"
 #include "refs/open_refs.h"
 #include "refs/ref_name.h"
+#include "store/version_cursor.h"
 
 namespace varve {
+namespace {
+
+// The snapshots after `told`, which becomes the last. Their ids may have gaps.
+std::vector<SnapshotId> TakeNews(const CatalogState& state, SnapshotId* told) {
+  std::vector<SnapshotId> news;
+  if (*told >= state.last_snapshot) return news;
+  std::string first;
+  AppendIntHandle(static_cast<int64_t>(*told + 1), &first);
+  VersionCursor rows(state, state.directory->FindById(kSnapshot), VersionSet::kLive, first, "");
+  for (absl::Status read = rows.Start(); read.ok() && rows.valid(); read = rows.Next()) {
+    news.push_back(rows.version().begin);
+  }
+  *told = state.last_snapshot;
+  return news;
+}
+
+}  // namespace
 
 // Once it is listed, only the thread of the news changes it.
 struct SnapshotNews::WatchedRef {
@@ -170,7 +189,7 @@ void SnapshotNews::TellOf(WatchedRef* ref) const {
     ref->told = state->ref->start;
   }
   if (state->ref->is_tag) return;
-  while (ref->told < state->last_snapshot) tell_(ref->database, ++ref->told);
+  for (const SnapshotId snapshot : TakeNews(*state, &ref->told)) tell_(ref->database, snapshot);
 }
 
 void SnapshotNews::Run() {
@@ -179,9 +198,8 @@ void SnapshotNews::Run() {
     signal_->has_rung = false;
     std::vector<std::pair<std::string, SnapshotId>> news;
     for (Signal::Watched& one : signal_->watched) {
-      const SnapshotId latest = one.catalog->LatestState()->last_snapshot;
-      for (; one.told < latest; ++one.told) {
-        news.emplace_back(one.lake, one.told + 1);
+      for (const SnapshotId snapshot : TakeNews(*one.catalog->LatestState(), &one.told)) {
+        news.emplace_back(one.lake, snapshot);
       }
     }
     std::vector<std::weak_ptr<WatchedRef>> refs;

@@ -6,6 +6,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/lost_ids.h"
 #include "refs/ref_name.h"
 #include "sql/dml/changed_rows.h"
 #include "sql/syntax/nodes.h"
@@ -192,6 +193,7 @@ absl::StatusOr<admin::Report> RunOperation(const admin::Call& call, admin::Conte
     if (call.operation().takes_commit_turn && call.needs_write_access()) {
       turn = lake->turn->Take(CommitTurn::kLongestTurn, context.is_cancelled);
       if (turn == nullptr) return absl::CancelledError("canceled while waiting to commit");
+      VARVE_RETURN_IF_ERROR(SkipLostIds(lake->catalog.get()));
     }
     // Operations start from the published state.
     VARVE_RETURN_IF_ERROR(lake->catalog->Refresh());

@@ -213,6 +213,7 @@ SessionImplementation::Running SessionImplementation::RunGeneral(const Statement
   if (state_.is_failed) return TransactionIsAborted();
   VARVE_RETURN_IF_ERROR(state_.RefreshCaller());
   if (state_.transaction == nullptr) state_.Begin(state_.DefaultTransaction());
+  VARVE_RETURN_IF_ERROR(state_.transaction->Admit(nullptr, state_.is_block));
   VARVE_RETURN_IF_ERROR(state_.transaction->BeginStatement());
   std::unique_ptr<StatementScope> scope = MakeScope(statement, SyntaxTree::Empty(), Row());
   VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());

@@ -67,6 +67,7 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
     return RunNothing(std::move(tag), EndOf(is_last));
   }
   if (state_.transaction == nullptr) state_.Begin(state_.DefaultTransaction());
+  VARVE_RETURN_IF_ERROR(state_.transaction->Admit(&whole, state_.is_block));
   std::unique_ptr<StatementScope> scope = MakeScope(
       statement, static_cast<const ParsedStatement&>(*statement).tree(), std::move(parameters));
   if (whole.node_case == PG_QUERY__NODE__NODE_LOCK_STMT) {

@@ -82,7 +82,8 @@ SessionTransaction::Options SessionState::DefaultTransaction() const {
   const std::string level = settings.Get("default_transaction_isolation").value_or("");
   return {.isolation = IsolationNamed(level),
           .read_only = options.read_only || settings.Get("default_transaction_read_only") == "on",
-          .reading_turn = races.reading_turn()};
+          .reading_turn = races.reading_turn(),
+          .is_retry = races.is_retrying()};
 }
 
 SessionState::SavedTables SessionState::SaveTemporary() const {
@@ -237,7 +238,10 @@ void SessionState::Fail(const absl::Status& error) {
 void SessionState::Rollback() {
   std::erase_if(cursors, [](const auto& entry) { return !entry.second.is_committed(); });
   if (transaction != nullptr) {
-    if (!is_failed && !transaction->lakes().empty()) lost_bases.clear();  // the client gives up
+    if (!is_failed && !transaction->lakes().empty()) {  // the client gives up
+      lost_bases.clear();
+      races.NoteGivenUp();
+    }
     transaction->Rollback();
     RestoreTemporary(saved_temporary);
   }

@@ -50,8 +50,8 @@ class PublicationWait : public Wait {
  public:
   explicit PublicationWait(SessionTransaction::Written written) : written_(std::move(written)) {}
   absl::StatusOr<bool> IsOver() override {
-    if (!written_.publication->IsOver()) return false;
-    VARVE_RETURN_IF_ERROR(WithoutRetryWords(written_.publication->status()));
+    if (!written_->IsOver()) return false;
+    VARVE_RETURN_IF_ERROR(WithoutRetryWords(written_->status()));
     return true;
   }
   const WaitEvent* event() const override {
@@ -120,7 +120,8 @@ std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& stateme
                                TextOf(target->relname) == "ducklake_snapshot" &&
                                (open == nullptr || open->turn == nullptr || open->turn->IsOver());
   const absl::Duration reading = state_.races.reading_turn();
-  const bool reads_first = open == nullptr && reading > absl::ZeroDuration();
+  const bool reads_first = open == nullptr && reading > absl::ZeroDuration() &&
+                           TakesTurnToRead(*lake->catalog, state_.races.is_retrying());
   if (!writes_snapshot && !reads_first) return nullptr;
   StartClock();
   auto wait = std::make_unique<TurnWait>(
@@ -133,7 +134,7 @@ std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& stateme
 }
 
 std::unique_ptr<Wait> SessionImplementation::WaitAfter() {
-  if (state_.written.publication == nullptr) return nullptr;
+  if (state_.written == nullptr) return nullptr;
   auto wait = std::make_unique<PublicationWait>(std::exchange(state_.written, {}));
   const absl::StatusOr<bool> is_over = wait->IsOver();
   return is_over.ok() && *is_over ? nullptr : std::move(wait);

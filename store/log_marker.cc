@@ -2,10 +2,13 @@
 
 #include <rocksdb/env.h>
 
+#include <sys/stat.h>
+#include <ctime>
 #include <filesystem>
 #include <memory>
 #include <system_error>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "store/database_mark.h"
@@ -34,6 +37,14 @@ absl::Status MarkLogInUse(rocksdb::DB* db) {
 void MarkLogUnused(rocksdb::DB* db) {
   // A marker that stays does no harm, because the empty log stays too.
   db->GetEnv()->DeleteFile(MarkerIn(db->GetName())).PermitUncheckedError();
+}
+
+bool WasLogInUseBeforeBoot(const std::string& rows) {
+  struct stat marker = {};
+  timespec uptime = {};
+  return ::stat(MarkerIn(rows).c_str(), &marker) == 0 &&
+         ::clock_gettime(CLOCK_BOOTTIME, &uptime) == 0 &&
+         absl::TimeFromTimespec(marker.st_mtim) < absl::Now() - absl::DurationFromTimespec(uptime);
 }
 
 absl::Status CheckLogExists(const std::string& rows) {

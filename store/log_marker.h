@@ -3,7 +3,7 @@
 // RocksDB does not record its current log, and opens without a word if that is gone. So the empty
 // file rows/UNFLUSHED exists from an opening for writing until the flush at a clean close.
 //
-// Thread-safety: free functions. Private to store/.
+// Thread-safety: free functions.
 #pragma once
 
 #include <rocksdb/db.h>
@@ -18,6 +18,9 @@ namespace varve {
 absl::Status MarkLogInUse(rocksdb::DB* db);
 // Requires: all that the log holds has been flushed.
 void MarkLogUnused(rocksdb::DB* db);
+
+// Whether the database in the directory `rows` was open for writing when the machine last stopped.
+bool WasLogInUseBeforeBoot(const std::string& rows);
 
 // DataLoss: the database in the directory `rows` was not closed cleanly, and has no log.
 absl::Status CheckLogExists(const std::string& rows);

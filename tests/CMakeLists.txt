@@ -1,7 +1,7 @@
 add_library(varve_test_main STATIC test_main.cc)
 target_link_libraries(varve_test_main PUBLIC varve_options GTest::gtest gflags::gflags_shared)
 
-add_executable(varve_with_switches switches.cc)
+add_executable(varve_with_switches lake/switches/switches.cc)
 target_link_libraries(varve_with_switches PRIVATE varve_program $<TARGET_NAME_IF_EXISTS:varve_allocation_hooks>)
 
 # What the tests of a room share with those of the rooms above: tests/<room>/support.
@@ -108,7 +108,7 @@ add_test(NAME tests/replication/model_test
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/replication/model_test.sh" "${CMAKE_CURRENT_SOURCE_DIR}/replication")
 
 if(VARVE_SQL)  # these start no program but varve, so they run under sanitizers too
-  foreach(name faults failover recovery store_outage iceberg_files iceberg_rest)
+  foreach(name faults failover recovery store_outage early_reads iceberg_files iceberg_rest)
     add_test(NAME tests/admin/${name}_test COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/admin/${name}_test.py")
     set_tests_properties(tests/admin/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
   endforeach()

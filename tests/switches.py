@@ -1,4 +1,4 @@
-"""Tests run the program that users install, unless they need one of the switches of switches.cc."""
+"""Tests run the program that users install, unless they need one of the switches in lake/switches/."""
 
 import os
 

@@ -201,7 +201,7 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   }
   const std::optional<GuardMode> guard = ParseGuardMode(FLAGS_guard);
   if (!guard.has_value()) {
-    return UsageError(StrCat("--guard=", FLAGS_guard, ": expected refuse, log or off"));
+    return UsageError(StrCat("--guard=", FLAGS_guard, ": expected refuse, correct, log or off"));
   }
   options.guard = *guard;
   options.store = FLAGS_store;
@@ -435,7 +435,7 @@ Command ServeCommand() {
            {"iceberg_lease", "DURATION",
             "how long a loaded Iceberg table stays readable; default: 1h"},
            kSyncFlag,
-           {"guard", "refuse|log|off", "commits that would damage a lake; default: refuse"},
+           {"guard", "refuse|correct|log|off", "commits that would damage a lake; default: refuse"},
            {"keep_last", "N", "expire all but the newest N snapshots, every hour"},
            {"older_than", "DURATION",
             "expire snapshots replaced longer ago than this (30d), every hour"},

@@ -17,6 +17,7 @@
 #include "catalog/commit_listener.h"
 #include "catalog/commit_queue.h"
 #include "catalog/conflict_history.h"
+#include "catalog/lake_version.h"
 #include "catalog/pins.h"
 #include "catalog/restore_guard.h"
 #include "catalog/retained.h"
@@ -427,6 +428,7 @@ absl::StatusOr<RetainedSnapshots> RetainedOf(const Catalog& catalog, const Catal
 }
 
 absl::StatusOr<ExciseResult> Excise(Catalog* catalog, const ExciseOptions& options) {
+  VARVE_RETURN_IF_ERROR(CheckVersionIsKnown(catalog->Current()));
   if (options.rows_per_step < 1 || options.rows_per_step > kMaxRowsPerStep) {
     return absl::InvalidArgumentError(
         StrCat("a step of ", options.rows_per_step, " rows: expected 1 to ", kMaxRowsPerStep));

@@ -11,6 +11,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/commit_queue.h"
 #include "catalog/conflict_history.h"
+#include "catalog/lake_version.h"
 #include "catalog/retained.h"
 #include "catalog/view_registry.h"
 
@@ -128,6 +129,7 @@ absl::StatusOr<ExpirePlan> PlanExpire(const Catalog& catalog, std::span<const Sn
 
 absl::StatusOr<ExciseResult> Expire(Catalog* catalog, std::span<const SnapshotId> snapshots,
                                     const ExciseOptions& options) {
+  VARVE_RETURN_IF_ERROR(CheckVersionIsKnown(catalog->Current()));
   VARVE_ASSIGN_OR_RETURN(const std::vector<SnapshotId> sorted, Sorted(snapshots));
   RowCounts erased;
   const CommitRequest request{.prepare =

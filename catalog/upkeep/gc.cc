@@ -13,6 +13,7 @@
 #include "catalog/change_feed.h"
 #include "catalog/changes_truncation.h"
 #include "catalog/commit_queue.h"
+#include "catalog/lake_version.h"
 #include "catalog/pins.h"
 #include "catalog/retained.h"
 #include "catalog/upkeep/flush.h"
@@ -241,6 +242,7 @@ absl::StatusOr<GcPlan> PlanGc(const Catalog& catalog, const GcRequest& request,
 }
 
 absl::StatusOr<GcPlan> ApplyGc(Catalog* catalog, const GcRequest& request) {
+  VARVE_RETURN_IF_ERROR(CheckVersionIsKnown(catalog->Current()));
   std::optional<Csn> changes_from;  // decided before memory was flushed, which is a commit, too
   while (true) {
     const std::shared_ptr<const CatalogState> state = catalog->LatestState();

@@ -13,6 +13,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/lost_commits.h"
 #include "interchange/checkpoint/checkpoint_maker.h"
 #include "interchange/checkpoint/file_copy.h"
 #include "store/durable_file.h"
@@ -63,6 +64,11 @@ absl::StatusOr<HeldState> CheckState(const std::string& path, const CheckpointIn
       StrCat(path, " holds commit ", found.csn, ", snapshot ", found.last_snapshot, " of catalog ",
              found.uuid, "; ", kCheckpointFile, " says commit ", info.csn, ", snapshot ",
              info.last_snapshot, " of catalog ", info.uuid, "; take another checkpoint"));
+}
+
+absl::Status MarkAsRestored(const std::string& path) {
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<RowStore> store, RowStore::Open(path, {}));
+  return NoteLostCommits(store.get());
 }
 
 // --- Checking ------------------------------------------------------------------------------------
@@ -254,6 +260,7 @@ absl::StatusOr<CheckpointSummary> RestoreCheckpoint(const std::string& directory
   VARVE_RETURN_IF_ERROR(has_columnar ? SyncDirectory(columnar) : absl::OkStatus());
   VARVE_ASSIGN_OR_RETURN(const HeldState state, CheckState(work->path(), summary.info));
   VARVE_RETURN_IF_ERROR(work->Publish());
+  VARVE_RETURN_IF_ERROR(MarkAsRestored(work->target()));
   if (state.lacks_columns || state.has_tentative) {  // opening it takes those back
     summary.columns = RebuildColumnsAt(work->target(), {});
   }

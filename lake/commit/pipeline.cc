@@ -11,6 +11,7 @@
 #include "catalog/restore_guard.h"
 #include "catalog/row_changes.h"
 #include "lake/access/commit_check.h"
+#include "lake/commit/changes_list.h"
 #include "lake/commit/current_inlined_table.h"
 #include "lake/commit/dropped_tables.h"
 #include "lake/commit/initial_defaults.h"
@@ -25,6 +26,9 @@
 #include "lake/guard/commit_guard.h"
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/flush_rules.h"
+#include "lake/guard/invariants.h"
+#include "lake/guard/row_laws.h"
+#include "lake/guard/violation.h"
 #include "lake/protect/clean_ups.h"
 #include "lake/protect/delete_history.h"
 #include "lake/protect/protected_rows.h"
@@ -41,6 +45,7 @@ struct PipelineRun {
   RowTransaction* rows;
   Commit* commit;  // null unless the origin holds the commit lock
   bool is_authorized = false;
+  absl::Status contradiction;  // between a client's changes_made and its rows
 };
 
 enum class Stage : uint8_t {
@@ -106,6 +111,33 @@ absl::Status Validate(PipelineRun& run) {
                                 : GuardCommit(run.catalog, run.pending.guard, run.rows);
 }
 
+absl::Status ReconcileChanges(PipelineRun& run) {
+  if (run.pending.guard == GuardMode::kOff || run.rows->relation_edits().gives_up_lake) {
+    return absl::OkStatus();
+  }
+  return ReconcileChangesList(CorrectsCommits(run.pending.guard), run.rows, &run.contradiction);
+}
+
+// The guard's mode is for what users send. The server's own commits always obey.
+absl::Status CheckLaws(PipelineRun& run) {
+  const PendingCommit& pending = run.pending;
+  const bool is_of_user =
+      pending.origin == CommitOrigin::kClient || pending.origin == CommitOrigin::kMerge;
+  const GuardMode mode = is_of_user ? pending.guard : GuardMode::kRefuse;
+  const CommitView commit(run.rows);
+  if (mode == GuardMode::kOff || run.rows->relation_edits().gives_up_lake ||
+      ChangesBuiltinRelations(commit) || IsPieceOfSnapshot(commit)) {
+    return absl::OkStatus();
+  }
+  absl::Status found = run.contradiction;
+  // To change the rows of the past is what a retraction is for.
+  if (found.ok() && pending.origin != CommitOrigin::kRetract) found = CheckRowCounts(commit);
+  if (found.ok()) found = CheckNothingIsDeletedTwice(commit);
+  if (is_of_user && !pending.is_dry_run) return ReportAtCommit(run.catalog, mode, found, run.rows);
+  if (!ViolatedRule(found).has_value()) return found;
+  return mode == GuardMode::kRefuse ? RefusalFor(found) : absl::OkStatus();
+}
+
 absl::Status ExcludeExpiry(PipelineRun& run) {
   if (!run.pending.restores_from.has_value() || run.pending.is_dry_run) return absl::OkStatus();
   const Csn base = *run.pending.restores_from;
@@ -154,6 +186,11 @@ absl::Status Audit(PipelineRun& run) {
 using enum CommitOrigin;
 
 constexpr auto kCommitSteps = std::to_array<CommitStep>({
+    // First, because it can move an object to another schema, where the user needs other rights.
+    {.stage = Stage::kCorrect,
+     .name = "changes-made",
+     .origins = {kClient},
+     .run = ReconcileChanges},
     {.stage = Stage::kCorrect,
      .name = "whole-flush",
      .origins = {kClient},
@@ -259,6 +296,10 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .origins = {kClient, kMerge, kFold},
      .run = Validate},
     {.stage = Stage::kValidate,
+     .name = "laws",
+     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kRelocate, kLibrary, kFold},
+     .run = CheckLaws},
+    {.stage = Stage::kValidate,
      .name = "concurrent-expiry",
      .origins = {kMerge, kRestore, kRetract},
      .run = ExcludeExpiry},
@@ -277,7 +318,7 @@ bool Applies(const CommitStep& step, const PipelineRun& run) {
   const PendingCommit& pending = run.pending;
   if (!step.origins.Has(pending.origin)) return false;
   if (step.needs_guard && pending.origin == kClient &&
-      (pending.guard != GuardMode::kRefuse || run.rows->relation_edits().gives_up_lake)) {
+      (!CorrectsCommits(pending.guard) || run.rows->relation_edits().gives_up_lake)) {
     return false;
   }
   const bool changes_rows = step.stage == Stage::kCorrect || step.stage == Stage::kDerive;

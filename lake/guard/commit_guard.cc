@@ -1,6 +1,7 @@
 #include "lake/guard/commit_guard.h"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <string>
 
@@ -56,12 +57,12 @@ absl::Status CheckHistoryRule(const Catalog& catalog, const RowTransaction& tran
   return status;
 }
 
-absl::Status JudgeCommit(const Catalog& catalog, GuardMode mode, const CommitView& commit) {
-  absl::Status status = CheckGuardRules(commit, &catalog.listener<ReverseIndex>());
+absl::Status JudgeCommit(const Catalog& catalog, GuardMode mode, const CommitView& commit,
+                         const absl::Status& status) {
   const std::optional<std::string> rule = ViolatedRule(status);
   if (!rule.has_value()) return status;
   RecordViolation(catalog, *rule, mode == GuardMode::kRefuse, MessageOf(status));
-  if (mode == GuardMode::kLog) return absl::OkStatus();
+  if (mode != GuardMode::kRefuse) return absl::OkStatus();
   // Rows that are invalid now may have been right at the client's base.
   return RefusalFor(IsOvertaken(commit) ? StaleCommit(*rule, MessageOf(status)) : status);
 }
@@ -71,8 +72,20 @@ absl::Status JudgeCommit(const Catalog& catalog, GuardMode mode, const CommitVie
 absl::Status GuardCommit(const Catalog& catalog, GuardMode mode, RowTransaction* transaction) {
   if (mode == GuardMode::kOff || !NeedsGuard(*transaction)) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckHistoryRule(catalog, *transaction));
-  transaction->AddCommitCheck(
-      [&catalog, mode](const CommitView& commit) { return JudgeCommit(catalog, mode, commit); });
+  transaction->AddCommitCheck([&catalog, mode](const CommitView& commit) {
+    return JudgeCommit(catalog, mode, commit,
+                       CheckGuardRules(commit, &catalog.listener<ReverseIndex>()));
+  });
+  return absl::OkStatus();
+}
+
+absl::Status ReportAtCommit(const Catalog& catalog, GuardMode mode, const absl::Status& found,
+                            RowTransaction* transaction) {
+  assert(mode != GuardMode::kOff);
+  if (!ViolatedRule(found).has_value()) return found;
+  transaction->AddCommitCheck([&catalog, mode, found](const CommitView& commit) {
+    return JudgeCommit(catalog, mode, commit, found);
+  });
   return absl::OkStatus();
 }
 

@@ -18,6 +18,11 @@ namespace varve {
 // Subjects the transaction's commit to the rules. Call once, after its last change.
 absl::Status GuardCommit(const Catalog& catalog, GuardMode mode, RowTransaction* transaction);
 
+// Deals with a violation (violation.h) that was found before the commit lock, after the rules
+// above: those tell the cause where there is a rival. Any other status is returned.
+absl::Status ReportAtCommit(const Catalog& catalog, GuardMode mode, const absl::Status& found,
+                            RowTransaction* transaction);
+
 // The refusal that a commit would get if no other came first. Nothing is logged or counted.
 absl::Status PreviewGuard(GuardMode mode, const RowTransaction& transaction);
 

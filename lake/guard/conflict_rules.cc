@@ -1,6 +1,7 @@
 #include "lake/guard/conflict_rules.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -90,6 +91,20 @@ absl::StatusOr<std::vector<int64_t>> FindMissedFiles(const CommitView& commit) {
   return missed;
 }
 
+// What a commit does to the definition of a table or view.
+struct DefinitionChange {
+  RelationId relation = 0;
+  bool renames = false;
+  bool drops = false;
+  bool alters = false;
+
+  // The other has found the object by a name that no longer means it. Asked both ways, so the order
+  // of the two commits does not matter. Two renames are left to the invariants of names.
+  bool ConflictsWith(const DefinitionChange& other) const {
+    return renames && (other.drops || other.alters);
+  }
+};
+
 class ConflictSearch {
  public:
   explicit ConflictSearch(const CommitView* commit) : commit_(*commit) {}
@@ -116,13 +131,12 @@ class ConflictSearch {
   // Leaves `rivals_` empty if the commit does nothing that one could conflict with.
   absl::Status ReadBothSides(const std::vector<int64_t>& missed) {
     VARVE_ASSIGN_OR_RETURN(mine_, EffectsOf(commit_));
-    VARVE_RETURN_IF_ERROR(CollectRenames(kTable));
-    VARVE_RETURN_IF_ERROR(CollectRenames(kView));
+    VARVE_RETURN_IF_ERROR(CollectDefinitions());
     VARVE_RETURN_IF_ERROR(CollectNotNulls());
     const std::vector<int64_t> files = DataFilesOf(mine_, missed);
     const bool flushes = std::ranges::any_of(
         mine_.objects, [](const auto& entry) { return entry.second.is_flushed(); });
-    if (files.empty() && !flushes && renamed_.empty() && without_nulls_.empty())
+    if (files.empty() && !flushes && definitions_.empty() && without_nulls_.empty())
       return absl::OkStatus();
     absl::StatusOr<std::vector<CommitEffects>> rivals = EffectsOfRivals(commit_, files);
     if (IsMissingFromFeed(rivals.status())) {
@@ -136,12 +150,18 @@ class ConflictSearch {
 
   // The rename of an object that a rival has dropped ends no row, so any new version of an existing
   // object counts.
-  absl::Status CollectRenames(RelationId relation) {
-    return commit_.ForEachWritten(relation, [&](const VisitedRow& row) -> absl::Status {
-      VARVE_ASSIGN_OR_RETURN(const bool exists, Exists(relation, row.Key(0)));
-      if (exists && row.is_live()) renamed_.emplace(relation, row.Key(0));
-      return absl::OkStatus();
-    });
+  absl::Status CollectDefinitions() {
+    for (const auto& [id, effect] : mine_.objects) {
+      DefinitionChange change = {
+          .renames = effect.gains_name, .drops = effect.is_dropped(), .alters = effect.is_altered};
+      if (!change.renames && !change.drops && !change.alters) continue;
+      for (const RelationId relation : {kTable, kView}) {
+        VARVE_ASSIGN_OR_RETURN(const bool exists, Exists(relation, id));
+        change.relation = relation;
+        if (exists) definitions_.emplace(id, change);
+      }
+    }
+    return absl::OkStatus();
   }
 
   absl::Status CollectNotNulls() {
@@ -159,14 +179,19 @@ class ConflictSearch {
                           [](const VisitedRow&) { return true; });
   }
 
-  // Two renames need no rule here: the invariants check names and schemas.
   absl::Status CheckDefinitions(const CommitEffects& rival) const {
-    for (const auto& [relation, id] : renamed_) {
+    for (const auto& [id, mine] : definitions_) {
       const ObjectEffect theirs = rival.Of(id);
-      if (!theirs.is_dropped() && !theirs.is_altered) continue;
-      return StaleCommit("rename", StrCat(BuiltinRelationById(relation)->short_name(), " ", id,
-                                          " was ", theirs.is_dropped() ? "dropped" : "altered",
-                                          " by snapshot ", rival.snapshot));
+      const DefinitionChange other = {.renames = theirs.loses_name && theirs.gains_name,
+                                      .drops = theirs.is_dropped(),
+                                      .alters = theirs.is_altered};
+      if (!mine.ConflictsWith(other) && !other.ConflictsWith(mine)) continue;
+      return StaleCommit("rename",
+                         StrCat(BuiltinRelationById(mine.relation)->short_name(), " ", id, " was ",
+                                other.drops                      ? "dropped"
+                                : other.renames && !mine.renames ? "renamed"
+                                                                 : "altered",
+                                " by snapshot ", rival.snapshot));
     }
     for (const int64_t table : without_nulls_) {
       if (!rival.Of(table).gains_rows) continue;
@@ -213,8 +238,8 @@ class ConflictSearch {
   const CommitView& commit_;
   CommitEffects mine_;
   std::vector<CommitEffects> rivals_;
-  std::set<std::pair<RelationId, int64_t>> renamed_;  // tables and views
-  std::set<int64_t> without_nulls_;                   // tables in which it sets NOT NULL
+  std::map<int64_t, DefinitionChange> definitions_;  // of existing tables and views
+  std::set<int64_t> without_nulls_;                  // tables in which it sets NOT NULL
 };
 
 }  // namespace

@@ -4,8 +4,9 @@
 // refused. The conflict matrix of native transactions (catalog/footprint.h) also refuses harmless
 // pairs that clients commit today, such as an insert after a rename.
 //
-// Cost: nothing unless the commit was overtaken. If it also deletes, compacts, renames or sets NOT
-// NULL, the files, inlined rows and definitions that were changed since its base are read once.
+// Cost: nothing unless the commit was overtaken. If it also deletes, compacts or changes a
+// definition, the files, inlined rows and definitions that were changed since its base are read
+// once.
 //
 // Thread-safety: as the view.
 #pragma once

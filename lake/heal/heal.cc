@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "catalog/audit.h"
 #include "catalog/commit_view.h"
+#include "catalog/lake_version.h"
 #include "catalog/write_notes.h"
 #include "lake/access/object_rights.h"
 #include "lake/commit_pipeline.h"
@@ -153,6 +154,7 @@ absl::StatusOr<std::map<std::string, std::string, std::less<>>> ParseChoices(
 }
 
 absl::StatusOr<HealingReport> Heal(Catalog* catalog, const HealingOptions& options) {
+  VARVE_RETURN_IF_ERROR(CheckVersionIsKnown(catalog->Current()));
   HealingReport report;
   RowTransaction rows(catalog);
   rows.CloseGaps();

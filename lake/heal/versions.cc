@@ -447,6 +447,10 @@ absl::Status SettleVersions(Healing* healing) {
   const Faults& faults = healing->faults();
   const std::vector<RelationRef> relations = healing->directory().relations();
   for (const RelationRef& relation : relations) {
+    // The repeated rows of the deletion queue may be the only trace of doubled data.
+    if (relation->id == kFilesScheduledForDeletion && faults.Has(Rule::kRowsRepeated, *relation)) {
+      continue;
+    }
     if (faults.Has(Rule::kOverlappingIntervals, *relation) ||
         faults.Has(Rule::kEmptyLifetime, *relation) ||
         (faults.Has(Rule::kRepeatedKey, *relation) && !relation->repeats)) {

@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/lake_version.h"
 #include "lake/inspect/table_history.h"
 #include "lake/inspect/tier_stats.h"
 #include "relations/ducklake_version.h"
@@ -60,11 +61,11 @@ absl::StatusOr<HealthCheck> CheckClock(const ReadView& view, absl::Time now) {
 }
 
 absl::StatusOr<HealthCheck> CheckVersion(const ReadView& view) {
-  std::string version;
-  VARVE_RETURN_IF_ERROR(
-      ForEachRow(view, kMetadata, {"key", "value", "scope"}, {}, [&](const RowReader& row) {
-        version = row.Text(0) == "version" && row.IsNull(2) ? std::string(row.Text(1)) : version;
-      }));
+  VARVE_ASSIGN_OR_RETURN(const std::string version, LakeVersion(view));
+  if (!CheckVersionIsKnown(view).ok()) {
+    return HealthCheck{"version", Health::kBad, StrCat("unknown DuckLake version ", version),
+                       "use a newer varve: this one neither maintains nor repairs the lake"};
+  }
   const bool is_newest = version == kNewestDuckLake;
   return HealthCheck{"version", Health::kGood, StrCat("DuckLake ", version),
                      is_newest ? ""

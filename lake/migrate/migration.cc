@@ -99,15 +99,6 @@ absl::Status MigrationWriter::Describe(std::vector<RelationSchema> relations) co
   return commit_ == nullptr ? absl::OkStatus() : commit_->DescribeRelations(std::move(relations));
 }
 
-absl::StatusOr<std::string> LakeVersion(const ReadView& view) {
-  const RelationRef metadata = view.relations().FindById(kMetadata);
-  const std::array<Datum, 3> key = {Datum::Bytes("version"), Datum::Null(), Datum::Null()};
-  VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> row, view.Get(*metadata, key));
-  const size_t value = *metadata->columns.Find("value");
-  return row.has_value() && !row->values[value].is_null() ? std::string(row->values[value].bytes())
-                                                          : std::string();
-}
-
 absl::StatusOr<MigrationReport> PlanMigration(const ReadView& view, std::string_view to) {
   return Run(view, to, nullptr);
 }

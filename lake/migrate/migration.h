@@ -20,6 +20,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
+#include "catalog/lake_version.h"
 #include "relations/ducklake_version.h"
 
 namespace varve {
@@ -38,9 +39,6 @@ struct MigrationReport {
   std::vector<std::string> warnings;  // what could not be mended, a line each
   Csn csn = 0;                        // of the commit; 0: none was made
 };
-
-// The setting `version`; empty when there is none.
-absl::StatusOr<std::string> LakeVersion(const ReadView& view);
 
 // What MigrateCatalog would do. `to` is "1.0" or "1.1". Errors: InvalidArgument for another one;
 // FailedPrecondition when the catalog is newer than that, of a version not known here, or has a

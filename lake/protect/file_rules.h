@@ -1,5 +1,5 @@
 // Lets a test switch off one rule of protected_rows.h, to show that it would notice the loss.
-// The installed program never does (tests/switches.cc).
+// The installed program never does (tests/lake/switches/switches.cc).
 //
 // Thread-safety: Disable before any other thread starts; IsEnabled from any thread.
 #pragma once

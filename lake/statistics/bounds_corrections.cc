@@ -66,6 +66,11 @@ StatisticsFault FaultOfOutliers(const ColumnHistory& column, const Row& statisti
       FaultOfColumn(statistics, kind,
                     StrCat(rows, " hold ", outliers.values.Describe(), " in column ", name,
                            ", but the table's statistics allow ", allowed.Describe()));
+  if (outliers.only_misread) {
+    fault.kind = FaultKind::kMisread;
+    fault.misleads_readers = false;
+    return fault;
+  }
   if (!outliers.relation.empty()) {
     fault.relation = outliers.relation;
     fault.key = outliers.key;
@@ -86,7 +91,11 @@ std::vector<StatisticsFault> FaultsOfColumn(const ColumnValues& values, const Ro
   for (const auto& [evidence, outliers] : values.outliers()) {
     faults.push_back(FaultOfOutliers(column, statistics, allowed, evidence, outliers));
   }
-  if (faults.empty()) {
+  if (faults.empty() && !column.order().has_value()) {
+    faults.push_back(FaultOfColumn(statistics, FaultKind::kUnstatedRowsOutside,
+                                   StrCat("the bounds of column ", column.versions.back().name,
+                                          " cannot be compared with those of its rows")));
+  } else if (faults.empty()) {
     faults.push_back(FaultOfColumn(statistics, FaultKind::kPastRowsOutside,
                                    StrCat("the statistics of column ", column.versions.back().name,
                                           " do not allow all its rows")));
@@ -98,13 +107,34 @@ std::vector<StatisticsFault> FaultsOfColumn(const ColumnValues& values, const Ro
   return faults;
 }
 
+StatisticsFault FaultOfFileBounds(ColumnValues::WrongBounds::Cause cause,
+                                  const ColumnHistory& column) {
+  using Cause = ColumnValues::WrongBounds::Cause;
+  switch (cause) {
+    case Cause::kMisread:
+      return {.kind = FaultKind::kMisread,
+              .message = "DuckDB skips the file in a filter by one of its bounds",
+              .misleads_readers = false};  // in all other filters
+    case Cause::kNoValues:
+      return {.kind = FaultKind::kBoundNotOfType,
+              .message = StrCat("the bounds are no values of the type ", column.type())};
+    case Cause::kReversed:
+      return {.kind = FaultKind::kBoundsReversed, .message = "min_value is above max_value"};
+    case Cause::kFormerType: break;
+  }
+  return {.kind = FaultKind::kFormerType,
+          .message = StrCat("the bounds may be those of an earlier type, which do not hold as ",
+                            column.type())};
+}
+
 bool ComputesBounds(StatisticsAuthor author) {
   return author == StatisticsAuthor::kClient || author == StatisticsAuthor::kLibrary;
 }
 
 bool IsRefusedByGuard(const ColumnValues& values, const Row& statistics) {
   const PossibleValues allowed = AllowedBy(statistics, values.retained().order());
-  return values.outliers().contains(Evidence::kLive) ||
+  const auto live = values.outliers().find(Evidence::kLive);
+  return (live != values.outliers().end() && !live->second.only_misread) ||
          (!HasSoundBounds(statistics, allowed) &&
           FaultOfUnsoundBounds(values.column(), statistics, allowed).kind !=
               FaultKind::kLiveRowsOutside);
@@ -260,14 +290,14 @@ void TableCorrector::CorrectColumn(const ColumnValues& values, Row after) {
 
 void TableCorrector::CorrectFiles(const ColumnValues& values) {
   const ColumnHistory& column = values.column();
-  for (const auto& [before, after] : values.outdated_files()) {
-    const StatisticsFault fault = {
-        .kind = FaultKind::kFormerType,
-        .relation = BuiltinRelationById(kFileColumnStats)->name,
-        .key = StrCat("table_id=", table_, " column_id=", column.id,
-                      " data_file_id=", before[0].int64_value()),
-        .message = StrCat("the bounds may be those of an earlier type, which do not hold as ",
-                          column.type())};
+  for (const auto& [cause, before, after] : values.wrong_bounds()) {
+    StatisticsFault fault = FaultOfFileBounds(cause, column);
+    const bool is_invalid =
+        fault.kind == FaultKind::kBoundNotOfType || fault.kind == FaultKind::kBoundsReversed;
+    if (is_hand_edit_ && is_invalid) continue;  // its author hears of it from the guard
+    fault.relation = BuiltinRelationById(kFileColumnStats)->name;
+    fault.key = StrCat("table_id=", table_, " column_id=", column.id,
+                       " data_file_id=", before[0].int64_value());
     corrections_.push_back(
         {.relation = kFileColumnStats, .before = before, .after = after, .faults = {fault}});
   }
@@ -275,10 +305,39 @@ void TableCorrector::CorrectFiles(const ColumnValues& values) {
 
 std::optional<PossibleValues> TableCorrector::AnswersOf(int64_t column) const {
   const ColumnHistory& history = columns_.at(column);
-  if (!history.answers_aggregates()) return std::nullopt;
-  PossibleValues allowed = AllowedBy(stored_.columns.at(column), history.order());
+  const Row& statistics = stored_.columns.at(column);
+  const bool has_exact_text = history.is_live() && !history.parent.has_value() &&
+                              history.type() == "varchar" &&
+                              (statistics[column_stats::kMinIsExact] == Datum::Bool(true) ||
+                               statistics[column_stats::kMaxIsExact] == Datum::Bool(true));
+  if (!history.answers_aggregates() && !has_exact_text) return std::nullopt;
+  PossibleValues allowed = AllowedBy(statistics, history.order());
   return allowed.has_bounds() && !allowed.has_nans() ? std::optional(std::move(allowed))
                                                      : std::nullopt;
+}
+
+// Only a client that adds rows to known bounds has compared them rightly, and has left none out.
+absl::Status TableCorrector::ForgetUnorderedBounds(const ColumnHistory& column,
+                                                   const TableChange& change, const Row* before,
+                                                   StatisticsAuthor author, Row* after) {
+  using namespace column_stats;  // NOLINT(google-build-using-namespace)
+  const auto has_bounds = [](const Row& row) {
+    return !row[kMin].is_null() || !row[kMax].is_null();
+  };
+  if (column.order().has_value() || is_hand_edit_ || !has_bounds(*after)) return absl::OkStatus();
+  const bool is_unsettled = change.unsettled.contains(column.id);
+  const bool is_same =
+      before != nullptr && (*before)[kMin] == (*after)[kMin] && (*before)[kMax] == (*after)[kMax];
+  if (is_same && !is_unsettled && change.new_rows == 0) return absl::OkStatus();
+  if (ComputesBounds(author) && before != nullptr && has_bounds(*before) && !is_unsettled &&
+      (is_same || !change.removes_files)) {
+    return absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const bool had_values, census_before_.HasValues(column));
+  if (!had_values) return absl::OkStatus();
+  for (const size_t position : {kMin, kMax, kMinIsExact, kMaxIsExact})
+    after->Set(position, Datum());
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, const Stored& before,
@@ -307,9 +366,13 @@ absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, co
     if (old != before.columns.end()) {
       KeepExtraStatistics(values.column(), old->second, is_client && !change.removes_files, &after);
     }
+    const Row* const old_row = old == before.columns.end() ? nullptr : &old->second;
+    VARVE_RETURN_IF_ERROR(ForgetUnorderedBounds(values.column(), change, old_row, author, &after));
     CorrectColumn(values, std::move(after));
     if (const std::optional<PossibleValues> answers = AnswersOf(id)) {
-      keeps_exact &= scanned == scanned_.end() && added.is_exact() && answers->HasBoundsOf(needed);
+      keeps_exact &=
+          scanned == scanned_.end() && added.is_exact() && answers->HasBoundsOf(needed) &&
+          (!needed.has_widened_bound() || AllowedBy(*old_row, needed.order()).has_widened_bound());
     }
   }
   return keeps_exact;
@@ -325,7 +388,8 @@ absl::StatusOr<bool> TableCorrector::AreBoundsExact(const TableCounts& counts) {
   VARVE_RETURN_IF_ERROR(Scan(answering));
   return std::ranges::all_of(answering, [&](int64_t id) {
     const ColumnValues& values = scanned_.at(id);
-    return values.is_exact() && AnswersOf(id)->HasBoundsOf(values.live());
+    return values.is_exact() && !values.live().has_widened_bound() &&
+           AnswersOf(id)->HasBoundsOf(values.live());
   });
 }
 

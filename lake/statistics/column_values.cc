@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cassert>
 
+#include "base/ducklake_type.h"
+#include "lake/statistics/float_bounds.h"
 #include "lake/statistics/statistics_rows.h"
 #include "lake/table_statistics.h"
 #include "relations/handle.h"
@@ -29,6 +31,15 @@ Row WithFileBounds(Row statistics, const OwnedBounds& bounds) {
   set(bounds.min, file_stats::kMin, file_stats::kMinIsExact);
   set(bounds.max, file_stats::kMax, file_stats::kMaxIsExact);
   return statistics;
+}
+
+// A widened bound leaves `is_exact` alone: it matters only where it is one of the whole table.
+OwnedBounds WidenMisreadBounds(const ColumnHistory& column, OwnedBounds bounds) {
+  if (!column.may_hold_nans() || column.is_repeated || !bounds.min || !bounds.max) return bounds;
+  const TypeKind kind = TypeOfColumn(column.type()).kind();
+  bounds.min = WidenMisreadBound(kind, *bounds.min, /*is_max=*/false);
+  bounds.max = WidenMisreadBound(kind, *bounds.max, /*is_max=*/true);
+  return bounds.min && bounds.max ? bounds : OwnedBounds{.is_exact = false};
 }
 
 }  // namespace
@@ -100,6 +111,7 @@ void ColumnValues::NoteOutlier(Evidence evidence, const PossibleValues& values,
     outliers.key = HandleToText(relation, HandleWithoutOrdinal(relation, source->version().handle));
   }
   outliers.values.Add(values);
+  outliers.only_misread &= is_file_within_;
 }
 
 void ColumnValues::Add(const PossibleValues& values, SnapshotInterval rows,
@@ -139,7 +151,7 @@ void ColumnValues::Finish() {
 void ColumnValues::AddBounds(const OwnedBounds& bounds, SnapshotInterval rows,
                              PossibleValues* range) {
   if (!bounds.is_exact && IsCurrent(rows.end)) is_exact_ = false;
-  range->AddValues({bounds.min, bounds.is_exact}, {bounds.max, bounds.is_exact});
+  range->AddValues(bounds.min, bounds.max);
 }
 
 PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const VisitedRow& statistics) {
@@ -151,40 +163,65 @@ PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const Visite
                               (!column_.is_repeated && row[kNullCount] == Datum::Int64(file.rows));
   if (has_only_nulls && row[kMin].is_null() && row[kMax].is_null()) return range;
   if (row[kContainsNan] != Datum::Bool(false)) range.AddNan();
-  if (was_retyped_) {
+  const bool has_latest_type =
+      !was_retyped_ || file.first_schema >= column_.versions.back().interval.begin;
+  if (const auto cause = has_latest_type ? WhyNoBounds(statistics) : std::nullopt) {
+    NoteWrongBounds(*cause, statistics, {});
+    AddBounds({.is_exact = false}, file.interval, &range);
+    return range;
+  }
+  if (was_retyped_ || column_.may_hold_nans()) {
     const OwnedBounds stored = {.min = OwnedText(row[kMin]), .max = OwnedText(row[kMax])};
-    const OwnedBounds bounds = column_.UnderLatestType(file.first_schema, file.last_write, stored);
+    const OwnedBounds retyped =
+        was_retyped_ ? column_.UnderLatestType(file.first_schema, file.last_write, stored) : stored;
+    const OwnedBounds bounds = WidenMisreadBounds(column_, retyped);
     if (bounds.min != stored.min || bounds.max != stored.max) {
-      outdated_files_.emplace_back(Row(row), WithFileBounds(Row(row), bounds));
+      const bool is_outdated = retyped.min != stored.min || retyped.max != stored.max;
+      PossibleValues as_stored = range;
+      as_stored.AddValues(stored.min, stored.max);
+      is_file_within_ = !is_outdated && allowed_.has_value() && allowed_->Covers(as_stored);
+      NoteWrongBounds(is_outdated ? WrongBounds::Cause::kFormerType : WrongBounds::Cause::kMisread,
+                      statistics, bounds);
     }
     if (bounds != stored) {
       AddBounds(bounds, file.interval, &range);
       return range;
     }
   }
-  range.AddValues({TextOrNullOf(row[kMin]), row[kMinIsExact] == Datum::Bool(true)},
-                  {TextOrNullOf(row[kMax]), row[kMaxIsExact] == Datum::Bool(true)});
+  range.AddValues(TextOrNullOf(row[kMin]), TextOrNullOf(row[kMax]));
   return range;
 }
 
-// A transaction that widens a column, inserts and drops the column never records the wider type.
-void ColumnValues::ForgetBoundsOfUnrecordedType(const VisitedRow& statistics) {
+std::optional<ColumnValues::WrongBounds::Cause> ColumnValues::WhyNoBounds(
+    const VisitedRow& statistics) const {
+  if (!retained_.order().has_value()) return std::nullopt;
   const Datum& min = statistics.Value(file_stats::kMin);
   const Datum& max = statistics.Value(file_stats::kMax);
   PossibleValues range(retained_.order());
-  range.AddValues({TextOrNullOf(min)}, {TextOrNullOf(max)});
-  if (range.order().has_value() &&
-      (range.min().has_value() == min.is_null() || range.max().has_value() == max.is_null())) {
-    outdated_files_.emplace_back(Row(statistics.values()),
-                                 WithFileBounds(Row(statistics.values()), {}));
+  range.AddValues(TextOrNullOf(min), TextOrNullOf(max));
+  if (range.min().has_value() == min.is_null() || range.max().has_value() == max.is_null()) {
+    return WrongBounds::Cause::kNoValues;
   }
+  return range.is_reversed() ? std::optional(WrongBounds::Cause::kReversed) : std::nullopt;
+}
+
+void ColumnValues::NoteWrongBounds(WrongBounds::Cause cause, const VisitedRow& statistics,
+                                   const OwnedBounds& right) {
+  const Row before(statistics.values());
+  wrong_bounds_.push_back(
+      {.cause = cause, .before = before, .after = WithFileBounds(before, right)});
 }
 
 void ColumnValues::AddFile(const DataFileFacts& file, const VisitedRow* statistics) {
-  if (statistics != nullptr && file.interval.begin >= column_.versions.back().interval.end) {
-    ForgetBoundsOfUnrecordedType(*statistics);
+  if (file.rows == 0 || VisibilityOf(file.interval) == Visibility::kNone) {
+    // A transaction that widens a column, inserts and drops the column never records the wider
+    // type.
+    if (statistics != nullptr && file.interval.begin >= column_.versions.back().interval.end &&
+        WhyNoBounds(*statistics).has_value()) {
+      NoteWrongBounds(WrongBounds::Cause::kFormerType, *statistics, {});
+    }
+    return;
   }
-  if (file.rows == 0 || VisibilityOf(file.interval) == Visibility::kNone) return;
   if (statistics == nullptr) {
     // A later file may lack the column too, or only its statistics.
     const bool is_older = file.last_write < column_.versions.front().interval.begin;
@@ -192,6 +229,7 @@ void ColumnValues::AddFile(const DataFileFacts& file, const VisitedRow* statisti
     return;
   }
   Add(RangeOfFile(file, *statistics), file.interval, statistics);
+  is_file_within_ = false;
   if (const Datum& extra = statistics->Value(file_stats::kExtra);
       !extra.is_null() && column_.type() == "geometry") {
     geometries_ = UniteGeometries(geometries_, extra.bytes());

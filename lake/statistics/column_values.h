@@ -56,7 +56,8 @@ class ColumnValues {
   struct Outliers {
     std::string relation;  // of the first; empty if no row states its values
     std::string key;
-    PossibleValues values;  // of all
+    PossibleValues values;     // of all
+    bool only_misread = true;  // they lie outside only since their bounds were widened here
   };
 
   // `allowed`: what the table's statistics allow, if outliers are wanted.
@@ -89,15 +90,23 @@ class ColumnValues {
   // The union of the files' extra_stats, if it is a geometry column.
   const std::string& geometries() const { return geometries_; }
   const std::map<Evidence, Outliers>& outliers() const { return outliers_; }
-  // Rows of ducklake_file_column_stats whose bounds are those of an earlier type: as they are, and
-  // as they must be.
-  const std::vector<std::pair<Row, Row>>& outdated_files() const { return outdated_files_; }
+  // Rows of ducklake_file_column_stats whose bounds must change.
+  struct WrongBounds {
+    enum class Cause : uint8_t { kFormerType, kMisread, kNoValues, kReversed };
+    Cause cause = Cause::kFormerType;
+    Row before;
+    Row after;
+  };
+  const std::vector<WrongBounds>& wrong_bounds() const { return wrong_bounds_; }
 
  private:
   enum class Visibility : uint8_t { kNone, kLatestType, kFormerType };
   Visibility VisibilityOf(SnapshotInterval rows) const;
   PossibleValues RangeOfFile(const DataFileFacts& file, const VisitedRow& statistics);
-  void ForgetBoundsOfUnrecordedType(const VisitedRow& statistics);
+  // nullopt: they are values of the type, in order.
+  std::optional<WrongBounds::Cause> WhyNoBounds(const VisitedRow& statistics) const;
+  void NoteWrongBounds(WrongBounds::Cause cause, const VisitedRow& statistics,
+                       const OwnedBounds& right);
   void AddBounds(const OwnedBounds& bounds, SnapshotInterval rows, PossibleValues* range);
   // `source`: null if no row states the values.
   void Add(const PossibleValues& values, SnapshotInterval rows, const VisitedRow* source);
@@ -110,10 +119,11 @@ class ColumnValues {
   PossibleValues retained_;
   PossibleValues live_;
   bool is_exact_ = true;
+  bool is_file_within_ = false;   // the statistics allow the file being added, as it is stored
   bool has_former_rows_ = false;  // a retained snapshot shows some with an earlier type
   std::string geometries_;
   std::map<Evidence, Outliers> outliers_;
-  std::vector<std::pair<Row, Row>> outdated_files_;
+  std::vector<WrongBounds> wrong_bounds_;
 };
 
 using ValuesByColumn = std::map<int64_t, ColumnValues>;

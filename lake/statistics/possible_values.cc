@@ -6,6 +6,7 @@
 
 #include "base/ducklake_type.h"
 #include "base/strings.h"
+#include "lake/statistics/float_bounds.h"
 
 namespace varve {
 namespace {
@@ -38,14 +39,8 @@ std::optional<Datum> ReadOtherTimestamp(TypeKind kind, std::string_view text) {
   return std::nullopt;
 }
 
-// As DuckDB orders values: NaN is the greatest, and -0.0 equals 0.0.
 std::strong_ordering CompareBounds(const PossibleValues::Bound& a, const PossibleValues::Bound& b) {
-  if (a.value.is_null()) return a.text <=> b.text;
-  if (a.value.physical() == PhysicalType::kFloat64 &&
-      a.value.float64_value() == b.value.float64_value()) {
-    return std::strong_ordering::equal;
-  }
-  return CompareDatums(a.value, b.value);
+  return a.value.is_null() ? a.text <=> b.text : CompareAsClient(a.value, b.value);
 }
 
 void WidenSide(const std::optional<PossibleValues::Bound>& added, std::strong_ordering outward,
@@ -54,26 +49,21 @@ void WidenSide(const std::optional<PossibleValues::Bound>& added, std::strong_or
     kept->reset();
     return;
   }
-  const std::strong_ordering order = CompareBounds(*added, **kept);
-  if (order == outward) {
-    *kept = added;
-  } else if (order == std::strong_ordering::equal) {
-    (*kept)->is_exact |= added->is_exact;
-  }
+  if (CompareBounds(*added, **kept) == outward) *kept = added;
 }
 
 }  // namespace
 
 std::optional<PossibleValues::Bound> PossibleValues::Read(const Text& text) const {
-  if (!order_.has_value() || !text.text.has_value()) return std::nullopt;
+  if (!order_.has_value() || !text.has_value()) return std::nullopt;
   std::string scratch;
   std::optional<Datum> value = Datum();
   if (order_->physical() != PhysicalType::kBytes &&
-      !ParseBound(*order_, *text.text, &scratch, &*value).ok()) {
-    value = ReadOtherTimestamp(order_->kind(), *text.text);
+      !ParseBound(*order_, *text, &scratch, &*value).ok()) {
+    value = ReadOtherTimestamp(order_->kind(), *text);
   }
   if (!value.has_value()) return std::nullopt;
-  return Bound{.text = std::string(*text.text), .value = *value, .is_exact = text.is_exact};
+  return Bound{.text = std::string(*text), .value = *value};
 }
 
 void PossibleValues::Widen(const std::optional<Bound>& min, const std::optional<Bound>& max) {
@@ -92,7 +82,7 @@ void PossibleValues::AddNan() {
 }
 
 void PossibleValues::AddValue(std::string_view text) {
-  const std::optional<Bound> bound = Read({.text = text, .is_exact = true});
+  const std::optional<Bound> bound = Read(text);
   if (bound.has_value() && order_->physical() == PhysicalType::kFloat64 &&
       std::isnan(bound->value.float64_value())) {
     AddNan();
@@ -126,6 +116,11 @@ void PossibleValues::RemoveValues() {
 
 bool PossibleValues::is_reversed() const {
   return min_.has_value() && max_.has_value() && CompareBounds(*min_, *max_) > 0;
+}
+
+bool PossibleValues::has_widened_bound() const {
+  return has_bounds() && order_->physical() == PhysicalType::kFloat64 &&
+         ((min_ && IsWidenedBound(min_->text)) || (max_ && IsWidenedBound(max_->text)));
 }
 
 bool PossibleValues::Reaches(const std::optional<Bound>& own, const std::optional<Bound>& other,

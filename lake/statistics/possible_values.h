@@ -17,14 +17,10 @@ namespace varve {
 
 class PossibleValues {
  public:
-  struct Text {
-    std::optional<std::string_view> text;  // nullopt: the bound is unknown
-    bool is_exact = false;                 // as in min_is_exact: it is not truncated
-  };
+  using Text = std::optional<std::string_view>;  // nullopt: the bound is unknown
   struct Bound {
     std::string text;
     Datum value;  // NULL where the text is the value
-    bool is_exact = false;
   };
 
   // No rows. `order`: nullopt if the type has none; its bounds are always unknown.
@@ -52,6 +48,8 @@ class PossibleValues {
   const std::optional<Bound>& max() const { return max_; }
   bool has_bounds() const { return min_.has_value() || max_.has_value(); }
   bool is_reversed() const;
+  // Whether the server has widened a bound of a float (float_bounds.h), so that no row has it.
+  bool has_widened_bound() const;
   bool is_single_value() const { return min_ && max_ && min_->text == max_->text; }
 
   bool Covers(const PossibleValues& other) const;

@@ -36,6 +36,7 @@ struct StatisticsFault {
     kBoundNotOfType,
     kBoundsReversed,
     kFormerType,
+    kMisread,  // float_bounds.h
     kRecordCount,
     kNegativeCount,
     kNextRowId,

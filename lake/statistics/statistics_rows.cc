@@ -7,13 +7,14 @@
 namespace varve {
 namespace {
 
+// A bound that the server sets may be that of a deleted row, so it is never exact.
 void SetBound(const std::optional<PossibleValues::Bound>& bound, size_t column,
               std::optional<size_t> exactness, Row* row) {
   const Datum text = bound.has_value() ? Datum::Bytes(bound->text) : Datum();
   if ((*row)[column] == text) return;
   row->Set(column, text);
   if (exactness.has_value()) {
-    row->Set(*exactness, bound.has_value() ? Datum::Bool(bound->is_exact) : Datum());
+    row->Set(*exactness, bound.has_value() ? Datum::Bool(false) : Datum());
   }
 }
 
@@ -29,8 +30,7 @@ PossibleValues AllowedBy(const Row& statistics, const std::optional<Type>& order
   PossibleValues allowed(order);
   if (statistics[kContainsNull] != Datum::Bool(false)) allowed.AddNull();
   if (statistics[kContainsNan] != Datum::Bool(false)) allowed.AddNan();
-  allowed.AddValues({TextOrNullOf(statistics[kMin]), statistics[kMinIsExact] == Datum::Bool(true)},
-                    {TextOrNullOf(statistics[kMax]), statistics[kMaxIsExact] == Datum::Bool(true)});
+  allowed.AddValues(TextOrNullOf(statistics[kMin]), TextOrNullOf(statistics[kMax]));
   return allowed;
 }
 

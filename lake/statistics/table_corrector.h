@@ -63,6 +63,9 @@ class TableCorrector {
   bool KeepRowIfAllowed(const ColumnValues& values);
   void CorrectColumn(const ColumnValues& values, Row after);
   void CorrectFiles(const ColumnValues& values);
+  // For a type whose bounds cannot be compared here. `before`: null if the column had no row.
+  absl::Status ForgetUnorderedBounds(const ColumnHistory& column, const TableChange& change,
+                                     const Row* before, StatisticsAuthor author, Row* after);
   Row Covering(const ColumnValues& values, const PossibleValues& needed, bool fills_unknown) const;
   // The bounds from which DuckDB may answer min() and max(); nullopt: it reads the files.
   std::optional<PossibleValues> AnswersOf(int64_t column) const;

@@ -47,6 +47,10 @@ absl::Status CheckNotNullColumns(VerifyRun* run);
 absl::Status CheckDeletes(VerifyRun* run);
 absl::Status CheckRepeatedPaths(VerifyRun* run);
 absl::Status CheckErasedFiles(VerifyRun* run);
+// Rows that a compaction has doubled (repeated_rows.cc).
+absl::Status CheckRepeatedRows(VerifyRun* run);
+// Tables and views in another schema than their snapshot's changes_made says (stray_objects.cc).
+absl::Status CheckStrayObjects(VerifyRun* run);
 
 // Table by table: columns, files, statistics (tables.cc and the checks it calls).
 absl::Status CheckTables(VerifyRun* run);

@@ -55,6 +55,7 @@ enum class Rule : uint8_t {
   kOrphan,
   kDanglingReference,
   kNameRepeated,
+  kStraySchemaId,
   kSchemaInItself,
   kTableWithoutColumns,
   kColumnWithoutFields,
@@ -74,6 +75,7 @@ enum class Rule : uint8_t {
   // Files and statistics.
   kPathRepeated,
   kLiveRowsMissing,
+  kRowsRepeated,
   kInlinedDeleteWithoutFile,
   kInlinedDeleteRepeated,
   kRewriteMissedDeletes,
@@ -88,6 +90,7 @@ enum class Rule : uint8_t {
   kPastOutsideBounds,
   kBoundsNotOfAllFiles,
   kBoundsOfFormerType,
+  kBoundMisread,
   kRecordCountTooLow,
   kExactnessWithoutBound,
   // The columnar tier.

@@ -23,7 +23,10 @@ absl::StatusOr<std::set<int64_t>> ListReadableTables(const VerifyRun& run) {
 }
 
 // The checks of files and inlined rows report these, with the row that shows them.
-bool IsReportedElsewhere(Rule rule) {
+bool IsReportedElsewhere(Rule rule, RelationId corrected) {
+  if (rule == Rule::kBoundNotOfType || rule == Rule::kBoundsReversed) {
+    return corrected == kFileColumnStats;
+  }
   return rule == Rule::kRowIdBeyondNext || rule == Rule::kTableStatsMissing ||
          rule == Rule::kNegativeCount;
 }
@@ -39,6 +42,7 @@ Rule RuleOf(const StatisticsFault& fault) {
     case Kind::kBoundNotOfType: return Rule::kBoundNotOfType;
     case Kind::kBoundsReversed: return Rule::kBoundsReversed;
     case Kind::kFormerType: return Rule::kBoundsOfFormerType;
+    case Kind::kMisread: return Rule::kBoundMisread;
     case Kind::kRecordCount: return Rule::kRecordCountTooLow;
     case Kind::kNegativeCount: return Rule::kNegativeCount;
     case Kind::kNextRowId: return Rule::kRowIdBeyondNext;
@@ -57,7 +61,7 @@ absl::Status CheckTableStatistics(VerifyRun* run) {
     VARVE_ASSIGN_OR_RETURN(const auto corrections, AssessStatistics(lake, is_shown, table));
     for (const StatisticsCorrection& correction : corrections) {
       for (const StatisticsFault& fault : correction.faults) {
-        if (IsReportedElsewhere(RuleOf(fault))) continue;
+        if (IsReportedElsewhere(RuleOf(fault), correction.relation)) continue;
         run->ReportAs(fault.misleads_readers ? Severity::kError : Severity::kNote, RuleOf(fault),
                       fault.relation, fault.key, fault.message);
       }

@@ -35,7 +35,7 @@ std::optional<Type> BoundType(std::string_view ducklake_type) {
 
 bool IsSurelyAbove(const Datum& low, const Datum& high) {
   return !low.is_null() && !high.is_null() && !IsNan(low) && !IsNan(high) &&
-         CompareDatums(low, high) == std::strong_ordering::greater;
+         CompareAsClient(low, high) == std::strong_ordering::greater;
 }
 
 bool BoundValues::Parse(const Type& type, const BoundTexts& texts) {

@@ -120,7 +120,7 @@ StoredValue SnapshotRule(const SettingChange& change) {
 
 StoredValue GuardModeRule(const SettingChange& change) {
   std::string name = AsciiStrToLower(change.value);
-  if (!ParseGuardMode(name).has_value()) return change.Invalid("Use refuse, log or off.");
+  if (!ParseGuardMode(name).has_value()) return change.Invalid("Use refuse, correct, log or off.");
   return name;
 }
 

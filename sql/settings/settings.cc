@@ -83,7 +83,7 @@ constexpr std::array kKnown = std::to_array<Known>({
     {"transaction_read_only", "off", Kind::kBool},
     {"transaction_timeout", "0", Kind::kDuration},  // of PostgreSQL 17; newer dumps turn it off
     {"varve.create_lake", "on", Kind::kLoginBool, "Whether the login creates a missing lake."},
-    {"varve.guard", "off", Kind::kText, "What the commit guard does: refuse, log or off."},
+    {"varve.guard", "off", Kind::kText, "What the commit guard does: refuse, correct, log or off."},
     {"varve.snapshot", "", Kind::kText, "Snapshot that statements read; empty: the latest."},
     {"wal_level", "replica", Kind::kFixed},
     {"work_mem", "4MB"},

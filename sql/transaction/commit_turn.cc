@@ -1,6 +1,7 @@
 #include "sql/transaction/commit_turn.h"
 
 #include "absl/time/clock.h"
+#include "catalog/commit_log.h"
 
 namespace varve::sql {
 
@@ -18,9 +19,14 @@ CommitRaces LostRaces::Of(const std::string& client) const {
   const auto found = of_client_.find(client);
   if (found != of_client_.end() && absl::Now() < found->second.until) {
     races.lost_ = found->second.races;
+    races.is_retrying_ = true;
     races.alone_ = CommitRaces::kAlone - 1;
   }
   return races;
+}
+
+bool TakesTurnToRead(const Catalog& catalog, bool is_retry) {
+  return is_retry || !catalog.commit_log().needs_sync();
 }
 
 }  // namespace varve::sql

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "catalog/catalog.h"
 #include "catalog/commit_turn.h"
 
 namespace varve::sql {
@@ -20,14 +21,17 @@ class CommitRaces {
   // Another one had the number of its snapshot first.
   void NoteLost() {
     lost_ = std::min(lost_ + 1, 10);
-    is_last_lost_ = true;
+    is_last_lost_ = is_retrying_ = true;
   }
   // A transaction was committed. `is_wanted`: others waited for the turn.
   void NoteWon(bool is_wanted) {
-    is_last_lost_ = false;
+    is_last_lost_ = is_retrying_ = false;
     alone_ = is_wanted ? 0 : alone_ + 1;
     lost_ = alone_ >= kAlone ? 0 : std::min(lost_, 1);
   }
+  void NoteGivenUp() { is_retrying_ = false; }
+  // Whether its next transaction is likely to be a retry.
+  bool is_retrying() const { return is_retrying_; }
   // For how long it has the turn before it writes; zero: it takes it then. It doubles with each
   // race lost in a row, so that a client on a slow machine, or far away, gets its snapshot in the
   // end.
@@ -44,7 +48,13 @@ class CommitRaces {
   int lost_ = 0;  // since it won last
   int alone_ = 0;
   bool is_last_lost_ = false;
+  bool is_retrying_ = false;  // also after a loss on another connection
 };
+
+// Whether a session that has a reading turn takes it in this lake. With the turn it waits until the
+// commit before is durable, and so do all behind it. Where that takes a request to an object store,
+// it is faster to lose the race and let the retry read early (early_reads.h).
+bool TakesTurnToRead(const Catalog& catalog, bool is_retry);
 
 // Races that were lost by sessions that have ended. A client that connects anew for each try would
 // else never take the turn, and starve beside those that do; DuckDB 1.5 becomes one when its server

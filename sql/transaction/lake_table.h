@@ -34,15 +34,13 @@ using TakeCommitTurn =
 
 // A session's transaction in one lake.
 struct LakeTransaction {
-  // With the turn to commit it reads what others have written, without waiting for their sync.
-  LakeTransaction(LakeRef in, bool read_only, CommitTurn::Token with = nullptr)
+  LakeTransaction(LakeRef in, bool read_only, ReadView base, CommitTurn::Token with = nullptr)
       : lake(std::move(in)),
-        rows(lake->catalog.get(),
-             with == nullptr ? RowTransaction::Base::kPublished : RowTransaction::Base::kWritten),
+        rows(lake->catalog.get(), std::move(base)),
         is_read_only(read_only),
         turn(std::move(with)) {}
-  LakeTransaction(LakeRef in, bool read_only, ReadView base)
-      : lake(std::move(in)), rows(lake->catalog.get(), std::move(base)), is_read_only(read_only) {}
+  LakeTransaction(const LakeRef& in, bool read_only)
+      : LakeTransaction(in, read_only, in->catalog->Current()) {}
 
   LakeRef lake;
   RowTransaction rows;

@@ -12,6 +12,8 @@
 #include "lake/access/commit_check.h"
 #include "lake/commit_pipeline.h"
 #include "lake/guard/flush_rules.h"
+#include "lake/lost_ids.h"
+#include "sql/syntax/nodes.h"
 #include "sql/transaction/dump_session.h"
 #include "sql/transaction/serializable_commit.h"
 #include "sql/transaction/unique_keys.h"
@@ -25,6 +27,11 @@ namespace {
 std::string CommitterFor(const admin::Caller* caller, const RowTransaction& rows) {
   if (caller != nullptr && !caller->actor.empty()) return caller->actor;
   return rows.row_changes().Find(kSnapshot) == nullptr ? "" : ThisActor();
+}
+
+bool InsertsSnapshot(const PgQuery__Node* statement) {
+  return statement != nullptr && statement->node_case == PG_QUERY__NODE__NODE_INSERT_STMT &&
+         TextOf(statement->insert_stmt->relation->relname) == "ducklake_snapshot";
 }
 
 }  // namespace
@@ -82,6 +89,25 @@ absl::Status SessionTransaction::Refresh() {
   return absl::OkStatus();
 }
 
+absl::Status SessionTransaction::Admit(const PgQuery__Node* statement, bool is_in_block) {
+  // So that a statement which computes the next id itself need not lose a race first.
+  if (!options_.read_only && InsertsSnapshot(statement)) {
+    for (const LakeRef& lake : database_->lakes()) {
+      VARVE_RETURN_IF_ERROR(SkipLostIds(lake->catalog.get()));
+    }
+  }
+  if (lakes_.empty() && is_in_block && options_.is_retry &&
+      options_.isolation != Isolation::kReadCommitted && EarlyReads::BeginsRetry(statement)) {
+    early_reads_.emplace();
+  }
+  if (!early_reads_.has_value() || early_reads_->Allows(statement)) return absl::OkStatus();
+  for (const auto& [schema, lake] : lakes_) {
+    VARVE_RETURN_IF_ERROR(lake->lake->catalog->WaitForPublication(lake->rows.base()));
+  }
+  early_reads_.reset();
+  return absl::OkStatus();
+}
+
 absl::Status SessionTransaction::BeginStatement() {
   VARVE_RETURN_IF_ERROR(Refresh());
   has_begun_ = true;
@@ -129,13 +155,24 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::BeginIn(std::string_view 
       state->memory == nullptr && IsMemoryWorthRebuilding(*state)) {
     lake->catalog->WaitForMemory().IgnoreError();  // without it the row store answers
   }
+  Catalog& catalog = *lake->catalog;
+  // It could not commit after a later skip, because its state is fixed from now on.
+  if (!options_.read_only && options_.isolation != Isolation::kReadCommitted) {
+    SkipLostIds(&catalog).IgnoreError();  // it can still read
+  }
   CommitTurn::Token turn;
-  if (options_.reading_turn > absl::ZeroDuration()) {
+  if (options_.reading_turn > absl::ZeroDuration() && TakesTurnToRead(catalog, options_.is_retry)) {
     VARVE_ASSIGN_OR_RETURN(turn, options_.take_turn(lake, options_.reading_turn));
   }
   // Beside another process that writes, the latest state has to be asked for.
-  VARVE_RETURN_IF_ERROR(lake->catalog->Refresh());
-  return std::make_shared<LakeTransaction>(lake, options_.read_only, std::move(turn));
+  VARVE_RETURN_IF_ERROR(catalog.Refresh());
+  const bool reads_early = turn != nullptr && early_reads_.has_value();
+  if (turn != nullptr && !reads_early) {
+    catalog.WaitForPublication(catalog.Written()).IgnoreError();  // what has failed is not read
+  }
+  return std::make_shared<LakeTransaction>(lake, options_.read_only,
+                                           reads_early ? catalog.Written() : catalog.Current(),
+                                           std::move(turn));
 }
 
 absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view schema) {
@@ -319,7 +356,7 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
   if (changed != nullptr) {
     const LakeRef lake = changed->lake;
     if (changed->turn != nullptr) changed->turn->Write();
-    const bool is_flush = guard_ == GuardMode::kRefuse && FlushesInlinedDeletes(changed->rows);
+    const bool is_flush = CorrectsCommits(guard_) && FlushesInlinedDeletes(changed->rows);
     const auto error_of = [&](const absl::Status& failure) {
       return WithSqlWords(is_flush ? ForbidRetryOfFlush(failure) : failure, *lake);
     };
@@ -331,7 +368,7 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
     SessionLocks* const locks = options_.locks;
     const bool releases_early = locks != nullptr && locks->may_release_early();
     if (wake && releases_early) {
-      written_ = {.lake = lake, .publication = std::make_unique<Publication>(wake)};
+      written_ = Written(new Publication(wake), [lake](Publication* done) { delete done; });
     }
     auto on_written = [locks, releases_early, turn = std::move(changed->turn)]() mutable {
       if (releases_early) locks->owner().EndTransaction();
@@ -340,7 +377,7 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
     const std::string committer = CommitterFor(caller_.get(), changed->rows);
     const ActorScope scope(committer);
     const absl::Status status =
-        changed->rows.Commit(std::move(on_written), written_.publication.get()).status();
+        changed->rows.Commit(std::move(on_written), written_.get()).status();
     if (!status.ok()) return error_of(PreferSerializationFailure(status, *changed));
   }
   created_schemas_.clear();

@@ -19,6 +19,7 @@
 #include "lake/guard/guard_mode.h"
 #include "sql/transaction/authority.h"
 #include "sql/transaction/database.h"
+#include "sql/transaction/early_reads.h"
 #include "sql/transaction/exported_snapshot.h"
 #include "sql/transaction/lake_table.h"
 
@@ -47,6 +48,7 @@ class SessionTransaction {
     // Others commit as well, and it would find the number of its snapshot taken: it waits for its
     // turn before it reads, and has it for so long before it writes. Zero: it takes it then.
     absl::Duration reading_turn;
+    bool is_retry = false;  // the transaction before has lost its race
     TakeCommitTurn take_turn = nullptr;
     std::function<void(std::string_view message)> warn = nullptr;
     SessionLocks* locks = nullptr;  // outlives the transaction; null: it takes none
@@ -70,6 +72,9 @@ class SessionTransaction {
   const std::vector<UserEdit>& user_edits() const { return user_edits_; }
   void AddUserEdit(UserEdit edit) { user_edits_.push_back(std::move(edit)); }
 
+  // Before a statement finds any table. Waits if it may not see what the transaction has read
+  // early. `statement`: as in early_reads.h.
+  absl::Status Admit(const PgQuery__Node* statement, bool is_in_block);
   // Before each statement: at READ COMMITTED it reads what is committed by now.
   absl::Status BeginStatement();
   // The same for a statement that only locks: it does not fix the state of a REPEATABLE READ
@@ -115,11 +120,8 @@ class SessionTransaction {
   absl::Status Commit(const std::function<void()>& wake);
   void Rollback();
 
-  // A commit that is written.
-  struct Written {
-    LakeRef lake;  // outlives the other
-    std::unique_ptr<Publication> publication;
-  };
+  // A commit that is written. It keeps its lake open, whose queue it waits in.
+  using Written = std::shared_ptr<Publication>;
   // What Commit has not waited for, if anything.
   Written TakeWritten() { return std::exchange(written_, {}); }
 
@@ -159,6 +161,7 @@ class SessionTransaction {
   std::optional<ExportedSnapshot> imported_;
   bool is_restoring_ = false;
   std::vector<LakeTransactionRef> sealed_;  // schemas about to be removed
+  std::optional<EarlyReads> early_reads_;   // while its base may not be durable
   Written written_;
   bool has_begun_ = false;
 };

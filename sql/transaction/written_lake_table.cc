@@ -11,6 +11,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/changes_made.h"
 #include "catalog/row_changes.h"
+#include "lake/lost_ids.h"
 #include "sql/limits/transaction_memory.h"
 #include "sql/transaction/ctid_filter.h"
 #include "sql/transaction/lake_definitions.h"
@@ -76,14 +77,14 @@ absl::Status LakeTable::CheckSnapshotIsFree(const Datum& id) {
     VARVE_ASSIGN_OR_RETURN(transaction_->turn,
                            transaction_->take_turn(lake, CommitTurn::kLongestTurn));
   }
+  VARVE_RETURN_IF_ERROR(SkipLostIds(lake->catalog.get()));
   const ReadView latest = lake->catalog->Written();
   if (id.is_null() ||
       static_cast<SnapshotId>(id.int64_value()) <= transaction_->rows.base().last_snapshot() ||
       static_cast<SnapshotId>(id.int64_value()) > latest.last_snapshot()) {
     return absl::OkStatus();
   }
-  transaction_->turn.reset();                                        // it has nothing to write
-  VARVE_RETURN_IF_ERROR(lake->catalog->WaitForPublication(latest));  // before it is told of
+  transaction_->turn.reset();  // it has nothing to write
   return SqlError{.state = std::string(sqlstate::kUniqueViolation),
                   .message =
                       "duplicate key value violates unique constraint "

@@ -17,7 +17,8 @@ class MaintainedTest(SampleTest):
     archive = "maintained.tar.zst"
 
     def duckdb(self, conninfo, statements, ref="main"):
-        attach = f"ATTACH 'ducklake:postgres:{conninfo} dbname=lake@{ref}' AS lake; USE lake"
+        attach = ("SET autoinstall_known_extensions = false;"
+                  f"ATTACH 'ducklake:postgres:{conninfo} dbname=lake@{ref}' AS lake; USE lake")
         return self.execute(os.environ["DUCKDB"], "-bail", "-csv", "-c", f"{attach}; {statements}").stdout
 
     def assert_rows(self, conninfo):

@@ -279,5 +279,19 @@ class ReleaseA90f1a0RefsTest(Format3Test):
     archive = "refs.tar.zst"
 
 
+class UnknownVersionTest(SampleTest):
+    """Release 0.4 let a client migrate it to DuckLake 7.0 (make_unknown_version_sample.sh)."""
+
+    release = "a90f1a0"
+    archive = "unknown-version.tar.zst"
+
+    def test_it_is_read_but_neither_maintained_nor_healed(self):
+        for command in "heal", "maintenance apply", "gc apply --keep-last=1", "excise apply", "expire 0", "doctor":
+            done = self.varve(*command.split(), check=False)
+            self.assertNotEqual(done.returncode, 0, command)
+            self.assertRegex(done.stdout + done.stderr, "7.0.*use a newer varve", command)
+        self.assertEqual([row["id"] for row in csv_rows(self.varve("log", "--format=csv").stdout)], ["1", "0"])
+
+
 if __name__ == "__main__":
     unittest.main()

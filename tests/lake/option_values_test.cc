@@ -64,7 +64,8 @@ TEST(OptionValues, AnUnknownOptionIsAnsweredWithWhatThereIs) {
             "data_inlining_row_limit, delete_older_than, expire_older_than, hive_file_pattern, "
             "parquet_compression, parquet_compression_level, parquet_row_group_size, "
             "parquet_row_group_size_bytes, parquet_version, per_thread_output, "
-            "require_commit_message, rewrite_delete_threshold, sort_on_insert, target_file_size, "
+            "require_commit_message, rewrite_delete_threshold, skip_stats_columns, "
+"sort_on_insert, target_file_size, "
             "write_deletion_vectors");
 }
 

@@ -111,8 +111,9 @@ TEST_F(TransactionFiles, AFileSaysEverythingThereIsToSay) {
 }
 
 TEST_F(TransactionFiles, RowIdsInTheFileAreNotTakenAgain) {
-  Register({"a.parquet 100 2000"});
+  Register({"a.parquet 90 1000", "old.parquet 10 1000"});
   Commit();
+  Must(tx().EndDataFiles(1, std::vector<int64_t>{1}));
   DataFile file = FileOf("b.parquet 10 100");
   file.row_id_start = 90;
   Must(TryRegister(file));

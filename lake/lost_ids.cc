@@ -1,0 +1,104 @@
+#include "lake/lost_ids.h"
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "base/log.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/commit.h"
+#include "catalog/commit_listener.h"
+#include "catalog/commit_queue.h"
+#include "catalog/lost_commits.h"
+#include "catalog/ref_state.h"
+#include "lake/definitions.h"
+#include "lake/table_statistics.h"
+#include "catalog/lake_version.h"
+
+namespace varve {
+namespace {
+
+// Key of the `default` family, on main and on each branch: the loss after which it has skipped ids.
+constexpr std::string_view kSkippedLossKey = "skipped_loss";
+constexpr std::string_view kSkipMessage =
+    "skipped the ids of commits that a recovery may have lost";
+constexpr int64_t kFileIdsPerCommit = 1'000;
+
+struct SkippedIds : CommitListener {
+  std::atomic<bool> are_current = false;
+};
+
+// How many commits may have followed a snapshot of this age. It grows with the age, so that a
+// second restore of one backup also passes the ids that were used after the first. It stays far
+// below 2^31, because Iceberg's schema ids are snapshot ids.
+int64_t MostCommitsWithin(absl::Duration age) {
+  constexpr int64_t kMargin = 100'000;
+  constexpr int64_t kHour = 3'600;
+  const int64_t seconds = std::clamp<int64_t>(absl::ToInt64Seconds(age), 0, kHour * 24 * 365);
+  const int64_t tenths = std::clamp<int64_t>(age / absl::Milliseconds(100), 0, 10 * kHour);
+  return kMargin + 20 * tenths + 10 * seconds;  // 210 a second for an hour, then 10
+}
+
+absl::Status AddSkippingSnapshot(Commit* commit) {
+  const ReadView view(commit->base_state(), commit->last_snapshot());
+  const RelationRef snapshots = view.relations().FindById(kSnapshot);
+  const auto last_id = static_cast<int64_t>(view.last_snapshot());
+  VARVE_ASSIGN_OR_RETURN(std::optional<VersionedRow> last,
+                         view.Get(*snapshots, std::array{Datum::Int64(last_id)}));
+  if (!last.has_value() || !CheckVersionIsKnown(view).ok()) return absl::OkStatus();
+  Row& next = last->values;
+  const int64_t now = absl::ToUnixMicros(absl::Now());
+  const int64_t then = IdOf(*snapshots, next, "snapshot_time").value_or(0);
+  const int64_t commits = MostCommitsWithin(absl::FromUnixMicros(now) - absl::FromUnixMicros(then));
+  const auto raise = [&](std::string_view column, int64_t by) {
+    if (const std::optional<int64_t> value = IdOf(*snapshots, next, column)) {
+      SetColumn(*snapshots, {column, Datum::Int64(SaturatingSum(*value, by))}, &next);
+    }
+  };
+  raise("schema_version", commits);
+  raise("next_catalog_id", commits);
+  raise("next_file_id", commits * kFileIdsPerCommit);
+  const SnapshotId id = view.last_snapshot() + static_cast<SnapshotId>(commits);
+  const int64_t time = std::max(now, SaturatingSum(then, 1));
+  for (auto& [relation, row] : EmptySnapshot(view.relations(), std::move(next), id, time)) {
+    if (relation->id == kSnapshotChanges &&
+        !relation->IsAbsentColumn(*relation->columns.Find("commit_message"))) {
+      SetColumn(*relation, {"commit_message", Datum::Bytes(kSkipMessage)}, &row);
+    }
+    VARVE_RETURN_IF_ERROR(commit->Insert(relation, row.values()));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status SkipLostIds(Catalog* catalog) {
+  std::atomic<bool>& are_current = catalog->listener<SkippedIds>().are_current;
+  if (are_current || !catalog->takes_commits()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> loss,
+                         SaveLatestLoss(catalog->main() != nullptr ? catalog->main() : catalog));
+  const auto state = catalog->LatestState();
+  VARVE_ASSIGN_OR_RETURN(const auto skipped, state->GetDefault(kSkippedLossKey));
+  if (loss != skipped && (state->ref == nullptr || !state->ref->is_tag)) {
+    const auto skip = [&](Commit& commit) -> absl::Status {
+      VARVE_ASSIGN_OR_RETURN(const auto by_now, commit.GetDefault(kSkippedLossKey));
+      if (by_now == loss) return absl::OkStatus();
+      commit.PutDefault(std::string(kSkippedLossKey), loss);
+      return commit.is_draft() ? absl::OkStatus() : AddSkippingSnapshot(&commit);
+    };
+    VARVE_RETURN_IF_ERROR(catalog->Commit({.prepare = skip, .reads_widely = true}));
+    LogInfo(StrCat(catalog->path(), ": ", kSkipMessage, ", up to snapshot ",
+                   catalog->LatestState()->last_snapshot));
+  }
+  are_current = true;
+  return absl::OkStatus();
+}
+
+}  // namespace varve

@@ -1,0 +1,20 @@
+// Keeps the ids of lost commits (catalog/lost_commits.h) from being used again.
+//
+// An attached DuckDB caches schemas by schema_version, statistics by next_file_id, name mappings by
+// their ids, and the absence of inlined deletes by snapshot id. It survives a recovery of the
+// server, and would take a new commit with the same numbers for the one that it has seen.
+//
+// Thread-safety: any thread that does not hold the commit lock.
+#pragma once
+
+#include "absl/status/status.h"
+#include "catalog/catalog.h"
+
+namespace varve {
+
+// Call it before reading the counters that a commit will go on from. Once after each loss, on main
+// and on each branch, it commits an empty snapshot whose id and counters lie beyond what the lost
+// commits can have reached. Does nothing where the catalog takes no commits.
+absl::Status SkipLostIds(Catalog* catalog);
+
+}  // namespace varve

@@ -1,0 +1,275 @@
+"""What the commit pipeline corrects and refuses, as DuckDB sees it."""
+
+import csv
+import io
+import random
+import struct
+import unittest
+
+from harness import CommandError, Server
+
+
+class LakeTest(unittest.TestCase):
+    flags = ()
+
+    def setUp(self):
+        self.server = self.enterContext(Server(*self.flags))
+        self.duck = self.server.attach()
+
+    def value(self, query, shell=None):
+        ((value,),) = (shell or self.duck).sql(query)
+        return value
+
+    def rows_of(self, table):
+        return self.value(f"SELECT count(*) FROM (FROM {table} OFFSET 0)")
+
+    def catalog(self, statements):
+        """The rows of the last statement, as texts."""
+        return list(csv.reader(io.StringIO(self.server.varve("sql", "--format=csv", "-c", statements))))[1:]
+
+    def commit(self, rows, changes, objects=0, files=0):
+        """Commits as another client would. In `rows`, {s} is the snapshot, {id} a new object and {file} a new file."""
+        (last,) = self.catalog("SELECT snapshot_id, schema_version, next_catalog_id, next_file_id"
+                               " FROM ducklake_snapshot ORDER BY 1 DESC LIMIT 1")
+        snapshot, version, next_id, next_file = map(int, last)
+        snapshot += 1
+        listed = "" if changes is None else f"INSERT INTO ducklake_snapshot_changes VALUES ({snapshot}, '{changes}');"
+        self.catalog(f"BEGIN; INSERT INTO ducklake_snapshot VALUES ({snapshot}, now(), {version + 1},"
+                     f" {next_id + objects}, {next_file + files});"
+                     f" {rows.format(s=snapshot, id=next_id, file=next_file)}; {listed} COMMIT")
+
+    def last_changes(self):
+        return self.catalog("SELECT coalesce(changes_made, '-') FROM ducklake_snapshot_changes"
+                            " ORDER BY snapshot_id DESC LIMIT 1")[0][0]
+
+    def findings(self):
+        try:
+            report = self.server.varve("verify", "--format=csv")
+        except CommandError as error:
+            report = error.output
+        return {row["rule"] for row in csv.DictReader(io.StringIO(report))}
+
+
+def float32(value):
+    return struct.unpack("f", struct.pack("f", value))[0]
+
+
+class FloatTest(LakeTest):
+    def test_both_zeros_are_one_bound(self):
+        for kind in "FLOAT", "DOUBLE":
+            for first, second in ("0", "-0"), ("-0", "0"):
+                for inlined in False, True:
+                    with self.subTest(kind=kind, first=first, inlined=inlined):
+                        count = 1 if inlined else 20
+                        self.duck.sql(f"CREATE OR REPLACE TABLE t AS SELECT '{first}'::{kind} AS x FROM range(20);"
+                                      f"INSERT INTO t SELECT '{second}'::{kind} FROM range({count})")
+                        self.assertEqual(self.rows_of("t WHERE x = 0"), 20 + count)
+        self.assertEqual(self.findings(), set())
+
+    def fill(self, kind, values):
+        """One file for each value."""
+        self.duck.sql(f"CREATE OR REPLACE TABLE t (x {kind}); CALL set_option('data_inlining_row_limit', 0); BEGIN;"
+                      + "".join(f"INSERT INTO t VALUES ('{value!r}');" for value in values) + "COMMIT")
+
+    def assert_filters(self, kind, values):
+        for value in values:
+            constant = f"'{value!r}'::{kind}"
+            expected = {"=": 1, "<>": len(values) - 1, "<=": sum(other <= value for other in values),
+                        ">": sum(other > value for other in values)}
+            found = {operator: self.rows_of(f"t WHERE x {operator} {constant}") for operator in expected}
+            self.assertEqual(found, expected, constant)
+        self.assertEqual(self.duck.sql("SELECT min(x)::DOUBLE, max(x)::DOUBLE FROM t"), [(min(values), max(values))])
+
+    def test_a_filter_finds_each_bound(self):
+        draw = random.Random(1).random
+        floats = [5e-05, 0.47714254, 0.47714251, 1e-45, 3.4028235e38, 4e18, -5e-05] + [draw() for _ in range(10)]
+        doubles = [0.9369999999999999, 0.937, 0.9430000000000001, -0.9980824434663937] + [draw() for _ in range(10)]
+        for kind, values in ("FLOAT", [float32(value) for value in floats]), ("DOUBLE", doubles):
+            with self.subTest(kind):
+                self.fill(kind, values)
+                self.assert_filters(kind, values)
+                self.assertEqual(self.findings(), set())
+
+    def test_a_widened_bound_answers_no_aggregate(self):
+        self.duck.sql("CREATE TABLE t AS SELECT 0.5::FLOAT AS x FROM range(20)")
+        extremes = "SELECT min(x)::VARCHAR, max(x)::VARCHAR FROM t"
+        for step in ("INSERT INTO t SELECT 0.00005 FROM range(20)", "INSERT INTO t SELECT 0.25 FROM range(20)",
+                     "DELETE FROM t WHERE x = 0.25", "CALL merge_adjacent_files()",
+                     "INSERT INTO t SELECT 0.25 FROM range(20); DELETE FROM t WHERE x = 0.25 AND rowid % 2 = 0",
+                     "CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.1)"):
+            self.duck.sql(step)
+            self.assertEqual(self.duck.sql(extremes), [("5e-05", "0.5")], step)
+            self.assertEqual(self.rows_of("t WHERE x = 0.00005"), 20, step)
+
+
+class UnguardedTest(LakeTest):
+    """A lake as PostgreSQL would have it."""
+
+    flags = ("--guard=off",)
+
+    def test_heal_widens_misread_bounds(self):
+        self.duck.sql("CREATE TABLE t AS SELECT 0.00005::FLOAT AS x FROM range(20);"
+                      "INSERT INTO t SELECT 0.5 FROM range(20)")
+        self.assertEqual(self.rows_of("t WHERE x = 0.00005"), 0)
+        self.assertIn("bound-misread", self.findings())
+        self.server.varve("verify")  # it is no error
+        self.server.varve("heal")
+        self.assertEqual(self.rows_of("t WHERE x = 0.00005"), 20)
+        self.assertEqual(self.value("SELECT min(x)::VARCHAR FROM t"), "5e-05")
+        self.assertEqual(self.findings(), set())
+
+    def test_heal_does_not_hide_doubled_rows(self):
+        self.duck.sql(THREE_FILES)
+        self.duck.sql(f"BEGIN; {MERGE}; {MERGE}; COMMIT")
+        for step in "SELECT 1", "CALL ducklake_cleanup_old_files('lake', cleanup_all => true)":
+            self.duck.sql(step)
+            with self.assertRaisesRegex(CommandError, "rows-repeated"):
+                self.server.varve("heal")
+            self.assertIn("rows-repeated", self.findings())
+
+    def test_verify_finds_a_stray_schema_id(self):
+        self.duck.sql("CREATE SCHEMA marts")
+        self.commit(VIEW.replace("SCHEMA", "0"), 'created_view:"marts"."v"', objects=1)
+        self.assertEqual(self.findings(), {"stray-schema-id"})
+
+
+THREE_FILES = "CREATE TABLE t AS FROM range(20); INSERT INTO t FROM range(20, 40); INSERT INTO t FROM range(40, 60)"
+MERGE = "CALL ducklake_merge_adjacent_files('lake')"
+REWRITE = "CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.1)"
+FLUSH = "CALL ducklake_flush_inlined_data('lake')"
+VIEW = ("INSERT INTO ducklake_view VALUES ({id}, gen_random_uuid(), {s}, NULL, SCHEMA, 'v', 'duckdb',"
+        " 'SELECT 42 AS answer', '')")
+
+
+class LawTest(LakeTest):
+    def test_a_compaction_that_doubles_rows_is_refused(self):
+        self.duck.sql(THREE_FILES)
+        for change, call, rows in ("SELECT 1", MERGE, 60), ("DELETE FROM t WHERE range % 3 = 0", REWRITE, 40):
+            self.duck.sql(change)
+            with self.assertRaisesRegex(CommandError, f"{rows} rows are replaced by {2 * rows}.*guard rule row-count"):
+                self.duck.sql(f"BEGIN; {call}; {call}; COMMIT")
+            self.assertEqual(self.rows_of("t"), rows)
+            self.duck.sql(call)
+            self.assertEqual((self.rows_of("t"), self.rows_of("t AT (VERSION => 3)")), (rows, 60))
+        self.assertEqual(self.findings(), set())
+
+    def test_calls_that_keep_the_rows_share_a_transaction(self):
+        self.duck.sql(f"{THREE_FILES}; CREATE TABLE u AS FROM t; INSERT INTO u FROM t; INSERT INTO u VALUES (1)")
+        self.duck.sql(f"BEGIN; {FLUSH}; {FLUSH}; COMMIT")
+        self.duck.sql("BEGIN; CALL ducklake_merge_adjacent_files('lake', 't');"
+                      "CALL ducklake_merge_adjacent_files('lake', 'u'); COMMIT")
+        self.assertEqual((self.rows_of("t"), self.rows_of("u")), (60, 121))
+
+    def test_a_compaction_that_loses_rows_is_refused(self):
+        self.duck.sql(THREE_FILES)
+        with self.assertRaisesRegex(CommandError, "60 rows are replaced by 59.*row-count"):
+            self.commit("DELETE FROM ducklake_data_file; INSERT INTO ducklake_data_file (data_file_id, table_id,"
+                        " begin_snapshot, path, path_is_relative, record_count, file_size_bytes, partial_max)"
+                        " VALUES ({file}, 1, 1, 'merged.parquet', true, 59, 100, 3)", "merge_adjacent:1", files=1)
+
+    def test_a_row_is_not_deleted_twice(self):
+        self.duck.sql("CREATE TABLE t (i INT); INSERT INTO t VALUES (1), (2); DELETE FROM t WHERE i = 1")
+        with self.assertRaisesRegex(CommandError, "snapshot 3 has ended it.*deleted-twice"):
+            self.commit("UPDATE ducklake_inlined_data_1_1 SET end_snapshot = {s} WHERE i = 1", "inlined_delete:1")
+
+    def test_a_rename_conflicts_in_either_order(self):
+        other = self.server.attach()
+        for kind, definition, change in (("TABLE", "AS FROM range(20)", "DROP TABLE {}"),
+                                         ("TABLE", "AS FROM range(20)", "ALTER TABLE {} ADD x INT"),
+                                         ("TABLE", "AS FROM range(20)", "CREATE OR REPLACE TABLE {} (x INT)"),
+                                         ("VIEW", "AS SELECT 1", "DROP VIEW {}"),
+                                         ("VIEW", "AS SELECT 1", "COMMENT ON VIEW {} IS 'c'")):
+            for order in 1, -1:
+                name = f"o{self.value('FROM current_snapshot()')}"
+                self.duck.sql(f"CREATE {kind} {name} {definition}")
+                first, second = (f"ALTER {kind} {name} RENAME TO new_{name}", change.format(name))[::order]
+                with self.subTest(first=first, second=second):
+                    self.duck.sql(f"BEGIN; {second}")
+                    other.sql(first)
+                    with self.assertRaisesRegex(CommandError, "guard rule rename|Transaction conflict"):
+                        self.duck.sql("COMMIT")
+
+
+class ChangesListTest(LakeTest):
+    def test_words_are_derived_from_the_rows(self):
+        self.duck.sql(THREE_FILES)
+        tag = "INSERT INTO ducklake_tag VALUES (1, {s}, NULL, 'comment', 'daily')"
+        end = "UPDATE ducklake_data_file SET end_snapshot = {s} WHERE data_file_id = "
+        for rows, sent, stored in ((tag, 'set_table_tag:"main"."t,u"', "altered_table:1"),
+                                   ("SELECT 1", None, "-"),
+                                   (end + "0", None, "deleted_from_table:1"),
+                                   (end + "1", "altered_table:1,,", "altered_table:1,deleted_from_table:1"),
+                                   (end + "2", "inlined_delete:1", "inlined_delete:1"),
+                                   (VIEW.replace("SCHEMA", "0"), "", 'created_view:"main"."v"')):
+            self.commit(rows, sent, objects=1)
+            self.assertEqual(self.last_changes(), stored)
+        self.assertEqual(self.value("SELECT count(changes) FROM snapshots()"), 10)
+        self.server.varve("verify")
+
+    def test_a_stray_schema_id_is_corrected(self):
+        self.duck.sql("CREATE SCHEMA marts")
+        for stray in "0", "987654":
+            self.commit(VIEW.replace("SCHEMA", stray), 'created_view:"marts"."v"', objects=1)
+            self.assertEqual(self.value("FROM marts.v"), 42)
+            self.duck.sql("DROP VIEW marts.v")
+        self.assertEqual(self.findings(), set())
+
+    def test_an_uncertain_intent_is_refused(self):
+        self.duck.sql("CREATE SCHEMA marts; CREATE SCHEMA staging; CREATE TABLE t AS FROM range(20);"
+                      "CREATE TABLE u AS FROM t")
+        rename = ("UPDATE ducklake_table SET end_snapshot = {s} WHERE table_name = 't'; INSERT INTO ducklake_table"
+                  " SELECT table_id, table_uuid, {s}, NULL, 0, 'w', path, true FROM ducklake_table"
+                  " WHERE table_name = 't'")
+        for rows, changes in ((VIEW.replace("SCHEMA", "0"), 'created_view:"marts"."v",created_view:"staging"."v"'),
+                              (VIEW.replace("SCHEMA", "0"), 'created_view:"missing"."v"'),
+                              (rename, 'created_table:"marts"."w"'),  # its files would be looked for elsewhere
+                              ("UPDATE ducklake_data_file SET end_snapshot = {s} WHERE table_id = 3",
+                               "deleted_from_table:4")):
+            with self.subTest(changes), self.assertRaisesRegex(CommandError, "changes-contradict-rows"):
+                self.commit(rows, changes, objects=1)
+
+
+class CorrectingModeTest(LakeTest):
+    flags = ("--guard=correct",)
+
+    def test_it_corrects_and_only_reports(self):
+        self.duck.sql("CREATE TABLE f AS SELECT 0.00005::FLOAT AS x FROM range(20)")
+        self.assertEqual(self.rows_of("f WHERE x = 0.00005"), 20)
+        self.duck.sql(THREE_FILES)
+        self.duck.sql(f"BEGIN; {MERGE}; {MERGE}; COMMIT")
+        self.assertEqual(self.rows_of("t"), 120)
+        self.assertIn("guard rule row-count would refuse", self.server.log())
+
+
+class UnknownTest(LakeTest):
+    flags = ("--write-delete-files",)
+
+    def test_an_unknown_version_is_refused(self):
+        for guard in "refuse", "off":
+            with self.assertRaisesRegex(CommandError, "unknown DuckLake version '2.0-dev1'.*use a newer varve"):
+                self.catalog(f"SET varve.guard = {guard};"
+                             "UPDATE ducklake_metadata SET value = '2.0-dev1' WHERE key = 'version'")
+
+    def test_locking_the_version_is_no_migration(self):
+        self.server.varve("tag", "create", "monday")
+        self.catalog("BEGIN; UPDATE ducklake_metadata SET value = value WHERE key = 'version';"
+                     "INSERT INTO ducklake_metadata VALUES ('parquet_compression', 'zstd', NULL, NULL); COMMIT")
+        self.assertEqual(self.value("SELECT value FROM options() WHERE option_name = 'parquet_compression'"), "zstd")
+
+    def test_an_unknown_option_stops_maintenance(self):
+        self.duck.sql(THREE_FILES)
+        files = "SELECT count(*) FROM ducklake_list_files('lake', 't')"
+        self.catalog("INSERT INTO ducklake_metadata VALUES ('keep_apart', 'true', 'table', 1)")
+        self.assertIn("keep_apart", self.server.varve("maintenance", "plan"))
+        self.server.varve("maintenance", "apply")
+        self.catalog("UPDATE ducklake_metadata SET scope = NULL, scope_id = NULL WHERE key = 'keep_apart'")
+        with self.assertRaisesRegex(CommandError, "keep_apart"):
+            self.server.varve("maintenance", "apply")
+        self.assertEqual(self.value(files), 3)
+        self.catalog("DELETE FROM ducklake_metadata WHERE key = 'keep_apart'")
+        self.server.varve("maintenance", "apply")
+        self.assertEqual(self.value(files), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,120 @@
+"""A DuckDB that stays attached while its server loses commits must not take later commits for the lost ones."""
+
+import os
+import shutil
+import signal
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from harness import CommandError, Server, varve
+
+LOST = "CREATE TABLE lost (id BIGINT); INSERT INTO t FROM range(1000, 1100)"
+
+
+class LostCommitsTest(unittest.TestCase):
+    def start(self, *flags):
+        self.server = self.enterContext(Server(*flags))
+        self.duck = self.server.attach()
+        self.duck.sql("CREATE TABLE t AS SELECT range AS id FROM range(100)")
+
+    def reconnect(self, shell):
+        for _ in range(3):  # a statement may meet a closed connection
+            try:
+                return shell.sql("FROM current_snapshot()")
+            except CommandError as error:
+                failure = error
+        raise failure
+
+    def see_commits_that_get_lost(self, shell):
+        shell.sql(f"{LOST}; FROM lost; SELECT max(id) FROM t WHERE id > 500; FROM t LIMIT 1")
+
+    def assert_sees_new_commits(self, shell, lake="lake", name="kept", first=5000):
+        """Another client repeats the lost commits' steps with other contents."""
+        self.server.attach(lake).sql(f"CREATE TABLE {name} (note VARCHAR); INSERT INTO t FROM range({first},"
+                                     f" {first} + 100); DELETE FROM t WHERE id = 7")
+        self.reconnect(shell)
+        shell.sql("CALL pg_clear_cache()")  # as on PostgreSQL, when another client has created an inlined table
+        self.assertEqual(shell.sql("SHOW TABLES"), [(name,), ("t",)])
+        self.assertEqual(shell.sql(f"SELECT count(*), max(id) FROM t WHERE id >= {first}"), [(100, first + 99)])
+        self.assertEqual(shell.sql("FROM t WHERE id = 7"), [])
+        shell.sql(f"INSERT INTO {name} VALUES ('mine')")
+        self.assertEqual(self.server.attach(lake).sql(f"FROM {name}"), [("mine",)])
+        self.server.varve("verify", "--files")
+
+    def restore(self):
+        self.server.stop(signal.SIGKILL)
+        shutil.rmtree(self.server.catalog())
+        varve("checkpoint", "restore", self.server.folder / "backup", f"--to={self.server.catalog()}")
+        self.server.start()
+
+    def test_one_backup_is_restored_twice(self):
+        self.start()
+        self.server.varve("checkpoint", "create", self.server.folder / "backup")
+        self.see_commits_that_get_lost(self.duck)
+        self.restore()
+        self.assert_sees_new_commits(self.duck)
+        self.restore()
+        self.assert_sees_new_commits(self.duck, name="again", first=7000)
+
+    def test_ids_are_skipped_once(self):
+        self.start()
+        self.server.varve("checkpoint", "create", self.server.folder / "backup")
+        self.restore()
+        for _ in range(2):
+            self.server.attach().sql("INSERT INTO t VALUES (1)")
+            self.server.stop()
+            self.server.start()
+        self.assertEqual(self.server.varve("log").count("skipped the ids"), 1)
+
+    def test_a_branch_is_restored_and_merged(self):
+        self.start()
+        self.server.varve("branch", "create", "load")
+        branch = self.server.attach("lake@load")
+        branch.sql("INSERT INTO t VALUES (100)")
+        self.server.varve("checkpoint", "create", self.server.folder / "backup")
+        self.see_commits_that_get_lost(branch)
+        self.restore()
+        self.assert_sees_new_commits(branch, "lake@load")
+        self.server.varve("merge", "load")
+        self.assertEqual(self.server.attach().sql("SELECT count(*) FROM t; FROM kept"), [(200,), ("mine",)])
+        self.server.varve("unmerge", "load")
+        self.assertEqual(self.server.attach().sql("SELECT count(*) FROM t; SHOW TABLES"), [(100,), ("t",)])
+        self.server.varve("verify", "--files")
+
+    def test_a_power_failure_takes_unsynced_commits(self):
+        self.start("--sync=off")
+        disk = self.server.folder / "disk"
+        self.server.stop(signal.SIGKILL)
+        shutil.copytree(self.server.catalog(), disk)
+        self.server.start()
+        self.reconnect(self.duck)
+        self.see_commits_that_get_lost(self.duck)
+        self.server.stop(signal.SIGKILL)
+        shutil.rmtree(self.server.catalog())
+        disk.rename(self.server.catalog())
+        os.utime(self.server.catalog() / "rows/UNFLUSHED", (0, 0))  # from before the machine has started
+        self.server.start()
+        self.assert_sees_new_commits(self.duck)
+
+    def test_a_takeover_loses_commits_that_were_not_uploaded(self):
+        store = Path(self.enterContext(tempfile.TemporaryDirectory())) / "store"
+        self.start(f"--store=file:{store}", "--commit=local", "--take-over-after=1s")
+        self.server.stop()
+        shutil.copytree(store, store.with_name("uploaded"))
+        self.server.start()
+        self.reconnect(self.duck)
+        self.see_commits_that_get_lost(self.duck)
+        self.server.stop(signal.SIGKILL)
+        shutil.rmtree(store)
+        shutil.rmtree(self.server.folder / "lakes")
+        store.with_name("uploaded").rename(store)
+        self.server.start()
+        while self.server.varve("sql", "-c", "SHOW in_hot_standby", "--format=csv").split()[-1] != "off":
+            time.sleep(0.1)
+        self.assert_sees_new_commits(self.duck)
+
+
+if __name__ == "__main__":
+    unittest.main()
