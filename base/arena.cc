@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "absl/base/config.h"
-#include "base/spill.h"
 #include "base/debug_assert.h"
+#include "base/spill.h"
 
 #if defined(ABSL_HAVE_ADDRESS_SANITIZER)
 #include <sanitizer/asan_interface.h>
@@ -93,7 +93,8 @@ Arena::~Arena() {
 
 void* Arena::Allocate(size_t size, size_t alignment) {
   VARVE_DEBUG_ASSERT(size > 0);
-  VARVE_DEBUG_ASSERT(alignment > 0 && alignment <= kMaxAlignment && (alignment & (alignment - 1)) == 0);
+  VARVE_DEBUG_ASSERT(alignment > 0 && alignment <= kMaxAlignment &&
+                     (alignment & (alignment - 1)) == 0);
   alignment = std::max(alignment, kMinAlignment);
   // Acquires what AllocateInNewChunk released: the head of the chunk.
   Chunk* const chunk = current_.load(std::memory_order_acquire);

@@ -1,7 +1,7 @@
 #include "base/datum.h"
 
-#include "base/float_order.h"
 #include "base/debug_assert.h"
+#include "base/float_order.h"
 
 namespace varve {
 

@@ -9,9 +9,9 @@
 #include <cstdint>
 #include <string_view>
 
+#include "base/debug_assert.h"
 #include "base/int128.h"
 #include "base/type.h"
-#include "base/debug_assert.h"
 
 namespace varve {
 

@@ -3,9 +3,10 @@
 //   VARVE_FAILPOINT("commit/before_write");
 //
 // While none is armed, passing one costs a relaxed atomic load. A test arms one through
-// ArmFailpoint, or in the program varve_with_switches (tests/lake/switches/switches.cc); its n-th pass from then on sends SIGKILL to the process: nothing is closed,
-// flushed or released. Every name stands in kFailpoints, so that tests can try them all; one that
-// does not is an error of the compiler.
+// ArmFailpoint, or in the program varve_with_switches (tests/lake/switches/switches.cc); its n-th
+// pass from then on sends SIGKILL to the process: nothing is closed, flushed or released. Every
+// name stands in kFailpoints, so that tests can try them all; one that does not is an error of the
+// compiler.
 //
 // Thread-safety: any thread.
 #pragma once

@@ -45,7 +45,7 @@ def measure(varve: str, latency: str, flags: argparse.Namespace) -> float:
         folder = stack.enter_context(tempfile.TemporaryDirectory())
         port = start_server(stack, varve, folder, latency)
         attach = (f"SET threads = 1; ATTACH 'ducklake:postgres:host=127.0.0.1 port={port} dbname=lake' AS lake"
-                  f" (DATA_PATH '{folder}/data/'); USE lake;\n")
+                  f" (DATA_PATH '{folder}/data/'); USE lake; SET ducklake_retry_wait_ms = {flags.retry_wait_ms};\n")
 
         def run(script: str) -> str:
             return subprocess.run([flags.duckdb, "-bail", "-csv", "-noheader"], input=attach + script, text=True,
@@ -70,6 +70,7 @@ def main() -> None:
     parser.add_argument("--latencies", default=f"{LOCAL},5,50", help="of the store in milliseconds, or local")
     parser.add_argument("--writers", type=int, default=16)
     parser.add_argument("--commits", type=int, default=60, help="of each writer")
+    parser.add_argument("--retry-wait-ms", type=int, default=100, help="DuckDB's pause after a lost race")
     parser.add_argument("--runs", type=int, default=3)
     flags = parser.parse_args()
     for latency in flags.latencies.split(","):

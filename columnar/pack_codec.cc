@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/coding.h"
+#include "base/debug_assert.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "columnar/encoding/bytes.h"
@@ -15,7 +16,6 @@
 #include "columnar/encoding/key_tuples.h"
 #include "columnar/encoding/null_bitmap.h"
 #include "columnar/format.h"
-#include "base/debug_assert.h"
 
 namespace varve {
 namespace {

@@ -16,11 +16,11 @@
 #include "catalog/commit.h"
 #include "catalog/commit_listener.h"
 #include "catalog/commit_queue.h"
+#include "catalog/lake_version.h"
 #include "catalog/lost_commits.h"
 #include "catalog/ref_state.h"
 #include "lake/definitions.h"
 #include "lake/table_statistics.h"
-#include "catalog/lake_version.h"
 
 namespace varve {
 namespace {

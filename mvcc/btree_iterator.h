@@ -17,10 +17,10 @@
 #include <span>
 #include <string_view>
 
+#include "base/debug_assert.h"
 #include "mvcc/btree_key.h"
 #include "mvcc/btree_node.h"
 #include "mvcc/btree_root.h"
-#include "base/debug_assert.h"
 
 namespace varve {
 

@@ -25,9 +25,9 @@
 #include <cstdint>
 #include <type_traits>
 
+#include "base/debug_assert.h"
 #include "mvcc/btree_key.h"
 #include "mvcc/btree_version.h"
-#include "base/debug_assert.h"
 
 namespace varve {
 

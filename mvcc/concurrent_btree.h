@@ -42,11 +42,11 @@
 #include <string_view>
 
 #include "base/arena.h"
+#include "base/debug_assert.h"
 #include "mvcc/btree_iterator.h"
 #include "mvcc/btree_key.h"
 #include "mvcc/btree_node.h"
 #include "mvcc/btree_root.h"
-#include "base/debug_assert.h"
 
 namespace varve {
 

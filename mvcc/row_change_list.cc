@@ -3,8 +3,8 @@
 #include <bit>
 #include <cstring>
 
-#include "base/strings.h"
 #include "base/debug_assert.h"
+#include "base/strings.h"
 
 namespace varve {
 namespace {

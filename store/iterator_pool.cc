@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/debug_assert.h"
 #include "base/mutex.h"
 #include "base/strings.h"
 #include "store/snapshot_holder.h"
-#include "base/debug_assert.h"
 
 namespace varve {
 

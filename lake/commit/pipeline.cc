@@ -17,6 +17,7 @@
 #include "lake/commit/initial_defaults.h"
 #include "lake/commit/inlined_schema_version.h"
 #include "lake/commit/inlined_structs.h"
+#include "lake/commit/raised_schema_version.h"
 #include "lake/commit/row_id_ranges.h"
 #include "lake/commit/staged_commit.h"
 #include "lake/commit/statistics_steps.h"
@@ -240,6 +241,11 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
 
     {.stage = Stage::kAuthorize, .name = "rights", .origins = {kClient, kMerge}, .run = Authorize},
 
+    {.stage = Stage::kDerive,
+     .name = "schema-version",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return RaiseSchemaVersion(run.rows); },
+     .needs_guard = true},
     {.stage = Stage::kDerive,
      .name = "inlined-schema-version",
      .origins = {kClient, kMerge},

@@ -72,18 +72,18 @@ absl::StatusOr<Row> LakeTable::Store(std::span<const Datum> row) const {
 absl::Status LakeTable::CheckSnapshotIsFree(const Datum& id) {
   const LakeRef& lake = transaction_->lake;
   if (transaction_->turn != nullptr) transaction_->turn->Write();
+  const auto is_taken = [&] {
+    return !id.is_null() &&
+           static_cast<SnapshotId>(id.int64_value()) > transaction_->rows.base().last_snapshot() &&
+           static_cast<SnapshotId>(id.int64_value()) <= lake->catalog->Written().last_snapshot();
+  };
   // Without the turn it could lose at COMMIT, after which DuckDB retries on a new connection.
-  if (transaction_->turn == nullptr || transaction_->turn->IsOver()) {
+  if ((transaction_->turn == nullptr || transaction_->turn->IsOver()) && !is_taken()) {
     VARVE_ASSIGN_OR_RETURN(transaction_->turn,
                            transaction_->take_turn(lake, CommitTurn::kLongestTurn));
   }
   VARVE_RETURN_IF_ERROR(SkipLostIds(lake->catalog.get()));
-  const ReadView latest = lake->catalog->Written();
-  if (id.is_null() ||
-      static_cast<SnapshotId>(id.int64_value()) <= transaction_->rows.base().last_snapshot() ||
-      static_cast<SnapshotId>(id.int64_value()) > latest.last_snapshot()) {
-    return absl::OkStatus();
-  }
+  if (!is_taken()) return absl::OkStatus();
   transaction_->turn.reset();  // it has nothing to write
   return SqlError{.state = std::string(sqlstate::kUniqueViolation),
                   .message =

@@ -26,7 +26,7 @@ INSERT = Change("inserted_into_table:1", """
     VALUES ({s}0, 1, {s}, 'ducklake-{s}.parquet', true, 'parquet', 100, 1, {s}00);
     UPDATE ducklake_table_stats SET record_count = record_count + 100, file_size_bytes = file_size_bytes + 1,
         next_row_id = {s}00 + 100""")
-FLUSH = Change("inline_flush:1", INSERT.sql)
+FLUSH = INSERT.listed_as("inserted_into_table:1,inline_flush:1")
 OVERWRITE = Change("deleted_from_table:1", end("data_file")) + INSERT
 DEPENDENT = delete_inline(30)
 FOLLOW_UP = "SELECT table_name FROM ducklake_inlined_data_tables"

@@ -97,10 +97,11 @@ class InheritedFilesTest(maintenance_test.MaintenanceTest):
                 self.clone.on(user="ann").query(statement)
 
     def test_a_branch_reads_the_folders_that_main_lists(self):
-        rename = "UPDATE ducklake_metadata SET key = '{1}' WHERE key = '{0}'".format
-        self.clone.query(rename("varve_readable_paths", "other"))
+        list_folders = "UPDATE ducklake_metadata SET value = '{}' WHERE key = 'varve_readable_paths'".format
+        (folders,), = self.clone.query("SELECT value FROM ducklake_metadata WHERE key = 'varve_readable_paths'")
+        self.clone.query(list_folders(f"{self.folder}/other/"))
         self.must("branch", "create", "b", self.on_clone)
-        self.clone.query(rename("other", "varve_readable_paths"))
+        self.clone.query(list_folders(folders))
         self.must("restore", "t", f"--to={self.first}", "--ref=b", self.on_clone)
         self.must("merge", "b", self.on_clone)
         self.assertEqual(self.clone.read(), list(range(20)))

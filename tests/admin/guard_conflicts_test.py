@@ -30,7 +30,8 @@ class Change:
         """Ids of new files and objects are the snapshot's with one more digit."""
         return f"""
             INSERT INTO ducklake_snapshot SELECT {snapshot}, now(), schema_version + {self.schema_versions},
-                {snapshot + 1}0, {snapshot + 1}0 FROM ducklake_snapshot WHERE snapshot_id = {snapshot - 1};
+                greatest(next_catalog_id, {snapshot + 1}0), greatest(next_file_id, {snapshot + 1}0)
+            FROM ducklake_snapshot WHERE snapshot_id = {snapshot - 1};
             {self.sql.format(s=snapshot)};
             INSERT INTO ducklake_snapshot_changes (snapshot_id, changes_made) VALUES ({snapshot}, '{self.listed}')"""
 
@@ -49,11 +50,11 @@ def column_row(column, nullable=True):
             f" nulls_allowed) VALUES ({column}, {{s}}, 1, {column}, 'c{column}', 'int32', {nullable})")
 
 
-def insert(digit=0, has_null=False):
+def insert(digit=0, has_null=False, rows=100):
     return Change("inserted_into_table:1", f"""
         INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative, file_format,
             record_count, file_size_bytes, row_id_start)
-        VALUES ({{s}}{digit}, 1, {{s}}, '{{s}}{digit}.parquet', true, 'parquet', 100, 1, {{s}}{digit}00);
+        VALUES ({{s}}{digit}, 1, {{s}}, '{{s}}{digit}.parquet', true, 'parquet', {rows}, 1, {{s}}{digit}00);
         INSERT INTO ducklake_file_column_stats (data_file_id, table_id, column_id, null_count)
         VALUES ({{s}}{digit}, 1, 1, {int(has_null)});
         UPDATE ducklake_table_stats SET record_count = record_count + 100, file_size_bytes = file_size_bytes + 1,
@@ -79,20 +80,20 @@ def delete_by_file(file, count=20, begin="{s}", partial_max="NULL"):
         ({{s}}9, 1, {begin}, NULL, {file}, '{{s}}9.parquet', true, 'parquet', {count}, 1, 1, NULL, {partial_max})""")
 
 
-def rewrite(file):
-    return Change("rewrite_delete:1", f"{end('data_file', f'data_file_id = {file}')}; {insert().sql}")
+def rewrite(file, rows=100):
+    return Change("rewrite_delete:1", f"{end('data_file', f'data_file_id = {file}')}; {insert(rows=rows).sql}")
 
 
 def delete_whole(file):
     return Change("deleted_from_table:1", end("data_file", f"data_file_id = {file}"))
 
 
-def merge(where):
+def merge(where, rows=100):
     """Replaces one data file by another with the same rows."""
     return Change("merge_adjacent:1", f"""DELETE FROM ducklake_data_file WHERE {where};
         INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative, file_format,
             record_count, file_size_bytes, row_id_start)
-        VALUES ({{s}}5, 1, 2, '{{s}}5.parquet', true, 'parquet', 100, 1, 2100)""")
+        VALUES ({{s}}5, 1, 2, '{{s}}5.parquet', true, 'parquet', {rows}, 1, 2100)""")
 
 
 CREATE = Change('created_table:"main"."unique_visitors"', f"""{table_row('unique_visitors')}; {column_row(1)};
@@ -107,7 +108,7 @@ SET_NOT_NULL = Change("altered_table:1", f"{end('column')}; {column_row(1, nulla
 MERGE = merge("data_file_id IN (21)")
 REWRITE_BY_ID = Change("rewrite_delete:1",
                        "UPDATE ducklake_data_file SET end_snapshot = {s} WHERE data_file_id = 21") + insert()
-FLUSH_OF_ROWS = merge("false").listed_as("inline_flush:1")
+FLUSH_OF_ROWS = merge("false", rows=0).listed_as("inline_flush:1")
 RETRIED_FLUSH = delete_by_file(20, count=1, begin=BASE, partial_max=BASE)
 FLUSH = Change(RETRIED_FLUSH.listed, f"DELETE FROM ducklake_inlined_delete_1; {RETRIED_FLUSH.sql}")
 
@@ -201,7 +202,7 @@ class GuardTest(LakeTest):
                  (SET_NOT_NULL, insert_inline("_ducklake_"), "not-null"),
                  (delete_by_file(20, begin=BASE, partial_max=BASE + 1), RENAME, "whole-flush")]
         for mine, rival, rule in pairs:
-            for words in (None, "deleted_from_table:9,dropped_scalar_macro:9"):
+            for words in (None, 'created_table_macro:"main"."other"'):
                 with self.subTest(mine=mine.listed, rival=rival.listed, words=words):
                     self.start(rival.listed_as(words or rival.listed))
                     self.assert_refused(mine.listed_as(words or mine.listed), rule)
@@ -225,7 +226,7 @@ class GuardTest(LakeTest):
             self.assertEqual(self.server.sql(change.at(snapshot), lake="lake@b"), [])
         self.must("merge", "b", self.catalog)
         self.assert_refused(rewrite(21), "same-file")
-        self.assertIsNone(self.retry(rewrite(20)))
+        self.assertIsNone(self.retry(rewrite(20, rows=99)))
 
     def test_inlined_rows_of_both_ducklake_versions_merge_beside_an_insert(self):
         for prefix in "", "_ducklake_":
@@ -281,7 +282,7 @@ class GuardTest(LakeTest):
     def test_only_snapshots_after_the_base_are_rivals(self):
         self.start(insert(), delete_inline(21), insert())
         self.assert_refused(rewrite(21), "same-file")
-        self.assertIsNone(self.retry(rewrite(21), base=BASE + 2))
+        self.assertIsNone(self.retry(rewrite(21, rows=99), base=BASE + 2))
 
     def test_commits_of_a_lake_that_was_replaced_are_no_rivals(self):
         for flags in [], ["--single-transaction"]:
@@ -296,7 +297,7 @@ class GuardTest(LakeTest):
                 for snapshot, rival in enumerate([insert(), insert(), delete_inline(21)], BASE + 1):
                     self.assertEqual(self.server.sql(rival.at(snapshot)), [])
                 self.assertRegex(str(self.retry(rewrite(21), base=BASE + 1)), f"snapshot {BASE + 3} changed")
-                self.assertIsNone(self.retry(rewrite(20), base=BASE + 1))
+                self.assertIsNone(self.retry(rewrite(20, rows=99), base=BASE + 1))
 
     def test_a_retried_flush_erases_the_deletes_it_has_seen(self):
         self.start(delete_inline(20, row=7))
@@ -345,7 +346,7 @@ class GuardTest(LakeTest):
         self.server.kill()
         self.server = self.serve(self.catalog)
         self.assert_refused(rewrite(21), "same-file")
-        self.assertIsNone(self.retry(rewrite(20)))
+        self.assertIsNone(self.retry(rewrite(20, rows=99)))
 
     def test_rivals_are_known_after_a_failover(self):
         store = f"--store=file:{self.folder}/store"
@@ -355,7 +356,7 @@ class GuardTest(LakeTest):
         self.server = follower
         self.must("promote", follower.flag)
         self.assert_refused(rewrite(21), "same-file")
-        self.assertIsNone(self.retry(rewrite(20)))
+        self.assertIsNone(self.retry(rewrite(20, rows=99)))
 
     def test_an_expired_rival_refuses(self):
         self.start(delete_inline(21), insert())
@@ -366,8 +367,8 @@ class GuardTest(LakeTest):
     def test_a_truncated_change_feed_refuses_only_what_may_conflict(self):
         self.start(delete_inline(21), insert())
         self.must("gc", "apply", "--retain-from=0", "--changes-retention=1", self.catalog)
-        self.assert_refused(rewrite(20), "history")
-        self.assertIsNone(self.retry(rewrite(20), base=BASE + 1))
+        self.assert_refused(rewrite(20, rows=99), "history")
+        self.assertIsNone(self.retry(rewrite(20, rows=99), base=BASE + 1))
         self.assertIsNone(self.retry(insert()))
 
     def test_one_of_many_simultaneous_deletes_commits(self):

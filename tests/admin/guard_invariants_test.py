@@ -107,26 +107,27 @@ ALTER = DDL + add("schema_versions", "5, 3, 2")
 DATA = snapshot("inserted_into_table:2", files=9)
 INSERT = DATA + change("table_stats", "record_count = record_count + 100, next_row_id = next_row_id + 100")
 MERGE = (snapshot("merge_adjacent:2", files=9) + data_file(9, 100, begin=2) + file_stats(9, 100, 199)
-         + erase("data_file", "data_file_id = 1") + erase("file_column_stats", "data_file_id = 1") + schedule(1))
+         + erase("data_file", "data_file_id = 1") + erase("file_column_stats", "data_file_id = 1") + schedule(1)
+         + change("inlined_delete_2", "file_id = 9"))
 EXPIRE = erase("snapshot", "snapshot_id < 4") + erase("snapshot_changes", "snapshot_id < 4")
 
 # With a snapshot, these are corrected rather than refused.
 WRONG_STATISTICS = {
-    "row-id-beyond-next": [DATA + data_file(9, 302), snapshot("compacted_table:2", files=9) + data_file(9, 302),
-                           DATA + add("inlined_data_2_1", "302, 5, NULL, 1, 'c'")],
+    "row-id-beyond-next": [DATA + data_file(9, 302), DATA + add("inlined_data_2_1", "302, 5, NULL, 1, 'c'")],
     "table-bounds-too-narrow": [INSERT + data_file(9, 302) + file_stats(9, 1, 302),
                                 INSERT + data_file(9, 302) + file_stats(9, 1, 2, nulls=1),
                                 INSERT + add("inlined_data_2_1", "302, 5, NULL, 302, 'c'")],
 }
 
 MISTAKES = {
-    "snapshot-without-changes": [DATA + erase("snapshot_changes", "snapshot_id = 5"),
-                                 "TRUNCATE ducklake_snapshot_changes"],
-    "changes-malformed": [snapshot("unique:2"), change("snapshot_changes", "changes_made = 'inlined_insert'")],
+    "snapshot-without-changes": [erase("snapshot_changes", "snapshot_id = 4"), "TRUNCATE ducklake_snapshot_changes"],
+    "changes-malformed": [change("snapshot_changes", "changes_made = 'inlined_insert'")],
     "next-id-order": [snapshot("", files=-1), snapshot("", objects=-1),
                       change("snapshot", "next_file_id = 99", "snapshot_id = 2")],
     "schema-version-order": [snapshot("", -1)],
-    "schema-version-cause": [snapshot("altered_table:2"), DATA + end("view") + end("tag", "object_id = 4")],
+    "schema-version-cause": [snapshot("altered_table:2") + add("schema_versions", "5, 2, 2") + column(3, "z")],
+    "row-count": [snapshot("compacted_table:2", files=9) + data_file(9, 302),
+                  MERGE.replace("file_id = 9 WHERE", "file_id = 1 WHERE")],
     "schema-versions-mismatch": [DDL + add("schema_versions", "5, 9, 2")],
     "schema-version-missing": [DDL + column(3, "z"), erase("schema_versions")],
     "metadata-missing": [erase("metadata", "key = 'version'"), "TRUNCATE ducklake_metadata",
@@ -295,6 +296,21 @@ class InvariantsTest(GuardedLakeTest):
             with self.subTest(name):
                 self.start()
                 self.assertIsNone(self.commit(sql))
+
+    def test_what_the_rows_imply_is_added(self):
+        comment = end("tag", "object_id = 2") + add("tag", "2, 5, NULL, 'comment', 'y'")
+        for sql, expected in [
+                (snapshot("set_table_tag:2") + comment, ("altered_table:2", 3)),
+                (snapshot("altered_table:2") + comment, ("altered_table:2", 3)),
+                (snapshot("") + end("view") + end("tag", "object_id = 4"), ("dropped_view:4", 3)),
+                (HARMLESS["insert"] + erase("snapshot_changes", "snapshot_id = 5"), ("inserted_into_table:2", 2))]:
+            with self.subTest(sql):
+                self.start()
+                self.assertIsNone(self.commit(sql))
+                self.assertEqual(self.server.sql("SELECT changes_made, schema_version FROM ducklake_snapshot JOIN"
+                                                 " ducklake_snapshot_changes USING (snapshot_id)"
+                                                 " WHERE snapshot_id = 5"), [expected])
+                self.assertEqual(self.errors(), set())
 
     def test_a_column_that_was_renamed_as_it_was_added_keeps_its_id(self):
         self.start()

@@ -222,7 +222,14 @@ class CheckpointTest(RefTest):
                 self.assertEqual((checkpoint / "VARVE").read_text(), "varve catalog, format 2\n")
                 self.must("checkpoint", "restore", checkpoint, f"--to={self.folder / name}")
                 self.assert_read_from_columns(self.catalog(name))
-                self.assert_is_writable(self.serve(self.catalog(name)))
+                server = self.serve(self.catalog(name))
+                with self.assertRaises(psycopg2.errors.UniqueViolation):  # the ids of lost commits are skipped
+                    commit(server, insert(2), "load")
+                commit(server, insert(2), "load")
+                self.assertEqual({ref: len(files) for ref, files in files_by_ref(server).items()},
+                                 {"main": 1, "load": 3, "q3": 1})
+                with self.assertRaisesRegex(psycopg2.Error, "a tag is read-only"):
+                    commit(server, insert(), "q3")
         _, held, *_ = sorted((checkpoint / "columnar").iterdir())
         held.unlink()
         self.assertEqual([varve("scan", "data_file", "--path=columnar", f"--ref={ref}", f"--catalog={checkpoint}")

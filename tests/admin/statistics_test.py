@@ -167,7 +167,7 @@ class ClientTest(ModelLakeTest):
         self.assert_true_answers(client)
 
     def test_a_flush_after_the_restore_of_a_float_has_bounds_for_the_doubles_of_the_past(self):
-        client = self.start()
+        client = self.start("--guard=correct")  # the flush replaces no rows
         client.add_column("float32")
         client.append(rows_of(0.5, column=2))
         before = client.snapshots()[-1]
@@ -187,7 +187,7 @@ class ClientTest(ModelLakeTest):
         client.widen(2, "float64")
         with client.commit("rewrite_delete:1", files=1):
             client.end("data_file")
-            client._add_file(rows_of(0.8, column=2), None)
+            client._add_file(rows_of(0.8, 0.8, column=2), None)
         client.append(rows_of(0.8, column=2))
         self.assertEqual(client.select("SELECT min_value, max_value FROM ducklake_file_column_stats"
                                        " WHERE column_id = 2 AND data_file_id > 0 ORDER BY data_file_id"),

@@ -65,7 +65,7 @@ TEST(OptionValues, AnUnknownOptionIsAnsweredWithWhatThereIs) {
             "parquet_compression, parquet_compression_level, parquet_row_group_size, "
             "parquet_row_group_size_bytes, parquet_version, per_thread_output, "
             "require_commit_message, rewrite_delete_threshold, skip_stats_columns, "
-"sort_on_insert, target_file_size, "
+            "sort_on_insert, target_file_size, "
             "write_deletion_vectors");
 }
 

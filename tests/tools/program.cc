@@ -4,11 +4,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <fstream>
 #include <memory>
 #include <sstream>
-#include <algorithm>
 
 #include "base/strings.h"
 #include "tests/store/support/temp_dir.h"
