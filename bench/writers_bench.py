@@ -56,11 +56,11 @@ def measure(varve: str, latency: str, flags: argparse.Namespace) -> float:
         with concurrent.futures.ThreadPoolExecutor(flags.writers) as pool:
             list(pool.map(run, flags.writers * [flags.commits * "INSERT INTO t FROM range(100);\n"]))
         seconds = time.monotonic() - begin
-        commits: int = flags.writers * flags.commits
         rows = int(run("SELECT len(list(range)) FROM t;"))
-        if rows != 100 * (commits + 1):
-            sys.exit(f"{varve}: {commits} commits left {rows} rows")
-        return commits / seconds
+    commits: int = flags.writers * flags.commits
+    if rows != 100 * (commits + 1):
+        sys.exit(f"{varve}: {commits} commits left {rows} rows")
+    return commits / seconds
 
 
 def main() -> None:
