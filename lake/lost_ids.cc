@@ -18,9 +18,12 @@
 #include "catalog/commit_queue.h"
 #include "catalog/lake_version.h"
 #include "catalog/lost_commits.h"
+#include "catalog/name_index.h"
 #include "catalog/ref_state.h"
 #include "lake/definitions.h"
+#include "lake/file_rows.h"
 #include "lake/table_statistics.h"
+#include "relations/inlined_names.h"
 
 namespace varve {
 namespace {
@@ -44,6 +47,23 @@ int64_t MostCommitsWithin(absl::Duration age) {
   const int64_t seconds = std::clamp<int64_t>(absl::ToInt64Seconds(age), 0, kHour * 24 * 365);
   const int64_t tenths = std::clamp<int64_t>(age / absl::Milliseconds(100), 0, 10 * kHour);
   return kMargin + 20 * tenths + 10 * seconds;  // 210 a second for an hour, then 10
+}
+
+// DuckDB never forgets that a table of inlined deletes exists, and a lost commit may have made any.
+absl::Status AddInlinedDeleteTables(const ReadView& view, Commit* commit) {
+  const RelationRef deletes = view.relations().FindById(kDeleteFile);
+  if (deletes->IsAbsentColumn(*deletes->columns.Find("partial_max"))) {
+    return absl::OkStatus();  // both came with the same version of DuckLake
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
+  for (const TableName& table : names->Tables()) {
+    const std::string name = InlinedDeleteName(table.id);
+    if (commit->directory().FindByName(name) != nullptr) continue;
+    VARVE_ASSIGN_OR_RETURN(RelationSchema relation,
+                           MakeDynamicRelation(name, InlinedDeleteColumns(), {}));
+    VARVE_RETURN_IF_ERROR(commit->CreateRelation(std::move(relation)).status());
+  }
+  return absl::OkStatus();
 }
 
 absl::Status AddSkippingSnapshot(Commit* commit) {
@@ -74,7 +94,7 @@ absl::Status AddSkippingSnapshot(Commit* commit) {
     }
     VARVE_RETURN_IF_ERROR(commit->Insert(relation, row.values()));
   }
-  return absl::OkStatus();
+  return AddInlinedDeleteTables(view, commit);
 }
 
 }  // namespace

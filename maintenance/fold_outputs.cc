@@ -29,7 +29,9 @@ ColumnStatistics StatisticsOf(const proto::FoldStatistics& stated, const ColumnH
   ColumnStatistics statistics{.column_id = column.id, .column_size_bytes = stated.bytes()};
   if (stated.has_values()) statistics.value_count = stated.values();
   if (stated.has_nulls()) statistics.null_count = stated.nulls();
-  if (column.type().ends_with("int128")) return statistics;  // Parquet has doubles for them
+  // Parquet has doubles for them, also in the files that remain after a restore of another type.
+  const auto is_int128 = [](const auto& version) { return version.type.ends_with("int128"); };
+  if (std::ranges::any_of(column.versions, is_int128)) return statistics;
   // The file's begin does not tell that it holds floats, and some snapshots read doubles.
   const bool is_widened =
       stated.is_float32() &&

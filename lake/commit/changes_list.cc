@@ -181,9 +181,10 @@ class ListReconciler {
     }
     for (const auto& [id, operation] : written_.by_id) {
       const WordKind kind = KindOfChange(operation);
-      const bool is_of_rows = kind == WordKind::kGain || kind == WordKind::kLoss;
+      const bool may_be_move = kind == WordKind::kGain ||
+                               (kind == WordKind::kLoss && !written_.with_new_deletes.contains(id));
       if (listed.contains({id, kind}) || (kind != WordKind::kDrop && dropped.contains(id)) ||
-          (is_of_rows && listed.contains({id, WordKind::kMove}))) {
+          (may_be_move && listed.contains({id, WordKind::kMove}))) {
         continue;
       }
       missing_.push_back({.operation = operation, .id = id});

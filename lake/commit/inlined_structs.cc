@@ -18,7 +18,9 @@ namespace {
 
 class StructRespeller {
  public:
-  explicit StructRespeller(std::string_view text) : rest_(text) {}
+  // `is_inserted`: it is no copy of a stored value, so a backslash stands for itself.
+  explicit StructRespeller(std::string_view text, bool is_inserted = false)
+      : rest_(text), is_inserted_(is_inserted) {}
 
   // nullopt: the text is not certain to consist of SQL constants.
   std::optional<std::string> Run() && {
@@ -71,7 +73,10 @@ class StructRespeller {
         text_.push_back('\'');
         return rest_.find_first_of(":,} ") == 0;
       } else {
-        if (rest_.starts_with('\\')) text_.push_back('\\');
+        if (rest_.starts_with('\\')) {
+          is_sql_ |= is_inserted_;
+          text_.push_back('\\');
+        }
         Copy();
       }
     }
@@ -95,6 +100,7 @@ class StructRespeller {
   }
 
   std::string_view rest_;
+  const bool is_inserted_;
   std::string text_;
   bool is_sql_ = false;
 };
@@ -118,6 +124,8 @@ absl::Status RespellRows(const CommitView& commit, const RelationRef& relation,
     Row row;
   };
   std::vector<Respelled> respelled;
+  const bool is_insert = commit.last_snapshot(CommitView::Side::kAfter) ==
+                         commit.last_snapshot(CommitView::Side::kBefore) + 1;
   VARVE_RETURN_IF_ERROR(
       commit.ForEachWritten(relation->id, [&](const VisitedRow& row) -> absl::Status {
         if (row.begin() <= commit.last_snapshot(CommitView::Side::kBefore)) return absl::OkStatus();
@@ -127,7 +135,7 @@ absl::Status RespellRows(const CommitView& commit, const RelationRef& relation,
               !row.Text(i).starts_with("{'")) {
             continue;
           }
-          const std::optional<std::string> text = StructRespeller(row.Text(i)).Run();
+          const std::optional<std::string> text = StructRespeller(row.Text(i), is_insert).Run();
           if (!text.has_value()) continue;
           VARVE_ASSIGN_OR_RETURN(const bool is_struct, IsStructColumn(commit, *relation, i));
           if (!is_struct) continue;

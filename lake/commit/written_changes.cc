@@ -70,6 +70,7 @@ class WrittenChangeReader {
         }
         break;
       case kDeleteFile:
+        if (begins) changes_.with_new_deletes.insert(row.Key(0));
         if (begins || (!ends && row.Int("partial_max") == static_cast<int64_t>(snapshot_))) {
           Add(row.Key(0), Operation::kDelete);
         }

@@ -18,6 +18,8 @@ namespace varve {
 struct WrittenChanges {
   std::vector<ObjectVersion> named;               // created or renamed
   std::set<std::pair<int64_t, Operation>> by_id;  // all other changes
+  // Tables with a delete file that begins with the snapshot, which no compaction or flush writes.
+  std::set<int64_t> with_new_deletes;
 };
 
 // Rows tell no merge from a rewrite, and no rewrite from a delete with an insert.

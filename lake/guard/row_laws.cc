@@ -196,11 +196,9 @@ absl::StatusOr<std::set<int64_t>> TablesOnlyMaintained(const CommitView& commit)
 
 absl::Status RowCountViolation(int64_t table, const CountRange& before, const CountRange& after) {
   const bool grows = after.least > before.most;
-  return InvalidCommit(
-      kRowCountRule,
-      StrCat("in table ", table, ", ", grows ? before.most : before.least, " rows are replaced by ",
-             grows ? after.least : after.most,
-             grows ? "; DuckDB must compact a table at most once in a transaction" : ""));
+  return InvalidCommit(kRowCountRule,
+                       StrCat("in table ", table, ", ", grows ? before.most : before.least,
+                              " rows are replaced by ", grows ? after.least : after.most));
 }
 
 absl::Status CheckEndsOnce(const CommitView& commit, const RelationSchema& relation) {

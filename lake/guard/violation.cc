@@ -3,6 +3,7 @@
 #include "absl/strings/cord.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/guard/row_laws.h"
 
 namespace varve {
 namespace {
@@ -13,6 +14,12 @@ absl::Status MakeViolation(absl::StatusCode code, std::string_view rule, std::st
   absl::Status status(code, std::string(what));
   status.SetPayload(kRulePayload, absl::Cord(ToAbsl(rule)));
   return status;
+}
+
+std::string_view AdviceFor(const absl::Status& violation, std::string_view rule) {
+  if (absl::IsAborted(violation)) return "run the transaction again";
+  return rule == kRowCountRule ? "run each compaction or flush in a transaction of its own"
+                               : "correct the rows and commit them together";
 }
 
 }  // namespace
@@ -32,11 +39,9 @@ std::optional<std::string> ViolatedRule(const absl::Status& status) {
 
 absl::Status RefusalFor(const absl::Status& violation) {
   const std::string rule = ViolatedRule(violation).value_or("");
-  return MakeViolation(
-      violation.code(), rule,
-      StrCat("nothing was committed: ", MessageOf(violation), " (guard rule ", rule, "); ",
-             absl::IsAborted(violation) ? "run the transaction again"
-                                        : "correct the rows and commit them together"));
+  return MakeViolation(violation.code(), rule,
+                       StrCat("nothing was committed: ", MessageOf(violation), " (guard rule ",
+                              rule, "); ", AdviceFor(violation, rule)));
 }
 
 }  // namespace varve

@@ -26,6 +26,7 @@
 #include "lake/retract/commits_in_doubt.h"
 #include "lake/retract/dependents.h"
 #include "lake/retract/leased_files.h"
+#include "lake/retract/schema_versions.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -130,6 +131,11 @@ absl::Status InvertEdit(const RowEdit& edit, Commit* commit) {
       StrCat(relation->name, " ", HandleToText(*relation, edit.handle), " was changed since"));
 }
 
+bool RaisesSchemaVersion(const RowEdit& edit) {
+  return edit.relation->id == kSnapshot && edit.before.has_value() && edit.after.has_value() &&
+         IdOf(*edit.relation, *edit.before, "schema_version") < edit.Id("schema_version");
+}
+
 class Retraction {
  public:
   Retraction(SnapshotId snapshot, const RetractionOptions& options)
@@ -168,6 +174,8 @@ class Retraction {
 
   const SnapshotId snapshot_;
   const RetractionOptions& options_;
+  // The first snapshot that it changes: an earlier one if it retracts a retraction.
+  SnapshotId first_changed_ = snapshot_;
   Csn checked_ = 0;  // the feed has been read up to here
   std::vector<RowEdit> edits_;
   std::set<int64_t> defined_;  // objects that the commit created, altered or dropped
@@ -194,6 +202,9 @@ absl::StatusOr<std::vector<RowEdit>> Retraction::ReadCommit(const ReadView& view
     }
     if (RoleOf(*edit.relation) != RowRole::kSnapshot) {
       all.push_back(std::move(edit));
+    } else if (RaisesSchemaVersion(edit)) {
+      const auto renumbered = static_cast<SnapshotId>(edit.Id("snapshot_id").value_or(0));
+      first_changed_ = std::min(first_changed_, renumbered);
     } else if (edit.Id("snapshot_id") != static_cast<int64_t>(snapshot_)) {
       return absl::FailedPreconditionError("its commit made or expired other snapshots, too");
     }
@@ -355,7 +366,9 @@ absl::Status Retraction::AddSnapshot(const ReadView& view, Commit* commit) {
   raise("snapshot_id");
   raise("snapshot_time", absl::ToUnixMicros(absl::Now()));
   if (footprint.ChangesSchema()) {
-    raise("schema_version");
+    VARVE_ASSIGN_OR_RETURN(const int64_t rise,
+                           RenumberSchemaVersions(view, first_changed_, commit));
+    raise("schema_version", IdOf(*snapshots, next, "schema_version").value_or(0) + rise + 1);
   }
   VARVE_RETURN_IF_ERROR(commit->Insert(snapshots, next.values()));
   report_.snapshot = view.last_snapshot() + 1;

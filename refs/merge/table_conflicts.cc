@@ -13,6 +13,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "lake/column_rules.h"
 #include "lake/definitions.h"
 #include "lake/inlined_shape.h"
 #include "refs/merge/object_definition.h"
@@ -60,16 +61,36 @@ bool SetsNotNull(const ObjectDefinition& fork, const ObjectDefinition& side) {
   return !std::ranges::includes(fork.NotNullColumns(), side.NotNullColumns());
 }
 
+std::string TypeOf(const Row& column) {
+  return AsciiStrToLower(TextOf(*BuiltinRelationById(kColumn), column, "column_type"));
+}
+
 // The bounds of a file that begins later are taken for those of doubles.
 bool WidensFloat(const ObjectDefinition& fork, const ObjectDefinition& side) {
-  const auto type_of = [](const Row& row) {
-    return AsciiStrToLower(TextOf(*BuiltinRelationById(kColumn), row, "column_type"));
-  };
   const std::map<int64_t, Row> after = side.Columns();
   return std::ranges::any_of(fork.Columns(), [&](const auto& column) {
-    return type_of(column.second) == "float32" && after.contains(column.first) &&
-           type_of(after.at(column.first)) != "float32";
+    return TypeOf(column.second) == "float32" && after.contains(column.first) &&
+           TypeOf(after.at(column.first)) != "float32";
   });
+}
+
+// Clients only widen types, but a restore can bring back one that the other side's values exceed.
+absl::StatusOr<bool> NarrowsType(const ReadView& at_fork, int64_t table,
+                                 const ObjectDefinition& fork, const ObjectDefinition& side) {
+  const std::map<int64_t, Row> before = fork.Columns();
+  for (const auto& [id, column] : side.Columns()) {
+    if (!before.contains(id)) continue;
+    const std::string from = TypeOf(before.at(id));
+    const std::string to = TypeOf(column);
+    if (from == to || CheckPromotion("", from, to).ok()) continue;
+    const std::array key = {Datum::Int64(table), Datum::Int64(id)};
+    VARVE_ASSIGN_OR_RETURN(const std::vector<VersionedRow> earlier,
+                           at_fork.Versions(*at_fork.relations().FindById(kColumn), key));
+    for (const VersionedRow& version : earlier) {
+      if (TypeOf(version.values) == to) return true;
+    }
+  }
+  return false;
 }
 
 class TableComparison {
@@ -189,6 +210,10 @@ absl::StatusOr<std::string> CompareDefinitions(const MergeSides& sides, int64_t 
   }
   if (object.main.contains(kInsert) && SetsNotNull(fork, branch)) {
     return "the branch has set NOT NULL, and main has added rows";
+  }
+  VARVE_ASSIGN_OR_RETURN(const bool is_narrower, NarrowsType(sides.fork, table, fork, main));
+  if (adds_rows && is_narrower) {
+    return "main has restored an earlier type of a column, and the branch has added rows";
   }
   return adds_rows && SetsNotNull(fork, main)
              ? "main has set NOT NULL, and the branch has added rows"

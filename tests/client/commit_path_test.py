@@ -160,6 +160,30 @@ class LawTest(LakeTest):
                       "CALL ducklake_merge_adjacent_files('lake', 'u'); COMMIT")
         self.assertEqual((self.rows_of("t"), self.rows_of("u")), (60, 121))
 
+    def test_backslashes_in_an_inlined_struct_stay(self):
+        texts = [r"C:\dir", r"a\\b", "end\\", r"it's\n"]
+        self.duck.sql("CREATE TABLE t (id INT, s STRUCT(note VARCHAR, n INT))")
+        for number, text in enumerate(texts):
+            self.duck.sql(f"INSERT INTO t VALUES ({number}, {{note: $${text}$$, n: 1}})")
+        for call in "SELECT 1", "CALL ducklake_flush_inlined_data('lake')":
+            self.duck.sql(call)
+            self.assertEqual(self.duck.sql("SELECT s.note FROM t ORDER BY id"), [(text,) for text in texts])
+
+    def test_a_merge_refuses_values_for_a_restored_narrower_type(self):
+        self.duck.sql("CREATE TABLE t AS SELECT range::INT AS id FROM range(20); ALTER TABLE t ALTER id TYPE BIGINT")
+        self.server.varve("branch", "create", "load")
+        self.server.attach("lake@load").sql("INSERT INTO t FROM range(5000000000, 5000000020)")
+        self.server.varve("restore", "t", "--to=1")
+        with self.assertRaisesRegex(CommandError, "main has restored an earlier type"):
+            self.server.varve("merge", "load")
+        self.assertEqual(self.rows_of("t"), 20)
+
+    def test_a_transaction_flushes_rows_and_deletes_one(self):
+        self.duck.sql("CREATE TABLE t (id INT); INSERT INTO t VALUES (1), (2), (3);"
+                      "BEGIN; CALL ducklake_flush_inlined_data('lake'); DELETE FROM t WHERE id = 2; COMMIT")
+        self.assertEqual(self.duck.sql("SELECT sum(id)::INT FROM t; SELECT sum(id)::INT FROM t AT (VERSION => 2)"),
+                         [(4,), (6,)])
+
     def test_a_compaction_that_loses_rows_is_refused(self):
         self.duck.sql(THREE_FILES)
         with self.assertRaisesRegex(CommandError, "60 rows are replaced by 59.*row-count"):

@@ -58,6 +58,41 @@ class LostCommitsTest(unittest.TestCase):
         self.restore()
         self.assert_sees_new_commits(self.duck, name="again", first=7000)
 
+    def test_a_restore_takes_the_first_inlined_delete(self):
+        self.start()
+        self.server.varve("checkpoint", "create", self.server.folder / "backup")
+        self.duck.sql("DELETE FROM t WHERE id = 5; FROM t")
+        self.restore()
+        self.reconnect(self.duck)
+        self.assertEqual(self.duck.sql("SELECT sum(id)::INT FROM t"), [(4950,)])
+        self.duck.sql("DELETE FROM t WHERE id = 50")
+        self.assertEqual(self.server.attach().sql("SELECT sum(id)::INT FROM t"), [(4900,)])
+
+    def test_time_travel_after_the_retraction_of_a_definition(self):
+        self.start()
+        self.duck.sql("CREATE TABLE other (a INT)")
+        for column, change in enumerate(["ALTER TABLE t ADD COLUMN c INT DEFAULT 4", "ALTER TABLE t RENAME TO u",
+                                         "DROP TABLE t", "CREATE OR REPLACE TABLE t AS SELECT 'x' AS note"]):
+            with self.subTest(change):
+                (changed,), = self.duck.sql(f"{change}; SELECT id::INT FROM current_snapshot()")
+                for _ in range(2):
+                    self.duck.sql(f"ALTER TABLE other ADD COLUMN b{column} INT; INSERT INTO other (a) VALUES (1);"
+                                  f"ALTER TABLE other DROP COLUMN b{column}")
+                self.server.varve("retract", changed)
+                (last,), = self.duck.sql("SELECT id::INT FROM current_snapshot()")
+                for snapshot in range(changed, last + 1):
+                    self.assertEqual(self.duck.sql(f"FROM t AT (VERSION => {snapshot}) WHERE id = 7"), [(7,)])
+                self.assertEqual(self.duck.sql("FROM other"), [(1,)] * 2 * (column + 1))
+                self.server.varve("verify", "--files")
+
+    def test_time_travel_after_the_retraction_of_a_retraction(self):
+        self.start()
+        self.duck.sql("CREATE VIEW v AS SELECT 1; CREATE OR REPLACE VIEW v AS SELECT 2; FROM v")
+        for retracted, shown in (3, 1), (4, 2):
+            self.server.varve("retract", retracted)
+            self.assertEqual(self.duck.sql("FROM v AT (VERSION => 3)"), [(shown,)])
+        self.server.varve("verify", "--files")
+
     def test_ids_are_skipped_once(self):
         self.start()
         self.server.varve("checkpoint", "create", self.server.folder / "backup")

@@ -56,7 +56,7 @@ def draw_call(lake, rng, kind):
 def maintain_together(lake, rng):
     """Several calls in one transaction. It must be refused exactly if two of them replace the same files.
 
-    Each call finds the files that the transaction began with. So two of a kind that report one table have done that.
+    Each call finds the files that the transaction began with. So two of a kind that write for one table have done that.
     DuckDB itself refuses a flush beside a compaction.
     """
     require_compaction(lake)
@@ -72,7 +72,7 @@ def maintain_together(lake, rng):
             for kind, call in calls:
                 rows = lake.sql(call)
                 if kind in ("merge", "rewrite"):
-                    compacted.update({(kind, schema, table) for schema, table, *_ in rows})
+                    compacted.update({(kind, schema, table) for schema, table, _, written in rows if written})
             lake.sql("COMMIT")
     except CommandError as error:
         is_doubling = max(compacted.values(), default=0) > 1 and "guard rule row-count" in error.message

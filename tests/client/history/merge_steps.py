@@ -15,7 +15,8 @@ from history.steps import NotApplicable, pick, step
 # The server cannot read or copy these files (docs/branches.md, "What is refused").
 UNREADABLE = "the added file .* cannot be copied|Parquet would change a value"
 SAME_ROWS = "both sides have changed the (same [0-9]+ )?row"
-SAME_DEFINITION = "would be lost|main has dropped it$|both have (changed its definition|renamed it)"
+SAME_DEFINITION = ("would be lost|main has dropped it$|both have (changed its definition|renamed it)"
+                   "|main has restored an earlier type")
 OF_SCHEMAS = "main has dropped its schema|main has put an object into this schema|main has taken the name"
 EXPIRED = "main has expired the snapshots that it was restored from"
 

@@ -10,7 +10,9 @@ from history import checks, write_steps
 from history.lake import Mismatch
 from history.steps import CHANGES, pick, pick_table, step
 
-NOT_COMMITTED = "nothing was committed|not known whether the commit was made|in a read-only transaction"
+DISCONNECTED = "server closed the connection|terminating connection"
+NOT_COMMITTED = f"nothing was committed|not known whether the commit was made|in a read-only transaction|{DISCONNECTED}"
+MOST_CONNECTIONS = 4
 
 # A server may let a reader wait for the commit that is under way. So the commit fails after this time at the latest.
 READING_SECONDS = 1
@@ -56,6 +58,17 @@ def fail_to_commit(lake, shell, statement):
 
 
 def read(lake, seed, shell):
+    """A writer that has lost its store closes its connections, and a client finds that out by using each."""
+    for _ in range(MOST_CONNECTIONS):
+        try:
+            return read_once(lake, seed, shell)
+        except CommandError as error:
+            if not re.search(DISCONNECTED, error.message):
+                raise
+    return read_once(lake, seed, shell)
+
+
+def read_once(lake, seed, shell):
     """The present is the model's, which has no commit that failed."""
     rng = random.Random(seed)
     for i in lake.model.now.tables:

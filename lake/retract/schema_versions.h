@@ -1,0 +1,23 @@
+// A retraction changes the definitions that past snapshots show. Attached clients have cached the
+// old ones by schema_version, so these snapshots get numbers that no client has seen.
+//
+// The rows of ducklake_schema_versions keep their numbers, because inlined tables are named by
+// them. Clients use them only for the columns of that one table, which the retraction has left.
+//
+// Thread-safety: as the commit.
+#pragma once
+
+#include <cstdint>
+
+#include "absl/status/statusor.h"
+#include "catalog/commit.h"
+#include "catalog/read_view.h"
+
+namespace varve {
+
+// Raises the schema_version of all snapshots from `first` on by one amount, which it returns.
+// Requires: `view` shows the commit's base, and `first` is not after its last snapshot.
+absl::StatusOr<int64_t> RenumberSchemaVersions(const ReadView& view, SnapshotId first,
+                                               Commit* commit);
+
+}  // namespace varve
