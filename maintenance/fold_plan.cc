@@ -70,6 +70,9 @@ std::string ObstacleOfColumns(const ColumnHistories& columns, bool is_cut) {
           (!is_cut && (version.type == "variant" || version.type == "geometry"))) {
         return StrCat("column ", version.name, " has the type ", version.type);
       }
+      if (column.parent.has_value() && version.type == "time_ns") {
+        return StrCat("DuckDB 1.5 cannot read the nested time_ns ", version.name, " from a file");
+      }
       if (!column.parent.has_value() && IsReservedInFolds(version.name)) {
         return StrCat("the column name ", version.name, " is reserved");
       }

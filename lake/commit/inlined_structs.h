@@ -16,6 +16,7 @@
 namespace varve {
 
 // Only new values that have one of these forms change: others could be right as they are.
-absl::Status RespellInlinedStructs(RowTransaction* rows);
+// `violation`, unless it has one, gets a value that has no readable form.
+absl::Status RespellInlinedStructs(RowTransaction* rows, absl::Status* violation);
 
 }  // namespace varve

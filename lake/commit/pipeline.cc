@@ -46,7 +46,7 @@ struct PipelineRun {
   RowTransaction* rows;
   Commit* commit;  // null unless the origin holds the commit lock
   bool is_authorized = false;
-  absl::Status contradiction;  // between a client's changes_made and its rows
+  absl::Status uncorrected;  // the first violation that a correction has found and could not mend
 };
 
 enum class Stage : uint8_t {
@@ -116,7 +116,7 @@ absl::Status ReconcileChanges(PipelineRun& run) {
   if (run.pending.guard == GuardMode::kOff || run.rows->relation_edits().gives_up_lake) {
     return absl::OkStatus();
   }
-  return ReconcileChangesList(CorrectsCommits(run.pending.guard), run.rows, &run.contradiction);
+  return ReconcileChangesList(CorrectsCommits(run.pending.guard), run.rows, &run.uncorrected);
 }
 
 // The guard's mode is for what users send. The server's own commits always obey.
@@ -130,7 +130,7 @@ absl::Status CheckLaws(PipelineRun& run) {
       ChangesBuiltinRelations(commit) || IsPieceOfSnapshot(commit)) {
     return absl::OkStatus();
   }
-  absl::Status found = run.contradiction;
+  absl::Status found = run.uncorrected;
   // To change the rows of the past is what a retraction is for.
   if (found.ok() && pending.origin != CommitOrigin::kRetract) found = CheckRowCounts(commit);
   if (found.ok()) found = CheckNothingIsDeletedTwice(commit);
@@ -214,7 +214,7 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
     {.stage = Stage::kCorrect,
      .name = "inlined-structs",
      .origins = {kClient},
-     .run = [](PipelineRun& run) { return RespellInlinedStructs(run.rows); },
+     .run = [](PipelineRun& run) { return RespellInlinedStructs(run.rows, &run.uncorrected); },
      .needs_guard = true},
     {.stage = Stage::kCorrect,
      .name = "backdated-deletes",

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cassert>
-#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -12,6 +11,7 @@
 #include "lake/definitions.h"
 #include "lake/table_statistics.h"
 #include "relations/payload_codec.h"
+#include "relations/row_reader.h"
 
 namespace varve {
 namespace {
@@ -19,22 +19,16 @@ namespace {
 // Those that have a schema_version.
 absl::StatusOr<std::vector<Row>> SnapshotsFrom(const ReadView& view, SnapshotId first) {
   const RelationRef snapshots = view.relations().FindById(kSnapshot);
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<RowScan> scan,
-                         view.Scan(snapshots, {.columns = std::vector<size_t>()}));
   std::vector<Row> rows;
-  ScanBatch batch;
-  while (true) {
-    VARVE_ASSIGN_OR_RETURN(const bool has_more, scan->Next(&batch));
-    if (!has_more) return rows;
-    for (const SnapshotId id : batch.begins) {
-      if (id < first) continue;
-      const std::array key = {Datum::Int64(static_cast<int64_t>(id))};
-      VARVE_ASSIGN_OR_RETURN(std::optional<VersionedRow> row, view.Get(*snapshots, key));
-      if (row.has_value() && IdOf(*snapshots, row->values, "schema_version").has_value()) {
-        rows.push_back(std::move(row->values));
-      }
-    }
-  }
+  const auto add = [&](const RowReader& snapshot) -> absl::Status {
+    if (snapshot.begin() < first || snapshot.IsNull(0)) return absl::OkStatus();
+    const std::array key = {Datum::Int64(static_cast<int64_t>(snapshot.begin()))};
+    VARVE_ASSIGN_OR_RETURN(std::optional<VersionedRow> row, view.Get(*snapshots, key));
+    if (row.has_value()) rows.push_back(std::move(row->values));
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(ForEachRow(view, snapshots, {"schema_version"}, {}, add));
+  return rows;
 }
 
 }  // namespace
@@ -42,6 +36,11 @@ absl::StatusOr<std::vector<Row>> SnapshotsFrom(const ReadView& view, SnapshotId 
 absl::StatusOr<int64_t> RenumberSchemaVersions(const ReadView& view, SnapshotId first,
                                                Commit* commit) {
   assert(first <= view.last_snapshot());
+  bool has_later_version = false;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kSchemaVersions, {"schema_version"}, {},
+                 [&](const RowReader& row) { has_later_version |= row.begin() > first; }));
+  if (has_later_version) return 0;
   const RelationRef snapshots = view.relations().FindById(kSnapshot);
   VARVE_ASSIGN_OR_RETURN(std::vector<Row> rows, SnapshotsFrom(view, first));
   if (rows.empty()) return 0;

@@ -1,8 +1,8 @@
 // A retraction changes the definitions that past snapshots show. Attached clients have cached the
 // old ones by schema_version, so these snapshots get numbers that no client has seen.
 //
-// The rows of ducklake_schema_versions keep their numbers, because inlined tables are named by
-// them. Clients use them only for the columns of that one table, which the retraction has left.
+// That is impossible once a later snapshot has created or altered a table: its number names an
+// inlined table, and branches, exports and merges rely on that.
 //
 // Thread-safety: as the commit.
 #pragma once

@@ -173,22 +173,7 @@ absl::Status CheckSnapshots(VerifyRun* run) {
   return absl::OkStatus();
 }
 
-// A retraction renumbers snapshots, and leaves their former versions to ducklake_schema_versions.
-absl::StatusOr<bool> IsFormerVersion(const VerifyRun& run, int64_t version,
-                                     std::optional<std::set<int64_t>>* in_use) {
-  if (!in_use->has_value()) {
-    in_use->emplace();
-    VARVE_ASSIGN_OR_RETURN(RowReader rows, OpenBuiltin(run, kSnapshot, {"schema_version"}));
-    while (rows.valid()) {
-      (*in_use)->insert(rows.Int(0, -1));
-      VARVE_RETURN_IF_ERROR(rows.Next());
-    }
-  }
-  return !(*in_use)->contains(version);
-}
-
 absl::Status CheckSchemaVersions(VerifyRun* run) {
-  std::optional<std::set<int64_t>> in_use;
   VARVE_ASSIGN_OR_RETURN(
       RowReader rows,
       OpenBuiltin(*run, kSchemaVersions, {"table_id", "schema_version", "begin_snapshot"}));
@@ -202,11 +187,7 @@ absl::Status CheckSchemaVersions(VerifyRun* run) {
                              rows.begin() == 0 || MayHaveRaisedCounters(*run, rows.begin())
                                  ? -1
                                  : SchemaVersionAt(*run, rows.begin() - 1));
-      bool is_right = MayBeginAt(*version, previous, expected);
-      if (!is_right && *version >= 0 && *version < expected) {
-        VARVE_ASSIGN_OR_RETURN(is_right, IsFormerVersion(*run, *version, &in_use));
-      }
-      if (!is_right) {
+      if (!MayBeginAt(*version, previous, expected)) {
         run->Report(Rule::kSchemaVersionsMismatch, rows.relation().name, rows.Key(),
                     StrCat("schema_version ", *version, " is recorded as beginning at snapshot ",
                            rows.begin(), ", which has schema_version ", expected));

@@ -169,6 +169,19 @@ class LawTest(LakeTest):
             self.duck.sql(call)
             self.assertEqual(self.duck.sql("SELECT s.note FROM t ORDER BY id"), [(text,) for text in texts])
 
+    def test_a_nul_in_an_inlined_struct_is_refused(self):
+        self.duck.sql("CREATE TABLE t (s STRUCT(note VARCHAR)); INSERT INTO t VALUES ({note: 'CONCAT(a)'})")
+        insert = "INSERT INTO t VALUES ({note: 'a' || chr(0) || 'b'})"
+        with self.assertRaisesRegex(CommandError, "guard rule inlined-nul"):
+            self.duck.sql(insert)
+        self.duck.sql(f"CALL lake.set_option('data_inlining_row_limit', 0); {insert}")
+        self.assertEqual(self.duck.sql("SELECT length(s.note) FROM t ORDER BY 1"), [(3,), (9,)])
+
+    def test_a_nested_time_ns_is_not_folded(self):
+        self.duck.sql("CREATE TABLE t AS SELECT ['01:02:03.123456789'::TIME_NS] AS times")
+        self.server.varve("maintenance", "apply", "t")
+        self.assertEqual(self.duck.sql("SELECT times[1]::VARCHAR FROM t"), [("01:02:03.123456789",)])
+
     def test_a_merge_refuses_values_for_a_restored_narrower_type(self):
         self.duck.sql("CREATE TABLE t AS SELECT range::INT AS id FROM range(20); ALTER TABLE t ALTER id TYPE BIGINT")
         self.server.varve("branch", "create", "load")

@@ -71,19 +71,34 @@ class LostCommitsTest(unittest.TestCase):
     def test_time_travel_after_the_retraction_of_a_definition(self):
         self.start()
         self.duck.sql("CREATE TABLE other (a INT)")
-        for column, change in enumerate(["ALTER TABLE t ADD COLUMN c INT DEFAULT 4", "ALTER TABLE t RENAME TO u",
-                                         "DROP TABLE t", "CREATE OR REPLACE TABLE t AS SELECT 'x' AS note"]):
+        for rows, change in enumerate(["ALTER TABLE t ADD COLUMN c INT DEFAULT 4", "ALTER TABLE t RENAME TO u",
+                                       "DROP TABLE t", "CREATE OR REPLACE TABLE t AS SELECT 'x' AS note"]):
             with self.subTest(change):
                 (changed,), = self.duck.sql(f"{change}; SELECT id::INT FROM current_snapshot()")
-                for _ in range(2):
-                    self.duck.sql(f"ALTER TABLE other ADD COLUMN b{column} INT; INSERT INTO other (a) VALUES (1);"
-                                  f"ALTER TABLE other DROP COLUMN b{column}")
+                self.duck.sql(f"INSERT INTO other VALUES (1); CREATE VIEW v{rows} AS FROM other; FROM v{rows}")
                 self.server.varve("retract", changed)
                 (last,), = self.duck.sql("SELECT id::INT FROM current_snapshot()")
                 for snapshot in range(changed, last + 1):
                     self.assertEqual(self.duck.sql(f"FROM t AT (VERSION => {snapshot}) WHERE id = 7"), [(7,)])
-                self.assertEqual(self.duck.sql("FROM other"), [(1,)] * 2 * (column + 1))
+                self.assertEqual(self.duck.sql("FROM other"), [(1,)] * (rows + 1))
                 self.server.varve("verify", "--files")
+
+    def test_branches_after_a_retraction_that_other_definitions_follow(self):
+        self.start()
+        self.duck.sql("CREATE TABLE o (a INT); DROP TABLE t; ALTER TABLE o ADD d INT; ALTER TABLE o ADD e INT")
+        self.server.varve("retract", 3)
+        self.server.varve("branch", "create", "early", "--at=4")
+        self.assertEqual(self.server.attach("lake@early").sql("INSERT INTO o VALUES (3, 7); FROM o"), [(3, 7)])
+        self.server.varve("verify", "--ref=early")
+        for name, later in ("quiet", "INSERT INTO o (a) VALUES (1)"), ("busy", "CREATE TABLE n (x INT)"):
+            self.server.varve("branch", "create", name)
+            branch = self.server.attach(f"lake@{name}")
+            (dropped,), = branch.sql("DROP TABLE t; SELECT id::INT FROM current_snapshot()")
+            branch.sql(later)
+            self.server.varve("retract", dropped, f"--ref={name}")
+            self.server.varve("merge", name)
+            self.assertEqual(self.duck.sql("SELECT count(*) FROM t"), [(100,)])
+        self.server.varve("verify", "--files")
 
     def test_time_travel_after_the_retraction_of_a_retraction(self):
         self.start()
