@@ -422,7 +422,7 @@ absl::Status RowTransactionCommit::ApplyHandle(const RelationRef& relation,
   for (AddedRow* const row : added_) {
     if (relation->id == kSnapshot && !commit_.is_draft() &&
         row->interval.begin <= commit_.last_snapshot()) {
-      return absl::AlreadyExistsError(  // as after a lost race, so that the client retries
+      return absl::FailedPreconditionError(
           StrCat("snapshot ", row->interval.begin, " cannot be added: the last one is ",
                  commit_.last_snapshot(), ", and ids of snapshots only grow"));
     }

@@ -18,12 +18,12 @@
 #include "catalog/commit_queue.h"
 #include "catalog/lake_version.h"
 #include "catalog/lost_commits.h"
-#include "catalog/name_index.h"
 #include "catalog/ref_state.h"
 #include "lake/definitions.h"
 #include "lake/file_rows.h"
 #include "lake/table_statistics.h"
 #include "relations/inlined_names.h"
+#include "relations/row_reader.h"
 
 namespace varve {
 namespace {
@@ -36,6 +36,8 @@ constexpr int64_t kFileIdsPerCommit = 1'000;
 
 struct SkippedIds : CommitListener {
   std::atomic<bool> are_current = false;
+  std::atomic<SnapshotId> last_before = 0;  // the ends of the gap that this process has made
+  std::atomic<SnapshotId> first_after = 0;
 };
 
 // How many commits may have followed a snapshot of this age. It grows with the age, so that a
@@ -55,18 +57,18 @@ absl::Status AddInlinedDeleteTables(const ReadView& view, Commit* commit) {
   if (deletes->IsAbsentColumn(*deletes->columns.Find("partial_max"))) {
     return absl::OkStatus();  // both came with the same version of DuckLake
   }
-  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
-  for (const TableName& table : names->Tables()) {
-    const std::string name = InlinedDeleteName(table.id);
-    if (commit->directory().FindByName(name) != nullptr) continue;
+  const auto add = [&](const RowReader& table) -> absl::Status {
+    const std::string name = InlinedDeleteName(table.Int(0));
+    if (commit->directory().FindByName(name) != nullptr) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(RelationSchema relation,
                            MakeDynamicRelation(name, InlinedDeleteColumns(), {}));
-    VARVE_RETURN_IF_ERROR(commit->CreateRelation(std::move(relation)).status());
-  }
-  return absl::OkStatus();
+    return commit->CreateRelation(std::move(relation)).status();
+  };
+  // A lost commit may also have brought a dropped table back.
+  return ForEachRow(view, kTable, {"table_id"}, {.rows = ScanRows::kAllVersions}, add);
 }
 
-absl::Status AddSkippingSnapshot(Commit* commit) {
+absl::Status AddSkippingSnapshot(Commit* commit, SkippedIds* gap) {
   const ReadView view(commit->base_state(), commit->last_snapshot());
   const RelationRef snapshots = view.relations().FindById(kSnapshot);
   const auto last_id = static_cast<int64_t>(view.last_snapshot());
@@ -86,6 +88,8 @@ absl::Status AddSkippingSnapshot(Commit* commit) {
   raise("next_catalog_id", commits);
   raise("next_file_id", commits * kFileIdsPerCommit);
   const SnapshotId id = view.last_snapshot() + static_cast<SnapshotId>(commits);
+  gap->last_before = view.last_snapshot();
+  gap->first_after = id;
   const int64_t time = std::max(now, SaturatingSum(then, 1));
   for (auto& [relation, row] : EmptySnapshot(view.relations(), std::move(next), id, time)) {
     if (relation->id == kSnapshotChanges &&
@@ -100,8 +104,8 @@ absl::Status AddSkippingSnapshot(Commit* commit) {
 }  // namespace
 
 absl::Status SkipLostIds(Catalog* catalog) {
-  std::atomic<bool>& are_current = catalog->listener<SkippedIds>().are_current;
-  if (are_current || !catalog->takes_commits()) return absl::OkStatus();
+  SkippedIds& ids = catalog->listener<SkippedIds>();
+  if (ids.are_current || !catalog->takes_commits()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> loss,
                          SaveLatestLoss(catalog->main() != nullptr ? catalog->main() : catalog));
   const auto state = catalog->LatestState();
@@ -111,14 +115,19 @@ absl::Status SkipLostIds(Catalog* catalog) {
       VARVE_ASSIGN_OR_RETURN(const auto by_now, commit.GetDefault(kSkippedLossKey));
       if (by_now == loss) return absl::OkStatus();
       commit.PutDefault(std::string(kSkippedLossKey), loss);
-      return commit.is_draft() ? absl::OkStatus() : AddSkippingSnapshot(&commit);
+      return commit.is_draft() ? absl::OkStatus() : AddSkippingSnapshot(&commit, &ids);
     };
     VARVE_RETURN_IF_ERROR(catalog->Commit({.prepare = skip, .reads_widely = true}));
     LogInfo(StrCat(catalog->path(), ": ", kSkipMessage, ", up to snapshot ",
                    catalog->LatestState()->last_snapshot));
   }
-  are_current = true;
+  ids.are_current = true;
   return absl::OkStatus();
+}
+
+bool WasSkipped(const Catalog& catalog, SnapshotId snapshot) {
+  const SkippedIds& ids = catalog.listener<SkippedIds>();
+  return ids.are_current && ids.last_before < snapshot && snapshot < ids.first_after;
 }
 
 }  // namespace varve

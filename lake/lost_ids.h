@@ -17,4 +17,7 @@ namespace varve {
 // commits can have reached. Does nothing where the catalog takes no commits.
 absl::Status SkipLostIds(Catalog* catalog);
 
+// Whether this process has skipped the id. A writer that chose it just before has lost a race.
+bool WasSkipped(const Catalog& catalog, SnapshotId snapshot);
+
 }  // namespace varve

@@ -10,14 +10,11 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
-#include "lake/guard/violation.h"
 #include "lake/statistics/inlined_values.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
 namespace {
-
-constexpr std::string_view kInlinedNulRule = "inlined-nul";
 
 class StructRespeller {
  public:
@@ -26,15 +23,12 @@ class StructRespeller {
       : rest_(text), is_inserted_(is_inserted) {}
 
   // nullopt: the text is not certain to consist of SQL constants.
-  std::optional<std::string> Run() {
+  std::optional<std::string> Run() && {
     while (!rest_.empty()) {
       if (!TakeToken()) return std::nullopt;
     }
     return is_sql_ ? std::optional(std::move(text_)) : std::nullopt;
   }
-
-  // Whether Run has met the expression that DuckDB writes for a text with a NUL character.
-  bool has_nul() const { return has_nul_; }
 
  private:
   bool Skip(std::string_view token) {
@@ -48,7 +42,6 @@ class StructRespeller {
   }
 
   bool TakeToken() {
-    has_nul_ |= is_inserted_ && rest_.starts_with("CONCAT(");
     if (Skip("CAST(")) {
       is_sql_ = true;
       if (!TakeSqlString() || !Skip(" AS ")) return false;
@@ -110,7 +103,6 @@ class StructRespeller {
   const bool is_inserted_;
   std::string text_;
   bool is_sql_ = false;
-  bool has_nul_ = false;
 };
 
 absl::StatusOr<bool> IsStructColumn(const CommitView& commit, const RelationSchema& inlined,
@@ -125,7 +117,7 @@ absl::StatusOr<bool> IsStructColumn(const CommitView& commit, const RelationSche
 }
 
 absl::Status RespellRows(const CommitView& commit, const RelationRef& relation,
-                         RowTransaction* rows, absl::Status* violation) {
+                         RowTransaction* rows) {
   struct Respelled {
     std::string name;
     SnapshotId begin = 0;
@@ -143,18 +135,10 @@ absl::Status RespellRows(const CommitView& commit, const RelationRef& relation,
               !row.Text(i).starts_with("{'")) {
             continue;
           }
-          StructRespeller respeller(row.Text(i), is_insert);
-          const std::optional<std::string> text = respeller.Run();
-          if (!text.has_value() && !respeller.has_nul()) continue;
+          const std::optional<std::string> text = StructRespeller(row.Text(i), is_insert).Run();
+          if (!text.has_value()) continue;
           VARVE_ASSIGN_OR_RETURN(const bool is_struct, IsStructColumn(commit, *relation, i));
           if (!is_struct) continue;
-          if (respeller.has_nul()) {
-            violation->Update(
-                InvalidCommit(kInlinedNulRule,
-                              "an inlined struct cannot hold a text with a NUL character; set the "
-                              "table's data_inlining_row_limit to 0"));
-            continue;
-          }
           if (!changed.has_value()) changed.emplace(row.values());
           changed->SetBytes(i, *text);
         }
@@ -172,12 +156,12 @@ absl::Status RespellRows(const CommitView& commit, const RelationRef& relation,
 
 }  // namespace
 
-absl::Status RespellInlinedStructs(RowTransaction* rows, absl::Status* violation) {
+absl::Status RespellInlinedStructs(RowTransaction* rows) {
   const CommitView commit(rows);
   if (!commit.adds_snapshot()) return absl::OkStatus();
   for (const RelationRef& relation : commit.ChangedRelations()) {
     if (relation->dynamic && IsInlinedRowsRelation(*relation)) {
-      VARVE_RETURN_IF_ERROR(RespellRows(commit, relation, rows, violation));
+      VARVE_RETURN_IF_ERROR(RespellRows(commit, relation, rows));
     }
   }
   return absl::OkStatus();

@@ -16,7 +16,6 @@
 namespace varve {
 
 // Only new values that have one of these forms change: others could be right as they are.
-// `violation`, unless it has one, gets a value that has no readable form.
-absl::Status RespellInlinedStructs(RowTransaction* rows, absl::Status* violation);
+absl::Status RespellInlinedStructs(RowTransaction* rows);
 
 }  // namespace varve

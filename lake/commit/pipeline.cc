@@ -28,6 +28,7 @@
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/flush_rules.h"
 #include "lake/guard/invariants.h"
+#include "lake/guard/nested_values.h"
 #include "lake/guard/row_laws.h"
 #include "lake/guard/violation.h"
 #include "lake/protect/clean_ups.h"
@@ -46,7 +47,7 @@ struct PipelineRun {
   RowTransaction* rows;
   Commit* commit;  // null unless the origin holds the commit lock
   bool is_authorized = false;
-  absl::Status uncorrected;  // the first violation that a correction has found and could not mend
+  absl::Status contradiction;  // between a client's changes_made and its rows
 };
 
 enum class Stage : uint8_t {
@@ -116,7 +117,7 @@ absl::Status ReconcileChanges(PipelineRun& run) {
   if (run.pending.guard == GuardMode::kOff || run.rows->relation_edits().gives_up_lake) {
     return absl::OkStatus();
   }
-  return ReconcileChangesList(CorrectsCommits(run.pending.guard), run.rows, &run.uncorrected);
+  return ReconcileChangesList(CorrectsCommits(run.pending.guard), run.rows, &run.contradiction);
 }
 
 // The guard's mode is for what users send. The server's own commits always obey.
@@ -130,10 +131,11 @@ absl::Status CheckLaws(PipelineRun& run) {
       ChangesBuiltinRelations(commit) || IsPieceOfSnapshot(commit)) {
     return absl::OkStatus();
   }
-  absl::Status found = run.uncorrected;
+  absl::Status found = run.contradiction;
   // To change the rows of the past is what a retraction is for.
   if (found.ok() && pending.origin != CommitOrigin::kRetract) found = CheckRowCounts(commit);
   if (found.ok()) found = CheckNothingIsDeletedTwice(commit);
+  if (found.ok() && pending.origin == CommitOrigin::kClient) found = CheckNestedValues(commit);
   if (is_of_user && !pending.is_dry_run) return ReportAtCommit(run.catalog, mode, found, run.rows);
   if (!ViolatedRule(found).has_value()) return found;
   return mode == GuardMode::kRefuse ? RefusalFor(found) : absl::OkStatus();
@@ -214,7 +216,7 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
     {.stage = Stage::kCorrect,
      .name = "inlined-structs",
      .origins = {kClient},
-     .run = [](PipelineRun& run) { return RespellInlinedStructs(run.rows, &run.uncorrected); },
+     .run = [](PipelineRun& run) { return RespellInlinedStructs(run.rows); },
      .needs_guard = true},
     {.stage = Stage::kCorrect,
      .name = "backdated-deletes",

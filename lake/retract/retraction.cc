@@ -367,7 +367,7 @@ absl::Status Retraction::AddSnapshot(const ReadView& view, Commit* commit) {
   raise("snapshot_time", absl::ToUnixMicros(absl::Now()));
   if (footprint.ChangesSchema()) {
     VARVE_ASSIGN_OR_RETURN(const int64_t rise,
-                           RenumberSchemaVersions(view, first_changed_, commit));
+                           RenumberSchemaVersions(view, first_changed_, snapshot_, commit));
     raise("schema_version", IdOf(*snapshots, next, "schema_version").value_or(0) + rise + 1);
   }
   VARVE_RETURN_IF_ERROR(commit->Insert(snapshots, next.values()));

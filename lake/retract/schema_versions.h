@@ -16,8 +16,8 @@
 namespace varve {
 
 // Raises the schema_version of all snapshots from `first` on by one amount, which it returns.
-// Requires: `view` shows the commit's base, and `first` is not after its last snapshot.
+// Requires: `view` shows the commit's base, and first <= retracted <= its last snapshot.
 absl::StatusOr<int64_t> RenumberSchemaVersions(const ReadView& view, SnapshotId first,
-                                               Commit* commit);
+                                               SnapshotId retracted, Commit* commit);
 
 }  // namespace varve

@@ -73,9 +73,11 @@ absl::Status LakeTable::CheckSnapshotIsFree(const Datum& id) {
   const LakeRef& lake = transaction_->lake;
   if (transaction_->turn != nullptr) transaction_->turn->Write();
   const auto is_taken = [&] {
-    return !id.is_null() &&
-           static_cast<SnapshotId>(id.int64_value()) > transaction_->rows.base().last_snapshot() &&
-           static_cast<SnapshotId>(id.int64_value()) <= lake->catalog->Written().last_snapshot();
+    if (id.is_null()) return false;
+    const auto snapshot = static_cast<SnapshotId>(id.int64_value());
+    return WasSkipped(*lake->catalog, snapshot) ||
+           (snapshot > transaction_->rows.base().last_snapshot() &&
+            snapshot <= lake->catalog->Written().last_snapshot());
   };
   // Without the turn it could lose at COMMIT, after which DuckDB retries on a new connection.
   if ((transaction_->turn == nullptr || transaction_->turn->IsOver()) && !is_taken()) {

@@ -115,6 +115,8 @@ class FollowerTest(RefTest):
         writer = self.replica("writer", "--commit=local")
         self.make_refs(writer)
         follower = self.replica("follower", "--follow")
+        (csn,), = writer.sql("SHOW varve.csn")
+        follower.sql(f"CALL varve.wait_for(csn => {csn})")  # the writer uploads with a lag
         with ThreadPoolExecutor(1) as pool, follower.cursor(lake="lake@q3") as tag:
             self.must("branch", "create", "load", "--replace", writer.flag)
             self.must("tag", "drop", "q3", writer.flag)

@@ -172,10 +172,27 @@ class LawTest(LakeTest):
     def test_a_nul_in_an_inlined_struct_is_refused(self):
         self.duck.sql("CREATE TABLE t (s STRUCT(note VARCHAR)); INSERT INTO t VALUES ({note: 'CONCAT(a)'})")
         insert = "INSERT INTO t VALUES ({note: 'a' || chr(0) || 'b'})"
-        with self.assertRaisesRegex(CommandError, "guard rule inlined-nul"):
+        with self.assertRaisesRegex(CommandError, "NUL character.*guard rule nested-value-unreadable"):
             self.duck.sql(insert)
         self.duck.sql(f"CALL lake.set_option('data_inlining_row_limit', 0); {insert}")
         self.assertEqual(self.duck.sql("SELECT length(s.note) FROM t ORDER BY 1"), [(3,), (9,)])
+
+    def test_an_inlined_nested_value_is_refused_exactly_if_duckdb_would_misread_it(self):
+        texts = [":-}", "a]b", "a[b", "{x}", "}{", ")", "(]", "]]['", "it's [1]"]
+        for number, shape in enumerate(["[{{a: {0}}}]", "[[{0}, {0}]]", "{{s: {{a: {0}}}}}", "MAP {{'k': [{0}]}}",
+                                        "[[{{a: {0}}}]]", "[{0}]"]):
+            self.duck.sql(f"CREATE TABLE t{number} AS SELECT 0 AS id, {shape.format('$$x$$')} AS v")
+            for row, text in enumerate(texts, 1):
+                value = shape.format(f"$${text}$$")
+                with self.subTest(value):
+                    (survives,), = self.duck.sql(
+                        f"SELECT TRY(cast_to_type({value}::VARCHAR, {value})) IS NOT DISTINCT FROM {value}")
+                    insert = f"INSERT INTO t{number} VALUES ({row}, {value})"
+                    if survives:
+                        self.assertEqual(self.duck.sql(f"{insert}; SELECT v = {value} FROM t{number} WHERE id = {row}"),
+                                         [(True,)])
+                    else:
+                        self.assertRaisesRegex(CommandError, "nested-value-unreadable", self.duck.sql, insert)
 
     def test_a_nested_time_ns_is_not_folded(self):
         self.duck.sql("CREATE TABLE t AS SELECT ['01:02:03.123456789'::TIME_NS] AS times")

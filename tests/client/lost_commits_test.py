@@ -68,6 +68,17 @@ class LostCommitsTest(unittest.TestCase):
         self.duck.sql("DELETE FROM t WHERE id = 50")
         self.assertEqual(self.server.attach().sql("SELECT sum(id)::INT FROM t"), [(4900,)])
 
+    def test_a_restore_takes_the_first_inlined_delete_of_a_dropped_table(self):
+        self.start()
+        self.duck.sql("DROP TABLE t")
+        self.server.varve("checkpoint", "create", self.server.folder / "backup")
+        self.server.varve("restore", "t", "--to=1")
+        self.duck.sql("DELETE FROM t WHERE id = 5; FROM t")
+        self.restore()
+        self.reconnect(self.duck)
+        self.assertEqual(self.duck.sql("SELECT sum(id)::INT FROM t AT (VERSION => 1)"), [(4950,)])
+        self.server.varve("verify", "--files")
+
     def test_time_travel_after_the_retraction_of_a_definition(self):
         self.start()
         self.duck.sql("CREATE TABLE other (a INT)")
