@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/ducklake_type.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/guard/violation.h"
@@ -65,9 +66,8 @@ absl::StatusOr<bool> IsNestedColumn(const CommitView& commit, int64_t table,
                                     std::string_view name) {
   return commit.AnyRow(CommitView::Side::kAfter, kColumn, {table}, VersionSet::kLive,
                        [&](const VisitedRow& column) {
-                         const std::string type = AsciiStrToLower(column.Text("column_type"));
                          return column.Value("parent_column").is_null() &&
-                                (type == "struct" || type == "list" || type == "map") &&
+                                IsNestedType(column.Text("column_type")) &&
                                 EqualsIgnoreCase(column.Text("column_name"), name);
                        });
 }
@@ -76,8 +76,10 @@ absl::Status CheckRow(const CommitView& commit, const VisitedRow& row) {
   const RelationSchema& relation = row.relation();
   for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
     const ColumnSchema& column = relation.columns.column(i);
-    if (column.type.kind() != TypeKind::kVarchar || row.Text(i).find_first_of("[{") != 0) continue;
-    const std::string_view fault = FaultOfText(row.Text(i));
+    if (column.type.kind() != TypeKind::kVarchar) continue;
+    const std::string_view text = row.Text(i);
+    if (!text.starts_with('[') && !text.starts_with('{')) continue;
+    const std::string_view fault = FaultOfText(text);
     if (fault.empty()) continue;
     const int64_t table = ParseInlinedName(relation.name)->table_id;
     VARVE_ASSIGN_OR_RETURN(const bool is_nested, IsNestedColumn(commit, table, column.name));

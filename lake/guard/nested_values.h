@@ -1,5 +1,5 @@
 // DuckDB inlines a list, struct or map as text, and reads that with a cast which changes some
-// strings inside, or fails on them. No spelling of such a string is read rightly.
+// strings inside, or fails on them. A backslash before the bracket does not help.
 //
 // Cost: the written inlined rows. Thread-safety: as the view.
 #pragma once
