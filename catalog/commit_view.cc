@@ -139,6 +139,11 @@ std::vector<RelationRef> CommitView::ChangedRelations() const {
   return changed;
 }
 
+bool CommitView::adds_one_snapshot() const {
+  const RowChanges::OfRelation* const snapshots = ChangesOf(kSnapshot);
+  return adds_snapshot() && snapshots != nullptr && snapshots->added.size() == 1;
+}
+
 bool CommitView::Changes(RelationId relation) const {
   return ChangesOf(relation) != nullptr;
 }

@@ -107,6 +107,8 @@ class CommitView {
     return side == Side::kBefore ? before_->last_snapshot : last_snapshot_after_;
   }
   bool adds_snapshot() const { return last_snapshot_after_ > before_->last_snapshot; }
+  // … and writes no other, as a client's transaction does.
+  bool adds_one_snapshot() const;
 
   // --- The changes, in key order ---
 

@@ -22,6 +22,7 @@ absl::StatusOr<ExportFilter> ExportFilter::AtSnapshotOf(const ReadView& view) {
   filter.snapshot_ = view.snapshot();
   filter.is_last_ = view.is_current();
   VARVE_RETURN_IF_ERROR(filter.ReadSnapshots());
+  VARVE_ASSIGN_OR_RETURN(filter.versions_, SchemaVersionBegins::Read(view));
   VARVE_RETURN_IF_ERROR(filter.ReadObjects());
   if (!filter.is_last_) {
     VARVE_RETURN_IF_ERROR(filter.ReadColumns());
@@ -154,8 +155,13 @@ absl::Status ExportFilter::AddParentsOfSchemas() {
 bool ExportFilter::KeepsRelation(const RelationSchema& relation) const {
   const std::optional<InlinedName> inlined =
       relation.dynamic ? ParseInlinedName(relation.name) : std::nullopt;
-  return !inlined.has_value() || (tables_.contains(inlined->table_id) &&
-                                  inlined->schema_version.value_or(0) <= schema_version_);
+  return !inlined.has_value() || KeepsInlinedTable(*inlined);
+}
+
+bool ExportFilter::KeepsInlinedTable(const InlinedName& name) const {
+  return tables_.contains(name.table_id) &&
+         (name.has_deletes() ||
+          !versions_.IsAfter(name.table_id, *name.schema_version, snapshot_, schema_version_));
 }
 
 bool ExportFilter::KeepsSetting(const Datum& scope, const Datum& scope_id) const {
@@ -268,8 +274,9 @@ bool ExportFilter::KeepsRow(const RelationSchema& relation, const SnapshotInterv
     case kSnapshotChanges:
       return static_cast<SnapshotId>(value("snapshot_id").int64_value()) == snapshot_;
     case kInlinedDataTables:
-      return Holds(tables_, value("table_id")) && !value("schema_version").is_null() &&
-             value("schema_version").int64_value() <= schema_version_;
+      return !value("table_id").is_null() && !value("schema_version").is_null() &&
+             KeepsInlinedTable({.table_id = value("table_id").int64_value(),
+                                .schema_version = value("schema_version").int64_value()});
     case kNameMapping: return Holds(mappings_, value("mapping_id"));
     case kTag: return Holds(objects_, value("object_id"));
     case kView: return Holds(schemas_, value("schema_id"));

@@ -23,6 +23,8 @@
 #include "absl/status/statusor.h"
 #include "base/datum.h"
 #include "catalog/read_view.h"
+#include "lake/inlined_columns.h"
+#include "relations/inlined_names.h"
 #include "relations/relation.h"
 
 namespace varve {
@@ -56,6 +58,7 @@ class ExportFilter {
   bool HasColumn(const Datum& table, const Datum& column) const;
   bool KeepsRow(const RelationSchema& relation, const SnapshotInterval& interval,
                 std::span<const Datum> values) const;
+  bool KeepsInlinedTable(const InlinedName& name) const;
   bool KeepsSetting(const Datum& scope, const Datum& scope_id) const;
   // Those that schemas_ lie in.
   absl::Status AddParentsOfSchemas();
@@ -79,6 +82,7 @@ class ExportFilter {
   int64_t next_catalog_id_ = 0;
   int64_t next_file_id_ = 0;
   int64_t schema_version_ = 0;
+  SchemaVersionBegins versions_;
   absl::flat_hash_set<int64_t> tables_;
   // … and those their tables were in before, and those that all of them lie in.
   absl::flat_hash_set<int64_t> schemas_;

@@ -9,26 +9,31 @@
 #include "relations/row_reader.h"
 
 namespace varve {
-namespace {
 
-// Where a schema version of the table began. Catalogs from before 1.0 do not say whose it is; where
-// no row speaks of it, the table began with it.
-absl::StatusOr<std::optional<SnapshotId>> BeginOfSchema(const ReadView& view, int64_t table_id,
-                                                        int64_t schema_version) {
-  std::optional<SnapshotId> of_table;
-  std::optional<SnapshotId> of_all;
+absl::StatusOr<SchemaVersionBegins> SchemaVersionBegins::Read(const ReadView& view) {
+  SchemaVersionBegins versions;
   VARVE_RETURN_IF_ERROR(ForEachRow(
       view, kSchemaVersions, {"table_id", "schema_version"}, {.rows = ScanRows::kAllVersions},
       [&](const RowReader& row) {
-        if (row.IntOrNull(1) == schema_version && (row.IsNull(0) || row.Int(0) == table_id)) {
-          std::optional<SnapshotId>& begin = row.IsNull(0) ? of_all : of_table;
-          begin = std::min(begin.value_or(row.begin()), row.begin());
-        }
+        if (row.IsNull(1)) return;
+        SnapshotId& begin =
+            versions.begins_.try_emplace({row.IntOrNull(0), row.Int(1)}, row.begin()).first->second;
+        begin = std::min(begin, row.begin());
       }));
-  return of_table.has_value() ? of_table : of_all;
+  return versions;
 }
 
-}  // namespace
+std::optional<SnapshotId> SchemaVersionBegins::Of(int64_t table_id, int64_t schema_version) const {
+  auto found = begins_.find({table_id, schema_version});
+  if (found == begins_.end()) found = begins_.find({std::nullopt, schema_version});
+  return found == begins_.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool SchemaVersionBegins::IsAfter(int64_t table_id, int64_t schema_version, SnapshotId snapshot,
+                                  int64_t reached) const {
+  if (reached >= 0 && schema_version >= reached) return schema_version > reached;
+  return Of(table_id, schema_version).value_or(0) > snapshot;
+}
 
 absl::StatusOr<std::map<int64_t, SnapshotId>> LastColumnChanges(const ReadView& view) {
   std::map<int64_t, SnapshotId> changes;
@@ -64,12 +69,14 @@ absl::StatusOr<std::vector<InlinedColumn>> ColumnsOfInlinedRows(const ReadView& 
   if (columns.empty()) {
     return found;
   }
-  VARVE_ASSIGN_OR_RETURN(const std::optional<SnapshotId> schema_begin,
-                         BeginOfSchema(view, table_id, schema_version));
-  const SnapshotId begin = schema_begin.value_or(
-      std::min_element(columns.begin(), columns.end(), [](const Column& a, const Column& b) {
-        return a.interval.begin < b.interval.begin;
-      })->interval.begin);
+  VARVE_ASSIGN_OR_RETURN(const SchemaVersionBegins versions, SchemaVersionBegins::Read(view));
+  const SnapshotId begin =
+      versions.Of(table_id, schema_version)
+          .value_or(std::min_element(columns.begin(), columns.end(),
+                                     [](const Column& a, const Column& b) {
+                                       return a.interval.begin < b.interval.begin;
+                                     })
+                        ->interval.begin);
   for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
     for (const Column& column : columns) {
       if (relation.in_payload[i] &&

@@ -10,7 +10,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -24,6 +26,23 @@ namespace varve {
 struct InlinedColumn {
   size_t position = 0;  // in the relation
   int64_t column_id = 0;
+};
+
+// Where each schema version began.
+class SchemaVersionBegins {
+ public:
+  static absl::StatusOr<SchemaVersionBegins> Read(const ReadView& view);
+
+  // nullopt: no row speaks of it, so the table began with it.
+  std::optional<SnapshotId> Of(int64_t table_id, int64_t schema_version) const;
+  // Whether the version of the table is younger than a snapshot whose own is `reached` (-1:
+  // unknown). The numbers alone do not tell, because a retraction raises those of snapshots.
+  bool IsAfter(int64_t table_id, int64_t schema_version, SnapshotId snapshot,
+               int64_t reached) const;
+
+ private:
+  // By table and version. Catalogs from before 1.0 do not say whose a version is.
+  std::map<std::pair<std::optional<int64_t>, int64_t>, SnapshotId> begins_;
 };
 
 // The columns of their own, not nested fields, of ducklake_inlined_data_<table>_<schema version>.

@@ -16,6 +16,7 @@
 #include "base/strings.h"
 #include "catalog/snapshot_counters.h"
 #include "lake/definitions.h"
+#include "lake/inlined_columns.h"
 #include "relations/handle.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
@@ -31,6 +32,7 @@ class TagCut {
 
   absl::StatusOr<int64_t> Run() {
     VARVE_ASSIGN_OR_RETURN(counters_, ReadCounters(fork_.state(), snapshot_));
+    VARVE_ASSIGN_OR_RETURN(versions_, SchemaVersionBegins::Read(fork_));
     const RelationDirectory& relations = fork_.relations();
     for (const RelationRef& relation : relations.builtins()) {
       if (relation->id == kDataFile || relation->id == kDeleteFile) {
@@ -67,7 +69,8 @@ class TagCut {
   }
   bool IsLaterInlinedTable(const InlinedName& name) const {
     return IsLaterObject(name.table_id) ||
-           (counters_.schema_version >= 0 && name.schema_version > counters_.schema_version);
+           (!name.has_deletes() && versions_.IsAfter(name.table_id, *name.schema_version, snapshot_,
+                                                     counters_.schema_version));
   }
 
   // --- Changing stored rows ---
@@ -358,6 +361,7 @@ class TagCut {
   const RevivedFiles& files_;
   Commit& start_;
   SnapshotCounters counters_;  // of the snapshot
+  SchemaVersionBegins versions_;
   std::map<RelationId, Handles> gone_;
   std::set<int64_t> changed_tables_;
   std::map<int64_t, TableSize> sizes_;  // at the snapshot, by table

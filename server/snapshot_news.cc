@@ -17,17 +17,19 @@
 namespace varve {
 namespace {
 
-// The snapshots after `told`, which becomes the last. Their ids may have gaps.
+// The snapshots after `told`, which becomes the last. Their ids may have gaps. After an error
+// the rest waits for the next call.
 std::vector<SnapshotId> TakeNews(const CatalogState& state, SnapshotId* told) {
   std::vector<SnapshotId> news;
   if (*told >= state.last_snapshot) return news;
   std::string first;
   AppendIntHandle(static_cast<int64_t>(*told + 1), &first);
   VersionCursor rows(state, state.directory->FindById(kSnapshot), VersionSet::kLive, first, "");
-  for (absl::Status read = rows.Start(); read.ok() && rows.valid(); read = rows.Next()) {
-    news.push_back(rows.version().begin);
+  absl::Status read = rows.Start();
+  for (; read.ok() && rows.valid(); read = rows.Next()) {
+    *told = news.emplace_back(rows.version().begin);
   }
-  *told = state.last_snapshot;
+  if (read.ok()) *told = state.last_snapshot;
   return news;
 }
 

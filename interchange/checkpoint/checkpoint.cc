@@ -259,8 +259,8 @@ absl::StatusOr<CheckpointSummary> RestoreCheckpoint(const std::string& directory
   VARVE_RETURN_IF_ERROR(SyncDirectory(rows));
   VARVE_RETURN_IF_ERROR(has_columnar ? SyncDirectory(columnar) : absl::OkStatus());
   VARVE_ASSIGN_OR_RETURN(const HeldState state, CheckState(work->path(), summary.info));
+  VARVE_RETURN_IF_ERROR(MarkAsRestored(work->path()));
   VARVE_RETURN_IF_ERROR(work->Publish());
-  VARVE_RETURN_IF_ERROR(MarkAsRestored(work->target()));
   if (state.lacks_columns || state.has_tentative) {  // opening it takes those back
     summary.columns = RebuildColumnsAt(work->target(), {});
   }

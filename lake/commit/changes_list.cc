@@ -81,9 +81,8 @@ class ListReconciler {
 
   // false: it is no commit of one whole snapshot.
   absl::StatusOr<bool> ReadList() {
-    const RowChanges::OfRelation* const snapshots = rows_.row_changes().Find(kSnapshot);
-    if (!commit_.adds_snapshot() || snapshots == nullptr || snapshots->added.size() != 1 ||
-        ChangesBuiltinRelations(commit_) || IsPieceOfSnapshot(commit_)) {
+    if (!commit_.adds_one_snapshot() || ChangesBuiltinRelations(commit_) ||
+        IsPieceOfSnapshot(commit_)) {
       return false;
     }
     VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kSnapshotChanges, [&](const VisitedRow& row) {

@@ -26,6 +26,7 @@
 #include "lake/commit_pipeline.h"
 #include "lake/guard/commit_guard.h"
 #include "lake/guard/conflict_rules.h"
+#include "lake/guard/flush_positions.h"
 #include "lake/guard/flush_rules.h"
 #include "lake/guard/invariants.h"
 #include "lake/guard/nested_values.h"
@@ -132,6 +133,7 @@ absl::Status CheckLaws(PipelineRun& run) {
     return absl::OkStatus();
   }
   absl::Status found = run.contradiction;
+  if (found.ok() && pending.origin == CommitOrigin::kClient) found = CheckFlushPositions(commit);
   // To change the rows of the past is what a retraction is for.
   if (found.ok() && pending.origin != CommitOrigin::kRetract) found = CheckRowCounts(commit);
   if (found.ok()) found = CheckNothingIsDeletedTwice(commit);

@@ -14,11 +14,7 @@ namespace varve {
 
 absl::Status RaiseSchemaVersion(RowTransaction* rows) {
   const CommitView commit(rows);
-  const RowChanges::OfRelation* const snapshots = rows->row_changes().Find(kSnapshot);
-  if (!commit.adds_snapshot() || snapshots == nullptr || snapshots->added.size() != 1 ||
-      ChangesBuiltinRelations(commit)) {
-    return absl::OkStatus();
-  }
+  if (!commit.adds_one_snapshot() || ChangesBuiltinRelations(commit)) return absl::OkStatus();
   for (const RelationId relation : {kColumn, kSchemaVersions, kInlinedDataTables}) {
     if (rows->row_changes().Find(relation) != nullptr) return absl::OkStatus();
   }
@@ -46,8 +42,9 @@ absl::Status RaiseSchemaVersion(RowTransaction* rows) {
     return absl::OkStatus();
   }));
   if (handle.empty()) return absl::OkStatus();
-  SetColumn(*snapshots->relation, {"schema_version", Datum::Int64(cached + 1)}, &snapshot);
-  return rows->Update(rows->directory()->FindById(kSnapshot), {handle, added}, snapshot.values());
+  const RelationRef snapshots = rows->directory()->FindById(kSnapshot);
+  SetColumn(*snapshots, {"schema_version", Datum::Int64(cached + 1)}, &snapshot);
+  return rows->Update(snapshots, {handle, added}, snapshot.values());
 }
 
 }  // namespace varve

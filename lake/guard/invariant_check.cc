@@ -114,8 +114,8 @@ absl::Status InvariantCheck::Outcome() const {
   VARVE_RETURN_IF_ERROR(before_.status());
   VARVE_RETURN_IF_ERROR(after_.status());
   if (!violation_.has_value()) return absl::OkStatus();
-  return (violation_->rule == kLiveFileRule ? StaleCommit : InvalidCommit)(violation_->rule,
-                                                                           violation_->what);
+  return violation_->rule == kLiveFileRule ? StaleCommit(violation_->rule, violation_->what)
+                                           : InvalidCommit(violation_->rule, violation_->what);
 }
 
 void InvariantCheck::FindNewFiles() {

@@ -210,6 +210,16 @@ std::optional<SnapshotCounters> LakeSide::CountersAt(SnapshotId snapshot) {
   return counters;
 }
 
+const absl::flat_hash_set<int64_t>& LakeSide::SchemaVersionsInUse() {
+  if (schema_versions_.empty()) {
+    ForEach(
+        kSnapshot, {},
+        [&](const VisitedRow& row) { schema_versions_.insert(row.Int("schema_version")); },
+        VersionSet::kLive);
+  }
+  return schema_versions_;
+}
+
 const SnapshotCounters& LakeSide::counters() {
   if (!counters_.has_value()) counters_ = CountersAt(last_snapshot()).value_or(SnapshotCounters());
   return *counters_;

@@ -115,6 +115,8 @@ class LakeSide {
 
   std::optional<SnapshotCounters> CountersAt(SnapshotId snapshot);
   const SnapshotCounters& counters();  // of the last snapshot
+  // Those of all snapshots.
+  const absl::flat_hash_set<int64_t>& SchemaVersionsInUse();
   // nullopt: the table has no statistics. NULL is -1.
   std::optional<int64_t> NextRowId(int64_t table);
   const std::map<int64_t, ColumnFacts>& Columns(int64_t table);
@@ -159,6 +161,7 @@ class LakeSide {
   absl::btree_map<SnapshotId, SnapshotId> next_retained_;
   std::map<RelationId, VersionSeeker> file_ids_;  // an expiry asks for them in order
   std::optional<SnapshotCounters> counters_;
+  absl::flat_hash_set<int64_t> schema_versions_;  // empty: not read yet
   std::map<int64_t, std::vector<Lifetime>> table_lifetimes_;
   std::map<int64_t, std::optional<int64_t>> next_row_ids_;
   std::map<int64_t, std::map<int64_t, ColumnFacts>> columns_;

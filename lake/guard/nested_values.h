@@ -1,5 +1,4 @@
-// DuckDB inlines a list, struct or map as text, and reads that with a cast which changes some
-// strings inside, or fails on them. A backslash before the bracket does not help.
+// The law that a client can read the values that it inlines (lake/misread_values.h).
 //
 // Cost: the written inlined rows. Thread-safety: as the view.
 #pragma once
@@ -9,7 +8,7 @@
 
 namespace varve {
 
-// A violation (violation.h) if the commit's one snapshot inlines such a value.
+// A violation (violation.h) if the commit's one snapshot inlines a value that DuckDB misreads.
 absl::Status CheckNestedValues(const CommitView& commit);
 
 }  // namespace varve

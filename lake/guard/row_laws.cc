@@ -198,7 +198,8 @@ absl::Status RowCountViolation(int64_t table, const CountRange& before, const Co
   const bool grows = after.least > before.most;
   return InvalidCommit(kRowCountRule,
                        StrCat("in table ", table, ", ", grows ? before.most : before.least,
-                              " rows are replaced by ", grows ? after.least : after.most));
+                              " rows are replaced by ", grows ? after.least : after.most),
+                       "run each compaction or flush in a transaction of its own");
 }
 
 absl::Status CheckEndsOnce(const CommitView& commit, const RelationSchema& relation) {

@@ -83,9 +83,13 @@ void InspectSchemaVersionRow(LakeSide* lake, const VisitedRow& row) {
   const auto version_at = [&](SnapshotId snapshot) {
     return lake->CountersAt(snapshot).value_or(SnapshotCounters()).schema_version;
   };
+  // Versions only rise, so the snapshot before it often spares reading all.
+  const auto is_in_use = [&](int64_t lower) {
+    const int64_t previous = row.begin() == 0 ? -1 : version_at(row.begin() - 1);
+    return (previous < 0 || lower <= previous) && lake->SchemaVersionsInUse().contains(lower);
+  };
   const int64_t expected = version_at(row.begin());
-  if (expected >= 0 && expected != row.Key(1) &&
-      !MayBeginAt(row.Key(1), row.begin() == 0 ? -1 : version_at(row.begin() - 1), expected)) {
+  if (expected >= 0 && !MayBeginAt(row.Key(1), expected, is_in_use)) {
     lake->Report(Rule::kSchemaVersionsMismatch,
                  StrCat(RowLabel(row), " names a snapshot with another schema_version"));
   }

@@ -20,7 +20,9 @@ namespace varve {
 absl::Status StaleCommit(std::string_view rule, std::string_view what);
 
 // The rows are wrong whenever they are sent. FailedPrecondition, SQLSTATE 23000.
-absl::Status InvalidCommit(std::string_view rule, std::string_view what);
+// `advice`: what to do, if that is not to correct the rows.
+absl::Status InvalidCommit(std::string_view rule, std::string_view what,
+                           std::string_view advice = "");
 
 // nullopt: the status is no violation.
 std::optional<std::string> ViolatedRule(const absl::Status& status);

@@ -21,26 +21,13 @@ namespace varve {
 namespace {
 
 constexpr auto kSteps = std::to_array<absl::Status (*)(Healing*)>({
-    HoldUndecidedObjects,
-    SettleDeletes,
-    SettleRepeatedPaths,
-    SettleErasedFiles,
-    UndoRenamesOfDroppedTables,
-    SettleInlinedLayouts,
-    SettleColumns,
-    SettleVersions,
-    FindSchemasAgain,
-    KeepWithinParents,
-    RemoveOrphans,
-    SettleInlinedTables,
-    TellNamesApart,
-    CompleteSnapshots,
-    CorrectSchemaVersions,
-    CompleteSettings,
-    CorrectCounts,
-    ForgetWrongBounds,
-    TellFileIdsApart,
-    RaiseNextIds,
+    HoldUndecidedObjects,  RespellStructs,    SettleDeletes,
+    SettleRepeatedPaths,   SettleErasedFiles, UndoRenamesOfDroppedTables,
+    SettleInlinedLayouts,  SettleColumns,     SettleVersions,
+    FindSchemasAgain,      KeepWithinParents, RemoveOrphans,
+    SettleInlinedTables,   TellNamesApart,    CompleteSnapshots,
+    CorrectSchemaVersions, CompleteSettings,  CorrectCounts,
+    ForgetWrongBounds,     TellFileIdsApart,  RaiseNextIds,
 });
 
 absl::Status RunSteps(Healing* healing) {

@@ -168,6 +168,8 @@ absl::StatusOr<int64_t> HighestFileId(const Healing& healing);
 
 // Ids of two objects, until a person has said which one stays (versions.cc).
 absl::Status HoldUndecidedObjects(Healing* healing);
+// Structs that DuckDB cannot read (nested_values.cc).
+absl::Status RespellStructs(Healing* healing);
 // Deletes and data files that are lost or there twice (files.cc).
 absl::Status SettleDeletes(Healing* healing);
 absl::Status SettleRepeatedPaths(Healing* healing);

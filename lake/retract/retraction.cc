@@ -21,6 +21,7 @@
 #include "catalog/upkeep/write_range_ends.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
+#include "lake/inlined_columns.h"
 #include "lake/retract/abandoned_commits.h"
 #include "lake/retract/chosen_edits.h"
 #include "lake/retract/commits_in_doubt.h"
@@ -136,6 +137,10 @@ bool RaisesSchemaVersion(const RowEdit& edit) {
          IdOf(*edit.relation, *edit.before, "schema_version") < edit.Id("schema_version");
 }
 
+bool ListsInlinedTable(const RowEdit& edit) {
+  return edit.relation->id == kInlinedDataTables;
+}
+
 class Retraction {
  public:
   Retraction(SnapshotId snapshot, const RetractionOptions& options)
@@ -170,6 +175,7 @@ class Retraction {
   // The relations of inlined rows that the commit made for its own definitions.
   absl::StatusOr<std::set<std::string>> DropOwnRelations(Commit* commit) const;
   absl::StatusOr<std::string> ChangesMade(const ReadView& view) const;
+  absl::StatusOr<SnapshotId> FirstSnapshotToRenumber(const ReadView& view) const;
   absl::Status AddSnapshot(const ReadView& view, Commit* commit);
 
   const SnapshotId snapshot_;
@@ -348,6 +354,25 @@ absl::StatusOr<std::string> Retraction::ChangesMade(const ReadView& view) const 
   return WriteChangesMade(actions);
 }
 
+// Clients also cache a snapshot's list of inlined tables. One that a flush has dropped and that
+// comes back is missing from the lists of all snapshots since it began.
+absl::StatusOr<SnapshotId> Retraction::FirstSnapshotToRenumber(const ReadView& view) const {
+  VARVE_ASSIGN_OR_RETURN(const SchemaVersionBegins begins, SchemaVersionBegins::Read(view));
+  SnapshotId first = first_changed_;
+  for (const auto& [relation, versions] : report_.changes) {
+    const std::optional<InlinedName> name = ParseInlinedName(relation);
+    if (name.has_value() && !name->has_deletes() &&
+        view.relations().FindByName(relation) == nullptr) {
+      first = std::min(first, begins.Of(name->table_id, *name->schema_version).value_or(first));
+    }
+  }
+  if (const auto& own = view.state()->ref; own != nullptr && own->start >= first) {
+    return absl::FailedPreconditionError(
+        StrCat("it emptied an inlined table that is older than ", own->Label()));
+  }
+  return first;
+}
+
 absl::Status Retraction::AddSnapshot(const ReadView& view, Commit* commit) {
   const RelationRef snapshots = view.relations().FindById(kSnapshot);
   const auto last_id = static_cast<int64_t>(view.last_snapshot());
@@ -365,9 +390,9 @@ absl::Status Retraction::AddSnapshot(const ReadView& view, Commit* commit) {
   };
   raise("snapshot_id");
   raise("snapshot_time", absl::ToUnixMicros(absl::Now()));
-  if (footprint.ChangesSchema()) {
-    VARVE_ASSIGN_OR_RETURN(const int64_t rise,
-                           RenumberSchemaVersions(view, first_changed_, snapshot_, commit));
+  if (footprint.ChangesSchema() || std::ranges::any_of(edits_, ListsInlinedTable)) {
+    VARVE_ASSIGN_OR_RETURN(const SnapshotId first, FirstSnapshotToRenumber(view));
+    VARVE_ASSIGN_OR_RETURN(const int64_t rise, RenumberSchemaVersions(view, first, commit));
     raise("schema_version", IdOf(*snapshots, next, "schema_version").value_or(0) + rise + 1);
   }
   VARVE_RETURN_IF_ERROR(commit->Insert(snapshots, next.values()));

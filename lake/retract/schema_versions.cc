@@ -32,27 +32,11 @@ absl::StatusOr<std::vector<Row>> SnapshotsFrom(const ReadView& view, SnapshotId 
   return rows;
 }
 
-// By a row of ducklake_schema_versions, or by one that another retraction could bring back.
-absl::StatusOr<bool> AreLaterVersionsInUse(const ReadView& view, SnapshotId first,
-                                           SnapshotId retracted) {
-  bool is_found = false;
-  VARVE_RETURN_IF_ERROR(ForEachRow(view, kSchemaVersions, {"schema_version"}, {},
-                                   [&](const RowReader& row) { is_found |= row.begin() > first; }));
-  VARVE_RETURN_IF_ERROR(
-      ForEachRow(view, kSnapshotChanges, {"commit_message"}, {}, [&](const RowReader& row) {
-        is_found |= row.begin() > first && row.begin() != retracted &&
-                    row.TextOrNull(0).value_or("").starts_with(kRetractionMessage);
-      }));
-  return is_found;
-}
-
 }  // namespace
 
 absl::StatusOr<int64_t> RenumberSchemaVersions(const ReadView& view, SnapshotId first,
-                                               SnapshotId retracted, Commit* commit) {
-  assert(first <= retracted && retracted <= view.last_snapshot());
-  VARVE_ASSIGN_OR_RETURN(const bool are_in_use, AreLaterVersionsInUse(view, first, retracted));
-  if (are_in_use) return 0;
+                                               Commit* commit) {
+  assert(first <= view.last_snapshot());
   const RelationRef snapshots = view.relations().FindById(kSnapshot);
   VARVE_ASSIGN_OR_RETURN(std::vector<Row> rows, SnapshotsFrom(view, first));
   if (rows.empty()) return 0;

@@ -24,6 +24,14 @@ const ColumnHistory* FindTopLevel(const ColumnHistories& columns, SnapshotId sna
   return nullptr;
 }
 
+// Null: the relation holds no column of the lake table there.
+const ColumnHistory* ColumnAt(const RelationSchema& relation, size_t position,
+                              const ColumnHistories& columns, SnapshotId snapshot) {
+  return relation.in_payload[position]
+             ? FindTopLevel(columns, snapshot, relation.columns.column(position).name)
+             : nullptr;
+}
+
 // The snapshot whose columns the relation has: where its schema version began. Without a row for
 // that in ducklake_schema_versions, it is the last change of columns that fits.
 absl::StatusOr<SnapshotId> SchemaSnapshotOf(const CommitView& lake, CommitView::Side side,
@@ -62,7 +70,7 @@ absl::StatusOr<SnapshotId> SchemaSnapshotOf(const CommitView& lake, CommitView::
 ColumnTree TreeOf(const ColumnHistories& columns, const ColumnHistory& column, SnapshotId snapshot,
                   std::set<int64_t>* ids) {
   const ColumnHistory::Version& version = *column.At(snapshot);
-  ColumnTree tree{.id = column.id, .name = version.name};
+  ColumnTree tree{.id = column.id, .name = version.name, .type = version.type};
   ids->insert(column.id);
   if (version.type == "struct") tree.kind = ColumnTree::Kind::kStruct;
   if (version.type == "list") tree.kind = ColumnTree::Kind::kList;
@@ -88,6 +96,26 @@ bool IsInlinedDeletesRelation(const RelationSchema& relation) {
   return name.has_value() && name->has_deletes() && relation.begin_column.has_value();
 }
 
+absl::StatusOr<std::vector<StoredTree>> StoredColumnsOf(const CommitView& lake,
+                                                        const RelationSchema& relation) {
+  assert(IsInlinedRowsRelation(relation));
+  constexpr auto kAfter = CommitView::Side::kAfter;
+  VARVE_ASSIGN_OR_RETURN(
+      const ColumnHistories columns,
+      ReadColumnHistories(lake, kAfter, ParseInlinedName(relation.name)->table_id));
+  std::vector<StoredTree> stored;
+  if (columns.empty()) return stored;
+  VARVE_ASSIGN_OR_RETURN(const SnapshotId schema,
+                         SchemaSnapshotOf(lake, kAfter, relation, columns));
+  std::set<int64_t> ids;
+  for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
+    const ColumnHistory* const column = ColumnAt(relation, i, columns, schema);
+    if (column == nullptr) continue;
+    stored.push_back({.position = i, .tree = TreeOf(columns, *column, schema, &ids)});
+  }
+  return stored;
+}
+
 absl::StatusOr<InlinedValues> InlinedValues::Open(const CommitView& lake, CommitView::Side side,
                                                   const RelationSchema& relation,
                                                   const ColumnHistories& columns,
@@ -97,12 +125,10 @@ absl::StatusOr<InlinedValues> InlinedValues::Open(const CommitView& lake, Commit
   InlinedValues reader(schema, values);
   std::set<int64_t> present;
   for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
-    const ColumnHistory* const column =
-        relation.in_payload[i] ? FindTopLevel(columns, schema, relation.columns.column(i).name)
-                               : nullptr;
+    const ColumnHistory* const column = ColumnAt(relation, i, columns, schema);
     if (column == nullptr) continue;
     std::set<int64_t> ids;
-    StoredColumn stored{.position = i, .tree = TreeOf(columns, *column, schema, &ids)};
+    StoredColumn stored{{.position = i, .tree = TreeOf(columns, *column, schema, &ids)}, {}};
     for (const int64_t id : ids) {
       if (const auto leaf = values->find(id); leaf != values->end()) {
         stored.leaves.push_back(&leaf->second);

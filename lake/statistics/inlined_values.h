@@ -21,6 +21,15 @@ namespace varve {
 bool IsInlinedRowsRelation(const RelationSchema& relation);
 bool IsInlinedDeletesRelation(const RelationSchema& relation);
 
+struct StoredTree {
+  size_t position = 0;  // in the relation
+  ColumnTree tree;
+};
+
+// The lake table's columns in a relation, after the commit. Requires: IsInlinedRowsRelation.
+absl::StatusOr<std::vector<StoredTree>> StoredColumnsOf(const CommitView& lake,
+                                                        const RelationSchema& relation);
+
 class InlinedValues {
  public:
   // Only the columns in `values` are read. Requires: IsInlinedRowsRelation; there are columns.
@@ -31,9 +40,7 @@ class InlinedValues {
   void Add(const VisitedRow& row);
 
  private:
-  struct StoredColumn {
-    size_t position = 0;  // in the relation
-    ColumnTree tree;
+  struct StoredColumn : StoredTree {
     std::vector<ColumnValues*> leaves;  // the wanted ones
   };
 

@@ -22,6 +22,7 @@ struct ColumnTree {
   int64_t id = 0;
   Kind kind = Kind::kLeaf;
   std::string name;
+  std::string type;
   std::vector<ColumnTree> fields;
 };
 

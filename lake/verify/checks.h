@@ -38,6 +38,7 @@ absl::Status CheckLayouts(VerifyRun* run);
 absl::Status CheckInlined(VerifyRun* run);
 absl::Status CheckInlinedSchemas(VerifyRun* run);
 absl::Status CheckInlinedLayouts(VerifyRun* run);
+absl::Status CheckInlinedValues(VerifyRun* run);
 
 // Types and NOT NULL constraints (column_definitions.cc).
 absl::Status CheckColumnTypes(VerifyRun* run);

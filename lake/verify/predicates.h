@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "lake/verify/snapshot_axis.h"
 #include "relations/relation.h"
 #include "relations/relation_directory.h"
@@ -37,12 +38,13 @@ bool BeginsAndEndsInside(Lifetime file, const std::vector<Lifetime>& table);
 // Whether a row begins with the snapshot that dropped its table.
 bool CameWithTheDrop(SnapshotId begin, const std::vector<Lifetime>& table);
 
-// Whether a schema version may be said to begin at a snapshot. DuckDB raises the version once for
-// each inlined table that a snapshot creates, so any of the versions that it passes may.
-// `previous`: the version of the snapshot before it, or -1 if that has expired.
-inline bool MayBeginAt(int64_t schema_version, int64_t previous, int64_t of_snapshot) {
+// Whether a schema version may be said to begin at a snapshot. It may be a lower one than the
+// snapshot's if no snapshot has it: DuckDB raises the version once for each inlined table that a
+// snapshot creates, and a retraction renumbers snapshots.
+inline bool MayBeginAt(int64_t schema_version, int64_t of_snapshot,
+                       absl::FunctionRef<bool(int64_t)> is_of_any_snapshot) {
   return schema_version == of_snapshot ||
-         (previous < schema_version && schema_version < of_snapshot);
+         (schema_version < of_snapshot && !is_of_any_snapshot(schema_version));
 }
 
 // What a snapshot says it did, as far as the schema version depends on it.

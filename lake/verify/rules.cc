@@ -62,6 +62,8 @@ constexpr RuleInfo kRules[] = {
      Cure::kNone},
     {Rule::kInlinedSchemaLost, "inlined-schema-lost", kErr, Harm::kWrongRows, Cure::kDecide},
     {Rule::kInlinedColumnsDiffer, "inlined-columns-differ", kErr, Harm::kRefused, Cure::kDecide},
+    {Rule::kNestedValueUnreadable, "nested-value-unreadable", kErr, Harm::kWrongRows,
+     Cure::kDecide},
     {Rule::kUnknownType, "unknown-type", kErr, Harm::kRefused, Cure::kDecide},
     {Rule::kNullInNotNullColumn, "null-in-not-null-column", kErr, Harm::kWrongRows, Cure::kDecide},
     {Rule::kPathRepeated, "path-repeated", kErr, Harm::kWrongRows, Cure::kDecide},

@@ -70,6 +70,7 @@ enum class Rule : uint8_t {
   kInlinedTableUnregistered,
   kInlinedSchemaLost,
   kInlinedColumnsDiffer,
+  kNestedValueUnreadable,
   kUnknownType,
   kNullInNotNullColumn,
   // Files and statistics.

@@ -174,6 +174,10 @@ absl::Status CheckSnapshots(VerifyRun* run) {
 }
 
 absl::Status CheckSchemaVersions(VerifyRun* run) {
+  std::set<int64_t> in_use;
+  VARVE_RETURN_IF_ERROR(ForEachRow(run->view(), kSnapshot, {"schema_version"},
+                                   {.rows = ScanRows::kAllVersions},
+                                   [&](const RowReader& row) { in_use.insert(row.Int(0, -1)); }));
   VARVE_ASSIGN_OR_RETURN(
       RowReader rows,
       OpenBuiltin(*run, kSchemaVersions, {"table_id", "schema_version", "begin_snapshot"}));
@@ -182,16 +186,13 @@ absl::Status CheckSchemaVersions(VerifyRun* run) {
   while (rows.valid()) {
     VARVE_ASSIGN_OR_RETURN(const int64_t expected, SchemaVersionAt(*run, rows.begin()));
     const std::optional<int64_t> version = rows.IntOrNull(1);
-    if (expected >= 0 && version.value_or(expected) != expected) {
-      VARVE_ASSIGN_OR_RETURN(const int64_t previous,
-                             rows.begin() == 0 || MayHaveRaisedCounters(*run, rows.begin())
-                                 ? -1
-                                 : SchemaVersionAt(*run, rows.begin() - 1));
-      if (!MayBeginAt(*version, previous, expected)) {
-        run->Report(Rule::kSchemaVersionsMismatch, rows.relation().name, rows.Key(),
-                    StrCat("schema_version ", *version, " is recorded as beginning at snapshot ",
-                           rows.begin(), ", which has schema_version ", expected));
-      }
+    const auto is_in_use = [&](int64_t lower) {
+      return in_use.contains(lower) && !MayHaveRaisedCounters(*run, rows.begin());
+    };
+    if (expected >= 0 && !MayBeginAt(version.value_or(expected), expected, is_in_use)) {
+      run->Report(Rule::kSchemaVersionsMismatch, rows.relation().name, rows.Key(),
+                  StrCat("schema_version ", *version, " is recorded as beginning at snapshot ",
+                         rows.begin(), ", which has schema_version ", expected));
     }
     VARVE_RETURN_IF_ERROR(rows.Next());
   }

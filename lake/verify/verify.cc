@@ -55,6 +55,7 @@ absl::StatusOr<VerifySummary> Verify(const ReadView& view, const VerifyOptions& 
        {kSchema, kTable, kView, kMacro, kColumn, kPartitionInfo, kSortInfo, kSchemaVersions,
         kInlinedDataTables}},
       {CheckInlinedLayouts, {kTable, kColumn, kSchemaVersions, kInlinedDataTables}},
+      {CheckInlinedValues, {kColumn, kSchemaVersions}},
       {CheckColumnTypes, {kColumn}},
       {CheckNotNullColumns,
        {kColumn, kDataFile, kDeleteFile, kFileColumnStats, kSchemaVersions, kInlinedDataTables}},

@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/commit_view.h"
 #include "catalog/dropped_relations.h"
 #include "relations/inlined_names.h"
 #include "sql/syntax/message_walk.h"
@@ -26,6 +27,19 @@ class FlushedTable : public TemporaryTable {
   }
 };
 
+// Otherwise its rows may be lost, or have expired with the lake's table.
+absl::StatusOr<bool> IsUnlistedFromItsTable(const RowTransaction& rows, const InlinedName& name) {
+  const CommitView lake(&rows);
+  const auto has = [&](RelationId relation, CommitView::KeyPrefix key) {
+    return lake.AnyRow(CommitView::Side::kAfter, relation, key, VersionSet::kBoth,
+                       [](const VisitedRow&) { return true; });
+  };
+  VARVE_ASSIGN_OR_RETURN(const bool is_listed,
+                         has(kInlinedDataTables, {name.table_id, *name.schema_version}));
+  if (is_listed) return false;
+  return has(kTable, {name.table_id});
+}
+
 absl::StatusOr<RelationRef> FindFlushedRelation(const LakeTransaction& lake,
                                                 std::string_view name) {
   const std::optional<InlinedName> wanted = ParseInlinedName(name);
@@ -33,14 +47,8 @@ absl::StatusOr<RelationRef> FindFlushedRelation(const LakeTransaction& lake,
       lake.rows.FindRelation(name) != nullptr) {
     return nullptr;
   }
-  const std::string_view of_table = name.substr(0, name.rfind('_') + 1);
-  const bool is_superseded = std::ranges::any_of(
-      lake.rows.directory()->FindByPrefix(of_table), [&](const RelationRef& relation) {
-        const std::optional<InlinedName> other = ParseInlinedName(relation->name);
-        return other.has_value() && other->table_id == wanted->table_id &&
-               other->schema_version > wanted->schema_version;
-      });
-  if (!is_superseded) return nullptr;
+  VARVE_ASSIGN_OR_RETURN(const bool is_unlisted, IsUnlistedFromItsTable(lake.rows, *wanted));
+  if (!is_unlisted) return nullptr;
   VARVE_ASSIGN_OR_RETURN(const auto dropped, LoadDroppedRelations(*lake.rows.base().state()));
   for (const auto& [id, relation] : dropped) {
     if (relation->name == name && lake.permitted.Shows(*relation)) return relation;

@@ -1,8 +1,9 @@
-// Inlined tables that a flush has emptied and dropped, for clients that still know them.
+// Inlined tables that a flush or a retraction has dropped, for clients that still know them.
 //
 // DuckDB drops a superseded inlined table without changing the schema version, so other attached
 // clients keep its name in their caches, and every read of the lake's table would fail. Its rows
 // are in data files by then, so "no rows" is the right answer. It stays out of all listings.
+// The same holds for time travel to snapshots before a retracted commit that made the table.
 //
 // A dropped table is known as long as the change feed reaches back to the drop.
 //

@@ -194,6 +194,19 @@ class LawTest(LakeTest):
                     else:
                         self.assertRaisesRegex(CommandError, "nested-value-unreadable", self.duck.sql, insert)
 
+    def test_an_inlined_list_of_json_is_refused_exactly_if_duckdb_cannot_read_it(self):
+        unreadable = ["[to_json('x')]", "[to_json(1), NULL]", "['{\"a\":1}'::JSON]", "['null'::JSON]",
+                      "{a: [to_json('x')]}", "[[to_json('x')]]", "MAP {'k': [to_json([1])]}"]
+        readable = ["[]::JSON[]", "[to_json(1.5), to_json(true)]", "{a: to_json('x'), b: []::JSON[], c: ['y,']}",
+                    "[{a: to_json('x')}]", "MAP {'k': to_json('x')}"]
+        for number, value in enumerate(unreadable + readable):
+            with self.subTest(value):
+                create = f"CREATE TABLE t{number} AS SELECT {value} AS v"
+                if value in unreadable:
+                    self.assertRaisesRegex(CommandError, "JSON.*nested-value-unreadable", self.duck.sql, create)
+                else:
+                    self.assertTrue(self.value(f"{create}; SELECT v::VARCHAR = ({value})::VARCHAR FROM t{number}"))
+
     def test_a_nested_time_ns_is_not_folded(self):
         self.duck.sql("CREATE TABLE t AS SELECT ['01:02:03.123456789'::TIME_NS] AS times")
         self.server.varve("maintenance", "apply", "t")
@@ -323,6 +336,63 @@ class UnknownTest(LakeTest):
         self.catalog("DELETE FROM ducklake_metadata WHERE key = 'keep_apart'")
         self.server.varve("maintenance", "apply")
         self.assertEqual(self.value(files), 1)
+
+
+class FlushPositionsTest(LakeTest):
+    KEYS = {
+        "VARCHAR": [("'z'", "'é'", "'a'"), ("'a\\bb'", "'a\\b'", "'z'"), ("'it''s'", "'b'", "'a'"), ("'z'", "'b'", "'a'")],
+        "JSON": [("'\"z\"'", "'\"é\"'", "'1'")],
+        "UBIGINT": [(100, 9, 20), (30, 10, 20)],
+        "HUGEINT": [(-1, -2, 3)],
+        "BIGINT": [(100, 9, 20)],
+        "DATE": [("'2020-01-01'", "'12020-01-01'", "'2021-01-01'"), ("'infinity'", "'-infinity'", "'2021-01-01'")],
+        "TIMESTAMPTZ": [("'2020-01-01 10:00:00.5'", "'2020-01-01 10:00:00'", "'2019-01-01'")],
+        "INT[]": [("[100]", "[9]", "[20]")],
+    }
+
+    def test_a_flush_is_refused_if_it_would_delete_the_wrong_row(self):
+        unguarded = self.enterContext(Server("--guard=correct")).attach()
+        cases = [(kind, values, layout) for kind, triples in self.KEYS.items() for values in triples
+                 for layout in ("PARTITIONED BY (c)", "PARTITIONED BY (bucket(2, c))", "SORTED BY (c DESC)")
+                 if kind != "INT[]" or "SORTED" in layout]
+        refused, harmless = [], []
+        for number, (kind, values, layout) in enumerate(cases):
+            rows = ", ".join(f"({k}, {value})" for k, value in enumerate(values))
+            fill = (f"CREATE TABLE t{number} (k INT, c {kind}); ALTER TABLE t{number} SET {layout};"
+                    f" INSERT INTO t{number} VALUES {rows}; DELETE FROM t{number} WHERE k = 1")
+            flush = f"CALL ducklake_flush_inlined_data('lake', table_name => 't{number}')"
+            query = f"SELECT list(k ORDER BY k)::VARCHAR FROM t{number}"
+            with self.subTest(kind=kind, values=values, layout=layout):
+                try:
+                    self.duck.sql(f"{fill}; {flush}")
+                except CommandError as error:
+                    self.assertIn("guard rule flush-positions", error.message)
+                    refused.append(number)
+                    unguarded.sql(f"{fill}; {flush}")
+                    if self.value(query, unguarded) == "[0, 2]":
+                        harmless.append((kind, values, layout))
+                    self.server.varve("maintenance", "apply", f"t{number}")
+                    self.duck.sql(flush)
+                self.assertEqual(self.value(query), "[0, 2]")
+        self.assertGreater(len(refused), 5)
+        self.assertEqual(harmless, [])
+
+
+class UncorrectedValuesTest(LakeTest):
+    flags = ("--guard=log",)
+
+    def test_heal_respells_the_structs_that_verify_finds(self):
+        value = "{note: 'it''s', day: DATE '2020-01-01'}"
+        self.duck.sql(f"CREATE TABLE t AS SELECT {value} AS v; INSERT INTO t VALUES ({value})")
+        self.assertIn("nested-value-unreadable", self.findings())
+        self.server.varve("heal")
+        self.assertEqual(self.findings(), set())
+        self.assertEqual(self.duck.sql(f"SELECT v = {value} FROM t AT (VERSION => 2)"), [(True,), (True,)])
+
+    def test_heal_leaves_a_value_that_has_no_readable_text_to_verify(self):
+        self.duck.sql("CREATE TABLE t AS SELECT [to_json('x')] AS v")
+        self.assertRaisesRegex(CommandError, "nested-value-unreadable", self.server.varve, "heal")
+        self.assertIn("nested-value-unreadable", self.findings())
 
 
 if __name__ == "__main__":

@@ -86,7 +86,8 @@ class LostCommitsTest(unittest.TestCase):
                                        "DROP TABLE t", "CREATE OR REPLACE TABLE t AS SELECT 'x' AS note"]):
             with self.subTest(change):
                 (changed,), = self.duck.sql(f"{change}; SELECT id::INT FROM current_snapshot()")
-                self.duck.sql(f"INSERT INTO other VALUES (1); CREATE VIEW v{rows} AS FROM other; FROM v{rows}")
+                self.duck.sql(f"INSERT INTO other VALUES (1); CREATE TABLE n{rows} AS SELECT 1 AS a; FROM n{rows}")
+                self.duck.sql(f"FROM other AT (VERSION => {changed})")
                 self.server.varve("retract", changed)
                 (last,), = self.duck.sql("SELECT id::INT FROM current_snapshot()")
                 for snapshot in range(changed, last + 1):
@@ -118,6 +119,70 @@ class LostCommitsTest(unittest.TestCase):
             self.server.varve("retract", retracted)
             self.assertEqual(self.duck.sql("FROM v AT (VERSION => 3)"), [(shown,)])
         self.server.varve("verify", "--files")
+
+    def test_definitions_are_retracted_one_after_the_other(self):
+        self.start()
+        self.duck.sql("CREATE TABLE u AS SELECT 1 AS a, 2 AS b; ALTER TABLE u DROP b; FROM u; DROP TABLE u; FROM t")
+        self.server.varve("retract", 4)
+        self.assertEqual(self.duck.sql("FROM u AT (VERSION => 4)"), [(1,)])
+        self.server.varve("retract", 3)
+        for snapshot in range(2, 7):
+            self.assertEqual(self.duck.sql(f"FROM u AT (VERSION => {snapshot})"), [(1, 2)])
+        self.server.varve("verify", "--files")
+
+    def test_time_travel_after_the_retraction_of_the_first_inlined_rows(self):
+        self.start()
+        self.duck.sql("CALL lake.set_option('data_inlining_row_limit', 0); CREATE TABLE u AS SELECT 1 AS a;"
+                      " CALL lake.set_option('data_inlining_row_limit', 10); INSERT INTO u VALUES (2)")
+        reader = self.server.attach()
+        self.assertEqual(reader.sql("FROM u AT (VERSION => 2)"), [(1,)])
+        self.assertEqual(reader.sql("SELECT sum(a)::INT FROM u"), [(3,)])
+        self.server.varve("retract", 3)
+        reader.sql("CALL pg_clear_cache()")
+        for snapshot in 2, 3, 4:
+            self.assertEqual(reader.sql(f"FROM u AT (VERSION => {snapshot})"), [(1,)])
+        self.assertEqual(reader.sql("INSERT INTO u VALUES (5); FROM u ORDER BY a"), [(1,), (5,)])
+        self.server.varve("verify", "--files")
+
+    def test_time_travel_after_the_retraction_of_a_flush_that_dropped_its_table(self):
+        self.start()
+        self.duck.sql("CREATE TABLE u AS SELECT 1 AS a; ALTER TABLE u ADD b INT;"
+                      " CALL ducklake_flush_inlined_data('lake')")
+        reader = self.server.attach()
+        past = "SELECT a FROM u AT (VERSION => 2) UNION ALL SELECT a FROM u AT (VERSION => 3)"
+        self.assertEqual(reader.sql(past), [(1,), (1,)])
+        self.server.varve("retract", 4)
+        self.assertEqual(reader.sql(past), [(1,), (1,)])
+        self.server.varve("verify", "--files")
+
+    def test_a_branch_refuses_to_retract_a_flush_that_dropped_an_older_table(self):
+        self.start()
+        self.duck.sql("CREATE TABLE u AS SELECT 1 AS a; ALTER TABLE u ADD b INT")
+        self.server.varve("branch", "create", "b")
+        (flush,), = self.server.attach("lake@b").sql(
+            "CALL ducklake_flush_inlined_data('lake'); SELECT id::INT FROM current_snapshot()")[-1:]
+        with self.assertRaisesRegex(CommandError, "inlined table that is older than branch"):
+            self.server.varve("retract", flush, "--ref=b")
+
+    def test_a_merge_after_a_retraction_on_main_renumbered_the_fork(self):
+        self.start()
+        self.duck.sql("CREATE TABLE u AS SELECT 1 AS a; ALTER TABLE u ADD b INT")
+        self.server.varve("branch", "create", "b")
+        self.server.attach("lake@b").sql("CREATE TABLE n AS SELECT 7 AS x; INSERT INTO u VALUES (2, 2)")
+        self.duck.sql("CALL ducklake_flush_inlined_data('lake')")
+        self.server.varve("retract", 4)
+        self.server.varve("merge", "b")
+        self.assertEqual(self.duck.sql("FROM u, n ORDER BY a"), [(1, None, 7), (2, 2, 7)])
+        self.server.varve("verify", "--files")
+
+    def test_an_export_leaves_out_inlined_tables_that_are_later_than_a_renumbered_snapshot(self):
+        self.start()
+        self.duck.sql("CREATE TABLE o (a INT); DROP TABLE t; ALTER TABLE o ADD d INT; ALTER TABLE o ADD e INT")
+        self.server.varve("retract", 3)
+        folder = self.server.folder / "export"
+        varve("export", f"--catalog={self.server.catalog()}", "--at=4", f"--to=csv:{folder}")
+        self.assertEqual(sorted(file.stem for file in folder.glob("ducklake_inlined_data_2_*")),
+                         ["ducklake_inlined_data_2_2", "ducklake_inlined_data_2_4"])
 
     def test_ids_are_skipped_once(self):
         self.start()

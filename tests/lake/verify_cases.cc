@@ -426,6 +426,12 @@ std::vector<VerifyCase> FileCases() {
         "+ column table_id=2 column_id=5 begin_snapshot=9 column_order=5 column_name=x "
         "column_type=int32"},
        {"error inlined-columns-differ ducklake_inlined_data_tables | table_id=2 schema_version=6"}},
+      {"InlinedListOfJson",
+       {"= column column_id=2 : column_type=list",
+        "+ column table_id=2 column_id=5 begin_snapshot=2 column_order=5 column_name=element "
+        "column_type=json parent_column=2",
+        "= inlined_data_2_6 row_id=150 : b=['x']"},
+       {"error nested-value-unreadable ducklake_inlined_data_2_6 | row_id=150"}},
       {"PathLiveTwice",
        {"= data_file data_file_id=1 : path=a.parquet"},
        {"error path-repeated ducklake_data_file | table_id=2 data_file_id=1"}},

@@ -122,7 +122,6 @@ def retract(lake, rng):
     for ref in lake.refs.values():
         ref.has_hidden_changes_on_main = True
     lake.committed(model.now)
-    lake.reattach()  # as docs/cli.md asks before time travel
 
 
 def hold(lake, kind, snapshot, *flags):

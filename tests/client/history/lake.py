@@ -108,7 +108,13 @@ class Lake:
 
     def sql(self, statements):
         self.note(statements)
-        return self.duck.sql(statements)
+        try:
+            return self.duck.sql(statements)
+        except CommandError as error:
+            # ../commit_path_test.py shows that the flushes which this rule refuses do harm.
+            if "guard rule flush-positions" in error.message:
+                raise Refused(" ".join(error.message.splitlines()[:2])) from error
+            raise
 
     @contextlib.contextmanager
     def as_maintainer(self):

@@ -1,0 +1,216 @@
+#include "lake/guard/flush_positions.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_format.h"
+#include "base/ducklake_type.h"
+#include "base/sql_lexer.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "lake/bucket_hash.h"
+#include "lake/guard/violation.h"
+#include "lake/inlined_columns.h"
+#include "lake/partition_transform.h"
+#include "lake/statistics/inlined_values.h"
+#include "lake/verify/value_bounds.h"
+#include "relations/inlined_names.h"
+
+namespace varve {
+namespace {
+
+constexpr std::string_view kFlushPositionsRule = "flush-positions";
+constexpr auto kBefore = CommitView::Side::kBefore;
+constexpr auto kAfter = CommitView::Side::kAfter;
+
+bool IsStoredAsBytes(std::string_view type) {
+  return type == "varchar" || type == "json";
+}
+
+bool IsLargeInteger(std::string_view type) {
+  return type == "uint64" || type == "int128" || type == "uint128";
+}
+
+bool IsStoredAsText(std::string_view type) {
+  return IsLargeInteger(type) || type == "date" || type.starts_with("timestamp") ||
+         IsNestedType(type);
+}
+
+// What DuckDB's cast from BLOB to VARCHAR gives.
+std::string Escaped(std::string_view bytes) {
+  std::string text;
+  for (const char byte : bytes) {
+    if (byte >= ' ' && byte <= '~' && byte != '\\' && byte != '\'' && byte != '"') {
+      text.push_back(byte);
+    } else {
+      absl::StrAppendFormat(&text, "\\x%02X", static_cast<unsigned char>(byte));
+    }
+  }
+  return text;
+}
+
+int32_t BucketOfText(std::string_view text, int32_t buckets) {
+  return BucketOf(*BucketHash(Type(TypeKind::kVarchar), Datum::Bytes(text)), buckets);
+}
+
+// Whether the order of the texts is that of their values.
+bool AreInOrder(const std::set<std::string>& texts, std::string_view type) {
+  const std::optional<Type> order = BoundType(type);
+  const auto are_reversed = [&](const std::string& first, const std::string& second) {
+    BoundValues pair;
+    return !order.has_value() || !pair.Parse(*order, {.min = first, .max = second}) ||
+           !IsSurelyAbove(pair.max, pair.min);
+  };
+  return std::ranges::adjacent_find(texts, are_reversed) == texts.end();
+}
+
+// The rows that a commit removes from one inlined table.
+class FlushedRows {
+ public:
+  FlushedRows(const CommitView* commit, RelationRef relation)
+      : commit_(*commit),
+        relation_(std::move(relation)),
+        table_(ParseInlinedName(relation_->name)->table_id) {}
+
+  absl::Status Check() {
+    std::set<int64_t> partitionings;
+    VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
+      if (file.Key(0) == table_ && file.begin() <= commit_.last_snapshot(kBefore)) {
+        partitionings.insert(file.Int("partition_id"));
+      }
+      return absl::OkStatus();
+    }));
+    if (partitionings.empty()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(columns_, StoredColumnsOf(commit_, *relation_));
+    for (const int64_t partitioning : partitionings) {
+      VARVE_RETURN_IF_ERROR(
+          commit_.ForEachRow(kAfter, kPartitionColumn, {partitioning}, VersionSet::kLive,
+                             [&](const VisitedRow& key) { return CheckPartitionKey(key); }));
+    }
+    return commit_.ForEachRow(
+        kBefore, kSortInfo, {}, VersionSet::kLive, [&](const VisitedRow& order) {
+          if (order.Int("table_id") != table_) return absl::OkStatus();
+          return commit_.ForEachRow(kBefore, kSortExpression, {order.Key(0)}, VersionSet::kLive,
+                                    [&](const VisitedRow& key) { return CheckSortKey(key); });
+        });
+  }
+
+ private:
+  struct Values {
+    std::set<std::string> all;    // but NULL
+    std::set<std::string> ended;  // of rows that have ended
+    std::set<SnapshotId> ends;    // with one, the position of a row does not matter
+  };
+
+  absl::StatusOr<Values> ValuesOf(const StoredTree& column) const {
+    Values values;
+    VARVE_RETURN_IF_ERROR(commit_.ForEachChange(
+        relation_->id, [&](const VisitedRow* before, const VisitedRow* after) {
+          if (after != nullptr) return absl::OkStatus();
+          values.ends.insert(before->end());
+          const Datum& value = before->Value(column.position);
+          if (value.is_null()) return absl::OkStatus();
+          std::string text = TextOfInlined(relation_->columns.column(column.position).type, value);
+          if (!before->is_live()) values.ended.insert(text);
+          values.all.insert(std::move(text));
+          return absl::OkStatus();
+        }));
+    return values;
+  }
+
+  // Null: the relation is older than the column.
+  const StoredTree* Find(int64_t column_id) const {
+    const auto found =
+        std::ranges::find(columns_, column_id, [](const StoredTree& one) { return one.tree.id; });
+    return found == columns_.end() ? nullptr : &*found;
+  }
+
+  absl::Status CheckPartitionKey(const VisitedRow& key) const {
+    const StoredTree* const column = Find(key.Int("column_id"));
+    const std::optional<PartitionTransform> transform =
+        PartitionTransform::Parse(key.Text("transform"));
+    if (column == nullptr || !transform.has_value() || !IsStoredAsBytes(column->tree.type)) {
+      return absl::OkStatus();
+    }
+    VARVE_ASSIGN_OR_RETURN(const Values values, ValuesOf(*column));
+    const bool is_bucket = transform->kind == PartitionTransform::Kind::kBucket;
+    const auto is_misplaced = [&](const std::string& text) {
+      const std::string escaped = Escaped(text);
+      return is_bucket ? BucketOfText(text, transform->buckets) !=
+                             BucketOfText(escaped, transform->buckets)
+                       : text != escaped;
+    };
+    // A row in the wrong bucket also moves the others.
+    const bool moves_others = is_bucket && values.ends.size() > 1;
+    return std::ranges::any_of(moves_others ? values.all : values.ended, is_misplaced)
+               ? Violation("partitions", *column)
+               : absl::OkStatus();
+  }
+
+  absl::Status CheckSortKey(const VisitedRow& key) const {
+    std::vector<SqlToken> tokens;
+    SqlLexer lexer(key.Text("expression"));
+    for (SqlToken token = lexer.Next(); token.kind != SqlToken::Kind::kEnd; token = lexer.Next()) {
+      tokens.push_back(std::move(token));
+    }
+    return commit_.ForEachRow(
+        kBefore, kColumn, {table_}, VersionSet::kLive, [&](const VisitedRow& live) {
+          const StoredTree* const column = Find(live.Key(1));
+          const auto names_it = [&](const SqlToken& token) {
+            return token.IsName() && EqualsIgnoreCase(token.text, live.Text("column_name"));
+          };
+          return column != nullptr && std::ranges::any_of(tokens, names_it)
+                     ? CheckSortColumn(*column, tokens)
+                     : absl::OkStatus();
+        });
+  }
+
+  absl::Status CheckSortColumn(const StoredTree& column,
+                               const std::vector<SqlToken>& expression) const {
+    const std::string& type = column.tree.type;
+    const bool is_bare = expression.size() == 1;
+    if (!IsStoredAsText(type) && (is_bare || !IsStoredAsBytes(type))) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const Values values, ValuesOf(column));
+    if (values.ends.size() <= 1) return absl::OkStatus();
+    // Most functions do not take the stored type, which fails the flush. The rest cast or compare.
+    const auto is_plain = [](const std::string& text) { return text == Escaped(text); };
+    const bool is_hashed =
+        std::ranges::any_of(expression, [](const SqlToken& token) { return token.IsWord("hash"); });
+    const bool is_same = IsStoredAsBytes(type) ? std::ranges::all_of(values.all, is_plain)
+                                               : !is_hashed && AreInOrder(values.all, type);
+    return is_same ? absl::OkStatus() : Violation("sorts", column);
+  }
+
+  absl::Status Violation(std::string_view verb, const StoredTree& column) const {
+    return InvalidCommit(
+        kFlushPositionsRule,
+        StrCat("the flush of table ", table_, " would delete the wrong rows, because DuckDB ", verb,
+               " the inlined values of column ", column.tree.id, " in their stored type"),
+        "let 'varve maintenance apply' write the table's inlined rows to files");
+  }
+
+  const CommitView& commit_;
+  const RelationRef relation_;
+  const int64_t table_;
+  std::vector<StoredTree> columns_;
+};
+
+}  // namespace
+
+absl::Status CheckFlushPositions(const CommitView& commit) {
+  if (!commit.adds_snapshot() || !commit.Changes(kDataFile)) return absl::OkStatus();
+  for (const RelationRef& relation : commit.ChangedRelations()) {
+    if (IsInlinedRowsRelation(*relation)) {
+      VARVE_RETURN_IF_ERROR(FlushedRows(&commit, relation).Check());
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace varve

@@ -1,0 +1,19 @@
+// The law that a flush deletes the rows that had been deleted.
+//
+// DuckDB writes all versions of the inlined rows to data files, and the positions of the ended ones
+// to delete files. It finds those by partitioning and sorting the rows a second time, in the types
+// that PostgreSQL stores: a text is bytes, whose cast escapes some, and a large integer, a time or
+// a nested value is text. Where the two passes differ, it deletes other rows or none.
+//
+// Cost: the flushed rows of tables that are partitioned or sorted. Thread-safety: as the view.
+#pragma once
+
+#include "absl/status/status.h"
+#include "catalog/commit_view.h"
+
+namespace varve {
+
+// A violation (violation.h) if the passes differ for rows that the commit flushes.
+absl::Status CheckFlushPositions(const CommitView& commit);
+
+}  // namespace varve
