@@ -5,7 +5,7 @@
 // duckdb/ducklake, src/functions/ducklake_murmur3.cpp, for what of a value is hashed, which differs
 // from Iceberg for decimals, unsigned and 128-bit integers and UUIDs.
 //
-// Private to lake/. Thread-safety: free functions.
+// Thread-safety: free functions.
 #pragma once
 
 #include <cstdint>
@@ -24,9 +24,11 @@ bool HasBuckets(const Type& type);
 // value that is not NULL.
 std::optional<uint32_t> BucketHash(const Type& type, const Datum& value);
 
+inline constexpr uint32_t kBucketBits = 0x7fff'ffff;  // of a hash
+
 // The bucket of `count` that a hash belongs to, from 0. Requires: count >= 1.
 constexpr int32_t BucketOf(uint32_t hash, int32_t count) {
-  return static_cast<int32_t>(hash & 0x7fff'ffff) % count;
+  return static_cast<int32_t>(hash & kBucketBits) % count;
 }
 
 }  // namespace varve

@@ -1,6 +1,9 @@
 #include "maintenance/partition_keys.h"
 
+#include "base/ducklake_type.h"
+#include "base/sql_lexer.h"
 #include "base/strings.h"
+#include "lake/bucket_hash.h"
 #include "lake/partition_transform.h"
 
 namespace varve {
@@ -27,7 +30,11 @@ std::optional<std::string> PartitionKeySql(std::string_view transform, std::stri
     case Kind::kEpochHour: return StrCat(days, " * 24 + ", part("hour"));
     case Kind::kBucket: break;
   }
-  return std::nullopt;
+  const std::optional<Type> hashed = OrderedType(type);
+  if (!hashed.has_value() || !HasBuckets(*hashed)) return std::nullopt;
+  return StrCat("(SELECT any_value(_varve_hash) FROM ", kHashTable,
+                " WHERE _varve_type = ", QuoteSqlString(type), " AND _varve_text = ", value,
+                "::VARCHAR) % ", parsed->buckets);
 }
 
 }  // namespace varve

@@ -181,6 +181,26 @@ class PartitionedFoldTest(unittest.TestCase):
     def test_calendar_parts(self):
         self.compare("year(time), month(time), day(time), hour(time)")
 
+    def test_buckets_are_those_of_duckdb(self):
+        server = self.enterContext(writing_server())
+        duck = server.attach()
+        keys = {"VARCHAR": "'é' || k", "JSON": "to_json('é' || k)", "BLOB": "encode('é' || k)", "BOOLEAN": "k = 1",
+                "INT": "k - 3", "UBIGINT": "k", "FLOAT": "k / 10", "DOUBLE": "k / 10", "DECIMAL(9, 2)": "k / 4",
+                "DECIMAL(30, 2)": "k / 4", "DATE": "DATE '1969-12-30' + k::INT", "UUID": "md5(k::VARCHAR)",
+                "TIME": "make_time(k, 0, 0.5)", "TIMESTAMP_NS": "make_timestamp_ns(k)",
+                "TIMESTAMP_MS": "make_timestamp(k * 1000)", "TIMESTAMPTZ": "to_timestamp(k + 0.5)"}
+        for kind, value in keys.items():
+            with self.subTest(kind):
+                for table, limit in ("folded", 10), ("flushed", 0):
+                    duck.sql(f"CREATE OR REPLACE TABLE {table} (k INT, c {kind});"
+                             f" ALTER TABLE {table} SET PARTITIONED BY (bucket(1000, c), k);"
+                             f" CALL lake.set_option('data_inlining_row_limit', {limit});"
+                             f" INSERT INTO {table} SELECT k, CASE WHEN k > 0 THEN {value} END FROM range(5) r(k)")
+                server.varve("maintenance", "apply", "main.folded")
+                folded = duck.sql(self.PARTITIONS.format("folded"))
+                self.assertEqual(len(folded), 5)
+                self.assertEqual(folded, duck.sql(self.PARTITIONS.format("flushed")))
+
     def test_without_hive_folders(self):
         _, duck = self.fold("note", has_folders=False)
         self.assertEqual(duck.sql(self.PARTITIONS.format("folded")),
