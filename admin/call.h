@@ -15,9 +15,9 @@
 #include "admin/caller.h"
 #include "admin/operation.h"
 #include "lake/guard/guard_mode.h"
+#include "maintenance/retention_policy.h"
 
 namespace varve {
-class DeleteFileRewriter;
 class SharedCatalogSet;
 }  // namespace varve
 
@@ -76,9 +76,9 @@ struct Context {
   absl::Status write_refusal;  // if not OK, the answer to calls that need write access
   std::optional<Role> default_role = Role::kWriter;  // of a user that is created without one
   std::string database;  // of the connection; without its lake if the server has only one
-  std::string metadata_schema = "public";            // of the lake that `open_lake` opens
-  GuardMode guard = GuardMode::kRefuse;              // for merges
-  const DeleteFileRewriter* delete_files = nullptr;  // null: merges may not write into data paths
+  std::string metadata_schema = "public";  // of the lake that `open_lake` opens
+  GuardMode guard = GuardMode::kRefuse;    // for merges
+  RetentionFlags retention;                // of the server
   // The path of varve, which does the Parquet work of maintenance. Empty: this is another program.
   std::string worker_program;
   bool may_write_files = false;  // in the data path

@@ -61,6 +61,7 @@ absl::StatusOr<Report> RunMaintenanceApply(const Call& call, const Context& cont
       const std::vector<MaintenanceEvent> events,
       MaintainLake(catalog, {.worker_program = context.worker_program,
                              .table = call.Text("name"),
+                             .retention = context.retention,
                              .orphans = call.Boolean("orphans") ? OrphanAction::kCount
                                                                 : OrphanAction::kIgnore,
                              .is_cancelled = context.is_cancelled}));
@@ -128,7 +129,7 @@ std::vector<Operation> MaintenanceOperations() {
 'plan' lists the tables whose small files, deletes or inlined rows can be folded, and
 what is skipped. 'apply' folds them now. Without a table, it also expires snapshots
 and deletes scheduled files, by the lake's options. Exit code 1: a job has failed.
-'pause' and 'resume' stop and restart the schedule of 'varve serve --maintain'.)"}},
+'pause' stops a server's folds and, without a table, all else that removes data.)"}},
       {.name = "maintenance_apply",
        .parameters = {table, {"orphans", &kBoolean, "", "with apply: also count orphaned files"}},
        .role = Role::kMaintainer,

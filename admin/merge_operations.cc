@@ -46,7 +46,6 @@ absl::StatusOr<MergeRequest> RequestOf(const Call& call, const Context& context,
   return MergeRequest{
       .branch = call.Text(kName.name),
       .guard = context.guard,
-      .delete_files = context.delete_files,
       .selection = {.only = call.Text(kOnly.name), .exclude = call.Text(kExclude.name)},
       .squash = call.Boolean(kSquash.name),
       .rows = rows,

@@ -32,9 +32,9 @@ const Parameter* Operation::FindFlag(std::string_view flag) const {
 const std::vector<Operation>& Operations() {
   static const auto& table = *new std::vector<Operation>([] {
     std::vector<Operation> all;
-    for (const auto section :
-         {PinOperations, RefOperations, MergeOperations, RetentionOperations, MaintenanceOperations,
-          RecoveryOperations, StorageOperations, ServerOperations, IcebergOperations}) {
+    for (const auto section : {PinOperations, RefOperations, MergeOperations, RetentionOperations,
+                               MaintenanceOperations, FileOperations, RecoveryOperations,
+                               StorageOperations, ServerOperations, IcebergOperations}) {
       for (Operation& operation : section()) {
         if (operation.on_ref == OnRef::kRuns) {
           operation.parameters.push_back(kRef);

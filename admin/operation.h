@@ -71,7 +71,12 @@ enum class Target : uint8_t {
 };
 
 // How the target's catalog must be open.
-enum class Access : uint8_t { kRead, kWrite, kWriteUnlessDryRun };
+enum class Access : uint8_t {
+  kRead,
+  kReadOnServer,  // the catalog's server, if it has one, knows more
+  kWrite,
+  kWriteUnlessDryRun,
+};
 
 // What an operation on a lake does when it is called through LAKE@REF.
 enum class OnRef : uint8_t {
@@ -146,6 +151,7 @@ std::vector<Operation> RefOperations();
 std::vector<Operation> MergeOperations();
 std::vector<Operation> RetentionOperations();
 std::vector<Operation> MaintenanceOperations();
+std::vector<Operation> FileOperations();
 std::vector<Operation> RecoveryOperations();
 std::vector<Operation> StorageOperations();
 std::vector<Operation> ServerOperations();

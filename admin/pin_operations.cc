@@ -4,10 +4,13 @@
 #include "admin/chosen_snapshot.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/backup_holds.h"
 #include "catalog/pins.h"
 
 namespace varve::admin {
 namespace {
+
+constexpr std::string_view kFileHoldKind = "files";
 
 std::string KindOf(const Pin& pin) {
   return pin.expires.has_value() ? "lease" : "pin";
@@ -18,7 +21,21 @@ std::vector<std::string> PinRow(const std::string& name, const Pin& pin) {
           pin.expires.has_value() ? FormatTimestamp(*pin.expires) : ""};
 }
 
+absl::StatusOr<Report> HoldFiles(const Call& call, Catalog* catalog) {
+  const std::string name = call.Text("name");
+  if (!call.Has("lease") || call.Has("snapshot") || call.Has("at_time") || call.Has("note")) {
+    return absl::InvalidArgumentError(
+        "--files-only needs --for, and takes no snapshot and no note");
+  }
+  VARVE_ASSIGN_OR_RETURN(const FileLease hold,
+                         PlaceBackupHold(catalog, name, *call.Duration("lease")));
+  const std::string until = FormatTimestamp(hold.expires);
+  return Report{.rows = {{name, std::string(kFileHoldKind), "", until}},
+                .conclusion = {StrCat("'", name, "' holds the lake's files until ", until)}};
+}
+
 absl::StatusOr<Report> RunPin(const Call& call, const Context& /*context*/, Catalog* catalog) {
+  if (call.Boolean("files_only")) return HoldFiles(call, catalog);
   PinRequest request{
       .name = call.Text("name"), .lease = call.Duration("lease"), .note = call.Text("note")};
   VARVE_ASSIGN_OR_RETURN(request.snapshot, ChosenSnapshot(call, *catalog));
@@ -35,6 +52,13 @@ absl::StatusOr<Report> RunPin(const Call& call, const Context& /*context*/, Cata
 
 absl::StatusOr<Report> RunUnpin(const Call& call, const Context& /*context*/, Catalog* catalog) {
   const std::string name = call.Text("name");
+  if (!catalog->LatestState()->pins->contains(name)) {
+    VARVE_ASSIGN_OR_RETURN(const bool was_held, RemoveBackupHold(catalog, name));
+    if (was_held) {
+      return Report{.rows = {{name, std::string(kFileHoldKind), "", ""}},
+                    .conclusion = {StrCat("removed the hold '", name, "' from the lake's files")}};
+    }
+  }
   VARVE_ASSIGN_OR_RETURN(const Pin pin, RemovePin(catalog, name));
   return Report{
       .rows = {PinRow(name, pin)},
@@ -55,7 +79,9 @@ std::vector<Operation> PinOperations() {
                        "use the snapshot as of TIME: '2026-11-30 08:40:00+00'"},
                       {"lease", &kDuration, "DURATION",
                        "create a lease of this duration: 2h, 30m, 1d12h", "for"},
-                      {"note", &kText, "TEXT", "a comment shown by 'varve pins'"}},
+                      {"note", &kText, "TEXT", "a comment shown by 'varve pins'"},
+                      {"files_only", &kBoolean, "",
+                       "with --for: hold the files for a backup, and no snapshot"}},
        .role = Role::kMaintainer,
        .columns = columns,
        .run = RunPin,

@@ -8,7 +8,6 @@
 #include "base/status.h"
 #include "catalog/catalog_state.h"
 #include "lake/heal/report_table.h"
-#include "refs/missing_files.h"
 
 namespace varve::admin {
 namespace {
@@ -48,15 +47,11 @@ Verdict HealVerdict(const Report& report) {
 
 template <UndoRequest::What what>
 absl::StatusOr<Report> RunUndo(const Call& call, const Context& /*context*/, Catalog* catalog) {
-  const auto find_missing = [&](std::vector<std::string> paths) {
-    return FindMissingFiles(catalog->Current(), std::move(paths));
-  };
   return ReportOf(Undo(catalog, {.what = what,
                                  .name = call.Text("name"),
                                  .to = call.Number("to_snapshot"),
                                  .to_time = call.Time("to_time"),
-                                 .dry_run = call.is_dry_run(),
-                                 .find_missing = find_missing}));
+                                 .dry_run = call.is_dry_run()}));
 }
 
 absl::StatusOr<Report> RunRetract(const Call& call, const Context& /*context*/, Catalog* catalog) {
@@ -158,7 +153,7 @@ To restore a backup, see 'varve checkpoint'.)"}}),
                 .details = R"(
 Changes all snapshots as if the transaction had been rolled back. FILE selects the
 commit that added that file, such as one that a client cannot open. Fails without
-changes if a later commit depends on it. Data files are untouched.)"},
+changes if a later commit depends on it. Its files are scheduled for deletion.)"},
        .on_ref = OnRef::kRuns},
       {.name = "relocate",
        .parameters = {{.name = "data_path", .is_positional = true, .is_required = true},

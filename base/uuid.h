@@ -9,5 +9,7 @@ namespace varve {
 
 // A random (version 4) UUID in lower case.
 std::string RandomUuid();
+// The same of version 7, which begins with the time in milliseconds.
+std::string TimeOrderedUuid();
 
 }  // namespace varve

@@ -10,10 +10,15 @@
 #include "base/text.h"
 #include "base/uuid.h"
 #include "base/version.h"
+#include "catalog/lineage.h"
 #include "store/load/bulk_loader.h"
 
 namespace varve {
 namespace {
+
+absl::Status StampNewLake(RowStore* store) {
+  return StampLineage(CatalogOrigin::kNewLake, store);
+}
 
 constexpr std::string_view kMainSchema = "main";
 
@@ -45,7 +50,7 @@ absl::Status CreateCatalog(const std::string& path, const NewCatalogOptions& opt
   VARVE_RETURN_IF_ERROR(ParseDatum(TypeKind::kUuid, uuid, BlobText::kHex, &scratch, &uuid_value));
 
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<BulkLoader> loader,
-                         BulkLoader::Create(path, BulkLoadOptions()));
+                         BulkLoader::Create(path, {.finish_store = StampNewLake}));
   for (const RelationRef& relation : BuiltinRelations()) {
     VARVE_RETURN_IF_ERROR(loader->AddRelation(RelationOfVersion(*relation, version)).status());
   }
@@ -70,8 +75,9 @@ absl::Status CreateCatalog(const std::string& path, const NewCatalogOptions& opt
 }
 
 absl::Status CreateBlankCatalog(const std::string& path) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<BulkLoader> loader,
-                         BulkLoader::Create(path, {.without_lake = true}));
+  VARVE_ASSIGN_OR_RETURN(
+      const std::unique_ptr<BulkLoader> loader,
+      BulkLoader::Create(path, {.without_lake = true, .finish_store = StampNewLake}));
   for (const RelationRef& relation : BuiltinRelations()) {
     RelationSchema absent = *relation;
     absent.absent = true;

@@ -18,6 +18,7 @@
 #include "catalog/commit_log.h"
 #include "catalog/commit_queue.h"
 #include "catalog/committers.h"
+#include "catalog/lineage.h"
 #include "catalog/lost_commits.h"
 #include "catalog/recent_commits.h"
 #include "catalog/ref_state.h"
@@ -176,6 +177,9 @@ absl::StatusOr<std::unique_ptr<Catalog>> Catalog::Over(std::shared_ptr<RowStore>
     VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> position,
                            TakeSnapshot(store).GetDefault(kLogPositionKey));
     log = std::make_shared<LocalCommitLog>(/*leaves_shared_log=*/position.has_value());
+    // After a failure it is judged anew at each use. A directory that may yet rejoin its log must
+    // stay as it is.
+    if (!store->read_only() && !position.has_value()) SettleLineage(store).IgnoreError();
   }
   auto state = std::make_unique<State>(store, options, std::move(log));
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> uuid,

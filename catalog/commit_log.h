@@ -15,6 +15,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -41,6 +42,10 @@ class CommitLog {
   // FailedPrecondition: commits are made elsewhere. Aborted: they were made here, and are no more.
   virtual absl::Status CheckWritable() const { return absl::OkStatus(); }
 
+  // Of a shared log; empty for any other.
+  virtual std::string url() const { return ""; }
+  // How far back point-in-time recovery reaches.
+  virtual absl::Duration recovery_period() const { return absl::ZeroDuration(); }
   // Whether the row store has later commits that nobody has told the catalog of. An error says why
   // the catalog can no longer be read.
   virtual absl::StatusOr<bool> HasCommitsAfter(Csn /*csn*/) const { return false; }

@@ -6,16 +6,24 @@
 // Thread-safety: value types; the PinSet of a state never changes.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "catalog/read_view.h"
 #include "mvcc/visibility.h"
 
 namespace varve {
+
+struct FileIdRange {
+  int64_t first = 0;
+  int64_t last = 0;
+};
 
 struct Pin {
   SnapshotId snapshot = 0;
@@ -25,6 +33,9 @@ struct Pin {
   std::optional<absl::Time> expires;  // leases only
   std::string holder;                 // "user@host, process 4711"
   std::string note;
+  // The files that the snapshot had when it was pinned, ascending. Null for a lease and for a pin
+  // of release 0.4 or earlier, which hold every file that is scheduled later.
+  std::shared_ptr<const std::vector<FileIdRange>> files;
 };
 
 // An expired lease holds nothing, though its row may still be there.

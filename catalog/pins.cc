@@ -15,6 +15,7 @@
 #include "catalog/retained.h"
 #include "catalog/retention.pb.h"
 #include "relations/relation_directory.h"
+#include "relations/row_reader.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -34,6 +35,15 @@ std::string Serialize(const Pin& pin) {
   }
   stored.set_holder(pin.holder);
   stored.set_note(pin.note);
+  if (pin.files != nullptr) {
+    proto::StoredPin::Files& files = *stored.mutable_files();
+    uint64_t end = 0;
+    for (const auto& [first, last] : *pin.files) {
+      files.add_ranges(static_cast<uint64_t>(first) - end);
+      end = static_cast<uint64_t>(last) + 1;
+      files.add_ranges(end - static_cast<uint64_t>(first));
+    }
+  }
   return stored.SerializeAsString();
 }
 
@@ -50,6 +60,18 @@ std::optional<Pin> Parse(std::string_view value) {
   if (stored.has_expires()) {
     pin.expires = absl::FromUnixMicros(stored.expires());
   }
+  if (stored.has_files()) {
+    const auto& numbers = stored.files().ranges();
+    if (numbers.size() % 2 != 0) return std::nullopt;
+    auto files = std::make_shared<std::vector<FileIdRange>>();
+    uint64_t end = 0;
+    for (int i = 0; i < numbers.size(); i += 2) {
+      const uint64_t first = end + numbers[i];
+      end = first + numbers[i + 1];
+      files->push_back({static_cast<int64_t>(first), static_cast<int64_t>(end - 1)});
+    }
+    pin.files = std::move(files);
+  }
   return pin;
 }
 
@@ -57,34 +79,6 @@ bool HasControlCharacters(std::string_view text) {
   return std::any_of(text.begin(), text.end(), [](char c) {
     return static_cast<unsigned char>(c) < 0x20 || static_cast<unsigned char>(c) == 0x7f;
   });
-}
-
-absl::Status CheckRequest(const PinRequest& request) {
-  if (request.name.empty()) {
-    return absl::InvalidArgumentError("a pin needs a name; it is empty");
-  }
-  if (request.name.size() > kMaxPinName) {
-    return absl::InvalidArgumentError(StrCat("the pin's name has ", request.name.size(),
-                                             " bytes; at most ", kMaxPinName, " are allowed"));
-  }
-  if (!IsValidUtf8(request.name) || HasControlCharacters(request.name)) {
-    return absl::InvalidArgumentError(
-        "the pin's name is not valid UTF-8 text, or has control characters");
-  }
-  if (request.note.size() > kMaxPinNote) {
-    return absl::InvalidArgumentError(StrCat("the pin's note has ", request.note.size(),
-                                             " bytes; at most ", kMaxPinNote, " are allowed"));
-  }
-  if (!IsValidUtf8(request.note) || request.note.find('\0') != std::string::npos) {
-    return absl::InvalidArgumentError("the pin's note is not valid UTF-8 text, or has a NUL");
-  }
-  if (request.lease.has_value() &&
-      (*request.lease <= absl::ZeroDuration() || *request.lease > kMaxLease)) {
-    return absl::InvalidArgumentError(
-        StrCat("a lease for ", absl::FormatDuration(*request.lease),
-               " is invalid; the duration must be positive and at most ten years"));
-  }
-  return absl::OkStatus();
 }
 
 void SetPin(Commit* commit, const std::string& name, const std::optional<Pin>& pin) {
@@ -124,6 +118,24 @@ absl::StatusOr<PlacedPin> Renew(Commit* commit, const PinRequest& request, Pin p
   return PlacedPin{.pin = std::move(pin), .renewed = true};
 }
 
+absl::StatusOr<std::vector<FileIdRange>> FilesShownBy(const ReadView& view) {
+  std::vector<int64_t> ids;
+  for (const RelationId id : {kDataFile, kDeleteFile}) {
+    const RelationRef files = view.relations().FindById(id);
+    VARVE_RETURN_IF_ERROR(ForEachRow(view, files,
+                                     {files->columns.column(*files->unique_column).name}, {},
+                                     [&](const RowReader& row) { ids.push_back(row.Int(0)); }));
+  }
+  std::ranges::sort(ids);
+  std::vector<FileIdRange> ranges;
+  for (const int64_t id : ids) {
+    if (!ranges.empty() && id == ranges.back().last) continue;
+    if (ranges.empty() || id - 1 != ranges.back().last) ranges.push_back({.first = id});
+    ranges.back().last = id;
+  }
+  return ranges;
+}
+
 absl::StatusOr<PlacedPin> Place(Commit* commit, const PinRequest& request, absl::Time now) {
   DropExpiredLeases(commit, now);
   if (const auto it = commit->pins().find(request.name); it != commit->pins().end()) {
@@ -139,6 +151,10 @@ absl::StatusOr<PlacedPin> Place(Commit* commit, const PinRequest& request, absl:
           .note = request.note};
   if (request.lease.has_value()) {
     pin.expires = now + *request.lease;
+  } else {
+    VARVE_ASSIGN_OR_RETURN(std::vector<FileIdRange> files,
+                           FilesShownBy(ReadView(commit->base_state(), snapshot)));
+    pin.files = std::make_shared<const std::vector<FileIdRange>>(std::move(files));
   }
   SetPin(commit, request.name, pin);
   VARVE_RETURN_IF_ERROR(AppendAudit(
@@ -168,8 +184,36 @@ absl::Status NoSuchPin(const PinSet& pins, std::string_view name) {
 
 }  // namespace
 
+absl::Status CheckPinRequest(const PinRequest& request) {
+  if (request.name.empty()) {
+    return absl::InvalidArgumentError("a pin needs a name; it is empty");
+  }
+  if (request.name.size() > kMaxPinName) {
+    return absl::InvalidArgumentError(StrCat("the pin's name has ", request.name.size(),
+                                             " bytes; at most ", kMaxPinName, " are allowed"));
+  }
+  if (!IsValidUtf8(request.name) || HasControlCharacters(request.name)) {
+    return absl::InvalidArgumentError(
+        "the pin's name is not valid UTF-8 text, or has control characters");
+  }
+  if (request.note.size() > kMaxPinNote) {
+    return absl::InvalidArgumentError(StrCat("the pin's note has ", request.note.size(),
+                                             " bytes; at most ", kMaxPinNote, " are allowed"));
+  }
+  if (!IsValidUtf8(request.note) || request.note.find('\0') != std::string::npos) {
+    return absl::InvalidArgumentError("the pin's note is not valid UTF-8 text, or has a NUL");
+  }
+  if (request.lease.has_value() &&
+      (*request.lease <= absl::ZeroDuration() || *request.lease > kMaxLease)) {
+    return absl::InvalidArgumentError(
+        StrCat("a lease for ", absl::FormatDuration(*request.lease),
+               " is invalid; the duration must be positive and at most ten years"));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<PlacedPin> PlacePin(Catalog* catalog, const PinRequest& request, absl::Time now) {
-  VARVE_RETURN_IF_ERROR(CheckRequest(request));
+  VARVE_RETURN_IF_ERROR(CheckPinRequest(request));
   PlacedPin placed;
   VARVE_RETURN_IF_ERROR(catalog->Commit({.prepare = [&](Commit& commit) -> absl::Status {
                                            VARVE_ASSIGN_OR_RETURN(placed,

@@ -43,6 +43,9 @@ struct PlacedPin {
   bool renewed = false;  // the lease was there and holds on from now
 };
 
+// InvalidArgument as for PlacePin.
+absl::Status CheckPinRequest(const PinRequest& request);
+
 // Places a pin or a lease; or renews a lease, which goes on holding what it held from the commit it
 // was placed on, unless it moves to a later snapshot. Errors: InvalidArgument (a name that is
 // empty, too long, or has control characters; a text that is no UTF-8; a lease that is not positive

@@ -22,7 +22,9 @@
 #include "catalog/file_leases.h"
 #include "iceberg/cached_table.h"
 #include "iceberg/refusal.h"
-#include "maintenance/lake_folder.h"
+#include "lake/files/lake_storage.h"
+#include "lake/files/ownership.h"
+#include "maintenance/policy.h"
 #include "relations/row_reader.h"
 #include "store/refs/ref_batches.h"
 
@@ -101,7 +103,7 @@ absl::StatusOr<std::unique_ptr<DataFolder>> OpenServedLake(const ReadView& view,
     return Refusal(StrCat("the data path '", location, "' is neither absolute nor in S3"),
                    "see 'varve relocate'");
   }
-  return OpenLakeFolder(view, directories);
+  return OpenLakeFolder(view);
 }
 
 absl::Status SweepFolder(Catalog* main, const TableDirectories& directories,
@@ -117,6 +119,8 @@ absl::Status SweepFolder(Catalog* main, const TableDirectories& directories,
   const absl::Time now = SteadyNow();
   VARVE_RETURN_IF_ERROR(folder->files->List(now));
   if (folder->files->HasFilesUnnamedSince(now - lease)) {
+    VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnership(*main, main->Current()));
+    if (ownership.holder.has_value() || IsMaintenancePaused(*main)) return absl::OkStatus();
     // This commit fails if another writer has taken over, which may have named them.
     VARVE_RETURN_IF_ERROR(SetRegistered(main, name, true));
     VARVE_RETURN_IF_ERROR(folder->files->RemoveFilesUnnamedSince(now - lease));

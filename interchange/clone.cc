@@ -32,6 +32,7 @@ absl::StatusOr<CloneSummary> CloneCatalog(const ReadView& origin, const std::str
   export_options.on_progress = [&](const ExportProgress& at) { report("reading", at.rows); };
   VARVE_RETURN_IF_ERROR(ExportCatalog(origin, rows, export_options).status());
   ImportOptions import_options = {.keep_anomalies = true};  // those that the origin has
+  import_options.is_new_lake = true;
   import_options.on_progress = [&](const ImportProgress& at) { report("writing", at.rows); };
   VARVE_ASSIGN_OR_RETURN(const ImportSummary summary,
                          ImportCatalog(rows, work->target(), import_options));

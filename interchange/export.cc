@@ -94,7 +94,7 @@ absl::StatusOr<std::set<std::string>> UnsafeRowsOf(const ReadView& view,
   if (relation.id == kFilesScheduledForDeletion) {
     // Exports carry no pins.
     VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,
-                           ReadQueueWithHolds(view, /*oldest=*/std::nullopt));
+                           ReadQueueWithHolds(view, /*holders=*/{}));
     for (const QueuedFile& file : queue) {
       if (file.hold != FileHold::kNone) handles.insert(file.handle);
     }

@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "base/uuid.h"
 #include "catalog/catalog.h"
+#include "catalog/lineage.h"
 #include "interchange/heal/healed_source.h"
 #include "interchange/import_plan.h"
 #include "interchange/location.h"
@@ -63,6 +64,10 @@ absl::StatusOr<ImportSummary> Load(CatalogSource& source, SourceDatabase& databa
   };
   BulkLoadOptions load_options{.keep_anomalies = options.keep_anomalies,
                                .memory_bytes = options.memory_bytes};
+  load_options.finish_store = [&](RowStore* store) {
+    return StampLineage(options.is_new_lake ? CatalogOrigin::kNewLake : CatalogOrigin::kImport,
+                        store);
+  };
   load_options.on_progress = [&](uint64_t rows) {
     progress.phase = ImportProgress::Phase::kSorting;
     progress.rows = rows;

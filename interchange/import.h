@@ -54,6 +54,8 @@ struct ImportOptions {
   uint64_t memory_bytes = uint64_t{128} << 20;
   // Called every few thousand rows.
   std::function<void(const ImportProgress&)> on_progress;
+  // The rows are those of a clone, so no other catalog has its data path (catalog/lineage.h).
+  bool is_new_lake = false;
   // Leaves the owner's tables, views and other objects behind.
   bool lake_only = false;
 };

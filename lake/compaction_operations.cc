@@ -356,8 +356,8 @@ absl::Status RemoveScheduled(Transaction::State* state, std::span<const int64_t>
       return absl::FailedPreconditionError(
           StrCat("file ", id, " was scheduled for deletion by this very transaction"));
     }
-    const absl::Status status = MayRemoveScheduled(*state->rows.base().state(),
-                                                   state->catalog->views(), row->csn, absl::Now());
+    const absl::Status status = MayRemoveScheduled(
+        *state->rows.base().state(), state->catalog->views(), row->csn, absl::Now(), id);
     if (!status.ok()) {
       return Within(StrCat("file ", id), status);
     }

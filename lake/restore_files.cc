@@ -19,6 +19,7 @@
 #include "catalog/upkeep/file_paths.h"
 #include "lake/columns.h"
 #include "lake/files.h"
+#include "lake/files/file_gate.h"
 #include "lake/inlined_relations.h"
 #include "lake/restore.h"
 #include "relations/row_reader.h"
@@ -65,6 +66,8 @@ class FileRestore {
   void TakeRevived(RowsOfRelation revived);
   absl::Status Claim(const RelationSchema& relation, const Row& row);
   absl::Status Unschedule(std::optional<int64_t> id, const std::string& path);
+  // The commit does the same, but a dry run has none.
+  absl::Status CheckReturning() const;
   bool Stays(int64_t file_id) const;
   static bool SameDeletes(const VersionedRow* a, const VersionedRow* b);
   static const VersionedRow* Find(const FilesById& files, int64_t id) {
@@ -87,6 +90,7 @@ class FileRestore {
   const RestorePoint& past_;
   const LiveObject& table_;
   NewPaths paths_;
+  std::vector<ReturningFile> returning_;
 
   FilesById now_;
   FilesById then_;
@@ -198,9 +202,21 @@ absl::Status FileRestore::Claim(const RelationSchema& relation, const Row& row) 
         StrCat(ObjectText(table_), " cannot be restored to snapshot ", past_.snapshot, ": file ",
                ShownName(name), " is scheduled for deletion, or already deleted"));
   }
+  if (path.has_value()) {
+    using enum ReturningFile::Record;
+    returning_.push_back({*path, queued == nullptr ? kNamed : kQueued});
+  }
   if (queued == nullptr) return absl::OkStatus();
   for (const std::optional<int64_t> id : *queued) VARVE_RETURN_IF_ERROR(Unschedule(id, *path));
   return absl::OkStatus();
+}
+
+absl::Status FileRestore::CheckReturning() const {
+  const absl::Status status = FileGate::Check(*state_.catalog, state_.rows.base(), returning_);
+  return status.ok() ? status
+                     : Within(StrCat(ObjectText(table_), " cannot be restored to snapshot ",
+                                     past_.snapshot),
+                              status);
 }
 
 // Rows with the same id can only be erased in order, so those of other files are added again.
@@ -399,6 +415,7 @@ absl::StatusOr<RestoredFiles> FileRestore::Run() {
   if (restored_.came) VARVE_RETURN_IF_ERROR(EndLeftoverDeletes());
   VARVE_RETURN_IF_ERROR(CopyChildren());
   VARVE_RETURN_IF_ERROR(paths_.Check());
+  VARVE_RETURN_IF_ERROR(CheckReturning());
   paths_.Keep();
   return std::move(restored_);
 }

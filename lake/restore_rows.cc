@@ -4,6 +4,7 @@
 #include "absl/container/btree_map.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/files/file_gate.h"
 #include "lake/restore.h"
 #include "relations/handle.h"
 
@@ -69,7 +70,8 @@ absl::StatusOr<RestorePoint> OpenRestorePoint(Transaction::State* state, Snapsho
                base.last_snapshot(), "; begin a new one"));
   }
   state->restored_from.push_back(std::move(held));
-  VARVE_ASSIGN_OR_RETURN(FileRevival revival, FileRevival::Open(&base, snapshot));
+  state->found_files = FileGate::OpenScope(*state->catalog);
+  VARVE_ASSIGN_OR_RETURN(FileRevival revival, FileRevival::Open(state->catalog, &base, snapshot));
   return RestorePoint{.snapshot = snapshot,
                       .rows = TransactionRows(ReadView(base.state(), snapshot)),
                       .revival = std::move(revival)};

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cassert>
-#include <filesystem>
 #include <iterator>
 #include <map>
 #include <sstream>
@@ -27,11 +26,6 @@ constexpr absl::string_view kNeededCutPayload = "varve/needed-cut";
 
 using FileKey = std::pair<RelationId, int64_t>;
 
-bool ExistsLocally(const std::string& path) {
-  std::error_code error;
-  return std::filesystem::exists(path, error);
-}
-
 // The files of one table that begin at or before the snapshot, while its replacements are undone.
 class TableRevival {
  public:
@@ -40,7 +34,6 @@ class TableRevival {
   absl::Status Run(RevivedFiles* result) {
     VARVE_RETURN_IF_ERROR(ReadStoredFiles());
     if (FurthestFile() == nullptr) return absl::OkStatus();
-    sees_files_ = ExistsLocally(FurthestFile()->path);
     VARVE_ASSIGN_OR_RETURN(
         std::vector<proto::Replacement> replacements,
         ReadReplacementsAfter(*context_.latest().state(), table_, context_.snapshot()));
@@ -143,9 +136,18 @@ class TableRevival {
     return furthest;
   }
 
-  bool IsGone(const File& file) const {
-    return (context_.FindQueued(file.path) == nullptr && !named_.contains(file.path)) ||
-           (sees_files_ && !ExistsLocally(file.path));
+  // One that spans the snapshot is withdrawn in its turn, and need not exist.
+  absl::StatusOr<bool> IsAnyGone(const Files& revived) const {
+    std::vector<std::string> paths;
+    for (const auto& [key, file] : revived) {
+      if (file.last > context_.snapshot()) continue;
+      if (context_.FindQueued(file.path) == nullptr && !named_.contains(file.path)) return true;
+      paths.push_back(file.path);
+    }
+    VARVE_ASSIGN_OR_RETURN(
+        const FileSearch search,
+        FileGate::FindMissing(context_.catalog(), context_.latest(), std::move(paths)));
+    return !search.missing.empty();
   }
 
   // The replacing files that matter at the snapshot. Empty unless all of them are there.
@@ -181,10 +183,7 @@ class TableRevival {
         VARVE_RETURN_IF_ERROR(AddFile(relation, std::move(row), /*is_revived=*/true, &revived));
       }
     }
-    // One that spans the snapshot is withdrawn in its turn, and need not exist.
-    const bool is_incomplete = std::ranges::any_of(revived, [&](const auto& entry) {
-      return entry.second.last <= context_.snapshot() && IsGone(entry.second);
-    });
+    VARVE_ASSIGN_OR_RETURN(const bool is_incomplete, IsAnyGone(revived));
     if (is_incomplete) return absl::OkStatus();
     std::erase_if(files_, [&](const auto& entry) {
       return replacing.contains(entry.first) ||
@@ -213,7 +212,9 @@ class TableRevival {
       for (auto& [key, file] : files_) {
         if (key.first != id || !file.revived.has_value()) continue;
         rows.rows.push_back(*std::move(file.revived));
-        result->has_scheduled_files |= context_.FindQueued(file.path) != nullptr;
+        using enum ReturningFile::Record;
+        result->files.push_back(
+            {file.path, context_.FindQueued(file.path) == nullptr ? kNamed : kQueued});
       }
       result->rows.push_back(std::move(rows));
     }
@@ -234,7 +235,6 @@ class TableRevival {
   std::vector<RowsOfRelation> others_;      // the revived rows that are no files
   std::set<FileKey> stored_;                // the files that `files_` began with
   absl::flat_hash_set<std::string> named_;  // by any stored row
-  bool sees_files_ = false;
 };
 
 // Only a table with a partial_max can have a file that spans the snapshot.
@@ -254,9 +254,10 @@ absl::StatusOr<std::set<int64_t>> TablesWithPartialFiles(const ReadView& latest,
 
 }  // namespace
 
-absl::StatusOr<FileRevival> FileRevival::Open(const ReadView* latest, SnapshotId snapshot) {
+absl::StatusOr<FileRevival> FileRevival::Open(const Catalog* catalog, const ReadView* latest,
+                                              SnapshotId snapshot) {
   assert(latest->is_current() && snapshot <= latest->last_snapshot());
-  FileRevival revival(latest, snapshot);
+  FileRevival revival(catalog, latest, snapshot);
   VARVE_ASSIGN_OR_RETURN(revival.directories_, TableDirectories::Load(latest->state()));
   VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue,
                          ReadDeletionQueue(*latest->state(), revival.directories_));
@@ -276,12 +277,13 @@ const std::vector<std::optional<int64_t>>* FileRevival::FindQueued(const std::st
   return found == queued_.end() ? nullptr : &found->second;
 }
 
-absl::StatusOr<RevivedFiles> ReviveFiles(const ReadView& latest, SnapshotId snapshot) {
+absl::StatusOr<RevivedFiles> ReviveFiles(const Catalog& catalog, const ReadView& latest,
+                                         SnapshotId snapshot) {
   RevivedFiles result;
   if (snapshot == latest.last_snapshot()) return result;
   VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> tables, TablesWithPartialFiles(latest, snapshot));
   if (tables.empty()) return result;
-  VARVE_ASSIGN_OR_RETURN(const FileRevival revival, FileRevival::Open(&latest, snapshot));
+  VARVE_ASSIGN_OR_RETURN(const FileRevival revival, FileRevival::Open(&catalog, &latest, snapshot));
   for (const int64_t table : tables) VARVE_RETURN_IF_ERROR(revival.AddTable(table, &result));
   return result;
 }

@@ -20,6 +20,7 @@
 #include "catalog/read_view.h"
 #include "catalog/replacements.h"
 #include "catalog/upkeep/file_paths.h"
+#include "lake/files/file_gate.h"
 
 namespace varve {
 
@@ -29,8 +30,7 @@ struct RevivedFiles {
   // Rows as they were erased, so they may begin or end after the snapshot: files with what belongs
   // to them, inlined rows, and inlined tables with their listings, which may still be there.
   std::vector<RowsOfRelation> rows;
-  // Whether some of the files are in the deletion queue (protect/clean_ups.h).
-  bool has_scheduled_files = false;
+  std::vector<ReturningFile> files;  // of those rows
 
   // A file that spans the snapshot, and whose predecessors are gone.
   struct Obstacle {
@@ -52,15 +52,18 @@ absl::Status WithNeededCut(absl::Status refusal, const NeededCut& cut);
 std::optional<NeededCut> NeededCutOf(const absl::Status& refusal);
 
 // A replaced file counts as gone if neither the deletion queue nor a row of its table names it, or
-// if it is missing from a local data path in which this process finds the file that spans.
+// if it is missing from storage.
 class FileRevival {
  public:
-  // Borrows `latest`, which is at its last snapshot. Reads the deletion queue.
-  static absl::StatusOr<FileRevival> Open(const ReadView* latest, SnapshotId snapshot);
+  // Borrows the catalog and `latest`, the last snapshot of it or of one of its refs. Reads the
+  // deletion queue.
+  static absl::StatusOr<FileRevival> Open(const Catalog* catalog, const ReadView* latest,
+                                          SnapshotId snapshot);
 
   // Adds the files of one table to `result`. Reads all its file rows.
   absl::Status AddTable(int64_t table, RevivedFiles* result) const;
 
+  const Catalog& catalog() const { return *catalog_; }
   const ReadView& latest() const { return *latest_; }
   SnapshotId snapshot() const { return snapshot_; }
   const TableDirectories& directories() const { return directories_; }
@@ -69,8 +72,10 @@ class FileRevival {
   bool IsQueued(int64_t id) const { return queued_ids_.contains(id); }
 
  private:
-  FileRevival(const ReadView* latest, SnapshotId snapshot) : latest_(latest), snapshot_(snapshot) {}
+  FileRevival(const Catalog* catalog, const ReadView* latest, SnapshotId snapshot)
+      : catalog_(catalog), latest_(latest), snapshot_(snapshot) {}
 
+  const Catalog* catalog_;
   const ReadView* latest_;
   SnapshotId snapshot_;
   TableDirectories directories_;
@@ -79,6 +84,7 @@ class FileRevival {
 };
 
 // Those of all tables. Reads all file rows, unless `snapshot` is the last one.
-absl::StatusOr<RevivedFiles> ReviveFiles(const ReadView& latest, SnapshotId snapshot);
+absl::StatusOr<RevivedFiles> ReviveFiles(const Catalog& catalog, const ReadView& latest,
+                                         SnapshotId snapshot);
 
 }  // namespace varve

@@ -98,6 +98,7 @@ struct Transaction::State {
   std::map<int64_t, RegisteredPaths> paths;
   // Views of snapshots it restores from: what they show stays until it ends.
   std::vector<ReadView> restored_from;
+  std::shared_ptr<const void> found_files;  // a FileGate::Scope, once it restores
   // What it restored, for the audit log: written with its snapshot.
   std::vector<AuditEntry> audit;
   int64_t new_catalog_ids = 0;

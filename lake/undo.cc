@@ -3,7 +3,6 @@
 #include <array>
 #include <functional>
 #include <memory>
-#include <set>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -13,7 +12,6 @@
 #include "catalog/catalog_state.h"
 #include "catalog/name_index.h"
 #include "catalog/retained.h"
-#include "catalog/upkeep/deletion_queue.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -159,32 +157,6 @@ absl::StatusOr<Target> FindTarget(const Catalog& catalog, const UndoRequest& req
   return TargetOf({.relation = kTable, .id = table->id}, table->path, to);
 }
 
-absl::StatusOr<std::vector<std::string>> UnscheduledFiles(const Transaction& transaction) {
-  const ReadView& base = transaction.base();
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(base.state()));
-  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue,
-                         ReadDeletionQueue(*base.state(), directories));
-  std::set<std::string> paths;
-  for (QueuedFile& file : queue) paths.insert(std::move(file.path));
-  VARVE_RETURN_IF_ERROR(
-      ForEachRow(transaction, base.relations().FindById(kFilesScheduledForDeletion),
-                 {"path", "path_is_relative"}, {}, [&](const RowReader& row) {
-                   paths.erase(directories.FromScheduled(row.Text(0), row.Bool(1, true)));
-                 }));
-  return std::vector(paths.begin(), paths.end());
-}
-
-absl::Status Stage(const Target& target, const UndoRequest& request, Transaction* transaction) {
-  VARVE_RETURN_IF_ERROR(target.restore(*transaction, target.to));
-  if (request.find_missing == nullptr) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(std::vector<std::string> paths, UnscheduledFiles(*transaction));
-  VARVE_ASSIGN_OR_RETURN(const auto missing, request.find_missing(std::move(paths)));
-  if (missing.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      StrCat(target.text, " cannot be restored to snapshot ", target.to, ": file ", missing.front(),
-             ", which a later merge or delete has replaced, is no longer in storage"));
-}
-
 }  // namespace
 
 absl::StatusOr<UndoReport> Undo(Catalog* catalog, const UndoRequest& request) {
@@ -192,7 +164,7 @@ absl::StatusOr<UndoReport> Undo(Catalog* catalog, const UndoRequest& request) {
   UndoReport report = {.object = target.text, .to = target.to};
   if (request.dry_run) {
     VARVE_ASSIGN_OR_RETURN(Transaction transaction, BeginTransaction(catalog));
-    VARVE_RETURN_IF_ERROR(Stage(target, request, &transaction));
+    VARVE_RETURN_IF_ERROR(target.restore(transaction, target.to));
     report.changes = transaction.CountChanges();
     return report;
   }
@@ -202,7 +174,7 @@ absl::StatusOr<UndoReport> Undo(Catalog* catalog, const UndoRequest& request) {
       RunInTransaction(catalog,
                        [&](Transaction& transaction) -> absl::Status {
                          before = transaction.base().last_snapshot();
-                         VARVE_RETURN_IF_ERROR(Stage(target, request, &transaction));
+                         VARVE_RETURN_IF_ERROR(target.restore(transaction, target.to));
                          report.changes = transaction.CountChanges();
                          return absl::OkStatus();
                        },

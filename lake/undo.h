@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,10 +31,6 @@ struct UndoRequest {
   std::optional<absl::Time> to_time;
   // Says what would be done, and does nothing.
   bool dry_run = false;
-  // Finds which of these full paths are not in storage. It is asked for the files that leave the
-  // deletion queue, since a clean-up that was interrupted has deleted some without saying so.
-  std::function<absl::StatusOr<std::vector<std::string>>(std::vector<std::string> paths)>
-      find_missing;
 };
 
 struct UndoReport {

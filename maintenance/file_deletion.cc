@@ -10,19 +10,20 @@
 #include "absl/time/clock.h"
 #include "base/failpoint.h"
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/commit_queue.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/deletion_queue.h"
-#include "catalog/upkeep/ref_files.h"
-#include "lake/protect/clean_ups.h"
-#include "maintenance/lake_folder.h"
+#include "catalog/upkeep/named_files.h"
+#include "lake/files/clean_ups.h"
+#include "lake/files/lake_storage.h"
+#include "lake/files/ownership.h"
 
 namespace varve {
 namespace {
 
 // A restore that needs scheduled files has to wait for a whole step.
-constexpr absl::Duration kLongestDeletionStep = absl::Seconds(2);
 constexpr size_t kMostDeletionsPerStep = 2'000;
 constexpr absl::Duration kOrphanAge = absl::Hours(72);
 constexpr size_t kMostOrphanedShare = 10;  // one in so many
@@ -44,6 +45,35 @@ std::vector<QueuedFile> FilesDue(std::vector<QueuedFile> queue, const TableDirec
   return queue;
 }
 
+struct DeletionRight {
+  FileOwnership ownership;
+  absl::Time until;  // by SteadyNow
+};
+
+absl::StatusOr<DeletionRight> AskToDelete(Catalog* catalog) {
+  // A commit shows that this server is still the writer, and not one that has been replaced.
+  VARVE_RETURN_IF_ERROR(catalog->Commit({.prepare = [](Commit& commit) {
+    commit.PutDefault("fence", std::nullopt);
+    return absl::OkStatus();
+  }}));
+  const absl::Time asked = SteadyNow();
+  VARVE_ASSIGN_OR_RETURN(FileOwnership ownership, ClaimDataPath(catalog));
+  return DeletionRight{.ownership = std::move(ownership), .until = asked + kOwnerRecordLease};
+}
+
+absl::Status StorageIsTooSlow() {
+  return absl::AbortedError("reading the owner record has taken too long");
+}
+
+void LeaveInherited(const FileOwnership& ownership, std::vector<QueuedFile>* due) {
+  if (!ownership.holder.has_value()) return;
+  absl::flat_hash_set<std::string> held;
+  for (const QueuedFile& file : *due) {
+    if (ownership.holder->Holds(file)) held.insert(file.path);
+  }
+  std::erase_if(*due, [&](const QueuedFile& file) { return held.contains(file.path); });
+}
+
 // Returns whether files are left for another step.
 absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, absl::Time older_than,
                                      MaintenanceEvent* event) {
@@ -53,25 +83,26 @@ absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, absl::Time older_than,
   VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue,
                          ReadDeletionQueue(*view.state(), directories));
   std::vector<QueuedFile> due = FilesDue(std::move(queue), directories, older_than);
-  VARVE_RETURN_IF_ERROR(DecideHolds(
-      view, directories, FindOldestHolder(*view.state(), catalog->views(), absl::Now()), &due));
+  VARVE_RETURN_IF_ERROR(
+      DecideHolds(view, directories, FindHolders(*catalog, *view.state(), absl::Now()), &due));
   std::erase_if(due, [](const QueuedFile& file) { return file.hold != FileHold::kNone; });
   if (due.empty()) return false;
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> folder,
-                         OpenLakeFolder(view, directories));
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> folder, OpenLakeFolder(view));
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnership(*catalog, view));
+  LeaveInherited(ownership, &due);
+  if (due.empty()) return false;  // without a commit
+
   const CleanUps::Token clean_up = catalog->listener<CleanUps>().Begin(view.csn());
   if (clean_up == nullptr) return absl::AbortedError("a restore has taken scheduled files back");
-  // A commit shows that this server is still the writer, and not one that has been replaced.
-  VARVE_RETURN_IF_ERROR(catalog->Commit({.prepare = [](Commit& commit) {
-    commit.PutDefault("fence", std::nullopt);
-    return absl::OkStatus();
-  }}));
+  VARVE_ASSIGN_OR_RETURN(const DeletionRight right, AskToDelete(catalog));
+  LeaveInherited(right.ownership, &due);
+  if (SteadyNow() >= right.until) return StorageIsTooSlow();
   const RelationRef relation = rows.directory()->FindById(kFilesScheduledForDeletion);
-  const absl::Time deadline = absl::Now() + kLongestDeletionStep;
   absl::Status failure;
   size_t tried = 0;
   size_t deleted = 0;
-  for (; tried < due.size() && deleted < kMostDeletionsPerStep && absl::Now() < deadline; ++tried) {
+  for (; tried < due.size() && deleted < kMostDeletionsPerStep && SteadyNow() < right.until;
+       ++tried) {
     const absl::Status removed = folder->Remove(due[tried].path);
     failure.Update(removed);
     if (!removed.ok()) continue;
@@ -90,12 +121,35 @@ absl::Status RemoveKnownFiles(const ReadView& view, const TableDirectories& dire
                               absl::flat_hash_set<std::string>* paths) {
   VARVE_ASSIGN_OR_RETURN(const auto queue, ReadDeletionQueue(*view.state(), directories));
   for (const QueuedFile& file : queue) paths->erase(FileNameOf(file.path));
-  VARVE_ASSIGN_OR_RETURN(const std::vector<RefFile> of_refs, FilesOfRefs(*view.state()));
-  for (const RefFile& file : of_refs) paths->erase(FileNameOf(file.path));
-  return ForEachFileRow(view, directories, [&](const RowReader& /*row*/, std::string_view path) {
+  return ForEachNamedFile(view, directories, [&](std::string_view path, NamedBy /*by*/) {
     paths->erase(FileNameOf(path));
-    return absl::OkStatus();
   });
+}
+
+absl::Status DeleteOrphans(Catalog* catalog, DataFolder* folder,
+                           const std::map<std::string, absl::Time>& orphans,
+                           const std::function<bool()>& is_cancelled, MaintenanceEvent* event) {
+  for (auto orphan = orphans.begin(); orphan != orphans.end();) {
+    if (is_cancelled()) return absl::CancelledError("the deletion of orphans was canceled");
+    VARVE_ASSIGN_OR_RETURN(const DeletionRight right, AskToDelete(catalog));
+    if (right.ownership.kind != FileOwnership::Kind::kOwner) {
+      StrAppend(&event->detail, "; they stay, because ", right.ownership.Explanation());
+      break;
+    }
+    const std::shared_ptr<const CatalogState> state = catalog->LatestState();
+    const std::vector<FileHolder> holders = FindHolders(*catalog, *state, absl::Now());
+    VARVE_ASSIGN_OR_RETURN(const FileHolder* const holder, HolderOfDroppedLake(*state, holders));
+    if (holder != nullptr) {
+      StrAppend(&event->detail, "; they stay for ", holder->description);
+      break;
+    }
+    if (SteadyNow() >= right.until) return StorageIsTooSlow();
+    for (; orphan != orphans.end() && SteadyNow() < right.until; ++orphan) {
+      VARVE_RETURN_IF_ERROR(folder->Remove(orphan->first));
+      ++event->files_removed;
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -110,38 +164,36 @@ absl::Status DeleteScheduledFiles(Catalog* catalog, absl::Time older_than,
   return absl::OkStatus();
 }
 
-absl::Status ScanForOrphans(const Catalog& catalog, bool deletes, absl::Time now,
-                            MaintenanceEvent* event) {
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories before,
-                         TableDirectories::Load(catalog.LatestState()));
+absl::Status ScanForOrphans(Catalog* catalog, bool deletes, absl::Time now,
+                            const std::function<bool()>& is_cancelled, MaintenanceEvent* event) {
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> folder,
-                         OpenLakeFolder(catalog.Current(), before));
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> stored, folder->List());
+                         OpenLakeFolder(catalog->Current()));
+  VARVE_ASSIGN_OR_RETURN(std::vector<std::string> stored, folder->List());
+  std::erase_if(stored,
+                [](const std::string& path) { return FileNameOf(path) == kOwnerRecordName; });
   // By file name, which is unique: a row may spell the folder in another way.
   absl::flat_hash_set<std::string> unknown;
   for (const std::string& path : stored) {
-    if (FileNameOf(path).starts_with("ducklake-")) unknown.emplace(FileNameOf(path));
+    if (IsClientFile(path)) unknown.emplace(FileNameOf(path));
   }
-  const ReadView view = catalog.Current();  // after the listing, so it has the files' commits
+  const ReadView view = catalog->Current();  // after the listing, so it has the files' commits
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
   VARVE_RETURN_IF_ERROR(RemoveKnownFiles(view, directories, &unknown));
   std::vector<std::string> orphans;
   std::ranges::copy_if(stored, std::back_inserter(orphans),
                        [&](const std::string& path) { return unknown.contains(FileNameOf(path)); });
   std::map<std::string, absl::Time> suspects =
-      catalog.listener<MaintenanceJournal>().NoteOrphans(orphans, now);
+      catalog->listener<MaintenanceJournal>().NoteOrphans(orphans, now);
   event->detail = StrCat(orphans.size(), " of ", stored.size(), " files are not in the catalog");
   if (!deletes) return absl::OkStatus();
   std::erase_if(suspects, [&](const auto& entry) { return now - entry.second < kOrphanAge; });
   if (suspects.size() * kMostOrphanedShare > stored.size()) {
+    VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnership(*catalog, view));
+    if (!ownership.Explanation().empty()) return absl::OkStatus();  // they are the owner's files
     return absl::FailedPreconditionError(
         StrCat(event->detail, "; none is deleted, because another lake may share the data path"));
   }
-  for (const auto& [path, since] : suspects) {
-    VARVE_RETURN_IF_ERROR(folder->Remove(path));
-    ++event->files_removed;
-  }
-  return absl::OkStatus();
+  return DeleteOrphans(catalog, folder.get(), suspects, is_cancelled, event);
 }
 
 }  // namespace varve

@@ -1,5 +1,7 @@
 // Deletes files from a lake's data path: scheduled ones, and orphans.
 //
+// Both read the owner record (lake/files/ownership.h) at every step.
+//
 // Thread-safety: one at a time for a catalog (MaintenanceJournal::BeginRun).
 #pragma once
 
@@ -19,9 +21,10 @@ absl::Status DeleteScheduledFiles(Catalog* catalog, absl::Time older_than,
                                   MaintenanceEvent* event);
 
 // Counts the files named ducklake-* below the data path that neither the lake nor a ref knows. With
-// `deletes`, removes those that a scan of this process found at least three days before `now`.
+// `deletes`, removes those that a scan of this process found at least three days before `now`, if
+// the catalog owns the data path.
 // FailedPrecondition: that would be over a tenth of all files, so the path may be shared.
-absl::Status ScanForOrphans(const Catalog& catalog, bool deletes, absl::Time now,
-                            MaintenanceEvent* event);
+absl::Status ScanForOrphans(Catalog* catalog, bool deletes, absl::Time now,
+                            const std::function<bool()>& is_cancelled, MaintenanceEvent* event);
 
 }  // namespace varve

@@ -17,11 +17,11 @@
 #include "catalog/retained.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "lake/commit/writer_gate.h"
+#include "lake/files/lake_storage.h"
 #include "maintenance/earlier_deletes.h"
 #include "maintenance/fold_commit.h"
 #include "maintenance/fold_inputs.h"
 #include "maintenance/job_folder.h"
-#include "maintenance/lake_folder.h"
 #include "maintenance/worker_process.h"
 #include "refs/lifecycle.h"
 #include "refs/open_refs.h"
@@ -57,7 +57,7 @@ class FoldJob {
 
   absl::Status Run(const std::string& worker_program, MaintenanceEvent* event) {
     VARVE_ASSIGN_OR_RETURN(directories_, LoadDirectories(catalog_, view_));
-    VARVE_ASSIGN_OR_RETURN(folder_, OpenLakeFolder(view_, directories_));
+    VARVE_ASSIGN_OR_RETURN(folder_, OpenLakeFolder(view_));
     // Always the same folder, so that each job removes what a crash has left.
     VARVE_ASSIGN_OR_RETURN(scratch_,
                            JobFolder::Create(MainOf(catalog_).path() + "/fold.tmp", directories_));

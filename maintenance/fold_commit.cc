@@ -6,11 +6,14 @@
 #include <utility>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "catalog/retained.h"
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "catalog/upkeep/excise.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
 #include "lake/guard/guard_mode.h"
@@ -46,6 +49,7 @@ class FoldStaging {
           keeps_data_files ? fold_.inputs.files.at(output.input()).data.id : next_file_++;
       if (!keeps_data_files) VARVE_RETURN_IF_ERROR(AddDataFile(id, output));
       if (output.has_deletes()) VARVE_RETURN_IF_ERROR(AddDeleteFile(id, output));
+      if (output.has_end()) VARVE_RETURN_IF_ERROR(ExciseIfUnseen(output));
     }
     if (!released_.empty()) VARVE_RETURN_IF_ERROR(released_.UnscheduleNeeded(&rows_));
     // With these two words, DuckDB refuses every delete that has read the inputs, and no insert.
@@ -118,6 +122,23 @@ class FoldStaging {
     WrittenFile file = DataFileOf(output, fold_.PathOf(output, output.data_name()), columns_);
     file.partition = PartitionOf(output);
     return InsertDataFile(fold_.plan.table, id, file, &rows_);
+  }
+
+  // The snapshots of a history file, or of its deletes, may have expired already.
+  absl::Status ExciseIfUnseen(const proto::FoldOutput& output) {
+    const CatalogState& state = *rows_.base().state();
+    const int64_t begin =
+        std::max(output.data().first_snapshot(), output.deletes().first_snapshot());
+    VARVE_ASSIGN_OR_RETURN(const NearestSnapshots nearest,
+                           NearestRetained(state, begin, absl::Now()));
+    if (state.ref != nullptr || std::cmp_less(nearest.above.value_or(kNoEnd), output.end())) {
+      return absl::OkStatus();
+    }
+    rows_.AddCommitStep([](Commit& commit) {
+      NoteExpiredRows(&commit);
+      return absl::OkStatus();
+    });
+    return absl::OkStatus();
   }
 
   absl::Status AddDeleteFile(int64_t data_file, const proto::FoldOutput& output) {

@@ -106,6 +106,27 @@ void DescribeFile(const TableFile& file, proto::FoldInput* input) {
   if (file.row_id_start.has_value()) input->set_row_id_start(*file.row_id_start);
 }
 
+absl::StatusOr<bool> DescribeMapping(const ReadView& view, int64_t mapping,
+                                     proto::FoldInput* input) {
+  bool is_whole = true;
+  std::map<int64_t, proto::FoldColumn*> fields;  // by their id in the mapping
+  VARVE_RETURN_IF_ERROR(CommitView(view.state())
+                            .ForEachRow(CommitView::Side::kBefore, kNameMapping, {mapping},
+                                        VersionSet::kLive, [&](const VisitedRow& row) {
+                                          const auto parent = fields.find(row.Int("parent_column"));
+                                          proto::FoldColumn* const field =
+                                              parent == fields.end() ? input->add_mapping()
+                                                                     : parent->second->add_fields();
+                                          field->set_id(row.Int("target_field_id"));
+                                          field->set_name(std::string(row.Text("source_name")));
+                                          fields[row.Key(1)] = field;
+                                          is_whole &=
+                                              row.Value("is_partition") != Datum::Bool(true);
+                                          return absl::OkStatus();
+                                        }));
+  return is_whole;
+}
+
 absl::Status DescribeDeletes(
     const TableFile& file,
     absl::FunctionRef<absl::StatusOr<std::string>(const std::string& path)> download,

@@ -40,6 +40,9 @@ struct FoldInputs {
 
 // These tell the worker of an input. The caller names its file in the job's folder.
 void DescribeFile(const TableFile& file, proto::FoldInput* input);
+// Of an added file. Returns false if some columns are in the file's path, and not in the file.
+absl::StatusOr<bool> DescribeMapping(const ReadView& view, int64_t mapping,
+                                     proto::FoldInput* input);
 // `download` fetches a delete file by its full path, and returns its name in the job's folder.
 absl::Status DescribeDeletes(
     const TableFile& file,

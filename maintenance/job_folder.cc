@@ -60,10 +60,16 @@ absl::StatusOr<std::string> JobFolder::DownloadFooter(const std::string& path, u
   return name;
 }
 
+void JobFolder::RemoveDownloads() {
+  std::error_code ignored;
+  for (const auto& [path, name] : names_) std::filesystem::remove(PathOf(name), ignored);
+  names_.clear();
+}
+
 absl::StatusOr<std::string> JobFolder::Download(const std::string& path) {
   if (const auto known = names_.find(path); known != names_.end()) return known->second;
   VARVE_ASSIGN_OR_RETURN(DataFolder* const source, SourceOf(path));
-  const std::string name = StrCat("input-", names_.size(), ".parquet");
+  const std::string name = StrCat("input-", downloads_++, ".parquet");
   VARVE_RETURN_IF_ERROR(source->Download(path, PathOf(name)));
   return names_[path] = name;
 }

@@ -30,6 +30,8 @@ class JobFolder {
   // Fetches a file of the lake by its full path, once, and returns its name in this folder.
   // NotFound: it is not in storage.
   absl::StatusOr<std::string> Download(const std::string& path);
+  // Removes the files that Download has fetched.
+  void RemoveDownloads();
   // Fetches only the footer of a Parquet file of this size, as a file whose schema can be read.
   // NotFound also if no footer ends there.
   absl::StatusOr<std::string> DownloadFooter(const std::string& path, uint64_t size);
@@ -43,7 +45,8 @@ class JobFolder {
   const std::string path_;
   const TableDirectories lake_;
   std::map<std::string, std::unique_ptr<DataFolder>> sources_;  // by root
-  std::map<std::string, std::string> names_;                    // by path
+  uint64_t downloads_ = 0;                    // no name comes twice, because DuckDB caches by name
+  std::map<std::string, std::string> names_;  // by path
 };
 
 }  // namespace varve

@@ -55,6 +55,15 @@ PostponedWork MaintenanceJournal::Postponed(int64_t table, absl::Time now) const
   return reasons;
 }
 
+bool MaintenanceJournal::HasFailingTable(absl::Time now) const {
+  const MutexLock lock(&mutex_);
+  for (const auto& [table, work] : postponed_) {
+    const auto all = work.find("");
+    if (all != work.end() && all->second.second > now) return true;
+  }
+  return false;
+}
+
 void MaintenanceJournal::Forget(int64_t table) {
   const MutexLock lock(&mutex_);
   postponed_.erase(table);

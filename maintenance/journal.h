@@ -21,9 +21,17 @@
 
 namespace varve {
 
-enum class MaintenanceAction : uint8_t { kExpire, kDelete, kFold, kMoveDeletes, kCut, kOrphans };
-inline constexpr auto kMaintenanceActions =
-    std::to_array<std::string_view>({"expire", "delete", "fold", "move deletes", "cut", "orphans"});
+enum class MaintenanceAction : uint8_t {
+  kExpire,
+  kDelete,
+  kFold,
+  kMoveDeletes,
+  kCut,
+  kOrphans,
+  kUpkeep
+};
+inline constexpr auto kMaintenanceActions = std::to_array<std::string_view>(
+    {"expire", "delete", "fold", "move deletes", "cut", "orphans", "upkeep"});
 
 // Postponed: a writer came in the way, and the next round tries again.
 enum class MaintenanceOutcome : uint8_t { kDone, kPostponed, kFailed };
@@ -65,6 +73,8 @@ class MaintenanceJournal : public CommitListener {
   // Keeps the schedule from repeating work that has failed.
   void Postpone(int64_t table, std::string what, std::string reason, absl::Time until);
   PostponedWork Postponed(int64_t table, absl::Time now) const;
+  // Whether one is set aside as a whole.
+  bool HasFailingTable(absl::Time now) const;
   void Forget(int64_t table);
 
   // Replaces the suspects. Returns since when each has been one.

@@ -5,7 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
@@ -20,7 +19,6 @@
 namespace varve {
 namespace {
 
-constexpr absl::Duration kDefaultDeleteAge = absl::Hours(48);
 constexpr absl::Duration kAfterFoldFailure = absl::Minutes(1);
 constexpr uint32_t kRowsPerExcisionStep = 2'000;
 // The outputs of one pass may be the inputs of the next, and writers add more.
@@ -35,26 +33,13 @@ class MaintenanceRound {
 
   absl::StatusOr<std::vector<MaintenanceEvent>> Maintain() {
     VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(catalog_.Current()));
-    if (is_scheduled() && options.is_paused()) return std::move(events_);
     VARVE_RETURN_IF_ERROR(options.CheckAreKnown());
-    const bool is_of_lake = request_.table.empty();
     // First, so that folds do not copy rows that no snapshot shows any more.
-    if (is_of_lake && request_.expires) {
-      Do(MaintenanceAction::kExpire, "", [&](auto* event) {
-        return Expire(options, event);
-      }).IgnoreError();
-    }
+    if (request_.expires) DoOnLake(MaintenanceAction::kExpire, &MaintenanceRound::Expire);
     if (request_.folds) VARVE_RETURN_IF_ERROR(FoldTables());
-    if (is_of_lake && request_.expires) {
-      Do(MaintenanceAction::kDelete, "", [&](auto* event) {
-        return Delete(options, event);
-      }).IgnoreError();
-    }
-    if (is_of_lake && request_.orphans != OrphanAction::kIgnore) {
-      Do(MaintenanceAction::kOrphans, "", [&](auto* event) {
-        return ScanForOrphans(catalog_, request_.orphans == OrphanAction::kDelete, request_.now,
-                              event);
-      }).IgnoreError();
+    if (request_.deletes) DoOnLake(MaintenanceAction::kDelete, &MaintenanceRound::Delete);
+    if (request_.orphans != OrphanAction::kIgnore) {
+      DoOnLake(MaintenanceAction::kOrphans, &MaintenanceRound::SearchOrphans);
     }
     if (request_.is_cancelled()) return absl::CancelledError("maintenance was canceled");
     return std::move(events_);
@@ -85,36 +70,53 @@ class MaintenanceRound {
           absl::IsAborted(status) ? MaintenanceOutcome::kPostponed : MaintenanceOutcome::kFailed;
       event.detail = MessageOf(status);
     }
-    if (is_scheduled() && event.outcome == MaintenanceOutcome::kFailed) {
-      LogWarning(StrCat("maintenance of ", catalog_.path(), ": cannot ", event.action_name(),
-                        table.empty() ? "" : " ", table, ": ", event.detail));
-    }
     journal_.Record(event);
     events_.push_back(std::move(event));
     return status;
   }
 
-  absl::Status Expire(const LakeOptions& options, MaintenanceEvent* event) {
-    VARVE_ASSIGN_OR_RETURN(const auto age, options.Age("expire_older_than", request_.now));
-    GcPlan plan;
-    if (age.has_value()) {
-      VARVE_ASSIGN_OR_RETURN(plan, ApplyGc(&catalog_, {.older_than = *age, .now = request_.now}));
+  // The outcome is in the events.
+  void DoOnLake(MaintenanceAction action,
+                absl::Status (MaintenanceRound::*work)(MaintenanceEvent* event)) {
+    if (!request_.table.empty()) return;
+    Do(action, "", [&](MaintenanceEvent* event) { return (this->*work)(event); }).IgnoreError();
+  }
+
+  absl::StatusOr<RetentionPolicy> ReadPolicy() const {
+    const ReadView view = catalog_.Current();
+    VARVE_RETURN_IF_ERROR(CheckMayDestroy(view));
+    return RetentionPolicy::Read(view, request_.retention, request_.obeys_options, request_.now);
+  }
+
+  absl::Status Expire(MaintenanceEvent* event) {
+    VARVE_ASSIGN_OR_RETURN(const RetentionPolicy policy, ReadPolicy());
+    size_t expired = 0;
+    for (const GcRequest& expiry : policy.expiries) {
+      VARVE_ASSIGN_OR_RETURN(const GcPlan plan, ApplyGc(&catalog_, expiry));
+      expired += plan.given_up.size();
     }
+    // Also if the horizon stays: a pin or a reader may have gone, or an excision was interrupted.
     if (catalog_.LatestState()->retain_from == 0) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(
         const ExciseResult excised,
         Excise(&catalog_, {.rows_per_step = kRowsPerExcisionStep, .stop = request_.is_cancelled}));
-    if (!plan.given_up.empty() || excised.steps > 0) {
-      event->detail = StrCat("snapshots expired: ", plan.given_up.size(),
+    if (expired > 0 || excised.steps > 0) {
+      event->detail = StrCat("snapshots expired: ", expired,
                              ", files scheduled for deletion: ", excised.scheduled_files);
     }
     return absl::OkStatus();
   }
 
-  absl::Status Delete(const LakeOptions& options, MaintenanceEvent* event) {
-    VARVE_ASSIGN_OR_RETURN(const auto age, options.Age("delete_older_than", request_.now));
-    return DeleteScheduledFiles(&catalog_, absl::Now() - age.value_or(kDefaultDeleteAge),
-                                request_.is_cancelled, event);
+  absl::Status Delete(MaintenanceEvent* event) {
+    VARVE_ASSIGN_OR_RETURN(const RetentionPolicy policy, ReadPolicy());
+    return DeleteScheduledFiles(&catalog_, absl::Now() - policy.grace_period, request_.is_cancelled,
+                                event);
+  }
+
+  absl::Status SearchOrphans(MaintenanceEvent* event) {
+    const bool deletes = request_.orphans == OrphanAction::kDelete;
+    if (deletes) VARVE_RETURN_IF_ERROR(CheckMayDestroy(catalog_.Current()));
+    return ScanForOrphans(&catalog_, deletes, request_.now, request_.is_cancelled, event);
   }
 
   absl::Status FoldTables() {
@@ -161,7 +163,7 @@ class MaintenanceRound {
 
 absl::StatusOr<MaintenanceJournal::Run> BeginRound(Catalog* catalog,
                                                    const MaintenanceRequest& request) {
-  assert(!request.worker_program.empty());
+  assert(!request.folds || !request.worker_program.empty());
   VARVE_RETURN_IF_ERROR(CheckVersionIsKnown(catalog->Current()));
   VARVE_RETURN_IF_ERROR(SkipLostIds(catalog));
   // Branches wait for main's run, because all jobs of a lake use one folder.

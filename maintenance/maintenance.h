@@ -14,6 +14,7 @@
 #include "catalog/catalog.h"
 #include "maintenance/fold_plan.h"
 #include "maintenance/journal.h"
+#include "maintenance/retention_policy.h"
 
 namespace varve {
 
@@ -25,7 +26,10 @@ struct MaintenanceRequest {
   // A table or a schema: only its files are folded, and nothing else is done. Empty: the lake.
   std::string table;
   bool folds = true;
-  bool expires = true;  // and deletes scheduled files
+  bool expires = true;
+  bool deletes = true;  // scheduled files
+  RetentionFlags retention;
+  bool obeys_options = true;  // as for RetentionPolicy::Read
   OrphanAction orphans = OrphanAction::kIgnore;
   // No further job begins after this time, so that other lakes get their turn.
   absl::Time deadline = absl::InfiniteFuture();
@@ -33,8 +37,8 @@ struct MaintenanceRequest {
   std::function<bool()> is_cancelled = [] { return false; };
 };
 
-// Returns what it did and what failed, which is also in the lake's journal. A scheduled round logs
-// its failures. Errors: NotFound (the table), Cancelled, those of reading the catalog.
+// Returns what it did and what failed, which is also in the lake's journal.
+// Errors: NotFound (the table), Cancelled, those of reading the catalog.
 // Requires: the catalog is a lake's main.
 absl::StatusOr<std::vector<MaintenanceEvent>> MaintainLake(Catalog* catalog,
                                                            const MaintenanceRequest& request);

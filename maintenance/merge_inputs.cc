@@ -29,27 +29,6 @@ absl::StatusOr<bool> IsOfInsert(const ReadView& view, int64_t table, const Table
               VersionSet::kLive, only_inserts);
 }
 
-// Returns false if some columns are in the file's path, and not in the file.
-absl::StatusOr<bool> DescribeMapping(const ReadView& view, int64_t mapping,
-                                     proto::FoldInput* input) {
-  bool is_whole = true;
-  std::map<int64_t, proto::FoldColumn*> fields;  // by their id in the mapping
-  VARVE_RETURN_IF_ERROR(
-      CommitView(view.state())
-          .ForEachRow(
-              kAsStored, kNameMapping, {mapping}, VersionSet::kLive, [&](const VisitedRow& row) {
-                const auto parent = fields.find(row.Int("parent_column"));
-                proto::FoldColumn* const field =
-                    parent == fields.end() ? input->add_mapping() : parent->second->add_fields();
-                field->set_id(row.Int("target_field_id"));
-                field->set_name(std::string(row.Text("source_name")));
-                fields[row.Key(1)] = field;
-                is_whole &= row.Value("is_partition") != Datum::Bool(true);
-                return absl::OkStatus();
-              }));
-  return is_whole;
-}
-
 TableFile WithLiveDeletes(TableFile file) {
   std::erase_if(file.delete_files, [](const StoredFile& one) { return !IsCurrent(one.end); });
   return file;

@@ -37,6 +37,13 @@ absl::Status BadOption(std::string_view key, std::string_view value, std::string
       StrCat("the lake's setting ", key, " is '", value, "', which is not ", expected));
 }
 
+absl::Status UnknownOption(std::string_view key) {
+  return absl::FailedPreconditionError(
+      StrCat("the option ", ShownName(key),
+             " is unknown, so maintenance changes nothing; use a newer varve, or delete the "
+             "option from ducklake_metadata"));
+}
+
 }  // namespace
 
 absl::StatusOr<LakeOptions> LakeOptions::Read(const ReadView& view) {
@@ -63,13 +70,13 @@ const std::string* LakeOptions::Find(std::string_view key, int64_t table,
 
 absl::Status LakeOptions::CheckAreKnown(int64_t table, std::optional<int64_t> schema) const {
   for (const std::string& key : unknown_keys_) {
-    if (Find(key, table, schema) == nullptr) continue;
-    return absl::FailedPreconditionError(
-        StrCat("the option ", ShownName(key),
-               " is unknown, so maintenance changes nothing; use a newer varve, or delete the "
-               "option from ducklake_metadata"));
+    if (Find(key, table, schema) != nullptr) return UnknownOption(key);
   }
   return absl::OkStatus();
+}
+
+absl::Status LakeOptions::CheckAllAreKnown() const {
+  return unknown_keys_.empty() ? absl::OkStatus() : UnknownOption(*unknown_keys_.begin());
 }
 
 bool LakeOptions::is_paused() const {
@@ -128,6 +135,15 @@ absl::StatusOr<TablePolicy> LakeOptions::PolicyOf(int64_t table,
     }
   }
   return policy;
+}
+
+bool IsMaintenancePaused(const Catalog& main) {
+  const std::shared_ptr<const CatalogState> state = main.LatestState();
+  bool is_paused = false;
+  const absl::Status read = ForEachRow(
+      main.Current(), kMetadata, {"key", "scope"}, {},
+      [&](const RowReader& row) { is_paused |= row.Text(0) == kPausedOption && row.IsNull(1); });
+  return read.ok() && is_paused;
 }
 
 absl::StatusOr<bool> SetMaintenancePaused(Catalog* catalog, const std::optional<TableName>& table,

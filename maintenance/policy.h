@@ -39,6 +39,8 @@ class LakeOptions {
   // does not know. It may forbid what maintenance would do.
   absl::Status CheckAreKnown(int64_t table = -1,
                              std::optional<int64_t> schema = std::nullopt) const;
+  // The same for every table and schema.
+  absl::Status CheckAllAreKnown() const;
   // Of an option that is an interval, such as "30 days"; nullopt: it is not set.
   // InvalidArgument: it is no interval.
   absl::StatusOr<std::optional<absl::Duration>> Age(std::string_view key, absl::Time now) const;
@@ -53,6 +55,9 @@ class LakeOptions {
   std::map<std::tuple<std::string, std::string, int64_t>, std::string> values_;  // key, scope, id
   std::set<std::string> unknown_keys_;
 };
+
+// For the whole lake.
+bool IsMaintenancePaused(const Catalog& main);
 
 // Pauses or resumes the schedule for one table, or for the lake. It is stored as an option, so it
 // holds after a restart or failover. Returns false if it was so already.

@@ -16,9 +16,9 @@
 #include "base/strings.h"
 #include "base/uuid.h"
 #include "catalog/commit_view.h"
+#include "lake/files/lake_storage.h"
 #include "maintenance/fold_outputs.h"
 #include "maintenance/job_folder.h"
-#include "maintenance/lake_folder.h"
 #include "maintenance/merge_inputs.h"
 #include "maintenance/policy.h"
 #include "maintenance/worker_process.h"
@@ -329,8 +329,7 @@ class WorkerRowMerger : public RowMerger {
 
   absl::Status OpenFolder(const ReadView& view) {
     if (folder_ != nullptr) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(view.state()));
-    VARVE_ASSIGN_OR_RETURN(folder_, OpenLakeFolder(view, directories));
+    VARVE_ASSIGN_OR_RETURN(folder_, OpenLakeFolder(view));
     return absl::OkStatus();
   }
 

@@ -84,7 +84,11 @@ class AzureStore : public ObjectStore {
   }
 
   absl::StatusOr<std::vector<std::string>> List(std::string_view prefix) override {
-    std::vector<std::string> names;
+    return ListNames(this, prefix);
+  }
+
+  absl::StatusOr<std::map<std::string, uint64_t>> ListSizes(std::string_view prefix) override {
+    std::map<std::string, uint64_t> names;  // a hierarchical namespace sorts '/' first
     Query query = {{"restype", "container"},
                    {"comp", "list"},
                    {"maxresults", StrCat(options_.page_size)},
@@ -99,7 +103,6 @@ class AzureStore : public ObjectStore {
             StrCat("listing ", url_, "/", prefix, ": the answer is not a valid list of blobs"));
       }
     }
-    std::ranges::sort(names);  // a hierarchical namespace sorts '/' first
     return names;
   }
 
@@ -166,7 +169,7 @@ class AzureStore : public ObjectStore {
 
   // Returns the marker of the next page, which is empty after the last; nullopt: it is no page.
   std::optional<std::string> ReadPage(const std::string& xml, std::string_view prefix,
-                                      std::vector<std::string>* names) const {
+                                      std::map<std::string, uint64_t>* names) const {
     pugi::xml_document document;
     if (!document.load_buffer(xml.data(), xml.size())) return std::nullopt;
     const pugi::xml_node page = document.child("EnumerationResults");
@@ -176,7 +179,8 @@ class AzureStore : public ObjectStore {
       if (!name.starts_with(prefix)) return std::nullopt;
       // A hierarchical namespace lists its directories too.
       if (std::string_view(blob.child("Properties").child_value("ResourceType")) != "directory") {
-        names->emplace_back(name.substr(options_.prefix.size()));
+        names->emplace(name.substr(options_.prefix.size()),
+                       blob.child("Properties").child("Content-Length").text().as_ullong());
       }
     }
     return page.child_value("NextMarker");

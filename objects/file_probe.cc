@@ -1,5 +1,6 @@
 #include "objects/file_probe.h"
 
+#include <cassert>
 #include <filesystem>
 #include <optional>
 
@@ -8,14 +9,30 @@
 
 namespace varve {
 
+absl::StatusOr<ObjectStore*> FileProbe::BucketAt(std::string_view url) {
+  const MutexLock lock(&mutex_);
+  std::unique_ptr<ObjectStore>& bucket = buckets_[std::string(url)];
+  if (bucket == nullptr) {
+    VARVE_ASSIGN_OR_RETURN(bucket, OpenObjectStore(url));
+  }
+  return bucket.get();
+}
+
+absl::StatusOr<std::map<std::string, uint64_t>> FileProbe::ListSizes(std::string_view folder) {
+  const std::optional<ObjectPath> object = SplitObjectPath(folder);
+  assert(object.has_value() && folder.ends_with('/'));
+  VARVE_ASSIGN_OR_RETURN(ObjectStore* const bucket, BucketAt(object->bucket_url));
+  VARVE_ASSIGN_OR_RETURN(const auto listed, bucket->ListSizes(object->name));
+  std::map<std::string, uint64_t> sizes;
+  for (const auto& [name, size] : listed)
+    sizes.emplace(StrCat(object->bucket_url, "/", name), size);
+  return sizes;
+}
+
 absl::StatusOr<bool> FileProbe::Exists(std::string_view path) {
   constexpr std::string_view kOnDisk = "file://";
   if (const std::optional<ObjectPath> object = SplitObjectPath(path)) {
-    const std::string url(object->bucket_url);
-    std::unique_ptr<ObjectStore>& bucket = buckets_[url];
-    if (bucket == nullptr) {
-      VARVE_ASSIGN_OR_RETURN(bucket, OpenObjectStore(url));
-    }
+    VARVE_ASSIGN_OR_RETURN(ObjectStore* const bucket, BucketAt(object->bucket_url));
     VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> first,
                            bucket->GetRange(object->name, 0, 1));
     return first.has_value();

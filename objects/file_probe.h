@@ -1,14 +1,16 @@
 // Asks whether files are there, by the paths that a lake has for them: local, or in a bucket.
 //
-// Thread-safety: one thread. Ownership: keeps its connections.
+// Thread-safety: any thread. Ownership: keeps its connections.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "objects/object_store.h"
 
 namespace varve {
@@ -18,9 +20,15 @@ class FileProbe {
   // false only where that is certain. Errors: FailedPrecondition (another kind of path, no
   // credentials), those of the store or the file system.
   absl::StatusOr<bool> Exists(std::string_view path);
+  // The sizes of the objects below a folder that ends with '/', by their full paths.
+  // Requires: it is in a bucket.
+  absl::StatusOr<std::map<std::string, uint64_t>> ListSizes(std::string_view folder);
 
  private:
-  std::map<std::string, std::unique_ptr<ObjectStore>> buckets_;  // by URL
+  absl::StatusOr<ObjectStore*> BucketAt(std::string_view url);
+
+  Mutex mutex_;
+  std::map<std::string, std::unique_ptr<ObjectStore>> buckets_ ABSL_GUARDED_BY(mutex_);  // by URL
 };
 
 }  // namespace varve

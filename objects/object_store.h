@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -49,6 +50,10 @@ class ObjectStore {
   }
   // The names that begin with `prefix`, which ends with '/', in order.
   virtual absl::StatusOr<std::vector<std::string>> List(std::string_view prefix) = 0;
+  // The same with their sizes in bytes, of a bucket or container.
+  virtual absl::StatusOr<std::map<std::string, uint64_t>> ListSizes(std::string_view /*prefix*/) {
+    return absl::UnimplementedError("this store does not list sizes");
+  }
   // Nothing happens if there is none.
   virtual absl::Status Delete(std::string_view name) = 0;
 
@@ -57,6 +62,9 @@ class ObjectStore {
   // NotFound: there is no such object. The file is made or replaced.
   virtual absl::Status Download(std::string_view name, const std::string& file) = 0;
 };
+
+// List, for a store that has ListSizes.
+absl::StatusOr<std::vector<std::string>> ListNames(ObjectStore* store, std::string_view prefix);
 
 // Whether the text names an object store and not a directory: "s3://…", "file:…".
 bool IsStoreUrl(std::string_view text);

@@ -16,6 +16,14 @@ bool IsStoreUrl(std::string_view text) {
   return IsBucketUrl(text) || ParseAzureUrl(text).has_value() || text.starts_with(kFile);
 }
 
+absl::StatusOr<std::vector<std::string>> ListNames(ObjectStore* store, std::string_view prefix) {
+  VARVE_ASSIGN_OR_RETURN(const auto sizes, store->ListSizes(prefix));
+  std::vector<std::string> names;
+  names.reserve(sizes.size());
+  for (const auto& [name, size] : sizes) names.push_back(name);
+  return names;
+}
+
 std::optional<ObjectPath> SplitObjectPath(std::string_view path) {
   size_t slash = std::string_view::npos;
   if (const std::optional<AzureUrl> azure = ParseAzureUrl(path)) {

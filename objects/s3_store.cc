@@ -72,12 +72,16 @@ class S3Store : public ObjectStore {
   }
 
   absl::StatusOr<std::vector<std::string>> List(std::string_view prefix) override {
+    return ListNames(this, prefix);
+  }
+
+  absl::StatusOr<std::map<std::string, uint64_t>> ListSizes(std::string_view prefix) override {
     const std::string keys = StrCat(client_.options().prefix, prefix);
     S3Call call{.query = {{"list-type", "2"}, {"prefix", keys}}, .result = "ListBucketResult"};
     const auto broken = [&](std::string_view how) {
       return absl::UnavailableError(StrCat("listing ", url(), "/", prefix, ": the service ", how));
     };
-    std::set<std::string> names;  // directory buckets list in no order
+    std::map<std::string, uint64_t> names;  // directory buckets list in no order
     std::set<std::string> tokens;
     while (true) {
       VARVE_ASSIGN_OR_RETURN(const HttpAnswer answer, client_.Send(call));
@@ -89,11 +93,12 @@ class S3Store : public ObjectStore {
         if (!key.starts_with(keys)) {
           return broken(StrCat("lists '", key, "', which was not asked for"));
         }
-        names.emplace(key.substr(client_.options().prefix.size()));
+        names.emplace(key.substr(client_.options().prefix.size()),
+                      object.child("Size").text().as_ullong());
       }
       const std::string next = page.child_value("NextContinuationToken");
       if (!page.child("IsTruncated").text().as_bool(/*def=*/!next.empty())) {
-        return std::vector(names.begin(), names.end());
+        return names;
       }
       if (next.empty() || !tokens.insert(next).second) {
         return broken("truncates the listing without a new continuation token");

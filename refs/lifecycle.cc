@@ -13,7 +13,6 @@
 #include "catalog/audit.h"
 #include "catalog/columnar_tier.h"
 #include "catalog/commit_queue.h"
-#include "catalog/file_leases.h"
 #include "catalog/pins.h"
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
@@ -26,8 +25,10 @@
 #include "refs/open_refs.h"
 #include "refs/ref_name.h"
 #include "refs/ref_start.h"
+#include "refs/tag_files.h"
 #include "relations/handle.h"
 #include "relations/id_columns.h"
+#include "relations/payload_codec.h"
 #include "store/refs/ref_batches.h"
 #include "store/refs/ref_format.h"
 #include "store/store_format.h"
@@ -102,29 +103,40 @@ absl::StatusOr<uint64_t> ScheduleOwnFiles(Commit* commit, const Ref& ref) {
   return paths.size();
 }
 
-// A pin or file lease holds the files that were scheduled after it. It must go on holding those
-// that refs held when it was placed, since a backup of that time has the refs. So their rows are
-// written again.
-absl::Status RescheduleForPins(Commit* commit) {
-  VARVE_ASSIGN_OR_RETURN(const auto leases, ReadFileLeases(commit->base(), absl::Now()));
-  Csn newest_pin = leases.empty() ? 0 : leases.back().csn;
-  for (const auto& [name, pin] : commit->pins()) newest_pin = std::max(newest_pin, pin.csn);
+// The scheduled files that no other ref names leave the lake only now. So their grace period starts
+// again, and holders keep them: a backup of an earlier time has the ref.
+absl::Status RescheduleFilesOf(Commit* commit, const Ref& ref) {
   const RelationRef queue = commit->directory().FindById(kFilesScheduledForDeletion);
-  if (newest_pin == 0 || queue->absent) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const std::vector<RefFile> of_refs, FilesOfRefs(commit->base()));
-  if (of_refs.empty()) return absl::OkStatus();
-  std::set<std::string_view> named;
-  for (const RefFile& file : of_refs) named.insert(file.path);
+  if (queue->absent) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::vector<RefFile> before, FilesOfRefs(commit->base()));
+  if (before.empty()) return absl::OkStatus();
+  CatalogState without = commit->base();
+  auto others = std::make_shared<RefSet>(*without.refs);
+  others->erase(ref.name);
+  without.refs = std::move(others);
+  VARVE_ASSIGN_OR_RETURN(const std::vector<RefFile> after, FilesOfRefs(without));
+  std::set<std::string_view> released;
+  for (const RefFile& file : before) released.insert(file.path);
+  for (const RefFile& file : after) released.erase(file.path);
+  if (released.empty()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
                          TableDirectories::Load(commit->base_state()));
   VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> files,
                          ReadDeletionQueue(commit->base(), directories));
   for (const QueuedFile& file : files) {
-    if (file.csn > newest_pin || !named.contains(file.path)) continue;
+    if (!released.contains(file.path)) continue;
     VARVE_ASSIGN_OR_RETURN(
         VersionGroup* const group,
         commit->Group(queue, std::string(HandleWithoutOrdinal(*queue, file.handle)), 0));
-    for (GroupVersion& version : *group->mutable_versions()) version.changed = true;
+    for (GroupVersion& version : *group->mutable_versions()) {
+      VARVE_ASSIGN_OR_RETURN(Row row, group->RowOf(version));
+      row.Set(*queue->columns.Find("schedule_start"),
+              Datum::Int64(absl::ToUnixMicros(absl::Now())));
+      EncodedRow encoded;
+      VARVE_RETURN_IF_ERROR(EncodeRow(*queue, row.values(), &encoded));
+      version.changed = true;
+      version.SetPayload(std::move(encoded.payload));
+    }
   }
   return absl::OkStatus();
 }
@@ -138,16 +150,19 @@ absl::StatusOr<uint64_t> DiscardRef(Commit* commit, const Ref& ref, std::string_
   return files;
 }
 
+absl::StatusOr<std::shared_ptr<const CatalogState>> StateOfSource(
+    const std::shared_ptr<const CatalogState>& main, const RefRequest& request) {
+  VARVE_RETURN_IF_ERROR(CheckHasLake(*main));
+  if (request.source.empty()) return main;
+  VARVE_ASSIGN_OR_RETURN(const auto source, FindRef(*main, request.source));
+  return ReadRefState(*main, *source);
+}
+
 // `predecessor` is null, or the branch that the new one is to replace later.
 absl::StatusOr<std::shared_ptr<const Ref>> AddRef(const Catalog& main, Commit* commit,
                                                   const RefRequest& request,
                                                   const Ref* predecessor) {
-  std::shared_ptr<const CatalogState> from = commit->base_state();
-  VARVE_RETURN_IF_ERROR(CheckHasLake(*from));
-  if (!request.source.empty()) {
-    VARVE_ASSIGN_OR_RETURN(const auto source, FindRef(commit->base(), request.source));
-    VARVE_ASSIGN_OR_RETURN(from, ReadRefState(commit->base(), *source));
-  }
+  VARVE_ASSIGN_OR_RETURN(const auto from, StateOfSource(commit->base_state(), request));
   const absl::Time now = absl::Now();
   Ref ref{.name = request.name,
           .is_tag = request.is_tag,
@@ -177,6 +192,12 @@ absl::StatusOr<std::shared_ptr<const Ref>> CommitNewRef(Catalog* main, const Ref
                                                         const Ref* predecessor) {
   std::shared_ptr<const Ref> old = FindRef(*main->LatestState(), request.name).value_or(nullptr);
   if (old != nullptr && (!request.replaces || old->is_tag != request.is_tag)) old = nullptr;
+  FileGate::Scope found_files;
+  if (const auto from = StateOfSource(main->LatestState(), request);
+      from.ok() && request.snapshot.has_value()) {
+    found_files =
+        LookForFilesOfTag(*main, ReadView(*from, (*from)->last_snapshot), *request.snapshot);
+  }
   std::shared_ptr<const Ref> created;
   const auto prepare = [&](Commit& commit) -> absl::Status {
     if (!commit.base().range_ends.empty()) return absl::OkStatus();  // a ref would not inherit them
@@ -305,7 +326,7 @@ absl::StatusOr<std::shared_ptr<const Ref>> ReplaceBySuccessor(Commit* commit, co
 absl::Status RemoveRef(Commit* commit, const Ref& ref) {
   VARVE_RETURN_IF_ERROR(ListedRef(*commit, ref).status());
   VARVE_RETURN_IF_ERROR(RetireCounters(commit, ref));
-  VARVE_RETURN_IF_ERROR(RescheduleForPins(commit));
+  VARVE_RETURN_IF_ERROR(RescheduleFilesOf(commit, ref));
   VARVE_RETURN_IF_ERROR(ForEachWithPrefix(commit->base(), Family::kDefault, OwnPrefix(ref.fork),
                                           [&](std::string_view key, std::string_view) {
                                             commit->PutDefault(std::string(key), std::nullopt);

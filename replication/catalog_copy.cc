@@ -6,14 +6,15 @@
 
 #include "absl/time/clock.h"
 #include "base/log.h"
+#include "base/periodic_task.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/bootstrap.h"
 #include "catalog/catalog_set.h"
 #include "catalog/catalog_state.h"
 #include "catalog/columnar_tier.h"
+#include "catalog/lineage.h"
 #include "catalog/lost_commits.h"
-#include "replication/periodic_task.h"
 #include "replication/set_aside.h"
 #include "replication/writer_sign.h"
 #include "store/store_health.h"
@@ -99,6 +100,7 @@ absl::Status CatalogCopy::BeginLog() {
         followed, "; check the URL and the endpoint, or give --new-log to move the lake there"));
   }
   VARVE_RETURN_IF_ERROR(link_->replica.waiting_commits().Forget(row_store.get()));
+  VARVE_RETURN_IF_ERROR(SettleLineage(row_store, link_->store->url()));
   VARVE_RETURN_IF_ERROR(OpenCatalog(std::move(row_store)));
   ExpectLake(catalog_->uuid());
   VARVE_RETURN_IF_ERROR(link_->replica.Apply("", LogPosition()));
@@ -317,6 +319,8 @@ absl::Status CatalogCopy::TakeOverIf(const std::function<absl::Status()>& may_tr
     may_lose_commits = link_->replica.position().slot > 0 && !log.is_last_writer() &&
                        link_->replica.waiting().origin.empty() &&
                        (options_.commit_lag.has_value() || link_->replica.is_of_copied_store());
+    VARVE_ASSIGN_OR_RETURN(const absl::Duration period, log.RetentionPeriod());
+    link_->recovery_seconds = absl::ToInt64Seconds(period);
     const absl::Status taken = log.TakeOver(may_try);
     if (std::exchange(asks_for_way_, false)) {
       StopAskingForWay(*link_->store);  // before this process could heed it

@@ -17,7 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
-#include "replication/periodic_task.h"
+#include "base/periodic_task.h"
 
 namespace varve {
 

@@ -8,10 +8,11 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "catalog/upkeep/recovery_period.h"
 
 namespace varve {
 
-inline constexpr absl::Duration kDefaultLogRetention = absl::Hours(7 * 24);
+inline constexpr absl::Duration kDefaultLogRetention = kDefaultRecoveryPeriod;
 // A recovery replays at most this part of the period.
 inline constexpr int kBasesPerRetention = 28;
 

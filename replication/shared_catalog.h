@@ -30,10 +30,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/periodic_task.h"
 #include "catalog/catalog.h"
 #include "objects/object_cache.h"
 #include "replication/log_group.h"
-#include "replication/periodic_task.h"
 #include "replication/shared_catalog_options.h"
 #include "replication/standby_list.h"
 

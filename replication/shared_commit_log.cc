@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/periodic_task.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "replication/periodic_task.h"
 #include "store/batch_bytes.h"
 #include "store/undo_records.h"
 

@@ -57,6 +57,10 @@ class SharedCommitLog : public CommitLog {
   bool needs_sync() const override { return !lag_.has_value(); }
   absl::Duration GatheringTime() const override;
   absl::Status CheckWritable() const override;
+  std::string url() const override { return link_->store->url(); }
+  absl::Duration recovery_period() const override {
+    return absl::Seconds(link_->recovery_seconds.load());
+  }
   absl::Status WaitForRoom() override;
   absl::Status AddColumnarFile(uint64_t number, uint64_t bytes) override;
 

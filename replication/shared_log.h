@@ -204,6 +204,8 @@ class SharedLog {
   // Removes what the newest base makes superfluous. Any process may, also several at once. Returns
   // how many entries went.
   absl::StatusOr<uint64_t> CleanUp();
+  // That of the options, else that of the newest base.
+  absl::StatusOr<absl::Duration> RetentionPeriod();
 
  private:
   class Reader;
@@ -220,7 +222,6 @@ class SharedLog {
   absl::StatusOr<std::optional<Base>> NewestBase();
   absl::Status CheckLake(const std::string& catalog) const;
   absl::StatusOr<proto::SharedLogBase> ReadBase(const Base& base);
-  absl::StatusOr<absl::Duration> RetentionPeriod();
   absl::Status Load(const Base& base);
   // Creates an entry, whatever becomes of requests and answers. false: another one's is there.
   absl::StatusOr<bool> CreateEntry(uint64_t slot, std::string_view bytes, absl::Duration patience);

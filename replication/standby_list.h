@@ -15,8 +15,8 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
+#include "base/periodic_task.h"
 #include "objects/object_store.h"
-#include "replication/periodic_task.h"
 
 namespace varve {
 

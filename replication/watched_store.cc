@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "base/periodic_task.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "replication/periodic_task.h"
 
 namespace varve {
 

@@ -6,18 +6,20 @@
 
 #include "base/log.h"
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "lake/inspect/abandoned_count.h"
 #include "lake/retract/abandonment_report.h"
 #include "lake/retract/retraction.h"
+#include "maintenance/policy.h"
 #include "refs/branch_doubts.h"
 #include "refs/open_refs.h"
 
 namespace varve {
 namespace {
 
-constexpr absl::Duration kBetweenWatches = absl::Milliseconds(200);
+constexpr absl::Duration kFirstSweepPause = absl::Milliseconds(200);
 // As for a commit in doubt.
 constexpr absl::Duration kLongestSweepPause = absl::Hours(3);
 
@@ -28,9 +30,35 @@ struct WatchedBranches : CommitListener {
   // The previous writer's commits on branches that are not open are checked in sweeps.
   std::vector<std::string> to_sweep;
   absl::Time next_sweep = absl::InfinitePast();
-  absl::Duration pause = kBetweenWatches;
-  std::optional<Csn> inherited_up_to;  // later forks have no such commits
+  absl::Duration pause = kFirstSweepPause;
+  std::optional<Csn> inherited_up_to;   // later forks have no such commits
+  std::optional<DoubtRecord> recorded;  // of main
+  std::string obstacle;                 // that was logged last
 };
+
+// So that a crash leaves only the last commits in doubt.
+absl::Status RecordSettledCommits(const Catalog& main) {
+  std::optional<DoubtRecord> record = main.listener<CommitsInDoubt>().Record(main);
+  std::optional<DoubtRecord>& recorded = main.listener<WatchedBranches>().recorded;
+  if (!record.has_value() || record == recorded) return absl::OkStatus();
+  recorded = std::move(record);
+  return WriteDoubtRecord(main.path(), *recorded, /*syncs=*/false);
+}
+
+// Returns the abandonment if it remains.
+std::optional<Abandonment> RetractAbandoned(Catalog* catalog, Abandonment abandonment) {
+  const absl::StatusOr<RetractionReport> report = Retract(catalog, abandonment.snapshot);
+  if (!report.ok()) {
+    // A clean-up is under way. The next check tries again.
+    if (!absl::IsAborted(report.status())) abandonment.obstacle = MessageOf(report.status());
+    return abandonment;
+  }
+  LogWarning(StrCat(MainOf(*catalog).path(), ": ", HealthOn(*catalog, abandonment).found,
+                    ": retracted, as snapshot ", *report->snapshot));
+  return std::nullopt;
+}
+
+}  // namespace
 
 void RecordDoubts(const Catalog& catalog) {
   if (catalog.main() != nullptr) return;  // a branch has no directory
@@ -41,46 +69,23 @@ void RecordDoubts(const Catalog& catalog) {
   }
 }
 
-// Returns the abandonment if it remains.
-std::optional<Abandonment> RetractAbandoned(Catalog* catalog, Abandonment abandonment) {
-  const absl::StatusOr<RetractionReport> report = Retract(catalog, abandonment.snapshot);
-  if (!report.ok()) {
-    abandonment.obstacle = MessageOf(report.status());
-    return abandonment;
+void AbandonmentWatch::Watch(Catalog* main, const std::function<bool()>& is_cancelled) {
+  is_cancelled_ = is_cancelled;
+  absl::Status status = RunDueChecks(main);
+  status.Update(WatchBranches(main));
+  RecordSettledCommits(*main).IgnoreError();  // the record is a hint
+  main->listener<AbandonedCount>().commits = KnownAbandonments(*main).size();
+  const std::string obstacle(MessageOf(status));
+  if (std::exchange(main->listener<WatchedBranches>().obstacle, obstacle) != obstacle &&
+      !status.ok() && !is_cancelled()) {
+    LogWarning(StrCat("looking for abandoned commits: ", obstacle));
   }
-  LogWarning(StrCat(MainOf(*catalog).path(), ": ", HealthOn(*catalog, abandonment).found,
-                    ": retracted, as snapshot ", *report->snapshot));
-  return std::nullopt;
-}
-
-}  // namespace
-
-AbandonmentWatch::AbandonmentWatch(Options options) : options_(std::move(options)) {
-  task_.Start("looking for abandoned commits", kBetweenWatches, [this] { return Run(); });
-}
-
-AbandonmentWatch::~AbandonmentWatch() {
-  is_stopped_ = true;
-  task_.Stop();
-  for (const std::shared_ptr<Catalog>& catalog : options_.catalogs()) RecordDoubts(*catalog);
-}
-
-absl::Status AbandonmentWatch::Run() {
-  absl::Status status;
-  for (const std::shared_ptr<Catalog>& catalog : options_.catalogs()) {
-    status.Update(RunDueChecks(catalog.get()));
-    status.Update(WatchBranches(catalog.get()));
-    catalog->listener<AbandonedCount>().commits = KnownAbandonments(*catalog).size();
-  }
-  return is_stopped_ ? absl::OkStatus() : status;
 }
 
 absl::Status AbandonmentWatch::RunDueChecks(Catalog* catalog) {
   absl::Status status;
-  auto& doubts = catalog->listener<CommitsInDoubt>();
-  if (options_.retracts) doubts.DistrustRecord();
-  for (const CommitsInDoubt::Check& check : doubts.DueChecks()) {
-    if (is_stopped_) break;
+  for (const CommitsInDoubt::Check& check : catalog->listener<CommitsInDoubt>().DueChecks()) {
+    if (is_cancelled_()) break;
     // It is checked once it is durable.
     if (check.snapshot > catalog->LatestState()->last_snapshot) continue;
     status.Update(Check(catalog, check));
@@ -127,20 +132,21 @@ absl::Status AbandonmentWatch::SweepBranch(Catalog* main) {
 
 FileExists AbandonmentWatch::Probe() {
   return [this](const std::string& path) {
-    return is_stopped_ ? absl::CancelledError("the server ends") : files_.Exists(path);
+    return is_cancelled_() ? absl::CancelledError("the server ends") : files_.Exists(path);
   };
 }
 
 absl::Status AbandonmentWatch::Check(Catalog* catalog, const CommitsInDoubt::Check& check) {
   auto& doubts = catalog->listener<CommitsInDoubt>();
   const absl::StatusOr<std::optional<Abandonment>> checked =
-      CheckAbandonment(catalog, check.snapshot, Probe());
+      CheckAbandonment(catalog, check.snapshot, Probe(), check.may_be_unanswered);
   if (!checked.ok()) {
     doubts.NoteCheckFailed(check);
     return checked.status();
   }
   std::optional<Abandonment> found = *checked;
-  if (options_.retracts && found.has_value() && found->obstacle.empty()) {
+  if (retracts_ && found.has_value() && found->obstacle.empty() &&
+      !IsMaintenancePaused(MainOf(*catalog))) {
     found = RetractAbandoned(catalog, *std::move(found));
   }
   if (doubts.NoteChecked(*catalog, check, found) && found.has_value()) {

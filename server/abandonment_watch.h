@@ -5,36 +5,28 @@
 // hours if the client waits for TCP's keepalive. So each commit is checked again and again, after
 // pauses that double. Branches are checked too, also those that no client has opened.
 //
-// Thread-safety: any thread. Ownership: owns its thread; holds catalogs only while it checks.
+// A pause of maintenance stops the retractions, and the commits stay retractable meanwhile.
+//
+// Thread-safety: one thread. Ownership: keeps its connections.
 #pragma once
 
-#include <atomic>
 #include <functional>
-#include <memory>
-#include <vector>
 
 #include "catalog/catalog.h"
 #include "lake/retract/commits_in_doubt.h"
 #include "objects/file_probe.h"
-#include "replication/periodic_task.h"
 
 namespace varve {
 
 class AbandonmentWatch {
  public:
-  struct Options {
-    // Asked now and then which there are, those that follow included.
-    std::function<std::vector<std::shared_ptr<Catalog>>()> catalogs;
-    bool retracts = false;
-  };
-  explicit AbandonmentWatch(Options options);
-  // Records what is still in doubt, for the next start.
-  ~AbandonmentWatch();
-  AbandonmentWatch(const AbandonmentWatch&) = delete;
-  AbandonmentWatch& operator=(const AbandonmentWatch&) = delete;
+  explicit AbandonmentWatch(bool retracts) : retracts_(retracts) {}
+
+  // Makes the checks that are due, on main and its branches. Logs what keeps it from that, because
+  // a server need not see the files.
+  void Watch(Catalog* main, const std::function<bool()>& is_cancelled);
 
  private:
-  absl::Status Run();
   absl::Status RunDueChecks(Catalog* catalog);
   absl::Status WatchBranches(Catalog* main);
   // Opens the next branch that is due, if it has an abandoned commit.
@@ -42,10 +34,12 @@ class AbandonmentWatch {
   FileExists Probe();
   absl::Status Check(Catalog* catalog, const CommitsInDoubt::Check& check);
 
-  const Options options_;
+  const bool retracts_;
   FileProbe files_;
-  std::atomic<bool> is_stopped_ = false;
-  PeriodicTask task_;
+  std::function<bool()> is_cancelled_;  // of the call of Watch
 };
+
+// Records what is still in doubt, for the next start.
+void RecordDoubts(const Catalog& catalog);
 
 }  // namespace varve

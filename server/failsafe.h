@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "replication/periodic_task.h"
+#include "base/periodic_task.h"
 #include "replication/shared_catalog.h"
 
 namespace varve {

@@ -14,6 +14,7 @@
 #include "catalog/catalog_set.h"
 #include "catalog/catalog_state.h"
 #include "catalog/upkeep/background_work.h"
+#include "server/jobs.h"
 #include "store/durable_file.h"
 #include "store/store_health.h"
 
@@ -182,6 +183,12 @@ void HealthMonitor::Look() {
   findings_.clear();
   for (const auto& [lake, status] : replication) {
     findings_[lake] = FindingsOf(now.lakes[lake], status);
+    for (const auto& catalog : lakes.at(lake)) {
+      std::optional<HealthCheck> ownership = KnownOwnership(*catalog);
+      if (!ownership.has_value()) continue;
+      ownership->found = WithoutSchemaNames(ownership->found);
+      findings_[lake].push_back(*std::move(ownership));
+    }
   }
   health_ = std::move(now);
 }

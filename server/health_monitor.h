@@ -18,9 +18,9 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
+#include "base/periodic_task.h"
 #include "catalog/catalog.h"
 #include "lake/inspect/health.h"
-#include "replication/periodic_task.h"
 #include "replication/shared_catalog.h"
 #include "server/faults.h"
 

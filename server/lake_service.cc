@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/actor.h"
+#include "lake/access/commit_check.h"
 #include "lake/retract/commits_in_doubt.h"
 #include "refs/open_refs.h"
 #include "refs/ref_name.h"
@@ -286,9 +287,9 @@ absl::StatusOr<admin::Context> LakeService::ContextOf(const LoginRequest& reques
                         .default_role = options_.default_role,
                         .database = name.WithRef(name.ref),
                         .guard = options_.guard,
-                        .delete_files = options_.delete_files.get(),
+                        .retention = options_.retention,
                         .worker_program = options_.worker_program,
-                        .may_write_files = options_.maintains || options_.delete_files != nullptr,
+                        .may_write_files = options_.maintains || options_.may_write_files,
                         .caller_on = [this, request](std::string_view ref) {
                           LoginRequest elsewhere = request;
                           elsewhere.database = DatabaseName::Split(request.database).WithRef(ref);
@@ -534,25 +535,24 @@ void LakeService::Attach(Offers offers) {
     std::vector<std::shared_ptr<Catalog>> catalogs;
     for (auto& [name, catalog] : OpenCatalogs()) {
       NoteRoleOf(*catalog);
+      if (options_.maintains) NoteExpiryByServer(*catalog);
       catalogs.push_back(std::move(catalog));
     }
     return catalogs;
   };
-  upkeep_ = std::make_unique<Upkeep>(options_.upkeep, [all] {
+  tiers_ = std::make_unique<TierKeeper>([all] {
     std::vector<std::shared_ptr<Catalog>> catalogs = all();
     for (const auto& catalog : catalogs) CloseIdleRefs(*catalog, kRefsStayOpenFor);
     // What the writer does to its tiers comes to followers with its commits.
     std::erase_if(catalogs, [](const auto& catalog) { return !catalog->takes_commits(); });
     return catalogs;
   });
-  if (options_.maintains) {
-    maintainer_ = std::make_unique<Maintainer>(
-        Maintainer::Options{.worker_program = options_.worker_program,
-                            .deletes_orphans = options_.deletes_orphans,
-                            .catalogs = all});
-  }
-  abandonments_ = std::make_unique<AbandonmentWatch>(
-      AbandonmentWatch::Options{.catalogs = all, .retracts = options_.retracts_abandoned});
+  jobs_ = std::make_unique<JobRunner>(ServerJobs({.retention = options_.retention,
+                                                  .worker_program = options_.worker_program,
+                                                  .maintains = options_.maintains,
+                                                  .deletes_orphans = options_.deletes_orphans},
+                                                 &abandonments_),
+                                      all);
 }
 
 void LakeService::Detach() {
@@ -563,15 +563,13 @@ void LakeService::Detach() {
     shared_->SetEvents({});
   }
   std::unique_ptr<SnapshotNews> news;
-  std::unique_ptr<Upkeep> upkeep;
-  std::unique_ptr<Maintainer> maintainer;
-  std::unique_ptr<AbandonmentWatch> abandonments;
+  std::unique_ptr<TierKeeper> tiers;
+  std::unique_ptr<JobRunner> jobs;
   {
     const std::lock_guard lock(mutex_);
     news.swap(news_);
-    upkeep.swap(upkeep_);
-    maintainer.swap(maintainer_);
-    abandonments.swap(abandonments_);
+    tiers.swap(tiers_);
+    jobs.swap(jobs_);
     offers_ = {};
     if (only_ != nullptr) {
       only_->SetSessions(nullptr);
@@ -581,6 +579,9 @@ void LakeService::Detach() {
     }
   }
   // They end without the lock, which their threads ask for.
+  if (jobs == nullptr) return;
+  jobs.reset();
+  for (const auto& [name, catalog] : OpenCatalogs()) RecordDoubts(*catalog);
 }
 
 }  // namespace varve

@@ -18,18 +18,18 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "admin/call.h"
+#include "base/periodic_task.h"
 #include "lake/guard/guard_mode.h"
 #include "replication/log_retention.h"
-#include "replication/periodic_task.h"
 #include "replication/shared_catalog_set.h"
 #include "server/abandonment_watch.h"
 #include "server/failsafe.h"
 #include "server/health_monitor.h"
-#include "server/maintainer.h"
+#include "server/jobs.h"
 #include "server/service.h"
 #include "server/shared_lakes.h"
 #include "server/snapshot_news.h"
-#include "server/upkeep.h"
+#include "server/tier_keeper.h"
 #include "sql/transaction/database.h"
 
 namespace varve {
@@ -39,7 +39,7 @@ struct LakeServiceOptions {
   // missing or empty becomes a blank catalog, in which a client can create its lake.
   std::string catalog;
   std::string lakes;
-  CatalogOptions catalog_options = {.memrowset_budget_bytes = 0};  // Upkeep flushes
+  CatalogOptions catalog_options = {.memrowset_budget_bytes = 0};  // TierKeeper flushes
   // The object store with the log of the catalog, or those of the lakes; empty: none.
   std::string store;
   bool follows = false;     // begins as a follower, not as the writer
@@ -50,15 +50,14 @@ struct LakeServiceOptions {
   uint64_t columnar_cache_bytes = SharedCatalogOptions().columnar_cache_bytes;
   // Clients on this machine need no password, also where there are users.
   bool trusts_this_machine = false;
-  UpkeepOptions upkeep;
+  RetentionFlags retention;
   bool retracts_abandoned = false;  // see abandonment_watch.h
   // Runs commands of the program that clients ask for; null: none are run.
   RunProgramCommand run_command;
   // What a user that was created without a role has; nullopt: nothing.
   std::optional<Role> default_role = Role::kWriter;
   GuardMode guard = GuardMode::kOff;
-  // Null: merges may not write into data paths.
-  std::shared_ptr<const DeleteFileRewriter> delete_files;
+  bool may_write_files = false;  // in data paths, for merges and cuts; `maintains` implies it
   // The path of varve, for the Parquet work of maintenance. `maintains` requires it.
   std::string worker_program;
   bool maintains = false;
@@ -189,9 +188,9 @@ class LakeService : public Service {
   std::condition_variable left_;
   Offers offers_;
   std::unique_ptr<SnapshotNews> news_;
-  std::unique_ptr<Upkeep> upkeep_;
-  std::unique_ptr<Maintainer> maintainer_;
-  std::unique_ptr<AbandonmentWatch> abandonments_;
+  std::unique_ptr<TierKeeper> tiers_;
+  AbandonmentWatch abandonments_{options_.retracts_abandoned};  // of the jobs
+  std::unique_ptr<JobRunner> jobs_;
   std::unique_ptr<HealthMonitor> monitor_;  // set by Open; last, because it reads the others
 };
 

@@ -156,7 +156,7 @@ absl::Status LakeService::CloseLake(const std::string& name, LakeCheck check,
   lock.lock();
   databases_.erase(name);
   if (news_ != nullptr) news_->Forget(name);
-  if (upkeep_ != nullptr) upkeep_->Wake();
+  if (tiers_ != nullptr) tiers_->Wake();
   lock.unlock();  // the catalogs close without it
   return absl::OkStatus();
 }

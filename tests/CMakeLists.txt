@@ -34,8 +34,7 @@ target_link_libraries(objects_test PRIVATE "${civetweb_library}")
 varve_test(replication_test "${CMAKE_CURRENT_SOURCE_DIR}/replication"
   PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_replication)
 varve_test(refs_test "${CMAKE_CURRENT_SOURCE_DIR}/refs"
-  PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_refs SQL parquet_rewriter_test.cc)
-target_link_libraries(refs_test PRIVATE "${civetweb_library}")
+  PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_refs)
 varve_test(maintenance_test "${CMAKE_CURRENT_SOURCE_DIR}/maintenance"
   PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_maintenance SQL thrift_value_test.cc)
 varve_test(interchange_test "${CMAKE_CURRENT_SOURCE_DIR}/interchange"

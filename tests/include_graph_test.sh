@@ -5,9 +5,9 @@ set -euo pipefail
 
 # Each folder of sources, the lowest first. A folder within a room has a place of its own.
 order='base base/datetime mvcc columnar/encoding columnar relations store store/refs store/load tiers
-  catalog catalog/upkeep lake/inspect lake lake/statistics lake/pruning lake/protect lake/access lake/migrate lake/retract lake/verify lake/guard lake/heal lake/commit
+  catalog catalog/upkeep objects lake/inspect lake/files lake lake/statistics lake/pruning lake/protect lake/access lake/migrate lake/retract lake/verify lake/guard lake/heal lake/commit
   interchange/tables interchange/csv interchange/postgres interchange/sqlite interchange/duckdb interchange/heal interchange interchange/checkpoint
-  compat objects replication refs refs/merge maintenance maintenance/worker iceberg admin
+  compat replication refs refs/merge maintenance maintenance/worker iceberg admin
   capi
   sql/values sql/limits sql/locks sql/syntax sql/tables sql/tables/system sql/tables/varve sql/general sql/joins
   sql/settings sql/transaction sql/query sql/names sql/dml sql/ddl sql server web web/iceberg tools'

@@ -1,11 +1,17 @@
 // varve checkpoint: copies of a whole catalog, made while it is written to.
 
+#include "absl/time/clock.h"
+#include "base/log.h"
+#include "catalog/upkeep/ref_files.h"
 #include "interchange/checkpoint/checkpoint.h"
+#include "tools/file_checks.h"
+#include "tools/operation_command.h"
 
 #include <gflags/gflags.h>
 
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <memory>
 
 #include "base/sql_lexer.h"
@@ -28,6 +34,7 @@
 #include "tools/store_copy.h"
 #include "tools/tier_output.h"
 
+DEFINE_string(hold, "", "for how long the lake keeps the files of the backup");
 DEFINE_bool(copy, false, "copy files instead of linking them");
 
 namespace varve {
@@ -77,10 +84,14 @@ bool IsInObjectStore(const std::string& path) {
 absl::StatusOr<ExitCode> CreateFromCatalog(const std::string& directory) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogAtSlot(/*whole=*/true));
   Progress progress;
-  VARVE_ASSIGN_OR_RETURN(
-      CheckpointSummary summary,
-      CreateCheckpoint(*catalog, directory, OptionsShowing("copying", &progress)));
-  progress.Clear();
+  CheckpointSummary summary;
+  const auto create = [&]() -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(
+        summary, CreateCheckpoint(*catalog, directory, OptionsShowing("copying", &progress)));
+    progress.Clear();
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(HasSlot() ? IfFilesAreThere(catalog->Current(), create) : create());
   PrintConclusion(StrCat("made a checkpoint of ", *CatalogPath(), " at ", directory), summary);
   VARVE_RETURN_IF_ERROR(PrintOtherSchemas(*catalog, *CatalogPath()));
   std::erase_if(summary.damaged_files, [&](const auto& file) {
@@ -142,6 +153,19 @@ absl::StatusOr<ExitCode> CreateFromServer(const std::string& directory) {
   return ReportDamage(summary);
 }
 
+// Before the backup, so that no file of it can go in between. Returns the name of the hold.
+absl::StatusOr<std::string> HoldFilesOfBackup() {
+  const std::string name =
+      StrCat("backup/", absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::Now(), absl::UTCTimeZone()));
+  VARVE_RETURN_IF_ERROR(ParseDurationFlag("hold", FLAGS_hold).status());
+  VARVE_ASSIGN_OR_RETURN(
+      const admin::Report report,
+      RunOperationRequest({admin::FindOperation("pin"),
+                           {{.value = name}, {"lease", FLAGS_hold}, {"files_only", "true"}}}));
+  for (const std::string& line : report.conclusion) std::fputs(StrCat(line, "\n").c_str(), stderr);
+  return name;
+}
+
 absl::StatusOr<ExitCode> Create(const std::string& directory) {
   if (secure_getenv(kServedVariable) != nullptr) return SendToClient();
   if (IsStoreUrl(directory)) {
@@ -149,19 +173,52 @@ absl::StatusOr<ExitCode> Create(const std::string& directory) {
                              directory, "' puts one into a store"));
   }
   VARVE_RETURN_IF_ERROR(CheckIsNoUrl(directory));
-  return IsServed() ? CreateFromServer(directory) : CreateFromCatalog(directory);
+  std::string hold;
+  if (!FLAGS_hold.empty()) {
+    VARVE_ASSIGN_OR_RETURN(hold, HoldFilesOfBackup());
+  }
+  absl::StatusOr<ExitCode> code =
+      IsServed() ? CreateFromServer(directory) : CreateFromCatalog(directory);
+  std::error_code error;
+  if (!hold.empty() &&
+      (absl::IsAlreadyExists(code.status()) || !std::filesystem::exists(directory, error))) {
+    RunOperationRequest({admin::FindOperation("unpin"), {{.value = hold}}}).IgnoreError();
+  }
+  return code;
+}
+
+// Null if it cannot be opened, which verifying or restoring it explains.
+std::unique_ptr<Catalog> OpenBackup(const std::string& directory) {
+  if (!ReadCheckpointInfo(directory).ok()) return nullptr;
+  return Catalog::Open(directory, {.read_only = true, .memory = MemoryMode::kOnDemand})
+      .value_or(nullptr);
 }
 
 absl::StatusOr<ExitCode> VerifyIt(const std::string& directory) {
   VARVE_RETURN_IF_ERROR(ChosenFormat().status());
   Progress progress;
   const CheckpointOptions options = OptionsShowing("reading", &progress);
-  return PrintFindings([&](const VerifyOptions& verify_options, const auto& report) {
-    absl::StatusOr<VerifySummary> summary =
-        VerifyCheckpoint(directory, options, verify_options, report);
-    progress.Clear();
-    return summary;
-  });
+  FileExists exists;
+  std::vector<RefFile> of_refs;
+  if (const std::unique_ptr<Catalog> backup = OpenBackup(directory)) {
+    exists = LookForFilesOfState(backup->Current(), /*is_strict=*/false).value_or(nullptr);
+    if (exists != nullptr) {
+      of_refs = FilesOfRefs(*backup->LatestState()).value_or(of_refs);
+    }
+  }
+  std::erase_if(of_refs, [&](const RefFile& file) { return exists(file.path).value_or(true); });
+  absl::StatusOr<ExitCode> code =
+      PrintFindings([&](VerifyOptions verify_options, const auto& report) {
+        verify_options.file_exists = exists;
+        absl::StatusOr<VerifySummary> summary =
+            VerifyCheckpoint(directory, options, verify_options, report);
+        progress.Clear();
+        return summary;
+      });
+  if (of_refs.empty() || code.value_or(kExitFindings) != kExitOk) return code;
+  LogWarning(StrCat("files of branches or tags are missing: ", of_refs.size(), ", such as ",
+                    of_refs.front().path));
+  return kExitFindings;
 }
 
 absl::StatusOr<ExitCode> Restore(const std::string& directory) {
@@ -170,12 +227,18 @@ absl::StatusOr<ExitCode> Restore(const std::string& directory) {
   }
   Progress progress;
   CheckpointSummary summary;
-  VARVE_RETURN_IF_ERROR(MakeCatalogAt(FLAGS_to, [&](const std::string& path) -> absl::Status {
-    VARVE_ASSIGN_OR_RETURN(
-        summary, RestoreCheckpoint(directory, path, OptionsShowing("restoring", &progress)));
-    return absl::OkStatus();
-  }));
-  progress.Clear();
+  const auto restore = [&] {
+    return MakeCatalogAt(FLAGS_to, [&](const std::string& path) -> absl::Status {
+      VARVE_ASSIGN_OR_RETURN(
+          summary, RestoreCheckpoint(directory, path, OptionsShowing("restoring", &progress)));
+      progress.Clear();
+      return absl::OkStatus();
+    });
+  };
+  const std::unique_ptr<Catalog> backup = OpenBackup(directory);
+  absl::Status status = backup == nullptr ? restore() : IfFilesAreThere(backup->Current(), restore);
+  if (backup != nullptr && absl::IsDataLoss(status)) status = restore();  // which names the file
+  VARVE_RETURN_IF_ERROR(status);
   PrintConclusion(StrCat("restored ", directory, " to ", FLAGS_to), summary);
   for (const std::string& problem : summary.left_out) {
     std::fputs(StrCat("left out: ", problem, "\n").c_str(), stderr);
@@ -203,6 +266,12 @@ absl::Status CheckFlags(std::string_view action) {
   }
   if (action != "create" && HasSlot()) {
     return UsageError(StrCat("checkpoint ", action, " takes no --slot or --log-time; create does"));
+  }
+  if (!FLAGS_hold.empty() && (action != "create" || HasSlot())) {
+    return UsageError("--hold is for 'checkpoint create' of the latest state");
+  }
+  if (FLAGS_allow_missing_files && action != "restore" && !HasSlot()) {
+    return UsageError("--allow-missing-files is for 'checkpoint restore' and for a recovery");
   }
   if (action == "verify" && FLAGS_copy) {
     return UsageError("checkpoint verify takes no --copy; create and restore do");
@@ -234,16 +303,18 @@ Command CheckpointCommand() {
       .details =
           "'create' takes a consistent online backup at DIR, using hard links where possible.\n"
           "With --server, an admin downloads it to DIR on this machine.\n"
-          "The lake's data files are not included.\n"
-          "'verify' checks the backup's checksums and invariants.\n"
+          "The lake's data files are not included; --hold keeps them from being deleted.\n"
+          "'verify' checks the backup's checksums and invariants, and looks for its data files.\n"
           "'restore' recreates the catalog at --to, rebuilds corrupt or missing columnar files,\n"
-          "and leaves the backup unchanged.\n"
+          "and leaves the backup unchanged. It deletes no inherited file until 'varve adopt'.\n"
           "The target of 'create' or 'restore' must not exist.",
       .flags = {{"catalog", "PATH", "create: the catalog to back up; default: $VARVE_CATALOG"},
                 {"server", kServerFlag.value,
                  "create: back up this server's lake; credentials: PGUSER, PGPASSWORD"},
                 {"slot", "N", "create: the state at log position N (point-in-time recovery)"},
                 {"log_time", "TIME", "create: the state of the log at TIME"},
+                {"hold", "DURATION", "create: keep the backup's data files for this long: 7d"},
+                kAllowMissingFilesFlag,
                 {"to", "PATH", "restore: the target directory or store URL"},
                 {"copy", "", "create, restore: copy files instead of linking them"},
                 {"format", "table|csv|json|markdown", "verify: output format"}},

@@ -1,6 +1,7 @@
 // varve clone: makes a second lake of this one.
 
 #include "interchange/clone.h"
+#include "tools/file_checks.h"
 
 #include <gflags/gflags.h>
 
@@ -60,12 +61,14 @@ absl::Status Clone(const std::string& path, std::optional<ClonedBranch>* branch)
     progress.Update(what, 0, 0, rows);
   };
   absl::StatusOr<CloneSummary> summary;
-  const absl::Status made = MakeCatalogAt(path, [&](const std::string& directory) {
-    summary = CloneCatalog(catalog->Current(), directory, options);
-    return summary.status();
-  });
-  VARVE_RETURN_IF_ERROR(absl::IsInvalidArgument(made) ? AsUsageError(made) : made);
-  progress.Clear();
+  VARVE_RETURN_IF_ERROR(IfFilesAreThere(catalog->Current(), [&] {
+    const absl::Status made = MakeCatalogAt(path, [&](const std::string& directory) {
+      summary = CloneCatalog(catalog->Current(), directory, options);
+      return summary.status();
+    });
+    progress.Clear();
+    return absl::IsInvalidArgument(made) ? AsUsageError(made) : made;
+  }));
   std::fprintf(stderr,
                "created a clone of %s at %s: %s rows, up to snapshot %llu; new files go to %s\n",
                CatalogPath()->c_str(), path.c_str(), WithThousands(summary->rows).c_str(),
@@ -100,6 +103,7 @@ Command CloneCommand() {
                 {"data_path", "PATH", "location of the clone's new files; default: PATH.files/"},
                 kSlotFlag,
                 kLogTimeFlag,
+                kAllowMissingFilesFlag,
                 kReadOnlyFlag},
       .min_arguments = 1,
       .max_arguments = 1,

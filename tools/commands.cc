@@ -35,8 +35,10 @@ std::vector<CommandGroup> AllGroups() {
       {"retention",
        {OperationCommand("pin"), OperationCommand("unpin"), PinsCommand(), OperationCommand("gc"),
         OperationCommand("excise"), OperationCommand("expire"), OperationCommand("maintenance"),
-        AuditCommand()}},
-      {"backup and copy", {CheckpointCommand(), CloneCommand(), OperationCommand("relocate")}},
+        OperationCommand("why"), AuditCommand()}},
+      {"backup and copy",
+       {CheckpointCommand(), CloneCommand(), OperationCommand("adopt"),
+        OperationCommand("relocate")}},
 #ifdef VARVE_HAS_SQL
       {"SQL and server",
        {SqlCommand(), ServeCommand(), OperationCommand("promote"), OperationCommand("user"),

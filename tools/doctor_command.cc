@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "admin/file_keepers.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
@@ -125,13 +126,16 @@ void CheckUsersOfFolder(const std::string& catalog, std::vector<HealthCheck>* ch
 // The newest first, which is the order to retract them in.
 absl::Status CheckLastCommits(Catalog* catalog, std::vector<HealthCheck>* checks) {
   if (!CheckHasLake(*catalog->LatestState()).ok()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> suspects,
-                         SuspectSnapshots(catalog->Current(), ReadDoubtRecord(catalog->path())));
+  const ReadView view = catalog->Current();
+  const DoubtRecord record =
+      catalog->main() == nullptr ? ReadDoubtRecord(catalog->path()) : DoubtRecord();
+  VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> suspects, SuspectSnapshots(view, record));
   FileProbe files;
   const FileExists exists = [&](const std::string& path) { return files.Exists(path); };
   for (auto snapshot = suspects.rbegin(); snapshot != suspects.rend(); ++snapshot) {
-    VARVE_ASSIGN_OR_RETURN(const std::optional<Abandonment> found,
-                           CheckAbandonment(catalog, *snapshot, exists));
+    VARVE_ASSIGN_OR_RETURN(
+        const std::optional<Abandonment> found,
+        CheckAbandonment(catalog, *snapshot, exists, MayBeUnanswered(view, record, *snapshot)));
     if (found.has_value()) checks->push_back(HealthOn(*catalog, *found));
   }
   const std::shared_ptr<const CatalogState> state = catalog->LatestState();
@@ -163,6 +167,13 @@ std::vector<HealthCheck> CheckCatalog() {
     checks.push_back(
         {"abandoned commits", Health::kWatch, StrCat("not checked: ", MessageOf(checked)), ""});
   }
+  const absl::StatusOr<std::optional<HealthCheck>> ownership = admin::CheckOwnership(**catalog);
+  if (!ownership.ok()) {
+    checks.push_back({std::string(admin::kOwnershipCheck), Health::kWatch,
+                      StrCat("not checked: ", MessageOf(ownership.status())), ""});
+  } else if (ownership->has_value()) {
+    checks.push_back(**ownership);
+  }
   CheckUsers(catalog, &checks);
   CheckUsersOfFolder((*catalog)->path(), &checks);
   return checks;
@@ -193,7 +204,11 @@ absl::StatusOr<ExitCode> RunDoctor(const std::vector<std::string>& /*arguments*/
   checks.push_back(CheckFileLimit());
 #ifdef VARVE_HAS_SQL
   checks.push_back(CheckDuckDb());
-  std::ranges::move(CheckServer(), std::back_inserter(checks));
+  const bool has_ownership =
+      std::ranges::count(checks, admin::kOwnershipCheck, &HealthCheck::about) > 0;
+  std::ranges::copy_if(CheckServer(), std::back_inserter(checks), [&](const HealthCheck& check) {
+    return !has_ownership || check.about != admin::kOwnershipCheck;
+  });
 #endif
   Stdout out;
   const auto writer =

@@ -141,7 +141,9 @@ absl::StatusOr<admin::Report> Dispatch(const admin::Call& call) {
   VARVE_ASSIGN_OR_RETURN(const std::string path, CatalogPath());
   // Reading needs neither the lock nor the owner's rights.
   const std::optional<DirectoryServer> server =
-      call.needs_write_access() ? FindDirectoryServer(path) : std::nullopt;
+      call.needs_write_access() || call.operation().access == admin::Access::kReadOnServer
+          ? FindDirectoryServer(path)
+          : std::nullopt;
   return server.has_value() ? RunOnDirectoryServer(*server, call) : RunInThisProcess(call);
 }
 

@@ -18,7 +18,6 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "objects/cancel_requests.h"
-#include "refs/merge/parquet_rewriter.h"
 #include "server/lake_service.h"
 #include "server/listen_address.h"
 #include "server/server.h"
@@ -207,7 +206,7 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   options.store = FLAGS_store;
   options.follows = FLAGS_follow;
   options.retracts_abandoned = FLAGS_retract_abandoned;
-  if (FLAGS_write_delete_files) options.delete_files = std::make_shared<ParquetRewriter>();
+  options.may_write_files = FLAGS_write_delete_files;
   options.worker_program = kThisProgram;
   options.deletes_orphans = FLAGS_maintain == "orphans";
   options.maintains = options.deletes_orphans || FLAGS_maintain == "true";
@@ -232,17 +231,17 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   }
   VARVE_ASSIGN_OR_RETURN(options.catalog_options.sync, ChosenSyncMode());
   if (!FLAGS_keep_last.empty()) {
-    options.upkeep.keep_last = ParseNumber<uint64_t>(FLAGS_keep_last);
-    if (options.upkeep.keep_last.value_or(0) == 0) {
+    options.retention.keep_last = ParseNumber<uint64_t>(FLAGS_keep_last);
+    if (options.retention.keep_last.value_or(0) == 0) {
       return UsageError(
           StrCat("--keep-last=", FLAGS_keep_last, ": expected a number of snapshots"));
     }
   }
   if (!FLAGS_older_than.empty()) {
-    VARVE_ASSIGN_OR_RETURN(options.upkeep.older_than,
+    VARVE_ASSIGN_OR_RETURN(options.retention.older_than,
                            ParseDurationFlag("older-than", FLAGS_older_than));
   }
-  if (options.upkeep.keep_last.has_value() && options.upkeep.older_than.has_value()) {
+  if (options.retention.keep_last.has_value() && options.retention.older_than.has_value()) {
     return UsageError("--keep-last and --older-than exclude each other; give one of them");
   }
   return options;

@@ -4,13 +4,13 @@
 #include <array>
 #include <cassert>
 #include <string_view>
+#include <tuple>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/clock.h"
 #include "base/status.h"
-#include "base/strings.h"
-#include "catalog/file_leases.h"
-#include "catalog/upkeep/ref_files.h"
+#include "catalog/upkeep/named_files.h"
 #include "store/version_cursor.h"
 
 namespace varve {
@@ -23,35 +23,6 @@ Row ScheduledRow(const RelationSchema& queue, int64_t file_id, const ScheduledPa
   row.Set(*queue.columns.Find("path_is_relative"), Datum::Bool(path.is_relative));
   row.Set(*queue.columns.Find("schedule_start"), Datum::Int64(absl::ToUnixMicros(absl::Now())));
   return row;
-}
-
-std::vector<FileHolder> FindHolders(const CatalogState& state, const ViewRegistry& views,
-                                    absl::Time now) {
-  std::vector<FileHolder> holders;
-  for (const auto& [name, pin] : *state.pins) {
-    if (!IsExpired(pin, now) && pin.csn < state.csn) {
-      holders.push_back({.csn = pin.csn,
-                         .description = StrCat(pin.expires.has_value() ? "lease '" : "pin '", name,
-                                               "' on snapshot ", pin.snapshot)});
-    }
-  }
-  if (const auto leases = ReadFileLeases(state, now); !leases.ok()) {
-    holders.push_back({.csn = 0, .description = std::string(MessageOf(leases.status()))});
-  } else if (!leases->empty()) {
-    holders.push_back(
-        {.csn = leases->front().csn, .description = "a lease of the Iceberg catalog"});
-  }
-  if (const Csn reader = views.OldestCsn().value_or(state.csn); reader < state.csn) {
-    holders.push_back({.csn = reader, .description = "a reader of this process"});
-  }
-  return holders;
-}
-
-std::optional<FileHolder> FindOldestHolder(const CatalogState& state, const ViewRegistry& views,
-                                           absl::Time now) {
-  const std::vector<FileHolder> holders = FindHolders(state, views, now);
-  if (holders.empty()) return std::nullopt;
-  return *std::ranges::min_element(holders, {}, &FileHolder::csn);
 }
 
 absl::StatusOr<std::vector<QueuedFile>> ReadDeletionQueue(const CatalogState& state,
@@ -72,14 +43,14 @@ absl::StatusOr<std::vector<QueuedFile>> ReadDeletionQueue(const CatalogState& st
     VARVE_RETURN_IF_ERROR(
         decoder.Decode(row.handle, row.begin, row.end, row.payload, &scratch, values));
     if (!path.is_null()) {
-      files.push_back({.handle = std::string(row.handle),
-                       .id = id.is_null() ? std::nullopt : std::optional(id.int64_value()),
-                       .path = directories.FromScheduled(
-                           path.bytes(), is_relative.is_null() || is_relative.bool_value()),
-                       .scheduled = start.is_null()
-                                        ? std::nullopt
-                                        : std::optional(absl::FromUnixMicros(start.int64_value())),
-                       .csn = row.csn});
+      files.push_back(
+          {{.id = id.is_null() ? std::nullopt : std::optional(id.int64_value()),
+            .path = directories.FromScheduled(path.bytes(),
+                                              is_relative.is_null() || is_relative.bool_value()),
+            .scheduled = start.is_null() ? std::nullopt
+                                         : std::optional(absl::FromUnixMicros(start.int64_value())),
+            .csn = row.csn},
+           std::string(row.handle)});
     }
     VARVE_RETURN_IF_ERROR(cursor.Next());
   }
@@ -87,40 +58,35 @@ absl::StatusOr<std::vector<QueuedFile>> ReadDeletionQueue(const CatalogState& st
 }
 
 absl::Status DecideHolds(const ReadView& view, const TableDirectories& directories,
-                         const std::optional<FileHolder>& oldest, std::vector<QueuedFile>* files) {
+                         std::span<const FileHolder> holders, std::vector<QueuedFile>* files) {
   if (files->empty()) return absl::OkStatus();
   // By path, because one that was scheduled twice is held if either row is.
-  absl::flat_hash_map<std::string_view, FileHold> holds;
+  absl::flat_hash_map<std::string_view, std::pair<FileHold, size_t>> holds;
   for (const QueuedFile& file : *files) {
-    FileHold& hold = holds[file.path];
+    auto& hold = holds[file.path];
+    const auto holder =
+        std::ranges::find_if(holders, [&](const FileHolder& one) { return one.Holds(file); });
     if (!directories.IsOwn(directories.ToScheduled(file.path))) {
-      hold = FileHold::kOrigin;
-    } else if (oldest.has_value() && oldest->csn < file.csn) {
-      hold = FileHold::kHolder;
+      hold.first = FileHold::kOrigin;
+    } else if (holder != holders.end()) {
+      hold = {FileHold::kHolder, holder - holders.begin()};
     }
   }
-  VARVE_ASSIGN_OR_RETURN(const std::vector<RefFile> of_refs, FilesOfRefs(*view.state()));
-  for (const RefFile& file : of_refs) {
-    if (const auto found = holds.find(file.path); found != holds.end()) {
-      found->second = FileHold::kRef;
+  VARVE_RETURN_IF_ERROR(ForEachNamedFile(view, directories, [&](std::string_view path, NamedBy by) {
+    if (const auto found = holds.find(path); found != holds.end()) {
+      found->second.first = by == NamedBy::kRow ? FileHold::kRow : FileHold::kRef;
     }
-  }
-  VARVE_RETURN_IF_ERROR(
-      ForEachFileRow(view, directories, [&](const RowReader& /*row*/, std::string_view path) {
-        const auto found = holds.find(path);
-        if (found != holds.end()) found->second = FileHold::kRow;
-        return absl::OkStatus();
-      }));
-  for (QueuedFile& file : *files) file.hold = holds.at(file.path);
+  }));
+  for (QueuedFile& file : *files) std::tie(file.hold, file.holder) = holds.at(file.path);
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<QueuedFile>> ReadQueueWithHolds(
-    const ReadView& view, const std::optional<FileHolder>& oldest) {
+absl::StatusOr<std::vector<QueuedFile>> ReadQueueWithHolds(const ReadView& view,
+                                                           std::span<const FileHolder> holders) {
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
   VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> files,
                          ReadDeletionQueue(*view.state(), directories));
-  VARVE_RETURN_IF_ERROR(DecideHolds(view, directories, oldest, &files));
+  VARVE_RETURN_IF_ERROR(DecideHolds(view, directories, holders, &files));
   return files;
 }
 

@@ -5,7 +5,7 @@
 //   - a row of ducklake_data_file or ducklake_delete_file names its path, as after a restore;
 //   - a branch or tag names its path;
 //   - the lake is a clone and the file is outside its data path, so it belongs to the origin;
-//   - a pin, a lease or a reader is older than the last commit that scheduled the path.
+//   - a holder needs it (file_holders.h).
 // The answer is computed from a state; nothing is stored, so it also holds for lakes of any age.
 //
 // Thread-safety: free functions and value types.
@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -20,23 +21,11 @@
 #include "absl/time/time.h"
 #include "catalog/catalog_state.h"
 #include "catalog/read_view.h"
+#include "catalog/upkeep/file_holders.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/view_registry.h"
 
 namespace varve {
-
-// A pin, lease or reader. It may still read every file that was scheduled after commit `csn`.
-struct FileHolder {
-  Csn csn = 0;
-  std::string description;  // "pin 'q3' on snapshot 130"
-};
-
-// Those that are older than the state: pins and leases by name, then the oldest reader.
-std::vector<FileHolder> FindHolders(const CatalogState& state, const ViewRegistry& views,
-                                    absl::Time now);
-// The oldest of them; nullopt if there is none.
-std::optional<FileHolder> FindOldestHolder(const CatalogState& state, const ViewRegistry& views,
-                                           absl::Time now);
 
 enum class FileHold : uint8_t {
   kNone,    // the file may be deleted
@@ -47,13 +36,10 @@ enum class FileHold : uint8_t {
 };
 
 // A row of the queue.
-struct QueuedFile {
+struct QueuedFile : FileInQueue {
   std::string handle;  // with its ordinal
-  std::optional<int64_t> id;
-  std::string path;  // the full path
-  std::optional<absl::Time> scheduled;
-  Csn csn = 0;  // of the commit that wrote the row
   FileHold hold = FileHold::kNone;
+  size_t holder = 0;  // with kHolder: the first one that holds it
 };
 
 // The row of ducklake_files_scheduled_for_deletion that schedules a file now.
@@ -65,10 +51,10 @@ absl::StatusOr<std::vector<QueuedFile>> ReadDeletionQueue(const CatalogState& st
 
 // Sets the hold of each file. Reads every file row of the view, unless `files` is empty.
 absl::Status DecideHolds(const ReadView& view, const TableDirectories& directories,
-                         const std::optional<FileHolder>& oldest, std::vector<QueuedFile>* files);
+                         std::span<const FileHolder> holders, std::vector<QueuedFile>* files);
 
 // The stored rows with their holds.
 absl::StatusOr<std::vector<QueuedFile>> ReadQueueWithHolds(const ReadView& view,
-                                                           const std::optional<FileHolder>& oldest);
+                                                           std::span<const FileHolder> holders);
 
 }  // namespace varve

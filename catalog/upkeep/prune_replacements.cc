@@ -106,10 +106,21 @@ absl::Status PruneReplacements(Catalog* catalog, absl::Time now) {
       return path.has_value() && existing.contains(*path);
     });
   };
-  std::erase_if(unneeded, is_needed);
+  // Oldest first. To undo a replacement, the later ones of its files must be undone before.
+  const auto leave_needed = [&] {
+    std::erase_if(unneeded, [&](const proto::Replacement& replacement) {
+      if (!is_needed(replacement)) return false;
+      for (const proto::FileName& file : replacement.replacing()) {
+        existing.insert(directories.Resolve(replacement.table_id(), file.path(), file.is_relative())
+                            .value_or(""));
+      }
+      return true;
+    });
+  };
+  leave_needed();
   VARVE_RETURN_IF_ERROR(
       AddRegisteredFiles(ReadView(state, state->last_snapshot), directories, unneeded, &existing));
-  std::erase_if(unneeded, is_needed);
+  leave_needed();
   if (unneeded.empty()) return absl::OkStatus();
   return catalog->Commit({.prepare = [&](Commit& commit) {
     for (const proto::Replacement& replacement : unneeded) DropReplacement(&commit, replacement);

@@ -11,9 +11,9 @@
 namespace varve {
 
 absl::Status MayRemoveScheduled(const CatalogState& state, const ViewRegistry& views, Csn scheduled,
-                                absl::Time now) {
+                                absl::Time now, std::optional<int64_t> file_id) {
   for (const FileHolder& holder : FindHolders(state, views, now)) {
-    if (holder.csn >= scheduled) continue;
+    if (!holder.Holds({.id = file_id, .csn = scheduled})) continue;
     return absl::FailedPreconditionError(
         StrCat(holder.description,
                " is older than the commit that scheduled the file, and may still read it"));
@@ -24,9 +24,9 @@ absl::Status MayRemoveScheduled(const CatalogState& state, const ViewRegistry& v
 absl::StatusOr<std::vector<ScheduledFile>> ScheduledFilesToRemove(
     const std::shared_ptr<const CatalogState>& state, const ViewRegistry& views,
     absl::Time older_than, absl::Time now) {
-  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue,
-                         ReadQueueWithHolds(ReadView(state, state->last_snapshot),
-                                            FindOldestHolder(*state, views, now)));
+  VARVE_ASSIGN_OR_RETURN(
+      std::vector<QueuedFile> queue,
+      ReadQueueWithHolds(ReadView(state, state->last_snapshot), FindHolders(*state, views, now)));
   std::vector<ScheduledFile> files;
   for (QueuedFile& file : queue) {
     if (file.hold == FileHold::kNone && file.scheduled.has_value() &&

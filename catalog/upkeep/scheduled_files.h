@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,7 +31,7 @@ struct ScheduledFile {
 // OK when the row that the commit `scheduled` wrote may be removed; else FailedPrecondition, with
 // what holds it back.
 absl::Status MayRemoveScheduled(const CatalogState& state, const ViewRegistry& views, Csn scheduled,
-                                absl::Time now);
+                                absl::Time now, std::optional<int64_t> file_id = std::nullopt);
 
 // The files that were scheduled before `older_than` and may be removed, by id.
 absl::StatusOr<std::vector<ScheduledFile>> ScheduledFilesToRemove(

@@ -13,6 +13,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/lineage.h"
 #include "catalog/lost_commits.h"
 #include "interchange/checkpoint/checkpoint_maker.h"
 #include "interchange/checkpoint/file_copy.h"
@@ -68,6 +69,7 @@ absl::StatusOr<HeldState> CheckState(const std::string& path, const CheckpointIn
 
 absl::Status MarkAsRestored(const std::string& path) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<RowStore> store, RowStore::Open(path, {}));
+  VARVE_RETURN_IF_ERROR(StampLineage(CatalogOrigin::kBackup, store.get()));
   return NoteLostCommits(store.get());
 }
 
@@ -237,8 +239,12 @@ absl::StatusOr<CheckpointSummary> RestoreCheckpoint(const std::string& directory
   VARVE_RETURN_IF_ERROR(CheckIsOutside(path, directory, "checkpoint"));
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<WorkDirectory> work,
                          WorkDirectory::Create(path, kRestoringSuffix, "a restore"));
-  const std::string rows = StrCat(work->path(), "/", kRowsDirectory);
-  const std::string columnar = StrCat(work->path(), "/", kColumnarDirectory);
+  // One level down, because opening it takes a lock, and the working directory has one.
+  constexpr std::string_view kEntry = "catalog";
+  const std::string restored = StrCat(work->path(), "/", kEntry);
+  VARVE_RETURN_IF_ERROR(MakeDirectory(restored));
+  const std::string rows = StrCat(restored, "/", kRowsDirectory);
+  const std::string columnar = StrCat(restored, "/", kColumnarDirectory);
   const std::vector<CheckpointFile>& files = summary.info.files;
   const bool has_columnar = std::any_of(files.begin(), files.end(), IsColumnar);
   VARVE_RETURN_IF_ERROR(MakeDirectory(rows));
@@ -246,10 +252,10 @@ absl::StatusOr<CheckpointSummary> RestoreCheckpoint(const std::string& directory
   ByteProgress progress(options.on_progress, summary.info.total_bytes());
   for (const CheckpointFile& file : files) {
     const absl::StatusOr<bool> linked =
-        RestoreFile(directory, file, work->path(), /*share=*/!options.copy, &progress);
+        RestoreFile(directory, file, restored, /*share=*/!options.copy, &progress);
     if (absl::IsDataLoss(linked.status()) && IsColumnar(file)) {
       std::error_code ignored;
-      std::filesystem::remove(StrCat(work->path(), "/", file.name), ignored);
+      std::filesystem::remove(StrCat(restored, "/", file.name), ignored);
       summary.left_out.emplace_back(MessageOf(linked.status()));
       continue;
     }
@@ -258,9 +264,9 @@ absl::StatusOr<CheckpointSummary> RestoreCheckpoint(const std::string& directory
   }
   VARVE_RETURN_IF_ERROR(SyncDirectory(rows));
   VARVE_RETURN_IF_ERROR(has_columnar ? SyncDirectory(columnar) : absl::OkStatus());
-  VARVE_ASSIGN_OR_RETURN(const HeldState state, CheckState(work->path(), summary.info));
-  VARVE_RETURN_IF_ERROR(MarkAsRestored(work->path()));
-  VARVE_RETURN_IF_ERROR(work->Publish());
+  VARVE_ASSIGN_OR_RETURN(const HeldState state, CheckState(restored, summary.info));
+  VARVE_RETURN_IF_ERROR(MarkAsRestored(restored));
+  VARVE_RETURN_IF_ERROR(work->PublishEntry(kEntry));
   if (state.lacks_columns || state.has_tentative) {  // opening it takes those back
     summary.columns = RebuildColumnsAt(work->target(), {});
   }

@@ -7,8 +7,8 @@
 
 #include "base/status.h"
 #include "catalog/commit_view.h"
-#include "lake/misread_values.h"
 #include "lake/statistics/inlined_values.h"
+#include "lake/statistics/misread_values.h"
 
 namespace varve {
 namespace {

@@ -7,13 +7,16 @@
 
 #include "absl/time/clock.h"
 #include "base/status.h"
+#include "catalog/lineage.h"
 #include "catalog/relation_edits.h"
 #include "catalog/restore_guard.h"
 #include "catalog/row_changes.h"
+#include "catalog/upkeep/file_holders.h"
 #include "lake/access/commit_check.h"
 #include "lake/commit/changes_list.h"
 #include "lake/commit/current_inlined_table.h"
 #include "lake/commit/dropped_tables.h"
+#include "lake/commit/file_steps.h"
 #include "lake/commit/initial_defaults.h"
 #include "lake/commit/inlined_schema_version.h"
 #include "lake/commit/inlined_structs.h"
@@ -32,7 +35,6 @@
 #include "lake/guard/nested_values.h"
 #include "lake/guard/row_laws.h"
 #include "lake/guard/violation.h"
-#include "lake/protect/clean_ups.h"
 #include "lake/protect/delete_history.h"
 #include "lake/protect/protected_rows.h"
 #include "lake/protect/replaced_files.h"
@@ -151,16 +153,23 @@ absl::Status ExcludeExpiry(PipelineRun& run) {
   return absl::OkStatus();
 }
 
-// A clean-up deletes files before it removes their rows from the queue.
-absl::Status ExcludeCleanUp(PipelineRun& run) {
-  assert(run.commit != nullptr);
-  const bool unschedules = run.rows->row_changes().Find(kFilesScheduledForDeletion) != nullptr;
-  if (!unschedules || run.catalog.listener<CleanUps>().TryRevive(run.commit->csn())) {
+absl::Status NoteDrop(PipelineRun& run) {
+  if (!run.rows->relation_edits().gives_up_lake) return absl::OkStatus();
+  run.rows->AddCommitStep([](Commit& commit) {
+    NoteDroppedLake(&commit);
     return absl::OkStatus();
-  }
-  return absl::AbortedError(
-      "transaction conflict: the restore needs files that are scheduled for deletion, and a "
-      "transaction that has read their list may be deleting them; run it again");
+  });
+  return absl::OkStatus();
+}
+
+// The rows are another catalog's, and so are their files.
+absl::Status InheritDump(PipelineRun& run) {
+  if (run.catalog.main() != nullptr) return absl::OkStatus();
+  run.rows->AddCommitStep([](Commit& commit) {
+    InheritByImport(&commit);
+    return absl::OkStatus();
+  });
+  return absl::OkStatus();
 }
 
 // A user who removes snapshots is recorded; other commits of clients are in the lake's history.
@@ -269,6 +278,25 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "branch-garbage",
      .origins = {kMerge},
      .run = [](PipelineRun& run) { return run.pending.stage_server_rows(); }},
+    {.stage = Stage::kDerive, .name = "dropped-lake", .origins = {kClient, kDump}, .run = NoteDrop},
+    {.stage = Stage::kDerive, .name = "inheritance", .origins = {kDump}, .run = InheritDump},
+    {.stage = Stage::kDerive,
+     .name = "added-files",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return InheritAddedFiles(run.catalog, run.rows); }},
+    {.stage = Stage::kDerive,
+     .name = "returning-files",
+     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary, kFold},
+     .run =
+         [](PipelineRun& run) {
+           return AdmitReturningFiles(run.catalog, run.pending, run.rows, run.commit);
+         },
+     .needs_guard = true},
+    {.stage = Stage::kDerive,
+     .name = "leaving-files",
+     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary, kFold},
+     .run = [](PipelineRun& run) { return QueueLeavingFiles(run.pending, run.rows); },
+     .needs_guard = true},
     {.stage = Stage::kDerive,
      .name = "replaced-files",
      .origins = {kClient, kMerge, kFold},
@@ -313,10 +341,6 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "concurrent-expiry",
      .origins = {kMerge, kRestore, kRetract},
      .run = ExcludeExpiry},
-    {.stage = Stage::kValidate,
-     .name = "concurrent-clean-up",
-     .origins = {kRestore},
-     .run = ExcludeCleanUp},
 
     {.stage = Stage::kAudit,
      .name = "audit",

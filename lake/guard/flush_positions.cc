@@ -1,7 +1,9 @@
 #include "lake/guard/flush_positions.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -10,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
+#include "absl/time/time.h"
 #include "base/ducklake_type.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
@@ -59,15 +62,49 @@ int32_t BucketOfText(std::string_view text, int32_t buckets) {
   return BucketOf(*BucketHash(Type(TypeKind::kVarchar), Datum::Bytes(text)), buckets);
 }
 
-// Whether the order of the texts is that of their values.
-bool AreInOrder(const std::set<std::string>& texts, std::string_view type) {
+// Whether each of `chosen` has the same others before it, in the order of the texts and in that of
+// their values.
+bool KeepTheirPlaces(const std::set<std::string>& chosen, const std::set<std::string>& texts,
+                     std::string_view type) {
   const std::optional<Type> order = BoundType(type);
-  const auto are_reversed = [&](const std::string& first, const std::string& second) {
+  const auto is_below = [&](const std::string& first, const std::string& second) {
     BoundValues pair;
-    return !order.has_value() || !pair.Parse(*order, {.min = first, .max = second}) ||
-           !IsSurelyAbove(pair.max, pair.min);
+    return order.has_value() && pair.Parse(*order, {.min = first, .max = second}) &&
+           IsSurelyAbove(pair.max, pair.min);
   };
-  return std::ranges::adjacent_find(texts, are_reversed) == texts.end();
+  const auto each_passes_all_before = [&](auto next, auto end, const auto& passes) {
+    const std::string* furthest = nullptr;
+    for (; next != end; ++next) {
+      const std::string& text = *next;
+      if (furthest == nullptr || passes(text, *furthest)) {
+        furthest = &text;
+      } else if (chosen.contains(text) || !passes(*furthest, text)) {
+        return false;
+      }
+    }
+    return true;
+  };
+  return each_passes_all_before(texts.begin(), texts.end(),
+                                [&](auto& a, auto& b) { return is_below(b, a); }) &&
+         each_passes_all_before(texts.rbegin(), texts.rend(), is_below);
+}
+
+// Of `CAST(column AS a number)`, which undoes the storage as text.
+bool IsCastToNumber(const std::vector<SqlToken>& expression) {
+  constexpr std::array kNumbers = {"hugeint", "uhugeint", "ubigint", "bigint", "double"};
+  return expression.size() == 6 && expression[0].IsWord("cast") &&
+         std::ranges::any_of(kNumbers, [&](const char* type) {
+           return EqualsIgnoreCase(expression[4].text, type);
+         });
+}
+
+int64_t CalendarPart(PartitionTransform::Kind kind, absl::CivilSecond time) {
+  switch (kind) {
+    case PartitionTransform::Kind::kYear: return time.year();
+    case PartitionTransform::Kind::kMonth: return time.month();
+    case PartitionTransform::Kind::kDay: return time.day();
+    default: return time.hour();
+  }
 }
 
 // The rows that a commit removes from one inlined table.
@@ -92,13 +129,17 @@ class FlushedRows {
       VARVE_RETURN_IF_ERROR(
           commit_.ForEachRow(kAfter, kPartitionColumn, {partitioning}, VersionSet::kLive,
                              [&](const VisitedRow& key) { return CheckPartitionKey(key); }));
+      VARVE_RETURN_IF_ERROR(CheckCalendarKeys(partitioning));
     }
-    return commit_.ForEachRow(
-        kBefore, kSortInfo, {}, VersionSet::kLive, [&](const VisitedRow& order) {
-          if (order.Int("table_id") != table_) return absl::OkStatus();
-          return commit_.ForEachRow(kBefore, kSortExpression, {order.Key(0)}, VersionSet::kLive,
-                                    [&](const VisitedRow& key) { return CheckSortKey(key); });
-        });
+    // The transaction may have changed the order before or after its flush.
+    for (const CommitView::Side side : {kBefore, kAfter}) {
+      VARVE_RETURN_IF_ERROR(
+          commit_.ForEachRow(side, kSortInfo, {}, VersionSet::kLive, [&](const VisitedRow& order) {
+            return order.Int("table_id") == table_ ? CheckSortOrder(side, order.Key(0))
+                                                   : absl::OkStatus();
+          }));
+    }
+    return absl::OkStatus();
   }
 
  private:
@@ -106,13 +147,25 @@ class FlushedRows {
     std::set<std::string> all;    // but NULL
     std::set<std::string> ended;  // of rows that have ended
     std::set<SnapshotId> ends;    // with one, the position of a row does not matter
+    size_t rows = 0;
   };
+  struct CalendarKey {
+    const StoredTree* column;
+    PartitionTransform::Kind kind;
+  };
+  struct Counts {
+    int64_t rows = 0;
+    int64_t ended = 0;
+  };
+  using CalendarKeys = std::map<int64_t, CalendarKey>;            // by partition_key_index
+  using Partitions = std::map<std::vector<std::string>, Counts>;  // by the values of those keys
 
   absl::StatusOr<Values> ValuesOf(const StoredTree& column) const {
     Values values;
     VARVE_RETURN_IF_ERROR(commit_.ForEachChange(
         relation_->id, [&](const VisitedRow* before, const VisitedRow* after) {
           if (after != nullptr) return absl::OkStatus();
+          ++values.rows;
           values.ends.insert(before->end());
           const Datum& value = before->Value(column.position);
           if (value.is_null()) return absl::OkStatus();
@@ -153,37 +206,179 @@ class FlushedRows {
                : absl::OkStatus();
   }
 
-  absl::Status CheckSortKey(const VisitedRow& key) const {
+  // DuckDB writes the files in the session's time zone, and finds the ended rows in the global one.
+  // Neither is known here. The files' row counts show which offsets from UTC the first can have,
+  // and one of those must explain their deletes.
+  absl::Status CheckCalendarKeys(int64_t partitioning) const {
+    CalendarKeys keys;
+    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(
+        kAfter, kPartitionColumn, {partitioning}, VersionSet::kLive, [&](const VisitedRow& key) {
+          using enum PartitionTransform::Kind;
+          const StoredTree* const column = Find(key.Int("column_id"));
+          const auto kind =
+              PartitionTransform::Parse(key.Text("transform")).value_or(PartitionTransform()).kind;
+          if (column != nullptr && column->tree.type == "timestamptz" && kind >= kYear &&
+              kind <= kHour) {
+            keys[key.Int("partition_key_index")] = {column, kind};
+          }
+          return absl::OkStatus();
+        }));
+    if (keys.empty()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const Partitions written, WrittenPartitions(partitioning, keys));
+    constexpr int kEarliestQuarter = -12 * 4;
+    constexpr int kLatestQuarter = 14 * 4;
+    bool has_same_rows = false;
+    VARVE_ASSIGN_OR_RETURN(const auto rows, TimesOf(keys));
+    for (int quarter = kEarliestQuarter; quarter <= kLatestQuarter; ++quarter) {
+      const Partitions expected = PartitionsOf(rows, keys, quarter * absl::Minutes(15));
+      const auto agree = [&](auto on) {
+        return std::ranges::equal(expected, written, [&](const auto& one, const auto& other) {
+          return one.first == other.first && on(one.second, other.second);
+        });
+      };
+      if (!agree([](Counts a, Counts b) { return a.rows == b.rows; })) continue;
+      // The transaction may delete further rows.
+      if (agree([](Counts a, Counts b) { return a.ended <= b.ended; })) return absl::OkStatus();
+      has_same_rows = true;
+    }
+    if (!has_same_rows) return absl::OkStatus();
+    return InvalidCommit(
+        kFlushPositionsRule,
+        StrCat("the flush of table ", table_,
+               " would delete the wrong rows, because DuckDB partitions the "
+               "inlined rows once in the session's time zone and once in the global one"),
+        "use SET GLOBAL TimeZone, or let 'varve maintenance apply' write the rows to files");
+  }
+
+  struct RowTimes {
+    std::vector<std::optional<absl::Time>> times;  // one for each key
+    bool has_ended = false;
+  };
+
+  absl::StatusOr<std::vector<RowTimes>> TimesOf(const CalendarKeys& keys) const {
+    std::vector<RowTimes> rows;
+    VARVE_RETURN_IF_ERROR(commit_.ForEachChange(
+        relation_->id, [&](const VisitedRow* before, const VisitedRow* after) {
+          if (after != nullptr) return absl::OkStatus();
+          RowTimes& row = rows.emplace_back(RowTimes{.has_ended = !before->is_live()});
+          for (const auto& [index, key] : keys) {
+            const size_t position = key.column->position;
+            const Datum& value = before->Value(position);
+            absl::Time time;
+            const bool is_finite =
+                !value.is_null() &&
+                absl::ParseTime("%Y-%m-%d %H:%M:%E*S%Ez",
+                                TextOfInlined(relation_->columns.column(position).type, value),
+                                &time, nullptr);
+            row.times.push_back(is_finite ? std::optional(time) : std::nullopt);
+          }
+          return absl::OkStatus();
+        }));
+    return rows;
+  }
+
+  static Partitions PartitionsOf(const std::vector<RowTimes>& rows, const CalendarKeys& keys,
+                                 absl::Duration offset) {
+    Partitions partitions;
+    for (const RowTimes& row : rows) {
+      std::vector<std::string> values;
+      for (const auto& [index, key] : keys) {
+        const std::optional<absl::Time>& time = row.times[values.size()];
+        values.push_back(time.has_value() ? StrCat(CalendarPart(
+                                                key.kind, absl::ToCivilSecond(*time + offset,
+                                                                              absl::UTCTimeZone())))
+                                          : "");
+      }
+      Counts& counts = partitions[std::move(values)];
+      ++counts.rows;
+      counts.ended += row.has_ended ? 1 : 0;
+    }
+    return partitions;
+  }
+
+  absl::StatusOr<Partitions> WrittenPartitions(int64_t partitioning,
+                                               const CalendarKeys& keys) const {
+    std::map<int64_t, std::map<int64_t, std::string>> values;  // by file and key
+    VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kFilePartitionValue, [&](const VisitedRow& row) {
+      values[row.Int("data_file_id")][row.Int("partition_key_index")] = row.Text("partition_value");
+      return absl::OkStatus();
+    }));
+    std::map<int64_t, int64_t> deleted;  // by file
+    VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kDeleteFile, [&](const VisitedRow& row) {
+      deleted[row.Int("data_file_id")] += row.Int("delete_count");
+      return absl::OkStatus();
+    }));
+    Partitions partitions;
+    VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
+      if (file.Int("partition_id") != partitioning ||
+          file.begin() > commit_.last_snapshot(kBefore)) {
+        return absl::OkStatus();
+      }
+      std::vector<std::string> partition;
+      for (const auto& [index, key] : keys) partition.push_back(values[file.Key(1)][index]);
+      Counts& counts = partitions[std::move(partition)];
+      counts.rows += file.Int("record_count");
+      counts.ended += file.is_live() ? deleted[file.Key(1)] : file.Int("record_count");
+      return absl::OkStatus();
+    }));
+    return partitions;
+  }
+
+  absl::Status CheckSortOrder(CommitView::Side side, int64_t order) const {
+    std::map<int64_t, std::string> keys;
+    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(
+        side, kSortExpression, {order}, VersionSet::kLive, [&](const VisitedRow& key) {
+          keys[key.Int("sort_key_index")] = key.Text("expression");
+          return absl::OkStatus();
+        }));
+    for (const auto& [index, expression] : keys) {
+      VARVE_ASSIGN_OR_RETURN(const bool decides_all, CheckSortKey(side, expression));
+      if (decides_all) break;
+    }
+    return absl::OkStatus();
+  }
+
+  // Returns whether the key is a column in which all rows differ.
+  absl::StatusOr<bool> CheckSortKey(CommitView::Side side, std::string_view expression) const {
     std::vector<SqlToken> tokens;
-    SqlLexer lexer(key.Text("expression"));
+    SqlLexer lexer(expression);
     for (SqlToken token = lexer.Next(); token.kind != SqlToken::Kind::kEnd; token = lexer.Next()) {
       tokens.push_back(std::move(token));
     }
-    return commit_.ForEachRow(
-        kBefore, kColumn, {table_}, VersionSet::kLive, [&](const VisitedRow& live) {
+    bool decides_all = false;
+    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(
+        side, kColumn, {table_}, VersionSet::kLive, [&](const VisitedRow& live) -> absl::Status {
           const StoredTree* const column = Find(live.Key(1));
           const auto names_it = [&](const SqlToken& token) {
             return token.IsName() && EqualsIgnoreCase(token.text, live.Text("column_name"));
           };
-          return column != nullptr && std::ranges::any_of(tokens, names_it)
-                     ? CheckSortColumn(*column, tokens)
-                     : absl::OkStatus();
-        });
+          if (column == nullptr || std::ranges::none_of(tokens, names_it)) return absl::OkStatus();
+          VARVE_ASSIGN_OR_RETURN(const Values values, ValuesOf(*column));
+          // Two zeros, or two intervals, can be equal although their texts differ.
+          const std::string& type = column->tree.type;
+          decides_all = tokens.size() == 1 && values.all.size() == values.rows &&
+                        !type.starts_with("float") && type != "interval" && type != "timetz";
+          return CheckSortColumn(*column, values, tokens);
+        }));
+    return decides_all;
   }
 
-  absl::Status CheckSortColumn(const StoredTree& column,
+  absl::Status CheckSortColumn(const StoredTree& column, const Values& values,
                                const std::vector<SqlToken>& expression) const {
     const std::string& type = column.tree.type;
     const bool is_bare = expression.size() == 1;
     if (!IsStoredAsText(type) && (is_bare || !IsStoredAsBytes(type))) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(const Values values, ValuesOf(column));
-    if (values.ends.size() <= 1) return absl::OkStatus();
+    if (values.ends.size() <= 1 || (IsLargeInteger(type) && IsCastToNumber(expression))) {
+      return absl::OkStatus();
+    }
     // Most functions do not take the stored type, which fails the flush. The rest cast or compare.
     const auto is_plain = [](const std::string& text) { return text == Escaped(text); };
     const bool is_hashed =
         std::ranges::any_of(expression, [](const SqlToken& token) { return token.IsWord("hash"); });
-    const bool is_same = IsStoredAsBytes(type) ? std::ranges::all_of(values.all, is_plain)
-                                               : !is_hashed && AreInOrder(values.all, type);
+    const bool is_same =
+        IsStoredAsBytes(type)
+            ? std::ranges::all_of(values.all, is_plain)
+            : !is_hashed && KeepTheirPlaces(is_bare ? values.ended : values.all, values.all, type);
     return is_same ? absl::OkStatus() : Violation("sorts", column);
   }
 

@@ -3,7 +3,8 @@
 // DuckDB writes all versions of the inlined rows to data files, and the positions of the ended ones
 // to delete files. It finds those by partitioning and sorting the rows a second time, in the types
 // that PostgreSQL stores: a text is bytes, whose cast escapes some, and a large integer, a time or
-// a nested value is text. Where the two passes differ, it deletes other rows or none.
+// a nested value is text. It may also be in another time zone. Where the two passes differ, it
+// deletes other rows or none.
 //
 // Cost: the flushed rows of tables that are partitioned or sorted. Thread-safety: as the view.
 #pragma once

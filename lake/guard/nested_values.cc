@@ -5,8 +5,8 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/guard/violation.h"
-#include "lake/misread_values.h"
 #include "lake/statistics/inlined_values.h"
+#include "lake/statistics/misread_values.h"
 #include "lake/verify/rules.h"
 #include "relations/inlined_names.h"
 

@@ -1,4 +1,4 @@
-// The law that a client can read the values that it inlines (lake/misread_values.h).
+// The law that a client can read the values that it inlines (lake/statistics/misread_values.h).
 //
 // Cost: the written inlined rows. Thread-safety: as the view.
 #pragma once

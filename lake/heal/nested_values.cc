@@ -5,7 +5,7 @@
 #include "base/status.h"
 #include "catalog/commit_view.h"
 #include "lake/heal/healing.h"
-#include "lake/misread_values.h"
+#include "lake/statistics/misread_values.h"
 
 namespace varve {
 

@@ -1,14 +1,18 @@
 #include "lake/protect/held_files.h"
 
+#include <cassert>
 #include <set>
 #include <string_view>
 #include <utility>
 
 #include "absl/time/time.h"
 #include "base/status.h"
+#include "base/strings.h"
 #include "catalog/retained.h"
 #include "catalog/row_changes.h"
+#include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/ref_files.h"
+#include "lake/files/lake_storage.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -17,22 +21,23 @@ namespace {
 // The held rows among the stored ones and those that the transaction has added.
 absl::StatusOr<std::vector<QueuedFile>> ReadHeld(const RowTransaction& rows,
                                                  const TableDirectories& directories,
-                                                 const std::optional<FileHolder>& oldest) {
+                                                 std::span<const FileHolder> holders) {
   const ReadView& base = rows.base();
   VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> files,
                          ReadDeletionQueue(*base.state(), directories));
   const RelationRef queue = rows.directory()->FindById(kFilesScheduledForDeletion);
   if (rows.has_changes() && !queue->absent) {
     VARVE_RETURN_IF_ERROR(ForEachRow(
-        rows, queue, {"path", "path_is_relative"}, {.with_handles = true},
+        rows, queue, {"path", "path_is_relative", "data_file_id"}, {.with_handles = true},
         [&](const RowReader& row) {
           if (row.IsNull(0) || !RowChanges::IsOwnName(*queue, row.handle())) return;
-          files.push_back({.handle = row.handle(),
-                           .path = directories.FromScheduled(row.Text(0), row.Bool(1, true)),
-                           .csn = base.csn() + 1});
+          files.push_back({{.id = row.IntOrNull(2),
+                            .path = directories.FromScheduled(row.Text(0), row.Bool(1, true)),
+                            .csn = base.csn() + 1},
+                           row.handle()});
         }));
   }
-  VARVE_RETURN_IF_ERROR(DecideHolds(base, directories, oldest, &files));
+  VARVE_RETURN_IF_ERROR(DecideHolds(base, directories, holders, &files));
   std::erase_if(files, [](const QueuedFile& file) { return file.hold == FileHold::kNone; });
   return files;
 }
@@ -53,12 +58,6 @@ absl::Status AddUnretainedFiles(const RowTransaction& rows, const TableDirectori
   });
 }
 
-absl::Status AddFilesOfRefs(const CatalogState& main, std::set<std::string>* paths) {
-  VARVE_ASSIGN_OR_RETURN(std::vector<RefFile> files, FilesOfRefs(main));
-  for (RefFile& file : files) paths->insert(std::move(file.path));
-  return absl::OkStatus();
-}
-
 std::vector<ScheduledPath> AsScheduled(const std::set<std::string>& paths,
                                        const TableDirectories& directories) {
   std::vector<ScheduledPath> scheduled;
@@ -70,27 +69,25 @@ std::vector<ScheduledPath> AsScheduled(const std::set<std::string>& paths,
 }  // namespace
 
 absl::StatusOr<absl::flat_hash_set<std::string>> HeldQueueRows(
-    const RowTransaction& rows, const std::optional<FileHolder>& oldest) {
+    const RowTransaction& rows, std::span<const FileHolder> holders) {
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
                          TableDirectories::Load(rows.base().state()));
-  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> held, ReadHeld(rows, directories, oldest));
+  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> held, ReadHeld(rows, directories, holders));
   absl::flat_hash_set<std::string> handles;
   for (QueuedFile& file : held) handles.insert(std::move(file.handle));
   return handles;
 }
 
 absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& rows,
-                                                       const std::optional<FileHolder>& oldest) {
+                                                       std::span<const FileHolder> holders) {
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
                          TableDirectories::Load(rows.base().state()));
-  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> held, ReadHeld(rows, directories, oldest));
+  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> held, ReadHeld(rows, directories, holders));
   std::set<std::string> paths;
   for (QueuedFile& file : held) paths.insert(std::move(file.path));
-  const bool may_expire = rows.row_changes().Find(kSnapshot) != nullptr;  // and then roll back
-  if (may_expire || oldest.has_value() || !rows.base().state()->refs->empty()) {
-    VARVE_RETURN_IF_ERROR(AddUnretainedFiles(rows, directories, &paths));
-  }
-  VARVE_RETURN_IF_ERROR(AddFilesOfRefs(*rows.base().state(), &paths));
+  VARVE_RETURN_IF_ERROR(AddUnretainedFiles(rows, directories, &paths));
+  VARVE_ASSIGN_OR_RETURN(std::vector<RefFile> of_refs, FilesOfRefs(*rows.base().state()));
+  for (RefFile& file : of_refs) paths.insert(std::move(file.path));
   return AsScheduled(paths, directories);
 }
 
@@ -100,12 +97,9 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction
   VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue, ReadDeletionQueue(*main.state(), of_main));
   std::set<std::string> paths;
   for (QueuedFile& file : queue) paths.insert(std::move(file.path));
-  VARVE_RETURN_IF_ERROR(AddFilesOfRefs(*main.state(), &paths));
-  VARVE_RETURN_IF_ERROR(
-      ForEachFileRow(main, of_main, [&](const RowReader& /*row*/, std::string path) {
-        paths.insert(std::move(path));
-        return absl::OkStatus();
-      }));
+  VARVE_RETURN_IF_ERROR(ForEachNamedFile(
+      main, of_main, [&](std::string_view path, NamedBy /*by*/) { paths.emplace(path); }));
+
   VARVE_ASSIGN_OR_RETURN(const TableDirectories of_ref,
                          TableDirectories::Load(rows.base().state()));
   for (const RelationId relation : kFileRelations) {
@@ -116,6 +110,21 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction
                                          }));
   }
   return AsScheduled(paths, of_ref);
+}
+
+absl::StatusOr<std::vector<ScheduledPath>> AllStoredPaths(const ReadView& view,
+                                                          std::string_view reason) {
+  VARVE_ASSIGN_OR_RETURN(const LakeStorage storage, LakeStorage::Open(view));
+  absl::StatusOr<std::unique_ptr<DataFolder>> folder = storage.OpenFolder();
+  absl::StatusOr<std::vector<std::string>> listed =
+      folder.ok() ? (*folder)->List() : folder.status();
+  if (!listed.ok()) {
+    return absl::FailedPreconditionError(
+        StrCat("no orphan may be deleted, because ", reason, "; and ", MessageOf(listed.status())));
+  }
+  std::vector<ScheduledPath> paths;
+  for (const std::string& path : *listed) paths.push_back(storage.directories().ToScheduled(path));
+  return paths;
 }
 
 }  // namespace varve

@@ -3,7 +3,7 @@
 // Thread-safety: free functions; they only read the transaction.
 #pragma once
 
-#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -11,21 +11,27 @@
 #include "absl/status/statusor.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "lake/files/ownership.h"
 
 namespace varve {
 
 // Handles of the queue rows whose files are held. A file row that the transaction has deleted still
 // holds its file, because the transaction may roll back.
-absl::StatusOr<absl::flat_hash_set<std::string>> HeldQueueRows(
-    const RowTransaction& rows, const std::optional<FileHolder>& oldest);
+absl::StatusOr<absl::flat_hash_set<std::string>> HeldQueueRows(const RowTransaction& rows,
+                                                               std::span<const FileHolder> holders);
 
-// The files that need keeper rows on main: those of held queue rows, those of refs and, while there
-// is a holder or a ref, those of rows that no retained snapshot shows and that are not excised yet.
+// The files that need keeper rows on main: those of held queue rows, those of refs, and those of
+// rows that no retained snapshot shows and that are not excised yet.
 absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& rows,
-                                                       const std::optional<FileHolder>& oldest);
+                                                       std::span<const FileHolder> holders);
 
 // The same on a ref: every file that `main` or any ref knows, unless it is live on this one.
 absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction& rows,
                                                             const ReadView& main);
+
+// All files in the data path, so that a client's search finds no orphan. FailedPrecondition, with
+// the `reason`: the server cannot list them.
+absl::StatusOr<std::vector<ScheduledPath>> AllStoredPaths(const ReadView& view,
+                                                          std::string_view reason);
 
 }  // namespace varve

@@ -87,15 +87,52 @@ absl::StatusOr<bool> ContainsTableRow(const RowTransaction& rows, int64_t schema
 
 }  // namespace
 
-ProtectedRows::Holders ProtectedRows::FindHolders() const {
+std::shared_ptr<const ProtectedRows::Holders> ProtectedRows::FindHolders() const {
   const std::lock_guard<std::mutex> lock(holders_mutex_);
   const CatalogState& base = *rows_.base().state();
-  if (!holders_.has_value() || holders_->base != base.csn) {
+  if (holders_ == nullptr || holders_->base != base.csn) {
     const absl::Time now = absl::Now();
-    holders_ = {
-        .base = base.csn, .now = now, .oldest = FindOldestHolder(base, catalog_.views(), now)};
+    holders_ = std::make_shared<const Holders>(
+        Holders{.base = base.csn, .now = now, .files = varve::FindHolders(catalog_, base, now)});
   }
-  return *holders_;
+  return holders_;
+}
+
+absl::StatusOr<std::vector<FileHolder>> ProtectedRows::FindAllHolders() const {
+  std::vector<FileHolder> holders = FindHolders()->files;
+  const std::lock_guard<std::mutex> lock(holders_mutex_);
+  if (!other_.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(FileOwnership ownership, ReadOwnershipIfSeen(catalog_, rows_.base()));
+    other_ = {.ownership = std::move(ownership)};
+  }
+  if (other_->ownership.binds_clients) holders.push_back(*other_->ownership.holder);
+  return holders;
+}
+
+absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
+    RelationId relation) const {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<FileHolder> holders, FindAllHolders());
+  const Catalog* const main = catalog_.main();
+  VARVE_ASSIGN_OR_RETURN(const FileHolder* const of_dropped,
+                         HolderOfDroppedLake(*rows_.base().state(), FindHolders()->files));
+  const std::lock_guard<std::mutex> lock(holders_mutex_);
+  const bool keeps_all = of_dropped != nullptr || other_->ownership.binds_clients;
+  const std::vector<ScheduledPath> of_folder = {{.is_relative = true}};
+  if (keeps_all && relation != kDeleteFile) return of_folder;
+  VARVE_ASSIGN_OR_RETURN(
+      std::vector<ScheduledPath> paths,
+      main == nullptr ? PathsToKeep(rows_, holders) : PathsToKeepOnRef(rows_, main->Current()));
+  if (relation != kDeleteFile && !paths.empty()) return of_folder;
+  if (!keeps_all) return paths;
+  if (!other_->paths.has_value()) {
+    const std::string reason =
+        other_->ownership.binds_clients
+            ? StrCat(other_->ownership.Explanation(), " (see 'varve adopt')")
+            : StrCat(of_dropped->description, " needs the files of the lake that was replaced");
+    VARVE_ASSIGN_OR_RETURN(other_->paths, AllStoredPaths(rows_.base(), reason));
+  }
+  paths.insert(paths.end(), other_->paths->begin(), other_->paths->end());
+  return paths;
 }
 
 bool ProtectedRows::BeginCleanUp() const {
@@ -114,32 +151,29 @@ bool ProtectedRows::Alters(const RelationSchema& relation, const ScanOptions& op
     default:
       if (!ShowsKeeperRows(relation, options))
         return relation.id == kTable && leaves_expired_rows();
-      // With no holder, a held file in the data path has a row, unless this transaction deleted it.
-      return IsEnabled(FileRule::kKeeper) &&
-             (base.ref != nullptr || !base.refs->empty() || FindHolders().oldest.has_value() ||
-              !released_.empty() || leaves_expired_rows());
+      return IsEnabled(FileRule::kKeeper);
   }
 }
 
 absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
     const RelationRef& relation, const ScanOptions& options) const {
-  const Holders holders = FindHolders();
-  const Catalog* const main = catalog_.main();
   switch (relation->id) {
     case kFilesScheduledForDeletion: {
-      if (main != nullptr || (ListsFilesToDelete(*relation, options) && !BeginCleanUp())) {
+      if (catalog_.main() != nullptr ||
+          (ListsFilesToDelete(*relation, options) && !BeginCleanUp())) {
         return std::make_unique<HidingOverlay>([](const RowVersion& /*row*/) { return true; });
       }
-      VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, holders.oldest));
+      VARVE_ASSIGN_OR_RETURN(const std::vector<FileHolder> holders, FindAllHolders());
+      VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, holders));
       return std::make_unique<HidingOverlay>([held = std::move(held)](const RowVersion& row) {
         return held.contains(ToAbsl(row.handle));
       });
     }
     case kSnapshot:
-      return std::make_unique<HidingOverlay>(
-          [relation, state = rows_.base().state(), now = holders.now](const RowVersion& row) {
-            return IsUnretained(*state, *relation, row, now);
-          });
+      return std::make_unique<HidingOverlay>([relation, state = rows_.base().state(),
+                                              now = FindHolders()->now](const RowVersion& row) {
+        return IsUnretained(*state, *relation, row, now);
+      });
     case kTable: {
       if (ShowsKeeperRows(*relation, options)) break;
       VARVE_ASSIGN_OR_RETURN(auto expired, expiry_.FindExpiredTables());
@@ -148,15 +182,11 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
       });
     }
     case kFilePartitionValue: return BucketRows(rows_, relation, options);
-    case kDeleteFile: {
-      VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths,
-                             main == nullptr ? PathsToKeep(rows_, holders.oldest)
-                                             : PathsToKeepOnRef(rows_, main->Current()));
-      return KeeperRows(relation, std::move(paths));
-    }
     default: break;
   }
-  return KeeperRows(relation, {{.is_relative = true}});
+  VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths, FindPathsToKeep(relation->id));
+  if (paths.empty()) return nullptr;
+  return KeeperRows(relation, std::move(paths));
 }
 
 // An expiry deletes the tables that no snapshot shows. It has to find their files too, or those
@@ -210,7 +240,7 @@ absl::StatusOr<std::optional<std::string>> ProtectedRows::ReasonToSkip(
   if (!IsEnabled(FileRule::kSkip)) return std::nullopt;
   if (HasRowPerSnapshot(*relation)) {
     if (catalog_.main() != nullptr) return "snapshots do not expire on a branch";
-    const std::string_view pin = HolderOf(*rows_.base().state(), version.begin, FindHolders().now);
+    const std::string_view pin = HolderOf(*rows_.base().state(), version.begin, FindHolders()->now);
     if (pin.empty()) return std::nullopt;
     return StrCat("snapshot ", version.begin, " is held by pin '", pin, "'");
   }
@@ -250,7 +280,7 @@ absl::Status ProtectedRows::Truncate(const RelationRef& relation) {
 // The client has removed what only these showed, so an export must not bring them back.
 absl::Status ProtectedRows::DeleteUnretainedSnapshots(const RelationRef& relation) {
   const CatalogState& base = *rows_.base().state();
-  const absl::Time now = FindHolders().now;
+  const absl::Time now = FindHolders()->now;
   return ForEachRow(rows_, relation, {}, {.rows = ScanRows::kAllVersions, .with_handles = true},
                     [&](const RowReader& row) {
                       const RowVersion version = {.handle = row.handle(), .begin = row.begin()};

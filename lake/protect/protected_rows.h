@@ -32,8 +32,9 @@
 #include "catalog/overlay_scan.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "lake/files/clean_ups.h"
+#include "lake/files/ownership.h"
 #include "lake/protect/backdated_deletes.h"
-#include "lake/protect/clean_ups.h"
 #include "lake/protect/large_expiry.h"
 #include "lake/protect/released_files.h"
 
@@ -73,10 +74,17 @@ class ProtectedRows {
   struct Holders {
     Csn base = 0;
     absl::Time now;
-    std::optional<FileHolder> oldest;
+    std::vector<FileHolder> files;
   };
-  Holders FindHolders() const;
+  // The same for the other catalog that may own the files. Storage is asked for it.
+  struct OtherCatalog {
+    FileOwnership ownership;
+    std::optional<std::vector<ScheduledPath>> paths;  // listed when orphans are searched
+  };
 
+  std::shared_ptr<const Holders> FindHolders() const;
+  absl::StatusOr<std::vector<FileHolder>> FindAllHolders() const;
+  absl::StatusOr<std::vector<ScheduledPath>> FindPathsToKeep(RelationId relation) const;
   // Whether the scan may differ from that of the transaction.
   bool Alters(const RelationSchema& relation, const ScanOptions& options) const;
   // Null if it does not after all. Requires: Alters.
@@ -99,8 +107,9 @@ class ProtectedRows {
   // whether the lake may store rows that had expired before. Such an expiry also removes those.
   std::map<RelationId, bool> expiring_;
   mutable std::mutex holders_mutex_;
-  mutable std::optional<Holders> holders_;
-  mutable CleanUps::Token clean_up_;  // under holders_mutex_
+  mutable std::shared_ptr<const Holders> holders_;
+  mutable std::optional<OtherCatalog> other_;  // under holders_mutex_
+  mutable CleanUps::Token clean_up_;           // under holders_mutex_
 };
 
 }  // namespace varve

@@ -21,10 +21,6 @@
 namespace varve {
 namespace {
 
-// So many files are asked for, of each table and in all, to see whether any can be found.
-constexpr int kWitnessesOfTable = 2;
-constexpr int kMostWitnesses = 64;
-
 struct AddedFile {
   SnapshotId snapshot = 0;  // of the commit
   RelationId relation = 0;
@@ -94,19 +90,6 @@ class LakeFiles {
                        {.rows = ScanRows::kAllVersions,
                         .key_prefix = {Datum::Int64(file.table_id), Datum::Int64(file.id)}},
                        paths);
-  }
-
-  // A few files of each table.
-  absl::StatusOr<std::vector<std::string>> Sample() {
-    std::vector<std::string> paths;
-    for (auto table = tables_.begin(); table != tables_.end() && paths.size() < kMostWitnesses;
-         ++table) {
-      ScanOptions options{.rows = ScanRows::kRetainedVersions,
-                          .key_prefix = {Datum::Int64(table->first)}};
-      options.limit = kWitnessesOfTable;
-      VARVE_RETURN_IF_ERROR(AppendPaths(kDataFile, std::move(options), &paths));
-    }
-    return paths;
   }
 
  private:
@@ -198,13 +181,9 @@ absl::Status FindAbandonedCommits(
       continue;
     }
     if (!has_witness) {
-      VARVE_ASSIGN_OR_RETURN(std::vector<std::string> sample, files.Sample());
-      std::erase_if(sample,
-                    [&](const std::string& path) { return std::ranges::count(paths, path); });
-      if (sample.empty() && paths[0].find("://") == std::string::npos) {
-        sample.push_back(paths[0].substr(0, paths[0].size() - LastPartOf(paths[0]).size()));
-      }
-      VARVE_ASSIGN_OR_RETURN(has_witness, IsAnyThere(search, files, &sample));
+      VARVE_ASSIGN_OR_RETURN(const LakeStorage storage, LakeStorage::Open(view));
+      VARVE_ASSIGN_OR_RETURN(const Sight sight, storage.Look(paths, search.exists));
+      has_witness = sight == Sight::kFiles;
     }
     if (!has_witness) {
       return absl::FailedPreconditionError(
@@ -215,10 +194,6 @@ absl::Status FindAbandonedCommits(
         visit({.snapshot = snapshot, .files = paths.size(), .path = paths.front()}));
   }
   return absl::OkStatus();
-}
-
-bool IsClientFile(std::string_view path) {
-  return LastPartOf(path).starts_with("ducklake-");
 }
 
 absl::StatusOr<std::set<SnapshotId>> SnapshotsWithClientFiles(const ReadView& view,

@@ -20,6 +20,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/read_view.h"
+#include "lake/files/lake_storage.h"
 
 namespace varve {
 
@@ -28,9 +29,6 @@ struct AbandonedCommit {
   uint64_t files = 0;
   std::string path;  // of one of them
 };
-
-// Whether a file is there, by its whole path.
-using FileExists = std::function<absl::StatusOr<bool>(const std::string& path)>;
 
 struct AbandonedCommitSearch {
   // The snapshots to look at, [first, last], as far as the change feed has them.
@@ -44,10 +42,8 @@ struct AbandonedCommitSearch {
 absl::Status FindAbandonedCommits(const ReadView& view, const AbandonedCommitSearch& search,
                                   const std::function<absl::Status(const AbandonedCommit&)>& visit);
 
-// Whether it is named like the files that DuckDB writes. Others it never deletes on a failure.
-bool IsClientFile(std::string_view path);
-
-// The snapshots from `first` on whose commits added such a file, as far as the feed has them.
+// The snapshots from `first` on whose commits added a file of a client, as far as the feed has
+// them.
 absl::StatusOr<std::set<SnapshotId>> SnapshotsWithClientFiles(const ReadView& view,
                                                               SnapshotId first);
 

@@ -9,6 +9,9 @@
 #include "base/io_error.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/lineage.h"
+#include "lake/files/ownership.h"
+#include "lake/inspect/table_history.h"
 #include "lake/retract/retraction.h"
 
 namespace varve {
@@ -21,15 +24,37 @@ std::string AsShellWord(const std::string& text) {
   return is_plain ? text : StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
 }
 
+// Or this catalog is fenced, so that the new owner may have deleted the files.
+absl::StatusOr<bool> IsInherited(const Catalog& catalog, SnapshotId snapshot) {
+  const ReadView view = catalog.Current();
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnershipIfSeen(catalog, view));
+  VARVE_ASSIGN_OR_RETURN(const auto made, TimeOf(ReadView(view.state(), snapshot)));
+  return ownership.kind == FileOwnership::Kind::kFenced ||
+         ownership.kind == FileOwnership::Kind::kUnknown ||
+         (lineage.inherited_until() != 0 &&
+          made.value_or(absl::InfinitePast()) <= absl::FromUnixMicros(lineage.inherited_until()));
+}
+
 }  // namespace
 
 absl::StatusOr<std::optional<Abandonment>> CheckAbandonment(Catalog* catalog, SnapshotId snapshot,
-                                                            const FileExists& exists) {
+                                                            const FileExists& exists,
+                                                            bool may_be_unanswered) {
   std::optional<Abandonment> found;
-  const auto note = [&](const AbandonedCommit& commit) {
+  const auto note = [&](const AbandonedCommit& commit) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const bool is_inherited, IsInherited(*catalog, commit.snapshot));
+    if (is_inherited || !may_be_unanswered) {
+      found = {commit.snapshot, commit.path,
+               StrCat(is_inherited ? "the commit is inherited from another catalog"
+                                   : "nothing shows that its client gave it up",
+                      "; put the files back, or else give up their rows")};
+      return absl::OkStatus();
+    }
     absl::Status possible = Retract(catalog, commit.snapshot, {.dry_run = true}).status();
     // These may pass, whereas an obstacle ends the commit's protection.
-    if (absl::IsAborted(possible) || IsIoError(possible)) return possible;
+    if (absl::IsAborted(possible) || absl::IsUnavailable(possible) || IsIoError(possible))
+      return possible;
     found = {commit.snapshot, commit.path, std::string(MessageOf(possible))};
     return absl::OkStatus();
   };

@@ -22,9 +22,12 @@ struct Abandonment {
   bool operator==(const Abandonment&) const = default;
 };
 
-// nullopt: the commit is not abandoned. Changes nothing. Errors: those of FindAbandonedCommits.
+// nullopt: the commit has its files. If it was not `may_be_unanswered` (doubt_record.h), or is
+// inherited (catalog/lineage.h), that is the obstacle. Changes nothing. Errors: those of
+// FindAbandonedCommits.
 absl::StatusOr<std::optional<Abandonment>> CheckAbandonment(Catalog* catalog, SnapshotId snapshot,
-                                                            const FileExists& exists);
+                                                            const FileExists& exists,
+                                                            bool may_be_unanswered);
 
 HealthCheck HealthOf(const Abandonment& abandonment, const std::string& catalog_path);
 

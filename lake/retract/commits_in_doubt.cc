@@ -132,25 +132,16 @@ absl::Status CommitsInDoubt::Inherit(const Catalog& catalog) {
       catalog.main() == nullptr ? ReadDoubtRecord(catalog.path()) : DoubtRecord();
   VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> suspects, SuspectSnapshots(view, record));
   for (const SnapshotId snapshot : suspects) {
-    if (record.IsSettled(snapshot)) {
-      const std::lock_guard lock(mutex_);
-      recorded_as_settled_.push_back(snapshot);
-      continue;
-    }
-    Entry entry{.snapshot = snapshot, .retention = RetainBefore(catalog, snapshot)};
+    if (record.IsSettled(snapshot)) continue;
+    Entry entry{.snapshot = snapshot,
+                .may_be_unanswered = MayBeUnanswered(view, record, snapshot),
+                .retention = RetainBefore(catalog, snapshot)};
     entry.held_until = IsRecentSnapshot(view, snapshot) ? entry.added + kDoubtHold : entry.added;
     entry.Doubt();
     const std::lock_guard lock(mutex_);
     entries_.emplace(next_id_++, std::move(entry));
   }
   return absl::OkStatus();
-}
-
-void CommitsInDoubt::DistrustRecord() {
-  const std::lock_guard lock(mutex_);
-  for (const SnapshotId snapshot : std::exchange(recorded_as_settled_, {})) {
-    entries_.emplace(next_id_++, Entry{.snapshot = snapshot}).first->second.Doubt();
-  }
 }
 
 std::optional<CommitsInDoubt::Id> CommitsInDoubt::Add(const Catalog& catalog,
@@ -311,7 +302,10 @@ std::vector<CommitsInDoubt::Check> CommitsInDoubt::DueChecks() {
       if (entry.stage == Stage::kFollowUp) entry.Release();
     }
     if (entry.stage == Stage::kInDoubt && now >= entry.next_check) {
-      checks.push_back({.id = id, .snapshot = entry.snapshot, .begun = now});
+      checks.push_back({.id = id,
+                        .snapshot = entry.snapshot,
+                        .begun = now,
+                        .may_be_unanswered = entry.may_be_unanswered});
     }
   }
   std::ranges::sort(checks, std::ranges::greater(), &Check::snapshot);
@@ -378,10 +372,13 @@ std::optional<DoubtRecord> CommitsInDoubt::Record(const Catalog& catalog) const 
   const std::lock_guard lock(mutex_);
   if (!is_writer_ || !catalog.takes_commits() || next_id_ == 1) return std::nullopt;
   for (const auto& [id, entry] : entries_) {
+    if (!entry.may_be_unanswered) continue;
     // An inherited one that has passed its first checks is not passed on for ever.
     if (entry.held_until.has_value() || entry.abandonment.has_value() ||
         (entry.stage == Stage::kInDoubt && !entry.is_inherited)) {
       record.in_doubt.insert(entry.snapshot);
+    } else if (entry.stage != Stage::kInDoubt) {
+      record.settled_up_to = std::min(record.settled_up_to, entry.snapshot - 1);
     }
   }
   return record;

@@ -87,11 +87,10 @@ class CommitsInDoubt : public CommitListener {
     Id id = 0;
     SnapshotId snapshot = 0;
     Clock::time_point begun;
+    bool may_be_unanswered = true;  // see doubt_record.h
   };
   // The commits whose files are to be looked for now, the newest first.
   std::vector<Check> DueChecks();
-  // Also puts in doubt those last commits of the previous writer that it has recorded as settled.
-  void DistrustRecord();
   // `found`: nullopt if it is not abandoned. Returns whether that is news.
   bool NoteChecked(const Catalog& catalog, const Check& check, std::optional<Abandonment> found);
   // The storage cannot be asked, so waiting is of no use.
@@ -110,7 +109,8 @@ class CommitsInDoubt : public CommitListener {
     Stage stage = Stage::kUnanswered;
     Committer who;
     bool is_inherited = true;  // from a previous writer
-    bool may_define = true;    // false: it is known to change no definition
+    bool may_be_unanswered = true;
+    bool may_define = true;  // false: it is known to change no definition
     Clock::time_point added = Clock::now();
     // Dependents wait until then; in doubt, until a check that began then.
     std::optional<Clock::time_point> held_until;
@@ -137,7 +137,6 @@ class CommitsInDoubt : public CommitListener {
   std::atomic<bool> is_writer_ = false;
   mutable std::mutex mutex_;  // of what follows
   std::map<Id, Entry> entries_;
-  std::vector<SnapshotId> recorded_as_settled_;
   Id next_id_ = 1;
 };
 

@@ -125,9 +125,21 @@ Subjects TouchedBy(const RowEdit& edit) {
 }  // namespace
 
 Dependents::Dependents(std::span<const RowEdit> retracted) {
+  // Erased rows come back too, unless the commit has only moved them to other files.
+  absl::flat_hash_set<int64_t> with_erased_rows;
+  absl::flat_hash_set<int64_t> with_new_files;
   for (const RowEdit& edit : retracted) {
     const Subjects subjects = GuardedBy(edit);
     guarded_.insert(subjects.begin(), subjects.end());
+    if (!edit.has_row() ||
+        (edit.relation->id != kDataFile && !ParseInlinedName(edit.relation->name).has_value())) {
+      continue;
+    }
+    if (!edit.after.has_value()) with_erased_rows.insert(edit.Object().value_or(-1));
+    if (!edit.before.has_value()) with_new_files.insert(edit.Object().value_or(-1));
+  }
+  for (const int64_t table : with_erased_rows) {
+    if (!with_new_files.contains(table)) guarded_.insert(NullsSubject(table));
   }
 }
 

@@ -1,11 +1,14 @@
 #include "lake/retract/doubt_record.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdio>
 #include <fstream>
 
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "lake/inspect/table_history.h"
 #include "lake/retract/abandoned_commits.h"
 #include "store/durable_file.h"
 
@@ -32,11 +35,31 @@ DoubtRecord ReadDoubtRecord(const std::string& catalog_path) {
   return record;
 }
 
-absl::Status WriteDoubtRecord(const std::string& catalog_path, const DoubtRecord& record) {
+absl::Status WriteDoubtRecord(const std::string& catalog_path, const DoubtRecord& record,
+                              bool syncs) {
   std::string text;
   for (const SnapshotId snapshot : record.in_doubt) StrAppend(&text, "doubt ", snapshot, "\n");
   StrAppend(&text, "settled ", record.settled_up_to, "\n");  // last: a torn file settles nothing
-  return WriteDurableFile(DoubtRecordPath(catalog_path), text);
+  const std::string path = DoubtRecordPath(catalog_path);
+  if (syncs) return WriteDurableFile(path, text);
+  const std::string next = path + ".next";
+  const bool is_written = static_cast<bool>((std::ofstream(next) << text).flush());
+  return is_written && std::rename(next.c_str(), path.c_str()) == 0
+             ? absl::OkStatus()
+             : absl::ErrnoToStatus(errno, StrCat("cannot write ", path));
+}
+
+bool MayBeUnanswered(const ReadView& view, const DoubtRecord& record, SnapshotId snapshot) {
+  // A writer that lived on for longer has seen the connection break.
+  constexpr absl::Duration kLastMoments = absl::Minutes(1);
+  if (record.in_doubt.contains(snapshot)) return true;
+  const auto time_of = [&](SnapshotId id) {
+    return TimeOf(ReadView(view.state(), id)).value_or(std::nullopt);
+  };
+  const std::optional<absl::Time> made = time_of(snapshot);
+  const std::optional<absl::Time> last = time_of(view.last_snapshot());
+  return !record.IsSettled(snapshot) && made.has_value() && last.has_value() &&
+         *last - *made < kLastMoments;
 }
 
 absl::StatusOr<std::set<SnapshotId>> SuspectSnapshots(const ReadView& view,

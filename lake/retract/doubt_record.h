@@ -1,5 +1,4 @@
-// What a server knew of its commits in doubt when it stopped, or last found one abandoned. It is a
-// text file in the catalog's directory:
+// What a server last knew of its commits in doubt. It is a text file in the catalog's directory:
 //
 //   doubt 17
 //   settled 40      all other snapshots up to this one were answered
@@ -24,6 +23,7 @@ struct DoubtRecord {
   SnapshotId settled_up_to = 0;
   std::set<SnapshotId> in_doubt;
 
+  bool operator==(const DoubtRecord&) const = default;
   bool IsSettled(SnapshotId snapshot) const {
     return snapshot <= settled_up_to && !in_doubt.contains(snapshot);
   }
@@ -31,10 +31,17 @@ struct DoubtRecord {
 
 // Empty if there is none. Reading ends at a malformed line.
 DoubtRecord ReadDoubtRecord(const std::string& catalog_path);
-absl::Status WriteDoubtRecord(const std::string& catalog_path, const DoubtRecord& record);
+// Without `syncs`, a power failure may leave an earlier one.
+absl::Status WriteDoubtRecord(const std::string& catalog_path, const DoubtRecord& record,
+                              bool syncs = true);
 
 // Those that the record has in doubt, and those of the last 256 that added a client's files.
 absl::StatusOr<std::set<SnapshotId>> SuspectSnapshots(const ReadView& view,
                                                       const DoubtRecord& record);
+
+// Whether there is a sign that the client of a commit from before this process has had no answer:
+// the record says so, or the commit is not known to be settled and was among the writer's last.
+// Missing files alone are none, because they may have been lost in any other way.
+bool MayBeUnanswered(const ReadView& view, const DoubtRecord& record, SnapshotId snapshot);
 
 }  // namespace varve

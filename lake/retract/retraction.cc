@@ -21,12 +21,12 @@
 #include "catalog/upkeep/write_range_ends.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
+#include "lake/files/file_gate.h"
 #include "lake/inlined_columns.h"
 #include "lake/retract/abandoned_commits.h"
 #include "lake/retract/chosen_edits.h"
 #include "lake/retract/commits_in_doubt.h"
 #include "lake/retract/dependents.h"
-#include "lake/retract/leased_files.h"
 #include "lake/retract/schema_versions.h"
 #include "relations/inlined_names.h"
 
@@ -141,6 +141,25 @@ bool ListsInlinedTable(const RowEdit& edit) {
   return edit.relation->id == kInlinedDataTables;
 }
 
+// Ahead of the commit, which decides: for a dry run, and to keep the commit lock short.
+absl::Status LookForReturningFiles(const Catalog& catalog, const ReadView& view,
+                                   const std::vector<RowEdit>& edits) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  std::vector<ReturningFile> files;
+  for (const RowEdit& edit : edits) {
+    const RelationSchema& relation = *edit.relation;
+    if ((relation.id != kDataFile && relation.id != kDeleteFile) || !edit.before.has_value() ||
+        (edit.after.has_value() && LivesGained(edit) >= 0)) {
+      continue;
+    }
+    if (auto path = directories.Resolve(edit.Id("table_id"), TextOf(relation, *edit.before, "path"),
+                                        IsRelative(relation, *edit.before))) {
+      files.push_back({*std::move(path)});
+    }
+  }
+  return FileGate::Check(catalog, view, files);
+}
+
 class Retraction {
  public:
   Retraction(SnapshotId snapshot, const RetractionOptions& options)
@@ -152,6 +171,8 @@ class Retraction {
     VARVE_ASSIGN_OR_RETURN(const std::vector<RowEdit> all, ReadCommit(view));
     VARVE_RETURN_IF_ERROR(Choose(view, all));
     VARVE_RETURN_IF_ERROR(CheckUpTo(view));
+    const FileGate::Scope found_files = FileGate::OpenScope(*catalog);
+    VARVE_RETURN_IF_ERROR(LookForReturningFiles(*catalog, view, edits_));
     if (!options_.dry_run) {
       VARVE_RETURN_IF_ERROR(WriteRangeEnds(catalog));
       VARVE_RETURN_IF_ERROR(
@@ -292,7 +313,6 @@ absl::Status Retraction::Apply(Catalog* catalog, Commit* commit) {
       VARVE_RETURN_IF_ERROR(InvertEdit(edit, commit));
     }
   }
-  VARVE_RETURN_IF_ERROR(ScheduleLeasedFiles(*catalog, edits_, commit));
   VARVE_RETURN_IF_ERROR(AddSnapshot(view, commit));
   NoteRetraction(commit);
   AuditEntry entry{.time = absl::Now(),

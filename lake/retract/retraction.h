@@ -4,8 +4,8 @@
 // That is for commits whose files are gone (abandoned_commits.h), and for one bad load among good
 // ones. Unlike a restore (lake/undo.h) it changes the past: the versions that the commit wrote are
 // erased, and those it ended or erased are back as the change feed has them. A new snapshot tells
-// clients to read anew, and conflicts with what they have under way in the same tables. No file is
-// touched. Why so: docs/decisions/0024-retraction.md.
+// clients to read anew, and conflicts with what they have under way in the same tables. Its files
+// are scheduled for deletion. Why so: docs/decisions/0024-retraction.md.
 //
 // Thread-safety: free functions; any thread. Others may read and write meanwhile.
 #pragma once
@@ -42,7 +42,8 @@ struct RetractionReport {
 
 // Errors, after which nothing has changed: NotFound (no such snapshot); FailedPrecondition (a later
 // commit builds on it, which the message names; a pin holds it or a later snapshot; the change feed
-// does not reach back to it; it has been retracted). Memory: that of the commit's rows.
+// does not reach back to it; it has been retracted; a file that it replaced is gone). Memory: that
+// of the commit's rows.
 absl::StatusOr<RetractionReport> Retract(Catalog* catalog, SnapshotId snapshot,
                                          const RetractionOptions& options = {});
 

@@ -4,8 +4,8 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
-#include "lake/misread_values.h"
 #include "lake/statistics/inlined_values.h"
+#include "lake/statistics/misread_values.h"
 #include "lake/verify/checks.h"
 #include "relations/handle.h"
 

@@ -101,6 +101,10 @@ constexpr RuleInfo kRules[] = {
     {Rule::kColumnarRowUnknown, "columnar-row-unknown", kErr, Harm::kWrongRows, Cure::kRepair},
     {Rule::kColumnarRowDiffers, "columnar-row-differs", kErr, Harm::kWrongRows, Cure::kRepair},
     {Rule::kTagHasLaterRows, "tag-has-later-rows", kErr, Harm::kWrongRows, Cure::kNone},
+    {Rule::kFileNotRead, "file-not-read", kNote, Harm::kNone, Cure::kNone},
+    {Rule::kFileUnreadable, "file-unreadable", kErr, Harm::kRefused, Cure::kNone},
+    {Rule::kFileDiffers, "file-differs", kErr, Harm::kWrongRows, Cure::kNone},
+    {Rule::kFileOutsideStatistics, "file-outside-statistics", kErr, Harm::kWrongRows, Cure::kNone},
     {Rule::kFileMissing, "file-missing", kErr, Harm::kRefused, Cure::kNone},
 };
 

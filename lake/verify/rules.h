@@ -107,6 +107,10 @@ enum class Rule : uint8_t {
   // Tags.
   kTagHasLaterRows,
   // Storage.
+  kFileNotRead,
+  kFileUnreadable,
+  kFileDiffers,
+  kFileOutsideStatistics,
   kFileMissing,
 };
 

@@ -34,11 +34,18 @@ void ApplyMapping(const google::protobuf::RepeatedPtrField<proto::FoldColumn>& m
 
 }  // namespace
 
+absl::StatusOr<ParquetLayout> ReadMappedLayout(DuckDbConnection* duckdb,
+                                               const proto::FoldInput& input) {
+  VARVE_RETURN_IF_ERROR(DecryptParquet(input.file(), input.encryption_key()));
+  VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadParquetLayout(duckdb, input.file()));
+  if (!input.mapping().empty()) ApplyMapping(input.mapping(), /*is_nested=*/false, &layout.columns);
+  return layout;
+}
+
 absl::StatusOr<ParquetLayout> ReadInputLayout(DuckDbConnection* duckdb,
                                               const proto::FoldInput& input) {
   if (!input.columns().empty()) VARVE_RETURN_IF_ERROR(StageInlinedRows(duckdb, input));
-  VARVE_RETURN_IF_ERROR(DecryptParquet(input.file(), input.encryption_key()));
-  VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadParquetLayout(duckdb, input.file()));
+  VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadMappedLayout(duckdb, input));
   const auto reserved =
       std::ranges::find_if(layout.columns, IsReservedInFolds, &ParquetField::name);
   if (reserved != layout.columns.end()) {
@@ -46,7 +53,6 @@ absl::StatusOr<ParquetLayout> ReadInputLayout(DuckDbConnection* duckdb,
         StrCat("the column name ", reserved->name, " is reserved"));
   }
   if (!input.mapping().empty()) {
-    ApplyMapping(input.mapping(), /*is_nested=*/false, &layout.columns);
     std::erase_if(layout.columns, [](const ParquetField& column) { return column.id < 0; });
   }
   const std::string fault =

@@ -10,8 +10,12 @@
 
 namespace varve {
 
-// Writes inlined rows to the input's file first. The fields of an added file get their ids from
-// its mapping. FailedPrecondition says why the worker cannot read the rows.
+// Decrypts the input's file. The fields of an added file get their ids from its mapping.
+absl::StatusOr<ParquetLayout> ReadMappedLayout(DuckDbConnection* duckdb,
+                                               const proto::FoldInput& input);
+
+// Writes inlined rows to the input's file first, and leaves out columns without a mapping.
+// FailedPrecondition says why the worker cannot read the rows.
 absl::StatusOr<ParquetLayout> ReadInputLayout(DuckDbConnection* duckdb,
                                               const proto::FoldInput& input);
 

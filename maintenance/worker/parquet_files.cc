@@ -177,7 +177,7 @@ absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const 
 }
 
 std::string NewFileName(std::string_view suffix) {
-  return StrCat("ducklake-", RandomUuid(), suffix, ".parquet");
+  return StrCat("ducklake-", TimeOrderedUuid(), suffix, ".parquet");
 }
 
 std::string ReadParquet(const std::vector<std::string>& files) {

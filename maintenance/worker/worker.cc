@@ -16,6 +16,7 @@
 #include "base/strings.h"
 #include "maintenance/message_stream.h"
 #include "maintenance/worker/file_fold.h"
+#include "maintenance/worker/file_inspection.h"
 #include "maintenance/worker/iceberg_files.h"
 #include "maintenance/worker/row_merge.h"
 
@@ -30,11 +31,16 @@ void YieldToServer() {
   std::ofstream("/proc/self/oom_score_adj") << 1000;
 }
 
-absl::StatusOr<std::unique_ptr<DuckDbConnection>> OpenConfinedTo(const std::string& folder) {
+absl::StatusOr<std::unique_ptr<DuckDbConnection>> OpenConfinedTo(const std::string& folder,
+                                                                 bool trusts_footers) {
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<DuckDbConnection> duckdb, DuckDbConnection::Open());
   // One thread keeps the order anyway, and row_group_size_bytes needs this setting.
   VARVE_RETURN_IF_ERROR(duckdb->Execute("SET preserve_insertion_order = false"));
   VARVE_RETURN_IF_ERROR(duckdb->Execute("SET TimeZone = 'UTC'"));
+  if (!trusts_footers) {
+    VARVE_RETURN_IF_ERROR(
+        duckdb->Execute("SET disabled_optimizers = 'statistics_propagation,filter_pushdown'"));
+  }
   VARVE_RETURN_IF_ERROR(duckdb->Execute(StrCat(
       "SET threads = 1; SET memory_limit = '1GB'; SET temp_directory = ",
       QuoteSqlString(folder + "/spill"), "; SET allowed_directories = [", QuoteSqlString(folder),
@@ -56,6 +62,14 @@ class Worker {
                              RunIcebergJob(duckdb_.get(), std::move(*request.mutable_iceberg())));
       return result;
     }
+    if (request.has_inspect()) {  // likewise
+      if (duckdb_ == nullptr)
+        VARVE_RETURN_IF_ERROR(Enter(request.inspect().folder(), /*trusts_footers=*/false));
+      proto::FoldResult result;
+      VARVE_ASSIGN_OR_RETURN(*result.mutable_inspect(),
+                             InspectFile(duckdb_.get(), request.inspect()));
+      return result;
+    }
     VARVE_RETURN_IF_ERROR(
         Enter(request.has_job() ? request.job().folder() : request.merge().folder()));
     if (request.has_merge()) {
@@ -67,13 +81,13 @@ class Worker {
   }
 
  private:
-  absl::Status Enter(const std::string& folder) {
+  absl::Status Enter(const std::string& folder, bool trusts_footers = true) {
     // Names are then relative, so that no character of the folder's path is taken for a pattern.
     if (::chdir(folder.c_str()) != 0) {
       return absl::ErrnoToStatus(errno, "the worker cannot enter its folder");
     }
     duckdb_.reset();
-    VARVE_ASSIGN_OR_RETURN(duckdb_, OpenConfinedTo(folder));
+    VARVE_ASSIGN_OR_RETURN(duckdb_, OpenConfinedTo(folder, trusts_footers));
     return absl::OkStatus();
   }
 

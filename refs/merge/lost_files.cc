@@ -10,7 +10,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/upkeep/file_paths.h"
-#include "refs/missing_files.h"
+#include "lake/files/lake_storage.h"
 
 namespace varve {
 namespace {
@@ -49,8 +49,12 @@ absl::Status FindLostFiles(const MergeSides& sides, const BranchChanges& changes
   std::vector<std::string> paths;
   paths.reserve(added.size());
   for (const auto& [path, table] : added) paths.push_back(path);
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> missing,
-                         FindMissingFiles(sides.main, std::move(paths)));
+  VARVE_ASSIGN_OR_RETURN(const LakeStorage storage, LakeStorage::Open(sides.main));
+  const std::vector<std::string> missing = storage.FindMissing(paths).missing;
+  // Empty folders may be a mount point.
+  if (missing.size() == paths.size() && storage.Look().value_or(Sight::kNothing) != Sight::kFiles) {
+    return absl::OkStatus();
+  }
   for (const std::string& path : missing) {
     (*objects)[added.at(path)].Refuse(StrCat("the branch's file ", path, " is not in storage"));
   }

@@ -30,14 +30,6 @@ absl::StatusOr<MergePlan> PlanOnMain(const RowTransaction& main, const MergeRequ
   return PlanMerge(std::move(sides), main, request, merger);
 }
 
-class UnusedRewriter : public DeleteFileRewriter {
- public:
-  absl::StatusOr<std::optional<Written>> Rewrite(const Request& /*request*/) const override {
-    return absl::InternalError("a diff writes no file");
-  }
-  absl::Status Discard(const std::string& /*copy*/) const override { return absl::OkStatus(); }
-};
-
 absl::Status CannotMerge(const MergeSides& sides, std::string_view why) {
   return absl::FailedPreconditionError(StrCat("cannot merge ", sides.ref->Label(), ": ", why));
 }
@@ -216,15 +208,6 @@ absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& reque
   return absl::AbortedError(StrCat("branch '", request.branch,
                                    "' was not merged: main changed during ", kMergeAttempts,
                                    " attempts; run the merge again"));
-}
-
-absl::StatusOr<MergeReport> DiffBranch(Catalog* main, std::string_view branch,
-                                       bool can_write_delete_files, GuardMode guard) {
-  // A diff writes nothing, so all it needs of a rewriter is that there is one.
-  const UnusedRewriter rewriter;
-  return DiffBranch(main, {.branch = std::string(branch),
-                           .guard = guard,
-                           .delete_files = can_write_delete_files ? &rewriter : nullptr});
 }
 
 absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request) {

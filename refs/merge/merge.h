@@ -16,7 +16,6 @@
 #include "catalog/commit_turn.h"
 #include "lake/access/lake_rights.h"
 #include "lake/guard/guard_mode.h"
-#include "refs/merge/delete_file_rewriter.h"
 #include "refs/merge/object_changes.h"
 #include "refs/merge/row_merger.h"
 #include "refs/merge/selection.h"
@@ -33,8 +32,7 @@ struct MergeRequest {
   bool dry_run = false;
   LakeRights rights = LakeRights::Unlimited();  // of the caller, on main
   GuardMode guard = GuardMode::kRefuse;
-  const DeleteFileRewriter* delete_files = nullptr;  // null: none may be written
-  std::optional<std::string> expected_state;         // MergeReport::state
+  std::optional<std::string> expected_state;  // MergeReport::state
   MergeSelection selection;
   bool squash = false;
   RowMerger* rows = nullptr;  // null: a table that needs one is a conflict
@@ -64,9 +62,6 @@ absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& reque
 
 // What a merge would report now, whoever may run it. If the merge as a whole would be refused, as
 // by the commit guard, the last object is the branch itself, with the reason as its conflict.
-absl::StatusOr<MergeReport> DiffBranch(Catalog* main, std::string_view branch,
-                                       bool can_write_delete_files,
-                                       GuardMode guard = GuardMode::kRefuse);
 absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request);
 
 // The files of a merge by rows have its snapshot numbers inside, so main must stand still while

@@ -17,7 +17,6 @@
 #include "lake/retract/merge_action.h"
 #include "refs/merge/replacements.h"
 #include "refs/merge/staging.h"
-#include "refs/merge/stamped_files.h"
 
 namespace varve {
 namespace {
@@ -92,13 +91,8 @@ absl::Status CommitMerge(const Catalog& target, const MergeRequest& request, Mer
   assert(!plan->report.has_conflicts());
   const auto has_files = [](const auto& entry) { return !entry.second.uploads.empty(); };
   // No file is written for a merge that will be refused.
-  if (!plan->stamped.empty() || std::ranges::any_of(plan->merged_rows, has_files)) {
+  if (std::ranges::any_of(plan->merged_rows, has_files)) {
     VARVE_RETURN_IF_ERROR(PreviewMerge(target, request, *plan, rows));
-  }
-  DeleteFileCopies copies(request.delete_files);
-  if (!plan->stamped.empty()) {
-    VARVE_RETURN_IF_ERROR(
-        copies.Write(plan->sides, plan->stamped, plan->changes.Find(kDeleteFile)));
   }
   for (const auto& [table, merged] : plan->merged_rows) {
     VARVE_RETURN_IF_ERROR(request.rows->Upload(merged));
@@ -111,7 +105,6 @@ absl::Status CommitMerge(const Catalog& target, const MergeRequest& request, Mer
     VARVE_RETURN_IF_ERROR(CarryHistory(*plan, is_whole, &commit));
     VARVE_RETURN_IF_ERROR(finish(&commit, std::move(discarded)));
     // If the write fails from here on, the commit may yet turn out to be there.
-    copies.Keep();
     for (const auto& [table, merged] : plan->merged_rows) request.rows->Keep(merged);
     return absl::OkStatus();
   });

@@ -47,23 +47,17 @@ class MergePlanner {
     VARVE_RETURN_IF_ERROR(FindConflicts(sides_, plan_.shifts, target, &changes_, &objects_));
     if (request_.squash) {
       VARVE_RETURN_IF_ERROR(FindStepsInTables());
-    } else {  // for the tables that it marks; the versions are counted once they are final
-      FindStampedFiles(sides_, changes_, can_copy(), &objects_);
+    } else {
+      MarkTablesWithStampedFiles(sides_, changes_, &objects_);
     }
     VARVE_RETURN_IF_ERROR(ResolveObjects());
     VARVE_RETURN_IF_ERROR(FindLostFiles(sides_, changes_, &objects_));
-    if (request_.squash) {
-      VARVE_RETURN_IF_ERROR(Squash(sides_, &changes_));
-    } else {
-      plan_.stamped = FindStampedFiles(sides_, changes_, can_copy(), &objects_);
-    }
+    if (request_.squash) VARVE_RETURN_IF_ERROR(Squash(sides_, &changes_));
     VARVE_RETURN_IF_ERROR(Report());
     return std::move(plan_);
   }
 
  private:
-  bool can_copy() const { return request_.delete_files != nullptr; }
-
   absl::Status Forget(const std::set<int64_t>& objects) {
     for (const int64_t id : objects) objects_.erase(id);
     return LeaveOut(objects, &changes_);
@@ -230,7 +224,7 @@ absl::Status ConflictError(const MergePlan& plan, std::string_view verb) {
 
 absl::StatusOr<std::vector<ScheduledPath>> FindDiscardedFiles(const MergePlan& plan) {
   std::vector<ScheduledPath> paths;
-  if (!plan.changes.discards_files && plan.stamped.empty()) return paths;
+  if (!plan.changes.discards_files) return paths;
   std::set<std::string_view> named;
   for (const RelationId id : {kDataFile, kDeleteFile, kFilesScheduledForDeletion}) {
     const ChangedRelation& files = plan.changes.Of(id);

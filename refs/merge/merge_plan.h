@@ -24,7 +24,6 @@ struct MergePlan {
   MergeSides sides;
   BranchChanges changes;
   Shifts shifts;
-  std::vector<size_t> stamped;                    // see FindStampedFiles
   std::map<int64_t, RowMergeResult> merged_rows;  // by the branch's table id
   bool needs_row_merger = false;                  // if there was none, the plan has conflicts
   MergeReport report;

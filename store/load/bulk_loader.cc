@@ -221,6 +221,7 @@ absl::Status BulkLoader::State::BuildStore(SortedFileWriter* live, SortedFileWri
   write_options.sync = true;
   VARVE_RETURN_IF_ERROR(
       FromRocksDb(store->db().Write(write_options, &batch), "building a catalog"));
+  if (options.finish_store) VARVE_RETURN_IF_ERROR(options.finish_store(store.get()));
   return store->Flush();
 }
 

@@ -23,6 +23,8 @@
 
 namespace varve {
 
+class RowStore;
+
 struct BulkLoadOptions {
   // Takes duplicate keys and overlapping intervals where the relation has no declared key.
   bool keep_anomalies = false;
@@ -33,6 +35,8 @@ struct BulkLoadOptions {
   uint64_t memory_bytes = uint64_t{128} << 20;
   // Called now and then while Finish works: rows done so far.
   std::function<void(uint64_t rows)> on_progress;
+  // Called with the complete store, before it appears at its path.
+  std::function<absl::Status(RowStore* store)> finish_store;
 };
 
 struct BulkLoadSummary {

@@ -366,8 +366,7 @@ class FlushedTableTest(DoubtTest):
 
     def test_other_missing_tables_are_errors(self):
         self.assertEqual(self.server.sql("SELECT * FROM ducklake_inlined_data_1_0"), "42P01")
-        self.server.sql(f"DROP TABLE {self.NEW}")
-        self.assertEqual(self.server.sql(f"SELECT * FROM {self.NEW}"), "42P01")
+        self.assertEqual(self.server.sql("SELECT * FROM ducklake_inlined_data_9_1"), "42P01")
 
 
 if __name__ == "__main__":

@@ -271,11 +271,6 @@ class SkipTest(MaintenanceTest):
         path.write_bytes(path.read_bytes()[:-6] + b"\1\0" + path.read_bytes()[-4:])
         self.assert_skips("malformed checksum", 2)
 
-    def test_inlined_rows_in_buckets(self):
-        self.partition_by("bucket(4)")
-        self.do("insert", 2, inlined=True)
-        self.assert_skips("partitioned by bucket(4)", 0)
-
     def test_a_damaged_file(self):
         self.insert_files(3)
         next(self.client.folder.iterdir()).write_bytes(b"no Parquet")
@@ -428,13 +423,13 @@ class ScheduleTest(MaintenanceTest):
 
 
 class DeletionTest(MaintenanceTest):
-    def test_files_stay_for_two_days_and_while_a_pin_holds_them(self):
+    def test_files_stay_for_two_days_and_while_a_lease_holds_them(self):
         self.insert_files(2)
-        self.must("pin", "backup", self.flag)
+        self.must("pin", "backup", "--for=1d", self.flag)
         self.apply()
         self.must("unpin", "backup", self.flag)
         self.assertEqual(self.apply(), [])
-        self.must("pin", "backup", self.flag)
+        self.must("pin", "backup", "--for=1d", self.flag)
         self.insert_files(1)
         self.apply()
         self.set_option("delete_older_than", "0 seconds")
@@ -485,6 +480,8 @@ class FolderObjects(MutableMapping):
         self.folder, self.prefix = folder, prefix
 
     def _path(self, name):
+        if name.endswith("/_varve_owner"):
+            return self.folder.parent / "_varve_owner"
         assert name.startswith(self.prefix), name
         return self.folder / name.removeprefix(self.prefix)
 
@@ -520,7 +517,7 @@ class BucketTest(MaintenanceTest):
         events, is_uploading, goes_on = [], threading.Event(), threading.Event()
 
         def hold(request):
-            if request.method == "PUT":
+            if request.method == "PUT" and request.name.endswith(".parquet"):
                 is_uploading.set()
                 goes_on.wait()
 
@@ -572,7 +569,7 @@ class BucketTest(MaintenanceTest):
 class FailoverTest(MaintenanceTest):
     def test_only_the_writer_maintains_and_its_successor_goes_on(self):
         self.server.kill()
-        flags = ("--maintain", f"--store=file:{self.folder}/store")
+        flags = ("--maintain", f"--store=file:{self.folder}/store", "--keep-log=0s")
         self.client.server = self.server = self.serve(self.flag, *flags)
         follower = self.serve(f"--catalog={self.folder}/copy", "--follow", *flags)
         self.set_option("delete_older_than", "1 second")

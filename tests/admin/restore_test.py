@@ -92,7 +92,7 @@ class RestoreTest(PastTest):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         opener.open(urllib.request.Request(f"{os.environ['AWS_ENDPOINT_URL']}/bucket/data/{queue[0][0]}", b"x",
                                            method="PUT")).close()
-        self.assertIn(f"{queue[1][0]}, which", varve("restore", "main.t", "--to=3", self.flag).stderr)
+        self.assertIn("can be restored to 4", varve("restore", "main.t", "--to=3", self.flag).stderr)
         self.restore(2)
 
     def test_a_clean_up_under_way_keeps_its_files(self):

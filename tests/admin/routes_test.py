@@ -54,6 +54,8 @@ LAKE_STEPS = [
     ("maintainer", "maintenance pause", "maintenance_pause", {}),
     ("maintainer", "maintenance apply main.last", "maintenance_apply", {"name": "main.last"}),
     ("maintainer", "maintenance resume", "maintenance_resume", {}),
+    ("maintainer", "why 60", "why", {"subject": 60}),
+    ("admin", "adopt", "adopt", {}),
     ("reader", "migrate --dry-run", "migrate", {"dry_run": True}),
     ("maintainer", "migrate --to=1.1", "migrate", {"to_version": "1.1"}),
     ("maintainer", "flush --format=csv", "flush", {}),
@@ -72,10 +74,11 @@ MISTAKES = {"pin it's": 9, "unpin nothing": 4, "pin p --at=999": 4, "pin p --for
 
 
 def comparable(command, done):
-    """Without times and the lake's name, and without the figures that a server's background maintenance changes."""
+    """Without times, commit numbers and the lake's name, and without the figures that a server's background maintenance changes."""
     if command.split()[0] in ("flush", "compact", "repair") and done.returncode == 0:
         return 0, re.sub(r"\d+", "N", done.stdout)
-    return done.returncode, *(re.sub(r"\d{4}-\d\d-\d\d [\d:.+]+|dbname=\w+", "VARIES", text)
+    return done.returncode, *(re.sub(r"\d{4}-\d\d-\d\d [\d:.+]+|dbname=\w+|\d+\.\d+(?= +NULL$)", "VARIES", text,
+                                     flags=re.MULTILINE)
                               for text in (done.stdout, done.stderr))
 
 

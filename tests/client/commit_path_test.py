@@ -221,6 +221,14 @@ class LawTest(LakeTest):
             self.server.varve("merge", "load")
         self.assertEqual(self.rows_of("t"), 20)
 
+    def test_no_retraction_brings_nulls_into_a_not_null_column(self):
+        for table, rows in ("inlined", 1), ("in_file", 20):
+            self.duck.sql(f"CREATE TABLE {table} AS FROM range(20) r(i); INSERT INTO {table} SELECT NULL FROM range({rows})")
+            insert = int(self.value("FROM current_snapshot()"))
+            self.server.varve("retract", insert)
+            self.duck.sql(f"ALTER TABLE {table} ALTER i SET NOT NULL")
+            self.assertRaisesRegex(CommandError, "depends on it", self.server.varve, "retract", insert + 1)
+
     def test_a_transaction_flushes_rows_and_deletes_one(self):
         self.duck.sql("CREATE TABLE t (id INT); INSERT INTO t VALUES (1), (2), (3);"
                       "BEGIN; CALL ducklake_flush_inlined_data('lake'); DELETE FROM t WHERE id = 2; COMMIT")
@@ -328,7 +336,7 @@ class UnknownTest(LakeTest):
         files = "SELECT count(*) FROM ducklake_list_files('lake', 't')"
         self.catalog("INSERT INTO ducklake_metadata VALUES ('keep_apart', 'true', 'table', 1)")
         self.assertIn("keep_apart", self.server.varve("maintenance", "plan"))
-        self.server.varve("maintenance", "apply")
+        self.assertRaisesRegex(CommandError, "keep_apart", self.server.varve, "maintenance", "apply")
         self.catalog("UPDATE ducklake_metadata SET scope = NULL, scope_id = NULL WHERE key = 'keep_apart'")
         with self.assertRaisesRegex(CommandError, "keep_apart"):
             self.server.varve("maintenance", "apply")
@@ -376,6 +384,29 @@ class FlushPositionsTest(LakeTest):
                 self.assertEqual(self.value(query), "[0, 2]")
         self.assertGreater(len(refused), 5)
         self.assertEqual(harmless, [])
+
+    def test_an_order_that_the_flushing_transaction_sets_counts(self):
+        self.duck.sql("CREATE TABLE t (i INT, k UBIGINT); INSERT INTO t VALUES (0, 10), (1, 9), (2, 100), (3, 2);"
+                      "DELETE FROM t WHERE i = 1")
+        with self.assertRaisesRegex(CommandError, "guard rule flush-positions"):
+            self.duck.sql(f"BEGIN; ALTER TABLE t SET SORTED BY (k); {FLUSH}; COMMIT")
+        self.assertEqual(self.value("SELECT list(i ORDER BY i)::VARCHAR FROM t"), "[0, 2, 3]")
+
+    def test_orders_in_which_the_deleted_row_keeps_its_place_are_flushed(self):
+        for number, (order, first) in enumerate([("i, k", 50), ("k::HUGEINT", 50), ("k", 1)]):
+            self.duck.sql(f"CREATE TABLE t{number} (i INT, k UBIGINT); ALTER TABLE t{number} SET SORTED BY ({order});"
+                          f"INSERT INTO t{number} VALUES (0, {first}), (1, 10), (2, 9), (3, 300);"
+                          f"DELETE FROM t{number} WHERE i = 0; {FLUSH}")
+            self.assertEqual(self.value(f"SELECT list(i ORDER BY i)::VARCHAR FROM t{number}"), "[1, 2, 3]")
+
+    def test_a_flush_in_two_time_zones_is_refused(self):
+        self.duck.sql("SET GLOBAL TimeZone = 'UTC'; SET TimeZone = 'Europe/Berlin'; CREATE TABLE t (i INT, k TIMESTAMPTZ);"
+                      "ALTER TABLE t SET PARTITIONED BY (month(k));"
+                      "INSERT INTO t VALUES (0, '2020-03-31 23:30:00+00'), (1, '2020-03-15 12:00:00+00');"
+                      "DELETE FROM t WHERE i = 0")
+        self.assertRaisesRegex(CommandError, "time zone.*flush-positions", self.duck.sql, FLUSH)
+        self.assertEqual(len(self.duck.sql(f"SET GLOBAL TimeZone = 'Europe/Berlin'; {FLUSH}")), 1)
+        self.assertEqual(self.duck.sql("SELECT i FROM t"), [(1,)])
 
 
 class UncorrectedValuesTest(LakeTest):

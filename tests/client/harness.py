@@ -20,16 +20,20 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import urllib.request
 from pathlib import Path
+from unittest import mock
 
 sys.path.append(str(Path(__file__).resolve().parents[2]))
 from tests.iceberg import reader as iceberg  # noqa: E402, F401
+from tests.replication import s3_stand_in  # noqa: E402
 from tests.switches import program_for  # noqa: E402
 
 # Only ends a test that hangs; no result depends on it.
 TIMEOUT_SECONDS = 300
+OWNER_RECORD = "_varve_owner"
 
 
 class CommandError(Exception):
@@ -85,6 +89,19 @@ def start_minio(folder, stack):
     raise RuntimeError("MinIO did not start")
 
 
+def start_stand_in(stack):
+    """As start_minio, but empty and in this process."""
+    s3_stand_in.objects.clear()
+    service = stack.enter_context(s3_stand_in.Service(("127.0.0.1", 0), s3_stand_in.Handler))
+    threading.Thread(target=service.serve_forever, args=(0.05,), daemon=True).start()
+    stack.callback(service.shutdown)
+    address = f"127.0.0.1:{service.server_port}"
+    stack.enter_context(mock.patch.dict(
+        os.environ, AWS_ACCESS_KEY_ID="testkey", AWS_SECRET_ACCESS_KEY="testsecret", AWS_REGION="us-east-1",
+        AWS_ENDPOINT_URL=f"http://{address}", AWS_EC2_METADATA_DISABLED="true"))
+    return address
+
+
 class DuckDb:
     """A DuckDB shell that keeps its attachments, caches and open transaction between calls. Not thread-safe."""
 
@@ -123,7 +140,10 @@ class DuckDb:
 
 
 class Server:
-    """`varve serve --lakes` on a free loopback port. Owns a temporary folder and the shells it attached."""
+    """`varve serve --lakes` on a free loopback port. Owns a temporary folder and the shells it attached.
+
+    In a flag, {folder} stands for that folder.
+    """
 
     def __init__(self, *flags, environment=None):
         self.flags, self.environment = flags, environment or {}
@@ -154,7 +174,7 @@ class Server:
             environment = os.environ | self.environment
             self.process = subprocess.Popen(
                 [program_for(program("VARVE"), environment), "serve", f"--lakes={self.folder / 'lakes'}",
-                 f"--listen=127.0.0.1:{self.port}", *self.flags],
+                 f"--listen=127.0.0.1:{self.port}", *(flag.replace("{folder}", str(self.folder)) for flag in self.flags)],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while not re.search("^ready", self.log(), re.MULTILINE):
@@ -181,7 +201,7 @@ class Server:
 
     def files(self, lake="lake"):
         """The files under a lake's data path."""
-        return {path for path in self.data_path(lake).rglob("*") if path.is_file()}
+        return {path for path in self.data_path(lake).rglob("*") if path.is_file() and path.name != OWNER_RECORD}
 
     def conninfo(self, lake="lake"):
         return f"host=127.0.0.1 port={self.port} dbname={lake}{self.login}"
@@ -209,13 +229,16 @@ class Server:
 
 
 class BucketServer(Server):
-    """Its lakes have their files in a MinIO of their own. The shell needs the httpfs extension."""
+    """Its lakes have their files in a MinIO of their own or, without $MINIO, in a stand-in. The shell needs the httpfs extension."""
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
-            self.bucket = Path(stack.enter_context(tempfile.TemporaryDirectory())) / "bucket"
-            self.bucket.mkdir()
-            self.address = start_minio(self.bucket.parent, stack)
+            if "MINIO" in os.environ:
+                self.bucket = Path(stack.enter_context(tempfile.TemporaryDirectory())) / "bucket"
+                self.bucket.mkdir()
+                self.address = start_minio(self.bucket.parent, stack)
+            else:
+                self.bucket, self.address = None, start_stand_in(stack)
             super().__enter__()
             self.minio = stack.pop_all()
         return self
@@ -228,13 +251,42 @@ class BucketServer(Server):
         return f"s3://bucket/{super().data_path(lake).name}"
 
     def files(self, lake="lake"):
-        return {path.parent for path in (self.bucket / super().data_path(lake).name).rglob("xl.meta")}
+        name = super().data_path(lake).name
+        if self.bucket is None:
+            found = {Path(key) for key in list(s3_stand_in.objects) if key.startswith(f"/bucket/{name}/")}
+        else:
+            found = {path.parent for path in (self.bucket / name).rglob("xl.meta")}
+        return {path for path in found if path.name != OWNER_RECORD}
 
     def new_shell(self):
         shell = super().new_shell()
         shell.sql(f"CREATE SECRET (TYPE s3, KEY_ID 'testkey', SECRET 'testsecret', ENDPOINT '{self.address}',"
                   " URL_STYLE 'path', USE_SSL false)")
         return shell
+
+
+class ServerBeside(Server):
+    """For copies of another server's catalogs: its lakes have the same data paths."""
+
+    def __init__(self, original, *flags):
+        super().__init__(*flags)
+        self.original = original
+
+    def data_path(self, lake="lake"):
+        return self.original.data_path()
+
+    def new_shell(self):
+        return self.original.new_shell()
+
+
+def eventually(condition):
+    """Waits until a background job has made the function return something true, and returns that."""
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while not (result := condition()):
+        if time.monotonic() > deadline:
+            raise TimeoutError("a condition has not come true")
+        time.sleep(0.1)
+    return result
 
 
 def writing_server(*flags):

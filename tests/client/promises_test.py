@@ -32,6 +32,7 @@ class PromisesTest(unittest.TestCase):
         self.assertLessEqual(self.first_files, self.server.files())
         with self.assertRaisesRegex(CommandError, "No snapshot found"):
             self.duck.sql(SUM + " AT (VERSION => 2)")
+        self.server.varve("excise", "apply")
         self.assert_first_files_go()
 
     def test_a_lease_survives_every_kind_of_expiry(self):

@@ -40,7 +40,8 @@ class Retracting : public TransactionRestore {
     const ReadView view = catalog_->Current();
     for (const RelationRef& relation : view.relations().relations()) {
       if (const RowRole role = RoleOf(*relation);
-          role == RowRole::kContent || role == RowRole::kDefinition) {
+          (role == RowRole::kContent || role == RowRole::kDefinition) &&
+          relation->id != kFilesScheduledForDeletion) {
         for (const std::string& row : History(relation->name)) {
           versions.insert(StrCat(relation->name, " ", row));
         }

@@ -56,6 +56,9 @@ TEST(VerifyRules, EveryRuleIsBrokenBySomeTest) {
       "columnar-manifest", "columnar-damaged", "columnar-file-missing", "pack-statistics-wrong",
       "pack-statistics-missing", "columnar-row-repeated", "columnar-row-missing",
       "columnar-row-unknown", "columnar-row-differs"});
+  // By tests/client/file_contents_test.py.
+  broken.merge(std::set<std::string>{"file-not-read", "file-unreadable", "file-differs",
+                                     "file-outside-statistics"});
   broken.insert("file-missing");        // by tests/server/file_safety_test.cc
   broken.insert("bound-misread");       // by tests/client/commit_path_test.py
   broken.insert("tag-has-later-rows");  // by tests/compat/stored_test.py

@@ -33,7 +33,8 @@ class OrphansTest : public ::testing::Test {
     return std::filesystem::exists(data_ + "t/" + name);
   }
   absl::Status ScanOnDay(int day, bool deletes = true) {
-    return ScanForOrphans(*catalog_, deletes, start_ + absl::Hours(24 * day), &event_);
+    return ScanForOrphans(
+        catalog_.get(), deletes, start_ + absl::Hours(24 * day), [] { return false; }, &event_);
   }
 
   const TempDir dir_;

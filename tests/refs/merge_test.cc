@@ -281,29 +281,7 @@ TEST_F(BranchMergeTest, NeedsThePrivilegesOfAllItsSnapshots) {
   EXPECT_EQ(Merge(holding(privilege::kInsert | privilege::kDrop)), absl::OkStatus());
 }
 
-// Lets main commit while the first copy is written.
-class OvertakenRewriter : public DeleteFileRewriter {
- public:
-  explicit OvertakenRewriter(Catalog* main) : main_(main) {}
-
-  absl::StatusOr<std::optional<Written>> Rewrite(const Request& request) const override {
-    if (requests.empty()) RunSteps(main_, {AppendStep("u", 700)});
-    requests.push_back(request);
-    return Written{.bytes = 77, .footer_size = 7};
-  }
-  absl::Status Discard(const std::string& copy) const override {
-    discarded.push_back(copy);
-    return absl::OkStatus();
-  }
-
-  mutable std::vector<Request> requests;
-  mutable std::vector<std::string> discarded;
-
- private:
-  Catalog* main_;
-};
-
-TEST_F(BranchMergeTest, PlansAgainIfMainMovesAndDiscardsTheOutdatedCopy) {
+TEST_F(BranchMergeTest, ADeleteFileWithSnapshotNumbersNeedsAMergeByRows) {
   const Step delete_again = OnTable("t", [](Transaction& tx, int64_t table) {
     const DeleteFile file{.path = "e.parquet",
                           .delete_count = 3,
@@ -315,16 +293,6 @@ TEST_F(BranchMergeTest, PlansAgainIfMainMovesAndDiscardsTheOutdatedCopy) {
   Branch({DeleteStep(), delete_again});
   RunSteps(catalog_.get(), {AppendStep("u", 600)});
   ExpectRefused("a delete file holds the branch's snapshot numbers");
-  const OvertakenRewriter rewriter(catalog_.get());
-  ASSERT_EQ(Merge({.delete_files = &rewriter}), absl::OkStatus());
-  ASSERT_EQ(rewriter.requests.size(), 2);
-  EXPECT_EQ(rewriter.requests[1].shift, 2);
-  EXPECT_EQ(rewriter.discarded, std::vector{rewriter.requests[0].to});
-  const std::string& copy = rewriter.requests[1].to;
-  EXPECT_THAT(Rows("ducklake_delete_file"),
-              ::testing::ElementsAre(HasSubstr(copy.substr(copy.rfind('/') + 1))));
-  EXPECT_THAT(Rows("ducklake_files_scheduled_for_deletion"),
-              ::testing::ElementsAre(HasSubstr("d.parquet"), HasSubstr("e.parquet")));
 }
 
 }  // namespace

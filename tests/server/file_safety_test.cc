@@ -227,9 +227,8 @@ TEST_F(FileSafetyTest, AStoredQueueRowOfALiveFileIsWithheldOnEveryPath) {
   const std::string exported = "csv:" + dir_ / "export";
   ASSERT_TRUE(ExportCatalog(catalog_->Current(), exported, {.history = true}).ok());
   ASSERT_TRUE(ImportCatalog(exported, dir_ / "copy", {}).ok());
-  EXPECT_THAT(
-      ReadQueueWithHolds(Catalog::Open(dir_ / "copy").value()->Current(), std::nullopt).value(),
-      IsEmpty());
+  EXPECT_THAT(ReadQueueWithHolds(Catalog::Open(dir_ / "copy").value()->Current(), {}).value(),
+              IsEmpty());
 }
 
 TEST_F(FileSafetyTest, APathThatWasScheduledTwiceIsHeldByItsLaterRow) {
@@ -279,7 +278,7 @@ TEST_F(FileSafetyTest, APinHoldsTheFilesOfExpiredRowsBeforeTheyAreExcised) {
   KeepLast(1);
   EXPECT_THAT(Known(), ElementsAre("s/t/a"));
   Unpin();
-  EXPECT_THAT(Known(), IsEmpty());
+  EXPECT_THAT(Known(), ElementsAre("s/t/a"));  // until the excision schedules it
 }
 
 TEST_F(FileSafetyTest, AClientsExpiryCompletesWhatGcBegan) {

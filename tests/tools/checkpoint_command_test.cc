@@ -67,14 +67,14 @@ TEST_F(CheckpointCommand, CreatesVerifiesAndRestores) {
   const Outcome verified = Verify(directory());
   EXPECT_EQ(verified.exit_code, 0) << verified.err;
   EXPECT_EQ(verified.out, RunVarve(SmallCatalog(), {"verify"}).out);
-  EXPECT_THAT(verified.err, IsEmpty());
+  EXPECT_THAT(verified.err, StartsWith("varve: files that were not looked for: "));
 
   const std::string restored = dir_ / "restored";
   const Outcome outcome =
       RunVarve("", {"checkpoint", "restore", directory(), StrCat("--to=", restored)});
   EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
-  EXPECT_THAT(outcome.err, StartsWith(StrCat("restored ", directory(), " to ", restored,
-                                             ": commit 2, snapshot 93; ")));
+  EXPECT_THAT(outcome.err, HasSubstr(StrCat("restored ", directory(), " to ", restored,
+                                            ": commit 2, snapshot 93; ")));
   for (const char* what : {"log", "stats"}) {
     EXPECT_EQ(RunVarve(restored, {what, "--format=csv"}).out,
               RunVarve(SmallCatalog(), {what, "--format=csv"}).out);

@@ -71,9 +71,9 @@ const std::map<std::string, std::vector<Words>, std::less<>>& Calls() {
 
 // They ask the server by themselves: of SQL, or functions of schema varve.
 constexpr std::string_view kAskingThemselves[] = {
-    "heal",        "promote", "relocate", "retract",    "restore", "sql",    "undrop",
-    "pin",         "unpin",   "flush",    "compact",    "repair",  "user",   "branch",
-    "maintenance", "merge",   "tag",      "checkpoint", "unmerge", "iceberg"};
+    "heal",  "promote",    "relocate", "retract", "restore", "sql",    "undrop",      "pin",
+    "unpin", "flush",      "compact",  "repair",  "user",    "branch", "maintenance", "merge",
+    "tag",   "checkpoint", "unmerge",  "iceberg", "why",     "adopt"};
 // They read the catalog, and write files where they run.
 constexpr std::string_view kWritingFiles[] = {"clone", "export"};
 
@@ -175,6 +175,7 @@ TEST_F(ServedCommands, HaveNoFlagsThatNameFiles) {
                                           "older-than",
                                           "order",
                                           "path",
+                                          "read-files",
                                           "read-only",
                                           "ref",
                                           "retain-from",
@@ -329,7 +330,11 @@ class ServedLargeCatalog : public ServedCommands {
 };
 
 TEST_F(ServedLargeCatalog, PrintsMuchInLittleMemory) {
-  EXPECT_EQ(Ask(served_->address(), {"scan", "metadata", "--limit=1"}).exit_code, 0);
+  // The server's jobs read the lake's options, which fills its block cache. So does this.
+  EXPECT_EQ(
+      Ask(served_->address(), {"sql", "-c", "SELECT max(length(value)) FROM ducklake_metadata"})
+          .exit_code,
+      0);
   const int64_t before = MostMemoryOfServer();
   const Words scan = {"scan", "metadata", "--format=csv"};
   const Outcome outcome = Ask(served_->address(), scan);

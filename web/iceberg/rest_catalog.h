@@ -11,8 +11,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "base/periodic_task.h"
 #include "iceberg/served_tables.h"
-#include "replication/periodic_task.h"
 #include "server/lake_service.h"
 #include "web/http_server.h"
 

@@ -1,5 +1,7 @@
 // Rows of varve.snapshots, files, pins and audit, and of the function changes.
 
+#include <algorithm>
+
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/audit.h"
@@ -7,6 +9,7 @@
 #include "catalog/change_feed.h"
 #include "catalog/committers.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "lake/files/ownership.h"
 #include "lake/inspect/listing.h"
 #include "refs/open_refs.h"
 #include "refs/ref_summary.h"
@@ -114,16 +117,20 @@ absl::Status PinRows(const VarveContext& context, RowWriter* rows) {
 }
 
 absl::Status HeldFileRows(const VarveContext& context, RowWriter* rows) {
-  const std::optional<FileHolder> oldest =
-      FindOldestHolder(*context.view.state(), context.catalog->views(), absl::Now());
+  std::vector<FileHolder> holders =
+      FindHolders(*context.catalog, *context.view.state(), absl::Now());
+  std::ranges::stable_sort(holders, {}, &FileHolder::csn);
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership,
+                         ReadOwnershipIfSeen(*context.catalog, context.view));
+  if (ownership.binds_clients) holders.push_back(*ownership.holder);
   VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,
-                         ReadQueueWithHolds(context.view, oldest));
+                         ReadQueueWithHolds(context.view, holders));
   for (const QueuedFile& file : queue) {
     if (file.hold == FileHold::kNone) continue;
     rows->Begin();
     rows->Set("path", file.path);
     rows->Set("scheduled", file.scheduled);
-    rows->Set("held_by", file.hold == FileHold::kHolder ? oldest->description
+    rows->Set("held_by", file.hold == FileHold::kHolder ? holders[file.holder].description
                          : file.hold == FileHold::kRow  ? "a file row"
                          : file.hold == FileHold::kRef  ? "a branch or tag"
                                                         : "the clone's origin");

@@ -5,7 +5,7 @@ import sys
 
 from history import concurrent
 from history.checks import Effort
-from history.runner import BRANCH_MIX, OUTAGE_MIX, PLAN_LENGTH, HistoryFailed, Tally, make_plan, run, shrink
+from history.runner import BRANCH_MIX, COPY_MIX, OUTAGE_MIX, PLAN_LENGTH, HistoryFailed, Tally, make_plan, run, shrink
 
 
 def main():
@@ -21,6 +21,8 @@ def main():
                         help="only histories of branches and merges")
     parser.add_argument("--outages", dest="mix", action="store_const", const=OUTAGE_MIX,
                         help="only histories in which the object store fails")
+    parser.add_argument("--copies", dest="mix", action="store_const", const=COPY_MIX,
+                        help="only histories with copies of the catalog beside it, half of them with a shared log")
     parser.add_argument("--iceberg", action="store_true", help="PyIceberg also reads a table after each step")
     parser.add_argument("--shrink", action="store_true", help="reduce a failing history before printing it")
     parser.add_argument("--concurrent", action="store_true", help="four clients at once, with kills and cuts")

@@ -53,6 +53,9 @@ class World:
         self.sort_columns = set()  # the ids of all that ever were one
         self.is_encrypted = False
         self.lakes = []
+        self.copies = []  # of the first lake: how each was made, and its server
+        self.copy_servers = contextlib.ExitStack()
+        self.moments = {}  # snapshot -> when it was the first lake's latest, and the model then
         self.transcript = []
         self.serials = itertools.count(1)
 

@@ -14,9 +14,10 @@ import tempfile
 import time
 from collections import Counter
 
+import copies
 from harness import CommandError, Server
 from history import access_steps, admin_steps, checks, maintenance_steps, ref_steps, write_steps  # noqa: F401
-from history import iceberg_checks, merge_steps, outage_steps, store  # noqa: F401, isort: skip
+from history import copy_steps, iceberg_checks, merge_steps, outage_steps, store  # noqa: F401, isort: skip
 from history.alter_steps import transaction_of
 from history.checks import Effort
 from history.lake import Mismatch, Refused, World
@@ -33,7 +34,7 @@ SETTINGS = {"encrypt": 0.15, "stop_inlining": 0.2, "start_deletion_vectors": 0.2
 SERVER_FLAGS = ("--write-delete-files",)
 
 # A plan with an outage runs on a replicated server.
-ALL_STEPS = sorted(STEPS.keys() - {"outage"})
+ALL_STEPS = sorted(STEPS.keys() - {"outage", "serve_copy", "empty_copy"})
 OUTAGE_MIX = ["insert_inlined", "insert_file", "delete", "add_column", "drop_table", "merge", "outage"]
 
 # Seeds take turns among these sets of steps. The narrow ones reach chains of steps that are rare in the full set.
@@ -82,6 +83,11 @@ BRANCH_MIX = ["insert_inlined", "insert_file", "delete", "update", "add_column",
               *["maintain_branch", "update_branch", "unmerge", "write_on_branch"] * 2,
               *["merge_branch", "create_branch"] * 3]
 
+# Copies destroy what they can beside the original, which replaces and deletes its own files.
+COPY_MIX = ["insert_inlined", "insert_file", "delete", "update", "create_table", "drop_table", "undrop_table",
+            "restore_table", "retract", "flush", "merge", "fold", "gc", "excise", "checkpoint", "clean_up",
+            "delete_orphans", "create_tag", "create_branch", "write_on_branch", "drop_ref", *["serve_copy", "empty_copy"] * 2]
+
 
 class HistoryFailed(AssertionError):
     def __init__(self, cause, transcript):
@@ -117,6 +123,10 @@ def make_plan(seed, length=PLAN_LENGTH, mix=None):
     chosen = [*settings, "create_schema", "create_table", *rng.choices(names, weights, k=length)]
     if names is OUTAGE_MIX:
         chosen += ["create_table", "outage"]
+    if names is COPY_MIX:
+        chosen[:0] = ["shared_log"] * (seed % 2)
+        chosen[-length // 2:-length // 2] = ["insert_file", "serve_copy"]
+        chosen += ["empty_copy"]
     if names is BRANCH_MIX:
         first = len(chosen) - length
         chosen[first:first] = ["insert_file", "insert_inlined", "create_branch", "create_branch"]
@@ -175,8 +185,19 @@ def take_step(world, name, rng, tally):
         elif each in (lake, *lake.refs.values()):
             checks.check_snapshots(each)
     check_sample(world, rng)
+    copy_steps.note_moment(world)
     if world.effort.iceberg:
         iceberg_checks.check_table(rng.choice(world.lakes_and_refs()), rng, tally)
+
+
+def end_recovery_period(world):
+    """Recovery holds files. So its moments are checked after a last clean-up, and then given up."""
+    for last_step in maintenance_steps.client_expire_all, maintenance_steps.clean_up, maintenance_steps.delete_orphans:
+        last_step(world.lakes[0], None)
+    copy_steps.check_moments(world, random.Random(len(world.transcript)))
+    world.server.stop()
+    world.server.flags += ("--keep-log=0s",)
+    world.server.start()
 
 
 def await_no_file_left_over(lake):
@@ -235,24 +256,33 @@ def create_lake(server):
     """A copy, because a restored checkpoint skips snapshot ids."""
     shutil.copytree(empty_lake(), server.catalog())
     server.varve("relocate", f"{server.data_path()}/")
+    server.varve("adopt")
 
 
 def run(plan, tally, environment=None, effort=Effort(), flags=SERVER_FLAGS):
     """Runs a plan on a new server, which gets `environment` and `flags`. Raises HistoryFailed."""
     if effort.iceberg:
         flags += iceberg_checks.SERVER_FLAGS
+    if any(name == "shared_log" for name, _ in plan):
+        flags += (copies.SHARED_LOG, "--drain=0s")
     with contextlib.ExitStack() as stack:
         bucket = stack.enter_context(store.serving()) if any(name == "outage" for name, _ in plan) else None
-        server = stack.enter_context(Server(*flags, *[store.FLAG] * bool(bucket), environment=environment))
+        server = stack.enter_context(Server(*flags, *[store.FLAG, "--keep-log=0s"] * bool(bucket),
+                                            environment=environment))
         create_lake(server)
         if effort.iceberg:
             iceberg_checks.allow_added_files(server)
         server.set_role("writer")
         world = World(server, effort, bucket)
+        stack.enter_context(world.copy_servers)
         world.add_lake("lake")
         try:
             for name, seed in plan:
-                take_step(world, name, random.Random(seed), tally)
+                if name != "shared_log":
+                    take_step(world, name, random.Random(seed), tally)
+            world.copy_servers.close()
+            if world.moments:
+                end_recovery_period(world)
             for lake in reversed(world.lakes):
                 wind_up(lake)
         except (CommandError, Mismatch, RuntimeError) as error:

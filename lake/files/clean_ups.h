@@ -6,7 +6,9 @@
 // Thread-safety: any thread. Ownership: of main's catalog (Catalog::listener).
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "base/mutex.h"
 #include "catalog/commit_listener.h"
@@ -23,20 +25,29 @@ class CleanUps : public CommitListener {
   // that state does not show as held, so it must be shown no file.
   Token Begin(Csn base) {
     const MutexLock lock(&mutex_);
+    ++begun_;
     return base < last_revival_ ? nullptr : token_;
   }
 
-  // For the commit `csn`, which names scheduled files again. False: a clean-up is under way.
-  bool TryRevive(Csn csn) {
+  // A number that changes when a clean-up begins; nullopt: one is under way.
+  std::optional<uint64_t> Generation() const {
     const MutexLock lock(&mutex_);
-    if (token_.use_count() > 1) return false;
+    return token_.use_count() > 1 ? std::nullopt : std::optional(begun_);
+  }
+
+  // For the commit `csn`, which names scheduled files again. False: a clean-up has begun since
+  // `generation`.
+  bool TryRevive(Csn csn, uint64_t generation) {
+    const MutexLock lock(&mutex_);
+    if (begun_ != generation) return false;
     last_revival_ = csn;
     return true;
   }
 
  private:
-  Mutex mutex_;
+  mutable Mutex mutex_;
   const Token token_ ABSL_GUARDED_BY(mutex_) = std::make_shared<char>();
+  uint64_t begun_ ABSL_GUARDED_BY(mutex_) = 0;
   Csn last_revival_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 

@@ -1,4 +1,4 @@
-#include "replication/periodic_task.h"
+#include "base/periodic_task.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "lake/misread_values.h"
+#include "lake/statistics/misread_values.h"
 
 #include <cassert>
 #include <cstdint>

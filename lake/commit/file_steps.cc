@@ -1,0 +1,288 @@
+#include "lake/commit/file_steps.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "absl/time/clock.h"
+#include "base/status.h"
+#include "catalog/commit.h"
+#include "catalog/commit_view.h"
+#include "catalog/relation_edits.h"
+#include "catalog/row_changes.h"
+#include "catalog/upkeep/deletion_queue.h"
+#include "catalog/upkeep/named_files.h"
+#include "lake/files/file_gate.h"
+#include "lake/files/ownership.h"
+#include "lake/guard/invariants.h"
+#include "tiers/path_time.h"
+
+namespace varve {
+namespace {
+
+// A file with an older name was not written for this commit.
+constexpr absl::Duration kAgeOfNewFile = absl::Hours(1);
+
+// The path that a row has, until the directories are needed.
+struct RowPath {
+  static RowPath Of(const VisitedRow& row) {
+    return {.table = row.Key(0),
+            .name = std::string(row.Text("path")),
+            .is_relative = row.Value("path_is_relative") != Datum::Bool(false)};
+  }
+  std::optional<std::string> In(const TableDirectories& directories) const {
+    return name.empty() ? std::nullopt : directories.Resolve(table, name, is_relative);
+  }
+
+  int64_t table = 0;
+  std::string name;
+  bool is_relative = true;
+};
+
+// By ducklake_add_data_files, so it belongs to somebody else.
+bool IsAddedFile(const VisitedRow& row) {
+  return row.relation().id == kDataFile && !row.Value("mapping_id").is_null();
+}
+
+bool HasFileRowsAndQueue(const RowTransaction& rows) {
+  const CommitView commit(&rows);
+  return (commit.Changes(kDataFile) || commit.Changes(kDeleteFile)) &&
+         !rows.relation_edits().gives_up_lake && !ChangesBuiltinRelations(commit) &&
+         !rows.directory()->FindById(kFilesScheduledForDeletion)->absent;
+}
+
+// --- Leaving ---
+
+// By id. Most commits schedule their files themselves, and then no row is read.
+absl::StatusOr<std::map<int64_t, RowPath>> UnscheduledErasedFiles(const CommitView& commit) {
+  absl::flat_hash_set<int64_t> scheduled;
+  VARVE_RETURN_IF_ERROR(
+      commit.ForEachWritten(kFilesScheduledForDeletion, [&](const VisitedRow& row) {
+        scheduled.insert(row.Key(0));
+        return absl::OkStatus();
+      }));
+  std::map<int64_t, RowPath> erased;
+  for (const RelationId relation : kFileRelations) {
+    absl::flat_hash_set<std::pair<int64_t, int64_t>> keys;
+    VARVE_RETURN_IF_ERROR(commit.ForEachRemovedKey(relation, [&](const VisitedRow& row) {
+      if (!scheduled.contains(row.Key(1))) keys.emplace(row.Key(0), row.Key(1));
+      return absl::OkStatus();
+    }));
+    if (keys.empty()) continue;
+    VARVE_RETURN_IF_ERROR(commit.ForEachWritten(relation, [&](const VisitedRow& row) {
+      keys.erase({row.Key(0), row.Key(1)});
+      return absl::OkStatus();
+    }));
+    for (const auto& [table, id] : keys) {
+      VARVE_RETURN_IF_ERROR(commit.ForEachRow(CommitView::Side::kBefore, relation, {table, id},
+                                              VersionSet::kBoth, [&](const VisitedRow& row) {
+                                                if (!IsAddedFile(row))
+                                                  erased[row.Key(1)] = RowPath::Of(row);
+                                                return absl::OkStatus();
+                                              }));
+    }
+  }
+  return erased;
+}
+
+// Its own table first, because a file that stays is mostly named there.
+absl::Status RemoveStillNamed(const RowTransaction& rows, const TableDirectories& directories,
+                              const std::set<int64_t>& tables,
+                              std::map<std::string, int64_t>* paths) {
+  const auto search = [&](const std::vector<Datum>& prefix) -> absl::Status {
+    for (const RelationId relation : kFileRelations) {
+      if (paths->empty()) break;
+      VARVE_RETURN_IF_ERROR(ForEachFileRow(rows, rows.directory()->FindById(relation), directories,
+                                           {.key_prefix = prefix},
+                                           [&](const RowReader& /*row*/, const std::string& path) {
+                                             paths->erase(path);
+                                             return absl::OkStatus();
+                                           }));
+    }
+    return absl::OkStatus();
+  };
+  for (const int64_t table : tables) VARVE_RETURN_IF_ERROR(search({Datum::Int64(table)}));
+  return search({});
+}
+
+// Only in a damaged lake, whose repair must not be refused for a row of the queue.
+absl::StatusOr<bool> HasFileWithId(const RowTransaction& rows, int64_t table, int64_t id) {
+  for (const RelationId relation : kFileRelations) {
+    VARVE_ASSIGN_OR_RETURN(
+        const bool has_one,
+        CommitView(&rows).AnyRow(CommitView::Side::kAfter, relation, {table, id}, VersionSet::kBoth,
+                                 [](const VisitedRow&) { return true; }));
+    if (has_one) return true;
+  }
+  return false;
+}
+
+// A retraction brings rows of the queue back as they were, with a grace period that has run out.
+absl::Status RestartGracePeriods(RowTransaction* rows) {
+  const RelationRef queue = rows->directory()->FindById(kFilesScheduledForDeletion);
+  std::vector<std::pair<std::string, Row>> written;
+  VARVE_RETURN_IF_ERROR(CommitView(rows).ForEachWritten(queue->id, [&](const VisitedRow& row) {
+    written.emplace_back(row.version().handle, Row(row.values()));
+    return absl::OkStatus();
+  }));
+  for (auto& [handle, row] : written) {
+    row.Set(*queue->columns.Find("schedule_start"), Datum::Int64(absl::ToUnixMicros(absl::Now())));
+    VARVE_RETURN_IF_ERROR(rows->Update(queue, {.handle = handle}, row.values()));
+  }
+  return absl::OkStatus();
+}
+
+// --- Returning ---
+
+struct NamedAgain {
+  RowPath path;
+  bool had_no_row = false;  // and is no added file
+};
+
+// Whether the name alone shows that it cannot be in the queue, which spares reading that.
+bool IsNewFile(const VisitedRow& row) {
+  if (IsAddedFile(row) || !IsClientFile(row.Text("path"))) return false;
+  const std::optional<int64_t> named = TimeOfPath(row.Text("path"));
+  return !named.has_value() || absl::Now() - absl::FromUnixMillis(*named) < kAgeOfNewFile;
+}
+
+absl::StatusOr<std::vector<NamedAgain>> FilesNamedAgain(const PendingCommit& pending,
+                                                        const CommitView& commit) {
+  std::vector<NamedAgain> files;
+  const auto add_revived = [&](const VisitedRow* before, const VisitedRow* after) {
+    if (after != nullptr && (before == nullptr || (after->is_live() && !before->is_live()))) {
+      files.push_back({RowPath::Of(*after), before == nullptr && !IsAddedFile(*after)});
+    }
+    return absl::OkStatus();
+  };
+  const auto add_old = [&](const VisitedRow& row) {
+    if (row.is_live() && !IsNewFile(row)) files.push_back({RowPath::Of(row)});
+    return absl::OkStatus();
+  };
+  for (const RelationId relation : kFileRelations) {
+    VARVE_RETURN_IF_ERROR(pending.restores_from.has_value()
+                              ? commit.ForEachChange(relation, add_revived)
+                              : commit.ForEachWritten(relation, add_old));
+  }
+  return files;
+}
+
+// A retraction may bring back a file that the lake has forgotten.
+absl::Status MarkForgotten(const ReadView& base, const TableDirectories& directories,
+                           absl::flat_hash_map<std::string, size_t> unsure,
+                           std::vector<ReturningFile>* files) {
+  if (unsure.empty()) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(ForEachNamedFile(
+      base, directories, [&](std::string_view path, NamedBy) { unsure.erase(ToAbsl(path)); }));
+  for (const auto& [path, index] : unsure) (*files)[index].record = ReturningFile::Record::kNone;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* rows) {
+  if (!HasFileRowsAndQueue(*rows)) return absl::OkStatus();
+  if (pending.origin == CommitOrigin::kRetract) VARVE_RETURN_IF_ERROR(RestartGracePeriods(rows));
+  VARVE_ASSIGN_OR_RETURN(const auto erased, UnscheduledErasedFiles(CommitView(rows)));
+  if (erased.empty()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
+                         TableDirectories::Load(rows->base().state()));
+  std::map<std::string, int64_t> leaving;
+  std::set<int64_t> tables;
+  for (const auto& [id, file] : erased) {
+    const std::optional<std::string> path = file.In(directories);
+    if (!path.has_value() || !directories.ToScheduled(*path).is_relative) continue;
+    leaving.emplace(*path, id);
+    tables.insert(file.table);
+  }
+  VARVE_RETURN_IF_ERROR(RemoveStillNamed(*rows, directories, tables, &leaving));
+  if (leaving.empty()) return absl::OkStatus();
+  const RelationRef queue = rows->directory()->FindById(kFilesScheduledForDeletion);
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(*rows, queue, {"path", "path_is_relative"}, {}, [&](const RowReader& row) {
+        leaving.erase(directories.FromScheduled(row.Text(0), row.Bool(1, true)));
+      }));
+  for (const auto& [path, id] : leaving) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_in_use, HasFileWithId(*rows, erased.at(id).table, id));
+    if (is_in_use) continue;
+    VARVE_RETURN_IF_ERROR(
+        rows->Insert(queue, ScheduledRow(*queue, id, directories.ToScheduled(path)).values()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status InheritAddedFiles(const Catalog& catalog, RowTransaction* rows) {
+  if (catalog.main() != nullptr || !HasFileRowsAndQueue(*rows)) return absl::OkStatus();
+  std::string newest;
+  VARVE_RETURN_IF_ERROR(CommitView(rows).ForEachWritten(kDataFile, [&](const VisitedRow& row) {
+    if (IsAddedFile(row) && TimeOfPath(row.Text("path")) > TimeOfPath(newest))
+      newest = row.Text("path");
+    return absl::OkStatus();
+  }));
+  if (newest.empty()) return absl::OkStatus();
+  rows->AddCommitStep(
+      [&catalog, newest](Commit& commit) { return InheritAddedFile(catalog, newest, &commit); });
+  return absl::OkStatus();
+}
+
+absl::Status AdmitReturningFiles(const Catalog& catalog, const PendingCommit& pending,
+                                 RowTransaction* rows, const Commit* commit) {
+  if (!HasFileRowsAndQueue(*rows)) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::vector<NamedAgain> named,
+                         FilesNamedAgain(pending, CommitView(rows)));
+  if (named.empty()) return absl::OkStatus();
+  const ReadView& base = rows->base();
+  const bool restores = pending.restores_from.has_value();
+  if (!restores) {
+    VARVE_ASSIGN_OR_RETURN(
+        const bool has_queue,
+        CommitView(rows).AnyRow(CommitView::Side::kBefore, kFilesScheduledForDeletion, {},
+                                VersionSet::kLive, [](const VisitedRow&) { return true; }));
+    if (!has_queue) return absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(base.state()));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,
+                         ReadDeletionQueue(*base.state(), directories));
+  absl::flat_hash_map<std::string_view, std::vector<std::string_view>> queue_rows;  // by path
+  for (const QueuedFile& file : queue) queue_rows[file.path].push_back(file.handle);
+
+  const RelationRef relation = rows->directory()->FindById(kFilesScheduledForDeletion);
+  std::vector<ReturningFile> files;
+  absl::flat_hash_map<std::string, size_t> unsure;
+  for (const NamedAgain& file : named) {
+    const std::optional<std::string> path = file.path.In(directories);
+    if (!path.has_value()) continue;
+    if (const auto queued = queue_rows.find(*path); queued != queue_rows.end()) {
+      files.push_back({*path, ReturningFile::Record::kQueued});
+      for (const std::string_view handle : queued->second) {
+        VARVE_ASSIGN_OR_RETURN(const auto row, rows->Read(relation, {.handle = handle}));
+        if (row.has_value()) VARVE_RETURN_IF_ERROR(rows->Delete(relation, {.handle = handle}));
+      }
+    } else if (restores) {
+      if (file.had_no_row && pending.origin == CommitOrigin::kRetract &&
+          directories.ToScheduled(*path).is_relative) {
+        unsure[*path] = files.size();
+      }
+      files.push_back({*path});
+    }
+  }
+  VARVE_RETURN_IF_ERROR(MarkForgotten(base, directories, std::move(unsure), &files));
+  if (files.empty()) return absl::OkStatus();
+  if (commit != nullptr) return FileGate::Admit(catalog, base, files, commit->csn());
+
+  FileGate::Scope scope = FileGate::OpenScope(catalog);
+  VARVE_RETURN_IF_ERROR(FileGate::Check(catalog, base, files));
+  if (pending.is_dry_run) return absl::OkStatus();
+  rows->AddCommitStep(
+      [&catalog, base, scope = std::move(scope), files = std::move(files)](Commit& locked) {
+        return FileGate::Admit(catalog, base, files, locked.csn());
+      });
+  return absl::OkStatus();
+}
+
+}  // namespace varve

@@ -1,0 +1,25 @@
+// The steps for files that leave the lake or return to it (docs/life-of-a-file.md). Both go by the
+// changed rows alone.
+//
+// Thread-safety: as the transaction.
+#pragma once
+
+#include "absl/status/status.h"
+#include "catalog/catalog.h"
+#include "catalog/row_transaction.h"
+#include "lake/commit_pipeline.h"
+
+namespace varve {
+
+// Schedules the files that the lake has written, and whose last row the commit erases.
+absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* rows);
+
+// Passes the files that the commit names again through the gate (lake/files/file_gate.h), and takes
+// them out of the deletion queue. `commit`: null unless the origin holds the commit lock.
+absl::Status AdmitReturningFiles(const Catalog& catalog, const PendingCommit& pending,
+                                 RowTransaction* rows, const Commit* commit);
+
+// Files that a copy registers by ducklake_add_data_files may be its original's.
+absl::Status InheritAddedFiles(const Catalog& catalog, RowTransaction* rows);
+
+}  // namespace varve

@@ -1,0 +1,79 @@
+// Which catalog may delete in a data path (docs/life-of-a-file.md, "Ownership").
+//
+// The file `_varve_owner` in the data path names one for each lake. It is a JSON array of records:
+//
+//   {"id": of its lineage, "lake": the UUID of its first schema, "catalog": its own UUID,
+//    "home": its path or URL, for people, "time": microseconds since 1970,
+//    "adopted": whether it has taken the lake from another}
+//
+// The lineage (catalog/lineage.h) and the record decide together. Neither a former owner nor a copy
+// stores that it has lost: each reads the record before it deletes. It stores that there is one.
+//
+// Thread-safety: free functions. A `catalog` may be a ref's, and `view` is of it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "catalog/catalog.h"
+#include "catalog/retention.pb.h"
+#include "catalog/upkeep/file_holders.h"
+
+namespace varve {
+
+inline constexpr std::string_view kOwnerRecordName = "_varve_owner";
+// Whoever deletes stops so long after it has read the record. An adoption waits for that.
+inline constexpr absl::Duration kOwnerRecordLease = absl::Seconds(2);
+
+struct FileOwnership {
+  enum class Kind : uint8_t {
+    kOwner,
+    kUnclaimed,  // no record, and nothing inherited
+    kShared,     // an unrelated lake uses the data path too; the scheduled files are this one's
+    kImport,     // it has inherited files from a catalog of which nothing is known
+    kCopy,       // … from another of Varve's
+    kFenced,     // another catalog has adopted the lake, and with it all files
+    kUnknown,    // there has been a record, which cannot be read now
+  };
+  Kind kind = Kind::kUnclaimed;
+  std::string owner;  // the home of another catalog that the record names
+  // Holds the files that another catalog may need; nullopt: there are none.
+  std::optional<FileHolder> holder;
+
+  // Whether the holder also counts for a client's clean-up. After an import, that runs in place of
+  // the former catalog's. And nothing is known of a local data path that this machine lacks.
+  bool binds_clients = false;
+
+  // Why it deletes less than the owner would; empty if it does not.
+  std::string Explanation() const;
+};
+
+// Errors: those of reading the record.
+absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadView& view);
+// The same for a process that may not see the data path: then the lineage alone decides.
+absl::StatusOr<FileOwnership> ReadOwnershipIfSeen(const Catalog& catalog, const ReadView& view);
+
+// SaveLineage, which for a copy also notes the newest name among its files.
+absl::StatusOr<proto::Lineage> SaveInheritance(Catalog* main);
+
+// For a commit that registers an existing file, which a copy has not written itself.
+absl::Status InheritAddedFile(const Catalog& main, std::string_view path, Commit* commit);
+
+// ReadOwnership, after writing the lake's record if it has none and nothing is inherited.
+// Requires: the catalog takes commits.
+absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main);
+
+struct Adoption {
+  bool was_owner = false;
+  std::string former;  // the home of another catalog that the record named
+  // Not OK: this process cannot reach the data path, so no record was written.
+  absl::Status unreachable;
+};
+// Makes the catalog the owner. When it returns, no former owner is deleting any more.
+absl::StatusOr<Adoption> Adopt(Catalog* main);
+
+}  // namespace varve

@@ -1,0 +1,26 @@
+// Reads a lake's data and delete files, and compares them with what the catalog says of them.
+//
+// A worker does the reading, one data file at a time, in a temporary folder.
+//
+// Thread-safety: a free function.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "catalog/catalog.h"
+#include "lake/files/lake_storage.h"
+#include "lake/verify/verify.h"
+
+namespace varve {
+
+// For the files of retained snapshots; missing ones are left to Verify. `view` is of the catalog.
+// Counts the findings in `summary`. Errors: those of storage and of starting the worker.
+absl::Status VerifyFileContents(const Catalog& catalog, const ReadView& view,
+                                const std::string& worker_program,
+                                const LakeStorage::Progress& progress,
+                                const std::function<void(const Finding&)>& report,
+                                VerifySummary* summary);
+
+}  // namespace varve

@@ -1,0 +1,149 @@
+#include "server/job_runner.h"
+
+#include <algorithm>
+#include <cassert>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "base/log.h"
+#include "base/mutex.h"
+#include "base/status.h"
+#include "base/steady_time.h"
+#include "base/strings.h"
+#include "catalog/actor.h"
+#include "catalog/catalog_state.h"
+#include "catalog/commit_listener.h"
+#include "catalog/upkeep/background_work.h"
+#include "maintenance/journal.h"
+#include "maintenance/policy.h"
+
+namespace varve {
+namespace {
+
+// How often each lane looks for jobs that are due.
+constexpr std::array kLaneTicks = {absl::Seconds(1), absl::Seconds(1), absl::Milliseconds(200)};
+constexpr absl::Duration kFirstBackOff = absl::Seconds(5);
+
+// Reads the lake's options only when one of them may have changed.
+class PauseState : public CommitListener {
+ public:
+  bool IsPaused(const Catalog& catalog) {
+    const Csn csn = catalog.LatestState()->csn;
+    const MutexLock lock(&mutex_);
+    if (std::exchange(read_at_, csn) != csn) is_paused_ = IsMaintenancePaused(catalog);
+    return is_paused_;
+  }
+
+ private:
+  Mutex mutex_;
+  Csn read_at_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool is_paused_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+bool IsHeldByPause(const Job& job, const Catalog& catalog) {
+  return job.destroys && catalog.listener<PauseState>().IsPaused(catalog);
+}
+
+}  // namespace
+
+// Of one job on one catalog.
+struct JobRunner::Schedule {
+  std::optional<absl::Time> last_start;
+  absl::Time not_before;
+  absl::Duration period;
+  Csn period_read_at = 0;
+  absl::Duration back_off;  // zero: the last run has not failed
+  std::string failure;
+};
+
+JobRunner::JobRunner(std::vector<Job> jobs, Catalogs catalogs)
+    : jobs_(std::move(jobs)), catalogs_(std::move(catalogs)) {
+  assert(std::ranges::all_of(jobs_, [](const Job& job) { return job.period && job.run; }));
+  for (size_t lane = 0; lane < lanes_.size(); ++lane) {
+    lanes_[lane].Start("running background jobs", kLaneTicks[lane], [this, lane] {
+      RunLane(static_cast<Lane>(lane));
+      return absl::OkStatus();
+    });
+  }
+}
+
+JobRunner::~JobRunner() {
+  is_stopped_ = true;
+  for (PeriodicTask& lane : lanes_) lane.Stop();
+}
+
+void JobRunner::RunLane(Lane lane) {
+  // They end with their catalog. Each lane's thread uses its own.
+  struct Schedules : CommitListener {
+    std::array<std::map<std::string_view, Schedule>, kLaneTicks.size()> of_lanes;
+  };
+  // A long job must not keep other lakes from being closed or reopened.
+  std::vector<std::weak_ptr<Catalog>> lakes;
+  for (const std::shared_ptr<Catalog>& catalog : catalogs_()) lakes.push_back(catalog);
+  for (const std::weak_ptr<Catalog>& lake : lakes) {
+    const std::shared_ptr<Catalog> catalog = lake.lock();
+    if (catalog == nullptr) continue;
+    auto& schedules = catalog->listener<Schedules>().of_lanes[static_cast<size_t>(lane)];
+    for (const Job& job : jobs_) {
+      if (is_stopped_) return;
+      if (job.lane != lane || !(job.runs_on_followers || catalog->takes_commits())) continue;
+      const auto [schedule, is_new] = schedules.try_emplace(job.name);
+      if (is_new) schedule->second.not_before = SteadyNow() + job.first_delay;
+      RunIfDue(job, catalog.get(), &schedule->second);
+    }
+  }
+}
+
+void JobRunner::RunIfDue(const Job& job, Catalog* catalog, Schedule* schedule) {
+  const absl::Time start = SteadyNow();
+  if (start < schedule->not_before || IsHeldByPause(job, *catalog)) return;
+  if (const Csn csn = catalog->LatestState()->csn;
+      std::exchange(schedule->period_read_at, csn) != csn) {
+    schedule->period = job.period(*catalog);
+  }
+  const bool is_retry = schedule->back_off > absl::ZeroDuration();
+  if (!is_retry && start < schedule->last_start.value_or(absl::InfinitePast()) + schedule->period) {
+    return;
+  }
+  schedule->last_start = start;
+  const absl::Status status = Run(job, catalog);
+  schedule->period = job.period(*catalog);
+  if (status.ok()) {
+    schedule->back_off = absl::ZeroDuration();
+    schedule->failure.clear();
+    return;
+  }
+  // After a pause or a lost race, the rest of the work follows soon.
+  const bool has_failed = !absl::IsCancelled(status) && !absl::IsAborted(status);
+  schedule->back_off =
+      std::min(std::max(kFirstBackOff, has_failed ? 2 * schedule->back_off : absl::ZeroDuration()),
+               job.longest_back_off);
+  schedule->not_before = SteadyNow() + schedule->back_off;
+  const std::string failure(MessageOf(status));
+  if (!has_failed || std::exchange(schedule->failure, failure) == failure) return;
+  LogWarning(StrCat(job.name, " of ", catalog->path(), ": ", failure));
+  if (job.has_own_journal) return;
+  catalog->listener<MaintenanceJournal>().Record({.time = absl::Now(),
+                                                  .took = SteadyNow() - start,
+                                                  .action = MaintenanceAction::kUpkeep,
+                                                  .outcome = MaintenanceOutcome::kFailed,
+                                                  .detail = StrCat(job.name, ": ", failure)});
+}
+
+absl::Status JobRunner::Run(const Job& job, Catalog* catalog) const {
+  std::optional<ActorScope> actor;
+  if (job.lane == Lane::kFiles) actor.emplace("maintenance");
+  const JobRun run{.catalog = catalog, .is_cancelled = [&] {
+                     return is_stopped_ || !(job.runs_on_followers || catalog->takes_commits()) ||
+                            IsHeldByPause(job, *catalog);
+                   }};
+  return catalog->listener<BackgroundWork>().Run(job.name, [&] {
+    const absl::Status status = job.run(run);
+    return !status.ok() && run.is_cancelled() ? absl::CancelledError(status.message()) : status;
+  });
+}
+
+}  // namespace varve

@@ -1,0 +1,290 @@
+#include "server/jobs.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "admin/file_keepers.h"
+#include "base/log.h"
+#include "base/mutex.h"
+#include "base/status.h"
+#include "base/steady_time.h"
+#include "base/strings.h"
+#include "catalog/catalog_state.h"
+#include "catalog/commit_listener.h"
+#include "catalog/commit_log.h"
+#include "catalog/lineage.h"
+#include "catalog/upkeep/excise.h"
+#include "catalog/upkeep/prune_replacements.h"
+#include "catalog/upkeep/recovery_period.h"
+#include "catalog/upkeep/write_range_ends.h"
+#include "lake/files/ownership.h"
+#include "lake/lost_ids.h"
+#include "maintenance/maintenance.h"
+#include "refs/lifecycle.h"
+#include "store/store_format.h"
+
+namespace varve {
+namespace {
+
+constexpr absl::Duration kOften = absl::Seconds(5);
+constexpr absl::Duration kLongestFoldRound = absl::Seconds(30);
+
+auto Every(absl::Duration period) {
+  return [period](const Catalog& /*catalog*/) { return period; };
+}
+
+// Paces a job that looks at the whole lake: not if nothing has changed, and in at most a twentieth
+// of a processor. Only the job's thread uses it.
+class SurveyPace {
+ public:
+  bool Begin(const Catalog& catalog) {
+    constexpr absl::Duration kBetweenIdleSurveys = absl::Minutes(1);  // inlined rows grow old
+    const Csn csn = catalog.LatestState()->csn;
+    const absl::Time now = SteadyNow();
+    if (now < not_before_ || (csn == surveyed_ && now - begun_ < kBetweenIdleSurveys)) return false;
+    surveyed_ = csn;
+    begun_ = now;
+    return true;
+  }
+  void End(absl::Duration working = absl::ZeroDuration()) {
+    constexpr int kIdleFactor = 20;
+    not_before_ = SteadyNow() + kIdleFactor * (SteadyNow() - begun_ - working);
+  }
+
+ private:
+  Csn surveyed_ = 0;
+  absl::Time begun_ = absl::InfinitePast();
+  absl::Time not_before_ = absl::InfinitePast();
+};
+
+// --- Maintenance ---
+
+bool HasSnapshots(const Catalog& catalog) {
+  return catalog.LatestState()->last_snapshot > 0;
+}
+
+MaintenanceRequest IdleRequest(const JobOptions& options, const JobRun& run) {
+  return {.worker_program = options.worker_program,
+          .urgency = FoldPlanner::Urgency::kScheduled,
+          .folds = false,
+          .expires = false,
+          .deletes = false,
+          .retention = options.retention,
+          .obeys_options = options.maintains,
+          .is_cancelled = run.is_cancelled};
+}
+
+// The first failure among the events, else Aborted if one is postponed.
+absl::Status OutcomeOf(const std::vector<MaintenanceEvent>& events) {
+  absl::Status postponed;
+  for (const MaintenanceEvent& event : events) {
+    if (event.outcome == MaintenanceOutcome::kPostponed)
+      postponed = absl::AbortedError(event.detail);
+    if (event.outcome != MaintenanceOutcome::kFailed) continue;
+    return absl::FailedPreconditionError(StrCat("cannot ", event.action_name(),
+                                                event.table.empty() ? "" : " ", event.table, ": ",
+                                                event.detail));
+  }
+  return postponed;
+}
+
+absl::Status MaintainBy(const MaintenanceRequest& request, Catalog* catalog) {
+  if (!HasSnapshots(*catalog)) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const auto events, MaintainLake(catalog, request));
+  for (const MaintenanceEvent& event : events) {
+    if (event.action == MaintenanceAction::kExpire && event.outcome == MaintenanceOutcome::kDone) {
+      LogInfo(StrCat(catalog->path(), " keeps snapshots from ", catalog->LatestState()->retain_from,
+                     " on; ", event.detail));
+    }
+  }
+  return OutcomeOf(events);
+}
+
+struct FoldSurveys : CommitListener {
+  SurveyPace pace;
+  std::string failure;  // stands while its table is set aside
+};
+
+absl::Status FoldLake(const JobOptions& options, const JobRun& run) {
+  auto& surveys = run.catalog->listener<FoldSurveys>();
+  if (HasSnapshots(*run.catalog) && surveys.pace.Begin(*run.catalog)) {
+    MaintenanceRequest request = IdleRequest(options, run);
+    request.folds = true;
+    request.deadline = absl::Now() + kLongestFoldRound;
+    const absl::StatusOr<std::vector<MaintenanceEvent>> events = MaintainLake(run.catalog, request);
+    absl::Duration working;
+    for (const MaintenanceEvent& event : events.value_or(std::vector<MaintenanceEvent>())) {
+      working += event.took;
+    }
+    surveys.pace.End(working);
+    const absl::Status outcome = events.ok() ? OutcomeOf(*events) : events.status();
+    const bool has_failed = !outcome.ok() && !absl::IsAborted(outcome) && !run.is_cancelled();
+    if (has_failed) {
+      surveys.failure = MessageOf(outcome);
+    } else if (!run.catalog->listener<MaintenanceJournal>().HasFailingTable(absl::Now())) {
+      surveys.failure.clear();
+    }
+  }
+  return surveys.failure.empty() ? absl::OkStatus()
+                                 : absl::FailedPreconditionError(surveys.failure);
+}
+
+// --- Ownership ---
+
+struct OwnershipSurveys : CommitListener {
+  SurveyPace pace;
+  std::string logged;
+  absl::Time next_line = absl::InfinitePast();
+  absl::Duration between_lines = absl::Seconds(1);
+  Mutex mutex;
+  std::optional<HealthCheck> found ABSL_GUARDED_BY(mutex);
+};
+
+absl::Status WatchOwnership(const JobOptions& options, Catalog* catalog) {
+  constexpr absl::Duration kLongestBetweenLines = absl::Hours(1);
+  auto& surveys = catalog->listener<OwnershipSurveys>();
+  const std::shared_ptr<const CatalogState> state = catalog->LatestState();
+  if (!CheckHasLake(*state).ok() || !surveys.pace.Begin(*catalog)) return absl::OkStatus();
+  // A commit would take a follower's directory off its log.
+  VARVE_ASSIGN_OR_RETURN(const auto position, state->GetDefault(kLogPositionKey));
+  const bool may_commit = !position.has_value() || !catalog->commit_log().url().empty();
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage,
+                         may_commit ? SaveInheritance(catalog) : ReadLineage(*catalog));
+  // The data path may not be there yet. A deletion claims it too, and reports what fails.
+  if (options.maintains && may_commit) ClaimDataPath(catalog).IgnoreError();
+  std::optional<HealthCheck> found;
+  if (options.maintains || lineage.awaits_adoption()) {
+    VARVE_ASSIGN_OR_RETURN(found, admin::CheckOwnership(*catalog));
+  }
+  surveys.pace.End();
+  const MutexLock lock(&surveys.mutex);
+  if (found.has_value() && found->found != surveys.logged && SteadyNow() >= surveys.next_line) {
+    LogWarning(StrCat(catalog->path(), ": ", found->found, "; ", found->advice));
+    surveys.logged = found->found;
+    surveys.next_line = SteadyNow() + surveys.between_lines;
+    surveys.between_lines = std::min(2 * surveys.between_lines, kLongestBetweenLines);
+  }
+  surveys.found = std::move(found);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandonments) {
+  assert(!options.maintains || !options.worker_program.empty());
+  const auto by_policy = [options](const Catalog& catalog) {
+    const absl::StatusOr<RetentionPolicy> policy =
+        RetentionPolicy::Read(catalog.Current(), options.retention, options.maintains, absl::Now());
+    return std::max(kOften, policy.ok() ? policy->time_between_runs : kOften);
+  };
+  const auto maintain = [options](auto choose) {
+    return [options, choose](const JobRun& run) {
+      MaintenanceRequest request = IdleRequest(options, run);
+      choose(&request);
+      return MaintainBy(request, run.catalog);
+    };
+  };
+  const OrphanAction on_orphans =
+      options.deletes_orphans ? OrphanAction::kDelete : OrphanAction::kCount;
+  const std::vector<std::pair<bool, Job>> table = {
+      {true,
+       {.name = "expiry of branches and tags",
+        .period = Every(kOften),
+        .destroys = true,
+        .run = [](const JobRun& run) { return MaintainRefs(run.catalog); }}},
+      {true,
+       {.name = "pruning of replaced files",
+        .period = Every(absl::Minutes(5)),
+        .destroys = true,
+        .run = [](const JobRun& run) { return PruneReplacements(run.catalog, absl::Now()); }}},
+      {true,
+       {.name = "publication of the recovery period",
+        .period = Every(kOften),
+        .run = [](const JobRun& run) { return PublishRecoveryPeriod(run.catalog); }}},
+      {true,
+       {.name = "skipping of lost ids",  // for clients that only read, after a takeover
+        .period = Every(absl::ZeroDuration()),
+        .run =
+            [](const JobRun& run) {
+              return run.catalog->commit_log().url().empty() ? absl::OkStatus()
+                                                             : SkipLostIds(run.catalog);
+            }}},
+      {true,
+       {.name = "completion of drops",
+        .period = Every(kOften),
+        .run =
+            [](const JobRun& run) {
+              return WriteRangeEnds(run.catalog, {.stop = run.is_cancelled});
+            }}},
+      {true,
+       {.name = "excision of expired rows",
+        .period = Every(kOften),
+        .destroys = true,
+        .run =
+            [](const JobRun& run) {
+              return ExciseExpiredRows(run.catalog, run.is_cancelled).status();
+            }}},
+      {true,
+       {.name = "ownership",
+        .lane = Lane::kFiles,
+        .period = Every(absl::Seconds(2)),
+        .run = [options](const JobRun& run) { return WatchOwnership(options, run.catalog); }}},
+      {options.maintains || !options.retention.empty(),
+       {.name = "retention",
+        .lane = Lane::kFiles,
+        .period = by_policy,
+        .destroys = true,
+        .has_own_journal = true,
+        .run = maintain([](MaintenanceRequest* request) { request->expires = true; })}},
+      {options.maintains,
+       {.name = "folding",
+        .lane = Lane::kFiles,
+        .period = Every(kOften),
+        .longest_back_off = kOften,  // a table that fails is set aside, and the others go on
+        .destroys = true,
+        .has_own_journal = true,
+        .run = [options](const JobRun& run) { return FoldLake(options, run); }}},
+      {options.maintains,
+       {.name = "deletion of files",
+        .lane = Lane::kFiles,
+        .period = by_policy,
+        .destroys = true,
+        .has_own_journal = true,
+        .run = maintain([](MaintenanceRequest* request) { request->deletes = true; })}},
+      {options.maintains,
+       {.name = "search for orphans",
+        .lane = Lane::kFiles,
+        .period = Every(absl::Hours(24)),
+        .first_delay = absl::Minutes(10),
+        .longest_back_off = absl::Hours(24),
+        .destroys = true,
+        .has_own_journal = true,
+        .run = maintain(
+            [on_orphans](MaintenanceRequest* request) { request->orphans = on_orphans; })}},
+      {true,
+       {.name = "search for abandoned commits",
+        .lane = Lane::kWatch,
+        .period = Every(absl::ZeroDuration()),
+        .runs_on_followers = true,
+        .run =
+            [abandonments](const JobRun& run) {
+              abandonments->Watch(run.catalog, run.is_cancelled);
+              return absl::OkStatus();
+            }}},
+  };
+  std::vector<Job> jobs;
+  for (const auto& [is_on, job] : table) {
+    if (is_on) jobs.push_back(job);
+  }
+  return jobs;
+}
+
+std::optional<HealthCheck> KnownOwnership(const Catalog& main) {
+  auto& surveys = main.listener<OwnershipSurveys>();
+  const MutexLock lock(&surveys.mutex);
+  return surveys.found;
+}
+
+}  // namespace varve

@@ -1,0 +1,36 @@
+#include "server/tier_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "catalog/upkeep/maintenance.h"
+
+namespace varve {
+
+TierKeeper::TierKeeper(std::function<std::vector<std::shared_ptr<Catalog>>()> catalogs)
+    : catalogs_(std::move(catalogs)) {
+  task_.Start("keeping the tiers", absl::Seconds(5), [this] {
+    TakeIn();
+    return absl::OkStatus();
+  });
+}
+
+TierKeeper::~TierKeeper() {
+  task_.Stop();
+}
+
+void TierKeeper::TakeIn() {
+  const std::vector<std::shared_ptr<Catalog>> catalogs = catalogs_();
+  const auto catalog_of = [](const auto& tiers) { return tiers->catalog(); };
+  std::erase_if(kept_, [&](const auto& tiers) {
+    return std::ranges::none_of(catalogs,
+                                [&](const auto& open) { return open.get() == catalog_of(tiers); });
+  });
+  for (const std::shared_ptr<Catalog>& catalog : catalogs) {
+    if (std::ranges::find(kept_, catalog.get(), catalog_of) == kept_.end()) {
+      kept_.push_back(std::make_unique<TierMaintenance>(catalog));
+    }
+  }
+}
+
+}  // namespace varve

@@ -1,0 +1,226 @@
+"""Copies of a catalog spare the original's files until they adopt them, and `varve why` names what keeps a file."""
+
+import json
+import signal
+import unittest
+
+import copies
+from harness import OWNER_RECORD, CommandError, Server, ServerBeside, eventually, varve
+
+NO_GRACE = "CALL lake.set_option('delete_older_than', '0 seconds')"
+TWO_FILES = f"{NO_GRACE}; CREATE TABLE t AS FROM range(100) r(i); INSERT INTO t FROM range(100, 200)"
+COMPACT = "CALL ducklake_merge_adjacent_files('lake')"
+CLEAN_UP = ("CALL ducklake_cleanup_old_files('lake', cleanup_all => true);"
+            "CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)")
+
+
+def rows_of(server, table="t"):
+    return server.attach().sql(f"SELECT count(i % 2) FROM {table}")[0][0]
+
+
+def why(server, *subject):
+    """The rows, by holder."""
+    return {row["holder"]: row for row in map(json.loads, server.varve("why", *subject, "--format=json").splitlines())}
+
+
+def maintain_until(server, condition, lake="lake"):
+    """A server that has just started holds files until it has checked its last commits."""
+    eventually(lambda: server.varve("maintenance", "apply", lake=lake) is not None and condition())
+
+
+def doctor(server):
+    try:
+        return server.varve("doctor")
+    except CommandError as error:
+        return error.output
+
+
+class OwnershipTest(unittest.TestCase):
+    def serve(self, *flags):
+        self.original = self.enterContext(Server("--drain=0s", *flags))
+        self.original.attach().sql(TWO_FILES)
+        return self.original.files()
+
+    def copy(self, way, *flags):
+        target = self.enterContext(ServerBeside(self.original, *flags or copies.ALL_FLAGS))
+        copies.make(way, self.original, target)
+        rows_of(target)  # opens the lake
+        eventually(lambda: "varve adopt" in target.log())
+        return target
+
+    def test_a_copy_deletes_inherited_files_only_after_adoption(self):
+        for way in *copies.OF_DIRECTORY, copies.by_recovery:
+            with self.subTest(way.__name__):
+                inherited = self.serve(*[copies.SHARED_LOG] * (way is copies.by_recovery))
+                copy = self.copy(way)
+                maintain_until(copy, lambda copy=copy: "a reader of this process" not in why(copy))
+                copy.varve("maintenance", "apply")
+                self.assertEqual((rows_of(copy), rows_of(self.original)), (200, 200))
+                self.assertLess(inherited, self.original.files())
+                waiting = f"2 files, {sum(path.stat().st_size for path in inherited):,} bytes"
+                self.assertRegex(doctor(copy), f"(?s){waiting}.*varve adopt")
+                copy.varve("adopt")
+                maintain_until(copy, lambda inherited=inherited: not inherited & self.original.files())
+                self.assertEqual(rows_of(copy), 200)
+
+    def test_a_copy_deletes_the_files_that_it_has_written(self):
+        inherited = self.serve()
+        copy = self.copy(copies.by_backup)
+        copy.attach().sql("CREATE TABLE u AS FROM t; DROP TABLE u")
+        maintain_until(copy, lambda: len(self.original.files() - inherited) == 1)  # the fold of t
+        self.assertLess(inherited, self.original.files())
+
+    def test_the_clients_of_a_copy_spare_the_original(self):
+        self.serve()
+        copy = self.copy(copies.by_backup)
+        self.original.attach().sql("INSERT INTO t FROM range(200, 300)")
+        copy.attach().sql(f"{COMPACT}; {CLEAN_UP}")
+        self.assertEqual(rows_of(self.original), 300)
+
+    def test_a_file_that_a_copy_registers_is_inherited(self):
+        earlier = self.serve()
+        copy = self.copy(copies.by_backup)
+        self.original.attach().sql("INSERT INTO t FROM range(200, 300)")
+        (later,) = self.original.files() - earlier
+        copy.attach().sql(f"CALL ducklake_add_data_files('lake', 't', '{later}'); DROP TABLE t")
+        maintain_until(copy, lambda: why(copy, later.name).keys() <= {"nothing", "the catalog that this one is a copy of"})
+        copy.varve("maintenance", "apply")
+        self.assertEqual(rows_of(self.original), 300)
+
+    def test_a_clone_gets_no_alias_of_the_data_path(self):
+        self.serve()
+        (self.original.folder / "alias").symlink_to(self.original.data_path())
+        self.assertRaisesRegex(CommandError, "choose another data path", self.original.varve, "clone",
+                               self.original.catalog("clone"), f"--data-path={self.original.folder}/alias/")
+
+    def test_adoption_fences_the_former_owner(self):
+        self.serve("--maintain")
+        eventually((self.original.data_path() / OWNER_RECORD).exists)
+        copy = self.copy(copies.by_backup, "--drain=0s")
+        copy.varve("adopt")
+        copy.attach().sql("INSERT INTO t FROM range(200, 300)")
+        self.original.attach().sql(f"{COMPACT}; {CLEAN_UP}")
+        self.original.varve("maintenance", "apply", "--orphans")
+        self.assertEqual(rows_of(copy), 300)
+        self.assertIn("the catalog that owns the data path", why(self.original))
+
+    def test_a_stale_catalog_does_not_adopt(self):
+        self.serve()
+        copy = self.copy(copies.by_backup, "--drain=0s")
+        self.original.attach().sql(f"{COMPACT}; {CLEAN_UP}")
+        self.assertRaisesRegex(CommandError, "out of date.*allow-missing-files", copy.varve, "adopt")
+
+    def test_a_renamed_catalog_stays_the_owner(self):
+        replaced = self.serve("--maintain")
+        eventually((self.original.data_path() / OWNER_RECORD).exists)
+        self.original.stop(signal.SIGKILL)
+        self.original.catalog().rename(self.original.catalog("moved"))
+        self.original.start()
+        maintain_until(self.original, lambda: not replaced & self.original.files(), lake="moved")
+        self.assertNotIn("adopt", self.original.log())
+
+    def test_a_former_owner_does_not_return_when_the_record_is_lost(self):
+        files = self.serve("--maintain")
+        self.original.varve("adopt")
+        self.copy(copies.by_backup, "--drain=0s").varve("adopt")
+        (self.original.data_path() / OWNER_RECORD).unlink()
+        self.original.attach().sql(f"{COMPACT}; {CLEAN_UP}")
+        self.original.varve("maintenance", "apply")
+        self.assertLess(files, self.original.files())
+        self.assertIn("owner record", doctor(self.original))
+
+    def test_two_lakes_in_one_data_path_adopt_it_side_by_side(self):
+        files = self.serve()
+        other = self.enterContext(ServerBeside(self.original))
+        other.attach().sql("CREATE TABLE u AS FROM range(100)")
+        for server in self.original, other:
+            server.varve("adopt")
+        maintain_until(self.original, lambda: not files & self.original.files())
+        self.assertEqual((rows_of(self.original), len(self.original.files())), (200, 2))
+
+    def test_a_malformed_record_stops_deletion(self):
+        files = self.serve()
+        (self.original.data_path() / OWNER_RECORD).write_text("{")
+        self.assertRaisesRegex(CommandError, "malformed", self.original.varve, "maintenance", "apply")
+        self.assertLess(files, self.original.files())
+
+
+class HolderTest(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server())
+        self.duck = self.server.attach()
+        self.duck.sql(TWO_FILES)
+        self.first = self.server.files()
+
+    def test_a_pin_holds_only_the_files_of_its_snapshot(self):
+        self.server.varve("pin", "audit")
+        self.duck.sql(f"CREATE TABLE u AS FROM t; INSERT INTO u FROM t; {COMPACT}; {CLEAN_UP}")
+        self.assertEqual(len(self.server.files() - self.first), 2)
+        held = why(self.server)["pin 'audit' on snapshot 2"]
+        self.assertGreaterEqual(held["bytes"], sum(path.stat().st_size for path in self.first))
+        self.assertEqual(list(why(self.server, min(self.first).name)), ["pin 'audit' on snapshot 2"])
+        self.assertIn("pin 'audit' on snapshot 2", why(self.server, 2))
+
+    def test_a_backup_holds_its_files_until_it_is_released(self):
+        self.server.varve("checkpoint", "create", self.server.folder / "backup", "--hold=1d")
+        self.duck.sql(f"{COMPACT}; {CLEAN_UP}")
+        self.server.varve("maintenance", "apply")
+        (holder,) = why(self.server, min(self.first).name)
+        self.server.varve("unpin", holder.split("'")[1])
+        self.duck.sql(CLEAN_UP)
+        self.assertFalse(self.first & self.server.files())
+
+    def test_a_retracted_file_gets_its_grace_period(self):
+        self.duck.sql("CALL lake.set_option('delete_older_than', '1 day')")
+        self.server.varve("retract", 2)
+        self.duck.sql("CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)")
+        self.server.varve("maintenance", "apply")
+        self.assertEqual(self.server.files(), self.first)
+        self.assertEqual(why(self.server)["the grace period"]["files"], 1)
+
+    def test_nothing_is_destroyed_beside_an_unknown_option(self):
+        self.duck.sql(f"{COMPACT}; CALL lake.set_option('expire_older_than', '0 seconds')")
+        self.server.varve("sql", "-c", "INSERT INTO ducklake_metadata VALUES ('keep_for_ever', 'true', 'table', 1)")
+        self.assertRaisesRegex(CommandError, "keep_for_ever", self.server.varve, "maintenance", "apply")
+        self.assertLess(self.first, self.server.files())
+        self.assertEqual(rows_of(self.server, "t AT (VERSION => 1)"), 100)
+
+
+class RecoveryTest(unittest.TestCase):
+    def test_commands_know_the_period_of_the_writer(self):
+        server = self.enterContext(Server(copies.SHARED_LOG, "--keep-log=30d"))
+        server.attach().sql(f"{TWO_FILES}; {COMPACT}; {CLEAN_UP}")
+        eventually(lambda: "after 720h" in varve("why", f"--catalog={copies.log_of(server)}"))
+
+    def test_a_history_file_that_no_snapshot_shows_is_freed(self):
+        server = self.enterContext(Server())
+        duck, expire = server.attach(), "CALL ducklake_expire_snapshots('lake', older_than => now())"
+        duck.sql(TWO_FILES)
+        server.varve("pin", "audit")
+        duck.sql(f"DELETE FROM t WHERE i < 30; DELETE FROM t WHERE i > 150; {expire}")
+        server.varve("maintenance", "apply")
+        eventually(lambda: "expired snapshots" not in why(server))
+        self.assertEqual((rows_of(server), rows_of(server, "t AT (VERSION => 2)")), (121, 200))
+
+
+class JobTest(unittest.TestCase):
+    def test_a_pause_holds_back_retention(self):
+        server = self.enterContext(Server("--drain=0s"))
+        server.attach().sql(TWO_FILES)
+        server.attach("other").sql(TWO_FILES)
+        server.varve("maintenance", "pause")
+        server.stop()
+        server.flags += ("--keep-last=1",)
+        server.start()
+        snapshots = {lake: lambda shell=server.attach(lake): len(shell.sql("FROM lake.snapshots()"))
+                     for lake in ("lake", "other")}
+        eventually(lambda: snapshots["other"]() == 1)
+        self.assertEqual((snapshots["lake"](), list(why(server, 1))), (3, ["the pause"]))
+        server.varve("maintenance", "resume")
+        eventually(lambda: snapshots["lake"]() == 1)
+
+    def test_doctor_shows_a_job_that_fails(self):
+        server = self.enterContext(Server("--maintain"))
+        server.attach().sql(f"{TWO_FILES}; INSERT INTO t VALUES (1)")
+        server.varve("sql", "-c", "INSERT INTO ducklake_metadata VALUES ('keep_for_ever', 'true', NULL, NULL)")
+        self.assertRegex(eventually(lambda: "keep_for_ever" in (text := doctor(server)) and text), "retention|deletion")
