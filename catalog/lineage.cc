@@ -195,6 +195,14 @@ absl::Status StampLineage(CatalogOrigin origin, RowStore* store) {
   return WriteLineage(lineage, store);
 }
 
+absl::Status StampFormerLog(const std::string& url, const std::shared_ptr<RowStore>& store) {
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const CatalogState> state, ReadState(store));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::Lineage> stored, StoredLineage(*state));
+  if (stored.has_value()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const JudgedLineage there, JudgeLineage(state, HomeOfLog(url)));
+  return WriteLineage(there.lineage, store.get());
+}
+
 absl::Status SettleLineage(const std::shared_ptr<RowStore>& store, const std::string& log_url) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const CatalogState> state, ReadState(store));
   VARVE_ASSIGN_OR_RETURN(const CatalogHome directory, HomeOfDirectory(*store));

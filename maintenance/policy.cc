@@ -79,10 +79,6 @@ absl::Status LakeOptions::CheckAllAreKnown() const {
   return unknown_keys_.empty() ? absl::OkStatus() : UnknownOption(*unknown_keys_.begin());
 }
 
-bool LakeOptions::is_paused() const {
-  return Find(kPausedOption) != nullptr;
-}
-
 absl::StatusOr<std::optional<absl::Duration>> LakeOptions::Age(std::string_view key,
                                                                absl::Time now) const {
   const std::string* const setting = Find(key);
@@ -141,7 +137,7 @@ bool IsMaintenancePaused(const Catalog& main) {
   const std::shared_ptr<const CatalogState> state = main.LatestState();
   bool is_paused = false;
   const absl::Status read = ForEachRow(
-      main.Current(), kMetadata, {"key", "scope"}, {},
+      ReadView(state, state->last_snapshot), kMetadata, {"key", "scope"}, {},
       [&](const RowReader& row) { is_paused |= row.Text(0) == kPausedOption && row.IsNull(1); });
   return read.ok() && is_paused;
 }

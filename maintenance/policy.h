@@ -34,7 +34,6 @@ class LakeOptions {
  public:
   static absl::StatusOr<LakeOptions> Read(const ReadView& view);
 
-  bool is_paused() const;
   // FailedPrecondition: the lake, or else the table or its schema, has an option that this release
   // does not know. It may forbid what maintenance would do.
   absl::Status CheckAreKnown(int64_t table = -1,

@@ -12,6 +12,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/lineage.h"
 #include "catalog/ref_state.h"
 #include "interchange/checkpoint/checkpoint.h"
 #include "interchange/checkpoint/checkpoint_info.h"
@@ -398,6 +399,7 @@ absl::Status LogReplica::Adopt(const std::string& copy, const LogPosition& posit
   is_of_copied_store_ = true;
   rows.reset();
   VARVE_ASSIGN_OR_RETURN(rows, RowStore::Open(copy, {}));
+  VARVE_RETURN_IF_ERROR(StampFormerLog(stored->log(), rows));
   rocksdb::WriteBatch batch;
   AddPosition(*rows, position, &batch);
   return rows->Write(&batch, /*sync=*/true);

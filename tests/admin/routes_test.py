@@ -77,7 +77,7 @@ def comparable(command, done):
     """Without times, commit numbers and the lake's name, and without the figures that a server's background maintenance changes."""
     if command.split()[0] in ("flush", "compact", "repair") and done.returncode == 0:
         return 0, re.sub(r"\d+", "N", done.stdout)
-    return done.returncode, *(re.sub(r"\d{4}-\d\d-\d\d [\d:.+]+|dbname=\w+|\d+\.\d+(?= +NULL$)", "VARIES", text,
+    return done.returncode, *(re.sub(r"\d{4}-\d\d-\d\d [\d:.+]+|dbname=\w+|/moved/\S+parquet|\d+\.\d+(?= +NULL$)", "VARIES", text,
                                      flags=re.MULTILINE)
                               for text in (done.stdout, done.stderr))
 

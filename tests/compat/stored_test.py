@@ -1,5 +1,6 @@
 """What a release stored opens with all its rows and accepts writes. The reference is that release's own export."""
 
+import shutil
 import time
 import unittest
 
@@ -128,6 +129,11 @@ class Fe3cd40Test(EveryRelease, SampleTest):
         self.assert_whole(LOG, "log.export")
         self.assert_serves_and_commits("fresh", f"--store={LOG}", reference="log.export")
         self.assertIn("after the upgrade", self.varve("log", "--limit=1", f"--catalog={LOG}").stdout)
+
+    def test_only_a_copy_of_the_log_awaits_adoption(self):
+        shutil.copytree(self.folder / "log", self.folder / "copied")
+        for url, is_copy in (LOG, False), (f"file:{self.folder}/copied", True):
+            self.assertEqual("varve adopt" in self.varve("doctor", f"--catalog={url}", check=False).stdout, is_copy, url)
 
     def test_log_with_its_writers_directory(self):
         self.assert_serves_and_commits("replica", f"--store={LOG}", reference="log.export")
