@@ -32,6 +32,7 @@ class KeeperCensus {
     VARVE_RETURN_IF_ERROR(AddRows());
     VARVE_RETURN_IF_ERROR(AddRefs());
     VARVE_RETURN_IF_ERROR(AddQueue(queue));
+    VARVE_RETURN_IF_ERROR(AddHeldOrphans());
     return Sum();
   }
 
@@ -136,6 +137,23 @@ class KeeperCensus {
       }
       for (const FileHolder& holder : holders) {
         if (holder.Holds(queued)) file.keepers.insert(KeeperOf(holder));
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  // The files of a lake that a dump has replaced.
+  absl::Status AddHeldOrphans() {
+    const std::vector<FileHolder> holders = FindHolders(main_, *view_.state(), now_);
+    VARVE_ASSIGN_OR_RETURN(const FileHolder* const holder,
+                           HolderOfDroppedLake(*view_.state(), holders));
+    if (holder == nullptr) return absl::OkStatus();
+    const absl::StatusOr<std::unique_ptr<DataFolder>> folder = storage_.OpenFolder();
+    if (!folder.ok()) return absl::OkStatus();  // no client can delete them then
+    VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> stored, (*folder)->List());
+    for (const std::string& path : stored) {
+      if (IsClientFile(path) && IsWanted(path) && !files_.contains(path)) {
+        files_[path].keepers.insert(KeeperOf(*holder));
       }
     }
     return absl::OkStatus();

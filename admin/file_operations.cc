@@ -53,7 +53,10 @@ absl::StatusOr<Report> RunAdopt(const Call& call, const Context& context, Catalo
       catalog->Current(), call.Boolean("allow_missing_files"), [&](uint64_t done, uint64_t total) {
         context.progress("looking for files", done, total, 0);
       });
-  if (!warnings.ok()) return Within("this catalog may be out of date", warnings.status());
+  if (!warnings.ok()) {
+    return absl::Status(warnings.status().code(),
+                        StrCat("this catalog may be out of date: ", MessageOf(warnings.status())));
+  }
   report.warnings = *warnings;
   VARVE_ASSIGN_OR_RETURN(const Adoption adoption, Adopt(catalog));
   if (!adoption.unreachable.ok()) {

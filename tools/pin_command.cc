@@ -3,6 +3,7 @@
 #include <array>
 
 #include "base/status.h"
+#include "catalog/backup_holds.h"
 #include "catalog/catalog_state.h"
 #include "catalog/pins.h"
 #include "tools/commands.h"
@@ -42,6 +43,12 @@ absl::StatusOr<ExitCode> RunPins(const std::vector<std::string>& /*arguments*/) 
                                          pin.expires.has_value() ? TimeOf(*pin.expires) : Datum(),
                                          Datum::Bytes(pin.holder),
                                          pin.note.empty() ? Datum() : Datum::Bytes(pin.note)};
+    VARVE_RETURN_IF_ERROR(writer->Row(values));
+  }
+  VARVE_ASSIGN_OR_RETURN(const auto holds, ReadBackupHolds(*catalog->LatestState(), now));
+  for (const auto& [name, hold] : holds) {
+    const std::array<Datum, 7> values = {Datum::Bytes(name), Datum::Bytes("files"), Datum(),
+                                         Datum(), TimeOf(hold.expires)};
     VARVE_RETURN_IF_ERROR(writer->Row(values));
   }
   VARVE_RETURN_IF_ERROR(writer->Finish());

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "catalog/catalog.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit.h"
 #include "catalog/view_registry.h"
 
 namespace varve {

@@ -64,7 +64,7 @@ absl::Status FileGate::Check(const Catalog& catalog, const ReadView& view,
   }
   const absl::flat_hash_set<std::string_view> unknown(search.unknown.begin(), search.unknown.end());
   for (const ReturningFile& file : files) {
-    if (file.record == ReturningFile::Record::kNamed || !unknown.contains(file.path)) continue;
+    if (!unknown.contains(file.path)) continue;
     const std::string message =
         StrCat("file ", file.path,
                " may have been deleted, and cannot be looked for: ", MessageOf(search.obstacle));

@@ -71,7 +71,7 @@ class LakeStorage {
       : view_(std::move(view)), directories_(std::move(directories)) {}
 
   // Also gives the path that was looked for last.
-  absl::StatusOr<Sight> LookAtSample(std::span<const std::string> except, const FileExists& exists,
+  absl::StatusOr<Sight> LookAtSample(std::span<const std::string> except, const FileExists& given,
                                      std::string* last) const;
   // Removes the paths that a listing of their table's folder has.
   void RemoveListed(std::vector<const std::string*>* paths) const;

@@ -315,7 +315,8 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
     if (has_other_owner) absl::SleepFor(kOwnerRecordLease + absl::Milliseconds(500));
     VARVE_ASSIGN_OR_RETURN(*lineage.mutable_recorded_data_path(), DataPathOfView(view));
   } else if (has_other_owner) {
-    return Within(StrCat("cannot replace the record of ", found.own->home), adoption.unreachable);
+    return absl::FailedPreconditionError(StrCat("cannot replace the record of ", found.own->home,
+                                                ": ", MessageOf(adoption.unreachable)));
   } else {
     lineage.clear_recorded_data_path();
   }

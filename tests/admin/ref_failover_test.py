@@ -174,6 +174,7 @@ class CrashTest(RefTest):
     def crash(self, name, words, failpoint, *flags):
         """Runs a command on a copy of the catalog, whose server dies at the failpoint, or else after its answer."""
         shutil.copytree(self.folder / "writer", self.folder / name)
+        self.must("adopt", self.catalog(name))  # or the server's first commit would record that it is a copy
         with mock.patch.dict(os.environ, {"VARVE_FAILPOINT": failpoint} if failpoint else {}):
             writer = self.serve(self.catalog(name), *flags)
         self.assertEqual(varve(*words, writer.flag).returncode == 0, failpoint is None)

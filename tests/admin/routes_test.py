@@ -74,12 +74,11 @@ MISTAKES = {"pin it's": 9, "unpin nothing": 4, "pin p --at=999": 4, "pin p --for
 
 
 def comparable(command, done):
-    """Without times, commit numbers and the lake's name, and without the figures that a server's background maintenance changes."""
+    """Without times, commit numbers and the lake's name, and without what background maintenance changes."""
     if command.split()[0] in ("flush", "compact", "repair") and done.returncode == 0:
         return 0, re.sub(r"\d+", "N", done.stdout)
-    return done.returncode, *(re.sub(r"\d{4}-\d\d-\d\d [\d:.+]+|dbname=\w+|/moved/\S+parquet|\d+\.\d+(?= +NULL$)", "VARIES", text,
-                                     flags=re.MULTILINE)
-                              for text in (done.stdout, done.stderr))
+    varying = r"(?m)\d{4}-\d\d-\d\d [\d:.+]+|dbname=\w+|/moved/\S+parquet|\d+\.\d+(?= +NULL$)"
+    return done.returncode, *(re.sub(varying, "VARIES", text) for text in (done.stdout, done.stderr))
 
 
 def sql_call(operation, arguments):
@@ -165,7 +164,7 @@ class RoutesTest(LakeTest):
         copy = f"--catalog={self.folder}/copy"
         follower = self.serve(copy, store, "--follow")
         for role, command, operation, arguments in LAKE_STEPS + USER_STEPS:
-            if role != "reader" and operation != "user_list":
+            if role != "reader" and operation not in ("user_list", "why"):
                 done = varve(*command.split(), copy)
                 self.assertEqual(done.returncode, 11, done)
                 self.assertIn("this server is a follower", done.stderr)

@@ -223,7 +223,8 @@ class LawTest(LakeTest):
 
     def test_no_retraction_brings_nulls_into_a_not_null_column(self):
         for table, rows in ("inlined", 1), ("in_file", 20):
-            self.duck.sql(f"CREATE TABLE {table} AS FROM range(20) r(i); INSERT INTO {table} SELECT NULL FROM range({rows})")
+            self.duck.sql(f"CREATE TABLE {table} AS FROM range(20) r(i);"
+                          f"INSERT INTO {table} SELECT NULL FROM range({rows})")
             insert = int(self.value("FROM current_snapshot()"))
             self.server.varve("retract", insert)
             self.duck.sql(f"ALTER TABLE {table} ALTER i SET NOT NULL")
@@ -348,7 +349,8 @@ class UnknownTest(LakeTest):
 
 class FlushPositionsTest(LakeTest):
     KEYS = {
-        "VARCHAR": [("'z'", "'é'", "'a'"), ("'a\\bb'", "'a\\b'", "'z'"), ("'it''s'", "'b'", "'a'"), ("'z'", "'b'", "'a'")],
+        "VARCHAR": [("'z'", "'é'", "'a'"), ("'a\\bb'", "'a\\b'", "'z'"),
+                    ("'it''s'", "'b'", "'a'"), ("'z'", "'b'", "'a'")],
         "JSON": [("'\"z\"'", "'\"é\"'", "'1'")],
         "UBIGINT": [(100, 9, 20), (30, 10, 20)],
         "HUGEINT": [(-1, -2, 3)],
@@ -400,8 +402,8 @@ class FlushPositionsTest(LakeTest):
             self.assertEqual(self.value(f"SELECT list(i ORDER BY i)::VARCHAR FROM t{number}"), "[1, 2, 3]")
 
     def test_a_flush_in_two_time_zones_is_refused(self):
-        self.duck.sql("SET GLOBAL TimeZone = 'UTC'; SET TimeZone = 'Europe/Berlin'; CREATE TABLE t (i INT, k TIMESTAMPTZ);"
-                      "ALTER TABLE t SET PARTITIONED BY (month(k));"
+        self.duck.sql("SET GLOBAL TimeZone = 'UTC'; SET TimeZone = 'Europe/Berlin';"
+                      "CREATE TABLE t (i INT, k TIMESTAMPTZ); ALTER TABLE t SET PARTITIONED BY (month(k));"
                       "INSERT INTO t VALUES (0, '2020-03-31 23:30:00+00'), (1, '2020-03-15 12:00:00+00');"
                       "DELETE FROM t WHERE i = 0")
         self.assertRaisesRegex(CommandError, "time zone.*flush-positions", self.duck.sql, FLUSH)

@@ -57,7 +57,8 @@ class DataLossTest(unittest.TestCase):
 
     def test_restore_between_deletes_that_were_flushed_together(self):
         duck = self.server.attach()
-        duck.sql("CREATE TABLE t (i INT); INSERT INTO t VALUES (1), (2); DELETE FROM t WHERE i = 1; INSERT INTO t VALUES (5)")
+        duck.sql("CREATE TABLE t (i INT); INSERT INTO t VALUES (1), (2); DELETE FROM t WHERE i = 1;"
+                 "INSERT INTO t VALUES (5)")
         self.administer("retract 4")
         duck.sql("DELETE FROM t WHERE i = 2; CALL ducklake_flush_inlined_data('lake')")
         self.administer("restore t --to=5")

@@ -17,14 +17,15 @@ class FileContentsTest(unittest.TestCase):
         except CommandError as error:
             self.assertEqual(error.code, 1, error.message)
             output = error.output
-        return {row["rule"] for row in map(json.loads, output.splitlines()) if row["rule"].startswith(("file-", "null-"))}
+        rules = {json.loads(line)["rule"] for line in output.splitlines()}
+        return {rule for rule in rules if rule.startswith(("file-", "null-"))}
 
     def test_sound_files_have_no_finding(self):
         self.duck.sql("""
             CREATE TABLE t AS SELECT range::INT AS i, range / 7 AS d, (range / 3)::FLOAT AS f, repeat('é', range) AS s,
                 DATE '2020-01-01' + range::INT AS day, to_timestamp(range) AS moment, (range / 8)::DECIMAL(9, 3) AS m,
-                uuid() AS u, range % 2 = 0 AS b, {a: nullif(range % 3, 0), l: [range, NULL]} AS nested, MAP {range: 'x'} AS pairs,
-                range::VARCHAR::BLOB AS bytes, to_days(range::INT) AS span FROM range(400);
+                uuid() AS u, range % 2 = 0 AS b, {a: nullif(range % 3, 0), l: [range, NULL]} AS nested,
+                MAP {range: 'x'} AS pairs, range::VARCHAR::BLOB AS bytes, to_days(range::INT) AS span FROM range(400);
             INSERT INTO t (i, d) SELECT range, 'nan' FROM range(20);
             ALTER TABLE t ALTER i TYPE BIGINT; ALTER TABLE t ADD later INT DEFAULT 4; ALTER TABLE t DROP b;
             DELETE FROM t WHERE i % 3 = 0; DELETE FROM t WHERE i % 5 = 0; INSERT INTO t FROM t""")

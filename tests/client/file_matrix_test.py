@@ -28,7 +28,8 @@ class Cell:
 
     def sql(self, statements, lake=None):
         options = "" if lake else f"(DATA_PATH '{self.server.data_path(self.name)}/')"
-        self.duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(lake or self.name)}' AS lake {options}; USE lake")
+        conninfo = self.server.conninfo(lake or self.name)
+        self.duck.sql(f"ATTACH 'ducklake:postgres:{conninfo}' AS lake {options}; USE lake")
         try:
             return self.duck.sql(statements)
         finally:
@@ -115,7 +116,8 @@ def recovery(cell):
     moment = copies.this_moment()
     cell.sql(COMPACT)
     yield
-    varve("checkpoint", "create", cell.backup, f"--log-time={moment}", f"--catalog={copies.log_of(cell.server, cell.name)}")
+    varve("checkpoint", "create", cell.backup, f"--log-time={moment}",
+          f"--catalog={copies.log_of(cell.server, cell.name)}")
     varve("checkpoint", "restore", cell.backup, f"--to={copies.log_of(cell.server, cell.copy)}")
     yield cell.copy, BOTH
 

@@ -174,7 +174,8 @@ class Server:
             environment = os.environ | self.environment
             self.process = subprocess.Popen(
                 [program_for(program("VARVE"), environment), "serve", f"--lakes={self.folder / 'lakes'}",
-                 f"--listen=127.0.0.1:{self.port}", *(flag.replace("{folder}", str(self.folder)) for flag in self.flags)],
+                 f"--listen=127.0.0.1:{self.port}",
+                 *(flag.replace("{folder}", str(self.folder)) for flag in self.flags)],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while not re.search("^ready", self.log(), re.MULTILINE):
@@ -229,7 +230,7 @@ class Server:
 
 
 class BucketServer(Server):
-    """Its lakes have their files in a MinIO of their own or, without $MINIO, in a stand-in. The shell needs the httpfs extension."""
+    """Its lakes have their files in a MinIO or, without $MINIO, a stand-in. The shell needs the httpfs extension."""
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:

@@ -2,6 +2,7 @@
 
 import json
 import signal
+import subprocess
 import unittest
 
 import copies
@@ -83,7 +84,8 @@ class OwnershipTest(unittest.TestCase):
         self.original.attach().sql("INSERT INTO t FROM range(200, 300)")
         (later,) = self.original.files() - earlier
         copy.attach().sql(f"CALL ducklake_add_data_files('lake', 't', '{later}'); DROP TABLE t")
-        maintain_until(copy, lambda: why(copy, later.name).keys() <= {"nothing", "the catalog that this one is a copy of"})
+        last_holders = {"nothing", "the catalog that this one is a copy of"}
+        maintain_until(copy, lambda: why(copy, later.name).keys() <= last_holders)
         copy.varve("maintenance", "apply")
         self.assertEqual(rows_of(self.original), 300)
 
@@ -165,10 +167,21 @@ class HolderTest(unittest.TestCase):
         self.server.varve("checkpoint", "create", self.server.folder / "backup", "--hold=1d")
         self.duck.sql(f"{COMPACT}; {CLEAN_UP}")
         self.server.varve("maintenance", "apply")
-        (holder,) = why(self.server, min(self.first).name)
-        self.server.varve("unpin", holder.split("'")[1])
+        (hold,) = map(json.loads, self.server.varve("pins", "--format=json").splitlines())
+        self.assertEqual(list(why(self.server, min(self.first).name)), [f"the hold '{hold['name']}' of a backup"])
+        self.server.varve("unpin", hold["name"])
         self.duck.sql(CLEAN_UP)
         self.assertFalse(self.first & self.server.files())
+
+    def test_a_backup_holds_the_files_of_a_lake_that_a_dump_replaces(self):
+        dump, connection = self.server.folder / "dump", f"--dbname={self.server.conninfo()}"
+        subprocess.run(["pg_dump", connection, "--format=custom", "--no-owner", f"--file={dump}"], check=True)
+        self.duck.sql("INSERT INTO t FROM t")
+        (later,) = self.server.files() - self.first
+        self.server.varve("checkpoint", "create", self.server.folder / "backup", "--hold=1d")
+        subprocess.run(["pg_restore", connection, "--clean", "--no-owner", "--exit-on-error", dump], check=True)
+        self.server.attach().sql(CLEAN_UP)
+        self.assertRegex(" ".join(why(self.server, later.name)), "^the hold .* of a backup$")
 
     def test_a_retracted_file_gets_its_grace_period(self):
         self.duck.sql("CALL lake.set_option('delete_older_than', '1 day')")

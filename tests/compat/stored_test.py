@@ -130,10 +130,13 @@ class Fe3cd40Test(EveryRelease, SampleTest):
         self.assert_serves_and_commits("fresh", f"--store={LOG}", reference="log.export")
         self.assertIn("after the upgrade", self.varve("log", "--limit=1", f"--catalog={LOG}").stdout)
 
-    def test_only_a_copy_of_the_log_awaits_adoption(self):
+    def test_a_copy_of_the_log_awaits_adoption(self):
         shutil.copytree(self.folder / "log", self.folder / "copied")
-        for url, is_copy in (LOG, False), (f"file:{self.folder}/copied", True):
-            self.assertEqual("varve adopt" in self.varve("doctor", f"--catalog={url}", check=False).stdout, is_copy, url)
+        with self.serve("--catalog=fresh", f"--store=file:{self.folder}/copied"):
+            hung = time.monotonic() + 120
+            while "varve adopt" not in self.varve("doctor", "--catalog=fresh", check=False).stdout:
+                self.assertLess(time.monotonic(), hung)
+                time.sleep(0.2)
 
     def test_log_with_its_writers_directory(self):
         self.assert_serves_and_commits("replica", f"--store={LOG}", reference="log.export")

@@ -61,7 +61,8 @@ class ClockTest(StoreTest):
         for offset in 1200, -86400, 0:
             self.cloud.clock_offset = offset
             sql(f"INSERT INTO t VALUES ({offset})")
-            self.assertFalse(self.is_skewed(self.cloud.requests[-1]))
+            *_, entry = (r for r in list(self.cloud.requests) if r.method == "PUT" and "/log/" in r.path)
+            self.assertFalse(self.is_skewed(entry))
         self.assertEqual(self.serve("--follow", name="follower")("SELECT count(*) FROM t"), [(3,)])
         self.assertIn("clock differs from this machine's", self.log())
 

@@ -63,6 +63,7 @@ def check_moments(world, rng):
     read = rng.sample(sorted(world.moments), min(READ_MOMENTS, len(world.moments)))
     with ServerBeside(world.server) as reader:
         recovered = World(reader, world.effort)
+        recovered.drawn, recovered.sort_columns = world.drawn, world.sort_columns
         for head, (moment, model) in world.moments.items():
             world.lakes[0].note(f"recover snapshot {head}")
             backup = reader.folder / f"backup{head}"

@@ -86,7 +86,8 @@ BRANCH_MIX = ["insert_inlined", "insert_file", "delete", "update", "add_column",
 # Copies destroy what they can beside the original, which replaces and deletes its own files.
 COPY_MIX = ["insert_inlined", "insert_file", "delete", "update", "create_table", "drop_table", "undrop_table",
             "restore_table", "retract", "flush", "merge", "fold", "gc", "excise", "checkpoint", "clean_up",
-            "delete_orphans", "create_tag", "create_branch", "write_on_branch", "drop_ref", *["serve_copy", "empty_copy"] * 2]
+            "delete_orphans", "create_tag", "create_branch", "write_on_branch", "drop_ref",
+            *["serve_copy", "empty_copy"] * 2]
 
 
 class HistoryFailed(AssertionError):
