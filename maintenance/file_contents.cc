@@ -195,6 +195,10 @@ class ContentsCheck {
         Report(Rule::kFileDiffers, kDeleteFile, deletes,
                StrCat("has ", read.positions(), " positions, but the catalog says ", deletes.rows));
       }
+      if (read.repeated() > 0 && file.is_live() && !file.inlined_deletes.empty()) {
+        Report(Rule::kInlinedDeleteRepeated, kDeleteFile, deletes,
+               StrCat("has positions that are also inlined deletes: ", read.repeated()));
+      }
     }
   }
 

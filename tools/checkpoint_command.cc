@@ -153,17 +153,21 @@ absl::StatusOr<ExitCode> CreateFromServer(const std::string& directory) {
   return ReportDamage(summary);
 }
 
-// Before the backup, so that no file of it can go in between. Returns the name of the hold.
-absl::StatusOr<std::string> HoldFilesOfBackup() {
+struct BackupHold {
+  std::string name;
+  std::vector<std::string> message;
+};
+
+// Before the backup, so that no file of it can go in between.
+absl::StatusOr<BackupHold> HoldFilesOfBackup() {
   const std::string name =
       StrCat("backup/", absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::Now(), absl::UTCTimeZone()));
   VARVE_RETURN_IF_ERROR(ParseDurationFlag("hold", FLAGS_hold).status());
   VARVE_ASSIGN_OR_RETURN(
-      const admin::Report report,
+      admin::Report report,
       RunOperationRequest({admin::FindOperation("pin"),
                            {{.value = name}, {"lease", FLAGS_hold}, {"files_only", "true"}}}));
-  for (const std::string& line : report.conclusion) std::fputs(StrCat(line, "\n").c_str(), stderr);
-  return name;
+  return BackupHold{name, std::move(report.conclusion)};
 }
 
 absl::StatusOr<ExitCode> Create(const std::string& directory) {
@@ -173,17 +177,19 @@ absl::StatusOr<ExitCode> Create(const std::string& directory) {
                              directory, "' puts one into a store"));
   }
   VARVE_RETURN_IF_ERROR(CheckIsNoUrl(directory));
-  std::string hold;
+  BackupHold hold;
   if (!FLAGS_hold.empty()) {
     VARVE_ASSIGN_OR_RETURN(hold, HoldFilesOfBackup());
   }
   absl::StatusOr<ExitCode> code =
       IsServed() ? CreateFromServer(directory) : CreateFromCatalog(directory);
   std::error_code error;
-  if (!hold.empty() &&
+  if (!hold.name.empty() &&
       (absl::IsAlreadyExists(code.status()) || !std::filesystem::exists(directory, error))) {
-    RunOperationRequest({admin::FindOperation("unpin"), {{.value = hold}}}).IgnoreError();
+    RunOperationRequest({admin::FindOperation("unpin"), {{.value = hold.name}}}).IgnoreError();
+    return code;
   }
+  for (const std::string& line : hold.message) std::fputs(StrCat(line, "\n").c_str(), stderr);
   return code;
 }
 

@@ -282,7 +282,7 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
     {.stage = Stage::kDerive, .name = "inheritance", .origins = {kDump}, .run = InheritDump},
     {.stage = Stage::kDerive,
      .name = "added-files",
-     .origins = {kClient},
+     .origins = {kClient, kMerge},
      .run = [](PipelineRun& run) { return InheritAddedFiles(run.catalog, run.rows); }},
     {.stage = Stage::kDerive,
      .name = "returning-files",

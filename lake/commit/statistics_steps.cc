@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cassert>
 #include <set>
+#include <string>
 #include <string_view>
 
 #include "base/status.h"
@@ -58,6 +59,33 @@ absl::Status HealStatistics(const CommitView& lake, const IsShownFunction& is_sh
   return absl::OkStatus();
 }
 
+// Of the tables or columns whose last version the commit erases.
+absl::Status EraseOrphanedStatistics(RelationId of, RowTransaction* rows) {
+  assert(of == kTable || of == kColumn);
+  const CommitView commit(rows);
+  const RelationRef statistics =
+      rows->directory()->FindById(of == kTable ? kTableStats : kTableColumnStats);
+  std::set<std::string> orphans;
+  const auto add_if_gone = [&](CommitView::KeyPrefix key) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const bool stays,
+                           commit.AnyRow(CommitView::Side::kAfter, of, key, VersionSet::kBoth,
+                                         [](const VisitedRow&) { return true; }));
+    if (stays) return absl::OkStatus();
+    return commit.ForEachRow(CommitView::Side::kAfter, statistics->id, key, VersionSet::kLive,
+                             [&](const VisitedRow& row) {
+                               orphans.emplace(row.version().handle);
+                               return absl::OkStatus();
+                             });
+  };
+  VARVE_RETURN_IF_ERROR(commit.ForEachRemovedKey(of, [&](const VisitedRow& row) {
+    return of == kTable ? add_if_gone({row.Key(0)}) : add_if_gone({row.Key(0), row.Key(1)});
+  }));
+  for (const std::string& handle : orphans) {
+    VARVE_RETURN_IF_ERROR(rows->Delete(statistics, {.handle = handle}));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CorrectStatistics(const Catalog& catalog, const PendingCommit& pending,
@@ -67,6 +95,10 @@ absl::Status CorrectStatistics(const Catalog& catalog, const PendingCommit& pend
   const IsShownFunction is_shown = ShownAfter(catalog, *rows);
   if (pending.origin == CommitOrigin::kHeal) return HealStatistics(commit, is_shown, pending);
   if (pending.origin == CommitOrigin::kClient && IsPartOfCopy(commit)) return absl::OkStatus();
+  if (pending.origin == CommitOrigin::kRetract) {
+    VARVE_RETURN_IF_ERROR(EraseOrphanedStatistics(kTable, rows));
+    VARVE_RETURN_IF_ERROR(EraseOrphanedStatistics(kColumn, rows));
+  }
 
   VARVE_ASSIGN_OR_RETURN(const auto corrections,
                          KeepStatisticsTrue(catalog, commit, is_shown, AuthorOf(pending.origin)));

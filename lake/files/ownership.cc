@@ -33,12 +33,11 @@ constexpr uint64_t kLongestOwnerRecord = 64 << 10;
 struct OwnerRecord {
   std::string id;
   std::string lake;
-  std::string catalog;
   std::string home;
   int64_t time = 0;
   bool adopted = false;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(OwnerRecord, id, lake, catalog, home, time, adopted)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(OwnerRecord, id, lake, home, time, adopted)
 
 // Unlike Catalog::Current, it holds no file.
 ReadView LatestView(const Catalog& catalog) {
@@ -119,7 +118,6 @@ class OwnerRecordFile {
                   [&](const OwnerRecord& other) { return other.home == LocationOfCatalog(main); });
     records.push_back({.id = lineage.id(),
                        .lake = lake_,
-                       .catalog = main.uuid(),
                        .home = LocationOfCatalog(main),
                        .time = absl::ToUnixMicros(absl::Now()),
                        .adopted = adopts || lineage.inherited_until() != 0});
@@ -190,8 +188,11 @@ absl::StatusOr<FileOwnership> DecideOwnership(const ReadView& view, const proto:
     ownership.kind = lineage.is_import() && !is_of_other ? kImport : kCopy;
     ownership.holder = HolderOfInheritance(lineage, ownership.kind);
     if (is_of_other) ownership.owner = record->home;
-    VARVE_ASSIGN_OR_RETURN(const bool is_elsewhere, IsOnOtherMachine(view));
-    ownership.binds_clients = ownership.kind == kCopy && (is_of_other || !is_elsewhere);
+    ownership.binds_clients = is_of_other;
+    if (ownership.kind == kCopy && !is_of_other) {
+      VARVE_ASSIGN_OR_RETURN(const bool is_elsewhere, IsOnOtherMachine(view));
+      ownership.binds_clients = !is_elsewhere;
+    }
   } else if (!found.others.empty()) {
     ownership = {.kind = kShared, .owner = found.others.front().home};
   }
@@ -281,8 +282,9 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
   const ReadView view = LatestView(*main);
   VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::Of(view));
   VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
-  VARVE_ASSIGN_OR_RETURN(const FileOwnership before, DecideOwnership(view, lineage, found));
-  if (!found.own.has_value() && !before.holder.has_value()) {
+  if (!found.own.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(FileOwnership unrecorded, DecideOwnership(view, lineage, found));
+    if (unrecorded.holder.has_value()) return unrecorded;
     VARVE_RETURN_IF_ERROR(OpenLakeFolder(view).status());
     const absl::Status written = file.Write(*main, lineage, /*adopts=*/false);
     if (!absl::IsAlreadyExists(written)) VARVE_RETURN_IF_ERROR(written);
@@ -299,7 +301,8 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
 absl::StatusOr<Adoption> Adopt(Catalog* main) {
   VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, SaveLineage(main));
   const ReadView view = LatestView(*main);
-  const FoundRecords found = ReadOwnerRecords(view).value_or(FoundRecords());
+  const absl::StatusOr<FoundRecords> read = ReadOwnerRecords(view);
+  const FoundRecords found = read.value_or(FoundRecords());
   const bool has_other_owner = found.own.has_value() && found.own->id != lineage.id();
   Adoption adoption{.was_owner =
                         found.own.has_value() && !has_other_owner && !lineage.awaits_adoption()};
@@ -312,7 +315,7 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   if (adoption.unreachable.ok()) {
     VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::Of(view));
     VARVE_RETURN_IF_ERROR(file.Write(*main, lineage, /*adopts=*/true));
-    if (has_other_owner) absl::SleepFor(kOwnerRecordLease + absl::Milliseconds(500));
+    if (has_other_owner || !read.ok()) absl::SleepFor(kOwnerRecordLease + absl::Milliseconds(500));
     VARVE_ASSIGN_OR_RETURN(*lineage.mutable_recorded_data_path(), DataPathOfView(view));
   } else if (has_other_owner) {
     return absl::FailedPreconditionError(StrCat("cannot replace the record of ", found.own->home,

@@ -2,7 +2,7 @@
 //
 // The file `_varve_owner` in the data path names one for each lake. It is a JSON array of records:
 //
-//   {"id": of its lineage, "lake": the UUID of its first schema, "catalog": its own UUID,
+//   {"id": of its lineage, "lake": the UUID of its first schema,
 //    "home": its path or URL, for people, "time": microseconds since 1970,
 //    "adopted": whether it has taken the lake from another}
 //

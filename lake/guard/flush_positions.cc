@@ -12,12 +12,12 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "absl/time/time.h"
 #include "base/ducklake_type.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/bucket_hash.h"
+#include "lake/guard/flush_time_zones.h"
 #include "lake/guard/violation.h"
 #include "lake/inlined_columns.h"
 #include "lake/partition_transform.h"
@@ -28,7 +28,6 @@
 namespace varve {
 namespace {
 
-constexpr std::string_view kFlushPositionsRule = "flush-positions";
 constexpr auto kBefore = CommitView::Side::kBefore;
 constexpr auto kAfter = CommitView::Side::kAfter;
 
@@ -98,15 +97,6 @@ bool IsCastToNumber(const std::vector<SqlToken>& expression) {
          });
 }
 
-int64_t CalendarPart(PartitionTransform::Kind kind, absl::CivilSecond time) {
-  switch (kind) {
-    case PartitionTransform::Kind::kYear: return time.year();
-    case PartitionTransform::Kind::kMonth: return time.month();
-    case PartitionTransform::Kind::kDay: return time.day();
-    default: return time.hour();
-  }
-}
-
 // The rows that a commit removes from one inlined table.
 class FlushedRows {
  public:
@@ -129,7 +119,7 @@ class FlushedRows {
       VARVE_RETURN_IF_ERROR(
           commit_.ForEachRow(kAfter, kPartitionColumn, {partitioning}, VersionSet::kLive,
                              [&](const VisitedRow& key) { return CheckPartitionKey(key); }));
-      VARVE_RETURN_IF_ERROR(CheckCalendarKeys(partitioning));
+      VARVE_RETURN_IF_ERROR(CheckFlushTimeZones(commit_, *relation_, columns_, partitioning));
     }
     // The transaction may have changed the order before or after its flush.
     for (const CommitView::Side side : {kBefore, kAfter}) {
@@ -149,16 +139,6 @@ class FlushedRows {
     std::set<SnapshotId> ends;    // with one, the position of a row does not matter
     size_t rows = 0;
   };
-  struct CalendarKey {
-    const StoredTree* column;
-    PartitionTransform::Kind kind;
-  };
-  struct Counts {
-    int64_t rows = 0;
-    int64_t ended = 0;
-  };
-  using CalendarKeys = std::map<int64_t, CalendarKey>;            // by partition_key_index
-  using Partitions = std::map<std::vector<std::string>, Counts>;  // by the values of those keys
 
   absl::StatusOr<Values> ValuesOf(const StoredTree& column) const {
     Values values;
@@ -204,124 +184,6 @@ class FlushedRows {
     return std::ranges::any_of(moves_others ? values.all : values.ended, is_misplaced)
                ? Violation("partitions", *column)
                : absl::OkStatus();
-  }
-
-  // DuckDB writes the files in the session's time zone, and finds the ended rows in the global one.
-  // Neither is known here. The files' row counts show which offsets from UTC the first can have,
-  // and one of those must explain their deletes.
-  absl::Status CheckCalendarKeys(int64_t partitioning) const {
-    CalendarKeys keys;
-    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(
-        kAfter, kPartitionColumn, {partitioning}, VersionSet::kLive, [&](const VisitedRow& key) {
-          using enum PartitionTransform::Kind;
-          const StoredTree* const column = Find(key.Int("column_id"));
-          const auto kind =
-              PartitionTransform::Parse(key.Text("transform")).value_or(PartitionTransform()).kind;
-          if (column != nullptr && column->tree.type == "timestamptz" && kind >= kYear &&
-              kind <= kHour) {
-            keys[key.Int("partition_key_index")] = {column, kind};
-          }
-          return absl::OkStatus();
-        }));
-    if (keys.empty()) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(const Partitions written, WrittenPartitions(partitioning, keys));
-    constexpr int kEarliestQuarter = -12 * 4;
-    constexpr int kLatestQuarter = 14 * 4;
-    bool has_same_rows = false;
-    VARVE_ASSIGN_OR_RETURN(const auto rows, TimesOf(keys));
-    for (int quarter = kEarliestQuarter; quarter <= kLatestQuarter; ++quarter) {
-      const Partitions expected = PartitionsOf(rows, keys, quarter * absl::Minutes(15));
-      const auto agree = [&](auto on) {
-        return std::ranges::equal(expected, written, [&](const auto& one, const auto& other) {
-          return one.first == other.first && on(one.second, other.second);
-        });
-      };
-      if (!agree([](Counts a, Counts b) { return a.rows == b.rows; })) continue;
-      // The transaction may delete further rows.
-      if (agree([](Counts a, Counts b) { return a.ended <= b.ended; })) return absl::OkStatus();
-      has_same_rows = true;
-    }
-    if (!has_same_rows) return absl::OkStatus();
-    return InvalidCommit(
-        kFlushPositionsRule,
-        StrCat("the flush of table ", table_,
-               " would delete the wrong rows, because DuckDB partitions the "
-               "inlined rows once in the session's time zone and once in the global one"),
-        "use SET GLOBAL TimeZone, or let 'varve maintenance apply' write the rows to files");
-  }
-
-  struct RowTimes {
-    std::vector<std::optional<absl::Time>> times;  // one for each key
-    bool has_ended = false;
-  };
-
-  absl::StatusOr<std::vector<RowTimes>> TimesOf(const CalendarKeys& keys) const {
-    std::vector<RowTimes> rows;
-    VARVE_RETURN_IF_ERROR(commit_.ForEachChange(
-        relation_->id, [&](const VisitedRow* before, const VisitedRow* after) {
-          if (after != nullptr) return absl::OkStatus();
-          RowTimes& row = rows.emplace_back(RowTimes{.has_ended = !before->is_live()});
-          for (const auto& [index, key] : keys) {
-            const size_t position = key.column->position;
-            const Datum& value = before->Value(position);
-            absl::Time time;
-            const bool is_finite =
-                !value.is_null() &&
-                absl::ParseTime("%Y-%m-%d %H:%M:%E*S%Ez",
-                                TextOfInlined(relation_->columns.column(position).type, value),
-                                &time, nullptr);
-            row.times.push_back(is_finite ? std::optional(time) : std::nullopt);
-          }
-          return absl::OkStatus();
-        }));
-    return rows;
-  }
-
-  static Partitions PartitionsOf(const std::vector<RowTimes>& rows, const CalendarKeys& keys,
-                                 absl::Duration offset) {
-    Partitions partitions;
-    for (const RowTimes& row : rows) {
-      std::vector<std::string> values;
-      for (const auto& [index, key] : keys) {
-        const std::optional<absl::Time>& time = row.times[values.size()];
-        values.push_back(time.has_value() ? StrCat(CalendarPart(
-                                                key.kind, absl::ToCivilSecond(*time + offset,
-                                                                              absl::UTCTimeZone())))
-                                          : "");
-      }
-      Counts& counts = partitions[std::move(values)];
-      ++counts.rows;
-      counts.ended += row.has_ended ? 1 : 0;
-    }
-    return partitions;
-  }
-
-  absl::StatusOr<Partitions> WrittenPartitions(int64_t partitioning,
-                                               const CalendarKeys& keys) const {
-    std::map<int64_t, std::map<int64_t, std::string>> values;  // by file and key
-    VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kFilePartitionValue, [&](const VisitedRow& row) {
-      values[row.Int("data_file_id")][row.Int("partition_key_index")] = row.Text("partition_value");
-      return absl::OkStatus();
-    }));
-    std::map<int64_t, int64_t> deleted;  // by file
-    VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kDeleteFile, [&](const VisitedRow& row) {
-      deleted[row.Int("data_file_id")] += row.Int("delete_count");
-      return absl::OkStatus();
-    }));
-    Partitions partitions;
-    VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
-      if (file.Int("partition_id") != partitioning ||
-          file.begin() > commit_.last_snapshot(kBefore)) {
-        return absl::OkStatus();
-      }
-      std::vector<std::string> partition;
-      for (const auto& [index, key] : keys) partition.push_back(values[file.Key(1)][index]);
-      Counts& counts = partitions[std::move(partition)];
-      counts.rows += file.Int("record_count");
-      counts.ended += file.is_live() ? deleted[file.Key(1)] : file.Int("record_count");
-      return absl::OkStatus();
-    }));
-    return partitions;
   }
 
   absl::Status CheckSortOrder(CommitView::Side side, int64_t order) const {

@@ -9,10 +9,14 @@
 // Cost: the flushed rows of tables that are partitioned or sorted. Thread-safety: as the view.
 #pragma once
 
+#include <string_view>
+
 #include "absl/status/status.h"
 #include "catalog/commit_view.h"
 
 namespace varve {
+
+inline constexpr std::string_view kFlushPositionsRule = "flush-positions";
 
 // A violation (violation.h) if the passes differ for rows that the commit flushes.
 absl::Status CheckFlushPositions(const CommitView& commit);

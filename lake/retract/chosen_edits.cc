@@ -58,6 +58,7 @@ std::vector<RowEdit> EditsOfWhole(std::span<const RowEdit> commit) {
   const std::set<int64_t> defined = ObjectsDefinedBy(commit);
   std::vector<RowEdit> chosen;
   std::ranges::copy_if(commit, std::back_inserter(chosen), [&](const RowEdit& edit) {
+    if (RoleOf(*edit.relation) == RowRole::kStatistics) return false;
     if (edit.relation->id == kColumnMapping || edit.relation->id == kNameMapping) {
       return edit.before.has_value() || tables.IsOfCreated(edit);
     }

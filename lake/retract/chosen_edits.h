@@ -16,7 +16,7 @@ namespace varve {
 // Those that the edits create, alter or drop.
 std::set<int64_t> ObjectsDefinedBy(std::span<const RowEdit> edits);
 
-// All, but for what others may have gone on with: statistics and inlined relations of tables whose
+// All, but for what others may have gone on with: statistics, inlined relations of tables whose
 // definitions stay, and name mappings, which clients remember, of tables that stay.
 std::vector<RowEdit> EditsOfWhole(std::span<const RowEdit> commit);
 

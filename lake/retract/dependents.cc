@@ -30,10 +30,6 @@ std::string LifeSubject(int64_t id) {
   return StrCat("life of ", id);
 }
 
-std::string SizeSubject(int64_t table_id) {
-  return StrCat("size of ", table_id);
-}
-
 const NamedRelation* FindNamed(RelationId relation) {
   const auto* const found =
       std::find_if(kNamedRelations.begin(), kNamedRelations.end(),
@@ -86,9 +82,6 @@ Subjects GuardedBy(const RowEdit& edit) {
   if (object.has_value() && RoleOf(*edit.relation) == RowRole::kDefinition) {
     subjects.push_back(ObjectSubject(*object));
   }
-  if (object.has_value() && edit.relation->id == kTable && !edit.before.has_value()) {
-    subjects.push_back(SizeSubject(*object));
-  }
   if (object.has_value() &&
       (HoldsDeletes(*edit.relation) || (edit.before.has_value() && edit.after.has_value()))) {
     subjects.push_back(NullsSubject(*object));
@@ -104,10 +97,6 @@ Subjects GuardedBy(const RowEdit& edit) {
 Subjects TouchedBy(const RowEdit& edit) {
   Subjects subjects = SubjectsOf(edit);
   const std::optional<int64_t> object = edit.Object();
-  if (object.has_value() && edit.relation->id == kTableStats) {  // it says nothing of columns
-    subjects.push_back(SizeSubject(*object));
-    return subjects;
-  }
   for (const std::optional<int64_t> owner : {object, SchemaAround(edit)}) {
     if (owner.has_value()) {
       subjects.push_back(ObjectSubject(*owner));
@@ -144,7 +133,7 @@ Dependents::Dependents(std::span<const RowEdit> retracted) {
 }
 
 absl::Status Dependents::Add(const RowEdit& later) {
-  if (!later.has_row()) {
+  if (!later.has_row() || RoleOf(*later.relation) == RowRole::kStatistics) {
     return absl::OkStatus();
   }
   if (FindNamed(later.relation->id) != nullptr) {  // a rename ends a version and begins one

@@ -9,8 +9,7 @@
 //   deleted rows                                makes a column of that table NOT NULL
 //
 // So inserts into the same table do not. Nor does what has been retracted itself: versions are
-// counted as they come and go, and only those count that remain changed. (The statistics of a
-// retracted insert do remain, and keep the definition of their table from being retracted.)
+// counted as they come and go, and only those count that remain changed.
 //
 // Thread-safety: one thread. Memory: that of the commit, and of what builds on it. Private to
 // lake/retract/.

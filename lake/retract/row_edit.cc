@@ -65,7 +65,7 @@ RowRole RoleOf(const RelationSchema& relation) {
     case kDeleteFile:
     case kFilesScheduledForDeletion: return RowRole::kContent;
     case kTableStats:
-    case kTableColumnStats:
+    case kTableColumnStats: return RowRole::kStatistics;
     case kInlinedDataTables:
     case kColumnMapping:
     case kNameMapping: return RowRole::kShared;

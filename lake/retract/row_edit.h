@@ -43,8 +43,8 @@ bool HoldsDeletes(const RelationSchema& relation);
 enum class RowRole : uint8_t {
   kSnapshot,    // a snapshot, and what it says of itself
   kContent,     // files, their statistics, inlined rows and deletes
-  kShared,      // of a table, kept up by all who write to it: its statistics, mappings, inlined
-                // relations
+  kStatistics,  // of a table and its columns, which the commit pipeline keeps true
+  kShared,      // of a table, kept up by all who write to it: its mappings and inlined relations
   kDefinition,  // all else
 };
 RowRole RoleOf(const RelationSchema& relation);

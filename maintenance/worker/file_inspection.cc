@@ -59,6 +59,10 @@ class FileInspection {
       found.set_positions(counts[0]);
       found.set_outside(counts[1]);
       if (file.has_end()) continue;
+      VARVE_ASSIGN_OR_RETURN(
+          const std::vector<int64_t> repeated,
+          QueryNumbers(duckdb_, "SELECT count(*) FROM spans SEMI JOIN deleted USING (pos)"));
+      found.set_repeated(repeated.front());
       VARVE_RETURN_IF_ERROR(duckdb_->Execute("INSERT INTO deleted SELECT pos FROM spans"));
     }
     return absl::OkStatus();

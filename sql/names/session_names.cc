@@ -454,7 +454,7 @@ absl::StatusOr<TableRef> SessionNames::FindWithoutLock(const PgQuery__RangeVar& 
     if (view != nullptr) return view;
     VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(candidate));
     if (lake == nullptr) continue;
-    VARVE_ASSIGN_OR_RETURN(const TableRef flushed, FindFlushedTable(lake, table));
+    VARVE_ASSIGN_OR_RETURN(const TableRef flushed, FindFlushedTable(lake, *tree_, table));
     if (flushed != nullptr) return flushed;
     VARVE_ASSIGN_OR_RETURN(const TableRef sequence, FindSequenceTable(lake, table));
     if (sequence != nullptr) return sequence;

@@ -1,6 +1,7 @@
 #include "sql/transaction/flushed_tables.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "catalog/dropped_relations.h"
+#include "lake/file_rows.h"
 #include "relations/inlined_names.h"
 #include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
@@ -27,17 +29,18 @@ class FlushedTable : public TemporaryTable {
   }
 };
 
+absl::StatusOr<bool> HasVersion(const RowTransaction& rows, RelationId relation,
+                                CommitView::KeyPrefix key) {
+  return CommitView(&rows).AnyRow(CommitView::Side::kAfter, relation, key, VersionSet::kBoth,
+                                  [](const VisitedRow&) { return true; });
+}
+
 // Otherwise its rows may be lost, or have expired with the lake's table.
 absl::StatusOr<bool> IsUnlistedFromItsTable(const RowTransaction& rows, const InlinedName& name) {
-  const CommitView lake(&rows);
-  const auto has = [&](RelationId relation, CommitView::KeyPrefix key) {
-    return lake.AnyRow(CommitView::Side::kAfter, relation, key, VersionSet::kBoth,
-                       [](const VisitedRow&) { return true; });
-  };
-  VARVE_ASSIGN_OR_RETURN(const bool is_listed,
-                         has(kInlinedDataTables, {name.table_id, *name.schema_version}));
+  VARVE_ASSIGN_OR_RETURN(const bool is_listed, HasVersion(rows, kInlinedDataTables,
+                                                          {name.table_id, *name.schema_version}));
   if (is_listed) return false;
-  return has(kTable, {name.table_id});
+  return HasVersion(rows, kTable, {name.table_id});
 }
 
 absl::StatusOr<RelationRef> FindFlushedRelation(const LakeTransaction& lake,
@@ -56,10 +59,31 @@ absl::StatusOr<RelationRef> FindFlushedRelation(const LakeTransaction& lake,
   return nullptr;
 }
 
+// Clients ask with a SELECT whether it exists. DuckDB sends a COPY only once it has seen it.
+absl::StatusOr<RelationRef> FindLostDeletes(const LakeTransaction& lake, const SyntaxTree& query,
+                                            const InlinedName& name) {
+  const auto is_copy_out = [](const PgQuery__RawStmt* statement) {
+    return statement->stmt->node_case == PG_QUERY__NODE__NODE_COPY_STMT &&
+           !statement->stmt->copy_stmt->is_from;
+  };
+  if (lake.is_dropped || std::ranges::none_of(query.statements(), is_copy_out)) return nullptr;
+  VARVE_ASSIGN_OR_RETURN(
+      const RelationSchema relation,
+      MakeDynamicRelation(InlinedDeleteName(name.table_id), InlinedDeleteColumns(), {}));
+  VARVE_ASSIGN_OR_RETURN(const bool has_table, HasVersion(lake.rows, kTable, {name.table_id}));
+  if (!has_table || !lake.permitted.Shows(relation)) return nullptr;
+  return std::make_shared<const RelationSchema>(relation);
+}
+
 }  // namespace
 
-absl::StatusOr<TableRef> FindFlushedTable(const LakeTransactionRef& lake, std::string_view name) {
-  VARVE_ASSIGN_OR_RETURN(const RelationRef relation, FindFlushedRelation(*lake, name));
+absl::StatusOr<TableRef> FindFlushedTable(const LakeTransactionRef& lake, const SyntaxTree& query,
+                                          std::string_view name) {
+  const std::optional<InlinedName> wanted = ParseInlinedName(name);
+  if (!wanted.has_value()) return nullptr;
+  VARVE_ASSIGN_OR_RETURN(const RelationRef relation, wanted->has_deletes()
+                                                         ? FindLostDeletes(*lake, query, *wanted)
+                                                         : FindFlushedRelation(*lake, name));
   if (relation == nullptr) return nullptr;
   return std::make_shared<FlushedTable>(TemporaryTable::Definition{
       .name = relation->name, .columns = LakeTable(lake, relation, std::nullopt).columns()});

@@ -7,6 +7,9 @@
 //
 // A dropped table is known as long as the change feed reaches back to the drop.
 //
+// DuckDB also never forgets a table of inlined deletes that a lost commit made. The writer makes it
+// again (lake/lost_ids.h); until then, and on followers, it reads as empty too.
+//
 // Thread-safety: as the transaction.
 #pragma once
 
@@ -20,7 +23,8 @@
 namespace varve::sql {
 
 // An empty table that takes no rows. Null: the name is not that of such a table.
-absl::StatusOr<TableRef> FindFlushedTable(const LakeTransactionRef& lake, std::string_view name);
+absl::StatusOr<TableRef> FindFlushedTable(const LakeTransactionRef& lake, const SyntaxTree& query,
+                                          std::string_view name);
 
 // The one that a query for columns and keys names in a constant, as DuckDB's does. Null: the text
 // is another query.

@@ -18,7 +18,7 @@ class FileContentsTest(unittest.TestCase):
             self.assertEqual(error.code, 1, error.message)
             output = error.output
         rules = {json.loads(line)["rule"] for line in output.splitlines()}
-        return {rule for rule in rules if rule.startswith(("file-", "null-"))}
+        return {rule for rule in rules if rule.startswith(("file-", "null-", "inlined-"))}
 
     def test_sound_files_have_no_finding(self):
         self.duck.sql("""
@@ -46,6 +46,14 @@ class FileContentsTest(unittest.TestCase):
                 self.assertIn(rule, self.findings())
                 self.server.varve("sql", "-c", f"UPDATE ducklake_{relation} SET {column} = {right}")
                 self.assertEqual(self.findings(), set())
+
+    def test_a_row_that_two_racing_deletes_have_deleted_is_found(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(20) r(i); BEGIN; DELETE FROM t WHERE i = 3")
+        self.server.attach().sql("DELETE FROM t WHERE i < 15")
+        self.duck.sql("COMMIT")
+        self.assertEqual(self.findings(), {"inlined-delete-repeated"})
+        self.duck.sql("CALL ducklake_flush_inlined_data('lake')")
+        self.assertEqual((self.findings(), self.duck.sql("SELECT min(i % 100) FROM t")), (set(), [(15,)]))
 
     def test_a_damaged_file_is_unreadable(self):
         self.duck.sql("CREATE TABLE t AS FROM range(100)")

@@ -130,6 +130,46 @@ class LostCommitsTest(unittest.TestCase):
             self.assertEqual(self.duck.sql(f"FROM u AT (VERSION => {snapshot})"), [(1, 2)])
         self.server.varve("verify", "--files")
 
+    def test_the_statistics_of_a_retracted_commit_keep_no_definition(self):
+        self.start()
+        self.duck.sql("CALL lake.set_option('data_inlining_row_limit', 0)")
+        self.duck.sql("CREATE TABLE u AS SELECT range::INT AS a FROM range(20); ALTER TABLE u ALTER a TYPE BIGINT;"
+                      "ALTER TABLE u ADD b INT; INSERT INTO u VALUES (1::BIGINT << 40, 1); DELETE FROM u WHERE a = 1")
+        for snapshot in 6, 5, 4, 3:
+            self.server.varve("retract", snapshot)
+            self.server.varve("verify", "--read-files")
+        self.assertEqual(self.duck.sql("SELECT count(*), max(a), typeof(min(a)) FROM u WHERE a >= 0"),
+                         [(20, 19, "INTEGER")])
+        self.server.varve("retract", 2)
+        self.assertEqual(self.duck.sql("SHOW TABLES"), [("t",)])
+        self.assertNotIn("_stats", self.server.varve("verify"))
+        self.server.varve("retract", 11)
+        self.duck.sql("INSERT INTO u VALUES (50)")
+        self.assertEqual(self.duck.sql("SELECT min(a), max(a) FROM u; SELECT count(DISTINCT rowid) FROM u"),
+                         [(0, 50), (21,)])
+        self.server.varve("verify", "--read-files")
+
+    def test_a_follower_lacks_the_first_inlined_delete(self):
+        store = Path(self.enterContext(tempfile.TemporaryDirectory())) / "store"
+        self.start(f"--store=file:{store}", "--drain=0s")
+        self.server.stop()
+        shutil.copytree(store, store.with_name("uploaded"))
+        self.server.start()
+        reader = self.server.attach("lake", "READ_ONLY")
+        self.server.attach().sql("DELETE FROM t WHERE id = 1")
+        reader.sql("CALL pg_clear_cache()")
+        self.assertEqual(reader.sql("SELECT count(id % 2) FROM t"), [(99,)])
+        self.server.stop(signal.SIGKILL)
+        shutil.rmtree(store)
+        shutil.rmtree(self.server.folder / "lakes")
+        store.with_name("uploaded").rename(store)
+        self.server.flags += ("--follow",)
+        self.server.start()
+        self.reconnect(reader)
+        self.assertEqual(reader.sql("SELECT count(id % 2) FROM t"), [(100,)])
+        self.assertRaisesRegex(CommandError, "does not exist", self.server.varve, "sql", "-c",
+                               "SELECT * FROM ducklake_inlined_delete_1")
+
     def test_time_travel_after_the_retraction_of_the_first_inlined_rows(self):
         self.start()
         self.duck.sql("CALL lake.set_option('data_inlining_row_limit', 0); CREATE TABLE u AS SELECT 1 AS a;"

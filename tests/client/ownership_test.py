@@ -3,10 +3,11 @@
 import json
 import signal
 import subprocess
+import time
 import unittest
 
 import copies
-from harness import OWNER_RECORD, CommandError, Server, ServerBeside, eventually, varve
+from harness import OWNER_RECORD, BucketServer, CommandError, Server, ServerBeside, eventually, free_port, varve
 
 NO_GRACE = "CALL lake.set_option('delete_older_than', '0 seconds')"
 TWO_FILES = f"{NO_GRACE}; CREATE TABLE t AS FROM range(100) r(i); INSERT INTO t FROM range(100, 200)"
@@ -89,6 +90,34 @@ class OwnershipTest(unittest.TestCase):
         copy.varve("maintenance", "apply")
         self.assertEqual(rows_of(self.original), 300)
 
+    def test_a_file_that_a_copy_registers_on_a_branch_is_inherited(self):
+        earlier = self.serve()
+        copy = self.copy(copies.by_backup)
+        self.original.attach().sql("INSERT INTO t FROM range(200, 300)")
+        (later,) = self.original.files() - earlier
+        copy.varve("branch", "create", "salvage")
+        copy.attach("lake@salvage").sql(f"CALL ducklake_add_data_files('lake', 't', '{later}')")
+        copy.varve("merge", "salvage")
+        copy.attach().sql(f"DROP TABLE t; CALL ducklake_expire_snapshots('lake', older_than => now()); {CLEAN_UP}")
+        self.assertEqual(rows_of(self.original), 300)
+
+    def test_a_file_of_a_client_whose_clock_is_ahead_is_inherited(self):
+        earlier = self.serve()
+        self.original.varve("branch", "create", "b")
+        self.original.attach("lake@b").sql("INSERT INTO t FROM range(200, 300)")
+        (written,) = self.original.files() - earlier
+        ahead = f"{int(time.time() * 1000) + 300_000:012x}"
+        name = f"ducklake-{ahead[:8]}-{ahead[8:]}{written.name[len('ducklake-01234567-89ab'):]}"
+        written.rename(written.with_name(name))
+        self.original.attach("lake@b").sql(
+            "CALL postgres_execute('__ducklake_metadata_lake', "
+            f"$$UPDATE ducklake_data_file SET path = '{name}' WHERE path = '{written.name}'$$)")
+        copy = self.copy(copies.by_backup)
+        copy.varve("branch", "drop", "b")
+        maintain_until(copy, lambda: "the catalog that this one is a copy of" in why(copy, name))
+        copy.attach().sql(CLEAN_UP)
+        self.assertEqual(self.original.attach("lake@b").sql("SELECT count(i % 2) FROM t"), [(300,)])
+
     def test_a_clone_gets_no_alias_of_the_data_path(self):
         self.serve()
         (self.original.folder / "alias").symlink_to(self.original.data_path())
@@ -145,6 +174,26 @@ class OwnershipTest(unittest.TestCase):
         (self.original.data_path() / OWNER_RECORD).write_text("{")
         self.assertRaisesRegex(CommandError, "malformed", self.original.varve, "maintenance", "apply")
         self.assertLess(files, self.original.files())
+
+
+class UnreachableBucketTest(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(BucketServer("--drain=0s"))
+        self.server.attach().sql(f"{TWO_FILES}; DELETE FROM t; INSERT INTO t FROM range(50)")
+        self.server.varve("adopt")
+        self.server.stop()
+        self.server.environment = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{free_port()}"}
+        self.server.start()
+
+    def test_no_file_returns(self):
+        self.assertRaisesRegex(CommandError, "cannot be looked for", self.server.varve, "restore", "t", "--to=2")
+        self.assertEqual(rows_of(self.server), 50)
+
+    def test_a_client_deletes_nothing_while_the_record_cannot_be_read(self):
+        files = self.server.files()
+        self.assertRaisesRegex(CommandError, "no orphan may be deleted", self.server.attach().sql,
+                               f"CALL ducklake_expire_snapshots('lake', older_than => now()); {CLEAN_UP}")
+        self.assertEqual(self.server.files(), files)
 
 
 class HolderTest(unittest.TestCase):
