@@ -28,7 +28,7 @@ class KeeperCensus {
 
   absl::StatusOr<std::vector<Keeper>> Run() && {
     VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,
-                           ReadDeletionQueue(*view_.state(), storage_.directories()));
+                           ReadQueueWithHolds(view_, /*holders=*/{}));
     VARVE_RETURN_IF_ERROR(AddRows());
     VARVE_RETURN_IF_ERROR(AddRefs());
     VARVE_RETURN_IF_ERROR(AddQueue(queue));
@@ -135,6 +135,12 @@ class KeeperCensus {
       if (!directories.IsOwn(directories.ToScheduled(queued.path))) {
         file.keepers.insert(KeeperNamed("the clone's origin", ""));
       }
+      if (queued.hold != FileHold::kNone && file.keepers.empty()) {
+        file.keepers.insert(KeeperNamed("a table or ref that spells its path in another way", ""));
+      } else if (!IsClientFile(queued.path)) {
+        file.keepers.insert(KeeperNamed("its name, for which the server does not delete it",
+                                        "ducklake_cleanup_old_files"));
+      }
       for (const FileHolder& holder : holders) {
         if (holder.Holds(queued)) file.keepers.insert(KeeperOf(holder));
       }
@@ -142,17 +148,17 @@ class KeeperCensus {
     return absl::OkStatus();
   }
 
-  // The files of a lake that a dump has replaced.
   absl::Status AddHeldOrphans() {
     const std::vector<FileHolder> holders = FindHolders(main_, *view_.state(), now_);
     VARVE_ASSIGN_OR_RETURN(const FileHolder* const holder,
-                           HolderOfDroppedLake(*view_.state(), holders));
+                           HolderOfForgottenFiles(*view_.state(), holders));
     if (holder == nullptr) return absl::OkStatus();
     const absl::StatusOr<std::unique_ptr<DataFolder>> folder = storage_.OpenFolder();
     if (!folder.ok()) return absl::OkStatus();  // no client can delete them then
     VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> stored, (*folder)->List());
     for (const std::string& path : stored) {
-      if (IsClientFile(path) && IsWanted(path) && !files_.contains(path)) {
+      if ((IsClientFile(path) || path.ends_with(".parquet")) && IsWanted(path) &&
+          !files_.contains(path)) {
         files_[path].keepers.insert(KeeperOf(*holder));
       }
     }

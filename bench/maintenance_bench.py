@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 """What maintenance costs: a fold against DuckDB's own merge, a query on a streamed table, and large backlogs."""
 import argparse
+import collections
 import concurrent.futures
 import contextlib
+import re
 import statistics
 import tempfile
 import time
@@ -17,6 +19,14 @@ ROWS = ("SELECT range AS id, hash(range) % 1000 AS customer, (hash(range) % 1000
         " TIMESTAMP '2026-01-01' + to_seconds(range) AS created, md5(range::VARCHAR) AS note FROM range({}, {})")
 FILES_PER_INSERT = 1000
 LIVE_FILES = "SELECT count(*) FROM ducklake_data_file WHERE end_snapshot IS NULL"
+# Columns, the rows of an insert, the number of inserts, and a further statement.
+HARD_TABLES = {
+    "2 GB of sorted rows": ("hash(range) AS k, repeat(md5(range::VARCHAR), 31) AS body", 170_000, 12,
+                            "ALTER TABLE hard SET SORTED BY (k)"),
+    "rows of 1 MB": ("range AS id, repeat(md5(range::VARCHAR), 32768) AS body", 100, 12, ""),
+    "embeddings": ("range AS id, [(hash(range, i) % 1000)::FLOAT FOR i IN range(1536)] AS v", 4_000, 12, ""),
+    "1,000 partitions": ("range AS id, range % 1000 AS p", 20_000, 3, "ALTER TABLE hard SET PARTITIONED BY (p)"),
+}
 
 
 @contextlib.contextmanager
@@ -126,9 +136,49 @@ def report_expiry(options: argparse.Namespace) -> None:
               f"{time.perf_counter() - start:.1f} s; the longest of {len(waits)} commits took {max(waits):.3f} s")
 
 
+def largest_worker_mb(server: Varve) -> int:
+    """The peak resident memory of the server's children that run now."""
+    peak = 0
+    for task in Path(f"/proc/{server.pid()}/task").iterdir():
+        with contextlib.suppress(OSError):
+            for child in (task / "children").read_text().split():
+                found = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{child}/status").read_text())
+                peak = max(peak, int(found[1]) >> 10 if found else 0)
+    return peak
+
+
+def megabytes_in(folder: str) -> int:
+    size = 0
+    with contextlib.suppress(OSError):
+        for path in Path(folder).rglob("*"):
+            size += path.stat().st_size
+    return size >> 20
+
+
+def report_limits(options: argparse.Namespace) -> None:
+    for name in options.table or HARD_TABLES:
+        columns, rows, inserts, alteration = HARD_TABLES[name]
+        with (tempfile.TemporaryDirectory() as scratch,
+              lake(options, f"--worker-scratch={scratch}") as (server, shell, catalog),
+              concurrent.futures.ThreadPoolExecutor(1) as pool):
+            shell.run(f"CREATE TABLE hard AS SELECT {columns} FROM range(0); {alteration}")
+            for first in range(0, rows * inserts, rows):
+                shell.run(f"INSERT INTO hard SELECT {columns} FROM range({first}, {first + rows})")
+            (before,), = catalog.run(LIVE_FILES)
+            memory, space, start = 0, 0, time.perf_counter()
+            job = pool.submit(catalog.run, "SELECT outcome FROM varve.maintenance_apply()")
+            while not job.done():
+                memory, space = max(memory, largest_worker_mb(server)), max(space, megabytes_in(scratch))
+                time.sleep(0.05)
+            outcomes = collections.Counter(outcome for outcome, in job.result())
+            (after,), = catalog.run(LIVE_FILES)
+            print(f"{name}: {before} files become {after} in {time.perf_counter() - start:.0f} s, {dict(outcomes)}; "
+                  f"the worker's peak is {memory} MB, and {space} MB of scratch space", flush=True)
+
+
 def main() -> None:
     parts = {"compaction": report_compaction, "streaming": report_streaming, "backlog": report_backlog,
-             "expiry": report_expiry}
+             "expiry": report_expiry, "limits": report_limits}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("varve", help="the program")
     parser.add_argument("duckdb", help="a shell with the ducklake and postgres extensions")
@@ -139,6 +189,7 @@ def main() -> None:
     parser.add_argument("--commits", type=int, default=500, help="to the streamed table")
     parser.add_argument("--backlog", type=int, default=10_000, help="small files to fold")
     parser.add_argument("--expired", type=int, default=50_000, help="files of a dropped table")
+    parser.add_argument("--table", action="append", choices=HARD_TABLES, help="of the part limits; default: all")
     options = parser.parse_args()
     for name in [options.only] if options.only else parts:
         parts[name](options)

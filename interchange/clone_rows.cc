@@ -1,7 +1,6 @@
 #include "interchange/clone_rows.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <optional>
 #include <utility>
 
@@ -9,6 +8,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "catalog/retained.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -19,18 +19,6 @@ void FillSetting(const RelationSchema& metadata, std::string_view key, std::stri
   std::ranges::fill(row, Datum::Null());
   row[*metadata.columns.Find("key")] = Datum::Bytes(key);
   row[*metadata.columns.Find("value")] = Datum::Bytes(value);
-}
-
-bool Overlap(std::string_view folder, std::string_view other) {
-  return folder.starts_with(other) || other.starts_with(folder);
-}
-
-// Resolves the links and dots of a folder on this machine.
-std::string WithoutAliases(const std::string& folder) {
-  if (!folder.starts_with('/')) return folder;
-  std::error_code error;
-  const std::filesystem::path resolved = std::filesystem::weakly_canonical(folder, error);
-  return error ? folder : (resolved / "").string();
 }
 
 }  // namespace
@@ -44,8 +32,7 @@ absl::StatusOr<CloneRows> CloneRows::Make(const ReadView& origin, std::string da
   }
   VARVE_ASSIGN_OR_RETURN(TableDirectories directories, TableDirectories::Load(origin.state()));
   const std::string& of_origin = directories.data_path();
-  if (!of_origin.empty() && (Overlap(data_path, of_origin) ||
-                             Overlap(WithoutAliases(data_path), WithoutAliases(of_origin)))) {
+  if (!of_origin.empty() && FoldersOverlap(data_path, of_origin)) {
     return absl::InvalidArgumentError(
         StrCat("a clone cannot keep its files in ", data_path, ": those of its origin are in ",
                of_origin, ", and each would clean up the other's; choose another data path"));

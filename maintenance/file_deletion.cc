@@ -40,7 +40,8 @@ std::vector<QueuedFile> FilesDue(std::vector<QueuedFile> queue, const TableDirec
     if (file.scheduled.value_or(absl::InfiniteFuture()) >= older_than) recent.insert(file.path);
   }
   std::erase_if(queue, [&](const QueuedFile& file) {
-    return recent.contains(file.path) || !directories.ToScheduled(file.path).is_relative;
+    return recent.contains(file.path) || !IsClientFile(file.path) ||
+           !directories.ToScheduled(file.path).is_relative;
   });
   return queue;
 }
@@ -138,7 +139,7 @@ absl::Status DeleteOrphans(Catalog* catalog, DataFolder* folder,
     }
     const std::shared_ptr<const CatalogState> state = catalog->LatestState();
     const std::vector<FileHolder> holders = FindHolders(*catalog, *state, absl::Now());
-    VARVE_ASSIGN_OR_RETURN(const FileHolder* const holder, HolderOfDroppedLake(*state, holders));
+    VARVE_ASSIGN_OR_RETURN(const FileHolder* const holder, HolderOfForgottenFiles(*state, holders));
     if (holder != nullptr) {
       StrAppend(&event->detail, "; they stay for ", holder->description);
       break;

@@ -8,7 +8,6 @@
 
 #include "absl/time/clock.h"
 #include "base/status.h"
-#include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "catalog/retained.h"
 #include "catalog/snapshot_counters.h"
@@ -16,6 +15,7 @@
 #include "catalog/upkeep/excise.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
+#include "lake/fold_snapshot.h"
 #include "lake/guard/guard_mode.h"
 #include "lake/protect/released_files.h"
 #include "lake/statistics/column_history.h"
@@ -52,11 +52,9 @@ class FoldStaging {
       if (output.has_end()) VARVE_RETURN_IF_ERROR(ExciseIfUnseen(output));
     }
     if (!released_.empty()) VARVE_RETURN_IF_ERROR(released_.UnscheduleNeeded(&rows_));
-    // With these two words, DuckDB refuses every delete that has read the inputs, and no insert.
     return InsertNextSnapshot({.next_file_id = next_file_,
-                               .changes_made = StrCat("merge_adjacent:", fold_.plan.table,
-                                                      ",inline_flush:", fold_.plan.table),
-                               .author = "varve",
+                               .changes_made = ChangesOfFold(fold_.plan.table),
+                               .author = std::string(kFoldAuthor),
                                .message = "Fold"},
                               &rows_);
   }

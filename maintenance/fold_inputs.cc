@@ -223,6 +223,10 @@ absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirec
     const int32_t number = job->inputs_size();
     const TableFile& file = inputs.files[number] = std::move(found->second);
     DescribeFile(file, job->add_inputs());
+    if (file.mapping.has_value() && !plan.only_deletes) {
+      VARVE_RETURN_IF_ERROR(
+          DescribeMapping(view, *file.mapping, job->mutable_inputs(number)).status());
+    }
   }
   if (plan.inlined.has_value()) {
     inputs.inlined_input = job->inputs_size();
@@ -256,28 +260,6 @@ absl::StatusOr<FoldInputs> RereadFoldInputs(const ReadView& view,
   }
   if (!inputs.inlined_rows.empty()) VARVE_RETURN_IF_ERROR(RereadInlinedRows(view, &inputs));
   return inputs;
-}
-
-absl::StatusOr<std::vector<std::string>> ReadSortKeys(const ReadView& view, int64_t table) {
-  const CommitView lake(view.state());
-  std::vector<std::string> keys;
-  const auto add_key = [&](const VisitedRow& key) {
-    if (key.Text("dialect") != "duckdb") {
-      return absl::FailedPreconditionError("its sort order is not in DuckDB's dialect");
-    }
-    keys.push_back(StrCat(
-        "(", key.Text("expression"), ")", key.Text("sort_direction") == "DESC" ? " DESC" : " ASC",
-        key.Text("null_order") == "NULLS_FIRST" ? " NULLS FIRST" : " NULLS LAST"));
-    return absl::OkStatus();
-  };
-  VARVE_RETURN_IF_ERROR(lake.ForEachRow(
-      CommitView::Side::kBefore, kSortInfo, {}, VersionSet::kLive, [&](const VisitedRow& order) {
-        return order.Int("table_id") != table
-                   ? absl::OkStatus()
-                   : lake.ForEachRow(CommitView::Side::kBefore, kSortExpression, {order.Key(0)},
-                                     VersionSet::kLive, add_key);
-      }));
-  return keys;
 }
 
 }  // namespace varve

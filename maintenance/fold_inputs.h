@@ -69,7 +69,4 @@ absl::StatusOr<FoldInputs> RereadFoldInputs(const ReadView& view,
                                             const TableDirectories& directories,
                                             const FoldPlan& plan, const FoldInputs& first);
 
-// The table's sort order, as items of ORDER BY.
-absl::StatusOr<std::vector<std::string>> ReadSortKeys(const ReadView& view, int64_t table);
-
 }  // namespace varve

@@ -16,9 +16,11 @@
 #include "catalog/commit_view.h"
 #include "lake/flushed_deletes.h"
 #include "lake/table_statistics.h"
+#include "maintenance/column_changes.h"
 #include "maintenance/journal.h"
 #include "maintenance/partition_keys.h"
 #include "maintenance/reserved_names.h"
+#include "maintenance/worker_limits.h"
 
 namespace varve {
 namespace {
@@ -41,32 +43,12 @@ struct FoldGroup {
 };
 using FoldGroupKey = std::pair<FilePartition, SnapshotId>;
 
-// The snapshots that have changed a table's columns.
-class ColumnChanges {
- public:
-  explicit ColumnChanges(const ColumnHistories& columns) {
-    for (const auto& [id, column] : columns) {
-      for (const ColumnHistory::Version& version : column.versions) {
-        snapshots_.insert({version.interval.begin, version.interval.end});
-      }
-    }
-  }
-
-  SnapshotId LastUpTo(SnapshotId snapshot) const {
-    return *std::prev(snapshots_.upper_bound(snapshot));
-  }
-
- private:
-  std::set<SnapshotId> snapshots_ = {0};
-};
-
 // Outputs have no statistics of variants and geometries. Only a cut is worth that.
 std::string ObstacleOfColumns(const ColumnHistories& columns, bool is_cut) {
   for (const auto& [id, column] : columns) {
     for (const ColumnHistory::Version& version : column.versions) {
       const DuckLakeType* const type = FindDuckLakeType(version.type);
-      // The worker's DuckDB has the types of DuckLake 1.0.
-      if (type == nullptr || type->since != "1.0" ||
+      if (type == nullptr ||
           (!is_cut && (version.type == "variant" || version.type == "geometry"))) {
         return StrCat("column ", version.name, " has the type ", version.type);
       }
@@ -195,6 +177,7 @@ absl::StatusOr<FoldPlanner> FoldPlanner::Open(const Catalog* catalog, ReadView v
   FoldPlanner planner(catalog, std::move(view), urgency, now);
   VARVE_ASSIGN_OR_RETURN(planner.options_, LakeOptions::Read(planner.view_));
   VARVE_ASSIGN_OR_RETURN(planner.directories_, LoadDirectories(*planner.catalog_, planner.view_));
+  VARVE_ASSIGN_OR_RETURN(planner.oldest_retained_, OldestRetained(planner.view_));
   return planner;
 }
 
@@ -254,16 +237,20 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
       const ColumnHistories columns,
       ReadColumnHistories(CommitView(view_.state()), CommitView::Side::kBefore, table.id));
   const absl::StatusOr<TablePolicy> policy = options_.PolicyOf(table.id, table.schema_id);
-  const FoldPlan model{
-      .table = table.id, .is_scheduled = is_scheduled, .policy = policy.value_or(TablePolicy())};
+  const MaintenanceJournal& journal = catalog_->listener<MaintenanceJournal>();
+  FoldPlan model{.table = table.id,
+                 .schema = table.schema_id,
+                 .is_scheduled = is_scheduled,
+                 .policy = policy.value_or(TablePolicy())};
+  model.policy.target_bytes = std::min({model.policy.target_bytes, journal.MostJobBytes(table.id),
+                                        CurrentWorkerLimits().most_input_bytes()});
   TableHealth health{.table = table, .is_paused = model.policy.is_paused};
   for (const auto& [id, file] : files) {
     if (file.is_live()) CountFile(file, model.policy.target_bytes, &health);
   }
   for (const InlinedRows& inlined : all_inlined) health.inlined_rows += inlined.rows;
 
-  const PostponedWork set_aside =
-      catalog_->listener<MaintenanceJournal>().Postponed(table.id, now_);
+  const PostponedWork set_aside = journal.Postponed(table.id, now_);
   const auto reason_for = [&](const std::string& what) {
     return set_aside.contains(what) ? set_aside.at(what) : "";
   };
@@ -279,7 +266,7 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
     if (!reason.empty()) skipped.insert(reason);
     return !reason.empty();
   };
-  const ColumnChanges changes(columns);
+  const ColumnChanges changes(&columns, oldest_retained_);
   std::map<FoldGroupKey, FoldGroup> groups;
   FileList foldable;
   for (const auto& [id, file] : files) {
@@ -289,11 +276,12 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
     foldable.push_back(&file);
     const bool is_own = directories_.ToScheduled(file.data.path).is_relative;
     if (skips(is_own ? file.obstacle_of_data : "files outside the data path")) continue;
-    FoldGroup& group = groups[{file.partition, changes.LastUpTo(file.data.begin)}];
+    FoldGroup& group = groups[{file.partition, changes.GroupOf(file.data.begin)}];
     const auto deleted = static_cast<double>(file.deleted_rows());
     if (deleted > 0 && deleted >= policy->deleted_share * static_cast<double>(file.data.rows)) {
       group.mostly_deleted.push_back(&file);
-    } else if (const auto size_class = SizeClassOf(file.data.bytes, policy->target_bytes)) {
+    } else if (const auto size_class = SizeClassOf(file.data.bytes, model.policy.target_bytes);
+               size_class.has_value() && !set_aside.contains(JoinOf(id))) {
       group.by_size[*size_class].push_back(&file);
     }
   }
@@ -311,7 +299,7 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
     }
     VARVE_ASSIGN_OR_RETURN(const bool is_due, IsDue(inlined));
     if (!is_split) {
-      FoldGroup& group = groups[{FilePartition(), changes.LastUpTo(inlined.schema_begin)}];
+      FoldGroup& group = groups[{FilePartition(), changes.GroupOf(inlined.schema_begin)}];
       group.is_inlined_due |= is_due;
       group.inlined.push_back(inlined);
     } else if (is_due) {

@@ -25,9 +25,10 @@ struct TablePartitioning {
   std::vector<proto::FoldPartitionKey> keys;
 };
 
-// The inputs of one job, which have the same partition and the same columns.
+// The inputs of one job, which have the same partition and fitting columns (column_changes.h).
 struct FoldPlan {
   int64_t table = 0;
+  std::optional<int64_t> schema;
   std::vector<int64_t> files;
   std::optional<InlinedRows> inlined;
   bool only_deletes = false;  // the data files stay, and each gets one delete file
@@ -36,6 +37,7 @@ struct FoldPlan {
   std::optional<TablePartitioning> partitioning;  // by which `inlined`, the only input, is split
   TablePolicy policy;
 
+  size_t inputs() const { return files.size() + (inlined.has_value() ? 1 : 0); }
   // The job writes a delete file again as it was at `cut`, and changes no row of the lake.
   bool recreates_deletes() const { return only_deletes && cut.has_value(); }
 };
@@ -82,6 +84,7 @@ class FoldPlanner {
   absl::Time now_;
   LakeOptions options_;
   TableDirectories directories_;
+  SnapshotId oldest_retained_ = 0;
 };
 
 // Of a table, of the tables of a schema, or (empty) of all. NotFound.

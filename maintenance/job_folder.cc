@@ -1,16 +1,48 @@
 #include "maintenance/job_folder.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
 
 #include "base/coding.h"
+#include "base/mutex.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/uuid.h"
+#include "maintenance/worker_limits.h"
 
 namespace varve {
+namespace {
+
+constexpr std::string_view kFolderPrefix = "fold.tmp";
+
+// A descriptor; -1: somebody else has locked it.
+int LockFolder(const std::filesystem::path& path) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+  if (descriptor < 0 || ::flock(descriptor, LOCK_EX | LOCK_NB) == 0) return descriptor;
+  ::close(descriptor);
+  return -1;
+}
+
+void RemoveAbandonedFolders(const std::filesystem::path& root) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(root, error), end; !error && entry != end;
+       entry.increment(error)) {
+    if (!entry->path().filename().string().starts_with(kFolderPrefix)) continue;
+    if (const int lock = LockFolder(entry->path()); lock >= 0) {
+      std::error_code ignored;
+      std::filesystem::remove_all(entry->path(), ignored);
+      ::close(lock);
+    }
+  }
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<JobFolder>> JobFolder::Create(const std::string& path,
                                                              TableDirectories lake) {
@@ -23,9 +55,36 @@ absl::StatusOr<std::unique_ptr<JobFolder>> JobFolder::Create(const std::string& 
   return std::unique_ptr<JobFolder>(new JobFolder(folder, std::move(lake)));
 }
 
+absl::StatusOr<std::unique_ptr<JobFolder>> JobFolder::CreateInScratch(const std::string& catalog,
+                                                                      TableDirectories lake) {
+  static auto& creation = *new Mutex;  // a new folder is not locked at once
+  const std::string scratch = CurrentWorkerLimits().scratch;
+  const std::string& root = scratch.empty() ? catalog : scratch;
+  const MutexLock lock(&creation);
+  RemoveAbandonedFolders(root);
+  VARVE_ASSIGN_OR_RETURN(
+      std::unique_ptr<JobFolder> folder,
+      Create(StrCat(root, "/", kFolderPrefix, "-", RandomUuid()), std::move(lake)));
+  folder->lock_ = LockFolder(folder->path_);
+  return folder;
+}
+
 JobFolder::~JobFolder() {
   std::error_code error;
   std::filesystem::remove_all(path_, error);
+  if (lock_ >= 0) ::close(lock_);
+}
+
+int64_t JobFolder::CountBytes() const {
+  int64_t bytes = 0;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator entry(path_, error), end;
+       !error && entry != end; entry.increment(error)) {
+    std::error_code is_gone;
+    const uintmax_t size = entry->file_size(is_gone);
+    if (!is_gone) bytes += static_cast<int64_t>(size);
+  }
+  return bytes;
 }
 
 absl::StatusOr<DataFolder*> JobFolder::SourceOf(const std::string& path) {

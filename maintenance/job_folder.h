@@ -20,12 +20,16 @@ class JobFolder {
   // Replaces whatever is at `path`. `lake` says from where files may be read.
   static absl::StatusOr<std::unique_ptr<JobFolder>> Create(const std::string& path,
                                                            TableDirectories lake);
+  // A new one in the workers' scratch folder, or else in `catalog`. Removes what crashes have left.
+  static absl::StatusOr<std::unique_ptr<JobFolder>> CreateInScratch(const std::string& catalog,
+                                                                    TableDirectories lake);
   JobFolder(const JobFolder&) = delete;
   JobFolder& operator=(const JobFolder&) = delete;
   ~JobFolder();
 
   const std::string& path() const { return path_; }  // absolute
   std::string PathOf(const std::string& name) const { return path_ + "/" + name; }
+  int64_t CountBytes() const;
 
   // Fetches a file of the lake by its full path, once, and returns its name in this folder.
   // NotFound: it is not in storage.
@@ -44,6 +48,7 @@ class JobFolder {
 
   const std::string path_;
   const TableDirectories lake_;
+  int lock_ = -1;  // of one in the scratch folder, which tells it from the remains of a crash
   std::map<std::string, std::unique_ptr<DataFolder>> sources_;  // by root
   uint64_t downloads_ = 0;                    // no name comes twice, because DuckDB caches by name
   std::map<std::string, std::string> names_;  // by path

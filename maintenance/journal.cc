@@ -1,8 +1,15 @@
 #include "maintenance/journal.h"
 
+#include <algorithm>
+
 #include "absl/time/clock.h"
+#include "base/strings.h"
 
 namespace varve {
+
+std::string JoinOf(int64_t data_file) {
+  return StrCat("join of ", data_file);
+}
 
 MaintenanceJournal::Run MaintenanceJournal::BeginRun(const std::function<bool()>& is_cancelled) {
   constexpr absl::Duration kBetweenTries = absl::Milliseconds(20);
@@ -55,6 +62,18 @@ PostponedWork MaintenanceJournal::Postponed(int64_t table, absl::Time now) const
   return reasons;
 }
 
+void MaintenanceJournal::LimitJobBytes(int64_t table, int64_t bytes) {
+  const MutexLock lock(&mutex_);
+  int64_t& most = most_job_bytes_.try_emplace(table, bytes).first->second;
+  most = std::min(most, bytes);
+}
+
+int64_t MaintenanceJournal::MostJobBytes(int64_t table) const {
+  const MutexLock lock(&mutex_);
+  const auto found = most_job_bytes_.find(table);
+  return found == most_job_bytes_.end() ? INT64_MAX : found->second;
+}
+
 bool MaintenanceJournal::HasFailingTable(absl::Time now) const {
   const MutexLock lock(&mutex_);
   for (const auto& [table, work] : postponed_) {
@@ -67,6 +86,7 @@ bool MaintenanceJournal::HasFailingTable(absl::Time now) const {
 void MaintenanceJournal::Forget(int64_t table) {
   const MutexLock lock(&mutex_);
   postponed_.erase(table);
+  most_job_bytes_.erase(table);
 }
 
 std::map<std::string, absl::Time> MaintenanceJournal::NoteOrphans(

@@ -47,7 +47,6 @@ struct MaintenanceEvent {
   int64_t files_removed = 0;
   int64_t files_written = 0;
   int64_t bytes_written = 0;
-  int64_t rejected_inputs = 0;  // of a fold; they are postponed
   std::string detail;
 
   std::string_view action_name() const { return kMaintenanceActions[static_cast<size_t>(action)]; }
@@ -58,6 +57,8 @@ struct MaintenanceEvent {
 
 // What is set aside: a data file by its id, an inlined table by its name, or with "" all.
 using PostponedWork = std::map<std::string, std::string>;  // the reason
+// Stands there for joining a data file with others. Its deletes are still folded.
+std::string JoinOf(int64_t data_file);
 
 class MaintenanceJournal : public CommitListener {
  public:
@@ -73,6 +74,9 @@ class MaintenanceJournal : public CommitListener {
   // Keeps the schedule from repeating work that has failed.
   void Postpone(int64_t table, std::string what, std::string reason, absl::Time until);
   PostponedWork Postponed(int64_t table, absl::Time now) const;
+  // After a job has run out of memory or space: the size of the inputs of later ones.
+  void LimitJobBytes(int64_t table, int64_t bytes);
+  int64_t MostJobBytes(int64_t table) const;
   // Whether one is set aside as a whole.
   bool HasFailingTable(absl::Time now) const;
   void Forget(int64_t table);
@@ -95,6 +99,7 @@ class MaintenanceJournal : public CommitListener {
   std::deque<MaintenanceEvent> events_ ABSL_GUARDED_BY(mutex_);
   std::map<int64_t, std::map<std::string, std::pair<std::string, absl::Time>>> postponed_
       ABSL_GUARDED_BY(mutex_);
+  std::map<int64_t, int64_t> most_job_bytes_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, absl::Time> orphans_ ABSL_GUARDED_BY(mutex_);
   Totals totals_ ABSL_GUARDED_BY(mutex_);
 };

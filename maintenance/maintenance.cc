@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cassert>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/status.h"
@@ -13,13 +14,13 @@
 #include "catalog/upkeep/gc.h"
 #include "lake/lost_ids.h"
 #include "maintenance/file_deletion.h"
-#include "maintenance/fold.h"
+#include "maintenance/fold_runner.h"
+#include "maintenance/round_events.h"
 #include "refs/open_refs.h"
 
 namespace varve {
 namespace {
 
-constexpr absl::Duration kAfterFoldFailure = absl::Minutes(1);
 constexpr uint32_t kRowsPerExcisionStep = 2'000;
 // The outputs of one pass may be the inputs of the next, and writers add more.
 constexpr int kMostPasses = 4;
@@ -29,7 +30,8 @@ class MaintenanceRound {
   MaintenanceRound(Catalog* catalog, const MaintenanceRequest* request)
       : catalog_(*catalog),
         request_(*request),
-        journal_(MainOf(*catalog).listener<MaintenanceJournal>()) {}
+        journal_(MainOf(*catalog).listener<MaintenanceJournal>()),
+        events_(&journal_, request->is_cancelled) {}
 
   absl::StatusOr<std::vector<MaintenanceEvent>> Maintain() {
     VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(catalog_.Current()));
@@ -42,44 +44,18 @@ class MaintenanceRound {
       DoOnLake(MaintenanceAction::kOrphans, &MaintenanceRound::SearchOrphans);
     }
     if (request_.is_cancelled()) return absl::CancelledError("maintenance was canceled");
-    return std::move(events_);
-  }
-
-  absl::Status Fold(const FoldPlan& plan, const std::string& table) {
-    const MaintenanceAction action = plan.cut.has_value() ? MaintenanceAction::kCut
-                                     : plan.only_deletes  ? MaintenanceAction::kMoveDeletes
-                                                          : MaintenanceAction::kFold;
-    return Do(action, table, [&](MaintenanceEvent* event) {
-      return RunFold(&catalog_, plan, request_.worker_program, request_.is_cancelled, event);
-    });
+    return events_.Take();
   }
 
  private:
   bool is_scheduled() const { return request_.urgency == FoldPlanner::Urgency::kScheduled; }
 
-  // Records the outcome, unless there was nothing to do.
-  absl::Status Do(MaintenanceAction action, const std::string& table,
-                  absl::FunctionRef<absl::Status(MaintenanceEvent*)> work) {
-    MaintenanceEvent event{.time = absl::Now(), .action = action, .table = table};
-    absl::Status status = work(&event);
-    const bool has_done_nothing = status.ok() && event.detail.empty() && event.files_removed == 0;
-    if (has_done_nothing || request_.is_cancelled()) return status;
-    event.took = absl::Now() - event.time;
-    if (!status.ok()) {
-      event.outcome =
-          absl::IsAborted(status) ? MaintenanceOutcome::kPostponed : MaintenanceOutcome::kFailed;
-      event.detail = MessageOf(status);
-    }
-    journal_.Record(event);
-    events_.push_back(std::move(event));
-    return status;
-  }
-
   // The outcome is in the events.
   void DoOnLake(MaintenanceAction action,
                 absl::Status (MaintenanceRound::*work)(MaintenanceEvent* event)) {
     if (!request_.table.empty()) return;
-    Do(action, "", [&](MaintenanceEvent* event) { return (this->*work)(event); }).IgnoreError();
+    events_.Do(action, "", [&](MaintenanceEvent* event) { return (this->*work)(event); })
+        .IgnoreError();
   }
 
   absl::StatusOr<RetentionPolicy> ReadPolicy() const {
@@ -120,45 +96,32 @@ class MaintenanceRound {
   }
 
   absl::Status FoldTables() {
+    std::optional<std::set<int64_t>> chosen;
     if (!is_scheduled()) {
       const ReadView view = catalog_.Current();
       VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
       VARVE_ASSIGN_OR_RETURN(const auto tables, names->SelectTables(request_.table));
-      for (const TableName& table : tables) journal_.Forget(table.id);
+      chosen.emplace();
+      for (const TableName& table : tables) {
+        journal_.Forget(table.id);
+        chosen->insert(table.id);
+      }
     }
+    FoldRunner runner(&catalog_, &request_, &events_);
+    VARVE_RETURN_IF_ERROR(runner.ResumeWaiting(chosen));
     for (int pass = 0; pass < (is_scheduled() ? 1 : kMostPasses); ++pass) {
       VARVE_ASSIGN_OR_RETURN(
           std::vector<TableHealth> tables,
           SurveyTables(catalog_, request_.table, request_.urgency, request_.now));
-      if (!FoldInTurns(&tables)) break;
+      if (!runner.Run(std::move(tables))) break;
     }
     return absl::OkStatus();
-  }
-
-  // One job of each table at a time, so that a large backlog keeps no other table waiting.
-  // Returns whether there were any.
-  bool FoldInTurns(std::vector<TableHealth>* tables) {
-    for (size_t turn = 0;; ++turn) {
-      std::erase_if(*tables, [&](const TableHealth& table) { return table.jobs.size() <= turn; });
-      if (tables->empty()) return turn > 0;
-      for (TableHealth& table : *tables) {
-        if (request_.is_cancelled() || (turn > 0 && absl::Now() > request_.deadline)) return false;
-        const absl::Status status = Fold(table.jobs[turn], PathText(table.table.path));
-        if (status.ok() || absl::IsAborted(status) || request_.is_cancelled() ||
-            events_.back().rejected_inputs > 0) {
-          continue;
-        }
-        journal_.Postpone(table.table.id, "", std::string(MessageOf(status)),
-                          absl::Now() + std::max(kAfterFoldFailure, 10 * events_.back().took));
-        table.jobs.clear();
-      }
-    }
   }
 
   Catalog& catalog_;
   const MaintenanceRequest& request_;
   MaintenanceJournal& journal_;
-  std::vector<MaintenanceEvent> events_;
+  RoundEvents events_;
 };
 
 absl::StatusOr<MaintenanceJournal::Run> BeginRound(Catalog* catalog,
@@ -166,7 +129,6 @@ absl::StatusOr<MaintenanceJournal::Run> BeginRound(Catalog* catalog,
   assert(!request.folds || !request.worker_program.empty());
   VARVE_RETURN_IF_ERROR(CheckVersionIsKnown(catalog->Current()));
   VARVE_RETURN_IF_ERROR(SkipLostIds(catalog));
-  // Branches wait for main's run, because all jobs of a lake use one folder.
   MaintenanceJournal::Run run =
       MainOf(*catalog).listener<MaintenanceJournal>().BeginRun(request.is_cancelled);
   if (run == nullptr) return absl::CancelledError("canceled while other maintenance ran");
@@ -194,8 +156,9 @@ absl::Status CutTable(Catalog* catalog, int64_t table, SnapshotId snapshot,
   const auto named = std::ranges::find(tables, table, &TableName::id);
   std::string name = named == tables.end() ? StrCat("table ", table) : PathText(named->path);
   if (view.state()->ref != nullptr) StrAppend(&name, " on ", view.state()->ref->Label());
-  MaintenanceRound round(catalog, &request);
-  for (const FoldPlan& job : jobs) VARVE_RETURN_IF_ERROR(round.Fold(job, name));
+  RoundEvents events(&MainOf(*catalog).listener<MaintenanceJournal>(), request.is_cancelled);
+  FoldRunner runner(catalog, &request, &events);
+  for (const FoldPlan& job : jobs) VARVE_RETURN_IF_ERROR(runner.RunCut(job, name));
   return absl::OkStatus();
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/civil_time.h"
 #include "absl/time/clock.h"
 #include "base/interval.h"
@@ -16,6 +17,7 @@
 #include "catalog/row_transaction.h"
 #include "lake/definitions.h"
 #include "lake/option_values.h"
+#include "maintenance/worker_limits.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -29,7 +31,6 @@ constexpr auto kParquetOptions = std::to_array<std::pair<std::string_view, std::
     {"parquet_compression_level", "compression_level"},
     {"parquet_version", "parquet_version"},
     {"parquet_row_group_size", "row_group_size"},
-    {"parquet_row_group_size_bytes", "row_group_size_bytes"},
 });
 
 absl::Status BadOption(std::string_view key, std::string_view value, std::string_view expected) {
@@ -127,7 +128,22 @@ absl::StatusOr<TablePolicy> LakeOptions::PolicyOf(int64_t table,
   }
   for (const auto& [key, of_copy] : kParquetOptions) {
     if (const std::string* const value = Find(key, table, schema)) {
-      policy.copy_options[std::string(of_copy)] = key.ends_with("_bytes") ? *value + "B" : *value;
+      policy.copy_options[std::string(of_copy)] = *value;
+    }
+  }
+  int64_t group_bytes = CurrentWorkerLimits().most_bytes_in_memory();
+  if (const std::string* const value = Find("parquet_row_group_size_bytes", table, schema)) {
+    group_bytes = std::min(group_bytes, ParseNumber<int64_t>(*value).value_or(0));
+    if (group_bytes <= 0)
+      return BadOption("parquet_row_group_size_bytes", *value, "a number of bytes");
+  }
+  policy.copy_options["row_group_size_bytes"] = StrCat(group_bytes, "B");
+  if (const std::string* const value = Find("skip_stats_columns", table, schema)) {
+    for (const auto item : absl::StrSplit(*value, ',', absl::SkipWhitespace())) {
+      int64_t id = 0;
+      if (!absl::SimpleAtoi(item, &id))
+        return BadOption("skip_stats_columns", *value, "a list of ids");
+      policy.unbounded_columns.insert(id);
     }
   }
   return policy;

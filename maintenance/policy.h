@@ -28,6 +28,7 @@ struct TablePolicy {
   double deleted_share = 0.1;
   int64_t inlining_limit = 10;                      // rows
   std::map<std::string, std::string> copy_options;  // of DuckDB's COPY
+  std::set<int64_t> unbounded_columns;              // skip_stats_columns
 };
 
 class LakeOptions {

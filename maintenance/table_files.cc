@@ -38,13 +38,28 @@ StoredFile StoredFileOf(const VisitedRow& row, const TableDirectories& directori
   const std::string_view format = row.Text(is_data ? "file_format" : "format");
   if (format != "parquet" && (is_data || format != "puffin")) {
     *obstacle = StrCat("files in the format ", format);
-  } else if (is_data && !row.Value("mapping_id").is_null()) {
-    *obstacle = "files that were added with a name mapping";
   } else if (!directories.ReadableRootOf(file.path).has_value()) {
     *obstacle = StrCat("files outside the data path, in a folder that the setting ",
                        kReadablePathsSetting, " does not list");
   }
   return file;
+}
+
+absl::Status NoteColumnsInPaths(const CommitView& lake, std::map<int64_t, TableFile>* files) {
+  std::map<int64_t, bool> reads_paths;  // by mapping
+  for (auto& [id, file] : *files) {
+    if (!file.mapping.has_value()) continue;
+    if (!reads_paths.contains(*file.mapping)) {
+      VARVE_ASSIGN_OR_RETURN(reads_paths[*file.mapping],
+                             lake.AnyRow(kStored, kNameMapping, {*file.mapping}, VersionSet::kLive,
+                                         [](const VisitedRow& row) {
+                                           return row.Value("is_partition") == Datum::Bool(true);
+                                         }));
+    }
+    if (reads_paths[*file.mapping])
+      file.obstacle_of_data = "added files with columns in their paths";
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -84,6 +99,7 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view
         return absl::OkStatus();
       }));
   if (files.empty()) return files;
+  VARVE_RETURN_IF_ERROR(NoteColumnsInPaths(lake, &files));
   const auto add_parts = [&](RelationId relation, CommitView::KeyPrefix key, std::string_view id,
                              absl::FunctionRef<void(const VisitedRow&, TableFile*)> add) {
     return lake.ForEachRow(kStored, relation, key, VersionSet::kBoth, [&](const VisitedRow& row) {

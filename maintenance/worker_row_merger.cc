@@ -1,20 +1,13 @@
 #include "maintenance/worker_row_merger.h"
 
-#include <unistd.h>
-
 #include <cassert>
-#include <cerrno>
-#include <csignal>
-#include <filesystem>
 #include <map>
 #include <set>
-#include <system_error>
 #include <utility>
 
 #include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "base/uuid.h"
 #include "catalog/commit_view.h"
 #include "lake/files/lake_storage.h"
 #include "maintenance/fold_outputs.h"
@@ -29,20 +22,6 @@ namespace {
 
 // For one file, by a server that cannot write a delete file.
 constexpr int64_t kMostInlinedDeletes = 1'000;
-
-// Named PID-UUID, so that a later merge can remove what a crash has left.
-std::string NewScratchPath(const std::string& catalog) {
-  std::error_code error;
-  const std::filesystem::path root = std::filesystem::absolute(catalog + "/merge.tmp", error);
-  for (const auto& entry : std::filesystem::directory_iterator(root, error)) {
-    const std::string name = entry.path().filename();
-    const pid_t process = ParseNumber<pid_t>(name.substr(0, name.find('-'))).value_or(0);
-    if (process > 0 && ::kill(process, 0) != 0 && errno == ESRCH) {
-      std::filesystem::remove_all(entry.path(), error);
-    }
-  }
-  return root / StrCat(::getpid(), "-", RandomUuid());
-}
 
 absl::StatusOr<ColumnHistories> ColumnsOfTable(const ReadView& view, int64_t table) {
   return ReadColumnHistories(CommitView(view.state()), CommitView::Side::kBefore, table);
@@ -198,6 +177,8 @@ class WorkerRowMerger : public RowMerger {
     VARVE_RETURN_IF_ERROR(OpenScratch(request.side));
     VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(request.side));
     VARVE_ASSIGN_OR_RETURN(const auto columns, ColumnsOfTable(request.side, request.table));
+    if (EngineFor(columns) != engine_) worker_.reset();
+    engine_ = EngineFor(columns);
     MergeInputs inputs(&catalog_, &request,
                        [&](const std::string& path) { return Download(request.side, path); });
     proto::FoldRequest asked;
@@ -316,14 +297,15 @@ class WorkerRowMerger : public RowMerger {
                                       ? policy.inlining_limit
                                       : std::max(policy.inlining_limit, kMostInlinedDeletes));
     job->mutable_copy_options()->insert(policy.copy_options.begin(), policy.copy_options.end());
+    job->mutable_unbounded_columns()->Add(policy.unbounded_columns.begin(),
+                                          policy.unbounded_columns.end());
     return absl::OkStatus();
   }
 
   absl::Status OpenScratch(const ReadView& view) {
     if (scratch_ != nullptr) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(TableDirectories lake, LoadDirectories(catalog_, view));
-    VARVE_ASSIGN_OR_RETURN(scratch_,
-                           JobFolder::Create(NewScratchPath(catalog_.path()), std::move(lake)));
+    VARVE_ASSIGN_OR_RETURN(scratch_, JobFolder::CreateInScratch(catalog_.path(), std::move(lake)));
     return absl::OkStatus();
   }
 
@@ -348,7 +330,7 @@ class WorkerRowMerger : public RowMerger {
     std::string question = request->SerializeAsString();
     if (const auto known = answers_.find(question); known != answers_.end()) return known->second;
     if (worker_ == nullptr) {
-      VARVE_ASSIGN_OR_RETURN(worker_, WorkerProcess::Start(options_.worker_program));
+      VARVE_ASSIGN_OR_RETURN(worker_, WorkerProcess::Start(options_.worker_program, engine_));
     }
     VARVE_ASSIGN_OR_RETURN(const proto::FoldResult result,
                            worker_->Ask(*request, options_.is_cancelled));
@@ -359,6 +341,7 @@ class WorkerRowMerger : public RowMerger {
   const RowMergerOptions options_;
   std::unique_ptr<JobFolder> scratch_;
   std::unique_ptr<DataFolder> folder_;
+  WorkerEngine engine_ = WorkerEngine::kDuckDb2;
   std::unique_ptr<WorkerProcess> worker_;
   std::map<std::string, proto::MergeResult> answers_;
   std::set<std::string> uploaded_;

@@ -17,6 +17,7 @@
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "catalog/upkeep/file_holders.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/manifest_edits.h"
 #include "catalog/upkeep/ref_files.h"
@@ -324,6 +325,8 @@ absl::StatusOr<std::shared_ptr<const Ref>> ReplaceBySuccessor(Commit* commit, co
 }
 
 absl::Status RemoveRef(Commit* commit, const Ref& ref) {
+  VARVE_ASSIGN_OR_RETURN(const bool has_added_files, HasAddedFiles(commit->base(), ref));
+  if (has_added_files) NoteForgottenFiles(commit);
   VARVE_RETURN_IF_ERROR(ListedRef(*commit, ref).status());
   VARVE_RETURN_IF_ERROR(RetireCounters(commit, ref));
   VARVE_RETURN_IF_ERROR(RescheduleFilesOf(commit, ref));

@@ -11,7 +11,7 @@ version="$("$program" --version | sed -n '1s/^varve //p')"
 
 install -D --strip "$program" "$target/bin/varve"
 install -D -m 644 "$duckdb" "$target/lib/varve/libduckdb.so"
-newer="$(dirname "$duckdb")/libduckdb-2.so" # for imports of DuckDB 2.0's files
+newer="$(dirname "$duckdb")/libduckdb-2.so" # for the worker, and for imports of DuckDB 2.0's files
 [[ ! -f $newer ]] || install -m 644 "$newer" "$target/lib/varve/libduckdb-2.so"
 
 # put <form> <place>

@@ -21,6 +21,7 @@
 #include "catalog/upkeep/write_range_ends.h"
 #include "lake/files/ownership.h"
 #include "lake/lost_ids.h"
+#include "maintenance/fold_runner.h"
 #include "maintenance/maintenance.h"
 #include "refs/lifecycle.h"
 #include "store/store_format.h"
@@ -39,11 +40,12 @@ auto Every(absl::Duration period) {
 // of a processor. Only the job's thread uses it.
 class SurveyPace {
  public:
-  bool Begin(const Catalog& catalog) {
+  bool Begin(const Catalog& catalog, bool has_work = false) {
     constexpr absl::Duration kBetweenIdleSurveys = absl::Minutes(1);  // inlined rows grow old
     const Csn csn = catalog.LatestState()->csn;
     const absl::Time now = SteadyNow();
-    if (now < not_before_ || (csn == surveyed_ && now - begun_ < kBetweenIdleSurveys)) return false;
+    const bool is_idle = !has_work && csn == surveyed_ && now - begun_ < kBetweenIdleSurveys;
+    if (now < not_before_ || is_idle) return false;
     surveyed_ = csn;
     begun_ = now;
     return true;
@@ -109,7 +111,8 @@ struct FoldSurveys : CommitListener {
 
 absl::Status FoldLake(const JobOptions& options, const JobRun& run) {
   auto& surveys = run.catalog->listener<FoldSurveys>();
-  if (HasSnapshots(*run.catalog) && surveys.pace.Begin(*run.catalog)) {
+  if (HasSnapshots(*run.catalog) &&
+      surveys.pace.Begin(*run.catalog, HasWaitingFolds(*run.catalog))) {
     MaintenanceRequest request = IdleRequest(options, run);
     request.folds = true;
     request.deadline = absl::Now() + kLongestFoldRound;

@@ -50,6 +50,9 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
       return MakeError(sqlstate::kActiveSqlTransaction,
                        "DISCARD ALL cannot run inside a transaction block");
     }
+    // DuckDB's pool sends it last, and the connection then stays idle.
+    if (state_.transaction == nullptr)
+      state_.gates.NoteEnd(/*will_retry=*/!state_.lost_bases.empty());
     return RunNothing(state_.Discard(*whole.discard_stmt), EndOf(is_last));
   }
   // It begins no transaction: the one after varve.promote() must be able to write.

@@ -30,6 +30,9 @@ class TurnWait : public Wait {
   SessionState::TurnInHand turn_;
 };
 
+// Unless it is attached READ_ONLY, or helps another connection to scan.
+constexpr std::string_view kBeginOfDuckDb = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ";
+
 class GateWait : public Wait {
  public:
   explicit GateWait(SessionState* state) : state_(*state) {}
@@ -89,6 +92,10 @@ absl::StatusOr<CommitTurn::Token> SessionState::TakeTurn(const LakeRef& lake,
 // it as it runs.
 std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& statement) {
   const std::string_view text = statement.text();
+  if (state_.transaction == nullptr && EqualsIgnoreCase(text, kBeginOfDuckDb)) {
+    for (const LakeRef& lake : state_.names.database->lakes())
+      state_.gates.NoteIntent(*lake->catalog);
+  }
   if (state_.options.events.wake && state_.transaction == nullptr &&
       !state_.gates.TryEnter(state_.options.events.wake)) {
     state_.receipt.NoteStatement(text);  // a writer that the fold waits for may be waiting for it

@@ -17,6 +17,7 @@
 #include "base/spill.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "maintenance/worker_limits.h"
 #include "objects/cancel_requests.h"
 #include "server/lake_service.h"
 #include "server/listen_address.h"
@@ -54,6 +55,10 @@ DEFINE_string(commit_lag, "", "how far the store may be behind");
 DEFINE_bool(retract_abandoned, false, "retract commits whose clients have deleted their files");
 DEFINE_bool(write_delete_files, false, "let merges write delete files into the data path");
 DEFINE_string(maintain, "false", "fold files, expire snapshots and delete files");
+DEFINE_uint32(workers, varve::WorkerLimits().folds, "folds at a time");
+DEFINE_uint32(worker_memory_mb, varve::WorkerLimits().memory_bytes >> 20, "memory of each worker");
+DEFINE_string(worker_scratch, "", "folder for the workers' files");
+DEFINE_uint32(worker_scratch_mb, varve::WorkerLimits().scratch_bytes >> 20, "space of each worker");
 DEFINE_string(guard, "refuse", "what to do about commits that would damage a lake");
 DEFINE_uint64(max_connections, varve::ServerOptions().max_connections, "clients at a time");
 DEFINE_uint64(max_message_mb, varve::ServerOptions().max_message >> 20, "longest statement");
@@ -353,6 +358,10 @@ absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/)
   VARVE_ASSIGN_OR_RETURN(serving.lakes, ChosenLakes());
   VARVE_ASSIGN_OR_RETURN(serving.drain, DurationOf("drain", FLAGS_drain));
   VARVE_ASSIGN_OR_RETURN(serving.iceberg, ChosenIceberg());
+  VARVE_RETURN_IF_ERROR(SetWorkerLimits({.memory_bytes = int64_t{FLAGS_worker_memory_mb} << 20,
+                                         .scratch = FLAGS_worker_scratch,
+                                         .scratch_bytes = int64_t{FLAGS_worker_scratch_mb} << 20,
+                                         .folds = FLAGS_workers}));
   const Signals signals;
   AllowManyFiles();
   std::signal(SIGXFSZ, SIG_IGN);  // a file size limit is a failed write like any other
@@ -425,6 +434,10 @@ Command ServeCommand() {
             "fold small files, expire snapshots, delete old files; =orphans: those too"},
            {"write_delete_files", "",
             "let merges write renumbered copies of delete files into the data path"},
+           {"workers", "N", "folds that run at a time; default: 1"},
+           {"worker_memory_mb", "N", "memory of each worker process; default: 1024"},
+           {"worker_scratch", "DIR", "folder for the workers' files; default: the catalog's"},
+           {"worker_scratch_mb", "N", "space of each fold there; default: 8192"},
            {"listen", "HOST:PORT", "address for clients; default: 127.0.0.1:5477"},
            {"http", "HOST:PORT", "address for the web interface, HTTP API and metrics"},
            {"https", "HOST:PORT", "the same with TLS, also for other machines"},

@@ -67,6 +67,9 @@ class Varve:
         assert found
         return found[1]
 
+    def pid(self) -> int:
+        return self._process.pid
+
     def threads(self) -> int:
         return len(os.listdir(f"/proc/{self._process.pid}/task"))
 

@@ -10,7 +10,9 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/clock.h"
 #include "base/status.h"
+#include "base/strings.h"
 #include "catalog/upkeep/named_files.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "store/version_cursor.h"
 
 namespace varve {
@@ -61,9 +63,13 @@ absl::Status DecideHolds(const ReadView& view, const TableDirectories& directori
                          std::span<const FileHolder> holders, std::vector<QueuedFile>* files) {
   if (files->empty()) return absl::OkStatus();
   // By path, because one that was scheduled twice is held if either row is.
-  absl::flat_hash_map<std::string_view, std::pair<FileHold, size_t>> holds;
+  absl::flat_hash_map<std::string, std::pair<FileHold, size_t>> holds;
+  PathAliases aliases(directories.data_path());
+  const auto hold_of = [&](const QueuedFile& file) -> auto& {
+    return holds[aliases.Respell(file.path).value_or(file.path)];
+  };
   for (const QueuedFile& file : *files) {
-    auto& hold = holds[file.path];
+    auto& hold = hold_of(file);
     const auto holder =
         std::ranges::find_if(holders, [&](const FileHolder& one) { return one.Holds(file); });
     if (!directories.IsOwn(directories.ToScheduled(file.path))) {
@@ -72,12 +78,25 @@ absl::Status DecideHolds(const ReadView& view, const TableDirectories& directori
       hold = {FileHold::kHolder, holder - holders.begin()};
     }
   }
+  // By file name: what names it at all, and what does so by an uncertain path.
+  absl::flat_hash_map<std::string_view, std::pair<FileHold, FileHold>> namesakes;
+  const auto name_of = [](std::string_view path) { return path.substr(path.rfind('/') + 1); };
+  for (const QueuedFile& file : *files) namesakes[name_of(file.path)];
   VARVE_RETURN_IF_ERROR(ForEachNamedFile(view, directories, [&](std::string_view path, NamedBy by) {
-    if (const auto found = holds.find(path); found != holds.end()) {
-      found->second.first = by == NamedBy::kRow ? FileHold::kRow : FileHold::kRef;
-    }
+    const auto namesake = namesakes.find(name_of(path));
+    if (namesake == namesakes.end()) return;
+    const FileHold hold = by == NamedBy::kRow ? FileHold::kRow : FileHold::kRef;
+    namesake->second.first = hold;
+    if (aliases.IsUncertain(path)) namesake->second.second = hold;
+    if (const auto found = holds.find(ToAbsl(path)); found != holds.end())
+      found->second.first = hold;
   }));
-  for (QueuedFile& file : *files) std::tie(file.hold, file.holder) = holds.at(file.path);
+  for (QueuedFile& file : *files) {
+    std::tie(file.hold, file.holder) = hold_of(file);
+    const auto [by_any, by_uncertain] = namesakes.at(name_of(file.path));
+    if (file.hold == FileHold::kNone)
+      file.hold = aliases.IsUncertain(file.path) ? by_any : by_uncertain;
+  }
   return absl::OkStatus();
 }
 

@@ -15,7 +15,7 @@ namespace varve {
 namespace {
 
 // Key of the `default` family: the commit and its time in microseconds, with a space between them.
-constexpr std::string_view kDroppedLakeKey = "dropped_lake";
+constexpr std::string_view kForgottenFilesKey = "forgotten_files";
 
 std::string EndsAt(absl::Time time) {
   return StrCat("ends at ", ToText(TypeKind::kTimestampTz, Datum::Int64(absl::ToUnixMicros(time))));
@@ -87,20 +87,21 @@ std::vector<FileHolder> FindHolders(const Catalog& catalog, const CatalogState& 
   return holders;
 }
 
-void NoteDroppedLake(Commit* commit) {
-  commit->PutDefault(std::string(kDroppedLakeKey),
+void NoteForgottenFiles(Commit* commit) {
+  commit->PutDefault(std::string(kForgottenFilesKey),
                      StrCat(commit->csn(), " ", absl::ToUnixMicros(absl::Now())));
 }
 
-absl::StatusOr<const FileHolder*> HolderOfDroppedLake(const CatalogState& state,
-                                                      std::span<const FileHolder> holders) {
-  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> note, state.GetDefault(kDroppedLakeKey));
+absl::StatusOr<const FileHolder*> HolderOfForgottenFiles(const CatalogState& state,
+                                                         std::span<const FileHolder> holders) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> note,
+                         state.GetDefault(kForgottenFilesKey));
   if (!note.has_value()) return nullptr;
   const std::string_view text = *note;
   const std::optional<Csn> csn = ParseNumber<Csn>(text.substr(0, text.find(' ')));
   const std::optional<int64_t> time = ParseNumber<int64_t>(text.substr(text.find(' ') + 1));
   if (!csn.has_value() || !time.has_value()) {
-    return absl::DataLossError("the record of a dropped lake is corrupt");
+    return absl::DataLossError("the record of forgotten files is corrupt");
   }
   const FileInQueue any{.scheduled = absl::FromUnixMicros(*time), .csn = *csn};
   const auto found =

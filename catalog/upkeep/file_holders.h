@@ -46,11 +46,12 @@ std::vector<FileHolder> FindHolders(const CatalogState& state, const ViewRegistr
 std::vector<FileHolder> FindHolders(const Catalog& catalog, const CatalogState& state,
                                     absl::Time now);
 
-// For a commit that drops the lake's tables, as before a dump replaces them. No row names its files
-// any more, not even one of the queue.
-void NoteDroppedLake(Commit* commit);
+// For a commit of main after which some files are orphans, because no row names them, not even one
+// of the queue: those of a lake that a dump replaces, or added files, which the lake does not
+// schedule.
+void NoteForgottenFiles(Commit* commit);
 // One of `holders` that may still need such files; null: there is none.
-absl::StatusOr<const FileHolder*> HolderOfDroppedLake(const CatalogState& state,
-                                                      std::span<const FileHolder> holders);
+absl::StatusOr<const FileHolder*> HolderOfForgottenFiles(const CatalogState& state,
+                                                         std::span<const FileHolder> holders);
 
 }  // namespace varve

@@ -16,7 +16,8 @@ namespace varve {
 enum class NamedBy : uint8_t { kRef, kRow };
 
 // Visits the full paths that a branch or tag names, and then those of all stored file rows of the
-// view, retained or not. A path may come more than once. The deletion queue names none.
+// view, retained or not. A path may come more than once, and one with an alias also comes
+// without it (path_aliases.h). The deletion queue names none.
 absl::Status ForEachNamedFile(const ReadView& view, const TableDirectories& directories,
                               absl::FunctionRef<void(std::string_view path, NamedBy by)> visit);
 

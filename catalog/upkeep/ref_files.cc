@@ -206,6 +206,13 @@ absl::StatusOr<std::vector<RefFile>> OwnFilesOf(const CatalogState& main, const 
   return files;
 }
 
+absl::StatusOr<bool> HasAddedFiles(const CatalogState& main, const Ref& ref) {
+  RefDirectories directories(main, ReadRefState);
+  std::vector<RefFile> files;
+  VARVE_RETURN_IF_ERROR(AppendWrittenFiles(main, ref.fork, &directories, &files));
+  return std::ranges::any_of(files, &RefFile::is_added);
+}
+
 absl::StatusOr<std::vector<RefFile>> FilesOfRefs(const CatalogState& main) {
   std::vector<RefFile> files;
   if (main.refs->empty()) return files;

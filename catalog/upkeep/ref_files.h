@@ -29,6 +29,9 @@ struct RefFile {
 // Those that another ref of its family names are left to that one.
 absl::StatusOr<std::vector<RefFile>> OwnFilesOf(const CatalogState& main, const Ref& ref);
 
+// Whether it has a row of a file from ducklake_add_data_files.
+absl::StatusOr<bool> HasAddedFiles(const CatalogState& main, const Ref& ref);
+
 // Those of all refs. A path may come more than once.
 absl::StatusOr<std::vector<RefFile>> FilesOfRefs(const CatalogState& main);
 

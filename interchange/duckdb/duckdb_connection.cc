@@ -33,38 +33,13 @@ bool IsValid(const uint64_t* validity, size_t row) {
   return validity == nullptr || (validity[row / 64] >> (row % 64) & 1) != 0;
 }
 
-// Visits the entries of one MAP with VARCHAR keys. A value is a row of the vector that it gets.
-void ForEachEntry(const DuckDbLibrary& library, duckdb_vector maps, idx_t row,
-                  absl::FunctionRef<void(std::string_view, duckdb_vector, idx_t)> visit) {
-  if (!IsValid(library.vector_get_validity(maps), row)) return;
-  const auto& map = static_cast<const duckdb_list_entry*>(library.vector_get_data(maps))[row];
-  duckdb_vector entries = library.list_vector_get_child(maps);
-  const auto* const keys = static_cast<const duckdb_string_t*>(
-      library.vector_get_data(library.struct_vector_get_child(entries, 0)));
-  for (idx_t i = map.offset; i < map.offset + map.length; ++i) {
-    visit(BytesOf(keys[i]), library.struct_vector_get_child(entries, 1), i);
-  }
-}
-
 // The columns of RETURN_STATS are file name, rows, bytes, footer bytes and statistics.
 DuckDbCopy CopyOf(const DuckDbLibrary& library, duckdb_data_chunk chunk) {
   const auto number = [&](idx_t column) {
     return *static_cast<const uint64_t*>(
         library.vector_get_data(library.data_chunk_get_vector(chunk, column)));
   };
-  DuckDbCopy copy{.rows = number(1), .bytes = number(2), .footer_bytes = number(3)};
-  ForEachEntry(library, library.data_chunk_get_vector(chunk, 4), 0,
-               [&](std::string_view column, duckdb_vector of_columns, idx_t of_column) {
-                 auto& statistics = copy.statistics[std::string(column)];
-                 ForEachEntry(
-                     library, of_columns, of_column,
-                     [&](std::string_view name, duckdb_vector texts, idx_t i) {
-                       if (!IsValid(library.vector_get_validity(texts), i)) return;
-                       statistics[std::string(name)] = BytesOf(
-                           static_cast<const duckdb_string_t*>(library.vector_get_data(texts))[i]);
-                     });
-               });
-  return copy;
+  return {.rows = number(1), .bytes = number(2), .footer_bytes = number(3)};
 }
 
 }  // namespace
@@ -128,6 +103,10 @@ absl::StatusOr<std::unique_ptr<DuckDbConnection>> DuckDbConnection::Open() {
   // Texts of times with a zone depend on it.
   VARVE_RETURN_IF_ERROR(connection->Execute("SET TimeZone = 'UTC'"));
   return connection;
+}
+
+absl::Status DuckDbConnection::PreferNewerRelease() {
+  return DuckDbLibrary::Get(DuckDbLibrary::Release::kNewer).status();
 }
 
 absl::Status DuckDbConnection::Execute(const std::string& sql) {

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -24,14 +23,14 @@ struct DuckDbCopy {
   uint64_t rows = 0;
   uint64_t bytes = 0;
   uint64_t footer_bytes = 0;
-  // By the quoted path of a column, then by name: "min", "null_count".
-  std::map<std::string, std::map<std::string, std::string>> statistics;
 };
 
 class DuckDbConnection {
  public:
   // Errors: FailedPrecondition, which says how to get the library.
   static absl::StatusOr<std::unique_ptr<DuckDbConnection>> Open();
+  // Makes this process use DuckDB 2.0 where that is installed. Too late after the first Open.
+  static absl::Status PreferNewerRelease();
   ~DuckDbConnection();
   DuckDbConnection(const DuckDbConnection&) = delete;
   DuckDbConnection& operator=(const DuckDbConnection&) = delete;

@@ -34,11 +34,16 @@ std::vector<std::string> PlacesToLook() {
   return places;
 }
 
-absl::StatusOr<const DuckDbLibrary*> Load() {
+absl::StatusOr<const DuckDbLibrary*> Load(DuckDbLibrary::Release release) {
   void* handle = nullptr;
   std::string path;
   std::string reason;
-  for (const std::string& place : PlacesToLook()) {
+  for (std::string place : PlacesToLook()) {
+    const std::filesystem::path newer = std::filesystem::path(place).replace_filename(kNewerDuckDb);
+    if (release == DuckDbLibrary::Release::kNewer && newer.has_parent_path() &&
+        std::filesystem::exists(newer)) {
+      place = newer;
+    }
     // A place that does not exist is no reason to give; the loader would name the last one only.
     const bool is_file = place.find('/') != std::string::npos;
     if (is_file && !std::filesystem::exists(place)) {
@@ -78,8 +83,8 @@ absl::StatusOr<const DuckDbLibrary*> Load() {
 
 }  // namespace
 
-absl::StatusOr<const DuckDbLibrary*> DuckDbLibrary::Get() {
-  static const auto* const loaded = new absl::StatusOr<const DuckDbLibrary*>(Load());
+absl::StatusOr<const DuckDbLibrary*> DuckDbLibrary::Get(Release release) {
+  static const auto* const loaded = new absl::StatusOr<const DuckDbLibrary*>(Load(release));
   return *loaded;
 }
 

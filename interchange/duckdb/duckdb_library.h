@@ -8,6 +8,7 @@
 
 #include <duckdb.h>
 
+#include <cstdint>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -63,6 +64,9 @@ namespace varve {
   F(appender_error)
 // clang-format on
 
+// DuckDB 2.0, beside the library of 1.5.
+inline constexpr char kNewerDuckDb[] = "libduckdb-2.so";
+
 struct DuckDbLibrary {
 #define VARVE_DUCKDB_MEMBER(name) decltype(&::duckdb_##name) name = nullptr;
   VARVE_DUCKDB_FUNCTIONS(VARVE_DUCKDB_MEMBER)
@@ -70,8 +74,11 @@ struct DuckDbLibrary {
 
   std::string path;  // of the library
 
+  enum class Release : uint8_t { kUsual, kNewer };  // the newer one only where it is installed
+
+  // The first call of a process chooses the release.
   // Errors: FailedPrecondition, which says what to install, or what the library lacks.
-  static absl::StatusOr<const DuckDbLibrary*> Get();
+  static absl::StatusOr<const DuckDbLibrary*> Get(Release release = Release::kUsual);
 };
 
 }  // namespace varve

@@ -119,7 +119,7 @@ std::string DuckDbSource::NewerLibraryFor(const absl::Status& refusal) {
     return "";
   }
   const std::filesystem::path loaded = (*DuckDbLibrary::Get())->path;
-  const std::filesystem::path newer = loaded.parent_path() / "libduckdb-2.so";
+  const std::filesystem::path newer = loaded.parent_path() / kNewerDuckDb;
   std::error_code error;
   return loaded.has_parent_path() && std::filesystem::exists(newer, error) ? newer.string() : "";
 }

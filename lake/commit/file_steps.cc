@@ -16,6 +16,7 @@
 #include "catalog/relation_edits.h"
 #include "catalog/row_changes.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "catalog/upkeep/file_holders.h"
 #include "catalog/upkeep/named_files.h"
 #include "lake/files/file_gate.h"
 #include "lake/files/ownership.h"
@@ -28,12 +29,18 @@ namespace {
 // A file with an older name was not written for this commit.
 constexpr absl::Duration kAgeOfNewFile = absl::Hours(1);
 
+// By ducklake_add_data_files, so it belongs to somebody else.
+bool IsAddedFile(const VisitedRow& row) {
+  return row.relation().id == kDataFile && !row.Value("mapping_id").is_null();
+}
+
 // The path that a row has, until the directories are needed.
 struct RowPath {
   static RowPath Of(const VisitedRow& row) {
     return {.table = row.Key(0),
             .name = std::string(row.Text("path")),
-            .is_relative = row.Value("path_is_relative") != Datum::Bool(false)};
+            .is_relative = row.Value("path_is_relative") != Datum::Bool(false),
+            .is_added = IsAddedFile(row)};
   }
   std::optional<std::string> In(const TableDirectories& directories) const {
     return name.empty() ? std::nullopt : directories.Resolve(table, name, is_relative);
@@ -42,12 +49,8 @@ struct RowPath {
   int64_t table = 0;
   std::string name;
   bool is_relative = true;
+  bool is_added = false;
 };
-
-// By ducklake_add_data_files, so it belongs to somebody else.
-bool IsAddedFile(const VisitedRow& row) {
-  return row.relation().id == kDataFile && !row.Value("mapping_id").is_null();
-}
 
 bool HasFileRowsAndQueue(const RowTransaction& rows) {
   const CommitView commit(&rows);
@@ -81,8 +84,7 @@ absl::StatusOr<std::map<int64_t, RowPath>> UnscheduledErasedFiles(const CommitVi
     for (const auto& [table, id] : keys) {
       VARVE_RETURN_IF_ERROR(commit.ForEachRow(CommitView::Side::kBefore, relation, {table, id},
                                               VersionSet::kBoth, [&](const VisitedRow& row) {
-                                                if (!IsAddedFile(row))
-                                                  erased[row.Key(1)] = RowPath::Of(row);
+                                                erased[row.Key(1)] = RowPath::Of(row);
                                                 return absl::OkStatus();
                                               }));
     }
@@ -185,18 +187,32 @@ absl::Status MarkForgotten(const ReadView& base, const TableDirectories& directo
 
 }  // namespace
 
-absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* rows) {
+void ForgetFiles(RowTransaction* rows, Commit* commit) {
+  if (commit != nullptr) {
+    NoteForgottenFiles(commit);
+    return;
+  }
+  rows->AddCommitStep([](Commit& locked) {
+    NoteForgottenFiles(&locked);
+    return absl::OkStatus();
+  });
+}
+
+absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* rows, Commit* commit) {
   if (!HasFileRowsAndQueue(*rows)) return absl::OkStatus();
   if (pending.origin == CommitOrigin::kRetract) VARVE_RETURN_IF_ERROR(RestartGracePeriods(rows));
   VARVE_ASSIGN_OR_RETURN(const auto erased, UnscheduledErasedFiles(CommitView(rows)));
   if (erased.empty()) return absl::OkStatus();
+  if (std::ranges::any_of(erased, [](const auto& entry) { return entry.second.is_added; })) {
+    ForgetFiles(rows, commit);
+  }
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
                          TableDirectories::Load(rows->base().state()));
   std::map<std::string, int64_t> leaving;
   std::set<int64_t> tables;
   for (const auto& [id, file] : erased) {
     const std::optional<std::string> path = file.In(directories);
-    if (!path.has_value() || !directories.ToScheduled(*path).is_relative) continue;
+    if (file.is_added || !path.has_value() || !directories.ToScheduled(*path).is_relative) continue;
     leaving.emplace(*path, id);
     tables.insert(file.table);
   }

@@ -11,11 +11,17 @@
 
 namespace varve {
 
-// Schedules the files that the lake has written, and whose last row the commit erases.
-absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* rows);
+// `commit`, in all of these: null unless the origin holds the commit lock.
+
+// NoteForgottenFiles (catalog/upkeep/file_holders.h), now or when the rows commit.
+void ForgetFiles(RowTransaction* rows, Commit* commit);
+
+// Schedules the files that the lake has written, and whose last row the commit erases. Added files
+// are forgotten instead.
+absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* rows, Commit* commit);
 
 // Passes the files that the commit names again through the gate (lake/files/file_gate.h), and takes
-// them out of the deletion queue. `commit`: null unless the origin holds the commit lock.
+// them out of the deletion queue.
 absl::Status AdmitReturningFiles(const Catalog& catalog, const PendingCommit& pending,
                                  RowTransaction* rows, const Commit* commit);
 

@@ -11,7 +11,6 @@
 #include "catalog/relation_edits.h"
 #include "catalog/restore_guard.h"
 #include "catalog/row_changes.h"
-#include "catalog/upkeep/file_holders.h"
 #include "lake/access/commit_check.h"
 #include "lake/commit/changes_list.h"
 #include "lake/commit/current_inlined_table.h"
@@ -154,11 +153,7 @@ absl::Status ExcludeExpiry(PipelineRun& run) {
 }
 
 absl::Status NoteDrop(PipelineRun& run) {
-  if (!run.rows->relation_edits().gives_up_lake) return absl::OkStatus();
-  run.rows->AddCommitStep([](Commit& commit) {
-    NoteDroppedLake(&commit);
-    return absl::OkStatus();
-  });
+  if (run.rows->relation_edits().gives_up_lake) ForgetFiles(run.rows, run.commit);
   return absl::OkStatus();
 }
 
@@ -295,7 +290,7 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
     {.stage = Stage::kDerive,
      .name = "leaving-files",
      .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary, kFold},
-     .run = [](PipelineRun& run) { return QueueLeavingFiles(run.pending, run.rows); },
+     .run = [](PipelineRun& run) { return QueueLeavingFiles(run.pending, run.rows, run.commit); },
      .needs_guard = true},
     {.stage = Stage::kDerive,
      .name = "replaced-files",

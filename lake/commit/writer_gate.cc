@@ -26,6 +26,9 @@ struct GatedWriter {
   absl::Time entered = absl::InfinitePast();
   absl::Time inside_until = absl::InfinitePast();
   std::function<void()> wake;  // set while it is held
+  absl::Time last_intent = absl::InfinitePast();
+  absl::Time presumed_until = absl::InfinitePast();
+  bool is_presumed = false;  // for its next or open transaction
 
   bool HasWritten(int64_t table, absl::Time now) const {
     const auto found = last_writes.find(table);
@@ -62,17 +65,26 @@ struct WriterGate::State {
   std::optional<int64_t> closed_for ABSL_GUARDED_BY(mutex);
   absl::Time closed_at ABSL_GUARDED_BY(mutex);
 
-  // When the longest of the open transactions of the table's writers began, from `since` on.
-  std::optional<absl::Time> FirstEntry(int64_t table, absl::Time since) {
+  struct Inside {
+    std::optional<absl::Time> first_prevailing;  // when its transaction began
+    bool has_young = false;                      // another, which may still end in time
+  };
+  // Of the table's writers.
+  Inside FindInside(int64_t table, Laggards laggards, absl::Time spares_until, absl::Time start) {
     const MutexLock lock(&mutex);
     const absl::Time now = absl::Now();
-    std::optional<absl::Time> first;
+    Inside inside;
     for (const auto& [session, writer] : writers) {
-      if (writer.inside_until > now && writer.entered >= since && writer.HasWritten(table, now)) {
-        first = std::min(first.value_or(writer.entered), writer.entered);
+      const bool has_written = writer.HasWritten(table, now);
+      if (writer.inside_until <= now || !(has_written || writer.is_presumed)) continue;
+      if (laggards == Laggards::kPrevail && (has_written || writer.entered <= spares_until)) {
+        inside.first_prevailing =
+            std::min(inside.first_prevailing.value_or(writer.entered), writer.entered);
+      } else {
+        inside.has_young |= writer.entered >= start - kLongestDrain;
       }
     }
-    return first;
+    return inside;
   }
 
   void Reopen() {
@@ -86,11 +98,10 @@ struct WriterGate::State {
 
 WriterGate::WriterGate() : state_(std::make_shared<State>()) {}
 
-WriterGate::Closure WriterGate::Close(int64_t table, Laggards laggards) {
+WriterGate::Closure WriterGate::Close(int64_t table, Laggards laggards, absl::Time spares_until) {
   const absl::Time start = absl::Now();
-  const bool gives_up = laggards == Laggards::kPrevail;
-  const absl::Time since = gives_up ? absl::InfinitePast() : start - kLongestDrain;
-  if (state_->FirstEntry(table, since).value_or(start) < start - kLongestDrain) return nullptr;
+  const auto find = [&] { return state_->FindInside(table, laggards, spares_until, start); };
+  if (find().first_prevailing.value_or(start) < start - kLongestDrain) return nullptr;
   {
     const MutexLock lock(&state_->mutex);
     assert(!state_->closed_for.has_value());
@@ -98,8 +109,8 @@ WriterGate::Closure WriterGate::Close(int64_t table, Laggards laggards) {
     state_->closed_at = start;
   }
   Closure closure(state_.get(), [state = state_](const void*) { state->Reopen(); });
-  while (state_->FirstEntry(table, since).has_value()) {
-    if (absl::Now() - start > kLongestDrain) return gives_up ? nullptr : closure;
+  for (auto inside = find(); inside.first_prevailing || inside.has_young; inside = find()) {
+    if (absl::Now() - start > kLongestDrain) return inside.first_prevailing ? nullptr : closure;
     absl::SleepFor(kBetweenDrainChecks);
   }
   return closure;
@@ -118,18 +129,34 @@ GatePasses::~GatePasses() {
   }
 }
 
-void GatePasses::NoteWrites(const Catalog& catalog, const RowTransaction& rows) {
-  const std::vector<int64_t> tables = TablesWithChangedRows(rows);
-  if (tables.empty()) return;
+WriterGate::State& GatePasses::Join(const Catalog& catalog) {
   const std::shared_ptr<WriterGate::State>& gate = catalog.listener<WriterGate>().state_;
   if (std::ranges::count(gates_, gate) == 0) {
     std::erase_if(gates_,
                   [](const auto& of_closed_lake) { return of_closed_lake.use_count() == 1; });
     gates_.push_back(gate);
   }
-  const MutexLock lock(&gate->mutex);
+  return *gate;
+}
+
+void GatePasses::NoteIntent(const Catalog& catalog) {
+  WriterGate::State& gate = Join(catalog);
+  const MutexLock lock(&gate.mutex);
   const absl::Time now = absl::Now();
-  GatedWriter& writer = gate->writers[this];
+  GatedWriter& writer = gate.writers[this];
+  if (now - std::exchange(writer.last_intent, now) >= kRecentWrite) {
+    writer.presumed_until = now + kRecentWrite;
+  }
+  writer.is_presumed |= now < writer.presumed_until;
+}
+
+void GatePasses::NoteWrites(const Catalog& catalog, const RowTransaction& rows) {
+  const std::vector<int64_t> tables = TablesWithChangedRows(rows);
+  if (tables.empty()) return;
+  WriterGate::State& gate = Join(catalog);
+  const MutexLock lock(&gate.mutex);
+  const absl::Time now = absl::Now();
+  GatedWriter& writer = gate.writers[this];
   for (const int64_t table : tables) writer.last_writes[table] = now;
   writer.StayInside(now, absl::InfiniteDuration());
 }
@@ -140,7 +167,7 @@ bool GatePasses::TryEnter(const std::function<void()>& wake) {
     const absl::Time now = absl::Now();
     GatedWriter& writer = gate->writers.at(this);
     if (gate->closed_for.has_value() && writer.inside_until <= now &&
-        writer.HasWritten(*gate->closed_for, now) &&
+        (writer.is_presumed || writer.HasWritten(*gate->closed_for, now)) &&
         now - gate->closed_at < WriterGate::kLongestHold) {
       writer.wake = wake;
       return false;
@@ -160,8 +187,9 @@ void GatePasses::NoteBegin() {
 void GatePasses::NoteEnd(bool will_retry) {
   for (const auto& gate : gates_) {
     const MutexLock lock(&gate->mutex);
-    gate->writers.at(this).inside_until =
-        will_retry ? absl::Now() + kLongestPause : absl::InfinitePast();
+    GatedWriter& writer = gate->writers.at(this);
+    writer.inside_until = will_retry ? absl::Now() + kLongestPause : absl::InfinitePast();
+    writer.is_presumed &= will_retry;
   }
 }
 

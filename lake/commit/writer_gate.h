@@ -1,4 +1,7 @@
-// Keeps the recent writers of a table out of transactions while the server replaces its files.
+// Keeps the writers of a table out of transactions while the server replaces its files.
+//
+// A session counts as one if it has written the table recently. A session that is new, or back from
+// a long pause, is presumed to be one of every table, because nothing tells what it is about to do.
 //
 // A DELETE or UPDATE that has read the old files fails if they are replaced before it commits. So
 // the server closes the gate, waits for those writers' open transactions, commits and reopens it.
@@ -36,8 +39,9 @@ class WriterGate : public CommitListener {
     kPrevail,  // the result is null, and nobody is held if that is foreseeable
     kIgnored,
   };
+  // A presumed writer prevails only with a transaction that has begun by `spares_until`.
   // Requires: the gate is open.
-  Closure Close(int64_t table, Laggards laggards);
+  Closure Close(int64_t table, Laggards laggards, absl::Time spares_until = absl::InfiniteFuture());
   // Whether it is closed, and will hold writers long enough for a commit.
   bool HasTimeToCommit() const;
 
@@ -56,6 +60,8 @@ class GatePasses {
 
   // The session is about to commit these changes.
   void NoteWrites(const Catalog& catalog, const RowTransaction& rows);
+  // It is about to begin a transaction of the kind in which DuckDB writes.
+  void NoteIntent(const Catalog& catalog);
   // Whether it may begin a transaction now. If not, `wake` is called when it may.
   bool TryEnter(const std::function<void()>& wake);
   void NoteBegin();
@@ -63,6 +69,8 @@ class GatePasses {
   void NoteEnd(bool will_retry);
 
  private:
+  WriterGate::State& Join(const Catalog& catalog);
+
   std::vector<std::shared_ptr<WriterGate::State>> gates_;
 };
 

@@ -81,7 +81,9 @@ class LakeStorage {
   std::unique_ptr<FileProbe> probe_ = std::make_unique<FileProbe>();
 };
 
-// Whether it is named like the files that DuckDB and Varve write.
+// Whether it is named like the files that DuckDB and Varve write. Any other name may be given again
+// to another file, or be known to other lakes, so the server neither deletes nor revives such a
+// file.
 bool IsClientFile(std::string_view path);
 
 // LakeStorage::OpenFolder.

@@ -11,6 +11,7 @@
 #include "catalog/retained.h"
 #include "catalog/row_changes.h"
 #include "catalog/upkeep/named_files.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
 #include "lake/files/lake_storage.h"
 #include "relations/row_reader.h"
@@ -42,15 +43,18 @@ absl::StatusOr<std::vector<QueuedFile>> ReadHeld(const RowTransaction& rows,
   return files;
 }
 
-absl::Status AddUnretainedFiles(const RowTransaction& rows, const TableDirectories& directories,
-                                std::set<std::string>* paths) {
+// DuckDB does not see these rows, or takes their files for orphans because of an alias.
+absl::Status AddUnrecognizedFiles(const RowTransaction& rows, const TableDirectories& directories,
+                                  std::set<std::string>* paths) {
   const ReadView& view = rows.base();
   VARVE_ASSIGN_OR_RETURN(const auto left, rows.RetainedAfterCommit());
   // As if all leases had expired: one may do so between two scans of the client.
   VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
                          FindRetained(*view.state(), /*held=*/{}, absl::InfiniteFuture()));
+  PathAliases aliases(directories.data_path());
   return ForEachFileRow(view, directories, [&](const RowReader& row, std::string_view path) {
-    if (retained.IsReclaimable(row.begin(), row.end()) ||
+    if (aliases.Respell(path).value_or("").starts_with(directories.data_path()) ||
+        retained.IsReclaimable(row.begin(), row.end()) ||
         left->IsReclaimable(row.begin(), row.end())) {
       paths->emplace(path);
     }
@@ -58,11 +62,15 @@ absl::Status AddUnretainedFiles(const RowTransaction& rows, const TableDirectori
   });
 }
 
+// As a listing of the data path spells them.
 std::vector<ScheduledPath> AsScheduled(const std::set<std::string>& paths,
                                        const TableDirectories& directories) {
+  PathAliases aliases(directories.data_path());
   std::vector<ScheduledPath> scheduled;
   scheduled.reserve(paths.size());
-  for (const std::string& path : paths) scheduled.push_back(directories.ToScheduled(path));
+  for (const std::string& path : paths) {
+    scheduled.push_back(directories.ToScheduled(aliases.Respell(path).value_or(path)));
+  }
   return scheduled;
 }
 
@@ -85,7 +93,7 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& row
   VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> held, ReadHeld(rows, directories, holders));
   std::set<std::string> paths;
   for (QueuedFile& file : held) paths.insert(std::move(file.path));
-  VARVE_RETURN_IF_ERROR(AddUnretainedFiles(rows, directories, &paths));
+  VARVE_RETURN_IF_ERROR(AddUnrecognizedFiles(rows, directories, &paths));
   VARVE_ASSIGN_OR_RETURN(std::vector<RefFile> of_refs, FilesOfRefs(*rows.base().state()));
   for (RefFile& file : of_refs) paths.insert(std::move(file.path));
   return AsScheduled(paths, directories);

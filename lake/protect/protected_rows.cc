@@ -113,10 +113,14 @@ absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
     RelationId relation) const {
   VARVE_ASSIGN_OR_RETURN(const std::vector<FileHolder> holders, FindAllHolders());
   const Catalog* const main = catalog_.main();
-  VARVE_ASSIGN_OR_RETURN(const FileHolder* const of_dropped,
-                         HolderOfDroppedLake(*rows_.base().state(), FindHolders()->files));
+  const std::shared_ptr<const CatalogState> of_main =
+      main == nullptr ? rows_.base().state() : main->LatestState();
+  const std::vector<FileHolder> holders_of_main =
+      main == nullptr ? FindHolders()->files : varve::FindHolders(*main, *of_main, absl::Now());
+  VARVE_ASSIGN_OR_RETURN(const FileHolder* const of_forgotten,
+                         HolderOfForgottenFiles(*of_main, holders_of_main));
   const std::lock_guard<std::mutex> lock(holders_mutex_);
-  const bool keeps_all = of_dropped != nullptr || other_->ownership.binds_clients;
+  const bool keeps_all = of_forgotten != nullptr || other_->ownership.binds_clients;
   const std::vector<ScheduledPath> of_folder = {{.is_relative = true}};
   if (keeps_all && relation != kDeleteFile) return of_folder;
   VARVE_ASSIGN_OR_RETURN(
@@ -128,7 +132,7 @@ absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
     const std::string reason =
         other_->ownership.binds_clients
             ? StrCat(other_->ownership.Explanation(), " (see 'varve adopt')")
-            : StrCat(of_dropped->description, " needs the files of the lake that was replaced");
+            : StrCat(of_forgotten->description, " needs files that the lake has forgotten");
     VARVE_ASSIGN_OR_RETURN(other_->paths, AllStoredPaths(rows_.base(), reason));
   }
   paths.insert(paths.end(), other_->paths->begin(), other_->paths->end());

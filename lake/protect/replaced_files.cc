@@ -13,6 +13,7 @@
 #include "base/status.h"
 #include "catalog/commit_view.h"
 #include "catalog/replacements.h"
+#include "lake/files/lake_storage.h"
 #include "lake/protect/erased_rows.h"
 #include "relations/handle.h"
 #include "relations/inlined_names.h"
@@ -51,6 +52,7 @@ struct ReplacementDraft {
   proto::ErasedRelation one_row;
   // Rows of the replacing data files less the erased ones; modulo 2^64, as clients choose them.
   uint64_t surplus = 0;
+  bool has_reusable_name = false;  // an added file may be another one by the time it is needed
 
   std::string& Of(const RelationSchema& relation) {
     if (!erased.contains(relation.id)) {
@@ -69,6 +71,8 @@ struct ReplacementDraft {
       rows.reserve(expected * std::min(2 * one_row.ByteSizeLong(), kMostReservedPerRow));
     }
     one_row.AppendToString(&rows);
+    has_reusable_name |= relation.id == kDataFile && !row.Value("mapping_id").is_null() &&
+                         !IsClientFile(row.Text("path"));
     if (relation.dynamic) replacement.set_has_inlined_rows(true);
     if (relation.id == kDataFile || relation.id == kDeleteFile) {
       *replacement.add_replaced() = NameOfFile(row);
@@ -97,7 +101,7 @@ class ReplacementFinder {
       VARVE_RETURN_IF_ERROR(ReadErased(*relation));
     }
     for (auto& [table, draft] : of_rows_) {
-      if (!HoldsAllRows(draft)) continue;
+      if (!HoldsAllRows(draft) || draft.has_reusable_name) continue;
       if (draft.replacement.has_inlined_rows()) VARVE_RETURN_IF_ERROR(AddListings(table, &draft));
       Finish(table, &draft, &finished);
     }

@@ -113,7 +113,7 @@ Subjects TouchedBy(const RowEdit& edit) {
 
 }  // namespace
 
-Dependents::Dependents(std::span<const RowEdit> retracted) {
+void Dependents::Guard(std::span<const RowEdit> retracted) {
   // Erased rows come back too, unless the commit has only moved them to other files.
   absl::flat_hash_set<int64_t> with_erased_rows;
   absl::flat_hash_set<int64_t> with_new_files;
@@ -174,6 +174,12 @@ void Dependents::Book(std::string what, const RowEdit& edit, int change) {
   if (entry->second.count == 0) {
     changed_.erase(entry);
   }
+}
+
+std::set<Csn> Dependents::Commits() const {
+  std::set<Csn> commits;
+  for (const auto& [version, balance] : changed_) commits.insert(balance.first.csn);
+  return commits;
 }
 
 std::optional<Dependents::Dependent> Dependents::Newest() const {

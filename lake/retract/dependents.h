@@ -16,6 +16,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 
@@ -27,8 +28,10 @@ namespace varve {
 
 class Dependents {
  public:
-  explicit Dependents(std::span<const RowEdit> retracted);
+  explicit Dependents(std::span<const RowEdit> retracted) { Guard(retracted); }
 
+  // For a further commit that is retracted. Edits that were added before do not depend on it.
+  void Guard(std::span<const RowEdit> retracted);
   // Takes the edits of later commits, in their order.
   absl::Status Add(const RowEdit& later);
 
@@ -37,6 +40,7 @@ class Dependents {
     std::string row;  // "ducklake_delete_file table_id=1 delete_file_id=7"
   };
   std::optional<Dependent> Newest() const;
+  std::set<Csn> Commits() const;
 
  private:
   absl::Status Count(const RowEdit& edit, const Row& version, int change);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "catalog/retained.h"
 #include "catalog/retraction_guard.h"
 #include "catalog/upkeep/excise.h"
+#include "catalog/upkeep/file_holders.h"
 #include "catalog/upkeep/write_range_ends.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
@@ -27,6 +29,7 @@
 #include "lake/retract/chosen_edits.h"
 #include "lake/retract/commits_in_doubt.h"
 #include "lake/retract/dependents.h"
+#include "lake/retract/later_folds.h"
 #include "lake/retract/schema_versions.h"
 #include "relations/inlined_names.h"
 
@@ -160,6 +163,18 @@ absl::Status LookForReturningFiles(const Catalog& catalog, const ReadView& view,
   return FileGate::Check(catalog, view, files);
 }
 
+// Holders are main's, where a commit of a branch cannot write.
+absl::Status NoteForgottenOnMain(const Catalog& catalog, const std::vector<RowEdit>& edits) {
+  const auto adds_file = [](const RowEdit& edit) {
+    return edit.relation->id == kDataFile && edit.Id("mapping_id").has_value();
+  };
+  if (catalog.main() == nullptr || std::ranges::none_of(edits, adds_file)) return absl::OkStatus();
+  return catalog.main()->Commit({.prepare = [](Commit& commit) {
+    NoteForgottenFiles(&commit);
+    return absl::OkStatus();
+  }});
+}
+
 class Retraction {
  public:
   Retraction(SnapshotId snapshot, const RetractionOptions& options)
@@ -170,11 +185,17 @@ class Retraction {
     const ReadView view = catalog->Current();
     VARVE_ASSIGN_OR_RETURN(const std::vector<RowEdit> all, ReadCommit(view));
     VARVE_RETURN_IF_ERROR(Choose(view, all));
+    VARVE_RETURN_IF_ERROR(IncludeLaterFolds(view));
     VARVE_RETURN_IF_ERROR(CheckUpTo(view));
+    for (const RowEdit& edit : edits_) {
+      RetractionReport::Versions& versions = report_.changes[edit.relation->name];
+      ++(edit.before.has_value() ? versions.restored : versions.removed);
+    }
     const FileGate::Scope found_files = FileGate::OpenScope(*catalog);
     VARVE_RETURN_IF_ERROR(LookForReturningFiles(*catalog, view, edits_));
     if (!options_.dry_run) {
       VARVE_RETURN_IF_ERROR(WriteRangeEnds(catalog));
+      VARVE_RETURN_IF_ERROR(NoteForgottenOnMain(*catalog, edits_));
       VARVE_RETURN_IF_ERROR(
           catalog->Commit({.prepare = [&](Commit& commit) { return Apply(catalog, &commit); },
                            .reads_widely = true}));
@@ -189,6 +210,9 @@ class Retraction {
   absl::StatusOr<std::vector<RowEdit>> ReadCommit(const ReadView& view);
   // Which of the commit's edits are inverted.
   absl::Status Choose(const ReadView& view, const std::vector<RowEdit>& all);
+  using Folds = std::map<Csn, std::vector<RowEdit>>;
+  absl::Status FindDependents(const ReadView& view, const Folds& retracted_too);
+  absl::Status IncludeLaterFolds(const ReadView& view);
   absl::Status CheckUpTo(const ReadView& view);
   absl::Status RefuseFor(const ReadView& view, const Dependents::Dependent& dependent) const;
 
@@ -250,12 +274,39 @@ absl::Status Retraction::Choose(const ReadView& view, const std::vector<RowEdit>
   edits_ =
       options_.rows_only || table_id.has_value() ? EditsOfRows(all, table_id) : EditsOfWhole(all);
   defined_ = ObjectsDefinedBy(edits_);
-  for (const RowEdit& edit : edits_) {
-    RetractionReport::Versions& versions = report_.changes[edit.relation->name];
-    ++(edit.before.has_value() ? versions.restored : versions.removed);
-  }
-  dependents_.emplace(edits_);
   return edits_.empty() ? absl::FailedPreconditionError("it changed no rows") : absl::OkStatus();
+}
+
+absl::Status Retraction::FindDependents(const ReadView& view, const Folds& retracted_too) {
+  dependents_.emplace(edits_);
+  Csn guarded = 0;
+  return ForEachEdit(view, checked_, view.csn(), [&](const RowEdit& later) {
+    const auto fold = retracted_too.find(later.csn);
+    if (fold == retracted_too.end()) return dependents_->Add(later);
+    if (std::exchange(guarded, later.csn) != later.csn) dependents_->Guard(fold->second);
+    // Its outputs were scheduled while it wrote them.
+    const bool unschedules = later.relation->id == kFilesScheduledForDeletion && !later.after;
+    return unschedules ? dependents_->Add(later) : absl::OkStatus();
+  });
+}
+
+// A fold that is included can have dependents of its own.
+absl::Status Retraction::IncludeLaterFolds(const ReadView& view) {
+  Folds folds;
+  for (bool has_more = true; has_more;) {
+    VARVE_RETURN_IF_ERROR(FindDependents(view, folds));
+    has_more = false;
+    for (const Csn csn : dependents_->Commits()) {
+      if (folds.contains(csn)) continue;
+      VARVE_ASSIGN_OR_RETURN(std::optional<std::vector<RowEdit>> fold, ReadFold(view, csn));
+      if (!fold.has_value()) continue;
+      folds[csn] = *std::move(fold);
+      has_more = true;
+    }
+  }
+  checked_ = view.csn();
+  for (const auto& [csn, fold] : folds) ComposeEdits(fold, &edits_);
+  return absl::OkStatus();
 }
 
 absl::Status Retraction::CheckUpTo(const ReadView& view) {

@@ -6,11 +6,14 @@
 #include <optional>
 #include <span>
 
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "maintenance/worker/inlined_partitions.h"
-#include "maintenance/worker/input_layout.h"
+#include "maintenance/worker/output_statistics.h"
+#include "maintenance/worker/parquet_format.h"
 #include "maintenance/worker/row_ends.h"
+#include "maintenance/worker/sort_macros.h"
 
 namespace varve {
 namespace {
@@ -18,116 +21,11 @@ namespace {
 // table_changes confuses two versions of a row in one file. Older ones share the last file.
 constexpr int kMostVersionsApart = 8;
 
-bool HaveSameNames(const google::protobuf::RepeatedPtrField<proto::FoldColumn>& columns,
-                   const std::vector<ParquetField>& fields) {
-  return std::ranges::all_of(columns, [&](const proto::FoldColumn& column) {
-    const auto field = std::ranges::find(fields, column.id(), &ParquetField::id);
-    return field != fields.end() && field->name == column.name() &&
-           HaveSameNames(column.fields(), field->fields);
-  });
-}
-
-void KeepOnlyFields(const google::protobuf::RepeatedField<int64_t>& ids,
-                    std::vector<ParquetField>* fields) {
-  std::erase_if(*fields,
-                [&](const ParquetField& field) { return std::ranges::count(ids, field.id) == 0; });
-  for (ParquetField& field : *fields) KeepOnlyFields(ids, &field.fields);
-}
-
 std::string RowKey() {
   return StrCat(kRowIdColumn, ", ", kSnapshotColumn);
 }
 
 }  // namespace
-
-void FileFold::Reject(int32_t input, std::string_view reason) {
-  result_.mutable_rejected()->insert({input, std::string(reason)});
-  layouts_.erase(input);
-}
-
-// The catalog does not always tell the columns of a file. Those that most inputs have are taken.
-void FileFold::ChooseInputs() {
-  for (int32_t i = 0; i < job_.inputs_size(); ++i) {
-    if (result_.rejected().contains(i)) continue;
-    if (absl::StatusOr<ParquetLayout> layout = ReadInputLayout(duckdb_, job_.inputs(i));
-        layout.ok()) {
-      if (!job_.only_columns().empty()) KeepOnlyFields(job_.only_columns(), &layout->columns);
-      layouts_[i] = *std::move(layout);
-    } else {
-      Reject(i, MessageOf(layout.status()));
-    }
-  }
-  std::vector<std::pair<const std::vector<ParquetField>*, int>> counts;
-  for (const auto& entry : layouts_) {
-    const std::vector<ParquetField>& columns = entry.second.columns;
-    const auto found =
-        std::ranges::find_if(counts, [&](const auto& count) { return *count.first == columns; });
-    ++(found == counts.end() ? counts.emplace_back(&columns, 0) : *found).second;
-  }
-  if (counts.empty()) return;
-  columns_ = *std::ranges::max_element(counts, {}, [](auto count) { return count.second; })->first;
-  for (int32_t i = 0; i < job_.inputs_size(); ++i) {
-    if (layouts_.contains(i) && layouts_.at(i).columns != columns_) {
-      Reject(i, "its Parquet columns differ from those of the other files");
-    }
-  }
-}
-
-absl::Status FileFold::LoadInputs() {
-  std::map<int32_t, int64_t> ends;
-  for (const proto::FoldDeletes& deletes : job_.deletes()) {
-    if (deletes.has_end()) ends[deletes.input()] = deletes.end();
-  }
-  std::vector<std::string> values;
-  for (const auto& [i, layout] : layouts_) {
-    const proto::FoldInput& input = job_.inputs(i);
-    values.push_back(StrCat("(", i, ", ", input.begin(), ", ",
-                            std::max(input.begin(), input.partial_max()), ", ",
-                            input.has_row_id_start() ? StrCat(input.row_id_start()) : "NULL", ", ",
-                            ends.contains(i) ? StrCat(ends.at(i)) : "NULL", ")"));
-  }
-  return duckdb_->Execute(
-      StrCat("CREATE OR REPLACE TABLE inputs (_varve_input BIGINT, _varve_first BIGINT, "
-             "_varve_last BIGINT, "
-             "_varve_start BIGINT, _varve_file_end BIGINT); INSERT INTO inputs VALUES ",
-             StrJoin(values, ", ")));
-}
-
-// Readers filter a file by its rows' snapshots only between its begin and its partial_max.
-std::string FileFold::RowsOf(const std::set<int32_t>& inputs) const {
-  assert(!inputs.empty());
-  std::map<std::pair<bool, bool>, std::vector<int32_t>> alike;
-  for (const int32_t i : inputs) {
-    alike[{layouts_.at(i).has_row_ids, layouts_.at(i).has_snapshots}].push_back(i);
-  }
-  const std::string columns =
-      job_.only_columns().empty() ? ColumnList(columns_) : NarrowedColumnList(columns_);
-  std::vector<std::string> scans;
-  for (const auto& [has, members] : alike) {
-    std::vector<std::string> files;
-    for (const int32_t i : members) files.push_back(job_.inputs(i).file());
-    scans.push_back(StrCat("SELECT ", columns, ", ", has.first ? kRowIdColumn : "NULL::BIGINT",
-                           " AS _varve_id, ", has.second ? kSnapshotColumn : "0::BIGINT",
-                           " AS _varve_stamp, [", StrJoin(members, ", "),
-                           "][file_index::BIGINT + 1]::BIGINT AS _varve_input, "
-                           "file_row_number AS _varve_pos FROM ",
-                           ReadParquet(files)));
-  }
-  if (!versions_.empty()) {
-    return StrCat("(SELECT ", ColumnList(columns_), ", ", RowKey(),
-                  ", _varve_input, _varve_pos, _varve_end FROM (", scans.front(), ") JOIN ",
-                  versions_, " USING (_varve_pos))");
-  }
-  return StrCat("(SELECT ", ColumnList(columns_),
-                ", coalesce(_varve_id, _varve_start + _varve_pos) AS ", kRowIdColumn,
-                ", greatest(_varve_first, least(_varve_stamp, _varve_last)) AS ", kSnapshotColumn,
-                ", _varve_input, _varve_pos, least(_varve_deleted, _varve_file_end) AS _varve_end "
-                "FROM (",
-                StrJoin(scans, " UNION ALL "),
-                ") JOIN inputs USING (_varve_input) LEFT JOIN ends "
-                "AS ends(_varve_input, _varve_pos, _varve_deleted) "
-                "USING (_varve_input, _varve_pos))");
-}
 
 std::string FileFold::SortKeys() const {
   std::string keys;
@@ -139,10 +37,9 @@ absl::StatusOr<proto::FoldOutput> FileFold::WriteOutput(const std::string& query
                                                         proto::FoldOutput output) {
   output.set_data_name(NewFileName(""));
   output.set_delete_name(NewFileName("-delete"));
-  const CopyOptions options(job_.copy_options().begin(), job_.copy_options().end());
-  VARVE_RETURN_IF_ERROR(
-      WriteDataFile(duckdb_, StrCat("SELECT ", ColumnList(columns_), ", ", RowKey(), " ", query),
-                    columns_, options, &output));
+  VARVE_RETURN_IF_ERROR(WriteDataFile(
+      duckdb_, StrCat("SELECT ", ColumnList(sources_.columns()), ", ", RowKey(), " ", query),
+      sources_.columns(), sources_.SafeCopyOptions(), &output));
   return output;
 }
 
@@ -156,12 +53,12 @@ absl::Status FileFold::WriteLiveFiles(const std::string& rows, const proto::Fold
     sides = {StrCat(kSnapshotColumn, " <= ", job_.cut()),
              StrCat(kSnapshotColumn, " > ", job_.cut())};
   }
-  const bool sorts = !job_.sort_keys().empty() && HaveSameNames(job_.sorted_columns(), columns_);
   for (const std::string& side : sides) {
-    VARVE_ASSIGN_OR_RETURN(proto::FoldOutput output,
-                           WriteOutput(StrCat("FROM ", rows, " WHERE _varve_end IS NULL AND ", side,
-                                              sorts ? " ORDER BY " + SortKeys() : ""),
-                                       model));
+    VARVE_ASSIGN_OR_RETURN(
+        proto::FoldOutput output,
+        WriteOutput(StrCat("FROM ", rows, " WHERE _varve_end IS NULL AND ", side,
+                           sources_.is_sorted() ? " ORDER BY " + SortKeys() : ""),
+                    model));
     if (output.data().rows() > 0) *result_.add_outputs() = std::move(output);
   }
   return absl::OkStatus();
@@ -196,38 +93,69 @@ absl::Status FileFold::WriteHistoryFiles(const std::string& rows, const proto::F
   return duckdb_->Execute("DROP TABLE history");
 }
 
-// Reads the outputs as a client would: each row with its id, its begin and its end.
-absl::Status FileFold::Verify(const std::string& rows) {
-  const auto add_checksum = [&](std::string_view side, const std::string& source) {
-    return duckdb_->Execute(StrCat("INSERT INTO sums SELECT '", side, "', count(*), sum(hash(",
-                                   ColumnList(columns_), ", ", RowKey(), ", _varve_end)) FROM ",
-                                   source));
-  };
-  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
-      "CREATE OR REPLACE TABLE sums (side VARCHAR, size BIGINT, checksum HUGEINT)"));
-  VARVE_RETURN_IF_ERROR(add_checksum("inputs", rows));
-  for (const proto::FoldOutput& output : result_.outputs()) {
-    const std::string deletes =
-        output.has_deletes()
-            ? StrCat("(SELECT #2, #3 FROM ", ReadParquet({output.delete_name()}), ")")
-            : "(SELECT NULL::BIGINT, NULL::BIGINT WHERE false)";
-    VARVE_RETURN_IF_ERROR(add_checksum(
-        "outputs",
-        StrCat("(SELECT *, coalesce(_varve_deleted, ",
-               output.has_end() ? StrCat(output.end()) : "NULL", ") AS _varve_end FROM ",
-               ReadParquet({output.data_name()}), " LEFT JOIN ", deletes,
-               " AS deletes(_varve_pos, _varve_deleted) ON _varve_pos = file_row_number)")));
+absl::StatusOr<RowChecksum> FileFold::Inspect(proto::FoldOutput* output) const {
+  const std::string& file = output->data_name();
+  VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadParquetLayout(duckdb_, file));
+  VARVE_RETURN_IF_ERROR(AssignExactTypes(file, &layout.columns));
+  if (!std::ranges::equal(layout.columns, sources_.columns(), &ParquetField::HasShapeOf)) {
+    return absl::FailedPreconditionError("a rewrite would change the Parquet type of a column");
   }
-  const auto total = [&](std::string_view side) {
-    return QueryText(duckdb_, StrCat("SELECT (coalesce(sum(size), 0), sum(checksum)) FROM sums "
-                                     "WHERE side = '",
-                                     side, "'"));
-  };
-  VARVE_ASSIGN_OR_RETURN(const std::string of_inputs, total("inputs"));
-  VARVE_ASSIGN_OR_RETURN(const std::string of_outputs, total("outputs"));
-  if (of_inputs == of_outputs) return absl::OkStatus();
-  return absl::FailedPreconditionError(StrCat("the rows and checksum of the outputs, ", of_outputs,
-                                              ", are not those of the inputs, ", of_inputs));
+  RowLifetimes lifetimes{.begin = output->data().first_snapshot(),
+                         .partial_max = output->data().last_snapshot()};
+  if (output->has_end()) lifetimes.end = output->end();
+  if (output->has_deletes()) {
+    lifetimes.deletes = StrCat("(SELECT #2, #3 FROM ", ReadParquet({output->delete_name()}), ")");
+  }
+  VARVE_ASSIGN_OR_RETURN(const ChecksummedFile read,
+                         ChecksumRows(duckdb_, file, layout, lifetimes));
+  if (read.census.rows != output->data().rows()) return parquet::Corrupt("row count");
+  VARVE_RETURN_IF_ERROR(AddOutputStatistics(
+      duckdb_, layout.columns, read.census,
+      {job_.unbounded_columns().begin(), job_.unbounded_columns().end()}, output));
+  return read.checksum;
+}
+
+// They are shredded anew, so only their texts can be compared.
+absl::Status FileFold::VerifyVariants(const std::string& rows) const {
+  std::string hashed;
+  for (const ParquetField& column : sources_.columns()) {
+    if (column.HasType(kVariantType)) StrAppend(&hashed, QuoteSqlName(column.name), "::VARCHAR, ");
+  }
+  if (hashed.empty() || result_.outputs().empty()) return absl::OkStatus();
+  std::vector<std::string> scans;
+  const std::string select = StrCat("SELECT hash(", hashed, RowKey(), ") AS h FROM ");
+  for (const proto::FoldOutput& output : result_.outputs()) {
+    scans.push_back(select + ReadParquet({output.data_name()}));
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::string is_same,
+                         QueryText(duckdb_, StrCat("SELECT (SELECT sum(h) FROM (", select, rows,
+                                                   ")) = (SELECT sum(h) FROM (",
+                                                   StrJoin(scans, " UNION ALL "), "))")));
+  return is_same == "true" ? absl::OkStatus()
+                           : absl::FailedPreconditionError("a rewrite would change a variant");
+}
+
+absl::Status FileFold::Verify(const std::string& rows) {
+  RowChecksum written;
+  for (proto::FoldOutput& output : *result_.mutable_outputs()) {
+    VARVE_ASSIGN_OR_RETURN(const RowChecksum of_output, Inspect(&output));
+    written += of_output;
+  }
+  if (written.rows != sources_.checksum().rows) {
+    return absl::FailedPreconditionError(
+        StrCat("a rewrite would make ", written.rows, " rows of ", sources_.checksum().rows));
+  }
+  if (written != sources_.checksum()) {
+    return absl::FailedPreconditionError("a rewrite would change the bits of a value");
+  }
+  return VerifyVariants(rows);
+}
+
+// A failure here is the table's, and not that of an input.
+absl::Status FileFold::PrepareSort(const std::string& rows) const {
+  if (!sources_.is_sorted()) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(CreateSortMacros(duckdb_, job_));
+  return duckdb_->Execute(StrCat("DESCRIBE FROM ", rows, " ORDER BY ", SortKeys()));
 }
 
 absl::Status FileFold::WriteOnlyDeletes() {
@@ -251,10 +179,11 @@ absl::StatusOr<proto::FoldResult> FileFold::Finish() {
 absl::StatusOr<proto::FoldResult> FileFold::Run() {
   VARVE_ASSIGN_OR_RETURN(const RejectedInputs rejected,
                          LoadRowEnds(duckdb_, job_.deletes(), job_.oldest_snapshot(), "ends"));
-  for (const auto& [input, reason] : rejected) Reject(input, reason);
+  result_.mutable_rejected()->insert(rejected.begin(), rejected.end());
   if (job_.only_deletes()) {
     for (int32_t i = 0; i < job_.inputs_size(); ++i) {
       if (rejected.contains(i)) continue;
+      result_.add_taken(i);
       proto::FoldOutput& output = *result_.add_outputs();
       output.set_input(i);
       output.set_delete_name(NewFileName("-delete"));
@@ -262,20 +191,13 @@ absl::StatusOr<proto::FoldResult> FileFold::Run() {
     VARVE_RETURN_IF_ERROR(WriteOnlyDeletes());
     return Finish();
   }
-  ChooseInputs();
-  if (layouts_.empty()) return Finish();
-  VARVE_RETURN_IF_ERROR(LoadInputs());
-  std::set<int32_t> inputs;
-  int64_t stated_rows = 0;
-  for (const auto& [i, layout] : layouts_) {
-    inputs.insert(i);
-    stated_rows += job_.inputs(i).rows();
-  }
-  const std::string all = RowsOf(inputs);
-  VARVE_ASSIGN_OR_RETURN(const std::string rows, QueryText(duckdb_, "SELECT count(*) FROM " + all));
-  if (versions_.empty() && rows != StrCat(stated_rows)) {
-    return absl::FailedPreconditionError(
-        StrCat("the files have ", rows, " rows, but the catalog says ", stated_rows));
+  VARVE_RETURN_IF_ERROR(sources_.Choose());
+  if (sources_.inputs().empty()) return Finish();
+  for (const int32_t input : sources_.inputs()) result_.add_taken(input);
+  const std::string all = sources_.RowsOf(sources_.inputs());
+  if (const absl::Status prepared = PrepareSort(all); !prepared.ok()) {
+    result_.set_obstacle(StrCat("its sort order cannot be computed: ", MessageOf(prepared)));
+    return result_;
   }
   const std::string shown =
       StrCat("(FROM ", all, " WHERE _varve_end IS NULL OR _varve_end > greatest(", kSnapshotColumn,
@@ -284,7 +206,7 @@ absl::StatusOr<proto::FoldResult> FileFold::Run() {
   for (const auto& [condition, model] : partitions) {
     const std::string part = StrCat("(FROM ", shown, " WHERE ", condition, ")");
     VARVE_RETURN_IF_ERROR(WriteLiveFiles(part, model));
-    if (!job_.deletes().empty() || !versions_.empty()) {
+    if (!job_.deletes().empty() || has_versions_) {
       VARVE_RETURN_IF_ERROR(WriteHistoryFiles(part, model));
     }
   }
@@ -302,7 +224,7 @@ absl::Status FileFold::CarryToLiveFiles(const proto::FoldCarry& carry) {
   }
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
       "CREATE OR REPLACE TABLE late AS FROM (SELECT ", RowKey(), ", least(_varve_deleted, ",
-      file_end, " END) AS _varve_late FROM ", RowsOf(inputs),
+      file_end, " END) AS _varve_late FROM ", sources_.RowsOf(inputs),
       " LEFT JOIN later_ends AS later(_varve_input, _varve_pos, _varve_deleted) "
       "USING (_varve_input, _varve_pos) WHERE _varve_end IS NULL) WHERE _varve_late IS NOT NULL")));
   int64_t carried = 0;

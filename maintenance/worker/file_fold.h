@@ -3,18 +3,14 @@
 // Thread-safety: as the connection. Ownership: borrows the connection, and keeps tables in it.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <set>
 #include <string>
-#include <string_view>
 #include <utility>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "interchange/duckdb/duckdb_connection.h"
 #include "maintenance/fold.pb.h"
-#include "maintenance/worker/parquet_files.h"
+#include "maintenance/worker/fold_sources.h"
+#include "maintenance/worker/row_checksum.h"
 
 namespace varve {
 
@@ -22,8 +18,13 @@ class FileFold {
  public:
   // `versions`, if any, is a subquery that says which rows of the job's only input are written, and
   // how: (_varve_pos, the row id, the snapshot, _varve_end).
-  FileFold(DuckDbConnection* duckdb, proto::FoldJob job, std::string versions = "")
-      : duckdb_(duckdb), job_(std::move(job)), versions_(std::move(versions)) {}
+  FileFold(DuckDbConnection* duckdb, proto::FoldJob job, const std::string& versions = "")
+      : duckdb_(duckdb),
+        job_(std::move(job)),
+        has_versions_(!versions.empty()),
+        sources_(duckdb, &job_, versions, &result_) {}
+  FileFold(const FileFold&) = delete;
+  FileFold& operator=(const FileFold&) = delete;
 
   // Writes the outputs, and checks them against the inputs.
   absl::StatusOr<proto::FoldResult> Run();
@@ -32,16 +33,15 @@ class FileFold {
   absl::StatusOr<proto::FoldResult> Carry(const proto::FoldCarry& carry);
 
  private:
-  void Reject(int32_t input, std::string_view reason);
-  void ChooseInputs();
-  absl::Status LoadInputs();
-  // The rows of these inputs, with their row id, their snapshot and the _varve_ columns.
-  std::string RowsOf(const std::set<int32_t>& inputs) const;
+  absl::Status PrepareSort(const std::string& rows) const;
   std::string SortKeys() const;
   absl::Status WriteLiveFiles(const std::string& rows, const proto::FoldOutput& model);
   absl::Status WriteHistoryFiles(const std::string& rows, const proto::FoldOutput& model);
   absl::Status WriteOnlyDeletes();
   absl::StatusOr<proto::FoldResult> Finish();
+  // Reads it as a client would, and gives it its statistics.
+  absl::StatusOr<RowChecksum> Inspect(proto::FoldOutput* output) const;
+  absl::Status VerifyVariants(const std::string& rows) const;
   absl::Status Verify(const std::string& rows);
   absl::Status CarryToLiveFiles(const proto::FoldCarry& carry);
   absl::StatusOr<proto::FoldOutput> WriteOutput(const std::string& query, proto::FoldOutput output);
@@ -49,10 +49,9 @@ class FileFold {
 
   DuckDbConnection* const duckdb_;
   const proto::FoldJob job_;
-  const std::string versions_;
-  std::map<int32_t, ParquetLayout> layouts_;  // of the inputs that are used
-  std::vector<ParquetField> columns_;         // of all of them
+  const bool has_versions_;
   proto::FoldResult result_;
+  FoldSources sources_;
 };
 
 }  // namespace varve

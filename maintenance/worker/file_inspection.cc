@@ -27,8 +27,10 @@ class FileInspection {
     result_.set_rows(rows.front());
     VARVE_RETURN_IF_ERROR(ReadDeletes());
     for (const ParquetField& column : layout.columns) {
-      VARVE_RETURN_IF_ERROR(Inspect(
-          column, StrCat("(SELECT ", QuoteSqlName(column.name), " AS v FROM ", file_, ")"), true));
+      VARVE_RETURN_IF_ERROR(ForEachField(column, job_.input().file(),
+                                         [&](const ParquetField& field, const std::string& values) {
+                                           return Inspect(field, values, &field == &column);
+                                         }));
     }
     return std::move(result_);
   }
@@ -88,14 +90,6 @@ class FileInspection {
       if (!is_top_level) found.clear_nulls();
     }
     *result_.add_columns() = std::move(found);
-    for (size_t i = 0; i < field.fields.size(); ++i) {
-      const std::string part = !field.is_collection ? StrCat("struct_extract_at(v, ", i + 1, ")")
-                               : field.fields.size() == 1 ? "unnest(v)"
-                               : i == 0                   ? "unnest(map_keys(v))"
-                                                          : "unnest(map_values(v))";
-      VARVE_RETURN_IF_ERROR(
-          Inspect(field.fields[i], StrCat("(SELECT ", part, " AS v FROM ", values, ")"), false));
-    }
     return absl::OkStatus();
   }
 

@@ -51,7 +51,8 @@ absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column) {
       {"int8", "TINYINT"},     {"int16", "SMALLINT"},  {"int32", "INTEGER"},
       {"int64", "BIGINT"},     {"int128", "HUGEINT"},  {"uint8", "UTINYINT"},
       {"uint16", "USMALLINT"}, {"uint32", "UINTEGER"}, {"uint64", "UBIGINT"},
-      {"uint128", "UHUGEINT"}, {"float32", "FLOAT"},   {"float64", "DOUBLE"}};
+      {"uint128", "UHUGEINT"}, {"float32", "FLOAT"},   {"float64", "DOUBLE"},
+      {"null", "\"NULL\""}};
   const std::string& type = column.type();
   std::vector<std::string> fields;
   for (const proto::FoldColumn& field : column.fields()) {
@@ -89,7 +90,9 @@ absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& 
                                    ", c1 AS ", kSnapshotColumn, " FROM varve_rows");
   proto::FoldOutput staged;
   staged.set_data_name(input.file());
-  VARVE_RETURN_IF_ERROR(WriteDataFile(duckdb, given, fields, {}, &staged));
+  CopyOptions options;
+  DisableDictionaries(&options);
+  VARVE_RETURN_IF_ERROR(WriteDataFile(duckdb, given, fields, options, &staged));
   VARVE_ASSIGN_OR_RETURN(const std::string changed,
                          QueryText(duckdb, StrCat("SELECT max(", first_changed, " END) FROM (",
                                                   given, ") AS given POSITIONAL JOIN ",

@@ -16,36 +16,18 @@
 #include "base/coding.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "maintenance/worker/parquet_format.h"
 #include "maintenance/worker/thrift_value.h"
 
 namespace varve {
 namespace {
 
-constexpr std::string_view kPlainMagic = "PAR1";
 constexpr std::string_view kEncryptedMagic = "PARE";
-constexpr int64_t kTrailerBytes = 8;  // the footer's size, and the magic
 // A FileCryptoMetaData that names AES_GCM_V1, without parameters.
 constexpr std::string_view kCryptoMetadata("\x1c\x1c\0\0\0", 5);
 constexpr int kKeyBytes = 16;
 constexpr int kNonceBytes = 12;
 constexpr int kTagBytes = 16;
-
-// Field ids of parquet.thrift.
-enum FileMetaDataField { kRowGroups = 4 };
-enum RowGroupField { kChunks = 1, kGroupOffset = 5, kGroupBytes = 6 };
-enum ColumnChunkField { kChunkMetadata = 3, kFirstOfPageIndex = 4, kLastOfPageIndex = 7 };
-enum ColumnMetaDataField {
-  kChunkBytes = 7,
-  kDataPageOffset = 9,
-  kDictionaryOffset = 11,
-  kBloomFilterOffset = 14,
-  kBloomFilterBytes = 15,
-};
-enum PageHeaderField { kPageBytes = 3 };  // DuckDB does not count what encryption adds
-
-absl::Status MalformedParquet(std::string_view part) {
-  return absl::FailedPreconditionError(StrCat("its Parquet ", part, " is corrupt"));
-}
 
 unsigned char* BytesOf(std::string* text) {
   return reinterpret_cast<unsigned char*>(text->data());
@@ -71,14 +53,15 @@ class ParquetTranscoder {
     VARVE_ASSIGN_OR_RETURN(const std::string plain_footer, ReadFooter());
     std::string_view unread = plain_footer;
     std::optional<ThriftValue> metadata = ThriftValue::ReadStruct(&unread);
-    if (!metadata.has_value()) return MalformedParquet("footer");
-    const std::string_view magic = encrypts_ ? kEncryptedMagic : kPlainMagic;
+    if (!metadata.has_value()) return parquet::Corrupt("footer");
+    const std::string_view magic = encrypts_ ? kEncryptedMagic : parquet::kPlainMagic;
     Write(magic);
-    for (ThriftValue& group : metadata->List(kRowGroups)) {
+    for (ThriftValue& group : metadata->List(parquet::kRowGroups)) {
       const int64_t start = out_bytes_;
-      for (ThriftValue& chunk : group.List(kChunks)) VARVE_RETURN_IF_ERROR(CopyChunk(&chunk));
-      group.ReplaceInteger(kGroupOffset, start);
-      group.ReplaceInteger(kGroupBytes, out_bytes_ - start);
+      for (ThriftValue& chunk : group.List(parquet::kChunks))
+        VARVE_RETURN_IF_ERROR(CopyChunk(&chunk));
+      group.ReplaceInteger(parquet::kGroupOffset, start);
+      group.ReplaceInteger(parquet::kGroupBytes, out_bytes_ - start);
     }
     const int64_t footer_start = out_bytes_;
     if (encrypts_) Write(kCryptoMetadata);
@@ -96,7 +79,7 @@ class ParquetTranscoder {
  private:
   absl::StatusOr<std::string> ReadRange(int64_t offset, int64_t size) {
     if (offset < 0 || size < 0 || size > INT_MAX || offset > in_bytes_ - size) {
-      return MalformedParquet("footer");
+      return parquet::Corrupt("footer");
     }
     std::string bytes(size, '\0');
     if (in_.seekg(offset).read(bytes.data(), size)) return bytes;
@@ -104,8 +87,8 @@ class ParquetTranscoder {
   }
 
   absl::StatusOr<std::string> ReadFooter() {
-    const int64_t end = in_bytes_ - kTrailerBytes;
-    VARVE_ASSIGN_OR_RETURN(const std::string trailer, ReadRange(end, kTrailerBytes));
+    const int64_t end = in_bytes_ - parquet::kTrailerBytes;
+    VARVE_ASSIGN_OR_RETURN(const std::string trailer, ReadRange(end, parquet::kTrailerBytes));
     const int64_t size = LoadLittleEndian<uint32_t>(trailer.data());
     VARVE_ASSIGN_OR_RETURN(std::string footer, ReadRange(end - size, size));
     if (encrypts_) return footer;
@@ -140,7 +123,7 @@ class ParquetTranscoder {
   absl::StatusOr<std::string> DecryptModule(std::string_view* bytes) {
     uint32_t size = 0;
     if (!GetLittleEndian(bytes, &size) || size < kNonceBytes + kTagBytes || size > bytes->size()) {
-      return MalformedParquet("encryption");
+      return parquet::Corrupt("encryption");
     }
     std::string nonce(bytes->substr(0, kNonceBytes));
     std::string text(bytes->substr(kNonceBytes, size - kNonceBytes - kTagBytes));
@@ -184,34 +167,36 @@ class ParquetTranscoder {
     }
     std::string_view rest = *pages;
     std::optional<ThriftValue> header = ThriftValue::ReadStruct(&rest);
-    const int64_t size = header.has_value() ? header->Integer(kPageBytes).value_or(-1) : -1;
-    if (size < 0 || size > std::ssize(rest)) return MalformedParquet("page header");
+    const int64_t size =
+        header.has_value() ? header->Integer(parquet::kPageBytes).value_or(-1) : -1;
+    if (size < 0 || size > std::ssize(rest)) return parquet::Corrupt("page header");
     const std::string_view all = std::exchange(*pages, rest.substr(size));
     return std::pair<std::string, std::string>(all.substr(0, all.size() - rest.size()),
                                                rest.substr(0, size));
   }
 
   absl::Status CopyChunk(ThriftValue* chunk) {
-    for (int field = kFirstOfPageIndex; field <= kLastOfPageIndex; ++field) chunk->Erase(field);
-    ThriftValue* const metadata = chunk->Struct(kChunkMetadata);
-    if (metadata == nullptr) return MalformedParquet("footer");
-    metadata->Erase(kBloomFilterOffset);
-    metadata->Erase(kBloomFilterBytes);
-    const int64_t data_offset = metadata->Integer(kDataPageOffset).value_or(-1);
-    const int64_t offset = metadata->Integer(kDictionaryOffset).value_or(data_offset);
+    for (int field = parquet::kFirstOfPageIndex; field <= parquet::kLastOfPageIndex; ++field)
+      chunk->Erase(field);
+    ThriftValue* const metadata = chunk->Struct(parquet::kChunkMetadata);
+    if (metadata == nullptr) return parquet::Corrupt("footer");
+    metadata->Erase(parquet::kBloomFilterOffset);
+    metadata->Erase(parquet::kBloomFilterBytes);
+    const int64_t data_offset = metadata->Integer(parquet::kDataPageOffset).value_or(-1);
+    const int64_t offset = metadata->Integer(parquet::kDictionaryOffset).value_or(data_offset);
     VARVE_ASSIGN_OR_RETURN(const std::string bytes,
-                           ReadRange(offset, metadata->Integer(kChunkBytes).value_or(-1)));
+                           ReadRange(offset, metadata->Integer(parquet::kChunkBytes).value_or(-1)));
     const int64_t start = out_bytes_;
     for (std::string_view pages = bytes; !pages.empty();) {
       if (offset + (pages.data() - bytes.data()) == data_offset) {
-        metadata->ReplaceInteger(kDataPageOffset, out_bytes_);
+        metadata->ReplaceInteger(parquet::kDataPageOffset, out_bytes_);
       }
       VARVE_ASSIGN_OR_RETURN(auto page, TakePage(&pages));
       VARVE_RETURN_IF_ERROR(WriteModule(std::move(page.first)));
       VARVE_RETURN_IF_ERROR(WriteModule(std::move(page.second)));
     }
-    metadata->ReplaceInteger(kDictionaryOffset, start);
-    metadata->ReplaceInteger(kChunkBytes, out_bytes_ - start);
+    metadata->ReplaceInteger(parquet::kDictionaryOffset, start);
+    metadata->ReplaceInteger(parquet::kChunkBytes, out_bytes_ - start);
     return absl::OkStatus();
   }
 

@@ -6,11 +6,13 @@
 #include <span>
 #include <utility>
 
+#include "absl/hash/hash.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/uuid.h"
 #include "maintenance/worker/parquet_cipher.h"
+#include "maintenance/worker/parquet_footer.h"
 
 namespace varve {
 namespace {
@@ -40,7 +42,8 @@ void TakeFields(int64_t count, std::span<SchemaNode>* nodes, std::vector<Parquet
           node.children == 1 && !nodes->empty() && nodes->front().is_repeated;
       TakeFields(node.children, nodes, &node.field.fields);
       if (IsVariant(node.field))
-        node.field = {.id = node.field.id, .name = node.field.name, .type = "VARIANT"};
+        node.field = {
+            .id = node.field.id, .name = node.field.name, .type = std::string(kVariantType)};
       fields->push_back(std::move(node.field));
     }
   }
@@ -58,70 +61,49 @@ std::string FieldIds(const std::vector<ParquetField>& fields) {
   return StrJoin(entries, ", ");
 }
 
-std::string TypeOfField(const ParquetField& field) {
-  if (field.fields.empty()) return field.type;
-  std::vector<std::string> parts;
-  parts.reserve(field.fields.size());
-  for (const ParquetField& part : field.fields) {
-    parts.push_back((field.is_collection ? "" : QuoteSqlName(part.name) + " ") + TypeOfField(part));
+absl::Status VisitField(
+    const ParquetField& field, const std::string& values,
+    absl::FunctionRef<absl::Status(const ParquetField&, const std::string&)> visit) {
+  VARVE_RETURN_IF_ERROR(visit(field, values));
+  for (size_t i = 0; i < field.fields.size(); ++i) {
+    const std::string part = !field.is_collection ? StrCat("struct_extract_at(v, ", i + 1, ")")
+                             : field.fields.size() == 1 ? "unnest(v)"
+                             : i == 0                   ? "unnest(map_keys(v))"
+                                                        : "unnest(map_values(v))";
+    VARVE_RETURN_IF_ERROR(
+        VisitField(field.fields[i], StrCat("(SELECT ", part, " AS v FROM ", values, ")"), visit));
   }
-  if (field.is_collection && parts.size() == 1) return parts.front() + "[]";
-  return StrCat(field.is_collection ? "MAP(" : "STRUCT(", StrJoin(parts, ", "), ")");
+  return absl::OkStatus();
 }
 
-void AddStatistics(const std::vector<ParquetField>& fields, const std::string& prefix,
-                   const DuckDbCopy& copy, proto::FoldOutput* output) {
-  for (const ParquetField& field : fields) {
-    const std::string path = prefix + QuoteSqlName(field.name);
-    AddStatistics(field.fields, path + ".", copy, output);
-    const auto found = copy.statistics.find(path);
-    if (!field.fields.empty() || found == copy.statistics.end()) continue;
-    const std::map<std::string, std::string>& stated = found->second;
-    const auto number = [&](const char* name) {
-      return stated.contains(name) ? ParseNumber<int64_t>(stated.at(name)) : std::nullopt;
-    };
-    const auto is_storable = [&](const char* name) {
-      return stated.contains(name) && stated.at(name).find('\0') == std::string::npos;
-    };
-    proto::FoldStatistics& statistics = *output->add_statistics();
-    statistics.set_column_id(field.id);
-    statistics.set_is_float32(field.type == "FLOAT");
-    statistics.set_bytes(number("column_size_bytes").value_or(0));
-    const std::optional<int64_t> nulls = number("null_count");
-    const std::optional<int64_t> all = number("num_values");
-    if (nulls.has_value() && all.has_value() && *nulls <= *all) {
-      statistics.set_nulls(*nulls);
-      statistics.set_values(*all - *nulls);
-    }
-    if (is_storable("min")) statistics.set_min(stated.at("min"));
-    if (is_storable("max")) statistics.set_max(stated.at("max"));
-    if (stated.contains("has_nan")) statistics.set_contains_nan(stated.at("has_nan") == "true");
-  }
+// DuckDB 1.5 probes those of blobs, floats and intervals with other bits than it has stored.
+bool HasUnprovenBloomFilter(const parquet::Leaf& leaf) {
+  return leaf.type != "INTEGER" && leaf.type != "BIGINT" && leaf.type != "VARCHAR";
 }
 
 // `query` has a column of snapshots.
-absl::StatusOr<DuckDbCopy> WriteParquet(DuckDbConnection* duckdb, const std::string& query,
-                                        const std::string& name, const std::string& options,
-                                        proto::FoldFile* file) {
-  VARVE_ASSIGN_OR_RETURN(DuckDbCopy copy,
+absl::Status WriteParquet(DuckDbConnection* duckdb, const std::string& query,
+                          const std::string& name, const std::string& options,
+                          proto::FoldFile* file) {
+  VARVE_ASSIGN_OR_RETURN(const DuckDbCopy copy,
                          duckdb->Copy(query, name, StrCat("FORMAT parquet, ", options)));
   file->Clear();
   file->set_file(name);
+  if (copy.rows == 0) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const int64_t shrunk,
+                         parquet::File::RemoveBloomFilters(name, HasUnprovenBloomFilter));
   file->set_rows(static_cast<int64_t>(copy.rows));
-  file->set_bytes(static_cast<int64_t>(copy.bytes));
-  file->set_footer_bytes(static_cast<int64_t>(copy.footer_bytes));
-  if (copy.rows == 0) return copy;
-  VARVE_RETURN_IF_ERROR(
-      duckdb->Query(StrCat("SELECT min(", kSnapshotColumn, "), max(", kSnapshotColumn,
-                           "), (SELECT num_row_groups::BIGINT FROM parquet_file_metadata(",
-                           QuoteSqlString(name), ")) FROM ", ReadParquet({name})),
-                    [&](std::span<const SourceValue> row) {
-                      file->set_first_snapshot(row[0].integer);
-                      file->set_last_snapshot(row[1].integer);
-                      file->set_row_groups(row[2].integer);
-                      return absl::OkStatus();
-                    }));
-  return copy;
+  file->set_bytes(static_cast<int64_t>(copy.bytes) - shrunk);
+  file->set_footer_bytes(static_cast<int64_t>(copy.footer_bytes) - shrunk);
+  return duckdb->Query(StrCat("SELECT min(", kSnapshotColumn, "), max(", kSnapshotColumn,
+                              "), (SELECT num_row_groups::BIGINT FROM parquet_file_metadata(",
+                              QuoteSqlString(name), ")) FROM ", ReadParquet({name})),
+                       [&](std::span<const SourceValue> row) {
+                         file->set_first_snapshot(row[0].integer);
+                         file->set_last_snapshot(row[1].integer);
+                         file->set_row_groups(row[2].integer);
+                         return absl::OkStatus();
+                       });
 }
 
 absl::Status EncryptFile(DuckDbConnection* duckdb, proto::FoldFile* file) {
@@ -147,9 +129,23 @@ absl::Status EncryptFile(DuckDbConnection* duckdb, proto::FoldFile* file) {
 
 }  // namespace
 
+bool ParquetField::HasShapeOf(const ParquetField& other) const {
+  return id == other.id && type == other.type && is_collection == other.is_collection &&
+         std::ranges::equal(fields, other.fields, [](const auto& one, const auto& another) {
+           return one.name == another.name && one.HasShapeOf(another);
+         });
+}
+
+bool ParquetField::HasType(std::string_view of_leaf) const {
+  return type == of_leaf || std::ranges::any_of(fields, [&](const ParquetField& field) {
+           return field.HasType(of_leaf);
+         });
+}
+
 absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const std::string& file) {
   ParquetLayout layout;
   std::vector<SchemaNode> nodes;
+  int64_t leaves = 0;
   VARVE_RETURN_IF_ERROR(duckdb->Query(
       StrCat("SELECT coalesce(field_id, -1)::BIGINT, name, if(type IS NULL, '', duckdb_type), "
              "coalesce(num_children, 0)::BIGINT, (repetition_type = 'REPEATED')::BIGINT "
@@ -158,21 +154,25 @@ absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const 
       [&](std::span<const SourceValue> row) {
         nodes.push_back({.field = {.id = row[0].integer,
                                    .name = std::string(row[1].text),
-                                   .type = std::string(row[2].text)},
+                                   .type = std::string(row[2].text),
+                                   .leaf = row[3].integer == 0 ? leaves++ : -1},
                          .children = row[3].integer,
                          .is_repeated = row[4].integer != 0});
+        layout.schema_hash = absl::HashOf(layout.schema_hash, row[1].text, row[2].text);
         return absl::OkStatus();
       }));
   if (nodes.empty()) return absl::FailedPreconditionError("it has no schema");
   std::span<SchemaNode> below_root = std::span(nodes).subspan(1);
   TakeFields(nodes.front().children, &below_root, &layout.columns);
-  const auto take = [&](int64_t id, std::string_view name) {
-    return std::erase_if(layout.columns, [&](const ParquetField& column) {
-             return column.id == id && column.name == name;
-           }) > 0;
+  const auto take = [&](int64_t id, std::string_view name, int64_t* leaf) {
+    const auto column = std::ranges::find(layout.columns, id, &ParquetField::id);
+    if (column == layout.columns.end() || column->name != name) return false;
+    *leaf = column->leaf;
+    layout.columns.erase(column);
+    return true;
   };
-  layout.has_row_ids = take(kRowIdField, kRowIdColumn);
-  layout.has_snapshots = take(kSnapshotField, kSnapshotColumn);
+  layout.has_row_ids = take(kRowIdField, kRowIdColumn, &layout.row_id_leaf);
+  layout.has_snapshots = take(kSnapshotField, kSnapshotColumn, &layout.snapshot_leaf);
   return layout;
 }
 
@@ -195,15 +195,36 @@ std::string ColumnList(const std::vector<ParquetField>& columns) {
   return StrJoin(names, ", ");
 }
 
-std::string NarrowedColumnList(const std::vector<ParquetField>& columns) {
-  std::vector<std::string> items;
-  items.reserve(columns.size());
-  for (const ParquetField& column : columns) {
-    const std::string name = QuoteSqlName(column.name);
-    items.push_back(column.fields.empty() ? name
-                                          : StrCat(name, "::", TypeOfField(column), " AS ", name));
+std::string TypeOfField(const ParquetField& field) {
+  if (field.fields.empty()) return field.type;
+  std::vector<std::string> parts;
+  parts.reserve(field.fields.size());
+  for (const ParquetField& part : field.fields) {
+    parts.push_back((field.is_collection ? "" : QuoteSqlName(part.name) + " ") + TypeOfField(part));
   }
-  return StrJoin(items, ", ");
+  if (field.is_collection && parts.size() == 1) return parts.front() + "[]";
+  return StrCat(field.is_collection ? "MAP(" : "STRUCT(", StrJoin(parts, ", "), ")");
+}
+
+// Of the plain types, DuckDB reads only milliseconds as another one.
+std::string TypedColumn(const ParquetField& column) {
+  const std::string name = QuoteSqlName(column.name);
+  return column.fields.empty() && column.type != "TIMESTAMP_MS"
+             ? name
+             : StrCat(name, "::", TypeOfField(column));
+}
+
+absl::Status ForEachField(
+    const ParquetField& column, const std::string& file,
+    absl::FunctionRef<absl::Status(const ParquetField& field, const std::string& values)> visit) {
+  return VisitField(
+      column,
+      StrCat("(SELECT ", QuoteSqlName(column.name), " AS v FROM ", ReadParquet({file}), ")"),
+      visit);
+}
+
+void DisableDictionaries(CopyOptions* options) {
+  (*options)["dictionary_size_limit"] = "0";
 }
 
 absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
@@ -216,10 +237,7 @@ absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
   for (const auto& [name, value] : options) {
     StrAppend(&clauses, ", ", name, " ", QuoteSqlString(value));
   }
-  VARVE_ASSIGN_OR_RETURN(const DuckDbCopy copy, WriteParquet(duckdb, query, output->data_name(),
-                                                             clauses, output->mutable_data()));
-  AddStatistics(columns, "", copy, output);
-  return absl::OkStatus();
+  return WriteParquet(duckdb, query, output->data_name(), clauses, output->mutable_data());
 }
 
 absl::Status WriteDeleteFile(DuckDbConnection* duckdb, const std::string& query,
@@ -230,7 +248,7 @@ absl::Status WriteDeleteFile(DuckDbConnection* duckdb, const std::string& query,
   const std::string ids = StrCat("FIELD_IDS {file_path: 2147483646, pos: 2147483645, ",
                                  kSnapshotColumn, ": ", kSnapshotField, "}");
   VARVE_RETURN_IF_ERROR(
-      WriteParquet(duckdb, rows, output->delete_name(), ids, output->mutable_deletes()).status());
+      WriteParquet(duckdb, rows, output->delete_name(), ids, output->mutable_deletes()));
   if (output->deletes().rows() == 0) output->clear_deletes();
   return absl::OkStatus();
 }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "interchange/duckdb/duckdb_connection.h"
 #include "maintenance/fold.pb.h"
@@ -20,6 +21,7 @@ inline constexpr std::string_view kRowIdColumn = "_ducklake_internal_row_id";
 inline constexpr std::string_view kSnapshotColumn = "_ducklake_internal_snapshot_id";
 inline constexpr int64_t kRowIdField = 2147483540;
 inline constexpr int64_t kSnapshotField = 2147483539;
+inline constexpr std::string_view kVariantType = "VARIANT";
 
 struct ParquetField {
   int64_t id = -1;  // -1: it has none
@@ -27,14 +29,20 @@ struct ParquetField {
   std::string type;  // of a leaf, as DuckDB reads it
   std::vector<ParquetField> fields;
   bool is_collection = false;  // a list, or with two fields a map
+  int64_t leaf = -1;           // its place among the file's leaves
 
-  friend bool operator==(const ParquetField&, const ParquetField&) = default;
+  // Whether the two hold the same values in the same way, whatever they are named themselves.
+  bool HasShapeOf(const ParquetField& other) const;
+  bool HasType(std::string_view of_leaf) const;  // itself, or in a field
 };
 
 struct ParquetLayout {
   std::vector<ParquetField> columns;  // without DuckLake's own two
   bool has_row_ids = false;
   bool has_snapshots = false;
+  int64_t row_id_leaf = -1;
+  int64_t snapshot_leaf = -1;
+  size_t schema_hash = 0;  // of the names and types of all that the file has
 };
 
 absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const std::string& file);
@@ -46,13 +54,21 @@ std::string NewFileName(std::string_view suffix);
 std::string ReadParquet(const std::vector<std::string>& files);
 // "a", "b"
 std::string ColumnList(const std::vector<ParquetField>& columns);
-// The same, with each nested column cast to a type that has only the listed fields.
-std::string NarrowedColumnList(const std::vector<ParquetField>& columns);
+// The column's value with its stated type, and with only the listed fields.
+std::string TypedColumn(const ParquetField& column);
+std::string TypeOfField(const ParquetField& field);
+
+// Visits a column of `file`, and then its fields. `values` is a subquery that has them as v.
+absl::Status ForEachField(
+    const ParquetField& column, const std::string& file,
+    absl::FunctionRef<absl::Status(const ParquetField& field, const std::string& values)> visit);
 
 using CopyOptions = std::map<std::string, std::string>;
+// A dictionary of DuckDB takes '1 month' for '30 days', and one NaN for another.
+void DisableDictionaries(CopyOptions* options);
 
 // `query` gives the columns, then the row id and the snapshot under DuckLake's names. Sets the data
-// file and statistics of `output`, and writes to its data_name.
+// file of `output`, and writes to its data_name.
 absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
                            const std::vector<ParquetField>& columns, const CopyOptions& options,
                            proto::FoldOutput* output);

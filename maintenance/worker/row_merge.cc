@@ -146,6 +146,7 @@ class RowMerge {
     proto::FoldJob fold;
     *fold.mutable_copy_options() = job_.copy_options();
     *fold.mutable_only_columns() = job_.only_columns();
+    *fold.mutable_unbounded_columns() = job_.unbounded_columns();
     const proto::FoldInput& input = *fold.add_inputs() = job_.inputs(merged->input()).rows();
     if (!input.has_file()) {
       return absl::FailedPreconditionError(

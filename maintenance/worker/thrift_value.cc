@@ -121,6 +121,11 @@ std::optional<int64_t> ThriftValue::Integer(int64_t field) {
   return number == nullptr ? std::nullopt : std::optional(number->integer_);
 }
 
+std::optional<bool> ThriftValue::Boolean(int64_t field) {
+  const ThriftValue* const flag = Find(field, Type::kTrue, Type::kFalse);
+  return flag == nullptr ? std::nullopt : std::optional(flag->type_ == Type::kTrue);
+}
+
 void ThriftValue::ReplaceInteger(int64_t field, int64_t value) {
   if (ThriftValue* const number = Find(field, Type::kInt16, Type::kInt64)) number->integer_ = value;
 }

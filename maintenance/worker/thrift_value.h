@@ -24,6 +24,9 @@ class ThriftValue {
   ThriftValue* Struct(int64_t field);
   std::span<ThriftValue> List(int64_t field);
   std::optional<int64_t> Integer(int64_t field);
+  std::optional<bool> Boolean(int64_t field);
+  // The id of the field that a union has; 0: none.
+  int64_t UnionField() const { return children_.empty() ? 0 : children_.front().field_; }
   // Nothing happens if it is missing.
   void ReplaceInteger(int64_t field, int64_t value);
   void Erase(int64_t field);

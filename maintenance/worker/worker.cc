@@ -5,12 +5,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <fstream>
 #include <memory>
+#include <new>
 #include <optional>
 #include <string>
 
+#include "absl/base/config.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -31,47 +34,81 @@ void YieldToServer() {
   std::ofstream("/proc/self/oom_score_adj") << 1000;
 }
 
-absl::StatusOr<std::unique_ptr<DuckDbConnection>> OpenConfinedTo(const std::string& folder,
-                                                                 bool trusts_footers) {
+// DuckDB does not count all that it allocates, so the system holds the worker to its memory.
+absl::Status LimitMemory([[maybe_unused]] int64_t bytes) {
+#if !defined(ABSL_HAVE_ADDRESS_SANITIZER) && !defined(ABSL_HAVE_THREAD_SANITIZER)
+  constexpr int64_t kBytesOfCode = 100 << 20;
+  rlimit limit{};
+  ::getrlimit(RLIMIT_DATA, &limit);
+  limit.rlim_cur = std::min<rlim_t>(limit.rlim_cur, bytes - kBytesOfCode);
+  if (::setrlimit(RLIMIT_DATA, &limit) != 0) {
+    return absl::ErrnoToStatus(errno, "the worker cannot limit its memory");
+  }
+#endif
+  return absl::OkStatus();
+}
+
+// No answer may come from a footer's statistics. In a fold, the rows must stay on the probe side.
+std::string_view DisabledOptimizers(const proto::FoldRequest& request) {
+  return request.has_inspect() ? "statistics_propagation,filter_pushdown"
+         : request.has_job()   ? "statistics_propagation,join_order,build_side_probe_side"
+                               : "statistics_propagation";
+}
+
+absl::StatusOr<std::unique_ptr<DuckDbConnection>> OpenConfinedTo(
+    const std::string& folder, const proto::WorkerSetup& setup, const proto::FoldRequest& request) {
+  if (!setup.uses_older_duckdb()) VARVE_RETURN_IF_ERROR(DuckDbConnection::PreferNewerRelease());
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<DuckDbConnection> duckdb, DuckDbConnection::Open());
+  if (!duckdb->version().starts_with("1.")) {
+    VARVE_RETURN_IF_ERROR(duckdb->Execute("SET async_threads = 0; SET read_ahead_depth = 0"));
+  }
   // One thread keeps the order anyway, and row_group_size_bytes needs this setting.
   VARVE_RETURN_IF_ERROR(duckdb->Execute("SET preserve_insertion_order = false"));
-  VARVE_RETURN_IF_ERROR(duckdb->Execute("SET TimeZone = 'UTC'"));
-  if (!trusts_footers) {
-    VARVE_RETURN_IF_ERROR(
-        duckdb->Execute("SET disabled_optimizers = 'statistics_propagation,filter_pushdown'"));
-  }
-  VARVE_RETURN_IF_ERROR(duckdb->Execute(StrCat(
-      "SET threads = 1; SET memory_limit = '1GB'; SET temp_directory = ",
-      QuoteSqlString(folder + "/spill"), "; SET allowed_directories = [", QuoteSqlString(folder),
-      "]; SET enable_external_access = false; SET lock_configuration = true")));
+  VARVE_RETURN_IF_ERROR(duckdb->Execute(
+      StrCat("SET threads = 1; SET enable_external_file_cache = false; SET disabled_optimizers = '",
+             DisabledOptimizers(request), "'; SET memory_limit = '", setup.memory_bytes() / 2,
+             "B'; SET temp_directory = ", QuoteSqlString(folder + "/spill"),
+             "; SET max_temp_directory_size = '", setup.spill_bytes(),
+             "B'; SET allowed_directories = [", QuoteSqlString(folder),
+             "]; SET enable_external_access = false; SET lock_configuration = true")));
+  VARVE_RETURN_IF_ERROR(LimitMemory(setup.memory_bytes()));
   return duckdb;
 }
 
 class Worker {
  public:
+  explicit Worker(proto::WorkerSetup setup) : setup_(std::move(setup)) {}
+
   absl::StatusOr<proto::FoldResult> Answer(proto::FoldRequest request) {
+    try {
+      return Dispatch(std::move(request));
+    } catch (const std::bad_alloc&) {
+      return absl::ResourceExhaustedError("Out of Memory Error");  // as DuckDB says it
+    }
+  }
+
+ private:
+  absl::StatusOr<proto::FoldResult> Dispatch(proto::FoldRequest request) {
     if (request.has_carry() != fold_.has_value()) {
       return absl::InvalidArgumentError("a worker takes merges, or one job and its late deletes");
     }
     if (fold_.has_value()) return fold_->Carry(request.carry());
     if (request.has_iceberg()) {  // one of many, in the same folder
-      if (duckdb_ == nullptr) VARVE_RETURN_IF_ERROR(Enter(request.iceberg().folder()));
+      if (duckdb_ == nullptr) VARVE_RETURN_IF_ERROR(Enter(request.iceberg().folder(), request));
       proto::FoldResult result;
       VARVE_ASSIGN_OR_RETURN(*result.mutable_iceberg(),
                              RunIcebergJob(duckdb_.get(), std::move(*request.mutable_iceberg())));
       return result;
     }
     if (request.has_inspect()) {  // likewise
-      if (duckdb_ == nullptr)
-        VARVE_RETURN_IF_ERROR(Enter(request.inspect().folder(), /*trusts_footers=*/false));
+      if (duckdb_ == nullptr) VARVE_RETURN_IF_ERROR(Enter(request.inspect().folder(), request));
       proto::FoldResult result;
       VARVE_ASSIGN_OR_RETURN(*result.mutable_inspect(),
                              InspectFile(duckdb_.get(), request.inspect()));
       return result;
     }
     VARVE_RETURN_IF_ERROR(
-        Enter(request.has_job() ? request.job().folder() : request.merge().folder()));
+        Enter(request.has_job() ? request.job().folder() : request.merge().folder(), request));
     if (request.has_merge()) {
       proto::FoldResult result;
       VARVE_ASSIGN_OR_RETURN(*result.mutable_merge(), MergeRows(duckdb_.get(), request.merge()));
@@ -80,17 +117,17 @@ class Worker {
     return fold_.emplace(duckdb_.get(), std::move(*request.mutable_job())).Run();
   }
 
- private:
-  absl::Status Enter(const std::string& folder, bool trusts_footers = true) {
+  absl::Status Enter(const std::string& folder, const proto::FoldRequest& request) {
     // Names are then relative, so that no character of the folder's path is taken for a pattern.
     if (::chdir(folder.c_str()) != 0) {
       return absl::ErrnoToStatus(errno, "the worker cannot enter its folder");
     }
     duckdb_.reset();
-    VARVE_ASSIGN_OR_RETURN(duckdb_, OpenConfinedTo(folder, trusts_footers));
+    VARVE_ASSIGN_OR_RETURN(duckdb_, OpenConfinedTo(folder, setup_, request));
     return absl::OkStatus();
   }
 
+  const proto::WorkerSetup setup_;
   std::unique_ptr<DuckDbConnection> duckdb_;
   std::optional<FileFold> fold_;
 };
@@ -103,7 +140,9 @@ absl::Status RunWorker() {
     return absl::FailedPreconditionError("only varve starts a worker; see 'varve maintenance'");
   }
   YieldToServer();
-  Worker worker;
+  proto::WorkerSetup setup;
+  VARVE_RETURN_IF_ERROR(ReceiveMessage(STDOUT_FILENO, &setup, absl::OkStatus));
+  Worker worker(std::move(setup));
   proto::FoldRequest request;
   while (ReceiveMessage(STDOUT_FILENO, &request, absl::OkStatus).ok()) {
     absl::StatusOr<proto::FoldResult> result = worker.Answer(std::move(request));

@@ -208,9 +208,9 @@ class FoldTest(MaintenanceTest):
     def test_outputs_with_other_rows_than_the_inputs_are_not_committed(self):
         self.insert_files(2)
         self.sort_by("unnest([1, 2])")  # doubles every row
-        (outcome, detail), = self.client.query("SELECT outcome, detail FROM varve.maintenance_apply()")
-        self.assertEqual(outcome, "failed")
-        self.assertIn("are not those of the inputs", detail)
+        events = self.client.query("SELECT outcome, detail FROM varve.maintenance_apply()")
+        self.assertEqual([outcome for outcome, _ in events], ["postponed", "failed", "failed"])
+        self.assertRegex(events[-1][1], r"the data file .*parquet: a rewrite would make 10 rows of 5")
         self.assertEqual((self.live_files(), self.unreferenced_files()), (2, set()))
         self.assert_whole()
 
@@ -274,17 +274,18 @@ class SkipTest(MaintenanceTest):
     def test_a_damaged_file(self):
         self.insert_files(3)
         next(self.client.folder.iterdir()).write_bytes(b"no Parquet")
-        self.assert_skips("a data file", 2)
+        self.assert_skips("too small to be a Parquet file", 2)
 
     def test_a_missing_file(self):
         self.insert_files(3)
-        next(self.client.folder.iterdir()).unlink()
-        self.assert_skips("a data file", 2)
+        missing = next(self.client.folder.iterdir())
+        missing.unlink()
+        self.assert_skips(f"the data file {missing}: it is not in storage", 2)
 
     def test_a_file_that_has_other_rows_than_the_catalog_says(self):
         self.insert_files(2)
         self.client.query("SET varve.guard = off; UPDATE ducklake_data_file SET record_count = 7")
-        self.assert_skips("but the catalog says 14", 2)
+        self.assert_skips("it has 5 rows, but the catalog says 7", 2)
 
     def test_a_data_path_that_the_server_does_not_see(self):
         self.insert_files(1)

@@ -141,11 +141,11 @@ class ClientTest(ModelLakeTest):
         self.assertEqual(client.bounds(), {1: (False, "1", "3")})
         self.assert_true_answers(client)
 
-    def test_column_that_was_widened_before_its_first_row_keeps_exact_bounds(self):
+    def test_column_that_was_widened_before_its_first_row_has_no_statistics(self):
         client = self.start()
         client.widen(1, "int64")
         client.append(rows_of(1, 2))
-        self.assertEqual((client.counts(), client.bounds()), ((2, 2), {1: (False, "1", "2")}))
+        self.assertEqual((client.counts(), client.bounds()), ((2, 2), {}))
 
     def test_retracted_widening_returns_the_statistics(self):
         client = self.start()

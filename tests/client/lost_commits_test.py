@@ -149,6 +149,16 @@ class LostCommitsTest(unittest.TestCase):
                          [(0, 50), (21,)])
         self.server.varve("verify", "--read-files")
 
+    def test_an_empty_past_of_a_widened_column_can_be_filtered(self):
+        self.start()
+        self.duck.sql("CREATE TABLE u (j INT); INSERT INTO u FROM range(25)")
+        self.server.varve("retract", 3)
+        self.duck.sql("ALTER TABLE u ALTER j TYPE BIGINT; CREATE TABLE w (j INT); ALTER TABLE w ALTER j TYPE BIGINT;"
+                      "INSERT INTO w FROM range(25)")
+        self.assertEqual(self.duck.sql("FROM u AT (VERSION => 4) WHERE j > 16"), [])
+        self.assertEqual(self.duck.sql("FROM w AT (VERSION => 6) WHERE j > 16"), [])
+        self.server.varve("verify")
+
     def test_a_follower_lacks_the_first_inlined_delete(self):
         store = Path(self.enterContext(tempfile.TemporaryDirectory())) / "store"
         self.start(f"--store=file:{store}", "--drain=0s")

@@ -1,6 +1,7 @@
 """Copies of a catalog spare the original's files until they adopt them, and `varve why` names what keeps a file."""
 
 import json
+import os
 import signal
 import subprocess
 import time
@@ -12,8 +13,8 @@ from harness import OWNER_RECORD, BucketServer, CommandError, Server, ServerBesi
 NO_GRACE = "CALL lake.set_option('delete_older_than', '0 seconds')"
 TWO_FILES = f"{NO_GRACE}; CREATE TABLE t AS FROM range(100) r(i); INSERT INTO t FROM range(100, 200)"
 COMPACT = "CALL ducklake_merge_adjacent_files('lake')"
-CLEAN_UP = ("CALL ducklake_cleanup_old_files('lake', cleanup_all => true);"
-            "CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)")
+ORPHANS = "CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)"
+CLEAN_UP = f"CALL ducklake_cleanup_old_files('lake', cleanup_all => true); {ORPHANS}"
 
 
 def rows_of(server, table="t"):
@@ -124,6 +125,12 @@ class OwnershipTest(unittest.TestCase):
         self.assertRaisesRegex(CommandError, "choose another data path", self.original.varve, "clone",
                                self.original.catalog("clone"), f"--data-path={self.original.folder}/alias/")
 
+    def test_a_clone_does_not_move_into_the_data_path(self):
+        self.serve()
+        self.original.varve("clone", self.original.catalog("clone"), f"--data-path={self.original.data_path('clone')}/")
+        self.assertRaisesRegex(CommandError, "those of its origin", self.original.varve, "relocate",
+                               self.original.data_path(), lake="clone")
+
     def test_adoption_fences_the_former_owner(self):
         self.serve("--maintain")
         eventually((self.original.data_path() / OWNER_RECORD).exists)
@@ -231,6 +238,61 @@ class HolderTest(unittest.TestCase):
         subprocess.run(["pg_restore", connection, "--clean", "--no-owner", "--exit-on-error", dump], check=True)
         self.server.attach().sql(CLEAN_UP)
         self.assertRegex(" ".join(why(self.server, later.name)), "^the hold .* of a backup$")
+
+    def test_a_backup_holds_an_added_file_that_the_lake_forgets(self):
+        ways = [("lake", "lake", ["retract"]), ("lake@a", "lake", ["retract"]),
+                ("lake@b", "lake@c", ["branch", "drop", "b"])]
+        for branch in "abc":
+            self.server.varve("branch", "create", branch)
+        for writer, cleaner, command in ways:
+            with self.subTest(writer):
+                added = self.server.data_path() / "added.parquet"
+                ((snapshot,),) = self.server.attach(writer).sql(
+                    f"COPY (FROM t) TO '{added}'; CALL ducklake_add_data_files('lake', 't', '{added}');"
+                    "FROM current_snapshot()")[-1:]
+                self.server.varve("checkpoint", "create", self.server.folder / f"of {writer}", "--hold=1d")
+                on_branch = [f"--ref={writer[5:]}"] * ("@" in writer)
+                self.server.varve(*command, *[snapshot, *on_branch] * (command == ["retract"]))
+                self.server.attach(cleaner).sql(ORPHANS)
+                self.assertRegex(" ".join(why(self.server, added.name)), "the hold .* of a backup")
+                self.server.varve("unpin", json.loads(self.server.varve("pins", "--format=json"))["name"])
+                self.duck.sql(ORPHANS)
+                self.assertFalse(added.exists())
+
+    def test_a_file_is_named_under_any_spelling(self):
+        root, own = self.server.data_path(), min(self.first)
+        (self.server.folder / "link").symlink_to(root)
+        for number, alias in enumerate([f"{root}/", f"{root}/main/..", f"{self.server.folder}/link"]):
+            with self.subTest(alias):
+                self.duck.sql(f"""
+                    COPY (FROM range(7) r(i)) TO '{root}/{number}.parquet'; CREATE TABLE kept{number} (i BIGINT);
+                    CALL ducklake_add_data_files('lake', 'kept{number}', '{alias}/{number}.parquet');
+                    CREATE TABLE u (i BIGINT);
+                    CALL ducklake_add_data_files('lake', 'u', '{alias}/{own.relative_to(root)}'); DROP TABLE u;
+                    CALL ducklake_expire_snapshots('lake', older_than => now()); {CLEAN_UP}""")
+                self.assertEqual((rows_of(self.server), rows_of(self.server, f"kept{number}")), (200, 7))
+
+    def test_a_file_is_held_by_a_path_that_only_the_client_can_resolve(self):
+        own = min(self.first)
+        self.duck.sql(f"CREATE TABLE u (i BIGINT); CALL ducklake_add_data_files('lake', 'u', '{os.path.relpath(own)}')")
+        self.server.varve("maintenance", "apply")
+        self.duck.sql(CLEAN_UP)
+        self.assertEqual((self.first & self.server.files(), rows_of(self.server, "u")), ({own}, 100))
+        self.assertNotIn("nothing", why(self.server, own.name))
+
+    def test_the_server_neither_deletes_nor_revives_a_file_whose_name_a_user_has_chosen(self):
+        added = self.server.data_path() / "load.parquet"
+        self.duck.sql(f"COPY (FROM range(200, 300) r(i)) TO '{added}';"
+                      f"CALL ducklake_add_data_files('lake', 't', '{added}'); INSERT INTO t VALUES (0)")
+        self.server.varve("maintenance", "apply")
+        self.duck.sql(f"COPY (FROM range(500, 600) r(i)) TO '{added}'")
+        self.server.varve("maintenance", "apply")
+        self.assertRegex(" ".join(why(self.server, added.name)), "^its name")
+        self.assertRaisesRegex(CommandError, "depends on it", self.server.varve, "retract", 4)
+        self.assertRaisesRegex(CommandError, "would split the file", self.server.varve, "restore", "t", "--to=3")
+        self.assertTrue(added.exists())
+        self.duck.sql(CLEAN_UP)
+        self.assertEqual((added.exists(), self.duck.sql("SELECT max(i % 1000) FROM t")), (False, [(299,)]))
 
     def test_a_retracted_file_gets_its_grace_period(self):
         self.duck.sql("CALL lake.set_option('delete_older_than', '1 day')")

@@ -40,6 +40,23 @@ class WriterGateTest : public ::testing::Test {
   GatePasses writer_;
 };
 
+TEST_F(WriterGateTest, PresumesThatANewSessionWritesEveryTable) {
+  const absl::Time before = absl::Now() - absl::Seconds(1);
+  writer_.NoteIntent(*catalog_);
+  writer_.NoteBegin();
+  EXPECT_EQ(Close(7), nullptr);
+  const WriterGate::Closure closure =
+      catalog_->listener<WriterGate>().Close(7, WriterGate::Laggards::kPrevail, before);
+  ASSERT_NE(closure, nullptr);
+}
+
+TEST_F(WriterGateTest, HoldsANewSessionOnlyBeforeATransactionThatMayWrite) {
+  const WriterGate::Closure closure = Close(7);
+  EXPECT_TRUE(writer_.TryEnter([] {}));
+  writer_.NoteIntent(*catalog_);
+  EXPECT_FALSE(writer_.TryEnter([] {}));
+}
+
 TEST_F(WriterGateTest, HoldsOnlyTheWritersOfTheTableAndWakesThem) {
   GatePasses of_other_table;
   Write(1, &writer_);

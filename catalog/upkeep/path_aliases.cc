@@ -1,0 +1,57 @@
+#include "catalog/upkeep/path_aliases.h"
+
+#include <filesystem>
+#include <system_error>
+
+#include "base/strings.h"
+
+namespace varve {
+namespace {
+
+std::string FolderWithoutAliases(std::string_view folder) {
+  if (!folder.starts_with('/')) return std::string(folder);
+  std::error_code error;
+  const std::filesystem::path resolved = std::filesystem::weakly_canonical(folder, error);
+  return ((error ? std::filesystem::path(folder) : resolved) / "").lexically_normal().string();
+}
+
+bool HasPlainSteps(std::string_view path) {
+  return !path.starts_with('/') && !path.starts_with('.') &&
+         path.find("//") == std::string_view::npos && path.find("/.") == std::string_view::npos;
+}
+
+}  // namespace
+
+const std::string& PathAliases::Resolved(std::string_view folder) {
+  const auto [entry, is_new] = resolved_.try_emplace(ToAbsl(folder));
+  if (is_new) entry->second = FolderWithoutAliases(folder);
+  return entry->second;
+}
+
+std::optional<std::string> PathAliases::Respell(std::string_view path) {
+  if (!path.starts_with('/') ||
+      (path.starts_with(data_path_) && HasPlainSteps(path.substr(data_path_.size())))) {
+    return std::nullopt;
+  }
+  const size_t name = path.rfind('/') + 1;
+  std::string plain = StrCat(Resolved(path.substr(0, name)), path.substr(name));
+  if (const std::string& root = Resolved(data_path_); plain.starts_with(root)) {
+    plain.replace(0, root.size(), data_path_);
+  }
+  return plain == path ? std::nullopt : std::optional(std::move(plain));
+}
+
+bool PathAliases::IsUncertain(std::string_view path) const {
+  if (path.starts_with('/') || path.starts_with(data_path_)) return false;
+  const size_t scheme = path.find("://");
+  return scheme == std::string_view::npos || !data_path_.starts_with(path.substr(0, scheme + 1));
+}
+
+bool FoldersOverlap(std::string_view one, std::string_view other) {
+  const auto overlap = [](std::string_view a, std::string_view b) {
+    return a.starts_with(b) || b.starts_with(a);
+  };
+  return overlap(one, other) || overlap(FolderWithoutAliases(one), FolderWithoutAliases(other));
+}
+
+}  // namespace varve

@@ -1,0 +1,36 @@
+// A local file has many paths: with doubled slashes, dots or symbolic links. A client may register
+// it under any of them, while a listing and the lake's own rows begin with the data path.
+//
+// Thread-safety: none. Memory: the folders that it has resolved.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/container/flat_hash_map.h"
+
+namespace varve {
+
+class PathAliases {
+ public:
+  explicit PathAliases(std::string_view data_path) : data_path_(data_path) {}
+
+  // The path without aliases in its folder, beginning with the data path if the file is below that.
+  // nullopt: it is that already, or it is not local.
+  std::optional<std::string> Respell(std::string_view path);
+  // Whether it may be any file of its name: it is relative to a client's directory, or has another
+  // scheme than the data path, as s3a:// for s3://.
+  bool IsUncertain(std::string_view path) const;
+
+ private:
+  const std::string& Resolved(std::string_view folder);
+
+  const std::string data_path_;
+  absl::flat_hash_map<std::string, std::string> resolved_;
+};
+
+// Whether one folder is the other or lies below it, however they are spelt. Both end with a slash.
+bool FoldersOverlap(std::string_view one, std::string_view other);
+
+}  // namespace varve

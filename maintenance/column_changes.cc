@@ -1,0 +1,86 @@
+#include "maintenance/column_changes.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "base/status.h"
+#include "catalog/retained.h"
+
+namespace varve {
+namespace {
+
+SnapshotId LastUpTo(const std::set<SnapshotId>& snapshots, SnapshotId snapshot) {
+  return *std::prev(snapshots.upper_bound(snapshot));
+}
+
+// As DuckLake spells it.
+std::string InitialDefaultOf(const ColumnHistory::Version& version) {
+  return version.initial_default.value_or("NULL");
+}
+
+}  // namespace
+
+absl::StatusOr<SnapshotId> OldestRetained(const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const NearestSnapshots nearest,
+                         NearestRetained(*view.state(), 0, absl::Now()));
+  return nearest.above.value_or(0);
+}
+
+ColumnChanges::ColumnChanges(const ColumnHistories* columns, SnapshotId oldest_retained)
+    : columns_(*columns), oldest_(oldest_retained) {
+  for (const auto& [id, column] : columns_) {
+    const std::string* type = &column.versions.front().type;
+    for (const ColumnHistory::Version& version : column.versions) {
+      changes_.insert({version.interval.begin, version.interval.end});
+      if (*std::exchange(type, &version.type) != version.type) {
+        separating_.insert(version.interval.begin);
+      }
+    }
+  }
+  separating_.insert(changes_.lower_bound(oldest_), changes_.end());
+}
+
+SnapshotId ColumnChanges::GroupOf(SnapshotId begin) const {
+  return LastUpTo(separating_, begin);
+}
+
+// Whether every reader takes the same value for it in a file that lacks it.
+bool ColumnChanges::IsFillable(const ColumnHistory& column) const {
+  const std::string initial = InitialDefaultOf(column.versions.back());
+  const auto has_another = [&](const auto& version) {
+    return InitialDefaultOf(version) != initial;
+  };
+  if (std::ranges::any_of(column.versions, has_another)) return false;
+  // The text of a blob's default is not its bytes.
+  if (initial != "NULL" && (column.parent || column.was_retyped() || column.type() == "blob")) {
+    return false;
+  }
+  return std::ranges::all_of(columns_, [&](const auto& entry) {
+    return entry.second.parent != column.id || entry.first <= column.id ||
+           (initial == "NULL" && IsFillable(entry.second));
+  });
+}
+
+void ColumnChanges::Describe(SnapshotId newest, proto::FoldJob* job) const {
+  for (const auto& [id, column] : columns_) {
+    const auto is_retained = [&](const auto& version) { return version.interval.end > oldest_; };
+    if (std::ranges::none_of(column.versions, is_retained)) continue;
+    job->add_only_columns(id);
+    const ColumnHistory::Version* const version = column.At(newest);
+    if (version == nullptr || column.parent.has_value() || !IsFillable(column)) continue;
+    proto::FoldColumn& fillable = *job->add_fillable_columns();
+    fillable.set_id(id);
+    fillable.set_name(version->name);
+    fillable.set_type(version->type);
+    if (InitialDefaultOf(*version) != "NULL")
+      fillable.set_initial_default(*version->initial_default);
+  }
+  if (const SnapshotId change = LastUpTo(changes_, newest); change < oldest_) {
+    job->set_least_begin(static_cast<int64_t>(change));
+  }
+}
+
+}  // namespace varve
