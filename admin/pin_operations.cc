@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "catalog/backup_holds.h"
 #include "catalog/pins.h"
+#include "lake/files/ownership.h"
 
 namespace varve::admin {
 namespace {
@@ -30,8 +31,14 @@ absl::StatusOr<Report> HoldFiles(const Call& call, Catalog* catalog) {
   VARVE_ASSIGN_OR_RETURN(const FileLease hold,
                          PlaceBackupHold(catalog, name, *call.Duration("lease")));
   const std::string until = FormatTimestamp(hold.expires);
-  return Report{.rows = {{name, std::string(kFileHoldKind), "", until}},
+  Report report{.rows = {{name, std::string(kFileHoldKind), "", until}},
                 .conclusion = {StrCat("'", name, "' holds the lake's files until ", until)}};
+  const absl::StatusOr<FileOwnership> ownership = ReadOwnershipIfSeen(*catalog, catalog->Current());
+  if (ownership.ok() && ownership->holder.has_value()) {
+    report.conclusion.push_back(
+        StrCat("another catalog may delete them all the same, because ", ownership->Explanation()));
+  }
+  return report;
 }
 
 absl::StatusOr<Report> RunPin(const Call& call, const Context& /*context*/, Catalog* catalog) {

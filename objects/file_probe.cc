@@ -44,7 +44,8 @@ absl::StatusOr<bool> FileProbe::Exists(std::string_view path) {
         "cannot look for ", path, ": only for local files, S3, R2, Cloud Storage and Azure"));
   }
   std::error_code error;
-  const bool is_there = std::filesystem::exists(path, error);
+  const bool is_there = std::filesystem::exists(path, error) &&
+                        (path.ends_with('/') || !std::filesystem::is_directory(path, error));
   if (error) {
     return absl::UnavailableError(StrCat("looking for ", path, ": ", error.message()));
   }

@@ -61,6 +61,13 @@ class FileContentsTest(unittest.TestCase):
         path.write_bytes(bytes(path.stat().st_size))
         self.assertEqual(self.findings(), {"file-unreadable"})
 
+    def test_a_directory_is_no_file(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(100); INSERT INTO t FROM t")
+        path = min(self.server.files())
+        path.unlink()
+        path.mkdir()
+        self.assertIn("file-missing", self.findings())
+
     def test_a_file_outside_the_data_path_is_not_read(self):
         path = self.server.folder / "outside.parquet"
         self.duck.sql(f"CREATE TABLE t (i BIGINT); COPY (FROM range(100) r(i)) TO '{path}';"

@@ -141,6 +141,7 @@ class OwnershipTest(unittest.TestCase):
         self.original.varve("maintenance", "apply", "--orphans")
         self.assertEqual(rows_of(copy), 300)
         self.assertIn("the catalog that owns the data path", why(self.original))
+        self.assertIn("another catalog may delete", self.original.varve("pin", "backup", "--files-only", "--for=1d"))
 
     def test_a_stale_catalog_does_not_adopt(self):
         self.serve()
