@@ -8,7 +8,7 @@ import time
 import unittest
 
 import copies
-from harness import OWNER_RECORD, BucketServer, CommandError, Server, ServerBeside, eventually, free_port, varve
+from harness import OWNER_RECORD, BucketServer, CommandError, Server, ServerBeside, eventually, free_port, program, varve
 
 NO_GRACE = "CALL lake.set_option('delete_older_than', '0 seconds')"
 TWO_FILES = f"{NO_GRACE}; CREATE TABLE t AS FROM range(100) r(i); INSERT INTO t FROM range(100, 200)"
@@ -141,7 +141,9 @@ class OwnershipTest(unittest.TestCase):
         self.original.varve("maintenance", "apply", "--orphans")
         self.assertEqual(rows_of(copy), 300)
         self.assertIn("the catalog that owns the data path", why(self.original))
-        self.assertIn("another catalog may delete", self.original.varve("pin", "backup", "--files-only", "--for=1d"))
+        held = subprocess.run([program("VARVE"), "checkpoint", "create", self.original.folder / "late", "--hold=1d",
+                               f"--catalog={self.original.catalog()}"], check=True, capture_output=True, text=True)
+        self.assertIn("another catalog may delete", held.stderr)
 
     def test_a_stale_catalog_does_not_adopt(self):
         self.serve()
