@@ -566,6 +566,17 @@ bool LacksTableBounds(const Transaction::State& state, int64_t table_id, int64_t
          (row->has_value() && ColumnOf(relation, (*row)->values, "min_value").is_null());
 }
 
+// Whether a column without statistics may have had another type, which can forbid them.
+bool IsAlteredWithoutStatistics(const Transaction::State& state, int64_t table_id,
+                                int64_t column_id) {
+  if (IsProvisional(table_id)) return false;
+  const std::array key = {Datum::Int64(table_id), Datum::Int64(column_id)};
+  const auto row = state.rows.base().Get(*state.relation(kTableColumnStats), key);
+  if (row.ok() && row->has_value()) return false;
+  const auto versions = state.rows.Versions(state.relation(kColumn), key);
+  return !versions.ok() || versions->size() > 1;
+}
+
 }  // namespace
 
 bool MayFalsifyStatistics(const Transaction::State& state) {
@@ -588,7 +599,8 @@ bool MayFalsifyStatistics(const Transaction::State& state) {
     for (const auto& [column_id, column] : delta.columns) {
       const bool has_min = column.bounds.min_value.has_value();
       if (has_min != column.bounds.max_value.has_value() ||
-          (has_min && LacksTableBounds(state, table_id, column_id))) {
+          (has_min && LacksTableBounds(state, table_id, column_id)) ||
+          IsAlteredWithoutStatistics(state, table_id, column_id)) {
         return true;
       }
     }

@@ -11,6 +11,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/time/clock.h"
 #include "base/status.h"
+#include "base/strings.h"
 #include "catalog/commit.h"
 #include "catalog/commit_view.h"
 #include "catalog/relation_edits.h"
@@ -61,6 +62,14 @@ bool HasFileRowsAndQueue(const RowTransaction& rows) {
 
 // --- Leaving ---
 
+// The delete file of an added file goes the same way. `erased` has the data files already.
+RowPath LeavingPath(const VisitedRow& row, const std::map<int64_t, RowPath>& erased) {
+  RowPath path = RowPath::Of(row);
+  const auto data = erased.find(row.Int("data_file_id"));
+  path.is_added |= data != erased.end() && data->second.is_added;
+  return path;
+}
+
 // By id. Most commits schedule their files themselves, and then no row is read.
 absl::StatusOr<std::map<int64_t, RowPath>> UnscheduledErasedFiles(const CommitView& commit) {
   absl::flat_hash_set<int64_t> scheduled;
@@ -84,7 +93,8 @@ absl::StatusOr<std::map<int64_t, RowPath>> UnscheduledErasedFiles(const CommitVi
     for (const auto& [table, id] : keys) {
       VARVE_RETURN_IF_ERROR(commit.ForEachRow(CommitView::Side::kBefore, relation, {table, id},
                                               VersionSet::kBoth, [&](const VisitedRow& row) {
-                                                erased[row.Key(1)] = RowPath::Of(row);
+                                                erased.insert_or_assign(row.Key(1),
+                                                                        LeavingPath(row, erased));
                                                 return absl::OkStatus();
                                               }));
     }

@@ -17,7 +17,7 @@ namespace varve {
 void ForgetFiles(RowTransaction* rows, Commit* commit);
 
 // Schedules the files that the lake has written, and whose last row the commit erases. Added files
-// are forgotten instead.
+// and their delete files are forgotten instead.
 absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* rows, Commit* commit);
 
 // Passes the files that the commit names again through the gate (lake/files/file_gate.h), and takes

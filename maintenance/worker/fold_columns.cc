@@ -70,8 +70,9 @@ bool OutputColumns::CanFill(const ParquetField& column) {
   const auto stated = std::ranges::find(job_.fillable_columns(), column.id, &proto::FoldColumn::id);
   if (stated == job_.fillable_columns().end()) return false;
   absl::StatusOr<Filler> filler = MakeFiller(column, *stated);
-  if (filler.ok()) fillers_[column.id] = *std::move(filler);
-  return filler.ok();
+  if (!filler.ok()) return false;
+  fillers_[column.id] = *std::move(filler);
+  return true;
 }
 
 // The default is staged like an inlined row, which also shows that Parquet keeps it.

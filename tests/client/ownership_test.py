@@ -8,7 +8,8 @@ import time
 import unittest
 
 import copies
-from harness import OWNER_RECORD, BucketServer, CommandError, Server, ServerBeside, eventually, free_port, program, varve
+from harness import (OWNER_RECORD, BucketServer, CommandError, Server, ServerBeside, eventually, free_port, program,
+                     varve)
 
 NO_GRACE = "CALL lake.set_option('delete_older_than', '0 seconds')"
 TWO_FILES = f"{NO_GRACE}; CREATE TABLE t AS FROM range(100) r(i); INSERT INTO t FROM range(100, 200)"
@@ -261,6 +262,16 @@ class HolderTest(unittest.TestCase):
                 self.server.varve("unpin", json.loads(self.server.varve("pins", "--format=json"))["name"])
                 self.duck.sql(ORPHANS)
                 self.assertFalse(added.exists())
+
+    def test_the_delete_file_of_an_added_file_becomes_an_orphan_with_it(self):
+        added = self.server.data_path() / "added.parquet"
+        self.duck.sql(f"COPY (FROM range(200, 300) r(i)) TO '{added}'; CALL ducklake_add_data_files('lake', 't',"
+                      f" '{added}'); DELETE FROM t WHERE i > 250; DELETE FROM t WHERE i >= 200")
+        self.server.varve("sql", "-c", "BEGIN; DELETE FROM ducklake_snapshot WHERE snapshot_id < 5;" + "".join(
+            f"DELETE FROM ducklake_{relation} WHERE data_file_id > 1;"
+            for relation in ("file_column_stats", "data_file", "delete_file")) + "COMMIT")
+        self.duck.sql(ORPHANS)
+        self.assertEqual(self.server.files(), self.first)
 
     def test_a_file_is_named_under_any_spelling(self):
         root, own = self.server.data_path(), min(self.first)
