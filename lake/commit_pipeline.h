@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,6 +62,8 @@ struct PendingCommit {
   std::function<absl::Status(const StatisticsCorrection&)> repair_statistics;
   // Set if it brings back rows of the past: the commit at which it read them.
   std::optional<Csn> restores_from;
+  // The full paths of files that the origin writes itself, and has not yet in a dry run.
+  std::set<std::string> outputs;
   // Called after all corrections.
   std::function<std::vector<AuditEntry>()> audit;
 };

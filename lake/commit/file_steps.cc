@@ -282,7 +282,7 @@ absl::Status AdmitReturningFiles(const Catalog& catalog, const PendingCommit& pe
   absl::flat_hash_map<std::string, size_t> unsure;
   for (const NamedAgain& file : named) {
     const std::optional<std::string> path = file.path.In(directories);
-    if (!path.has_value()) continue;
+    if (!path.has_value() || pending.outputs.contains(*path)) continue;
     if (const auto queued = queue_rows.find(*path); queued != queue_rows.end()) {
       files.push_back({*path, ReturningFile::Record::kQueued});
       for (const std::string_view handle : queued->second) {

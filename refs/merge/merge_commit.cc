@@ -51,6 +51,9 @@ absl::Status StageMerge(const Catalog& target, const MergeRequest& request, cons
       .audit = [&] { return std::vector{AuditOfMerge(plan)}; }};
   VARVE_ASSIGN_OR_RETURN(const bool has_restored, HasRestored(*plan.sides.branch.state()));
   if (has_restored) pending.restores_from = plan.sides.main.csn();
+  for (const auto& [table, merged] : plan.merged_rows) {
+    for (const auto& [path, file] : merged.uploads) pending.outputs.insert(path);
+  }
   return RunCommitPipeline(target, pending, rows);
 }
 

@@ -48,8 +48,16 @@ class TakenTest(MergeCase):
         self.assert_merges(ELSEWHERE, "CREATE TABLE t2 AS FROM t WHERE i > 99; ALTER TABLE t RENAME TO t0;"
                                       "ALTER TABLE t2 RENAME TO t; DROP TABLE t0;")
 
-    def test_a_rewrite(self):
-        self.assert_merges(ELSEWHERE, DELETE + REWRITE)
+    def test_a_rewrite_after_a_delete_file_is_left_out(self):
+        self.diverge(ELSEWHERE, DELETE + REWRITE)
+        rows, first = "SELECT rowid, * FROM t ORDER BY 1", self.head("m")
+        on_branch = self.on("b", rows)
+        self.varve("merge", "b")
+        changes = f"SELECT snapshot_id, change_type, count(*) FROM table_changes('t', {first + 1}, {first + 2})"
+        self.assertEqual(self.on("m", f"{changes} GROUP BY ALL"), [(first + 1, "delete", 30)])
+        for more in "", NO_GRACE + "CHECKPOINT;":
+            self.assertEqual(self.on("m", more + rows), on_branch)
+            self.varve("verify", "--read-files")
 
     def test_flushed_deletes(self):
         self.assert_merges(ELSEWHERE, "DELETE FROM t WHERE i = 55; DELETE FROM t WHERE i = 201;"
