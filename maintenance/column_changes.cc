@@ -16,7 +16,6 @@ SnapshotId LastUpTo(const std::set<SnapshotId>& snapshots, SnapshotId snapshot) 
   return *std::prev(snapshots.upper_bound(snapshot));
 }
 
-// As DuckLake spells it.
 std::string InitialDefaultOf(const ColumnHistory::Version& version) {
   return version.initial_default.value_or("NULL");
 }
@@ -54,6 +53,9 @@ bool ColumnChanges::IsFillable(const ColumnHistory& column) const {
     return InitialDefaultOf(version) != initial;
   };
   if (std::ranges::any_of(column.versions, has_another)) return false;
+  // Readers do not agree on whether that is a text.
+  const auto spells_null = [](const auto& version) { return version.initial_default == "NULL"; };
+  if (std::ranges::any_of(column.versions, spells_null)) return false;
   // The text of a blob's default is not its bytes.
   if (initial != "NULL" && (column.parent || column.was_retyped() || column.type() == "blob")) {
     return false;

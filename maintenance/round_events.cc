@@ -2,6 +2,7 @@
 
 #include "absl/time/clock.h"
 #include "base/status.h"
+#include "base/strings.h"
 
 namespace varve {
 

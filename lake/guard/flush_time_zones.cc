@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "lake/guard/flush_positions.h"
 #include "lake/guard/violation.h"
+#include "lake/inlined_columns.h"
 #include "lake/partition_transform.h"
 #include "lake/statistics/inlined_values.h"
 #include "relations/inlined_names.h"

@@ -36,7 +36,12 @@ void KeepOnlyFields(const google::protobuf::RepeatedField<int64_t>& ids,
                     std::vector<ParquetField>* fields) {
   std::erase_if(*fields,
                 [&](const ParquetField& field) { return std::ranges::count(ids, field.id) == 0; });
-  for (ParquetField& field : *fields) KeepOnlyFields(ids, &field.fields);
+  for (ParquetField& field : *fields) {
+    // Parquet has no struct without fields, and one is needed to tell where the struct is NULL.
+    std::vector<ParquetField> kept = field.fields;
+    KeepOnlyFields(ids, &kept);
+    if (!kept.empty()) field.fields = std::move(kept);
+  }
 }
 
 }  // namespace

@@ -52,6 +52,17 @@ class ColumnsTest(FoldCase):
         self.assertEqual((len(self.files()), self.rows()[:len(rows)]), (1, rows))
         self.server.varve("verify", "--read-files")
 
+    def test_defaults_and_fields_that_cannot_be_filled_keep_their_values(self):
+        for change in ["ADD c VARCHAR", "ADD d VARCHAR DEFAULT 'NULL'", r"ADD e BLOB DEFAULT '\x00'",
+                       "ADD f HUGEINT DEFAULT 9007199254740993", "ADD s.b INT; ALTER TABLE t DROP s.a"]:
+            with self.subTest(change):
+                self.duck.sql("CREATE OR REPLACE TABLE t AS SELECT range AS i, if(i > 5, {a: i}, NULL) AS s "
+                              f"FROM range(20); INSERT INTO t FROM t; ALTER TABLE t {change};"
+                              f"INSERT INTO t (i) FROM range(20); {EXPIRE}")
+                rows = self.rows()
+                self.assertEqual([outcome for outcome, _ in self.apply()], ["done"])
+                self.assertEqual((self.rows(), len(self.files())), (rows, 1 if change == "ADD c VARCHAR" else 2))
+
     def test_a_dropped_column_goes_with_its_last_snapshot(self):
         self.duck.sql("CREATE TABLE t AS SELECT range AS i, 'x' AS gone, {a: 1, b: 2} AS s FROM range(20);"
                       "INSERT INTO t FROM t; ALTER TABLE t DROP gone; ALTER TABLE t DROP s.a")
