@@ -240,6 +240,17 @@ absl::StatusOr<Report> Run(const Call& call, const Context& context) {
   return RunWithCuts(call, context, std::move(catalog));
 }
 
+absl::Status CheckMayUseDataPath(const Context& context, std::string_view doing) {
+  if (context.worker_program.empty()) {
+    return absl::FailedPreconditionError(StrCat("only a server or the command varve can ", doing));
+  }
+  // Writers choose the data path, and the server would use it with its own rights.
+  if (context.may_write_files || context.caller.server_role == Role::kAdmin)
+    return absl::OkStatus();
+  return absl::PermissionDeniedError(
+      StrCat("permission denied: on a server without --maintain, only an admin can ", doing));
+}
+
 absl::Status WithSqlState(absl::Status error, std::string_view state) {
   error.SetPayload(kSqlStatePayload, absl::Cord(ToAbsl(state)));
   return error;

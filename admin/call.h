@@ -99,6 +99,9 @@ absl::Status Authorize(const Caller& caller, const Call& call);
 // The same for changes of users: an admin makes any, and a user changes its own password.
 absl::Status Authorize(const Caller& caller, const std::vector<UserEdit>& edits);
 
+// For an operation whose worker reads and writes in the data path. `doing`: "erase".
+absl::Status CheckMayUseDataPath(const Context& context, std::string_view doing);
+
 // The ref that a call starts a new one from: its argument, else that of the connection, unless it
 // replaces that. Empty: main, or the call creates none.
 std::string SourceOfNewRef(const Call& call, const Context& context);

@@ -44,15 +44,7 @@ absl::StatusOr<Report> RunMaintenancePlan(const Call& call, const Context& /*con
 absl::StatusOr<Report> RunMaintenanceApply(const Call& call, const Context& context,
                                            Catalog* catalog) {
   VARVE_RETURN_IF_ERROR(CheckTarget(call, *catalog));
-  if (context.worker_program.empty()) {
-    return absl::FailedPreconditionError(
-        "maintenance needs a server, or 'varve maintenance apply'");
-  }
-  // Writers choose the data path, and the server would use it with its own rights.
-  if (!context.may_write_files && context.caller.server_role != Role::kAdmin) {
-    return absl::PermissionDeniedError(
-        "permission denied: on a server without --maintain, only an admin can apply maintenance");
-  }
+  VARVE_RETURN_IF_ERROR(CheckMayUseDataPath(context, "apply maintenance"));
   if (call.Has("name") && call.Boolean("orphans")) {
     return absl::InvalidArgumentError(
         "orphans are counted for the whole lake; leave out the table");
@@ -81,11 +73,6 @@ absl::StatusOr<Report> RunMaintenanceApply(const Call& call, const Context& cont
         StrCat("skipped in ", PathText(table.table.path), ": ", table.skipped));
   }
   return report;
-}
-
-Verdict MaintenanceVerdict(const Report& report) {
-  const auto has_failed = [](const std::vector<std::string>& row) { return row[0] == "failed"; };
-  return std::ranges::any_of(report.rows, has_failed) ? Verdict::kFindings : Verdict::kOk;
 }
 
 template <bool kPauses>
@@ -142,7 +129,7 @@ and deletes scheduled files, by the lake's options. Exit code 1: a job has faile
                    {"bytes_written", TypeKind::kInt64, /*is_byte_size=*/true},
                    {"detail"}},
        .run = RunMaintenanceApply,
-       .verdict = MaintenanceVerdict},
+       .verdict = VerdictOfOutcomes},
       {.name = "maintenance_pause",
        .parameters = {table},
        .role = Role::kMaintainer,

@@ -17,6 +17,11 @@ Datum Column::ValueOf(std::string_view cell) const {
   return Datum::Bytes(cell);
 }
 
+Verdict VerdictOfOutcomes(const Report& report) {
+  const auto has_failed = [](const std::vector<std::string>& row) { return row[0] == "failed"; };
+  return std::ranges::any_of(report.rows, has_failed) ? Verdict::kFindings : Verdict::kOk;
+}
+
 const Parameter* Operation::FindParameter(std::string_view parameter) const {
   const auto found = std::ranges::find_if(parameters, [&](const Parameter& candidate) {
     return parameter.empty() ? candidate.is_positional : candidate.name == parameter;
@@ -32,9 +37,10 @@ const Parameter* Operation::FindFlag(std::string_view flag) const {
 const std::vector<Operation>& Operations() {
   static const auto& table = *new std::vector<Operation>([] {
     std::vector<Operation> all;
-    for (const auto section : {PinOperations, RefOperations, MergeOperations, RetentionOperations,
-                               MaintenanceOperations, FileOperations, RecoveryOperations,
-                               StorageOperations, ServerOperations, IcebergOperations}) {
+    for (const auto section :
+         {PinOperations, RefOperations, MergeOperations, RetentionOperations, MaintenanceOperations,
+          EraseOperations, FileOperations, RecoveryOperations, StorageOperations, ServerOperations,
+          IcebergOperations}) {
       for (Operation& operation : section()) {
         if (operation.on_ref == OnRef::kRuns) {
           operation.parameters.push_back(kRef);

@@ -101,6 +101,9 @@ enum class Layout : uint8_t {
 // What a report means for the command's exit code.
 enum class Verdict : uint8_t { kOk, kFindings, kDamaged };
 
+// kFindings if the first cell of a row is "failed".
+Verdict VerdictOfOutcomes(const Report& report);
+
 struct Help {
   std::string_view arguments;  // "plan|apply"
   std::string_view summary;    // empty: the entry adds no command
@@ -151,6 +154,7 @@ std::vector<Operation> RefOperations();
 std::vector<Operation> MergeOperations();
 std::vector<Operation> RetentionOperations();
 std::vector<Operation> MaintenanceOperations();
+std::vector<Operation> EraseOperations();
 std::vector<Operation> FileOperations();
 std::vector<Operation> RecoveryOperations();
 std::vector<Operation> StorageOperations();

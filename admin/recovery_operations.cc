@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "catalog/catalog_state.h"
 #include "lake/heal/report_table.h"
+#include "maintenance/file_contents.h"
 
 namespace varve::admin {
 namespace {
@@ -37,7 +38,23 @@ absl::StatusOr<Report> RunHeal(const Call& call, const Context& context, Catalog
   options.on_progress = [&](uint64_t rows) { context.progress("examining", 0, 0, rows); };
   VARVE_ASSIGN_OR_RETURN(options.choices, ParseChoices(call.Text("choose")));
   VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*catalog->LatestState()), kNoLake));
-  return ReportOf(Heal(catalog, options));
+  const bool reads_all = call.Boolean("read_files");
+  const absl::Status may_read = CheckMayUseDataPath(context, "read files");
+  if (reads_all) VARVE_RETURN_IF_ERROR(may_read);
+  const absl::StatusOr<std::vector<FileColumn>> nans =
+      FindUnstatedNans(*catalog, may_read.ok() ? context.worker_program : "", reads_all,
+                       [&](uint64_t done, uint64_t total) {
+                         context.release_turn();
+                         context.progress("reading files", done, total, 0);
+                       });
+  if (reads_all) VARVE_RETURN_IF_ERROR(nans.status());
+  options.unstated_nans = nans.value_or(std::vector<FileColumn>());
+  VARVE_ASSIGN_OR_RETURN(Report report, ReportOf(Heal(catalog, options)));
+  if (!nans.ok()) {
+    report.warnings.push_back(
+        StrCat("compacted files were not searched for NaNs: ", MessageOf(nans.status())));
+  }
+  return report;
 }
 
 Verdict HealVerdict(const Report& report) {
@@ -97,7 +114,9 @@ std::vector<Operation> RecoveryOperations() {
       {.name = "heal",
        .parameters = {kDryRun,
                       {"choose", &kText, "QUESTION=ANSWER,…",
-                       "resolve the repairs listed as 'to decide'"}},
+                       "resolve the repairs listed as 'to decide'"},
+                      {"read_files", &kBoolean, "",
+                       "look for NaNs in all files, not only in compacted ones"}},
        .role = Role::kWriter,
        .access = Access::kWriteUnlessDryRun,
        .takes_commit_turn = true,

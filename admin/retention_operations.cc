@@ -207,7 +207,9 @@ absl::StatusOr<Report> RunExciseApply(const Call& call, const Context& context, 
     StopFlag stop(context);
     VARVE_RETURN_IF_ERROR(FlushMemory(*catalog, stop.Attach("flushing", FlushOptions())).status());
     VARVE_RETURN_IF_ERROR(
-        CompactColumns(*catalog, stop.Attach("compacting", CompactionOptions{.full = true}))
+        CompactColumns(
+            *catalog,
+            stop.Attach("compacting", CompactionOptions{.full = true, .replaces_all_files = true}))
             .status());
   }
   return ExcisionReport(result);
@@ -250,8 +252,7 @@ std::vector<Operation> RetentionOperations() {
   const std::vector<Parameter> excise = {
       step_rows,
       compact,
-      {"now", &kBoolean, "",
-       "then rewrite the affected columnar files; default: leave it to compaction"}};
+      {"now", &kBoolean, "", "then rewrite the columnar files; default: leave it to compaction"}};
   const std::vector<Column> counts = {{"relation"}, {"rows", TypeKind::kInt64}};
   return {
       {.name = "gc_plan",

@@ -18,6 +18,8 @@ from client.servers import Varve, cpu_seconds_of
 ROWS = ("SELECT range AS id, hash(range) % 1000 AS customer, (hash(range) % 100000) / 100 AS amount,"
         " TIMESTAMP '2026-01-01' + to_seconds(range) AS created, md5(range::VARCHAR) AS note FROM range({}, {})")
 FILES_PER_INSERT = 1000
+# Half of an upsert's rows are new. Of the others, half are anywhere and half in the newest hundredth.
+UPSERT_BASE, UPSERT_ROWS, UPSERT_SECONDS = 1_000_000, 1000, 5
 LIVE_FILES = "SELECT count(*) FROM ducklake_data_file WHERE end_snapshot IS NULL"
 # Columns, the rows of an insert, the number of inserts, and a further statement.
 HARD_TABLES = {
@@ -30,11 +32,11 @@ HARD_TABLES = {
 
 
 @contextlib.contextmanager
-def lake(options: argparse.Namespace, *flags: str) -> Iterator[tuple[Varve, DuckDb, Connection]]:
-    in_bucket = options.bucket and f"{options.bucket}/{uuid.uuid4()}"
+def lake(options: argparse.Namespace, *flags: str, data: str = "") -> Iterator[tuple[Varve, DuckDb, Connection]]:
+    elsewhere = Path(data) if data else options.bucket and f"{options.bucket}/{uuid.uuid4()}"
     with (tempfile.TemporaryDirectory() as folder,
           contextlib.closing(Varve(options.varve, Path(folder) / "catalog", list(flags))) as server,
-          contextlib.closing(DuckDb(options.duckdb, server.conninfo, in_bucket or Path(folder) / "data")) as shell,
+          contextlib.closing(DuckDb(options.duckdb, server.conninfo, elsewhere or Path(folder) / "data")) as shell,
           contextlib.closing(Connection(server.conninfo)) as catalog):
         shell.run(f"USE lake; CREATE TABLE t AS {ROWS.format(0, 0)}")
         yield server, shell, catalog
@@ -147,12 +149,12 @@ def largest_worker_mb(server: Varve) -> int:
     return peak
 
 
-def megabytes_in(folder: str) -> int:
+def bytes_in(folder: str) -> int:
     size = 0
     with contextlib.suppress(OSError):
         for path in Path(folder).rglob("*"):
             size += path.stat().st_size
-    return size >> 20
+    return size
 
 
 def report_limits(options: argparse.Namespace) -> None:
@@ -168,7 +170,7 @@ def report_limits(options: argparse.Namespace) -> None:
             memory, space, start = 0, 0, time.perf_counter()
             job = pool.submit(catalog.run, "SELECT outcome FROM varve.maintenance_apply()")
             while not job.done():
-                memory, space = max(memory, largest_worker_mb(server)), max(space, megabytes_in(scratch))
+                memory, space = max(memory, largest_worker_mb(server)), max(space, bytes_in(scratch) >> 20)
                 time.sleep(0.05)
             outcomes = collections.Counter(outcome for outcome, in job.result())
             (after,), = catalog.run(LIVE_FILES)
@@ -176,9 +178,61 @@ def report_limits(options: argparse.Namespace) -> None:
                   f"the worker's peak is {memory} MB, and {space} MB of scratch space", flush=True)
 
 
+def report_upserts(options: argparse.Namespace) -> None:
+    """No file is deleted within the default grace period, so the data path shows all that was written."""
+    with tempfile.TemporaryDirectory() as folder, lake(options, "--maintain", data=folder) as (_, shell, catalog):
+        shell.run("CALL lake.set_option('expire_older_than', '10 minutes');"
+                  f"INSERT INTO t {ROWS.format(0, UPSERT_BASE)}")
+        before, ingested, commits, refusals = bytes_in(folder), 0, 0, 0
+        start = time.monotonic()
+        while time.monotonic() - start < 60 * options.minutes:
+            end = UPSERT_BASE + commits * UPSERT_ROWS // 2
+            changed = (f"SELECT DISTINCT {end} - 1 - (hash(range, {commits}) % {end})::BIGINT // (1 + range % 2 * 99) "
+                       f"FROM range({UPSERT_ROWS // 2})")
+            rows = (f"{ROWS.format(end, end + UPSERT_ROWS // 2)} UNION ALL "
+                    f"SELECT #1, 0, 0, TIMESTAMP '2026-06-01', md5((#1 + {commits})::VARCHAR) FROM ({changed})")
+            try:
+                shell.run(f"MERGE INTO t USING ({rows}) AS s ON t.id = s.id "
+                          "WHEN MATCHED THEN UPDATE WHEN NOT MATCHED THEN INSERT")
+            except RuntimeError:
+                refusals += 1
+                continue
+            commits += 1
+            shell.run(f"COPY ({rows}) TO '{folder}.batch' (FORMAT parquet)")
+            ingested += Path(f"{folder}.batch").stat().st_size
+            Path(f"{folder}.batch").unlink()
+            time.sleep(max(0, start + commits * UPSERT_SECONDS - time.monotonic()))
+        written = bytes_in(folder) - before
+        (jobs, of_server), = catalog.run("SELECT count(*), coalesce(sum(bytes_written), 0) FROM varve.maintenance_log")
+        (files,), = catalog.run(LIVE_FILES)
+        assert jobs < 1000, "the log has dropped some"
+        assert shell.run("SELECT count(id % 2) - count(DISTINCT id) FROM t").strip() == "0"
+        print(f"{commits} upserts, {refusals} refused: {ingested >> 20} MB ingested, {written >> 20} MB written, "
+              f"{written / ingested:.1f} for each byte, {int(of_server) / ingested:.1f} of them by {jobs} jobs; "
+              f"{files} live files")
+
+
+def report_updates(options: argparse.Namespace) -> None:
+    """Batch jobs, each on a new connection, while a backlog of 100 partitions is folded."""
+    with tempfile.TemporaryDirectory() as folder, lake(options, "--maintain", data=folder) as (server, shell, catalog):
+        catalog.run("CALL varve.maintenance_pause()")
+        shell.run("CREATE TABLE parts (id INT, p INT); ALTER TABLE parts SET PARTITIONED BY (p)")
+        for load in range(12):
+            shell.run(f"INSERT INTO parts SELECT {load} * 1200 + range, range % 100 FROM range(1200)")
+        catalog.run("CALL varve.maintenance_resume()")
+        folds = "SELECT count(*) FROM varve.maintenance_log WHERE action = 'fold' AND outcome = 'done'"
+        while catalog.run(folds) == [(0,)]:
+            time.sleep(0.05)
+        for update in range(100):
+            with contextlib.closing(DuckDb(options.duckdb, server.conninfo, Path(folder))) as batch:
+                batch.run(f"UPDATE lake.parts SET id = -1 WHERE id = {update}")
+        assert shell.run("SELECT count(*) FROM parts WHERE id = -1").strip() == "100"
+        print(f"100 updates from new connections have committed beside {catalog.run(folds)[0][0]} folds")
+
+
 def main() -> None:
     parts = {"compaction": report_compaction, "streaming": report_streaming, "backlog": report_backlog,
-             "expiry": report_expiry, "limits": report_limits}
+             "expiry": report_expiry, "limits": report_limits, "updates": report_updates, "upserts": report_upserts}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("varve", help="the program")
     parser.add_argument("duckdb", help="a shell with the ducklake and postgres extensions")
@@ -190,6 +244,7 @@ def main() -> None:
     parser.add_argument("--backlog", type=int, default=10_000, help="small files to fold")
     parser.add_argument("--expired", type=int, default=50_000, help="files of a dropped table")
     parser.add_argument("--table", action="append", choices=HARD_TABLES, help="of the part limits; default: all")
+    parser.add_argument("--minutes", type=float, default=60, help="of upserts")
     options = parser.parse_args()
     for name in [options.only] if options.only else parts:
         parts[name](options)

@@ -106,18 +106,24 @@ absl::StatusOr<std::unique_ptr<DataFolder>> OpenServedLake(const ReadView& view,
   return OpenLakeFolder(view);
 }
 
-absl::Status SweepFolder(Catalog* main, const TableDirectories& directories,
-                         const std::string& name, absl::Duration lease) {
-  const std::string path = directories.FromScheduled(name, /*is_relative=*/true);
-  const std::shared_ptr<ServedFolder> folder = main->listener<ServedLake>().FolderAt(path);
-  const MutexLock lock(&folder->mutex);
+absl::Status ListFolder(const TableDirectories& directories, const std::string& path,
+                        absl::Time now, ServedFolder* folder)
+    ABSL_EXCLUSIVE_LOCKS_REQUIRED(folder->mutex) {
   if (!folder->files.has_value()) {
     VARVE_ASSIGN_OR_RETURN(auto storage,
                            DataFolder::Open(directories.data_path(), OpenObjectStore));
     folder->files.emplace(std::move(storage), path);
   }
+  return folder->files->List(now);
+}
+
+absl::Status SweepFolder(Catalog* main, const TableDirectories& directories,
+                         const std::string& name, absl::Duration lease) {
+  const std::string path = directories.FromScheduled(name, /*is_relative=*/true);
+  const std::shared_ptr<ServedFolder> folder = main->listener<ServedLake>().FolderAt(path);
+  const MutexLock lock(&folder->mutex);
   const absl::Time now = SteadyNow();
-  VARVE_RETURN_IF_ERROR(folder->files->List(now));
+  VARVE_RETURN_IF_ERROR(ListFolder(directories, path, now, folder.get()));
   if (folder->files->HasFilesUnnamedSince(now - lease)) {
     VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnership(*main, main->Current()));
     if (ownership.holder.has_value() || IsMaintenancePaused(*main)) return absl::OkStatus();
@@ -235,6 +241,20 @@ absl::Status SweepDerivedFiles(Catalog* main, const ServeOptions& options) {
   }
   main->listener<ServedLake>().KeepOnly(paths);
   return status;
+}
+
+std::string DerivedFolderOf(const TableDirectories& directories, int64_t table) {
+  return directories.FromScheduled(FolderOfTable(directories, table), /*is_relative=*/true);
+}
+
+absl::Status ClearDerivedFolder(Catalog* main, const TableDirectories& directories,
+                                const std::string& path) {
+  assert(main->main() == nullptr);
+  const std::shared_ptr<ServedFolder> folder = main->listener<ServedLake>().FolderAt(path);
+  const MutexLock lock(&folder->mutex);
+  VARVE_RETURN_IF_ERROR(ListFolder(directories, path, SteadyNow(), folder.get()));
+  folder->tables.clear();
+  return folder->files->RemoveFilesUnnamedSince(absl::InfiniteFuture());
 }
 
 }  // namespace varve::iceberg

@@ -35,4 +35,11 @@ absl::Status CheckTable(const ReadView& view, const TableDirectories& directorie
 // Deletes the derived files that no answer has named for a lease period. Only the writer does.
 absl::Status SweepDerivedFiles(Catalog* main, const ServeOptions& options);
 
+// The full path of the folder with a table's derived files.
+std::string DerivedFolderOf(const TableDirectories& directories, int64_t table);
+// Deletes all derived files of such a folder now, whatever names them. The next load writes them
+// again. Requires: the catalog may delete in the data path.
+absl::Status ClearDerivedFolder(Catalog* main, const TableDirectories& directories,
+                                const std::string& path);
+
 }  // namespace varve::iceberg

@@ -56,6 +56,12 @@ struct PendingCommit {
   std::function<absl::Status()> check_constraints;
   std::function<void(std::string_view message)> warn;  // tells the client; may be null
 
+  // Of kClient, on a server that writes files: replaces the delete files that table_changes would
+  // misdate.
+  std::function<absl::Status()> date_deletes;
+  // Of kFold: the commit narrows bounds to what the retained snapshots show.
+  bool narrows_bounds = false;
+
   // Stages rows that the origin adds in the server's name, once the user's are authorized.
   std::function<absl::Status()> stage_server_rows;
   // Required of kHeal, which reports each change and leaves some tables alone.

@@ -5,10 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/time/clock.h"
-#include "base/status.h"
-#include "catalog/retained.h"
-
 namespace varve {
 namespace {
 
@@ -22,14 +18,8 @@ std::string InitialDefaultOf(const ColumnHistory::Version& version) {
 
 }  // namespace
 
-absl::StatusOr<SnapshotId> OldestRetained(const ReadView& view) {
-  VARVE_ASSIGN_OR_RETURN(const NearestSnapshots nearest,
-                         NearestRetained(*view.state(), 0, absl::Now()));
-  return nearest.above.value_or(0);
-}
-
-ColumnChanges::ColumnChanges(const ColumnHistories* columns, SnapshotId oldest_retained)
-    : columns_(*columns), oldest_(oldest_retained) {
+ColumnChanges::ColumnChanges(const ColumnHistories* columns, const RetainedSnapshots* retained)
+    : columns_(*columns), retained_(*retained), oldest_(retained->AtOrAbove(0).value_or(0)) {
   for (const auto& [id, column] : columns_) {
     const std::string* type = &column.versions.front().type;
     for (const ColumnHistory::Version& version : column.versions) {
@@ -66,10 +56,16 @@ bool ColumnChanges::IsFillable(const ColumnHistory& column) const {
   });
 }
 
-void ColumnChanges::Describe(SnapshotId newest, proto::FoldJob* job) const {
+bool ColumnChanges::IsShown(const ColumnHistory& column, SnapshotInterval rows) const {
+  return std::ranges::any_of(column.versions, [&](const auto& version) {
+    return !retained_.IsReclaimable(std::max(rows.begin, version.interval.begin),
+                                    std::min(rows.end, version.interval.end));
+  });
+}
+
+void ColumnChanges::Describe(SnapshotInterval rows, SnapshotId newest, proto::FoldJob* job) const {
   for (const auto& [id, column] : columns_) {
-    const auto is_retained = [&](const auto& version) { return version.interval.end > oldest_; };
-    if (std::ranges::none_of(column.versions, is_retained)) continue;
+    if (!IsShown(column, rows)) continue;
     job->add_only_columns(id);
     const ColumnHistory::Version* const version = column.At(newest);
     if (version == nullptr || column.parent.has_value() || !IsFillable(column)) continue;

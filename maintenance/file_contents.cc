@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -29,6 +30,8 @@ struct StatedCounts {
   bool rules_out_nans = false;
 };
 
+using FilesByTable = std::map<int64_t, std::set<int64_t>>;
+
 class ContentsCheck {
  public:
   ContentsCheck(const ReadView* view, TableDirectories directories, std::string worker_program,
@@ -39,7 +42,10 @@ class ContentsCheck {
         worker_program_(std::move(worker_program)),
         report_(std::move(report)) {}
 
-  absl::Status Run(const LakeStorage::Progress& progress) {
+  const std::vector<FileColumn>& unstated_nans() const { return unstated_nans_; }
+
+  // `only`: the data files to read, by table; null: all.
+  absl::Status Run(const LakeStorage::Progress& progress, const FilesByTable* only = nullptr) {
     std::error_code error;
     const auto folder = std::filesystem::temp_directory_path(error) / ("varve-" + RandomUuid());
     VARVE_ASSIGN_OR_RETURN(scratch_, JobFolder::Create(folder, directories_));
@@ -48,6 +54,7 @@ class ContentsCheck {
     uint64_t total = 0;
     VARVE_RETURN_IF_ERROR(ForEachRow(view_, kDataFile, {"table_id"},
                                      {.rows = ScanRows::kAllVersions}, [&](const RowReader& row) {
+                                       if (only != nullptr && !only->contains(row.Int(0))) return;
                                        ++tables[row.Int(0)];
                                        ++total;
                                      }));
@@ -58,7 +65,7 @@ class ContentsCheck {
       VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(view_, directories_, table));
       for (const auto& [id, file] : files) {
         if (progress != nullptr) progress(done++, total);
-        if (!IsRetained(file.data)) continue;
+        if (!IsRetained(file.data) || (only != nullptr && !only->at(table).contains(id))) continue;
         VARVE_RETURN_IF_ERROR(CheckFile(file));
         scratch_->RemoveDownloads();
       }
@@ -173,7 +180,11 @@ class ContentsCheck {
     }
     CompareRows(file, answer->inspect());
     for (const proto::InspectResult::Column& found : answer->inspect().columns()) {
-      if (stated.contains(found.id())) CompareColumn(file.data, stated.at(found.id()), found);
+      if (!stated.contains(found.id())) continue;
+      CompareColumn(file.data, stated.at(found.id()), found);
+      if (stated.at(found.id()).rules_out_nans && found.nans() > 0) {
+        unstated_nans_.push_back({table_, found.id(), file.data.id});
+      }
     }
     return absl::OkStatus();
   }
@@ -232,7 +243,42 @@ class ContentsCheck {
   std::unique_ptr<WorkerProcess> worker_;
   int64_t table_ = 0;
   ColumnHistories columns_;  // of that table
+  std::vector<FileColumn> unstated_nans_;
 };
+
+absl::StatusOr<FilesByTable> FilesThatRuleOutNans(const ReadView& view, bool only_suspects) {
+  constexpr auto kStored = CommitView::Side::kBefore;
+  const CommitView lake(view.state());
+  FilesByTable files;
+  const auto add_file = [&](const VisitedRow& stated) -> absl::Status {
+    if (stated.Value("contains_nan") != Datum::Bool(false)) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const bool is_wanted,
+                           lake.AnyRow(kStored, kDataFile, {stated.Key(0), stated.Key(2)},
+                                       VersionSet::kBoth, [&](const VisitedRow& file) {
+                                         return !only_suspects || file.Int("partial_max") >= 0;
+                                       }));
+    if (is_wanted) files[stated.Key(0)].insert(stated.Key(2));
+    return absl::OkStatus();
+  };
+  std::set<std::pair<int64_t, int64_t>> floats;
+  VARVE_RETURN_IF_ERROR(
+      lake.ForEachRow(kStored, kColumn, {}, VersionSet::kBoth, [&](const VisitedRow& column) {
+        if (column.Text("column_type").starts_with("float"))
+          floats.emplace(column.Key(0), column.Key(1));
+        return absl::OkStatus();
+      }));
+  for (const auto& [table, column] : floats) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_none,
+                           lake.AnyRow(kStored, kTableColumnStats, {table, column},
+                                       VersionSet::kLive, [](const VisitedRow& stated) {
+                                         return stated.Value("contains_nan") == Datum::Bool(false);
+                                       }));
+    if (has_none && only_suspects) continue;
+    VARVE_RETURN_IF_ERROR(
+        lake.ForEachRow(kStored, kFileColumnStats, {table, column}, VersionSet::kLive, add_file));
+  }
+  return files;
+}
 
 }  // namespace
 
@@ -247,6 +293,20 @@ absl::Status VerifyFileContents(const Catalog& catalog, const ReadView& view,
     report(finding);
   };
   return ContentsCheck(&view, std::move(directories), worker_program, count).Run(progress);
+}
+
+absl::StatusOr<std::vector<FileColumn>> FindUnstatedNans(const Catalog& catalog,
+                                                         const std::string& worker_program,
+                                                         bool reads_all,
+                                                         const LakeStorage::Progress& progress) {
+  const ReadView view = catalog.Current();
+  VARVE_ASSIGN_OR_RETURN(const FilesByTable files, FilesThatRuleOutNans(view, !reads_all));
+  if (files.empty()) return std::vector<FileColumn>();
+  if (worker_program.empty()) return absl::FailedPreconditionError("this caller may not read them");
+  VARVE_ASSIGN_OR_RETURN(TableDirectories directories, LoadDirectories(catalog, view));
+  ContentsCheck check(&view, std::move(directories), worker_program, [](const Finding&) {});
+  VARVE_RETURN_IF_ERROR(check.Run(progress, &files));
+  return check.unstated_nans();
 }
 
 }  // namespace varve

@@ -34,10 +34,10 @@ std::string FileNameOf(std::string_view path) {
 
 // A path that is scheduled twice is as old as its later row.
 std::vector<QueuedFile> FilesDue(std::vector<QueuedFile> queue, const TableDirectories& directories,
-                                 absl::Time older_than) {
+                                 const IsDue& is_due) {
   absl::flat_hash_set<std::string> recent;
   for (const QueuedFile& file : queue) {
-    if (file.scheduled.value_or(absl::InfiniteFuture()) >= older_than) recent.insert(file.path);
+    if (!is_due(file)) recent.insert(file.path);
   }
   std::erase_if(queue, [&](const QueuedFile& file) {
     return recent.contains(file.path) || !IsClientFile(file.path) ||
@@ -76,14 +76,14 @@ void LeaveInherited(const FileOwnership& ownership, std::vector<QueuedFile>* due
 }
 
 // Returns whether files are left for another step.
-absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, absl::Time older_than,
+absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, const IsDue& is_due,
                                      MaintenanceEvent* event) {
   RowTransaction rows(catalog);
   const ReadView& view = rows.base();
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
   VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue,
                          ReadDeletionQueue(*view.state(), directories));
-  std::vector<QueuedFile> due = FilesDue(std::move(queue), directories, older_than);
+  std::vector<QueuedFile> due = FilesDue(std::move(queue), directories, is_due);
   VARVE_RETURN_IF_ERROR(
       DecideHolds(view, directories, FindHolders(*catalog, *view.state(), absl::Now()), &due));
   std::erase_if(due, [](const QueuedFile& file) { return file.hold != FileHold::kNone; });
@@ -155,14 +155,39 @@ absl::Status DeleteOrphans(Catalog* catalog, DataFolder* folder,
 
 }  // namespace
 
-absl::Status DeleteScheduledFiles(Catalog* catalog, absl::Time older_than,
+absl::Status DeleteScheduledFiles(Catalog* catalog, const IsDue& is_due,
                                   const std::function<bool()>& is_cancelled,
                                   MaintenanceEvent* event) {
   for (bool has_more = true; has_more;) {
     if (is_cancelled()) return absl::CancelledError("the deletion of files was canceled");
-    VARVE_ASSIGN_OR_RETURN(has_more, DeleteSomeFiles(catalog, older_than, event));
+    VARVE_ASSIGN_OR_RETURN(has_more, DeleteSomeFiles(catalog, is_due, event));
   }
   return absl::OkStatus();
+}
+
+absl::Status DeleteScheduledFiles(Catalog* catalog, absl::Time older_than,
+                                  const std::function<bool()>& is_cancelled,
+                                  MaintenanceEvent* event) {
+  const auto is_old = [older_than](const QueuedFile& file) {
+    return file.scheduled.value_or(absl::InfiniteFuture()) < older_than;
+  };
+  return DeleteScheduledFiles(catalog, is_old, is_cancelled, event);
+}
+
+absl::StatusOr<std::vector<std::string>> FindOrphans(const Catalog& catalog,
+                                                     const std::vector<std::string>& stored) {
+  // By file name, which is unique: a row may spell the folder in another way.
+  absl::flat_hash_set<std::string> unknown;
+  for (const std::string& path : stored) {
+    if (IsClientFile(path)) unknown.emplace(FileNameOf(path));
+  }
+  const ReadView view = catalog.Current();
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  VARVE_RETURN_IF_ERROR(RemoveKnownFiles(view, directories, &unknown));
+  std::vector<std::string> orphans;
+  std::ranges::copy_if(stored, std::back_inserter(orphans),
+                       [&](const std::string& path) { return unknown.contains(FileNameOf(path)); });
+  return orphans;
 }
 
 absl::Status ScanForOrphans(Catalog* catalog, bool deletes, absl::Time now,
@@ -172,24 +197,15 @@ absl::Status ScanForOrphans(Catalog* catalog, bool deletes, absl::Time now,
   VARVE_ASSIGN_OR_RETURN(std::vector<std::string> stored, folder->List());
   std::erase_if(stored,
                 [](const std::string& path) { return FileNameOf(path) == kOwnerRecordName; });
-  // By file name, which is unique: a row may spell the folder in another way.
-  absl::flat_hash_set<std::string> unknown;
-  for (const std::string& path : stored) {
-    if (IsClientFile(path)) unknown.emplace(FileNameOf(path));
-  }
-  const ReadView view = catalog->Current();  // after the listing, so it has the files' commits
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
-  VARVE_RETURN_IF_ERROR(RemoveKnownFiles(view, directories, &unknown));
-  std::vector<std::string> orphans;
-  std::ranges::copy_if(stored, std::back_inserter(orphans),
-                       [&](const std::string& path) { return unknown.contains(FileNameOf(path)); });
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> orphans, FindOrphans(*catalog, stored));
   std::map<std::string, absl::Time> suspects =
       catalog->listener<MaintenanceJournal>().NoteOrphans(orphans, now);
   event->detail = StrCat(orphans.size(), " of ", stored.size(), " files are not in the catalog");
   if (!deletes) return absl::OkStatus();
   std::erase_if(suspects, [&](const auto& entry) { return now - entry.second < kOrphanAge; });
   if (suspects.size() * kMostOrphanedShare > stored.size()) {
-    VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnership(*catalog, view));
+    VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership,
+                           ReadOwnership(*catalog, catalog->Current()));
     if (!ownership.Explanation().empty()) return absl::OkStatus();  // they are the owner's files
     return absl::FailedPreconditionError(
         StrCat(event->detail, "; none is deleted, because another lake may share the data path"));

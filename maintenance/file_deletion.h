@@ -6,19 +6,35 @@
 #pragma once
 
 #include <functional>
+#include <string>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "catalog/catalog.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "maintenance/journal.h"
 
 namespace varve {
 
-// Deletes the files below the data path that were scheduled before `older_than` and are not held
+// Whether a scheduled file has waited long enough.
+using IsDue = std::function<bool(const QueuedFile&)>;
+
+// Deletes the scheduled files below the data path that are due and not held
 // (catalog/upkeep/deletion_queue.h), each before its row. Counts them in `event`.
+absl::Status DeleteScheduledFiles(Catalog* catalog, const IsDue& is_due,
+                                  const std::function<bool()>& is_cancelled,
+                                  MaintenanceEvent* event);
+// Due are those that were scheduled before `older_than`.
 absl::Status DeleteScheduledFiles(Catalog* catalog, absl::Time older_than,
                                   const std::function<bool()>& is_cancelled,
                                   MaintenanceEvent* event);
+
+// Those of the full paths that are named ducklake-*, and that neither the lake nor a ref knows.
+// List them first, so that the catalog has their commits.
+absl::StatusOr<std::vector<std::string>> FindOrphans(const Catalog& catalog,
+                                                     const std::vector<std::string>& stored);
 
 // Counts the files named ducklake-* below the data path that neither the lake nor a ref knows. With
 // `deletes`, removes those that a scan of this process found at least three days before `now`, if

@@ -12,6 +12,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_queue.h"
+#include "catalog/retained_cache.h"
 #include "lake/files/lake_storage.h"
 #include "lake/table_statistics.h"
 #include "maintenance/column_changes.h"
@@ -103,6 +104,7 @@ std::string FoldJob::Sibling() const {
   if (first_.files.empty()) return "";
   const TableFile& file = first_.files.begin()->second;
   const bool is_own = directories_.ToScheduled(file.data.path).is_relative &&
+                      file.path_columns.empty() &&
                       (!file.mapping.has_value() ||
                        file.data.path.starts_with(directories_.directories().at(plan_.table)));
   return is_own && file.obstacle_of_data.empty() ? file.data.path : "";
@@ -140,12 +142,28 @@ absl::Status FoldJob::CheckSpace() {
 }
 
 absl::Status FoldJob::DescribeTable(proto::FoldJob* job) const {
-  VARVE_ASSIGN_OR_RETURN(const SnapshotId oldest, OldestRetained(view_));
-  job->set_oldest_snapshot(static_cast<int64_t>(oldest));
+  VARVE_ASSIGN_OR_RETURN(const auto retained,
+                         catalog_.listener<RetainedCache>().Find(*view_.state()));
+  job->set_oldest_snapshot(static_cast<int64_t>(retained->AtOrAbove(0).value_or(0)));
   if (plan_.only_deletes || plan_.cut.has_value()) return absl::OkStatus();
   SnapshotId newest = plan_.inlined.has_value() ? plan_.inlined->schema_begin : 0;
-  for (const auto& [number, file] : first_.files) newest = std::max(newest, file.data.begin);
-  ColumnChanges(&columns_, oldest).Describe(newest, job);
+  SnapshotInterval rows{.begin = plan_.inlined.has_value() ? plan_.inlined->first : kNoEnd,
+                        .end = plan_.inlined.has_value() ? kNoEnd : 0};
+  bool has_deletes = plan_.inlined.has_value();
+  for (const auto& [number, file] : first_.files) {
+    newest = std::max(newest, file.data.begin);
+    rows = {.begin = std::min(rows.begin, file.data.begin),
+            .end = std::max(rows.end, file.data.end)};
+    has_deletes |= !file.is_live() || !file.delete_files.empty() || !file.inlined_deletes.empty();
+  }
+  const std::vector<SnapshotInterval>& runs = retained->runs();
+  for (size_t i = 1; has_deletes && i < runs.size(); ++i) {
+    if (runs[i].begin <= rows.begin) continue;
+    proto::SnapshotGap& gap = *job->add_gaps();
+    gap.set_begin(static_cast<int64_t>(runs[i - 1].end));
+    gap.set_end(static_cast<int64_t>(runs[i].begin));
+  }
+  ColumnChanges(&columns_, retained.get()).Describe(rows, newest, job);
   return DescribeSortOrder(view_, plan_.table, columns_, job);
 }
 
@@ -164,6 +182,7 @@ absl::Status FoldJob::Prepare(proto::FoldJob* job) {
   job->set_encrypts(plan_.policy.is_encrypted);
   job->set_directory(directory_);
   job->set_only_deletes(plan_.only_deletes);
+  job->set_rewrites_all(plan_.erases);
   if (plan_.cut.has_value()) job->set_cut(static_cast<int64_t>(*plan_.cut));
   job->set_most_sorted_bytes(CurrentWorkerLimits().most_sorted_bytes());
   job->set_most_bytes_in_memory(CurrentWorkerLimits().most_bytes_in_memory());
@@ -174,6 +193,15 @@ absl::Status FoldJob::Prepare(proto::FoldJob* job) {
   for (const auto& [number, file] : first_.files) {
     if (plan_.only_deletes) continue;
     VARVE_ASSIGN_OR_RETURN(*job->mutable_inputs(number)->mutable_file(), Download(file.data.path));
+    for (const auto& [id, value] : file.path_columns) {
+      const ColumnHistory& history = columns_.at(id);
+      const ColumnHistory::Version* const version = history.At(file.data.begin);
+      proto::FoldColumn& column = *job->mutable_inputs(number)->add_path_columns();
+      column.set_id(id);
+      column.set_name((version == nullptr ? history.versions.back() : *version).name);
+      column.set_type(history.type());
+      column.set_initial_default(value);
+    }
   }
   return AddDeletes(first_, nullptr, job->mutable_deletes());
 }
@@ -247,7 +275,7 @@ absl::Status FoldJob::KeepTakenInputs() {
     deferred_.files.push_back(first_.files.at(input).data.id);
     has_deletes |= first_.files.at(input).deleted_rows() > 0;
   }
-  if (deferred_.inputs() == 1 && !has_deletes) deferred_.files.clear();
+  if (deferred_.inputs() == 1 && !has_deletes && !plan_.erases) deferred_.files.clear();
   for (int32_t input = 0; std::cmp_less(input, plan_.inputs()); ++input) {
     if (std::ranges::count(result_.taken(), input) == 0) first_.Remove(input);
   }

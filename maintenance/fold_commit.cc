@@ -156,10 +156,7 @@ class FoldStaging {
 }  // namespace
 
 ScheduledPath FoldCommit::PathOf(const proto::FoldOutput& output, const std::string& name) const {
-  const std::string path = directory + output.folder() + name;
-  const std::string& of_table = directories.directories().at(plan.table);
-  const bool is_relative = path.starts_with(of_table);
-  return {.path = is_relative ? path.substr(of_table.size()) : path, .is_relative = is_relative};
+  return directories.ToStored(plan.table, directory + output.folder() + name);
 }
 
 absl::Status CommitFold(const Catalog& catalog, const FoldCommit& fold, RowTransaction* rows) {

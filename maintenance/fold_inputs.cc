@@ -113,6 +113,10 @@ absl::StatusOr<bool> DescribeMapping(const ReadView& view, int64_t mapping,
   VARVE_RETURN_IF_ERROR(CommitView(view.state())
                             .ForEachRow(CommitView::Side::kBefore, kNameMapping, {mapping},
                                         VersionSet::kLive, [&](const VisitedRow& row) {
+                                          if (row.Value("is_partition") == Datum::Bool(true)) {
+                                            is_whole = false;
+                                            return absl::OkStatus();
+                                          }
                                           const auto parent = fields.find(row.Int("parent_column"));
                                           proto::FoldColumn* const field =
                                               parent == fields.end() ? input->add_mapping()
@@ -120,8 +124,6 @@ absl::StatusOr<bool> DescribeMapping(const ReadView& view, int64_t mapping,
                                           field->set_id(row.Int("target_field_id"));
                                           field->set_name(std::string(row.Text("source_name")));
                                           fields[row.Key(1)] = field;
-                                          is_whole &=
-                                              row.Value("is_partition") != Datum::Bool(true);
                                           return absl::OkStatus();
                                         }));
   return is_whole;
@@ -196,8 +198,11 @@ void DescribeColumns(const ColumnHistories& columns, SnapshotId snapshot,
     column.set_id(id);
     column.set_name(version->name);
     column.set_type(version->type);
-    const std::string initial = version->initial_default.value_or("NULL");
-    if (initial != "NULL") column.set_initial_default(initial);
+    // DuckDB reads the default NULL of a text column as that text.
+    if (version->initial_default.value_or("NULL") != "NULL" ||
+        (version->initial_default.has_value() && version->type == "varchar")) {
+      column.set_initial_default(*version->initial_default);
+    }
     DescribeColumns(columns, snapshot, column.mutable_fields(), id);
   }
 }
@@ -214,7 +219,7 @@ absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirec
   for (const int64_t id : plan.files) {
     const auto found = files.find(id);
     if (found == files.end() || !found->second.obstacle(plan.only_deletes).empty() ||
-        !(found->second.is_live() || plan.cut.has_value())) {
+        !(found->second.is_live() || plan.cut.has_value() || plan.erases)) {
       return InputHasChanged();
     }
     if (plan.recreates_deletes()) {

@@ -14,6 +14,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_view.h"
+#include "catalog/retained_cache.h"
 #include "lake/flushed_deletes.h"
 #include "lake/table_statistics.h"
 #include "maintenance/column_changes.h"
@@ -43,13 +44,13 @@ struct FoldGroup {
 };
 using FoldGroupKey = std::pair<FilePartition, SnapshotId>;
 
-// Outputs have no statistics of variants and geometries. Only a cut is worth that.
-std::string ObstacleOfColumns(const ColumnHistories& columns, bool is_cut) {
+// Outputs have no statistics of variants and geometries. Only a cut or an erasure is worth that.
+std::string ObstacleOfColumns(const ColumnHistories& columns, bool does_without_statistics) {
   for (const auto& [id, column] : columns) {
     for (const ColumnHistory::Version& version : column.versions) {
       const DuckLakeType* const type = FindDuckLakeType(version.type);
       if (type == nullptr ||
-          (!is_cut && (version.type == "variant" || version.type == "geometry"))) {
+          (!does_without_statistics && (version.type == "variant" || version.type == "geometry"))) {
         return StrCat("column ", version.name, " has the type ", version.type);
       }
       if (column.parent.has_value() && version.type == "time_ns") {
@@ -177,8 +178,20 @@ absl::StatusOr<FoldPlanner> FoldPlanner::Open(const Catalog* catalog, ReadView v
   FoldPlanner planner(catalog, std::move(view), urgency, now);
   VARVE_ASSIGN_OR_RETURN(planner.options_, LakeOptions::Read(planner.view_));
   VARVE_ASSIGN_OR_RETURN(planner.directories_, LoadDirectories(*planner.catalog_, planner.view_));
-  VARVE_ASSIGN_OR_RETURN(planner.oldest_retained_, OldestRetained(planner.view_));
+  VARVE_ASSIGN_OR_RETURN(planner.retained_,
+                         catalog->listener<RetainedCache>().Find(*planner.view_.state()));
   return planner;
+}
+
+FoldPlan FoldPlanner::ModelJob(const TableName& table, const TablePolicy& policy) const {
+  FoldPlan model{.table = table.id,
+                 .schema = table.schema_id,
+                 .is_scheduled = urgency_ == Urgency::kScheduled,
+                 .policy = policy};
+  model.policy.target_bytes = std::min(
+      {policy.target_bytes, catalog_->listener<MaintenanceJournal>().MostJobBytes(table.id),
+       CurrentWorkerLimits().most_input_bytes()});
+  return model;
 }
 
 absl::StatusOr<bool> FoldPlanner::IsDue(const InlinedRows& inlined) const {
@@ -237,28 +250,24 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
       const ColumnHistories columns,
       ReadColumnHistories(CommitView(view_.state()), CommitView::Side::kBefore, table.id));
   const absl::StatusOr<TablePolicy> policy = options_.PolicyOf(table.id, table.schema_id);
-  const MaintenanceJournal& journal = catalog_->listener<MaintenanceJournal>();
-  FoldPlan model{.table = table.id,
-                 .schema = table.schema_id,
-                 .is_scheduled = is_scheduled,
-                 .policy = policy.value_or(TablePolicy())};
-  model.policy.target_bytes = std::min({model.policy.target_bytes, journal.MostJobBytes(table.id),
-                                        CurrentWorkerLimits().most_input_bytes()});
+  const FoldPlan model = ModelJob(table, policy.value_or(TablePolicy()));
   TableHealth health{.table = table, .is_paused = model.policy.is_paused};
   for (const auto& [id, file] : files) {
     if (file.is_live()) CountFile(file, model.policy.target_bytes, &health);
   }
   for (const InlinedRows& inlined : all_inlined) health.inlined_rows += inlined.rows;
 
-  const PostponedWork set_aside = journal.Postponed(table.id, now_);
+  const PostponedWork set_aside =
+      catalog_->listener<MaintenanceJournal>().Postponed(table.id, now_);
   const auto reason_for = [&](const std::string& what) {
     return set_aside.contains(what) ? set_aside.at(what) : "";
   };
   health.skipped = !policy.ok()                        ? std::string(MessageOf(policy.status()))
                    : policy->is_exempt                 ? "auto_compact is off"
                    : is_scheduled && policy->is_paused ? "maintenance is paused"
-                   : set_aside.contains("")            ? set_aside.at("")
-                                            : ObstacleOfColumns(columns, /*is_cut=*/false);
+                   : set_aside.contains("")
+                       ? set_aside.at("")
+                       : ObstacleOfColumns(columns, /*does_without_statistics=*/false);
   if (!health.skipped.empty()) return health;
 
   std::set<std::string> skipped;
@@ -266,7 +275,7 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
     if (!reason.empty()) skipped.insert(reason);
     return !reason.empty();
   };
-  const ColumnChanges changes(&columns, oldest_retained_);
+  const ColumnChanges changes(&columns, retained_.get());
   std::map<FoldGroupKey, FoldGroup> groups;
   FileList foldable;
   for (const auto& [id, file] : files) {
@@ -321,7 +330,7 @@ absl::StatusOr<std::vector<FoldPlan>> FoldPlanner::PlanCut(int64_t table,
   const CommitView lake(view_.state());
   VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
                          ReadColumnHistories(lake, CommitView::Side::kBefore, table));
-  const std::string of_columns = ObstacleOfColumns(columns, /*is_cut=*/true);
+  const std::string of_columns = ObstacleOfColumns(columns, /*does_without_statistics=*/true);
   std::optional<int64_t> schema;
   VARVE_RETURN_IF_ERROR(lake.ForEachRow(CommitView::Side::kBefore, kTable, {table},
                                         VersionSet::kBoth, [&](const VisitedRow& row) {
@@ -347,6 +356,45 @@ absl::StatusOr<std::vector<FoldPlan>> FoldPlanner::PlanCut(int64_t table,
                     .policy = policy});
   }
   return jobs;
+}
+
+absl::StatusOr<TableHealth> FoldPlanner::PlanErasure(const TableName& table,
+                                                     const TableResidue& residue) const {
+  VARVE_ASSIGN_OR_RETURN(const TablePolicy policy, options_.PolicyOf(table.id, table.schema_id));
+  FoldPlan model = ModelJob(table, policy);
+  model.erases = true;
+  TableHealth health{.table = table};
+  if (residue.files.empty() && residue.inlined.empty()) return health;
+  health.skipped = ObstacleOfColumns(residue.columns, /*does_without_statistics=*/true);
+  if (!health.skipped.empty()) return health;
+
+  std::set<std::string> skipped;
+  const ColumnChanges changes(&residue.columns, retained_.get());
+  std::map<std::pair<FoldGroupKey, SnapshotId>, FileList> groups;  // also by their end
+  for (const TableFile& file : residue.files) {
+    if (!directories_.ToScheduled(file.data.path).is_relative) {
+      skipped.insert("files outside the data path");
+    } else if (const std::string& obstacle = file.obstacle(/*only_deletes=*/false);
+               !obstacle.empty()) {
+      skipped.insert(obstacle);
+    } else {
+      groups[{{file.partition, changes.GroupOf(file.data.begin)}, file.data.end}].push_back(&file);
+    }
+  }
+  for (auto& [key, files] : groups) {
+    std::ranges::move(Pack(std::move(files), model), std::back_inserter(health.jobs));
+  }
+  VARVE_ASSIGN_OR_RETURN(const auto partitioning, ReadPartitioning(table.id));
+  for (const InlinedRows& inlined : residue.inlined) {
+    FoldPlan& job = health.jobs.emplace_back(model);
+    job.inlined = inlined;
+    if (partitioning.has_value() && partitioning->begin <= inlined.first &&
+        ObstacleOfKeys(partitioning->keys, inlined.columns).empty()) {
+      job.partitioning = partitioning;
+    }
+  }
+  health.skipped = StrJoin(skipped, "; ");
+  return health;
 }
 
 absl::StatusOr<std::vector<TableHealth>> SurveyTables(const Catalog& catalog, std::string_view name,

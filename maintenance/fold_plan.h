@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +17,8 @@
 #include "maintenance/fold.pb.h"
 #include "maintenance/policy.h"
 #include "maintenance/table_files.h"
+#include "maintenance/table_residue.h"
+#include "mvcc/retention.h"
 
 namespace varve {
 
@@ -33,6 +36,7 @@ struct FoldPlan {
   std::optional<InlinedRows> inlined;
   bool only_deletes = false;  // the data files stay, and each gets one delete file
   bool is_scheduled = false;  // it yields to long transactions of writers
+  bool erases = false;        // each input is written again, also an ended file
   std::optional<SnapshotId> cut;
   std::optional<TablePartitioning> partitioning;  // by which `inlined`, the only input, is split
   TablePolicy policy;
@@ -69,11 +73,16 @@ class FoldPlanner {
   // The jobs after which the table, which may be dropped, has files that hold the snapshot and
   // nothing later (lake/revived_files.h). FailedPrecondition says what cannot be folded.
   absl::StatusOr<std::vector<FoldPlan>> PlanCut(int64_t table, SnapshotId snapshot) const;
+  // The jobs that write these inputs again, whatever the thresholds and `auto_compact` say.
+  absl::StatusOr<TableHealth> PlanErasure(const TableName& table,
+                                          const TableResidue& residue) const;
 
  private:
   FoldPlanner(const Catalog* catalog, ReadView view, Urgency urgency, absl::Time now)
       : catalog_(catalog), view_(std::move(view)), urgency_(urgency), now_(now) {}
 
+  // Jobs are smaller than the policy asks where the workers' limits say so.
+  FoldPlan ModelJob(const TableName& table, const TablePolicy& policy) const;
   absl::StatusOr<bool> IsDue(const InlinedRows& inlined) const;
   absl::StatusOr<std::optional<TablePartitioning>> ReadPartitioning(int64_t table) const;
   absl::StatusOr<bool> DeletesSpan(const TableFile& file, int64_t table, SnapshotId snapshot) const;
@@ -84,7 +93,7 @@ class FoldPlanner {
   absl::Time now_;
   LakeOptions options_;
   TableDirectories directories_;
-  SnapshotId oldest_retained_ = 0;
+  std::shared_ptr<const RetainedSnapshots> retained_;
 };
 
 // Of a table, of the tables of a schema, or (empty) of all. NotFound.

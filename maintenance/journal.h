@@ -28,10 +28,11 @@ enum class MaintenanceAction : uint8_t {
   kMoveDeletes,
   kCut,
   kOrphans,
-  kUpkeep
+  kUpkeep,
+  kNarrow
 };
 inline constexpr auto kMaintenanceActions = std::to_array<std::string_view>(
-    {"expire", "delete", "fold", "move deletes", "cut", "orphans", "upkeep"});
+    {"expire", "delete", "fold", "move deletes", "cut", "orphans", "upkeep", "narrow bounds"});
 
 // Postponed: a writer came in the way, and the next round tries again.
 enum class MaintenanceOutcome : uint8_t { kDone, kPostponed, kFailed };

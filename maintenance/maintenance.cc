@@ -10,11 +10,13 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/lake_version.h"
+#include "catalog/retained_cache.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/gc.h"
 #include "lake/lost_ids.h"
 #include "maintenance/file_deletion.h"
 #include "maintenance/fold_runner.h"
+#include "maintenance/narrowed_bounds.h"
 #include "maintenance/round_events.h"
 #include "refs/open_refs.h"
 
@@ -39,6 +41,12 @@ class MaintenanceRound {
     // First, so that folds do not copy rows that no snapshot shows any more.
     if (request_.expires) DoOnLake(MaintenanceAction::kExpire, &MaintenanceRound::Expire);
     if (request_.folds) VARVE_RETURN_IF_ERROR(FoldTables());
+    if (request_.narrows) {
+      events_
+          .Do(MaintenanceAction::kNarrow, request_.table,
+              [&](MaintenanceEvent* event) { return Narrow(event); })
+          .IgnoreError();
+    }
     if (request_.deletes) DoOnLake(MaintenanceAction::kDelete, &MaintenanceRound::Delete);
     if (request_.orphans != OrphanAction::kIgnore) {
       DoOnLake(MaintenanceAction::kOrphans, &MaintenanceRound::SearchOrphans);
@@ -83,6 +91,31 @@ class MaintenanceRound {
     return absl::OkStatus();
   }
 
+  absl::Status Narrow(MaintenanceEvent* event) {
+    NarrowingRequest narrowing{.is_cancelled = request_.is_cancelled};
+    VARVE_ASSIGN_OR_RETURN(narrowing.tables, ChooseTablesToNarrow());
+    VARVE_ASSIGN_OR_RETURN(const int64_t columns, NarrowBounds(&catalog_, narrowing));
+    if (columns > 0) event->detail = StrCat("columns: ", columns);
+    return absl::OkStatus();
+  }
+
+  // None while every snapshot is retained.
+  absl::StatusOr<std::vector<int64_t>> ChooseTablesToNarrow() const {
+    const ReadView view = catalog_.Current();
+    VARVE_ASSIGN_OR_RETURN(const auto retained,
+                           catalog_.listener<RetainedCache>().Find(*view.state()));
+    std::vector<int64_t> chosen;
+    if (retained->size() > view.last_snapshot() || !CheckMayDestroy(view).ok()) return chosen;
+    VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(view));
+    VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
+    VARVE_ASSIGN_OR_RETURN(const auto tables, names->SelectTables(request_.table));
+    for (const TableName& table : tables) {
+      const absl::StatusOr<TablePolicy> policy = options.PolicyOf(table.id, table.schema_id);
+      if (policy.ok() && !(is_scheduled() && policy->is_paused)) chosen.push_back(table.id);
+    }
+    return chosen;
+  }
+
   absl::Status Delete(MaintenanceEvent* event) {
     VARVE_ASSIGN_OR_RETURN(const RetentionPolicy policy, ReadPolicy());
     return DeleteScheduledFiles(&catalog_, absl::Now() - policy.grace_period, request_.is_cancelled,
@@ -124,6 +157,8 @@ class MaintenanceRound {
   RoundEvents events_;
 };
 
+}  // namespace
+
 absl::StatusOr<MaintenanceJournal::Run> BeginRound(Catalog* catalog,
                                                    const MaintenanceRequest& request) {
   assert(!request.folds || !request.worker_program.empty());
@@ -134,8 +169,6 @@ absl::StatusOr<MaintenanceJournal::Run> BeginRound(Catalog* catalog,
   if (run == nullptr) return absl::CancelledError("canceled while other maintenance ran");
   return run;
 }
-
-}  // namespace
 
 absl::StatusOr<std::vector<MaintenanceEvent>> MaintainLake(Catalog* catalog,
                                                            const MaintenanceRequest& request) {

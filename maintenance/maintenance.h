@@ -23,10 +23,11 @@ enum class OrphanAction : uint8_t { kIgnore, kCount, kDelete };
 struct MaintenanceRequest {
   std::string worker_program;  // varve
   FoldPlanner::Urgency urgency = FoldPlanner::Urgency::kNow;
-  // A table or a schema: only its files are folded, and nothing else is done. Empty: the lake.
+  // A table or a schema: only its files are folded and its bounds narrowed. Empty: the lake.
   std::string table;
   bool folds = true;
   bool expires = true;
+  bool narrows = true;  // bounds
   bool deletes = true;  // scheduled files
   RetentionFlags retention;
   bool obeys_options = true;  // as for RetentionPolicy::Read
@@ -42,6 +43,11 @@ struct MaintenanceRequest {
 // Requires: the catalog is a lake's main.
 absl::StatusOr<std::vector<MaintenanceEvent>> MaintainLake(Catalog* catalog,
                                                            const MaintenanceRequest& request);
+
+// What MaintainLake and CutTable begin with: waits for other rounds, which wait in turn while the
+// result lives.
+absl::StatusOr<MaintenanceJournal::Run> BeginRound(Catalog* catalog,
+                                                   const MaintenanceRequest& request);
 
 // Folds the files of a table apart, so that none holds changes from both sides of the snapshot.
 absl::Status CutTable(Catalog* catalog, int64_t table, SnapshotId snapshot,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/percent_encoding.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
@@ -19,7 +20,64 @@ std::optional<int64_t> IntOrNull(const VisitedRow& row, std::string_view column)
   return row.Value(column).is_null() ? std::nullopt : std::optional(row.Int(column));
 }
 
-// Notes in `obstacle` what keeps the file from being read.
+// The text after `name=` in a folder of the path. nullopt: readers may not agree on it.
+std::optional<std::string> ValueInPath(std::string_view path, std::string_view name) {
+  const std::string key = StrCat("/", name, "=");
+  const size_t found = path.find(key);
+  if (found == std::string_view::npos || found != path.rfind(key)) return std::nullopt;
+  const std::string_view rest = path.substr(found + key.size());
+  const std::string_view text = rest.substr(0, rest.find('/'));
+  if (text.empty() || text.size() == rest.size() || EqualsIgnoreCase(text, "NULL") ||
+      text == "__HIVE_DEFAULT_PARTITION__" ||
+      text.find_first_of("=?\\\n") != std::string_view::npos) {
+    return std::nullopt;
+  }
+  return PercentDecode(text);
+}
+
+// Whether its text in a path is the same value in every session and at every snapshot.
+bool IsReadFromPaths(const ColumnHistory& column) {
+  const std::string& type = column.type();
+  return !column.was_retyped() && !column.parent.has_value() &&
+         (type == "varchar" || type == "date" || type == "timestamp" || type == "boolean" ||
+          type == "uuid" || type.starts_with("decimal") ||
+          (type != "interval" && (type.starts_with("int") || type.starts_with("uint"))));
+}
+
+absl::Status ReadColumnsInPaths(const CommitView& lake, int64_t table,
+                                std::map<int64_t, TableFile>* files) {
+  std::map<int64_t, std::map<int64_t, std::string>> names;  // by mapping and column
+  ColumnHistories columns;
+  for (auto& [id, file] : *files) {
+    if (!file.mapping.has_value()) continue;
+    const auto [of_mapping, is_new] = names.try_emplace(*file.mapping);
+    std::map<int64_t, std::string>& in_path = of_mapping->second;
+    if (is_new) {
+      VARVE_RETURN_IF_ERROR(lake.ForEachRow(
+          kStored, kNameMapping, {*file.mapping}, VersionSet::kLive, [&](const VisitedRow& row) {
+            if (row.Value("is_partition") == Datum::Bool(true)) {
+              in_path[row.Int("target_field_id")] = row.Text("source_name");
+            }
+            return absl::OkStatus();
+          }));
+    }
+    if (!in_path.empty() && columns.empty()) {
+      VARVE_ASSIGN_OR_RETURN(columns, ReadColumnHistories(lake, kStored, table));
+    }
+    for (const auto& [column, name] : in_path) {
+      const std::optional<std::string> value = ValueInPath(file.data.path, name);
+      if (value.has_value() && columns.contains(column) && IsReadFromPaths(columns.at(column))) {
+        file.path_columns[column] = *value;
+      } else {
+        file.obstacle_of_data = StrCat("added files whose paths give no certain value of ", name);
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
 StoredFile StoredFileOf(const VisitedRow& row, const TableDirectories& directories,
                         std::string* obstacle) {
   const bool is_data = row.relation().id == kDataFile;
@@ -44,25 +102,6 @@ StoredFile StoredFileOf(const VisitedRow& row, const TableDirectories& directori
   }
   return file;
 }
-
-absl::Status NoteColumnsInPaths(const CommitView& lake, std::map<int64_t, TableFile>* files) {
-  std::map<int64_t, bool> reads_paths;  // by mapping
-  for (auto& [id, file] : *files) {
-    if (!file.mapping.has_value()) continue;
-    if (!reads_paths.contains(*file.mapping)) {
-      VARVE_ASSIGN_OR_RETURN(reads_paths[*file.mapping],
-                             lake.AnyRow(kStored, kNameMapping, {*file.mapping}, VersionSet::kLive,
-                                         [](const VisitedRow& row) {
-                                           return row.Value("is_partition") == Datum::Bool(true);
-                                         }));
-    }
-    if (reads_paths[*file.mapping])
-      file.obstacle_of_data = "added files with columns in their paths";
-  }
-  return absl::OkStatus();
-}
-
-}  // namespace
 
 int64_t TableFile::deleted_rows() const {
   int64_t deleted = std::ssize(inlined_deletes);
@@ -99,7 +138,7 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view
         return absl::OkStatus();
       }));
   if (files.empty()) return files;
-  VARVE_RETURN_IF_ERROR(NoteColumnsInPaths(lake, &files));
+  VARVE_RETURN_IF_ERROR(ReadColumnsInPaths(lake, table, &files));
   const auto add_parts = [&](RelationId relation, CommitView::KeyPrefix key, std::string_view id,
                              absl::FunctionRef<void(const VisitedRow&, TableFile*)> add) {
     return lake.ForEachRow(kStored, relation, key, VersionSet::kBoth, [&](const VisitedRow& row) {

@@ -35,6 +35,10 @@ struct StoredFile {
   friend bool operator==(const StoredFile&, const StoredFile&) = default;
 };
 
+// Notes in `obstacle` what keeps the file from being read.
+StoredFile StoredFileOf(const VisitedRow& row, const TableDirectories& directories,
+                        std::string* obstacle);
+
 struct InlinedDelete {
   std::string handle;
   int64_t position = 0;
@@ -47,6 +51,7 @@ struct TableFile {
   StoredFile data;
   std::optional<int64_t> row_id_start;
   std::optional<int64_t> mapping;
+  std::map<int64_t, std::string> path_columns;  // of an added file: their values, by id
   FilePartition partition;
   std::vector<StoredFile> delete_files;  // ended ones too
   std::vector<InlinedDelete> inlined_deletes;

@@ -44,6 +44,8 @@ class RetainedSnapshots {
   // Ascending, each once. Made at the first call, and valid until the next change.
   const std::vector<SnapshotId>& snapshots() const;
   uint64_t size() const;
+  // The runs of consecutive ones, ascending.
+  const std::vector<SnapshotInterval>& runs() const { return runs_; }
   bool Contains(SnapshotId snapshot) const;
 
   // The first retained snapshot in [begin, end).

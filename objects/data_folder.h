@@ -44,6 +44,9 @@ class DataFolder {
   // Nothing happens if there is no such file.
   virtual absl::Status Remove(std::string_view path) = 0;
 
+  // Removes the folders below one, which ends with '/', that have no file. Returns their number.
+  virtual absl::StatusOr<int64_t> RemoveEmptyFolders(const std::string& folder) = 0;
+
   // These go through in pieces. `file` is on this machine.
   virtual absl::Status Download(std::string_view path, const std::string& file) = 0;
   // Like Create, for a name that nobody else uses. Without a model, the file and any folder that is

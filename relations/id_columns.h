@@ -30,7 +30,8 @@ inline constexpr IdColumn kFileIds[] = {{kDataFile, "data_file_id"},
                                         {kColumnMapping, "mapping_id"}};
 
 // The files of a dropped branch are scheduled for deletion with ids from here on, which no counter
-// gives out: main has given the branch's own ids to other files.
+// gives out: main has given the branch's own ids to other files. So are files that no row has
+// named.
 inline constexpr int64_t kFirstDiscardedFileId = int64_t{1} << 62;
 constexpr bool IsDiscardedFile(RelationId relation, int64_t id) {
   return relation == kFilesScheduledForDeletion && id >= kFirstDiscardedFileId;

@@ -72,6 +72,7 @@ MaintenanceRequest IdleRequest(const JobOptions& options, const JobRun& run) {
           .urgency = FoldPlanner::Urgency::kScheduled,
           .folds = false,
           .expires = false,
+          .narrows = false,
           .deletes = false,
           .retention = options.retention,
           .obeys_options = options.maintains,
@@ -132,6 +133,20 @@ absl::Status FoldLake(const JobOptions& options, const JobRun& run) {
   }
   return surveys.failure.empty() ? absl::OkStatus()
                                  : absl::FailedPreconditionError(surveys.failure);
+}
+
+struct NarrowingSurveys : CommitListener {
+  SurveyPace pace;
+};
+
+absl::Status NarrowLake(const JobOptions& options, const JobRun& run) {
+  SurveyPace& pace = run.catalog->listener<NarrowingSurveys>().pace;
+  if (!pace.Begin(*run.catalog)) return absl::OkStatus();
+  MaintenanceRequest request = IdleRequest(options, run);
+  request.narrows = true;
+  absl::Status outcome = MaintainBy(request, run.catalog);
+  pace.End();
+  return outcome;
 }
 
 // --- Ownership ---
@@ -249,6 +264,13 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
         .destroys = true,
         .has_own_journal = true,
         .run = [options](const JobRun& run) { return FoldLake(options, run); }}},
+      {options.maintains,
+       {.name = "narrowing of bounds",
+        .lane = Lane::kFiles,
+        .period = by_policy,
+        .destroys = true,
+        .has_own_journal = true,
+        .run = [options](const JobRun& run) { return NarrowLake(options, run); }}},
       {options.maintains,
        {.name = "deletion of files",
         .lane = Lane::kFiles,

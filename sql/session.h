@@ -116,6 +116,7 @@ struct SessionOptions {
   std::shared_ptr<Authority> authority = nullptr;
   GuardMode guard = GuardMode::kOff;
   TimeoutLimits timeout_limits = {};
+  std::string worker_program;  // varve, if commits may write files in the data path
 };
 
 class Session {

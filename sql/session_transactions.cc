@@ -122,6 +122,7 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
     if (options.events.notice) options.events.notice("WARNING", "01000", message);
   };
   with.locks = &*locks;
+  with.worker_program = options.worker_program;
   with.retried = lost_bases;
   transaction = std::make_unique<SessionTransaction>(names.database, with);
   transaction->SetCaller(names.caller);

@@ -35,7 +35,7 @@ std::vector<CommandGroup> AllGroups() {
       {"retention",
        {OperationCommand("pin"), OperationCommand("unpin"), PinsCommand(), OperationCommand("gc"),
         OperationCommand("excise"), OperationCommand("expire"), OperationCommand("maintenance"),
-        OperationCommand("why"), AuditCommand()}},
+        OperationCommand("erase"), OperationCommand("why"), AuditCommand()}},
       {"backup and copy",
        {CheckpointCommand(), CloneCommand(), OperationCommand("adopt"),
         OperationCommand("relocate")}},

@@ -225,10 +225,11 @@ class Compaction {
     std::vector<Work> chosen_ranges;
     for (const Work& work : ranges) {
       const uint64_t l2_rows = work.segment != nullptr ? work.segment->rows() : 0;
-      const bool chosen = options_.full
-                              ? work.l1_rows > 0 || (work.segment != nullptr && work.segment->ended)
-                              : work.l1_rows > 0 && static_cast<double>(work.l1_rows) >=
-                                                        min_share * static_cast<double>(l2_rows);
+      const bool chosen =
+          options_.full ? work.l1_rows > 0 || (work.segment != nullptr &&
+                                               (work.segment->ended || options_.replaces_all_files))
+                        : work.l1_rows > 0 && static_cast<double>(work.l1_rows) >=
+                                                  min_share * static_cast<double>(l2_rows);
       if (chosen || (work.segment != nullptr && work.segment->has_erased())) {
         rows_to_read_ += work.l1_rows + l2_rows;
         chosen_ranges.push_back(work);

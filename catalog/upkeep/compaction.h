@@ -59,6 +59,8 @@ struct CompactionOptions {
   ColumnarTableBuilderOptions table;
   // Of these relations every range that has L1 rows is compacted, however few.
   std::vector<RelationId> eager;
+  // With `full`: every segment. A file keeps the bytes of a replaced one while it has any other.
+  bool replaces_all_files = false;
 };
 
 struct CompactionSummary {

@@ -25,6 +25,7 @@
 #include "catalog/upkeep/child_eraser.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/file_paths.h"
+#include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/prune_replacements.h"
 #include "catalog/upkeep/write_range_ends.h"
 #include "catalog/view_registry.h"
@@ -401,7 +402,7 @@ absl::StatusOr<ExciseResult> ExciseRun::Close() {
 }
 
 absl::Status CompactStore(const RowStore& store) {
-  for (const Family family : {Family::kLive, Family::kEnded, Family::kDefault}) {
+  for (const Family family : {Family::kLive, Family::kEnded, Family::kDefault, Family::kChanges}) {
     rocksdb::CompactRangeOptions options;
     options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
     VARVE_RETURN_IF_ERROR(FromRocksDb(

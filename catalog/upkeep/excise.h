@@ -7,7 +7,7 @@
 // right for all of it.
 //
 // A file whose row goes is put into ducklake_files_scheduled_for_deletion by the same commit, under
-// the path DuckLake composes; unless a file that stays has the same path (file_paths.h).
+// the path DuckLake composes; unless a file that stays has the same path (named_files.h).
 //
 // Rows erased leave erase records in the change feed. The images that earlier changes hold of them
 // go when the feed is truncated, and the bytes on disk when RocksDB compacts (`compact`).

@@ -1,7 +1,4 @@
-// Where the files of a lake are, and which of those that are about to be given up are still used.
-//
-// A restored file is registered again under the path it has, with a new id. So before a path is
-// scheduled for deletion with the row of one file, the files that stay are asked.
+// Where the files of a lake are.
 //
 // A clone (a lake that began as a copy of another one that is still in use) gives up only what lies
 // below its own data path: all that it began with belongs to the other.
@@ -12,20 +9,16 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "base/status.h"
 #include "catalog/catalog_state.h"
 #include "catalog/read_view.h"
-#include "catalog/upkeep/reclaimable.h"
-#include "relations/payload_codec.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -65,6 +58,8 @@ class TableDirectories {
   // Whether the lake may delete the file once no row names it.
   bool IsOwn(const ScheduledPath& path) const { return !is_clone_ || path.is_relative; }
 
+  // As a file row keeps it: what is behind the table's directory, or the whole.
+  ScheduledPath ToStored(int64_t table, std::string_view whole_path) const;
   // As DuckLake writes it, and back.
   ScheduledPath ToScheduled(std::string_view whole_path) const;
   std::string FromScheduled(std::string_view path, bool is_relative) const;
@@ -107,63 +102,5 @@ absl::Status ForEachFileRow(const ReadView& view, const TableDirectories& direct
   }
   return absl::OkStatus();
 }
-
-// Decodes what stored rows of data_file or delete_file say of their files.
-class FileRowReader {
- public:
-  // `relation`: one of the two.
-  explicit FileRowReader(const RelationRef& relation);
-
-  struct File {
-    int64_t id = 0;
-    std::optional<int64_t> table_id;
-    std::string_view path;  // borrows from the row
-    bool is_relative = true;
-  };
-  absl::StatusOr<File> Read(const ReclaimableRow& row);
-
- private:
-  RowDecoder decoder_;
-  DecodedHandle scratch_;
-};
-
-// Which paths of reclaimable files are also those of files that stay.
-//
-// Costs some 20 bytes a reclaimable file, and a walk over all files if there are any such: a table
-// may have added a file from the directory of another.
-class PathsInUse {
- public:
-  // For what `retained` makes reclaimable in the state.
-  static absl::StatusOr<PathsInUse> Find(const std::shared_ptr<const CatalogState>& state,
-                                         const RetainedSnapshots& retained);
-
-  // Takes in the files that commits registered since, up to `state`. OutOfRange when the changes in
-  // between are not all there any more.
-  absl::Status CatchUp(const std::shared_ptr<const CatalogState>& state);
-
-  const TableDirectories& directories() const { return directories_; }
-
-  // Whether the path of a reclaimable file is to be scheduled for deletion: no file that stays has
-  // it, and of several that go and have it, this is the first asked about.
-  bool Take(std::string_view whole_path);
-
- private:
-  absl::Status CollectReclaimable(const std::shared_ptr<const CatalogState>& state,
-                                  const RetainedSnapshots& retained);
-  absl::Status AskFilesThatStay(const ReadView& view, const RelationRef& relation,
-                                const RetainedSnapshots& retained);
-  // A path that some file has which stays.
-  void Note(std::optional<int64_t> table, std::string_view path, bool is_relative);
-
-  TableDirectories directories_;
-  Csn csn_ = 0;
-  // Of the reclaimable files:
-  absl::flat_hash_set<uint64_t> hashes_;  // of their whole paths
-  absl::flat_hash_set<int64_t> ids_;
-  std::set<std::string, std::less<>>
-      repeated_;  // paths that several have, until the first is taken
-  // Paths of files that stay, and of repeated ones once one was taken.
-  std::set<std::string, std::less<>> in_use_;
-};
 
 }  // namespace varve

@@ -114,6 +114,7 @@ absl::StatusOr<Csn> ChooseChangesFrom(const std::shared_ptr<const CatalogState>&
                                       const std::vector<SnapshotRow>& snapshots,
                                       const GcRequest& request, Csn before) {
   const ChangesRetention& keep = request.changes;
+  if (keep.up_to.has_value()) return std::max(before, std::min(*keep.up_to, state->csn));
   if (keep.commits.has_value()) {
     return std::max(before, state->csn - std::min<Csn>(*keep.commits, state->csn));
   }

@@ -19,11 +19,14 @@
 
 namespace varve {
 
-// Which changes the feed keeps (catalog/change_feed.h). At most one; neither: all of them.
+// Which changes the feed keeps (catalog/change_feed.h). At most one; none: all of them.
 struct ChangesRetention {
   std::optional<uint64_t> commits;         // those of the last so many commits
   std::optional<absl::Duration> duration;  // those made since the last snapshot before that time
-  bool keeps_all() const { return !commits.has_value() && !duration.has_value(); }
+  std::optional<Csn> up_to;                // those after this commit
+  bool keeps_all() const {
+    return !commits.has_value() && !duration.has_value() && !up_to.has_value();
+  }
 };
 
 // At most one of the first three; none leaves the floor.

@@ -33,7 +33,7 @@ namespace varve {
   F(data_chunk_get_size) F(data_chunk_set_size)                                                    \
   F(vector_get_column_type) F(vector_get_data) F(vector_get_validity)                              \
   F(vector_ensure_validity_writable) F(vector_assign_string_element_len)                           \
-  F(list_vector_get_child) F(list_vector_get_size) F(struct_vector_get_child)                      \
+  F(list_vector_get_child) F(list_vector_get_size)                                                 \
   F(vector_size)                                                                                   \
   F(create_logical_type) F(destroy_logical_type)                                                   \
   F(get_type_id) F(decimal_scale) F(decimal_internal_type)                                         \

@@ -102,26 +102,6 @@ absl::StatusOr<std::map<int64_t, RowPath>> UnscheduledErasedFiles(const CommitVi
   return erased;
 }
 
-// Its own table first, because a file that stays is mostly named there.
-absl::Status RemoveStillNamed(const RowTransaction& rows, const TableDirectories& directories,
-                              const std::set<int64_t>& tables,
-                              std::map<std::string, int64_t>* paths) {
-  const auto search = [&](const std::vector<Datum>& prefix) -> absl::Status {
-    for (const RelationId relation : kFileRelations) {
-      if (paths->empty()) break;
-      VARVE_RETURN_IF_ERROR(ForEachFileRow(rows, rows.directory()->FindById(relation), directories,
-                                           {.key_prefix = prefix},
-                                           [&](const RowReader& /*row*/, const std::string& path) {
-                                             paths->erase(path);
-                                             return absl::OkStatus();
-                                           }));
-    }
-    return absl::OkStatus();
-  };
-  for (const int64_t table : tables) VARVE_RETURN_IF_ERROR(search({Datum::Int64(table)}));
-  return search({});
-}
-
 // Only in a damaged lake, whose repair must not be refused for a row of the queue.
 absl::StatusOr<bool> HasFileWithId(const RowTransaction& rows, int64_t table, int64_t id) {
   for (const RelationId relation : kFileRelations) {
@@ -219,14 +199,17 @@ absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* row
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
                          TableDirectories::Load(rows->base().state()));
   std::map<std::string, int64_t> leaving;
-  std::set<int64_t> tables;
+  absl::flat_hash_set<std::string> unnamed;
+  NameSearch search;
   for (const auto& [id, file] : erased) {
     const std::optional<std::string> path = file.In(directories);
     if (file.is_added || !path.has_value() || !directories.ToScheduled(*path).is_relative) continue;
     leaving.emplace(*path, id);
-    tables.insert(file.table);
+    unnamed.insert(*path);
+    search.tables.insert(file.table);
   }
-  VARVE_RETURN_IF_ERROR(RemoveStillNamed(*rows, directories, tables, &leaving));
+  VARVE_RETURN_IF_ERROR(RemoveNamedFiles(*rows, directories, search, &unnamed));
+  std::erase_if(leaving, [&](const auto& file) { return !unnamed.contains(file.first); });
   if (leaving.empty()) return absl::OkStatus();
   const RelationRef queue = rows->directory()->FindById(kFilesScheduledForDeletion);
   VARVE_RETURN_IF_ERROR(

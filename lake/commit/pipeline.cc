@@ -270,6 +270,14 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .run = [](PipelineRun& run) { return ReserveUsedColumnIds(run.rows); },
      .needs_guard = true},
     {.stage = Stage::kDerive,
+     .name = "dated-deletes",
+     .origins = {kClient},
+     .run =
+         [](PipelineRun& run) {
+           return run.pending.date_deletes ? run.pending.date_deletes() : absl::OkStatus();
+         },
+     .needs_guard = true},
+    {.stage = Stage::kDerive,
      .name = "branch-garbage",
      .origins = {kMerge},
      .run = [](PipelineRun& run) { return run.pending.stage_server_rows(); }},

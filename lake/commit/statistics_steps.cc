@@ -36,7 +36,9 @@ bool IsPartOfCopy(const CommitView& commit) {
                              [](const auto& entry) { return entry.second.removed.empty(); });
 }
 
-StatisticsAuthor AuthorOf(CommitOrigin origin) {
+StatisticsAuthor AuthorOf(const PendingCommit& pending) {
+  const CommitOrigin origin = pending.origin;
+  if (pending.narrows_bounds) return StatisticsAuthor::kExpiry;
   if (origin == CommitOrigin::kClient) return StatisticsAuthor::kClient;
   if (origin == CommitOrigin::kLibrary) return StatisticsAuthor::kLibrary;
   return origin == CommitOrigin::kMerge ? StatisticsAuthor::kBranch : StatisticsAuthor::kNobody;
@@ -101,7 +103,7 @@ absl::Status CorrectStatistics(const Catalog& catalog, const PendingCommit& pend
   }
 
   VARVE_ASSIGN_OR_RETURN(const auto corrections,
-                         KeepStatisticsTrue(catalog, commit, is_shown, AuthorOf(pending.origin)));
+                         KeepStatisticsTrue(catalog, commit, is_shown, AuthorOf(pending)));
   for (const StatisticsCorrection& correction : corrections) {
     if (IsSwitchedOff(StatementOf(correction))) continue;
     VARVE_RETURN_IF_ERROR(ApplyCorrection(correction, rows));

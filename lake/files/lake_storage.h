@@ -86,6 +86,13 @@ class LakeStorage {
 // file.
 bool IsClientFile(std::string_view path);
 
+// The name of the server's copy of a client's delete file (maintenance/dated_deletes.h) ends so.
+inline constexpr std::string_view kDatedDeletesSuffix = "-dated-delete.parquet";
+// Whether the client deletes this file of its commit if it gets no answer.
+inline bool IsDeletedOnRollback(std::string_view path) {
+  return IsClientFile(path) && !path.ends_with(kDatedDeletesSuffix);
+}
+
 // LakeStorage::OpenFolder.
 absl::StatusOr<std::unique_ptr<DataFolder>> OpenLakeFolder(const ReadView& view);
 

@@ -66,9 +66,23 @@ absl::Status ForgetExactness(Healing* healing, const RelationRef& relation) {
       });
 }
 
+absl::Status RecordNans(Healing* healing) {
+  const RelationRef relation = healing->Find(kFileColumnStats);
+  for (const auto& [table, column, file] : healing->options().unstated_nans) {
+    VARVE_RETURN_IF_ERROR(healing->ForEachOf(
+        relation, {Datum::Int64(table), Datum::Int64(column), Datum::Int64(file)}, {},
+        [&](const RowReader& row) {
+          return healing->Change(Rule::kFileOutsideStatistics, FaultyRow::Of(relation, row),
+                                 {{"contains_nan", Datum::Bool(true)}}, "the file has NaNs");
+        }));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status ForgetWrongBounds(Healing* healing) {
+  VARVE_RETURN_IF_ERROR(RecordNans(healing));
   VARVE_RETURN_IF_ERROR(ForgetBoundsOfFiles(healing));
   VARVE_RETURN_IF_ERROR(ForgetExactness(healing, healing->Find(kFileColumnStats)));
   return ForgetExactness(healing, healing->Find(kTableColumnStats));

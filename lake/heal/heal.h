@@ -46,6 +46,13 @@ struct HealingQuestion {
   std::vector<Choice> choices;
 };
 
+// The key of a row of ducklake_file_column_stats.
+struct FileColumn {
+  int64_t table = 0;
+  int64_t column = 0;
+  int64_t data_file = 0;
+};
+
 struct HealingOptions {
   // Says what would be done, and does nothing.
   bool dry_run = false;
@@ -55,6 +62,8 @@ struct HealingOptions {
   std::function<void(uint64_t rows)> on_progress;
   // Asked before the commit; true ends the healing with Cancelled.
   std::function<bool()> stop;
+  // Where the caller has read NaNs that the statistics rule out.
+  std::vector<FileColumn> unstated_nans;
 };
 
 // Answers as people write them: "table:4=newer,inlined:1.2=give-up". InvalidArgument: one has no

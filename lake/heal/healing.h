@@ -51,6 +51,7 @@ class Healing {
       : rows_(*rows), faults_(faults), options_(options), report_(*report) {}
 
   const Faults& faults() const { return faults_; }
+  const HealingOptions& options() const { return options_; }
   const RelationDirectory& directory() const { return *rows_.directory(); }
   // nullptr: the catalog has none.
   RelationRef Find(RelationId id) const;

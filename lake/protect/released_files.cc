@@ -1,9 +1,12 @@
 #include "lake/protect/released_files.h"
 
+#include <functional>
 #include <optional>
 #include <string_view>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/status.h"
+#include "catalog/upkeep/named_files.h"
 #include "relations/handle.h"
 #include "relations/row_reader.h"
 
@@ -37,28 +40,7 @@ absl::Status ReleasedFiles::NoteDelete(const RelationSchema& relation, const Row
   DecodedHandle handle;
   VARVE_RETURN_IF_ERROR(
       DecodeHandle(relation, HandleWithoutOrdinal(relation, version.handle), &handle));
-  if (!handle.key[0].is_null()) tables_.emplace(relation.id, handle.key[0].int64_value());
-  return absl::OkStatus();
-}
-
-absl::Status ReleasedFiles::RemoveNamed(RowTransaction* rows, const TableDirectories& directories,
-                                        absl::flat_hash_set<std::string>* paths) const {
-  const auto search = [&](RelationId id, std::vector<Datum> prefix) {
-    const RelationRef relation = rows->directory()->FindById(id);
-    if (relation->absent) return absl::OkStatus();
-    return ForEachFileRow(
-        *rows, relation, directories, {.key_prefix = std::move(prefix), .with_handles = true},
-        [&](const RowReader& row, const std::string& path) {
-          return row.begin() < row.end() && paths->erase(path) > 0 ? RelyOn(rows, relation, row)
-                                                                   : absl::OkStatus();
-        });
-  };
-  if (expires_snapshots_) {
-    for (const RelationId id : kFileRelations) VARVE_RETURN_IF_ERROR(search(id, {}));
-  } else {
-    for (const auto& [id, table] : tables_)
-      VARVE_RETURN_IF_ERROR(search(id, {Datum::Int64(table)}));
-  }
+  if (!handle.key[0].is_null()) tables_.insert(handle.key[0].int64_value());
   return absl::OkStatus();
 }
 
@@ -73,7 +55,12 @@ absl::Status ReleasedFiles::UnscheduleNeeded(RowTransaction* rows) const {
     std::string path = directories.FromScheduled(file.path, file.is_relative);
     if (directories.IsOwn(directories.ToScheduled(path))) unneeded.insert(std::move(path));
   }
-  VARVE_RETURN_IF_ERROR(RemoveNamed(rows, directories, &unneeded));
+  VARVE_RETURN_IF_ERROR(
+      RemoveNamedFiles(*rows, directories,
+                       {.tables = expires_snapshots_ ? std::set<int64_t>() : tables_,
+                        .reads_other_tables = expires_snapshots_,
+                        .on_found = std::bind_front(RelyOn, rows)},
+                       &unneeded));
   for (const auto& entry : scheduled_) {
     const ScheduledPath& file = entry.second;
     if (unneeded.contains(directories.FromScheduled(file.path, file.is_relative))) continue;

@@ -10,11 +10,9 @@
 #include <cstdint>
 #include <set>
 #include <span>
-#include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/file_paths.h"
@@ -34,12 +32,8 @@ class ReleasedFiles {
   absl::Status UnscheduleNeeded(RowTransaction* rows) const;
 
  private:
-  // Removes from `paths` those that a file row of the transaction still names.
-  absl::Status RemoveNamed(RowTransaction* rows, const TableDirectories& directories,
-                           absl::flat_hash_set<std::string>* paths) const;
-
   std::vector<std::pair<Datum, ScheduledPath>> scheduled_;  // id and path
-  std::set<std::pair<RelationId, int64_t>> tables_;         // file relation and table id
+  std::set<int64_t> tables_;                                // that have lost file rows
   bool expires_snapshots_ = false;
 };
 

@@ -169,7 +169,7 @@ absl::Status FindAbandonedCommits(
     std::vector<std::string> paths;
     VARVE_RETURN_IF_ERROR(ForEachAddedFile(view, csn - 1, csn, [&](const AddedFile& file) {
       snapshot = file.snapshot;
-      return IsClientFile(file.path) ? files.AppendPath(file, &paths) : absl::OkStatus();
+      return IsDeletedOnRollback(file.path) ? files.AppendPath(file, &paths) : absl::OkStatus();
     }));
     VARVE_ASSIGN_OR_RETURN(const bool is_there, IsAnyThere(search, files, &paths));
     has_witness = has_witness || is_there;
@@ -204,7 +204,7 @@ absl::StatusOr<std::set<SnapshotId>> SnapshotsWithClientFiles(const ReadView& vi
   std::set<SnapshotId> snapshots;
   VARVE_RETURN_IF_ERROR(
       ForEachAddedFile(view, from.value_or(begin), view.csn(), [&](const AddedFile& file) {
-        if (IsClientFile(file.path) && file.snapshot > 0) snapshots.insert(file.snapshot);
+        if (IsDeletedOnRollback(file.path) && file.snapshot > 0) snapshots.insert(file.snapshot);
         return absl::OkStatus();
       }));
   return snapshots;

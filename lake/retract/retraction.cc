@@ -31,6 +31,7 @@
 #include "lake/retract/dependents.h"
 #include "lake/retract/later_folds.h"
 #include "lake/retract/schema_versions.h"
+#include "relations/id_columns.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -200,6 +201,8 @@ class Retraction {
           catalog->Commit({.prepare = [&](Commit& commit) { return Apply(catalog, &commit); },
                            .reads_widely = true}));
       catalog->listener<CommitsInDoubt>().NoteRetracted(snapshot_, *report_.snapshot);
+      // Again, for a holder that has come in between.
+      NoteForgottenOnMain(*catalog, edits_).IgnoreError();
     }
     return std::move(report_);
   }
@@ -250,6 +253,11 @@ absl::StatusOr<std::vector<RowEdit>> Retraction::ReadCommit(const ReadView& view
     if (!edit.has_row()) {
       return absl::FailedPreconditionError(
           StrCat("it dropped ", edit.relation->name, ", whose rows are not kept"));
+    }
+    // No file row has named it, so none comes back: it stays scheduled.
+    if (!edit.before.has_value() &&
+        IsDiscardedFile(edit.relation->id, edit.Id("data_file_id").value_or(0))) {
+      return absl::OkStatus();
     }
     if (RoleOf(*edit.relation) != RowRole::kSnapshot) {
       all.push_back(std::move(edit));

@@ -200,6 +200,7 @@ std::set<int64_t> TableCorrector::ColumnsToScan(const TableChange& change,
     const bool may_lose_bounds = was_allowed.is_single_value() && columns_.at(id).was_retyped() &&
                                  !was_allowed.CoversValues(change.added.at(id).retained());
     if (!HasSoundBounds(old->second, was_allowed) || may_lose_bounds ||
+        (follows_expiry_ && row != old->second) ||
         (may_narrow && !AllowedBy(row, order).Covers(was_allowed))) {
       columns.insert(id);
     }

@@ -48,6 +48,18 @@ absl::StatusOr<std::vector<StatisticsCorrection>> AssessStatistics(const CommitV
   return corrections;
 }
 
+absl::StatusOr<std::vector<StatisticsCorrection>> FindForgettableBounds(
+    const CommitView& lake, const IsShownFunction& is_shown, int64_t table,
+    bool forgets_unordered) {
+  std::vector<StatisticsCorrection> corrections;
+  VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
+                         ReadColumnHistories(lake, CommitView::Side::kAfter, table));
+  if (columns.empty()) return corrections;
+  VARVE_RETURN_IF_ERROR(
+      TableCorrector(&lake, &is_shown, table, &columns, &corrections).Narrow(forgets_unordered));
+  return corrections;
+}
+
 absl::StatusOr<std::vector<StatisticsCorrection>> KeepStatisticsTrue(
     const Catalog& catalog, const CommitView& commit, const IsShownFunction& is_shown,
     StatisticsAuthor author) {

@@ -54,7 +54,7 @@ struct StatisticsCorrection {
   RelationId relation = 0;
   std::optional<Row> before;            // nullopt: the row is missing
   std::optional<Row> after;             // nullopt: the row must go
-  std::vector<StatisticsFault> faults;  // not empty; the most serious first
+  std::vector<StatisticsFault> faults;  // the most serious first
 
   // The columns in which the two rows differ. Requires: both.
   std::vector<size_t> ChangedColumns() const;
@@ -65,11 +65,17 @@ absl::StatusOr<std::vector<StatisticsCorrection>> AssessStatistics(const CommitV
                                                                    const IsShownFunction& is_shown,
                                                                    int64_t table);
 
+// The changes after which a table's bounds hold no value that only expired snapshots have shown.
+// They have no faults. With `forgets_unordered`, bounds that cannot be computed become unknown.
+absl::StatusOr<std::vector<StatisticsCorrection>> FindForgettableBounds(
+    const CommitView& lake, const IsShownFunction& is_shown, int64_t table, bool forgets_unordered);
+
 // Who has computed the statistics that a commit writes.
 enum class StatisticsAuthor : uint8_t {
   kClient,   // from the stored ones, perhaps from an outdated cache
   kLibrary,  // the same, but from what its caller says of files that replace others
   kBranch,   // without knowing main's
+  kExpiry,   // FindForgettableBounds, perhaps at an earlier state
   kNobody,   // the commit brings back rows, and leaves the rest to the owner
 };
 

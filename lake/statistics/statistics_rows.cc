@@ -68,6 +68,22 @@ Row CoverValues(Row statistics, const PossibleValues& needed, const CoverOptions
   return statistics;
 }
 
+Row NarrowToValues(Row statistics, const PossibleValues& needed) {
+  using namespace column_stats;  // NOLINT(google-build-using-namespace)
+  const PossibleValues allowed = AllowedBy(statistics, needed.order());
+  const bool is_known = !needed.has_values() || (needed.min() && needed.max());
+  if (!needed.order().has_value() || !is_known || !allowed.has_bounds() ||
+      !allowed.CoversValues(needed) || needed.CoversValues(allowed)) {
+    return statistics;
+  }
+  const auto flag = [&](size_t column) {
+    return statistics[column].is_null() ? std::nullopt : std::optional(column);
+  };
+  SetBound(needed.min(), kMin, flag(kMinIsExact), &statistics);
+  SetBound(needed.max(), kMax, flag(kMaxIsExact), &statistics);
+  return statistics;
+}
+
 // {"bbox": {"xmin": 0.5, "xmax": null, …}, "types": ["point"]}
 std::string UniteGeometries(std::string_view ours, std::string_view theirs) {
   using Json = nlohmann::ordered_json;

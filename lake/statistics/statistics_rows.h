@@ -48,6 +48,9 @@ struct CoverOptions {
 };
 Row CoverValues(Row statistics, const PossibleValues& needed, const CoverOptions& options);
 
+// The row, with those of `needed` in place of bounds that are wider. Without values, it has none.
+Row NarrowToValues(Row statistics, const PossibleValues& needed);
+
 // The extra_stats of a geometry column that allow those of both. DuckDB takes a column without them
 // for one without values. Returns `ours` itself if it allows `theirs`, or either has another form.
 std::string UniteGeometries(std::string_view ours, std::string_view theirs);

@@ -6,6 +6,7 @@
 
 #include "base/ducklake_type.h"
 #include "base/status.h"
+#include "lake/statistics/statistics_rows.h"
 
 namespace varve {
 
@@ -102,9 +103,30 @@ absl::Status TableCorrector::FromScratch() {
   return CorrectCountsFromScratch();
 }
 
+absl::Status TableCorrector::Narrow(bool forgets_unordered) {
+  using namespace column_stats;  // NOLINT(google-build-using-namespace)
+  VARVE_ASSIGN_OR_RETURN(stored_, ReadStored());
+  std::set<int64_t> to_scan;
+  for (const auto& [id, row] : stored_.columns) to_scan.insert(id);
+  VARVE_RETURN_IF_ERROR(Scan(to_scan));
+  for (const auto& [id, values] : scanned_) {
+    const Row& before = stored_.columns.at(id);
+    Row after = NarrowToValues(before, values.retained());
+    if (forgets_unordered && !values.column().order().has_value()) {
+      for (const size_t bound : {kMin, kMax, kMinIsExact, kMaxIsExact}) after.Set(bound, Datum());
+      if (values.column().type() == "variant") after.Set(kExtra, Datum());
+    }
+    if (after == before) continue;
+    corrections_.push_back(
+        {.relation = kTableColumnStats, .before = before, .after = std::move(after)});
+  }
+  return absl::OkStatus();
+}
+
 absl::Status TableCorrector::After(const TableChange& change, StatisticsAuthor author) {
   assert(&change.columns == &columns_);
   is_hand_edit_ = author == StatisticsAuthor::kClient && !lake_.adds_snapshot();
+  follows_expiry_ = author == StatisticsAuthor::kExpiry;
   VARVE_ASSIGN_OR_RETURN(const Stored before, ReadStoredBefore());
   VARVE_ASSIGN_OR_RETURN(stored_, WithChanges(before));
   VARVE_ASSIGN_OR_RETURN(const bool keeps_exact, CorrectBounds(change, before, author));

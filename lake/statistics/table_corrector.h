@@ -24,6 +24,7 @@ class TableCorrector {
                  const ColumnHistories* columns, std::vector<StatisticsCorrection>* corrections);
 
   absl::Status FromScratch();
+  absl::Status Narrow(bool forgets_unordered);
   // Requires: `columns` are those of the change.
   absl::Status After(const TableChange& change, StatisticsAuthor author);
 
@@ -91,6 +92,7 @@ class TableCorrector {
   TableCensus census_;
   TableCensus census_before_;
   bool is_hand_edit_ = false;
+  bool follows_expiry_ = false;
   bool has_corrected_bounds_ = false;
   Stored stored_;           // after the commit, with the corrections so far
   ValuesByColumn scanned_;  // by the census

@@ -25,6 +25,21 @@ std::string RowKey() {
   return StrCat(kRowIdColumn, ", ", kSnapshotColumn);
 }
 
+// Those that a retained snapshot shows.
+std::string ShownRows(std::string rows, const proto::FoldJob& job) {
+  std::vector<std::string> gaps;
+  for (const proto::SnapshotGap& gap : job.gaps()) {
+    gaps.push_back(StrCat("(", gap.begin(), ", ", gap.end(), ")"));
+  }
+  if (!gaps.empty()) {
+    StrAppend(&rows, " ANTI JOIN (VALUES ", StrJoin(gaps, ", "),
+              ") AS gaps(_varve_from, _varve_to) ON _varve_from <= ", kSnapshotColumn,
+              " AND _varve_end <= _varve_to");
+  }
+  return StrCat("(FROM ", rows, " WHERE _varve_end IS NULL OR _varve_end > greatest(",
+                kSnapshotColumn, ", ", job.oldest_snapshot(), "))");
+}
+
 }  // namespace
 
 std::string FileFold::SortKeys() const {
@@ -199,9 +214,7 @@ absl::StatusOr<proto::FoldResult> FileFold::Run() {
     result_.set_obstacle(StrCat("its sort order cannot be computed: ", MessageOf(prepared)));
     return result_;
   }
-  const std::string shown =
-      StrCat("(FROM ", all, " WHERE _varve_end IS NULL OR _varve_end > greatest(", kSnapshotColumn,
-             ", ", job_.oldest_snapshot(), "))");
+  const std::string shown = ShownRows(all, job_);
   VARVE_ASSIGN_OR_RETURN(const std::vector<RowPartition> partitions, FindPartitions(duckdb_, job_));
   for (const auto& [condition, model] : partitions) {
     const std::string part = StrCat("(FROM ", shown, " WHERE ", condition, ")");

@@ -87,7 +87,8 @@ class FileInspection {
     }
     if (field.fields.empty()) {
       VARVE_RETURN_IF_ERROR(CountValues(field, column, values, &found));
-      if (!is_top_level) found.clear_nulls();
+      // DuckDB counts no NULLs of a variant, and does not go by the count.
+      if (!is_top_level || field.type == kVariantType) found.clear_nulls();
     }
     *result_.add_columns() = std::move(found);
     return absl::OkStatus();

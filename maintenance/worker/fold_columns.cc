@@ -19,13 +19,14 @@ const ParquetField* FindField(const std::vector<ParquetField>& fields, int64_t i
   return found == fields.end() ? nullptr : &*found;
 }
 
+using Columns = std::vector<ParquetField>;
+
 // The later one among equals.
-const ParquetLayout& MostCommon(const std::map<int32_t, ParquetLayout>& layouts) {
-  std::vector<std::pair<const ParquetLayout*, int>> counts;
-  for (auto entry = layouts.rbegin(); entry != layouts.rend(); ++entry) {
+const Columns& MostCommon(const std::map<int32_t, Columns>& inputs) {
+  std::vector<std::pair<const Columns*, int>> counts;
+  for (auto entry = inputs.rbegin(); entry != inputs.rend(); ++entry) {
     const auto found = std::ranges::find_if(counts, [&](const auto& count) {
-      return std::ranges::equal(count.first->columns, entry->second.columns,
-                                &ParquetField::HasShapeOf);
+      return std::ranges::equal(*count.first, entry->second, &ParquetField::HasShapeOf);
     });
     ++(found == counts.end() ? counts.emplace_back(&entry->second, 0) : *found).second;
   }
@@ -34,19 +35,39 @@ const ParquetLayout& MostCommon(const std::map<int32_t, ParquetLayout>& layouts)
 
 }  // namespace
 
+absl::Status OutputColumns::ReadPathColumns(int32_t input) {
+  for (const proto::FoldColumn& column : job_.inputs(input).path_columns()) {
+    if (std::ranges::count(job_.only_columns(), column.id()) == 0 && !job_.only_columns().empty()) {
+      continue;
+    }
+    const std::string key = column.SerializeAsString();
+    if (!path_values_.contains(key)) {
+      VARVE_ASSIGN_OR_RETURN(Filler filler, StageValue(column));
+      path_values_[key] = std::move(filler);
+    }
+    path_columns_[input][column.id()] = &path_values_[key];
+  }
+  return absl::OkStatus();
+}
+
 std::vector<int32_t> OutputColumns::Choose(const std::map<int32_t, ParquetLayout>& layouts) {
   assert(!layouts.empty() && fields_.empty());
-  fields_ = MostCommon(layouts).columns;
-  std::vector<int32_t> unfit;
+  std::map<int32_t, Columns> inputs;
   for (const auto& [input, layout] : layouts) {
-    if (!TryAdd(layout)) unfit.push_back(input);
+    inputs[input] = layout.columns;
+    for (const auto& [id, filler] : path_columns_[input]) inputs[input].push_back(filler->field);
+  }
+  fields_ = MostCommon(inputs);
+  std::vector<int32_t> unfit;
+  for (const auto& [input, columns] : inputs) {
+    if (!TryAdd(columns)) unfit.push_back(input);
   }
   return unfit;
 }
 
-bool OutputColumns::TryAdd(const ParquetLayout& input) {
+bool OutputColumns::TryAdd(const std::vector<ParquetField>& input) {
   std::vector<ParquetField> further;
-  for (const ParquetField& column : input.columns) {
+  for (const ParquetField& column : input) {
     if (const ParquetField* const known = FindField(fields_, column.id)) {
       if (!known->HasShapeOf(column)) return false;
       continue;
@@ -58,7 +79,7 @@ bool OutputColumns::TryAdd(const ParquetLayout& input) {
     further.push_back(column);
   }
   for (const ParquetField& column : fields_) {
-    if (FindField(input.columns, column.id) != nullptr || fillers_.contains(column.id)) continue;
+    if (FindField(input, column.id) != nullptr || fillers_.contains(column.id)) continue;
     if (!CanFill(column)) return false;
   }
   fields_.insert(fields_.end(), further.begin(), further.end());
@@ -69,27 +90,26 @@ bool OutputColumns::CanFill(const ParquetField& column) {
   fillers_.erase(column.id);  // of an input that did not fit
   const auto stated = std::ranges::find(job_.fillable_columns(), column.id, &proto::FoldColumn::id);
   if (stated == job_.fillable_columns().end()) return false;
-  absl::StatusOr<Filler> filler = MakeFiller(column, *stated);
-  if (!filler.ok()) return false;
+  absl::StatusOr<Filler> filler =
+      stated->has_initial_default()
+          ? StageValue(*stated)
+          : Filler{.field = column, .sql = StrCat("NULL::", TypeOfField(column))};
+  if (!filler.ok() || !filler->field.HasShapeOf(column)) return false;
   fillers_[column.id] = *std::move(filler);
   return true;
 }
 
-// The default is staged like an inlined row, which also shows that Parquet keeps it.
-absl::StatusOr<OutputColumns::Filler> OutputColumns::MakeFiller(
-    const ParquetField& column, const proto::FoldColumn& stated) const {
-  const std::string type = TypeOfField(column);
-  if (!stated.has_initial_default()) return Filler{.sql = StrCat("NULL::", type)};
+// Like an inlined row, which also shows that Parquet keeps it.
+absl::StatusOr<OutputColumns::Filler> OutputColumns::StageValue(
+    const proto::FoldColumn& stated) const {
   proto::FoldInput row;
   row.set_file(RandomUuid());
   *row.add_columns() = stated;
   row.add_inlined_rows()->add_values()->set_text(stated.initial_default());
   VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadInputLayout(duckdb_, row));
   VARVE_RETURN_IF_ERROR(AssignExactTypes(row.file(), &layout.columns));
-  if (!layout.columns.front().HasShapeOf(column)) {
-    return absl::FailedPreconditionError("the default has another type");
-  }
-  Filler filler{.sql = StrCat("(SELECT ", TypedColumn(layout.columns.front()), " FROM ",
+  Filler filler{.field = layout.columns.front(),
+                .sql = StrCat("(SELECT ", TypedColumn(layout.columns.front()), " FROM ",
                               ReadParquet({row.file()}), ")")};
   const auto take = [&](const DigestedRows& rows) {
     filler.digest = rows.digests.front();
@@ -99,21 +119,28 @@ absl::StatusOr<OutputColumns::Filler> OutputColumns::MakeFiller(
   return filler;
 }
 
-std::string OutputColumns::SelectList(const ParquetLayout& input) const {
+const OutputColumns::Filler& OutputColumns::FillerOf(int32_t input, int64_t column) const {
+  const std::map<int64_t, const Filler*>& in_path = path_columns_.at(input);
+  return in_path.contains(column) ? *in_path.at(column) : fillers_.at(column);
+}
+
+std::string OutputColumns::SelectList(int32_t input, const ParquetLayout& layout) const {
   std::vector<std::string> items;
   items.reserve(fields_.size());
   for (const ParquetField& column : fields_) {
-    const ParquetField* const stored = FindField(input.columns, column.id);
-    items.push_back(StrCat(stored != nullptr ? TypedColumn(*stored) : fillers_.at(column.id).sql,
-                           " AS ", QuoteSqlName(column.name)));
+    const ParquetField* const stored = FindField(layout.columns, column.id);
+    items.push_back(
+        StrCat(stored != nullptr ? TypedColumn(*stored) : FillerOf(input, column.id).sql, " AS ",
+               QuoteSqlName(column.name)));
   }
   return StrJoin(items, ", ");
 }
 
-uint64_t OutputColumns::DigestOfMissing(const ParquetLayout& input) const {
+uint64_t OutputColumns::DigestOfMissing(int32_t input, const ParquetLayout& layout) const {
   uint64_t digest = 0;
   for (const ParquetField& column : fields_) {
-    if (FindField(input.columns, column.id) == nullptr) digest += fillers_.at(column.id).digest;
+    if (FindField(layout.columns, column.id) == nullptr)
+      digest += FillerOf(input, column.id).digest;
   }
   return digest;
 }

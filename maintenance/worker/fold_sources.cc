@@ -100,15 +100,16 @@ absl::StatusOr<ChecksummedFile> FoldSources::ReadRows(int32_t input) const {
                          .partial_max = stated.partial_max(),
                          .versions = versions_,
                          .oldest_snapshot = job_.oldest_snapshot()};
+  for (const proto::SnapshotGap& gap : job_.gaps()) lifetimes.gaps[gap.begin()] = gap.end();
   if (stated.has_row_id_start()) lifetimes.row_id_start = stated.row_id_start();
   if (const proto::FoldDeletes* const deletes = DeletesOf(input)) {
     lifetimes.deletes = StrCat("(SELECT pos, snapshot FROM ends WHERE input = ", input, ")");
     if (deletes->has_end()) lifetimes.end = deletes->end();
   }
   const ParquetLayout& layout = layouts_.at(input);
-  VARVE_ASSIGN_OR_RETURN(
-      ChecksummedFile file,
-      ChecksumRows(duckdb_, stated.file(), layout, lifetimes, columns_.DigestOfMissing(layout)));
+  VARVE_ASSIGN_OR_RETURN(ChecksummedFile file,
+                         ChecksumRows(duckdb_, stated.file(), layout, lifetimes,
+                                      columns_.DigestOfMissing(input, layout)));
   if (versions_.empty() && file.census.rows != stated.rows()) {
     return absl::FailedPreconditionError(
         StrCat("it has ", file.census.rows, " rows, but the catalog says ", stated.rows()));
@@ -126,7 +127,7 @@ int64_t FoldSources::MostPlainBytes(const FileCensus& census) const {
 
 // Whether rewriting it alone would gain nothing.
 bool FoldSources::OnlyJoinsOthers(int32_t input) const {
-  return job_.inputs_size() > 1 && job_.inputs(input).columns().empty() &&
+  return job_.inputs_size() > 1 && !job_.rewrites_all() && job_.inputs(input).columns().empty() &&
          DeletesOf(input) == nullptr;
 }
 
@@ -168,10 +169,12 @@ void FoldSources::TakeWhatFits() {
 absl::Status FoldSources::Choose() {
   for (int32_t i = 0; i < job_.inputs_size(); ++i) {
     if (result_.rejected().contains(i)) continue;
-    if (absl::StatusOr<ParquetLayout> layout = ReadLayout(job_.inputs(i)); layout.ok()) {
+    absl::StatusOr<ParquetLayout> layout = ReadLayout(job_.inputs(i));
+    const absl::Status status = layout.ok() ? columns_.ReadPathColumns(i) : layout.status();
+    if (status.ok()) {
       layouts_[i] = *std::move(layout);
     } else {
-      Reject(i, MessageOf(layout.status()));
+      Reject(i, MessageOf(status));
     }
   }
   if (layouts_.empty()) return absl::OkStatus();
@@ -209,14 +212,14 @@ std::string FoldSources::RowsOf(const std::set<int32_t>& inputs) const {
   std::map<std::pair<std::string, size_t>, std::vector<int32_t>> alike;
   for (const int32_t i : inputs) {
     const ParquetLayout& layout = layouts_.at(i);
-    alike[{columns_.SelectList(layout), layout.schema_hash}].push_back(i);
+    alike[{columns_.SelectList(i, layout), layout.schema_hash}].push_back(i);
   }
   std::vector<std::string> scans;
   for (const auto& [key, members] : alike) {
     const ParquetLayout& layout = layouts_.at(members.front());
     std::vector<std::string> files;
     for (const int32_t i : members) files.push_back(job_.inputs(i).file());
-    scans.push_back(StrCat("SELECT ", columns_.SelectList(layout), ", ",
+    scans.push_back(StrCat("SELECT ", key.first, ", ",
                            layout.has_row_ids ? kRowIdColumn : "NULL::BIGINT", " AS _varve_id, ",
                            layout.has_snapshots ? kSnapshotColumn : "0::BIGINT",
                            " AS _varve_stamp, [", StrJoin(members, ", "),

@@ -18,6 +18,10 @@ bool HasFieldIds(const std::vector<ParquetField>& fields) {
       fields, [](const ParquetField& field) { return field.id >= 0 && HasFieldIds(field.fields); });
 }
 
+bool IsMapped(const proto::FoldInput& input) {
+  return !input.mapping().empty() || !input.path_columns().empty();
+}
+
 // Writers give the element of a list various names.
 void ApplyMapping(const google::protobuf::RepeatedPtrField<proto::FoldColumn>& mapping,
                   bool is_nested, std::vector<ParquetField>* fields) {
@@ -38,7 +42,7 @@ absl::StatusOr<ParquetLayout> ReadMappedLayout(DuckDbConnection* duckdb,
                                                const proto::FoldInput& input) {
   VARVE_RETURN_IF_ERROR(DecryptParquet(input.file(), input.encryption_key()));
   VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadParquetLayout(duckdb, input.file()));
-  if (!input.mapping().empty()) ApplyMapping(input.mapping(), /*is_nested=*/false, &layout.columns);
+  if (IsMapped(input)) ApplyMapping(input.mapping(), /*is_nested=*/false, &layout.columns);
   return layout;
 }
 
@@ -52,7 +56,7 @@ absl::StatusOr<ParquetLayout> ReadInputLayout(DuckDbConnection* duckdb,
     return absl::FailedPreconditionError(
         StrCat("the column name ", reserved->name, " is reserved"));
   }
-  if (!input.mapping().empty()) {
+  if (IsMapped(input)) {
     std::erase_if(layout.columns, [](const ParquetField& column) { return column.id < 0; });
   }
   const std::string fault =

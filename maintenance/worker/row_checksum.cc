@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <span>
 #include <vector>
 
@@ -27,6 +28,8 @@ class RowSummer {
  private:
   void AddRow(uint64_t digest, int64_t row_id, int64_t begin, int64_t end) {
     if (end <= std::max(begin, lifetimes_.oldest_snapshot)) return;
+    const auto later_gap = lifetimes_.gaps.upper_bound(begin);
+    if (later_gap != lifetimes_.gaps.begin() && end <= std::prev(later_gap)->second) return;
     const std::array parts = {static_cast<int64_t>(digest + missing_), row_id, begin, end};
     checksum_ += {.rows = 1, .sum = XXH3_64bits(parts.data(), sizeof(parts))};
   }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -38,7 +39,8 @@ struct RowLifetimes {
   std::string deletes;  // a subquery for (position, snapshot); empty: there are none
   // If not empty, it replaces all of the above: a subquery for (position, row id, begin, end).
   std::string versions;
-  int64_t oldest_snapshot = 0;  // rows that end by then do not count
+  int64_t oldest_snapshot = 0;      // rows that end by then do not count
+  std::map<int64_t, int64_t> gaps;  // ends by begins; nor do rows that live within one
 };
 
 struct ChecksummedFile {

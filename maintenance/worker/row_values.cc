@@ -1,12 +1,14 @@
 #include "maintenance/worker/row_values.h"
 
 #include <algorithm>
+#include <memory>
 #include <vector>
 
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "maintenance/worker/inlined_staging.h"
+#include "maintenance/worker/row_digests.h"
 
 namespace varve {
 namespace {
@@ -59,23 +61,81 @@ absl::StatusOr<std::string> TextOfValue(const proto::FoldColumn& column, const P
                 StrJoin(parts, ", "), "]::VARCHAR)::VARCHAR");
 }
 
+bool HasFieldsOf(const proto::FoldColumn& column, const ParquetField& stored) {
+  return stored.id == column.id() && stored.type != kVariantType &&
+         std::ranges::equal(column.fields(), stored.fields, HasFieldsOf);
+}
+
 }  // namespace
+
+std::map<int32_t, ParquetLayout> RowValues::StoredAlike(const std::vector<int32_t>& inputs,
+                                                        const FoldColumns& columns) const {
+  std::map<int32_t, ParquetLayout> alike;
+  std::map<int32_t, std::vector<ParquetField>> exact;
+  for (const int32_t input : inputs) {
+    alike[input];
+    exact[input] = layouts_.at(input).columns;
+    if (!AssignExactTypes(job_.inputs(input).rows().file(), &exact[input]).ok())
+      exact[input].clear();
+  }
+  for (const proto::FoldColumn& column : columns) {
+    std::map<int32_t, const ParquetField*> stored;
+    for (const auto& [input, fields] : exact) {
+      const auto field = std::ranges::find(fields, column.id(), &ParquetField::id);
+      if (field != fields.end() && HasFieldsOf(column, *field) &&
+          (stored.empty() || field->HasShapeOf(*stored.begin()->second))) {
+        stored[input] = &*field;
+      }
+    }
+    if (stored.size() < exact.size()) continue;
+    for (const auto& [input, field] : stored) alike[input].columns.push_back(*field);
+  }
+  return alike;
+}
+
+absl::Status RowValues::DigestInput(int32_t input, const ParquetLayout& alike,
+                                    FoldColumns columns) const {
+  const std::string& file = job_.inputs(input).rows().file();
+  VARVE_ASSIGN_OR_RETURN(
+      const std::vector<int64_t> positions,
+      QueryNumbers(duckdb_, StrCat("SELECT DISTINCT pos FROM wanted WHERE input = ", input,
+                                   " ORDER BY pos")));
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DuckDbRows> bits,
+                         DuckDbRows::Create(duckdb_, std::vector(2, DuckDbRows::Column::kInteger)));
+  auto next = positions.begin();
+  const auto add_wanted = [&](const DigestedRows& rows) -> absl::Status {
+    for (; next != positions.end() && *next < rows.first + std::ssize(rows.digests); ++next) {
+      bits->SetInteger(0, *next);
+      bits->SetInteger(1, static_cast<int64_t>(rows.digests.at(*next - rows.first)));
+      VARVE_RETURN_IF_ERROR(bits->EndRow());
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(DigestRows(file, alike, add_wanted).status());
+  VARVE_RETURN_IF_ERROR(bits->Flush());
+  const auto is_alike = [&](const proto::FoldColumn& column) {
+    return std::ranges::count(alike.columns, column.id(), &ParquetField::id) > 0;
+  };
+  columns.erase(std::remove_if(columns.begin(), columns.end(), is_alike), columns.end());
+  VARVE_ASSIGN_OR_RETURN(const std::string text,
+                         TextOfFields(columns, layouts_.at(input).columns, ""));
+  return duckdb_->Execute(StrCat("INSERT INTO digests SELECT ", input,
+                                 ", _varve_pos, md5_number(_varve_bits || ", text, ") FROM ",
+                                 ReadParquet({file}),
+                                 " JOIN varve_rows AS bits(_varve_pos, _varve_bits) "
+                                 "ON file_row_number = _varve_pos"));
+}
 
 absl::Status RowValues::Digest(const std::string& rows, const FoldColumns& columns) const {
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(
       StrCat("CREATE OR REPLACE TABLE wanted AS ", rows,
              "; CREATE OR REPLACE TABLE digests (input BIGINT, pos BIGINT, digest UHUGEINT)")));
-  VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> inputs,
+  VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> wanted,
                          QueryNumbers(duckdb_, "SELECT DISTINCT input FROM wanted"));
-  for (const int64_t input : inputs) {
-    const auto layout = layouts_.find(static_cast<int32_t>(input));
-    if (layout == layouts_.end()) continue;
-    VARVE_ASSIGN_OR_RETURN(const std::string text,
-                           TextOfFields(columns, layout->second.columns, ""));
-    VARVE_RETURN_IF_ERROR(duckdb_->Execute(
-        StrCat("INSERT INTO digests SELECT ", input, ", file_row_number, md5_number(", text,
-               ") FROM ", ReadParquet({job_.inputs(layout->first).rows().file()}),
-               " WHERE file_row_number IN (SELECT pos FROM wanted WHERE input = ", input, ")")));
+  std::vector<int32_t> inputs(wanted.begin(), wanted.end());
+  std::erase_if(inputs, [&](int32_t input) { return !layouts_.contains(input); });
+  for (const auto& [input, alike] : StoredAlike(inputs, columns)) {
+    VARVE_RETURN_IF_ERROR(DigestInput(input, alike, columns));
   }
   return absl::OkStatus();
 }

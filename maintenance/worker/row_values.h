@@ -1,11 +1,15 @@
 // Whether two stored rows have the same values, whatever columns their files were written with.
 //
+// Columns that all files store alike are compared by their bits, as in a fold (row_digests.h). The
+// others have to be converted or filled in first, and are then compared as text.
+//
 // Thread-safety: as the connection.
 #pragma once
 
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "interchange/duckdb/duckdb_connection.h"
@@ -33,6 +37,12 @@ class RowValues {
   absl::Status Digest(const std::string& rows, const FoldColumns& columns) const;
 
  private:
+  // The layouts of the inputs, with only the columns that they store alike.
+  std::map<int32_t, ParquetLayout> StoredAlike(const std::vector<int32_t>& inputs,
+                                               const FoldColumns& columns) const;
+  // Adds the rows of the table `wanted` to `digests`.
+  absl::Status DigestInput(int32_t input, const ParquetLayout& alike, FoldColumns columns) const;
+
   DuckDbConnection* const duckdb_;
   const proto::MergeJob& job_;
   const std::map<int32_t, ParquetLayout>& layouts_;

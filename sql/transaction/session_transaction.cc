@@ -13,6 +13,7 @@
 #include "lake/commit_pipeline.h"
 #include "lake/guard/flush_rules.h"
 #include "lake/lost_ids.h"
+#include "maintenance/dated_deletes.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/dump_session.h"
 #include "sql/transaction/serializable_commit.h"
@@ -300,11 +301,14 @@ absl::Status SessionTransaction::Release(std::string_view name) {
   return absl::OkStatus();
 }
 
-absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake) const {
+absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake, DatedDeletes* dated) const {
   PendingCommit pending{.guard = guard_, .statements = &lake->protected_rows, .warn = lake->warn};
   pending.check_constraints = [lake] {
     return CheckUniqueKeysAtCommit(&lake->rows, lake->first_base);
   };
+  if (dated != nullptr && !options_.worker_program.empty()) {
+    pending.date_deletes = [lake, dated] { return dated->Replace(&lake->rows); };
+  }
   if (is_restoring_) {
     VARVE_ASSIGN_OR_RETURN(const bool is_piece, FillsRestoredLake(*lake));
     if (is_piece) pending.origin = CommitOrigin::kDump;
@@ -360,7 +364,10 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
     const auto error_of = [&](const absl::Status& failure) {
       return WithSqlWords(is_flush ? ForbidRetryOfFlush(failure) : failure, *lake);
     };
-    if (const absl::Status status = PrepareToCommit(changed.get()); !status.ok()) {
+    DatedDeletes dated(lake->catalog.get(), options_.worker_program, [&changed] {
+      if (changed->turn != nullptr) changed->turn->Write();
+    });
+    if (const absl::Status status = PrepareToCommit(changed.get(), &dated); !status.ok()) {
       return error_of(status);
     }
     changed->shown.clear();  // a large commit needs the memory
@@ -378,6 +385,7 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
     const ActorScope scope(committer);
     const absl::Status status =
         changed->rows.Commit(std::move(on_written), written_.get()).status();
+    if (!absl::IsAlreadyExists(status)) dated.Keep();  // only that is sure to have written nothing
     if (!status.ok()) return error_of(PreferSerializationFailure(status, *changed));
   }
   created_schemas_.clear();

@@ -23,6 +23,10 @@
 #include "sql/transaction/exported_snapshot.h"
 #include "sql/transaction/lake_table.h"
 
+namespace varve {
+class DatedDeletes;
+}
+
 namespace varve::sql {
 
 enum class Isolation : uint8_t { kReadCommitted, kRepeatableRead, kSerializable };
@@ -53,6 +57,7 @@ class SessionTransaction {
     std::function<void(std::string_view message)> warn = nullptr;
     SessionLocks* locks = nullptr;  // outlives the transaction; null: it takes none
     ClientBases retried;            // of the transaction before, if that lost a race for a snapshot
+    std::string worker_program;     // as in SessionOptions
   };
   SessionTransaction(std::shared_ptr<Database> database, const Options& options);
 
@@ -136,7 +141,7 @@ class SessionTransaction {
   void Restore(const Savepoint& savepoint);
   std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
   // Runs the commit pipeline on the changes in a lake.
-  absl::Status PrepareToCommit(LakeTransaction* lake) const;
+  absl::Status PrepareToCommit(LakeTransaction* lake, DatedDeletes* dated = nullptr) const;
   // Of a schema that it has created, ahead of the commit that decides.
   absl::Status CommitEarly(LakeTransaction* lake);
   // nullptr: the imported snapshot has no such schema.

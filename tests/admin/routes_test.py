@@ -54,6 +54,7 @@ LAKE_STEPS = [
     ("maintainer", "maintenance pause", "maintenance_pause", {}),
     ("maintainer", "maintenance apply main.last", "maintenance_apply", {"name": "main.last"}),
     ("maintainer", "maintenance resume", "maintenance_resume", {}),
+    ("maintainer", "erase main.last --dry-run", "erase", {"name": "main.last", "dry_run": True}),
     ("maintainer", "why 60", "why", {"subject": 60}),
     ("admin", "adopt", "adopt", {}),
     ("reader", "migrate --dry-run", "migrate", {"dry_run": True}),

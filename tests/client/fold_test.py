@@ -110,6 +110,31 @@ class ColumnsTest(FoldCase):
         self.assertEqual((len(self.files()), self.rows(), self.apply()), (2, rows, []))
         self.server.varve("verify", "--read-files")
 
+    def test_added_files_get_the_columns_of_their_paths(self):
+        self.duck.sql("CREATE TABLE t AS SELECT range AS i, 'a' AS place, DATE '2026-01-01' AS day FROM range(20)")
+        folder = self.server.data_path() / "added"
+        self.duck.sql("COPY (SELECT range AS i, ['a/b=%', 'é +', 'NULL', NULL][i % 4 + 1] AS place, "
+                      f"DATE '2026-02-01' + i::INT % 8 AS day FROM range(80)) TO '{folder}' "
+                      "(FORMAT parquet, PARTITION_BY (place, day));"
+                      f"CALL ducklake_add_data_files('lake', 't', '{folder}/*/*/*.parquet', hive_partitioning => true)")
+        rows = self.rows()
+        self.apply()
+        self.assertEqual((len(self.files()), self.rows()), (5, rows))
+        self.assertEqual(self.query("SELECT skipped FROM varve.table_health"),
+                         [("added files whose paths give no certain value of place",)])
+        self.server.varve("verify", "--read-files")
+
+    def test_heal_finds_the_nans_that_a_merge_has_denied(self):
+        self.duck.sql("CALL lake.set_option('parquet_row_group_size', 2048);"
+                      "CREATE TABLE t AS SELECT if(range < 7, 'nan'::DOUBLE, 1) AS x FROM range(20);"
+                      "INSERT INTO t FROM range(5000); CALL ducklake_merge_adjacent_files('lake')")
+        nans = "SELECT count(*) FROM t WHERE x = 'nan'"
+        self.assertEqual(self.duck.sql(nans), [(0,)])
+        self.assertIn("contains_nan", self.server.varve("heal"))
+        self.assertEqual(self.duck.sql(nans), [(7,)])
+        self.assertNotIn("contains_nan", self.server.varve("heal", "--read-files"))
+        self.server.varve("verify", "--read-files")
+
 
 class FailureTest(FoldCase):
     def damage(self, path, old, new):

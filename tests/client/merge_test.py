@@ -331,6 +331,17 @@ class ByEffectTest(MergeCase):
                 self.assert_conflict(evolve + f"UPDATE t SET {change} WHERE i = 3;" + FLUSH + REWRITE,
                                      "DELETE FROM t WHERE i < 15;", "the row with rowid 3", base)
 
+    def test_values_are_compared_by_their_bits(self):
+        def nan(payload):
+            return f"'{0x7ff8000000000000 + payload:064b}'::BIT::DOUBLE"
+
+        base = (f"CREATE TABLE t AS SELECT range::INT AS i, {nan(1)} AS x FROM range(100);"
+                "ALTER TABLE t ADD s TEXT DEFAULT 'NULL';")
+        for change in f"x = {nan(2)}", "s = NULL":
+            with self.subTest(change):
+                self.assert_conflict(f"UPDATE t SET {change} WHERE i < 12;", "DELETE FROM t WHERE i < 15;",
+                                     "the same 12 rows", base)
+
     def test_a_flush_on_a_diverged_branch(self):
         self.assert_combines(insert("u", 100, 50), APPEND + FLUSH_T)
 

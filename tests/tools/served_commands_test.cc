@@ -73,7 +73,7 @@ const std::map<std::string, std::vector<Words>, std::less<>>& Calls() {
 constexpr std::string_view kAskingThemselves[] = {
     "heal",  "promote",    "relocate", "retract", "restore", "sql",    "undrop",      "pin",
     "unpin", "flush",      "compact",  "repair",  "user",    "branch", "maintenance", "merge",
-    "tag",   "checkpoint", "unmerge",  "iceberg", "why",     "adopt"};
+    "tag",   "checkpoint", "unmerge",  "iceberg", "why",     "adopt",  "erase"};
 // They read the catalog, and write files where they run.
 constexpr std::string_view kWritingFiles[] = {"clone", "export"};
 

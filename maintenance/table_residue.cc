@@ -1,0 +1,155 @@
+#include "maintenance/table_residue.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/ducklake_type.h"
+#include "base/status.h"
+#include "catalog/commit_view.h"
+#include "maintenance/column_changes.h"
+
+namespace varve {
+namespace {
+
+constexpr auto kStored = CommitView::Side::kBefore;
+
+// The first and the last snapshot at which rows of a file may end.
+struct RowEnds {
+  SnapshotId first = kNoEnd;
+  SnapshotId last = 0;
+
+  void Add(SnapshotId from, SnapshotId to) {
+    first = std::min(first, from);
+    last = std::max(last, to);
+  }
+};
+
+std::optional<RowEnds> EndsOfRows(const TableFile& file, SnapshotId latest) {
+  RowEnds ends;
+  if (!file.is_live()) ends.Add(file.data.end, file.data.end);
+  for (const InlinedDelete& row : file.inlined_deletes) ends.Add(row.begin, row.begin);
+  // DuckDB's flush does not say up to which snapshot its delete file reaches.
+  const bool may_be_flushed = file.data.partial_max.has_value();
+  for (const StoredFile& deletes : file.delete_files) {
+    const SnapshotId last = deletes.partial_max.value_or(may_be_flushed ? latest : 0);
+    ends.Add(deletes.begin, std::max(deletes.begin, last));
+  }
+  return ends.first == kNoEnd ? std::nullopt : std::optional(ends);
+}
+
+// Whether a row may begin and end with no retained snapshot in between.
+bool MayHoldUnshownRows(const TableFile& file, const RowEnds& ends,
+                        const RetainedSnapshots& retained) {
+  if (ends.first <= file.data.begin) return true;
+  const SnapshotId last_insert = std::max(file.data.begin, file.data.partial_max.value_or(0));
+  SnapshotId from = 0;
+  for (const SnapshotInterval& run : retained.runs()) {
+    // A row of the gap before the run begins at or after `from`, and ends by the run's begin.
+    if (from <= last_insert && from < ends.last && ends.first <= run.begin && from < run.begin) {
+      return true;
+    }
+    from = run.end;
+  }
+  return false;
+}
+
+class ResidueSearch {
+ public:
+  ResidueSearch(const ReadView* view, const RetainedSnapshots* retained, int64_t table,
+                TableResidue* residue)
+      : lake_(view->state()),
+        latest_(view->last_snapshot()),
+        retained_(*retained),
+        table_(table),
+        residue_(*residue),
+        changes_(&residue->columns, retained) {}
+
+  absl::Status AddFile(TableFile file, bool is_folded) {
+    const SnapshotInterval rows{.begin = file.data.begin, .end = file.data.end};
+    const std::optional<RowEnds> ends = EndsOfRows(file, latest_);
+    if (ends.has_value()) NoteLoss({.begin = rows.begin, .end = ends->last});
+    if (retained_.IsReclaimable(rows.begin, rows.end)) return absl::OkStatus();  // excision's
+    bool holds_some = !is_folded && ends.has_value() && MayHoldUnshownRows(file, *ends, retained_);
+    for (const auto& [id, column] : residue_.columns) {
+      if (holds_some || column.is_live() || changes_.IsShown(column, rows)) continue;
+      VARVE_ASSIGN_OR_RETURN(holds_some, MayHoldColumn(file, column, is_folded));
+    }
+    if (holds_some) residue_.files.push_back(std::move(file));
+    return absl::OkStatus();
+  }
+
+  absl::Status AddInlined(InlinedRows inlined) {
+    bool is_shown = false;
+    VARVE_RETURN_IF_ERROR(lake_.ForEachRow(
+        kStored, inlined.relation->id, {}, VersionSet::kBoth, [&](const VisitedRow& row) {
+          if (!row.is_live()) NoteLoss({.begin = row.begin(), .end = row.end()});
+          is_shown |= !retained_.IsReclaimable(row.begin(), row.end());
+          return absl::OkStatus();
+        }));
+    const auto is_unshown = [&](const ShapeColumn& stored) {
+      const auto column = residue_.columns.find(stored.id);
+      return column != residue_.columns.end() &&
+             !changes_.IsShown(column->second, {.begin = inlined.first, .end = kNoEnd});
+    };
+    if (is_shown && std::ranges::any_of(inlined.columns, is_unshown)) {
+      residue_.inlined.push_back(std::move(inlined));
+    }
+    return absl::OkStatus();
+  }
+
+  void AddDroppedColumns() {
+    for (const auto& [id, column] : residue_.columns) {
+      if (column.is_live()) continue;
+      for (const ColumnHistory::Version& version : column.versions) NoteLoss(version.interval);
+    }
+  }
+
+ private:
+  void NoteLoss(SnapshotInterval shown) {
+    if (shown.begin < shown.end) residue_.showing_lost_values.Add(shown);
+  }
+
+  absl::StatusOr<bool> MayHoldColumn(const TableFile& file, const ColumnHistory& column,
+                                     bool is_folded) const {
+    if (IsNestedType(column.type())) return false;  // its fields tell
+    // Not every writer gives statistics for every column. A fold drops a column with them.
+    if (!is_folded && file.data.begin <= column.versions.back().interval.end &&
+        (!file.data.partial_max.has_value() || column.type() == "variant" ||
+         column.type() == "geometry")) {
+      return true;
+    }
+    return lake_.AnyRow(kStored, kFileColumnStats, {table_, column.id, file.data.id},
+                        VersionSet::kLive, [](const VisitedRow&) { return true; });
+  }
+
+  const CommitView lake_;
+  const SnapshotId latest_;
+  const RetainedSnapshots& retained_;
+  const int64_t table_;
+  TableResidue& residue_;
+  const ColumnChanges changes_;
+};
+
+}  // namespace
+
+absl::StatusOr<TableResidue> FindResidue(const ReadView& view, const TableDirectories& directories,
+                                         const RetainedSnapshots& retained, int64_t table,
+                                         int64_t first_folded_file) {
+  TableResidue residue;
+  VARVE_ASSIGN_OR_RETURN(residue.columns,
+                         ReadColumnHistories(CommitView(view.state()), kStored, table));
+  ResidueSearch search(&view, &retained, table, &residue);
+  search.AddDroppedColumns();
+  VARVE_ASSIGN_OR_RETURN(auto files, ReadTableFiles(view, directories, table));
+  for (auto& [id, file] : files) {
+    VARVE_RETURN_IF_ERROR(search.AddFile(std::move(file), id >= first_folded_file));
+  }
+  VARVE_ASSIGN_OR_RETURN(auto all_inlined, ReadInlinedRows(view, table));
+  for (InlinedRows& inlined : all_inlined) {
+    VARVE_RETURN_IF_ERROR(search.AddInlined(std::move(inlined)));
+  }
+  return residue;
+}
+
+}  // namespace varve

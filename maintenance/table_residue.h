@@ -1,0 +1,35 @@
+// Where a table still stores values that were deleted, overwritten or dropped.
+//
+// The catalog does not say which rows a delete file names. So a file counts if it may hold a value
+// that no retained snapshot shows.
+//
+// Thread-safety: a value type and a free function.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "catalog/read_view.h"
+#include "catalog/upkeep/file_paths.h"
+#include "lake/statistics/column_history.h"
+#include "maintenance/table_files.h"
+#include "mvcc/retention.h"
+
+namespace varve {
+
+struct TableResidue {
+  ColumnHistories columns;
+  // What a retained snapshot needs, and which also holds values that none shows.
+  std::vector<TableFile> files;
+  std::vector<InlinedRows> inlined;
+  // The snapshots, retained or not, that may show a value which the latest does not.
+  RetainedSnapshots showing_lost_values;
+};
+
+// Folds have written the files from `first_folded_file` on, with nothing that they could drop.
+absl::StatusOr<TableResidue> FindResidue(const ReadView& view, const TableDirectories& directories,
+                                         const RetainedSnapshots& retained, int64_t table,
+                                         int64_t first_folded_file = INT64_MAX);
+
+}  // namespace varve

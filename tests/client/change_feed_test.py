@@ -1,0 +1,89 @@
+"""A consumer of table_changes gets the same changes with and without maintenance, whenever it polls."""
+
+import os
+import random
+import unittest
+
+from harness import Server
+
+SEEDS = int(os.environ.get("VARVE_TEST_HISTORIES", "3"))
+
+
+class Consumer:
+    """A lake with a writer, and a reader that polls after each of its statements."""
+
+    def __init__(self, server, lake, *options):
+        self.writer, self.reader = server.attach(lake, *options), server.attach(lake)
+        self.steps = {}  # by snapshot
+        self.position = 0
+
+    def changes(self, first, last):
+        rows = self.reader.sql(f"SELECT snapshot_id, change_type, id, v FROM table_changes('t', {first}, {last})")
+        return sorted((self.steps.get(snapshot, -1), *change) for snapshot, *change in rows)
+
+    def run(self, step, statement):
+        ((snapshot,),) = self.writer.sql(f"{statement}; SELECT id::BIGINT FROM last_committed_snapshot()")
+        self.steps.setdefault(snapshot, step)
+        first, self.position = self.position + 1, max(snapshot, self.position)
+        return self.changes(first, self.position) if first <= self.position else []
+
+
+def draw_statement(rng, step):
+    size = rng.choice([3, 40])  # inlined, or in a file
+    some = f"id IN (SELECT id FROM t ORDER BY hash(id, {step}) LIMIT {size})"
+    return rng.choice([f"INSERT INTO t SELECT {step} * 1000 + range, 0 FROM range({2 * size})",
+                       f"DELETE FROM t WHERE {some}", f"UPDATE t SET v = {step} WHERE {some}"])
+
+
+class ChangeFeedTest(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server("--write-delete-files"))
+
+    def folded_table(self, *options):
+        lake = Consumer(self.server, "lake", *options)
+        lake.run(0, "CREATE TABLE t AS SELECT range AS id, 0 AS v FROM range(150); CREATE TABLE other (i INT);"
+                    "INSERT INTO t SELECT range, 0 FROM range(150, 300)")
+        self.server.varve("maintenance", "apply")
+        return lake
+
+    def test_random_writers(self):
+        for seed in range(SEEDS):
+            rng = random.Random(seed)
+            plain, maintained = Consumer(self.server, f"plain{seed}"), Consumer(self.server, f"maintained{seed}")
+            statement = "CREATE TABLE t AS SELECT range AS id, 0 AS v FROM range(400)"
+            for step in range(1, 20):
+                self.assertEqual(maintained.run(step, statement), plain.run(step, statement), (seed, statement))
+                if rng.random() < 0.4:
+                    self.server.varve("maintenance", "apply", lake=f"maintained{seed}")
+                statement = draw_statement(rng, step)
+            self.assertEqual(maintained.changes(1, maintained.position), plain.changes(1, plain.position), seed)
+            self.server.varve("verify", "--read-files", lake=f"maintained{seed}")
+
+    def test_a_delete_that_another_commit_overtakes_has_its_own_snapshot(self):
+        lake = self.folded_table("ENCRYPTED")
+        self.assertEqual(lake.run(1, "DELETE FROM t WHERE id < 15"), [(1, "delete", i, 0) for i in range(15)])
+        lake.writer.sql("BEGIN; DELETE FROM t WHERE id < 30")
+        ((lake.position,),) = lake.reader.sql("INSERT INTO other VALUES (1); SELECT id::BIGINT FROM current_snapshot()")
+        self.assertEqual(lake.run(2, "COMMIT"), [(2, "delete", i, 0) for i in range(15, 30)])
+        self.assertEqual(lake.reader.sql(f"SELECT min(id) FROM t AT (VERSION => {lake.position - 1})"), [(15,)])
+        self.server.varve("verify", "--read-files")
+
+    def test_the_files_of_the_client_are_scheduled_and_the_commit_can_be_retracted(self):
+        lake = self.folded_table()
+        lake.run(1, "UPDATE t SET v = 1 WHERE id < 15")
+        self.server.varve("retract", lake.position)
+        lake.run(2, "DELETE FROM t WHERE id < 20")
+        lake.writer.sql("CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
+        self.assertEqual(lake.reader.sql("SELECT count(id % 2), max(v) FROM t"), [(280, 0)])
+        self.assertEqual(len(self.server.files()), 2)
+
+    def test_deletes_from_a_branch_have_the_snapshots_of_main(self):
+        lake = self.folded_table()
+        self.server.varve("branch", "create", "b")
+        self.server.attach("lake@b").sql("DELETE FROM t WHERE id < 15")
+        lake.writer.sql("INSERT INTO other VALUES (1)")
+        self.server.varve("merge", "b")
+        ((last,),) = lake.reader.sql("SELECT id::BIGINT FROM current_snapshot()")
+        lake.steps[last] = 1
+        self.assertEqual(lake.changes(lake.position + 1, last), [(1, "delete", i, 0) for i in range(15)])
+        self.server.varve("verify", "--read-files")
