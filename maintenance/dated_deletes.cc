@@ -115,7 +115,9 @@ absl::StatusOr<std::vector<DatedDeletes::Misdated>> DatedDeletes::FindMisdated(
 }
 
 absl::StatusOr<proto::FoldResult> DatedDeletes::Rewrite(std::span<const Misdated> files) {
-  VARVE_ASSIGN_OR_RETURN(const auto worker, WorkerProcess::Start(worker_program_));
+  VARVE_ASSIGN_OR_RETURN(
+      const auto worker,
+      WorkerProcess::Start(worker_program_, WorkerEngine::kDuckDb2, WorkerPriority::kOfServer));
   VARVE_ASSIGN_OR_RETURN(const auto scratch,
                          JobFolder::CreateInScratch(MainOf(catalog_).path(), directories_));
   proto::FoldRequest request;

@@ -27,7 +27,8 @@ WorkerEngine EngineFor(const ColumnHistories& columns) {
 }
 
 absl::StatusOr<std::unique_ptr<WorkerProcess>> WorkerProcess::Start(const std::string& program,
-                                                                    WorkerEngine engine) {
+                                                                    WorkerEngine engine,
+                                                                    WorkerPriority priority) {
   assert(!program.empty());
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
@@ -54,6 +55,7 @@ absl::StatusOr<std::unique_ptr<WorkerProcess>> WorkerProcess::Start(const std::s
   setup.set_memory_bytes(limits.memory_bytes);
   setup.set_spill_bytes(limits.most_spilled_bytes());
   setup.set_uses_older_duckdb(engine == WorkerEngine::kDuckDb1);
+  setup.set_is_urgent(priority == WorkerPriority::kOfServer);
   SendMessage(worker->socket_, setup, absl::OkStatus).IgnoreError();  // Ask then says why
   return worker;
 }

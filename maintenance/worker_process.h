@@ -21,13 +21,16 @@ enum class WorkerEngine : uint8_t { kDuckDb2, kDuckDb1 };
 // DuckDB 2.0 keeps more types, but writes an interval of 36 hours as a day and 12 hours.
 WorkerEngine EngineFor(const ColumnHistories& columns);
 
+enum class WorkerPriority : uint8_t { kBackground, kOfServer };
+
 class WorkerProcess {
  public:
   static constexpr absl::Duration kLongestRequest = absl::Minutes(30);
 
   // `program` is varve. It gets none of this process's credentials.
   static absl::StatusOr<std::unique_ptr<WorkerProcess>> Start(
-      const std::string& program, WorkerEngine engine = WorkerEngine::kDuckDb2);
+      const std::string& program, WorkerEngine engine = WorkerEngine::kDuckDb2,
+      WorkerPriority priority = WorkerPriority::kBackground);
   ~WorkerProcess();
   WorkerProcess(const WorkerProcess&) = delete;
   WorkerProcess& operator=(const WorkerProcess&) = delete;

@@ -49,7 +49,8 @@ absl::StatusOr<const DuckDbLibrary*> Load(DuckDbLibrary::Release release) {
     if (is_file && !std::filesystem::exists(place)) {
       continue;
     }
-    handle = dlopen(place.c_str(), RTLD_NOW | RTLD_LOCAL);
+    // Binding every function at once would take a large part of a short job.
+    handle = dlopen(place.c_str(), RTLD_LAZY | RTLD_LOCAL);
     if (handle != nullptr) {
       path = place;
       break;

@@ -285,7 +285,7 @@ absl::StatusOr<std::unique_ptr<ValueDecoder>> ValueDecoder::Create(
       return std::make_unique<PlainValues>(bytes, leaf.width);
     case Encoding::kPlainDictionary:
     case Encoding::kDictionary: {
-      uint8_t width = 0;  // a page of NULLs may lack it
+      uint8_t width = 1;  // a page of NULLs may lack it, and then has no index
       if (GetLittleEndian(&bytes, &width) && width > kWidestRun) return Corrupt("page");
       return std::make_unique<DictionaryValues>(RunDecoder(bytes, width), dictionary);
     }

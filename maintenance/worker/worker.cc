@@ -27,10 +27,10 @@ namespace varve {
 namespace {
 
 // Under pressure, the system should take memory and processors from this process first.
-void YieldToServer() {
+void YieldToServer(const proto::WorkerSetup& setup) {
   constexpr int kNiceness = 5;
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  ::setpriority(PRIO_PROCESS, 0, kNiceness);
+  if (!setup.is_urgent()) ::setpriority(PRIO_PROCESS, 0, kNiceness);
   std::ofstream("/proc/self/oom_score_adj") << 1000;
 }
 
@@ -139,9 +139,9 @@ absl::Status RunWorker() {
   if (::fstat(STDOUT_FILENO, &output) != 0 || !S_ISSOCK(output.st_mode)) {
     return absl::FailedPreconditionError("only varve starts a worker; see 'varve maintenance'");
   }
-  YieldToServer();
   proto::WorkerSetup setup;
   VARVE_RETURN_IF_ERROR(ReceiveMessage(STDOUT_FILENO, &setup, absl::OkStatus));
+  YieldToServer(setup);
   Worker worker(std::move(setup));
   proto::FoldRequest request;
   while (ReceiveMessage(STDOUT_FILENO, &request, absl::OkStatus).ok()) {

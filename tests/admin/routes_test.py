@@ -54,7 +54,6 @@ LAKE_STEPS = [
     ("maintainer", "maintenance pause", "maintenance_pause", {}),
     ("maintainer", "maintenance apply main.last", "maintenance_apply", {"name": "main.last"}),
     ("maintainer", "maintenance resume", "maintenance_resume", {}),
-    ("maintainer", "erase main.last --dry-run", "erase", {"name": "main.last", "dry_run": True}),
     ("maintainer", "why 60", "why", {"subject": 60}),
     ("admin", "adopt", "adopt", {}),
     ("reader", "migrate --dry-run", "migrate", {"dry_run": True}),
@@ -143,7 +142,7 @@ class RoutesTest(LakeTest):
     def test_every_operation_is_tested_and_documented(self):
         _, answer = self.serve(f"--catalog={self.lake()}").api("lake/nothing", {})
         operations = set(answer["error"].split("operations: ")[1].split(", "))
-        with_own_tests = {"promote", "wait_for", "iceberg_check"}
+        with_own_tests = {"promote", "wait_for", "iceberg_check", "erase"}
         self.assertEqual(operations, {step[2] for step in LAKE_STEPS + USER_STEPS} | with_own_tests)
         page = (ROOT / "docs/administration.md").read_text()
         self.assertEqual(operations, set(re.findall(r"^\| `(\w+)` \|", page, re.MULTILINE)))

@@ -140,6 +140,20 @@ class EraseTest(EraseCase):
         self.assertEqual([path.parent.name for path in self.server.files()], ["t2"])
         self.assertRaisesRegex(CommandError, "table", self.erase)
 
+    def test_a_maintainer_can_erase_from_duckdb_and_a_writer_cannot(self):
+        self.write(HISTORIES["an inlined delete"])
+
+        def erase_as(role):
+            self.server.set_role(role)
+            shell = self.server.new_shell()
+            shell.sql(f"ATTACH '{self.server.conninfo()}' AS pg (TYPE postgres);"
+                      "CALL postgres_execute('pg', $$CALL varve.erase('t', expire => true)$$, use_transaction => false)")
+
+        self.assertRaisesRegex(CommandError, "permission denied", erase_as, "writer")
+        self.assertTrue(self.copies())
+        erase_as("maintainer")
+        self.assertEqual(self.copies(), [])
+
     def test_a_file_that_cannot_be_read_is_a_failure(self):
         self.write(HISTORIES["an inlined delete"])
         (path,) = self.server.files()
@@ -168,7 +182,9 @@ class OtherCopiesTest(EraseCase):
     def test_derived_files_are_deleted(self):
         self.serve(iceberg.SERVE_FLAG)
         self.write(HISTORIES["an inlined row"])
-        load = f"{iceberg.catalog_uri(self.server)}/v1/lake/namespaces/main/tables/t"
+        root = f"{iceberg.catalog_uri(self.server)}/v1"
+        with urllib.request.urlopen(f"{root}/config?warehouse=lake") as config:
+            load = f"{root}/{json.load(config)['overrides']['prefix']}/namespaces/main/tables/t"
         urllib.request.urlopen(load).close()
         self.assertTrue(any(name.endswith(".rows") for name in self.copies()))
         self.assertEqual((self.erase("--expire"), self.copies()), ([], []))
