@@ -38,7 +38,8 @@
 namespace varve::admin {
 namespace {
 
-constexpr absl::Duration kWaitForReaders = absl::Seconds(5);    // that are there by chance
+constexpr absl::Duration kWaitForReaders = absl::Seconds(5);  // that are there by chance
+constexpr absl::Duration kWaitForRetries = absl::Milliseconds(500);
 constexpr absl::Duration kWaitForOutcomes = absl::Seconds(15);  // a flush is in doubt for ten
 // A job of inlined rows takes a limited number, and a writer may replace an input.
 constexpr int kMostPasses = 8;
@@ -238,6 +239,10 @@ class Erasure {
 
   absl::Status ExciseRows() {
     WaitForReaders();
+    for (const int64_t id : TableIds()) {
+      VARVE_ASSIGN_OR_RETURN(const int64_t rows, ExciseRowsOfDroppedTable(&catalog_, id));
+      Add("erased", "inlined rows of a dropped table", rows);
+    }
     VARVE_ASSIGN_OR_RETURN(const ExciseResult excised,
                            Excise(&catalog_, {.stop = context_.is_cancelled}));
     Add("erased", "expired catalog rows of the lake", TotalRows(excised.rows));
@@ -286,11 +291,10 @@ class Erasure {
         Add("erased", "Iceberg's derived files", files.size());
       }
     }
-    for (const std::string& folder : table_.folders) {
-      if (!table_.directories.ToScheduled(folder).is_relative) continue;
-      VARVE_ASSIGN_OR_RETURN(const int64_t removed, storage->RemoveEmptyFolders(folder));
-      Add("erased", "empty folders", removed);
-    }
+    // Added files lie anywhere, and the catalog forgets where once they are deleted.
+    VARVE_ASSIGN_OR_RETURN(const int64_t removed,
+                           storage->RemoveEmptyPartitions(table_.other_folders));
+    Add("erased", "empty folders", removed);
     return absl::OkStatus();
   }
 
@@ -321,6 +325,13 @@ class Erasure {
     if (!is_settled) {
       AddRow("kept", "the change feed of the lake", std::nullopt,
              "no commit is in doubt; see varve abandoned");
+      return absl::OkStatus();
+    }
+    // The guard reads there what an open transaction has missed, also after it has begun anew.
+    const bool has_no_readers = WaitForReaders();
+    absl::SleepFor(kWaitForRetries);
+    if (!has_no_readers || !WaitForReaders()) {
+      AddRow("kept", "the change feed of the lake", std::nullopt, "the open transactions end");
       return absl::OkStatus();
     }
     VARVE_RETURN_IF_ERROR(ApplyGc(&catalog_, {.changes = {.up_to = csn}}).status());

@@ -1,7 +1,8 @@
 #include "admin/erased_table.h"
 
 #include <algorithm>
-#include <map>
+#include <functional>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -13,44 +14,31 @@
 namespace varve::admin {
 namespace {
 
-struct LastVersion {
-  SnapshotId begin = 0;
-  SnapshotId end = kNoEnd;
-  int64_t schema_id = 0;
-  std::string name;
-};
-
-absl::StatusOr<std::map<int64_t, LastVersion>> ReadDroppedTables(const ReadView& view) {
-  std::map<int64_t, LastVersion> tables;
-  VARVE_RETURN_IF_ERROR(ForEachRow(
-      view, kTable, {"table_id", "schema_id", "table_name"}, {.rows = ScanRows::kAllVersions},
-      [&](const RowReader& row) {
-        LastVersion& last = tables.try_emplace(row.Int(0), LastVersion{.end = 0}).first->second;
-        if (row.end() < last.end) return;
-        last = {row.begin(), row.end(), row.Int(1), std::string(row.Text(2))};
-      }));
-  std::erase_if(tables, [](const auto& table) { return IsCurrent(table.second.end); });
-  return tables;
-}
-
-// A dropped table is found by the names of its last snapshot, which may have expired.
-absl::StatusOr<TableName> ResolveName(const ReadView& latest, std::string_view name,
-                                      const std::map<int64_t, LastVersion>& dropped) {
-  VARVE_ASSIGN_OR_RETURN(const auto names, NameIndex::Load(latest));
-  absl::StatusOr<TableName> table = names->FindTable(name);
-  for (auto one = dropped.rbegin(); absl::IsNotFound(table.status()) && one != dropped.rend();
-       ++one) {
-    const LastVersion& last = one->second;
-    NamePath path = names->PathOf(last.schema_id);
-    path.push_back(last.name);
-    if (EqualsIgnoreCase(name, last.name) || EqualsIgnoreCase(name, PathText(path))) {
-      table = TableName{.id = one->first,
-                        .schema_id = last.schema_id,
-                        .name = last.name,
-                        .path = std::move(path)};
+// The dropped tables that `name` has meant at some snapshot, with their names then; the newest
+// first.
+absl::StatusOr<std::vector<TableName>> FindDroppedTables(const ReadView& view,
+                                                         std::string_view name) {
+  const std::string text = AsciiStrToLower(name);
+  std::set<int64_t> live;
+  std::set<std::pair<SnapshotId, int64_t>, std::greater<>> versions;  // begin and table
+  VARVE_RETURN_IF_ERROR(ForEachRow(view, kTable, {"table_id", "table_name"},
+                                   {.rows = ScanRows::kAllVersions}, [&](const RowReader& row) {
+                                     if (IsCurrent(row.end())) live.insert(row.Int(0));
+                                     if (text.ends_with(AsciiStrToLower(row.Text(1))) ||
+                                         text.ends_with('"')) {
+                                       versions.emplace(row.begin(), row.Int(0));
+                                     }
+                                   }));
+  std::vector<TableName> tables;
+  for (const auto& [begin, id] : versions) {
+    if (live.contains(id)) continue;
+    VARVE_ASSIGN_OR_RETURN(const auto names, NameIndex::Load(ReadView(view.state(), begin)));
+    absl::StatusOr<TableName> table = names->FindTable(name);
+    if (table.ok() && table->id == id && std::ranges::count(tables, id, &TableName::id) == 0) {
+      tables.push_back(*std::move(table));
     }
   }
-  return table;
+  return tables;
 }
 
 bool LiesInAny(const std::set<std::string>& folders, std::string_view path) {
@@ -82,24 +70,26 @@ absl::Status AddPathsElsewhere(const ReadView& view, int64_t table, ErasedTable*
 }  // namespace
 
 absl::StatusOr<ErasedTable> ErasedTable::Find(const ReadView& latest, std::string_view name) {
-  VARVE_ASSIGN_OR_RETURN(const auto dropped, ReadDroppedTables(latest));
-  VARVE_ASSIGN_OR_RETURN(const TableName named, ResolveName(latest, name, dropped));
-  ErasedTable erased{.name = PathText(named.path), .tables = {named}};
-  for (const auto& [id, last] : dropped) {
-    if (id != named.id && last.schema_id == named.schema_id &&
-        EqualsIgnoreCase(last.name, named.name)) {
-      erased.tables.emplace_back(named).id = id;
-    }
+  VARVE_ASSIGN_OR_RETURN(const auto names, NameIndex::Load(latest));
+  absl::StatusOr<TableName> named = names->FindTable(name);
+  if (absl::IsNotFound(named.status())) {
+    VARVE_ASSIGN_OR_RETURN(const auto dropped, FindDroppedTables(latest, name));
+    if (!dropped.empty()) named = dropped.front();
   }
+  VARVE_RETURN_IF_ERROR(named.status());
+  ErasedTable erased{.name = PathText(named->path), .tables = {*named}};
+  VARVE_ASSIGN_OR_RETURN(const auto predecessors, FindDroppedTables(latest, erased.name));
+  std::ranges::copy_if(predecessors, std::back_inserter(erased.tables),
+                       [&](const TableName& table) { return table.id != named->id; });
   VARVE_ASSIGN_OR_RETURN(erased.directories, TableDirectories::Load(latest.state()));
   const auto& folder_of = erased.directories.directories();
   for (const TableName& table : erased.tables) {
     if (folder_of.contains(table.id)) erased.folders.insert(folder_of.at(table.id));
   }
   for (const auto& [id, folder] : folder_of) {
-    if (!erased.folders.contains(folder) && LiesInAny(erased.folders, folder)) {
-      erased.inner_folders.insert(folder);
-    }
+    if (erased.folders.contains(folder)) continue;
+    erased.other_folders.insert(folder);
+    if (LiesInAny(erased.folders, folder)) erased.inner_folders.insert(folder);
   }
   for (const TableName& table : erased.tables) {
     VARVE_RETURN_IF_ERROR(AddPathsElsewhere(latest, table.id, &erased));

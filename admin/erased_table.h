@@ -1,4 +1,4 @@
-// What `varve erase` works on: the table of a name, and the dropped ones that had the name last.
+// What `varve erase` works on: the table of a name, and the dropped ones that have had it.
 //
 // Thread-safety: a value type.
 #pragma once
@@ -30,6 +30,7 @@ struct ErasedTable {
   TableDirectories directories;
   std::set<std::string> folders;
   std::set<std::string> inner_folders;               // of other tables, below `folders`
+  std::set<std::string> other_folders;               // of all other tables
   absl::flat_hash_set<std::string> paths_elsewhere;  // of their files outside `folders`
 };
 

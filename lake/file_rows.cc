@@ -116,9 +116,12 @@ absl::Status InsertNextSnapshot(const NextSnapshot& snapshot, RowTransaction* ro
   SetColumn(*snapshots, {"snapshot_time", Datum::Int64(time)}, &row);
   SetColumn(*snapshots, {"next_file_id", Datum::Int64(snapshot.next_file_id)}, &row);
   VARVE_RETURN_IF_ERROR(rows->Insert(snapshots, row.values()));
+  // DuckDB joins the changes of several snapshots with commas, and cannot parse an empty one.
+  const Datum changes =
+      snapshot.changes_made.empty() ? Datum() : Datum::Bytes(snapshot.changes_made);
   return InsertNamed(kSnapshotChanges,
                      {id,
-                      {"changes_made", Datum::Bytes(snapshot.changes_made)},
+                      {"changes_made", changes},
                       {"author", snapshot.author.empty() ? Datum() : Datum::Bytes(snapshot.author)},
                       {"commit_message", Datum::Bytes(snapshot.message)}},
                      rows);

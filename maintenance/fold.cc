@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cassert>
 #include <filesystem>
+#include <optional>
 #include <set>
 #include <system_error>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_queue.h"
+#include "catalog/commit_view.h"
 #include "catalog/retained_cache.h"
 #include "lake/files/lake_storage.h"
 #include "lake/table_statistics.h"
@@ -101,7 +103,7 @@ int64_t FoldJob::input_bytes() const {
 // An input in the table's directory, whose folder and permissions the outputs get; empty if there
 // is none.
 std::string FoldJob::Sibling() const {
-  if (first_.files.empty()) return "";
+  if (first_.files.empty() || plan_.leaves_partition) return "";
   const TableFile& file = first_.files.begin()->second;
   const bool is_own = directories_.ToScheduled(file.data.path).is_relative &&
                       file.path_columns.empty() &&
@@ -167,17 +169,29 @@ absl::Status FoldJob::DescribeTable(proto::FoldJob* job) const {
   return DescribeSortOrder(view_, plan_.table, columns_, job);
 }
 
+absl::StatusOr<bool> FoldJob::LacksPartitionColumn(const proto::FoldJob& job) const {
+  if (first_.files.empty() || job.only_columns().empty()) return false;
+  const std::optional<int64_t> partitioning = first_.files.begin()->second.partition.id;
+  if (!partitioning.has_value()) return false;
+  return CommitView(view_.state())
+      .AnyRow(CommitView::Side::kBefore, kPartitionColumn, {*partitioning}, VersionSet::kLive,
+              [&](const VisitedRow& key) {
+                return std::ranges::count(job.only_columns(), key.Int("column_id")) == 0;
+              });
+}
+
 absl::Status FoldJob::Prepare(proto::FoldJob* job) {
   if (!directories_.directories().contains(plan_.table)) {
     return absl::AbortedError("the table is gone");
   }
   VARVE_ASSIGN_OR_RETURN(first_, ReadFoldInputs(view_, directories_, plan_, job));
   VARVE_RETURN_IF_ERROR(CheckSpace());
+  VARVE_RETURN_IF_ERROR(DescribeTable(job));
+  VARVE_ASSIGN_OR_RETURN(plan_.leaves_partition, LacksPartitionColumn(*job));
   directory_ = directories_.directories().at(plan_.table);
   if (const std::string sibling = Sibling(); !sibling.empty() && !plan_.only_deletes) {
     directory_ = sibling.substr(0, sibling.rfind('/') + 1);
   }
-  VARVE_RETURN_IF_ERROR(DescribeTable(job));
   job->set_folder(scratch_->path());
   job->set_encrypts(plan_.policy.is_encrypted);
   job->set_directory(directory_);

@@ -69,6 +69,7 @@ class FoldJob {
   absl::StatusOr<std::string> Download(const std::string& path);
   absl::Status CheckSpace();
   absl::Status DescribeTable(proto::FoldJob* job) const;
+  absl::StatusOr<bool> LacksPartitionColumn(const proto::FoldJob& job) const;
   absl::Status Prepare(proto::FoldJob* job);
   absl::Status AddDeletes(const FoldInputs& inputs, const FoldInputs* before, Deletes* all);
   absl::StatusOr<proto::FoldResult> Ask(const proto::FoldRequest& request);

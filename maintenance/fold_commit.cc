@@ -106,6 +106,7 @@ class FoldStaging {
   }
 
   FilePartition PartitionOf(const proto::FoldOutput& output) const {
+    if (fold_.plan.leaves_partition) return {};
     if (!fold_.inputs.files.empty()) return fold_.inputs.files.begin()->second.partition;
     if (!fold_.plan.partitioning.has_value()) return {};
     FilePartition partition{.id = fold_.plan.partitioning->id};

@@ -34,9 +34,10 @@ struct FoldPlan {
   std::optional<int64_t> schema;
   std::vector<int64_t> files;
   std::optional<InlinedRows> inlined;
-  bool only_deletes = false;  // the data files stay, and each gets one delete file
-  bool is_scheduled = false;  // it yields to long transactions of writers
-  bool erases = false;        // each input is written again, also an ended file
+  bool only_deletes = false;      // the data files stay, and each gets one delete file
+  bool is_scheduled = false;      // it yields to long transactions of writers
+  bool erases = false;            // each input is written again, also an ended file
+  bool leaves_partition = false;  // a column of its key is left out, and so are value and folder
   std::optional<SnapshotId> cut;
   std::optional<TablePartitioning> partitioning;  // by which `inlined`, the only input, is split
   TablePolicy policy;

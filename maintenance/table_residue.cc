@@ -4,9 +4,12 @@
 #include <optional>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "base/ducklake_type.h"
 #include "base/status.h"
+#include "catalog/commit_queue.h"
 #include "catalog/commit_view.h"
+#include "catalog/upkeep/excise.h"
 #include "maintenance/column_changes.h"
 
 namespace varve {
@@ -54,6 +57,13 @@ bool MayHoldUnshownRows(const TableFile& file, const RowEnds& ends,
   return false;
 }
 
+// kNoEnd if it is live, or unknown.
+SnapshotId EndOfTable(const ColumnHistories& columns) {
+  SnapshotId end = columns.empty() ? kNoEnd : 0;
+  for (const auto& [id, column] : columns) end = std::max(end, column.versions.back().interval.end);
+  return end;
+}
+
 class ResidueSearch {
  public:
   ResidueSearch(const ReadView* view, const RetainedSnapshots* retained, int64_t table,
@@ -81,10 +91,11 @@ class ResidueSearch {
 
   absl::Status AddInlined(InlinedRows inlined) {
     bool is_shown = false;
+    const SnapshotId end = EndOfTable(residue_.columns);
     VARVE_RETURN_IF_ERROR(lake_.ForEachRow(
         kStored, inlined.relation->id, {}, VersionSet::kBoth, [&](const VisitedRow& row) {
           if (!row.is_live()) NoteLoss({.begin = row.begin(), .end = row.end()});
-          is_shown |= !retained_.IsReclaimable(row.begin(), row.end());
+          is_shown |= !retained_.IsReclaimable(row.begin(), std::min(row.end(), end));
           return absl::OkStatus();
         }));
     const auto is_unshown = [&](const ShapeColumn& stored) {
@@ -150,6 +161,32 @@ absl::StatusOr<TableResidue> FindResidue(const ReadView& view, const TableDirect
     VARVE_RETURN_IF_ERROR(search.AddInlined(std::move(inlined)));
   }
   return residue;
+}
+
+absl::StatusOr<int64_t> ExciseRowsOfDroppedTable(Catalog* catalog, int64_t table) {
+  int64_t erased = 0;
+  const auto prepare = [&](Commit& commit) -> absl::Status {
+    const ReadView view(commit.base_state(), commit.base().last_snapshot);
+    const CommitView lake(view.state());
+    VARVE_ASSIGN_OR_RETURN(const auto columns, ReadColumnHistories(lake, kStored, table));
+    const SnapshotId end = EndOfTable(columns);
+    if (IsCurrent(end)) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const auto retained, RetainedOf(*catalog, commit.base(), absl::Now()));
+    VARVE_ASSIGN_OR_RETURN(const auto all_inlined, ReadInlinedRows(view, table));
+    for (const InlinedRows& inlined : all_inlined) {
+      VARVE_RETURN_IF_ERROR(lake.ForEachRow(
+          kStored, inlined.relation->id, {}, VersionSet::kLive, [&](const VisitedRow& row) {
+            if (!retained.IsReclaimable(row.begin(), end)) return absl::OkStatus();
+            ++erased;
+            return commit
+                .EraseStored(inlined.relation, row.version().handle, row.begin(), row.end())
+                .status();
+          }));
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(catalog->Commit({.prepare = prepare, .reads_widely = true}));
+  return erased;
 }
 
 }  // namespace varve

@@ -3,13 +3,14 @@
 // The catalog does not say which rows a delete file names. So a file counts if it may hold a value
 // that no retained snapshot shows.
 //
-// Thread-safety: a value type and a free function.
+// Thread-safety: a value type and free functions.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "catalog/catalog.h"
 #include "catalog/read_view.h"
 #include "catalog/upkeep/file_paths.h"
 #include "lake/statistics/column_history.h"
@@ -31,5 +32,9 @@ struct TableResidue {
 absl::StatusOr<TableResidue> FindResidue(const ReadView& view, const TableDirectories& directories,
                                          const RetainedSnapshots& retained, int64_t table,
                                          int64_t first_folded_file = INT64_MAX);
+
+// A drop does not end a table's inlined rows, so excision keeps them all while a snapshot shows the
+// table. Erases those that none shows, and returns their number. Does nothing to a live table.
+absl::StatusOr<int64_t> ExciseRowsOfDroppedTable(Catalog* catalog, int64_t table);
 
 }  // namespace varve

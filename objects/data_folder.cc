@@ -70,7 +70,9 @@ class BucketFolder : public DataFolder {
   }
 
   // A bucket has none.
-  absl::StatusOr<int64_t> RemoveEmptyFolders(const std::string& /*folder*/) override { return 0; }
+  absl::StatusOr<int64_t> RemoveEmptyPartitions(const std::set<std::string>& /*spared*/) override {
+    return 0;
+  }
 
   absl::Status Download(std::string_view path, const std::string& file) override {
     VARVE_ASSIGN_OR_RETURN(const std::string_view key, KeyOf(path));
@@ -237,26 +239,8 @@ class LocalFolder : public DataFolder {
                : FileError("remove", path);
   }
 
-  absl::StatusOr<int64_t> RemoveEmptyFolders(const std::string& folder) override {
-    const absl::StatusOr<Place> inside = Find(folder + "file");
-    if (IsMissingFolder(inside.status())) return 0;
-    VARVE_RETURN_IF_ERROR(inside.status());
-    int64_t removed = 0;
-    std::error_code error;
-    for (std::filesystem::directory_iterator entry(LocalFolder(folder).LocalRoot(), error), end;
-         !error && entry != end; entry.increment(error)) {
-      std::error_code is_gone;
-      if (!std::filesystem::is_directory(entry->symlink_status(is_gone))) continue;
-      const std::string name = entry->path().filename();
-      VARVE_ASSIGN_OR_RETURN(const int64_t below, RemoveEmptyFolders(StrCat(folder, name, "/")));
-      const bool is_removed = ::unlinkat(inside->folder.get(), name.c_str(), AT_REMOVEDIR) == 0;
-      if (!is_removed && errno != ENOTEMPTY && errno != ENOENT) {
-        return FileError("remove", folder + name);
-      }
-      removed += below + (is_removed ? 1 : 0);
-    }
-    if (error) return absl::ErrnoToStatus(error.value(), StrCat("cannot list '", folder, "'"));
-    return removed;
+  absl::StatusOr<int64_t> RemoveEmptyPartitions(const std::set<std::string>& spared) override {
+    return RemoveEmptyBelow(root_, spared);
   }
 
   absl::Status Download(std::string_view path, const std::string& file) override {
@@ -316,6 +300,33 @@ class LocalFolder : public DataFolder {
 
   std::string LocalRoot() const {
     return root_.substr(root_.starts_with(kFileScheme) ? kFileScheme.size() : 0);
+  }
+
+  absl::StatusOr<int64_t> RemoveEmptyBelow(const std::string& folder,
+                                           const std::set<std::string>& spared) const {
+    const absl::StatusOr<Place> inside = Find(folder + "file");
+    if (IsMissingFolder(inside.status())) return 0;
+    VARVE_RETURN_IF_ERROR(inside.status());
+    int64_t removed = 0;
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(LocalFolder(folder).LocalRoot(), error), end;
+         !error && entry != end; entry.increment(error)) {
+      std::error_code is_gone;
+      if (!std::filesystem::is_directory(entry->symlink_status(is_gone))) continue;
+      const std::string name = entry->path().filename();
+      if (spared.contains(StrCat(folder, name, "/"))) continue;
+      VARVE_ASSIGN_OR_RETURN(const int64_t below,
+                             RemoveEmptyBelow(StrCat(folder, name, "/"), spared));
+      removed += below;
+      if (name.find('=') == std::string::npos) continue;
+      const bool is_removed = ::unlinkat(inside->folder.get(), name.c_str(), AT_REMOVEDIR) == 0;
+      if (!is_removed && errno != ENOTEMPTY && errno != ENOENT) {
+        return FileError("remove", folder + name);
+      }
+      removed += is_removed ? 1 : 0;
+    }
+    if (error) return absl::ErrnoToStatus(error.value(), StrCat("cannot list '", folder, "'"));
+    return removed;
   }
 
   // Not if the data path itself is missing, as when it is not mounted.

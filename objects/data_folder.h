@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,8 +45,9 @@ class DataFolder {
   // Nothing happens if there is no such file.
   virtual absl::Status Remove(std::string_view path) = 0;
 
-  // Removes the folders below one, which ends with '/', that have no file. Returns their number.
-  virtual absl::StatusOr<int64_t> RemoveEmptyFolders(const std::string& folder) = 0;
+  // Removes the folders named KEY=VALUE that have no file, and returns their number. It does not
+  // look into those of `spared`, which end with '/'.
+  virtual absl::StatusOr<int64_t> RemoveEmptyPartitions(const std::set<std::string>& spared) = 0;
 
   // These go through in pieces. `file` is on this machine.
   virtual absl::Status Download(std::string_view path, const std::string& file) = 0;

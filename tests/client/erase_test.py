@@ -25,6 +25,12 @@ HISTORIES = {
     "a dropped field": f"CREATE TABLE t AS SELECT id, {{mail: mail, n: 1}} AS s FROM ({PEOPLE}); ALTER TABLE t DROP s.mail",
     "a partition": "CREATE TABLE t (id INT, mail VARCHAR); ALTER TABLE t SET PARTITIONED BY (mail);"
                    f"INSERT INTO t SELECT id, mail FROM ({PEOPLE} WHERE range IN (4, 5)), range(20); {ERASE_ROW}",
+    "a dropped partition column": "CREATE TABLE t (id INT, mail VARCHAR); ALTER TABLE t SET PARTITIONED BY (mail);"
+                                  f"INSERT INTO t SELECT range, '{MARKER}' FROM range(20);"
+                                  "ALTER TABLE t RESET PARTITIONED BY; ALTER TABLE t DROP mail",
+    "a renamed predecessor": f"CREATE TABLE u AS {PEOPLE}; ALTER TABLE u RENAME TO t; ALTER TABLE t RENAME TO old;"
+                             "CREATE TABLE t AS FROM old WHERE id > 5; DROP TABLE old",
+    "a replaced inlined row": f"CREATE TABLE t AS {PEOPLE} WHERE range < 8; CREATE OR REPLACE TABLE t (id INT)",
     "a replaced table": f"CREATE TABLE t AS {PEOPLE}; CREATE OR REPLACE TABLE t AS FROM t WHERE id > 5",
     "a variant": f"CREATE TABLE t AS SELECT id, mail::VARIANT AS mail FROM ({PEOPLE}); DELETE FROM t WHERE id = 5",
     "an exempt table": f"CREATE TABLE t AS {PEOPLE}; CALL lake.set_option('auto_compact', false); {ERASE_ROW}",
@@ -139,6 +145,33 @@ class EraseTest(EraseCase):
         self.assertEqual((self.erase("--expire"), self.copies()), ([], []))
         self.assertEqual([path.parent.name for path in self.server.files()], ["t2"])
         self.assertRaisesRegex(CommandError, "table", self.erase)
+
+    def test_a_table_is_erased_after_its_schema_and_keeps_what_a_pin_shows(self):
+        self.write("CREATE SCHEMA x; CREATE TABLE x.t AS SELECT 'kept' AS mail")
+        self.varve("pin", "audit")
+        self.duck.sql(f"INSERT INTO x.t VALUES ('{MARKER}'); INSERT INTO x.t SELECT mail FROM ({PEOPLE});"
+                      "DROP SCHEMA x CASCADE")
+        self.assertIn("pin 'audit'", self.varve("erase", "x.t", "--expire"))
+        self.assertEqual((self.copies(), self.duck.sql("FROM x.t AT (VERSION => 2)")), ([], [("kept",)]))
+        self.varve("verify", "--read-files")
+
+    def test_the_folder_of_an_added_file_goes_after_the_clean_up(self):
+        self.write(f"CREATE TABLE t AS {PEOPLE} WHERE range > 5")
+        folder = self.server.data_path() / "added"
+        self.duck.sql(f"COPY ({PEOPLE} WHERE range = 5) TO '{folder}' (FORMAT parquet, PARTITION_BY mail);"
+                      f"CALL ducklake_add_data_files('lake', 't', '{folder}/*/*.parquet'); {ERASE_ROW}")
+        self.assertEqual(self.erase("--expire"), ["added files, which the server does not delete"])
+        self.duck.sql("CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
+        self.assertEqual((self.erase(), self.copies()), ([], []))
+
+    def test_a_transaction_that_spans_an_erasure_commits(self):
+        self.write(f"{HISTORIES['an inlined delete']}; CREATE TABLE other AS FROM range(30) r(i)")
+        writer = self.server.attach()
+        writer.sql("BEGIN; DELETE FROM other WHERE i < 15")
+        self.assertIn("the change feed of the lake", self.erase("--expire"))
+        self.duck.sql(OTHER_ROWS)
+        self.assertEqual(writer.sql("COMMIT; SELECT min(i) FROM other"), [(15,)])
+        self.assertEqual((self.erase(), self.copies()), ([], []))
 
     def test_a_maintainer_can_erase_from_duckdb_and_a_writer_cannot(self):
         self.write(HISTORIES["an inlined delete"])
