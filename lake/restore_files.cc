@@ -190,14 +190,17 @@ void FileRestore::TakeRevived(RowsOfRelation revived) {
 }
 
 // For a file that is registered again. One that a row names and that is scheduled nevertheless was
-// scheduled by a client on another catalog, which may have deleted it.
+// scheduled by a client on another catalog, which may have deleted it; or, if it is an added one,
+// with the row of another table.
 absl::Status FileRestore::Claim(const RelationSchema& relation, const Row& row) {
   const std::string name = TextOf(relation, row, "path");
   const std::optional<std::string> path =
       past_.revival.directories().Resolve(table_.id, name, IsRelative(relation, row));
   const auto* const queued = path.has_value() ? past_.revival.FindQueued(*path) : nullptr;
   const int64_t file_id = row[*relation.unique_column].int64_value();
-  if (!revived_.contains(file_id) && (queued != nullptr || past_.revival.IsQueued(file_id))) {
+  const bool is_added = relation.id == kDataFile && IdOf(relation, row, "mapping_id").has_value();
+  if (!revived_.contains(file_id) &&
+      ((queued != nullptr && !is_added) || past_.revival.IsQueued(file_id))) {
     return absl::FailedPreconditionError(
         StrCat(ObjectText(table_), " cannot be restored to snapshot ", past_.snapshot, ": file ",
                ShownName(name), " is scheduled for deletion, or already deleted"));

@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "objects/object_store.h"
 #include "objects/together.h"
+#include "tiers/path_time.h"
 
 namespace varve {
 namespace {
@@ -222,6 +223,10 @@ absl::StatusOr<std::unique_ptr<DataFolder>> LakeStorage::OpenFolder() const {
       "the server does not see the lake's files: there is no '", last, "'",
       last == root ? ". If the clients have the same path and have written no file yet, create it"
                    : ""));
+}
+
+bool HasReusableName(std::string_view path) {
+  return !TimeOfPath(path).has_value();
 }
 
 bool IsClientFile(std::string_view path) {

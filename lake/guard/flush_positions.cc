@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_format.h"
 #include "base/ducklake_type.h"
+#include "base/interval.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -86,6 +87,42 @@ bool KeepTheirPlaces(const std::set<std::string>& chosen, const std::set<std::st
   return each_passes_all_before(texts.begin(), texts.end(),
                                 [&](auto& a, auto& b) { return is_below(b, a); }) &&
          each_passes_all_before(texts.rbegin(), texts.rend(), is_below);
+}
+
+// One pass orders intervals field by field, and the other by their length.
+bool AreOrderedAlikeAsIntervals(const std::set<std::string>& texts) {
+  constexpr int64_t kDaysOfMonth = 30;
+  constexpr int64_t kMicrosOfDay = 86'400'000'000;
+  std::map<int128_t, int128_t> lengths;  // by the fields
+  for (const std::string& text : texts) {
+    Interval value;
+    if (ParseInterval(text, &value) != TextFault::kNone) return false;
+    lengths[PackInterval(value)] =
+        (int128_t{value.months} * kDaysOfMonth + value.days) * kMicrosOfDay + value.micros;
+  }
+  return std::ranges::adjacent_find(lengths, [](const auto& one, const auto& next) {
+           return one.second >= next.second;
+         }) == lengths.end();
+}
+
+// Likewise times by their clocks, and in UTC.
+bool HaveOneOffset(const std::set<std::string>& times) {
+  std::set<std::string> offsets;
+  for (const std::string& time : times) {
+    offsets.insert(time.substr(std::min(time.find_first_of("+-"), time.size())));
+  }
+  return offsets.size() <= 1;
+}
+
+bool CallsVolatileFunction(const std::vector<SqlToken>& expression) {
+  constexpr std::array kVolatile = {"random",          "uuid",   "uuidv4", "uuidv7",
+                                    "gen_random_uuid", "nextval"};
+  const auto is_call = [&](const SqlToken& name, const SqlToken& next) {
+    return name.IsName() && next.text == "(" &&
+           std::ranges::any_of(kVolatile,
+                               [&](const char* one) { return EqualsIgnoreCase(name.text, one); });
+  };
+  return std::ranges::adjacent_find(expression, is_call) != expression.end();
 }
 
 // Of `CAST(column AS a number)`, which undoes the storage as text.
@@ -207,6 +244,10 @@ class FlushedRows {
     for (SqlToken token = lexer.Next(); token.kind != SqlToken::Kind::kEnd; token = lexer.Next()) {
       tokens.push_back(std::move(token));
     }
+    if (CallsVolatileFunction(tokens) && !columns_.empty()) {
+      VARVE_ASSIGN_OR_RETURN(const Values values, ValuesOf(columns_.front()));
+      if (values.ends.size() > 1) return Violation("sorts the inlined rows twice, by a random key");
+    }
     bool decides_all = false;
     VARVE_RETURN_IF_ERROR(commit_.ForEachRow(
         side, kColumn, {table_}, VersionSet::kLive, [&](const VisitedRow& live) -> absl::Status {
@@ -229,6 +270,12 @@ class FlushedRows {
                                const std::vector<SqlToken>& expression) const {
     const std::string& type = column.tree.type;
     const bool is_bare = expression.size() == 1;
+    if (values.ends.size() > 1 &&
+        ((type == "interval" && !AreOrderedAlikeAsIntervals(values.all)) ||
+         (type == "timetz" && !HaveOneOffset(values.all)))) {
+      return Violation(
+          StrCat("sorts the inlined values of column ", column.tree.id, " in two ways"));
+    }
     if (!IsStoredAsText(type) && (is_bare || !IsStoredAsBytes(type))) return absl::OkStatus();
     if (values.ends.size() <= 1 || (IsLargeInteger(type) && IsCastToNumber(expression))) {
       return absl::OkStatus();
@@ -245,11 +292,14 @@ class FlushedRows {
   }
 
   absl::Status Violation(std::string_view verb, const StoredTree& column) const {
-    return InvalidCommit(
-        kFlushPositionsRule,
-        StrCat("the flush of table ", table_, " would delete the wrong rows, because DuckDB ", verb,
-               " the inlined values of column ", column.tree.id, " in their stored type"),
-        "let 'varve maintenance apply' write the table's inlined rows to files");
+    return Violation(
+        StrCat(verb, " the inlined values of column ", column.tree.id, " in their stored type"));
+  }
+  absl::Status Violation(std::string_view what_duckdb_does) const {
+    return InvalidCommit(kFlushPositionsRule,
+                         StrCat("the flush of table ", table_,
+                                " would delete the wrong rows, because DuckDB ", what_duckdb_does),
+                         "let 'varve maintenance apply' write the table's inlined rows to files");
   }
 
   const CommitView& commit_;

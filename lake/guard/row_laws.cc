@@ -256,6 +256,15 @@ absl::Status CheckRowCounts(const CommitView& commit) {
         return absl::OkStatus();
       }));
   for (const auto& [table, counter] : counters) {
+    // An expiry takes a dropped table's inlined rows along, which have no end.
+    VARVE_ASSIGN_OR_RETURN(
+        const bool has_ended,
+        commit.AnyRow(CommitView::Side::kBefore, kTable, {table}, VersionSet::kEnded,
+                      [](const VisitedRow&) { return true; }));
+    VARVE_ASSIGN_OR_RETURN(
+        const bool stays, commit.AnyRow(CommitView::Side::kAfter, kTable, {table},
+                                        VersionSet::kBoth, [](const VisitedRow&) { return true; }));
+    if (has_ended && !stays) continue;
     VARVE_ASSIGN_OR_RETURN(const ChangedRowCounter::Counts counts, counter.Count());
     // Some clients begin the replacement at the new snapshot, which leaves the past with less.
     if (counts.after.least > counts.before.most ||

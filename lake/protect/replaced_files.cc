@@ -72,7 +72,7 @@ struct ReplacementDraft {
     }
     one_row.AppendToString(&rows);
     has_reusable_name |= relation.id == kDataFile && !row.Value("mapping_id").is_null() &&
-                         !IsClientFile(row.Text("path"));
+                         HasReusableName(row.Text("path"));
     if (relation.dynamic) replacement.set_has_inlined_rows(true);
     if (relation.id == kDataFile || relation.id == kDeleteFile) {
       *replacement.add_replaced() = NameOfFile(row);

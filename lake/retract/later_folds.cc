@@ -29,8 +29,8 @@ absl::StatusOr<std::optional<std::vector<RowEdit>>> ReadFold(const ReadView& vie
   const bool is_fold =
       !edits.empty() && changes == ChangesOfFold(edits.front().Object().value_or(-1));
   const auto has_reusable_name = [](const RowEdit& edit) {
-    return edit.relation->id == kDataFile &&
-           !IsClientFile(TextOf(*edit.relation, edit.row(), "path"));
+    return edit.relation->id == kDataFile && edit.Id("mapping_id").has_value() &&
+           HasReusableName(TextOf(*edit.relation, edit.row(), "path"));
   };
   return is_fold && std::ranges::none_of(edits, has_reusable_name) ? std::optional(std::move(edits))
                                                                    : std::nullopt;

@@ -358,13 +358,14 @@ class FlushPositionsTest(LakeTest):
         "DATE": [("'2020-01-01'", "'12020-01-01'", "'2021-01-01'"), ("'infinity'", "'-infinity'", "'2021-01-01'")],
         "TIMESTAMPTZ": [("'2020-01-01 10:00:00.5'", "'2020-01-01 10:00:00'", "'2019-01-01'")],
         "INT[]": [("[100]", "[9]", "[20]")],
+        "INTERVAL": [("'1 day'", "'36 hours'", "'9 days'"), ("'1 hour'", "'36 hours'", "'9 days'")],
     }
 
     def test_a_flush_is_refused_if_it_would_delete_the_wrong_row(self):
         unguarded = self.enterContext(Server("--guard=correct")).attach()
         cases = [(kind, values, layout) for kind, triples in self.KEYS.items() for values in triples
                  for layout in ("PARTITIONED BY (c)", "PARTITIONED BY (bucket(2, c))", "SORTED BY (c DESC)")
-                 if kind != "INT[]" or "SORTED" in layout]
+                 if kind not in ("INT[]", "INTERVAL") or "SORTED" in layout]
         refused, harmless = [], []
         for number, (kind, values, layout) in enumerate(cases):
             rows = ", ".join(f"({k}, {value})" for k, value in enumerate(values))
@@ -386,6 +387,19 @@ class FlushPositionsTest(LakeTest):
                 self.assertEqual(self.value(query), "[0, 2]")
         self.assertGreater(len(refused), 5)
         self.assertEqual(harmless, [])
+
+    def test_a_flush_by_offsets_or_by_chance_is_refused(self):
+        for order in "k", "random()":
+            self.duck.sql(f"CREATE OR REPLACE TABLE t (i INT, k TIMETZ); ALTER TABLE t SET SORTED BY ({order});"
+                          "INSERT INTO t VALUES (1, '10:00:00+05'), (2, '08:00:00+00'); DELETE FROM t WHERE i = 2")
+            self.assertRaisesRegex(CommandError, "guard rule flush-positions", self.duck.sql, FLUSH)
+            self.assertEqual(self.duck.sql("SELECT i FROM t"), [(1,)])
+
+    def test_a_dropped_table_expires_beside_a_flush(self):
+        self.duck.sql("CREATE TABLE k AS SELECT 1; CREATE TABLE t AS SELECT 1 AS i; INSERT INTO t FROM range(30);"
+                      "DROP TABLE t; BEGIN; CALL ducklake_expire_snapshots('lake', older_than => now());"
+                      f"{FLUSH}; INSERT INTO k VALUES (2); COMMIT")
+        self.assertEqual(self.value("SELECT count(*) FROM k"), 2)
 
     def test_an_order_that_the_flushing_transaction_sets_counts(self):
         self.duck.sql("CREATE TABLE t (i INT, k UBIGINT); INSERT INTO t VALUES (0, 10), (1, 9), (2, 100), (3, 2);"

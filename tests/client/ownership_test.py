@@ -263,6 +263,38 @@ class HolderTest(unittest.TestCase):
                 self.duck.sql(ORPHANS)
                 self.assertFalse(added.exists())
 
+    def add_file(self, duck, path, first, *tables):
+        duck.sql(f"COPY (FROM range({first}, {first} + 40) r(i)) TO '{path}';" + "".join(
+            f"CALL ducklake_add_data_files('lake', '{table}', '{path}');" for table in tables))
+
+    def test_a_branch_whose_added_file_is_gone_is_not_merged(self):
+        self.server.varve("branch", "create", "b")
+        self.add_file(self.server.attach("lake@b"), self.server.folder / "outside.parquet", 500, "t")
+        (self.server.folder / "outside.parquet").unlink()
+        self.assertRaisesRegex(CommandError, "outside.parquet is no longer in storage", self.server.varve, "merge", "b")
+
+    def test_a_restore_does_not_revive_a_name_that_was_used_again(self):
+        added = self.server.data_path() / "ducklake-a.parquet"
+        self.add_file(self.duck, added, 500, "t")
+        ((snapshot, total),) = self.duck.sql("SELECT (FROM current_snapshot()), sum(i)::BIGINT FROM t")
+        self.duck.sql("INSERT INTO t FROM range(20)")
+        maintain_until(self.server, lambda: not added.exists())
+        self.add_file(self.duck, added, 1000, "t")
+        self.server.stop()
+        self.server.varve("restore", "t", f"--to={snapshot}")
+        self.server.start()
+        self.assertEqual(self.server.attach().sql("SELECT sum(i)::BIGINT FROM t"), [(total,)])
+
+    def test_a_file_that_another_table_has_scheduled_can_be_restored(self):
+        self.duck.sql("CREATE TABLE a (i BIGINT); CREATE TABLE b (i BIGINT)")
+        self.add_file(self.duck, self.server.data_path() / "shared.parquet", 0, "a", "b")
+        self.duck.sql("DELETE FROM b WHERE i < 20")
+        self.server.varve("maintenance", "apply", "b")
+        self.duck.sql("DROP TABLE a")
+        self.server.varve("undrop", "a")
+        self.duck.sql(CLEAN_UP)
+        self.assertEqual(rows_of(self.server, "a"), 40)
+
     def test_the_delete_file_of_an_added_file_becomes_an_orphan_with_it(self):
         added = self.server.data_path() / "added.parquet"
         self.duck.sql(f"COPY (FROM range(200, 300) r(i)) TO '{added}'; CALL ducklake_add_data_files('lake', 't',"
