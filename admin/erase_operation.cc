@@ -182,11 +182,11 @@ class Erasure {
     for (const RemainingCopy& copy : copies) AddRow("kept", copy.place, copy.count, copy.until);
     const bool keeps = std::ranges::any_of(
         report_.rows, [](const auto& row) { return row[0] == "kept" || row[0] == "failed"; });
-    report_.conclusion = {keeps ? StrCat("copies of deleted values of ", table_.name,
-                                         " may remain; erase again once they are released")
-                                : StrCat("the lake ", call_.is_dry_run() ? "would keep" : "keeps",
-                                         " no deleted value of ", table_.name),
-                          "earlier checkpoints, exports and clones are not changed"};
+    report_.conclusion = {
+        keeps ? StrCat("copies of deleted values of ", table_.name, " may remain, as listed")
+              : StrCat("the lake ", call_.is_dry_run() ? "would keep" : "keeps",
+                       " no deleted value of ", table_.name),
+        "earlier checkpoints, exports and clones are not changed"};
     return absl::OkStatus();
   }
 

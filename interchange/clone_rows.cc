@@ -8,7 +8,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "catalog/retained.h"
-#include "catalog/upkeep/path_aliases.h"
+#include "lake/clone_path.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -31,12 +31,7 @@ absl::StatusOr<CloneRows> CloneRows::Make(const ReadView& origin, std::string da
     data_path.push_back('/');
   }
   VARVE_ASSIGN_OR_RETURN(TableDirectories directories, TableDirectories::Load(origin.state()));
-  const std::string& of_origin = directories.data_path();
-  if (!of_origin.empty() && FoldersOverlap(data_path, of_origin)) {
-    return absl::InvalidArgumentError(
-        StrCat("a clone cannot keep its files in ", data_path, ": those of its origin are in ",
-               of_origin, ", and each would clean up the other's; choose another data path"));
-  }
+  VARVE_RETURN_IF_ERROR(CheckCloneStaysApart(origin, directories, data_path, CloneStep::kCreation));
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> uuid,
                          origin.state()->GetDefault(kUuidKey));
   return CloneRows(origin, std::move(directories), std::move(data_path), uuid.value_or(""));

@@ -1,7 +1,6 @@
 #include "lake/relocation.h"
 
 #include <optional>
-#include <span>
 
 #include "absl/time/clock.h"
 #include "base/status.h"
@@ -11,7 +10,7 @@
 #include "catalog/ref_state.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/file_paths.h"
-#include "catalog/upkeep/path_aliases.h"
+#include "lake/clone_path.h"
 #include "lake/commit_pipeline.h"
 #include "relations/row_reader.h"
 
@@ -66,20 +65,6 @@ absl::Status MoveWholePaths(RowTransaction* rows, Relocation* relocation) {
   return absl::OkStatus();
 }
 
-// A clone lists its origin's folders as readable, after its own data path.
-absl::Status CheckCloneStaysApart(const ReadView& view, std::string_view data_path) {
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
-  if (!directories.is_clone()) return absl::OkStatus();
-  for (const std::string& folder : std::span(directories.readable_roots()).subspan(1)) {
-    if (FoldersOverlap(data_path, folder)) {
-      return absl::InvalidArgumentError(StrCat("a clone cannot keep its files in ", data_path,
-                                               ": it would clean up those of its origin in ",
-                                               folder));
-    }
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path, bool dry_run) {
@@ -95,7 +80,11 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
   if (relocation.from == relocation.to) {
     return relocation;
   }
-  VARVE_RETURN_IF_ERROR(CheckCloneStaysApart(rows.base(), relocation.to));
+  VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(rows.base().state()));
+  if (directories.is_clone()) {
+    VARVE_RETURN_IF_ERROR(
+        CheckCloneStaysApart(rows.base(), directories, relocation.to, CloneStep::kRelocation));
+  }
   VARVE_RETURN_IF_ERROR(MoveWholePaths(&rows, &relocation));
   if (dry_run) {
     return relocation;

@@ -58,6 +58,7 @@ class ChangedRowCounter {
     CountRange after;            // at that snapshot, after the commit
     CountRange latest;           // at the commit's last snapshot
     bool has_new_files = false;  // that begin with the commit
+    bool erases_inlined_rows = false;
   };
 
   ChangedRowCounter(const CommitView* commit, int64_t table) : commit_(*commit), table_(table) {}
@@ -130,6 +131,7 @@ class ChangedRowCounter {
       }
     };
     const auto add = [&](const VisitedRow* before, const VisitedRow* after) {
+      counts->erases_inlined_rows |= after == nullptr;
       count(before, Side::kBefore, &counts->before);
       count(after, Side::kBefore, &counts->after);
       count(after, Side::kAfter, &counts->latest);
@@ -175,6 +177,22 @@ absl::StatusOr<std::set<int64_t>> TablesWithReplacedRows(const CommitView& commi
   VARVE_RETURN_IF_ERROR(commit.ForEachRemovedKey(kDataFile, toggle));
   std::set<int64_t> tables;
   for (const auto& [table, file] : unpaired) tables.insert(table);
+  return tables;
+}
+
+// The tables whose inlined rows are erased or updated. A flush whose file the same transaction has
+// emptied leaves no other sign.
+std::set<int64_t> TablesThatMayFlush(const CommitView& commit) {
+  std::vector<RelationRef> relations = commit.transaction().relation_edits().dropped;
+  for (const RelationRef& relation : commit.ChangedRelations()) {
+    const RowChanges::OfRelation* const rows =
+        commit.transaction().row_changes().Find(relation->id);
+    if (rows != nullptr && !rows->removed.empty()) relations.push_back(relation);
+  }
+  std::set<int64_t> tables;
+  for (const RelationRef& relation : relations) {
+    if (IsInlinedRowsRelation(*relation)) tables.insert(ParseInlinedName(relation->name)->table_id);
+  }
   return tables;
 }
 
@@ -248,6 +266,8 @@ absl::Status CheckRowCounts(const CommitView& commit) {
   std::map<int64_t, ChangedRowCounter> counters;
   for (const int64_t table : replaced) counters.try_emplace(table, &commit, table);
   for (const int64_t table : maintained) counters.try_emplace(table, &commit, table);
+  for (const int64_t table : TablesThatMayFlush(commit))
+    counters.try_emplace(table, &commit, table);
   if (counters.empty()) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(
       commit.ForEachChange(kDataFile, [&](const VisitedRow* before, const VisitedRow* after) {
@@ -256,6 +276,10 @@ absl::Status CheckRowCounts(const CommitView& commit) {
         return absl::OkStatus();
       }));
   for (const auto& [table, counter] : counters) {
+    VARVE_ASSIGN_OR_RETURN(const ChangedRowCounter::Counts counts, counter.Count());
+    if (!counts.erases_inlined_rows && !replaced.contains(table) && !maintained.contains(table)) {
+      continue;
+    }
     // An expiry takes a dropped table's inlined rows along, which have no end.
     VARVE_ASSIGN_OR_RETURN(
         const bool has_ended,
@@ -265,10 +289,11 @@ absl::Status CheckRowCounts(const CommitView& commit) {
         const bool stays, commit.AnyRow(CommitView::Side::kAfter, kTable, {table},
                                         VersionSet::kBoth, [](const VisitedRow&) { return true; }));
     if (has_ended && !stays) continue;
-    VARVE_ASSIGN_OR_RETURN(const ChangedRowCounter::Counts counts, counter.Count());
-    // Some clients begin the replacement at the new snapshot, which leaves the past with less.
+    // Some clients begin the replacement of files at the new snapshot, which leaves the past with
+    // less. None does so in a flush.
+    const bool may_leave_less = counts.has_new_files && !counts.erases_inlined_rows;
     if (counts.after.least > counts.before.most ||
-        (counts.after.most < counts.before.least && !counts.has_new_files)) {
+        (counts.after.most < counts.before.least && !may_leave_less)) {
       return RowCountViolation(table, counts.before, counts.after);
     }
     if (maintained.contains(table) &&

@@ -395,6 +395,16 @@ class FlushPositionsTest(LakeTest):
             self.assertRaisesRegex(CommandError, "guard rule flush-positions", self.duck.sql, FLUSH)
             self.assertEqual(self.duck.sql("SELECT i FROM t"), [(1,)])
 
+    def test_a_new_file_does_not_excuse_a_flush_that_loses_past_rows(self):
+        more = "INSERT INTO t FROM range(12)"
+        for steps in (f"{FLUSH}; UPDATE t SET i = -1", f"UPDATE t SET i = -1; {FLUSH}",
+                      f"DELETE FROM t WHERE i = 1; {FLUSH}; {more}", f"{FLUSH}; DELETE FROM t; {more}"):
+            with self.subTest(steps):
+                self.duck.sql("CREATE OR REPLACE TABLE t (i INT); INSERT INTO t VALUES (1), (2)")
+                snapshot = self.value("FROM current_snapshot()")
+                self.assertRaisesRegex(CommandError, "guard rule", self.duck.sql, f"BEGIN; {steps}; COMMIT")
+                self.assertEqual(self.value(f"SELECT count(i % 2) FROM t AT (VERSION => {snapshot})"), 2)
+
     def test_a_dropped_table_expires_beside_a_flush(self):
         self.duck.sql("CREATE TABLE k AS SELECT 1; CREATE TABLE t AS SELECT 1 AS i; INSERT INTO t FROM range(30);"
                       "DROP TABLE t; BEGIN; CALL ducklake_expire_snapshots('lake', older_than => now());"

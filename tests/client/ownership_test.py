@@ -267,6 +267,17 @@ class HolderTest(unittest.TestCase):
         duck.sql(f"COPY (FROM range({first}, {first} + 40) r(i)) TO '{path}';" + "".join(
             f"CALL ducklake_add_data_files('lake', '{table}', '{path}');" for table in tables))
 
+    def test_no_clone_gets_a_data_path_with_inherited_files(self):
+        root = self.server.folder
+        (root / "outside/in").mkdir(parents=True)
+        self.add_file(self.duck, root / "outside/in/ducklake-a.parquet", 500, "t")
+        self.server.varve("clone", root / "first", f"--data-path={root}/first.files/")
+        for folder in root / "outside", self.server.data_path() / "main":
+            for command in (["clone", root / "second", f"--data-path={folder}/", f"--catalog={self.server.catalog()}"],
+                            ["clone", root / "second", f"--data-path={folder}/", f"--catalog={root}/first"],
+                            ["relocate", f"{folder}/", "--skip-check", f"--catalog={root}/first"]):
+                self.assertRaisesRegex(CommandError, "a clone cannot keep its files in", varve, *command)
+
     def test_a_branch_whose_added_file_is_gone_is_not_merged(self):
         self.server.varve("branch", "create", "b")
         self.add_file(self.server.attach("lake@b"), self.server.folder / "outside.parquet", 500, "t")
