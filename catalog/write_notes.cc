@@ -19,8 +19,9 @@ constexpr auto kActNames =
                                      "flush", "compact", "repair", "set", "drop"});
 static_assert(kActNames.size() == static_cast<size_t>(Act::kDrop) + 1);
 
-bool HasBranch(const RefSet& refs) {
-  return std::ranges::any_of(refs, [](const auto& entry) { return !entry.second->is_tag; });
+// A branch can start from a tag at any time, and is then as old as the tag.
+bool NeedsNotes(const RefSet& refs) {
+  return !refs.empty();
 }
 
 Act ActOf(Operation operation) {
@@ -76,19 +77,19 @@ std::map<int64_t, Acts> ActsOf(const Footprint& snapshot) {
 }
 
 void NoteAct(Commit* commit, int64_t object, Act act) {
-  if (!HasBranch(commit->refs())) return;
+  if (!NeedsNotes(commit->refs())) return;
   commit->PutDefault(StrCat(kNotePrefix, object, "/", NameOf(act)), StrCat(commit->csn()));
 }
 
 void NoteActs(Commit* commit, const Footprint& snapshot) {
-  if (!HasBranch(commit->refs())) return;
+  if (!NeedsNotes(commit->refs())) return;
   for (const auto& [object, acts] : ActsOf(snapshot)) {
     for (const Act act : acts) NoteAct(commit, object, act);
   }
 }
 
 void NoteAnyChange(Commit* commit) {
-  if (HasBranch(commit->refs())) {
+  if (NeedsNotes(commit->refs())) {
     commit->PutDefault(std::string(kAnyChangeKey), StrCat(commit->csn()));
   }
 }
@@ -116,7 +117,7 @@ absl::StatusOr<bool> HasChangedSince(const StoreSnapshot& main, Csn csn) {
 }
 
 absl::Status RemoveUnneededNotes(Commit* commit) {
-  if (HasBranch(commit->refs())) return absl::OkStatus();
+  if (NeedsNotes(commit->refs())) return absl::OkStatus();
   return ForEachWithPrefix(commit->base(), Family::kDefault, kNotePrefix,
                            [&](std::string_view key, std::string_view) {
                              commit->PutDefault(std::string(key), std::nullopt);

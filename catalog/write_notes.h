@@ -1,5 +1,5 @@
 // What main has done since a branch was created. Expiry erases ducklake_snapshot_changes and the
-// change feed is truncated, so while a lake has branches its commits leave notes in `default`:
+// change feed is truncated, so while a lake has refs its commits leave notes in `default`:
 //
 //   noted/ID/ACT    the last commit that did this to the schema, table, view or macro
 //   noted/any       the last commit that changed any row or relation
@@ -41,16 +41,16 @@ std::string_view NameOf(Act act);
 // By object. Creations are left out: changes_made gives no id for them, nor for renames.
 std::map<int64_t, Acts> ActsOf(const Footprint& snapshot);
 
-// These do nothing in a lake without branches.
+// These do nothing in a lake without branches or tags.
 void NoteAct(Commit* commit, int64_t object, Act act);
 void NoteActs(Commit* commit, const Footprint& snapshot);
 void NoteAnyChange(Commit* commit);
 
-// What commits after `csn` did. Requires: a branch has existed since then.
+// What commits after `csn` did. Requires: a ref has existed since then.
 absl::StatusOr<Acts> ActsSince(const StoreSnapshot& main, int64_t object, Csn csn);
 absl::StatusOr<bool> HasChangedSince(const StoreSnapshot& main, Csn csn);
 
-// Removes all notes if no branch is left. Requires: the commit leads its group.
+// Removes all notes if no ref is left. Requires: the commit leads its group.
 absl::Status RemoveUnneededNotes(Commit* commit);
 
 }  // namespace varve

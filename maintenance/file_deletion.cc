@@ -105,7 +105,8 @@ absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, const IsDue& is_due,
   for (; tried < due.size() && deleted < kMostDeletionsPerStep && SteadyNow() < right.until;
        ++tried) {
     const absl::Status removed = folder->Remove(due[tried].path);
-    failure.Update(removed);
+    // A path with dots or links is left to DuckDB, as is one outside the data path.
+    if (!absl::IsInvalidArgument(removed)) failure.Update(removed);
     if (!removed.ok()) continue;
     VARVE_RETURN_IF_ERROR(rows.Delete(relation, {.handle = due[tried].handle}));
     ++deleted;

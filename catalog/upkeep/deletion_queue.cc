@@ -66,13 +66,16 @@ absl::Status DecideHolds(const ReadView& view, const TableDirectories& directori
   absl::flat_hash_map<std::string, std::pair<FileHold, size_t>> holds;
   PathAliases aliases(directories.data_path());
   const auto hold_of = [&](const QueuedFile& file) -> auto& {
-    return holds[aliases.Respell(file.path).value_or(file.path)];
+    return holds[aliases.Resolve(file.path)];
   };
   for (const QueuedFile& file : *files) {
     auto& hold = hold_of(file);
     const auto holder =
         std::ranges::find_if(holders, [&](const FileHolder& one) { return one.Holds(file); });
-    if (!directories.IsOwn(directories.ToScheduled(file.path))) {
+    // A path that begins with the data path may leave it again.
+    const std::string plain = aliases.Resolve(file.path);
+    if (!directories.IsOwn(directories.ToScheduled(file.path)) ||
+        !directories.IsOwn(directories.ToScheduled(plain))) {
       hold.first = FileHold::kOrigin;
     } else if (holder != holders.end()) {
       hold = {FileHold::kHolder, holder - holders.begin()};
@@ -88,7 +91,7 @@ absl::Status DecideHolds(const ReadView& view, const TableDirectories& directori
     const FileHold hold = by == NamedBy::kRow ? FileHold::kRow : FileHold::kRef;
     namesake->second.first = hold;
     if (aliases.IsUncertain(path)) namesake->second.second = hold;
-    if (const auto found = holds.find(ToAbsl(path)); found != holds.end())
+    if (const auto found = holds.find(aliases.Resolve(path)); found != holds.end())
       found->second.first = hold;
   }));
   for (QueuedFile& file : *files) {

@@ -28,16 +28,22 @@ const std::string& PathAliases::Resolved(std::string_view folder) {
   return entry->second;
 }
 
-std::optional<std::string> PathAliases::Respell(std::string_view path) {
-  if (!path.starts_with('/') ||
-      (path.starts_with(data_path_) && HasPlainSteps(path.substr(data_path_.size())))) {
-    return std::nullopt;
-  }
+std::string PathAliases::Resolve(std::string_view path) {
+  if (!path.starts_with('/')) return std::string(path);
   const size_t name = path.rfind('/') + 1;
   std::string plain = StrCat(Resolved(path.substr(0, name)), path.substr(name));
   if (const std::string& root = Resolved(data_path_); plain.starts_with(root)) {
     plain.replace(0, root.size(), data_path_);
   }
+  return plain;
+}
+
+std::optional<std::string> PathAliases::Respell(std::string_view path) {
+  if (!path.starts_with('/') ||
+      (path.starts_with(data_path_) && HasPlainSteps(path.substr(data_path_.size())))) {
+    return std::nullopt;
+  }
+  std::string plain = Resolve(path);
   return plain == path ? std::nullopt : std::optional(std::move(plain));
 }
 

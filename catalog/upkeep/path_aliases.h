@@ -17,7 +17,10 @@ class PathAliases {
   explicit PathAliases(std::string_view data_path) : data_path_(data_path) {}
 
   // The path without aliases in its folder, beginning with the data path if the file is below that.
-  // nullopt: it is that already, or it is not local.
+  // One that is not local stays.
+  std::string Resolve(std::string_view path);
+  // The same without asking the file system about a path that goes straight down from the data
+  // path. nullopt: it stays.
   std::optional<std::string> Respell(std::string_view path);
   // Whether it may be any file of its name: it is relative to a client's directory, or has another
   // scheme than the data path, as s3a:// for s3://.

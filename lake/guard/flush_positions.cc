@@ -127,7 +127,9 @@ bool CallsVolatileFunction(const std::vector<SqlToken>& expression) {
 
 // Of `CAST(column AS a number)`, which undoes the storage as text.
 bool IsCastToNumber(const std::vector<SqlToken>& expression) {
-  constexpr std::array kNumbers = {"hugeint", "uhugeint", "ubigint", "bigint", "double"};
+  constexpr std::array kNumbers = {"tinyint", "smallint", "integer",   "bigint",
+                                   "hugeint", "utinyint", "usmallint", "uinteger",
+                                   "ubigint", "uhugeint", "double"};
   return expression.size() == 6 && expression[0].IsWord("cast") &&
          std::ranges::any_of(kNumbers, [&](const char* type) {
            return EqualsIgnoreCase(expression[4].text, type);

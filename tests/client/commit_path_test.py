@@ -419,7 +419,7 @@ class FlushPositionsTest(LakeTest):
         self.assertEqual(self.value("SELECT list(i ORDER BY i)::VARCHAR FROM t"), "[0, 2, 3]")
 
     def test_orders_in_which_the_deleted_row_keeps_its_place_are_flushed(self):
-        for number, (order, first) in enumerate([("i, k", 50), ("k::HUGEINT", 50), ("k", 1)]):
+        for number, (order, first) in enumerate([("i, k", 50), ("k::HUGEINT", 50), ("k::INT", 50), ("k", 1)]):
             self.duck.sql(f"CREATE TABLE t{number} (i INT, k UBIGINT); ALTER TABLE t{number} SET SORTED BY ({order});"
                           f"INSERT INTO t{number} VALUES (0, {first}), (1, 10), (2, 9), (3, 300);"
                           f"DELETE FROM t{number} WHERE i = 0; {FLUSH}")

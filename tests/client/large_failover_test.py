@@ -15,7 +15,7 @@ class LargeFailoverTest(LargeChangeTest):
         self.fill(writer)
         self.on(writer, "main", before)
         self.compact(writer)
-        follower = self.serve("follower", "--follow")
+        follower = self.serve("follower", "--follow", "--keep-log=1s")  # recovery would hold expired files
         writer.terminate()
         self.assertEqual(writer.wait(TIMEOUT_SECONDS), 0)
         writer = self.serve("writer", "--spill-after-mb=1", failpoint=f"commit/before_write:{commits + 1}")

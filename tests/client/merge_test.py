@@ -407,6 +407,15 @@ class ConflictTest(MergeCase):
             with self.subTest(branch=ours, main=theirs):
                 self.assert_conflict(theirs, ours, rf"table main\.[tr]: .*{reason}")
 
+    def test_what_main_has_done_between_a_tag_and_its_branch(self):
+        duck = self.server.attach("tagged")
+        duck.sql("CREATE TABLE t AS FROM range(20)")
+        self.server.varve("tag", "create", "v1", lake="tagged")
+        duck.sql("INSERT INTO t FROM range(20)")
+        self.server.varve("branch", "create", "b", "--from=v1", lake="tagged")
+        self.server.attach("tagged@b").sql("DROP TABLE t")
+        self.assertRaisesRegex(CommandError, "table main.t", self.server.varve, "merge", "b", lake="tagged")
+
     def test_a_schema_name(self):
         self.assert_conflict("CREATE SCHEMA x;", "CREATE SCHEMA x;", "schema x: main has taken the name x")
 

@@ -278,6 +278,19 @@ class HolderTest(unittest.TestCase):
                             ["relocate", f"{folder}/", "--skip-check", f"--catalog={root}/first"]):
                 self.assertRaisesRegex(CommandError, "a clone cannot keep its files in", varve, *command)
 
+    def test_a_clone_spares_a_file_whose_path_only_begins_with_its_own(self):
+        own = self.server.data_path("clone")
+        own.mkdir()
+        self.server.varve("clone", self.server.catalog("clone"), f"--data-path={own}/")
+        first, second = sorted(self.first)[0], sorted(self.first)[-1]
+        (own / "link").symlink_to(second.parent)
+        duck = self.server.attach("clone")
+        for detour in own / ".." / first.relative_to(self.server.folder), own / "link" / second.name:
+            duck.sql(f"CREATE TABLE u (i BIGINT); CALL ducklake_add_data_files('lake', 'u', '{detour}'); DROP TABLE u")
+        duck.sql("DROP TABLE t; CALL ducklake_expire_snapshots('lake', older_than => now());"
+                 "CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
+        self.assertEqual(self.server.files(), self.first)
+
     def test_a_branch_whose_added_file_is_gone_is_not_merged(self):
         self.server.varve("branch", "create", "b")
         self.add_file(self.server.attach("lake@b"), self.server.folder / "outside.parquet", 500, "t")
