@@ -10,7 +10,9 @@
 #include "admin/phrases.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/ref_state.h"
 #include "catalog/retained.h"
+#include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/ref_files.h"
 #include "lake/files/lake_storage.h"
@@ -56,6 +58,10 @@ class KeeperCensus {
     return KeeperNamed(holder.description, holder.release);
   }
 
+  size_t KeeperOf(const Ref& ref) {
+    return KeeperNamed(ref.Label(), StrCat("varve ", ref.kind(), " drop"));
+  }
+
   std::set<size_t> KeepersOfRow(const RowReader& row, const RetainedSnapshots& existing) {
     if (IsCurrent(row.end())) return {KeeperNamed("the current tables", "")};
     const CatalogState& state = *view_.state();
@@ -73,23 +79,32 @@ class KeeperCensus {
                                : IsVisible(row.begin(), row.end(), pin.snapshot);
       if (is_held) keepers.insert(KeeperOf(HolderOfPin(name, pin)));
     }
+    for (const auto& [ref, next_file_id] : file_ids_of_refs_) {
+      if (row.begin() <= ref->shared && row.Int(4) < next_file_id) keepers.insert(KeeperOf(*ref));
+    }
     if (keepers.empty()) keepers.insert(KeeperNamed("expired snapshots", "varve excise apply"));
     return keepers;
   }
 
   absl::Status AddRows() {
     VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots existing, ReadSnapshotIds(*view_.state()));
+    for (const auto& [name, ref] : *view_.state()->refs) {
+      VARVE_ASSIGN_OR_RETURN(const auto fork, ReadForkState(*view_.state(), *ref));
+      VARVE_ASSIGN_OR_RETURN(const auto counters, ReadCounters(fork, fork->last_snapshot));
+      file_ids_of_refs_.emplace_back(ref.get(), counters.next_file_id);
+    }
     for (const RelationId relation : kFileRelations) {
-      VARVE_RETURN_IF_ERROR(ForEachRow(
-          view_, relation, {"table_id", "path", "path_is_relative", "file_size_bytes"},
-          {.rows = ScanRows::kAllVersions}, [&](const RowReader& row) {
-            const auto path =
-                storage_.directories().Resolve(row.IntOrNull(0), row.Text(1), row.Bool(2, true));
-            if (!path.has_value() || !IsWanted(*path)) return;
-            KeptFile& file = files_[*path];
-            file.bytes = std::max<int64_t>(row.Int(3), 0);
-            file.keepers.merge(KeepersOfRow(row, existing));
-          }));
+      VARVE_RETURN_IF_ERROR(ForEachRow(view_, relation,
+                                       {"table_id", "path", "path_is_relative", "file_size_bytes",
+                                        relation == kDataFile ? "data_file_id" : "delete_file_id"},
+                                       {.rows = ScanRows::kAllVersions}, [&](const RowReader& row) {
+                                         const auto path = storage_.directories().Resolve(
+                                             row.IntOrNull(0), row.Text(1), row.Bool(2, true));
+                                         if (!path.has_value() || !IsWanted(*path)) return;
+                                         KeptFile& file = files_[*path];
+                                         file.bytes = std::max<int64_t>(row.Int(3), 0);
+                                         file.keepers.merge(KeepersOfRow(row, existing));
+                                       }));
     }
     return absl::OkStatus();
   }
@@ -107,7 +122,7 @@ class KeeperCensus {
       const Ref& ref = *refs.at(named->fork);
       KeptFile& file = files_[named->path];
       if (named->bytes > 0) file.bytes = named->bytes;
-      file.keepers.insert(KeeperNamed(ref.Label(), StrCat("varve ", ref.kind(), " drop")));
+      file.keepers.insert(KeeperOf(ref));
     }
     return absl::OkStatus();
   }
@@ -201,6 +216,8 @@ class KeeperCensus {
   const ReadView view_;
   const std::string_view wanted_;
   const absl::Time now_ = absl::Now();
+  // A ref has the rows of main's files with lower ids.
+  std::vector<std::pair<const Ref*, int64_t>> file_ids_of_refs_;
   std::vector<Keeper> keepers_;
   std::map<std::string, size_t> numbers_;  // of `keepers_`, by name
   absl::flat_hash_map<std::string, KeptFile> files_;

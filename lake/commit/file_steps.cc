@@ -164,6 +164,37 @@ absl::StatusOr<std::vector<NamedAgain>> FilesNamedAgain(const PendingCommit& pen
   return files;
 }
 
+// An added file that a compaction has replaced may be another one by now, and the retraction gives
+// up the only sure copy of its rows. That is different if the copy is gone, as in an abandoned
+// commit.
+absl::Status CheckNamesAreCertain(const Catalog& catalog, const RowTransaction& rows,
+                                  const TableDirectories& directories,
+                                  const std::vector<NamedAgain>& named) {
+  absl::flat_hash_set<std::string> uncertain;
+  for (const NamedAgain& file : named) {
+    if (file.path.is_added && HasReusableName(file.path.name)) {
+      uncertain.insert(file.path.In(directories).value_or(file.path.name));
+    }
+  }
+  if (uncertain.empty()) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(
+      ForEachNamedFile(rows.base(), directories,
+                       [&](std::string_view path, NamedBy) { uncertain.erase(ToAbsl(path)); }));
+  std::vector<std::string> leaving;
+  VARVE_RETURN_IF_ERROR(CommitView(&rows).ForEachChange(
+      kDataFile, [&](const VisitedRow* before, const VisitedRow* after) {
+        if (after == nullptr) leaving.push_back(RowPath::Of(*before).In(directories).value_or(""));
+        return absl::OkStatus();
+      }));
+  if (uncertain.empty() || leaving.empty()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const FileSearch search,
+                         FileGate::FindMissing(catalog, rows.base(), std::move(leaving)));
+  if (!search.missing.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat("the added file ", *std::ranges::min_element(uncertain),
+             " was replaced, and its name may have been used again; restore the table instead"));
+}
+
 // A retraction may bring back a file that the lake has forgotten.
 absl::Status MarkForgotten(const ReadView& base, const TableDirectories& directories,
                            absl::flat_hash_map<std::string, size_t> unsure,
@@ -257,6 +288,9 @@ absl::Status AdmitReturningFiles(const Catalog& catalog, const PendingCommit& pe
     if (!has_queue) return absl::OkStatus();
   }
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(base.state()));
+  if (pending.origin == CommitOrigin::kRetract) {
+    VARVE_RETURN_IF_ERROR(CheckNamesAreCertain(catalog, *rows, directories, named));
+  }
   VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,
                          ReadDeletionQueue(*base.state(), directories));
   absl::flat_hash_map<std::string_view, std::vector<std::string_view>> queue_rows;  // by path

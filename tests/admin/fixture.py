@@ -76,7 +76,7 @@ class Server:
         """The status and the JSON of a GET, or of a POST if there is a body."""
         headers = {"Content-Type": "application/json",
                    "Authorization": "Basic " + base64.b64encode(f"{user}:{PASSWORD}".encode()).decode()}
-        with contextlib.closing(http.client.HTTPConnection(self.http)) as connection:
+        with contextlib.closing(http.client.HTTPConnection(self.http, timeout=60)) as connection:
             connection.request("GET" if body is None else "POST", f"/api/{path}",
                                json.dumps(body) if isinstance(body, dict) else body, headers)
             response = connection.getresponse()

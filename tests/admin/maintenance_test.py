@@ -93,6 +93,10 @@ class FoldTest(MaintenanceTest):
                                 " 'duckdb', 'DESC', 'NULLS_LAST')")
             client.add("schema_versions", client.snapshot, client.version, 1)
 
+    def live_deletes(self):
+        (name,), = self.client.query("SELECT path FROM ducklake_delete_file WHERE end_snapshot IS NULL")
+        return self.client.open(name)
+
     def test_files_from_before_the_sort_column_are_folded_unsorted(self):
         self.insert_files(2)
         self.do("alter")
@@ -104,9 +108,17 @@ class FoldTest(MaintenanceTest):
         self.apply()
         self.must("branch", "create", "load", self.flag)
         snapshot = self.do("delete", [7])
+        self.assertEqual(self.live_deletes(), {7: snapshot})
+        self.assertEqual(self.apply(), [])
+
+    def test_first_deletes_that_were_committed_as_sent_get_their_snapshot_in_the_next_round(self):
+        self.restart_with("--write-delete-files", "--guard=log")
+        self.insert_files(2, 20)
+        self.apply()
+        self.must("branch", "create", "load", self.flag)
+        snapshot = self.do("delete", [7])
         self.assertEqual(self.apply(), ["move deletes"])
-        (name,), = self.client.query("SELECT path FROM ducklake_delete_file WHERE end_snapshot IS NULL")
-        self.assertEqual(self.client.open(name), {7: snapshot})
+        self.assertEqual(self.live_deletes(), {7: snapshot})
 
     def test_a_writer_that_stays_in_a_transaction_does_not_stop_a_requested_fold(self):
         with self.server.cursor() as writer:

@@ -78,8 +78,9 @@ class OperatedServer(Server):
 
     def get(self, path):
         """The status and the body."""
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self.http}{path}") as got:
+            with opener.open(f"http://{self.http}{path}", timeout=30) as got:
                 return got.status, got.read().decode()
         except urllib.error.HTTPError as error:
             with error:

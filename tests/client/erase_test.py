@@ -19,10 +19,13 @@ HISTORIES = {
     "a delete file": f"CREATE TABLE t AS {PEOPLE}; INSERT INTO t FROM t; DELETE FROM t WHERE id < 20",
     "an update": f"CREATE TABLE t AS {PEOPLE}; UPDATE t SET mail = 'x' WHERE id = 5",
     "an inlined row": f"CREATE TABLE t AS {PEOPLE} WHERE range < 8; {ERASE_ROW}",
-    "a flushed row": f"CREATE TABLE t AS {PEOPLE} WHERE range < 8; CALL ducklake_flush_inlined_data('lake'); {ERASE_ROW}",
-    "a merged file": f"CREATE TABLE t AS {PEOPLE}; {OTHER_ROWS}; CALL ducklake_merge_adjacent_files('lake'); {ERASE_ROW}",
+    "a flushed row": f"CREATE TABLE t AS {PEOPLE} WHERE range < 8;"
+                     f"CALL ducklake_flush_inlined_data('lake'); {ERASE_ROW}",
+    "a merged file": f"CREATE TABLE t AS {PEOPLE}; {OTHER_ROWS};"
+                     f"CALL ducklake_merge_adjacent_files('lake'); {ERASE_ROW}",
     "a dropped column": f"CREATE TABLE t AS {PEOPLE}; INSERT INTO t VALUES (50, '{MARKER}'); ALTER TABLE t DROP mail",
-    "a dropped field": f"CREATE TABLE t AS SELECT id, {{mail: mail, n: 1}} AS s FROM ({PEOPLE}); ALTER TABLE t DROP s.mail",
+    "a dropped field": f"CREATE TABLE t AS SELECT id, {{mail: mail, n: 1}} AS s FROM ({PEOPLE});"
+                       "ALTER TABLE t DROP s.mail",
     "a partition": "CREATE TABLE t (id INT, mail VARCHAR); ALTER TABLE t SET PARTITIONED BY (mail);"
                    f"INSERT INTO t SELECT id, mail FROM ({PEOPLE} WHERE range IN (4, 5)), range(20); {ERASE_ROW}",
     "a dropped partition column": "CREATE TABLE t (id INT, mail VARCHAR); ALTER TABLE t SET PARTITIONED BY (mail);"
@@ -180,7 +183,8 @@ class EraseTest(EraseCase):
             self.server.set_role(role)
             shell = self.server.new_shell()
             shell.sql(f"ATTACH '{self.server.conninfo()}' AS pg (TYPE postgres);"
-                      "CALL postgres_execute('pg', $$CALL varve.erase('t', expire => true)$$, use_transaction => false)")
+                      "CALL postgres_execute('pg', $$CALL varve.erase('t', expire => true)$$,"
+                      " use_transaction => false)")
 
         self.assertRaisesRegex(CommandError, "permission denied", erase_as, "writer")
         self.assertTrue(self.copies())
@@ -193,7 +197,8 @@ class EraseTest(EraseCase):
         path.write_bytes(path.read_bytes()[:-9])
         with self.assertRaises(CommandError) as failure:
             self.erase("--expire")
-        self.assertEqual((failure.exception.code, path.name in failure.exception.output, path.exists()), (1, True, True))
+        self.assertEqual((failure.exception.code, path.name in failure.exception.output, path.exists()),
+                         (1, True, True))
 
     def test_an_erasure_that_is_killed_loses_nothing_and_can_be_repeated(self):
         self.write(f"CREATE TABLE t AS {PEOPLE}; DELETE FROM t WHERE id = 0")

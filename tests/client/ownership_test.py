@@ -309,6 +309,25 @@ class HolderTest(unittest.TestCase):
         self.server.start()
         self.assertEqual(self.server.attach().sql("SELECT sum(i)::BIGINT FROM t"), [(total,)])
 
+    def test_the_compaction_of_added_files_is_retracted_only_if_its_output_is_gone(self):
+        self.duck.sql("CREATE TABLE a (i BIGINT)")
+        for name in "xy":
+            self.add_file(self.duck, self.server.data_path() / f"{name}.parquet", 0, "a")
+        before = self.server.files()
+        ((snapshot,),) = self.duck.sql("CALL ducklake_merge_adjacent_files('lake', 'a'); FROM current_snapshot()")[-1:]
+        self.assertRaisesRegex(CommandError, "may have been used again", self.server.varve, "retract", snapshot)
+        (output,) = self.server.files() - before
+        output.unlink()
+        self.server.varve("retract", snapshot)
+        self.assertEqual(rows_of(self.server, "a"), 80)
+
+    def test_why_names_a_tag_beside_earlier_snapshots(self):
+        self.server.varve("tag", "create", "v1")
+        self.duck.sql("INSERT INTO t FROM range(20); DROP TABLE t")
+        holders = why(self.server)
+        self.assertEqual((holders["tag 'v1'"]["files"], holders["earlier snapshots"]["files"]),
+                         (len(self.first), len(self.first) + 1))
+
     def test_a_file_that_another_table_has_scheduled_can_be_restored(self):
         self.duck.sql("CREATE TABLE a (i BIGINT); CREATE TABLE b (i BIGINT)")
         self.add_file(self.duck, self.server.data_path() / "shared.parquet", 0, "a", "b")
