@@ -14,6 +14,7 @@
 #include "catalog/retained.h"
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/ownership.h"
@@ -48,6 +49,9 @@ class KeeperCensus {
     return wanted_.empty() || path == wanted_ ||
            (path.ends_with(wanted_) && path[path.size() - wanted_.size() - 1] == '/');
   }
+
+  // One for all spellings of a path.
+  std::string KeyOf(const std::string& path) { return aliases_.Respell(path).value_or(path); }
 
   size_t KeeperNamed(const std::string& name, std::string_view release) {
     const auto [known, is_new] = numbers_.try_emplace(name, keepers_.size());
@@ -101,7 +105,7 @@ class KeeperCensus {
                                          const auto path = storage_.directories().Resolve(
                                              row.IntOrNull(0), row.Text(1), row.Bool(2, true));
                                          if (!path.has_value() || !IsWanted(*path)) return;
-                                         KeptFile& file = files_[*path];
+                                         KeptFile& file = files_[KeyOf(*path)];
                                          file.bytes = std::max<int64_t>(row.Int(3), 0);
                                          file.keepers.merge(KeepersOfRow(row, existing));
                                        }));
@@ -116,11 +120,13 @@ class KeeperCensus {
     for (const auto& [name, ref] : *view_.state()->refs) refs[ref->fork] = ref.get();
     std::vector<const RefFile*> without_row;
     for (const RefFile& file : of_refs) {
-      if (IsWanted(file.path) && !files_.contains(file.path)) without_row.push_back(&file);
+      if (IsWanted(file.path) && !files_.contains(KeyOf(file.path))) {
+        without_row.push_back(&file);
+      }
     }
     for (const RefFile* const named : without_row) {
       const Ref& ref = *refs.at(named->fork);
-      KeptFile& file = files_[named->path];
+      KeptFile& file = files_[KeyOf(named->path)];
       if (named->bytes > 0) file.bytes = named->bytes;
       file.keepers.insert(KeeperOf(ref));
     }
@@ -145,7 +151,7 @@ class KeeperCensus {
     }
     for (const QueuedFile& queued : queue) {
       if (!IsWanted(queued.path)) continue;
-      KeptFile& file = files_[queued.path];
+      KeptFile& file = files_[KeyOf(queued.path)];
       const TableDirectories& directories = storage_.directories();
       if (!directories.IsOwn(directories.ToScheduled(queued.path))) {
         file.keepers.insert(KeeperNamed("the clone's origin", ""));
@@ -216,6 +222,7 @@ class KeeperCensus {
   const ReadView view_;
   const std::string_view wanted_;
   const absl::Time now_ = absl::Now();
+  PathAliases aliases_{storage_.directories().data_path()};
   // A ref has the rows of main's files with lower ids.
   std::vector<std::pair<const Ref*, int64_t>> file_ids_of_refs_;
   std::vector<Keeper> keepers_;

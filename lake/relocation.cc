@@ -10,6 +10,7 @@
 #include "catalog/ref_state.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/file_paths.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "lake/clone_path.h"
 #include "lake/commit_pipeline.h"
 #include "relations/row_reader.h"
@@ -47,6 +48,7 @@ absl::Status MoveDataPath(RowTransaction* rows, Relocation* relocation) {
 
 // Paths that do not continue the data path.
 absl::Status MoveWholePaths(RowTransaction* rows, Relocation* relocation) {
+  PathAliases aliases(relocation->from);
   for (const RelationId id :
        {kSchema, kTable, kDataFile, kDeleteFile, kFilesScheduledForDeletion}) {
     const RelationRef relation = rows->directory()->FindById(id);
@@ -54,12 +56,12 @@ absl::Status MoveWholePaths(RowTransaction* rows, Relocation* relocation) {
         *rows, relation, {"path", "path_is_relative"},
         {.rows = ScanRows::kAllVersions, .with_handles = true},
         [&](const RowReader& row) -> absl::Status {
-          if (row.Bool(1, /*if_null=*/true) || !row.Text(0).starts_with(relocation->from)) {
-            return absl::OkStatus();
-          }
+          if (row.Bool(1, /*if_null=*/true)) return absl::OkStatus();
+          const std::string path = aliases.Respell(row.Text(0)).value_or(std::string(row.Text(0)));
+          if (!path.starts_with(relocation->from)) return absl::OkStatus();
           ++relocation->paths;
           return SetText(rows, relation, row, "path",
-                         StrCat(relocation->to, row.Text(0).substr(relocation->from.size())));
+                         StrCat(relocation->to, path.substr(relocation->from.size())));
         }));
   }
   return absl::OkStatus();

@@ -2,10 +2,12 @@
 
 import json
 import os
+import shutil
 import signal
 import subprocess
 import time
 import unittest
+from pathlib import Path
 
 import copies
 from harness import (OWNER_RECORD, BucketServer, CommandError, Server, ServerBeside, eventually, free_port, program,
@@ -308,6 +310,28 @@ class HolderTest(unittest.TestCase):
         self.server.varve("restore", "t", f"--to={snapshot}")
         self.server.start()
         self.assertEqual(self.server.attach().sql("SELECT sum(i)::BIGINT FROM t"), [(total,)])
+
+    def test_a_file_with_two_spellings_counts_once(self):
+        own, link = min(self.first), self.server.folder / "link"
+        link.symlink_to(own.parent)
+        self.server.varve("branch", "create", "b")
+        self.server.attach("lake@b").sql(
+            f"CREATE TABLE u (i BIGINT); CALL ducklake_add_data_files('lake', 'u', '{link / own.name}')")
+        self.duck.sql(f"DROP TABLE t; CALL ducklake_expire_snapshots('lake', older_than => now()); {CLEAN_UP}")
+        held = why(self.server, own.name)["branch 'b'"]
+        self.assertEqual((held["files"], held["bytes"]), (1, own.stat().st_size))
+
+    def test_relocation_moves_every_spelling_of_a_path_below_the_data_path(self):
+        root, link, moved = self.server.data_path(), self.server.folder / "link", self.server.folder / "moved"
+        link.symlink_to(root)
+        for number, alias in enumerate([f"{root.parent}/./{root.name}", link]):
+            self.add_file(self.duck, f"{alias}/{number}.parquet", 0, "t")
+        shutil.copytree(root, moved)
+        self.server.varve("relocate", f"{moved}/")
+        paths = self.server.varve("sql", "--format=json", "-c",
+                                  "SELECT path FROM ducklake_data_file WHERE NOT path_is_relative")
+        self.assertLessEqual({str(Path(json.loads(line)["path"]).parent) for line in paths.splitlines()}, {str(moved)})
+        self.assertIn(f"{moved}/1.parquet", paths)
 
     def test_the_compaction_of_added_files_is_retracted_only_if_its_output_is_gone(self):
         self.duck.sql("CREATE TABLE a (i BIGINT)")
