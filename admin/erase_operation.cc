@@ -32,6 +32,7 @@
 #include "lake/retract/commits_in_doubt.h"
 #include "maintenance/file_deletion.h"
 #include "maintenance/fold_runner.h"
+#include "maintenance/job_folder.h"
 #include "maintenance/narrowed_bounds.h"
 #include "maintenance/table_residue.h"
 
@@ -61,7 +62,9 @@ class Erasure {
   absl::StatusOr<Report> Preview() && {
     VARVE_ASSIGN_OR_RETURN(const SnapshotId wanted, ChooseHorizon());
     VARVE_ASSIGN_OR_RETURN(const GcPlan expiry, PlanGc(catalog_, {.retain_from = wanted}));
-    VARVE_ASSIGN_OR_RETURN(const Survey survey, TakeSurvey(expiry.floor));
+    VARVE_ASSIGN_OR_RETURN(Survey survey, TakeSurvey(expiry.floor));
+    VARVE_ASSIGN_OR_RETURN(const std::vector<FileInQueue> expired, FindExpiredFiles(expiry.floor));
+    survey.files.insert(survey.files.end(), expired.begin(), expired.end());
     constexpr std::string_view kOutcome = "to erase";
     Add(kOutcome, "snapshots of the lake", expiry.given_up.size());
     Add(kOutcome, "data files", survey.data_files, "they are written again");
@@ -70,7 +73,8 @@ class Erasure {
         TotalRows(expiry.already.rows) + TotalRows(expiry.becoming.rows));
     VARVE_ASSIGN_OR_RETURN(const auto queue,
                            ReadDeletionQueue(*catalog_.LatestState(), table_.directories));
-    Add(kOutcome, "scheduled files", std::ranges::count_if(queue, [&](const QueuedFile& file) {
+    Add(kOutcome, "scheduled files",
+        expired.size() + std::ranges::count_if(queue, [&](const QueuedFile& file) {
           return table_.Owns(file.path);
         }));
     AddRow(kOutcome, "bounds, derived files and empty folders", std::nullopt, "");
@@ -85,9 +89,10 @@ class Erasure {
 
   absl::StatusOr<Report> Run() && {
     VARVE_ASSIGN_OR_RETURN(const MaintenanceJournal::Run round, BeginRound(&catalog_, request_));
-    for (const auto step : {&Erasure::Expire, &Erasure::Rewrite, &Erasure::ExciseRows,
-                            &Erasure::Narrow, &Erasure::DeleteFiles, &Erasure::ClearFolders,
-                            &Erasure::ForgetHistory, &Erasure::CompactCatalog}) {
+    for (const auto step :
+         {&Erasure::WriteRecord, &Erasure::Expire, &Erasure::Rewrite, &Erasure::ExciseRows,
+          &Erasure::Narrow, &Erasure::DeleteFiles, &Erasure::ClearFolders, &Erasure::ForgetHistory,
+          &Erasure::CompactCatalog}) {
       if (context_.is_cancelled()) {
         return absl::CancelledError("the erasure was canceled; run it again to finish it");
       }
@@ -97,6 +102,12 @@ class Erasure {
     VARVE_ASSIGN_OR_RETURN(Survey left, TakeSurvey(horizon));
     left.files.clear();
     VARVE_RETURN_IF_ERROR(AddRemainingCopies(left, horizon));
+    if (!KeepsCopies()) {
+      VARVE_RETURN_IF_ERROR(catalog_.Commit({.prepare = [&](Commit& commit) {
+        table_.DeleteRecord(&commit);
+        return absl::OkStatus();
+      }}));
+    }
     return std::move(report_);
   }
 
@@ -109,6 +120,11 @@ class Erasure {
   void Add(std::string_view outcome, std::string_view place, uint64_t count,
            std::string_view detail = "") {
     if (count > 0) AddRow(outcome, place, count, detail);
+  }
+
+  bool KeepsCopies() const {
+    return std::ranges::any_of(
+        report_.rows, [](const auto& row) { return row[0] == "kept" || row[0] == "failed"; });
   }
 
   std::vector<int64_t> TableIds() const {
@@ -163,6 +179,29 @@ class Erasure {
     return survey;
   }
 
+  // The files that an excision below `horizon` would schedule.
+  absl::StatusOr<std::vector<FileInQueue>> FindExpiredFiles(SnapshotId horizon) const {
+    const ReadView view = catalog_.Current();
+    const absl::Time now = absl::Now();
+    VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
+                           FindRetained(*view.state(), /*held=*/{}, now, horizon));
+    std::vector<FileInQueue> files;
+    const auto add = [&](const RowReader& row, std::string path) {
+      if (!IsCurrent(row.end()) && !retained.FirstIn(row.begin(), row.end()).has_value()) {
+        files.push_back({row.Int(0), std::move(path), now, view.csn() + 1});
+      }
+      return absl::OkStatus();
+    };
+    for (const int64_t id : TableIds()) {
+      for (const RelationId relation : kFileRelations) {
+        VARVE_RETURN_IF_ERROR(ForEachFileRow(view, view.relations().FindById(relation),
+                                             table_.directories, {.key_prefix = {Datum::Int64(id)}},
+                                             add));
+      }
+    }
+    return files;
+  }
+
   // No further than the table's last loss, because snapshots belong to the whole lake.
   absl::StatusOr<SnapshotId> ChooseHorizon() const {
     const SnapshotId horizon = catalog_.LatestState()->retain_from;
@@ -180,17 +219,23 @@ class Erasure {
                                                 .horizon = horizon,
                                                 .to_be_scheduled = survey.files}));
     for (const RemainingCopy& copy : copies) AddRow("kept", copy.place, copy.count, copy.until);
-    const bool keeps = std::ranges::any_of(
-        report_.rows, [](const auto& row) { return row[0] == "kept" || row[0] == "failed"; });
     report_.conclusion = {
-        keeps ? StrCat("copies of deleted values of ", table_.name, " may remain, as listed")
-              : StrCat("the lake ", call_.is_dry_run() ? "would keep" : "keeps",
-                       " no deleted value of ", table_.name),
+        KeepsCopies()
+            ? StrCat("copies of deleted values of ", table_.name, " may remain, as listed")
+            : StrCat("the lake ", call_.is_dry_run() ? "would keep" : "keeps",
+                     " no deleted value of ", table_.name),
         "earlier checkpoints, exports and clones are not changed"};
     return absl::OkStatus();
   }
 
   // --- The steps ---
+
+  absl::Status WriteRecord() {
+    return catalog_.Commit({.prepare = [&](Commit& commit) {
+      table_.WriteRecord(&commit);
+      return absl::OkStatus();
+    }});
+  }
 
   absl::Status Expire() {
     VARVE_ASSIGN_OR_RETURN(const SnapshotId horizon, ChooseHorizon());
@@ -251,6 +296,7 @@ class Erasure {
 
   absl::Status Narrow() {
     const std::vector<int64_t> ids = TableIds();
+    if (ids.empty()) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(const int64_t columns,
                            NarrowBounds(&catalog_, {.tables = ids,
                                                     .forgets_unordered = true,
@@ -272,17 +318,23 @@ class Erasure {
         &catalog_, [&](const QueuedFile& file) { return table_.Owns(file.path); },
         context_.is_cancelled, &deletion));
     Add("erased", "scheduled files", deletion.files_removed);
-    return absl::OkStatus();
+    // A path can hold a value, so the record keeps only those of the files that remain.
+    VARVE_ASSIGN_OR_RETURN(const auto queue,
+                           ReadDeletionQueue(*catalog_.LatestState(), table_.directories));
+    absl::flat_hash_set<std::string> remaining;
+    for (const auto& file : queue) {
+      if (table_.paths_elsewhere.contains(file.path)) remaining.insert(file.path);
+    }
+    table_.paths_elsewhere = std::move(remaining);
+    return WriteRecord();
   }
 
   absl::Status ClearFolders() {
     const ReadView view = catalog_.Current();
     VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> storage, OpenLakeFolder(view));
     VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnership(catalog_, view));
-    std::set<std::string> derived;
-    for (const int64_t id : TableIds())
-      derived.insert(iceberg::DerivedFolderOf(table_.directories, id));
-    for (const std::string& folder : derived) {
+    JobFolder::RemoveAbandoned(catalog_.path());
+    for (const std::string& folder : table_.derived_folders) {
       VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> files, storage->ListFolder(folder));
       if (ownership.holder.has_value()) {
         Add("kept", "Iceberg's derived files", files.size(), ownership.holder->release);
@@ -357,7 +409,7 @@ class Erasure {
   const Call& call_;
   const Context& context_;
   Catalog& catalog_;
-  const ErasedTable table_;
+  ErasedTable table_;
   const MaintenanceRequest request_{.worker_program = context_.worker_program,
                                     .is_cancelled = context_.is_cancelled};
   int64_t folded_ = INT64_MAX;  // the first id of the files that it has written

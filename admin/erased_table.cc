@@ -4,11 +4,14 @@
 #include <functional>
 #include <iterator>
 #include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/replacements.h"
+#include "iceberg/served_tables.h"
 #include "relations/row_reader.h"
 
 namespace varve::admin {
@@ -67,6 +70,23 @@ absl::Status AddPathsElsewhere(const ReadView& view, int64_t table, ErasedTable*
   return absl::OkStatus();
 }
 
+absl::Status AddRecord(const std::string& text, ErasedTable* erased) {
+  const auto record = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const auto add = [&](const char* field, auto& paths) {
+    if (!record.contains(field)) return false;
+    for (const nlohmann::json& path : record[field]) {
+      if (!path.is_string()) return false;
+      paths.insert(path.get<std::string>());
+    }
+    return true;
+  };
+  return add("folders", erased->folders) && add("derived_folders", erased->derived_folders) &&
+                 add("paths", erased->paths_elsewhere)
+             ? absl::OkStatus()
+             : absl::DataLossError(
+                   StrCat("the record of the erasure of ", erased->name, " cannot be read"));
+}
+
 }  // namespace
 
 absl::StatusOr<ErasedTable> ErasedTable::Find(const ReadView& latest, std::string_view name) {
@@ -76,15 +96,24 @@ absl::StatusOr<ErasedTable> ErasedTable::Find(const ReadView& latest, std::strin
     VARVE_ASSIGN_OR_RETURN(const auto dropped, FindDroppedTables(latest, name));
     if (!dropped.empty()) named = dropped.front();
   }
-  VARVE_RETURN_IF_ERROR(named.status());
-  ErasedTable erased{.name = PathText(named->path), .tables = {*named}};
-  VARVE_ASSIGN_OR_RETURN(const auto predecessors, FindDroppedTables(latest, erased.name));
-  std::ranges::copy_if(predecessors, std::back_inserter(erased.tables),
-                       [&](const TableName& table) { return table.id != named->id; });
+  ErasedTable erased{.name = named.ok() ? PathText(named->path) : std::string(name),
+                     .record_key = StrCat("erasure/", AsciiStrToLower(name))};
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> record,
+                         latest.state()->GetDefault(erased.record_key));
+  if (named.ok()) {
+    erased.tables = {*named};
+    VARVE_ASSIGN_OR_RETURN(const auto predecessors, FindDroppedTables(latest, erased.name));
+    std::ranges::copy_if(predecessors, std::back_inserter(erased.tables),
+                         [&](const TableName& table) { return table.id != named->id; });
+  } else if (!absl::IsNotFound(named.status()) || !record.has_value()) {
+    return named.status();
+  }
+  if (record.has_value()) VARVE_RETURN_IF_ERROR(AddRecord(*record, &erased));
   VARVE_ASSIGN_OR_RETURN(erased.directories, TableDirectories::Load(latest.state()));
   const auto& folder_of = erased.directories.directories();
   for (const TableName& table : erased.tables) {
     if (folder_of.contains(table.id)) erased.folders.insert(folder_of.at(table.id));
+    erased.derived_folders.insert(iceberg::DerivedFolderOf(erased.directories, table.id));
   }
   for (const auto& [id, folder] : folder_of) {
     if (erased.folders.contains(folder)) continue;
@@ -95,6 +124,19 @@ absl::StatusOr<ErasedTable> ErasedTable::Find(const ReadView& latest, std::strin
     VARVE_RETURN_IF_ERROR(AddPathsElsewhere(latest, table.id, &erased));
   }
   return erased;
+}
+
+void ErasedTable::WriteRecord(Commit* commit) const {
+  const nlohmann::json record = {
+      {"folders", folders},
+      {"derived_folders", derived_folders},
+      {"paths", std::set(paths_elsewhere.begin(), paths_elsewhere.end())}};
+  commit->PutDefault(record_key,
+                     record.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+}
+
+void ErasedTable::DeleteRecord(Commit* commit) const {
+  commit->PutDefault(record_key, std::nullopt);
 }
 
 bool ErasedTable::Owns(std::string_view path) const {

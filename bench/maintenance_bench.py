@@ -230,9 +230,32 @@ def report_updates(options: argparse.Namespace) -> None:
         print(f"100 updates from new connections have committed beside {catalog.run(folds)[0][0]} folds")
 
 
+def first_delete_seconds(options: argparse.Namespace, *flags: str) -> float:
+    """The median time of the first DELETE from a folded file."""
+    with lake(options, *flags) as (_, shell, catalog):
+        shell.run("CREATE TABLE parts (id INT, p INT); ALTER TABLE parts SET PARTITIONED BY (p)")
+        for load in range(2):
+            shell.run(f"INSERT INTO parts SELECT {load} * 90000 + range, range % 9 FROM range(90000)")
+        catalog.run("CALL varve.maintenance_apply()")
+        assert catalog.run(LIVE_FILES) == [(9,)]
+        times = []
+        for partition in range(9):
+            start = time.perf_counter()
+            shell.run(f"DELETE FROM parts WHERE p = {partition} AND id < 9000")
+            times.append(time.perf_counter() - start)
+        return statistics.median(times)
+
+
+def report_deletes(options: argparse.Namespace) -> None:
+    as_sent, rewritten = first_delete_seconds(options), first_delete_seconds(options, "--write-delete-files")
+    print(f"the first delete from a folded file: {as_sent * 1000:.0f} ms as sent, "
+          f"{rewritten * 1000:.0f} ms if the server rewrites the delete file")
+
+
 def main() -> None:
     parts = {"compaction": report_compaction, "streaming": report_streaming, "backlog": report_backlog,
-             "expiry": report_expiry, "limits": report_limits, "updates": report_updates, "upserts": report_upserts}
+             "expiry": report_expiry, "limits": report_limits, "updates": report_updates, "upserts": report_upserts,
+             "deletes": report_deletes}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("varve", help="the program")
     parser.add_argument("duckdb", help="a shell with the ducklake and postgres extensions")

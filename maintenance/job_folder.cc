@@ -29,6 +29,17 @@ int LockFolder(const std::filesystem::path& path) {
   return -1;
 }
 
+// Held from a folder's creation until it is locked.
+Mutex& CreationMutex() {
+  static auto& mutex = *new Mutex;
+  return mutex;
+}
+
+std::string ScratchRootOf(const std::string& catalog) {
+  std::string scratch = CurrentWorkerLimits().scratch;
+  return scratch.empty() ? catalog : scratch;
+}
+
 void RemoveAbandonedFolders(const std::filesystem::path& root) {
   std::error_code error;
   for (std::filesystem::directory_iterator entry(root, error), end; !error && entry != end;
@@ -57,16 +68,19 @@ absl::StatusOr<std::unique_ptr<JobFolder>> JobFolder::Create(const std::string& 
 
 absl::StatusOr<std::unique_ptr<JobFolder>> JobFolder::CreateInScratch(const std::string& catalog,
                                                                       TableDirectories lake) {
-  static auto& creation = *new Mutex;  // a new folder is not locked at once
-  const std::string scratch = CurrentWorkerLimits().scratch;
-  const std::string& root = scratch.empty() ? catalog : scratch;
-  const MutexLock lock(&creation);
+  const std::string root = ScratchRootOf(catalog);
+  const MutexLock lock(&CreationMutex());
   RemoveAbandonedFolders(root);
   VARVE_ASSIGN_OR_RETURN(
       std::unique_ptr<JobFolder> folder,
       Create(StrCat(root, "/", kFolderPrefix, "-", RandomUuid()), std::move(lake)));
   folder->lock_ = LockFolder(folder->path_);
   return folder;
+}
+
+void JobFolder::RemoveAbandoned(const std::string& catalog) {
+  const MutexLock lock(&CreationMutex());
+  RemoveAbandonedFolders(ScratchRootOf(catalog));
 }
 
 JobFolder::~JobFolder() {

@@ -23,6 +23,8 @@ class JobFolder {
   // A new one in the workers' scratch folder, or else in `catalog`. Removes what crashes have left.
   static absl::StatusOr<std::unique_ptr<JobFolder>> CreateInScratch(const std::string& catalog,
                                                                     TableDirectories lake);
+  // Removes the folders that crashes have left there.
+  static void RemoveAbandoned(const std::string& catalog);
   JobFolder(const JobFolder&) = delete;
   JobFolder& operator=(const JobFolder&) = delete;
   ~JobFolder();

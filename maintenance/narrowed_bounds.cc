@@ -19,7 +19,7 @@
 namespace varve {
 namespace {
 
-constexpr int kCommitAttempts = 8;
+constexpr int kNarrowingAttempts = 8;
 
 absl::StatusOr<std::vector<StatisticsCorrection>> FindChanges(Catalog* catalog,
                                                               const NarrowingRequest& request) {
@@ -64,7 +64,7 @@ absl::StatusOr<int64_t> NarrowBounds(Catalog* catalog, const NarrowingRequest& r
   assert(catalog->main() == nullptr && request.is_cancelled != nullptr);
   VARVE_ASSIGN_OR_RETURN(const auto changes, FindChanges(catalog, request));
   if (changes.empty()) return 0;
-  for (int attempt = 0; attempt < kCommitAttempts; ++attempt) {
+  for (int attempt = 0; attempt < kNarrowingAttempts; ++attempt) {
     const absl::Status status = CommitChanges(catalog, changes, request);
     if (absl::IsAlreadyExists(status) || absl::IsAborted(status)) continue;
     VARVE_RETURN_IF_ERROR(status);

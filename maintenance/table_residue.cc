@@ -15,7 +15,7 @@
 namespace varve {
 namespace {
 
-constexpr auto kAsStored = CommitView::Side::kBefore;
+constexpr auto kInCatalog = CommitView::Side::kBefore;
 
 // The first and the last snapshot at which rows of a file may end.
 struct RowEnds {
@@ -93,7 +93,7 @@ class ResidueSearch {
     bool is_shown = false;
     const SnapshotId end = EndOfTable(residue_.columns);
     VARVE_RETURN_IF_ERROR(lake_.ForEachRow(
-        kAsStored, inlined.relation->id, {}, VersionSet::kBoth, [&](const VisitedRow& row) {
+        kInCatalog, inlined.relation->id, {}, VersionSet::kBoth, [&](const VisitedRow& row) {
           if (!row.is_live()) NoteLoss({.begin = row.begin(), .end = row.end()});
           is_shown |= !retained_.IsReclaimable(row.begin(), std::min(row.end(), end));
           return absl::OkStatus();
@@ -130,7 +130,7 @@ class ResidueSearch {
          column.type() == "geometry")) {
       return true;
     }
-    return lake_.AnyRow(kAsStored, kFileColumnStats, {table_, column.id, file.data.id},
+    return lake_.AnyRow(kInCatalog, kFileColumnStats, {table_, column.id, file.data.id},
                         VersionSet::kLive, [](const VisitedRow&) { return true; });
   }
 
@@ -149,7 +149,7 @@ absl::StatusOr<TableResidue> FindResidue(const ReadView& view, const TableDirect
                                          int64_t first_folded_file) {
   TableResidue residue;
   VARVE_ASSIGN_OR_RETURN(residue.columns,
-                         ReadColumnHistories(CommitView(view.state()), kAsStored, table));
+                         ReadColumnHistories(CommitView(view.state()), kInCatalog, table));
   ResidueSearch search(&view, &retained, table, &residue);
   search.AddDroppedColumns();
   VARVE_ASSIGN_OR_RETURN(auto files, ReadTableFiles(view, directories, table));
@@ -168,14 +168,14 @@ absl::StatusOr<int64_t> ExciseRowsOfDroppedTable(Catalog* catalog, int64_t table
   const auto prepare = [&](Commit& commit) -> absl::Status {
     const ReadView view(commit.base_state(), commit.base().last_snapshot);
     const CommitView lake(view.state());
-    VARVE_ASSIGN_OR_RETURN(const auto columns, ReadColumnHistories(lake, kAsStored, table));
+    VARVE_ASSIGN_OR_RETURN(const auto columns, ReadColumnHistories(lake, kInCatalog, table));
     const SnapshotId end = EndOfTable(columns);
     if (IsCurrent(end)) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(const auto retained, RetainedOf(*catalog, commit.base(), absl::Now()));
     VARVE_ASSIGN_OR_RETURN(const auto all_inlined, ReadInlinedRows(view, table));
     for (const InlinedRows& inlined : all_inlined) {
       VARVE_RETURN_IF_ERROR(lake.ForEachRow(
-          kAsStored, inlined.relation->id, {}, VersionSet::kLive, [&](const VisitedRow& row) {
+          kInCatalog, inlined.relation->id, {}, VersionSet::kLive, [&](const VisitedRow& row) {
             if (!retained.IsReclaimable(row.begin(), end)) return absl::OkStatus();
             ++erased;
             return commit

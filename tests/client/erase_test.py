@@ -84,6 +84,27 @@ class EraseTest(EraseCase):
     def setUp(self):
         self.serve()
 
+    def test_a_second_erasure_finds_the_files_of_tables_that_the_first_has_excised(self):
+        for self.lake, end in {"dropped": "DROP TABLE t",
+                               "replaced": "CREATE TABLE n (i INT); DROP TABLE t; ALTER TABLE n RENAME TO t"}.items():
+            with self.subTest(self.lake):
+                self.write(f"CREATE TABLE t AS {PEOPLE}")
+                self.varve("tag", "create", "old")
+                self.duck.sql(end)
+                planned = {row["place"]: row["count"] for row in self.report("--expire", "--dry-run")}
+                self.assertEqual(planned["scheduled files"], 1)
+                self.assertIn("tag 'old'", self.erase("--expire"))
+                self.varve("tag", "drop", "old")
+                self.assertEqual((self.erase(), self.copies()), ([], []))
+        self.assertRaisesRegex(CommandError, "no table", self.server.varve, "erase", "t", lake="dropped")
+
+    def test_the_scratch_folder_of_a_killed_job_is_removed(self):
+        self.write(f"CREATE TABLE t AS {PEOPLE}; DROP TABLE t")
+        abandoned = self.server.catalog(self.lake) / "fold.tmp-of-a-crash"
+        abandoned.mkdir()
+        (abandoned / "input-0.parquet").write_text(MARKER)
+        self.assertEqual((self.erase("--expire"), self.copies()), ([], []))
+
     def test_the_value_is_gone_however_it_was_stored(self):
         for number, (name, history) in enumerate(HISTORIES.items()):
             with self.subTest(name):
