@@ -278,9 +278,7 @@ absl::Status AdmitReturningFiles(const Catalog& catalog, const PendingCommit& pe
   if (named.empty()) return absl::OkStatus();
   const ReadView& base = rows->base();
   const bool restores = pending.restores_from.has_value();
-  // A branch may have lain for long, and others may have deleted its added files.
-  const bool looks_for_all = restores || pending.origin == CommitOrigin::kMerge;
-  if (!looks_for_all) {
+  if (!restores) {
     VARVE_ASSIGN_OR_RETURN(
         const bool has_queue,
         CommitView(rows).AnyRow(CommitView::Side::kBefore, kFilesScheduledForDeletion, {},
@@ -308,7 +306,7 @@ absl::Status AdmitReturningFiles(const Catalog& catalog, const PendingCommit& pe
         VARVE_ASSIGN_OR_RETURN(const auto row, rows->Read(relation, {.handle = handle}));
         if (row.has_value()) VARVE_RETURN_IF_ERROR(rows->Delete(relation, {.handle = handle}));
       }
-    } else if (looks_for_all) {
+    } else if (restores) {
       if (file.had_no_row && pending.origin == CommitOrigin::kRetract &&
           directories.ToScheduled(*path).is_relative) {
         unsure[*path] = files.size();

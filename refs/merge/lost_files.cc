@@ -1,5 +1,6 @@
 #include "refs/merge/lost_files.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -28,7 +29,7 @@ std::map<std::string, int64_t> FilesAddedBy(const BranchChanges& changes,
       std::optional<std::string> path = directories.Resolve(
           table, files.Text(row, "path"),
           row[*files.schema->columns.Find("path_is_relative")] != Datum::Bool(false));
-      if (table.has_value() && path.has_value() && path->starts_with(directories.data_path())) {
+      if (table.has_value() && path.has_value()) {
         added.emplace(*std::move(path), *table);
       }
     }
@@ -50,10 +51,15 @@ absl::Status FindLostFiles(const MergeSides& sides, const BranchChanges& changes
   paths.reserve(added.size());
   for (const auto& [path, table] : added) paths.push_back(path);
   VARVE_ASSIGN_OR_RETURN(const LakeStorage storage, LakeStorage::Open(sides.main));
-  const std::vector<std::string> missing = storage.FindMissing(paths).missing;
+  std::vector<std::string> missing = storage.FindMissing(paths).missing;
+  const auto is_inside = [&](const std::string& path) {
+    return path.starts_with(directories.data_path());
+  };
   // Empty folders may be a mount point.
-  if (missing.size() == paths.size() && storage.Look().value_or(Sight::kNothing) != Sight::kFiles) {
-    return absl::OkStatus();
+  if (!missing.empty() &&
+      std::ranges::count_if(missing, is_inside) == std::ranges::count_if(paths, is_inside) &&
+      storage.Look().value_or(Sight::kNothing) != Sight::kFiles) {
+    std::erase_if(missing, is_inside);
   }
   for (const std::string& path : missing) {
     (*objects)[added.at(path)].Refuse(StrCat("the branch's file ", path, " is not in storage"));

@@ -297,7 +297,7 @@ class HolderTest(unittest.TestCase):
         self.server.varve("branch", "create", "b")
         self.add_file(self.server.attach("lake@b"), self.server.folder / "outside.parquet", 500, "t")
         (self.server.folder / "outside.parquet").unlink()
-        self.assertRaisesRegex(CommandError, "outside.parquet is no longer in storage", self.server.varve, "merge", "b")
+        self.assertRaisesRegex(CommandError, "outside.parquet is not in storage", self.server.varve, "merge", "b")
 
     def test_a_restore_does_not_revive_a_name_that_was_used_again(self):
         added = self.server.data_path() / "ducklake-a.parquet"

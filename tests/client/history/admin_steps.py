@@ -115,6 +115,8 @@ def retract(lake, rng):
     snapshot = pick(rng, (s for s in model.retractable[-3:]
                           if s in model.retained() and (s == model.head or not model.changes_definitions(s))))
     reasons = [CLEANED_UP_SINCE, BUILT_UPON] if snapshot < model.head else [CLEANED_UP_SINCE]
+    if model.states[snapshot] == model.states[snapshot - 1]:  # as when a transaction deletes what it has inserted
+        reasons.append("it changed no rows")
     is_held = any(held >= snapshot for held in [*model.pinned(), *(ref.fork for ref in lake.refs.values())])
     with must_refuse("which is pinned", "contains it", *reasons) if is_held else may_refuse(*reasons):
         lake.varve("retract", snapshot)
