@@ -104,7 +104,7 @@ class CorrectionTest(unittest.TestCase):
                                   "stop_inlining create_table add_column start_inlining insert_inlined")
 
     def test_inlined_structs_are_misread_as_clients_spell_them(self):
-        self.assert_fails_without("inlined-structs", f"INTERNAL Error|{WRONG_ANSWER}",
+        self.assert_fails_without("inlined-structs", "nested-value-unreadable",
                                   "create_table add_column add_field add_field add_field insert_inlined")
 
     def test_a_new_column_shows_dropped_values_unless_their_id_is_reserved(self):
