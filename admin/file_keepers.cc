@@ -51,7 +51,7 @@ class KeeperCensus {
   }
 
   // One for all spellings of a path.
-  std::string KeyOf(const std::string& path) { return aliases_.Respell(path).value_or(path); }
+  std::string KeyOf(const std::string& path) { return aliases_.AsListed(path); }
 
   size_t KeeperNamed(const std::string& name, std::string_view release) {
     const auto [known, is_new] = numbers_.try_emplace(name, keepers_.size());

@@ -125,6 +125,15 @@ absl::Status SkipLostIds(Catalog* catalog) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::string> ReadSkippedLoss(const CatalogState& state) {
+  VARVE_ASSIGN_OR_RETURN(const auto loss, state.GetDefault(kSkippedLossKey));
+  return loss.value_or("");
+}
+
+void InheritSkippedLoss(const std::string& loss, Commit* start) {
+  if (!loss.empty()) start->PutDefault(std::string(kSkippedLossKey), loss);
+}
+
 bool WasSkipped(const Catalog& catalog, SnapshotId snapshot) {
   const SkippedIds& ids = catalog.listener<SkippedIds>();
   return ids.are_current && ids.last_before < snapshot && snapshot < ids.first_after;

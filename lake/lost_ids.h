@@ -7,8 +7,12 @@
 // Thread-safety: any thread that does not hold the commit lock.
 #pragma once
 
+#include <string>
+
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "catalog/catalog.h"
+#include "catalog/commit.h"
 
 namespace varve {
 
@@ -16,6 +20,11 @@ namespace varve {
 // and on each branch, it commits an empty snapshot whose id and counters lie beyond what the lost
 // commits can have reached. Does nothing where the catalog takes no commits.
 absl::Status SkipLostIds(Catalog* catalog);
+
+// The loss after which main or a ref has last skipped ids; empty: it never has.
+absl::StatusOr<std::string> ReadSkippedLoss(const CatalogState& state);
+// For a new ref whose counters begin beyond those that the lost commits can have reached.
+void InheritSkippedLoss(const std::string& loss, Commit* start);
 
 // Whether this process has skipped the id. A writer that chose it just before has lost a race.
 bool WasSkipped(const Catalog& catalog, SnapshotId snapshot);

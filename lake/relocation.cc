@@ -52,17 +52,17 @@ absl::Status MoveWholePaths(RowTransaction* rows, Relocation* relocation) {
   for (const RelationId id :
        {kSchema, kTable, kDataFile, kDeleteFile, kFilesScheduledForDeletion}) {
     const RelationRef relation = rows->directory()->FindById(id);
-    VARVE_RETURN_IF_ERROR(ForEachRow(
-        *rows, relation, {"path", "path_is_relative"},
-        {.rows = ScanRows::kAllVersions, .with_handles = true},
-        [&](const RowReader& row) -> absl::Status {
-          if (row.Bool(1, /*if_null=*/true)) return absl::OkStatus();
-          const std::string path = aliases.Respell(row.Text(0)).value_or(std::string(row.Text(0)));
-          if (!path.starts_with(relocation->from)) return absl::OkStatus();
-          ++relocation->paths;
-          return SetText(rows, relation, row, "path",
-                         StrCat(relocation->to, path.substr(relocation->from.size())));
-        }));
+    VARVE_RETURN_IF_ERROR(
+        ForEachRow(*rows, relation, {"path", "path_is_relative"},
+                   {.rows = ScanRows::kAllVersions, .with_handles = true},
+                   [&](const RowReader& row) -> absl::Status {
+                     if (row.Bool(1, /*if_null=*/true)) return absl::OkStatus();
+                     const std::string path = aliases.AsListed(row.Text(0));
+                     if (!path.starts_with(relocation->from)) return absl::OkStatus();
+                     ++relocation->paths;
+                     return SetText(rows, relation, row, "path",
+                                    StrCat(relocation->to, path.substr(relocation->from.size())));
+                   }));
   }
   return absl::OkStatus();
 }

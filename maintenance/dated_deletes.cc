@@ -67,6 +67,7 @@ std::string PathOfCopy(const StoredFile& original, const proto::FoldOutput& outp
 }  // namespace
 
 DatedDeletes::~DatedDeletes() {
+  if (uploaded_.empty()) return;
   const auto remove = [&](DataFolder* folder, size_t i) { return folder->Remove(uploaded_[i]); };
   // What stays is an orphan.
   TransferInParallel(

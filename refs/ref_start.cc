@@ -16,6 +16,7 @@
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/manifest_edits.h"
 #include "lake/definitions.h"
+#include "lake/lost_ids.h"
 #include "refs/tag_cut.h"
 #include "refs/tag_files.h"
 #include "store/refs/ref_batches.h"
@@ -151,6 +152,8 @@ absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogSt
   VARVE_ASSIGN_OR_RETURN(proto::RetiredCounters taken, ReadRetired(*commit, *ref));
   const ReadView at_fork(from, from->last_snapshot);
   const bool is_past = ref->snapshot < at_fork.last_snapshot();
+  VARVE_ASSIGN_OR_RETURN(const std::string loss, ReadSkippedLoss(*from));
+  const bool follows_skip = !is_past && (taken.ByteSizeLong() == 0 || taken.skipped_loss() == loss);
   if (is_past) taken.set_snapshot(std::max(taken.snapshot(), at_fork.last_snapshot()));
   VARVE_RETURN_IF_ERROR(Inherit(*from, FirstHeadOf(*ref, taken), commit, ref));
   std::shared_ptr<const CatalogState> base = from;
@@ -177,6 +180,7 @@ absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogSt
   CommitGroup group(fork);
   VARVE_RETURN_IF_ERROR(group.Add([&](Commit& start) -> absl::Status {
     start.PutDefault(std::string(kThisRefKey), SerializeRef(*ref));
+    if (follows_skip) InheritSkippedLoss(loss, &start);
     if (from->ref == nullptr) {
       proto::ColumnarManifest manifest = fork->columnar->manifest();
       RemoveEmptyFiles(&manifest);
@@ -215,6 +219,7 @@ absl::Status RetireCounters(Commit* commit, const Ref& ref) {
   retired.set_next_catalog_id(
       highest(&SnapshotCounters::next_catalog_id, retired.next_catalog_id()));
   retired.set_next_file_id(highest(&SnapshotCounters::next_file_id, retired.next_file_id()));
+  VARVE_ASSIGN_OR_RETURN(*retired.mutable_skipped_loss(), ReadSkippedLoss(*head));
   commit->PutDefault(RetiredKey(ref), retired.SerializeAsString());
   return absl::OkStatus();
 }

@@ -75,6 +75,12 @@ const PgQuery__RangeVar* TargetOf(const PgQuery__Node* node) {
              : nullptr;
 }
 
+// The number after its last snapshot is taken. The sooner it hears that, the sooner it retries.
+bool HasLostRace(const SessionTransaction& transaction, const LakeTransaction& in_lake) {
+  return transaction.options().isolation != Isolation::kReadCommitted &&
+         in_lake.rows.base().last_snapshot() < in_lake.lake->catalog->Written().last_snapshot();
+}
+
 }  // namespace
 
 absl::StatusOr<CommitTurn::Token> SessionState::TakeTurn(const LakeRef& lake,
@@ -123,9 +129,10 @@ std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& stateme
     const auto found = state_.transaction->lakes().find(lake->schema);
     return found == state_.transaction->lakes().end() ? nullptr : found->second.get();
   }();
-  const bool writes_snapshot = target != nullptr &&
-                               TextOf(target->relname) == "ducklake_snapshot" &&
-                               (open == nullptr || open->turn == nullptr || open->turn->IsOver());
+  const bool writes_snapshot =
+      target != nullptr && TextOf(target->relname) == "ducklake_snapshot" &&
+      (open == nullptr || ((open->turn == nullptr || open->turn->IsOver()) &&
+                           !HasLostRace(*state_.transaction, *open)));
   const absl::Duration reading = state_.races.reading_turn();
   const bool reads_first = open == nullptr && reading > absl::ZeroDuration() &&
                            TakesTurnToRead(*lake->catalog, state_.races.is_retrying());

@@ -44,6 +44,11 @@ std::optional<std::string> PathAliases::Respell(std::string_view path) {
     return std::nullopt;
   }
   std::string plain = Resolve(path);
+  if (!plain.starts_with(data_path_) && path.starts_with(data_path_) &&
+      path.find("/../", data_path_.size() - 1) == std::string_view::npos) {
+    const std::filesystem::path below = StrCat("./", path.substr(data_path_.size()));
+    plain = data_path_ + below.lexically_normal().string();
+  }
   return plain == path ? std::nullopt : std::optional(std::move(plain));
 }
 

@@ -19,9 +19,11 @@ class PathAliases {
   // The path without aliases in its folder, beginning with the data path if the file is below that.
   // One that is not local stays.
   std::string Resolve(std::string_view path);
-  // The same without asking the file system about a path that goes straight down from the data
-  // path. nullopt: it stays.
+  // The same without asking the file system about a path that only goes down from the data path,
+  // which is the lake's even if a link on the way leads elsewhere. nullopt: it stays.
   std::optional<std::string> Respell(std::string_view path);
+  // As a listing of the data path would spell it.
+  std::string AsListed(std::string_view path) { return Respell(path).value_or(std::string(path)); }
   // Whether it may be any file of its name: it is relative to a client's directory, or has another
   // scheme than the data path, as s3a:// for s3://.
   bool IsUncertain(std::string_view path) const;

@@ -165,33 +165,42 @@ absl::StatusOr<std::vector<NamedAgain>> FilesNamedAgain(const PendingCommit& pen
 }
 
 // An added file that a compaction has replaced may be another one by now, and the retraction gives
-// up the only sure copy of its rows. That is different if the copy is gone, as in an abandoned
+// up the only sure copy of its rows. That is different if all copies are gone, as in an abandoned
 // commit.
 absl::Status CheckNamesAreCertain(const Catalog& catalog, const RowTransaction& rows,
                                   const TableDirectories& directories,
                                   const std::vector<NamedAgain>& named) {
-  absl::flat_hash_set<std::string> uncertain;
+  std::map<std::string, int64_t, std::less<>> uncertain;  // with their tables
   for (const NamedAgain& file : named) {
     if (file.path.is_added && HasReusableName(file.path.name)) {
-      uncertain.insert(file.path.In(directories).value_or(file.path.name));
+      uncertain.emplace(file.path.In(directories).value_or(file.path.name), file.path.table);
     }
   }
   if (uncertain.empty()) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(
-      ForEachNamedFile(rows.base(), directories,
-                       [&](std::string_view path, NamedBy) { uncertain.erase(ToAbsl(path)); }));
-  std::vector<std::string> leaving;
+      ForEachNamedFile(rows.base(), directories, [&](std::string_view path, NamedBy) {
+        if (const auto found = uncertain.find(path); found != uncertain.end())
+          uncertain.erase(found);
+      }));
+  std::map<int64_t, std::string> of_table;
+  for (const auto& [path, table] : uncertain) of_table.emplace(table, path);
+  std::map<std::string, int64_t> copies;
   VARVE_RETURN_IF_ERROR(CommitView(&rows).ForEachChange(
       kDataFile, [&](const VisitedRow* before, const VisitedRow* after) {
-        if (after == nullptr) leaving.push_back(RowPath::Of(*before).In(directories).value_or(""));
+        if (after == nullptr && of_table.contains(before->Key(0))) {
+          copies.emplace(RowPath::Of(*before).In(directories).value_or(""), before->Key(0));
+        }
         return absl::OkStatus();
       }));
-  if (uncertain.empty() || leaving.empty()) return absl::OkStatus();
+  if (copies.empty()) return absl::OkStatus();
+  std::vector<std::string> paths;
+  for (const auto& [path, table] : copies) paths.push_back(path);
   VARVE_ASSIGN_OR_RETURN(const FileSearch search,
-                         FileGate::FindMissing(catalog, rows.base(), std::move(leaving)));
-  if (!search.missing.empty()) return absl::OkStatus();
+                         FileGate::FindMissing(catalog, rows.base(), std::move(paths)));
+  for (const std::string& path : search.missing) copies.erase(path);
+  if (copies.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      StrCat("the added file ", *std::ranges::min_element(uncertain),
+      StrCat("the added file ", of_table.at(copies.begin()->second),
              " was replaced, and its name may have been used again; restore the table instead"));
 }
 

@@ -69,7 +69,7 @@ std::vector<ScheduledPath> AsScheduled(const std::set<std::string>& paths,
   std::vector<ScheduledPath> scheduled;
   scheduled.reserve(paths.size());
   for (const std::string& path : paths) {
-    scheduled.push_back(directories.ToScheduled(aliases.Respell(path).value_or(path)));
+    scheduled.push_back(directories.ToScheduled(aliases.AsListed(path)));
   }
   return scheduled;
 }

@@ -244,6 +244,18 @@ class LostCommitsTest(unittest.TestCase):
             self.server.start()
         self.assertEqual(self.server.varve("log").count("skipped the ids"), 1)
 
+    def test_later_branches_do_not_skip_again(self):
+        self.start()
+        self.server.varve("checkpoint", "create", self.server.folder / "backup")
+        self.restore()
+        latest = "SELECT id::BIGINT FROM current_snapshot()"
+        ((first,),) = self.server.attach().sql(f"INSERT INTO t VALUES (1); {latest}")
+        for _ in range(3):
+            self.server.varve("branch", "create", "load")
+            self.server.attach("lake@load").sql("INSERT INTO t VALUES (2)")
+            self.server.varve("merge", "load")
+        self.assertLess(self.server.attach().sql(latest)[0][0], first + 20)
+
     def test_a_branch_is_restored_and_merged(self):
         self.start()
         self.server.varve("branch", "create", "load")

@@ -324,26 +324,31 @@ class HolderTest(unittest.TestCase):
     def test_relocation_moves_every_spelling_of_a_path_below_the_data_path(self):
         root, link, moved = self.server.data_path(), self.server.folder / "link", self.server.folder / "moved"
         link.symlink_to(root)
-        for number, alias in enumerate([f"{root.parent}/./{root.name}", link]):
+        (self.server.folder / "mounted").mkdir()
+        (root / "out").symlink_to(self.server.folder / "mounted")
+        for number, alias in enumerate([f"{root.parent}/./{root.name}", link, f"{root}/./out"]):
             self.add_file(self.duck, f"{alias}/{number}.parquet", 0, "t")
         shutil.copytree(root, moved)
         self.server.varve("relocate", f"{moved}/")
         paths = self.server.varve("sql", "--format=json", "-c",
                                   "SELECT path FROM ducklake_data_file WHERE NOT path_is_relative")
-        self.assertLessEqual({str(Path(json.loads(line)["path"]).parent) for line in paths.splitlines()}, {str(moved)})
+        self.assertEqual({Path(json.loads(line)["path"]).parent for line in paths.splitlines()}, {moved, moved / "out"})
         self.assertIn(f"{moved}/1.parquet", paths)
 
-    def test_the_compaction_of_added_files_is_retracted_only_if_its_output_is_gone(self):
-        self.duck.sql("CREATE TABLE a (i BIGINT)")
-        for name in "xy":
-            self.add_file(self.duck, self.server.data_path() / f"{name}.parquet", 0, "a")
+    def test_the_compaction_of_added_files_is_retracted_only_if_its_outputs_are_gone(self):
+        for table in "ab":
+            self.duck.sql(f"CREATE TABLE {table} (i BIGINT)")
+            for name in "xy":
+                self.add_file(self.duck, self.server.data_path() / f"{table}{name}.parquet", 0, table)
         before = self.server.files()
-        ((snapshot,),) = self.duck.sql("CALL ducklake_merge_adjacent_files('lake', 'a'); FROM current_snapshot()")[-1:]
-        self.assertRaisesRegex(CommandError, "may have been used again", self.server.varve, "retract", snapshot)
-        (output,) = self.server.files() - before
-        output.unlink()
+        ((snapshot,),) = self.duck.sql("BEGIN; CALL ducklake_merge_adjacent_files('lake', 'a');"
+                                       "CALL ducklake_merge_adjacent_files('lake', 'b'); COMMIT;"
+                                       "FROM current_snapshot()")[-1:]
+        for output in self.server.files() - before:
+            self.assertRaisesRegex(CommandError, "may have been used again", self.server.varve, "retract", snapshot)
+            output.unlink()
         self.server.varve("retract", snapshot)
-        self.assertEqual(rows_of(self.server, "a"), 80)
+        self.assertEqual((rows_of(self.server, "a"), rows_of(self.server, "b")), (80, 80))
 
     def test_why_names_a_tag_beside_earlier_snapshots(self):
         self.server.varve("tag", "create", "v1")

@@ -265,7 +265,8 @@ class RetractingAtRandom : public Retracting {
       EXPECT_THAT(
           status.ToString(),
           ::testing::ContainsRegex(
-              "depends on it|already|clean-up|no rows|are not kept|inlined.* was changed since"));
+              "depends on it|already|clean-up|no rows|are not kept|inlined.* was changed since|"
+              "added file .* was replaced"));
       EXPECT_EQ(Past(), past);
       return;
     }
