@@ -144,4 +144,8 @@ bool ErasedTable::Owns(std::string_view path) const {
          paths_elsewhere.contains(ToAbsl(path));
 }
 
+bool ErasedTable::MayHaveOwned(std::string_view path) const {
+  return !Owns(path) && !LiesInAny(other_folders, path);
+}
+
 }  // namespace varve::admin

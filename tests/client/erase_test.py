@@ -98,6 +98,13 @@ class EraseTest(EraseCase):
                 self.assertEqual((self.erase(), self.copies()), ([], []))
         self.assertRaisesRegex(CommandError, "no table", self.server.varve, "erase", "t", lake="dropped")
 
+    def test_the_files_of_a_predecessor_that_has_expired_are_named(self):
+        self.write(f"CREATE TABLE t AS {PEOPLE}; CREATE TABLE next AS FROM t WHERE id > 5; DROP TABLE t;"
+                   "ALTER TABLE next RENAME TO t; CALL ducklake_expire_snapshots('lake', older_than => now())")
+        self.assertIn("scheduled files of dropped tables whose names are forgotten", self.erase())
+        self.duck.sql("CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
+        self.assertFalse(self.erase())
+
     def test_the_scratch_folder_of_a_killed_job_is_removed(self):
         self.write(f"CREATE TABLE t AS {PEOPLE}; DROP TABLE t")
         abandoned = self.server.catalog(self.lake) / "fold.tmp-of-a-crash"

@@ -120,6 +120,18 @@ TEST_F(CommitWaitTest, WhoHasLostARaceReadsWithTheTurnOnANewConnectionToo) {
   EXPECT_EQ(Cell(PqResult(PQgetResult(again.get())), 0, 0), "1");
 }
 
+TEST_F(CommitWaitTest, WhoseNumberIsTakenHearsThatWithoutTheTurn) {
+  const PqConnection late = Connect(server_->port());
+  Execute(late, "BEGIN ISOLATION LEVEL REPEATABLE READ");
+  Execute(late, "SELECT max(snapshot_id) FROM ducklake_snapshot");
+  EXPECT_EQ(StateOf(Execute(holder_, InsertSnapshot(1))), "");
+  const std::shared_ptr<sql::Database> database = service_->Admit({}).value().database;
+  const sql::CommitTurn::Token turn =
+      database->FindLake(kPublicSchema)->turn->Take(absl::Hours(1), nullptr);
+  Execute(late, "SET statement_timeout = '1min'");
+  EXPECT_EQ(StateOf(Execute(late, InsertSnapshot(1))), "23505");
+}
+
 TEST_F(CommitWaitTest, WhoWaitsCanBeCancelledAndHasItsTimeout) {
   TakeTurn();
   const std::vector<PqConnection> clients = Wait(2);
