@@ -225,6 +225,12 @@ bool PermittedRows::Shows(const RelationSchema& relation) const {
          ((*objects)->Shows(inlined->table_id) || (*objects)->IsUnused(inlined->table_id));
 }
 
+absl::StatusOr<bool> PermittedRows::MayReadRowsOf(int64_t table) const {
+  if (rights_.reads_all()) return true;
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const ObjectRights> objects, Objects());
+  return MayReadContents(*objects, table);
+}
+
 absl::Status PermittedRows::CheckReadsAll(std::string_view what) const {
   if (rights_.reads_all()) return absl::OkStatus();
   return absl::PermissionDeniedError(

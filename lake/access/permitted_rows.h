@@ -30,6 +30,8 @@ class PermittedRows {
   bool may_read() const { return (rights_.anywhere() & ~privilege::kUsage) != 0; }
   // Whether the relation exists for the user.
   bool Shows(const RelationSchema& relation) const;
+  // Of a table of the lake.
+  absl::StatusOr<bool> MayReadRowsOf(int64_t table) const;
   // PermissionDenied unless the user reads the whole lake: for what cannot be filtered.
   absl::Status CheckReadsAll(std::string_view what) const;
 

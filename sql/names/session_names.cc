@@ -89,9 +89,10 @@ SystemSchemaRef DescribePermitted(const LakeTransactionRef& lake, std::string_vi
   } else if (const RelationRef named = all.FindByName(only)) {
     shown.push_back(named);
   }
+  std::erase_if(shown, [&](const RelationRef& relation) {
+    return relation == flushed || !lake->permitted.Shows(*relation);
+  });
   if (flushed != nullptr) shown.push_back(flushed);
-  std::erase_if(shown,
-                [&](const RelationRef& relation) { return !lake->permitted.Shows(*relation); });
   const RelationDirectory permitted(std::move(shown));
   return only.empty() ? DescribeLake(permitted, DescriptionOf(lake))
                       : DescribeLakeWithOnly(only, permitted, DescriptionOf(lake));
@@ -447,12 +448,16 @@ absl::StatusOr<TableRef> SessionNames::FindWithoutLock(const PgQuery__RangeVar& 
       if (lake->reads != nullptr && !IsAboutSessions(table)) lake->reads->AddWholeLake();
       return found;
     }
+    VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(candidate));
+    if (lake != nullptr && tree_ != nullptr) {
+      VARVE_ASSIGN_OR_RETURN(const TableRef probed, FindProbedDeletes(lake, *tree_, table));
+      if (probed != nullptr) return probed;
+    }
     VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<LakeTable> found,
                            FindInLake(candidate, table, at));
     if (found != nullptr) return TableRef(found);
     VARVE_ASSIGN_OR_RETURN(const TableRef view, FindView(candidate, table, at));
     if (view != nullptr) return view;
-    VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(candidate));
     if (lake == nullptr) continue;
     VARVE_ASSIGN_OR_RETURN(const TableRef flushed, FindFlushedTable(lake, *tree_, table));
     if (flushed != nullptr) return flushed;

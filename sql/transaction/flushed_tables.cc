@@ -59,20 +59,50 @@ absl::StatusOr<RelationRef> FindFlushedRelation(const LakeTransaction& lake,
   return nullptr;
 }
 
+bool CopiesOut(const SyntaxTree& query) {
+  return std::ranges::any_of(query.statements(), [](const PgQuery__RawStmt* statement) {
+    return statement->stmt->node_case == PG_QUERY__NODE__NODE_COPY_STMT &&
+           !statement->stmt->copy_stmt->is_from;
+  });
+}
+
 // Clients ask with a SELECT whether it exists. DuckDB sends a COPY only once it has seen it.
 absl::StatusOr<RelationRef> FindLostDeletes(const LakeTransaction& lake, const SyntaxTree& query,
                                             const InlinedName& name) {
-  const auto is_copy_out = [](const PgQuery__RawStmt* statement) {
-    return statement->stmt->node_case == PG_QUERY__NODE__NODE_COPY_STMT &&
-           !statement->stmt->copy_stmt->is_from;
-  };
-  if (lake.is_dropped || std::ranges::none_of(query.statements(), is_copy_out)) return nullptr;
+  if (lake.is_dropped || !CopiesOut(query)) return nullptr;
   VARVE_ASSIGN_OR_RETURN(
       const RelationSchema relation,
       MakeDynamicRelation(InlinedDeleteName(name.table_id), InlinedDeleteColumns(), {}));
   VARVE_ASSIGN_OR_RETURN(const bool has_table, HasVersion(lake.rows, kTable, {name.table_id}));
   if (!has_table || !lake.permitted.Shows(relation)) return nullptr;
   return std::make_shared<const RelationSchema>(relation);
+}
+
+absl::StatusOr<RelationRef> FindWithheldDeletes(const LakeTransaction& lake,
+                                                std::string_view name) {
+  if (lake.is_dropped || lake.permitted.rights().reads_all()) return nullptr;
+  const std::optional<InlinedName> wanted = ParseInlinedName(name);
+  if (!wanted.has_value() || !wanted->has_deletes()) return nullptr;
+  VARVE_ASSIGN_OR_RETURN(const bool may_read, lake.permitted.MayReadRowsOf(wanted->table_id));
+  return may_read ? nullptr : lake.rows.FindRelation(name);
+}
+
+// COPY (SELECT NULL FROM ...)
+bool IsProbe(const SyntaxTree& query) {
+  if (!CopiesOut(query)) return false;
+  const PgQuery__Node& statement = *query.statements().back()->stmt;
+  const PgQuery__Node* const select =
+      statement.node_case == PG_QUERY__NODE__NODE_COPY_STMT ? statement.copy_stmt->query : nullptr;
+  return select != nullptr && select->node_case == PG_QUERY__NODE__NODE_SELECT_STMT &&
+         select->select_stmt->n_target_list == 1 &&
+         select->select_stmt->target_list[0]->res_target->val->node_case ==
+             PG_QUERY__NODE__NODE_A_CONST;
+}
+
+TableRef EmptyTableLike(const LakeTransactionRef& lake, const RelationRef& relation) {
+  if (relation == nullptr) return nullptr;
+  return std::make_shared<FlushedTable>(TemporaryTable::Definition{
+      .name = relation->name, .columns = LakeTable(lake, relation, std::nullopt).columns()});
 }
 
 }  // namespace
@@ -84,16 +114,19 @@ absl::StatusOr<TableRef> FindFlushedTable(const LakeTransactionRef& lake, const 
   VARVE_ASSIGN_OR_RETURN(const RelationRef relation, wanted->has_deletes()
                                                          ? FindLostDeletes(*lake, query, *wanted)
                                                          : FindFlushedRelation(*lake, name));
-  if (relation == nullptr) return nullptr;
-  return std::make_shared<FlushedTable>(TemporaryTable::Definition{
-      .name = relation->name, .columns = LakeTable(lake, relation, std::nullopt).columns()});
+  return EmptyTableLike(lake, relation);
+}
+
+absl::StatusOr<TableRef> FindProbedDeletes(const LakeTransactionRef& lake, const SyntaxTree& query,
+                                           std::string_view name) {
+  VARVE_ASSIGN_OR_RETURN(const RelationRef relation, FindWithheldDeletes(*lake, name));
+  return relation != nullptr && IsProbe(query) ? EmptyTableLike(lake, relation) : nullptr;
 }
 
 RelationRef FlushedTableAskedFor(const LakeTransactionRef& lake, const SyntaxTree& query) {
   if (query.statements().empty()) return nullptr;
   const PgQuery__RawStmt& statement = *query.statements().back();
-  if (query.TextOf(statement).find("ducklake_inlined_data_") == std::string_view::npos)
-    return nullptr;
+  if (query.TextOf(statement).find("ducklake_inlined_") == std::string_view::npos) return nullptr;
   const std::vector<const PgQuery__RangeVar*> tables = TableNamesIn(*statement.stmt);
   for (const std::string_view read : {"pg_class", "pg_attribute", "pg_constraint"}) {
     if (std::ranges::none_of(tables, [&](const auto* table) { return table->relname == read; })) {
@@ -104,6 +137,9 @@ RelationRef FlushedTableAskedFor(const LakeTransactionRef& lake, const SyntaxTre
   AnyMessage<PgQuery__String>(
       statement.base, pg_query__string__descriptor, [&](const PgQuery__String& text) {
         flushed = FindFlushedRelation(*lake, TextOf(text.sval)).value_or(nullptr);
+        if (flushed == nullptr) {
+          flushed = FindWithheldDeletes(*lake, TextOf(text.sval)).value_or(nullptr);
+        }
         return flushed != nullptr;
       });
   return flushed;

@@ -10,6 +10,9 @@
 // DuckDB also never forgets a table of inlined deletes that a lost commit made. The writer makes it
 // again (lake/lost_ids.h); until then, and on followers, it reads as empty too.
 //
+// DuckDB probes for a table of inlined deletes, takes any error for "there is none", and remembers
+// that. It would then read deleted rows. So the probe finds the table whatever the user's rights.
+//
 // Thread-safety: as the transaction.
 #pragma once
 
@@ -26,8 +29,12 @@ namespace varve::sql {
 absl::StatusOr<TableRef> FindFlushedTable(const LakeTransactionRef& lake, const SyntaxTree& query,
                                           std::string_view name);
 
-// The one that a query for columns and keys names in a constant, as DuckDB's does. Null: the text
-// is another query.
+// The same for a probe for inlined deletes that the user may not read.
+absl::StatusOr<TableRef> FindProbedDeletes(const LakeTransactionRef& lake, const SyntaxTree& query,
+                                           std::string_view name);
+
+// The one of either kind that a query for columns and keys names in a constant, as DuckDB's does.
+// Null: the text is another query.
 RelationRef FlushedTableAskedFor(const LakeTransactionRef& lake, const SyntaxTree& query);
 
 }  // namespace varve::sql

@@ -367,6 +367,8 @@ class FlushedTableTest(DoubtTest):
     def test_other_missing_tables_are_errors(self):
         self.assertEqual(self.server.sql("SELECT * FROM ducklake_inlined_data_1_0"), "42P01")
         self.assertEqual(self.server.sql("SELECT * FROM ducklake_inlined_data_9_1"), "42P01")
+        self.server.sql(f"INSERT INTO ducklake_inlined_data_tables VALUES (1, '{self.NEW}', 2); DROP TABLE {self.NEW}")
+        self.assertEqual(self.server.sql(f"SELECT * FROM {self.NEW}"), "42P01")
 
 
 if __name__ == "__main__":

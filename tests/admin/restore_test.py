@@ -92,7 +92,11 @@ class RestoreTest(PastTest):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         opener.open(urllib.request.Request(f"{os.environ['AWS_ENDPOINT_URL']}/bucket/data/{queue[0][0]}", b"x",
                                            method="PUT")).close()
-        self.assertIn("can be restored to 4", varve("restore", "main.t", "--to=3", self.flag).stderr)
+        done = varve("restore", "main.t", "--to=3", self.flag)
+        self.assertEqual(done.returncode, 11, done)
+        self.assertIn("can be restored to 4", done.stderr)
+        self.assertEqual(self.client.query("SELECT path FROM ducklake_files_scheduled_for_deletion "
+                                           "ORDER BY data_file_id"), queue)
         self.restore(2)
 
     def test_a_clean_up_under_way_keeps_its_files(self):

@@ -1,5 +1,6 @@
 """Roles and table rights, as an unmodified DuckDB meets them."""
 
+import contextlib
 import os
 import random
 import subprocess
@@ -83,6 +84,28 @@ class AccessTest(unittest.TestCase):
         appender.sql("INSERT INTO sales.events VALUES (101); INSERT INTO sales.events FROM range(200, 300)")
         self.assert_denied(appender, "FROM sales.events", ORPHANS)
         self.assert_rows(boss, "sales.events", 202)
+
+    def test_a_refusal_does_not_make_the_client_forget_inlined_deletes(self):
+        boss = self.attach("boss")
+        boss.sql("CALL lake.set_option('data_inlining_row_limit', 0)")
+        for table in "abcd":
+            boss.sql(f"CREATE TABLE {table} AS SELECT range AS id, 0 AS v FROM range(100)")
+        boss.sql("CALL lake.set_option('data_inlining_row_limit', 10)")
+        boss.sql("".join(f"DELETE FROM {table} WHERE id IN (1, 2);" for table in "abc"))
+        user = self.user("uma", "ALL ON a, c, d", "INSERT ON b")
+        user.sql("DESCRIBE c; DESCRIBE d")
+        boss.sql("DELETE FROM d WHERE id IN (1, 2)")  # the client has to look this relation up
+        self.assert_denied(user, "CHECKPOINT", "FROM b")
+        self.as_admin("REVOKE ALL ON c, d FROM uma")
+        for table in "cd":
+            with contextlib.suppress(CommandError):
+                self.assertEqual(user.sql(f"FROM {table}"), [])
+        self.as_admin("GRANT ALL ON b, c, d TO uma")
+        for table in "abcd":
+            self.assert_rows(user, table, 98)
+        for table in "abcd":
+            user.sql(f"UPDATE {table} SET v = 1 WHERE id < 30; INSERT INTO {table} VALUES (100, 0)")
+            self.assertEqual(boss.sql(f"SELECT count(DISTINCT rowid), sum(id)::INT FROM {table}"), [(99, 5047)])
 
     def test_a_commit_that_touches_another_table_is_refused_whole(self):
         boss = self.fill()
