@@ -68,7 +68,8 @@ class Erasure {
     constexpr std::string_view kOutcome = "to erase";
     Add(kOutcome, "snapshots of the lake", expiry.given_up.size());
     Add(kOutcome, "data files", survey.data_files, "they are written again");
-    Add(kOutcome, "inlined rows", survey.inlined_rows, "they move to files");
+    Add(kOutcome, "inlined rows", survey.inlined_rows,
+        "they move to files; that fails if Parquet would change a value");
     Add(kOutcome, "expired catalog rows of the lake",
         TotalRows(expiry.already.rows) + TotalRows(expiry.becoming.rows));
     VARVE_ASSIGN_OR_RETURN(const auto queue,
@@ -217,6 +218,7 @@ class Erasure {
                            FindRemainingCopies(catalog_, table_,
                                                {.showing_lost_values = survey.showing_lost_values,
                                                 .horizon = horizon,
+                                                .is_dry_run = call_.is_dry_run(),
                                                 .to_be_scheduled = survey.files}));
     for (const RemainingCopy& copy : copies) AddRow("kept", copy.place, copy.count, copy.until);
     report_.conclusion = {
@@ -393,9 +395,7 @@ class Erasure {
   }
 
   absl::Status CompactCatalog() {
-    if (!WaitForReaders()) {
-      AddRow("kept", "catalog rows that open transactions read", std::nullopt, "they end");
-    }
+    const bool has_no_earlier_readers = WaitForReaders();
     StopFlag stop(context_);
     VARVE_RETURN_IF_ERROR(FlushMemory(catalog_, stop.Attach("flushing", FlushOptions())).status());
     VARVE_RETURN_IF_ERROR(
@@ -403,7 +403,13 @@ class Erasure {
             catalog_,
             stop.Attach("compacting", CompactionOptions{.full = true, .replaces_all_files = true}))
             .status());
-    return Excise(&catalog_, {.stop = context_.is_cancelled, .compact = true}).status();
+    VARVE_RETURN_IF_ERROR(
+        Excise(&catalog_, {.stop = context_.is_cancelled, .compact = true}).status());
+    // The replaced columnar files go with their last reader.
+    if (!has_no_earlier_readers || !WaitForReaders()) {
+      AddRow("kept", "catalog rows that open transactions read", std::nullopt, "they end");
+    }
+    return absl::OkStatus();
   }
 
   const Call& call_;

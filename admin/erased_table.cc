@@ -115,6 +115,12 @@ absl::StatusOr<ErasedTable> ErasedTable::Find(const ReadView& latest, std::strin
     if (folder_of.contains(table.id)) erased.folders.insert(folder_of.at(table.id));
     erased.derived_folders.insert(iceberg::DerivedFolderOf(erased.directories, table.id));
   }
+  // They may be a predecessor's. While there are refs, the erasure has to be repeated anyway.
+  if (latest.state()->refs->empty()) {
+    VARVE_ASSIGN_OR_RETURN(std::set<std::string> others, iceberg::FindDerivedFoldersWithoutTable(
+                                                             *latest.state(), erased.directories));
+    erased.derived_folders.merge(others);
+  }
   for (const auto& [id, folder] : folder_of) {
     if (erased.folders.contains(folder)) continue;
     erased.other_folders.insert(folder);

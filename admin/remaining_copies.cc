@@ -101,8 +101,10 @@ class CopyCensus {
         holders.push_back(HolderOfPin(name, pin));
     }
     if (ownership.holder.has_value()) holders.push_back(*ownership.holder);
+    std::vector<QueuedFile> unexplained = queue;
     const auto add = [&](std::string place, std::string until, const auto& is_kept) {
       AddIfAny(std::move(place), std::ranges::count_if(queue, is_kept), std::move(until));
+      std::erase_if(unexplained, is_kept);
     };
     for (const FileHolder& holder : holders) {
       add("files held by " + holder.description, holder.release,
@@ -115,6 +117,8 @@ class CopyCensus {
         [&](const QueuedFile& file) {
           return !IsClientFile(file.path) || !directories.ToScheduled(file.path).is_relative;
         });
+    AddIfAny("scheduled files that were held or written during the erasure",
+             search_.is_dry_run ? 0 : unexplained.size(), "it is run again");
     return absl::OkStatus();
   }
 

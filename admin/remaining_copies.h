@@ -26,6 +26,7 @@ struct RemainingCopy {
 struct CopySearch {
   const RetainedSnapshots& showing_lost_values;  // as in TableResidue
   SnapshotId horizon = 0;                        // after the erasure
+  bool is_dry_run = false;
   std::span<const FileInQueue> to_be_scheduled;  // in a dry run
 };
 

@@ -42,6 +42,12 @@ class CommitLog {
   // FailedPrecondition: commits are made elsewhere. Aborted: they were made here, and are no more.
   virtual absl::Status CheckWritable() const { return absl::OkStatus(); }
 
+  // Call it before a file is deleted because of what the catalog says. OK: neither a power failure
+  // nor a failover can take back the commits so far, and no other writer has added any.
+  virtual absl::Status Confirm(RowStore* store) {
+    return store->CheckWritable().ok() ? store->SyncLog() : absl::OkStatus();
+  }
+
   // Of a shared log; empty for any other.
   virtual std::string url() const { return ""; }
   // How far back point-in-time recovery reaches.

@@ -83,6 +83,17 @@ absl::Status SetRegistered(Catalog* main, const std::string& folder, bool is_reg
   }});
 }
 
+// Their paths below the data path.
+absl::StatusOr<std::vector<std::string>> ReadRegistered(const CatalogState& main) {
+  std::vector<std::string> names;
+  const auto add = [&](std::string_view key, std::string_view /*value*/) -> absl::StatusOr<bool> {
+    names.emplace_back(key.substr(kFolderPrefix.size()));
+    return true;
+  };
+  VARVE_RETURN_IF_ERROR(ForEachWithPrefix(main, Family::kDefault, kFolderPrefix, add));
+  return names;
+}
+
 // Below the data path.
 std::string FolderOfTable(const TableDirectories& directories, int64_t table) {
   const std::string path =
@@ -222,12 +233,8 @@ absl::Status SweepDerivedFiles(Catalog* main, const ServeOptions& options) {
   assert(main->main() == nullptr);
   const std::shared_ptr<const CatalogState> state = main->LatestState();
   std::vector<std::string> names;
-  const auto add = [&](std::string_view key, std::string_view /*value*/) -> absl::StatusOr<bool> {
-    names.emplace_back(key.substr(kFolderPrefix.size()));
-    return true;
-  };
   if (main->takes_commits() && CheckHasLake(*state).ok()) {
-    VARVE_RETURN_IF_ERROR(ForEachWithPrefix(*state, Family::kDefault, kFolderPrefix, add));
+    VARVE_ASSIGN_OR_RETURN(names, ReadRegistered(*state));
   }
   absl::Status status;
   std::set<std::string> paths;
@@ -245,6 +252,19 @@ absl::Status SweepDerivedFiles(Catalog* main, const ServeOptions& options) {
 
 std::string DerivedFolderOf(const TableDirectories& directories, int64_t table) {
   return directories.FromScheduled(FolderOfTable(directories, table), /*is_relative=*/true);
+}
+
+absl::StatusOr<std::set<std::string>> FindDerivedFoldersWithoutTable(
+    const CatalogState& main, const TableDirectories& directories) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> names, ReadRegistered(main));
+  std::set<std::string> paths;
+  for (const std::string& name : names) {
+    paths.insert(directories.FromScheduled(name, /*is_relative=*/true));
+  }
+  for (const auto& [table, folder] : directories.directories()) {
+    paths.erase(DerivedFolderOf(directories, table));
+  }
+  return paths;
 }
 
 absl::Status ClearDerivedFolder(Catalog* main, const TableDirectories& directories,

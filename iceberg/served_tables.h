@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -37,6 +38,9 @@ absl::Status SweepDerivedFiles(Catalog* main, const ServeOptions& options);
 
 // The full path of the folder with a table's derived files.
 std::string DerivedFolderOf(const TableDirectories& directories, int64_t table);
+// Those of tables that main has excised, or that only a ref has.
+absl::StatusOr<std::set<std::string>> FindDerivedFoldersWithoutTable(
+    const CatalogState& main, const TableDirectories& directories);
 // Deletes all derived files of such a folder now, whatever names them. The next load writes them
 // again. Requires: the catalog may delete in the data path.
 absl::Status ClearDerivedFolder(Catalog* main, const TableDirectories& directories,

@@ -12,6 +12,7 @@
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/clone_path.h"
+#include "lake/commit/file_steps.h"
 #include "lake/commit_pipeline.h"
 #include "relations/row_reader.h"
 
@@ -91,6 +92,8 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
   if (dry_run) {
     return relocation;
   }
+  // The files in the former place are orphans now, which a backup or a recovery may need.
+  if (FoldersOverlap(relocation.from, relocation.to)) ForgetFiles(&rows, /*commit=*/nullptr);
   const AuditEntry entry{
       .time = absl::Now(),
       .actor = ThisActor(),

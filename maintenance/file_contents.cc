@@ -208,7 +208,8 @@ class ContentsCheck {
       }
       if (read.repeated() > 0 && file.is_live() && !file.inlined_deletes.empty()) {
         Report(Rule::kInlinedDeleteRepeated, kDeleteFile, deletes,
-               StrCat("has positions that are also inlined deletes: ", read.repeated()));
+               StrCat("has positions that are also inlined deletes: ", read.repeated(),
+                      "; ducklake_flush_inlined_data repairs that"));
       }
     }
   }

@@ -12,6 +12,7 @@
 #include "base/status.h"
 #include "base/steady_time.h"
 #include "base/strings.h"
+#include "catalog/commit_log.h"
 #include "catalog/commit_queue.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/deletion_queue.h"
@@ -52,11 +53,8 @@ struct DeletionRight {
 };
 
 absl::StatusOr<DeletionRight> AskToDelete(Catalog* catalog) {
-  // A commit shows that this server is still the writer, and not one that has been replaced.
-  VARVE_RETURN_IF_ERROR(catalog->Commit({.prepare = [](Commit& commit) {
-    commit.PutDefault("fence", std::nullopt);
-    return absl::OkStatus();
-  }}));
+  VARVE_RETURN_IF_ERROR(catalog->CheckWritable());
+  VARVE_RETURN_IF_ERROR(catalog->commit_log().Confirm(&catalog->store()));
   const absl::Time asked = SteadyNow();
   VARVE_ASSIGN_OR_RETURN(FileOwnership ownership, ClaimDataPath(catalog));
   return DeletionRight{.ownership = std::move(ownership), .until = asked + kOwnerRecordLease};

@@ -54,6 +54,10 @@ class RefCommitLog : public CommitLog {
                         : main_.CheckWritable();
   }
 
+  absl::Status Confirm(RowStore* /*store*/) override {
+    return main_.commit_log().Confirm(&main_.store());
+  }
+
   absl::StatusOr<bool> HasCommitsAfter(Csn csn) const override {
     const std::shared_ptr<const CatalogState> main = main_.LatestState();
     if (!ListsRef(*main->refs, *ref_)) return RefIsGone(*ref_);

@@ -396,11 +396,7 @@ absl::Status CatalogCopy::LookForSuccessor(bool waits) {
   if (!alone.owns_lock() || !is_writer()) {
     return absl::OkStatus();
   }
-  VARVE_RETURN_IF_ERROR(link_->log->LookForSuccessor());
-  if (!link_->log->is_writer()) {
-    commit_log()->End(absl::AbortedError("a concurrent writer has taken over"));
-  }
-  return absl::OkStatus();
+  return commit_log()->LookForSuccessor();
 }
 
 void CatalogCopy::HoldBackCommits(absl::Time until) {

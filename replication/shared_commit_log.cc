@@ -18,6 +18,7 @@ constexpr size_t kMostTentativeBytes = size_t{4} << 20;
 // Of what an entry takes, the part that the next one waits for more commits.
 constexpr int64_t kPartForGathering = 3;
 constexpr absl::Duration kLongestGathering = absl::Milliseconds(30);
+constexpr absl::Duration kLongestConfirmation = absl::Seconds(10);
 
 }  // namespace
 
@@ -65,6 +66,26 @@ absl::Status SharedCommitLog::CheckWritable() const {
              ? absl::FailedPreconditionError(StrCat("this catalog follows ", link_->store->url(),
                                                     "; write to the server that leads"))
              : absl::AbortedError(StrCat("nothing was committed: ", MessageOf(why_ended())));
+}
+
+absl::Status SharedCommitLog::LookForSuccessor() {
+  VARVE_RETURN_IF_ERROR(link_->log->LookForSuccessor());
+  if (!link_->log->is_writer()) End(absl::AbortedError("a concurrent writer has taken over"));
+  return absl::OkStatus();
+}
+
+absl::Status SharedCommitLog::Confirm(RowStore* /*row_store*/) {
+  VARVE_RETURN_IF_ERROR(CheckWritable());
+  const WaitingCommits& waiting = link_->replica.waiting_commits();
+  // Only the writer gets them into the log, and under load the sender keeps the link.
+  if (waiting.lag().commits > 0) {
+    return waiting.WaitUntilSent(kLongestConfirmation)
+               ? absl::OkStatus()
+               : absl::UnavailableError("the latest commits have not reached the shared log");
+  }
+  const std::lock_guard alone(link_->mutex);
+  VARVE_RETURN_IF_ERROR(LookForSuccessor());
+  return CheckWritable();
 }
 
 void SharedCommitLog::HoldBack(absl::Time until) {

@@ -49,6 +49,9 @@ class SharedCommitLog : public CommitLog {
   // Requires: it has ended.
   absl::Status why_ended() const;
 
+  // Ends it if another writer has taken over. Requires: the link's mutex is held.
+  absl::Status LookForSuccessor();
+
   // Errors of both: Aborted (the commits are not in the log, and never will be), Unavailable
   // (nobody knows yet), those of the row store.
   absl::Status Append(RowStore* row_store, rocksdb::WriteBatch* batch, Csn csn) override;
@@ -57,6 +60,7 @@ class SharedCommitLog : public CommitLog {
   bool needs_sync() const override { return !lag_.has_value(); }
   absl::Duration GatheringTime() const override;
   absl::Status CheckWritable() const override;
+  absl::Status Confirm(RowStore* row_store) override;
   std::string url() const override { return link_->store->url(); }
   absl::Duration recovery_period() const override {
     return absl::Seconds(link_->recovery_seconds.load());

@@ -235,6 +235,14 @@ bool WaitingCommits::WaitForNone(absl::Duration longest) const {
   }) && commits_.empty();
 }
 
+bool WaitingCommits::WaitUntilSent(absl::Duration longest) const {
+  std::unique_lock lock(mutex_);
+  const uint64_t all = sent_ + commits_.size();
+  changed_.wait_for(lock, absl::ToChronoNanoseconds(longest),
+                    [&] { return has_ended_ || sent_ >= all; });
+  return sent_ >= all;
+}
+
 WaitingCommits::Lag WaitingCommits::LagNow() const {
   return {.commits = commits_.size(),
           .bytes = bytes_,

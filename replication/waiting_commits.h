@@ -61,6 +61,8 @@ class WaitingCommits {
   bool WaitForSome() const;
   // Until none waits, for at most so long, or until End. Whether none does.
   bool WaitForNone(absl::Duration longest) const;
+  // The same for those that wait now.
+  bool WaitUntilSent(absl::Duration longest) const;
 
   struct Lag {
     uint64_t commits = 0;

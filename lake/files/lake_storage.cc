@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
+#include "absl/strings/ascii.h"
 #include "base/mutex.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -226,7 +227,13 @@ absl::StatusOr<std::unique_ptr<DataFolder>> LakeStorage::OpenFolder() const {
 }
 
 bool HasReusableName(std::string_view path) {
-  return !TimeOfPath(path).has_value();
+  constexpr std::string_view kUuid = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+  const auto fits = [](char c, char model) {
+    return model == '-' ? c == '-' : absl::ascii_isxdigit(static_cast<unsigned char>(c));
+  };
+  const std::string_view name = path.substr(path.find_last_of("/\\") + 1);
+  return !TimeOfPath(path).has_value() &&
+         std::search(name.begin(), name.end(), kUuid.begin(), kUuid.end(), fits) == name.end();
 }
 
 bool IsClientFile(std::string_view path) {

@@ -82,8 +82,7 @@ class LakeStorage {
 };
 
 // Whether it is named like the files that DuckDB and Varve write. Any other name may be given again
-// to another file, or be known to other lakes, so the server neither deletes nor revives such a
-// file.
+// to another file, or be known to other lakes, so the server does not delete such a file.
 bool IsClientFile(std::string_view path);
 
 // Whether another file may have the path of this added one by the time it is needed again.

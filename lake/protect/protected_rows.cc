@@ -9,6 +9,7 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/commit_log.h"
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/row_changes.h"
@@ -37,14 +38,29 @@ class HidingOverlay : public ScanOverlay {
   const std::function<bool(const RowVersion&)> hides_;
 };
 
+bool ReadsColumn(const RelationSchema& relation, const ScanOptions& options,
+                 std::string_view name) {
+  const std::optional<size_t> column = relation.columns.Find(name);
+  return column.has_value() &&
+         (!options.columns.has_value() || std::ranges::count(*options.columns, *column) > 0);
+}
+
 // A clean-up reads the paths of the deletion queue, and the ids by which it removes the rows. A
 // search for orphans reads no ids, and must find the files listed.
-bool ListsFilesToDelete(const RelationSchema& queue, const ScanOptions& options) {
-  const auto reads = [&](std::string_view column) {
-    return !options.columns.has_value() ||
-           std::ranges::count(*options.columns, *queue.columns.Find(column)) > 0;
-  };
-  return reads("path") && reads("data_file_id");
+enum class QueueReader : uint8_t { kOther, kCleanUp, kOrphanSearch };
+
+QueueReader ReaderOfQueue(const RelationSchema& queue, const ScanOptions& options) {
+  if (!ReadsColumn(queue, options, "path")) return QueueReader::kOther;
+  if (ReadsColumn(queue, options, "data_file_id")) return QueueReader::kCleanUp;
+  return ReadsColumn(queue, options, "path_is_relative") ? QueueReader::kOrphanSearch
+                                                         : QueueReader::kOther;
+}
+
+// DuckDB does so in each commit that adds a file, as well as in its search for orphans.
+bool ReadsOnlyFoldersOfSchemas(const RelationSchema& relation, const ScanOptions& options) {
+  return relation.id == kSchema && options.columns->size() == 3 &&
+         ReadsColumn(relation, options, "schema_id") &&
+         ReadsColumn(relation, options, "path_is_relative");
 }
 
 bool HasRowPerSnapshot(const RelationSchema& relation) {
@@ -159,20 +175,33 @@ bool ProtectedRows::Alters(const RelationSchema& relation, const ScanOptions& op
   }
 }
 
+absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
+    const RelationSchema& queue, const ScanOptions& options) const {
+  const QueueReader reader = ReaderOfQueue(queue, options);
+  const auto confirm = [&] {
+    return catalog_.commit_log().Confirm(rows_.base().state()->store.get());
+  };
+  if (reader == QueueReader::kOrphanSearch) {
+    if (const absl::Status status = confirm(); !status.ok()) {
+      return absl::FailedPreconditionError(
+          StrCat("only the writer can tell which files are orphans: ", MessageOf(status)));
+    }
+  }
+  if (catalog_.main() != nullptr ||
+      (reader == QueueReader::kCleanUp && !(BeginCleanUp() && confirm().ok()))) {
+    return std::make_unique<HidingOverlay>([](const RowVersion& /*row*/) { return true; });
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::vector<FileHolder> holders, FindAllHolders());
+  VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, holders));
+  return std::make_unique<HidingOverlay>([held = std::move(held)](const RowVersion& row) {
+    return held.contains(ToAbsl(row.handle));
+  });
+}
+
 absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
     const RelationRef& relation, const ScanOptions& options) const {
   switch (relation->id) {
-    case kFilesScheduledForDeletion: {
-      if (catalog_.main() != nullptr ||
-          (ListsFilesToDelete(*relation, options) && !BeginCleanUp())) {
-        return std::make_unique<HidingOverlay>([](const RowVersion& /*row*/) { return true; });
-      }
-      VARVE_ASSIGN_OR_RETURN(const std::vector<FileHolder> holders, FindAllHolders());
-      VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, holders));
-      return std::make_unique<HidingOverlay>([held = std::move(held)](const RowVersion& row) {
-        return held.contains(ToAbsl(row.handle));
-      });
-    }
+    case kFilesScheduledForDeletion: return OverlayOfQueue(*relation, options);
     case kSnapshot:
       return std::make_unique<HidingOverlay>([relation, state = rows_.base().state(),
                                               now = FindHolders()->now](const RowVersion& row) {
@@ -187,6 +216,10 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
     }
     case kFilePartitionValue: return BucketRows(rows_, relation, options);
     default: break;
+  }
+  // A keeper schema without tables does no harm, and asking for the files would read all of them.
+  if (ReadsOnlyFoldersOfSchemas(*relation, options)) {
+    return KeeperRows(relation, {{.is_relative = true}});
   }
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths, FindPathsToKeep(relation->id));
   if (paths.empty()) return nullptr;

@@ -90,6 +90,8 @@ class ProtectedRows {
   // Null if it does not after all. Requires: Alters.
   absl::StatusOr<std::unique_ptr<ScanOverlay>> OverlayOf(const RelationRef& relation,
                                                          const ScanOptions& options) const;
+  absl::StatusOr<std::unique_ptr<ScanOverlay>> OverlayOfQueue(const RelationSchema& queue,
+                                                              const ScanOptions& options) const;
   // False: the transaction is too old to be shown any scheduled file (clean_ups.h).
   bool BeginCleanUp() const;
   ScanOptions WithUnretainedRows(ScanOptions options) const;

@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/name_index.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "lake/definitions.h"
 #include "relations/inlined_names.h"
 #include "relations/payload_codec.h"
@@ -111,7 +112,29 @@ Subjects TouchedBy(const RowEdit& edit) {
   return subjects;
 }
 
+bool ErasesWholePath(const RowEdit& edit) {
+  const std::optional<size_t> column = edit.relation->columns.Find("path_is_relative");
+  return column.has_value() && !edit.relation->dynamic && edit.has_row() &&
+         !edit.after.has_value() && edit.row()[*column] == Datum::Bool(false);
+}
+
 }  // namespace
+
+bool Dependents::RelocatesErasedPath(const RowEdit& later) const {
+  if (later.relation->id != kMetadata ||
+      TextOf(*later.relation, later.row(), "key") != "data_path") {
+    return false;
+  }
+  const auto contains_one = [&](const std::optional<Row>& setting) {
+    if (!setting.has_value()) return false;
+    const std::string data_path(TextOf(*later.relation, *setting, "value"));
+    PathAliases aliases(data_path);
+    return std::ranges::any_of(erased_paths_, [&](const std::string& path) {
+      return aliases.AsListed(path).starts_with(data_path);
+    });
+  };
+  return contains_one(later.before) || contains_one(later.after);
+}
 
 void Dependents::Guard(std::span<const RowEdit> retracted) {
   // Erased rows come back too, unless the commit has only moved them to other files.
@@ -120,6 +143,8 @@ void Dependents::Guard(std::span<const RowEdit> retracted) {
   for (const RowEdit& edit : retracted) {
     const Subjects subjects = GuardedBy(edit);
     guarded_.insert(subjects.begin(), subjects.end());
+    if (ErasesWholePath(edit))
+      erased_paths_.emplace_back(TextOf(*edit.relation, edit.row(), "path"));
     if (!edit.has_row() ||
         (edit.relation->id != kDataFile && !ParseInlinedName(edit.relation->name).has_value())) {
       continue;
@@ -143,7 +168,8 @@ absl::Status Dependents::Add(const RowEdit& later) {
     }
   }
   const Subjects subjects = TouchedBy(later);
-  if (std::none_of(subjects.begin(), subjects.end(),
+  if (!RelocatesErasedPath(later) &&
+      std::none_of(subjects.begin(), subjects.end(),
                    [&](const std::string& subject) { return guarded_.contains(subject); })) {
     return absl::OkStatus();
   }

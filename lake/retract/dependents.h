@@ -1,12 +1,14 @@
 // Finds the later commit that builds on one which is to be retracted.
 //
-//   the commit                                  a later one builds on it if it
-//   added, ended or deleted from a file         changes or deletes from that file, or names its
-//   path scheduled a file for deletion               has cleaned it up changed an inlined row
-//   changes or flushes that row created, altered or dropped an object       does anything to it, or
-//   in it gave up a name                              takes it ended or erased something of an
-//   object      drops that object
-//   deleted rows                                makes a column of that table NOT NULL
+//   the commit                              a later one builds on it if it
+//   added, ended or deleted from a file     changes or deletes from that file, or names its path
+//   scheduled a file for deletion           has cleaned it up
+//   changed an inlined row                  changes or flushes that row
+//   created, altered or dropped an object   does anything to it, or in it
+//   gave up a name                          takes it
+//   ended or erased something of an object  drops that object
+//   deleted rows                            makes a column of that table NOT NULL
+//   erased a row with a whole path          relocates the lake from around that path
 //
 // So inserts into the same table do not. Nor does what has been retracted itself: versions are
 // counted as they come and go, and only those count that remain changed.
@@ -19,6 +21,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
@@ -43,6 +46,7 @@ class Dependents {
   std::set<Csn> Commits() const;
 
  private:
+  bool RelocatesErasedPath(const RowEdit& later) const;
   absl::Status Count(const RowEdit& edit, const Row& version, int change);
   void Book(std::string what, const RowEdit& edit, int change);
 
@@ -51,6 +55,7 @@ class Dependents {
     Dependent first;
   };
   absl::flat_hash_set<std::string> guarded_;
+  std::vector<std::string> erased_paths_;              // the whole ones
   absl::flat_hash_map<std::string, Balance> changed_;  // by all that a version is, or a life
 };
 

@@ -344,7 +344,7 @@ absl::Status Retraction::CheckUpTo(const ReadView& view) {
 absl::Status Retraction::RefuseFor(const ReadView& view,
                                    const Dependents::Dependent& dependent) const {
   std::string why = StrCat("a commit without a snapshot (csn ", dependent.csn,
-                           "), such as a clean-up, has changed ", dependent.row);
+                           "), such as a clean-up or a relocation, has changed ", dependent.row);
   VARVE_RETURN_IF_ERROR(
       ForEachEdit(view, dependent.csn - 1, dependent.csn, [&](const RowEdit& edit) {
         if (edit.relation->id == kSnapshotChanges && !edit.before.has_value()) {

@@ -245,16 +245,27 @@ class EraseTest(EraseCase):
 
 
 class OtherCopiesTest(EraseCase):
+    def load_as_iceberg(self):
+        root = f"{iceberg.catalog_uri(self.server)}/v1"
+        with urllib.request.urlopen(f"{root}/config?warehouse=lake") as config:
+            prefix = json.load(config)["overrides"]["prefix"]
+        urllib.request.urlopen(f"{root}/{prefix}/namespaces/main/tables/t").close()
+
+    def test_derived_files_of_an_excised_predecessor_are_deleted(self):
+        self.serve(iceberg.SERVE_FLAG)
+        self.write(f"CREATE TABLE next AS {PEOPLE} WHERE range < 8; ALTER TABLE next RENAME TO t")
+        self.load_as_iceberg()
+        self.duck.sql("CREATE OR REPLACE TABLE t (id INT); CALL ducklake_expire_snapshots('lake', older_than => now())")
+        self.assertTrue(any(name.endswith(".rows") for name in self.copies()))
+        self.assertEqual((self.erase("--expire"), self.copies()), ([], []))
+
     def test_derived_files_are_deleted(self):
         self.serve(iceberg.SERVE_FLAG)
         self.write(HISTORIES["an inlined row"])
-        root = f"{iceberg.catalog_uri(self.server)}/v1"
-        with urllib.request.urlopen(f"{root}/config?warehouse=lake") as config:
-            load = f"{root}/{json.load(config)['overrides']['prefix']}/namespaces/main/tables/t"
-        urllib.request.urlopen(load).close()
+        self.load_as_iceberg()
         self.assertTrue(any(name.endswith(".rows") for name in self.copies()))
         self.assertEqual((self.erase("--expire"), self.copies()), ([], []))
-        urllib.request.urlopen(load).close()
+        self.load_as_iceberg()
         self.assertEqual(self.copies(), [])
 
     def test_the_shared_log_and_the_files_of_its_period_are_named(self):

@@ -7,6 +7,7 @@ import signal
 import subprocess
 import time
 import unittest
+import uuid
 from pathlib import Path
 
 import copies
@@ -349,6 +350,31 @@ class HolderTest(unittest.TestCase):
             output.unlink()
         self.server.varve("retract", snapshot)
         self.assertEqual((rows_of(self.server, "a"), rows_of(self.server, "b")), (80, 80))
+
+    def compact_added_files(self):
+        self.duck.sql("CREATE TABLE a (i BIGINT)")
+        for _ in range(2):
+            self.add_file(self.duck, self.server.data_path() / f"part-0-{uuid.uuid4()}.parquet", 0, "a")
+        return self.duck.sql("CALL ducklake_merge_adjacent_files('lake', 'a'); FROM current_snapshot()")[-1][0]
+
+    def test_a_retraction_brings_back_no_path_from_before_a_relocation(self):
+        snapshot = self.compact_added_files()
+        moved = shutil.copytree(self.server.data_path(), self.server.folder / "moved")
+        self.server.varve("relocate", f"{moved}/")
+        self.assertRaisesRegex(CommandError, "relocation", self.server.varve, "retract", snapshot)
+        self.server.varve("relocate", f"{self.server.data_path()}/")
+        self.server.varve("retract", snapshot)
+        self.assertEqual(rows_of(self.server, "a"), 80)
+
+    def test_a_backup_holds_the_files_that_a_relocation_leaves_below_the_data_path(self):
+        self.server.varve("checkpoint", "create", self.server.folder / "backup", "--hold=1d")
+        inner = self.server.data_path() / "main/t/inner"
+        shutil.move(shutil.copytree(self.server.data_path(), self.server.folder / "copy"), inner)
+        self.server.varve("relocate", f"{inner}/")
+        self.server.varve("relocate", f"{self.server.data_path()}/")
+        files = self.server.files()
+        self.server.attach().sql(CLEAN_UP)
+        self.assertEqual(self.server.files(), files)
 
     def test_why_names_a_tag_beside_earlier_snapshots(self):
         self.server.varve("tag", "create", "v1")

@@ -19,7 +19,7 @@ MAX_LAKES = 3
 NOT_FOLDED = "Parquet would change a value|has brought deleted rows back"
 INLINED_TOO_WIDE = "flush them first in DuckDB"
 BUILT_UPON = "depends on it"
-CLEANED_UP_SINCE = "such as a clean-up, has changed|was dropped since"
+CLEANED_UP_SINCE = "such as a clean-up or a relocation, has changed|was dropped since"
 
 
 def returns_undated_rows(lake, before):
