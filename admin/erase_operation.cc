@@ -226,7 +226,8 @@ class Erasure {
             ? StrCat("copies of deleted values of ", table_.name, " may remain, as listed")
             : StrCat("the lake ", call_.is_dry_run() ? "would keep" : "keeps",
                      " no deleted value of ", table_.name),
-        "earlier checkpoints, exports and clones are not changed"};
+        "not searched: checkpoints, exports, clones, the folders of other tables, and added files "
+        "that the lake has forgotten"};
     return absl::OkStatus();
   }
 

@@ -25,8 +25,8 @@ struct ErasedTable {
   // Whether a file, which the catalog may no longer have a row for, is one of theirs. So is that of
   // a table that shares a folder with them.
   bool Owns(std::string_view path) const;
-  // Whether it lies in the folder of no stored table, as those of a predecessor that has been
-  // excised.
+  // Whether it lies in the folder of no stored table, as added files or those of a predecessor that
+  // has been excised.
   bool MayHaveOwned(std::string_view path) const;
 
   // An erasure excises the rows of dropped tables before their files are gone. So it keeps a record

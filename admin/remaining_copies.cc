@@ -84,13 +84,10 @@ class CopyCensus {
   absl::Status AddScheduledFiles() {
     const TableDirectories& directories = table_.directories;
     VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue, ReadQueueWithHolds(view_, {}));
-    AddIfAny("scheduled files of dropped tables whose names are forgotten",
-             std::ranges::count_if(queue,
-                                   [&](const QueuedFile& file) {
-                                     return IsClientFile(file.path) &&
-                                            table_.MayHaveOwned(file.path);
-                                   }),
-             "delete_older_than has passed, or ducklake_cleanup_old_files");
+    AddIfAny("scheduled files whose table is not known",
+             std::ranges::count_if(
+                 queue, [&](const QueuedFile& file) { return table_.MayHaveOwned(file.path); }),
+             "a clean-up deletes them");
     std::erase_if(queue, [&](const QueuedFile& file) { return !table_.Owns(file.path); });
     for (const FileInQueue& file : search_.to_be_scheduled) queue.push_back({file});
     VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnershipIfSeen(main_, view_));

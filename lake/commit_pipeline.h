@@ -56,6 +56,8 @@ struct PendingCommit {
   std::function<absl::Status()> check_constraints;
   std::function<void(std::string_view message)> warn;  // tells the client; may be null
 
+  // Of kClient: the names of all relations that it has read for this commit; null: not known.
+  const std::set<std::string>* read_relations = nullptr;
   // Of kClient, on a server that writes files: replaces the delete files that table_changes would
   // misdate.
   std::function<absl::Status()> date_deletes;

@@ -126,6 +126,21 @@ absl::Status RemoveKnownFiles(const ReadView& view, const TableDirectories& dire
   });
 }
 
+// Removes the owner records, and the files in folders below the data path that have their own.
+void RemoveOtherLakes(const std::string& data_path, std::vector<std::string>* stored) {
+  std::vector<std::string> nested;
+  for (const std::string& path : *stored) {
+    if (FileNameOf(path) != kOwnerRecordName) continue;
+    const std::string folder = path.substr(0, path.size() - kOwnerRecordName.size());
+    if (folder.size() > data_path.size() + 1) nested.push_back(folder);
+  }
+  std::erase_if(*stored, [&](const std::string& path) {
+    return FileNameOf(path) == kOwnerRecordName ||
+           std::ranges::any_of(nested,
+                               [&](const auto& folder) { return path.starts_with(folder); });
+  });
+}
+
 absl::Status DeleteOrphans(Catalog* catalog, DataFolder* folder,
                            const std::map<std::string, absl::Time>& orphans,
                            const std::function<bool()>& is_cancelled, MaintenanceEvent* event) {
@@ -194,8 +209,8 @@ absl::Status ScanForOrphans(Catalog* catalog, bool deletes, absl::Time now,
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> folder,
                          OpenLakeFolder(catalog->Current()));
   VARVE_ASSIGN_OR_RETURN(std::vector<std::string> stored, folder->List());
-  std::erase_if(stored,
-                [](const std::string& path) { return FileNameOf(path) == kOwnerRecordName; });
+  VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(catalog->LatestState()));
+  RemoveOtherLakes(directories.data_path(), &stored);
   VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> orphans, FindOrphans(*catalog, stored));
   std::map<std::string, absl::Time> suspects =
       catalog->listener<MaintenanceJournal>().NoteOrphans(orphans, now);

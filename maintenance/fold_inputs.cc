@@ -95,6 +95,15 @@ absl::Status KeepDeleteFileAt(SnapshotId snapshot, TableFile* file) {
   return absl::OkStatus();
 }
 
+// The rows of a file that such a snapshot ends are not deleted, but lie in another.
+absl::StatusOr<bool> IsRewrite(const ReadView& view, SnapshotId snapshot) {
+  return CommitView(view.state())
+      .AnyRow(CommitView::Side::kBefore, kSnapshotChanges, {static_cast<int64_t>(snapshot)},
+              VersionSet::kLive, [](const VisitedRow& row) {
+                return row.Text("changes_made").find("rewrite_delete:") != std::string_view::npos;
+              });
+}
+
 }  // namespace
 
 void DescribeFile(const TableFile& file, proto::FoldInput* input) {
@@ -258,7 +267,11 @@ absl::StatusOr<FoldInputs> RereadFoldInputs(const ReadView& view,
     if (found == files.end() || !found->second.obstacle(plan.only_deletes).empty()) {
       return InputHasChanged();
     }
-    if (file.is_live()) file.data.end = found->second.data.end;
+    if (file.is_live() && !found->second.is_live()) {
+      file.data.end = found->second.data.end;
+      VARVE_ASSIGN_OR_RETURN(const bool has_moved, IsRewrite(view, file.data.end));
+      if (has_moved) return InputHasChanged();
+    }
     file.delete_files = std::move(found->second.delete_files);
     file.inlined_deletes = std::move(found->second.inlined_deletes);
     if (file.data != found->second.data) return InputHasChanged();

@@ -20,6 +20,14 @@ bool HasPlainSteps(std::string_view path) {
          path.find("//") == std::string_view::npos && path.find("/.") == std::string_view::npos;
 }
 
+// What follows the scheme, if that is one of S3's.
+std::optional<std::string_view> BucketAndKeyOf(std::string_view path) {
+  for (const std::string_view scheme : {"s3://", "s3a://", "s3n://"}) {
+    if (path.starts_with(scheme)) return path.substr(scheme.size());
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 const std::string& PathAliases::Resolved(std::string_view folder) {
@@ -39,6 +47,11 @@ std::string PathAliases::Resolve(std::string_view path) {
 }
 
 std::optional<std::string> PathAliases::Respell(std::string_view path) {
+  if (const auto key = BucketAndKeyOf(path), root = BucketAndKeyOf(data_path_);
+      key.has_value() && root.has_value() && key->starts_with(*root) &&
+      !path.starts_with(data_path_)) {
+    return StrCat(data_path_, key->substr(root->size()));
+  }
   if (!path.starts_with('/') ||
       (path.starts_with(data_path_) && HasPlainSteps(path.substr(data_path_.size())))) {
     return std::nullopt;

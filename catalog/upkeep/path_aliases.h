@@ -20,7 +20,8 @@ class PathAliases {
   // One that is not local stays.
   std::string Resolve(std::string_view path);
   // The same without asking the file system about a path that only goes down from the data path,
-  // which is the lake's even if a link on the way leads elsewhere. nullopt: it stays.
+  // which is the lake's even if a link on the way leads elsewhere. It also gives a path in S3 the
+  // scheme of the data path. nullopt: it stays.
   std::optional<std::string> Respell(std::string_view path);
   // As a listing of the data path would spell it.
   std::string AsListed(std::string_view path) { return Respell(path).value_or(std::string(path)); }

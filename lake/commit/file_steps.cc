@@ -19,6 +19,7 @@
 #include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/file_holders.h"
 #include "catalog/upkeep/named_files.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "lake/files/file_gate.h"
 #include "lake/files/ownership.h"
 #include "lake/guard/invariants.h"
@@ -164,44 +165,65 @@ absl::StatusOr<std::vector<NamedAgain>> FilesNamedAgain(const PendingCommit& pen
   return files;
 }
 
-// An added file that a compaction has replaced may be another one by now, and the retraction gives
-// up the only sure copy of its rows. That is different if all copies are gone, as in an abandoned
+// The added files that come back under a name which no row of their table has kept in use.
+absl::StatusOr<std::map<std::string, int64_t>> FindUncertainNames(
+    const ReadView& base, const TableDirectories& directories,
+    const std::vector<NamedAgain>& named) {
+  std::map<std::string, int64_t> uncertain;  // with their tables
+  std::set<int64_t> tables;
+  for (const NamedAgain& file : named) {
+    if (file.path.is_added && HasReusableName(file.path.name)) {
+      uncertain.emplace(file.path.In(directories).value_or(file.path.name), file.path.table);
+      tables.insert(file.path.table);
+    }
+  }
+  for (const int64_t table : tables) {
+    VARVE_RETURN_IF_ERROR(ForEachFileRow(base, base.relations().FindById(kDataFile), directories,
+                                         {.key_prefix = {Datum::Int64(table)}},
+                                         [&](const RowReader&, const std::string& path) {
+                                           uncertain.erase(path);
+                                           return absl::OkStatus();
+                                         }));
+  }
+  return uncertain;
+}
+
+// An added file may be another one by now, if a compaction has replaced it or if it was an orphan.
+// A retraction may only risk that when the compaction's outputs are all gone, as in an abandoned
 // commit.
 absl::Status CheckNamesAreCertain(const Catalog& catalog, const RowTransaction& rows,
                                   const TableDirectories& directories,
                                   const std::vector<NamedAgain>& named) {
-  std::map<std::string, int64_t, std::less<>> uncertain;  // with their tables
-  for (const NamedAgain& file : named) {
-    if (file.path.is_added && HasReusableName(file.path.name)) {
-      uncertain.emplace(file.path.In(directories).value_or(file.path.name), file.path.table);
-    }
-  }
+  VARVE_ASSIGN_OR_RETURN(const auto uncertain, FindUncertainNames(rows.base(), directories, named));
   if (uncertain.empty()) return absl::OkStatus();
-  VARVE_RETURN_IF_ERROR(
-      ForEachNamedFile(rows.base(), directories, [&](std::string_view path, NamedBy) {
-        if (const auto found = uncertain.find(path); found != uncertain.end())
-          uncertain.erase(found);
-      }));
-  std::map<int64_t, std::string> of_table;
-  for (const auto& [path, table] : uncertain) of_table.emplace(table, path);
-  std::map<std::string, int64_t> copies;
+  std::map<int64_t, std::vector<std::string>> outputs;  // by table
   VARVE_RETURN_IF_ERROR(CommitView(&rows).ForEachChange(
       kDataFile, [&](const VisitedRow* before, const VisitedRow* after) {
-        if (after == nullptr && of_table.contains(before->Key(0))) {
-          copies.emplace(RowPath::Of(*before).In(directories).value_or(""), before->Key(0));
+        if (after == nullptr) {
+          outputs[before->Key(0)].push_back(RowPath::Of(*before).In(directories).value_or(""));
         }
         return absl::OkStatus();
       }));
-  if (copies.empty()) return absl::OkStatus();
-  std::vector<std::string> paths;
-  for (const auto& [path, table] : copies) paths.push_back(path);
-  VARVE_ASSIGN_OR_RETURN(const FileSearch search,
-                         FileGate::FindMissing(catalog, rows.base(), std::move(paths)));
-  for (const std::string& path : search.missing) copies.erase(path);
-  if (copies.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      StrCat("the added file ", of_table.at(copies.begin()->second),
-             " was replaced, and its name may have been used again; restore the table instead"));
+  std::set<int64_t> abandoned;
+  PathAliases aliases(directories.data_path());
+  for (const auto& [path, table] : uncertain) {
+    if (abandoned.contains(table)) continue;
+    if (const auto found = outputs.find(table); found != outputs.end()) {
+      VARVE_ASSIGN_OR_RETURN(const FileSearch search,
+                             FileGate::FindMissing(catalog, rows.base(), found->second));
+      if (search.missing.size() < found->second.size()) {
+        return absl::FailedPreconditionError(StrCat(
+            "the added file ", path,
+            " was replaced, and its name may have been used again; restore the table instead"));
+      }
+      abandoned.insert(table);
+    } else if (aliases.AsListed(path).starts_with(directories.data_path())) {
+      return absl::FailedPreconditionError(
+          StrCat("the added file ", path,
+                 " was an orphan, and its name may have been used again; add it anew"));
+    }
+  }
+  return absl::OkStatus();
 }
 
 // A retraction may bring back a file that the lake has forgotten.

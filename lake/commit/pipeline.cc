@@ -33,6 +33,7 @@
 #include "lake/guard/invariants.h"
 #include "lake/guard/nested_values.h"
 #include "lake/guard/row_laws.h"
+#include "lake/guard/unread_deletes.h"
 #include "lake/guard/violation.h"
 #include "lake/protect/delete_history.h"
 #include "lake/protect/protected_rows.h"
@@ -139,6 +140,9 @@ absl::Status CheckLaws(PipelineRun& run) {
   if (found.ok() && pending.origin != CommitOrigin::kRetract) found = CheckRowCounts(commit);
   if (found.ok()) found = CheckNothingIsDeletedTwice(commit);
   if (found.ok() && pending.origin == CommitOrigin::kClient) found = CheckNestedValues(commit);
+  if (found.ok() && pending.read_relations != nullptr) {
+    found = CheckDeletesWereRead(commit, *pending.read_relations);
+  }
   if (is_of_user && !pending.is_dry_run) return ReportAtCommit(run.catalog, mode, found, run.rows);
   if (!ViolatedRule(found).has_value()) return found;
   return mode == GuardMode::kRefuse ? RefusalFor(found) : absl::OkStatus();

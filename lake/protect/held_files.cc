@@ -1,6 +1,8 @@
 #include "lake/protect/held_files.h"
 
+#include <algorithm>
 #include <cassert>
+#include <iterator>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -43,6 +45,11 @@ absl::StatusOr<std::vector<QueuedFile>> ReadHeld(const RowTransaction& rows,
   return files;
 }
 
+bool IsRelativeToClient(std::string_view path, const TableDirectories& directories) {
+  return directories.data_path().starts_with('/') && !path.starts_with('/') &&
+         path.find("://") == std::string_view::npos;
+}
+
 // DuckDB does not see these rows, or takes their files for orphans because of an alias.
 absl::Status AddUnrecognizedFiles(const RowTransaction& rows, const TableDirectories& directories,
                                   std::set<std::string>* paths) {
@@ -53,7 +60,8 @@ absl::Status AddUnrecognizedFiles(const RowTransaction& rows, const TableDirecto
                          FindRetained(*view.state(), /*held=*/{}, absl::InfiniteFuture()));
   PathAliases aliases(directories.data_path());
   return ForEachFileRow(view, directories, [&](const RowReader& row, std::string_view path) {
-    if (aliases.Respell(path).value_or("").starts_with(directories.data_path()) ||
+    if (IsRelativeToClient(path, directories) ||
+        aliases.Respell(path).value_or("").starts_with(directories.data_path()) ||
         retained.IsReclaimable(row.begin(), row.end()) ||
         left->IsReclaimable(row.begin(), row.end())) {
       paths->emplace(path);
@@ -62,15 +70,26 @@ absl::Status AddUnrecognizedFiles(const RowTransaction& rows, const TableDirecto
   });
 }
 
-// As a listing of the data path spells them.
-std::vector<ScheduledPath> AsScheduled(const std::set<std::string>& paths,
-                                       const TableDirectories& directories) {
+// As a listing of the data path spells them. A path that is relative to a client's directory stands
+// for all stored files of its name.
+absl::StatusOr<std::vector<ScheduledPath>> AsScheduled(const std::set<std::string>& paths,
+                                                       const ReadView& view,
+                                                       const TableDirectories& directories) {
+  const auto name_of = [](std::string_view path) { return path.substr(path.rfind('/') + 1); };
   PathAliases aliases(directories.data_path());
   std::vector<ScheduledPath> scheduled;
   scheduled.reserve(paths.size());
+  std::set<std::string_view> uncertain;
   for (const std::string& path : paths) {
     scheduled.push_back(directories.ToScheduled(aliases.AsListed(path)));
+    if (IsRelativeToClient(path, directories)) uncertain.insert(name_of(path));
   }
+  if (uncertain.empty()) return scheduled;
+  VARVE_ASSIGN_OR_RETURN(const std::vector<ScheduledPath> stored,
+                         AllStoredPaths(view, "a file was added by a relative path"));
+  std::ranges::copy_if(stored, std::back_inserter(scheduled), [&](const ScheduledPath& file) {
+    return uncertain.contains(name_of(file.path));
+  });
   return scheduled;
 }
 
@@ -96,7 +115,7 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& row
   VARVE_RETURN_IF_ERROR(AddUnrecognizedFiles(rows, directories, &paths));
   VARVE_ASSIGN_OR_RETURN(std::vector<RefFile> of_refs, FilesOfRefs(*rows.base().state()));
   for (RefFile& file : of_refs) paths.insert(std::move(file.path));
-  return AsScheduled(paths, directories);
+  return AsScheduled(paths, rows.base(), directories);
 }
 
 absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction& rows,
@@ -113,11 +132,14 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction
   for (const RelationId relation : kFileRelations) {
     VARVE_RETURN_IF_ERROR(ForEachFileRow(rows, rows.directory()->FindById(relation), of_ref, {},
                                          [&](const RowReader& row, const std::string& path) {
-                                           if (row.end() == kNoEnd) paths.erase(path);
+                                           // The client knows them only by their own spelling.
+                                           if (row.end() == kNoEnd &&
+                                               !IsRelativeToClient(path, of_ref))
+                                             paths.erase(path);
                                            return absl::OkStatus();
                                          }));
   }
-  return AsScheduled(paths, of_ref);
+  return AsScheduled(paths, rows.base(), of_ref);
 }
 
 absl::StatusOr<std::vector<ScheduledPath>> AllStoredPaths(const ReadView& view,

@@ -56,6 +56,19 @@ QueueReader ReaderOfQueue(const RelationSchema& queue, const ScanOptions& option
                                                          : QueueReader::kOther;
 }
 
+// DuckDB's listing of a folder drops a doubled slash, so no file would match its row.
+absl::Status CheckDataPathIsListedAsSpelt(const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  const std::string& path = directories.data_path();
+  if (path.find("://") != std::string::npos || path.find("//") == std::string::npos) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "the data path has a doubled slash, so DuckDB would take every file for an orphan; correct "
+      "it "
+      "with 'varve relocate'");
+}
+
 // DuckDB does so in each commit that adds a file, as well as in its search for orphans.
 bool ReadsOnlyFoldersOfSchemas(const RelationSchema& relation, const ScanOptions& options) {
   return relation.id == kSchema && options.columns->size() == 3 &&
@@ -182,6 +195,7 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
     return catalog_.commit_log().Confirm(rows_.base().state()->store.get());
   };
   if (reader == QueueReader::kOrphanSearch) {
+    VARVE_RETURN_IF_ERROR(CheckDataPathIsListedAsSpelt(rows_.base()));
     if (const absl::Status status = confirm(); !status.ok()) {
       return absl::FailedPreconditionError(
           StrCat("only the writer can tell which files are orphans: ", MessageOf(status)));

@@ -17,7 +17,18 @@ constexpr auto kReadEarly = std::to_array<std::string_view>(
     {"ducklake_snapshot", "ducklake_snapshot_changes", "ducklake_schema", "ducklake_table",
      "ducklake_inlined_data_tables"});
 
-// Empty unless the statement is a query.
+bool OnlyWrites(const PgQuery__Node& statement) {
+  switch (statement.node_case) {
+    case PG_QUERY__NODE__NODE_INSERT_STMT: return statement.insert_stmt->n_returning_list == 0;
+    case PG_QUERY__NODE__NODE_UPDATE_STMT: return statement.update_stmt->n_returning_list == 0;
+    case PG_QUERY__NODE__NODE_DELETE_STMT: return statement.delete_stmt->n_returning_list == 0;
+    case PG_QUERY__NODE__NODE_COPY_STMT: return statement.copy_stmt->is_from != 0;
+    default: return false;
+  }
+}
+
+}  // namespace
+
 std::set<std::string> RelationsOfQuery(const PgQuery__Node* statement) {
   std::set<std::string> relations;
   if (statement != nullptr && statement->node_case == PG_QUERY__NODE__NODE_COPY_STMT) {
@@ -30,18 +41,6 @@ std::set<std::string> RelationsOfQuery(const PgQuery__Node* statement) {
   }
   return relations;
 }
-
-bool OnlyWrites(const PgQuery__Node& statement) {
-  switch (statement.node_case) {
-    case PG_QUERY__NODE__NODE_INSERT_STMT: return statement.insert_stmt->n_returning_list == 0;
-    case PG_QUERY__NODE__NODE_UPDATE_STMT: return statement.update_stmt->n_returning_list == 0;
-    case PG_QUERY__NODE__NODE_DELETE_STMT: return statement.delete_stmt->n_returning_list == 0;
-    case PG_QUERY__NODE__NODE_COPY_STMT: return statement.copy_stmt->is_from != 0;
-    default: return false;
-  }
-}
-
-}  // namespace
 
 bool EarlyReads::BeginsRetry(const PgQuery__Node* statement) {
   const std::set<std::string> relations = RelationsOfQuery(statement);

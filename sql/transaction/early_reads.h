@@ -16,6 +16,9 @@
 
 namespace varve::sql {
 
+// Their names. Empty unless the statement is a query.
+std::set<std::string> RelationsOfQuery(const PgQuery__Node* statement);
+
 class EarlyReads {
  public:
   // Whether a transaction that begins so, just after its session has lost a race, is the retry.

@@ -90,7 +90,20 @@ absl::Status SessionTransaction::Refresh() {
   return absl::OkStatus();
 }
 
+void SessionTransaction::NoteReads(const PgQuery__Node* statement) {
+  if (!copied_out_.has_value() || options_.read_only) return;
+  std::set<std::string> read = RelationsOfQuery(statement);
+  if (statement != nullptr && statement->node_case == PG_QUERY__NODE__NODE_COPY_STMT) {
+    copied_out_->merge(read);
+  } else if (statement == nullptr || std::ranges::any_of(read, [](const std::string& name) {
+               return name.starts_with("ducklake_");
+             })) {
+    copied_out_.reset();
+  }
+}
+
 absl::Status SessionTransaction::Admit(const PgQuery__Node* statement, bool is_in_block) {
+  NoteReads(statement);
   // So that a statement which computes the next id itself need not lose a race first.
   if (!options_.read_only && InsertsSnapshot(statement)) {
     for (const LakeRef& lake : database_->lakes()) {
@@ -306,6 +319,11 @@ absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake, DatedDel
   pending.check_constraints = [lake] {
     return CheckUniqueKeysAtCommit(&lake->rows, lake->first_base);
   };
+  // A retry has done its reading in an earlier transaction, and other connections use a snapshot.
+  if (copied_out_.has_value() && !copied_out_->contains("ducklake_snapshot_changes") &&
+      exported_.empty()) {
+    pending.read_relations = &*copied_out_;
+  }
   if (dated != nullptr && !options_.worker_program.empty()) {
     pending.date_deletes = [lake, dated] { return dated->Replace(&lake->rows); };
   }

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -140,6 +141,7 @@ class SessionTransaction {
   Savepoint Mark(std::string name) const;
   void Restore(const Savepoint& savepoint);
   std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
+  void NoteReads(const PgQuery__Node* statement);
   // Runs the commit pipeline on the changes in a lake.
   absl::Status PrepareToCommit(LakeTransaction* lake, DatedDeletes* dated = nullptr) const;
   // Of a schema that it has created, ahead of the commit that decides.
@@ -167,6 +169,8 @@ class SessionTransaction {
   bool is_restoring_ = false;
   std::vector<LakeTransactionRef> sealed_;  // schemas about to be removed
   std::optional<EarlyReads> early_reads_;   // while its base may not be durable
+  // The relations that it has read, as long as that was only by COPY, as DuckDB does.
+  std::optional<std::set<std::string>> copied_out_{std::in_place};
   Written written_;
   bool has_begun_ = false;
 };

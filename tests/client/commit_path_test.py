@@ -141,6 +141,32 @@ VIEW = ("INSERT INTO ducklake_view VALUES ({id}, gen_random_uuid(), {s}, NULL, S
         " 'SELECT 42 AS answer', '')")
 
 
+class UnreadDeletesTest(LakeTest):
+    flags = ("--drain=0s",)
+
+    def setUp(self):
+        super().setUp()
+        self.duck.sql("CREATE TABLE t AS SELECT range AS i, 0 AS v FROM range(100); DELETE FROM t WHERE i IN (1, 2)")
+
+    def test_a_client_that_has_lost_its_probe_brings_no_rows_back(self):
+        duck = self.server.attach()
+        duck.sql("BEGIN; FROM t WHERE i > 1000")  # answered from the statistics
+        self.server.stop()
+        self.server.start()
+        for statement in ("SELECT count(*) FROM t", "ROLLBACK"):
+            self.assertRaises(CommandError, duck.sql, statement)
+        for statement in ("UPDATE t SET v = 1 WHERE i < 30", "UPDATE t SET v = 1", "DELETE FROM t WHERE i < 30"):
+            self.assertRaisesRegex(CommandError, "unread-deletes", duck.sql, statement)
+        self.assertEqual(self.server.attach().sql("SELECT count(i % 2), max(v) FROM t"), [(98, 0)])
+
+    def test_prepared_statements_and_drops_pass(self):
+        self.duck.sql("PREPARE p AS UPDATE t SET v = v + 1 WHERE i // 20 = $1; EXECUTE p(0); EXECUTE p(1);"
+                      "PREPARE q AS DELETE FROM t WHERE i BETWEEN 40 AND 59 + 20 * (SELECT count(*) FROM t) // 90;"
+                      "EXECUTE q; EXECUTE q; CREATE TABLE o AS FROM t")
+        self.assertEqual(self.value("SELECT sum(v)::INT FROM o"), 38)
+        self.server.attach().sql("CREATE OR REPLACE TABLE t AS FROM o")
+
+
 class LawTest(LakeTest):
     def test_a_compaction_that_doubles_rows_is_refused(self):
         self.duck.sql(THREE_FILES)

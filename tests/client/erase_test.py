@@ -101,9 +101,18 @@ class EraseTest(EraseCase):
     def test_the_files_of_a_predecessor_that_has_expired_are_named(self):
         self.write(f"CREATE TABLE t AS {PEOPLE}; CREATE TABLE next AS FROM t WHERE id > 5; DROP TABLE t;"
                    "ALTER TABLE next RENAME TO t; CALL ducklake_expire_snapshots('lake', older_than => now())")
-        self.assertIn("scheduled files of dropped tables whose names are forgotten", self.erase())
+        self.assertIn("scheduled files whose table is not known", self.erase())
         self.duck.sql("CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
         self.assertFalse(self.erase())
+
+    def test_an_added_file_that_was_folded_before_is_named(self):
+        self.write(f"CREATE TABLE t AS {PEOPLE} LIMIT 0; {OTHER_ROWS}")
+        added = self.server.data_path() / "added.parquet"
+        self.duck.sql(f"COPY ({PEOPLE}) TO '{added}'; CALL ducklake_add_data_files('lake', 't', '{added}')")
+        self.varve("maintenance", "apply")
+        self.duck.sql(ERASE_ROW)
+        self.assertEqual(self.erase("--expire"), ["scheduled files whose table is not known"])
+        self.assertEqual(self.copies(), [added.name])
 
     def test_the_scratch_folder_of_a_killed_job_is_removed(self):
         self.write(f"CREATE TABLE t AS {PEOPLE}; DROP TABLE t")

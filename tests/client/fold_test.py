@@ -193,6 +193,17 @@ class OthersTest(FoldCase):
         self.assertEqual(self.query(log), [("postponed", 1), ("done", 0)])
         self.assertEqual(self.duck.sql("SELECT count(id % 2), min(id) FROM t"), [(145, -2)])
 
+    def test_a_fold_gives_way_to_a_rewrite_of_its_input(self):
+        self.backlog(2)
+        self.duck.sql("DELETE FROM t WHERE id % 1000 < 8")
+        self.duck.sql("BEGIN; CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.1)")
+        self.server.varve("maintenance", "resume")
+        eventually(lambda: any(self.server.catalog().glob("fold.tmp-*")))
+        self.duck.sql("COMMIT")
+        eventually(lambda: self.query("SELECT 1 FROM varve.maintenance_log WHERE action = 'fold'"))
+        self.server.varve("verify", "--read-files")
+        self.assertEqual(self.duck.sql("SELECT count(id % 2) FROM t"), [(192,)])
+
     def test_updates_from_new_connections_commit_during_a_backlog(self):
         self.backlog(20, "--workers=2")
         self.server.varve("maintenance", "resume")

@@ -210,6 +210,14 @@ class UnreachableBucketTest(unittest.TestCase):
         self.assertEqual(self.server.files(), files)
 
 
+class BucketSchemeTest(unittest.TestCase):
+    def test_a_file_that_was_added_by_another_scheme_is_no_orphan(self):
+        server = self.enterContext(BucketServer())
+        duck, path = server.attach(), f"{server.data_path()}/added.parquet".replace("s3://", "s3a://")
+        duck.sql(f"{TWO_FILES}; COPY t TO '{path}'; CALL ducklake_add_data_files('lake', 't', '{path}'); {ORPHANS}")
+        self.assertEqual(rows_of(server), 400)
+
+
 class HolderTest(unittest.TestCase):
     def setUp(self):
         self.server = self.enterContext(Server())
@@ -350,6 +358,29 @@ class HolderTest(unittest.TestCase):
             output.unlink()
         self.server.varve("retract", snapshot)
         self.assertEqual((rows_of(self.server, "a"), rows_of(self.server, "b")), (80, 80))
+
+    def test_a_file_that_was_added_by_a_relative_path_is_no_orphan(self):
+        self.duck.sql(f".cd {self.server.data_path()}")
+        self.add_file(self.duck, "added.parquet", 0, "t")
+        self.duck.sql(ORPHANS)
+        self.assertEqual(self.duck.sql("SELECT count(i % 2) FROM t"), [(240,)])
+
+    def test_no_orphans_are_searched_below_a_doubled_slash(self):
+        self.server.varve("relocate", f"{self.server.folder}//{self.server.data_path().name}/")
+        duck = self.server.new_shell()
+        duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo()}' AS lake")
+        self.assertRaisesRegex(CommandError, "doubled slash", duck.sql, ORPHANS)
+        self.server.varve("relocate", f"{self.server.data_path()}/")
+        self.server.attach().sql(ORPHANS)
+        self.assertEqual(self.server.files(), self.first)
+
+    def test_an_added_file_that_was_an_orphan_does_not_return(self):
+        path = self.server.data_path() / "added.parquet"
+        self.add_file(self.duck, path, 0, "t")
+        self.server.varve("retract", 3)
+        self.duck.sql("CREATE TABLE u (i BIGINT)")
+        self.add_file(self.duck, path, 500, "u")
+        self.assertRaisesRegex(CommandError, "was an orphan", self.server.varve, "retract", 4)
 
     def compact_added_files(self):
         self.duck.sql("CREATE TABLE a (i BIGINT)")

@@ -266,7 +266,7 @@ class RetractingAtRandom : public Retracting {
           status.ToString(),
           ::testing::ContainsRegex(
               "depends on it|already|clean-up|no rows|are not kept|inlined.* was changed since|"
-              "added file .* was replaced"));
+              "its name may have been used again"));
       EXPECT_EQ(Past(), past);
       return;
     }
