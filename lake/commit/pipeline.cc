@@ -135,14 +135,14 @@ absl::Status CheckLaws(PipelineRun& run) {
     return absl::OkStatus();
   }
   absl::Status found = run.contradiction;
+  if (found.ok() && pending.read_relations != nullptr) {
+    found = CheckDeletesWereRead(commit, *pending.read_relations);
+  }
   if (found.ok() && pending.origin == CommitOrigin::kClient) found = CheckFlushPositions(commit);
   // To change the rows of the past is what a retraction is for.
   if (found.ok() && pending.origin != CommitOrigin::kRetract) found = CheckRowCounts(commit);
   if (found.ok()) found = CheckNothingIsDeletedTwice(commit);
   if (found.ok() && pending.origin == CommitOrigin::kClient) found = CheckNestedValues(commit);
-  if (found.ok() && pending.read_relations != nullptr) {
-    found = CheckDeletesWereRead(commit, *pending.read_relations);
-  }
   if (is_of_user && !pending.is_dry_run) return ReportAtCommit(run.catalog, mode, found, run.rows);
   if (!ViolatedRule(found).has_value()) return found;
   return mode == GuardMode::kRefuse ? RefusalFor(found) : absl::OkStatus();

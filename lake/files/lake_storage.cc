@@ -11,6 +11,7 @@
 #include "base/mutex.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/files/ownership.h"
 #include "objects/object_store.h"
 #include "objects/together.h"
 #include "tiers/path_time.h"
@@ -91,7 +92,9 @@ absl::StatusOr<Sight> LakeStorage::LookAtSample(std::span<const std::string> exc
     VARVE_ASSIGN_OR_RETURN(const bool is_there, exists(has_no_files ? root : ParentFolderOf(path)));
     if (is_there) return of_folder;
   }
-  return Sight::kNothing;
+  VARVE_ASSIGN_OR_RETURN(const bool has_record,
+                         given == nullptr ? exists(StrCat(root, kOwnerRecordName)) : false);
+  return has_record ? Sight::kFolders : Sight::kNothing;
 }
 
 absl::StatusOr<Sight> LakeStorage::Look(std::span<const std::string> except,

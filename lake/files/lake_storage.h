@@ -28,7 +28,7 @@ using FileExists = std::function<absl::StatusOr<bool>(const std::string& path)>;
 // What this process finds of a lake's data path.
 enum class Sight : uint8_t {
   kNothing,
-  kFolders,  // a folder of its files or their bucket, but none of the files
+  kFolders,  // a folder of its files, their bucket or the owner record, but no file
   kFiles,    // one of its files or, if it has none, the data path
 };
 

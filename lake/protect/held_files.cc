@@ -129,13 +129,13 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction
 
   VARVE_ASSIGN_OR_RETURN(const TableDirectories of_ref,
                          TableDirectories::Load(rows.base().state()));
+  const auto is_recognized = [&](const RowReader& row, const std::string& path) {
+    return row.end() == kNoEnd && !IsRelativeToClient(path, of_ref);
+  };
   for (const RelationId relation : kFileRelations) {
     VARVE_RETURN_IF_ERROR(ForEachFileRow(rows, rows.directory()->FindById(relation), of_ref, {},
                                          [&](const RowReader& row, const std::string& path) {
-                                           // The client knows them only by their own spelling.
-                                           if (row.end() == kNoEnd &&
-                                               !IsRelativeToClient(path, of_ref))
-                                             paths.erase(path);
+                                           if (is_recognized(row, path)) paths.erase(path);
                                            return absl::OkStatus();
                                          }));
   }

@@ -64,9 +64,8 @@ absl::Status CheckDataPathIsListedAsSpelt(const ReadView& view) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
-      "the data path has a doubled slash, so DuckDB would take every file for an orphan; correct "
-      "it "
-      "with 'varve relocate'");
+      "the data path has a doubled slash, so DuckDB would take every file for an orphan; "
+      "correct it with 'varve relocate'");
 }
 
 // DuckDB does so in each commit that adds a file, as well as in its search for orphans.

@@ -382,6 +382,12 @@ class HolderTest(unittest.TestCase):
         self.add_file(self.duck, path, 500, "u")
         self.assertRaisesRegex(CommandError, "was an orphan", self.server.varve, "retract", 4)
 
+    def test_no_file_returns_if_only_the_owner_record_is_left(self):
+        self.server.varve("adopt")
+        self.duck.sql("DROP TABLE t")
+        shutil.rmtree(self.server.data_path() / "main")
+        self.assertRaisesRegex(CommandError, "storage", self.server.varve, "undrop", "t")
+
     def compact_added_files(self):
         self.duck.sql("CREATE TABLE a (i BIGINT)")
         for _ in range(2):
