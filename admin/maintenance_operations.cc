@@ -87,10 +87,15 @@ absl::StatusOr<Report> RunMaintenancePause(const Call& call, const Context& /*co
   VARVE_ASSIGN_OR_RETURN(const bool has_changed, SetMaintenancePaused(catalog, table, kPauses));
   const std::string_view state = has_changed ? (kPauses ? "is paused" : "is resumed")
                                              : (kPauses ? "was paused already" : "was not paused");
-  return Report{
+  Report report{
       .rows = {{has_changed ? (kPauses ? "paused" : "resumed") : "unchanged"}},
       .conclusion = {StrCat("maintenance of ",
                             table.has_value() ? PathText(table->path) : "the lake", " ", state)}};
+  if (kPauses && table.has_value()) {
+    report.conclusion.emplace_back(
+        "that stops its folds; to keep its snapshots and files too, pause the lake or place a pin");
+  }
+  return report;
 }
 
 }  // namespace

@@ -388,6 +388,10 @@ class HolderTest(unittest.TestCase):
         shutil.rmtree(self.server.data_path() / "main")
         self.assertRaisesRegex(CommandError, "storage", self.server.varve, "undrop", "t")
 
+    def test_the_pause_of_a_table_says_what_goes_on(self):
+        self.assertIn("pause the lake", self.server.varve("maintenance", "pause", "t"))
+        self.assertNotIn("pause the lake", self.server.varve("maintenance", "pause"))
+
     def compact_added_files(self):
         self.duck.sql("CREATE TABLE a (i BIGINT)")
         for _ in range(2):
