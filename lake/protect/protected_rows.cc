@@ -13,12 +13,14 @@
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/row_changes.h"
+#include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/excise.h"
 #include "lake/definitions.h"
 #include "lake/protect/bucket_rows.h"
 #include "lake/protect/file_rules.h"
 #include "lake/protect/held_files.h"
 #include "lake/protect/keeper_rows.h"
+#include "objects/object_store.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -73,6 +75,16 @@ bool ReadsOnlyFoldersOfSchemas(const RelationSchema& relation, const ScanOptions
   return relation.id == kSchema && options.columns->size() == 3 &&
          ReadsColumn(relation, options, "schema_id") &&
          ReadsColumn(relation, options, "path_is_relative");
+}
+
+// To find out whether a file is held reads all file rows, and the owner record.
+absl::StatusOr<bool> IsCheapToFindHeldFiles(const ReadView& view) {
+  constexpr int64_t kFewFiles = 1'000;
+  VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
+                         ReadCounters(view.state(), view.last_snapshot()));
+  if (counters.next_file_id > kFewFiles) return false;
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  return !SplitObjectPath(directories.data_path()).has_value();
 }
 
 bool HasRowPerSnapshot(const RelationSchema& relation) {
@@ -230,8 +242,9 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
     case kFilePartitionValue: return BucketRows(rows_, relation, options);
     default: break;
   }
-  // A keeper schema without tables does no harm, and asking for the files would read all of them.
-  if (ReadsOnlyFoldersOfSchemas(*relation, options)) {
+  // A keeper schema without tables does no harm.
+  if (ReadsOnlyFoldersOfSchemas(*relation, options) &&
+      !IsCheapToFindHeldFiles(rows_.base()).value_or(true)) {
     return KeeperRows(relation, {{.is_relative = true}});
   }
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths, FindPathsToKeep(relation->id));

@@ -389,8 +389,16 @@ class HolderTest(unittest.TestCase):
         self.assertRaisesRegex(CommandError, "storage", self.server.varve, "undrop", "t")
 
     def test_the_pause_of_a_table_says_what_goes_on(self):
-        self.assertIn("pause the lake", self.server.varve("maintenance", "pause", "t"))
-        self.assertNotIn("pause the lake", self.server.varve("maintenance", "pause"))
+        pause = [program("VARVE"), "maintenance", "pause", f"--catalog={self.server.catalog()}"]
+        self.assertIn(b"pause the lake", subprocess.run([*pause, "t"], capture_output=True, check=True).stderr)
+        self.assertNotIn(b"pause the lake", subprocess.run(pause, capture_output=True, check=True).stderr)
+
+    def test_held_files_are_no_orphans_in_a_lake_that_has_had_many(self):
+        self.server.varve("sql", "-c", "UPDATE ducklake_snapshot SET next_file_id = 5000 WHERE snapshot_id = 2")
+        self.server.varve("pin", "audit")
+        self.server.attach().sql(f"INSERT INTO t FROM t; {COMPACT}; {CLEAN_UP}")
+        self.assertLess(self.first, self.server.files())
+        self.assertEqual(rows_of(self.server), 400)
 
     def compact_added_files(self):
         self.duck.sql("CREATE TABLE a (i BIGINT)")
