@@ -167,8 +167,8 @@ absl::StatusOr<bool> IsOnOtherMachine(const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const LakeStorage storage, LakeStorage::Open(view));
   const std::string& data_path = storage.directories().data_path();
   std::error_code error;
-  // A relative path may mean the same folder here as in the clients.
-  if (!data_path.starts_with('/') && std::filesystem::is_directory(data_path, error)) return false;
+  // The original may have replaced all files that the copy knows.
+  if (!std::filesystem::is_empty(data_path, error) && !error) return false;
   return !SplitObjectPath(data_path).has_value() &&
          storage.Look().value_or(Sight::kFiles) == Sight::kNothing;
 }

@@ -190,6 +190,19 @@ class OwnershipTest(unittest.TestCase):
         self.assertLess(files, self.original.files())
 
 
+class StaleCopyTest(unittest.TestCase):
+    def test_it_deletes_no_orphans_where_it_finds_none_of_its_files(self):
+        original, copy = self.enterContext(Server()), self.enterContext(Server())
+        original.attach().sql(TWO_FILES)
+        copies.make(copies.by_backup, original, copy)
+        original.attach().sql("CREATE TABLE u AS FROM t; DROP TABLE t")
+        shutil.rmtree(original.data_path() / "main/t")
+        duck = copy.new_shell()
+        duck.sql(f"ATTACH 'ducklake:postgres:{copy.conninfo()}' AS lake")
+        self.assertRaisesRegex(CommandError, "no orphan may be deleted", duck.sql, ORPHANS)
+        self.assertEqual(rows_of(original, "u"), 200)
+
+
 class UnreachableBucketTest(unittest.TestCase):
     def setUp(self):
         self.server = self.enterContext(BucketServer("--drain=0s"))
