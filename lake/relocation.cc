@@ -9,10 +9,10 @@
 #include "catalog/audit.h"
 #include "catalog/ref_state.h"
 #include "catalog/row_transaction.h"
+#include "catalog/upkeep/file_holders.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/clone_path.h"
-#include "lake/commit/file_steps.h"
 #include "lake/commit_pipeline.h"
 #include "relations/row_reader.h"
 
@@ -93,7 +93,12 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
     return relocation;
   }
   // The files in the former place are orphans now, which a backup or a recovery may need.
-  if (FoldersOverlap(relocation.from, relocation.to)) ForgetFiles(&rows, /*commit=*/nullptr);
+  if (FoldersOverlap(relocation.from, relocation.to)) {
+    rows.AddCommitStep([](Commit& commit) {
+      NoteForgottenFiles(&commit);
+      return absl::OkStatus();
+    });
+  }
   const AuditEntry entry{
       .time = absl::Now(),
       .actor = ThisActor(),
