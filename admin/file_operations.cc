@@ -63,15 +63,19 @@ absl::StatusOr<Report> RunAdopt(const Call& call, const Context& context, Catalo
     report.warnings.push_back(StrCat("no owner record was written, so no other catalog is fenced: ",
                                      MessageOf(adoption.unreachable)));
   }
+  if (!adoption.former_unreachable.ok()) {
+    report.warnings.push_back(
+        StrCat("a catalog in the former data path is not fenced, and may delete the added files "
+               "outside it: ",
+               MessageOf(adoption.former_unreachable)));
+  }
   const bool was_owner = adoption.was_owner;
   const std::string& former = adoption.former;
   report.rows = {{was_owner ? "unchanged" : "adopted", former}};
   report.conclusion = {
-      was_owner
-          ? "this catalog owns the lake's files already"
-          : StrCat("this catalog now owns the lake's files",
-                   former.empty() ? ""
-                                  : StrCat("; ", former, " no longer deletes in this data path"))};
+      was_owner ? "this catalog owns the lake's files already"
+                : StrCat("this catalog now owns the lake's files",
+                         former.empty() ? "" : StrCat("; ", former, " no longer deletes any"))};
   return report;
 }
 

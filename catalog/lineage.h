@@ -18,6 +18,8 @@
 
 namespace varve {
 
+class Commit;
+
 // The newest_inherited_name of a copy whose files have not been looked at yet.
 inline constexpr int64_t kAnyNameTime = INT64_MAX;
 

@@ -9,11 +9,12 @@
 #include "catalog/audit.h"
 #include "catalog/ref_state.h"
 #include "catalog/row_transaction.h"
-#include "catalog/upkeep/file_holders.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/clone_path.h"
 #include "lake/commit_pipeline.h"
+#include "lake/files/file_gate.h"
+#include "lake/files/ownership.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -94,11 +95,9 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
   }
   // The files in the former place are orphans now, which a backup or a recovery may need.
   if (FoldersOverlap(relocation.from, relocation.to)) {
-    rows.AddCommitStep([](Commit& commit) {
-      NoteForgottenFiles(&commit);
-      return absl::OkStatus();
-    });
+    ForgetFiles(&rows, /*commit=*/nullptr);
   }
+  VARVE_RETURN_IF_ERROR(CarryOwnership(*catalog, relocation.to, &rows));
   const AuditEntry entry{
       .time = absl::Now(),
       .actor = ThisActor(),

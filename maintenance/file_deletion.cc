@@ -17,6 +17,7 @@
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/named_files.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "lake/files/clean_ups.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/ownership.h"
@@ -28,10 +29,6 @@ namespace {
 constexpr size_t kMostDeletionsPerStep = 2'000;
 constexpr absl::Duration kOrphanAge = absl::Hours(72);
 constexpr size_t kMostOrphanedShare = 10;  // one in so many
-
-std::string FileNameOf(std::string_view path) {
-  return std::string(path.substr(path.rfind('/') + 1));
-}
 
 // A path that is scheduled twice is as old as its later row.
 std::vector<QueuedFile> FilesDue(std::vector<QueuedFile> queue, const TableDirectories& directories,
@@ -120,25 +117,21 @@ absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, const IsDue& is_due,
 absl::Status RemoveKnownFiles(const ReadView& view, const TableDirectories& directories,
                               absl::flat_hash_set<std::string>* paths) {
   VARVE_ASSIGN_OR_RETURN(const auto queue, ReadDeletionQueue(*view.state(), directories));
-  for (const QueuedFile& file : queue) paths->erase(FileNameOf(file.path));
+  for (const QueuedFile& file : queue) paths->erase(ToAbsl(FileNameOf(file.path)));
   return ForEachNamedFile(view, directories, [&](std::string_view path, NamedBy /*by*/) {
-    paths->erase(FileNameOf(path));
+    paths->erase(ToAbsl(FileNameOf(path)));
   });
 }
 
 // Removes the owner records, and the files in folders below the data path that have their own.
-void RemoveOtherLakes(const std::string& data_path, std::vector<std::string>* stored) {
-  std::vector<std::string> nested;
-  for (const std::string& path : *stored) {
-    if (FileNameOf(path) != kOwnerRecordName) continue;
-    const std::string folder = path.substr(0, path.size() - kOwnerRecordName.size());
-    if (folder.size() > data_path.size() + 1) nested.push_back(folder);
-  }
+absl::Status RemoveOtherLakes(const Catalog& catalog, std::vector<std::string>* stored) {
+  VARVE_ASSIGN_OR_RETURN(const auto nested, FindNestedLakes(catalog, catalog.Current(), *stored));
   std::erase_if(*stored, [&](const std::string& path) {
     return FileNameOf(path) == kOwnerRecordName ||
            std::ranges::any_of(nested,
                                [&](const auto& folder) { return path.starts_with(folder); });
   });
+  return absl::OkStatus();
 }
 
 absl::Status DeleteOrphans(Catalog* catalog, DataFolder* folder,
@@ -193,14 +186,15 @@ absl::StatusOr<std::vector<std::string>> FindOrphans(const Catalog& catalog,
   // By file name, which is unique: a row may spell the folder in another way.
   absl::flat_hash_set<std::string> unknown;
   for (const std::string& path : stored) {
-    if (IsClientFile(path)) unknown.emplace(FileNameOf(path));
+    if (IsClientFile(path)) unknown.insert(std::string(FileNameOf(path)));
   }
   const ReadView view = catalog.Current();
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
   VARVE_RETURN_IF_ERROR(RemoveKnownFiles(view, directories, &unknown));
   std::vector<std::string> orphans;
-  std::ranges::copy_if(stored, std::back_inserter(orphans),
-                       [&](const std::string& path) { return unknown.contains(FileNameOf(path)); });
+  std::ranges::copy_if(stored, std::back_inserter(orphans), [&](const std::string& path) {
+    return unknown.contains(ToAbsl(FileNameOf(path)));
+  });
   return orphans;
 }
 
@@ -209,8 +203,7 @@ absl::Status ScanForOrphans(Catalog* catalog, bool deletes, absl::Time now,
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> folder,
                          OpenLakeFolder(catalog->Current()));
   VARVE_ASSIGN_OR_RETURN(std::vector<std::string> stored, folder->List());
-  VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(catalog->LatestState()));
-  RemoveOtherLakes(directories.data_path(), &stored);
+  VARVE_RETURN_IF_ERROR(RemoveOtherLakes(*catalog, &stored));
   VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> orphans, FindOrphans(*catalog, stored));
   std::map<std::string, absl::Time> suspects =
       catalog->listener<MaintenanceJournal>().NoteOrphans(orphans, now);

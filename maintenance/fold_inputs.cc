@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
 #include "lake/inlined_columns.h"
 
@@ -100,7 +101,9 @@ absl::StatusOr<bool> IsRewrite(const ReadView& view, SnapshotId snapshot) {
   return CommitView(view.state())
       .AnyRow(CommitView::Side::kBefore, kSnapshotChanges, {static_cast<int64_t>(snapshot)},
               VersionSet::kLive, [](const VisitedRow& row) {
-                return row.Text("changes_made").find("rewrite_delete:") != std::string_view::npos;
+                const auto actions = ParseChangesMade(row.Text("changes_made"));
+                return !actions.ok() || std::ranges::count(*actions, Operation::kRewriteDelete,
+                                                           &Action::operation) > 0;
               });
 }
 

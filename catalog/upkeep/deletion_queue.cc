@@ -83,10 +83,9 @@ absl::Status DecideHolds(const ReadView& view, const TableDirectories& directori
   }
   // By file name: what names it at all, and what does so by an uncertain path.
   absl::flat_hash_map<std::string_view, std::pair<FileHold, FileHold>> namesakes;
-  const auto name_of = [](std::string_view path) { return path.substr(path.rfind('/') + 1); };
-  for (const QueuedFile& file : *files) namesakes[name_of(file.path)];
+  for (const QueuedFile& file : *files) namesakes[FileNameOf(file.path)];
   VARVE_RETURN_IF_ERROR(ForEachNamedFile(view, directories, [&](std::string_view path, NamedBy by) {
-    const auto namesake = namesakes.find(name_of(path));
+    const auto namesake = namesakes.find(FileNameOf(path));
     if (namesake == namesakes.end()) return;
     const FileHold hold = by == NamedBy::kRow ? FileHold::kRow : FileHold::kRef;
     namesake->second.first = hold;
@@ -96,7 +95,7 @@ absl::Status DecideHolds(const ReadView& view, const TableDirectories& directori
   }));
   for (QueuedFile& file : *files) {
     std::tie(file.hold, file.holder) = hold_of(file);
-    const auto [by_any, by_uncertain] = namesakes.at(name_of(file.path));
+    const auto [by_any, by_uncertain] = namesakes.at(FileNameOf(file.path));
     if (file.hold == FileHold::kNone)
       file.hold = aliases.IsUncertain(file.path) ? by_any : by_uncertain;
   }

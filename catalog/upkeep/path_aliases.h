@@ -36,6 +36,11 @@ class PathAliases {
   absl::flat_hash_map<std::string, std::string> resolved_;
 };
 
+// What follows the last slash, which no alias changes.
+inline std::string_view FileNameOf(std::string_view path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
 // Whether one folder is the other or lies below it, however they are spelt. Both end with a slash.
 bool FoldersOverlap(std::string_view one, std::string_view other);
 

@@ -55,16 +55,19 @@ class RowPolicy {
     return relation_->id == kSnapshotChanges && column != relation_->begin_column;
   }
 
-  // Refuses a scan that asks for the contents of a table that is shown without SELECT.
+  // Refuses a scan that asks for the contents of a table without SELECT, or for a hidden table by
+  // its id. A client that knows the table from before a REVOKE would take it for empty.
   absl::Status CheckScan(const ScanOptions& options) const {
     if (inlined_.has_value()) return CheckContents(inlined_->table_id);
-    if (!HoldsTableContents(*relation_)) return absl::OkStatus();
+    const bool asks_for_table = relation_->id == kTable;
+    if (!asks_for_table && !HoldsTableContents(*relation_)) return absl::OkStatus();
     for (const Term& term : options.predicate.terms()) {
       if (term.column != owner_ || (term.op != Comparison::kEqual && term.op != Comparison::kIn)) {
         continue;
       }
       for (const Datum& table : term.constants.values()) {
-        if (!table.is_null()) VARVE_RETURN_IF_ERROR(CheckContents(table.int64_value()));
+        if (table.is_null() || (asks_for_table && objects_->Shows(table.int64_value()))) continue;
+        VARVE_RETURN_IF_ERROR(CheckContents(table.int64_value()));
       }
     }
     return absl::OkStatus();
@@ -104,7 +107,7 @@ class RowPolicy {
 
  private:
   absl::Status CheckContents(int64_t table) const {
-    if (!objects_->Shows(table) || MayReadContents(*objects_, table)) return absl::OkStatus();
+    if (MayReadContents(*objects_, table)) return absl::OkStatus();
     return absl::PermissionDeniedError(
         StrCat("permission denied for ", objects_->Describe(table), ": this needs SELECT"));
   }

@@ -36,7 +36,7 @@ class PermittedRows {
   absl::Status CheckReadsAll(std::string_view what) const;
 
   // As those of RowTransaction. PermissionDenied where a partial answer would mislead: the lists
-  // that orphaned files are found with, and the contents of a table that is shown without SELECT.
+  // that orphaned files are found with, and a table that is asked for by its id without SELECT.
   absl::StatusOr<std::unique_ptr<RowScan>> Scan(const RelationRef& relation, ScanOptions options,
                                                 std::optional<SnapshotId> at = std::nullopt) const;
   absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> ScanInParts(const RelationRef& relation,

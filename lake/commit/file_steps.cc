@@ -239,17 +239,6 @@ absl::Status MarkForgotten(const ReadView& base, const TableDirectories& directo
 
 }  // namespace
 
-void ForgetFiles(RowTransaction* rows, Commit* commit) {
-  if (commit != nullptr) {
-    NoteForgottenFiles(commit);
-    return;
-  }
-  rows->AddCommitStep([](Commit& locked) {
-    NoteForgottenFiles(&locked);
-    return absl::OkStatus();
-  });
-}
-
 absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* rows, Commit* commit) {
   if (!HasFileRowsAndQueue(*rows)) return absl::OkStatus();
   if (pending.origin == CommitOrigin::kRetract) VARVE_RETURN_IF_ERROR(RestartGracePeriods(rows));

@@ -13,9 +13,6 @@ namespace varve {
 
 // `commit`, in all of these: null unless the origin holds the commit lock.
 
-// NoteForgottenFiles (catalog/upkeep/file_holders.h), now or when the rows commit.
-void ForgetFiles(RowTransaction* rows, Commit* commit);
-
 // Schedules the files that the lake has written, and whose last row the commit erases. Added files
 // and their delete files are forgotten instead.
 absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* rows, Commit* commit);

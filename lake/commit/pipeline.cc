@@ -26,6 +26,7 @@
 #include "lake/commit/step_switch.h"
 #include "lake/commit/used_column_ids.h"
 #include "lake/commit_pipeline.h"
+#include "lake/files/file_gate.h"
 #include "lake/guard/commit_guard.h"
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/flush_positions.h"

@@ -6,6 +6,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/upkeep/file_holders.h"
 #include "lake/files/clean_ups.h"
 #include "objects/object_store.h"
 
@@ -89,6 +90,17 @@ absl::Status FileGate::Admit(const Catalog& catalog, const ReadView& view,
   return absl::AbortedError(
       "transaction conflict: it needs files that are scheduled for deletion, and a transaction "
       "that has read their list may be deleting them; run it again");
+}
+
+void ForgetFiles(RowTransaction* rows, Commit* commit) {
+  if (commit != nullptr) {
+    NoteForgottenFiles(commit);
+    return;
+  }
+  rows->AddCommitStep([](Commit& locked) {
+    NoteForgottenFiles(&locked);
+    return absl::OkStatus();
+  });
 }
 
 }  // namespace varve

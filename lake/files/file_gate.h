@@ -18,6 +18,7 @@
 #include "base/mutex.h"
 #include "catalog/catalog.h"
 #include "catalog/commit_listener.h"
+#include "catalog/row_transaction.h"
 #include "lake/files/lake_storage.h"
 
 namespace varve {
@@ -53,5 +54,9 @@ class FileGate : public CommitListener {
   Mutex mutex_;
   std::weak_ptr<FoundFiles> found_ ABSL_GUARDED_BY(mutex_);
 };
+
+// NoteForgottenFiles (catalog/upkeep/file_holders.h): now with a `commit`, else when the rows
+// commit.
+void ForgetFiles(RowTransaction* rows, Commit* commit);
 
 }  // namespace varve

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
 
@@ -11,129 +10,27 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "base/text.h"
 #include "catalog/actor.h"
 #include "catalog/audit.h"
 #include "catalog/commit.h"
-#include "catalog/commit_log.h"
 #include "catalog/commit_queue.h"
-#include "catalog/commit_view.h"
 #include "catalog/lineage.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/named_files.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "lake/files/lake_storage.h"
+#include "objects/missing_bucket.h"
 #include "objects/object_store.h"
 #include "tiers/path_time.h"
 
 namespace varve {
 namespace {
 
-constexpr uint64_t kLongestOwnerRecord = 64 << 10;
-
-struct OwnerRecord {
-  std::string id;
-  std::string lake;
-  std::string home;
-  int64_t time = 0;
-  bool adopted = false;
-};
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(OwnerRecord, id, lake, home, time, adopted)
-
 // Unlike Catalog::Current, it holds no file.
 ReadView LatestView(const Catalog& catalog) {
   const std::shared_ptr<const CatalogState> state = catalog.LatestState();
   return {state, state->last_snapshot};
 }
-
-std::string LocationOfCatalog(const Catalog& main) {
-  std::error_code error;
-  const std::string url = main.commit_log().url();
-  return url.empty() ? std::filesystem::absolute(main.path(), error).string() : url;
-}
-
-// The UUID of the first schema, which every kind of copy keeps; empty if that has expired.
-absl::StatusOr<std::string> IdentityOfLake(const ReadView& view) {
-  std::string identity;
-  VARVE_RETURN_IF_ERROR(CommitView(view.state())
-                            .ForEachRow(CommitView::Side::kBefore, kSchema, {0}, VersionSet::kBoth,
-                                        [&](const VisitedRow& row) {
-                                          const Datum& uuid = row.Value("schema_uuid");
-                                          if (!uuid.is_null())
-                                            identity = ToText(TypeKind::kUuid, uuid);
-                                          return absl::OkStatus();
-                                        }));
-  return identity;
-}
-
-// What a catalog finds in the file of owner records.
-struct FoundRecords {
-  std::optional<OwnerRecord> own;   // of its lake
-  std::vector<OwnerRecord> others;  // of other lakes with the same data path
-};
-
-class OwnerRecordFile {
- public:
-  static absl::StatusOr<OwnerRecordFile> Of(const ReadView& view) {
-    VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
-                           TableDirectories::Load(view.state()));
-    const std::string& root = directories.data_path();
-    OwnerRecordFile file;
-    VARVE_ASSIGN_OR_RETURN(file.folder_, DataFolder::Open(root, OpenObjectStore));
-    VARVE_ASSIGN_OR_RETURN(file.lake_, IdentityOfLake(view));
-    file.path_ = StrCat(root, root.ends_with('/') ? "" : "/", kOwnerRecordName);
-    return file;
-  }
-
-  // DataLoss: it is not one that this release understands.
-  absl::StatusOr<FoundRecords> Read() const {
-    const absl::StatusOr<std::string> text = folder_->ReadRange(path_, 0, kLongestOwnerRecord);
-    if (absl::IsNotFound(text.status())) return FoundRecords();
-    VARVE_RETURN_IF_ERROR(text.status());
-    FoundRecords found;
-    try {
-      for (OwnerRecord& record : nlohmann::json::parse(*text).get<std::vector<OwnerRecord>>()) {
-        if (lake_.empty() || record.lake.empty() || record.lake == lake_) {
-          found.own = std::move(record);
-        } else {
-          found.others.push_back(std::move(record));
-        }
-      }
-    } catch (const nlohmann::json::exception&) {
-      return absl::DataLossError(
-          StrCat("the owner record '", path_, "' is malformed; 'varve adopt' writes a new one"));
-    }
-    return found;
-  }
-
-  // Keeps the records of other lakes. AlreadyExists: another catalog has been the first to claim.
-  absl::Status Write(const Catalog& main, const proto::Lineage& lineage, bool adopts) const {
-    absl::StatusOr<FoundRecords> found = Read();
-    if (adopts && absl::IsDataLoss(found.status())) found = FoundRecords();
-    VARVE_RETURN_IF_ERROR(found.status());
-    if (!adopts && found->own.has_value()) return absl::AlreadyExistsError("the lake has an owner");
-    std::vector<OwnerRecord>& records = found->others;
-    const bool replaces = adopts || !records.empty();
-    // A lake that was dropped, and created again in its place.
-    std::erase_if(records,
-                  [&](const OwnerRecord& other) { return other.home == LocationOfCatalog(main); });
-    records.push_back({.id = lineage.id(),
-                       .lake = lake_,
-                       .home = LocationOfCatalog(main),
-                       .time = absl::ToUnixMicros(absl::Now()),
-                       .adopted = adopts || lineage.inherited_until() != 0});
-    const std::string text =
-        nlohmann::json(records).dump(2, ' ', false, nlohmann::json::error_handler_t::replace) +
-        "\n";
-    return replaces ? folder_->Put(path_, text) : folder_->Create(path_, text, /*model=*/"");
-  }
-
- private:
-  OwnerRecordFile() = default;
-
-  std::unique_ptr<DataFolder> folder_;
-  std::string path_;
-  std::string lake_;
-};
 
 // Both signs must agree, because a file's name may not tell its time, and a restore gives old files
 // new ids.
@@ -173,13 +70,72 @@ absl::StatusOr<bool> IsOnOtherMachine(const ReadView& view) {
          storage.Look().value_or(Sight::kFiles) == Sight::kNothing;
 }
 
+bool IsOutside(std::string_view data_path, std::string_view path) {
+  return !PathAliases(data_path).Resolve(path).starts_with(data_path);
+}
+
+// Whether the lake could delete a file that a relocation does not move.
+absl::StatusOr<bool> HasFilesOutside(const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  if (directories.is_clone()) return false;
+  PathAliases aliases(directories.data_path());
+  bool found = false;
+  const auto note = [&](std::string_view path, NamedBy /*by*/) {
+    found = found || !aliases.AsListed(path).starts_with(directories.data_path());
+  };
+  VARVE_RETURN_IF_ERROR(ForEachNamedFile(view, directories, note));
+  VARVE_ASSIGN_OR_RETURN(const auto queue, ReadDeletionQueue(*view.state(), directories));
+  for (const QueuedFile& file : queue) note(file.path, NamedBy::kRow);
+  return found;
+}
+
+bool IsGone(const std::string& folder, const absl::Status& error) {
+  std::error_code ignored;
+  return IsMissingBucket(error) ||
+         (folder.starts_with('/') &&
+          std::filesystem::status(folder, ignored).type() == std::filesystem::file_type::not_found);
+}
+
+// The home of another catalog that owns one of the former data paths, or may.
+std::optional<std::string> FindOwnerLeftBehind(const ReadView& view,
+                                               const proto::Lineage& lineage) {
+  for (const std::string& folder : lineage.former_data_paths()) {
+    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view);
+    if (found.ok()) {
+      if (found->own.has_value() && found->own->id != lineage.id()) return found->own->home;
+    } else if (!lineage.recorded_data_path().empty() && !IsGone(folder, found.status())) {
+      return StrCat("any catalog in ", folder, ", whose record cannot be read");
+    }
+  }
+  return std::nullopt;
+}
+
+// A former data path that cannot be written is forgotten, because it may be lost for good.
+absl::Status TakeFormerDataPaths(const Catalog& main, const ReadView& view,
+                                 proto::Lineage* lineage) {
+  absl::Status failure;
+  for (const std::string& folder : std::exchange(*lineage->mutable_former_data_paths(), {})) {
+    if (IsGone(folder, absl::OkStatus())) continue;
+    const absl::StatusOr<OwnerRecordFile> file = OwnerRecordFile::In(folder, view);
+    const absl::Status written =
+        file.ok() ? file->Write(main, *lineage, /*adopts=*/true) : file.status();
+    if (written.ok()) {
+      lineage->add_former_data_paths(folder);
+    } else if (!IsGone(folder, written)) {
+      failure.Update(written);
+    }
+  }
+  return failure;
+}
+
 absl::StatusOr<FileOwnership> DecideOwnership(const ReadView& view, const proto::Lineage& lineage,
                                               const FoundRecords& found) {
   using enum FileOwnership::Kind;
+  if (!lineage.fenced_by().empty()) return FencedBy(kFenced, lineage.fenced_by());
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
   const std::optional<OwnerRecord>& record = found.own;
-  if (!record.has_value() && !lineage.recorded_data_path().empty()) {
-    VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
-    if (data_path == lineage.recorded_data_path()) return FencedBy(kUnknown, "");
+  if (!record.has_value() && !data_path.empty() && data_path == lineage.recorded_data_path()) {
+    return FencedBy(kUnknown, "");
   }
   const bool is_of_other = record.has_value() && record->id != lineage.id();
   // A record that is older than the copy is that of its original.
@@ -197,6 +153,16 @@ absl::StatusOr<FileOwnership> DecideOwnership(const ReadView& view, const proto:
       VARVE_ASSIGN_OR_RETURN(const bool is_elsewhere, IsOnOtherMachine(view));
       ownership.binds_clients = !is_elsewhere;
     }
+  } else if (std::optional<std::string> other = FindOwnerLeftBehind(view, lineage)) {
+    ownership = {.kind = kRelocated,
+                 .owner = *std::move(other),
+                 .holder = FileHolder{.description = "the catalog that owns the former data path",
+                                      .release = "varve adopt",
+                                      .needs =
+                                          [data_path](const FileInQueue& file) {
+                                            return IsOutside(data_path, file.path);
+                                          }},
+                 .binds_clients = true};
   } else if (!found.others.empty()) {
     ownership = {.kind = kShared, .owner = found.others.front().home};
   }
@@ -216,9 +182,9 @@ absl::Status AmendLineage(Catalog* main, const proto::Lineage& read,
   return main->Commit({.prepare = amend, .leads_group = true});
 }
 
-absl::StatusOr<FoundRecords> ReadOwnerRecords(const ReadView& view) {
-  VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::Of(view));
-  return file.Read();
+absl::StatusOr<FoundRecords> ReadRecordsOfDataPath(const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  return ReadOwnerRecords(data_path, view);
 }
 
 }  // namespace
@@ -234,6 +200,7 @@ std::string FileOwnership::Explanation() const {
     case Kind::kCopy:
       return StrCat("this catalog is a copy, and has not adopted the lake's files",
                     owner.empty() ? "" : " from ", owner);
+    case Kind::kRelocated: return StrCat("the files outside the data path are shared with ", owner);
     case Kind::kFenced: return StrCat("the lake's files are owned by ", owner);
   }
   return "";
@@ -241,13 +208,13 @@ std::string FileOwnership::Explanation() const {
 
 absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
-  VARVE_ASSIGN_OR_RETURN(const FoundRecords found, ReadOwnerRecords(view));
+  VARVE_ASSIGN_OR_RETURN(const FoundRecords found, ReadRecordsOfDataPath(view));
   return DecideOwnership(view, lineage, found);
 }
 
 absl::StatusOr<FileOwnership> ReadOwnershipIfSeen(const Catalog& catalog, const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
-  const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(view);
+  const absl::StatusOr<FoundRecords> found = ReadRecordsOfDataPath(view);
   if (absl::IsDataLoss(found.status())) return FencedBy(FileOwnership::Kind::kUnknown, "");
   return DecideOwnership(view, lineage, found.value_or(FoundRecords()));
 }
@@ -284,7 +251,8 @@ absl::Status InheritAddedFile(const Catalog& main, std::string_view path, Commit
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, SaveInheritance(main));
   const ReadView view = LatestView(*main);
-  VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::Of(view));
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
   VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
   if (!found.own.has_value()) {
     VARVE_ASSIGN_OR_RETURN(FileOwnership unrecorded, DecideOwnership(view, lineage, found));
@@ -294,7 +262,6 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
     if (!absl::IsAlreadyExists(written)) VARVE_RETURN_IF_ERROR(written);
     VARVE_ASSIGN_OR_RETURN(found, file.Read());
   }
-  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
   if (found.own.has_value() && lineage.recorded_data_path() != data_path) {
     VARVE_RETURN_IF_ERROR(AmendLineage(
         main, lineage, [&](proto::Lineage* latest) { latest->set_recorded_data_path(data_path); }));
@@ -302,32 +269,102 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
   return DecideOwnership(view, lineage, found);
 }
 
+absl::Status CarryOwnership(const Catalog& main, const std::string& to, RowTransaction* rows) {
+  const ReadView& view = rows->base();
+  VARVE_ASSIGN_OR_RETURN(const std::string from, DataPathOfView(view));
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnershipIfSeen(main, view));
+  VARVE_ASSIGN_OR_RETURN(const bool shares_files, HasFilesOutside(view));
+  rows->AddCommitStep([&main, from, to, ownership, shares_files](Commit& commit) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, ReadLineage(main));
+    if (ownership.kind == FileOwnership::Kind::kFenced) lineage.set_fenced_by(ownership.owner);
+    if (ownership.kind == FileOwnership::Kind::kCopy) lineage.set_is_import(false);
+    for (const std::string& folder : std::exchange(*lineage.mutable_former_data_paths(), {})) {
+      if (folder != to) lineage.add_former_data_paths(folder);
+    }
+    if (shares_files) lineage.add_former_data_paths(from);
+    PutLineage(lineage, &commit);
+    return absl::OkStatus();
+  });
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
+                                                         const ReadView& view,
+                                                         std::span<const std::string> stored) {
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  std::vector<std::string> nested;
+  for (const std::string& path : stored) {
+    if (FileNameOf(path) != kOwnerRecordName) continue;
+    std::string folder = path.substr(0, path.size() - kOwnerRecordName.size());
+    if (folder.size() <= data_path.size() + 1) continue;
+    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view);
+    const bool is_own = found.ok() && found->others.empty() && found->own.has_value() &&
+                        found->own->id == lineage.id();
+    if (!is_own) nested.push_back(std::move(folder));
+  }
+  return nested;
+}
+
+absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view) {
+  const auto refuse = [](std::string_view folder) {
+    return absl::FailedPreconditionError(
+        StrCat("another lake has files in ", folder,
+               ", which DuckDB would take for orphans; once that lake is gone, delete its ",
+               kOwnerRecordName, " there and run 'varve adopt'"));
+  };
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  const std::string home = LocationOfCatalog(catalog.main() != nullptr ? *catalog.main() : catalog);
+  const FoundRecords found = ReadOwnerRecords(data_path, view).value_or(FoundRecords());
+  if (std::ranges::any_of(found.others, [&](const auto& other) { return other.home != home; })) {
+    return refuse(data_path);
+  }
+  const absl::StatusOr<std::unique_ptr<DataFolder>> folder = OpenLakeFolder(view);
+  const absl::StatusOr<std::vector<std::string>> stored =
+      folder.ok() ? (*folder)->List() : folder.status();
+  if (!stored.ok()) {
+    VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+    const bool has_seen = lineage.recorded_data_path() == data_path;
+    return has_seen && absl::IsUnavailable(stored.status()) ? stored.status() : absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const auto nested, FindNestedLakes(catalog, view, *stored));
+  return nested.empty() ? absl::OkStatus() : refuse(nested.front());
+}
+
 absl::StatusOr<Adoption> Adopt(Catalog* main) {
   VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, SaveLineage(main));
   const ReadView view = LatestView(*main);
-  const absl::StatusOr<FoundRecords> read = ReadOwnerRecords(view);
+  const absl::StatusOr<FoundRecords> read = ReadRecordsOfDataPath(view);
   const FoundRecords found = read.value_or(FoundRecords());
   const bool has_other_owner = found.own.has_value() && found.own->id != lineage.id();
-  Adoption adoption{.was_owner =
-                        found.own.has_value() && !has_other_owner && !lineage.awaits_adoption()};
+  const std::optional<std::string> left_behind = FindOwnerLeftBehind(view, lineage);
+  Adoption adoption{.was_owner = found.own.has_value() && !has_other_owner &&
+                                 !lineage.awaits_adoption() && lineage.fenced_by().empty() &&
+                                 !left_behind.has_value()};
   if (adoption.was_owner) return adoption;
-  if (has_other_owner && found.own->home != LocationOfCatalog(*main))
-    adoption.former = found.own->home;
+  adoption.former = left_behind.value_or(has_other_owner ? found.own->home : "");
+  if (adoption.former == LocationOfCatalog(*main)) adoption.former.clear();
   VARVE_RETURN_IF_ERROR(main->CheckWritable());
   adoption.unreachable = OpenLakeFolder(view).status();
   if (absl::IsUnavailable(adoption.unreachable)) return adoption.unreachable;
   if (adoption.unreachable.ok()) {
-    VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::Of(view));
+    VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+    VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
     VARVE_RETURN_IF_ERROR(file.Write(*main, lineage, /*adopts=*/true));
-    if (has_other_owner || !read.ok()) absl::SleepFor(kOwnerRecordLease + absl::Milliseconds(500));
-    VARVE_ASSIGN_OR_RETURN(*lineage.mutable_recorded_data_path(), DataPathOfView(view));
+    lineage.set_recorded_data_path(data_path);
   } else if (has_other_owner) {
     return absl::FailedPreconditionError(StrCat("cannot replace the record of ", found.own->home,
                                                 ": ", MessageOf(adoption.unreachable)));
   } else {
     lineage.clear_recorded_data_path();
   }
+  adoption.former_unreachable = TakeFormerDataPaths(*main, view, &lineage);
+  if (left_behind.has_value() && !adoption.former_unreachable.ok()) adoption.former.clear();
+  if (has_other_owner || left_behind.has_value() || (adoption.unreachable.ok() && !read.ok())) {
+    absl::SleepFor(kOwnerRecordLease + absl::Milliseconds(500));
+  }
   lineage.set_awaits_adoption(false);
+  lineage.clear_fenced_by();
   VARVE_RETURN_IF_ERROR(main->Commit({.prepare = [&](Commit& commit) {
     PutLineage(lineage, &commit);
     return AppendAudit(

@@ -1,18 +1,14 @@
 // Which catalog may delete in a data path (docs/life-of-a-file.md, "Ownership").
 //
-// The file `_varve_owner` in the data path names one for each lake. It is a JSON array of records:
-//
-//   {"id": of its lineage, "lake": the UUID of its first schema,
-//    "home": its path or URL, for people, "time": microseconds since 1970,
-//    "adopted": whether it has taken the lake from another}
-//
-// The lineage (catalog/lineage.h) and the record decide together. Neither a former owner nor a copy
-// stores that it has lost: each reads the record before it deletes. It stores that there is one.
+// The lineage (catalog/lineage.h) and the record (owner_record.h) decide together. A catalog reads
+// the record before it deletes. It stores that there is one, and that it has lost only when it
+// moves away from the record.
 //
 // Thread-safety: free functions. A `catalog` may be a ref's, and `view` is of it.
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,11 +17,12 @@
 #include "absl/time/time.h"
 #include "catalog/catalog.h"
 #include "catalog/retention.pb.h"
+#include "catalog/row_transaction.h"
 #include "catalog/upkeep/file_holders.h"
+#include "lake/files/owner_record.h"
 
 namespace varve {
 
-inline constexpr std::string_view kOwnerRecordName = "_varve_owner";
 // Whoever deletes stops so long after it has read the record. An adoption waits for that.
 inline constexpr absl::Duration kOwnerRecordLease = absl::Seconds(2);
 
@@ -36,6 +33,7 @@ struct FileOwnership {
     kShared,     // an unrelated lake uses the data path too; the scheduled files are this one's
     kImport,     // it has inherited files from a catalog of which nothing is known
     kCopy,       // … from another of Varve's
+    kRelocated,  // another catalog owns a former data path, and the files outside of both
     kFenced,     // another catalog has adopted the lake, and with it all files
     kUnknown,    // there has been a record, which cannot be read now
   };
@@ -67,11 +65,24 @@ absl::Status InheritAddedFile(const Catalog& main, std::string_view path, Commit
 // Requires: the catalog takes commits.
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main);
 
+// For a transaction that moves the data path to `to`, where there may be no record: the catalog
+// gains no right to delete by that. Requires: `main` outlives the transaction.
+absl::Status CarryOwnership(const Catalog& main, const std::string& to, RowTransaction* rows);
+
+// The folders below the data path that have the record of another catalog. `stored`: its listing.
+absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
+                                                         const ReadView& view,
+                                                         std::span<const std::string> stored);
+// FailedPrecondition: another lake has its record in the data path or below. Lists the data path,
+// if this process can.
+absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view);
+
 struct Adoption {
   bool was_owner = false;
   std::string former;  // the home of another catalog that the record named
   // Not OK: this process cannot reach the data path, so no record was written.
   absl::Status unreachable;
+  absl::Status former_unreachable;  // the same for one of Lineage.former_data_paths
 };
 // Makes the catalog the owner. When it returns, no former owner is deleting any more.
 absl::StatusOr<Adoption> Adopt(Catalog* main);

@@ -75,20 +75,19 @@ absl::Status AddUnrecognizedFiles(const RowTransaction& rows, const TableDirecto
 absl::StatusOr<std::vector<ScheduledPath>> AsScheduled(const std::set<std::string>& paths,
                                                        const ReadView& view,
                                                        const TableDirectories& directories) {
-  const auto name_of = [](std::string_view path) { return path.substr(path.rfind('/') + 1); };
   PathAliases aliases(directories.data_path());
   std::vector<ScheduledPath> scheduled;
   scheduled.reserve(paths.size());
   std::set<std::string_view> uncertain;
   for (const std::string& path : paths) {
     scheduled.push_back(directories.ToScheduled(aliases.AsListed(path)));
-    if (IsRelativeToClient(path, directories)) uncertain.insert(name_of(path));
+    if (IsRelativeToClient(path, directories)) uncertain.insert(FileNameOf(path));
   }
   if (uncertain.empty()) return scheduled;
   VARVE_ASSIGN_OR_RETURN(const std::vector<ScheduledPath> stored,
                          AllStoredPaths(view, "a file was added by a relative path"));
   std::ranges::copy_if(stored, std::back_inserter(scheduled), [&](const ScheduledPath& file) {
-    return uncertain.contains(name_of(file.path));
+    return uncertain.contains(FileNameOf(file.path));
   });
   return scheduled;
 }

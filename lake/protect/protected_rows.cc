@@ -79,7 +79,7 @@ bool ReadsOnlyFoldersOfSchemas(const RelationSchema& relation, const ScanOptions
 
 // To find out whether a file is held reads all file rows, and the owner record.
 absl::StatusOr<bool> IsCheapToFindHeldFiles(const ReadView& view) {
-  constexpr int64_t kFewFiles = 1'000;
+  constexpr int64_t kFewFiles = 32;
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
                          ReadCounters(view.state(), view.last_snapshot()));
   if (counters.next_file_id > kFewFiles) return false;
@@ -149,6 +149,12 @@ absl::StatusOr<std::vector<FileHolder>> ProtectedRows::FindAllHolders() const {
   return holders;
 }
 
+absl::StatusOr<bool> ProtectedRows::IsBoundByOtherCatalog() const {
+  VARVE_RETURN_IF_ERROR(FindAllHolders().status());
+  const std::lock_guard<std::mutex> lock(holders_mutex_);
+  return other_->ownership.binds_clients;
+}
+
 absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
     RelationId relation) const {
   VARVE_ASSIGN_OR_RETURN(const std::vector<FileHolder> holders, FindAllHolders());
@@ -211,6 +217,8 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
       return absl::FailedPreconditionError(
           StrCat("only the writer can tell which files are orphans: ", MessageOf(status)));
     }
+    VARVE_ASSIGN_OR_RETURN(const bool is_bound, IsBoundByOtherCatalog());
+    if (!is_bound) VARVE_RETURN_IF_ERROR(CheckIsAloneInDataPath(catalog_, rows_.base()));
   }
   if (catalog_.main() != nullptr ||
       (reader == QueueReader::kCleanUp && !(BeginCleanUp() && confirm().ok()))) {

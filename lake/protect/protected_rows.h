@@ -84,6 +84,8 @@ class ProtectedRows {
 
   std::shared_ptr<const Holders> FindHolders() const;
   absl::StatusOr<std::vector<FileHolder>> FindAllHolders() const;
+  // Then keeper rows name every stored file.
+  absl::StatusOr<bool> IsBoundByOtherCatalog() const;
   absl::StatusOr<std::vector<ScheduledPath>> FindPathsToKeep(RelationId relation) const;
   // Whether the scan may differ from that of the transaction.
   bool Alters(const RelationSchema& relation, const ScanOptions& options) const;

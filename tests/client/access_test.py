@@ -57,6 +57,16 @@ class AccessTest(unittest.TestCase):
     def assert_rows(self, shell, table, rows):
         self.assertEqual(shell.sql(f"SELECT count(DISTINCT id) FROM {table}"), [(rows,)])
 
+    def test_a_table_that_is_revoked_from_an_attached_client_is_refused(self):
+        self.fill().sql("CREATE TABLE sales.files AS SELECT range AS id FROM range(100)")
+        shell = self.user("u", "ALL ON sales.orders, sales.files, sales.events")
+        for table in "orders", "files":
+            shell.sql(f"FROM sales.{table}")
+            self.as_admin(f"REVOKE ALL ON sales.{table} FROM u")
+            self.assert_denied(shell, f"FROM sales.{table}", f"SELECT count(*), sum(id) FROM sales.{table}",
+                               f"DELETE FROM sales.{table} WHERE id < 50")
+        self.assert_rows(shell, "sales.events", 101)
+
     def test_one_reads_a_schema_and_another_appends_to_a_table(self):
         boss = self.fill()
         reader = self.user("rita", "SELECT ON ALL TABLES IN SCHEMA sales")

@@ -1,0 +1,65 @@
+// The file `_varve_owner` of a data path, which names one catalog for each lake that lies there.
+// It is a JSON array of records:
+//
+//   {"id": of its lineage, "lake": the UUID of its first schema,
+//    "home": its path or URL, for people, "time": microseconds since 1970,
+//    "adopted": whether it has taken the lake from another}
+//
+// Thread-safety: one thread. Ownership: keeps its connections.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "catalog/catalog.h"
+#include "catalog/read_view.h"
+#include "catalog/retention.pb.h"
+#include "objects/data_folder.h"
+
+namespace varve {
+
+inline constexpr std::string_view kOwnerRecordName = "_varve_owner";
+
+struct OwnerRecord {
+  std::string id;
+  std::string lake;
+  std::string home;
+  int64_t time = 0;
+  bool adopted = false;
+};
+
+// The `home` that a record gives this catalog.
+std::string LocationOfCatalog(const Catalog& main);
+
+// What a catalog finds in the file.
+struct FoundRecords {
+  std::optional<OwnerRecord> own;   // of its lake
+  std::vector<OwnerRecord> others;  // of other lakes with the same data path
+};
+
+class OwnerRecordFile {
+ public:
+  // The file in `folder`, for the lake that `view` shows. Sends no request.
+  static absl::StatusOr<OwnerRecordFile> In(std::string_view folder, const ReadView& view);
+
+  // DataLoss: it is not one that this release understands.
+  absl::StatusOr<FoundRecords> Read() const;
+  // Keeps the records of other lakes. AlreadyExists: another catalog has been the first to claim.
+  absl::Status Write(const Catalog& main, const proto::Lineage& lineage, bool adopts) const;
+
+ private:
+  OwnerRecordFile() = default;
+
+  std::unique_ptr<DataFolder> folder_;
+  std::string path_;
+  std::string lake_;
+};
+
+absl::StatusOr<FoundRecords> ReadOwnerRecords(std::string_view folder, const ReadView& view);
+
+}  // namespace varve
