@@ -228,6 +228,8 @@ absl::StatusOr<VerifySummary> VerifyCheckpoint(const std::string& directory,
   const ReadView view = catalog->Current();
   VARVE_RETURN_IF_ERROR(
       FromRocksDb(view.state()->store->db().VerifyChecksum(), StrCat("reading ", directory)));
+  // A catalog that no client has attached yet has no lake whose rules it could break.
+  if (view.state()->directory->FindById(kSnapshot)->absent) return VerifySummary();
   return Verify(view, verify_options, report);
 }
 

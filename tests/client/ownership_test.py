@@ -522,6 +522,15 @@ class RecoveryTest(unittest.TestCase):
         server.attach().sql(f"{TWO_FILES}; {COMPACT}; {CLEAN_UP}")
         eventually(lambda: "after 720h" in varve("why", f"--catalog={copies.log_of(server)}"))
 
+    def test_a_recovery_to_before_the_first_attach_is_intact(self):
+        server = self.enterContext(Server(copies.SHARED_LOG))
+        server.attach().sql(TWO_FILES)
+        varve("checkpoint", "create", server.folder / "empty", "--slot=0", f"--catalog={copies.log_of(server)}")
+        varve("checkpoint", "verify", server.folder / "empty")
+        other = self.enterContext(Server())
+        copies.restore(server.folder / "empty", other)
+        self.assertEqual(other.attach().sql("SHOW TABLES"), [])
+
     def test_a_history_file_that_no_snapshot_shows_is_freed(self):
         server = self.enterContext(Server())
         duck, expire = server.attach(), "CALL ducklake_expire_snapshots('lake', older_than => now())"
