@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <cmath>
 #include <optional>
 #include <utility>
 
@@ -96,6 +97,14 @@ absl::Status KeepDeleteFileAt(SnapshotId snapshot, TableFile* file) {
   return absl::OkStatus();
 }
 
+// PostgreSQL's text of a NaN has no sign, but DuckDB reads an inlined one in binary.
+std::string ExactTextOf(const Type& stored, const Datum& value) {
+  const bool is_negative_nan = stored.physical() == PhysicalType::kFloat64 &&
+                               std::isnan(value.float64_value()) &&
+                               std::signbit(value.float64_value());
+  return is_negative_nan ? "-nan" : TextOfInlined(stored, value);
+}
+
 // The rows of a file that such a snapshot ends are not deleted, but lie in another.
 absl::StatusOr<bool> IsRewrite(const ReadView& view, SnapshotId snapshot) {
   return CommitView(view.state())
@@ -177,7 +186,7 @@ absl::StatusOr<bool> DescribeInlinedRows(const ReadView& view, const InlinedRows
     for (const size_t position : positions) {
       proto::FoldValue& value = *sent.add_values();
       if (row.Value(position).is_null()) continue;
-      value.set_text(TextOfInlined(relation.columns.column(position).type, row.Value(position)));
+      value.set_text(ExactTextOf(relation.columns.column(position).type, row.Value(position)));
     }
     bytes += sent.SpaceUsedLong();
     return bytes >= kMostInlinedBytes || versions->size() >= kMostInlinedRows;

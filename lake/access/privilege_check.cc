@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/changes_made.h"
 #include "catalog/relation_edits.h"
 #include "catalog/row_changes.h"
 #include "lake/access/commit_check.h"
@@ -46,6 +47,7 @@ class PrivilegeCheck {
     bool is_altered = false;
     bool gains_rows = false;
     bool loses_rows = false;
+    bool is_compacted = false;  // by a flush of deletes or a rewrite, which need not add a file
   };
 
   absl::Status Denied(int64_t id, std::string_view reason) const {
@@ -92,7 +94,9 @@ class PrivilegeCheck {
     }
     switch (relation.id) {
       case kSnapshot: return is_added ? CheckSnapshot(delta) : absl::OkStatus();
-      case kSnapshotChanges: return absl::OkStatus();
+      case kSnapshotChanges:
+        if (is_added) NoteRewrites(delta.Text("changes_made"));
+        return absl::OkStatus();
       case kSchema: return NeedsWriter(relation);
       case kFilesScheduledForDeletion: return CheckScheduled(delta);
       case kNameMapping: return absl::OkStatus();  // CheckHistoryIsKept ties it to a new mapping
@@ -131,9 +135,17 @@ class PrivilegeCheck {
         inlined.has_value() ? inlined->has_deletes() : relation.id == kDeleteFile;
     (delta.kind == RowDelta::Kind::kAdded && !holds_deletes ? effect.gains_rows
                                                             : effect.loses_rows) = true;
+    effect.is_compacted |=
+        inlined.has_value() && holds_deletes && delta.kind == RowDelta::Kind::kErased;
     if (delta.kind == RowDelta::Kind::kErased && relation.unique_column.has_value()) {
       const std::string_view path = delta.Text("path");
       erased_files_[delta.Int(*relation.unique_column)] = path.substr(path.rfind('/') + 1);
+    }
+  }
+
+  void NoteRewrites(std::string_view changes_made) {
+    for (const Action& action : ParseChangesMade(changes_made).value_or(std::vector<Action>())) {
+      if (action.operation == Operation::kRewriteDelete) effects_[action.id].is_compacted = true;
     }
   }
 
@@ -191,6 +203,7 @@ class PrivilegeCheck {
 
   // In a lake, an update is a delete and an insert.
   static std::string_view MissingForRows(const Effect& effect, Privileges held) {
+    if (effect.is_compacted && effect.loses_rows && (held & privilege::kUpdate) != 0) return "";
     if (effect.gains_rows && effect.loses_rows) {
       constexpr Privileges kBoth = privilege::kInsert | privilege::kDelete;
       return (held & privilege::kUpdate) != 0 || (held & kBoth) == kBoth ? "" : "UPDATE";

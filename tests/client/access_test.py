@@ -67,6 +67,13 @@ class AccessTest(unittest.TestCase):
                                f"DELETE FROM sales.{table} WHERE id < 50")
         self.assert_rows(shell, "sales.events", 101)
 
+    def test_update_allows_a_flush_and_a_rewrite_that_add_no_data_file(self):
+        self.attach("boss").sql("CREATE TABLE t AS SELECT range AS id FROM range(30); DELETE FROM t WHERE id = 4")
+        shell = self.user("u", "SELECT, UPDATE ON t")
+        shell.sql(f"{FLUSH}; UPDATE t SET id = 100 WHERE id = 5; UPDATE t SET id = -id; {FLUSH}; {REWRITE}")
+        self.assert_denied(shell, "DELETE FROM t WHERE id = 0", "DELETE FROM t WHERE id < 0", "DELETE FROM t")
+        self.assert_rows(shell, "t", 29)
+
     def test_one_reads_a_schema_and_another_appends_to_a_table(self):
         boss = self.fill()
         reader = self.user("rita", "SELECT ON ALL TABLES IN SCHEMA sales")

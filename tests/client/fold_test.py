@@ -90,6 +90,13 @@ class ColumnsTest(FoldCase):
         self.assertEqual(self.query("SELECT column_id, value_count, max_value FROM ducklake_file_column_stats "
                                     "ORDER BY 1"), [(1, 40, "19"), (3, 40, None)])
 
+    def test_an_inlined_nan_keeps_its_sign(self):
+        self.duck.sql("CREATE TABLE t (d DOUBLE, f FLOAT); INSERT INTO t VALUES ('-nan', 'nan'), ('nan', '-nan')")
+        signs = "SELECT signbit(d), signbit(f) FROM t ORDER BY rowid"
+        self.assertEqual(self.duck.sql(signs), [(True, False), (False, True)])
+        self.apply()
+        self.assertEqual((len(self.files()), self.duck.sql(signs)), (1, [(True, False), (False, True)]))
+
     def test_a_nan_in_the_first_row_group_is_recorded(self):
         self.duck.sql("CALL lake.set_option('parquet_row_group_size', 2048);"
                       "CREATE TABLE t AS SELECT if(range < 7, 'nan'::DOUBLE, 1) AS x FROM range(3000);"
