@@ -73,9 +73,11 @@ absl::StatusOr<Report> RunAdopt(const Call& call, const Context& context, Catalo
   const std::string& former = adoption.former;
   report.rows = {{was_owner ? "unchanged" : "adopted", former}};
   report.conclusion = {
-      was_owner ? "this catalog owns the lake's files already"
-                : StrCat("this catalog now owns the lake's files",
-                         former.empty() ? "" : StrCat("; ", former, " no longer deletes any"))};
+      was_owner
+          ? "this catalog owns the lake's files already"
+          : StrCat("this catalog now owns the lake's files",
+                   former.empty() ? ""
+                                  : StrCat("; ", former, " no longer deletes in this data path"))};
   return report;
 }
 

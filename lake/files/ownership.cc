@@ -89,11 +89,10 @@ absl::StatusOr<bool> HasFilesOutside(const ReadView& view) {
   return found;
 }
 
-bool IsGone(const std::string& folder, const absl::Status& error) {
+bool IsMissingFolder(const std::string& folder) {
   std::error_code ignored;
-  return IsMissingBucket(error) ||
-         (folder.starts_with('/') &&
-          std::filesystem::status(folder, ignored).type() == std::filesystem::file_type::not_found);
+  return folder.starts_with('/') &&
+         std::filesystem::status(folder, ignored).type() == std::filesystem::file_type::not_found;
 }
 
 // The home of another catalog that owns one of the former data paths, or may.
@@ -103,25 +102,31 @@ std::optional<std::string> FindOwnerLeftBehind(const ReadView& view,
     const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view);
     if (found.ok()) {
       if (found->own.has_value() && found->own->id != lineage.id()) return found->own->home;
-    } else if (!lineage.recorded_data_path().empty() && !IsGone(folder, found.status())) {
+    } else if (!lineage.recorded_data_path().empty() && !IsMissingFolder(folder) &&
+               !IsMissingBucket(found.status())) {
       return StrCat("any catalog in ", folder, ", whose record cannot be read");
     }
   }
   return std::nullopt;
 }
 
-// A former data path that cannot be written is forgotten, because it may be lost for good.
-absl::Status TakeFormerDataPaths(const Catalog& main, const ReadView& view,
+// One that cannot be written is forgotten, because it may be lost for good. A folder that has been
+// moved away is made again for a rival, which has left it too and still looks there.
+absl::Status TakeFormerDataPaths(const Catalog& main, const ReadView& view, bool has_rival,
                                  proto::Lineage* lineage) {
   absl::Status failure;
   for (const std::string& folder : std::exchange(*lineage->mutable_former_data_paths(), {})) {
-    if (IsGone(folder, absl::OkStatus())) continue;
+    if (IsMissingFolder(folder)) {
+      if (!has_rival) continue;
+      std::error_code ignored;  // writing the record reports it
+      std::filesystem::create_directory(folder, ignored);
+    }
     const absl::StatusOr<OwnerRecordFile> file = OwnerRecordFile::In(folder, view);
     const absl::Status written =
         file.ok() ? file->Write(main, *lineage, /*adopts=*/true) : file.status();
     if (written.ok()) {
       lineage->add_former_data_paths(folder);
-    } else if (!IsGone(folder, written)) {
+    } else {
       failure.Update(written);
     }
   }
@@ -358,9 +363,12 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   } else {
     lineage.clear_recorded_data_path();
   }
-  adoption.former_unreachable = TakeFormerDataPaths(*main, view, &lineage);
-  if (left_behind.has_value() && !adoption.former_unreachable.ok()) adoption.former.clear();
-  if (has_other_owner || left_behind.has_value() || (adoption.unreachable.ok() && !read.ok())) {
+  const bool has_rival = has_other_owner || left_behind.has_value() || lineage.awaits_adoption() ||
+                         !lineage.fenced_by().empty();
+  adoption.former_unreachable = TakeFormerDataPaths(*main, view, has_rival, &lineage);
+  if (!adoption.former_unreachable.ok()) adoption.former.clear();
+  if (has_other_owner || (has_rival && !lineage.former_data_paths().empty()) ||
+      (adoption.unreachable.ok() && !read.ok())) {
     absl::SleepFor(kOwnerRecordLease + absl::Milliseconds(500));
   }
   lineage.set_awaits_adoption(false);

@@ -82,6 +82,15 @@ class RelocationTest(unittest.TestCase):
         self.assertIn("the catalog that owns the former data path", why(self.original, self.added.name))
         self.assertEqual(list(self.moved.rglob("*.parquet")), [])
 
+    def test_two_catalogs_that_have_left_a_path_still_have_one_owner(self):
+        copy = self.copy()
+        relocate(self.original, self.moved)
+        relocate(copy, self.original.folder / "elsewhere")
+        shutil.rmtree(self.inner)
+        copy.varve("adopt")
+        self.original.attach().sql(DROP)
+        self.assertEqual(rows_of(copy), 300)
+
     def test_an_owner_that_moves_needs_no_adoption(self):
         relocate(self.original, self.moved)
         shutil.rmtree(self.inner)
