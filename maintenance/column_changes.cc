@@ -64,6 +64,11 @@ bool ColumnChanges::IsShown(const ColumnHistory& column, SnapshotInterval rows) 
 }
 
 void ColumnChanges::Describe(SnapshotInterval rows, SnapshotId newest, proto::FoldJob* job) const {
+  const auto is_left = [&](const auto& entry) {
+    return entry.second.At(newest) != nullptr && IsShown(entry.second, rows);
+  };
+  // If all columns of that time have gone, the outputs get one of the oldest snapshot.
+  if (std::ranges::none_of(columns_, is_left)) newest = std::max(newest, oldest_);
   for (const auto& [id, column] : columns_) {
     if (!IsShown(column, rows)) continue;
     job->add_only_columns(id);

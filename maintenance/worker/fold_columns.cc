@@ -58,11 +58,22 @@ std::vector<int32_t> OutputColumns::Choose(const std::map<int32_t, ParquetLayout
     for (const auto& [id, filler] : path_columns_[input]) inputs[input].push_back(filler->field);
   }
   fields_ = MostCommon(inputs);
+  if (fields_.empty()) AddAnyFillable();
   std::vector<int32_t> unfit;
   for (const auto& [input, columns] : inputs) {
     if (!TryAdd(columns)) unfit.push_back(input);
   }
   return unfit;
+}
+
+void OutputColumns::AddAnyFillable() {
+  for (const proto::FoldColumn& column : job_.fillable_columns()) {
+    absl::StatusOr<Filler> filler = StageValue(column);
+    if (!filler.ok()) continue;
+    fields_.push_back(filler->field);
+    fillers_[column.id()] = *std::move(filler);
+    return;
+  }
 }
 
 bool OutputColumns::TryAdd(const std::vector<ParquetField>& input) {
@@ -105,7 +116,8 @@ absl::StatusOr<OutputColumns::Filler> OutputColumns::StageValue(
   proto::FoldInput row;
   row.set_file(RandomUuid());
   *row.add_columns() = stated;
-  row.add_inlined_rows()->add_values()->set_text(stated.initial_default());
+  proto::FoldValue& value = *row.add_inlined_rows()->add_values();
+  if (stated.has_initial_default()) value.set_text(stated.initial_default());
   VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadInputLayout(duckdb_, row));
   VARVE_RETURN_IF_ERROR(AssignExactTypes(row.file(), &layout.columns));
   Filler filler{.field = layout.columns.front(),

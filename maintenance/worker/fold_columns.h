@@ -41,6 +41,8 @@ class OutputColumns {
     uint64_t digest = 0;
   };
 
+  // For files all of whose columns were dropped: Parquet needs one.
+  void AddAnyFillable();
   bool TryAdd(const std::vector<ParquetField>& input);
   bool CanFill(const ParquetField& column);
   absl::StatusOr<Filler> StageValue(const proto::FoldColumn& stated) const;

@@ -13,6 +13,7 @@
 namespace varve {
 namespace {
 
+constexpr std::string_view kHasNoColumn = "it has none of the table's columns";
 // DuckDB holds so many rows at once, however long they are.
 constexpr int64_t kRowsOfVector = 2'048;
 
@@ -82,8 +83,8 @@ absl::StatusOr<ParquetLayout> FoldSources::ReadLayout(const proto::FoldInput& in
   if (input.columns().empty()) VARVE_RETURN_IF_ERROR(CheckIsDownloaded(input.file()));
   VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadInputLayout(duckdb_, input));
   if (!job_.only_columns().empty()) KeepOnlyFields(job_.only_columns(), &layout.columns);
-  if (layout.columns.empty()) {
-    return absl::FailedPreconditionError("it has none of the table's columns");
+  if (layout.columns.empty() && job_.fillable_columns().empty()) {
+    return absl::FailedPreconditionError(ToAbsl(kHasNoColumn));
   }
   VARVE_RETURN_IF_ERROR(AssignExactTypes(input.file(), &layout.columns));
   return layout;
@@ -179,6 +180,9 @@ absl::Status FoldSources::Choose() {
   }
   if (layouts_.empty()) return absl::OkStatus();
   for (const int32_t input : columns_.Choose(layouts_)) Defer(input);
+  if (columns().empty()) {
+    for (const int32_t input : inputs()) Reject(input, kHasNoColumn);
+  }
   TakeWhatFits();
   if (layouts_.size() == 1 && OnlyJoinsOthers(layouts_.begin()->first)) {
     result_.add_complete(layouts_.begin()->first);

@@ -24,6 +24,10 @@ HISTORIES = {
     "a merged file": f"CREATE TABLE t AS {PEOPLE}; {OTHER_ROWS};"
                      f"CALL ducklake_merge_adjacent_files('lake'); {ERASE_ROW}",
     "a dropped column": f"CREATE TABLE t AS {PEOPLE}; INSERT INTO t VALUES (50, '{MARKER}'); ALTER TABLE t DROP mail",
+    "the only column": f"CREATE TABLE t AS SELECT mail FROM ({PEOPLE}); ALTER TABLE t ADD id INT DEFAULT 7;"
+                       "ALTER TABLE t DROP mail",
+    "the only column, for one without a default": f"CREATE TABLE t AS SELECT mail FROM ({PEOPLE});"
+                                                  "ALTER TABLE t ADD id INT; ALTER TABLE t DROP mail",
     "a dropped field": f"CREATE TABLE t AS SELECT id, {{mail: mail, n: 1}} AS s FROM ({PEOPLE});"
                        "ALTER TABLE t DROP s.mail",
     "a partition": "CREATE TABLE t (id INT, mail VARCHAR); ALTER TABLE t SET PARTITIONED BY (mail);"
