@@ -61,6 +61,8 @@ struct PendingCommit {
   // Of kClient, on a server that writes files: replaces the delete files that table_changes would
   // misdate.
   std::function<absl::Status()> date_deletes;
+  // Of kClient, on a server that writes files: an unclaimed data path gets its owner record.
+  bool claims_data_path = false;
   // Of kFold: the commit narrows bounds to what the retained snapshots show.
   bool narrows_bounds = false;
 

@@ -20,6 +20,7 @@
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/files/clean_ups.h"
 #include "lake/files/lake_storage.h"
+#include "lake/files/other_lakes.h"
 #include "lake/files/ownership.h"
 
 namespace varve {
@@ -209,6 +210,11 @@ absl::Status ScanForOrphans(Catalog* catalog, bool deletes, absl::Time now,
       catalog->listener<MaintenanceJournal>().NoteOrphans(orphans, now);
   event->detail = StrCat(orphans.size(), " of ", stored.size(), " files are not in the catalog");
   if (!deletes) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const auto enclosing, FindEnclosingLake(*catalog, catalog->Current()));
+  if (enclosing.has_value()) {
+    StrAppend(&event->detail, "; they stay, because another lake has files in ", *enclosing);
+    return absl::OkStatus();
+  }
   std::erase_if(suspects, [&](const auto& entry) { return now - entry.second < kOrphanAge; });
   if (suspects.size() * kMostOrphanedShare > stored.size()) {
     VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership,

@@ -27,6 +27,7 @@
 #include "lake/commit/used_column_ids.h"
 #include "lake/commit_pipeline.h"
 #include "lake/files/file_gate.h"
+#include "lake/files/ownership.h"
 #include "lake/guard/commit_guard.h"
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/flush_positions.h"
@@ -162,6 +163,14 @@ absl::Status NoteDrop(PipelineRun& run) {
   return absl::OkStatus();
 }
 
+absl::Status Claim(PipelineRun& run) {
+  if (run.pending.claims_data_path && run.rows->row_changes().Find(kDataFile) != nullptr &&
+      CheckHasLake(*run.rows->base().state()).ok()) {
+    ClaimDataPathOnce(run.catalog);
+  }
+  return absl::OkStatus();
+}
+
 // The rows are another catalog's, and so are their files.
 absl::Status InheritDump(PipelineRun& run) {
   if (run.catalog.main() != nullptr) return absl::OkStatus();
@@ -288,6 +297,7 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .run = [](PipelineRun& run) { return run.pending.stage_server_rows(); }},
     {.stage = Stage::kDerive, .name = "dropped-lake", .origins = {kClient, kDump}, .run = NoteDrop},
     {.stage = Stage::kDerive, .name = "inheritance", .origins = {kDump}, .run = InheritDump},
+    {.stage = Stage::kDerive, .name = "owner-record", .origins = {kClient}, .run = Claim},
     {.stage = Stage::kDerive,
      .name = "added-files",
      .origins = {kClient, kMerge},

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "catalog/commit_log.h"
 #include "catalog/commit_view.h"
+#include "catalog/upkeep/file_paths.h"
 #include "objects/object_store.h"
 
 namespace varve {
@@ -35,6 +36,11 @@ absl::StatusOr<std::string> IdentityOfLake(const ReadView& view) {
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> DataPathOfView(const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  return directories.data_path();
+}
 
 std::string LocationOfCatalog(const Catalog& main) {
   std::error_code error;

@@ -33,6 +33,7 @@ struct OwnerRecord {
   bool adopted = false;
 };
 
+absl::StatusOr<std::string> DataPathOfView(const ReadView& view);
 // The `home` that a record gives this catalog.
 std::string LocationOfCatalog(const Catalog& main);
 

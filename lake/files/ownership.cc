@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <memory>
+#include <mutex>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "catalog/actor.h"
 #include "catalog/audit.h"
 #include "catalog/commit.h"
+#include "catalog/commit_listener.h"
 #include "catalog/commit_queue.h"
 #include "catalog/lineage.h"
 #include "catalog/upkeep/deletion_queue.h"
@@ -53,11 +55,6 @@ FileOwnership FencedBy(FileOwnership::Kind kind, std::string owner) {
           .holder = FileHolder{.description = "the catalog that owns the data path",
                                .release = "varve adopt"},
           .binds_clients = true};
-}
-
-absl::StatusOr<std::string> DataPathOfView(const ReadView& view) {
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
-  return directories.data_path();
 }
 
 absl::StatusOr<bool> IsOnOtherMachine(const ReadView& view) {
@@ -192,6 +189,25 @@ absl::StatusOr<FoundRecords> ReadRecordsOfDataPath(const ReadView& view) {
   return ReadOwnerRecords(data_path, view);
 }
 
+struct FirstClaim : CommitListener {
+  std::once_flag once;
+};
+
+// Returns the records that are there afterwards.
+absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const ReadView& view,
+                                                    const proto::Lineage& lineage) {
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
+  VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
+  if (found.own.has_value()) return found;
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership unrecorded, DecideOwnership(view, lineage, found));
+  if (unrecorded.holder.has_value()) return found;
+  VARVE_RETURN_IF_ERROR(OpenLakeFolder(view).status());
+  const absl::Status written = file.Write(main, lineage, /*adopts=*/false);
+  if (!absl::IsAlreadyExists(written)) VARVE_RETURN_IF_ERROR(written);
+  return file.Read();
+}
+
 }  // namespace
 
 std::string FileOwnership::Explanation() const {
@@ -253,20 +269,21 @@ absl::Status InheritAddedFile(const Catalog& main, std::string_view path, Commit
   return absl::OkStatus();
 }
 
+void ClaimDataPathOnce(const Catalog& catalog) {
+  const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
+  std::call_once(main.listener<FirstClaim>().once, [&] {
+    const absl::StatusOr<proto::Lineage> lineage = ReadLineage(main);
+    if (!lineage.ok() || lineage->awaits_adoption() || !lineage->recorded_data_path().empty())
+      return;
+    WriteRecordIfUnclaimed(main, LatestView(main), *lineage).status().IgnoreError();
+  });
+}
+
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, SaveInheritance(main));
   const ReadView view = LatestView(*main);
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
-  VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
-  VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
-  if (!found.own.has_value()) {
-    VARVE_ASSIGN_OR_RETURN(FileOwnership unrecorded, DecideOwnership(view, lineage, found));
-    if (unrecorded.holder.has_value()) return unrecorded;
-    VARVE_RETURN_IF_ERROR(OpenLakeFolder(view).status());
-    const absl::Status written = file.Write(*main, lineage, /*adopts=*/false);
-    if (!absl::IsAlreadyExists(written)) VARVE_RETURN_IF_ERROR(written);
-    VARVE_ASSIGN_OR_RETURN(found, file.Read());
-  }
+  VARVE_ASSIGN_OR_RETURN(const FoundRecords found, WriteRecordIfUnclaimed(*main, view, lineage));
   if (found.own.has_value() && lineage.recorded_data_path() != data_path) {
     VARVE_RETURN_IF_ERROR(AmendLineage(
         main, lineage, [&](proto::Lineage* latest) { latest->set_recorded_data_path(data_path); }));
@@ -291,49 +308,6 @@ absl::Status CarryOwnership(const Catalog& main, const std::string& to, RowTrans
     return absl::OkStatus();
   });
   return absl::OkStatus();
-}
-
-absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
-                                                         const ReadView& view,
-                                                         std::span<const std::string> stored) {
-  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
-  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
-  std::vector<std::string> nested;
-  for (const std::string& path : stored) {
-    if (FileNameOf(path) != kOwnerRecordName) continue;
-    std::string folder = path.substr(0, path.size() - kOwnerRecordName.size());
-    if (folder.size() <= data_path.size() + 1) continue;
-    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view);
-    const bool is_own = found.ok() && found->others.empty() && found->own.has_value() &&
-                        found->own->id == lineage.id();
-    if (!is_own) nested.push_back(std::move(folder));
-  }
-  return nested;
-}
-
-absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view) {
-  const auto refuse = [](std::string_view folder) {
-    return absl::FailedPreconditionError(
-        StrCat("another lake has files in ", folder,
-               ", which DuckDB would take for orphans; once that lake is gone, delete its ",
-               kOwnerRecordName, " there and run 'varve adopt'"));
-  };
-  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
-  const std::string home = LocationOfCatalog(catalog.main() != nullptr ? *catalog.main() : catalog);
-  const FoundRecords found = ReadOwnerRecords(data_path, view).value_or(FoundRecords());
-  if (std::ranges::any_of(found.others, [&](const auto& other) { return other.home != home; })) {
-    return refuse(data_path);
-  }
-  const absl::StatusOr<std::unique_ptr<DataFolder>> folder = OpenLakeFolder(view);
-  const absl::StatusOr<std::vector<std::string>> stored =
-      folder.ok() ? (*folder)->List() : folder.status();
-  if (!stored.ok()) {
-    VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
-    const bool has_seen = lineage.recorded_data_path() == data_path;
-    return has_seen && absl::IsUnavailable(stored.status()) ? stored.status() : absl::OkStatus();
-  }
-  VARVE_ASSIGN_OR_RETURN(const auto nested, FindNestedLakes(catalog, view, *stored));
-  return nested.empty() ? absl::OkStatus() : refuse(nested.front());
 }
 
 absl::StatusOr<Adoption> Adopt(Catalog* main) {

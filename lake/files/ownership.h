@@ -8,7 +8,6 @@
 #pragma once
 
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -65,17 +64,13 @@ absl::Status InheritAddedFile(const Catalog& main, std::string_view path, Commit
 // Requires: the catalog takes commits.
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main);
 
+// Writes that record, the first time that it is called on an open catalog, and commits nothing. So
+// a lake has it before its first file. A failure is left to ClaimDataPath.
+void ClaimDataPathOnce(const Catalog& catalog);
+
 // For a transaction that moves the data path to `to`, where there may be no record: the catalog
 // gains no right to delete by that. Requires: `main` outlives the transaction.
 absl::Status CarryOwnership(const Catalog& main, const std::string& to, RowTransaction* rows);
-
-// The folders below the data path that have the record of another catalog. `stored`: its listing.
-absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
-                                                         const ReadView& view,
-                                                         std::span<const std::string> stored);
-// FailedPrecondition: another lake has its record in the data path or below. Lists the data path,
-// if this process can.
-absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view);
 
 struct Adoption {
   bool was_owner = false;

@@ -16,6 +16,7 @@
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/excise.h"
 #include "lake/definitions.h"
+#include "lake/files/other_lakes.h"
 #include "lake/protect/bucket_rows.h"
 #include "lake/protect/file_rules.h"
 #include "lake/protect/held_files.h"

@@ -326,6 +326,7 @@ absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake, DatedDel
   }
   if (dated != nullptr && !options_.worker_program.empty()) {
     pending.date_deletes = [lake, dated] { return dated->Replace(&lake->rows); };
+    pending.claims_data_path = true;
   }
   if (is_restoring_) {
     VARVE_ASSIGN_OR_RETURN(const bool is_piece, FillsRestoredLake(*lake));

@@ -111,6 +111,19 @@ class RelocationTest(unittest.TestCase):
         eventually(lambda: "0 of 1 files" in outer.varve("maintenance", "apply", "--orphans"))
         self.assertEqual(rows_of(self.original), 300)
 
+    def test_the_files_of_an_enclosing_lake_are_no_orphans(self):
+        nested = self.enterContext(ServerBeside(self.original))
+        nested.data_path = lambda lake="lake": self.inner / "main"
+        duck = nested.attach()
+        duck.sql("CREATE TABLE u AS FROM range(100)")
+        self.assertRaisesRegex(CommandError, f"another lake has files in {self.inner}/,", duck.sql, ORPHANS)
+        self.assertEqual(rows_of(self.original), 300)
+
+    def test_a_lake_has_its_record_with_its_first_file(self):
+        server = self.enterContext(Server("--write-delete-files"))  # which runs no job that writes it
+        server.attach().sql("CREATE TABLE u AS FROM range(100)")
+        self.assertTrue((server.data_path() / OWNER_RECORD).exists())
+
     def test_the_files_of_a_lake_in_the_same_data_path_are_no_orphans(self):
         duck = self.beside().attach()
         duck.sql("CREATE TABLE u AS FROM range(100)")

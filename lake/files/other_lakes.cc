@@ -1,0 +1,106 @@
+#include "lake/files/other_lakes.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/lineage.h"
+#include "catalog/upkeep/path_aliases.h"
+#include "lake/files/lake_storage.h"
+#include "lake/files/owner_record.h"
+#include "objects/object_store.h"
+
+namespace varve {
+namespace {
+
+// A catalog leaves its own record behind when it is relocated.
+bool NamesAnother(const FoundRecords& found, const proto::Lineage& lineage) {
+  return !found.others.empty() || (found.own.has_value() && found.own->id != lineage.id());
+}
+
+// Up to the root or the bucket. Each ends with a slash.
+void AddFoldersAbove(std::string_view folder, std::set<std::string>* above) {
+  const std::optional<ObjectPath> object = SplitObjectPath(folder);
+  const size_t root = object.has_value() ? object->bucket_url.size() : 0;
+  for (size_t end = folder.find('/', root);
+       end != std::string_view::npos && end + 1 < folder.size(); end = folder.find('/', end + 1)) {
+    above->emplace(folder.substr(0, end + 1));
+  }
+}
+
+absl::Status RefuseOrphanSearch(std::string_view folder) {
+  return absl::FailedPreconditionError(
+      StrCat("another lake has files in ", folder,
+             ", which DuckDB would take for orphans; once that lake is gone, delete its ",
+             kOwnerRecordName, " there and run 'varve adopt'"));
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
+                                                         const ReadView& view,
+                                                         std::span<const std::string> stored) {
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  std::vector<std::string> nested;
+  for (const std::string& path : stored) {
+    if (FileNameOf(path) != kOwnerRecordName) continue;
+    std::string folder = path.substr(0, path.size() - kOwnerRecordName.size());
+    if (folder.size() <= data_path.size() + 1) continue;
+    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view);
+    if (!found.ok() || NamesAnother(*found, lineage)) nested.push_back(std::move(folder));
+  }
+  return nested;
+}
+
+absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& catalog,
+                                                             const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  std::set<std::string> above;
+  AddFoldersAbove(data_path, &above);
+  if (!SplitObjectPath(data_path).has_value()) {
+    std::error_code error;
+    const std::filesystem::path plain = std::filesystem::canonical(data_path, error);
+    if (!error) AddFoldersAbove(plain.string(), &above);
+  }
+  for (const std::string& folder : above) {
+    // The server's rights may end at the data path.
+    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view);
+    if (absl::IsUnavailable(found.status())) {
+      if (lineage.recorded_data_path() == data_path) return found.status();
+      break;
+    }
+    if (found.ok() ? NamesAnother(*found, lineage) : absl::IsDataLoss(found.status()))
+      return folder;
+  }
+  return std::nullopt;
+}
+
+absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  const absl::StatusOr<std::unique_ptr<DataFolder>> folder = OpenLakeFolder(view);
+  const absl::StatusOr<std::vector<std::string>> stored =
+      folder.ok() ? (*folder)->List() : folder.status();
+  if (absl::IsUnavailable(stored.status())) {
+    VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+    return lineage.recorded_data_path() == data_path ? stored.status() : absl::OkStatus();
+  }
+  const std::string home = LocationOfCatalog(catalog.main() != nullptr ? *catalog.main() : catalog);
+  const FoundRecords found = ReadOwnerRecords(data_path, view).value_or(FoundRecords());
+  if (std::ranges::any_of(found.others, [&](const auto& other) { return other.home != home; })) {
+    return RefuseOrphanSearch(data_path);
+  }
+  VARVE_ASSIGN_OR_RETURN(const auto enclosing, FindEnclosingLake(catalog, view));
+  if (enclosing.has_value()) return RefuseOrphanSearch(*enclosing);
+  if (!stored.ok()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const auto nested, FindNestedLakes(catalog, view, *stored));
+  return nested.empty() ? absl::OkStatus() : RefuseOrphanSearch(nested.front());
+}
+
+}  // namespace varve

@@ -1,0 +1,31 @@
+// Other lakes whose data paths overlap that of a catalog. It would take their files for orphans.
+// They are known by their owner records (owner_record.h), as far as this process can read those.
+//
+// Thread-safety: free functions. A `catalog` may be a ref's, and `view` is of it.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "catalog/catalog.h"
+#include "catalog/read_view.h"
+
+namespace varve {
+
+// The folders below the data path that have the record of another catalog. `stored`: its listing.
+absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
+                                                         const ReadView& view,
+                                                         std::span<const std::string> stored);
+
+// Such a folder above the data path; nullopt: there is none.
+absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& catalog,
+                                                             const ReadView& view);
+
+// FailedPrecondition: another lake has its record in, above or below the data path, which this
+// lists.
+absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view);
+
+}  // namespace varve
