@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <cmath>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -64,6 +65,27 @@ void WidenFloatBound(bool is_max, bool may_be_double, std::optional<std::string>
   if (!may_be_double || (DoubleOf(*wide) > DoubleOf(**bound)) == is_max) *bound = std::move(wide);
 }
 
+// Whether it is a float's text, or the float's value where that differs.
+bool MayBeOfFloat(std::string_view text) {
+  std::string scratch;
+  Datum narrow;
+  if (!ParseBound(TypeKind::kFloat32, text, &scratch, &narrow).ok() ||
+      !std::isfinite(narrow.float64_value())) {
+    return false;
+  }
+  const double shown = DoubleOf(ToText(TypeKind::kFloat32, narrow));
+  const double bound = DoubleOf(text);
+  return shown != narrow.float64_value() && (bound == shown || bound == narrow.float64_value());
+}
+
+// DuckDB cuts the nanoseconds of a value towards 1970, but those of a text towards the past.
+bool HasNanosecondsBefore1970(std::string_view text) {
+  constexpr size_t kMicrosecondDigits = 6;
+  const size_t point = text.find('.');
+  return point != std::string_view::npos && text.size() - point - 1 > kMicrosecondDigits &&
+         text < "1970";
+}
+
 }  // namespace
 
 bool ColumnHistory::was_retyped() const {
@@ -123,6 +145,21 @@ OwnedBounds ColumnHistory::UnderLatestType(SnapshotId first, SnapshotId last,
       // A restore can narrow a type again. Rows of the wider one are then read with their own.
       return {.is_exact = false};
     }
+  }
+  return bounds;
+}
+
+OwnedBounds ColumnHistory::OfAddedFile(OwnedBounds bounds) const {
+  if (type() == "timestamp" && (HasNanosecondsBefore1970(bounds.min.value_or("")) ||
+                                HasNanosecondsBefore1970(bounds.max.value_or("")))) {
+    return {.is_exact = false};
+  }
+  if (type() != "float64") return bounds;
+  for (const bool is_max : {false, true}) {
+    std::optional<std::string>& bound = is_max ? bounds.max : bounds.min;
+    if (!bound.has_value() || !MayBeOfFloat(*bound)) continue;
+    bounds.is_exact = false;
+    WidenFloatBound(is_max, /*may_be_double=*/true, &bound, &bounds.is_exact);
   }
   return bounds;
 }

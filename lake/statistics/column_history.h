@@ -56,6 +56,9 @@ struct ColumnHistory {
   // Bounds that hold under the latest type, for values that were written with the type of some
   // snapshot in [first, last]. Applying it twice changes nothing more.
   OwnedBounds UnderLatestType(SnapshotId first, SnapshotId last, OwnedBounds bounds) const;
+  // The same for a file of ducklake_add_data_files, which may have floats in a column of doubles,
+  // or nanoseconds in one of microseconds.
+  OwnedBounds OfAddedFile(OwnedBounds bounds) const;
 };
 
 using ColumnHistories = std::map<int64_t, ColumnHistory>;  // by id

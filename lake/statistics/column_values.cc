@@ -55,7 +55,8 @@ DataFileFacts DataFileFacts::Of(const VisitedRow& data_file) {
       .last_write = std::max<SnapshotId>(data_file.begin(), std::max<int64_t>(partial_max, 0)),
       .rows = std::max<int64_t>(data_file.Int("record_count"), 0),
       .bytes = std::max<int64_t>(data_file.Int("file_size_bytes"), 0),
-      .embeds_row_ids = partial_max >= 0 || first_row_id < 0};
+      .embeds_row_ids = partial_max >= 0 || first_row_id < 0,
+      .has_name_mapping = !data_file.Value("mapping_id").is_null()};
   if (first_row_id >= 0) {
     // A flushed file can hold several versions of a row.
     file.row_id_end = SaturatingSum(
@@ -172,11 +173,12 @@ PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const Visite
     AddBounds({.is_exact = false}, file.interval, &range);
     return range;
   }
-  if (was_retyped_ || column_.may_hold_nans()) {
+  if (was_retyped_ || column_.may_hold_nans() || file.has_name_mapping) {
     const OwnedBounds stored = {.min = OwnedText(row[kMin]), .max = OwnedText(row[kMax])};
     const OwnedBounds retyped =
         was_retyped_ ? column_.UnderLatestType(file.first_schema, file.last_write, stored) : stored;
-    const OwnedBounds bounds = WidenMisreadBounds(column_, retyped);
+    const OwnedBounds bounds =
+        WidenMisreadBounds(column_, file.has_name_mapping ? column_.OfAddedFile(retyped) : retyped);
     if (bounds.min != stored.min || bounds.max != stored.max) {
       const bool is_outdated = retyped.min != stored.min || retyped.max != stored.max;
       PossibleValues as_stored = range;

@@ -37,6 +37,7 @@ struct DataFileFacts {
   // Above the row ids that the catalog tells. A merged or flushed file can hold higher ones.
   int64_t row_id_end = 0;
   bool embeds_row_ids = false;
+  bool has_name_mapping = false;  // it was written by another program, with types of its choice
 };
 
 // A rewrite begins its file at a new snapshot, but with the column types of the files that it ends.

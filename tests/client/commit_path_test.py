@@ -102,6 +102,32 @@ class FloatTest(LakeTest):
             self.assertEqual(self.rows_of("t WHERE x = 0.00005"), 20, step)
 
 
+class AddedTypesTest(LakeTest):
+    flags = ("--write-delete-files",)
+
+    def test_bounds_hold_for_a_file_with_another_type_than_its_column(self):
+        numbers = ["0.1", "0.3", "1e-7", "-2.7"]
+        times = ["1960-01-01 00:00:05.9999996", "2020-01-01 00:00:00.7777777"]
+        for column, stored, texts in (("DOUBLE", "FLOAT", numbers), ("DOUBLE", "DOUBLE", numbers),
+                                      ("TIMESTAMP", "TIMESTAMP_NS", times), ("TIMESTAMP_S", "TIMESTAMP", times)):
+            with self.subTest(f"{stored} as {column}"):
+                self.duck.sql(f"CREATE OR REPLACE TABLE t (b {column})")
+                self.server.data_path().mkdir(exist_ok=True)
+                for number, text in enumerate(texts):
+                    path = self.server.data_path() / f"{column}-{stored}-{number}.parquet"
+                    self.duck.sql(f"COPY (SELECT '{text}'::{stored} AS b) TO '{path}';"
+                                  f"CALL ducklake_add_data_files('lake', 't', '{path}')")
+                self.duck.sql("CREATE OR REPLACE TEMP TABLE plain AS FROM t")
+                queries = ["SELECT min(b)::VARCHAR, max(b)::VARCHAR FROM {}"] + [
+                    f"SELECT count(*) FROM {{}} WHERE b {operator} '{value}'::{column}"
+                    for (value,) in self.duck.sql("SELECT b::VARCHAR FROM plain") for operator in ("=", "<=", ">=")]
+                for _ in "added", "folded":
+                    for query in queries:
+                        self.assertEqual(self.duck.sql(query.format("t")), self.duck.sql(query.format("plain")), query)
+                    self.assertEqual(self.findings(), set())
+                    self.server.varve("maintenance", "apply")
+
+
 class UnguardedTest(LakeTest):
     """A lake as PostgreSQL would have it."""
 
