@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -70,6 +71,28 @@ absl::Status AddUnrecognizedFiles(const RowTransaction& rows, const TableDirecto
   });
 }
 
+absl::Status ForEachKnownFile(const ReadView& view,
+                              absl::FunctionRef<void(std::string_view)> visit) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  VARVE_ASSIGN_OR_RETURN(const auto queue, ReadDeletionQueue(*view.state(), directories));
+  for (const QueuedFile& file : queue) visit(file.path);
+  return ForEachNamedFile(view, directories,
+                          [&](std::string_view path, NamedBy /*by*/) { visit(path); });
+}
+
+// A client lists the data path as it is now, however old its transaction is.
+absl::Status AddLaterFiles(const ReadView& base, const ReadView& latest,
+                           std::set<std::string>* paths) {
+  if (latest.csn() <= base.csn() || !CheckHasLake(*latest.state()).ok()) return absl::OkStatus();
+  absl::flat_hash_set<std::string> later;
+  VARVE_RETURN_IF_ERROR(
+      ForEachKnownFile(latest, [&](std::string_view path) { later.insert(std::string(path)); }));
+  VARVE_RETURN_IF_ERROR(
+      ForEachKnownFile(base, [&](std::string_view path) { later.erase(ToAbsl(path)); }));
+  paths->insert(later.begin(), later.end());
+  return absl::OkStatus();
+}
+
 // As a listing of the data path spells them. A path that is relative to a client's directory stands
 // for all stored files of its name.
 absl::StatusOr<std::vector<ScheduledPath>> AsScheduled(const std::set<std::string>& paths,
@@ -105,6 +128,7 @@ absl::StatusOr<absl::flat_hash_set<std::string>> HeldQueueRows(
 }
 
 absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& rows,
+                                                       const ReadView& latest,
                                                        std::span<const FileHolder> holders) {
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
                          TableDirectories::Load(rows.base().state()));
@@ -112,6 +136,7 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& row
   std::set<std::string> paths;
   for (QueuedFile& file : held) paths.insert(std::move(file.path));
   VARVE_RETURN_IF_ERROR(AddUnrecognizedFiles(rows, directories, &paths));
+  VARVE_RETURN_IF_ERROR(AddLaterFiles(rows.base(), latest, &paths));
   VARVE_ASSIGN_OR_RETURN(std::vector<RefFile> of_refs, FilesOfRefs(*rows.base().state()));
   for (RefFile& file : of_refs) paths.insert(std::move(file.path));
   return AsScheduled(paths, rows.base(), directories);
@@ -119,12 +144,9 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& row
 
 absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction& rows,
                                                             const ReadView& main) {
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories of_main, TableDirectories::Load(main.state()));
-  VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue, ReadDeletionQueue(*main.state(), of_main));
   std::set<std::string> paths;
-  for (QueuedFile& file : queue) paths.insert(std::move(file.path));
-  VARVE_RETURN_IF_ERROR(ForEachNamedFile(
-      main, of_main, [&](std::string_view path, NamedBy /*by*/) { paths.emplace(path); }));
+  VARVE_RETURN_IF_ERROR(
+      ForEachKnownFile(main, [&](std::string_view path) { paths.emplace(path); }));
 
   VARVE_ASSIGN_OR_RETURN(const TableDirectories of_ref,
                          TableDirectories::Load(rows.base().state()));

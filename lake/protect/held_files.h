@@ -22,7 +22,9 @@ absl::StatusOr<absl::flat_hash_set<std::string>> HeldQueueRows(const RowTransact
 
 // The files that need keeper rows on main: those of held queue rows, those of refs, and those of
 // rows that no retained snapshot shows and that are not excised yet.
+// Also those that others have committed up to `latest`.
 absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& rows,
+                                                       const ReadView& latest,
                                                        std::span<const FileHolder> holders);
 
 // The same on a ref: every file that `main` or any ref knows, unless it is live on this one.

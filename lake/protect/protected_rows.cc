@@ -13,7 +13,6 @@
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/row_changes.h"
-#include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/excise.h"
 #include "lake/definitions.h"
 #include "lake/files/other_lakes.h"
@@ -21,7 +20,6 @@
 #include "lake/protect/file_rules.h"
 #include "lake/protect/held_files.h"
 #include "lake/protect/keeper_rows.h"
-#include "objects/object_store.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -72,20 +70,11 @@ absl::Status CheckDataPathIsListedAsSpelt(const ReadView& view) {
 }
 
 // DuckDB does so in each commit that adds a file, as well as in its search for orphans.
-bool ReadsOnlyFoldersOfSchemas(const RelationSchema& relation, const ScanOptions& options) {
-  return relation.id == kSchema && options.columns->size() == 3 &&
+bool ReadsOnlyFolders(const RelationSchema& relation, const ScanOptions& options) {
+  const bool is_table = relation.id == kTable && ReadsColumn(relation, options, "table_id");
+  return (relation.id == kSchema || is_table) && options.columns->size() == (is_table ? 4 : 3) &&
          ReadsColumn(relation, options, "schema_id") &&
          ReadsColumn(relation, options, "path_is_relative");
-}
-
-// To find out whether a file is held reads all file rows, and the owner record.
-absl::StatusOr<bool> IsCheapToFindHeldFiles(const ReadView& view) {
-  constexpr int64_t kFewFiles = 32;
-  VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
-                         ReadCounters(view.state(), view.last_snapshot()));
-  if (counters.next_file_id > kFewFiles) return false;
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
-  return !SplitObjectPath(directories.data_path()).has_value();
 }
 
 bool HasRowPerSnapshot(const RelationSchema& relation) {
@@ -170,9 +159,9 @@ absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
   const bool keeps_all = of_forgotten != nullptr || other_->ownership.binds_clients;
   const std::vector<ScheduledPath> of_folder = {{.is_relative = true}};
   if (keeps_all && relation != kDeleteFile) return of_folder;
-  VARVE_ASSIGN_OR_RETURN(
-      std::vector<ScheduledPath> paths,
-      main == nullptr ? PathsToKeep(rows_, holders) : PathsToKeepOnRef(rows_, main->Current()));
+  VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths,
+                         main == nullptr ? PathsToKeep(rows_, catalog_.Current(), holders)
+                                         : PathsToKeepOnRef(rows_, main->Current()));
   if (relation != kDeleteFile && !paths.empty()) return of_folder;
   if (!keeps_all) return paths;
   if (!other_->paths.has_value()) {
@@ -251,11 +240,9 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
     case kFilePartitionValue: return BucketRows(rows_, relation, options);
     default: break;
   }
-  // A keeper schema without tables does no harm.
-  if (ReadsOnlyFoldersOfSchemas(*relation, options) &&
-      !IsCheapToFindHeldFiles(rows_.base()).value_or(true)) {
-    return KeeperRows(relation, {{.is_relative = true}});
-  }
+  // A keeper folder without files does no harm, while finding out whether any is held reads them
+  // all.
+  if (ReadsOnlyFolders(*relation, options)) return KeeperRows(relation, {{.is_relative = true}});
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths, FindPathsToKeep(relation->id));
   if (paths.empty()) return nullptr;
   return KeeperRows(relation, std::move(paths));

@@ -247,6 +247,16 @@ class HolderTest(unittest.TestCase):
         self.assertEqual(list(why(self.server, min(self.first).name)), ["pin 'audit' on snapshot 2"])
         self.assertIn("pin 'audit' on snapshot 2", why(self.server, 2))
 
+    def test_an_old_transaction_takes_no_later_file_for_an_orphan(self):
+        orphan = shutil.copy(min(self.first), min(self.first).with_name("ducklake-orphan.parquet"))
+        self.duck.sql("BEGIN; SELECT count(*) FROM t")
+        self.server.attach().sql("CREATE SCHEMA s; CREATE TABLE s.n AS FROM t; DELETE FROM t WHERE i < 50")
+        self.server.varve("branch", "create", "b")
+        self.server.attach("lake@b").sql("INSERT INTO t FROM range(100)")
+        files = self.server.files()
+        self.duck.sql(f"{ORPHANS}; COMMIT")
+        self.assertEqual(self.server.files(), files - {orphan})
+
     def test_a_backup_holds_its_files_until_it_is_released(self):
         self.server.varve("checkpoint", "create", self.server.folder / "backup", "--hold=1d")
         self.duck.sql(f"{COMPACT}; {CLEAN_UP}")

@@ -159,6 +159,11 @@ Parser Parse(std::string_view bytes, std::string_view sql) {
   return parser;
 }
 
+// Its id, in binary, is kKeeperId of lake/protect/keeper_rows.h.
+bool IsKeeperRow(const std::vector<std::string>& row) {
+  return !row.empty() && row[0] == std::string_view("\x40\0\0\0\0\0\0\0", 8);
+}
+
 std::string ShownRow(const std::vector<std::string>& row) {
   std::string text;
   for (const std::string& value : row) {
@@ -211,7 +216,10 @@ std::optional<Difference> Compare(const Answer& expected, const Answer& found,
                                        b.what, " ", ShownValue(b.text))};
     }
     if (std::string rows = RowDifference(a.rows, b.rows); !rows.empty()) {
-      return Difference{.aspect = "rows", .text = std::move(rows)};
+      auto stored = b.rows;
+      std::erase_if(stored, IsKeeperRow);
+      return Difference{.aspect = RowDifference(a.rows, stored).empty() ? "keeper-rows" : "rows",
+                        .text = std::move(rows)};
     }
     if (sql.find("ORDER BY") != std::string_view::npos) {
       return Difference{.aspect = "order", .text = "the same rows in another order"};
