@@ -92,9 +92,15 @@ absl::Status AddRecord(const std::string& text, ErasedTable* erased) {
 absl::StatusOr<ErasedTable> ErasedTable::Find(const ReadView& latest, std::string_view name) {
   VARVE_ASSIGN_OR_RETURN(const auto names, NameIndex::Load(latest));
   absl::StatusOr<TableName> named = names->FindTable(name);
-  if (absl::IsNotFound(named.status())) {
+  if (named.ok() || absl::IsNotFound(named.status())) {
     VARVE_ASSIGN_OR_RETURN(const auto dropped, FindDroppedTables(latest, name));
-    if (!dropped.empty()) named = dropped.front();
+    if (!named.ok() && !dropped.empty()) named = dropped.front();
+    for (const TableName& other : dropped) {
+      if (EqualsIgnoreCase(other.schema, named->schema)) continue;
+      return absl::InvalidArgumentError(StrCat("'", name, "' is ambiguous: name ",
+                                               PathText(named->path), " or the dropped table ",
+                                               PathText(other.path)));
+    }
   }
   ErasedTable erased{.name = named.ok() ? PathText(named->path) : std::string(name),
                      .record_key = StrCat("erasure/", AsciiStrToLower(name))};

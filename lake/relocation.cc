@@ -15,6 +15,7 @@
 #include "lake/commit_pipeline.h"
 #include "lake/files/file_gate.h"
 #include "lake/files/ownership.h"
+#include "lake/files/relocations.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -107,7 +108,8 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
   VARVE_RETURN_IF_ERROR(RunCommitPipeline(
       *catalog, {.origin = CommitOrigin::kRelocate, .audit = [&] { return std::vector{entry}; }},
       &rows));
-  VARVE_RETURN_IF_ERROR(rows.Commit().status());
+  VARVE_ASSIGN_OR_RETURN(const auto committed, rows.Commit());
+  catalog->listener<Relocations>().Add(committed.csn, relocation.from, relocation.to);
   return relocation;
 }
 

@@ -81,6 +81,7 @@ struct SessionState {
   std::map<std::string, StatementRef, std::less<>> prepared;  // PREPARE
   std::map<std::string, Cursor, std::less<>> cursors;
 
+  SessionTransaction::DataPathReads data_path_reads;
   std::unique_ptr<SessionTransaction> transaction;  // null: none
   bool is_block = false;                            // BEGIN opened it
   bool is_failed = false;

@@ -124,6 +124,7 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
   with.locks = &*locks;
   with.worker_program = options.worker_program;
   with.retried = lost_bases;
+  with.data_path_reads = &data_path_reads;
   transaction = std::make_unique<SessionTransaction>(names.database, with);
   transaction->SetCaller(names.caller);
   gates.NoteBegin();

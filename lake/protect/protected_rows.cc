@@ -16,6 +16,7 @@
 #include "catalog/upkeep/excise.h"
 #include "lake/definitions.h"
 #include "lake/files/other_lakes.h"
+#include "lake/files/relocations.h"
 #include "lake/protect/bucket_rows.h"
 #include "lake/protect/file_rules.h"
 #include "lake/protect/held_files.h"
@@ -128,21 +129,41 @@ std::shared_ptr<const ProtectedRows::Holders> ProtectedRows::FindHolders() const
   return holders_;
 }
 
+absl::StatusOr<FileOwnership> ProtectedRows::FindOwnership() const {
+  const std::lock_guard<std::mutex> lock(holders_mutex_);
+  if (ownership_.has_value() && ownership_->binds_clients) return *ownership_;
+  VARVE_ASSIGN_OR_RETURN(FileOwnership now, ReadOwnershipIfSeen(catalog_, rows_.base()));
+  if (ownership_.has_value() && now.binds_clients) {
+    return absl::FailedPreconditionError(
+        StrCat("this transaction may no longer delete files, because ", now.Explanation()));
+  }
+  ownership_ = now;
+  return now;
+}
+
 absl::StatusOr<std::vector<FileHolder>> ProtectedRows::FindAllHolders() const {
   std::vector<FileHolder> holders = FindHolders()->files;
-  const std::lock_guard<std::mutex> lock(holders_mutex_);
-  if (!other_.has_value()) {
-    VARVE_ASSIGN_OR_RETURN(FileOwnership ownership, ReadOwnershipIfSeen(catalog_, rows_.base()));
-    other_ = {.ownership = std::move(ownership)};
-  }
-  if (other_->ownership.binds_clients) holders.push_back(*other_->ownership.holder);
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
+  if (ownership.binds_clients) holders.push_back(*ownership.holder);
   return holders;
 }
 
-absl::StatusOr<bool> ProtectedRows::IsBoundByOtherCatalog() const {
-  VARVE_RETURN_IF_ERROR(FindAllHolders().status());
-  const std::lock_guard<std::mutex> lock(holders_mutex_);
-  return other_->ownership.binds_clients;
+absl::Status ProtectedRows::CheckKnowsDataPath() const {
+  if (data_path_read_at_ == nullptr ||
+      !catalog_.listener<Relocations>().HasMovedSince(*data_path_read_at_)) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "the lake was relocated after this connection began to use it; attach it again");
+}
+
+absl::Status ProtectedRows::NoteScan(const RelationSchema& relation,
+                                     const ScanOptions& options) const {
+  if (data_path_read_at_ != nullptr && relation.id == kMetadata &&
+      ReadsColumn(relation, options, "value") && !options.with_handles) {
+    *data_path_read_at_ = rows_.base().csn();
+  }
+  return expiry_.NoteScan(relation, options);
 }
 
 absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
@@ -155,8 +176,8 @@ absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
       main == nullptr ? FindHolders()->files : varve::FindHolders(*main, *of_main, absl::Now());
   VARVE_ASSIGN_OR_RETURN(const FileHolder* const of_forgotten,
                          HolderOfForgottenFiles(*of_main, holders_of_main));
-  const std::lock_guard<std::mutex> lock(holders_mutex_);
-  const bool keeps_all = of_forgotten != nullptr || other_->ownership.binds_clients;
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
+  const bool keeps_all = of_forgotten != nullptr || ownership.binds_clients;
   const std::vector<ScheduledPath> of_folder = {{.is_relative = true}};
   if (keeps_all && relation != kDeleteFile) return of_folder;
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths,
@@ -164,14 +185,12 @@ absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
                                          : PathsToKeepOnRef(rows_, main->Current()));
   if (relation != kDeleteFile && !paths.empty()) return of_folder;
   if (!keeps_all) return paths;
-  if (!other_->paths.has_value()) {
-    const std::string reason =
-        other_->ownership.binds_clients
-            ? StrCat(other_->ownership.Explanation(), " (see 'varve adopt')")
-            : StrCat(of_forgotten->description, " needs files that the lake has forgotten");
-    VARVE_ASSIGN_OR_RETURN(other_->paths, AllStoredPaths(rows_.base(), reason));
-  }
-  paths.insert(paths.end(), other_->paths->begin(), other_->paths->end());
+  const std::string reason =
+      ownership.binds_clients
+          ? StrCat(ownership.Explanation(), " (see 'varve adopt')")
+          : StrCat(of_forgotten->description, " needs files that the lake has forgotten");
+  VARVE_ASSIGN_OR_RETURN(const auto stored, AllStoredPaths(rows_.base(), reason));
+  paths.insert(paths.end(), stored.begin(), stored.end());
   return paths;
 }
 
@@ -207,11 +226,16 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
       return absl::FailedPreconditionError(
           StrCat("only the writer can tell which files are orphans: ", MessageOf(status)));
     }
-    VARVE_ASSIGN_OR_RETURN(const bool is_bound, IsBoundByOtherCatalog());
-    if (!is_bound) VARVE_RETURN_IF_ERROR(CheckIsAloneInDataPath(catalog_, rows_.base()));
+    VARVE_RETURN_IF_ERROR(CheckKnowsDataPath());
+    VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
+    // Else keeper rows name every stored file.
+    if (!ownership.binds_clients) {
+      VARVE_RETURN_IF_ERROR(CheckIsAloneInDataPath(catalog_, rows_.base()));
+    }
   }
   if (catalog_.main() != nullptr ||
-      (reader == QueueReader::kCleanUp && !(BeginCleanUp() && confirm().ok()))) {
+      (reader == QueueReader::kCleanUp &&
+       !(CheckKnowsDataPath().ok() && BeginCleanUp() && confirm().ok()))) {
     return std::make_unique<HidingOverlay>([](const RowVersion& /*row*/) { return true; });
   }
   VARVE_ASSIGN_OR_RETURN(const std::vector<FileHolder> holders, FindAllHolders());
@@ -261,7 +285,7 @@ ScanOptions ProtectedRows::WithUnretainedRows(ScanOptions options) const {
 absl::StatusOr<std::unique_ptr<RowScan>> ProtectedRows::Scan(const RelationRef& relation,
                                                              ScanOptions options,
                                                              std::optional<SnapshotId> at) const {
-  VARVE_RETURN_IF_ERROR(expiry_.NoteScan(*relation, options));
+  VARVE_RETURN_IF_ERROR(NoteScan(*relation, options));
   options = WithUnretainedRows(std::move(options));
   std::unique_ptr<ScanOverlay> overlay;
   if (Alters(*relation, options)) {
@@ -278,7 +302,7 @@ absl::StatusOr<std::unique_ptr<RowScan>> ProtectedRows::Scan(const RelationRef& 
 absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> ProtectedRows::ScanInParts(
     const RelationRef& relation, ScanOptions options, std::optional<SnapshotId> at,
     size_t most) const {
-  VARVE_RETURN_IF_ERROR(expiry_.NoteScan(*relation, options));
+  VARVE_RETURN_IF_ERROR(NoteScan(*relation, options));
   if (!Alters(*relation, options)) {
     return rows_.ScanInParts(relation, WithUnretainedRows(std::move(options)), at, most);
   }
@@ -288,6 +312,9 @@ absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> ProtectedRows::ScanInParts
 }
 
 absl::Status ProtectedRows::Insert(const RelationRef& relation, std::span<const Datum> row) {
+  if (relation->id == kDataFile || relation->id == kDeleteFile) {
+    VARVE_RETURN_IF_ERROR(CheckKnowsDataPath());
+  }
   VARVE_RETURN_IF_ERROR(rows_.Insert(relation, row));
   released_.NoteInsert(*relation, row);
   backdated_.NoteInsert(*relation, row);

@@ -17,6 +17,7 @@
 // Thread-safety: as RowTransaction. Ownership: borrows the catalog and the transaction.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -49,6 +50,10 @@ class ProtectedRows {
   // Whether the commit is a large expiry, which ExciseExpiredRows must follow.
   bool leaves_expired_rows() const { return expiry_.is_taken_over(); }
 
+  // `read_at`: the state from which the client knows the data path; a scan of the settings advances
+  // it. It outlives this. A client that has missed a relocation may neither add nor delete files.
+  void TrackDataPath(std::atomic<Csn>* read_at) { data_path_read_at_ = read_at; }
+
   // These take the place of RowTransaction's methods of the same names.
   absl::StatusOr<std::unique_ptr<RowScan>> Scan(const RelationRef& relation, ScanOptions options,
                                                 std::optional<SnapshotId> at = std::nullopt) const;
@@ -76,16 +81,14 @@ class ProtectedRows {
     absl::Time now;
     std::vector<FileHolder> files;
   };
-  // The same for the other catalog that may own the files. Storage is asked for it.
-  struct OtherCatalog {
-    FileOwnership ownership;
-    std::optional<std::vector<ScheduledPath>> paths;  // listed when orphans are searched
-  };
 
   std::shared_ptr<const Holders> FindHolders() const;
   absl::StatusOr<std::vector<FileHolder>> FindAllHolders() const;
-  // Then keeper rows name every stored file.
-  absl::StatusOr<bool> IsBoundByOtherCatalog() const;
+  // Asks storage each time, until it binds clients. FailedPrecondition: it has begun to, so the
+  // scans of one query might not agree.
+  absl::StatusOr<FileOwnership> FindOwnership() const;
+  absl::Status CheckKnowsDataPath() const;
+  absl::Status NoteScan(const RelationSchema& relation, const ScanOptions& options) const;
   absl::StatusOr<std::vector<ScheduledPath>> FindPathsToKeep(RelationId relation) const;
   // Whether the scan may differ from that of the transaction.
   bool Alters(const RelationSchema& relation, const ScanOptions& options) const;
@@ -104,6 +107,7 @@ class ProtectedRows {
 
   const Catalog& catalog_;
   RowTransaction& rows_;
+  std::atomic<Csn>* data_path_read_at_ = nullptr;
   mutable LargeExpiry expiry_;
   ReleasedFiles released_;
   BackdatedDeletes backdated_;
@@ -112,8 +116,8 @@ class ProtectedRows {
   std::map<RelationId, bool> expiring_;
   mutable std::mutex holders_mutex_;
   mutable std::shared_ptr<const Holders> holders_;
-  mutable std::optional<OtherCatalog> other_;  // under holders_mutex_
-  mutable CleanUps::Token clean_up_;           // under holders_mutex_
+  mutable std::optional<FileOwnership> ownership_;  // under holders_mutex_
+  mutable CleanUps::Token clean_up_;                // under holders_mutex_
 };
 
 }  // namespace varve

@@ -199,6 +199,11 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   if (caller_ != nullptr) transaction->permitted.SetRights(caller_->RightsIn(schema));
   transaction->warn = options_.warn;
   transaction->start_time = start_time_;
+  if (options_.data_path_reads != nullptr) {
+    transaction->protected_rows.TrackDataPath(
+        &options_.data_path_reads->try_emplace(std::string(schema), transaction->first_base)
+             .first->second);
+  }
   TrackReads(transaction.get());
   if (const auto retried = options_.retried.find(schema); retried != options_.retried.end()) {
     transaction->rows.AssumeRetryOf(retried->second);

@@ -4,6 +4,7 @@
 // Thread-safety: none. Ownership: shares the lakes; tables made from it keep what they read.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -46,6 +47,8 @@ class SessionTransaction {
  public:
   // By schema, the snapshot at which the client began its work.
   using ClientBases = std::map<std::string, SnapshotId, std::less<>>;
+  // By schema, the state from which the client knows the data path (ProtectedRows::TrackDataPath).
+  using DataPathReads = std::map<std::string, std::atomic<Csn>, std::less<>>;
 
   struct Options {
     Isolation isolation = Isolation::kReadCommitted;
@@ -59,6 +62,7 @@ class SessionTransaction {
     SessionLocks* locks = nullptr;  // outlives the transaction; null: it takes none
     ClientBases retried;            // of the transaction before, if that lost a race for a snapshot
     std::string worker_program;     // as in SessionOptions
+    DataPathReads* data_path_reads = nullptr;  // outlives the transaction; may be null
   };
   SessionTransaction(std::shared_ptr<Database> database, const Options& options);
 

@@ -139,6 +139,12 @@ class EraseTest(EraseCase):
                 self.varve("verify", "--read-files")
                 self.duck.close()
 
+    def test_a_name_that_a_dropped_table_has_in_another_schema_is_refused(self):
+        self.write(f"CREATE TABLE t AS {PEOPLE}; CREATE SCHEMA x; CREATE TABLE x.t AS FROM range(50); DROP TABLE t")
+        self.assertRaisesRegex(CommandError, "ambiguous", self.erase, "--expire")
+        self.varve("erase", "main.t", "--expire")
+        self.assertEqual(self.copies(), [])
+
     def test_nothing_expires_unless_it_is_told_and_then_no_more_than_needed(self):
         self.write(f"CREATE TABLE t AS {PEOPLE}; {ERASE_ROW}; {OTHER_ROWS}; {OTHER_ROWS}")
         first = self.rows("AT (VERSION => 1)")

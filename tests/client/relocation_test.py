@@ -5,7 +5,7 @@ import unittest
 
 import copies
 from harness import OWNER_RECORD, CommandError, Server, ServerBeside, eventually
-from ownership_test import CLEAN_UP, ORPHANS, TWO_FILES, rows_of, why
+from ownership_test import CLEAN_UP, COMPACT, ORPHANS, TWO_FILES, rows_of, why
 
 DROP = f"DROP TABLE t; CALL ducklake_expire_snapshots('lake', older_than => now()); {CLEAN_UP}"
 
@@ -90,6 +90,34 @@ class RelocationTest(unittest.TestCase):
         copy.varve("adopt")
         self.original.attach().sql(DROP)
         self.assertEqual(rows_of(copy), 300)
+
+    def test_a_client_that_stays_attached_neither_deletes_nor_writes_in_the_former_path(self):
+        duck = self.original.attach()
+        duck.sql(COMPACT)
+        relocate(self.original, self.inner / "below")
+        files = set(self.inner.rglob("*.parquet"))
+        duck.sql("CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
+        for statement in ORPHANS, "INSERT INTO t FROM range(100)", "DELETE FROM t WHERE i < 50":
+            self.assertRaisesRegex(CommandError, "attach it again", duck.sql, statement)
+        self.assertEqual(set(self.inner.rglob("*.parquet")), files)
+        self.original.attach().sql(f"INSERT INTO t FROM range(100); {CLEAN_UP}")
+        self.assertEqual(rows_of(self.original), 400)
+
+    def test_an_open_transaction_is_fenced_too(self):
+        duck = self.original.attach()
+        duck.sql(f"BEGIN; {CLEAN_UP}")
+        copy = self.copy()
+        copy.varve("adopt")
+        copy.attach().sql("INSERT INTO t FROM range(100)")
+        self.assertRaisesRegex(CommandError, "no longer delete", duck.sql, ORPHANS)
+        self.assertEqual(rows_of(copy), 400)
+
+    def test_an_open_transaction_of_a_copy_spares_the_later_files_of_the_original(self):
+        duck = self.copy().attach()
+        duck.sql(f"BEGIN; {ORPHANS}")
+        self.original.attach().sql("INSERT INTO t FROM range(100)")
+        duck.sql(ORPHANS)
+        self.assertEqual(rows_of(self.original), 400)
 
     def test_an_owner_that_moves_needs_no_adoption(self):
         relocate(self.original, self.moved)
