@@ -366,6 +366,6 @@ class JoinsTest(LargeTableTest):
     def test_table_rights(self):
         self.assertEqual(self.ours(f"CREATE USER admin SUPERUSER PASSWORD '{PASSWORD}'; CREATE USER ana PASSWORD "
                                    f"'{PASSWORD}'; GRANT SELECT ON sales.customers TO ana"), [])
-        self.assertEqual(self.server.sql(file_lists.by_integer(TABLE, 900), user="ana"), [])
+        self.assertEqual(self.server.sql(file_lists.by_integer(TABLE, 900), user="ana"), "42501")
         granted = file_lists.by_integer(4, 900)
         self.assertCountEqual(self.server.sql(granted, user="ana"), self.theirs(granted))

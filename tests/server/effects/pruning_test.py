@@ -147,4 +147,4 @@ class PruningTest(LargeTableTest):
             self.assert_pruned(query, branch)
             self.assertTrue(Counter(ana(query)) == Counter(branch(query)), query)
         self.assertEqual(self.unpruned(".*"), before)  # EXPLAIN is not for limited users
-        self.assertEqual(ana(file_lists.by_integer(4, 900)), [])
+        self.assertEqual(ana(file_lists.by_integer(4, 900)), "42501")
