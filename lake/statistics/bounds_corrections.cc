@@ -197,8 +197,9 @@ std::set<int64_t> TableCorrector::ColumnsToScan(const TableChange& change,
     const PossibleValues was_allowed = AllowedBy(old->second, order);
     // An append has no reason to narrow: its author has forgotten something.
     const bool may_narrow = change.removes_files || is_hand_edit_;
-    const bool may_lose_bounds = was_allowed.is_single_value() && columns_.at(id).was_retyped() &&
-                                 !was_allowed.CoversValues(change.added.at(id).retained());
+    const bool may_lose_bounds =
+        was_allowed.is_single_value() && columns_.at(id).was_retyped() &&
+        (!columns_.at(id).is_live() || !was_allowed.CoversValues(change.added.at(id).retained()));
     if (!HasSoundBounds(old->second, was_allowed) || may_lose_bounds ||
         (follows_expiry_ && row != old->second) ||
         (may_narrow && !AllowedBy(row, order).Covers(was_allowed))) {

@@ -42,6 +42,7 @@ struct ColumnHistory {
   const std::string& type() const { return versions.back().type; }
   bool is_live() const { return IsCurrent(versions.back().interval.end); }
   bool was_retyped() const;
+  bool is_widened_double() const { return type() == "float64" && was_retyped(); }
   // Null: the snapshot does not show the column.
   const Version* At(SnapshotId snapshot) const;
 

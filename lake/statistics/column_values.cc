@@ -138,12 +138,14 @@ bool ColumnValues::forbids_statistics() const {
   return has_former_rows_ && column_.decides_filters() && !column_.may_hold_nans();
 }
 
-// A double that has a single value keeps its bounds nevertheless. They then decide every filter of
-// the present, which DuckDB would otherwise round to a float to read the older files.
+// A live double that has a single value keeps its bounds nevertheless. They then decide every
+// filter of the present, which DuckDB would otherwise round to a float to read the older files.
 void ColumnValues::Finish() {
   // DuckDB misreads the row also where such a snapshot shows no rows.
   has_former_rows_ |= allowed_.has_value() && was_retyped_ && IsShownWithFormerType();
-  if (!has_former_rows_ || (column_.type() == "float64" && retained_.is_single_value())) return;
+  const bool keeps_bounds =
+      column_.is_live() && column_.is_widened_double() && retained_.is_single_value();
+  if (!has_former_rows_ || keeps_bounds) return;
   PossibleValues unknown(retained_.order());
   unknown.AddValues({}, {});
   unknown.AddNan();

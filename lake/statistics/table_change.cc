@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/ducklake_type.h"
 #include "base/status.h"
+#include "base/strings.h"
 #include "lake/statistics/inlined_values.h"
 #include "lake/statistics/table_census.h"
 #include "lake/table_statistics.h"
@@ -83,10 +85,31 @@ class TableChangeReader {
         VARVE_RETURN_IF_ERROR(commit_.ForEachRemovedKey(id, note));
       }
     }
+    VARVE_RETURN_IF_ERROR(FindDroppedDoubles(&has_new_statistics));
     for (const auto& [table, is_written] : has_new_statistics) {
       VARVE_ASSIGN_OR_RETURN(ColumnHistories columns, cache_.Read(commit_, table));
       if (IsLiveTable(columns) || (is_written && !columns.empty())) {
         VARVE_RETURN_IF_ERROR(AddTable(table, std::move(columns)));
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  // A widened one may lose its bounds (ColumnValues::Finish).
+  absl::Status FindDroppedDoubles(std::map<int64_t, bool>* has_new_statistics) {
+    std::set<int64_t> tables;
+    VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kColumn, [&](const VisitedRow& column) {
+      if (!column.is_live() && IsNew(column.end()) &&
+          EqualsIgnoreCase(column.Text("column_type"), "float64")) {
+        tables.insert(column.Key(0));
+      }
+      return absl::OkStatus();
+    }));
+    for (const int64_t table : tables) {
+      VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns, cache_.Read(commit_, table));
+      if (std::ranges::any_of(columns,
+                              [](const auto& one) { return one.second.is_widened_double(); })) {
+        (*has_new_statistics)[table] = true;
       }
     }
     return absl::OkStatus();

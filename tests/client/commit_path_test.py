@@ -101,6 +101,15 @@ class FloatTest(LakeTest):
             self.assertEqual(self.duck.sql(extremes), [("5e-05", "0.5")], step)
             self.assertEqual(self.rows_of("t WHERE x = 0.00005"), 20, step)
 
+    def test_the_past_of_a_widened_float_is_found_after_its_drop(self):
+        for table, drop in ("t", "DROP TABLE t"), ("u", "ALTER TABLE u DROP x"):
+            with self.subTest(drop):
+                self.duck.sql(f"CREATE TABLE {table} AS SELECT range AS i, 5.9::FLOAT AS x FROM range(20)")
+                past = self.value("SELECT max(snapshot_id) FROM lake.snapshots()")
+                self.duck.sql(f"ALTER TABLE {table} ALTER x TYPE DOUBLE; FROM {table} WHERE x > 1; {drop}")
+                self.assertEqual(self.rows_of(f"{table} AT (VERSION => {past}) WHERE x >= 5.9::FLOAT"), 20)
+                self.assertEqual(self.findings(), set())
+
 
 class AddedTypesTest(LakeTest):
     flags = ("--write-delete-files",)

@@ -169,7 +169,7 @@ def spoils_buckets(model, table, column_id):
 
 
 def spoils_conditions(model, snapshot, table_id, column_id):
-    """Whether a column has become a DOUBLE since, and may have kept its bounds for having a single value."""
+    """Whether a live column has become a DOUBLE since, and may have kept its bounds for having a single value."""
     then, now = model.states[snapshot].tables[table_id], model.now.tables.get(table_id)
     column = then.columns[column_id]
     values = {record[column_id] for record in then.records.values()} - {None}
