@@ -22,9 +22,12 @@ absl::StatusOr<std::vector<std::string>> ReadSortKeys(const ReadView& view, int6
     if (key.Text("dialect") != "duckdb") {
       return absl::FailedPreconditionError("its sort order is not in DuckDB's dialect");
     }
-    keys.push_back(StrCat(
-        "(", key.Text("expression"), ")", key.Text("sort_direction") == "DESC" ? " DESC" : " ASC",
-        key.Text("null_order") == "NULLS_FIRST" ? " NULLS FIRST" : " NULLS LAST"));
+    // DuckDB would take a column's values back from its sort key, where -0.0 has become 0.0.
+    const std::string value = StrCat("(", key.Text("expression"), ")");
+    keys.push_back(
+        StrCat("CASE WHEN ", value, " IS NOT NULL THEN ", value, " END",
+               key.Text("sort_direction") == "DESC" ? " DESC" : " ASC",
+               key.Text("null_order") == "NULLS_FIRST" ? " NULLS FIRST" : " NULLS LAST"));
     return absl::OkStatus();
   };
   VARVE_RETURN_IF_ERROR(lake.ForEachRow(

@@ -83,6 +83,18 @@ class ColumnsTest(FoldCase):
         cells = self.duck.sql(f"SELECT cell(x, y) FROM '{path}'")
         self.assertEqual((len(cells), cells), (100, sorted(cells, reverse=True)))
 
+    def test_sort_columns_keep_values_that_compare_as_equal(self):
+        self.duck.sql("CREATE TABLE t (d DOUBLE, f FLOAT, i INTERVAL, s STRUCT(z DOUBLE))")
+        for zero, interval in ("-0.0", "30 days"), ("0.0", "1 month"), ("-nan", "720 hours"):
+            self.duck.sql(f"INSERT INTO t SELECT '{zero}', '{zero}', '{interval}', {{z: '{zero}'}} FROM range(20)")
+        self.duck.sql("ALTER TABLE t SET SORTED BY (d DESC, f, i, s)")
+        as_text = "SELECT rowid, COLUMNS(*)::VARCHAR FROM t ORDER BY rowid"
+        rows = self.duck.sql(as_text)
+        self.apply()
+        (path,) = self.files()
+        self.assertEqual(self.duck.sql(as_text), rows)
+        self.assertEqual(self.duck.sql(f"SELECT d::VARCHAR FROM '{path}' LIMIT 1"), [("-nan",)])
+
     def test_skipped_statistics_have_no_bounds(self):
         self.duck.sql("CREATE TABLE t AS SELECT range AS i, {a: 'secret'} AS s FROM range(20); INSERT INTO t FROM t")
         self.query("INSERT INTO ducklake_metadata VALUES ('skip_stats_columns', '2', 'table', 1)")
