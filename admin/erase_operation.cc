@@ -52,7 +52,23 @@ struct Survey {
   uint64_t data_files = 0;
   uint64_t inlined_rows = 0;
   RetainedSnapshots showing_lost_values;
+  RetainedSnapshots retained;
 };
+
+// Whether a snapshot that showed lost values has expired in between.
+bool HasReleasedValues(const Survey& earlier, const Survey& later) {
+  for (const SnapshotInterval& showing : earlier.showing_lost_values.runs()) {
+    for (const SnapshotInterval& retained : earlier.retained.runs()) {
+      const SnapshotId begin = std::max(showing.begin, retained.begin);
+      const SnapshotId end = std::min(showing.end, retained.end);
+      const auto covers = [&](const SnapshotInterval& run) {
+        return run.begin <= begin && end <= run.end;
+      };
+      if (begin < end && std::ranges::none_of(later.retained.runs(), covers)) return true;
+    }
+  }
+  return false;
+}
 
 class Erasure {
  public:
@@ -102,6 +118,10 @@ class Erasure {
     const SnapshotId horizon = catalog_.LatestState()->retain_from;
     VARVE_ASSIGN_OR_RETURN(Survey left, TakeSurvey(horizon));
     left.files.clear();
+    if (HasReleasedValues(before_rewrite_, left)) {
+      AddRow("kept", "rows of snapshots that expired during the erasure", std::nullopt,
+             "it is run again");
+    }
     VARVE_RETURN_IF_ERROR(AddRemainingCopies(left, horizon));
     if (!KeepsCopies()) {
       VARVE_RETURN_IF_ERROR(catalog_.Commit({.prepare = [&](Commit& commit) {
@@ -163,7 +183,7 @@ class Erasure {
     VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, LoadDirectories(catalog_, view));
     VARVE_ASSIGN_OR_RETURN(const FoldPlanner planner,
                            FoldPlanner::Open(&catalog_, view, request_.urgency, now));
-    Survey survey;
+    Survey survey{.retained = retained};
     for (const TableName& table : table_.tables) {
       VARVE_ASSIGN_OR_RETURN(const TableResidue residue,
                              FindResidue(view, directories, retained, table.id, folded_));
@@ -255,7 +275,8 @@ class Erasure {
     for (const int64_t id : ids) journal.Forget(id);
     VARVE_RETURN_IF_ERROR(runner.ResumeWaiting(std::set(ids.begin(), ids.end())));
     const SnapshotId horizon = catalog_.LatestState()->retain_from;
-    VARVE_ASSIGN_OR_RETURN(const Survey first, TakeSurvey(horizon));
+    VARVE_ASSIGN_OR_RETURN(before_rewrite_, TakeSurvey(horizon));
+    const Survey& first = before_rewrite_;
     VARVE_ASSIGN_OR_RETURN(folded_, NextFileId());
     Survey left = first;
     for (int pass = 0; pass < kMostPasses && runner.Run(std::move(left.plans)); ++pass) {
@@ -420,6 +441,7 @@ class Erasure {
   const MaintenanceRequest request_{.worker_program = context_.worker_program,
                                     .is_cancelled = context_.is_cancelled};
   int64_t folded_ = INT64_MAX;  // the first id of the files that it has written
+  Survey before_rewrite_;
   Report report_;
 };
 

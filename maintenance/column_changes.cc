@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "maintenance/fold_inputs.h"
+
 namespace varve {
 namespace {
 
@@ -80,6 +82,7 @@ void ColumnChanges::Describe(SnapshotInterval rows, SnapshotId newest, proto::Fo
     fillable.set_type(version->type);
     if (InitialDefaultOf(*version) != "NULL")
       fillable.set_initial_default(*version->initial_default);
+    DescribeColumns(columns_, newest, fillable.mutable_fields(), id);
   }
   if (const SnapshotId change = LastUpTo(changes_, newest); change < oldest_) {
     job->set_least_begin(static_cast<int64_t>(change));

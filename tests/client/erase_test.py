@@ -6,6 +6,7 @@ import subprocess
 import time
 import unittest
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import BucketServer, CommandError, Server, eventually, iceberg, program
 
@@ -28,6 +29,8 @@ HISTORIES = {
                        "ALTER TABLE t DROP mail",
     "the only column, for one without a default": f"CREATE TABLE t AS SELECT mail FROM ({PEOPLE});"
                                                   "ALTER TABLE t ADD id INT; ALTER TABLE t DROP mail",
+    "the only column, for nested ones": f"CREATE TABLE t AS SELECT mail FROM ({PEOPLE}); ALTER TABLE t ADD l INT[];"
+                                        "ALTER TABLE t ADD s STRUCT(n INT); ALTER TABLE t DROP mail",
     "a dropped field": f"CREATE TABLE t AS SELECT id, {{mail: mail, n: 1}} AS s FROM ({PEOPLE});"
                        "ALTER TABLE t DROP s.mail",
     "a partition": "CREATE TABLE t (id INT, mail VARCHAR); ALTER TABLE t SET PARTITIONED BY (mail);"
@@ -134,7 +137,7 @@ class EraseTest(EraseCase):
                 self.assertTrue(self.copies())
                 self.assertEqual(self.erase("--expire"), [])
                 self.assertEqual((self.copies(), self.rows()), ([], rows))
-                self.duck.sql(OTHER_ROWS)  # with the statistics that it has cached
+                self.duck.sql("INSERT INTO t FROM t LIMIT 20" if "nested" in name else OTHER_ROWS)  # with cached statistics
                 self.assertEqual(self.copies(), [])
                 self.varve("verify", "--read-files")
                 self.duck.close()
@@ -222,6 +225,31 @@ class EraseTest(EraseCase):
         self.duck.sql(OTHER_ROWS)
         self.assertEqual(writer.sql("COMMIT; SELECT min(i) FROM other"), [(15,)])
         self.assertEqual((self.erase(), self.copies()), ([], []))
+
+    def test_a_pin_that_ends_during_an_erasure_leaves_no_unreported_copy(self):
+        self.write(f"CREATE TABLE t AS {PEOPLE}")
+        self.varve("pin", "audit")
+        self.duck.sql(f"{ERASE_ROW}; {OTHER_ROWS}")
+        reader = self.server.attach()
+        reader.sql("BEGIN; FROM t")  # the erasure waits for it, after it has rewritten the files
+        with ThreadPoolExecutor() as pool:
+            kept = pool.submit(self.erase, "--expire")
+            time.sleep(2)
+            self.varve("unpin", "audit")
+            reader.sql("ROLLBACK")
+        self.assertTrue(kept.result() or not self.copies())
+        self.assertEqual((self.erase("--expire"), self.copies()), ([], []))
+
+    def test_a_columnar_file_that_a_reader_keeps_is_named(self):
+        self.write(HISTORIES["an inlined row"])
+        self.varve("flush")
+        columnar = set(self.server.catalog().rglob("*.vcol"))
+        reader = self.server.attach()
+        reader.sql("BEGIN; FROM t")
+        self.assertIn("catalog rows that open transactions read", self.erase("--expire"))
+        self.assertTrue(any(path.exists() for path in columnar))
+        reader.sql("ROLLBACK")
+        self.assertEqual((self.erase(), self.copies(), [path for path in columnar if path.exists()]), ([], [], []))
 
     def test_a_maintainer_can_erase_from_duckdb_and_a_writer_cannot(self):
         self.write(HISTORIES["an inlined delete"])
