@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/ref_state.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "lake/access/row_delta.h"
 #include "lake/statistics/inlined_values.h"
 #include "refs/ref_start.h"
@@ -191,7 +192,7 @@ std::string_view ChangedRelation::Text(const Row& row, std::string_view column) 
 }
 
 std::string_view ChangedRelation::FileName(const Row& row) const {
-  return BaseNameOf(Text(row, "path"));
+  return FileNameOf(Text(row, "path"));
 }
 
 bool ChangedRelation::IsLive(const std::optional<Row>& row) const {
@@ -218,10 +219,6 @@ ChangedRelation* BranchChanges::Find(RelationId relation) {
   const auto found = std::ranges::find(relations, relation,
                                        [](const ChangedRelation& one) { return one.schema->id; });
   return found == relations.end() || found->versions.empty() ? nullptr : &*found;
-}
-
-std::string_view BaseNameOf(std::string_view path) {
-  return path.substr(path.rfind('/') + 1);
 }
 
 bool ChangesContentsOf(const BranchChanges& changes, int64_t table) {

@@ -84,7 +84,6 @@ struct BranchChanges {
   ChangedRelation* Find(RelationId relation);
 };
 
-std::string_view BaseNameOf(std::string_view path);
 // Whether a file or an inlined row of the table, or a delete of one, has changed.
 bool ChangesContentsOf(const BranchChanges& changes, int64_t table);
 

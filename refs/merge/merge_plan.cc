@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/snapshot_counters.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
 #include "refs/merge/conflicts.h"
 #include "refs/merge/ended_files.h"
@@ -235,7 +236,7 @@ absl::StatusOr<std::vector<ScheduledPath>> FindDiscardedFiles(const MergePlan& p
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(lake));
   for (const RefFile& file : own) {
     ScheduledPath path = directories.ToScheduled(file.path);
-    if (path.is_relative && named.insert(BaseNameOf(file.path)).second) {
+    if (path.is_relative && named.insert(FileNameOf(file.path)).second) {
       paths.push_back(std::move(path));
     }
   }
