@@ -99,6 +99,7 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
     ForgetFiles(&rows, /*commit=*/nullptr);
   }
   VARVE_RETURN_IF_ERROR(CarryOwnership(*catalog, relocation.to, &rows));
+  StoreFormerDataPath(relocation.from, relocation.to, &rows);
   const AuditEntry entry{
       .time = absl::Now(),
       .actor = ThisActor(),

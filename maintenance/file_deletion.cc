@@ -115,20 +115,11 @@ absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, const IsDue& is_due,
   return false;
 }
 
-absl::Status RemoveKnownFiles(const ReadView& view, const TableDirectories& directories,
-                              absl::flat_hash_set<std::string>* paths) {
-  VARVE_ASSIGN_OR_RETURN(const auto queue, ReadDeletionQueue(*view.state(), directories));
-  for (const QueuedFile& file : queue) paths->erase(ToAbsl(FileNameOf(file.path)));
-  return ForEachNamedFile(view, directories, [&](std::string_view path, NamedBy /*by*/) {
-    paths->erase(ToAbsl(FileNameOf(path)));
-  });
-}
-
 // Removes the owner records, and the files in folders below the data path that have their own.
 absl::Status RemoveOtherLakes(const Catalog& catalog, std::vector<std::string>* stored) {
   VARVE_ASSIGN_OR_RETURN(const auto nested, FindNestedLakes(catalog, catalog.Current(), *stored));
   std::erase_if(*stored, [&](const std::string& path) {
-    return FileNameOf(path) == kOwnerRecordName ||
+    return FileNameOf(path).starts_with(kOwnerRecordName) ||
            std::ranges::any_of(nested,
                                [&](const auto& folder) { return path.starts_with(folder); });
   });
@@ -189,9 +180,8 @@ absl::StatusOr<std::vector<std::string>> FindOrphans(const Catalog& catalog,
   for (const std::string& path : stored) {
     if (IsClientFile(path)) unknown.insert(std::string(FileNameOf(path)));
   }
-  const ReadView view = catalog.Current();
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
-  VARVE_RETURN_IF_ERROR(RemoveKnownFiles(view, directories, &unknown));
+  VARVE_RETURN_IF_ERROR(ForEachKnownFile(
+      catalog.Current(), [&](std::string_view path) { unknown.erase(ToAbsl(FileNameOf(path))); }));
   std::vector<std::string> orphans;
   std::ranges::copy_if(stored, std::back_inserter(orphans), [&](const std::string& path) {
     return unknown.contains(ToAbsl(FileNameOf(path)));

@@ -26,6 +26,7 @@ namespace {
 // How often each lane looks for jobs that are due.
 constexpr std::array kLaneTicks = {absl::Seconds(1), absl::Seconds(1), absl::Milliseconds(200)};
 constexpr absl::Duration kFirstBackOff = absl::Seconds(5);
+constexpr absl::Duration kTimeAtStop = absl::Seconds(2);
 
 // Reads the lake's options only when one of them may have changed.
 class PauseState : public CommitListener {
@@ -73,6 +74,20 @@ JobRunner::JobRunner(std::vector<Job> jobs, Catalogs catalogs)
 JobRunner::~JobRunner() {
   is_stopped_ = true;
   for (PeriodicTask& lane : lanes_) lane.Stop();
+  RunAtStop();
+}
+
+void JobRunner::RunAtStop() const {
+  const absl::Time deadline = SteadyNow() + kTimeAtStop;
+  const auto is_late = [deadline] { return SteadyNow() >= deadline; };
+  for (const std::shared_ptr<Catalog>& catalog : catalogs_()) {
+    for (const Job& job : jobs_) {
+      if (!job.runs_at_stop || !catalog->takes_commits() || is_late()) continue;
+      const absl::Status status = job.run({.catalog = catalog.get(), .is_cancelled = is_late});
+      if (!status.ok())
+        LogWarning(StrCat(job.name, " of ", catalog->path(), ": ", MessageOf(status)));
+    }
+  }
 }
 
 void JobRunner::RunLane(Lane lane) {

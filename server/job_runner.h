@@ -40,6 +40,7 @@ struct Job {
   absl::Duration longest_back_off = absl::Minutes(10);
   bool destroys = false;
   bool runs_on_followers = false;
+  bool runs_at_stop = false;     // once more, on as many lakes as there is time for
   bool has_own_journal = false;  // it records its failures there itself
   std::function<absl::Status(const JobRun&)> run;
 };
@@ -58,6 +59,7 @@ class JobRunner {
   struct Schedule;
 
   void RunLane(Lane lane);
+  void RunAtStop() const;
   void RunIfDue(const Job& job, Catalog* catalog, Schedule* schedule);
   absl::Status Run(const Job& job, Catalog* catalog) const;
 

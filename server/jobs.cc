@@ -160,14 +160,23 @@ struct OwnershipSurveys : CommitListener {
   std::optional<HealthCheck> found ABSL_GUARDED_BY(mutex);
 };
 
+// A commit would take a follower's directory off its log.
+absl::StatusOr<bool> MayCommitUnasked(const Catalog& catalog) {
+  VARVE_ASSIGN_OR_RETURN(const auto position, catalog.LatestState()->GetDefault(kLogPositionKey));
+  return !position.has_value() || !catalog.commit_log().url().empty();
+}
+
+absl::Status RecordProgressOfOwner(const JobRun& run) {
+  VARVE_ASSIGN_OR_RETURN(const bool may_commit, MayCommitUnasked(*run.catalog));
+  return may_commit ? RecordProgress(run.catalog) : absl::OkStatus();
+}
+
 absl::Status WatchOwnership(const JobOptions& options, Catalog* catalog) {
   constexpr absl::Duration kLongestBetweenLines = absl::Hours(1);
   auto& surveys = catalog->listener<OwnershipSurveys>();
   const std::shared_ptr<const CatalogState> state = catalog->LatestState();
   if (!CheckHasLake(*state).ok() || !surveys.pace.Begin(*catalog)) return absl::OkStatus();
-  // A commit would take a follower's directory off its log.
-  VARVE_ASSIGN_OR_RETURN(const auto position, state->GetDefault(kLogPositionKey));
-  const bool may_commit = !position.has_value() || !catalog->commit_log().url().empty();
+  VARVE_ASSIGN_OR_RETURN(const bool may_commit, MayCommitUnasked(*catalog));
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage,
                          may_commit ? SaveInheritance(catalog) : ReadLineage(*catalog));
   // The data path may not be there yet. A deletion claims it too, and reports what fails.
@@ -249,6 +258,12 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
         .lane = Lane::kFiles,
         .period = Every(absl::Seconds(2)),
         .run = [options](const JobRun& run) { return WatchOwnership(options, run.catalog); }}},
+      {options.maintains,
+       {.name = "recording of the owner's progress",
+        .lane = Lane::kFiles,
+        .period = Every(absl::Minutes(1)),
+        .runs_at_stop = true,
+        .run = RecordProgressOfOwner}},
       {options.maintains || !options.retention.empty(),
        {.name = "retention",
         .lane = Lane::kFiles,

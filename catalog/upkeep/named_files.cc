@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "catalog/change_feed.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
 
@@ -47,6 +48,15 @@ absl::Status ForEachNamedFile(const ReadView& view, const TableDirectories& dire
     visit_spellings(path, NamedBy::kRow);
     return absl::OkStatus();
   });
+}
+
+absl::Status ForEachKnownFile(const ReadView& view,
+                              absl::FunctionRef<void(std::string_view)> visit) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  VARVE_ASSIGN_OR_RETURN(const auto queue, ReadDeletionQueue(*view.state(), directories));
+  for (const QueuedFile& file : queue) visit(file.path);
+  return ForEachNamedFile(view, directories,
+                          [&](std::string_view path, NamedBy /*by*/) { visit(path); });
 }
 
 absl::Status RemoveNamedFiles(const RowTransaction& rows, const TableDirectories& directories,

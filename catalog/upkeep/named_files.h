@@ -35,6 +35,10 @@ enum class NamedBy : uint8_t { kRef, kRow };
 absl::Status ForEachNamedFile(const ReadView& view, const TableDirectories& directories,
                               absl::FunctionRef<void(std::string_view path, NamedBy by)> visit);
 
+// The same, and the paths of the deletion queue.
+absl::Status ForEachKnownFile(const ReadView& view,
+                              absl::FunctionRef<void(std::string_view)> visit);
+
 struct NameSearch {
   std::set<int64_t> tables;  // are read first, because a file that stays is mostly named there
   bool reads_other_tables = true;

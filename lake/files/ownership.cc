@@ -1,6 +1,8 @@
 #include "lake/files/ownership.h"
 
 #include <algorithm>
+#include <atomic>
+#include <cassert>
 #include <filesystem>
 #include <memory>
 #include <mutex>
@@ -11,16 +13,18 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/uuid.h"
 #include "catalog/actor.h"
 #include "catalog/audit.h"
 #include "catalog/commit.h"
 #include "catalog/commit_listener.h"
+#include "catalog/commit_log.h"
 #include "catalog/commit_queue.h"
 #include "catalog/lineage.h"
-#include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/files/lake_storage.h"
+#include "lake/files/progress_record.h"
 #include "objects/missing_bucket.h"
 #include "objects/object_store.h"
 #include "tiers/path_time.h"
@@ -77,12 +81,9 @@ absl::StatusOr<bool> HasFilesOutside(const ReadView& view) {
   if (directories.is_clone()) return false;
   PathAliases aliases(directories.data_path());
   bool found = false;
-  const auto note = [&](std::string_view path, NamedBy /*by*/) {
+  VARVE_RETURN_IF_ERROR(ForEachKnownFile(view, [&](std::string_view path) {
     found = found || !aliases.AsListed(path).starts_with(directories.data_path());
-  };
-  VARVE_RETURN_IF_ERROR(ForEachNamedFile(view, directories, note));
-  VARVE_ASSIGN_OR_RETURN(const auto queue, ReadDeletionQueue(*view.state(), directories));
-  for (const QueuedFile& file : queue) note(file.path, NamedBy::kRow);
+  }));
   return found;
 }
 
@@ -130,7 +131,19 @@ absl::Status TakeFormerDataPaths(const Catalog& main, const ReadView& view, bool
   return failure;
 }
 
-absl::StatusOr<FileOwnership> DecideOwnership(const ReadView& view, const proto::Lineage& lineage,
+// Whether a later state of the catalog, which the owner record names, has existed. Only the writer
+// can tell: a follower may merely lag.
+absl::StatusOr<bool> IsRolledBack(const Catalog& catalog, const std::string& data_path,
+                                  const proto::Lineage& lineage) {
+  if (!(catalog.main() != nullptr ? *catalog.main() : catalog).takes_commits()) return false;
+  VARVE_ASSIGN_OR_RETURN(const SnapshotId recorded, ReadProgressRecord(data_path, lineage));
+  if (recorded <= lineage.recorded_snapshot()) return false;
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage latest, ReadLineage(catalog));
+  return recorded > latest.recorded_snapshot();
+}
+
+absl::StatusOr<FileOwnership> DecideOwnership(const Catalog& catalog, const ReadView& view,
+                                              const proto::Lineage& lineage,
                                               const FoundRecords& found) {
   using enum FileOwnership::Kind;
   if (!lineage.fenced_by().empty()) return FencedBy(kFenced, lineage.fenced_by());
@@ -144,6 +157,10 @@ absl::StatusOr<FileOwnership> DecideOwnership(const ReadView& view, const proto:
   if (is_of_other &&
       (!lineage.awaits_adoption() || (record->adopted && record->time > lineage.created()))) {
     return FencedBy(kFenced, record->home);
+  }
+  if (record.has_value() && !is_of_other) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_rolled_back, IsRolledBack(catalog, data_path, lineage));
+    if (is_rolled_back) return FencedBy(kFenced, "a later state of this catalog");
   }
   FileOwnership ownership{.kind = record.has_value() ? kOwner : kUnclaimed};
   if (lineage.awaits_adoption()) {
@@ -193,6 +210,10 @@ struct FirstClaim : CommitListener {
   std::once_flag once;
 };
 
+struct ProgressSeen : CommitListener {
+  std::atomic<SnapshotId> snapshot = 0;
+};
+
 // Returns the records that are there afterwards.
 absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const ReadView& view,
                                                     const proto::Lineage& lineage) {
@@ -200,7 +221,8 @@ absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const R
   VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
   VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
   if (found.own.has_value()) return found;
-  VARVE_ASSIGN_OR_RETURN(const FileOwnership unrecorded, DecideOwnership(view, lineage, found));
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership unrecorded,
+                         DecideOwnership(main, view, lineage, found));
   if (unrecorded.holder.has_value()) return found;
   VARVE_RETURN_IF_ERROR(OpenLakeFolder(view).status());
   const absl::Status written = file.Write(main, lineage, /*adopts=*/false);
@@ -230,29 +252,23 @@ std::string FileOwnership::Explanation() const {
 absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
   VARVE_ASSIGN_OR_RETURN(const FoundRecords found, ReadRecordsOfDataPath(view));
-  return DecideOwnership(view, lineage, found);
+  return DecideOwnership(catalog, view, lineage, found);
 }
 
 absl::StatusOr<FileOwnership> ReadOwnershipIfSeen(const Catalog& catalog, const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
   const absl::StatusOr<FoundRecords> found = ReadRecordsOfDataPath(view);
   if (absl::IsDataLoss(found.status())) return FencedBy(FileOwnership::Kind::kUnknown, "");
-  return DecideOwnership(view, lineage, found.value_or(FoundRecords()));
+  return DecideOwnership(catalog, view, lineage, found.value_or(FoundRecords()));
 }
 
 absl::StatusOr<proto::Lineage> SaveInheritance(Catalog* main) {
   VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, SaveLineage(main));
   if (!lineage.awaits_adoption() || lineage.newest_inherited_name() != kAnyNameTime) return lineage;
   int64_t newest = 0;
-  const auto note = [&](std::string_view path) {
+  VARVE_RETURN_IF_ERROR(ForEachKnownFile(LatestView(*main), [&](std::string_view path) {
     newest = std::max(newest, TimeOfPath(path).value_or(0));
-  };
-  const ReadView view = LatestView(*main);
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
-  VARVE_RETURN_IF_ERROR(ForEachNamedFile(
-      view, directories, [&](std::string_view path, NamedBy /*by*/) { note(path); }));
-  VARVE_ASSIGN_OR_RETURN(const auto queue, ReadDeletionQueue(*view.state(), directories));
-  for (const QueuedFile& file : queue) note(file.path);
+  }));
   const auto set_newest = [&](proto::Lineage* one) { one->set_newest_inherited_name(newest); };
   VARVE_RETURN_IF_ERROR(AmendLineage(main, lineage, set_newest));
   set_newest(&lineage);
@@ -288,7 +304,31 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
     VARVE_RETURN_IF_ERROR(AmendLineage(
         main, lineage, [&](proto::Lineage* latest) { latest->set_recorded_data_path(data_path); }));
   }
-  return DecideOwnership(view, lineage, found);
+  return DecideOwnership(*main, view, lineage, found);
+}
+
+absl::Status RecordProgress(Catalog* main) {
+  assert(main->main() == nullptr);
+  const ReadView view = LatestView(*main);
+  std::atomic<SnapshotId>& seen = main->listener<ProgressSeen>().snapshot;
+  if (view.last_snapshot() == seen || !CheckHasLake(*view.state()).ok()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, SaveLineage(main));
+  if (lineage.awaits_adoption()) return absl::OkStatus();
+  const FoundRecords found = ReadRecordsOfDataPath(view).value_or(FoundRecords());
+  if (!found.own.has_value() || found.own->id != lineage.id()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  VARVE_ASSIGN_OR_RETURN(const SnapshotId recorded, ReadProgressRecord(data_path, lineage));
+  if (recorded <= lineage.recorded_snapshot() && recorded < view.last_snapshot()) {
+    const auto advance = [&](proto::Lineage* one) {
+      one->set_recorded_snapshot(std::max(one->recorded_snapshot(), view.last_snapshot()));
+    };
+    VARVE_RETURN_IF_ERROR(AmendLineage(main, lineage, advance));
+    VARVE_RETURN_IF_ERROR(main->commit_log().Confirm(&main->store()));
+    advance(&lineage);
+    VARVE_RETURN_IF_ERROR(WriteProgressRecord(data_path, lineage));
+  }
+  seen = view.last_snapshot();
+  return absl::OkStatus();
 }
 
 absl::Status CarryOwnership(const Catalog& main, const std::string& to, RowTransaction* rows) {
@@ -315,6 +355,11 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   const ReadView view = LatestView(*main);
   const absl::StatusOr<FoundRecords> read = ReadRecordsOfDataPath(view);
   const FoundRecords found = read.value_or(FoundRecords());
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  if (found.own.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_rolled_back, IsRolledBack(*main, data_path, lineage));
+    if (is_rolled_back) lineage.set_id(RandomUuid());  // which fences the later state
+  }
   const bool has_other_owner = found.own.has_value() && found.own->id != lineage.id();
   const std::optional<std::string> left_behind = FindOwnerLeftBehind(view, lineage);
   Adoption adoption{.was_owner = found.own.has_value() && !has_other_owner &&
@@ -327,7 +372,6 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   adoption.unreachable = OpenLakeFolder(view).status();
   if (absl::IsUnavailable(adoption.unreachable)) return adoption.unreachable;
   if (adoption.unreachable.ok()) {
-    VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
     VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
     VARVE_RETURN_IF_ERROR(file.Write(*main, lineage, /*adopts=*/true));
     lineage.set_recorded_data_path(data_path);

@@ -33,7 +33,7 @@ struct FileOwnership {
     kImport,     // it has inherited files from a catalog of which nothing is known
     kCopy,       // … from another of Varve's
     kRelocated,  // another catalog owns a former data path, and the files outside of both
-    kFenced,     // another catalog has adopted the lake, and with it all files
+    kFenced,     // another catalog has adopted the lake, or this one was rolled back
     kUnknown,    // there has been a record, which cannot be read now
   };
   Kind kind = Kind::kUnclaimed;
@@ -67,6 +67,10 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main);
 // Writes that record, the first time that it is called on an open catalog, and commits nothing. So
 // a lake has it before its first file. A failure is left to ClaimDataPath.
 void ClaimDataPathOnce(const Catalog& catalog);
+
+// Renews the owner's progress record (progress_record.h), if the lake has new snapshots.
+// Requires: the catalog takes commits; one call at a time.
+absl::Status RecordProgress(Catalog* main);
 
 // For a transaction that moves the data path to `to`, where there may be no record: the catalog
 // gains no right to delete by that. Requires: `main` outlives the transaction.

@@ -1,4 +1,4 @@
-// The relocations of a catalog since it was opened.
+// The relocations of a lake: those since its catalog was opened, and the paths that it has left.
 //
 // DuckDB reads the data path when it attaches. After a relocation it would write its files to the
 // former one, and delete there what it takes for its lake's.
@@ -6,15 +6,33 @@
 // Thread-safety: any thread. Ownership: of the catalog (Catalog::listener).
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/status/statusor.h"
 #include "base/mutex.h"
 #include "catalog/commit_listener.h"
+#include "catalog/row_transaction.h"
 #include "mvcc/visibility.h"
 
 namespace varve {
+
+// Without the current one.
+absl::StatusOr<std::vector<std::string>> ReadFormerDataPaths(const CatalogState& state);
+// For the transaction of a relocation.
+void StoreFormerDataPath(const std::string& from, const std::string& to, RowTransaction* rows);
+
+// What a connection is known to have seen of the data path.
+struct DataPathKnowledge {
+  explicit DataPathKnowledge(Csn first) : read_at(first) {}
+
+  std::atomic<Csn>
+      read_at;  // the state of its first transaction, or of its last look at the settings
+  std::atomic<bool> has_written_there = false;
+};
 
 class Relocations : public CommitListener {
  public:

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -69,15 +68,6 @@ absl::Status AddUnrecognizedFiles(const RowTransaction& rows, const TableDirecto
     }
     return absl::OkStatus();
   });
-}
-
-absl::Status ForEachKnownFile(const ReadView& view,
-                              absl::FunctionRef<void(std::string_view)> visit) {
-  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
-  VARVE_ASSIGN_OR_RETURN(const auto queue, ReadDeletionQueue(*view.state(), directories));
-  for (const QueuedFile& file : queue) visit(file.path);
-  return ForEachNamedFile(view, directories,
-                          [&](std::string_view path, NamedBy /*by*/) { visit(path); });
 }
 
 // A client lists the data path as it is now, however old its transaction is.

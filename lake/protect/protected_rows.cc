@@ -10,17 +10,18 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_log.h"
+#include "catalog/commit_view.h"
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/row_changes.h"
 #include "catalog/upkeep/excise.h"
 #include "lake/definitions.h"
 #include "lake/files/other_lakes.h"
-#include "lake/files/relocations.h"
 #include "lake/protect/bucket_rows.h"
 #include "lake/protect/file_rules.h"
 #include "lake/protect/held_files.h"
 #include "lake/protect/keeper_rows.h"
+#include "lake/protect/stale_clients.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -141,34 +142,51 @@ absl::StatusOr<FileOwnership> ProtectedRows::FindOwnership() const {
   return now;
 }
 
-absl::StatusOr<std::vector<FileHolder>> ProtectedRows::FindAllHolders() const {
+std::vector<FileHolder> ProtectedRows::AllHolders(const FileOwnership& ownership) const {
   std::vector<FileHolder> holders = FindHolders()->files;
-  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
   if (ownership.binds_clients) holders.push_back(*ownership.holder);
   return holders;
 }
 
 absl::Status ProtectedRows::CheckKnowsDataPath() const {
-  if (data_path_read_at_ == nullptr ||
-      !catalog_.listener<Relocations>().HasMovedSince(*data_path_read_at_)) {
+  if (knowledge_ == nullptr ||
+      !catalog_.listener<Relocations>().HasMovedSince(knowledge_->read_at)) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
       "the lake was relocated after this connection began to use it; attach it again");
 }
 
+absl::StatusOr<std::vector<std::string>> ProtectedRows::FormerDataPaths() const {
+  if (catalog_.main() != nullptr) return std::vector<std::string>();
+  return ReadFormerDataPaths(*rows_.base().state());
+}
+
+absl::Status ProtectedRows::CheckWroteToDataPath() {
+  const CommitView commit(&rows_);
+  if (knowledge_ == nullptr || knowledge_->has_written_there ||
+      !(commit.Changes(kDataFile) || commit.Changes(kDeleteFile))) {
+    return absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> former, FormerDataPaths());
+  VARVE_ASSIGN_OR_RETURN(knowledge_->has_written_there, CheckNewFileIsInDataPath(rows_, former));
+  return absl::OkStatus();
+}
+
 absl::Status ProtectedRows::NoteScan(const RelationSchema& relation,
                                      const ScanOptions& options) const {
-  if (data_path_read_at_ != nullptr && relation.id == kMetadata &&
+  if (knowledge_ != nullptr && relation.id == kMetadata &&
       ReadsColumn(relation, options, "value") && !options.with_handles) {
-    *data_path_read_at_ = rows_.base().csn();
+    knowledge_->read_at = rows_.base().csn();
+    knowledge_->has_written_there = false;  // it may have read the settings for another reason
   }
   return expiry_.NoteScan(relation, options);
 }
 
 absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
     RelationId relation) const {
-  VARVE_ASSIGN_OR_RETURN(const std::vector<FileHolder> holders, FindAllHolders());
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> former, FormerDataPaths());
   const Catalog* const main = catalog_.main();
   const std::shared_ptr<const CatalogState> of_main =
       main == nullptr ? rows_.base().state() : main->LatestState();
@@ -176,21 +194,23 @@ absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
       main == nullptr ? FindHolders()->files : varve::FindHolders(*main, *of_main, absl::Now());
   VARVE_ASSIGN_OR_RETURN(const FileHolder* const of_forgotten,
                          HolderOfForgottenFiles(*of_main, holders_of_main));
-  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
   const bool keeps_all = of_forgotten != nullptr || ownership.binds_clients;
   const std::vector<ScheduledPath> of_folder = {{.is_relative = true}};
-  if (keeps_all && relation != kDeleteFile) return of_folder;
+  if ((keeps_all || !former.empty()) && relation != kDeleteFile) return of_folder;
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths,
-                         main == nullptr ? PathsToKeep(rows_, catalog_.Current(), holders)
-                                         : PathsToKeepOnRef(rows_, main->Current()));
+                         main == nullptr
+                             ? PathsToKeep(rows_, catalog_.Current(), AllHolders(ownership))
+                             : PathsToKeepOnRef(rows_, main->Current()));
   if (relation != kDeleteFile && !paths.empty()) return of_folder;
-  if (!keeps_all) return paths;
-  const std::string reason =
-      ownership.binds_clients
-          ? StrCat(ownership.Explanation(), " (see 'varve adopt')")
-          : StrCat(of_forgotten->description, " needs files that the lake has forgotten");
-  VARVE_ASSIGN_OR_RETURN(const auto stored, AllStoredPaths(rows_.base(), reason));
-  paths.insert(paths.end(), stored.begin(), stored.end());
+  if (keeps_all) {
+    const std::string reason =
+        ownership.binds_clients
+            ? StrCat(ownership.Explanation(), " (see 'varve adopt')")
+            : StrCat(of_forgotten->description, " needs files that the lake has forgotten");
+    VARVE_ASSIGN_OR_RETURN(const auto stored, AllStoredPaths(rows_.base(), reason));
+    paths.insert(paths.end(), stored.begin(), stored.end());
+  }
+  VARVE_RETURN_IF_ERROR(KeepFilesOfFormerPaths(rows_.base(), former, &paths));
   return paths;
 }
 
@@ -238,8 +258,12 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
        !(CheckKnowsDataPath().ok() && BeginCleanUp() && confirm().ok()))) {
     return std::make_unique<HidingOverlay>([](const RowVersion& /*row*/) { return true; });
   }
-  VARVE_ASSIGN_OR_RETURN(const std::vector<FileHolder> holders, FindAllHolders());
-  VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, holders));
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
+  VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, AllHolders(ownership)));
+  if (reader == QueueReader::kCleanUp && !options.with_handles) {
+    VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> former, FormerDataPaths());
+    if (!former.empty()) return QueueWithFullPaths(rows_, held);
+  }
   return std::make_unique<HidingOverlay>([held = std::move(held)](const RowVersion& row) {
     return held.contains(ToAbsl(row.handle));
   });

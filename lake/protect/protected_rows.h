@@ -17,7 +17,6 @@
 // Thread-safety: as RowTransaction. Ownership: borrows the catalog and the transaction.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -35,6 +34,7 @@
 #include "catalog/upkeep/deletion_queue.h"
 #include "lake/files/clean_ups.h"
 #include "lake/files/ownership.h"
+#include "lake/files/relocations.h"
 #include "lake/protect/backdated_deletes.h"
 #include "lake/protect/large_expiry.h"
 #include "lake/protect/released_files.h"
@@ -50,9 +50,9 @@ class ProtectedRows {
   // Whether the commit is a large expiry, which ExciseExpiredRows must follow.
   bool leaves_expired_rows() const { return expiry_.is_taken_over(); }
 
-  // `read_at`: the state from which the client knows the data path; a scan of the settings advances
-  // it. It outlives this. A client that has missed a relocation may neither add nor delete files.
-  void TrackDataPath(std::atomic<Csn>* read_at) { data_path_read_at_ = read_at; }
+  // A client that has missed a relocation may neither add nor delete files (also stale_clients.h).
+  // `of_client` outlives this.
+  void TrackDataPath(DataPathKnowledge* of_client) { knowledge_ = of_client; }
 
   // These take the place of RowTransaction's methods of the same names.
   absl::StatusOr<std::unique_ptr<RowScan>> Scan(const RelationRef& relation, ScanOptions options,
@@ -72,6 +72,7 @@ class ProtectedRows {
   absl::Status CorrectBackdatedDeletes() { return backdated_.Correct(&rows_); }
   absl::Status CompleteExpiry();
   absl::Status UnscheduleNeededFiles();
+  absl::Status CheckWroteToDataPath();
 
  private:
   // Who holds files and snapshots, decided once for each base state: the scans that make up a
@@ -83,12 +84,14 @@ class ProtectedRows {
   };
 
   std::shared_ptr<const Holders> FindHolders() const;
-  absl::StatusOr<std::vector<FileHolder>> FindAllHolders() const;
+  std::vector<FileHolder> AllHolders(const FileOwnership& ownership) const;
   // Asks storage each time, until it binds clients. FailedPrecondition: it has begun to, so the
   // scans of one query might not agree.
   absl::StatusOr<FileOwnership> FindOwnership() const;
   absl::Status CheckKnowsDataPath() const;
   absl::Status NoteScan(const RelationSchema& relation, const ScanOptions& options) const;
+  // None on a ref, which is younger than the last relocation.
+  absl::StatusOr<std::vector<std::string>> FormerDataPaths() const;
   absl::StatusOr<std::vector<ScheduledPath>> FindPathsToKeep(RelationId relation) const;
   // Whether the scan may differ from that of the transaction.
   bool Alters(const RelationSchema& relation, const ScanOptions& options) const;
@@ -107,7 +110,7 @@ class ProtectedRows {
 
   const Catalog& catalog_;
   RowTransaction& rows_;
-  std::atomic<Csn>* data_path_read_at_ = nullptr;
+  DataPathKnowledge* knowledge_ = nullptr;
   mutable LargeExpiry expiry_;
   ReleasedFiles released_;
   BackdatedDeletes backdated_;

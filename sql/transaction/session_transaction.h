@@ -4,7 +4,6 @@
 // Thread-safety: none. Ownership: shares the lakes; tables made from it keep what they read.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -18,6 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/commit_queue.h"
+#include "lake/files/relocations.h"
 #include "lake/guard/guard_mode.h"
 #include "sql/transaction/authority.h"
 #include "sql/transaction/database.h"
@@ -47,8 +47,8 @@ class SessionTransaction {
  public:
   // By schema, the snapshot at which the client began its work.
   using ClientBases = std::map<std::string, SnapshotId, std::less<>>;
-  // By schema, the state from which the client knows the data path (ProtectedRows::TrackDataPath).
-  using DataPathReads = std::map<std::string, std::atomic<Csn>, std::less<>>;
+  // By schema.
+  using DataPathReads = std::map<std::string, DataPathKnowledge, std::less<>>;
 
   struct Options {
     Isolation isolation = Isolation::kReadCommitted;

@@ -493,8 +493,8 @@ class FolderObjects(MutableMapping):
         self.folder, self.prefix = folder, prefix
 
     def _path(self, name):
-        if name.endswith("/_varve_owner"):
-            return self.folder.parent / "_varve_owner"
+        if "/_varve_owner" in name:
+            return self.folder.parent / name.rpartition("/")[2]
         assert name.startswith(self.prefix), name
         return self.folder / name.removeprefix(self.prefix)
 

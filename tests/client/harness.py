@@ -139,6 +139,11 @@ class DuckDb:
         return output[:-len(self.END)].decode()
 
 
+def is_record(path):
+    """The owner record, or an owner's progress record."""
+    return path.name.startswith(OWNER_RECORD)
+
+
 class Server:
     """`varve serve --lakes` on a free loopback port. Owns a temporary folder and the shells it attached.
 
@@ -202,7 +207,7 @@ class Server:
 
     def files(self, lake="lake"):
         """The files under a lake's data path."""
-        return {path for path in self.data_path(lake).rglob("*") if path.is_file() and path.name != OWNER_RECORD}
+        return {path for path in self.data_path(lake).rglob("*") if path.is_file() and not is_record(path)}
 
     def conninfo(self, lake="lake"):
         return f"host=127.0.0.1 port={self.port} dbname={lake}{self.login}"
@@ -257,7 +262,7 @@ class BucketServer(Server):
             found = {Path(key) for key in list(s3_stand_in.objects) if key.startswith(f"/bucket/{name}/")}
         else:
             found = {path.parent for path in (self.bucket / name).rglob("xl.meta")}
-        return {path for path in found if path.name != OWNER_RECORD}
+        return {path for path in found if not is_record(path)}
 
     def new_shell(self):
         shell = super().new_shell()

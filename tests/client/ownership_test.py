@@ -70,6 +70,39 @@ class OwnershipTest(unittest.TestCase):
                 maintain_until(copy, lambda inherited=inherited: not inherited & self.original.files())
                 self.assertEqual(rows_of(copy), 200)
 
+    def test_an_older_log_that_is_put_back_is_fenced_until_it_adopts(self):
+        self.serve(copies.SHARED_LOG, "--maintain", "--keep-log=0s")
+        server, folder = self.original, self.original.folder
+        log = folder / "store" / "lake"
+        server.varve("maintenance", "pause")
+
+        def put_back(name, aside):
+            server.stop()
+            log.rename(folder / aside)
+            (folder / name).rename(log)
+            shutil.rmtree(server.catalog())
+            server.start()
+
+        server.stop()
+        shutil.copytree(log, folder / "older")
+        server.start()
+        server.attach().sql("INSERT INTO t FROM range(200, 300)")
+        self.assertNotIn("varve adopt", doctor(server))
+        files = server.files()
+        put_back("older", aside="newer")
+        server.attach().sql(f"INSERT INTO t VALUES (1); INSERT INTO t VALUES (2); {CLEAN_UP}")
+        server.stop()
+        server.start()
+        server.attach().sql(CLEAN_UP)
+        self.assertEqual(server.files(), files)
+        self.assertIn("a later state of this catalog", doctor(server))
+        server.varve("adopt")
+        eventually(lambda: "varve adopt" not in doctor(server))
+        server.attach().sql("INSERT INTO t FROM range(100)")
+        put_back("newer", aside="older")
+        server.attach().sql(CLEAN_UP)
+        self.assertEqual((rows_of(server), len(server.files() - files)), (300, 1))
+
     def test_a_copy_deletes_the_files_that_it_has_written(self):
         inherited = self.serve()
         copy = self.copy(copies.by_backup)

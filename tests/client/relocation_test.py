@@ -1,7 +1,9 @@
 """A catalog gains no right to delete by moving its data path, and spares the lakes that lie below it."""
 
+import contextlib
 import shutil
 import unittest
+from pathlib import Path
 
 import copies
 from harness import OWNER_RECORD, CommandError, Server, ServerBeside, eventually
@@ -102,6 +104,45 @@ class RelocationTest(unittest.TestCase):
         self.assertEqual(set(self.inner.rglob("*.parquet")), files)
         self.original.attach().sql(f"INSERT INTO t FROM range(100); {CLEAN_UP}")
         self.assertEqual(rows_of(self.original), 400)
+
+    def reconnect(self, server, duck):
+        """A restart, which the shell survives without attaching again."""
+        server.stop()
+        server.start()
+        with contextlib.suppress(CommandError):  # on a connection that was cut
+            duck.sql("FROM t LIMIT 0")
+
+    def test_a_client_that_has_only_reconnected_cannot_write_in_the_former_path(self):
+        duck = self.original.attach()
+        relocate(self.original, self.moved)
+        self.reconnect(self.original, duck)
+        for statement in ("INSERT INTO t FROM range(100)", "DELETE FROM t WHERE i < 50", COMPACT,
+                          "BEGIN; CREATE SCHEMA s; CREATE TABLE s.u AS FROM range(100); COMMIT"):
+            self.assertRaisesRegex(CommandError, "attach it again", duck.sql, statement)
+        self.original.attach().sql("INSERT INTO t FROM range(100)")
+        self.assertEqual(rows_of(self.original), 400)
+
+    def test_a_client_that_has_only_reconnected_spares_a_data_path_below_its_own(self):
+        duck = self.original.attach()
+        relocate(self.original, self.inner / "below")
+        self.reconnect(self.original, duck)
+        files = self.original.files()
+        duck.sql(CLEAN_UP)
+        self.assertEqual(self.original.files(), files)
+
+    def test_a_client_that_has_only_reconnected_spares_the_owner_of_the_former_path(self):
+        self.original.attach().sql(f"{DROP}; {TWO_FILES}")
+        copy = self.copy()
+        self.original.attach().sql("INSERT INTO t FROM range(100)")
+        duck = copy.attach()
+        relocate(copy, self.moved)
+        copy.varve("adopt")
+        replaced = {Path(path) for path, in copy.attach().sql("SELECT data_file FROM ducklake_list_files('lake', 't')")}
+        copy.attach().sql(COMPACT)
+        self.reconnect(copy, duck)
+        duck.sql(CLEAN_UP)
+        self.assertEqual((rows_of(self.original), rows_of(copy)), (300, 200))
+        self.assertEqual((len(replaced), replaced & copy.files()), (2, set()))
 
     def test_an_open_transaction_is_fenced_too(self):
         duck = self.original.attach()
