@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 
+#include "absl/strings/match.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -166,11 +167,19 @@ absl::Status FileFold::Verify(const std::string& rows) {
   return VerifyVariants(rows);
 }
 
-// A failure here is the table's, and not that of an input.
-absl::Status FileFold::PrepareSort(const std::string& rows) const {
+// A failure here is the table's, and not that of an input. Rows for which a key raises an error
+// stay unsorted, and an erasure does not depend on the order at all.
+absl::Status FileFold::PrepareSort(const std::string& rows) {
   if (!sources_.is_sorted()) return absl::OkStatus();
-  VARVE_RETURN_IF_ERROR(CreateSortMacros(duckdb_, job_));
-  return duckdb_->Execute(StrCat("DESCRIBE FROM ", rows, " ORDER BY ", SortKeys()));
+  const std::string query = StrCat("SELECT ", kRowIdColumn, " FROM ", rows,
+                                   " WHERE _varve_end IS NULL ORDER BY ", SortKeys(), " LIMIT 1");
+  absl::Status bound = CreateSortMacros(duckdb_, job_);
+  if (bound.ok()) bound = duckdb_->Execute("DESCRIBE " + query);
+  if (!job_.rewrites_all()) VARVE_RETURN_IF_ERROR(bound);
+  const absl::Status computed = bound.ok() ? duckdb_->Execute(query) : bound;
+  if (!computed.ok() && !absl::StrContains(computed.message(), "Out of Memory"))
+    sources_.SkipSort();
+  return absl::OkStatus();
 }
 
 absl::Status FileFold::WriteOnlyDeletes() {

@@ -33,7 +33,7 @@ class FileFold {
   absl::StatusOr<proto::FoldResult> Carry(const proto::FoldCarry& carry);
 
  private:
-  absl::Status PrepareSort(const std::string& rows) const;
+  absl::Status PrepareSort(const std::string& rows);
   std::string SortKeys() const;
   absl::Status WriteLiveFiles(const std::string& rows, const proto::FoldOutput& model);
   absl::Status WriteHistoryFiles(const std::string& rows, const proto::FoldOutput& model);

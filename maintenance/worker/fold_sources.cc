@@ -64,7 +64,8 @@ std::set<int32_t> FoldSources::inputs() const {
 }
 
 bool FoldSources::is_sorted() const {
-  return !job_.sort_keys().empty() && HaveSameNames(job_.sorted_columns(), columns());
+  return !job_.sort_keys().empty() && !skips_sort_ &&
+         HaveSameNames(job_.sorted_columns(), columns());
 }
 
 CopyOptions FoldSources::SafeCopyOptions() const {
@@ -210,6 +211,7 @@ absl::Status FoldSources::LoadInputs() const {
 }
 
 // Readers filter a file by its rows' snapshots only between its begin and its partial_max.
+// Tables are joined as subqueries, because their own `rowid` would hide a column of that name.
 std::string FoldSources::RowsOf(const std::set<int32_t>& inputs) const {
   assert(!inputs.empty());
   // DuckDB reads a list of files with the columns of the first.
@@ -233,8 +235,8 @@ std::string FoldSources::RowsOf(const std::set<int32_t>& inputs) const {
   }
   if (!versions_.empty()) {
     return StrCat("(SELECT ", ColumnList(columns()), ", ", kRowIdColumn, ", ", kSnapshotColumn,
-                  ", _varve_input, _varve_pos, _varve_end FROM (", scans.front(), ") JOIN ",
-                  versions_, " USING (_varve_pos))");
+                  ", _varve_input, _varve_pos, _varve_end FROM (", scans.front(), ") JOIN (FROM ",
+                  versions_, ") USING (_varve_pos))");
   }
   return StrCat("(SELECT ", ColumnList(columns()),
                 ", coalesce(_varve_id, _varve_start + _varve_pos) AS ", kRowIdColumn,
@@ -242,7 +244,7 @@ std::string FoldSources::RowsOf(const std::set<int32_t>& inputs) const {
                 ", _varve_input, _varve_pos, least(_varve_deleted, _varve_file_end) AS _varve_end "
                 "FROM (",
                 StrJoin(scans, " UNION ALL "),
-                ") JOIN inputs USING (_varve_input) LEFT JOIN ends "
+                ") JOIN (FROM inputs) USING (_varve_input) LEFT JOIN (FROM ends) "
                 "AS ends(_varve_input, _varve_pos, _varve_deleted) "
                 "USING (_varve_input, _varve_pos))");
 }

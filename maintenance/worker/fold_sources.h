@@ -38,6 +38,7 @@ class FoldSources {
   std::set<int32_t> inputs() const;
   const std::vector<ParquetField>& columns() const { return columns_.fields(); }
   bool is_sorted() const;
+  void SkipSort() { skips_sort_ = true; }
   const RowChecksum& checksum() const { return checksum_; }
   // The job's, without the encodings that DuckDB would get wrong for these values.
   CopyOptions SafeCopyOptions() const;
@@ -65,6 +66,7 @@ class FoldSources {
   RowChecksum checksum_;
   std::map<int64_t, std::set<std::string>> nans_;  // by field id
   bool has_large_int32_ = false;
+  bool skips_sort_ = false;
 };
 
 }  // namespace varve

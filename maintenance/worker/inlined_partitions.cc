@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <cassert>
+#include <climits>
 #include <memory>
 #include <optional>
 #include <set>
 #include <span>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "base/ducklake_type.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
@@ -34,6 +36,14 @@ std::string FolderNameOf(const proto::FoldPartitionKey& key, const std::string& 
   name = longer;
   for (int number = 2; !takes(name); ++number) name = StrCat(longer, "_", number);
   return name;
+}
+
+// DuckDB inlines a row even if no file system would take the name of its folder.
+bool CanHaveFolder(const proto::FoldJob& job, std::string_view folder) {
+  const bool is_local = job.directory().starts_with('/') || job.directory().starts_with("file:");
+  const std::vector<std::string> names = absl::StrSplit(ToAbsl(folder), '/');
+  const auto fits = [](const std::string& name) { return name.size() <= NAME_MAX; };
+  return job.has_partition_folders() && (!is_local || std::ranges::all_of(names, fits));
 }
 
 // Only the ducklake extension has the hash function of buckets. `value`: the column, in its type.
@@ -105,7 +115,7 @@ absl::StatusOr<std::vector<RowPartition>> FindPartitions(DuckDbConnection* duckd
       [&](std::span<const SourceValue> row) {
         RowPartition& partition = partitions.emplace_back();
         partition.condition = StrCat(label, " = '", row[0].text, "'");
-        if (job.has_partition_folders()) partition.model.set_folder(std::string(row[1].text));
+        if (CanHaveFolder(job, row[1].text)) partition.model.set_folder(std::string(row[1].text));
         for (const SourceValue& value : row.subspan(2)) {
           proto::FoldValue& stated = *partition.model.add_partition_values();
           if (value.kind != SourceValue::Kind::kNull) stated.set_text(std::string(value.text));

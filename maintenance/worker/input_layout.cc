@@ -36,6 +36,16 @@ void ApplyMapping(const google::protobuf::RepeatedPtrField<proto::FoldColumn>& m
   }
 }
 
+// A struct that has no other field keeps them, and is refused.
+void RemoveUnmapped(std::vector<ParquetField>* fields) {
+  std::erase_if(*fields, [](const ParquetField& field) { return field.id < 0; });
+  for (ParquetField& field : *fields) {
+    if (std::ranges::any_of(field.fields, [](const auto& inner) { return inner.id >= 0; })) {
+      RemoveUnmapped(&field.fields);
+    }
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<ParquetLayout> ReadMappedLayout(DuckDbConnection* duckdb,
@@ -56,9 +66,7 @@ absl::StatusOr<ParquetLayout> ReadInputLayout(DuckDbConnection* duckdb,
     return absl::FailedPreconditionError(
         StrCat("the column name ", reserved->name, " is reserved"));
   }
-  if (IsMapped(input)) {
-    std::erase_if(layout.columns, [](const ParquetField& column) { return column.id < 0; });
-  }
+  if (IsMapped(input)) RemoveUnmapped(&layout.columns);
   const std::string fault =
       layout.columns.empty() || !HasFieldIds(layout.columns) ? "its columns have no field ids"
       : !layout.has_row_ids && !input.has_row_id_start()     ? "its rows have no ids"

@@ -142,6 +142,12 @@ class EraseTest(EraseCase):
                 self.varve("verify", "--read-files")
                 self.duck.close()
 
+    def test_a_sort_order_that_cannot_be_computed_is_no_obstacle(self):
+        self.write(f"CREATE MACRO m(x) AS -x; CREATE TABLE t AS {PEOPLE}; {ERASE_ROW};"
+                   "ALTER TABLE t SET SORTED BY (m(id)); DROP MACRO m")
+        rows = self.rows()
+        self.assertEqual((self.erase("--expire"), self.copies(), self.rows()), ([], [], rows))
+
     def test_a_name_that_a_dropped_table_has_in_another_schema_is_refused(self):
         self.write(f"CREATE TABLE t AS {PEOPLE}; CREATE SCHEMA x; CREATE TABLE x.t AS FROM range(50); DROP TABLE t")
         self.assertRaisesRegex(CommandError, "ambiguous", self.erase, "--expire")

@@ -95,6 +95,41 @@ class ColumnsTest(FoldCase):
         self.assertEqual(self.duck.sql(as_text), rows)
         self.assertEqual(self.duck.sql(f"SELECT d::VARCHAR FROM '{path}' LIMIT 1"), [("-nan",)])
 
+    def check_is_folded(self):
+        rows = self.duck.sql("FROM t ORDER BY ALL")
+        self.assertEqual({outcome for outcome, _ in self.apply()}, {"done"})
+        self.assertEqual(self.duck.sql("FROM t ORDER BY ALL"), rows)
+        self.server.varve("verify", "--read-files")
+
+    def test_columns_may_have_the_names_of_pseudo_columns(self):
+        self.duck.sql("CREATE TABLE t AS SELECT -range AS RowID, 'f' AS filename, 1 AS snapshot_id, 2 AS pos, 3 AS v"
+                      " FROM range(20); INSERT INTO t FROM t; INSERT INTO t FROM t LIMIT 2;"
+                      "DELETE FROM t WHERE rowid = -5")
+        self.check_is_folded()
+        self.assertEqual(len(self.files()), 1)
+
+    def test_an_added_file_may_have_further_fields(self):
+        added = self.server.data_path() / "added.parquet"
+        self.duck.sql("CREATE TABLE t AS SELECT {a: range} AS s, [{a: range}] AS l FROM range(20);"
+                      f"COPY (SELECT {{b: 'x', a: range}} AS s, [{{a: range, b: 'y'}}] AS l FROM range(20))"
+                      f" TO '{added}';"
+                      f"CALL ducklake_add_data_files('lake', 't', '{added}', ignore_extra_columns => true)")
+        self.check_is_folded()
+        self.assertEqual(len(self.files()), 1)
+
+    def test_an_inlined_row_may_have_a_partition_that_is_too_long_for_a_folder(self):
+        self.duck.sql("CREATE TABLE t (p VARCHAR); ALTER TABLE t SET PARTITIONED BY (p);"
+                      "INSERT INTO t VALUES (repeat('é', 43)), ('a')")
+        self.check_is_folded()
+        self.assertEqual(self.duck.sql("SELECT count(*) FROM t WHERE p = repeat('é', 43)"), [(1,)])
+        self.assertEqual(len(self.files()), 2)
+
+    def test_rows_whose_sort_key_fails_stay_unsorted(self):
+        self.duck.sql("CREATE TABLE t AS SELECT 'a' || range AS k FROM range(20); INSERT INTO t FROM t;"
+                      "ALTER TABLE t SET SORTED BY (k::INT)")
+        self.check_is_folded()
+        self.assertEqual(len(self.files()), 1)
+
     def test_skipped_statistics_have_no_bounds(self):
         self.duck.sql("CREATE TABLE t AS SELECT range AS i, {a: 'secret'} AS s FROM range(20); INSERT INTO t FROM t")
         self.query("INSERT INTO ducklake_metadata VALUES ('skip_stats_columns', '2', 'table', 1)")
