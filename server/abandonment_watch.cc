@@ -31,18 +31,23 @@ struct WatchedBranches : CommitListener {
   std::vector<std::string> to_sweep;
   absl::Time next_sweep = absl::InfinitePast();
   absl::Duration pause = kFirstSweepPause;
-  std::optional<Csn> inherited_up_to;   // later forks have no such commits
-  std::optional<DoubtRecord> recorded;  // of main
-  std::string obstacle;                 // that was logged last
+  std::optional<Csn> inherited_up_to;  // later forks have no such commits
+  std::string obstacle;                // that was logged last
 };
 
-// So that a crash leaves only the last commits in doubt.
-absl::Status RecordSettledCommits(const Catalog& main) {
-  std::optional<DoubtRecord> record = main.listener<CommitsInDoubt>().Record(main);
-  std::optional<DoubtRecord>& recorded = main.listener<WatchedBranches>().recorded;
-  if (!record.has_value() || record == recorded) return absl::OkStatus();
+// Of main or a branch. Only the watch's thread uses it.
+struct LastDoubtRecord : CommitListener {
+  std::optional<DoubtRecord> record;
+};
+
+// So that a crash leaves only the last commits in doubt. The record is a hint, so this cannot fail.
+void RecordSettledCommits(const Catalog& catalog) {
+  std::optional<DoubtRecord> record = catalog.listener<CommitsInDoubt>().Record(catalog);
+  std::optional<DoubtRecord>& recorded = catalog.listener<LastDoubtRecord>().record;
+  if (!record.has_value() || record == recorded) return;
+  if (!recorded.has_value()) RemoveRecordsOfDroppedBranches(MainOf(catalog));
   recorded = std::move(record);
-  return WriteDoubtRecord(main.path(), *recorded, /*syncs=*/false);
+  WriteDoubtRecord(catalog, *recorded, /*syncs=*/false).IgnoreError();
 }
 
 // Returns the abandonment if it remains.
@@ -61,10 +66,9 @@ std::optional<Abandonment> RetractAbandoned(Catalog* catalog, Abandonment abando
 }  // namespace
 
 void RecordDoubts(const Catalog& catalog) {
-  if (catalog.main() != nullptr) return;  // a branch has no directory
   const std::optional<DoubtRecord> record = catalog.listener<CommitsInDoubt>().Record(catalog);
   if (!record.has_value()) return;
-  if (const absl::Status written = WriteDoubtRecord(catalog.path(), *record); !written.ok()) {
+  if (const absl::Status written = WriteDoubtRecord(catalog, *record); !written.ok()) {
     LogWarning(StrCat("recording the commits in doubt: ", MessageOf(written)));
   }
 }
@@ -73,7 +77,7 @@ void AbandonmentWatch::Watch(Catalog* main, const std::function<bool()>& is_canc
   is_cancelled_ = is_cancelled;
   absl::Status status = RunDueChecks(main);
   status.Update(WatchBranches(main));
-  RecordSettledCommits(*main).IgnoreError();  // the record is a hint
+  RecordSettledCommits(*main);
   main->listener<AbandonedCount>().commits = KnownAbandonments(*main).size();
   const std::string obstacle(MessageOf(status));
   if (std::exchange(main->listener<WatchedBranches>().obstacle, obstacle) != obstacle &&
@@ -102,6 +106,7 @@ absl::Status AbandonmentWatch::WatchBranches(Catalog* main) {
     auto& doubts = branch->listener<CommitsInDoubt>();
     if (is_writer == branch->takes_commits()) doubts.NoteRole(*branch);
     status.Update(RunDueChecks(branch.get()));
+    RecordSettledCommits(*branch);
     if (!doubts.Record(*branch).value_or(DoubtRecord()).in_doubt.empty()) {
       held.push_back(std::move(branch));
     }

@@ -11,6 +11,7 @@
 #include "catalog/actor.h"
 #include "lake/access/commit_check.h"
 #include "lake/retract/commits_in_doubt.h"
+#include "refs/branch_doubts.h"
 #include "refs/open_refs.h"
 #include "refs/ref_name.h"
 #include "server/connection_authority.h"
@@ -584,7 +585,10 @@ void LakeService::Detach() {
   // They end without the lock, which their threads ask for.
   if (jobs == nullptr) return;
   jobs.reset();
-  for (const auto& [name, catalog] : OpenCatalogs()) RecordDoubts(*catalog);
+  for (const auto& [name, catalog] : OpenCatalogs()) {
+    RecordDoubts(*catalog);
+    for (const auto& branch : BranchesThatAreOpen(*catalog)) RecordDoubts(*branch);
+  }
 }
 
 }  // namespace varve

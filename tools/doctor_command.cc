@@ -127,8 +127,7 @@ void CheckUsersOfFolder(const std::string& catalog, std::vector<HealthCheck>* ch
 absl::Status CheckLastCommits(Catalog* catalog, std::vector<HealthCheck>* checks) {
   if (!CheckHasLake(*catalog->LatestState()).ok()) return absl::OkStatus();
   const ReadView view = catalog->Current();
-  const DoubtRecord record =
-      catalog->main() == nullptr ? ReadDoubtRecord(catalog->path()) : DoubtRecord();
+  const DoubtRecord record = ReadDoubtRecord(*catalog);
   VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> suspects, SuspectSnapshots(view, record));
   FileProbe files;
   const FileExists exists = [&](const std::string& path) { return files.Exists(path); };

@@ -128,8 +128,7 @@ void CommitsInDoubt::NoteRole(const Catalog& catalog) {
 absl::Status CommitsInDoubt::Inherit(const Catalog& catalog) {
   const ReadView view = catalog.Current();
   if (!CheckHasLake(*view.state()).ok()) return absl::OkStatus();
-  const DoubtRecord record =
-      catalog.main() == nullptr ? ReadDoubtRecord(catalog.path()) : DoubtRecord();
+  const DoubtRecord record = ReadDoubtRecord(catalog);
   VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> suspects, SuspectSnapshots(view, record));
   for (const SnapshotId snapshot : suspects) {
     if (record.IsSettled(snapshot)) continue;

@@ -1,13 +1,17 @@
 #include "lake/retract/doubt_record.h"
 
 #include <algorithm>
+#include <cassert>
 #include <cerrno>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
+#include <string>
 
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/ref_set.h"
 #include "lake/inspect/table_history.h"
 #include "lake/retract/abandoned_commits.h"
 #include "store/durable_file.h"
@@ -18,15 +22,21 @@ namespace {
 // Each client has at most one commit without an answer.
 constexpr SnapshotId kSuspectSnapshots = 256;
 
-std::string DoubtRecordPath(const std::string& catalog_path) {
-  return StrCat(catalog_path, "/", kDoubtRecordFile);
+// No other ref has had the same fork.
+std::string DoubtRecordName(const Ref* ref) {
+  return ref == nullptr ? std::string(kDoubtRecordFile) : StrCat(kDoubtRecordFile, "-", ref->fork);
+}
+
+std::string DoubtRecordPath(const Catalog& catalog) {
+  const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
+  return StrCat(main.path(), "/", DoubtRecordName(catalog.LatestState()->ref.get()));
 }
 
 }  // namespace
 
-DoubtRecord ReadDoubtRecord(const std::string& catalog_path) {
+DoubtRecord ReadDoubtRecord(const Catalog& catalog) {
   DoubtRecord record;
-  std::ifstream file(DoubtRecordPath(catalog_path));
+  std::ifstream file(DoubtRecordPath(catalog));
   std::string word;
   for (SnapshotId snapshot = 0; file >> word >> snapshot;) {
     if (word == "doubt") record.in_doubt.insert(snapshot);
@@ -35,18 +45,32 @@ DoubtRecord ReadDoubtRecord(const std::string& catalog_path) {
   return record;
 }
 
-absl::Status WriteDoubtRecord(const std::string& catalog_path, const DoubtRecord& record,
-                              bool syncs) {
+absl::Status WriteDoubtRecord(const Catalog& catalog, const DoubtRecord& record, bool syncs) {
   std::string text;
   for (const SnapshotId snapshot : record.in_doubt) StrAppend(&text, "doubt ", snapshot, "\n");
   StrAppend(&text, "settled ", record.settled_up_to, "\n");  // last: a torn file settles nothing
-  const std::string path = DoubtRecordPath(catalog_path);
+  const std::string path = DoubtRecordPath(catalog);
   if (syncs) return WriteDurableFile(path, text);
   const std::string next = path + ".next";
   const bool is_written = static_cast<bool>((std::ofstream(next) << text).flush());
   return is_written && std::rename(next.c_str(), path.c_str()) == 0
              ? absl::OkStatus()
              : absl::ErrnoToStatus(errno, StrCat("cannot write ", path));
+}
+
+void RemoveRecordsOfDroppedBranches(const Catalog& main) {
+  assert(main.main() == nullptr);
+  const std::shared_ptr<const CatalogState> state = main.LatestState();
+  std::set<std::string> kept;
+  for (const auto& [name, ref] : *state->refs) kept.insert(DoubtRecordName(ref.get()));
+  std::error_code ignored;  // a record that stays does no harm
+  for (std::filesystem::directory_iterator entry(main.path(), ignored), end; entry != end;
+       entry.increment(ignored)) {
+    const std::string name = entry->path().filename().string();
+    if (name.starts_with(StrCat(kDoubtRecordFile, "-")) && !kept.contains(name)) {
+      std::filesystem::remove(entry->path(), ignored);
+    }
+  }
 }
 
 bool MayBeUnanswered(const ReadView& view, const DoubtRecord& record, SnapshotId snapshot) {

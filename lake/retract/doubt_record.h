@@ -1,4 +1,5 @@
-// What a server last knew of its commits in doubt. It is a text file in the catalog's directory:
+// What a server last knew of its commits in doubt. It is a text file in the catalog's directory,
+// and each branch has another:
 //
 //   doubt 17
 //   settled 40      all other snapshots up to this one were answered
@@ -9,10 +10,10 @@
 #pragma once
 
 #include <set>
-#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "catalog/catalog.h"
 #include "catalog/read_view.h"
 
 namespace varve {
@@ -30,10 +31,10 @@ struct DoubtRecord {
 };
 
 // Empty if there is none. Reading ends at a malformed line.
-DoubtRecord ReadDoubtRecord(const std::string& catalog_path);
+DoubtRecord ReadDoubtRecord(const Catalog& catalog);
 // Without `syncs`, a power failure may leave an earlier one.
-absl::Status WriteDoubtRecord(const std::string& catalog_path, const DoubtRecord& record,
-                              bool syncs = true);
+absl::Status WriteDoubtRecord(const Catalog& catalog, const DoubtRecord& record, bool syncs = true);
+void RemoveRecordsOfDroppedBranches(const Catalog& main);
 
 // Those that the record has in doubt, and those of the last 256 that added a client's files.
 absl::StatusOr<std::set<SnapshotId>> SuspectSnapshots(const ReadView& view,
