@@ -182,7 +182,7 @@ absl::Status WatchOwnership(const JobOptions& options, Catalog* catalog) {
   // The data path may not be there yet. A deletion claims it too, and reports what fails.
   if (options.maintains && may_commit) ClaimDataPath(catalog).IgnoreError();
   std::optional<HealthCheck> found;
-  if (options.maintains || lineage.awaits_adoption()) {
+  if (options.maintains || lineage.awaits_adoption() || lineage.recorded_csn() > 0) {
     VARVE_ASSIGN_OR_RETURN(found, admin::CheckOwnership(*catalog));
   }
   surveys.pace.End();

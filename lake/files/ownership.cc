@@ -25,8 +25,10 @@
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/progress_record.h"
+#include "lake/files/relocations.h"
 #include "objects/missing_bucket.h"
 #include "objects/object_store.h"
+#include "store/store_format.h"
 #include "tiers/path_time.h"
 
 namespace varve {
@@ -131,15 +133,17 @@ absl::Status TakeFormerDataPaths(const Catalog& main, const ReadView& view, bool
   return failure;
 }
 
-// Whether a later state of the catalog, which the owner record names, has existed. Only the writer
-// can tell: a follower may merely lag.
+// Whether a later state of the catalog, which the owner record names, has existed. A follower
+// cannot tell, because it may merely lag.
 absl::StatusOr<bool> IsRolledBack(const Catalog& catalog, const std::string& data_path,
                                   const proto::Lineage& lineage) {
-  if (!(catalog.main() != nullptr ? *catalog.main() : catalog).takes_commits()) return false;
-  VARVE_ASSIGN_OR_RETURN(const SnapshotId recorded, ReadProgressRecord(data_path, lineage));
-  if (recorded <= lineage.recorded_snapshot()) return false;
+  const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
+  VARVE_ASSIGN_OR_RETURN(const auto position, main.LatestState()->GetDefault(kLogPositionKey));
+  if (position.has_value() && !main.takes_commits()) return false;
+  VARVE_ASSIGN_OR_RETURN(const Csn recorded, ReadProgressRecord(data_path, lineage));
+  if (recorded <= lineage.recorded_csn()) return false;
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage latest, ReadLineage(catalog));
-  return recorded > latest.recorded_snapshot();
+  return recorded > latest.recorded_csn();
 }
 
 absl::StatusOr<FileOwnership> DecideOwnership(const Catalog& catalog, const ReadView& view,
@@ -211,7 +215,7 @@ struct FirstClaim : CommitListener {
 };
 
 struct ProgressSeen : CommitListener {
-  std::atomic<SnapshotId> snapshot = 0;
+  std::atomic<Csn> csn = 0;
 };
 
 // Returns the records that are there afterwards.
@@ -309,25 +313,39 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
 
 absl::Status RecordProgress(Catalog* main) {
   assert(main->main() == nullptr);
+  if (!CheckHasLake(*main->LatestState()).ok()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, ReadLineage(*main));
   const ReadView view = LatestView(*main);
-  std::atomic<SnapshotId>& seen = main->listener<ProgressSeen>().snapshot;
-  if (view.last_snapshot() == seen || !CheckHasLake(*view.state()).ok()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, SaveLineage(main));
-  if (lineage.awaits_adoption()) return absl::OkStatus();
-  const FoundRecords found = ReadRecordsOfDataPath(view).value_or(FoundRecords());
-  if (!found.own.has_value() || found.own->id != lineage.id()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
-  VARVE_ASSIGN_OR_RETURN(const SnapshotId recorded, ReadProgressRecord(data_path, lineage));
-  if (recorded <= lineage.recorded_snapshot() && recorded < view.last_snapshot()) {
-    const auto advance = [&](proto::Lineage* one) {
-      one->set_recorded_snapshot(std::max(one->recorded_snapshot(), view.last_snapshot()));
-    };
-    VARVE_RETURN_IF_ERROR(AmendLineage(main, lineage, advance));
-    VARVE_RETURN_IF_ERROR(main->commit_log().Confirm(&main->store()));
-    advance(&lineage);
-    VARVE_RETURN_IF_ERROR(WriteProgressRecord(data_path, lineage));
+  std::atomic<Csn>& seen = main->listener<ProgressSeen>().csn;
+  if (lineage.awaits_adoption() || view.csn() == seen) return absl::OkStatus();
+  // A state from before a relocation looks in its own data path.
+  VARVE_ASSIGN_OR_RETURN(std::vector<std::string> folders, ReadFormerDataPaths(*view.state()));
+  VARVE_ASSIGN_OR_RETURN(folders.emplace_back(), DataPathOfView(view));
+  std::erase_if(folders, [&](const std::string& folder) {
+    const FoundRecords found = ReadOwnerRecords(folder, view).value_or(FoundRecords());
+    return !found.own.has_value() || found.own->id != lineage.id();
+  });
+  if (folders.empty()) return absl::OkStatus();
+  for (const std::string& folder : folders) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_rolled_back, IsRolledBack(*main, folder, lineage));
+    if (is_rolled_back) return absl::OkStatus();
   }
-  seen = view.last_snapshot();
+  const auto advance = [&](Commit& commit) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(lineage, ReadLineage(*main));
+    lineage.set_recorded_csn(commit.csn());
+    PutLineage(lineage, &commit);
+    return absl::OkStatus();
+  };
+  if (view.csn() != lineage.recorded_csn()) {
+    VARVE_RETURN_IF_ERROR(main->Commit({.prepare = advance, .leads_group = true}));
+  }
+  VARVE_RETURN_IF_ERROR(main->commit_log().Confirm(&main->store()));
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  for (const std::string& folder : folders) {
+    const absl::Status written = WriteProgressRecord(folder, lineage);
+    if (folder == data_path) VARVE_RETURN_IF_ERROR(written);  // a former one may be read-only
+  }
+  seen = lineage.recorded_csn();
   return absl::OkStatus();
 }
 

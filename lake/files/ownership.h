@@ -68,7 +68,7 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main);
 // a lake has it before its first file. A failure is left to ClaimDataPath.
 void ClaimDataPathOnce(const Catalog& catalog);
 
-// Renews the owner's progress record (progress_record.h), if the lake has new snapshots.
+// Renews the owner's progress record (progress_record.h), if there have been commits.
 // Requires: the catalog takes commits; one call at a time.
 absl::Status RecordProgress(Catalog* main);
 

@@ -25,21 +25,20 @@ std::string PathOfProgressRecord(std::string_view data_path, const proto::Lineag
 
 }  // namespace
 
-absl::StatusOr<SnapshotId> ReadProgressRecord(std::string_view data_path,
-                                              const proto::Lineage& lineage) {
+absl::StatusOr<Csn> ReadProgressRecord(std::string_view data_path, const proto::Lineage& lineage) {
   VARVE_ASSIGN_OR_RETURN(const auto folder, DataFolder::Open(data_path, OpenObjectStore));
   const absl::StatusOr<std::string> text =
       folder->ReadRange(PathOfProgressRecord(data_path, lineage), 0, kLongestProgressRecord);
   if (absl::IsUnavailable(text.status())) return text.status();
-  SnapshotId snapshot = 0;
-  return text.ok() && absl::SimpleAtoi(*text, &snapshot) ? snapshot : 0;
+  Csn csn = 0;
+  return text.ok() && absl::SimpleAtoi(*text, &csn) ? csn : 0;
 }
 
 absl::Status WriteProgressRecord(std::string_view data_path, const proto::Lineage& lineage) {
-  assert(lineage.recorded_snapshot() > 0);
+  assert(lineage.recorded_csn() > 0);
   VARVE_ASSIGN_OR_RETURN(const auto folder, DataFolder::Open(data_path, OpenObjectStore));
   return folder->Put(PathOfProgressRecord(data_path, lineage),
-                     StrCat(lineage.recorded_snapshot(), "\n"));
+                     StrCat(lineage.recorded_csn(), "\n"));
 }
 
 }  // namespace varve

@@ -1,4 +1,4 @@
-// The file `_varve_owner.HASH` of a data path, in which the owner states its last snapshot from
+// The file `_varve_owner.HASH` of a data path, in which the owner states its last commit from
 // time to time. An older state of that catalog, put back in its place, has the same lineage and
 // home. Only this file tells it that it has been rolled back.
 //
@@ -16,8 +16,7 @@
 namespace varve {
 
 // 0 if the lineage has none there, or if this process may not read it.
-absl::StatusOr<SnapshotId> ReadProgressRecord(std::string_view data_path,
-                                              const proto::Lineage& lineage);
+absl::StatusOr<Csn> ReadProgressRecord(std::string_view data_path, const proto::Lineage& lineage);
 
 // Requires: the lineage is durable in its catalog.
 absl::Status WriteProgressRecord(std::string_view data_path, const proto::Lineage& lineage);

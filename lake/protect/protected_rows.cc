@@ -169,7 +169,7 @@ absl::Status ProtectedRows::CheckWroteToDataPath() {
     return absl::OkStatus();
   }
   VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> former, FormerDataPaths());
-  VARVE_ASSIGN_OR_RETURN(knowledge_->has_written_there, CheckNewFileIsInDataPath(rows_, former));
+  VARVE_ASSIGN_OR_RETURN(knowledge_->has_written_there, CheckNewFilesAreInDataPath(rows_, former));
   return absl::OkStatus();
 }
 

@@ -60,23 +60,25 @@ absl::StatusOr<std::string> FolderOfTable(const CommitView& commit, const std::s
   return folder;
 }
 
-// The full path of a file that the client has written for this commit; nullopt: there is none.
-absl::StatusOr<std::optional<std::string>> FindNewFile(const CommitView& commit,
-                                                       const std::string& data_path) {
-  std::optional<std::string> path;
+// The files that the client adds below the data path, relative to it.
+absl::StatusOr<std::vector<std::string>> FindNewFiles(const CommitView& commit,
+                                                      const std::string& data_path) {
+  std::vector<std::string> paths;
+  const auto add = [&](const VisitedRow* before, const VisitedRow* file) -> absl::Status {
+    if (before != nullptr || file->Text("path").ends_with(kDatedDeletesSuffix) ||
+        file->Value("path_is_relative") == Datum::Bool(false)) {
+      return absl::OkStatus();
+    }
+    VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file->Key(0)));
+    if (folder.starts_with(data_path)) {
+      paths.push_back(PathOfRow(folder, *file).substr(data_path.size()));
+    }
+    return absl::OkStatus();
+  };
   for (const RelationId relation : kFileRelations) {
-    VARVE_RETURN_IF_ERROR(commit.ForEachChange(
-        relation, [&](const VisitedRow* before, const VisitedRow* file) -> absl::Status {
-          if (path.has_value() || before != nullptr || !IsDeletedOnRollback(file->Text("path")) ||
-              file->Value("path_is_relative") == Datum::Bool(false)) {
-            return absl::OkStatus();
-          }
-          VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file->Key(0)));
-          if (folder.starts_with(data_path)) path = PathOfRow(folder, *file);
-          return absl::OkStatus();
-        }));
+    VARVE_RETURN_IF_ERROR(commit.ForEachChange(relation, add));
   }
-  return path;
+  return paths;
 }
 
 }  // namespace
@@ -127,20 +129,21 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> QueueWithFullPaths(
                                          [shown = std::move(shown)](size_t i) { return shown[i]; });
 }
 
-absl::StatusOr<bool> CheckNewFileIsInDataPath(const RowTransaction& rows,
-                                              std::span<const std::string> former) {
+absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
+                                                std::span<const std::string> former) {
   if (former.empty()) return true;
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(rows.base()));
-  VARVE_ASSIGN_OR_RETURN(const auto path, FindNewFile(CommitView(&rows), data_path));
-  if (!path.has_value()) return false;
+  VARVE_ASSIGN_OR_RETURN(const auto files, FindNewFiles(CommitView(&rows), data_path));
   FileProbe probe;
-  for (const std::string& folder : former) {
-    if (!probe.Exists(StrCat(folder, path->substr(data_path.size()))).value_or(false)) continue;
-    if (probe.Exists(*path).value_or(true)) return false;
-    return absl::FailedPreconditionError(StrCat("this client has written to ", folder,
+  for (const std::string& file : files) {
+    const auto folder = std::ranges::find_if(
+        former, [&](const std::string& one) { return probe.Exists(one + file).value_or(false); });
+    if (folder == former.end()) return true;
+    if (probe.Exists(data_path + file).value_or(true)) continue;
+    return absl::FailedPreconditionError(StrCat("this client has its file in ", *folder,
                                                 ", but the lake was relocated; attach it again"));
   }
-  return true;
+  return false;
 }
 
 }  // namespace varve

@@ -30,9 +30,9 @@ absl::Status KeepFilesOfFormerPaths(const ReadView& view, std::span<const std::s
 absl::StatusOr<std::unique_ptr<ScanOverlay>> QueueWithFullPaths(
     const RowTransaction& rows, const absl::flat_hash_set<std::string>& hidden);
 
-// Looks for one new file of the transaction. FailedPrecondition: it lies only in a former data
-// path. Returns whether the client need not be checked again.
-absl::StatusOr<bool> CheckNewFileIsInDataPath(const RowTransaction& rows,
-                                              std::span<const std::string> former);
+// FailedPrecondition: a new file of the transaction lies only in a former data path. Returns true
+// once it has found one that lies in none: then the client need not be checked again.
+absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
+                                                std::span<const std::string> former);
 
 }  // namespace varve

@@ -103,6 +103,52 @@ class OwnershipTest(unittest.TestCase):
         server.attach().sql(CLEAN_UP)
         self.assertEqual((rows_of(server), len(server.files() - files)), (300, 1))
 
+    def test_a_directory_that_is_rolled_back_is_fenced_whatever_came_later(self):
+        def relocate(server):
+            below = server.data_path() / "below"
+            shutil.copytree(server.data_path() / "main", below / "main")
+            server.varve("relocate", f"{below}/")
+
+        def write_on_branch(server):
+            server.attach("lake@b").sql("INSERT INTO t FROM range(100)")
+
+        for step in relocate, write_on_branch:
+            with self.subTest(step.__name__):
+                self.serve("--maintain")
+                server = self.original
+                server.varve("maintenance", "pause")
+                if step is write_on_branch:
+                    server.varve("branch", "create", "b")
+                server.stop()
+                shutil.copytree(server.catalog(), server.folder / "older")
+                server.start()
+                step(server)
+                server.stop()
+                for path in [path for path in server.catalog().rglob("*") if path.is_file()]:
+                    path.unlink()
+                shutil.copytree(server.folder / "older", server.catalog(), dirs_exist_ok=True)
+                self.assertIn("a later state of this catalog", doctor(server))
+                files = server.files()
+                server.flags = ("--drain=0s",)
+                server.start()
+                server.attach().sql(CLEAN_UP)
+                self.assertEqual(server.files(), files)
+                eventually(lambda server=server: "a later state of this catalog" in server.log())
+
+    def test_an_answered_commit_of_a_branch_is_not_retracted_for_a_missing_file(self):
+        earlier = self.serve("--retract-abandoned")
+        server = self.original
+        server.varve("branch", "create", "b")
+        server.attach("lake@b").sql("INSERT INTO t FROM range(100); FROM t LIMIT 0")
+        server.stop()
+        (path,) = server.files() - earlier
+        path.rename(server.folder / "aside")
+        server.start()
+        branch = server.attach("lake@b")
+        time.sleep(2)  # ten rounds of the search
+        (server.folder / "aside").rename(path)
+        self.assertEqual(branch.sql("SELECT count(i % 2) FROM t"), [(300,)])
+
     def test_a_copy_deletes_the_files_that_it_has_written(self):
         inherited = self.serve()
         copy = self.copy(copies.by_backup)

@@ -116,7 +116,10 @@ class RelocationTest(unittest.TestCase):
         duck = self.original.attach()
         relocate(self.original, self.moved)
         self.reconnect(self.original, duck)
+        late = self.inner / "main" / "t" / "late.parquet"
+        shutil.copy(self.added, late)
         for statement in ("INSERT INTO t FROM range(100)", "DELETE FROM t WHERE i < 50", COMPACT,
+                          f"CALL ducklake_add_data_files('lake', 't', '{late}')",
                           "BEGIN; CREATE SCHEMA s; CREATE TABLE s.u AS FROM range(100); COMMIT"):
             self.assertRaisesRegex(CommandError, "attach it again", duck.sql, statement)
         self.original.attach().sql("INSERT INTO t FROM range(100)")
