@@ -137,7 +137,8 @@ class EraseTest(EraseCase):
                 self.assertTrue(self.copies())
                 self.assertEqual(self.erase("--expire"), [])
                 self.assertEqual((self.copies(), self.rows()), ([], rows))
-                self.duck.sql("INSERT INTO t FROM t LIMIT 20" if "nested" in name else OTHER_ROWS)  # with cached statistics
+                insert = "INSERT INTO t FROM t LIMIT 20" if "nested" in name else OTHER_ROWS
+                self.duck.sql(insert)  # with the statistics that it has cached
                 self.assertEqual(self.copies(), [])
                 self.varve("verify", "--read-files")
                 self.duck.close()
