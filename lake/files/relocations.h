@@ -29,8 +29,8 @@ void StoreFormerDataPath(const std::string& from, const std::string& to, RowTran
 struct DataPathKnowledge {
   explicit DataPathKnowledge(Csn first) : read_at(first) {}
 
-  std::atomic<Csn>
-      read_at;  // the state of its first transaction, or of its last look at the settings
+  // The state of its first transaction, or of its last look at the settings.
+  std::atomic<Csn> read_at;
   std::atomic<bool> has_written_there = false;
 };
 
