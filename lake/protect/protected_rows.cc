@@ -260,7 +260,8 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
   }
   VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
   VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, AllHolders(ownership)));
-  if (reader == QueueReader::kCleanUp && !options.with_handles) {
+  if (reader == QueueReader::kCleanUp && !options.with_handles &&
+      ReadsColumn(queue, options, "path_is_relative")) {
     VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> former, FormerDataPaths());
     if (!former.empty()) return QueueWithFullPaths(rows_, held);
   }
