@@ -3,7 +3,7 @@
 //
 // It has a uuid of its own, keeps its files in a data path of its own, and never schedules a file
 // of the origin for deletion. The origin knows nothing of it: what it gives up itself, the clone
-// loses; a pin keeps it.
+// loses; a tag keeps it.
 //
 // Thread-safety: free functions.
 #pragma once

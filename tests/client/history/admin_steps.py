@@ -132,6 +132,7 @@ def hold(lake, kind, snapshot, *flags):
     name = f"{kind}{lake.serial()}"
     lake.varve("pin", name, f"--at={snapshot}", *flags)
     lake.model.pins[name] = Pin(snapshot, kind)
+    return name
 
 
 @step(3)
@@ -173,7 +174,8 @@ def unpin(lake, rng):
 def clone(lake, rng):
     if len(lake.world.lakes) >= MAX_LAKES:
         raise NotApplicable
-    hold(lake, "clone", lake.model.head)
+    held = hold(lake, "clone", lake.model.head)
+    lake.varve("tag", "create", held)  # the pin holds no file of the clone's earlier snapshots
     name = f"lake{lake.serial()}"
     lake.varve("clone", lake.server.catalog(name), f"--data-path={lake.server.data_path(name)}/")
     lake.server.data_path(name).mkdir(exist_ok=True)  # for maintenance, which may write first

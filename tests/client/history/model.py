@@ -84,7 +84,7 @@ class State:
 @dataclass(frozen=True)
 class Pin:
     snapshot: int
-    kind: str  # "pin", "lease", or "clone": a pin that stays as long as its clone
+    kind: str  # "pin", "lease", or "clone": a pin that stays as long as its clone, with a tag of its name
 
 
 @dataclass

@@ -228,7 +228,10 @@ def wind_up(lake):
     checks.check_rows(lake, lake.model.retained())
     lake.varve("verify", "--files", "--format=csv")
     while lake.model.pins:
-        lake.varve("unpin", lake.model.pins.popitem()[0])
+        name, pin = lake.model.pins.popitem()
+        lake.varve("unpin", name)
+        if pin.kind == "clone":
+            lake.varve("tag", "drop", name)
     # The client looks for unneeded files only when it has a snapshot to expire.
     for last_step in (write_steps.create_schema, maintenance_steps.client_expire_all, maintenance_steps.clean_up,
                       maintenance_steps.delete_orphans, admin_steps.reattach):
