@@ -13,6 +13,7 @@
 #include "lake/files/ownership.h"
 #include "lake/inspect/table_history.h"
 #include "lake/retract/retraction.h"
+#include "tiers/path_time.h"
 
 namespace varve {
 namespace {
@@ -25,15 +26,17 @@ std::string AsShellWord(const std::string& text) {
 }
 
 // Or this catalog is fenced, so that the new owner may have deleted the files.
-absl::StatusOr<bool> IsInherited(const Catalog& catalog, SnapshotId snapshot) {
+absl::StatusOr<bool> IsInherited(const Catalog& catalog, const AbandonedCommit& commit) {
   const ReadView view = catalog.Current();
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
   VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnershipIfSeen(catalog, view));
-  VARVE_ASSIGN_OR_RETURN(const auto made, TimeOf(ReadView(view.state(), snapshot)));
+  VARVE_ASSIGN_OR_RETURN(auto made, TimeOf(ReadView(view.state(), commit.snapshot)));
+  // A client may have expired the snapshot meanwhile.
+  if (!made.has_value()) made = absl::FromUnixMillis(TimeOfPath(commit.path).value_or(0));
   return ownership.kind == FileOwnership::Kind::kFenced ||
          ownership.kind == FileOwnership::Kind::kUnknown ||
          (lineage.inherited_until() != 0 &&
-          made.value_or(absl::InfinitePast()) <= absl::FromUnixMicros(lineage.inherited_until()));
+          *made <= absl::FromUnixMicros(lineage.inherited_until()));
 }
 
 }  // namespace
@@ -43,7 +46,7 @@ absl::StatusOr<std::optional<Abandonment>> CheckAbandonment(Catalog* catalog, Sn
                                                             bool may_be_unanswered) {
   std::optional<Abandonment> found;
   const auto note = [&](const AbandonedCommit& commit) -> absl::Status {
-    VARVE_ASSIGN_OR_RETURN(const bool is_inherited, IsInherited(*catalog, commit.snapshot));
+    VARVE_ASSIGN_OR_RETURN(const bool is_inherited, IsInherited(*catalog, commit));
     if (is_inherited || !may_be_unanswered) {
       found = {commit.snapshot, commit.path,
                StrCat(is_inherited ? "the commit is inherited from another catalog"

@@ -113,6 +113,24 @@ class LostAnswerTest(DoubtTest):
         self.await_true(lambda: self.live_files() == [20])
         self.must("verify", "--files", self.catalog)
 
+    def test_an_adopted_lake_retracts_its_own_commit_whose_snapshot_has_expired(self):
+        self.must("checkpoint", "create", str(self.folder / "backup"), self.catalog)
+        self.catalog = f"--catalog={self.folder / 'adopted'}"
+        self.must("checkpoint", "restore", str(self.folder / "backup"), f"--to={self.folder / 'adopted'}")
+        self.must("adopt", self.catalog)
+        self.start("--retract-abandoned")
+        earlier = self.live_files()
+        now = f"{time.time_ns() // 1_000_000:012x}"
+        path = self.files / f"ducklake-{now[:8]}-{now[8:]}-7000-8000-000000000000.parquet"
+        path.write_text("x")
+        self.cut(self.commit(Change(INSERT.listed, INSERT.sql.replace("ducklake-{s}.parquet", path.name))))
+        (doubtful,), = self.server.sql("SELECT max(snapshot_id) FROM ducklake_snapshot")
+        self.commit(INSERT).close()
+        self.server.sql(f"DELETE FROM ducklake_snapshot WHERE snapshot_id = {doubtful}")
+        path.unlink()
+        self.await_true(lambda: "are gone" in self.server.log())
+        self.assertEqual(self.live_files(), [*earlier, (doubtful + 1) * 10], self.server.log())
+
     def test_nobody_reads_deletes_that_are_retracted(self):
         self.start("--retract-abandoned")
         files = "SELECT data_file_id FROM ducklake_data_file WHERE end_snapshot IS NULL AND table_id = "
