@@ -12,6 +12,7 @@
 #include "catalog/catalog_state.h"
 #include "lake/revived_files.h"
 #include "maintenance/maintenance.h"
+#include "maintenance/worker_row_merger.h"
 #include "refs/open_refs.h"
 #include "refs/ref_name.h"
 #include "relations/relation_directory.h"
@@ -249,6 +250,15 @@ absl::Status CheckMayUseDataPath(const Context& context, std::string_view doing)
     return absl::OkStatus();
   return absl::PermissionDeniedError(
       StrCat("permission denied: on a server without --maintain, only an admin can ", doing));
+}
+
+std::unique_ptr<RowMerger> RowMergerFor(const Context& context, const Catalog& catalog) {
+  if (context.worker_program.empty()) return nullptr;
+  return MakeWorkerRowMerger(
+      MainOf(catalog),
+      {.worker_program = context.worker_program,
+       .write_obstacle = context.forbids_new_files ? "the server runs with --forbid-new-files" : "",
+       .is_cancelled = context.is_cancelled});
 }
 
 absl::Status WithSqlState(absl::Status error, std::string_view state) {

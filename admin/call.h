@@ -18,6 +18,7 @@
 #include "maintenance/retention_policy.h"
 
 namespace varve {
+class RowMerger;
 class SharedCatalogSet;
 }  // namespace varve
 
@@ -81,7 +82,8 @@ struct Context {
   RetentionFlags retention;                // of the server
   // The path of varve, which does the Parquet work of maintenance. Empty: this is another program.
   std::string worker_program;
-  bool may_write_files = false;  // in the data path
+  bool may_write_files = false;    // in the data path, also unasked
+  bool forbids_new_files = false;  // even those of a merge or a restore
   // Gives up the commit turn that `open_lake` has taken.
   std::function<void()> release_turn = [] {};
   // The caller with its rights on LAKE@ref, which need not exist. Null: as `caller` everywhere.
@@ -101,6 +103,9 @@ absl::Status Authorize(const Caller& caller, const std::vector<UserEdit>& edits)
 
 // For an operation whose worker reads and writes in the data path. `doing`: "erase".
 absl::Status CheckMayUseDataPath(const Context& context, std::string_view doing);
+
+// Null in a program that has no worker.
+std::unique_ptr<RowMerger> RowMergerFor(const Context& context, const Catalog& catalog);
 
 // The ref that a call starts a new one from: its argument, else that of the connection, unless it
 // replaces that. Empty: main, or the call creates none.

@@ -10,7 +10,6 @@
 #include "admin/phrases.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "maintenance/worker_row_merger.h"
 #include "refs/merge/merge.h"
 #include "refs/merge/unmerge.h"
 #include "refs/merge/update.h"
@@ -28,14 +27,8 @@ constexpr Parameter kExclude = {"exclude", &kText, "NAME,…",
                                 "discard the changes to these tables, schemas or options"};
 constexpr Parameter kSquash = {"squash", &kBoolean, "",
                                "make one snapshot, without the rows that the branch has removed"};
-
-// Null in a program that has no worker.
-std::unique_ptr<RowMerger> RowMergerFor(const Context& context, const Catalog& main) {
-  if (context.worker_program.empty()) return nullptr;
-  return MakeWorkerRowMerger(main, {.worker_program = context.worker_program,
-                                    .may_write = context.may_write_files,
-                                    .is_cancelled = context.is_cancelled});
-}
+constexpr Parameter kStrict = {"strict", &kBoolean, "",
+                               "refuse if both sides have changed the rows of a table"};
 
 absl::StatusOr<MergeRequest> RequestOf(const Call& call, const Context& context, RowMerger* rows) {
   for (const Parameter& list : {kOnly, kExclude}) {
@@ -49,7 +42,7 @@ absl::StatusOr<MergeRequest> RequestOf(const Call& call, const Context& context,
       .selection = {.only = call.Text(kOnly.name), .exclude = call.Text(kExclude.name)},
       .squash = call.Boolean(kSquash.name),
       .rows = rows,
-      .release_turn = context.release_turn};
+      .strict = call.Boolean(kStrict.name)};
 }
 
 std::string DiscardedText(const MergeReport& merge) {
@@ -171,7 +164,6 @@ absl::StatusOr<Report> RunUnmerge(const Call& call, const Context& context, Cata
   const UnmergeRequest request{.branch = call.Text(kName.name),
                                .dry_run = call.is_dry_run(),
                                .rows_only = call.Boolean("rows_only"),
-                               .guard = context.guard,
                                .rows = rows.get()};
   VARVE_ASSIGN_OR_RETURN(const UnmergeReport undo, UndoMerge(main, request));
   const std::string_view outcome = undo.objects.empty()   ? "has left nothing to undo"
@@ -181,6 +173,7 @@ absl::StatusOr<Report> RunUnmerge(const Call& call, const Context& context, Cata
   Report report{
       .conclusion = {StrCat("the merge of branch '", request.branch, "', snapshots ",
                             undo.first_snapshot, " to ", undo.last_snapshot, ", ", outcome)}};
+  report.warnings = undo.warnings;
   for (const UnmergeReport::Object& object : undo.objects) {
     report.rows.push_back(
         {object.name, std::string(object.kind), std::string(object.action), object.conflict});
@@ -211,7 +204,7 @@ std::vector<Operation> MergeOperations() {
            .run = RunBranchDiff,
            .on_ref = OnRef::kRunsOnMain},
           {.name = "branch_update",
-           .parameters = {kName, kOnly, kExclude, kSquash},
+           .parameters = {kName, kOnly, kExclude, kSquash, kStrict},
            .role = Role::kWriter,
            .is_cancellable = true,
            .columns = {{"name"},
@@ -227,16 +220,16 @@ std::vector<Operation> MergeOperations() {
                           {"expect", &kSnapshotId, "S",
                            "merge only if the branch's head is snapshot S"},
                           {"ff_only", &kBoolean, "",
-                           "merge only if main has no snapshot since the branch began"},
+                           "merge only if main has not changed since the branch began"},
                           kDryRun,
                           {"expect_state", &kText, "STATE",
                            "merge only if 'varve branch diff' still shows this state"},
                           kOnly,
                           kExclude,
-                          kSquash},
+                          kSquash,
+                          kStrict},
            .role = Role::kWriter,
            .access = Access::kWriteUnlessDryRun,
-           .takes_commit_turn = true,
            .columns = std::move(merge_columns),
            .run = RunMerge,
            .verdict = ConflictVerdict<kConflictColumn>,
@@ -262,7 +255,7 @@ Exit code 1 of a dry run: there are conflicts.)"},
                     .summary = "undo the last merge of a branch, and keep later commits",
                     .details = R"(
 Removes the rows and objects that the merge added, and brings back those that it
-removed, in new snapshots. If a later commit has changed one of them, it names the
+removed, in one snapshot. If a later commit has changed one of them, it names the
 conflicts and changes nothing. Options stay.
 Exit code 1 of a dry run: there are conflicts.)"},
            .on_ref = OnRef::kRunsOnMain,

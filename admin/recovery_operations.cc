@@ -1,14 +1,19 @@
 // Recovering from mistakes: heal, undrop, restore, retract and relocate.
 
 #include <algorithm>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "admin/call.h"
 #include "admin/relocation_check.h"
 #include "base/status.h"
 #include "catalog/catalog_state.h"
+#include "catalog/ref_state.h"
 #include "lake/heal/report_table.h"
+#include "lake/row_merger.h"
 #include "maintenance/file_contents.h"
+#include "refs/open_refs.h"
 
 namespace varve::admin {
 namespace {
@@ -62,13 +67,43 @@ Verdict HealVerdict(const Report& report) {
   return std::ranges::all_of(report.rows, is_healed) ? Verdict::kOk : Verdict::kFindings;
 }
 
+// The tag must show a snapshot that the catalog has had too.
+absl::StatusOr<ReadView> ViewOfTag(const std::string& name, const Context& context,
+                                   const Catalog& catalog) {
+  VARVE_ASSIGN_OR_RETURN(const Caller reader, context.CallerOn(name));
+  VARVE_RETURN_IF_ERROR(Authorize(reader, Role::kReader));
+  const std::shared_ptr<const CatalogState> main = MainOf(catalog).LatestState();
+  const auto tag = FindRefOfKind(*main, name, /*is_tag=*/true);
+  if (!tag.ok()) return WithoutOtherRefs(tag.status(), name, context);
+  const std::shared_ptr<const Ref> branch = catalog.LatestState()->ref;
+  const SnapshotId snapshot = (*tag)->snapshot;
+  if ((*tag)->shared != snapshot || (branch != nullptr && snapshot > branch->shared)) {
+    return absl::FailedPreconditionError(
+        StrCat((*tag)->Label(), " shows no snapshot of main",
+               branch == nullptr ? "" : StrCat(" that ", branch->Label(), " has")));
+  }
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const CatalogState> state, ReadRefState(*main, **tag));
+  return ReadView(std::move(state), snapshot);
+}
+
 template <UndoRequest::What what>
-absl::StatusOr<Report> RunUndo(const Call& call, const Context& /*context*/, Catalog* catalog) {
-  return ReportOf(Undo(catalog, {.what = what,
-                                 .name = call.Text("name"),
-                                 .to = call.Number("to_snapshot"),
-                                 .to_time = call.Time("to_time"),
-                                 .dry_run = call.is_dry_run()}));
+absl::StatusOr<Report> RunUndo(const Call& call, const Context& context, Catalog* catalog) {
+  const std::unique_ptr<RowMerger> rows =
+      call.Boolean("metadata_only") ? nullptr : RowMergerFor(context, *catalog);
+  UndoRequest request{.what = what,
+                      .name = call.Text("name"),
+                      .to = call.Number("to_snapshot"),
+                      .to_time = call.Time("to_time"),
+                      .dry_run = call.is_dry_run(),
+                      .replaces = true,
+                      .rows = rows.get()};
+  if (call.Has("to_tag")) {
+    VARVE_ASSIGN_OR_RETURN(request.tag, ViewOfTag(call.Text("to_tag"), context, *catalog));
+  }
+  const absl::StatusOr<UndoReport> undo = Undo(catalog, request);
+  VARVE_ASSIGN_OR_RETURN(Report report, ReportOf(undo));
+  report.warnings = undo->warnings;
+  return report;
 }
 
 absl::StatusOr<Report> RunRetract(const Call& call, const Context& /*context*/, Catalog* catalog) {
@@ -95,8 +130,11 @@ absl::StatusOr<Report> RunRelocate(const Call& call, const Context& /*context*/,
 Operation UndoOperation(Operation operation) {
   operation.parameters.push_back(
       {kDryRun.name, &kBoolean, "", "preview the number of rows added and ended"});
+  if (operation.name != "undrop")
+    operation.parameters.push_back({"to_tag", &kText, "TAG", "the tag to restore"});
+  operation.parameters.push_back(
+      {"metadata_only", &kBoolean, "", "copy no rows, even if table_changes is then wrong"});
   operation.role = Role::kWriter;
-  operation.takes_commit_turn = true;
   operation.columns = ColumnsOf<UndoReport>();
   operation.layout = Layout::kLinesUnlessDryRun;
   operation.on_ref = OnRef::kRuns;
@@ -140,13 +178,12 @@ Restores the object from the last snapshot that contained it.)"}}),
           {.name = "restore",
            .parameters = {kName, to, to_time},
            .run = RunUndo<What::kTable>,
-           .help = {.arguments = "TABLE --to=S",
-                    .summary = "restore a table, a schema or the whole lake to a snapshot",
+           .help = {.arguments = "NAME --to=S",
+                    .summary = "restore an object, a schema or the whole lake to a snapshot",
                     .details = R"(
-Creates a new snapshot and leaves history unchanged. TABLE is the name at snapshot S.
-Renames and drops are reverted, including drops of parent schemas. The restore fails
-if a file is missing, or was merged with later rows and cannot be split; the error
-then names the first restorable snapshot.
+Creates a new snapshot and leaves history unchanged. NAME is that of a table, view or
+macro at snapshot S. Renames and drops are reverted, including drops of parent schemas,
+and another object that has the name now is dropped. Only the rows that differ change.
 To restore a backup, see 'varve checkpoint'.)"}}),
       UndoOperation({.name = "restore_schema",
                      .parameters = {kName, to, to_time},

@@ -252,10 +252,43 @@ def report_deletes(options: argparse.Namespace) -> None:
           f"{rewritten * 1000:.0f} ms if the server rewrites the delete file")
 
 
+def merge_seconds(options: argparse.Namespace, on_main: str) -> tuple[float, float, float]:
+    """Of an update on a branch, of its merge, and of the longest commit to another table during that."""
+    with lake(options) as (server, shell, catalog), concurrent.futures.ThreadPoolExecutor(1) as pool:
+        shell.run(f"INSERT INTO t {ROWS.format(0, 2 * options.updated)}; CREATE TABLE other (i INT)")
+        catalog.run("CALL varve.create_branch('b')")
+        shell.run(f"ATTACH 'ducklake:postgres:{server.conninfo} dbname=lake@b' AS b")
+        start = time.perf_counter()
+        shell.run("UPDATE b.t SET amount = amount + 1 WHERE id % 2 = 0")
+        update = time.perf_counter() - start
+        shell.run(f"DETACH b; {on_main}; INSERT INTO other VALUES (0)")
+
+        def merge() -> float:
+            start = time.perf_counter()
+            catalog.run("CALL varve.merge('b')")
+            return time.perf_counter() - start
+
+        merging, longest = pool.submit(merge), 0.0
+        while not merging.done():
+            start = time.perf_counter()
+            shell.run("INSERT INTO other VALUES (1)")
+            longest = max(longest, time.perf_counter() - start)
+            time.sleep(0.05)
+        return update, merging.result(), longest
+
+
+def report_merges(options: argparse.Namespace) -> None:
+    for name, on_main in {"has inserted": f"INSERT INTO t {ROWS.format(-1000, 0)}",
+                          "has deleted from the same file": "DELETE FROM t WHERE id % 1000 = 1"}.items():
+        update, merge, longest = map(statistics.median, zip(*(merge_seconds(options, on_main) for _ in range(3))))
+        print(f"main {name}: update {update:.2f} s, merge {merge:.2f} s ({merge / update:.1f} times), "
+              f"longest other commit {longest:.3f} s")
+
+
 def main() -> None:
     parts = {"compaction": report_compaction, "streaming": report_streaming, "backlog": report_backlog,
              "expiry": report_expiry, "limits": report_limits, "updates": report_updates, "upserts": report_upserts,
-             "deletes": report_deletes}
+             "deletes": report_deletes, "merges": report_merges}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("varve", help="the program")
     parser.add_argument("duckdb", help="a shell with the ducklake and postgres extensions")
@@ -267,6 +300,7 @@ def main() -> None:
     parser.add_argument("--backlog", type=int, default=10_000, help="small files to fold")
     parser.add_argument("--expired", type=int, default=50_000, help="files of a dropped table")
     parser.add_argument("--table", action="append", choices=HARD_TABLES, help="of the part limits; default: all")
+    parser.add_argument("--updated", type=int, default=2_000_000, help="rows that a branch updates")
     parser.add_argument("--minutes", type=float, default=60, help="of upserts")
     options = parser.parse_args()
     for name in [options.only] if options.only else parts:

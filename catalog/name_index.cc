@@ -1,6 +1,7 @@
 #include "catalog/name_index.h"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -274,6 +275,45 @@ absl::StatusOr<TableName> NameIndex::FindTable(std::string_view text) const {
                " is a schema; name a table of it: ", ShownPath(schema->path), ".TABLE"));
   }
   return NothingCalled("table", text, written, tables);
+}
+
+std::optional<NamedObject> NameIndex::FindByPath(RelationId relation, NamePathView path) const {
+  if (path.empty()) return std::nullopt;
+  std::optional<Object> schema = Object{.id = kTopLevel};
+  if (path.size() > 1) schema = FindByPath(kSchema, path.first(path.size() - 1));
+  if (!schema.has_value()) return std::nullopt;
+  return Find(NamedRelationOf(relation).space, schema->id, path.back());
+}
+
+absl::StatusOr<std::pair<NamedObject, NamePath>> NameIndex::FindObject(
+    std::string_view text) const {
+  const absl::StatusOr<TableName> table = FindTable(text);
+  if (table.ok()) return std::pair(Object{.relation = kTable, .id = table->id}, table->path);
+  if (!absl::IsNotFound(table.status())) return table.status();
+  for (const RelationId relation : {kView, kMacro}) {
+    std::map<NamePath, Object> objects;
+    std::vector<NamePath> paths;
+    for (const auto& [key, entry] : entries_) {
+      if (entry.object.relation != relation) continue;
+      objects[paths.emplace_back(Within(PathOf(entry.schema_id), entry.name))] = entry.object;
+    }
+    VARVE_ASSIGN_OR_RETURN(const std::optional<NamePath> path,
+                           ChoosePath(BuiltinRelationById(relation)->short_name(), text, paths));
+    if (path.has_value()) return std::pair(objects.at(*path), *path);
+  }
+  return table.status();
+}
+
+absl::StatusOr<std::optional<NamePath>> ChoosePath(std::string_view kind, std::string_view text,
+                                                   const std::vector<NamePath>& paths) {
+  std::vector<SchemaName> named;
+  named.reserve(paths.size());
+  for (const NamePath& path : paths) named.push_back({.path = path});
+  const WrittenPath written(text);
+  std::vector<SchemaName> found = BestMatches(written, named);
+  if (found.empty()) return std::nullopt;
+  if (Differ(found)) return Ambiguous(kind, written, found);
+  return std::move(found.front().path);
 }
 
 absl::StatusOr<std::vector<TableName>> NameIndex::SelectTables(std::string_view text) const {

@@ -17,6 +17,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -67,6 +68,11 @@ struct TableName {
   NamePath path;  // of the table itself
 };
 
+// Which of the paths a person means by `text`, as in NameIndex::FindTable. nullopt: none.
+// InvalidArgument, with the choices: several. `kind`: "table".
+absl::StatusOr<std::optional<NamePath>> ChoosePath(std::string_view kind, std::string_view text,
+                                                   const std::vector<NamePath>& paths);
+
 class NameIndex {
  public:
   using Object = NamedObject;
@@ -76,6 +82,8 @@ class NameIndex {
   // `schema_id`: where it lies, for schemas too (kTopLevel). Of several objects with one name,
   // which a catalog made elsewhere may hold, one is found.
   std::optional<Object> Find(NameSpace space, int64_t schema_id, std::string_view name) const;
+  // What has this path in the namespace of a relation's objects.
+  std::optional<Object> FindByPath(RelationId relation, NamePathView path) const;
   // The name most like it, for messages; empty when none is near.
   std::string Nearest(NameSpace space, int64_t schema_id, std::string_view name) const;
   // What lies directly in a schema: tables and views by name, then macros, then schemas.
@@ -96,6 +104,8 @@ class NameIndex {
   // asked for, or with the choices when it is that of several.
   absl::StatusOr<SchemaName> FindSchema(std::string_view text) const;
   absl::StatusOr<TableName> FindTable(std::string_view text) const;
+  // The table, or else the view, or else the macro.
+  absl::StatusOr<std::pair<Object, NamePath>> FindObject(std::string_view text) const;
   // The table, or else those of the schema of this name and of the schemas in it. All if `text` is
   // empty.
   absl::StatusOr<std::vector<TableName>> SelectTables(std::string_view text) const;

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,28 @@
 #include "mvcc/visibility.h"
 
 namespace varve {
+
+// What a ref has in common with the other refs of its family (refs/ancestry.h). Own snapshots are
+// counted from 1 along a stack of branches, because an update gives them other ids.
+struct RefAncestry {
+  // The snapshots up to `until` that no earlier run covers were committed on one branch.
+  struct Run {
+    Csn line = 0;
+    uint64_t until = 0;
+  };
+  // Main has the snapshots up to `until` from another branch, but for the changes to some objects.
+  struct Publication {
+    uint64_t until = 0;
+    std::set<std::string> except;
+  };
+
+  Csn line = 0;  // identifies the branch across its updates
+  std::vector<Run> inherited;
+  uint64_t skipped = 0;   // those before its first own snapshot
+  uint64_t squashed = 0;  // how many of these that snapshot contains
+  std::vector<Publication> published;
+  std::set<std::string> discarded;  // the objects that its updates have left out
+};
 
 struct Ref {
   std::string name;
@@ -36,9 +59,16 @@ struct Ref {
   SnapshotId start = snapshot;
   Csn family = fork;           // the same for refs that have own snapshots in common
   std::string merge_obstacle;  // why neither it nor a branch of it can be merged; empty: they can
+  RefAncestry ancestry = {.line = fork};
+  // It starts from a past snapshot, and keeps that state as its merge base.
+  bool keeps_base = false;
 
+  // Whether its changes are not simply all that it has written since the fork.
+  bool has_other_base() const { return keeps_base || !ancestry.published.empty(); }
   // Programs of format 2 would misread it, or merge it.
-  bool is_derived() const { return base != fork || (!is_tag && !merge_obstacle.empty()); }
+  bool is_derived() const {
+    return base != fork || (!is_tag && (!merge_obstacle.empty() || has_other_base()));
+  }
   std::string_view kind() const { return is_tag ? "tag" : "branch"; }
   // "branch 'load-17'"
   std::string Label() const;

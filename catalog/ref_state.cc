@@ -18,6 +18,41 @@
 namespace varve {
 namespace {
 
+// Keeps releases that know only the fork from merging a ref with another base.
+constexpr std::string_view kObstacleOfOtherBase = "only a later release knows its merge base";
+
+RefAncestry ParseAncestry(const proto::StoredAncestry& stored, Csn fork) {
+  RefAncestry ancestry{.line = stored.line() == 0 ? fork : stored.line(),
+                       .skipped = stored.skipped(),
+                       .squashed = stored.squashed(),
+                       .discarded = {stored.discarded().begin(), stored.discarded().end()}};
+  for (const auto& run : stored.inherited())
+    ancestry.inherited.push_back({run.line(), run.until()});
+  for (const auto& part : stored.published()) {
+    ancestry.published.push_back({part.until(), {part.except().begin(), part.except().end()}});
+  }
+  return ancestry;
+}
+
+proto::StoredAncestry StoredAncestryOf(const RefAncestry& ancestry, Csn fork) {
+  proto::StoredAncestry stored;
+  if (ancestry.line != fork) stored.set_line(ancestry.line);
+  for (const RefAncestry::Run& run : ancestry.inherited) {
+    auto& added = *stored.add_inherited();
+    added.set_line(run.line);
+    added.set_until(run.until);
+  }
+  stored.set_skipped(ancestry.skipped);
+  stored.set_squashed(ancestry.squashed);
+  for (const RefAncestry::Publication& part : ancestry.published) {
+    auto& added = *stored.add_published();
+    added.set_until(part.until);
+    added.mutable_except()->Add(part.except.begin(), part.except.end());
+  }
+  stored.mutable_discarded()->Add(ancestry.discarded.begin(), ancestry.discarded.end());
+  return stored;
+}
+
 absl::StatusOr<std::shared_ptr<const Ref>> ParseRef(const StoreSnapshot& rows,
                                                     std::string_view bytes) {
   proto::StoredRef stored;
@@ -38,7 +73,11 @@ absl::StatusOr<std::shared_ptr<const Ref>> ParseRef(const StoreSnapshot& rows,
   if (stored.has_shared()) ref.shared = stored.shared();
   if (stored.has_base()) ref.base = stored.base();
   if (stored.has_family()) ref.family = stored.family();
-  ref.merge_obstacle = stored.merge_obstacle();
+  ref.ancestry = ParseAncestry(stored.ancestry(), ref.fork);
+  ref.keeps_base = stored.keeps_base();
+  if (!ref.has_other_base() || stored.merge_obstacle() != kObstacleOfOtherBase) {
+    ref.merge_obstacle = stored.merge_obstacle();
+  }
   return std::make_shared<const Ref>(std::move(ref));
 }
 
@@ -65,7 +104,13 @@ std::string SerializeRef(const Ref& ref) {
   if (ref.shared != ref.snapshot) stored.set_shared(ref.shared);
   if (ref.base != ref.fork) stored.set_base(ref.base);
   if (ref.family != ref.fork) stored.set_family(ref.family);
-  stored.set_merge_obstacle(ref.merge_obstacle);
+  stored.set_merge_obstacle(ref.has_other_base() && ref.merge_obstacle.empty()
+                                ? std::string(kObstacleOfOtherBase)
+                                : ref.merge_obstacle);
+  if (auto ancestry = StoredAncestryOf(ref.ancestry, ref.fork); ancestry.ByteSizeLong() > 0) {
+    *stored.mutable_ancestry() = std::move(ancestry);
+  }
+  stored.set_keeps_base(ref.keeps_base);
   return stored.SerializeAsString();
 }
 
@@ -116,6 +161,12 @@ absl::StatusOr<std::shared_ptr<const CatalogState>> ReadRefState(const CatalogSt
 absl::StatusOr<std::shared_ptr<const CatalogState>> ReadForkState(const CatalogState& main,
                                                                   const Ref& ref) {
   return ReadViewOfRef(main, {.name = ref.name, .fork = ref.base, .with_own_writes = false});
+}
+
+absl::StatusOr<std::shared_ptr<const CatalogState>> ReadBaseState(const CatalogState& main,
+                                                                  const Ref& ref) {
+  if (!ref.keeps_base) return ReadForkState(main, ref);
+  return ReadViewOfRef(main, {.name = ref.name, .fork = OwnerOfBase(ref.fork), .base = ref.base});
 }
 
 absl::StatusOr<Csn> HeadCsnOf(const StoreSnapshot& main, const Ref& ref) {

@@ -33,6 +33,13 @@ absl::StatusOr<std::shared_ptr<const CatalogState>> ReadRefState(const CatalogSt
                                                                  const Ref& ref);
 absl::StatusOr<std::shared_ptr<const CatalogState>> ReadForkState(const CatalogState& main,
                                                                   const Ref& ref);
+// The state that its own changes are made to: the fork, or the past snapshot that it starts from.
+absl::StatusOr<std::shared_ptr<const CatalogState>> ReadBaseState(const CatalogState& main,
+                                                                  const Ref& ref);
+// A ref that keeps its base has the own keys of that state under this number.
+constexpr Csn OwnerOfBase(Csn fork) {
+  return fork | Csn{1} << 63;
+}
 
 // The ref's last commit. It counts its own, from its fork on.
 absl::StatusOr<Csn> HeadCsnOf(const StoreSnapshot& main, const Ref& ref);

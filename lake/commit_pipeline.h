@@ -23,6 +23,7 @@
 namespace varve {
 
 enum class GuardMode : uint8_t;
+class CommitView;
 class PermittedRows;
 class ProtectedRows;
 struct StatisticsCorrection;
@@ -70,6 +71,8 @@ struct PendingCommit {
   std::function<absl::Status()> stage_server_rows;
   // Required of kHeal, which reports each change and leaves some tables alone.
   std::function<absl::Status(const StatisticsCorrection&)> repair_statistics;
+  // What the origin has promised of the result; may be null.
+  std::function<absl::Status(const CommitView&)> postcondition;
   // Set if it brings back rows of the past: the commit at which it read them.
   std::optional<Csn> restores_from;
   // The full paths of files that the origin writes itself, and has not yet in a dry run.

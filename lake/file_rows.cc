@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "lake/definitions.h"
+#include "lake/transaction_rows.h"
 
 namespace varve {
 namespace {
@@ -16,20 +17,34 @@ Datum NumberOrNull(std::optional<int64_t> value) {
 }
 
 // Leaves out the columns that this version of DuckLake does not have.
+Row PresentColumns(const RelationSchema& relation, std::initializer_list<NamedValue> values) {
+  Row row = RowWith(relation, values);
+  for (size_t i = 0; i < row.size(); ++i) {
+    if (relation.IsAbsentColumn(i)) row.Set(i, Datum());
+  }
+  return row;
+}
+
 absl::Status InsertNamed(RelationId id, std::initializer_list<NamedValue> values,
                          RowTransaction* rows) {
   const RelationRef relation = rows->directory()->FindById(id);
-  Row row = RowWith(*relation, values);
-  for (size_t i = 0; i < row.size(); ++i) {
-    if (relation->IsAbsentColumn(i)) row.Set(i, Datum());
-  }
-  return rows->Insert(relation, row.values());
+  return rows->Insert(relation, PresentColumns(*relation, values).values());
+}
+
+absl::Status InsertNamed(RelationId id, std::initializer_list<NamedValue> values,
+                         TransactionRows* rows) {
+  const RelationRef relation = rows->relation(id);
+  return rows->Insert(relation, PresentColumns(*relation, values));
+}
+
+Datum PartialMaxOf(const WrittenFile& file) {
+  return file.has_snapshots ? Datum::Int64(file.last_snapshot) : Datum();
 }
 
 }  // namespace
 
-absl::Status InsertDataFile(int64_t table, int64_t id, const WrittenFile& file,
-                            RowTransaction* rows) {
+template <typename Rows>
+absl::Status InsertDataFile(int64_t table, int64_t id, const WrittenFile& file, Rows* rows) {
   assert(file.first_snapshot <= file.last_snapshot);
   const NamedValue of_table{"table_id", Datum::Int64(table)};
   const NamedValue of_file{"data_file_id", Datum::Int64(id)};
@@ -46,7 +61,7 @@ absl::Status InsertDataFile(int64_t table, int64_t id, const WrittenFile& file,
                                      {"footer_size", Datum::Int64(file.footer_bytes)},
                                      {"partition_id", NumberOrNull(file.partition.id)},
                                      {"encryption_key", TextOrNull(file.encryption_key)},
-                                     {"partial_max", Datum::Int64(file.last_snapshot)},
+                                     {"partial_max", PartialMaxOf(file)},
                                      {"row_group_count", Datum::Int64(file.row_groups)}},
                                     rows));
   for (const auto& [key, value] : file.partition.values) {
@@ -74,8 +89,9 @@ absl::Status InsertDataFile(int64_t table, int64_t id, const WrittenFile& file,
   return absl::OkStatus();
 }
 
+template <typename Rows>
 absl::Status InsertDeleteFile(int64_t table, int64_t id, int64_t data_file, const WrittenFile& file,
-                              RowTransaction* rows) {
+                              Rows* rows) {
   assert(file.first_snapshot <= file.last_snapshot && file.statistics.empty());
   return InsertNamed(kDeleteFile,
                      {{"delete_file_id", Datum::Int64(id)},
@@ -90,10 +106,17 @@ absl::Status InsertDeleteFile(int64_t table, int64_t id, int64_t data_file, cons
                       {"file_size_bytes", Datum::Int64(file.bytes)},
                       {"footer_size", Datum::Int64(file.footer_bytes)},
                       {"encryption_key", TextOrNull(file.encryption_key)},
-                      {"partial_max", Datum::Int64(file.last_snapshot)},
+                      {"partial_max", PartialMaxOf(file)},
                       {"row_group_count", Datum::Int64(file.row_groups)}},
                      rows);
 }
+
+template absl::Status InsertDataFile(int64_t, int64_t, const WrittenFile&, RowTransaction*);
+template absl::Status InsertDataFile(int64_t, int64_t, const WrittenFile&, TransactionRows*);
+template absl::Status InsertDeleteFile(int64_t, int64_t, int64_t, const WrittenFile&,
+                                       RowTransaction*);
+template absl::Status InsertDeleteFile(int64_t, int64_t, int64_t, const WrittenFile&,
+                                       TransactionRows*);
 
 std::vector<ColumnSchema> InlinedDeleteColumns() {
   return {{.name = "file_id", .type = TypeKind::kInt64},

@@ -23,7 +23,6 @@ struct FilePartition {
   friend auto operator<=>(const FilePartition&, const FilePartition&) = default;
 };
 
-// A Parquet file whose rows carry their snapshots.
 struct WrittenFile {
   ScheduledPath path;  // relative to its table, if it is relative
   int64_t rows = 0;
@@ -32,6 +31,7 @@ struct WrittenFile {
   int64_t row_groups = 0;
   int64_t first_snapshot = 0;
   int64_t last_snapshot = 0;
+  bool has_snapshots = true;  // in its rows; otherwise they are all of the first one
   std::optional<int64_t> end;
   NullableText encryption_key;
   // Of a data file, which also carries the ids of its rows.
@@ -39,10 +39,12 @@ struct WrittenFile {
   std::vector<ColumnStatistics> statistics;
 };
 
-absl::Status InsertDataFile(int64_t table, int64_t id, const WrittenFile& file,
-                            RowTransaction* rows);
+// `rows` is a RowTransaction or a TransactionRows.
+template <typename Rows>
+absl::Status InsertDataFile(int64_t table, int64_t id, const WrittenFile& file, Rows* rows);
+template <typename Rows>
 absl::Status InsertDeleteFile(int64_t table, int64_t id, int64_t data_file, const WrittenFile& file,
-                              RowTransaction* rows);
+                              Rows* rows);
 
 std::vector<ColumnSchema> InlinedDeleteColumns();
 

@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/row_merger.h"
 
 namespace varve {
 namespace {
@@ -342,6 +343,24 @@ absl::Status Transaction::RestoreSchema(int64_t schema_id, SnapshotId snapshot) 
     VARVE_RETURN_IF_ERROR(SchemaRestore(state_.get(), past).Run(then, now));
     NoteRestored(state_.get(), ObjectText(object), snapshot);
     return absl::OkStatus();
+  });
+}
+
+absl::Status Transaction::RecreateSchema(int64_t schema_id, SnapshotId snapshot) {
+  return RunOperation(state_.get(), [&]() -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const RestorePoint past, OpenRestorePoint(state_.get(), snapshot));
+    return Places(state_.get(), past).Now(schema_id).status();
+  });
+}
+
+absl::Status Transaction::RevertRows(int64_t table_id, SnapshotId snapshot,
+                                     const RowMergeResult& rows) {
+  return RunOperation(state_.get(), [&]() -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const RestorePoint past, OpenRestorePoint(state_.get(), snapshot));
+    VARVE_ASSIGN_OR_RETURN(const LiveObject table, FindLive(*state_, kTable, table_id));
+    VARVE_ASSIGN_OR_RETURN(const RestoredContents contents,
+                           ApplyRowMerge(state_.get(), past, table, rows));
+    return NoteRestoredContents(state_.get(), table, contents);
   });
 }
 

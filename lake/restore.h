@@ -4,8 +4,11 @@
 // The past is read from the transaction's own base, so that nothing that was committed since is
 // mixed in. Rows of the past come back as new versions of the same handles, beginning with the
 // transaction; what is as it was stays untouched. Only data and delete files are registered anew,
-// under new ids: theirs are primary keys. A file that also holds later rows or deletes gives way to
-// the files and inlined rows that it replaced (lake/revived_files.h).
+// under new ids: theirs are primary keys.
+//
+// With a row merger, only the rows that differ change (restore_by_rows.cc). Otherwise the table
+// gets its old files, and one that also holds later rows or deletes gives way to the files and
+// inlined rows that it replaced (lake/revived_files.h).
 //
 // Functions on a State run within RunOperation; those that fail may leave it half changed.
 //
@@ -15,6 +18,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -30,6 +34,7 @@ struct RestorePoint {
   SnapshotId snapshot = 0;
   TransactionRows rows;  // without changes
   FileRevival revival;
+  bool is_of_tag = false;  // the snapshot has expired, perhaps with all rows of an object
 };
 
 // Holds the snapshot until the transaction ends. Errors: those of Catalog::At; FailedPrecondition
@@ -69,6 +74,35 @@ struct RestoredFiles : Restored {
 // `table`: as it was. FailedPrecondition when a file cannot be had back.
 absl::StatusOr<RestoredFiles> RestoreFiles(Transaction::State* state, const RestorePoint& past,
                                            const LiveObject& table);
+
+// Ends these live data files, and registers those plain ones of the past again.
+absl::StatusOr<Restored> ExchangeFiles(Transaction::State* state, const RestorePoint& past,
+                                       const LiveObject& table, const std::set<int64_t>& ending,
+                                       const std::set<int64_t>& returning);
+
+struct RestoredContents {
+  Restored files;
+  Restored inlined;
+};
+
+// Applies a result of the transaction's row merger, whose new rows come from the past.
+absl::StatusOr<RestoredContents> ApplyRowMerge(Transaction::State* state, const RestorePoint& past,
+                                               const LiveObject& table, RowMergeResult rows);
+
+// Gives a table the rows that it had, and changes no other. `is_retyped`: later files have types
+// that the table no longer has. nullopt: it cannot, and nothing has changed.
+absl::StatusOr<std::optional<RestoredContents>> RestoreByRows(Transaction::State* state,
+                                                              const RestorePoint& past,
+                                                              const LiveObject& table,
+                                                              bool is_retyped);
+
+// Makes the inlined rows of a table what they were.
+absl::StatusOr<Restored> RestoreInlinedRows(Transaction::State* state, const RestorePoint& past,
+                                            int64_t table_id);
+
+// For the footprint: nothing that happened to the rows or files of the table meanwhile can precede.
+absl::Status NoteRestoredContents(Transaction::State* state, const LiveObject& table,
+                                  const RestoredContents& contents);
 
 // Restores one table, view or macro. `then`: as it was; `schema_id`: what its schema of then has
 // become. Nothing is said of its name being free.

@@ -10,6 +10,7 @@
 //   would show up twice in the history if a client merged it with a file from before the restore.
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
@@ -58,9 +59,12 @@ class FileRestore {
       : state_(*state), past_(past), table_(table), paths_(state, table.id) {}
 
   absl::StatusOr<RestoredFiles> Run();
+  absl::StatusOr<Restored> Exchange(const std::set<int64_t>& ending,
+                                    const std::set<int64_t>& returning);
 
  private:
   absl::Status Read();
+  absl::Status Finish();
   absl::Status ReadInlinedDeletes();
   absl::Status Revive();
   void TakeRevived(RowsOfRelation revived);
@@ -112,8 +116,7 @@ absl::Status FileRestore::Read() {
   VARVE_ASSIGN_OR_RETURN(then_, FilesOf(past_.rows, files, "data_file_id", table_.id));
   VARVE_ASSIGN_OR_RETURN(deletes_now_, FilesOf(state_.rows, deletes, "data_file_id", table_.id));
   VARVE_ASSIGN_OR_RETURN(deletes_then_, FilesOf(past_.rows, deletes, "data_file_id", table_.id));
-  VARVE_RETURN_IF_ERROR(Revive());
-  return ReadInlinedDeletes();
+  return absl::OkStatus();
 }
 
 absl::Status FileRestore::ReadInlinedDeletes() {
@@ -401,6 +404,8 @@ absl::Status FileRestore::CopyChildren() {
 
 absl::StatusOr<RestoredFiles> FileRestore::Run() {
   VARVE_RETURN_IF_ERROR(Read());
+  VARVE_RETURN_IF_ERROR(Revive());
+  VARVE_RETURN_IF_ERROR(ReadInlinedDeletes());
   restored_.renews_table = std::any_of(then_.begin(), then_.end(), [&](const auto& file) {
     return !Stays(file.first) && CarriesSnapshots(file.second.values);
   });
@@ -416,11 +421,28 @@ absl::StatusOr<RestoredFiles> FileRestore::Run() {
     }
   }
   if (restored_.came) VARVE_RETURN_IF_ERROR(EndLeftoverDeletes());
+  VARVE_RETURN_IF_ERROR(Finish());
+  return std::move(restored_);
+}
+
+absl::StatusOr<Restored> FileRestore::Exchange(const std::set<int64_t>& ending,
+                                               const std::set<int64_t>& returning) {
+  VARVE_RETURN_IF_ERROR(Read());
+  std::erase_if(now_, [&](const auto& file) { return !ending.contains(file.first); });
+  std::erase_if(then_, [&](const auto& file) { return !returning.contains(file.first); });
+  assert(now_.size() == ending.size() && then_.size() == returning.size());
+  VARVE_RETURN_IF_ERROR(EndFiles());
+  for (const auto& [id, row] : then_) VARVE_RETURN_IF_ERROR(RegisterAgain(row, id));
+  VARVE_RETURN_IF_ERROR(Finish());
+  return restored_;
+}
+
+absl::Status FileRestore::Finish() {
   VARVE_RETURN_IF_ERROR(CopyChildren());
   VARVE_RETURN_IF_ERROR(paths_.Check());
   VARVE_RETURN_IF_ERROR(CheckReturning());
   paths_.Keep();
-  return std::move(restored_);
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -428,6 +450,13 @@ absl::StatusOr<RestoredFiles> FileRestore::Run() {
 absl::StatusOr<RestoredFiles> RestoreFiles(Transaction::State* state, const RestorePoint& past,
                                            const LiveObject& table) {
   return FileRestore(state, past, table).Run();
+}
+
+absl::StatusOr<Restored> ExchangeFiles(Transaction::State* state, const RestorePoint& past,
+                                       const LiveObject& table, const std::set<int64_t>& ending,
+                                       const std::set<int64_t>& returning) {
+  if (ending.empty() && returning.empty()) return Restored();
+  return FileRestore(state, past, table).Exchange(ending, returning);
 }
 
 }  // namespace varve

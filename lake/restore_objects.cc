@@ -16,6 +16,7 @@
 #include "lake/known_bounds.h"
 #include "lake/layouts.h"
 #include "lake/restore.h"
+#include "relations/ownership.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -111,9 +112,10 @@ absl::Status CheckInlinedHistoryFits(const Transaction::State& state, const Rest
   return absl::OkStatus();
 }
 
-// `before`: the columns the table has.
+// Sets `is_retyped` if a column gets another type.
 absl::StatusOr<Restored> RestoreColumns(Transaction::State* state, const RestorePoint& past,
-                                        const LiveObject& then, const TableColumns& before) {
+                                        const LiveObject& then, bool* is_retyped) {
+  VARVE_ASSIGN_OR_RETURN(const TableColumns before, TableColumns::Load(*state, then.id));
   const int64_t table_id = then.id;
   const Datum of_table[] = {Datum::Int64(table_id)};
   VARVE_ASSIGN_OR_RETURN(const Restored restored,
@@ -123,6 +125,7 @@ absl::StatusOr<Restored> RestoreColumns(Transaction::State* state, const Restore
     for (const TableColumn& column : after.all()) {
       const TableColumn* const old = before.Find(column.id);
       if (old != nullptr && old->type != column.type) {
+        *is_retyped = true;
         VARVE_RETURN_IF_ERROR(CheckInlinedHistoryFits(*state, past, then, column, *old));
       }
     }
@@ -148,7 +151,7 @@ absl::Status EndInlinedRowsAtDrop(Transaction::State* state, int64_t table_id,
   const Datum id[] = {Datum::Int64(table_id)};
   VARVE_ASSIGN_OR_RETURN(const std::vector<VersionedRow> versions,
                          state->rows.base().Versions(*state->relation(kTable), id));
-  assert(!versions.empty());
+  if (versions.empty()) return absl::OkStatus();  // only a tag has it
   const SnapshotId dropped = std::ranges::max(versions, {}, &VersionedRow::end).end;
   assert(!IsCurrent(dropped));
   for (const RelationRef& relation : relations) {
@@ -162,18 +165,6 @@ absl::Status EndInlinedRowsAtDrop(Transaction::State* state, int64_t table_id,
     }
   }
   return absl::OkStatus();
-}
-
-absl::StatusOr<Restored> RestoreInlinedRows(Transaction::State* state, const RestorePoint& past,
-                                            int64_t table_id,
-                                            const std::vector<RelationRef>& relations) {
-  Restored restored;
-  for (const RelationRef& relation : relations) {
-    VARVE_ASSIGN_OR_RETURN(const Restored rows, RestoreRows(state, past, relation, {}));
-    restored.Add(rows);
-    state->inlined_relations.try_emplace(relation->id, InlinedRelation{.table_id = table_id});
-  }
-  return restored;
 }
 
 // Returns whether an inlined table came back: DuckDB drops all but the newest after a flush.
@@ -196,24 +187,45 @@ absl::StatusOr<bool> RestoreFlushedRows(Transaction::State* state, int64_t table
   return has_new_relation;
 }
 
-// Restoring cannot follow anything that happened to the rows or files of the table meanwhile.
-void NoteData(Transaction::State* state, const LiveObject& table, const Restored& files,
-              const Restored& inlined, bool has_inlined) {
-  const auto note = [&](Operation operation) {
-    Action action = ActionOn(table, operation);
-    action.all_files = true;
-    state->footprint.Add(std::move(action));
-  };
-  note(Operation::kDelete);
-  if (files.came) {
-    note(Operation::kInsert);
+// Without a row merger. Sets `has_new_relation` as RestoreFlushedRows does.
+absl::StatusOr<RestoredContents> RestoreOldFiles(Transaction::State* state,
+                                                 const RestorePoint& past, const LiveObject& then,
+                                                 bool* has_new_relation) {
+  VARVE_ASSIGN_OR_RETURN(const RestoredFiles files, RestoreFiles(state, past, then));
+  if (files.renews_table) {
+    VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> relations,
+                           InlinedRelationsOf(*state, then.id));
+    VARVE_RETURN_IF_ERROR(EndEveryInlinedRow(state, relations));
   }
-  if (has_inlined) {
-    note(Operation::kInlinedDelete);
+  VARVE_ASSIGN_OR_RETURN(Restored inlined, RestoreInlinedRows(state, past, then.id));
+  VARVE_ASSIGN_OR_RETURN(*has_new_relation, RestoreFlushedRows(state, then.id, files.flushed_rows));
+  inlined.came |= !files.flushed_rows.empty();
+  return RestoredContents{.files = files, .inlined = inlined};
+}
+
+// Rows without an end of their own are erased when the last snapshot that shows them expires.
+absl::Status RestoreExpiredDetails(Transaction::State* state, const RestorePoint& past,
+                                   const LiveObject& then) {
+  if (!past.is_of_tag) return absl::OkStatus();
+  const Datum id = Datum::Int64(then.id);
+  VARVE_ASSIGN_OR_RETURN(const auto versions,
+                         state->rows.base().Versions(*state->relation(then.relation), {&id, 1}));
+  std::vector<RelationId> details = {kPartitionColumn, kSortExpression, kMacroImpl,
+                                     kMacroParameters};
+  if (versions.empty()) details.insert(details.end(), {kTableStats, kMetadata});
+  for (const RelationId detail : details) {
+    const RelationRef& relation = state->relation(detail);
+    VARVE_ASSIGN_OR_RETURN(
+        std::vector<VersionedRow> rows,
+        RowsWhere(past.rows, relation, {}, NamedValue{OwnershipOf(detail).column, id}));
+    for (VersionedRow& row : rows) {
+      VARVE_ASSIGN_OR_RETURN(const auto stored,
+                             state->rows.Get(relation, HandleValues(*relation, row.values)));
+      if (!stored.has_value())
+        VARVE_RETURN_IF_ERROR(state->rows.Put(relation, std::move(row.values)));
+    }
   }
-  if (inlined.came) {
-    note(Operation::kInlinedInsert);
-  }
+  return absl::OkStatus();
 }
 
 absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
@@ -230,8 +242,8 @@ absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
                          TryFindLive(state->rows, kTable, then.id));
   VARVE_ASSIGN_OR_RETURN(const Restored place, RestorePlace(state, past, then, schema_id));
   // What decides how rows lie in files, and what does not.
-  VARVE_ASSIGN_OR_RETURN(const TableColumns before, TableColumns::Load(*state, then.id));
-  VARVE_ASSIGN_OR_RETURN(Restored schema, RestoreColumns(state, past, then, before));
+  bool is_retyped = false;
+  VARVE_ASSIGN_OR_RETURN(Restored schema, RestoreColumns(state, past, then, &is_retyped));
   Restored remarks;
   for (const RelationId relation : {kPartitionInfo, kSortInfo}) {
     VARVE_RETURN_IF_ERROR(EndOwnLayout(state, relation, then.id));
@@ -244,19 +256,18 @@ absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
                            RestoreRows(state, past, state->relation(relation), id));
     remarks.Add(tags);
   }
-  VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> relations,
-                         InlinedRelationsOf(*state, then.id));
-  VARVE_ASSIGN_OR_RETURN(const RestoredFiles files, RestoreFiles(state, past, then));
+  VARVE_RETURN_IF_ERROR(RestoreExpiredDetails(state, past, then));
   if (!now.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> relations,
+                           InlinedRelationsOf(*state, then.id));
     VARVE_RETURN_IF_ERROR(EndInlinedRowsAtDrop(state, then.id, relations));
   }
-  if (files.renews_table) {
-    VARVE_RETURN_IF_ERROR(EndEveryInlinedRow(state, relations));
+  VARVE_ASSIGN_OR_RETURN(std::optional<RestoredContents> contents,
+                         RestoreByRows(state, past, then, is_retyped));
+  bool has_new_relation = false;
+  if (!contents.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(contents, RestoreOldFiles(state, past, then, &has_new_relation));
   }
-  VARVE_ASSIGN_OR_RETURN(Restored inlined, RestoreInlinedRows(state, past, then.id, relations));
-  VARVE_ASSIGN_OR_RETURN(const bool has_new_relation,
-                         RestoreFlushedRows(state, then.id, files.flushed_rows));
-  inlined.came |= !files.flushed_rows.empty();
   schema.came |= has_new_relation;  // clients cache the list by schema version
   if (place.any()) {
     VARVE_RETURN_IF_ERROR(
@@ -269,9 +280,9 @@ absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
   if (now.has_value() && (schema.any() || remarks.any())) {
     state->footprint.Add(ActionOn(then, Operation::kAlterTable));
   }
-  if (now.has_value() &&
-      (place.any() || schema.any() || remarks.any() || files.any() || inlined.any())) {
-    NoteData(state, then, files, inlined, !relations.empty());
+  if (now.has_value() && (place.any() || schema.any() || remarks.any() || contents->files.any() ||
+                          contents->inlined.any())) {
+    return NoteRestoredContents(state, then, *contents);
   }
   return absl::OkStatus();
 }
@@ -307,6 +318,7 @@ absl::Status RestoreMacro(Transaction::State* state, const RestorePoint& past,
   if (!place.any()) {
     return absl::OkStatus();
   }
+  VARVE_RETURN_IF_ERROR(RestoreExpiredDetails(state, past, then));
   const RelationRef& implementations = state->relation(kMacroImpl);
   const Datum id[] = {Datum::Int64(then.id)};
   VARVE_ASSIGN_OR_RETURN(const std::vector<VersionedRow> rows, past.rows.Rows(implementations, id));
@@ -318,6 +330,37 @@ absl::Status RestoreMacro(Transaction::State* state, const RestorePoint& past,
 }
 
 }  // namespace
+
+absl::StatusOr<Restored> RestoreInlinedRows(Transaction::State* state, const RestorePoint& past,
+                                            int64_t table_id) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> relations,
+                         InlinedRelationsOf(*state, table_id));
+  Restored restored;
+  for (const RelationRef& relation : relations) {
+    VARVE_ASSIGN_OR_RETURN(const Restored rows, RestoreRows(state, past, relation, {}));
+    restored.Add(rows);
+    state->inlined_relations.try_emplace(relation->id, InlinedRelation{.table_id = table_id});
+  }
+  return restored;
+}
+
+absl::Status NoteRestoredContents(Transaction::State* state, const LiveObject& table,
+                                  const RestoredContents& contents) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> relations,
+                         InlinedRelationsOf(*state, table.id));
+  const auto note = [&](Operation operation) {
+    Action action = ActionOn(table, operation);
+    action.all_files = true;
+    state->footprint.Add(std::move(action));
+  };
+  note(Operation::kDelete);
+  if (contents.files.came) note(Operation::kInsert);
+  if (!relations.empty() || state->rows.FindRelation(InlinedDeleteName(table.id)) != nullptr) {
+    note(Operation::kInlinedDelete);
+  }
+  if (contents.inlined.came) note(Operation::kInlinedInsert);
+  return absl::OkStatus();
+}
 
 absl::Status RestoreObject(Transaction::State* state, const RestorePoint& past,
                            const LiveObject& then, int64_t schema_id) {

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "absl/container/btree_map.h"
@@ -62,19 +63,25 @@ Row AsNew(const RelationSchema& relation, Row row) {
 }  // namespace
 
 absl::StatusOr<RestorePoint> OpenRestorePoint(Transaction::State* state, SnapshotId snapshot) {
-  VARVE_ASSIGN_OR_RETURN(ReadView held, state->catalog->At(snapshot));
+  const std::optional<ReadView>& tag = state->options.tag;
+  assert(!tag.has_value() || tag->snapshot() == snapshot);
+  absl::StatusOr<ReadView> held = state->catalog->At(snapshot);
+  const bool is_of_tag = !held.ok() && tag.has_value() && state->options.row_merger != nullptr;
+  if (is_of_tag) held = *tag;
+  VARVE_RETURN_IF_ERROR(held.status());
   const ReadView& base = state->rows.base();
   if (snapshot > base.last_snapshot()) {
     return absl::FailedPreconditionError(
         StrCat("snapshot ", snapshot, " was committed after the transaction began at snapshot ",
                base.last_snapshot(), "; begin a new one"));
   }
-  state->restored_from.push_back(std::move(held));
+  state->restored_from.push_back(*std::move(held));
   state->found_files = FileGate::OpenScope(*state->catalog);
   VARVE_ASSIGN_OR_RETURN(FileRevival revival, FileRevival::Open(state->catalog, &base, snapshot));
   return RestorePoint{.snapshot = snapshot,
-                      .rows = TransactionRows(ReadView(base.state(), snapshot)),
-                      .revival = std::move(revival)};
+                      .rows = TransactionRows(is_of_tag ? *tag : ReadView(base.state(), snapshot)),
+                      .revival = std::move(revival),
+                      .is_of_tag = is_of_tag};
 }
 
 absl::StatusOr<std::vector<VersionedRow>> RowsWhere(const TransactionRows& rows,

@@ -1,6 +1,7 @@
 #include "lake/transaction.h"
 
 #include <algorithm>
+#include <cassert>
 #include <random>
 #include <thread>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "catalog/recent_commits.h"
 #include "catalog/upkeep/write_range_ends.h"
 #include "lake/lake_cache.h"
+#include "lake/row_merger.h"
 #include "lake/transaction_commit.h"
 #include "lake/transaction_state.h"
 
@@ -204,6 +206,36 @@ std::vector<RowsChanged> Transaction::CountChanges() const {
   return counts;
 }
 
+std::vector<std::string> Transaction::ListDrops() const {
+  std::vector<std::string> drops;
+  for (const Action& action : state_->footprint.get().actions()) {
+    if (IsDrop(action.operation)) drops.push_back(ObjectText(action));
+  }
+  return drops;
+}
+
+const std::vector<std::string>& Transaction::inexact_restores() const {
+  return state_->inexact_restores;
+}
+
+absl::Status Transaction::UploadFiles() {
+  for (const auto& rows : state_->merged_rows) {
+    VARVE_RETURN_IF_ERROR(state_->options.row_merger->Upload(*rows));
+  }
+  return absl::OkStatus();
+}
+
+void Transaction::AddAuditEntry(std::string action, std::string object, SnapshotId first,
+                                SnapshotId last) {
+  assert(state_->restores());
+  state_->audit.push_back({.time = absl::Now(),
+                           .actor = ThisActor(),
+                           .action = std::move(action),
+                           .object = std::move(object),
+                           .first_snapshot = first,
+                           .last_snapshot = last});
+}
+
 void Transaction::Abort() {
   if (state_ != nullptr) {
     state_->open = false;
@@ -226,13 +258,16 @@ absl::StatusOr<CommitResult> Transaction::Commit(const CommitMessage& message) {
     // What reads more than the handles it writes needs the base to be the whole truth: dropping
     // what others have added meanwhile, the uniqueness of names, the commit pipeline.
     const bool reads_widely = state.footprint.get().ChangesSchema() ||
-                              !state.dropped_tables.empty() || !state.restored_from.empty() ||
+                              !state.dropped_tables.empty() || state.restores() ||
                               MayFalsifyStatistics(state) || !state.rows.dynamic().dropped.empty();
     const auto prepare = [&](varve::Commit& commit) -> absl::Status {
       VARVE_ASSIGN_OR_RETURN(result, PrepareTransaction(&state, message, &commit));
+      // If the write fails from here on, the commit may yet turn out to be there.
+      for (const auto& rows : state.merged_rows) state.options.row_merger->Keep(*rows);
       return absl::OkStatus();
     };
-    if (!state.restored_from.empty()) status = WriteRangeEnds(state.catalog);
+    status = UploadFiles();
+    if (status.ok() && state.restores()) status = WriteRangeEnds(state.catalog);
     if (status.ok())
       status = state.catalog->Commit({.prepare = prepare, .reads_widely = reads_widely});
   }

@@ -41,6 +41,9 @@
 namespace varve {
 
 class Catalog;
+class CommitView;
+class RowMerger;
+struct RowMergeResult;
 
 // --- What operations take ---
 
@@ -202,6 +205,12 @@ struct RowsChanged {
 struct TransactionOptions {
   // The time the snapshot gets, but always later than the last one's. Unset: now.
   std::optional<absl::Time> time;
+  // Borrowed. With one, a restore changes only the rows that differ, in new files where need be.
+  RowMerger* row_merger = nullptr;
+  // With a row merger, the snapshot of this tag is restored from it even after it has expired.
+  std::optional<ReadView> tag;
+  // Makes the commit count as a restore, and can refuse it after the server's corrections.
+  std::function<absl::Status(const CommitView&)> check;
 };
 
 struct CommitMessage {
@@ -245,6 +254,10 @@ class Transaction {
 
   // By relation, without those it left as they are. Statistics are not counted.
   std::vector<RowsChanged> CountChanges() const;
+  // `table "sales"."orders"`
+  std::vector<std::string> ListDrops() const;
+  // For each table that was restored in a way that table_changes lists wrongly, why.
+  const std::vector<std::string>& inexact_restores() const;
 
   // Ids by name, case-insensitive. NotFound, with the nearest name.
   absl::StatusOr<int64_t> FindSchema(std::string_view name) const;
@@ -377,6 +390,14 @@ class Transaction {
                                SnapshotId snapshot);
   absl::Status RestoreSchema(int64_t schema_id, SnapshotId snapshot);
   absl::Status RestoreAll(SnapshotId snapshot);
+  // Creates the schema again, without its contents, unless one has its name.
+  absl::Status RecreateSchema(int64_t schema_id, SnapshotId snapshot);
+  // Applies a result of the transaction's row merger, whose rows come from `snapshot`.
+  absl::Status RevertRows(int64_t table_id, SnapshotId snapshot, const RowMergeResult& rows);
+  // Writes the new files of its restores into the data path, which Commit otherwise does.
+  absl::Status UploadFiles();
+  // Adds an entry about these snapshots to the audit log. Requires: the options have a check.
+  void AddAuditEntry(std::string action, std::string object, SnapshotId first, SnapshotId last);
 
   // --- The end ---
 

@@ -53,7 +53,8 @@ class TransactionCommit {
   absl::Status ApplyFresh(const RelationRef& relation, TransactionRows::Change* change);
   absl::Status ApplyChange(const RelationRef& relation, TransactionRows::Change* change);
   absl::Status CheckNames() const;
-  absl::Status ApplyStatistics();
+  absl::Status KeepBoundsUnknown(int64_t table_id, TableStatisticsDelta* delta);
+  absl::Status ApplyStatistics(bool are_corrected);
   absl::Status WriteSnapshot();
 
   // The row with this key as it stands now, or nullopt.
@@ -485,18 +486,34 @@ absl::Status TransactionCommit::CheckNames() const {
 
 // --- Statistics ---
 
-absl::Status TransactionCommit::ApplyStatistics() {
+// Since the base, another commit may have left a column without bounds. That need not mean "all
+// NULL".
+absl::Status TransactionCommit::KeepBoundsUnknown(int64_t table_id, TableStatisticsDelta* delta) {
+  const RelationRef relation = commit_.directory().FindById(kTableColumnStats);
+  for (auto& [column_id, column] : delta->columns) {
+    const std::array key = {Datum::Int64(table_id), Datum::Int64(column_id)};
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Row> row, Current(relation, key));
+    if (row.has_value() && ColumnOf(*relation, *row, "min_value").is_null()) {
+      column.bounds.min_value = column.bounds.max_value = std::nullopt;
+    }
+  }
+  return absl::OkStatus();
+}
+
+// `are_corrected`: the commit pipeline follows.
+absl::Status TransactionCommit::ApplyStatistics(bool are_corrected) {
   const auto current = [&](const RelationRef& relation, std::span<const Datum> key) {
     return Current(relation, key);
   };
   const auto put = [&](const RelationRef& relation, Row row) {
     return Put(relation, std::move(row));
   };
-  for (const auto& [table_id, delta] : state_.statistics) {
-    if (!IsDropped(table_id)) {
-      VARVE_RETURN_IF_ERROR(
-          ApplyToStatistics(ids_.Resolve(table_id), delta, commit_.directory(), current, put));
-    }
+  for (auto [table_id, delta] : state_.statistics) {
+    if (IsDropped(table_id)) continue;
+    if (!are_corrected && !IsProvisional(table_id))
+      VARVE_RETURN_IF_ERROR(KeepBoundsUnknown(table_id, &delta));
+    VARVE_RETURN_IF_ERROR(
+        ApplyToStatistics(ids_.Resolve(table_id), delta, commit_.directory(), current, put));
   }
   return absl::OkStatus();
 }
@@ -539,13 +556,14 @@ absl::StatusOr<CommitResult> TransactionCommit::Run() {
   VARVE_RETURN_IF_ERROR(EndWithDropped());
   VARVE_RETURN_IF_ERROR(ApplyRows());
   VARVE_RETURN_IF_ERROR(CheckNames());
-  VARVE_RETURN_IF_ERROR(ApplyStatistics());
+  VARVE_RETURN_IF_ERROR(ApplyStatistics(has_doubtful_statistics || state_.restores()));
   if (makes_snapshot_) {
     VARVE_RETURN_IF_ERROR(WriteSnapshot());
   }
-  if (makes_snapshot_ && !state_.restored_from.empty()) {
+  if (makes_snapshot_ && state_.restores()) {
     VARVE_RETURN_IF_ERROR(RunCommitPipeline(state_.catalog,
                                             {.origin = CommitOrigin::kRestore,
+                                             .postcondition = state_.options.check,
                                              .restores_from = state_.rows.base().csn(),
                                              .audit = [this] { return state_.audit; }},
                                             &commit_));

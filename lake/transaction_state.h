@@ -101,6 +101,8 @@ struct Transaction::State {
   std::shared_ptr<const void> found_files;  // a FileGate::Scope, once it restores
   // What it restored, for the audit log: written with its snapshot.
   std::vector<AuditEntry> audit;
+  std::vector<std::shared_ptr<const RowMergeResult>> merged_rows;  // that it has applied
+  std::vector<std::string> inexact_restores;
   int64_t new_catalog_ids = 0;
   int64_t new_file_ids = 0;
   // A file that it registered names the snapshot it makes, as rows.pending_snapshot().
@@ -116,6 +118,7 @@ struct Transaction::State {
 
   State(Catalog* owner, ReadView base);
 
+  bool restores() const { return !restored_from.empty() || options.check != nullptr; }
   int64_t NewCatalogId() { return kFirstProvisionalCatalogId + new_catalog_ids++; }
   int64_t NewFileId() { return kFirstProvisionalFileId + new_file_ids++; }
   // Row ids of a table: the first of `count` new ones (counted in `statistics`).

@@ -12,6 +12,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/name_index.h"
 #include "catalog/retained.h"
+#include "lake/row_merger.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -21,6 +22,8 @@ struct Target {
   std::string text;  // `table "sales"."orders"`
   SnapshotId to = 0;
   std::function<absl::Status(Transaction&, SnapshotId)> restore;
+  NamedObject object;
+  NamePath path;
 };
 
 std::string_view KindOf(RelationId relation) {
@@ -38,14 +41,17 @@ struct Dropped {
 Target TargetOf(const NamedObject& object, NamePathView path, SnapshotId to) {
   return {.text = StrCat(KindOf(object.relation), " ", ShownPath(path)),
           .to = to,
-          .restore = [object](Transaction& transaction, SnapshotId snapshot) {
-            switch (object.relation) {
-              case kSchema: return transaction.RestoreSchema(object.id, snapshot);
-              case kView: return transaction.RestoreView(object.id, snapshot);
-              case kMacro: return transaction.RestoreMacro(object.id, snapshot);
-              default: return transaction.RestoreTable(object.id, snapshot);
-            }
-          }};
+          .restore =
+              [object](Transaction& transaction, SnapshotId snapshot) {
+                switch (object.relation) {
+                  case kSchema: return transaction.RestoreSchema(object.id, snapshot);
+                  case kView: return transaction.RestoreView(object.id, snapshot);
+                  case kMacro: return transaction.RestoreMacro(object.id, snapshot);
+                  default: return transaction.RestoreTable(object.id, snapshot);
+                }
+              },
+          .object = object,
+          .path = {path.begin(), path.end()}};
 }
 
 // Of all that has ended and was called so, the one that ended last.
@@ -118,6 +124,10 @@ absl::StatusOr<Target> FindDropped(const Catalog& catalog, const std::string& na
 }
 
 absl::StatusOr<SnapshotId> SnapshotOf(const Catalog& catalog, const UndoRequest& request) {
+  if (request.tag.has_value() && (request.to.has_value() || request.to_time.has_value())) {
+    return absl::InvalidArgumentError("give a tag, or a snapshot or a time, but not both");
+  }
+  if (request.tag.has_value()) return request.tag->snapshot();
   if (request.to.has_value()) {
     return *request.to;
   }
@@ -141,47 +151,65 @@ absl::StatusOr<Target> FindTarget(const Catalog& catalog, const UndoRequest& req
                     return transaction.RestoreAll(snapshot);
                   }};
   }
-  VARVE_ASSIGN_OR_RETURN(const ReadView view, catalog.At(to));
+  VARVE_ASSIGN_OR_RETURN(const ReadView view,
+                         request.tag.has_value() ? *request.tag : catalog.At(to));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
   const absl::StatusOr<SchemaName> schema = names->FindSchema(request.name);
   if (request.what == UndoRequest::What::kSchema) {
     VARVE_RETURN_IF_ERROR(schema.status());
     return TargetOf({.relation = kSchema, .id = schema->id}, schema->path, to);
   }
-  const absl::StatusOr<TableName> table = names->FindTable(request.name);
-  if (!table.ok() && schema.ok()) {
+  const auto object = names->FindObject(request.name);
+  if (!object.ok() && schema.ok()) {
     return absl::InvalidArgumentError(StrCat(
         ShownPath(schema->path), " is a schema; to restore it, write --schema=", request.name));
   }
-  VARVE_RETURN_IF_ERROR(table.status());
-  return TargetOf({.relation = kTable, .id = table->id}, table->path, to);
+  VARVE_RETURN_IF_ERROR(object.status());
+  return TargetOf(object->first, object->second, to);
+}
+
+absl::Status DropHolderOfName(const Target& target, Transaction* transaction) {
+  VARVE_ASSIGN_OR_RETURN(const auto names, NameIndex::Load(transaction->base()));
+  const std::optional<NamedObject> holder = names->FindByPath(target.object.relation, target.path);
+  if (!holder.has_value() || holder->id == target.object.id) return absl::OkStatus();
+  return DropNamedObject(*holder, transaction);
 }
 
 }  // namespace
 
+absl::Status DropNamedObject(const NamedObject& object, Transaction* transaction) {
+  switch (object.relation) {
+    case kSchema: return transaction->DropSchema(object.id);
+    case kView: return transaction->DropView(object.id);
+    case kMacro: return transaction->DropMacro(object.id);
+    default: return transaction->DropTable(object.id);
+  }
+}
+
 absl::StatusOr<UndoReport> Undo(Catalog* catalog, const UndoRequest& request) {
   VARVE_ASSIGN_OR_RETURN(const Target target, FindTarget(*catalog, request));
   UndoReport report = {.object = target.text, .to = target.to};
-  if (request.dry_run) {
-    VARVE_ASSIGN_OR_RETURN(Transaction transaction, BeginTransaction(catalog));
+  const auto attempt = [&](bool commits) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(
+        Transaction transaction,
+        BeginTransaction(catalog, {.row_merger = request.rows, .tag = request.tag}));
+    if (request.replaces && request.what == UndoRequest::What::kTable) {
+      VARVE_RETURN_IF_ERROR(DropHolderOfName(target, &transaction));
+    }
     VARVE_RETURN_IF_ERROR(target.restore(transaction, target.to));
     report.changes = transaction.CountChanges();
-    return report;
-  }
-  SnapshotId before = 0;
-  VARVE_ASSIGN_OR_RETURN(
-      const CommitResult result,
-      RunInTransaction(catalog,
-                       [&](Transaction& transaction) -> absl::Status {
-                         before = transaction.base().last_snapshot();
-                         VARVE_RETURN_IF_ERROR(target.restore(transaction, target.to));
-                         report.changes = transaction.CountChanges();
-                         return absl::OkStatus();
-                       },
-                       {.message = StrCat("restored ", target.text, " to snapshot ", target.to)}));
-  if (result.snapshot > before) {
-    report.snapshot = result.snapshot;
-  }
+    report.drops = transaction.ListDrops();
+    report.warnings = transaction.inexact_restores();
+    if (!commits) return request.dry_run ? absl::OkStatus() : transaction.UploadFiles();
+    const SnapshotId before = transaction.base().last_snapshot();
+    VARVE_ASSIGN_OR_RETURN(const CommitResult result,
+                           transaction.Commit({.message = StrCat("restored ", target.text,
+                                                                 " to snapshot ", target.to)}));
+    if (result.snapshot > before) report.snapshot = result.snapshot;
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(request.dry_run ? attempt(/*commits=*/false)
+                                        : CommitInShortTurn(*catalog, request.rows, attempt));
   return report;
 }
 

@@ -20,6 +20,7 @@ WrittenFile FileOf(const proto::FoldOutput& output, const proto::FoldFile& file,
           .row_groups = file.row_groups(),
           .first_snapshot = file.first_snapshot(),
           .last_snapshot = file.last_snapshot(),
+          .has_snapshots = file.has_snapshots(),
           .end = output.has_end() ? std::optional(output.end()) : std::nullopt,
           .encryption_key =
               file.has_encryption_key() ? NullableText(file.encryption_key()) : std::nullopt};

@@ -6,27 +6,18 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
 
 namespace varve {
 namespace {
 
-constexpr auto kAsStored = CommitView::Side::kBefore;
-
-// Whether the file was written for an INSERT, so that its row ids begin at its row_id_start.
-absl::StatusOr<bool> IsOfInsert(const ReadView& view, int64_t table, const TableFile& file) {
+absl::StatusOr<bool> IsFileOfInsert(const ReadView& view, int64_t table, const TableFile& file) {
   if (file.data.partial_max.has_value() || !file.row_id_start.has_value()) return false;
-  const auto only_inserts = [&](const VisitedRow& snapshot) {
-    const absl::StatusOr<std::vector<Action>> actions =
-        ParseChangesMade(snapshot.Text("changes_made"));
-    return actions.ok() && std::ranges::none_of(*actions, [&](const Action& action) {
-             return action.id == table && TouchesFiles(action.operation);
-           });
-  };
-  return CommitView(view.state())
-      .AnyRow(kAsStored, kSnapshotChanges, {static_cast<int64_t>(file.data.begin)},
-              VersionSet::kLive, only_inserts);
+  return IsOfInsert(view, table, file.data.begin);
+}
+
+int64_t SnapshotInJob(const ReadView& view, SnapshotId snapshot) {
+  return snapshot == view.last_snapshot() ? kLatestInJob : static_cast<int64_t>(snapshot);
 }
 
 TableFile WithLiveDeletes(TableFile file) {
@@ -53,6 +44,11 @@ bool MergeInputs::HasChanged(const TableFile& file) const {
     return file.data.partial_max.has_value() && !deletes.partial_max.has_value() &&
            deletes.id >= request_.first_new_file;
   };
+  const auto is_shown = [&](SnapshotId at) {
+    return IsVisible(file.data.begin, file.data.end, at);
+  };
+  if (request_.net_at.has_value() && !is_shown(request_.base) && !is_shown(*request_.net_at))
+    return false;
   return file.data.end > first &&
          (has_changes(file.data) || std::ranges::any_of(file.delete_files, has_changes) ||
           std::ranges::any_of(file.delete_files, may_be_flushed) ||
@@ -82,13 +78,14 @@ absl::Status MergeInputs::AddFile(const ReadView& view, const TableFile& file,
   return absl::OkStatus();
 }
 
-absl::Status MergeInputs::AddInlined(const ReadView& view, bool is_target,
+absl::Status MergeInputs::AddInlined(const TableState& state, const proto::MergeInput& model,
                                      absl::FunctionRef<bool(const VisitedRow&)> is_chosen,
                                      proto::MergeJob* job) {
-  VARVE_ASSIGN_OR_RETURN(const auto tables, ReadInlinedRows(view, request_.table));
+  const ReadView& view = state.view;
+  VARVE_ASSIGN_OR_RETURN(const auto tables, ReadInlinedRows(view, state.table));
   for (const InlinedRows& inlined : tables) {
     Input input{.relation = inlined.relation->name};
-    proto::MergeInput role;
+    proto::MergeInput role = model;
     VARVE_ASSIGN_OR_RETURN(
         const bool is_whole,
         DescribeInlinedRows(view, inlined, is_chosen, role.mutable_rows(), &input.rows));
@@ -99,7 +96,7 @@ absl::Status MergeInputs::AddInlined(const ReadView& view, bool is_target,
                           : "more than 100,000 rows or 32 MB of the changes are inlined",
                  "; run ducklake_flush_inlined_data on both sides"));
     }
-    role.set_is_target(is_target);
+    role.mutable_rows()->set_partial_max(kLatestInJob);
     role.set_may_keep(request_.keepable_inlined.contains(input.relation));
     role.mutable_rows()->set_file(StrCat("inlined-", job->inputs_size(), ".parquet"));
     proto::FoldDeletes& ends = *job->add_deletes() = DescribeEnds(input.rows);
@@ -112,17 +109,28 @@ absl::Status MergeInputs::AddInlined(const ReadView& view, bool is_target,
 
 absl::Status MergeInputs::AddTargetRows(absl::FunctionRef<bool(int64_t row_id)> is_chosen,
                                         proto::MergeJob* job) {
+  proto::MergeInput role;
+  role.set_is_target(true);
   return AddInlined(
-      *request_.target, /*is_target=*/true,
+      *request_.target, role,
       [&](const VisitedRow& row) { return row.is_live() && is_chosen(row.Key(0)); }, job);
 }
 
-absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
+absl::Status MergeInputs::AddChangesOfSide(proto::MergeJob* job) {
   const ReadView& side = request_.side;
   VARVE_ASSIGN_OR_RETURN(directories_, LoadDirectories(catalog_, side));
   VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(side, directories_, request_.table));
-  std::set<std::string> changed_paths;
+  proto::MergeInput role;
+  if (request_.net_at.has_value()) {
+    role.set_was_at(SnapshotInJob(side, request_.base));
+    role.set_stays_at(SnapshotInJob(side, *request_.net_at));
+  }
+  const bool goes_back = request_.net_at.value_or(request_.base) < request_.base;
   std::set<std::string> seen_paths;  // a restore adds a file again, with a higher id
+  std::set<std::string> live_paths;
+  for (const auto& [id, file] : files) {
+    if (file.is_live()) live_paths.insert(file.data.path);
+  }
   for (const auto& [id, file] : files) {
     const bool is_first = seen_paths.insert(file.data.path).second;
     if (!HasChanged(file)) {
@@ -131,38 +139,106 @@ absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
       }
       continue;
     }
-    const bool may_keep = request_.may_keep_files && is_first && file.data.begin > request_.base;
+    const bool may_keep =
+        request_.may_keep_files && (goes_back ? !live_paths.contains(file.data.path)
+                                              : is_first && file.data.begin > request_.base);
     if (may_keep && file.data.end >= request_.until && file.delete_files.empty() &&
-        file.inlined_deletes.empty() && file.row_id_start >= request_.row_ids.first) {
-      VARVE_ASSIGN_OR_RETURN(const bool is_appended, IsOfInsert(side, request_.table, file));
+        file.inlined_deletes.empty() && file.row_id_start >= request_.first_row_id) {
+      VARVE_ASSIGN_OR_RETURN(const bool is_appended, IsFileOfInsert(side, request_.table, file));
       if (is_appended) {
         appended_.push_back(file);
         continue;
       }
     }
-    proto::MergeInput role;
     role.set_may_keep(may_keep);
-    VARVE_RETURN_IF_ERROR(AddFile(side, file, std::move(role), job));
-    changed_paths.insert(file.data.path);
+    VARVE_RETURN_IF_ERROR(AddFile(side, file, role, job));
+    changed_paths_.insert(file.data.path);
   }
   const auto has_changed = [&](const VisitedRow& row) {
     if (!IsBetween(row.begin()) && !IsBetween(row.end())) return false;
-    if (row.Key(0) < request_.row_ids.first) inlined_ids_.insert(row.Key(0));
+    if (row.Key(0) < request_.first_row_id) inlined_ids_.insert(row.Key(0));
     return true;
   };
-  VARVE_RETURN_IF_ERROR(AddInlined(side, /*is_target=*/false, has_changed, job));
+  return AddInlined({side, request_.table}, role, has_changed, job);
+}
+
+// `has_twin` has the files to add, by id.
+absl::Status MergeInputs::AddState(const TableState& state, const std::map<int64_t, bool>& has_twin,
+                                   proto::MergeInput role, proto::MergeJob* job) {
+  VARVE_ASSIGN_OR_RETURN(directories_, LoadDirectories(catalog_, state.view));
+  VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(state.view, directories_, state.table));
+  for (const auto& [id, is_in_both] : has_twin) {
+    const TableFile& file = files.at(id);
+    role.set_has_twin(is_in_both);
+    role.set_may_keep(request_.may_keep_files && !changed_paths_.contains(file.data.path));
+    VARVE_RETURN_IF_ERROR(AddFile(state.view, file, role, job));
+    if (role.has_was_at()) changed_paths_.insert(file.data.path);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MergeInputs::AddDifferenceToGoal(proto::MergeJob* job) {
+  const TableState from{ReadView(request_.side.state(), request_.base), request_.table};
+  const TableState& to = *request_.goal;
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference difference, CompareStoredRows(from, to));
+  const bool has_ends =
+      !difference.ended.empty() || !difference.changed.empty() || !difference.ended_rows.empty();
+  std::map<int64_t, bool> of_from;
+  std::map<int64_t, bool> of_to;
+  std::set<int64_t> unread;  // nothing that ends can have moved into them
+  for (const ShownFile& file : difference.ended) of_from[file.id] = false;
+  for (const ShownFile& file : difference.begun) {
+    if (request_.may_keep_files && !has_ends && file.is_plain()) {
+      unread.insert(file.id);
+    } else {
+      of_to[file.id] = false;
+    }
+  }
+  for (const auto& [old, now] : difference.changed) of_from[old.id] = of_to[now.id] = true;
+  proto::MergeInput was;
+  proto::MergeInput stays;
+  was.set_was_at(SnapshotInJob(from.view, from.view.snapshot()));
+  stays.set_stays_at(SnapshotInJob(to.view, to.view.snapshot()));
+  VARVE_RETURN_IF_ERROR(AddState(from, of_from, was, job));
+  VARVE_RETURN_IF_ERROR(AddState(to, of_to, stays, job));
+  if (!unread.empty()) {
+    VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(to.view, directories_, to.table));
+    for (const int64_t id : unread) appended_.push_back(files.at(id));
+  }
+  VARVE_RETURN_IF_ERROR(AddInlined(
+      from, was,
+      [&](const VisitedRow& row) {
+        if (!difference.ended_rows.contains({row.relation().name, row.Key(0)}) ||
+            !IsVisible(row.begin(), row.end(), request_.base))
+          return false;
+        inlined_ids_.insert(row.Key(0));
+        return true;
+      },
+      job));
+  return AddInlined(
+      to, stays,
+      [&](const VisitedRow& row) {
+        return difference.begun_rows.contains({row.relation().name, row.Key(0)}) &&
+               IsVisible(row.begin(), row.end(), to.view.snapshot());
+      },
+      job);
+}
+
+absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
+  VARVE_RETURN_IF_ERROR(request_.goal.has_value() ? AddDifferenceToGoal(job)
+                                                  : AddChangesOfSide(job));
   if (!request_.target.has_value() || request_.only_counts || inputs_.empty()) {
     return absl::OkStatus();
   }
-  VARVE_ASSIGN_OR_RETURN(const auto directories, LoadDirectories(catalog_, *request_.target));
-  VARVE_ASSIGN_OR_RETURN(const auto of_target,
-                         ReadTableFiles(*request_.target, directories, request_.table));
+  const auto& [target, table] = *request_.target;
+  VARVE_ASSIGN_OR_RETURN(const auto directories, LoadDirectories(catalog_, target));
+  VARVE_ASSIGN_OR_RETURN(const auto of_target, ReadTableFiles(target, directories, table));
   proto::MergeInput role;
   role.set_is_target(true);
   for (const auto& [id, file] : of_target) {
     if (!file.is_live() || unchanged_paths_.contains(file.data.path)) continue;
-    if (changed_paths.contains(file.data.path)) {
-      VARVE_RETURN_IF_ERROR(AddFile(*request_.target, WithLiveDeletes(file), role, job));
+    if (changed_paths_.contains(file.data.path)) {
+      VARVE_RETURN_IF_ERROR(AddFile(target, WithLiveDeletes(file), role, job));
     } else {
       other_files_.push_back(WithLiveDeletes(file));
     }
@@ -174,14 +250,16 @@ absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
 absl::Status MergeInputs::AddRestOfTarget(const std::set<int64_t>& row_ids, proto::MergeJob* job) {
   assert(request_.target.has_value() && !row_ids.empty());
   const bool may_be_any = job->has_spare_row_id();
-  const int64_t last_id = may_be_any ? request_.row_ids.first - 1 : *row_ids.rbegin();
+  const int64_t last_id = request_.identity == RowIdentity::kValues ? INT64_MAX
+                          : may_be_any                              ? request_.first_row_id - 1
+                                                                    : *row_ids.rbegin();
   proto::MergeInput role;
   role.set_is_target(true);
   for (const TableFile& file : std::exchange(other_files_, {})) {
     VARVE_ASSIGN_OR_RETURN(const bool is_of_insert,
-                           IsOfInsert(*request_.target, request_.table, file));
+                           IsFileOfInsert(request_.target->view, request_.target->table, file));
     if (is_of_insert && file.row_id_start > last_id) continue;
-    VARVE_RETURN_IF_ERROR(AddFile(*request_.target, file, role, job));
+    VARVE_RETURN_IF_ERROR(AddFile(request_.target->view, file, role, job));
   }
   const auto may_be_sought = [&](int64_t id) {
     return (may_be_any ? id <= last_id : row_ids.contains(id)) && !inlined_ids_.contains(id);

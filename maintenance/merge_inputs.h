@@ -12,12 +12,15 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "lake/row_merger.h"
 #include "maintenance/fold.pb.h"
 #include "maintenance/fold_inputs.h"
 #include "maintenance/table_files.h"
-#include "refs/merge/row_merger.h"
 
 namespace varve {
+
+// A job has this in place of the latest snapshot, so that it stays the same while others commit.
+inline constexpr int64_t kLatestInJob = int64_t{1} << 60;
 
 class MergeInputs {
  public:
@@ -42,14 +45,19 @@ class MergeInputs {
   const Input& at(int32_t input) const { return inputs_.at(input); }
   // The side's files that have only new rows and no deletes, and so need not be read.
   const std::vector<TableFile>& appended() const { return appended_; }
+  // The side's, or the goal's.
   const TableDirectories& directories() const { return directories_; }
 
  private:
   bool IsBetween(SnapshotId snapshot) const;
   bool HasChanged(const TableFile& file) const;
+  absl::Status AddChangesOfSide(proto::MergeJob* job);
+  absl::Status AddDifferenceToGoal(proto::MergeJob* job);
+  absl::Status AddState(const TableState& state, const std::map<int64_t, bool>& has_twin,
+                        proto::MergeInput role, proto::MergeJob* job);
   absl::Status AddFile(const ReadView& view, const TableFile& file, proto::MergeInput role,
                        proto::MergeJob* job);
-  absl::Status AddInlined(const ReadView& view, bool is_target,
+  absl::Status AddInlined(const TableState& state, const proto::MergeInput& model,
                           absl::FunctionRef<bool(const VisitedRow&)> is_chosen,
                           proto::MergeJob* job);
   absl::Status AddTargetRows(absl::FunctionRef<bool(int64_t row_id)> is_chosen,
@@ -58,9 +66,10 @@ class MergeInputs {
   const Catalog& catalog_;
   const RowMergeRequest& request_;
   const Download download_;
-  TableDirectories directories_;  // the side's
+  TableDirectories directories_;
   std::vector<Input> inputs_;
   std::vector<TableFile> appended_;
+  std::set<std::string> changed_paths_;
   std::set<std::string> unchanged_paths_;  // of the side's files that are live at the base
   std::vector<TableFile> other_files_;     // the target's live ones that are no inputs yet
   std::set<int64_t> inlined_ids_;          // that were looked for in the target

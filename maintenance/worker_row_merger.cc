@@ -12,10 +12,12 @@
 #include "lake/files/lake_storage.h"
 #include "maintenance/fold_outputs.h"
 #include "maintenance/job_folder.h"
+#include "maintenance/merge_answers.h"
 #include "maintenance/merge_inputs.h"
 #include "maintenance/policy.h"
 #include "maintenance/worker_process.h"
 #include "refs/merge/object_changes.h"
+#include "refs/merge/shifts.h"
 
 namespace varve {
 namespace {
@@ -29,8 +31,10 @@ absl::StatusOr<ColumnHistories> ColumnsOfTable(const ReadView& view, int64_t tab
 
 void DescribeEpochs(const RowMergeRequest& request, const ColumnHistories& columns,
                     proto::MergeJob* job) {
-  if (request.net_at.has_value()) {
-    DescribeColumns(columns, std::max(request.base, *request.net_at),
+  if (job->is_net()) {
+    DescribeColumns(columns,
+                    request.goal.has_value() ? request.goal->view.snapshot()
+                                             : std::max(request.base, *request.net_at),
                     job->add_epochs()->mutable_columns());
     return;
   }
@@ -57,11 +61,15 @@ absl::StatusOr<bool> WasSorted(const ReadView& view, int64_t table) {
 
 // Requires: the request has a target.
 absl::Status AllowForExchangedIds(const RowMergeRequest& request, proto::MergeJob* job) {
+  if (request.identity == RowIdentity::kId) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const bool on_side, WasSorted(request.side, request.table));
-  VARVE_ASSIGN_OR_RETURN(const bool on_target, WasSorted(*request.target, request.table));
-  if (!on_side && !on_target) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const bool on_target,
+                         WasSorted(request.target->view, request.target->table));
+  if (!on_side && !on_target && request.identity != RowIdentity::kValues) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const int64_t next, ReadNextRowId(request.side, request.table));
-  job->set_spare_row_id(next + request.row_ids.by);
+  VARVE_ASSIGN_OR_RETURN(const int64_t of_target,
+                         ReadNextRowId(request.target->view, request.target->table));
+  job->set_spare_row_id(std::max(next + request.row_id_shift, of_target));
   return absl::OkStatus();
 }
 
@@ -97,7 +105,7 @@ class MergedRowsBuilder {
   }
 
   void AddAppended(const TableFile& file) {
-    const int64_t begin = job_.has_net_at() ? job_.step() : static_cast<int64_t>(file.data.begin);
+    const int64_t begin = job_.is_net() ? job_.step() : static_cast<int64_t>(file.data.begin);
     rows_.operations[begin + job_.snapshot_shift()].insert(Operation::kInsert);
     Keep(file, {});
   }
@@ -140,12 +148,16 @@ class MergedRowsBuilder {
     }
   }
 
-  static void AddInlinedRows(const proto::MergedInput& merged, const MergeInputs::Input& input,
-                             std::vector<RowMergeResult::InlinedEnd>* rows) {
+  void AddInlinedRows(const proto::MergedInput& merged, const MergeInputs::Input& input,
+                      std::vector<RowMergeResult::InlinedEnd>* rows) {
     for (int i = 0; i < merged.positions_size(); ++i) {
       const InlinedVersion& row = input.rows.at(merged.positions(i));
       rows->push_back({.relation = input.relation,
                        .handle = row.handle,
+                       .row_id = job_.inputs(merged.input())
+                                     .rows()
+                                     .inlined_rows(static_cast<int>(merged.positions(i)))
+                                     .row_id(),
                        .begin = row.begin,
                        .end = merged.ends(i) == 0 ? std::nullopt : std::optional(merged.ends(i))});
     }
@@ -160,7 +172,9 @@ class MergedRowsBuilder {
 class WorkerRowMerger : public RowMerger {
  public:
   WorkerRowMerger(const Catalog* catalog, RowMergerOptions options)
-      : catalog_(*catalog), options_(std::move(options)) {}
+      : catalog_(*catalog),
+        options_(std::move(options)),
+        write_obstacle_(options_.write_obstacle) {}
   WorkerRowMerger(const WorkerRowMerger&) = delete;
   WorkerRowMerger& operator=(const WorkerRowMerger&) = delete;
 
@@ -174,22 +188,23 @@ class WorkerRowMerger : public RowMerger {
   }
 
   absl::StatusOr<RowMergeResult> Merge(const RowMergeRequest& request) override {
-    VARVE_RETURN_IF_ERROR(OpenScratch(request.side));
-    VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(request.side));
-    VARVE_ASSIGN_OR_RETURN(const auto columns, ColumnsOfTable(request.side, request.table));
-    if (EngineFor(columns) != engine_) worker_.reset();
-    engine_ = EngineFor(columns);
+    // The state that has the rows which are written.
+    const TableState source = request.goal.value_or(TableState{request.side, request.table});
+    VARVE_ASSIGN_OR_RETURN(const auto columns, ColumnsOfTable(source.view, source.table));
     MergeInputs inputs(&catalog_, &request,
                        [&](const std::string& path) { return Download(request.side, path); });
     proto::FoldRequest asked;
     proto::MergeJob& job = *asked.mutable_merge();
     VARVE_RETURN_IF_ERROR(inputs.AddChanged(&job));
-    VARVE_RETURN_IF_ERROR(Describe(request, options, inputs.directories(), &job));
+    if (!job.inputs().empty() && !request.only_counts)
+      VARVE_RETURN_IF_ERROR(FindWriteObstacle(request.side));
+    VARVE_RETURN_IF_ERROR(Describe(request, source, inputs.directories(), &job));
     // Statistics must hold for the types of both.
     ColumnHistories of_both = columns;
     if (request.target.has_value()) {
-      VARVE_ASSIGN_OR_RETURN(const auto of_target, ColumnsOfTable(*request.target, request.table));
-      DescribeColumns(of_target, request.target->last_snapshot(), job.mutable_target_columns());
+      const auto& [target, table] = *request.target;
+      VARVE_ASSIGN_OR_RETURN(const auto of_target, ColumnsOfTable(target, table));
+      DescribeColumns(of_target, target.last_snapshot(), job.mutable_target_columns());
       for (const auto& [id, column] : of_target) {
         if (column.was_retyped()) of_both[id] = column;
       }
@@ -197,22 +212,23 @@ class WorkerRowMerger : public RowMerger {
     }
     DescribeEpochs(request, columns, &job);
     for (const auto& [id, column] : columns) {
-      if (request.first_foreign_id.has_value() && column.At(request.base) != nullptr) {
+      if (request.first_foreign_id.has_value() &&
+          column.At(request.side.last_snapshot()) != nullptr) {
         job.add_only_columns(id);
       }
     }
     if (!inputs.appended().empty()) job.set_skips_if_unchanged(false);
-    VARVE_ASSIGN_OR_RETURN(proto::MergeResult result, Ask(&asked));
+    VARVE_ASSIGN_OR_RETURN(proto::MergeResult result, Ask(request, EngineFor(columns), &asked));
     if (!result.unlocated().empty()) {
       VARVE_RETURN_IF_ERROR(
           inputs.AddRestOfTarget({result.unlocated().begin(), result.unlocated().end()}, &job));
       job.set_has_whole_target(true);
-      VARVE_ASSIGN_OR_RETURN(result, Ask(&asked));
+      VARVE_ASSIGN_OR_RETURN(result, Ask(request, EngineFor(columns), &asked));
     }
     if (result.conflicts() > 0) VARVE_RETURN_IF_ERROR(CheckWereCompared(job));
     RowMergeResult rows{.rows_added = result.rows_added(),
                         .rows_deleted = result.rows_deleted(),
-                        .conflict = ConflictOf(result, job)};
+                        .conflict = ConflictOf(result)};
     for (const TableFile& file : inputs.appended()) rows.rows_added += file.data.rows;
     if (!rows.conflict.empty()) return rows;
     rows.spare_row_ids_used = result.spare_row_ids_used();
@@ -225,14 +241,18 @@ class WorkerRowMerger : public RowMerger {
         file.data.partition = {};
       }
     }
-    if (!rows.uploads.empty()) VARVE_RETURN_IF_ERROR(OpenFolder(request.side));
     return rows;
   }
 
   absl::Status Upload(const RowMergeResult& rows) override {
     for (const auto& [path, file] : rows.uploads) {
       if (uploaded_.contains(path)) continue;
-      VARVE_RETURN_IF_ERROR(folder_->Upload(scratch_->PathOf(file), path, /*model=*/""));
+      const absl::Status status = folder_->Upload(scratch_->PathOf(file), path, /*model=*/"");
+      if (absl::IsPermissionDenied(status)) {
+        write_obstacle_ = MessageOf(status);
+        return absl::AbortedError(write_obstacle_);
+      }
+      VARVE_RETURN_IF_ERROR(status);
       uploaded_.insert(path);
     }
     return absl::OkStatus();
@@ -242,7 +262,11 @@ class WorkerRowMerger : public RowMerger {
     for (const auto& [path, file] : rows.uploads) kept_.insert(path);
   }
 
+  void AllowReading(bool may_read) override { may_read_ = may_read; }
+
  private:
+  static absl::Status MayNotRead() { return absl::AbortedError("the rows have not been compared"); }
+
   // The rows of a file that is not read can be found only in the same file.
   static absl::Status CheckWereCompared(const proto::MergeJob& job) {
     std::set<std::string_view> of_target;
@@ -260,7 +284,7 @@ class WorkerRowMerger : public RowMerger {
     return absl::OkStatus();
   }
 
-  static std::string ConflictOf(const proto::MergeResult& result, const proto::MergeJob& job) {
+  std::string ConflictOf(const proto::MergeResult& result) const {
     if (result.conflicts() == 1) {
       return StrCat("both sides have changed the row with rowid ", result.conflicting_row_id());
     }
@@ -268,30 +292,37 @@ class WorkerRowMerger : public RowMerger {
       return StrCat("both sides have changed the same ", result.conflicts(),
                     " rows, the first with rowid ", result.conflicting_row_id());
     }
-    if (!result.needs_files() || job.may_write()) return "";
-    return "its changes must be written to new files, which needs a server with "
-           "--write-delete-files or --maintain: restart it with that flag and try again";
+    if (!result.needs_files() || write_obstacle_.empty()) return "";
+    return StrCat("its changes must be written to new files, but ", write_obstacle_);
   }
 
-  absl::Status Describe(const RowMergeRequest& request, const LakeOptions& options,
+  absl::Status Describe(const RowMergeRequest& request, const TableState& source,
                         const TableDirectories& directories, proto::MergeJob* job) const {
-    VARVE_ASSIGN_OR_RETURN(const auto naming, LastNaming(request.side, request.table));
-    if (!naming.has_value() || !directories.directories().contains(request.table)) {
+    VARVE_ASSIGN_OR_RETURN(const auto naming, LastNaming(source.view, source.table));
+    if (!naming.has_value() || !directories.directories().contains(source.table)) {
       return absl::FailedPreconditionError("the table has expired");
     }
+    VARVE_ASSIGN_OR_RETURN(const LakeOptions options, LakeOptions::Read(request.side));
     VARVE_ASSIGN_OR_RETURN(const auto policy, options.PolicyOf(request.table, naming->schema));
-    job->set_directory(directories.directories().at(request.table));
-    job->set_base(static_cast<int64_t>(request.base));
-    if (request.net_at.has_value()) job->set_net_at(static_cast<int64_t>(*request.net_at));
-    job->set_step(static_cast<int64_t>(request.step));
-    if (request.until != kNoEnd) job->set_until(static_cast<int64_t>(request.until));
+    job->set_directory(directories.directories().at(source.table));
+    job->set_is_net(request.net_at.has_value() || request.goal.has_value());
+    job->set_base(job->is_net() ? kLatestInJob : static_cast<int64_t>(request.base));
     job->set_snapshot_shift(request.snapshot_shift);
-    job->set_first_row_id(request.row_ids.first);
-    job->set_row_id_shift(request.row_ids.by);
+    if (job->is_net()) {
+      job->set_step(kLatestInJob + 1);
+      job->set_snapshot_shift(static_cast<int64_t>(request.step) + request.snapshot_shift -
+                              job->step());
+    }
+    if (request.until != kNoEnd) job->set_until(static_cast<int64_t>(request.until));
+    job->set_first_row_id(request.first_row_id);
+    job->set_row_id_shift(request.row_id_shift);
+    job->set_accepts_agreement(request.accepts_agreement);
+    job->set_replaces_files(request.replaces_files);
+    job->set_counts_by_values(request.only_counts && request.goal.has_value());
     job->set_only_counts(request.only_counts);
     job->set_skips_if_unchanged(request.skips_if_unchanged);
-    job->set_has_whole_target(!request.target.has_value());
-    job->set_may_write(options_.may_write);
+    job->set_has_whole_target(!request.target.has_value() || request.goal.has_value());
+    job->set_may_write(write_obstacle_.empty());
     job->set_encrypts(policy.is_encrypted);
     job->set_most_inlined_deletes(job->may_write() || policy.inlining_limit == 0
                                       ? policy.inlining_limit
@@ -315,35 +346,65 @@ class WorkerRowMerger : public RowMerger {
     return absl::OkStatus();
   }
 
+  absl::Status FindWriteObstacle(const ReadView& view) {
+    if (!write_obstacle_.empty() || folder_ != nullptr) return absl::OkStatus();
+    if (!may_read_) return MayNotRead();
+    absl::Status status = OpenFolder(view);
+    if (absl::IsUnavailable(status)) return status;
+    if (!status.ok()) write_obstacle_ = MessageOf(status);
+    return absl::OkStatus();
+  }
+
   absl::StatusOr<std::string> Download(const ReadView& view, const std::string& path) {
     if (options_.is_cancelled()) return absl::CancelledError("the merge was canceled");
+    if (!may_read_ && !downloaded_.contains(path)) return MayNotRead();
+    downloaded_.insert(path);
+    VARVE_RETURN_IF_ERROR(OpenScratch(view));
     absl::StatusOr<std::string> name = scratch_->Download(path);
     if (!absl::IsNotFound(name.status())) return name;
     VARVE_RETURN_IF_ERROR(OpenFolder(view));  // says why, if the server sees none of the files
     return absl::FailedPreconditionError(StrCat("the file ", path, " is not in storage"));
   }
 
-  // A merge plans again once it has the commit turn. If main has stood still, nothing is repeated.
-  absl::StatusOr<proto::MergeResult> Ask(proto::FoldRequest* request) {
-    if (request->merge().inputs().empty()) return proto::MergeResult();
-    request->mutable_merge()->set_folder(scratch_->path());
-    std::string question = request->SerializeAsString();
-    if (const auto known = answers_.find(question); known != answers_.end()) return known->second;
+  absl::StatusOr<proto::FoldResult> AskWorker(const proto::FoldRequest& request) {
     if (worker_ == nullptr) {
       VARVE_ASSIGN_OR_RETURN(worker_, WorkerProcess::Start(options_.worker_program, engine_));
     }
-    VARVE_ASSIGN_OR_RETURN(const proto::FoldResult result,
-                           worker_->Ask(*request, options_.is_cancelled));
-    return answers_[std::move(question)] = result.merge();
+    return worker_->Ask(request, options_.is_cancelled);
+  }
+
+  absl::StatusOr<proto::MergeResult> Ask(const RowMergeRequest& request, WorkerEngine engine,
+                                         proto::FoldRequest* asked) {
+    proto::MergeJob& job = *asked->mutable_merge();
+    if (job.inputs().empty()) return proto::MergeResult();
+    VARVE_RETURN_IF_ERROR(OpenScratch(request.side));
+    job.set_folder(scratch_->path());
+    VARVE_ASSIGN_OR_RETURN(
+        std::optional<proto::MergeResult> known,
+        answers_.Find(job, [&](const proto::FoldRequest& more) { return AskWorker(more); }));
+    if (known.has_value()) return *std::move(known);
+    if (!may_read_) return MayNotRead();
+    if (std::exchange(engine_, engine) != engine) worker_.reset();
+    const absl::StatusOr<proto::FoldResult> answer = AskWorker(*asked);
+    if (!absl::IsFailedPrecondition(answer.status())) VARVE_RETURN_IF_ERROR(answer.status());
+    using Result = absl::StatusOr<proto::MergeResult>;
+    Result result = answer.ok() ? Result(answer->merge()) : Result(answer.status());
+    const SnapshotId first =
+        request.target.has_value() ? request.target->view.last_snapshot() + 1 : 0;
+    answers_.Add(job, static_cast<int64_t>(first), result);
+    return result;
   }
 
   const Catalog& catalog_;
   const RowMergerOptions options_;
+  std::string write_obstacle_;
+  bool may_read_ = true;
   std::unique_ptr<JobFolder> scratch_;
   std::unique_ptr<DataFolder> folder_;
   WorkerEngine engine_ = WorkerEngine::kDuckDb2;
   std::unique_ptr<WorkerProcess> worker_;
-  std::map<std::string, proto::MergeResult> answers_;
+  MergeAnswers answers_;
+  std::set<std::string> downloaded_;
   std::set<std::string> uploaded_;
   std::set<std::string> kept_;
 };

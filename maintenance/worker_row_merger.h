@@ -9,13 +9,13 @@
 #include <string>
 
 #include "catalog/catalog.h"
-#include "refs/merge/row_merger.h"
+#include "lake/row_merger.h"
 
 namespace varve {
 
 struct RowMergerOptions {
   std::string worker_program;
-  bool may_write = false;  // into the data path
+  std::string write_obstacle;  // why it may not write into the data path; empty: it may
   std::function<bool()> is_cancelled = [] { return false; };
 };
 

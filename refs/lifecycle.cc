@@ -288,12 +288,10 @@ absl::StatusOr<std::shared_ptr<const Ref>> SetLifetime(Catalog* main, const Ref&
   return stored;
 }
 
-absl::Status NoteMergeInFamily(Commit* commit, const Ref& merged) {
+absl::Status NoteMergeInFamily(Commit* commit, const Ref& merged, const TakenPart& part) {
   for (const auto& [name, ref] : *commit->base().refs) {
     if (ref->family != merged.family || ref->fork == merged.fork) continue;
-    Ref relative = *ref;
-    relative.merge_obstacle = StrCat("it has snapshots of ", merged.Label(), ", which was merged");
-    VARVE_RETURN_IF_ERROR(StoreRef(commit, std::move(relative)).status());
+    VARVE_RETURN_IF_ERROR(StoreRef(commit, RelativeAfterMerge(merged, part, *ref)).status());
   }
   return absl::OkStatus();
 }
@@ -308,9 +306,15 @@ absl::StatusOr<std::shared_ptr<const Ref>> CreateSuccessor(Catalog* main, const 
 }
 
 absl::StatusOr<std::shared_ptr<const Ref>> ReplaceBySuccessor(Commit* commit, const Ref& branch,
-                                                              const Ref& successor) {
+                                                              const Ref& successor,
+                                                              const TakenPart& part) {
   VARVE_ASSIGN_OR_RETURN(const Ref old, ListedRef(*commit, branch));
   VARVE_ASSIGN_OR_RETURN(Ref next, ListedRef(*commit, successor));
+  if (next.merge_obstacle != successor.merge_obstacle) {
+    return absl::AbortedError(StrCat("a branch that shares snapshots with ", branch.Label(),
+                                     " was merged during its update; run the update again"));
+  }
+  next.ancestry = AncestryAfterUpdate(old, part);
   VARVE_RETURN_IF_ERROR(RemoveRef(commit, old));
   UnlistRef(commit, next);
   next.name = old.name;
@@ -330,11 +334,13 @@ absl::Status RemoveRef(Commit* commit, const Ref& ref) {
   VARVE_RETURN_IF_ERROR(ListedRef(*commit, ref).status());
   VARVE_RETURN_IF_ERROR(RetireCounters(commit, ref));
   VARVE_RETURN_IF_ERROR(RescheduleFilesOf(commit, ref));
-  VARVE_RETURN_IF_ERROR(ForEachWithPrefix(commit->base(), Family::kDefault, OwnPrefix(ref.fork),
-                                          [&](std::string_view key, std::string_view) {
-                                            commit->PutDefault(std::string(key), std::nullopt);
-                                            return true;
-                                          }));
+  for (const Csn owner : {ref.fork, OwnerOfBase(ref.fork)}) {
+    VARVE_RETURN_IF_ERROR(ForEachWithPrefix(commit->base(), Family::kDefault, OwnPrefix(owner),
+                                            [&](std::string_view key, std::string_view) {
+                                              commit->PutDefault(std::string(key), std::nullopt);
+                                              return true;
+                                            }));
+  }
   commit->PutDefault(std::string(kPruneFromKey), "");
   UnlistRef(commit, ref);
   return absl::OkStatus();

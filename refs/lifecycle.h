@@ -15,6 +15,7 @@
 #include "catalog/catalog.h"
 #include "catalog/commit.h"
 #include "catalog/ref_set.h"
+#include "refs/ancestry.h"
 
 namespace varve {
 
@@ -50,16 +51,17 @@ absl::Status RemoveRef(Commit* commit, const Ref& ref);
 absl::StatusOr<std::shared_ptr<const Ref>> SetLifetime(Catalog* main, const Ref& ref,
                                                        std::optional<absl::Duration> lifetime);
 
-// Keeps the refs that have snapshots of this branch from merging them a second time.
-absl::Status NoteMergeInFamily(Commit* commit, const Ref& merged);
+// Moves the merge base of the refs that have snapshots of this branch.
+absl::Status NoteMergeInFamily(Commit* commit, const Ref& merged, const TakenPart& part);
 
 // A branch of main as it is now, which no client can attach, and which expires unless it takes the
 // place of `branch`. It replaces an earlier successor.
 absl::StatusOr<std::shared_ptr<const Ref>> CreateSuccessor(Catalog* main, const Ref& branch);
 // Removes `branch`, and gives its name, owner and lifetime to the successor. Returns that.
-// Requires: as RemoveRef. NotFound: one of them is gone.
+// Requires: as RemoveRef. NotFound: one of them is gone. Aborted: a relative was merged.
 absl::StatusOr<std::shared_ptr<const Ref>> ReplaceBySuccessor(Commit* commit, const Ref& branch,
-                                                              const Ref& successor);
+                                                              const Ref& successor,
+                                                              const TakenPart& part);
 
 // Puts files that only a branch has named into main's deletion queue. Once for each commit.
 absl::Status ScheduleDiscardedFiles(Commit* commit, const std::vector<ScheduledPath>& paths);

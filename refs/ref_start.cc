@@ -1,6 +1,7 @@
 #include "refs/ref_start.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +18,7 @@
 #include "catalog/upkeep/manifest_edits.h"
 #include "lake/definitions.h"
 #include "lake/lost_ids.h"
+#include "refs/ancestry.h"
 #include "refs/tag_cut.h"
 #include "refs/tag_files.h"
 #include "store/refs/ref_batches.h"
@@ -38,21 +40,38 @@ absl::StatusOr<proto::RetiredCounters> ReadRetired(const Commit& commit, const R
   return absl::DataLossError(StrCat("the retired counters of ", ref.Label(), " are malformed"));
 }
 
-// Puts the batch of a ref's first commit into the commit of main that creates the ref.
+// The own keys of a ref, without their prefix.
+using OwnKeys = std::map<std::string, std::string>;
+
+absl::Status ReadOwnKeys(const Commit& commit, Csn owner, OwnKeys* keys) {
+  const std::string prefix = OwnPrefix(owner);
+  return ForEachWithPrefix(commit.base(), Family::kDefault, prefix,
+                           [&](std::string_view key, std::string_view value) {
+                             keys->emplace(key.substr(prefix.size()), value);
+                             return true;
+                           });
+}
+
+void PutOwnKeys(Csn owner, const OwnKeys& keys, Commit* commit) {
+  for (const auto& [key, value] : keys) commit->PutDefault(OwnPrefix(owner) += key, value);
+}
+
+// Takes the batch of a ref's first commit, for the commit of main that creates the ref.
 class StartLog : public CommitLog {
  public:
-  StartLog(Commit* main, const StoreSnapshot* from, Csn fork)
-      : main_(*main), from_(*from), fork_(fork) {}
+  StartLog(OwnKeys* keys, const StoreSnapshot* from, Csn fork)
+      : keys_(*keys), from_(*from), fork_(fork) {}
 
   absl::Status Append(RowStore* /*store*/, rocksdb::WriteBatch* batch, Csn /*csn*/) override {
-    return TranslateToOwnKeys(from_, fork_, *batch, [&](std::string key, std::string value) {
-      main_.PutDefault(std::move(key), std::move(value));
+    const size_t prefix = OwnPrefix(fork_).size();
+    return TranslateToOwnKeys(from_, fork_, *batch, [&](const std::string& key, std::string value) {
+      keys_[key.substr(prefix)] = std::move(value);
     });
   }
   absl::Status Sync(RowStore* /*store*/, Csn /*csn*/) override { return absl::OkStatus(); }
 
  private:
-  Commit& main_;
+  OwnKeys& keys_;
   const StoreSnapshot& from_;
   const Csn fork_;
 };
@@ -96,8 +115,9 @@ absl::Status RaiseCounters(const proto::RetiredCounters& retired, const Ref& ref
 }
 
 // Sets what the ref has from main, or from the ref of `from`. `head` is its last snapshot.
-absl::Status Inherit(const CatalogState& from, SnapshotId head, Commit* commit, Ref* ref) {
-  ref->base = ref->family = ref->fork;
+absl::Status Inherit(const CatalogState& from, SnapshotId head, Commit* commit, Ref* ref,
+                     OwnKeys* keys) {
+  ref->base = ref->family = ref->ancestry.line = ref->fork;
   ref->shared = ref->snapshot;
   ref->start = head;
   const Ref* const source = from.ref.get();
@@ -114,17 +134,17 @@ absl::Status Inherit(const CatalogState& from, SnapshotId head, Commit* commit, 
   ref->flushed_csn = listed.flushed_csn;
   ref->columnar_files = listed.columnar_files;
   ref->shared = std::min(listed.shared, ref->snapshot);
-  ref->merge_obstacle = listed.merge_obstacle;
   if (listed.start < ref->snapshot) {
     ref->start = listed.start;
     ref->family = listed.family;
+    ref->ancestry = AncestryAt(listed, ref->snapshot, ref->fork);
+    ref->merge_obstacle = listed.merge_obstacle;
+    ref->keeps_base = listed.keeps_base;
+    OwnKeys of_base;
+    VARVE_RETURN_IF_ERROR(ReadOwnKeys(*commit, OwnerOfBase(listed.fork), &of_base));
+    PutOwnKeys(OwnerOfBase(ref->fork), of_base, commit);
   }
-  const std::string prefix = OwnPrefix(listed.fork);
-  return ForEachWithPrefix(
-      commit->base(), Family::kDefault, prefix, [&](std::string_view key, std::string_view value) {
-        commit->PutDefault(OwnPrefix(ref->fork) += key.substr(prefix.size()), std::string(value));
-        return true;
-      });
+  return ReadOwnKeys(*commit, listed.fork, keys);
 }
 
 // Makes `snapshot` the last one of a state, whose later rows the next commit must remove. Returns
@@ -155,13 +175,19 @@ absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogSt
   VARVE_ASSIGN_OR_RETURN(const std::string loss, ReadSkippedLoss(*from));
   const bool follows_skip = !is_past && (taken.ByteSizeLong() == 0 || taken.skipped_loss() == loss);
   if (is_past) taken.set_snapshot(std::max(taken.snapshot(), at_fork.last_snapshot()));
-  VARVE_RETURN_IF_ERROR(Inherit(*from, FirstHeadOf(*ref, taken), commit, ref));
+  OwnKeys keys;
+  VARVE_RETURN_IF_ERROR(Inherit(*from, FirstHeadOf(*ref, taken), commit, ref, &keys));
+  bool is_base = false;
   std::shared_ptr<const CatalogState> base = from;
   if (from->ref != nullptr) {
     VARVE_ASSIGN_OR_RETURN(base, ReadForkState(commit->base(), *ref));
   }
   if (is_past || ref->shared < base->last_snapshot) {
-    ref->merge_obstacle = "it starts from a past snapshot";
+    is_base = !ref->is_tag && ref->ancestry.inherited.empty();
+    ref->keeps_base |= is_base;
+    if (ref->is_tag && ref->ancestry.inherited.empty()) {
+      ref->merge_obstacle = "it starts from a past snapshot";  // earlier releases pass that on
+    }
     // A file's id tells whether it is the branch's own, and the change feed has later snapshots.
     VARVE_ASSIGN_OR_RETURN(const SnapshotCounters used, ReadCounters(base, base->last_snapshot));
     if (!ref->is_tag) {
@@ -199,8 +225,11 @@ absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogSt
     }
     return RaiseCounters(taken, *ref, &start);
   }));
-  StartLog log(commit, from.get(), ref->fork);
-  return group.Write(&log).status();
+  StartLog log(&keys, from.get(), ref->fork);
+  VARVE_RETURN_IF_ERROR(group.Write(&log).status());
+  PutOwnKeys(ref->fork, keys, commit);
+  if (is_base) PutOwnKeys(OwnerOfBase(ref->fork), keys, commit);
+  return absl::OkStatus();
 }
 
 absl::Status RetireCounters(Commit* commit, const Ref& ref) {

@@ -291,6 +291,7 @@ absl::StatusOr<admin::Context> LakeService::ContextOf(const LoginRequest& reques
                         .retention = options_.retention,
                         .worker_program = options_.worker_program,
                         .may_write_files = options_.maintains || options_.may_write_files,
+                        .forbids_new_files = options_.forbids_new_files,
                         .caller_on = [this, request](std::string_view ref) {
                           LoginRequest elsewhere = request;
                           elsewhere.database = DatabaseName::Split(request.database).WithRef(ref);

@@ -57,7 +57,9 @@ struct LakeServiceOptions {
   // What a user that was created without a role has; nullopt: nothing.
   std::optional<Role> default_role = Role::kWriter;
   GuardMode guard = GuardMode::kOff;
-  bool may_write_files = false;  // in data paths, for merges and cuts; `maintains` implies it
+  bool may_write_files =
+      false;  // in data paths, for cuts and dated deletes; `maintains` implies it
+  bool forbids_new_files = false;  // merges and restores otherwise add some
   // The path of varve, for the Parquet work of maintenance. `maintains` requires it.
   std::string worker_program;
   bool maintains = false;

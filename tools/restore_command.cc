@@ -21,9 +21,10 @@ absl::StatusOr<const admin::Operation*> ChooseRestore(CommandLine* line) {
   const auto has = [&](std::string_view flag) {
     return std::ranges::count(line->flags, flag, &CommandLine::Flag::name) > 0;
   };
-  if (has("to") == has("to_time")) {
+  if (int{has("to")} + int{has("to_time")} + int{has("to_tag")} != 1) {
     return UsageError(
-        "restore needs --to=S, the target snapshot, or --to-time=TIME; for a dropped object, use "
+        "restore needs --to=S, the target snapshot, --to-time=TIME or --to-tag=TAG; for a dropped "
+        "object, use "
         "'varve undrop'");
   }
   if (!FLAGS_schema.empty()) {

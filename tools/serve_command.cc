@@ -54,6 +54,7 @@ DEFINE_string(commit, "shared", "when a commit is acknowledged");
 DEFINE_string(commit_lag, "", "how far the store may be behind");
 DEFINE_bool(retract_abandoned, false, "retract commits whose clients have deleted their files");
 DEFINE_bool(write_delete_files, false, "let merges write delete files into the data path");
+DEFINE_bool(forbid_new_files, false, "keep merges and restores from adding files to the data path");
 DEFINE_string(maintain, "false", "fold files, expire snapshots and delete files");
 DEFINE_uint32(workers, varve::WorkerLimits().folds, "folds at a time");
 DEFINE_uint32(worker_memory_mb, varve::WorkerLimits().memory_bytes >> 20, "memory of each worker");
@@ -218,6 +219,10 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   if (!options.maintains && FLAGS_maintain != "false") {
     return UsageError(StrCat("--maintain=", FLAGS_maintain, ": expected no value, or orphans"));
   }
+  if (FLAGS_forbid_new_files && (options.maintains || options.may_write_files)) {
+    return UsageError("--forbid-new-files excludes --maintain and --write-delete-files");
+  }
+  options.forbids_new_files = FLAGS_forbid_new_files;
   options.leaves_log = FLAGS_new_log;
   options.address = AdvertisedAddress(FLAGS_listen);
   options.run_command = StartCommandProcess;
@@ -433,7 +438,8 @@ Command ServeCommand() {
            {"maintain", "",
             "fold small files, expire snapshots, delete old files; =orphans: those too"},
            {"write_delete_files", "",
-            "let merges write renumbered copies of delete files into the data path"},
+            "write into the data path also to date clients' deletes, and to split files"},
+           {"forbid_new_files", "", "keep merges and restores from adding files to the data path"},
            {"workers", "N", "folds that run at a time; default: 1"},
            {"worker_memory_mb", "N", "memory of each worker process; default: 1024"},
            {"worker_scratch", "DIR", "folder for the workers' files; default: the catalog's"},

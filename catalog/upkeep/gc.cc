@@ -85,9 +85,30 @@ SnapshotId CurrentAt(const std::vector<SnapshotRow>& snapshots, absl::Time time)
   return later == snapshots.begin() ? later->id : std::prev(later)->id;
 }
 
-absl::StatusOr<SnapshotId> ChooseFloor(const CatalogState& state,
+// The oldest of the newest `count` snapshots. One that changes nothing counts with the one before,
+// whose state it shows. nullopt: there are fewer.
+absl::StatusOr<std::optional<SnapshotId>> NthLastState(const ReadView& view,
+                                                       const std::vector<SnapshotRow>& snapshots,
+                                                       uint64_t count) {
+  if (count > snapshots.size()) return std::nullopt;
+  PointReader reader(view);
+  const RelationRef listed = view.relations().FindById(kSnapshotChanges);
+  const size_t column = *listed->columns.Find("changes_made");
+  VersionedRow row;
+  for (auto snapshot = snapshots.rbegin(); snapshot != snapshots.rend(); ++snapshot) {
+    const Datum id = Datum::Int64(static_cast<int64_t>(snapshot->id));
+    VARVE_ASSIGN_OR_RETURN(const bool is_listed, reader.Get(*listed, {&id, 1}, &row));
+    const bool is_empty =
+        is_listed && (row.values[column].is_null() || row.values[column].bytes().empty());
+    if (!is_empty && --count == 0) return snapshot->id;
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<SnapshotId> ChooseFloor(const std::shared_ptr<const CatalogState>& latest,
                                        const std::vector<SnapshotRow>& snapshots,
                                        const GcRequest& request) {
+  const CatalogState& state = *latest;
   if (request.retain_from.has_value()) {
     const SnapshotId floor = *request.retain_from;
     if (floor > state.last_snapshot) {
@@ -102,8 +123,11 @@ absl::StatusOr<SnapshotId> ChooseFloor(const CatalogState& state,
     return floor;
   }
   SnapshotId floor = state.retain_from;
-  if (request.keep_last.has_value() && *request.keep_last <= snapshots.size()) {
-    floor = snapshots[snapshots.size() - *request.keep_last].id;
+  if (request.keep_last.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(
+        const std::optional<SnapshotId> oldest,
+        NthLastState(ReadView(latest, state.last_snapshot), snapshots, *request.keep_last));
+    floor = oldest.value_or(floor);
   } else if (request.older_than.has_value()) {
     floor = CurrentAt(snapshots, request.now - *request.older_than);
   }
@@ -168,7 +192,7 @@ absl::StatusOr<GcPlan> Decide(const std::shared_ptr<const CatalogState>& state,
   VARVE_ASSIGN_OR_RETURN(const std::vector<SnapshotRow> snapshots, ReadSnapshots(state));
   GcPlan plan;
   plan.floor_before = state->retain_from;
-  VARVE_ASSIGN_OR_RETURN(plan.floor, ChooseFloor(*state, snapshots, request));
+  VARVE_ASSIGN_OR_RETURN(plan.floor, ChooseFloor(state, snapshots, request));
   DescribeHeldBack(*state, held, request.now, &plan);
   plan.floor = StopAtLeases(*state, plan.floor, request.now);
   VARVE_ASSIGN_OR_RETURN(plan.changes_before, FeedBegin(*state));

@@ -199,8 +199,8 @@ absl::StatusOr<std::vector<RefFile>> OwnFilesOf(const CatalogState& main, const 
   VARVE_ASSIGN_OR_RETURN(const bool has_restored,
                          HasRestored(ViewOfRef(main, {.fork = ref.fork, .base = ref.base})));
   if (has_restored) VARVE_RETURN_IF_ERROR(RemoveFilesOf(fork, &files));
-  if (!ref.merge_obstacle.empty() &&
-      !files.empty()) {  // main may have them from a merge of another branch
+  // Main may have them from the merge of another branch.
+  if ((!ref.merge_obstacle.empty() || ref.has_other_base()) && !files.empty()) {
     VARVE_RETURN_IF_ERROR(RemoveFilesOf(std::make_shared<const CatalogState>(main), &files));
   }
   return files;

@@ -12,13 +12,6 @@
 namespace varve {
 namespace {
 
-std::string UuidKey(const Datum& uuid) {
-  if (uuid.is_null()) return "";
-  if (uuid.physical() == PhysicalType::kBytes) return std::string(uuid.bytes());
-  const auto value = uuid.int128_value();
-  return StrCat(static_cast<uint64_t>(value >> 64), "-", static_cast<uint64_t>(value));
-}
-
 RelationId KindCreatedBy(Operation operation) {
   switch (operation) {
     case Operation::kCreateSchema: return kSchema;
@@ -29,6 +22,13 @@ RelationId KindCreatedBy(Operation operation) {
 }
 
 }  // namespace
+
+std::string UuidKey(const Datum& uuid) {
+  if (uuid.is_null()) return "";
+  if (uuid.physical() == PhysicalType::kBytes) return std::string(uuid.bytes());
+  const auto value = uuid.int128_value();
+  return StrCat(static_cast<uint64_t>(value >> 64), "-", static_cast<uint64_t>(value));
+}
 
 absl::StatusOr<ObjectRights> ObjectRights::Load(const ReadView& view, const LakeRights& rights) {
   ObjectRights loaded;
@@ -72,31 +72,28 @@ absl::Status ObjectRights::LoadObjects(const ReadView& view) {
   for (const Version& version : versions) {
     objects_->by_path.emplace(AsciiStrToLower(PathOf(version)), version);
   }
-  FindSchemasByUuid();
+  FindObjectsByUuid();
   return absl::OkStatus();
 }
 
 // A UUID that a careless writer has given to several different objects identifies none of them.
-void ObjectRights::FindSchemasByUuid() {
+void ObjectRights::FindObjectsByUuid() {
   for (const auto& [id, version] : objects_->newest) {
-    if (version.kind == kSchema && !version.object.uuid.empty()) {
-      objects_->schemas_by_uuid[version.object.uuid].push_back(id);
-    }
+    if (!version.object.uuid.empty()) objects_->by_uuid[version.object.uuid].push_back(id);
   }
-  for (const auto& [id, version] : objects_->newest) {
-    const auto schemas = objects_->schemas_by_uuid.find(version.object.uuid);
-    if (schemas != objects_->schemas_by_uuid.end() &&
-        (version.kind != kSchema ||
-         PathOf(version) != PathOf(objects_->newest.at(schemas->second.front())))) {
-      objects_->schemas_by_uuid.erase(schemas);
-    }
-  }
+  std::erase_if(objects_->by_uuid, [&](const auto& entry) {
+    const std::vector<int64_t>& ids = entry.second;
+    return ids.size() > 1 && std::ranges::any_of(ids, [&](int64_t id) {
+             const Version& version = objects_->newest.at(id);
+             return version.kind != kSchema ||
+                    PathOf(version) != PathOf(objects_->newest.at(ids.front()));
+           });
+  });
 }
 
 std::vector<int64_t> ObjectRights::IdsOf(const LakeObject& object) const {
-  if (const auto schemas = objects_->schemas_by_uuid.find(object.uuid);
-      schemas != objects_->schemas_by_uuid.end()) {
-    return schemas->second;
+  if (const auto same = objects_->by_uuid.find(object.uuid); same != objects_->by_uuid.end()) {
+    return same->second;
   }
   const auto found = objects_->newest.find(object.id);
   if (found == objects_->newest.end() || found->second.object != object) return {};
@@ -105,7 +102,7 @@ std::vector<int64_t> ObjectRights::IdsOf(const LakeObject& object) const {
 
 void ObjectRights::AddTo(const LakeObject& object, ObjectSet* set) const {
   set->Add(object);
-  if (objects_->schemas_by_uuid.contains(object.uuid)) set->AddSchema(object.uuid);
+  if (objects_->by_uuid.contains(object.uuid)) set->AddUuid(object.uuid);
 }
 
 std::vector<const ObjectRights::Version*> ObjectRights::SchemasAround(

@@ -22,21 +22,24 @@
 
 namespace varve {
 
+// A UUID as in LakeObject; empty for NULL.
+std::string UuidKey(const Datum& uuid);
+
 // Objects, as grants name them.
 class ObjectSet {
  public:
   void Add(const LakeObject& object) { objects_.emplace(object.id, object.uuid); }
-  // Adds the schema with this UUID, under any id.
-  void AddSchema(const std::string& uuid) { schemas_.insert(uuid); }
+  // Adds the object with this UUID, under any id.
+  void AddUuid(const std::string& uuid) { uuids_.insert(uuid); }
 
   bool empty() const { return objects_.empty(); }
   bool Contains(const LakeObject& object) const {
-    return objects_.contains({object.id, object.uuid}) || schemas_.contains(object.uuid);
+    return objects_.contains({object.id, object.uuid}) || uuids_.contains(object.uuid);
   }
 
  private:
   std::set<std::pair<int64_t, std::string>> objects_;
-  std::set<std::string> schemas_;
+  std::set<std::string> uuids_;
 };
 
 // The objects that have had one name at any time, and those whose privileges overlap with theirs.
@@ -94,7 +97,7 @@ class ObjectRights {
   // The schemas around an object, innermost first.
   std::vector<const Version*> SchemasAround(const Version& version) const;
   std::string PathOf(const Version& version) const;
-  void FindSchemasByUuid();
+  void FindObjectsByUuid();
   // The ids that a grant on the object applies to here. Each branch gives main's future ids to its
   // own objects, so an id alone says nothing.
   std::vector<int64_t> IdsOf(const LakeObject& object) const;
@@ -105,8 +108,8 @@ class ObjectRights {
     Privileges everywhere = 0;
     std::map<int64_t, Version> newest;
     std::multimap<std::string, Version> by_path;  // in lower case
-    // A schema that is undropped or restored keeps its UUID, but needs a new id.
-    std::map<std::string, std::vector<int64_t>> schemas_by_uuid;
+    // A restored schema keeps its UUID under a new id, and so does an object of an updated branch.
+    std::map<std::string, std::vector<int64_t>> by_uuid;
     std::map<int64_t, Privileges> privileges;
     std::set<int64_t> shown;
   };

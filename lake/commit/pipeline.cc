@@ -317,10 +317,11 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .needs_guard = true},
     {.stage = Stage::kDerive,
      .name = "replaced-files",
-     .origins = {kClient, kMerge, kFold},
+     .origins = {kClient, kMerge, kRestore, kFold},
      .run =
          [](PipelineRun& run) {
-           return run.pending.is_dry_run ? absl::OkStatus() : KeepReplacedFiles(run.rows);
+           return run.pending.is_dry_run ? absl::OkStatus()
+                                         : KeepReplacedFiles(run.rows, run.commit);
          }},
     {.stage = Stage::kDerive,
      .name = "row-id-ranges",
@@ -359,6 +360,14 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "laws",
      .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kRelocate, kLibrary, kFold},
      .run = CheckLaws},
+    {.stage = Stage::kValidate,
+     .name = "postcondition",
+     .origins = {kMerge, kRestore},
+     .run =
+         [](PipelineRun& run) {
+           const auto& check = run.pending.postcondition;
+           return check ? check(CommitView(run.rows)) : absl::OkStatus();
+         }},
     {.stage = Stage::kValidate,
      .name = "concurrent-expiry",
      .origins = {kMerge, kRestore, kRetract},

@@ -20,17 +20,6 @@
 namespace varve {
 namespace {
 
-// A number of rows, as far as the catalog tells it.
-struct CountRange {
-  int64_t least = 0;
-  int64_t most = 0;
-
-  void Add(const CountRange& other) {
-    least = SaturatingSum(least, other.least);
-    most = SaturatingSum(most, other.most);
-  }
-};
-
 // The rows of a data file, or the deletes of a delete file.
 struct CountedFile {
   static CountedFile Of(const VisitedRow& file, std::string_view count) {
@@ -66,6 +55,18 @@ class ChangedRowCounter {
   void AddFile(const VisitedRow* before, const VisitedRow* after) {
     if (before != nullptr) files_before_[before->Key(1)] = CountedFile::Of(*before, "record_count");
     if (after != nullptr) files_after_[after->Key(1)] = CountedFile::Of(*after, "record_count");
+  }
+
+  // One that has other deletes, whether or not its own row changes.
+  absl::Status AddFile(int64_t file) {
+    for (const Side side : {Side::kBefore, Side::kAfter}) {
+      VARVE_RETURN_IF_ERROR(commit_.ForEachRow(
+          side, kDataFile, {table_, file}, VersionSet::kBoth, [&](const VisitedRow& row) {
+            AddFile(side == Side::kBefore ? &row : nullptr, side == Side::kAfter ? &row : nullptr);
+            return absl::OkStatus();
+          }));
+    }
+    return absl::OkStatus();
   }
 
   absl::StatusOr<Counts> Count() const {
@@ -258,6 +259,39 @@ absl::Status CheckPositionsAreNew(const CommitView& commit, const RelationSchema
 }
 
 }  // namespace
+
+void CountRange::Add(const CountRange& other) {
+  least = SaturatingSum(least, other.least);
+  most = SaturatingSum(most, other.most);
+}
+
+absl::StatusOr<std::map<int64_t, CountRange>> CountGrowth(const CommitView& commit) {
+  std::map<int64_t, std::set<int64_t>> files;  // by table
+  for (const RelationRef& relation : commit.ChangedRelations()) {
+    const std::optional<InlinedName> inlined = ParseInlinedName(relation->name);
+    if (inlined.has_value() && IsInlinedRowsRelation(*relation)) {
+      files[inlined->table_id];
+    } else if (relation->id == kDataFile || relation->id == kDeleteFile ||
+               (inlined.has_value() && IsInlinedDeletesRelation(*relation))) {
+      VARVE_RETURN_IF_ERROR(commit.ForEachChange(
+          relation->id, [&](const VisitedRow* before, const VisitedRow* after) {
+            const VisitedRow& row = before != nullptr ? *before : *after;
+            files[inlined.has_value() ? inlined->table_id : row.Key(0)].insert(
+                inlined.has_value() ? row.Key(0) : row.Int("data_file_id"));
+            return absl::OkStatus();
+          }));
+    }
+  }
+  std::map<int64_t, CountRange> growth;
+  for (const auto& [table, changed] : files) {
+    ChangedRowCounter counter(&commit, table);
+    for (const int64_t file : changed) VARVE_RETURN_IF_ERROR(counter.AddFile(file));
+    VARVE_ASSIGN_OR_RETURN(const ChangedRowCounter::Counts counts, counter.Count());
+    growth[table] = {.least = SaturatingSum(counts.latest.least, -counts.before.most),
+                     .most = SaturatingSum(counts.latest.most, -counts.before.least)};
+  }
+  return growth;
+}
 
 absl::Status CheckRowCounts(const CommitView& commit) {
   if (!commit.adds_snapshot()) return absl::OkStatus();

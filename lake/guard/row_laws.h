@@ -11,15 +11,29 @@
 // Thread-safety: as the view.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "catalog/commit_view.h"
 
 namespace varve {
 
 inline constexpr std::string_view kRowCountRule = "row-count";
 inline constexpr std::string_view kDeletedTwiceRule = "deleted-twice";
+
+// A number of rows, as far as the catalog tells it.
+struct CountRange {
+  int64_t least = 0;
+  int64_t most = 0;
+
+  void Add(const CountRange& other);
+};
+
+// By how many rows each table grows whose files or inlined rows the commit changes.
+absl::StatusOr<std::map<int64_t, CountRange>> CountGrowth(const CommitView& commit);
 
 // Both return a violation (violation.h), an error of reading, or OK.
 absl::Status CheckRowCounts(const CommitView& commit);

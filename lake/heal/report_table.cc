@@ -54,6 +54,8 @@ ReportTable TableOf(const UndoReport& report) {
   } else {
     table.conclusion = StrCat("would restore ", report.object, " to snapshot ", report.to);
   }
+  if (!report.drops.empty())
+    StrAppend(&table.conclusion, "; this drops ", StrJoin(report.drops, ", "));
   return table;
 }
 

@@ -236,21 +236,22 @@ bool OutdatesReplacements(const RelationEdits& edits) {
 
 }  // namespace
 
-absl::Status KeepReplacedFiles(RowTransaction* rows) {
-  if (OutdatesReplacements(rows->relation_edits())) {
-    rows->AddCommitStep([](Commit& commit) { return DropAllReplacements(&commit); });
+absl::Status KeepReplacedFiles(RowTransaction* rows, Commit* commit) {
+  const auto write = [&](auto step) {
+    if (commit != nullptr) return step(*commit);
+    rows->AddCommitStep(std::move(step));
     return absl::OkStatus();
+  };
+  if (OutdatesReplacements(rows->relation_edits())) {
+    return write([](Commit& to) { return DropAllReplacements(&to); });
   }
   if (!MayEraseContents(rows->row_changes()) || !KeepsItsLake(*rows)) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(FinishedReplacements found, ReplacementFinder(rows).Run());
   if (found.empty()) return absl::OkStatus();
-  rows->AddCommitStep([found = std::move(found)](Commit& commit) mutable {
-    for (auto& [replacement, erased] : found) {
-      PutReplacement(&commit, replacement, std::move(erased));
-    }
+  return write([found = std::move(found)](Commit& to) mutable {
+    for (auto& [replacement, erased] : found) PutReplacement(&to, replacement, std::move(erased));
     return absl::OkStatus();
   });
-  return absl::OkStatus();
 }
 
 }  // namespace varve

@@ -13,6 +13,7 @@ namespace varve {
 
 // Makes the transaction's commit write them. Reads nothing unless it erases files or inlined rows,
 // and adds a file that begins in the past. Requires: no later step changes those rows.
-absl::Status KeepReplacedFiles(RowTransaction* rows);
+// `commit`: null unless the origin holds the commit lock.
+absl::Status KeepReplacedFiles(RowTransaction* rows, Commit* commit);
 
 }  // namespace varve

@@ -136,8 +136,12 @@ absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
   VARVE_ASSIGN_OR_RETURN(const auto files, FindNewFiles(CommitView(&rows), data_path));
   FileProbe probe;
   for (const std::string& file : files) {
-    const auto folder = std::ranges::find_if(
-        former, [&](const std::string& one) { return probe.Exists(one + file).value_or(false); });
+    // During an outage, a file that is not in the data path is taken to be there.
+    const auto folder = std::ranges::find_if(former, [&](const std::string& one) {
+      const absl::StatusOr<bool> exists = probe.Exists(one + file);
+      return absl::IsUnavailable(exists.status()) ? !probe.Exists(data_path + file).value_or(true)
+                                                  : exists.value_or(false);
+    });
     if (folder == former.end()) return true;
     if (probe.Exists(data_path + file).value_or(true)) continue;
     return absl::FailedPreconditionError(StrCat("this client has its file in ", *folder,

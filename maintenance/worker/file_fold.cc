@@ -55,7 +55,8 @@ absl::StatusOr<proto::FoldOutput> FileFold::WriteOutput(const std::string& query
   output.set_delete_name(NewFileName("-delete"));
   VARVE_RETURN_IF_ERROR(WriteDataFile(
       duckdb_, StrCat("SELECT ", ColumnList(sources_.columns()), ", ", RowKey(), " ", query),
-      sources_.columns(), sources_.SafeCopyOptions(), &output));
+      sources_.columns(), sources_.SafeCopyOptions(), &output,
+      job_.has_only_snapshot() ? std::optional(job_.only_snapshot()) : std::nullopt));
   return output;
 }
 
@@ -139,7 +140,9 @@ absl::Status FileFold::VerifyVariants(const std::string& rows) const {
   }
   if (hashed.empty() || result_.outputs().empty()) return absl::OkStatus();
   std::vector<std::string> scans;
-  const std::string select = StrCat("SELECT hash(", hashed, RowKey(), ") AS h FROM ");
+  const std::string select =
+      StrCat("SELECT hash(", hashed,
+             job_.has_only_snapshot() ? std::string(kRowIdColumn) : RowKey(), ") AS h FROM ");
   for (const proto::FoldOutput& output : result_.outputs()) {
     scans.push_back(select + ReadParquet({output.data_name()}));
   }

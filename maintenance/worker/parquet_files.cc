@@ -81,12 +81,23 @@ bool HasUnprovenBloomFilter(const parquet::Leaf& leaf) {
   return leaf.type != "INTEGER" && leaf.type != "BIGINT" && leaf.type != "VARCHAR";
 }
 
-// `query` has a column of snapshots.
+constexpr std::string_view kDeleteFieldIds = "file_path: 2147483646, pos: 2147483645";
+
+// `query` has a column of snapshots, which `field_ids` lacks. `options` begin with a comma.
 absl::Status WriteParquet(DuckDbConnection* duckdb, const std::string& query,
-                          const std::string& name, const std::string& options,
+                          const std::string& name, std::string_view field_ids,
+                          std::string_view options, std::optional<int64_t> only_snapshot,
                           proto::FoldFile* file) {
-  VARVE_ASSIGN_OR_RETURN(const DuckDbCopy copy,
-                         duckdb->Copy(query, name, StrCat("FORMAT parquet, ", options)));
+  const bool has_snapshots = !only_snapshot.has_value();
+  VARVE_ASSIGN_OR_RETURN(
+      const DuckDbCopy copy,
+      duckdb->Copy(has_snapshots
+                       ? query
+                       : StrCat("SELECT * EXCLUDE (", kSnapshotColumn, ") FROM (", query, ")"),
+                   name,
+                   StrCat("FORMAT parquet, FIELD_IDS {", field_ids,
+                          has_snapshots ? StrCat(", ", kSnapshotColumn, ": ", kSnapshotField) : "",
+                          "}", options)));
   file->Clear();
   file->set_file(name);
   if (copy.rows == 0) return absl::OkStatus();
@@ -95,15 +106,20 @@ absl::Status WriteParquet(DuckDbConnection* duckdb, const std::string& query,
   file->set_rows(static_cast<int64_t>(copy.rows));
   file->set_bytes(static_cast<int64_t>(copy.bytes) - shrunk);
   file->set_footer_bytes(static_cast<int64_t>(copy.footer_bytes) - shrunk);
-  return duckdb->Query(StrCat("SELECT min(", kSnapshotColumn, "), max(", kSnapshotColumn,
-                              "), (SELECT num_row_groups::BIGINT FROM parquet_file_metadata(",
-                              QuoteSqlString(name), ")) FROM ", ReadParquet({name})),
-                       [&](std::span<const SourceValue> row) {
-                         file->set_first_snapshot(row[0].integer);
-                         file->set_last_snapshot(row[1].integer);
-                         file->set_row_groups(row[2].integer);
-                         return absl::OkStatus();
-                       });
+  file->set_has_snapshots(has_snapshots);
+  const std::string range = has_snapshots
+                                ? StrCat("min(", kSnapshotColumn, "), max(", kSnapshotColumn,
+                                         ") FROM ", ReadParquet({name}))
+                                : StrCat(*only_snapshot, "::BIGINT, ", *only_snapshot, "::BIGINT");
+  return duckdb->Query(
+      StrCat("SELECT *, (SELECT num_row_groups::BIGINT FROM parquet_file_metadata(",
+             QuoteSqlString(name), ")) FROM (SELECT ", range, ")"),
+      [&](std::span<const SourceValue> row) {
+        file->set_first_snapshot(row[0].integer);
+        file->set_last_snapshot(row[1].integer);
+        file->set_row_groups(row[2].integer);
+        return absl::OkStatus();
+      });
 }
 
 absl::Status EncryptFile(DuckDbConnection* duckdb, proto::FoldFile* file) {
@@ -229,28 +245,40 @@ void DisableDictionaries(CopyOptions* options) {
 
 absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
                            const std::vector<ParquetField>& columns, const CopyOptions& options,
-                           proto::FoldOutput* output) {
+                           proto::FoldOutput* output, std::optional<int64_t> only_snapshot) {
   assert(!columns.empty() && output->has_data_name());
-  std::string clauses =
-      StrCat("FIELD_IDS {", FieldIds(columns), ", ", kRowIdColumn, ": ", kRowIdField, ", ",
-             kSnapshotColumn, ": ", kSnapshotField, "}, GEOPARQUET_VERSION 'NONE'");
+  std::string clauses = ", GEOPARQUET_VERSION 'NONE'";
   for (const auto& [name, value] : options) {
     StrAppend(&clauses, ", ", name, " ", QuoteSqlString(value));
   }
-  return WriteParquet(duckdb, query, output->data_name(), clauses, output->mutable_data());
+  return WriteParquet(duckdb, query, output->data_name(),
+                      StrCat(FieldIds(columns), ", ", kRowIdColumn, ": ", kRowIdField), clauses,
+                      only_snapshot, output->mutable_data());
 }
 
 absl::Status WriteDeleteFile(DuckDbConnection* duckdb, const std::string& query,
-                             const std::string& data_path, proto::FoldOutput* output) {
+                             const std::string& data_path, proto::FoldOutput* output,
+                             std::optional<int64_t> only_snapshot) {
   assert(output->has_delete_name());
   const std::string rows = StrCat("SELECT ", QuoteSqlString(data_path), " AS file_path, * FROM (",
                                   query, ") AS deletes(pos, ", kSnapshotColumn, ") ORDER BY pos");
-  const std::string ids = StrCat("FIELD_IDS {file_path: 2147483646, pos: 2147483645, ",
-                                 kSnapshotColumn, ": ", kSnapshotField, "}");
-  VARVE_RETURN_IF_ERROR(
-      WriteParquet(duckdb, rows, output->delete_name(), ids, output->mutable_deletes()));
+  VARVE_RETURN_IF_ERROR(WriteParquet(duckdb, rows, output->delete_name(), kDeleteFieldIds, "",
+                                     only_snapshot, output->mutable_deletes()));
   if (output->deletes().rows() == 0) output->clear_deletes();
   return absl::OkStatus();
+}
+
+absl::Status RedateDeleteFile(DuckDbConnection* duckdb, int64_t first, int64_t by,
+                              proto::FoldOutput* output) {
+  assert(output->has_deletes() && output->deletes().has_snapshots());
+  const bool is_encrypted = output->deletes().has_encryption_key();
+  const std::string rows =
+      StrCat("SELECT file_path, pos, if(#3 < ", first, ", #3, #3 + ", by, ") AS ", kSnapshotColumn,
+             " FROM ", ReadParquet({output->delete_name()}));
+  output->set_delete_name(NewFileName("-delete"));
+  VARVE_RETURN_IF_ERROR(WriteParquet(duckdb, rows, output->delete_name(), kDeleteFieldIds, "",
+                                     std::nullopt, output->mutable_deletes()));
+  return is_encrypted ? EncryptFile(duckdb, output->mutable_deletes()) : absl::OkStatus();
 }
 
 absl::Status EncryptOutput(DuckDbConnection* duckdb, proto::FoldOutput* output) {

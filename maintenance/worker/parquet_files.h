@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -68,15 +69,22 @@ using CopyOptions = std::map<std::string, std::string>;
 void DisableDictionaries(CopyOptions* options);
 
 // `query` gives the columns, then the row id and the snapshot under DuckLake's names. Sets the data
-// file of `output`, and writes to its data_name.
+// file of `output`, and writes to its data_name. If all rows have `only_snapshot`, it is not
+// stored.
 absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
                            const std::vector<ParquetField>& columns, const CopyOptions& options,
-                           proto::FoldOutput* output);
+                           proto::FoldOutput* output,
+                           std::optional<int64_t> only_snapshot = std::nullopt);
 
 // `query` gives positions in `data_path` and their snapshots. Sets or clears the deletes of
 // `output`, and writes to its delete_name.
 absl::Status WriteDeleteFile(DuckDbConnection* duckdb, const std::string& query,
-                             const std::string& data_path, proto::FoldOutput* output);
+                             const std::string& data_path, proto::FoldOutput* output,
+                             std::optional<int64_t> only_snapshot = std::nullopt);
+// Writes the delete file of `output` under a new name, with `by` added to snapshots from `first`
+// on.
+absl::Status RedateDeleteFile(DuckDbConnection* duckdb, int64_t first, int64_t by,
+                              proto::FoldOutput* output);
 
 // Encrypts those files of `output` that are still plain, and checks that DuckDB reads the same rows
 // from the copies. The plain files stay under their names.

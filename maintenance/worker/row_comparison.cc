@@ -36,12 +36,14 @@ absl::Status RowComparison::LoadInputs() {
     const proto::FoldInput& input = job_.inputs(i).rows();
     sources.push_back(StrCat("(", i, ", ",
                              QuoteSqlString(input.has_path() ? input.path() : input.file()), ", ",
-                             ends.contains(i) ? ends.at(i) : kNeverEnds, ")"));
+                             ends.contains(i) ? ends.at(i) : kNeverEnds, ", ",
+                             job_.inputs(i).was_at(), ", ", job_.inputs(i).stays_at(), ")"));
     if (!input.has_file()) continue;
     VARVE_ASSIGN_OR_RETURN(layouts_[i], ReadInputLayout(duckdb_, input));
   }
   return duckdb_->Execute(StrCat(
-      "CREATE TABLE sources (input BIGINT, path VARCHAR, file_end BIGINT); "
+      "CREATE TABLE sources (input BIGINT, path VARCHAR, file_end BIGINT, was_at BIGINT, stays_at "
+      "BIGINT); "
       "INSERT INTO sources VALUES ",
       StrJoin(sources, ", "), "; CREATE MACRO never() AS ", kNeverEnds, "; CREATE MACRO base() AS ",
       job_.base(), "::BIGINT; CREATE MACRO first_id() AS ", job_.first_row_id(),
@@ -68,11 +70,35 @@ absl::Status RowComparison::LoadPlaces(int32_t input, const std::string& conditi
              ")) AS _varve_born FROM ", source, ") WHERE ", condition));
 }
 
+// Of a file that both states have, only the rows that one of them may not show.
+absl::Status RowComparison::LoadTwins() {
+  std::vector<int32_t> twins;
+  for (int32_t i = 0; i < job_.inputs_size(); ++i) {
+    const proto::MergeInput& input = job_.inputs(i);
+    if (!input.has_twin()) continue;
+    twins.push_back(i);
+    VARVE_RETURN_IF_ERROR(
+        LoadPlaces(i, StrCat("_varve_born > ", std::max(input.was_at(), input.stays_at()))));
+  }
+  if (twins.empty()) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      "CREATE TABLE doubtful AS SELECT DISTINCT path, pos FROM (SELECT input, pos FROM places "
+      "UNION ALL SELECT input, pos FROM spans) JOIN sources USING (input); DELETE FROM places"));
+  for (const int32_t i : twins) {
+    VARVE_RETURN_IF_ERROR(LoadPlaces(
+        i, StrCat("pos IN (SELECT pos FROM doubtful JOIN sources USING (path) WHERE input = ", i,
+                  ")")));
+  }
+  return absl::OkStatus();
+}
+
 // A restore can bring a deleted row back, so one place may hold several versions.
 absl::Status RowComparison::FindStoredVersions() {
-  const int64_t first = job_.has_net_at() ? std::min(job_.base(), job_.net_at()) : job_.base();
+  VARVE_RETURN_IF_ERROR(LoadTwins());
   for (int32_t i = 0; i < job_.inputs_size(); ++i) {
-    if (job_.inputs(i).is_target()) continue;
+    const proto::MergeInput& input = job_.inputs(i);
+    if (input.is_target() || input.has_twin()) continue;
+    const int64_t first = job_.is_net() ? std::min(input.was_at(), input.stays_at()) : job_.base();
     VARVE_RETURN_IF_ERROR(LoadPlaces(
         i, StrCat("_varve_born > ", first, " OR (SELECT file_end FROM sources WHERE input = ", i,
                   ") < never() OR pos IN (SELECT pos FROM spans WHERE input = ", i, ")")));
@@ -85,13 +111,13 @@ absl::Status RowComparison::FindStoredVersions() {
       "JOIN sources USING (input) LEFT JOIN spans USING (input, pos) "
       "GROUP BY input, pos, row_id, born "
       "HAVING NOT coalesce(bool_or(since <= born AND born < until), false))";
-  if (job_.has_net_at()) {
+  if (job_.is_net()) {
     return duckdb_->Execute(StrCat(
         "CREATE TABLE steps AS SELECT input, pos, row_id, if(was, base(), ", job_.step(),
         ") AS b, if(was, ", job_.step(),
-        ", never()) AS e FROM (SELECT input, pos, row_id, b <= base() AND base() < e AS was, b <= ",
-        job_.net_at(), " AND ", job_.net_at(), " < e AS stays FROM ", stored,
-        ") WHERE was <> stays"));
+        ", never()) AS e FROM (SELECT input, pos, row_id, b <= was_at AND was_at < e AS was, "
+        "b <= stays_at AND stays_at < e AS stays FROM ",
+        stored, " JOIN sources USING (input)) WHERE was <> stays"));
   }
   const int64_t last = job_.has_until() ? job_.until() : kNeverEnds;
   return duckdb_->Execute(
@@ -99,6 +125,26 @@ absl::Status RowComparison::FindStoredVersions() {
              "if(s.e < ",
              last, ", s.e, never()) AS e FROM ", stored, " s WHERE s.b < least(s.e, ", last,
              ") AND s.e > base()) WHERE b > base() OR e < never()"));
+}
+
+// The rows of a file that is not read equal no others.
+absl::Status RowComparison::CountByValues(proto::MergeResult* result) {
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      "CREATE TABLE unmatched AS SELECT input, pos, if(b = base(), -1, 1) AS sign FROM steps "
+      "JOIN sources USING (input) QUALIFY sum(sign) OVER (PARTITION BY path, pos) <> 0"));
+  VARVE_RETURN_IF_ERROR(
+      values_.Digest("SELECT input, pos FROM unmatched", job_.epochs(0).columns()));
+  VARVE_ASSIGN_OR_RETURN(
+      const std::vector<int64_t> counts,
+      QueryNumbers(
+          duckdb_,
+          "SELECT coalesce(sum(greatest(n, 0)), 0)::BIGINT, coalesce(sum(greatest(-n, 0)), "
+          "0)::BIGINT "
+          "FROM (SELECT sum(sign) AS n FROM unmatched LEFT JOIN digests USING (input, pos) "
+          "GROUP BY digest, if(digest IS NULL, sign, 0))"));
+  result->set_rows_added(counts[0]);
+  result->set_rows_deleted(counts[1]);
+  return absl::OkStatus();
 }
 
 // Makes `versions`, in which each keeps the place where it began, and `ended`, those of the base.
@@ -111,11 +157,16 @@ absl::Status RowComparison::JoinEqualVersions() {
                          QueryText(duckdb_, "SELECT 1 FROM chain WHERE a_e > b OR row_id IS NULL"));
   if (!ambiguous.empty()) return absl::FailedPreconditionError("its rows have no unique ids");
   assert(!job_.epochs().empty());
+  const std::string_view may_have_moved =
+      job_.replaces_files()
+          ? " AND a_pos = pos AND (SELECT path FROM sources s WHERE s.input = a_input) = "
+            "(SELECT path FROM sources s WHERE s.input = chain.input)"
+          : "";
   for (int i = 0; i < job_.epochs_size(); ++i) {
     const int64_t next = i + 1 < job_.epochs_size() ? job_.epochs(i + 1).begin() : kNeverEnds;
     VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
         StrCat("SELECT row_id, a_input, a_pos, input, pos FROM chain WHERE a_e = b AND b >= ",
-               job_.epochs(i).begin(), " AND b < ", next),
+               job_.epochs(i).begin(), " AND b < ", next, may_have_moved),
         job_.epochs(i).columns(), "moved"));
   }
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(
@@ -126,6 +177,7 @@ absl::Status RowComparison::JoinEqualVersions() {
       "USING (row_id, a_input, a_pos, input, pos)) c GROUP BY row_id, life) "
       "WHERE b > base() OR e < never(); DROP TABLE chain; "
       "CREATE TABLE ended AS FROM versions WHERE b = base()"));
+  if (job_.is_net()) return absl::OkStatus();
   return values_.AddEqualPairs(
       "SELECT row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos "
       "FROM ended a JOIN versions z USING (row_id) WHERE z.e = never()",
@@ -174,7 +226,10 @@ absl::Status RowComparison::LocateByValues() {
       "z.row_id AS id FROM ",
       numbered("strays"), " a JOIN ", numbered("unclaimed"),
       " z USING (digest, n); INSERT INTO located SELECT * EXCLUDE (id) FROM found; "
-      "INSERT INTO new_ids SELECT row_id, id FROM found; CREATE TABLE duplicates",
+      "INSERT INTO new_ids SELECT row_id, id FROM found; "
+      "INSERT INTO new_ids SELECT DISTINCT row_id, row_id FROM located ANTI JOIN found USING "
+      "(row_id) "
+      "WHERE row_id >= first_id(); CREATE TABLE duplicates",
       kPairColumns)));
   VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
       "SELECT row_id, v.input AS a_input, v.pos AS a_pos, live.input, live.pos "
@@ -185,6 +240,23 @@ absl::Status RowComparison::LocateByValues() {
       " - 1 + row_number() OVER (ORDER BY row_id) FROM revived SEMI JOIN live USING (row_id) "
       "ANTI JOIN duplicates USING (row_id); "
       "DELETE FROM revived WHERE row_id IN (SELECT row_id FROM new_ids)"));
+}
+
+// The target has deleted the row too, or has the very version that the side gives it.
+absl::Status RowComparison::RemoveAgreedChanges() {
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat("CREATE TABLE present", kPairColumns)));
+  VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
+      "SELECT row_id, v.input AS a_input, v.pos AS a_pos, live.input, live.pos "
+      "FROM versions v JOIN live USING (row_id) ANTI JOIN located USING (row_id) WHERE v.e = "
+      "never()",
+      job_.target_columns(), "present"));
+  return duckdb_->Execute(
+      "CREATE TABLE agreed AS SELECT row_id FROM present UNION SELECT row_id FROM ended "
+      "ANTI JOIN located USING (row_id) ANTI JOIN live USING (row_id) "
+      "ANTI JOIN (FROM versions WHERE e = never()) USING (row_id); "
+      "DELETE FROM versions WHERE row_id IN (FROM agreed); "
+      "DELETE FROM ended WHERE row_id IN (FROM agreed); "
+      "DELETE FROM revived WHERE row_id IN (FROM agreed)");
 }
 
 // A change that was taken back keeps its history only if the target has the row, which is copied.
@@ -203,10 +275,7 @@ absl::Status RowComparison::Renumber() {
       " AS snapshot FROM located JOIN ended USING (row_id) ANTI JOIN forgotten USING (row_id)"));
 }
 
-absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
-  VARVE_RETURN_IF_ERROR(LoadInputs());
-  VARVE_RETURN_IF_ERROR(FindStoredVersions());
-  VARVE_RETURN_IF_ERROR(JoinEqualVersions());
+absl::Status RowComparison::Count(proto::MergeResult* result) {
   VARVE_ASSIGN_OR_RETURN(
       const std::vector<int64_t> counts,
       QueryNumbers(duckdb_,
@@ -214,7 +283,19 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
                    "FROM versions ANTI JOIN taken_back USING (row_id)"));
   result->set_rows_added(counts[0]);
   result->set_rows_deleted(counts[1]);
-  const bool is_unchanged = counts[0] == 0 && counts[1] == 0;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
+  VARVE_RETURN_IF_ERROR(LoadInputs());
+  VARVE_RETURN_IF_ERROR(FindStoredVersions());
+  if (job_.counts_by_values()) {
+    VARVE_RETURN_IF_ERROR(CountByValues(result));
+    return false;
+  }
+  VARVE_RETURN_IF_ERROR(JoinEqualVersions());
+  VARVE_RETURN_IF_ERROR(Count(result));
+  const bool is_unchanged = result->rows_added() == 0 && result->rows_deleted() == 0;
   if (job_.only_counts() || (is_unchanged && job_.skips_if_unchanged())) return false;
 
   VARVE_RETURN_IF_ERROR(LocateInTarget());
@@ -223,6 +304,10 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
                            QueryNumbers(duckdb_, "FROM sought ANTI JOIN located USING (row_id)"));
     result->mutable_unlocated()->Add(unlocated.begin(), unlocated.end());
     if (!unlocated.empty()) return false;
+  }
+  if (job_.accepts_agreement()) {
+    VARVE_RETURN_IF_ERROR(RemoveAgreedChanges());
+    VARVE_RETURN_IF_ERROR(Count(result));
   }
   VARVE_ASSIGN_OR_RETURN(
       const std::vector<int64_t> conflicts,
@@ -238,6 +323,7 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
                          QueryNumbers(duckdb_, StrCat("SELECT count(*) FROM new_ids WHERE id >= ",
                                                       job_.spare_row_id())));
   result->set_spare_row_ids_used(spares[0]);
+  result->set_has_new_row_ids(spares[0] > 0);
   return true;
 }
 

@@ -37,10 +37,14 @@ class RowComparison {
   absl::Status LoadInputs();
   // Into the table `places`: those rows of an input that meet a condition.
   absl::Status LoadPlaces(int32_t input, const std::string& condition);
+  absl::Status LoadTwins();
   absl::Status FindStoredVersions();
+  absl::Status CountByValues(proto::MergeResult* result);
   absl::Status JoinEqualVersions();
+  absl::Status Count(proto::MergeResult* result);
   absl::Status LocateInTarget();
   absl::Status LocateByValues();
+  absl::Status RemoveAgreedChanges();
   absl::Status Renumber();
 
   DuckDbConnection* const duckdb_;

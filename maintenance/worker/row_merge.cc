@@ -1,6 +1,7 @@
 #include "maintenance/worker/row_merge.h"
 
 #include <cassert>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,6 +35,7 @@ class RowMerge {
     }
     // Last, because a fold replaces the table of spans.
     for (proto::MergedInput& merged : *result_.mutable_inputs()) {
+      VARVE_RETURN_IF_ERROR(NoteNewRowIds(merged));
       if (!merged.is_kept()) VARVE_RETURN_IF_ERROR(Rewrite(&merged));
       for (proto::FoldOutput& output : *merged.mutable_outputs()) {
         if (job_.encrypts()) VARVE_RETURN_IF_ERROR(EncryptOutput(duckdb_, &output));
@@ -53,6 +55,18 @@ class RowMerge {
 
   bool IsInlined(const proto::MergedInput& merged) const {
     return !job_.inputs(merged.input()).rows().columns().empty();
+  }
+
+  absl::Status NoteNewRowIds(const proto::MergedInput& merged) {
+    const ParquetLayout* const layout = comparison_.LayoutOf(merged.input());
+    if (merged.is_kept() && (IsInlined(merged) || layout == nullptr || !layout->has_row_ids)) {
+      return absl::OkStatus();
+    }
+    VARVE_ASSIGN_OR_RETURN(const std::string found,
+                           QueryText(duckdb_, StrCat("SELECT 1 FROM own WHERE input = ",
+                                                     merged.input(), " AND row_id >= first_id()")));
+    if (!found.empty()) result_.set_has_new_row_ids(true);
+    return absl::OkStatus();
   }
 
   absl::Status ListEnds(const std::string& ends, proto::MergedInput* merged) const {
@@ -76,7 +90,8 @@ class RowMerge {
     if (count == 0) return absl::OkStatus();
     const bool ends_at_once = facts[1] == facts[2];
     // DuckDB's table_changes repeats the inlined deletes of a file that ends.
-    if (count + facts[3] == input.rows() && facts[4] == 0 && (ends_at_once || job_.may_write())) {
+    if (count + facts[3] == input.rows() && (facts[4] == 0 || job_.replaces_files()) &&
+        (ends_at_once || job_.may_write())) {
       merged->set_end(facts[2]);
       if (ends_at_once) return absl::OkStatus();
       ends = StrCat("(FROM ", ends, " WHERE snapshot < ", merged->end(), ")");
@@ -88,10 +103,15 @@ class RowMerge {
     proto::FoldOutput& output = *merged->add_outputs();
     output.set_delete_name(NewFileName("-delete"));
     if (merged->has_end()) output.set_end(merged->end());
+    // table_changes dates the rows of a plain delete file right only if the data file is plain too.
+    const ParquetLayout* const layout = comparison_.LayoutOf(merged->input());
+    const bool is_plain =
+        ends_at_once && facts[3] == 0 && (layout == nullptr || !layout->has_snapshots);
     return WriteDeleteFile(duckdb_,
                            StrCat("FROM ", ends, " UNION ALL SELECT pos, min(since) FROM ", earlier,
                                   " WHERE NOT is_inlined GROUP BY pos"),
-                           input.path(), &output);
+                           input.path(), &output,
+                           is_plain ? std::optional(facts[1]) : std::nullopt);
   }
 
   absl::Status EndRowsOfTarget(proto::MergedInput* merged) {
@@ -109,7 +129,7 @@ class RowMerge {
     const ParquetLayout* const layout = comparison_.LayoutOf(input);
     if (layout != nullptr && layout->has_snapshots) return false;
     const proto::FoldInput& file = job_.inputs(input).rows();
-    const int64_t begin = (job_.has_net_at() ? job_.step() : file.begin()) + job_.snapshot_shift();
+    const int64_t begin = (job_.is_net() ? job_.step() : file.begin()) + job_.snapshot_shift();
     const bool has_fixed_ids = layout != nullptr && layout->has_row_ids && job_.row_id_shift() != 0;
     VARVE_ASSIGN_OR_RETURN(
         const std::vector<int64_t> counts,
@@ -159,6 +179,7 @@ class RowMerge {
                                       ? input.path().substr(0, input.path().rfind('/') + 1)
                                       : job_.directory();
     fold.set_directory(directory);
+    if (merged->insert_snapshots_size() == 1) fold.set_only_snapshot(merged->insert_snapshots(0));
     const std::string versions = StrCat(
         "(SELECT pos AS _varve_pos, row_id AS ", kRowIdColumn, ", since AS ", kSnapshotColumn,
         ", until AS _varve_end FROM own WHERE input = ", merged->input(), ")");

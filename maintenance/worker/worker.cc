@@ -21,6 +21,7 @@
 #include "maintenance/worker/file_fold.h"
 #include "maintenance/worker/file_inspection.h"
 #include "maintenance/worker/iceberg_files.h"
+#include "maintenance/worker/parquet_files.h"
 #include "maintenance/worker/row_merge.h"
 
 namespace varve {
@@ -105,6 +106,16 @@ class Worker {
       proto::FoldResult result;
       VARVE_ASSIGN_OR_RETURN(*result.mutable_inspect(),
                              InspectFile(duckdb_.get(), request.inspect()));
+      return result;
+    }
+    if (request.has_redate()) {  // commits wait, so the database of the last merge serves
+      const proto::RedateJob& job = request.redate();
+      if (duckdb_ == nullptr) VARVE_RETURN_IF_ERROR(Enter(job.folder(), request));
+      proto::FoldResult result;
+      for (const proto::FoldOutput& output : job.outputs()) {
+        VARVE_RETURN_IF_ERROR(RedateDeleteFile(duckdb_.get(), job.first(), job.by(),
+                                               &(*result.add_outputs() = output)));
+      }
       return result;
     }
     VARVE_RETURN_IF_ERROR(

@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/ref_state.h"
+#include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/access/row_delta.h"
 #include "lake/statistics/inlined_values.h"
@@ -169,14 +170,27 @@ class ChangeReader {
 absl::StatusOr<MergeSides> MergeSides::Read(const ReadView& main, std::string_view branch) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const Ref> ref,
                          FindRefOfKind(*main.state(), branch, /*is_tag=*/false));
-  VARVE_ASSIGN_OR_RETURN(const auto fork, ReadForkState(*main.state(), *ref));
+  VARVE_ASSIGN_OR_RETURN(const auto fork, ReadBaseState(*main.state(), *ref));
   VARVE_ASSIGN_OR_RETURN(const auto head, ReadRefState(*main.state(), *ref));
+  VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters, ReadCounters(head, fork->last_snapshot));
   return MergeSides{.ref = ref,
                     .fork = ReadView(fork, fork->last_snapshot),
                     .branch = ReadView(head, head->last_snapshot),
                     .main = main,
                     .lake = main.state(),
-                    .onto = main.last_snapshot()};
+                    .onto = main.last_snapshot(),
+                    .start = ref->start,
+                    .first_own_id = counters.next_catalog_id};
+}
+
+ReadView MergeSides::BaseOf(int64_t object) const {
+  const auto found = published.find(object);
+  return found == published.end() ? fork : ReadView(branch.state(), found->second);
+}
+
+std::optional<int64_t> MergeSides::IdOnMain(int64_t object) const {
+  if (const auto twin = twins.find(object); twin != twins.end()) return twin->second;
+  return object < first_own_id ? std::optional(object) : std::nullopt;
 }
 
 std::optional<int64_t> ChangedRelation::Int(const Row& row, std::string_view column) const {
@@ -221,11 +235,12 @@ ChangedRelation* BranchChanges::Find(RelationId relation) {
   return found == relations.end() || found->versions.empty() ? nullptr : &*found;
 }
 
-bool ChangesContentsOf(const BranchChanges& changes, int64_t table) {
+bool ChangesPartOf(const BranchChanges& changes, int64_t object,
+                   bool (*is_part)(const RelationSchema&)) {
   return std::ranges::any_of(changes.relations, [&](const ChangedRelation& relation) {
-    return HoldsTableContents(*relation.schema) &&
+    return is_part(*relation.schema) &&
            std::ranges::any_of(relation.versions, [&](const ChangedVersion& version) {
-             return relation.OwnerOf(version.row()) == table;
+             return relation.OwnerOf(version.row()) == object;
            });
   });
 }
@@ -238,6 +253,8 @@ absl::StatusOr<std::optional<VersionedRow>> LastVersion(const ReadView& view, Re
                                                         std::span<const Datum> key) {
   VARVE_ASSIGN_OR_RETURN(std::vector<VersionedRow> versions,
                          view.Versions(*view.relations().FindById(relation), key));
+  std::erase_if(versions,
+                [&](const VersionedRow& version) { return version.begin > view.snapshot(); });
   if (versions.empty()) return std::nullopt;
   return std::move(*std::ranges::max_element(versions, {}, &VersionedRow::end));
 }

@@ -25,21 +25,33 @@ namespace varve {
 // the branch give the same ids, also of relations, to different things.
 struct MergeSides {
   std::shared_ptr<const Ref> ref;
-  ReadView fork;
+  ReadView fork;  // or the past snapshot that the branch starts from
   ReadView branch;
   ReadView main;  // the target; in an update, a branch that has just started from it
   std::shared_ptr<const CatalogState> lake;  // main's state
   // The snapshot that the branch's own follow on main. If it is above main's last one, empty
   // snapshots fill the gap, and the branch's keep their numbers.
   SnapshotId onto = 0;
+  SnapshotId start = 0;      // the snapshots to merge follow this one
+  int64_t first_own_id = 0;  // of the objects and layouts that the branch has created
+  // Objects whose changes up to a snapshot main has from another branch (published.h).
+  std::map<int64_t, SnapshotId> published;
+  // Main's ids of objects and layouts that it has under another one, or no longer.
+  std::map<int64_t, std::optional<int64_t>> twins;
 
   // NotFound; FailedPrecondition: it is a tag.
   static absl::StatusOr<MergeSides> Read(const ReadView& main, std::string_view branch);
 
-  bool has_diverged() const { return main.last_snapshot() != fork.last_snapshot(); }
-  int64_t snapshot_shift() const {
-    return static_cast<int64_t>(onto) - static_cast<int64_t>(ref->start);
+  bool has_diverged() const {
+    return ref->has_other_base() || main.last_snapshot() != fork.last_snapshot();
   }
+  int64_t snapshot_shift() const {
+    return static_cast<int64_t>(onto) - static_cast<int64_t>(start);
+  }
+  // The state that both sides have changed the object from, with the branch's ids.
+  ReadView BaseOf(int64_t object) const;
+  // nullopt: it is the branch's own, or main is known to have dropped it.
+  std::optional<int64_t> IdOnMain(int64_t object) const;
 };
 
 // A version of a row that the branch has added (no `before`), erased (no `after`) or updated.
@@ -48,6 +60,9 @@ struct ChangedVersion {
   SnapshotId begin = 0;
   std::optional<Row> before;
   std::optional<Row> after;
+  // The handle, the begin and `before` are those of main's equal row, which gets the end of
+  // `after`.
+  bool ends_counterpart = false;
 
   const Row& row() const { return after.has_value() ? *after : *before; }
   RowVersion name() const { return {.handle = handle, .begin = begin}; }
@@ -84,14 +99,15 @@ struct BranchChanges {
   ChangedRelation* Find(RelationId relation);
 };
 
-// Whether a file or an inlined row of the table, or a delete of one, has changed.
-bool ChangesContentsOf(const BranchChanges& changes, int64_t table);
+// Whether a row of the object has changed in one of these relations.
+bool ChangesPartOf(const BranchChanges& changes, int64_t object,
+                   bool (*is_part)(const RelationSchema&));
 
 // Leaves out what is never merged: the rows of ref_start.h, and the removal of empty inlined tables
 // after a flush, which main's next flush repeats.
 absl::StatusOr<BranchChanges> ReadBranchChanges(const MergeSides& sides);
 
-// The newest version with this key, also if it has ended.
+// The newest version with this key up to the view's snapshot, also if it has ended.
 absl::StatusOr<std::optional<VersionedRow>> LastVersion(const ReadView& view, RelationId relation,
                                                         std::span<const Datum> key);
 absl::StatusOr<std::optional<VersionedRow>> LastVersion(const ReadView& view, RelationId relation,

@@ -1,6 +1,7 @@
 #include "refs/merge/conflicts.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -9,7 +10,9 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/commit_view.h"
 #include "lake/access/row_delta.h"
+#include "lake/definitions.h"
 #include "refs/merge/statistics.h"
 #include "refs/merge/table_conflicts.h"
 #include "relations/ownership.h"
@@ -20,30 +23,38 @@ namespace {
 
 // Tables and views share their names.
 using NameKey = std::tuple<RelationId, int64_t, std::string>;
-NameKey NameKeyOf(const Naming& naming) {
-  return {naming.relation == kView ? kTable : naming.relation, naming.schema,
+NameKey NameKeyOf(const Naming& naming, int64_t schema) {
+  return {naming.relation == kView ? kTable : naming.relation, schema,
           AsciiStrToLower(naming.name)};
 }
 
-// Whether the object was live at the fork, and is not on main.
+// Whether the base has the object, and main has not.
 absl::StatusOr<bool> HasMainDropped(const MergeSides& sides, int64_t object) {
-  VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> at_fork, LastNaming(sides.fork, object));
-  VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now, LastNaming(sides.main, object));
-  return at_fork.has_value() && at_fork->is_live && !(now.has_value() && now->is_live);
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> base,
+                         LastNaming(sides.BaseOf(object), object));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now,
+                         LastNaming(sides.main, sides.IdOnMain(object).value_or(-1)));
+  return base.has_value() && base->is_live && !(now.has_value() && now->is_live);
 }
 
 class ConflictFinder {
  public:
-  ConflictFinder(const MergeSides* sides, const Shifts* shifts, ObjectChanges* objects)
-      : sides_(*sides), shifts_(*shifts), objects_(*objects) {}
+  ConflictFinder(MergeStates* states, const Shifts* shifts, ObjectChanges* objects)
+      : states_(*states), sides_(states->sides()), shifts_(*shifts), objects_(*objects) {}
 
-  absl::Status CompareActs(const BranchChanges& changes) {
+  absl::Status CompareObjects(const BranchChanges& changes) {
     for (auto& [id, object] : objects_) {
-      if (!IsOfFork(id)) continue;
-      VARVE_ASSIGN_OR_RETURN(object.main, ActsSince(*sides_.lake, id, sides_.ref->base));
-      VARVE_RETURN_IF_ERROR(AddActsOfMainRows(id, &object));
-      if (object.branch.empty() || object.main.empty()) continue;
-      VARVE_RETURN_IF_ERROR(CompareTable(sides_, changes, shifts_, id, &object));
+      VARVE_ASSIGN_OR_RETURN(const bool may_have_changed, states_.MayHaveChangedOnMain(id));
+      if (!may_have_changed || object.branch.empty()) continue;
+      VARVE_ASSIGN_OR_RETURN(const ObjectStates* const states, states_.Of(id, object.branch));
+      VARVE_RETURN_IF_ERROR(DescribeActsOfMain(id, *states, &object));
+      if (object.kind == "table") {
+        VARVE_ASSIGN_OR_RETURN(const std::string reason,
+                               CompareTable(&states_, changes, shifts_, id, &object));
+        if (!reason.empty()) object.Refuse(object.OnBothSides(reason));
+      } else if (states->main != states->base) {
+        object.Refuse(object.OnBothSides(""));
+      }
     }
     return absl::OkStatus();
   }
@@ -65,7 +76,8 @@ class ConflictFinder {
           }
           VARVE_RETURN_IF_ERROR(CheckName(naming));
         }
-        if (!naming.is_live && IsOfFork(naming.id) && filled_schemas_.contains(naming.id)) {
+        const std::optional<int64_t> on_main = sides_.IdOnMain(naming.id);
+        if (!naming.is_live && on_main.has_value() && filled_schemas_.contains(*on_main)) {
           objects_[naming.id].Refuse("main has put an object into this schema");
         }
       }
@@ -74,42 +86,79 @@ class ConflictFinder {
   }
 
   // For changes that no snapshot lists. A row that both sides have erased is no conflict.
-  absl::Status CompareRows(const ChangedRelation& relation, const RowTransaction& main) {
-    const RelationId id = relation.schema->id;
-    if (id == kMetadata || IsStatistics(id)) return absl::OkStatus();
-    const RelationRef target = main.FindRelation(relation.schema->name);
-    for (const ChangedVersion& version : relation.versions) {
-      const std::optional<int64_t> owner = relation.OwnerOf(version.row());
+  absl::Status CompareRows(const RowTransaction& main, ChangedRelation* relation) {
+    const RelationSchema& schema = *relation->schema;
+    if (schema.id == kMetadata || IsStatistics(schema.id)) return absl::OkStatus();
+    const RelationRef target = main.FindRelation(schema.name);
+    for (ChangedVersion& version : relation->versions) {
+      const std::optional<int64_t> owner = relation->OwnerOf(version.row());
       if (!version.before.has_value() || !owner.has_value()) continue;
       std::optional<Row> now;
-      if (target != nullptr) {
+      if (target != nullptr && sides_.IdOnMain(*owner) == owner) {
         VARVE_ASSIGN_OR_RETURN(now, main.ReadBase(target, version.name()));
       }
-      if (now != version.before && (now.has_value() || version.after.has_value())) {
-        std::string reason = StrCat("both sides have changed a row of ", relation.schema->name);
-        if (HoldsTableContents(*relation.schema)) {
-          objects_[*owner].MergeByRows(std::move(reason));
-        } else {
-          objects_[*owner].Refuse(std::move(reason));
-        }
+      const bool is_same = now == version.before && !sides_.published.contains(*owner);
+      if (is_same || (!now.has_value() && !version.after.has_value())) continue;
+      std::string reason = StrCat("both sides have changed a row of ", schema.name);
+      if (HoldsTableContents(schema)) {
+        objects_[*owner].MergeByRows(std::move(reason));
+        continue;
       }
+      VARVE_RETURN_IF_ERROR(FindCounterpart(*relation, *owner, &version));
+      if (!version.ends_counterpart) objects_[*owner].Refuse(std::move(reason));
     }
     return absl::OkStatus();
   }
 
  private:
-  bool IsOfFork(int64_t id) const { return id < shifts_.Of(Counter::kCatalogId).first; }
-
-  // changes_made lists a rename or an undrop as a creation, without the id.
-  absl::Status AddActsOfMainRows(int64_t id, BranchChange* object) const {
-    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> at_fork, LastNaming(sides_.fork, id));
-    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now, LastNaming(sides_.main, id));
-    if (!at_fork.has_value()) return absl::OkStatus();
-    if (now.has_value() && now->begin > sides_.fork.last_snapshot()) {
-      object->main.insert(at_fork->is_live ? Act::kRename : Act::kRestore);
+  // Main may have written the row again as it was, or have it from another branch.
+  absl::Status FindCounterpart(const ChangedRelation& relation, int64_t owner,
+                               ChangedVersion* version) const {
+    const RelationSchema& schema = *relation.schema;
+    const std::optional<int64_t> on_main = sides_.IdOnMain(owner);
+    if (!on_main.has_value() || !relation.IsLive(version->before) || !version->after.has_value() ||
+        relation.IsLive(version->after)) {
+      return absl::OkStatus();
     }
-    if (at_fork->is_live && !(now.has_value() && now->is_live)) object->main.insert(Act::kDrop);
-    if (object->main.empty() && shifts_.OfRowIds(id).by != 0) object->main.insert(Act::kInsert);
+    const Row sought = WithoutIdentity(schema, *version->after);
+    const auto take = [&](const VisitedRow& row) {
+      if (row.Int(*OwnerColumnOf(schema)) == on_main &&
+          WithoutIdentity(schema, Row(row.values())) == sought) {
+        version->handle = row.version().handle;
+        version->begin = row.begin();
+        version->before = Row(row.values());
+        version->ends_counterpart = true;
+      }
+      return absl::OkStatus();
+    };
+    const CommitView main(sides_.main.state());
+    constexpr auto kStored = CommitView::Side::kBefore;
+    return OwnershipOf(schema.id).is_keyed_by_owner
+               ? main.ForEachRow(kStored, schema.id, {*on_main}, VersionSet::kLive, take)
+               : main.ForEachRow(kStored, schema.id, {}, VersionSet::kLive, take);
+  }
+
+  absl::Status DescribeActsOfMain(int64_t id, const ObjectStates& states,
+                                  BranchChange* object) const {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Acts> noted, states_.NotedActs(id));
+    Acts& acts = object->main = noted.value_or(Acts());
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> base, LastNaming(sides_.BaseOf(id), id));
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now,
+                           LastNaming(sides_.main, sides_.IdOnMain(id).value_or(-1)));
+    if (!base.has_value()) return absl::OkStatus();
+    const bool is_published = sides_.published.contains(id);
+    if (!base->is_live && now.has_value() &&
+        (now->is_live || (!is_published && now->begin != base->begin))) {
+      acts.insert(Act::kRestore);
+    } else if (base->is_live && !states.main.exists()) {
+      acts.insert(Act::kDrop);
+    } else if (base->is_live) {
+      if (!states.main.HasNameOf(states.base)) acts.insert(Act::kRename);
+      if (states.main.layout != states.base.layout || states.main.comments != states.base.comments)
+        acts.insert(Act::kAlter);
+      if (!noted.has_value() && !is_published && shifts_.OfRowIds(id).by != 0)
+        acts.insert(Act::kInsert);
+    }
     if (!now.has_value() && object->branch.contains(Act::kRestore)) {
       object->Refuse("main has expired the snapshots that it was restored from");
     }
@@ -119,9 +168,10 @@ class ConflictFinder {
   absl::Status LoadNamesOfMain(const BranchChanges& changes) {
     if (std::exchange(has_names_, true)) return absl::OkStatus();
     for (const ObjectColumns& of : ObjectRelations()) {
-      std::set<int64_t> changed;
+      std::set<std::optional<int64_t>> ended;
       for (const ChangedVersion& version : changes.Of(of.relation).versions) {
-        changed.insert(NamingOf(of.relation, version.row()).id);
+        if (version.before.has_value())
+          ended.insert(sides_.IdOnMain(NamingOf(of.relation, version.row()).id));
       }
       VARVE_ASSIGN_OR_RETURN(
           RowReader rows,
@@ -129,11 +179,9 @@ class ConflictFinder {
                           ScanOptions()));
       while (rows.valid()) {
         const Naming naming = NamingOf(of.relation, rows.Copy());
-        if (rows.begin() > sides_.fork.last_snapshot()) {
-          taken_.insert(NameKeyOf(naming));
+        if (!ended.contains(naming.id)) {
+          holders_.emplace(NameKeyOf(naming, naming.schema), naming);
           filled_schemas_.insert(naming.schema);
-        } else if (!changed.contains(naming.id)) {
-          kept_.insert(NameKeyOf(naming));
         }
         VARVE_RETURN_IF_ERROR(rows.Next());
       }
@@ -141,42 +189,61 @@ class ConflictFinder {
     return absl::OkStatus();
   }
 
-  bool IsInUse(const Naming& naming) const {
-    return taken_.contains(NameKeyOf(naming)) || kept_.contains(NameKeyOf(naming));
+  // Main's object that keeps the name; null: none.
+  const Naming* HolderOf(const Naming& naming) const {
+    const std::optional<int64_t> schema = sides_.IdOnMain(naming.schema);
+    const auto found =
+        schema.has_value() ? holders_.find(NameKeyOf(naming, *schema)) : holders_.end();
+    return found == holders_.end() ? nullptr : &found->second;
   }
 
   // A name that the branch has given up again becomes NAME@BRANCH in the snapshots that have it.
   bool GiveWay(Naming* naming) const {
-    if (naming->is_live || naming->relation == kSchema || !IsOfFork(naming->schema) ||
-        !IsInUse(*naming)) {
+    if (naming->is_live || naming->relation == kSchema || HolderOf(*naming) == nullptr)
       return false;
-    }
     StrAppend(&naming->name, "@", sides_.ref->name);
     return true;
   }
 
   absl::Status CheckName(const Naming& naming) {
-    if (!IsOfFork(naming.schema)) return absl::OkStatus();
-    if (IsInUse(naming)) {
+    if (const Naming* const holder = HolderOf(naming)) {
       VARVE_ASSIGN_OR_RETURN(const std::string path, PathOfNaming(sides_.branch, naming));
-      objects_[naming.id].Refuse(taken_.contains(NameKeyOf(naming))
-                                     ? StrCat("main has taken the name ", path)
-                                     : StrCat("an object that is left out keeps the name ", path));
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> then, LastNaming(sides_.fork, holder->id));
+      objects_[naming.id].Refuse(then.has_value() && then->begin == holder->begin
+                                     ? StrCat("an object that is left out keeps the name ", path)
+                                     : StrCat("main has taken the name ", path));
     }
     VARVE_ASSIGN_OR_RETURN(const bool is_gone, HasMainDropped(sides_, naming.schema));
     if (is_gone) objects_[naming.id].Refuse("main has dropped its schema");
     return absl::OkStatus();
   }
 
+  MergeStates& states_;
   const MergeSides& sides_;
   const Shifts& shifts_;
   ObjectChanges& objects_;
-  // Of main's live objects that got their names after the fork.
+  // Of main's live objects whose names the merge does not end.
   bool has_names_ = false;
-  std::set<NameKey> taken_;
+  std::map<NameKey, Naming> holders_;
   std::set<int64_t> filled_schemas_;
-  std::set<NameKey> kept_;  // of the older ones that the merge does not change
 };
+
+// Main's row of the same option, if it has the option's object.
+absl::StatusOr<std::optional<VersionedRow>> OptionOnMain(const MergeSides& sides,
+                                                         const ChangedRelation& options, Row row) {
+  if (const std::optional<int64_t> scope = options.OwnerOf(row)) {
+    const std::optional<int64_t> on_main = sides.IdOnMain(*scope);
+    if (!on_main.has_value()) return std::nullopt;
+    SetColumn(*options.schema, {"scope_id", Datum::Int64(*on_main)}, &row);
+  }
+  return LastVersionLike(sides.main, *options.schema, row);
+}
+
+std::optional<std::string> ValueOfOption(const ChangedRelation& options,
+                                         const std::optional<VersionedRow>& row) {
+  return row.has_value() ? std::optional(std::string(options.Text(row->values, "value")))
+                         : std::nullopt;
+}
 
 absl::StatusOr<BranchChange> CompareOption(const MergeSides& sides, const ChangedRelation& options,
                                            const Row& row) {
@@ -188,14 +255,12 @@ absl::StatusOr<BranchChange> CompareOption(const MergeSides& sides, const Change
       VARVE_ASSIGN_OR_RETURN(const std::string path, PathOfNaming(sides.branch, *owner));
       StrAppend(&option.name, " of ", path);
     }
-    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> at_fork, LastNaming(sides.fork, *scope));
-    if (!at_fork.has_value()) return option;  // on main, the id is another object's
     VARVE_ASSIGN_OR_RETURN(const bool is_gone, HasMainDropped(sides, *scope));
     if (is_gone) option.Refuse(StrCat("main has dropped its ", options.Text(row, "scope")));
   }
   VARVE_ASSIGN_OR_RETURN(const auto then, LastVersionLike(sides.fork, *options.schema, row));
-  VARVE_ASSIGN_OR_RETURN(const auto now, LastVersionLike(sides.main, *options.schema, row));
-  if (then.value_or(VersionedRow()).values != now.value_or(VersionedRow()).values) {
+  VARVE_ASSIGN_OR_RETURN(const auto now, OptionOnMain(sides, options, row));
+  if (ValueOfOption(options, then) != ValueOfOption(options, now)) {
     option.main = {Act::kSet};
     option.Refuse("set on both sides");
   }
@@ -204,14 +269,28 @@ absl::StatusOr<BranchChange> CompareOption(const MergeSides& sides, const Change
 
 }  // namespace
 
-absl::Status FindConflicts(const MergeSides& sides, const Shifts& shifts,
-                           const RowTransaction& main, BranchChanges* changes,
-                           ObjectChanges* objects) {
-  ConflictFinder finder(&sides, &shifts, objects);
-  VARVE_RETURN_IF_ERROR(finder.CompareActs(*changes));
+absl::Status FindConflicts(MergeStates* states, const Shifts& shifts, const RowTransaction& main,
+                           BranchChanges* changes, ObjectChanges* objects) {
+  ConflictFinder finder(states, &shifts, objects);
+  VARVE_RETURN_IF_ERROR(finder.CompareObjects(*changes));
   VARVE_RETURN_IF_ERROR(finder.CompareNames(changes));
-  for (const ChangedRelation& relation : changes->relations) {
-    VARVE_RETURN_IF_ERROR(finder.CompareRows(relation, main));
+  for (ChangedRelation& relation : changes->relations) {
+    VARVE_RETURN_IF_ERROR(finder.CompareRows(main, &relation));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RefuseSharedTables(MergeStates* states, ObjectChanges* objects) {
+  for (auto& [id, object] : *objects) {
+    if (object.kind != "table" || !object.conflict.empty() || object.branch.empty()) continue;
+    VARVE_ASSIGN_OR_RETURN(const bool may_have_changed, states->MayHaveChangedOnMain(id));
+    if (!may_have_changed) continue;
+    VARVE_ASSIGN_OR_RETURN(ObjectStates* const table, states->Of(id, object.branch));
+    VARVE_ASSIGN_OR_RETURN(const bool on_main, table->rows_of_main.ChangesRows());
+    if (!on_main) continue;
+    VARVE_ASSIGN_OR_RETURN(const bool on_branch, table->rows_of_branch.ChangesRows());
+    if (on_branch)
+      object.Refuse(object.OnBothSides("both have changed its rows, which --strict forbids"));
   }
   return absl::OkStatus();
 }
@@ -222,14 +301,15 @@ absl::Status RemoveAgreedOptions(const MergeSides& sides, BranchChanges* changes
   std::vector<ChangedVersion> others;
   for (ChangedVersion& version : options->versions) {
     const Row& row = version.row();
-    bool is_shared = true;
-    if (const std::optional<int64_t> scope = options->OwnerOf(row)) {
-      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> at_fork, LastNaming(sides.fork, *scope));
-      is_shared = at_fork.has_value();
+    const int64_t scope = options->OwnerOf(row).value_or(-1);
+    if (sides.published.contains(scope)) {  // it may be the parent's
+      VARVE_ASSIGN_OR_RETURN(const auto owner,
+                             LastNaming(sides.main, sides.IdOnMain(scope).value_or(-1)));
+      if (!owner.has_value() || !owner->is_live) continue;
     }
     VARVE_ASSIGN_OR_RETURN(const auto ours, LastVersionLike(sides.branch, *options->schema, row));
-    VARVE_ASSIGN_OR_RETURN(const auto theirs, LastVersionLike(sides.main, *options->schema, row));
-    if (!is_shared || !ours.has_value() || !theirs.has_value() || ours->values != theirs->values) {
+    VARVE_ASSIGN_OR_RETURN(const auto theirs, OptionOnMain(sides, *options, row));
+    if (!ours.has_value() || ValueOfOption(*options, ours) != ValueOfOption(*options, theirs)) {
       others.push_back(std::move(version));
     }
   }

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/row_transaction.h"
 #include "refs/merge/branch_changes.h"
+#include "refs/merge/merge_states.h"
 #include "refs/merge/object_changes.h"
 #include "refs/merge/shifts.h"
 
@@ -16,9 +17,11 @@ namespace varve {
 
 // Fills in `main`, `conflict` and `by_rows`. `main` reads sides.main. Where main has taken a name
 // that the branch no longer uses, `changes` gets another one.
-absl::Status FindConflicts(const MergeSides& sides, const Shifts& shifts,
-                           const RowTransaction& main, BranchChanges* changes,
-                           ObjectChanges* objects);
+absl::Status FindConflicts(MergeStates* states, const Shifts& shifts, const RowTransaction& main,
+                           BranchChanges* changes, ObjectChanges* objects);
+
+// Refuses the tables whose rows both sides have changed.
+absl::Status RefuseSharedTables(MergeStates* states, ObjectChanges* objects);
 
 // Leaves out the options that main has with the same value.
 absl::Status RemoveAgreedOptions(const MergeSides& sides, BranchChanges* changes);

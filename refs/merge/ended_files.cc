@@ -37,9 +37,9 @@ absl::Status RemoveIncidentalEnds(const MergeSides& sides, const ObjectChanges& 
                                   BranchChanges* changes) {
   for (const auto& [id, object] : objects) {
     if (!object.branch.contains(Act::kDrop) || object.branch.contains(Act::kRestore)) continue;
-    VARVE_ASSIGN_OR_RETURN(const auto at_fork, LastVersion(sides.fork, kTable, id));
+    VARVE_ASSIGN_OR_RETURN(const auto base, LastNaming(sides.BaseOf(id), id));
     VARVE_ASSIGN_OR_RETURN(const auto now, LastVersion(sides.branch, kTable, id));
-    if (at_fork.has_value() && IsCurrent(at_fork->end) && now.has_value() && !IsCurrent(now->end)) {
+    if (base.has_value() && base->is_live && now.has_value() && !IsCurrent(now->end)) {
       changes->dropped_tables[id] = static_cast<int64_t>(now->end);
     }
   }
@@ -67,7 +67,8 @@ absl::Status EndFilesOfDroppedTables(const BranchChanges& changes, const Shifts&
     for (const RelationId id : kFileRelations) {
       std::vector<ChangedVersion> live;
       VARVE_RETURN_IF_ERROR(CommitView(main).ForEachRow(
-          CommitView::Side::kAfter, id, {table}, VersionSet::kLive, [&](const VisitedRow& file) {
+          CommitView::Side::kAfter, id, {shifts.IdOf(table).value_or(-1)}, VersionSet::kLive,
+          [&](const VisitedRow& file) {
             live.push_back({.handle = std::string(file.version().handle),
                             .begin = file.begin(),
                             .after = Row(file.values())});

@@ -50,6 +50,20 @@ std::set<std::pair<SnapshotId, std::string>> GivenNames(const BranchChanges& cha
   return names;
 }
 
+// Removes creations by their names, which were among `given_before` and are given no longer.
+absl::Status RemoveActions(const std::set<std::pair<SnapshotId, std::string>>& given_before,
+                           absl::FunctionRef<bool(int64_t snapshot, int64_t object)> is_left_out,
+                           BranchChanges* changes) {
+  const auto given = GivenNames(*changes);
+  return EditActions(changes, [&](int64_t snapshot, std::vector<Action>* actions) {
+    std::erase_if(*actions, [&](const Action& action) {
+      if (!IsCreation(action.operation)) return is_left_out(snapshot, action.id);
+      const std::pair name(static_cast<SnapshotId>(snapshot), action.name);
+      return given_before.contains(name) && !given.contains(name);
+    });
+  });
+}
+
 bool ChangesContents(Operation operation) {
   using enum Operation;
   return operation == kInsert || operation == kDelete || operation >= kInlinedInsert;
@@ -88,7 +102,8 @@ absl::Status EditActions(BranchChanges* changes,
   return absl::OkStatus();
 }
 
-absl::Status LeaveOut(const std::set<int64_t>& objects, BranchChanges* changes) {
+absl::Status LeaveOut(const std::set<int64_t>& objects, BranchChanges* changes,
+                      OptionsOfObjects options) {
   if (objects.empty()) return absl::OkStatus();
   const auto given_before = GivenNames(*changes);
   std::set<std::optional<int64_t>> mappings;
@@ -99,6 +114,7 @@ absl::Status LeaveOut(const std::set<int64_t>& objects, BranchChanges* changes) 
     }
   }
   EraseVersions(changes, [&](const ChangedRelation& relation, const ChangedVersion& version) {
+    if (relation.schema->id == kMetadata && options == OptionsOfObjects::kKept) return false;
     return relation.schema->id == kNameMapping
                ? mappings.contains(relation.Int(version.row(), "mapping_id"))
                : objects.contains(relation.OwnerOf(version.row()).value_or(-1));
@@ -107,14 +123,49 @@ absl::Status LeaveOut(const std::set<int64_t>& objects, BranchChanges* changes) 
     return relation.inlined.has_value() && objects.contains(relation.inlined->table_id);
   });
   for (const int64_t object : objects) changes->dropped_tables.erase(object);
-  const auto given = GivenNames(*changes);
-  return EditActions(changes, [&](int64_t snapshot, std::vector<Action>* actions) {
-    std::erase_if(*actions, [&](const Action& action) {
-      if (!IsCreation(action.operation)) return objects.contains(action.id);
-      const std::pair name(static_cast<SnapshotId>(snapshot), action.name);
-      return given_before.contains(name) && !given.contains(name);
-    });
+  return RemoveActions(
+      given_before, [&](int64_t, int64_t object) { return objects.contains(object); }, changes);
+}
+
+absl::Status LeaveOutEarlierDefinitions(const std::map<int64_t, SnapshotId>& objects,
+                                        BranchChanges* changes) {
+  const auto given_before = GivenNames(*changes);
+  const auto is_earlier = [&](int64_t snapshot, std::optional<int64_t> object) {
+    const auto found = objects.find(object.value_or(-1));
+    return found != objects.end() && snapshot <= static_cast<int64_t>(found->second);
+  };
+  std::set<std::optional<int64_t>> later_layouts;
+  for (ChangedRelation& relation : changes->relations) {
+    const RelationSchema& schema = *relation.schema;
+    if (!schema.begin_column.has_value() || HoldsTableContents(schema)) continue;
+    for (ChangedVersion& version : relation.versions) {
+      if (!version.after.has_value()) continue;
+      if (!is_earlier(static_cast<int64_t>(version.begin), relation.OwnerOf(*version.after))) {
+        if (schema.id == kPartitionInfo)
+          later_layouts.insert(relation.Int(*version.after, "partition_id"));
+        if (schema.id == kSortInfo) later_layouts.insert(relation.Int(*version.after, "sort_id"));
+        continue;
+      }
+      version.before = version.after;
+      if (!relation.IsLive(version.after) &&
+          !is_earlier(*relation.Int(*version.after, "end_snapshot"),
+                      relation.OwnerOf(*version.after))) {
+        version.before->Set(*schema.end_column, Datum());
+      }
+    }
+  }
+  EraseVersions(changes, [&](const ChangedRelation& relation, const ChangedVersion& version) {
+    if (!objects.contains(relation.OwnerOf(version.row()).value_or(-1))) return false;
+    switch (relation.schema->id) {
+      case kPartitionColumn:
+        return !later_layouts.contains(relation.Int(version.row(), "partition_id"));
+      case kSortExpression: return !later_layouts.contains(relation.Int(version.row(), "sort_id"));
+      case kMacroImpl:
+      case kMacroParameters: return true;
+      default: return version.before == version.after;
+    }
   });
+  return RemoveActions(given_before, is_earlier, changes);
 }
 
 absl::Status KeepOnlyMergedRows(const RowMergeRequest& request, const RowMergeResult& merged,

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -12,12 +13,19 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "catalog/action.h"
+#include "lake/row_merger.h"
 #include "refs/merge/branch_changes.h"
-#include "refs/merge/row_merger.h"
 
 namespace varve {
 
-absl::Status LeaveOut(const std::set<int64_t>& objects, BranchChanges* changes);
+enum class OptionsOfObjects : uint8_t { kLeftOut, kKept };
+absl::Status LeaveOut(const std::set<int64_t>& objects, BranchChanges* changes,
+                      OptionsOfObjects options = OptionsOfObjects::kLeftOut);
+
+// Leaves of each object's definition only what has begun or ended after its snapshot, as if the
+// branch had started there.
+absl::Status LeaveOutEarlierDefinitions(const std::map<int64_t, SnapshotId>& objects,
+                                        BranchChanges* changes);
 
 // Leaves of the table's files and inlined rows only those that `merged` keeps, and of the inlined
 // tables that the branch has created, those that the request names.

@@ -21,15 +21,6 @@
 namespace varve {
 namespace {
 
-constexpr absl::Duration kLongestTurnForRows = absl::Minutes(5);
-
-absl::StatusOr<MergePlan> PlanOnMain(const RowTransaction& main, const MergeRequest& request,
-                                     RowMerger* merger) {
-  VARVE_ASSIGN_OR_RETURN(MergeSides sides, MergeSides::Read(main.base(), request.branch));
-  VARVE_RETURN_IF_ERROR(CheckMergeable(sides, "merge"));
-  return PlanMerge(std::move(sides), main, request, merger);
-}
-
 absl::Status CannotMerge(const MergeSides& sides, std::string_view why) {
   return absl::FailedPreconditionError(StrCat("cannot merge ", sides.ref->Label(), ": ", why));
 }
@@ -68,10 +59,9 @@ absl::Status CheckConditions(const MergePlan& plan, const MergeRequest& request)
   if (request.expected_head.has_value() && !request.expected_state.has_value()) {
     VARVE_RETURN_IF_ERROR(CheckNoOptionIsLater(sides, plan.changes.Of(kMetadata)));
   }
-  if (request.fast_forward_only && sides.has_diverged()) {
-    return CannotMerge(sides,
-                       StrCat("this is no fast-forward; main has moved from snapshot ",
-                              sides.fork.last_snapshot(), " to ", sides.main.last_snapshot()));
+  if (plan.has_main_changed) {
+    return CannotMerge(sides, StrCat("this is no fast-forward; main has moved from snapshot ",
+                                     sides.ref->shared, " to ", sides.main.last_snapshot()));
   }
   return absl::OkStatus();
 }
@@ -86,7 +76,6 @@ absl::StatusOr<bool> IsOutdated(const MergeSides& sides, const CatalogState& mai
 
 absl::Status CommitToMain(const Catalog& main, const MergeRequest& request, MergePlan* plan,
                           RowTransaction* rows) {
-  if (request.dry_run) return PreviewMerge(main, request, *plan, rows);
   const MergeSides& sides = plan->sides;
   const auto check = [&](const CommitView& commit) -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(const bool is_outdated, IsOutdated(sides, *commit.before()));
@@ -96,43 +85,31 @@ absl::Status CommitToMain(const Catalog& main, const MergeRequest& request, Merg
   return CommitMerge(main, request, plan, rows,
                      [&](Commit* commit, const std::vector<ScheduledPath>& discarded) {
                        VARVE_RETURN_IF_ERROR(ScheduleDiscardedFiles(commit, discarded));
-                       VARVE_RETURN_IF_ERROR(NoteMergeInFamily(commit, *sides.ref));
+                       VARVE_RETURN_IF_ERROR(NoteMergeInFamily(commit, *sides.ref, plan->part));
                        return RemoveRef(commit, *sides.ref);
                      });
 }
 
-// nullopt: the lake has changed meanwhile, or `*needs_rows` has become true. Until then no file is
-// read, since the caller may have the commit turn.
-absl::StatusOr<std::optional<MergeReport>> TryMerge(Catalog* main, const MergeRequest& request,
-                                                    bool* needs_rows) {
-  RowTransaction rows(
-      main, request.dry_run ? RowTransaction::Base::kPublished : RowTransaction::Base::kWritten);
-  RowMerger* const merger = *needs_rows || request.dry_run ? request.rows : nullptr;
-  VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanOnMain(rows, request, merger));
+// Without `commits`, it only prepares the files, or previews a dry run. Aborted: try again.
+absl::StatusOr<MergeReport> TryMerge(Catalog* main, const MergeRequest& request, bool commits) {
+  RowTransaction rows(main,
+                      commits ? RowTransaction::Base::kWritten : RowTransaction::Base::kPublished);
+  VARVE_ASSIGN_OR_RETURN(MergeSides sides, MergeSides::Read(rows.base(), request.branch));
+  VARVE_RETURN_IF_ERROR(CheckMergeable(sides, "merge"));
+  VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanMerge(std::move(sides), rows, request));
   VARVE_RETURN_IF_ERROR(CheckConditions(plan, request));
-  if (plan.needs_row_merger && merger != request.rows) {
-    *needs_rows = true;
-    return std::nullopt;
-  }
   if (plan.report.has_conflicts()) {
     if (request.dry_run) return std::move(plan.report);
     return ConflictError(plan, "merge");
   }
-  const absl::Status status = CommitToMain(*main, request, &plan, &rows);
+  const absl::Status status = commits           ? CommitToMain(*main, request, &plan, &rows)
+                              : request.dry_run ? PreviewMerge(*main, request, plan, &rows)
+                                                : UploadMerge(*main, request, plan, &rows);
   if (status.ok()) return std::move(plan.report);
+  if (request.dry_run) return status;
   // A rival's commit fails this one in many ways, also before its checks run.
   VARVE_ASSIGN_OR_RETURN(const bool is_outdated, IsOutdated(plan.sides, *main->Written().state()));
-  if (is_outdated && main->takes_commits()) return std::nullopt;
-  return status;
-}
-
-// Fetches and compares the files while others commit, so that they wait only for the rest.
-absl::StatusOr<CommitTurn::Token> PrepareRows(Catalog* main, const MergeRequest& request) {
-  request.release_turn();
-  const RowTransaction rows(main);
-  VARVE_ASSIGN_OR_RETURN(const MergePlan plan, PlanOnMain(rows, request, request.rows));
-  if (plan.report.has_conflicts()) return ConflictError(plan, "merge");
-  return TakeTurnForRows(*main);
+  return is_outdated && main->takes_commits() ? absl::AbortedError("the lake has changed") : status;
 }
 
 // The answer to a merge can be lost. `missing` unless the last branch of this name was merged.
@@ -141,8 +118,16 @@ absl::StatusOr<MergeReport> FindEarlierMerge(Catalog* main, const MergeRequest& 
   const ReadView view = main->Written();
   VARVE_RETURN_IF_ERROR(main->WaitForPublication(view));
   AuditEntry last;
+  AuditEntry discard;
+  bool is_undone = false;
   VARVE_RETURN_IF_ERROR(ReadAudit(*view.state(), [&](const AuditEntry& entry) {
-    if (entry.object == request.branch && entry.action.ends_with(" branch")) last = entry;
+    if (entry.object != request.branch) return absl::OkStatus();
+    if (entry.action.ends_with(" branch")) {
+      last = entry;
+      is_undone = false;
+    }
+    if (entry.action == kDiscardAction) discard = entry;
+    is_undone |= entry.action == kUnmergeAction;
     return absl::OkStatus();
   }));
   if (last.action != kMergeAction || !last.detail.starts_with(kHeadDetail)) return missing;
@@ -161,17 +146,16 @@ absl::StatusOr<MergeReport> FindEarlierMerge(Catalog* main, const MergeRequest& 
                                                 "' was merged with its head at snapshot ", head,
                                                 ", not the expected ", *request.expected_head));
   }
-  if (last.first_snapshot.has_value() && last.last_snapshot.has_value()) {
-    VARVE_ASSIGN_OR_RETURN(
-        const bool is_undone,
-        WasMergeUndone(view, request.branch, *last.first_snapshot, *last.last_snapshot));
-    if (is_undone) {
-      return absl::FailedPreconditionError(
-          StrCat("branch '", request.branch,
-                 "' was merged, and the merge was undone; to get its "
-                 "rows back, run 'varve restore' with --to=",
-                 *last.last_snapshot));
-    }
+  if (discard.csn == last.csn && !discard.detail.starts_with(SelectionText(request.selection))) {
+    return absl::FailedPreconditionError(
+        StrCat("branch '", request.branch, "' was merged and dropped, and ", discard.detail));
+  }
+  if (is_undone) {
+    return absl::FailedPreconditionError(
+        StrCat("branch '", request.branch,
+               "' was merged, and the merge was undone; to get its "
+               "rows back, run 'varve restore' with --to=",
+               last.last_snapshot.value_or(0)));
   }
   return MergeReport{.head = head,
                      .first_snapshot = last.first_snapshot.value_or(1),
@@ -188,26 +172,22 @@ bool MergeReport::has_conflicts() const {
 }
 
 absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& request) {
-  bool needs_rows = false;
-  CommitTurn::Token turn;
-  for (int attempt = 0; attempt < kMergeAttempts; ++attempt) {
+  if (const auto ref = FindRef(*main->Written().state(), request.branch); ref.ok()) {
+    VARVE_RETURN_IF_ERROR(CheckNoCommitIsAbandoned(*main, **ref));
+  }
+  MergeReport report;
+  const auto attempt = [&](bool commits) -> absl::Status {
     const auto ref = FindRef(*main->Written().state(), request.branch);
-    if (!ref.ok()) return FindEarlierMerge(main, request, ref.status());
-    if (attempt == 0) VARVE_RETURN_IF_ERROR(CheckNoCommitIsAbandoned(*main, **ref));
-    if (needs_rows && turn == nullptr) {
-      VARVE_ASSIGN_OR_RETURN(turn, PrepareRows(main, request));
-    }
-    std::optional<MergeReport> report;
     const auto merge = [&]() -> absl::Status {
-      VARVE_ASSIGN_OR_RETURN(report, TryMerge(main, request, &needs_rows));
+      VARVE_ASSIGN_OR_RETURN(report, ref.ok() ? TryMerge(main, request, commits)
+                                              : FindEarlierMerge(main, request, ref.status()));
       return absl::OkStatus();
     };
-    VARVE_RETURN_IF_ERROR(request.dry_run ? merge() : WithoutCommitsOfRef(*main, **ref, merge));
-    if (report.has_value()) return *std::move(report);
-  }
-  return absl::AbortedError(StrCat("branch '", request.branch,
-                                   "' was not merged: main changed during ", kMergeAttempts,
-                                   " attempts; run the merge again"));
+    return commits && ref.ok() ? WithoutCommitsOfRef(*main, **ref, merge) : merge();
+  };
+  VARVE_RETURN_IF_ERROR(request.dry_run ? attempt(/*commits=*/false)
+                                        : CommitInShortTurn(*main, request.rows, attempt));
+  return report;
 }
 
 absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request) {
@@ -217,8 +197,7 @@ absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request) {
   MergeReport report{.head = sides.branch.last_snapshot()};
   absl::Status status = CheckMergeable(sides, "merge");
   if (status.ok()) {
-    VARVE_ASSIGN_OR_RETURN(MergePlan plan,
-                           PlanMerge(std::move(sides), rows, request, request.rows));
+    VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanMerge(std::move(sides), rows, request));
     if (!plan.report.has_conflicts()) status = PreviewMerge(*main, request, plan, &rows);
     report = std::move(plan.report);
   }
@@ -227,10 +206,6 @@ absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request) {
         {.name = request.branch, .kind = "branch", .conflict = std::string(MessageOf(status))});
   }
   return report;
-}
-
-CommitTurn::Token TakeTurnForRows(const Catalog& main) {
-  return main.listener<CommitTurn>().Take(kLongestTurnForRows, [] { return false; });
 }
 
 }  // namespace varve

@@ -4,7 +4,6 @@
 // Thread-safety: free functions, from any thread. `main` is never a ref's catalog.
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,17 +12,13 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "catalog/catalog.h"
-#include "catalog/commit_turn.h"
 #include "lake/access/lake_rights.h"
 #include "lake/guard/guard_mode.h"
+#include "lake/row_merger.h"
 #include "refs/merge/object_changes.h"
-#include "refs/merge/row_merger.h"
 #include "refs/merge/selection.h"
 
 namespace varve {
-
-// In a server, clients wait for the commit turn, so a second attempt is rare.
-inline constexpr int kMergeAttempts = 100;
 
 struct MergeRequest {
   std::string branch;
@@ -36,8 +31,7 @@ struct MergeRequest {
   MergeSelection selection;
   bool squash = false;
   RowMerger* rows = nullptr;  // null: a table that needs one is a conflict
-  // Gives up the commit turn that the caller has taken, before files are read.
-  std::function<void()> release_turn = [] {};
+  bool strict = false;        // a table whose rows both sides have changed is a conflict
 };
 
 struct MergeReport {
@@ -58,14 +52,11 @@ struct MergeReport {
 // A dry run reports conflicts; a merge fails with all of them in its message.
 // Errors: NotFound, FailedPrecondition (a conflict, or a condition of the request),
 // PermissionDenied, those of the commit guard, Aborted (main never stood still).
+// Requires: the caller does not have the commit turn.
 absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& request);
 
 // What a merge would report now, whoever may run it. If the merge as a whole would be refused, as
 // by the commit guard, the last object is the branch itself, with the reason as its conflict.
 absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request);
-
-// The files of a merge by rows have its snapshot numbers inside, so main must stand still while
-// they are written.
-CommitTurn::Token TakeTurnForRows(const Catalog& main);
 
 }  // namespace varve

@@ -15,13 +15,14 @@
 #include "lake/access/permitted_rows.h"
 #include "lake/commit_pipeline.h"
 #include "lake/retract/merge_action.h"
+#include "refs/merge/postcondition.h"
 #include "refs/merge/replacements.h"
 #include "refs/merge/staging.h"
 
 namespace varve {
 namespace {
 
-AuditEntry AuditOfMerge(const MergePlan& plan) {
+std::vector<AuditEntry> AuditOfMerge(const MergeRequest& request, const MergePlan& plan) {
   AuditEntry entry{
       .time = absl::Now(),
       .actor = ThisActor(),
@@ -32,7 +33,21 @@ AuditEntry AuditOfMerge(const MergePlan& plan) {
     entry.first_snapshot = plan.report.first_snapshot;
     entry.last_snapshot = plan.report.last_snapshot;
   }
-  return entry;
+  if (plan.report.discarded.empty()) return {entry};
+  AuditEntry discard = entry;
+  discard.action = kDiscardAction;
+  discard.detail = StrCat(SelectionText(request.selection), StrJoin(plan.report.discarded, ", "));
+  return {entry, discard};
+}
+
+absl::Status CheckOutcome(const MergePlan& plan, const CommitView& commit) {
+  const Postcondition expected{
+      .source = plan.sides.branch,
+      .base_of = [&](int64_t object) { return plan.sides.BaseOf(object); },
+      .id_on_target = [&](int64_t object) { return plan.shifts.IdOf(object); },
+      .objects = plan.chosen,
+      .growth = plan.growth};
+  return expected.Check(commit);
 }
 
 absl::Status StageMerge(const Catalog& target, const MergeRequest& request, const MergePlan& plan,
@@ -48,13 +63,20 @@ absl::Status StageMerge(const Catalog& target, const MergeRequest& request, cons
       .is_dry_run = is_dry_run,
       .permitted = &permitted,
       .stage_server_rows = [&] { return StageOwnGarbage(plan.changes, plan.shifts, rows); },
-      .audit = [&] { return std::vector{AuditOfMerge(plan)}; }};
+      .postcondition = [&](const CommitView& commit) { return CheckOutcome(plan, commit); },
+      .audit = [&] { return AuditOfMerge(request, plan); }};
   VARVE_ASSIGN_OR_RETURN(const bool has_restored, HasRestored(*plan.sides.branch.state()));
   if (has_restored) pending.restores_from = plan.sides.main.csn();
   for (const auto& [table, merged] : plan.merged_rows) {
     for (const auto& [path, file] : merged.uploads) pending.outputs.insert(path);
   }
   return RunCommitPipeline(target, pending, rows);
+}
+
+absl::Status UploadFilesOf(const MergePlan& plan, RowMerger* merger) {
+  for (const auto& [table, merged] : plan.merged_rows)
+    VARVE_RETURN_IF_ERROR(merger->Upload(merged));
+  return absl::OkStatus();
 }
 
 absl::Status CarryHistory(const MergePlan& plan, bool is_whole, Commit* commit) {
@@ -65,10 +87,17 @@ absl::Status CarryHistory(const MergePlan& plan, bool is_whole, Commit* commit) 
     return std::min(static_cast<SnapshotId>(shift(static_cast<int64_t>(id))),
                     plan.report.last_snapshot);
   };
-  return CarryCommitters(*sides.branch.state(), sides.ref->start, on_target, commit);
+  return CarryCommitters(*sides.branch.state(), sides.start, on_target, commit);
 }
 
 }  // namespace
+
+std::string SelectionText(const MergeSelection& selection) {
+  return StrCat(selection.only.empty() ? "" : "--only=", selection.only,
+                selection.only.empty() ? "" : " ",
+                selection.exclude.empty() ? "" : "--exclude=", selection.exclude,
+                selection.exclude.empty() ? "" : " ", "left out ");
+}
 
 absl::Status CheckMergeable(const MergeSides& sides, std::string_view verb) {
   std::string_view obstacle = sides.ref->merge_obstacle;
@@ -89,17 +118,18 @@ absl::Status PreviewMerge(const Catalog& target, const MergeRequest& request, co
   return status;
 }
 
+absl::Status UploadMerge(const Catalog& target, const MergeRequest& request, const MergePlan& plan,
+                         RowTransaction* rows) {
+  const auto has_files = [](const auto& entry) { return !entry.second.uploads.empty(); };
+  if (std::ranges::none_of(plan.merged_rows, has_files)) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(PreviewMerge(target, request, plan, rows));
+  return UploadFilesOf(plan, request.rows);
+}
+
 absl::Status CommitMerge(const Catalog& target, const MergeRequest& request, MergePlan* plan,
                          RowTransaction* rows, const FinishMerge& finish) {
   assert(!plan->report.has_conflicts());
-  const auto has_files = [](const auto& entry) { return !entry.second.uploads.empty(); };
-  // No file is written for a merge that will be refused.
-  if (std::ranges::any_of(plan->merged_rows, has_files)) {
-    VARVE_RETURN_IF_ERROR(PreviewMerge(target, request, *plan, rows));
-  }
-  for (const auto& [table, merged] : plan->merged_rows) {
-    VARVE_RETURN_IF_ERROR(request.rows->Upload(merged));
-  }
+  VARVE_RETURN_IF_ERROR(UploadFilesOf(*plan, request.rows));
   VARVE_RETURN_IF_ERROR(StageMerge(target, request, *plan, /*is_dry_run=*/false, rows));
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> discarded, FindDiscardedFiles(*plan));
   const bool is_whole = !plan->changes.discards_files && !request.squash;

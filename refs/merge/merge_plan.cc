@@ -10,11 +10,15 @@
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
+#include "lake/access/row_delta.h"
 #include "refs/merge/conflicts.h"
 #include "refs/merge/ended_files.h"
+#include "refs/merge/equal_changes.h"
 #include "refs/merge/left_out.h"
 #include "refs/merge/lost_files.h"
+#include "refs/merge/merge_states.h"
 #include "refs/merge/object_definition.h"
+#include "refs/merge/published.h"
 #include "refs/merge/row_counts.h"
 #include "refs/merge/squash.h"
 #include "refs/merge/stamped_files.h"
@@ -26,32 +30,39 @@ namespace {
 
 class MergePlanner {
  public:
-  MergePlanner(MergeSides sides, const MergeRequest* request, RowMerger* merger)
-      : plan_{.sides = std::move(sides)}, request_(*request), merger_(merger) {}
+  MergePlanner(MergeSides sides, const MergeRequest* request)
+      : plan_{.sides = std::move(sides)}, request_(*request) {}
 
   absl::StatusOr<MergePlan> Run(const RowTransaction& target) && {
     VARVE_ASSIGN_OR_RETURN(changes_, ReadBranchChanges(sides_));
+    VARVE_RETURN_IF_ERROR(RemovePublishedChanges(&plan_.sides, &changes_));
     VARVE_ASSIGN_OR_RETURN(objects_, ReadObjectChanges(sides_, changes_));
     VARVE_RETURN_IF_ERROR(CountChangedRows(sides_, changes_, &objects_));
-    VARVE_ASSIGN_OR_RETURN(plan_.report.discarded,
-                           ApplySelection(sides_, request_.selection, &changes_, &objects_));
+    VARVE_RETURN_IF_ERROR(Select());
+    VARVE_RETURN_IF_ERROR(RemoveEqualChanges(&plan_.sides, &changes_, &objects_));
     VARVE_RETURN_IF_ERROR(RemoveAgreedOptions(sides_, &changes_));
     VARVE_ASSIGN_OR_RETURN(transient_, FindTransientObjects(sides_, objects_));
     if (request_.squash) {
       VARVE_RETURN_IF_ERROR(Forget(transient_));
     } else if (!sides_.has_diverged() && HasStampedFiles(sides_, changes_, objects_)) {
-      plan_.sides.onto = sides_.ref->start;  // a fast-forward never has to write a file
+      plan_.sides.onto = sides_.start;  // a fast-forward never has to write a file
     }
     VARVE_ASSIGN_OR_RETURN(plan_.shifts, Shifts::Read(sides_, changes_));
-    VARVE_RETURN_IF_ERROR(RemoveTakenBackDefinitions(sides_, &changes_, &objects_));
+    MarkPublishedTables();
+    VARVE_RETURN_IF_ERROR(RemoveTakenBackDefinitions(&states_, &changes_, &objects_));
     VARVE_RETURN_IF_ERROR(RemoveIncidentalEnds(sides_, objects_, &changes_));
-    VARVE_RETURN_IF_ERROR(FindConflicts(sides_, plan_.shifts, target, &changes_, &objects_));
+    VARVE_RETURN_IF_ERROR(FindConflicts(&states_, plan_.shifts, target, &changes_, &objects_));
+    if (request_.strict) VARVE_RETURN_IF_ERROR(RefuseSharedTables(&states_, &objects_));
     if (request_.squash) {
       VARVE_RETURN_IF_ERROR(FindStepsInTables());
     } else {
       MarkTablesWithStampedFiles(sides_, changes_, &objects_);
     }
     VARVE_RETURN_IF_ERROR(ResolveObjects());
+    VARVE_RETURN_IF_ERROR(RecountRows(&states_, &objects_));
+    if (request_.fast_forward_only) {
+      VARVE_ASSIGN_OR_RETURN(plan_.has_main_changed, states_.HasMainChanged());
+    }
     VARVE_RETURN_IF_ERROR(FindLostFiles(sides_, changes_, &objects_));
     if (request_.squash) VARVE_RETURN_IF_ERROR(Squash(sides_, &changes_));
     VARVE_RETURN_IF_ERROR(Report());
@@ -59,6 +70,45 @@ class MergePlanner {
   }
 
  private:
+  absl::Status Select() {
+    VARVE_ASSIGN_OR_RETURN(Discarded discarded,
+                           ApplySelection(sides_, request_.selection, &changes_, &objects_));
+    plan_.report.discarded = std::move(discarded.names);
+    for (const auto& [id, object] : objects_) plan_.chosen.insert(id);
+    const ChangedRelation& listed = changes_.Of(kSnapshotChanges);
+    const auto first = std::ranges::find_if(listed.versions, [&](const ChangedVersion& version) {
+      return !listed.Text(version.row(), "changes_made").empty();
+    });
+    const SnapshotId head = sides_.branch.last_snapshot();
+    plan_.part = {.start = sides_.start,
+                  .first_change = first == listed.versions.end() ? head + 1 : first->begin,
+                  .head = head,
+                  .is_squashed = request_.squash,
+                  .discarded = std::move(discarded.keys)};
+    return absl::OkStatus();
+  }
+
+  // Main has their earlier rows with other ids, and perhaps in other files.
+  void MarkPublishedTables() {
+    for (auto& [id, object] : objects_) {
+      if (object.kind == "table" && sides_.published.contains(id)) {
+        object.MergeByRows("main has its earlier changes from another branch");
+      }
+    }
+    const ChangedRelation& files = changes_.Of(kDataFile);
+    for (const ChangedVersion& file : files.versions) {
+      const std::optional<int64_t> partitioning = files.Int(file.row(), "partition_id");
+      if (partitioning.has_value() && !plan_.shifts.IdOf(*partitioning).has_value()) {
+        with_lost_partitions_.insert(files.OwnerOf(file.row()).value_or(-1));
+      }
+    }
+  }
+
+  absl::StatusOr<std::set<std::string>> KeepableInlined(int64_t table, const BranchChange& object) {
+    VARVE_ASSIGN_OR_RETURN(const ObjectStates* const states, states_.Of(table, object.branch));
+    return FindKeepableInlined(sides_, *states, table, request_.squash);
+  }
+
   absl::Status Forget(const std::set<int64_t>& objects) {
     for (const int64_t id : objects) objects_.erase(id);
     return LeaveOut(objects, &changes_);
@@ -68,8 +118,7 @@ class MergePlanner {
     const std::set<int64_t> with_steps = FindTablesWithSteps(changes_);
     for (auto& [id, object] : objects_) {
       if (object.kind != "table") continue;
-      VARVE_ASSIGN_OR_RETURN(const auto keepable,
-                             FindKeepableInlined(sides_, id, object, /*is_squashed=*/true));
+      VARVE_ASSIGN_OR_RETURN(const auto keepable, KeepableInlined(id, object));
       if (with_steps.contains(id) || HasUnkeepableInlined(changes_, id, keepable)) {
         object.MergeByRows("its files or inlined rows have steps that the squash removes");
       }
@@ -77,53 +126,56 @@ class MergePlanner {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<RowMergeRequest> RequestFor(int64_t table, const BranchChange& object) const {
-    const SnapshotId fork = sides_.fork.last_snapshot();
+  absl::StatusOr<RowMergeRequest> RequestFor(int64_t table, const BranchChange& object) {
+    const ReadView base = sides_.BaseOf(table);
     VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
-                           ReadCounters(sides_.fork.state(), fork));
+                           ReadCounters(base.state(), base.snapshot()));
     VARVE_ASSIGN_OR_RETURN(const int64_t next_row_id, ReadNextRowId(sides_.fork, table));
-    RowMergeRequest request{.side = sides_.branch,
-                            .table = table,
-                            .base = fork,
-                            .first_new_file = counters.next_file_id,
-                            .step = sides_.ref->start + 1,
-                            .snapshot_shift = sides_.snapshot_shift(),
-                            .row_ids = {.first = std::max<int64_t>(next_row_id, 0),
-                                        .by = plan_.shifts.OfRowIds(table).by}};
-    VARVE_ASSIGN_OR_RETURN(request.may_keep_files, MayKeepFiles(sides_, table, object));
+    VARVE_ASSIGN_OR_RETURN(const ObjectStates* const states, states_.Of(table, object.branch));
+    RowMergeRequest request{
+        .side = sides_.branch,
+        .table = table,
+        .base = base.snapshot(),
+        .first_new_file = counters.next_file_id,
+        .step = sides_.start + 1,
+        .snapshot_shift = sides_.snapshot_shift(),
+        .first_row_id = std::max<int64_t>(next_row_id, 0),
+        .row_id_shift = plan_.shifts.OfRowIds(table).by,
+        .may_keep_files = MayKeepFiles(*states, object) && !with_lost_partitions_.contains(table)};
+    if (sides_.published.contains(table)) request.identity = RowIdentity::kValues;
     if (object.sheds_definition) request.first_foreign_id = counters.next_catalog_id;
-    if (table < counters.next_catalog_id) request.target = sides_.main;
+    if (const std::optional<int64_t> on_main = sides_.IdOnMain(table))
+      request.target = TableState{sides_.main, *on_main};
     const auto drop = changes_.dropped_tables.find(table);
     if (drop != changes_.dropped_tables.end()) request.until = drop->second;
     if (request_.squash) {
-      request.net_at = request.until == kNoEnd ? sides_.branch.last_snapshot() : fork;
+      request.net_at = request.until == kNoEnd ? sides_.branch.last_snapshot() : request.base;
     }
     if (object.sheds_steps && !request_.squash) {
       request.net_at = request.step = sides_.branch.last_snapshot();
       return request;
     }
-    VARVE_ASSIGN_OR_RETURN(request.keepable_inlined,
-                           FindKeepableInlined(sides_, table, object, request_.squash));
+    VARVE_ASSIGN_OR_RETURN(request.keepable_inlined, KeepableInlined(table, object));
     return request;
   }
 
   // Returns whether the branch has taken all its changes to the table back. `is_same`: it has the
-  // definition that it had at the fork.
+  // definition of its base.
   absl::StatusOr<bool> ResolveTable(int64_t table, bool is_same, BranchChange* object) {
     const bool has_conflict = !object->conflict.empty();
-    if (is_same && !ChangesContentsOf(changes_, table)) return true;
+    if (is_same && !ChangesPartOf(changes_, table, HoldsTableContents)) return true;
     // A restore, and an update that is taken back, both add and end rows.
-    const bool may_be_unchanged = is_same && object->rows_added == object->rows_deleted;
+    const bool may_be_unchanged =
+        is_same && (object->rows_added == object->rows_deleted || sides_.published.contains(table));
     if (has_conflict && !may_be_unchanged) return false;
-    plan_.needs_row_merger = true;
-    if (merger_ == nullptr) {
+    if (request_.rows == nullptr) {
       object->Refuse(object->by_rows);
       return false;
     }
     VARVE_ASSIGN_OR_RETURN(RowMergeRequest request, RequestFor(table, *object));
     request.only_counts = has_conflict;
     request.skips_if_unchanged = is_same;
-    absl::StatusOr<RowMergeResult> merged = merger_->Merge(request);
+    absl::StatusOr<RowMergeResult> merged = request_.rows->Merge(request);
     if (absl::IsFailedPrecondition(merged.status())) {
       object->Refuse(StrCat(object->by_rows,
                             ", and it cannot be merged by rows: ", MessageOf(merged.status())));
@@ -137,8 +189,7 @@ class MergePlanner {
     if (!object->conflict.empty()) return false;
     object->files_added = std::ssize(merged->kept_files) + std::ssize(merged->new_files);
     if (object->sheds_steps && !object->sheds_definition) {  // clients need one for the new columns
-      VARVE_ASSIGN_OR_RETURN(request.keepable_inlined,
-                             FindKeepableInlined(sides_, table, *object, request_.squash));
+      VARVE_ASSIGN_OR_RETURN(request.keepable_inlined, KeepableInlined(table, *object));
     }
     VARVE_RETURN_IF_ERROR(KeepOnlyMergedRows(request, *merged, &changes_));
     plan_.merged_rows[table] = *std::move(merged);
@@ -151,8 +202,9 @@ class MergePlanner {
     for (auto& [id, object] : objects_) {
       const bool is_open = !object.conflict.empty() || !object.by_rows.empty();
       if (!is_open && !object.branch.contains(Act::kAlter)) continue;
-      VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then, ReadDefinition(sides_.fork, id));
-      VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now, ReadDefinition(sides_.branch, id));
+      VARVE_ASSIGN_OR_RETURN(const ObjectStates* const states, states_.Of(id, object.branch));
+      const ObjectDefinition& then = states->base;
+      const ObjectDefinition& now = states->branch;
       object.columns = DescribeColumnChanges(then, now);
       if (!is_open) continue;
       if (transient_.contains(id)) {  // with the others, which may lie in it
@@ -171,13 +223,15 @@ class MergePlanner {
   absl::Status Report() {
     MergeReport& report = plan_.report;
     report.head = sides_.branch.last_snapshot();
-    const SnapshotId own = report.head - sides_.ref->start;
+    const SnapshotId own = report.head - sides_.start;
     report.first_snapshot = sides_.main.last_snapshot() + 1;
     report.last_snapshot = sides_.onto + (request_.squash ? std::min<SnapshotId>(own, 1) : own);
     // No two commits of any branches of a lake have the same.
     report.state = StrCat(sides_.ref->fork, ".", sides_.branch.csn());
     VARVE_ASSIGN_OR_RETURN(report.objects, CompareOptions(sides_, changes_));
     for (auto& [id, object] : objects_) {
+      const int64_t growth = object.rows_added - object.rows_deleted;
+      if (object.kind == "table") plan_.growth[id] = {growth, growth};
       if (!object.branch.empty() || !object.conflict.empty()) {
         report.objects.push_back(std::move(object));
       }
@@ -197,16 +251,17 @@ class MergePlanner {
   const MergeSides& sides_ = plan_.sides;
   BranchChanges& changes_ = plan_.changes;
   const MergeRequest& request_;
-  RowMerger* const merger_;
+  MergeStates states_{&plan_.sides, request_.rows};
   ObjectChanges objects_;
   std::set<int64_t> transient_;
+  std::set<int64_t> with_lost_partitions_;  // tables with files in a partitioning that main lacks
 };
 
 }  // namespace
 
 absl::StatusOr<MergePlan> PlanMerge(MergeSides sides, const RowTransaction& target,
-                                    const MergeRequest& request, RowMerger* merger) {
-  return MergePlanner(std::move(sides), &request, merger).Run(target);
+                                    const MergeRequest& request) {
+  return MergePlanner(std::move(sides), &request).Run(target);
 }
 
 // One line, because DuckDB shows no other field of an error.

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,9 +14,11 @@
 #include "absl/status/statusor.h"
 #include "catalog/commit.h"
 #include "catalog/row_transaction.h"
+#include "lake/guard/row_laws.h"
+#include "lake/row_merger.h"
+#include "refs/ancestry.h"
 #include "refs/merge/branch_changes.h"
 #include "refs/merge/merge.h"
-#include "refs/merge/row_merger.h"
 #include "refs/merge/shifts.h"
 
 namespace varve {
@@ -25,13 +28,16 @@ struct MergePlan {
   BranchChanges changes;
   Shifts shifts;
   std::map<int64_t, RowMergeResult> merged_rows;  // by the branch's table id
-  bool needs_row_merger = false;                  // if there was none, the plan has conflicts
+  std::set<int64_t> chosen;                       // the objects that the selection takes
+  std::map<int64_t, CountRange> growth;           // of tables, as reported
+  TakenPart part;
+  bool has_main_changed = false;  // only if the request is for a fast-forward
   MergeReport report;
 };
 
-// `target` reads sides.main. `request.rows` is not used; `merger` may be null.
+// `target` reads sides.main. Aborted: the row merger would have to read files, and may not.
 absl::StatusOr<MergePlan> PlanMerge(MergeSides sides, const RowTransaction& target,
-                                    const MergeRequest& request, RowMerger* merger);
+                                    const MergeRequest& request);
 
 // FailedPrecondition with all conflicts of the plan. `verb`: "merge".
 absl::Status ConflictError(const MergePlan& plan, std::string_view verb);

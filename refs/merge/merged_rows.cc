@@ -31,16 +31,17 @@ class MergedRowStaging {
   MergedRowStaging(int64_t table, int64_t* next_file_id, RowTransaction* target)
       : table_(table), next_file_id_(*next_file_id), target_(*target) {}
 
-  absl::Status Run(const RowMergeResult& merged, IdShifts shifts) {
+  absl::Status Run(const RowMergeResult& merged, const Shifts& shifts) {
     if (!merged.target_files.empty()) VARVE_RETURN_IF_ERROR(ReadDeleteFiles());
     for (const auto& [id, ends] : merged.target_files) VARVE_RETURN_IF_ERROR(EndRows(id, ends));
     for (const auto& [id, ends] : merged.kept_files) {
-      VARVE_RETURN_IF_ERROR(EndRows(shifts.files(id), ends));
+      VARVE_RETURN_IF_ERROR(EndRows(shifts.Of(Counter::kFileId)(id), ends));
     }
     for (const RowMergeResult::NewFile& file : merged.new_files) {
       const int64_t id = next_file_id_++;
       WrittenFile data = file.data;
-      if (data.partition.id.has_value()) data.partition.id = shifts.catalog(*data.partition.id);
+      if (data.partition.id.has_value()) data.partition.id = shifts.IdOf(*data.partition.id);
+      if (!data.partition.id.has_value()) data.partition = {};
       VARVE_RETURN_IF_ERROR(InsertDataFile(table_, id, data, &target_));
       if (!file.deletes.has_value()) continue;
       VARVE_RETURN_IF_ERROR(InsertDeleteFile(table_, next_file_id_++, id, *file.deletes, &target_));
@@ -158,9 +159,10 @@ class MergedRowStaging {
 
 }  // namespace
 
-absl::Status StageMergedRows(int64_t table, const RowMergeResult& merged, IdShifts shifts,
+absl::Status StageMergedRows(int64_t table, const RowMergeResult& merged, const Shifts& shifts,
                              int64_t* next_file_id, RowTransaction* target) {
-  return MergedRowStaging(shifts.catalog(table), next_file_id, target).Run(merged, shifts);
+  return MergedRowStaging(shifts.IdOf(table).value_or(-1), next_file_id, target)
+      .Run(merged, shifts);
 }
 
 }  // namespace varve

@@ -7,20 +7,14 @@
 
 #include "absl/status/status.h"
 #include "catalog/row_transaction.h"
-#include "refs/merge/row_merger.h"
+#include "lake/row_merger.h"
 #include "refs/merge/shifts.h"
 
 namespace varve {
 
-// From the side's ids to the target's.
-struct IdShifts {
-  Shift catalog;
-  Shift files;
-};
-
 // `table` is the side's id. New files get their ids from `next_file_id`.
 // Requires: the kept files are staged.
-absl::Status StageMergedRows(int64_t table, const RowMergeResult& merged, IdShifts shifts,
+absl::Status StageMergedRows(int64_t table, const RowMergeResult& merged, const Shifts& shifts,
                              int64_t* next_file_id, RowTransaction* target);
 
 }  // namespace varve

@@ -6,6 +6,7 @@
 #include "base/name_path.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/access/object_rights.h"
 #include "lake/access/row_delta.h"
 #include "relations/ownership.h"
 
@@ -61,6 +62,12 @@ void AddActsOfRows(const std::optional<Naming>& at_fork, const Naming& now, Writ
 
 }  // namespace
 
+std::string BranchChange::OnBothSides(std::string_view reason) const {
+  return StrCat("changed on both sides (branch: ", ActsText(branch),
+                main.empty() ? "" : "; main: ", ActsText(main), ")", reason.empty() ? "" : ": ",
+                reason);
+}
+
 void BranchChange::Refuse(std::string reason) {
   if (conflict.empty()) conflict = std::move(reason);
 }
@@ -80,7 +87,7 @@ absl::StatusOr<ObjectChanges> ReadObjectChanges(const MergeSides& sides,
   VARVE_ASSIGN_OR_RETURN(auto listed, ListedActs(changes));
   ObjectChanges objects;
   for (const auto& [id, parts] : FindWrittenParts(changes)) {
-    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> at_fork, LastNaming(sides.fork, id));
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> at_fork, LastNaming(sides.BaseOf(id), id));
     VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now, LastNaming(sides.branch, id));
     BranchChange& object = objects[id] = {.name = StrCat("table ", id), .kind = "table"};
     if (!now.has_value()) continue;  // it was dropped before the fork, and has expired
@@ -99,6 +106,7 @@ Naming NamingOf(RelationId relation, const Row& row) {
           .id = columns.Int(row, of.id).value_or(-1),
           .schema = columns.Int(row, of.schema).value_or(-1),
           .name = std::string(columns.Text(row, of.name)),
+          .uuid = of.uuid.empty() ? "" : UuidKey(row[*columns.schema->columns.Find(of.uuid)]),
           .begin = static_cast<SnapshotId>(columns.Int(row, "begin_snapshot").value_or(0)),
           .is_live = !columns.Int(row, "end_snapshot").has_value()};
 }
@@ -106,7 +114,10 @@ Naming NamingOf(RelationId relation, const Row& row) {
 absl::StatusOr<std::optional<Naming>> LastNaming(const ReadView& view, int64_t object) {
   for (const ObjectColumns& of : ObjectRelations()) {
     VARVE_ASSIGN_OR_RETURN(const auto version, LastVersion(view, of.relation, object));
-    if (version.has_value()) return NamingOf(of.relation, version->values);
+    if (!version.has_value()) continue;
+    Naming naming = NamingOf(of.relation, version->values);
+    naming.is_live = version->end > view.snapshot();
+    return naming;
   }
   return std::nullopt;
 }
@@ -121,6 +132,12 @@ absl::StatusOr<NamePath> NamesOfNaming(const ReadView& view, const Naming& namin
     schema = outer->schema;
   }
   return path;
+}
+
+absl::StatusOr<std::string> KeyOfObject(const ReadView& view, int64_t object) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(view, object));
+  if (!naming.has_value()) return "";
+  return naming->uuid.empty() ? PathOfNaming(view, *naming) : naming->uuid;
 }
 
 absl::StatusOr<std::string> PathOfNaming(const ReadView& view, const Naming& naming) {

@@ -26,12 +26,15 @@ struct BranchChange {
   // Net. An update counts as both.
   int64_t rows_added = 0;
   int64_t rows_deleted = 0;
-  int64_t files_added = 0;        // data files
-  std::string columns;            // see DescribeColumnChanges
-  std::string by_rows;            // why a RowMerger must merge this table; empty if it need not
-  bool sheds_definition = false;  // its rows are merged with the fork's columns and partitioning
-  bool sheds_steps = false;       // only the net change of its rows is merged
+  int64_t files_added = 0;  // data files
+  std::string columns;      // see DescribeColumnChanges
+  std::string by_rows;      // why a RowMerger must merge this table; empty if it need not
+  bool sheds_definition =
+      false;  // its rows are merged without the columns and layouts that it had on the way
+  bool sheds_steps = false;  // only the net change of its rows is merged
 
+  // "changed on both sides (branch: insert; main: drop): REASON"
+  std::string OnBothSides(std::string_view reason) const;
   // The first reason stays.
   void Refuse(std::string reason);
   void MergeByRows(std::string reason);
@@ -53,13 +56,16 @@ struct Naming {
   int64_t id = 0;
   int64_t schema = -1;  // that it lies in; -1: none
   std::string name;
+  std::string uuid;  // empty for a macro
   SnapshotId begin = 0;
   bool is_live = false;
 };
 Naming NamingOf(RelationId relation, const Row& row);
-// nullopt: the lake has no version of the object.
+// As of the view's snapshot. nullopt: the lake has no version of the object.
 absl::StatusOr<std::optional<Naming>> LastNaming(const ReadView& view, int64_t object);
 absl::StatusOr<NamePath> NamesOfNaming(const ReadView& view, const Naming& naming);
+// What identifies the object on every ref and after every merge; empty if it has no version.
+absl::StatusOr<std::string> KeyOfObject(const ReadView& view, int64_t object);
 // "sales.orders"
 absl::StatusOr<std::string> PathOfNaming(const ReadView& view, const Naming& naming);
 

@@ -1,6 +1,7 @@
 #include "refs/merge/row_counts.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <utility>
 
@@ -27,7 +28,8 @@ absl::StatusOr<DeletesByFile> ReadDeletesOfTable(const ReadView& view, int64_t t
 
 class RowCounter {
  public:
-  RowCounter(const ReadView* fork, ObjectChanges* objects) : fork_(*fork), objects_(*objects) {}
+  RowCounter(const MergeSides* sides, ObjectChanges* objects)
+      : fork_(sides->fork), branch_(sides->branch), objects_(*objects) {}
 
   absl::Status Run(const BranchChanges& changes) {
     for (const ChangedRelation& relation : changes.relations) {
@@ -47,7 +49,13 @@ class RowCounter {
     for (const ChangedVersion& file : files.versions) {
       VARVE_RETURN_IF_ERROR(CountDataFile(files, file));
     }
-    for (const auto& [file, deletes] : new_deletes_) objects_[file.first].rows_deleted += deletes;
+    for (const auto& [file, deletes] : new_deletes_) {
+      if (deletes == 0) continue;
+      // DuckDB leaves the deletes of a data file that it has emptied.
+      const std::array key = {Datum::Int64(file.first), Datum::Int64(file.second)};
+      VARVE_ASSIGN_OR_RETURN(const auto live, branch_.Get(*BuiltinRelationById(kDataFile), key));
+      if (live.has_value()) objects_[file.first].rows_deleted += deletes;
+    }
     for (auto& [id, object] : objects_) {
       // Rows that were deleted and then moved are missing from the added ones.
       object.rows_deleted -= std::min<int64_t>(object.rows_added, 0);
@@ -98,6 +106,7 @@ class RowCounter {
   }
 
   const ReadView& fork_;
+  const ReadView& branch_;
   ObjectChanges& objects_;
   std::map<std::pair<int64_t, int64_t>, int64_t> new_deletes_;  // by table and data file
   std::map<int64_t, DeletesByFile> old_deletes_;                // by table
@@ -107,7 +116,34 @@ class RowCounter {
 
 absl::Status CountChangedRows(const MergeSides& sides, const BranchChanges& changes,
                               ObjectChanges* objects) {
-  return RowCounter(&sides.fork, objects).Run(changes);
+  return RowCounter(&sides, objects).Run(changes);
+}
+
+absl::Status RecountRows(MergeStates* states, ObjectChanges* objects) {
+  const MergeSides& sides = states->sides();
+  for (auto& [id, object] : *objects) {
+    if (object.kind != "table") continue;
+    const Acts& acts = object.branch;
+    if (acts.contains(Act::kDrop) || acts.contains(Act::kRestore)) {
+      VARVE_ASSIGN_OR_RETURN(const ObjectStates* const table, states->Of(id, acts));
+      if (!table->base.exists() || !table->branch.exists()) {
+        VARVE_ASSIGN_OR_RETURN(const StoredDifference rows,
+                               CompareStoredRows({sides.BaseOf(id), id}, {sides.branch, id}));
+        object.rows_added = table->branch.exists() ? std::max<int64_t>(rows.least_growth, 0) : 0;
+        object.rows_deleted = table->base.exists() ? std::max<int64_t>(-rows.most_growth, 0) : 0;
+        continue;
+      }
+    }
+    const bool may_count_moved_rows =
+        acts.contains(Act::kCompact) || acts.contains(Act::kFlush) || acts.contains(Act::kDrop);
+    if (!may_count_moved_rows || !object.by_rows.empty() || object.rows_deleted == 0) continue;
+    VARVE_ASSIGN_OR_RETURN(ObjectStates* const table, states->Of(id, acts));
+    VARVE_ASSIGN_OR_RETURN(const auto counts, table->rows_of_branch.Count());
+    if (!counts.has_value()) continue;
+    object.rows_added = counts->added;
+    object.rows_deleted = counts->deleted;
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace varve

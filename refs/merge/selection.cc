@@ -1,14 +1,15 @@
 #include "refs/merge/selection.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
-#include <span>
 #include <string_view>
 
 #include "base/name_path.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/name_index.h"
 #include "refs/merge/left_out.h"
 
 namespace varve {
@@ -34,12 +35,24 @@ class NameList {
 
   bool empty() const { return names_.empty(); }
 
+  absl::Status Resolve(const std::vector<NamePath>& objects, const std::vector<NamePath>& schemas) {
+    for (const std::string& name : names_) {
+      VARVE_ASSIGN_OR_RETURN(std::optional<NamePath> path, ChoosePath("object", name, objects));
+      const bool is_schema = !path.has_value();
+      if (is_schema) {
+        VARVE_ASSIGN_OR_RETURN(path, ChoosePath("schema", name, schemas));
+      }
+      if (path.has_value()) (is_schema ? schemas_ : objects_)[name] = *std::move(path);
+    }
+    return absl::OkStatus();
+  }
+
   // Whether a name means the path, or a schema around it.
   bool Covers(const NamePath& path) {
     bool is_covered = false;
     for (const std::string& name : names_) {
-      for (size_t length = 1; length <= path.size(); ++length) {
-        if (WrittenPath(name).Match(std::span(path).first(length)) == PathMatch::kNone) continue;
+      if ((objects_.contains(name) && SamePath(path, objects_.at(name))) ||
+          (schemas_.contains(name) && StartsWithPath(path, schemas_.at(name)))) {
         matched_.insert(name);
         is_covered = true;
       }
@@ -58,6 +71,9 @@ class NameList {
 
  private:
   std::vector<std::string> names_;
+  // What they mean.
+  std::map<std::string, NamePath> objects_;
+  std::map<std::string, NamePath> schemas_;
   std::set<std::string> matched_;
 };
 
@@ -65,6 +81,29 @@ class Selector {
  public:
   Selector(const MergeSides* sides, const MergeSelection& selection)
       : sides_(*sides), only_(selection.only), exclude_(selection.exclude) {}
+
+  absl::Status ResolveNames(const BranchChanges& changes, const ObjectChanges& objects) {
+    std::set<int64_t> changed;
+    std::vector<NamePath> named;
+    std::vector<NamePath> schemas;
+    for (const auto& [id, object] : objects) changed.insert(id);
+    const ChangedRelation& options = changes.Of(kMetadata);
+    for (const ChangedVersion& option : options.versions) {
+      changed.insert(options.OwnerOf(option.row()).value_or(-1));
+      named.push_back({std::string(options.Text(option.row(), "key"))});
+    }
+    for (const std::string& table : changes.foreign) named.push_back({table});
+    for (const int64_t id : changed) {
+      VARVE_ASSIGN_OR_RETURN(const auto schema, LastVersion(sides_.branch, kSchema, id));
+      VARVE_ASSIGN_OR_RETURN(std::vector<NamePath> paths, PathsOf(id));
+      for (NamePath& path : paths) {
+        (schema.has_value() ? schemas : named).push_back(path);
+        for (path.pop_back(); !path.empty(); path.pop_back()) schemas.push_back(path);
+      }
+    }
+    VARVE_RETURN_IF_ERROR(only_.Resolve(named, schemas));
+    return exclude_.Resolve(named, schemas);
+  }
 
   absl::StatusOr<std::set<int64_t>> FindOthers(const ObjectChanges& objects) {
     std::set<int64_t> others;
@@ -77,7 +116,7 @@ class Selector {
       if (object.kind == "schema") continue;
       const bool is_chosen = !others.contains(id);
       VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> schemas,
-                             SchemasAround(is_chosen ? sides_.branch : sides_.fork, id));
+                             SchemasAround(is_chosen ? sides_.branch : sides_.BaseOf(id), id));
       for (const int64_t schema : schemas) {
         if (!objects.contains(schema)) continue;
         const Acts& acts = objects.at(schema).branch;
@@ -113,10 +152,10 @@ class Selector {
  private:
   absl::StatusOr<std::vector<NamePath>> PathsOf(int64_t object) const {
     std::vector<NamePath> paths;
-    for (const ReadView* const view : {&sides_.fork, &sides_.branch}) {
-      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(*view, object));
+    for (const ReadView& view : {sides_.BaseOf(object), sides_.branch}) {
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(view, object));
       if (!naming.has_value()) continue;
-      VARVE_ASSIGN_OR_RETURN(paths.emplace_back(), NamesOfNaming(*view, *naming));
+      VARVE_ASSIGN_OR_RETURN(paths.emplace_back(), NamesOfNaming(view, *naming));
     }
     return paths;
   }
@@ -140,12 +179,11 @@ class Selector {
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> ApplySelection(const MergeSides& sides,
-                                                        const MergeSelection& selection,
-                                                        BranchChanges* changes,
-                                                        ObjectChanges* objects) {
-  if (selection.empty()) return std::vector<std::string>();
+absl::StatusOr<Discarded> ApplySelection(const MergeSides& sides, const MergeSelection& selection,
+                                         BranchChanges* changes, ObjectChanges* objects) {
+  if (selection.empty()) return Discarded();
   Selector selector(&sides, selection);
+  VARVE_RETURN_IF_ERROR(selector.ResolveNames(*changes, *objects));
   VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> others, selector.FindOthers(*objects));
   std::set<std::string> names;
   if (ChangedRelation* const options = changes->Find(kMetadata)) {
@@ -167,11 +205,15 @@ absl::StatusOr<std::vector<std::string>> ApplySelection(const MergeSides& sides,
   });
   VARVE_RETURN_IF_ERROR(selector.CheckAllMatched());
   VARVE_RETURN_IF_ERROR(LeaveOut(others, changes));
+  Discarded discarded;
   for (const int64_t id : others) {
+    VARVE_ASSIGN_OR_RETURN(std::string key, KeyOfObject(sides.branch, id));
+    if (!key.empty()) discarded.keys.insert(std::move(key));
     if (!objects->at(id).branch.empty()) names.insert(objects->at(id).name);
     objects->erase(id);
   }
-  return std::vector(names.begin(), names.end());
+  discarded.names = {names.begin(), names.end()};
+  return discarded;
 }
 
 }  // namespace varve

@@ -3,6 +3,7 @@
 // Thread-safety: a value type and a free function.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,7 +14,8 @@
 namespace varve {
 
 // Each is a list of names as people write them, with commas between; empty: no restriction. A name
-// is the one at the fork or the latest one. It may be that of a schema, or the key of an option.
+// is the one at the fork or the latest one. It is resolved among the changed objects as by
+// NameIndex, else among their schemas, and may be the key of an option.
 struct MergeSelection {
   std::string only;
   std::string exclude;
@@ -21,11 +23,15 @@ struct MergeSelection {
   bool empty() const { return only.empty() && exclude.empty(); }
 };
 
-// Removes the other objects and options from both, and returns their names.
-// Errors: NotFound (a name matches nothing that the branch has changed), InvalidArgument.
-absl::StatusOr<std::vector<std::string>> ApplySelection(const MergeSides& sides,
-                                                        const MergeSelection& selection,
-                                                        BranchChanges* changes,
-                                                        ObjectChanges* objects);
+struct Discarded {
+  std::vector<std::string> names;  // of objects and options
+  std::set<std::string> keys;      // KeyOfObject
+};
+
+// Removes the other objects and options from both.
+// Errors: NotFound (a name matches nothing that the branch has changed), InvalidArgument (it
+// matches several).
+absl::StatusOr<Discarded> ApplySelection(const MergeSides& sides, const MergeSelection& selection,
+                                         BranchChanges* changes, ObjectChanges* objects);
 
 }  // namespace varve

@@ -62,6 +62,7 @@ absl::StatusOr<Shifts> Shifts::Read(const MergeSides& sides, const BranchChanges
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters start, ReadCounters(sides.branch.state(), fork));
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters main, ReadCounters(sides.main.state(), head));
   Shifts shifts;
+  shifts.twins_ = sides.twins;
   shifts.counters_ = {
       {Counter::kNone, Shift()},
       {Counter::kSnapshot, {.first = static_cast<int64_t>(fork + 1), .by = sides.snapshot_shift()}},
@@ -72,9 +73,10 @@ absl::StatusOr<Shifts> Shifts::Read(const MergeSides& sides, const BranchChanges
   const ChangedRelation& stats = changes.Of(kTableStats);
   for (const ChangedVersion& version : stats.versions) {
     const int64_t table = stats.OwnerOf(version.row()).value_or(-1);
-    if (table >= start.next_catalog_id) continue;
+    const std::optional<int64_t> twin = sides.IdOnMain(table);
+    if (!twin.has_value()) continue;
     VARVE_ASSIGN_OR_RETURN(const int64_t at_fork, ReadNextRowId(sides.fork, table));
-    VARVE_ASSIGN_OR_RETURN(const int64_t on_main, ReadNextRowId(sides.main, table));
+    VARVE_ASSIGN_OR_RETURN(const int64_t on_main, ReadNextRowId(sides.main, *twin));
     shifts.row_ids_[table] = ShiftBetween(std::max<int64_t>(at_fork, 0), on_main);
   }
   VARVE_RETURN_IF_ERROR(shifts.FindSharedVersions(sides, changes));
@@ -112,8 +114,13 @@ Shift Shifts::OfRowIds(int64_t table) const {
   return found == row_ids_.end() ? Shift() : found->second;
 }
 
+std::optional<int64_t> Shifts::IdOf(int64_t id) const {
+  const auto twin = twins_.find(id);
+  return twin == twins_.end() ? Of(Counter::kCatalogId)(id) : twin->second;
+}
+
 std::string Shifts::NameOf(const InlinedName& name) const {
-  const int64_t table = Of(Counter::kCatalogId)(name.table_id);
+  const int64_t table = IdOf(name.table_id).value_or(-1);
   if (!name.schema_version.has_value()) return InlinedDeleteName(table);
   const int64_t version = *name.schema_version;
   return InlinedDataName(table, OfSchemaVersion(name.table_id, version)(version));
@@ -151,6 +158,13 @@ absl::Status Shifts::ApplyToBuiltin(const ChangedRelation& relation, Row* row) c
     }
     if (*counter == Counter::kSchemaVersion && schema.id == kInlinedDataTables) {
       ShiftCell(OfSchemaVersion(owner, relation.Int(*row, column.name).value_or(-1)), i, row);
+    } else if (*counter == Counter::kCatalogId && column.name != "next_catalog_id" &&
+               !(*row)[i].is_null()) {
+      const std::optional<int64_t> id = IdOf((*row)[i].int64_value());
+      if (!id.has_value())
+        return absl::InternalError(
+            StrCat("main lacks the ", column.name, " of a row of ", schema.name));
+      row->Set(i, Datum::Int64(*id));
     } else {
       ShiftCell(*counter == Counter::kRowId ? OfRowIds(owner) : Of(*counter), i, row);
     }
@@ -159,7 +173,8 @@ absl::Status Shifts::ApplyToBuiltin(const ChangedRelation& relation, Row* row) c
     if (const auto name = ParseInlinedName(relation.Text(*row, "table_name"))) {
       row->SetBytes(*schema.columns.Find("table_name"), NameOf(*name));
     }
-  } else if (schema.id == kSnapshotChanges && Of(Counter::kCatalogId).by != 0) {
+  } else if (schema.id == kSnapshotChanges &&
+             (Of(Counter::kCatalogId).by != 0 || !twins_.empty())) {
     VARVE_ASSIGN_OR_RETURN(const std::string text,
                            ApplyToChangesMade(relation.Text(*row, "changes_made")));
     if (!text.empty()) row->SetBytes(*schema.columns.Find("changes_made"), text);
@@ -169,7 +184,7 @@ absl::Status Shifts::ApplyToBuiltin(const ChangedRelation& relation, Row* row) c
 
 absl::StatusOr<std::string> Shifts::ApplyToChangesMade(std::string_view text) const {
   VARVE_ASSIGN_OR_RETURN(std::vector<Action> actions, ParseChangesMade(text));
-  for (Action& action : actions) action.id = Of(Counter::kCatalogId)(action.id);
+  for (Action& action : actions) action.id = IdOf(action.id).value_or(-1);
   return WriteChangesMade(actions);
 }
 

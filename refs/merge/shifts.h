@@ -41,6 +41,8 @@ class Shifts {
   // Requires: not kRowId.
   Shift Of(Counter counter) const;
   Shift OfRowIds(int64_t table) const;
+  // Of an object or a layout, once it is merged. nullopt: main has dropped its twin.
+  std::optional<int64_t> IdOf(int64_t id) const;
 
   // The name of the relation on main.
   std::string NameOf(const ChangedRelation& relation) const;
@@ -55,6 +57,7 @@ class Shifts {
   absl::StatusOr<std::string> ApplyToChangesMade(std::string_view text) const;
 
   std::map<Counter, Shift> counters_;
+  std::map<int64_t, std::optional<int64_t>> twins_;
   std::map<int64_t, Shift> row_ids_;  // by table
   // Tables and schema versions from before the fork, under which the branch has made inlined
   // tables.

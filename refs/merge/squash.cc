@@ -72,7 +72,7 @@ absl::StatusOr<std::set<int64_t>> FindTransientObjects(const MergeSides& sides,
   std::set<int64_t> transient;
   for (const auto& [id, object] : objects) {
     if (!object.branch.contains(Act::kDrop)) continue;
-    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> then, LastNaming(sides.fork, id));
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> then, LastNaming(sides.BaseOf(id), id));
     VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now, LastNaming(sides.branch, id));
     if (!(then.has_value() && then->is_live) && !(now.has_value() && now->is_live)) {
       transient.insert(id);
@@ -109,8 +109,8 @@ std::set<int64_t> FindTablesWithSteps(const BranchChanges& changes) {
 }
 
 absl::Status Squash(const MergeSides& sides, BranchChanges* changes) {
-  if (sides.branch.last_snapshot() == sides.ref->start) return absl::OkStatus();
-  const auto first = static_cast<int64_t>(sides.ref->start + 1);
+  if (sides.branch.last_snapshot() == sides.start) return absl::OkStatus();
+  const auto first = static_cast<int64_t>(sides.start + 1);
   for (ChangedRelation& relation : changes->relations) {
     if (relation.schema->end_column.has_value()) KeepLastVersions(&relation);
   }

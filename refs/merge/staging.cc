@@ -72,10 +72,8 @@ class Stager {
           return absl::OkStatus();
         }));
     int64_t next_file_id = IdOf(*snapshots, row, "next_file_id").value_or(0);
-    const IdShifts ids = {.catalog = shifts_.Of(Counter::kCatalogId),
-                          .files = shifts_.Of(Counter::kFileId)};
     for (const auto& [table, merged] : merged_rows) {
-      VARVE_RETURN_IF_ERROR(StageMergedRows(table, merged, ids, &next_file_id, &main_));
+      VARVE_RETURN_IF_ERROR(StageMergedRows(table, merged, shifts_, &next_file_id, &main_));
     }
     SetColumn(*snapshots, {"next_file_id", Datum::Int64(next_file_id)}, &row);
     return main_.Update(snapshots, {handle, last}, row.values());
@@ -133,6 +131,12 @@ class Stager {
   absl::Status StageVersion(const ChangedRelation& relation, const RelationRef& target,
                             const ChangedVersion& version) {
     if (!version.after.has_value()) return Erase(relation, target, version);
+    if (version.ends_counterpart) {
+      Row ended = *version.before;
+      const int64_t end = *relation.Int(*version.after, "end_snapshot");
+      ended.Set(*target->end_column, Datum::Int64(shifts_.Of(Counter::kSnapshot)(end)));
+      return main_.Update(target, version.name(), ended.values());
+    }
     VARVE_ASSIGN_OR_RETURN(Row row, shifts_.Apply(relation, *version.after));
     if (version.before.has_value()) return main_.Update(target, version.name(), row.values());
     switch (target->id) {
@@ -169,16 +173,30 @@ class Stager {
 
   absl::Status StageStatistics(const ChangedRelation& relation, const RelationRef& target,
                                const ChangedVersion& version) {
-    std::optional<Row> now;
-    if (relation.OwnerOf(version.row()) < shifts_.Of(Counter::kCatalogId).first) {
-      VARVE_ASSIGN_OR_RETURN(now, main_.ReadBase(target, version.name()));
-    }
-    if (now == version.before || !version.after.has_value()) {
+    const int64_t own = relation.OwnerOf(version.row()).value_or(-1);
+    const std::optional<int64_t> table = sides_.IdOnMain(own);
+    if (!table.has_value() || !version.after.has_value())
       return StageVersion(relation, target, version);
-    }
-    if (!now.has_value()) return main_.Insert(target, version.after->values());
-    const Row combined = CombineStatistics(*target, version.before, *version.after, *now);
-    return main_.Update(target, version.name(), combined.values());
+    Row after = *version.after;
+    SetColumn(*target, {"table_id", Datum::Int64(*table)}, &after);
+    std::optional<Row> now;
+    std::string handle;
+    const auto take = [&](const VisitedRow& row) {
+      now = Row(row.values());
+      handle = row.version().handle;
+      return absl::OkStatus();
+    };
+    const CommitView main(sides_.main.state());
+    constexpr auto kStored = CommitView::Side::kBefore;
+    VARVE_RETURN_IF_ERROR(
+        target->id == kTableStats
+            ? main.ForEachRow(kStored, kTableStats, {*table}, VersionSet::kLive, take)
+            : main.ForEachRow(kStored, target->id,
+                              {*table, relation.Int(after, "column_id").value_or(-1)},
+                              VersionSet::kLive, take));
+    if (!now.has_value()) return main_.Insert(target, after.values());
+    if (now != version.before) after = CombineStatistics(*target, version.before, after, *now);
+    return main_.Update(target, {.handle = handle}, after.values());
   }
 
   const MergeSides& sides_;

@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "catalog/row_transaction.h"
+#include "lake/row_merger.h"
 #include "refs/merge/branch_changes.h"
-#include "refs/merge/row_merger.h"
 #include "refs/merge/shifts.h"
 
 namespace varve {

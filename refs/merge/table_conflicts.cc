@@ -13,6 +13,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "catalog/snapshot_counters.h"
 #include "lake/column_rules.h"
 #include "lake/definitions.h"
 #include "lake/inlined_shape.h"
@@ -21,10 +22,6 @@
 
 namespace varve {
 namespace {
-
-bool AreAmong(const Acts& acts, const Acts& allowed) {
-  return std::ranges::includes(allowed, acts);
-}
 
 bool HasAny(const Acts& acts, const Acts& wanted) {
   return std::ranges::any_of(wanted, [&](Act act) { return acts.contains(act); });
@@ -125,7 +122,6 @@ class TableComparison {
         inlined_deletes_[file].insert(number("row_id").value_or(-1));
       }
     } else if (relation.inlined.has_value() && !version.before.has_value()) {
-      has_inlined_rows_ = true;
       // DuckLake 1.1 gives the column another name.
       NoteOwnDelete(number(relation.schema->columns.column(*relation.schema->end_column).name));
     }
@@ -167,7 +163,6 @@ class TableComparison {
     return shifts_.OfRowIds(table_).by != 0 && first_own_delete_ <= last_new_file_;
   }
 
-  bool adds_rows() const { return has_inlined_rows_ || last_new_file_ >= 0; }
   bool adds_files() const { return last_new_file_ >= 0; }
 
  private:
@@ -184,71 +179,132 @@ class TableComparison {
   std::set<int64_t> replaced_;
   std::map<int64_t, std::set<int64_t>> inlined_deletes_;
   // The rows that the branch has added.
-  bool has_inlined_rows_ = false;
   int64_t last_new_file_ = -1;                                      // its begin
   int64_t first_own_delete_ = std::numeric_limits<int64_t>::max();  // the snapshot
 };
 
-// Empty if the definitions combine, with each other and with the rows of the other side.
-absl::StatusOr<std::string> CompareDefinitions(const MergeSides& sides, int64_t table,
-                                               const BranchChange& object, bool adds_rows) {
-  using enum Act;
-  const Acts defining = {kAlter, kRename, kDrop, kRestore};
-  if (!HasAny(object.branch, defining) && !HasAny(object.main, defining)) return "";
-  if (HasAny(object.branch, {kDrop, kRestore})) {
-    return AreAmong(object.main, {kFlush, kCompact}) ? "" : "main's changes would be lost";
+// Files have the ids of columns inside, also of dropped ones.
+absl::StatusOr<int64_t> HighestColumnId(const ReadView& view, int64_t table) {
+  int64_t highest = 0;
+  VARVE_RETURN_IF_ERROR(CommitView(view.state())
+                            .ForEachRow(CommitView::Side::kBefore, kColumn, {table},
+                                        VersionSet::kBoth, [&](const VisitedRow& column) {
+                                          if (column.begin() <= view.snapshot())
+                                            highest = std::max(highest, column.Key(1));
+                                          return absl::OkStatus();
+                                        }));
+  return highest;
+}
+
+absl::StatusOr<bool> HaveBothAddedColumns(const MergeSides& sides, int64_t table) {
+  VARVE_ASSIGN_OR_RETURN(const int64_t base, HighestColumnId(sides.BaseOf(table), table));
+  VARVE_ASSIGN_OR_RETURN(const int64_t branch, HighestColumnId(sides.branch, table));
+  VARVE_ASSIGN_OR_RETURN(const int64_t main, HighestColumnId(sides.main, *sides.IdOnMain(table)));
+  return branch > base && main > base;
+}
+
+// Empty if the definitions combine with each other. Requires: all three states have the table.
+absl::StatusOr<std::string> CompareDefinitions(const MergeSides& sides,
+                                               const BranchChanges& changes, int64_t table,
+                                               const ObjectStates& states,
+                                               const BranchChange& object) {
+  const auto& [base, branch, main, rows_of_branch, rows_of_main] = states;
+  if (ChangesPartOf(changes, table, HoldsLayout)) {
+    VARVE_ASSIGN_OR_RETURN(const bool share_ids, HaveBothAddedColumns(sides, table));
+    if (share_ids || main.layout != base.layout) return "both have changed its definition";
   }
-  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition fork, ReadDefinition(sides.fork, table));
-  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main, ReadDefinition(sides.main, table));
-  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition branch, ReadDefinition(sides.branch, table));
-  if (!main.exists()) return "main has dropped it";
-  // Also where main has taken its change back, it has used column ids and ended the fork's rows.
-  for (const Act act : {kAlter, kRename}) {
-    if (object.branch.contains(act) && HasAny(object.main, {act, kDrop})) {
-      return act == kAlter ? "both have changed its definition" : "both have renamed it";
+  if (object.branch.contains(Act::kRename) && !main.HasNameOf(base)) return "both have renamed it";
+  for (const ObjectDefinition* const side : {&base, &branch}) {
+    for (const auto& [key, row] : side->comments) {
+      const std::optional<Row> then = base.Comment(key);
+      if (branch.Comment(key) != then && main.Comment(key) != then &&
+          main.Comment(key) != branch.Comment(key)) {
+        return "both have changed the same comment";
+      }
     }
   }
-  if (object.main.contains(kInsert) && SetsNotNull(fork, branch)) {
-    return "the branch has set NOT NULL, and main has added rows";
+  return "";
+}
+
+// One side of a merge, as messages call it.
+struct Party {
+  std::string_view name;
+  const ObjectDefinition& definition;
+  RowDifference& rows;
+};
+
+// Empty if what `writer` has done to the table is still there under its names after the changes of
+// `other`. `is_replaced`: that has another object where the base has the table.
+absl::StatusOr<std::string> CompareWrites(const ReadView& at_base, int64_t table,
+                                          const ObjectDefinition& base, const Party& writer,
+                                          const Party& other, bool is_replaced) {
+  if (is_replaced && writer.definition.HasNameOf(base)) {
+    VARVE_ASSIGN_OR_RETURN(const bool changes_rows, writer.rows.ChangesRows());
+    if (changes_rows || writer.definition != base) {
+      return StrCat(other.name, " has replaced it: ", PathText(base.path),
+                    " is another object now");
+    }
   }
-  VARVE_ASSIGN_OR_RETURN(const bool is_narrower, NarrowsType(sides.fork, table, fork, main));
-  if (adds_rows && is_narrower) {
-    return "main has restored an earlier type of a column, and the branch has added rows";
+  if (other.definition.layout == base.layout || other.definition.layout == writer.definition.layout)
+    return "";
+  VARVE_ASSIGN_OR_RETURN(const bool is_narrower,
+                         NarrowsType(at_base, table, base, other.definition));
+  const std::string column = FindReplacedColumn(base, other.definition);
+  const std::string change = is_narrower       ? "restored an earlier type of a column"
+                             : !column.empty() ? StrCat("replaced the column ", column)
+                             : SetsNotNull(base, other.definition) ? "set NOT NULL"
+                                                                   : "";
+  if (change.empty()) return "";
+  VARVE_ASSIGN_OR_RETURN(const bool adds_rows, writer.rows.AddsRows());
+  return adds_rows ? StrCat(other.name, " has ", change, ", and ", writer.name, " has added rows")
+                   : "";
+}
+
+absl::StatusOr<std::string> CompareWrites(MergeStates* all, const BranchChanges& changes,
+                                          int64_t table, ObjectStates* states) {
+  const MergeSides& sides = all->sides();
+  const ObjectDefinition& base = states->base;
+  bool has_main_replaced = false;
+  bool has_branch_replaced = false;
+  if (!states->main.HasNameOf(base)) {
+    VARVE_ASSIGN_OR_RETURN(const NameIndex* const names, all->NamesOfMain());
+    const std::optional<NamedObject> holder = names->FindByPath(kTable, base.path);
+    has_main_replaced = holder.has_value() && holder->id != sides.IdOnMain(table);
   }
-  return adds_rows && SetsNotNull(fork, main)
-             ? "main has set NOT NULL, and the branch has added rows"
-             : "";
+  if (!states->branch.HasNameOf(base)) {
+    VARVE_ASSIGN_OR_RETURN(const NameIndex* const names, all->NamesOfBranch());
+    const std::optional<NamedObject> holder = names->FindByPath(kTable, base.path);
+    has_branch_replaced =
+        holder.has_value() && holder->id != table &&
+        ChangesPartOf(changes, holder->id, [](const RelationSchema&) { return true; });
+  }
+  const Party branch{"the branch", states->branch, states->rows_of_branch};
+  const Party main{"main", states->main, states->rows_of_main};
+  VARVE_ASSIGN_OR_RETURN(std::string reason, CompareWrites(sides.BaseOf(table), table, base, branch,
+                                                           main, has_main_replaced));
+  if (!reason.empty()) return reason;
+  return CompareWrites(sides.BaseOf(table), table, base, main, branch, has_branch_replaced);
+}
+
+// For a table that one of the three states lacks.
+absl::StatusOr<std::string> CompareExistence(ObjectStates* states, const BranchChange& object) {
+  constexpr const char* kLost = "main's changes would be lost";
+  if (!states->base.exists()) return object.main.contains(Act::kRestore) ? kLost : "";
+  if (!states->main.exists()) return "main has dropped it";
+  if (states->main != states->base) return kLost;
+  VARVE_ASSIGN_OR_RETURN(const bool changes_rows, states->rows_of_main.ChangesRows());
+  return changes_rows ? kLost : "";
 }
 
 // Empty if the branch's files and inlined rows can follow main's as they are.
-absl::StatusOr<std::string> CompareContents(const MergeSides& sides, int64_t table,
-                                            const BranchChange& object,
-                                            const TableComparison& comparison) {
+absl::StatusOr<std::string> CompareContents(const MergeSides& sides, const BranchChanges& changes,
+                                            const Shifts& shifts, int64_t table,
+                                            ObjectStates* states, const BranchChange& object) {
   using enum Act;
-  if (HasAny(object.branch, {kFlush, kCompact, kRestore, kRepair}) ||
-      HasAny(object.main, {kRestore, kRepair, kDrop})) {
-    return "rows have moved to other files";
-  }
-  if (comparison.HasOwnRowIdsInFiles()) {
-    return "the branch may have updated rows that it has inserted, and main has taken their ids";
-  }
-  VARVE_ASSIGN_OR_RETURN(const bool may_keep_files, MayKeepFiles(sides, table, object));
-  if (comparison.adds_files() && !may_keep_files) {
-    return "main has changed a column from FLOAT to DOUBLE";
-  }
-  return comparison.CompareFiles();
-}
-
-}  // namespace
-
-absl::Status CompareTable(const MergeSides& sides, const BranchChanges& changes,
-                          const Shifts& shifts, int64_t table, BranchChange* object) {
-  assert(!object->branch.empty() && !object->main.empty());
-  const std::string both = StrCat("changed on both sides (branch: ", ActsText(object->branch),
-                                  "; main: ", ActsText(object->main), ")");
-  if (object->kind != "table") {
-    object->Refuse(both);
-    return absl::OkStatus();
+  if (HasAny(object.branch, {kFlush, kCompact, kRestore, kRepair})) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_stored_alike, states->rows_of_main.IsStoredAlike());
+    if (!is_stored_alike || states->main.layout != states->base.layout)
+      return "rows have moved to other files";
   }
   TableComparison comparison(&sides, &shifts, table);
   for (const ChangedRelation& relation : changes.relations) {
@@ -256,47 +312,71 @@ absl::Status CompareTable(const MergeSides& sides, const BranchChanges& changes,
       if (relation.OwnerOf(version.row()) == table) comparison.AddChange(relation, version);
     }
   }
-  VARVE_ASSIGN_OR_RETURN(std::string reason,
-                         CompareDefinitions(sides, table, *object, comparison.adds_rows()));
-  if (!reason.empty()) {
-    object->Refuse(StrCat(both, ": ", reason));
-    return absl::OkStatus();
+  if (comparison.HasOwnRowIdsInFiles()) {
+    return "the branch may have updated rows that it has inserted, and main has taken their ids";
   }
-  VARVE_ASSIGN_OR_RETURN(reason, CompareContents(sides, table, *object, comparison));
+  if (comparison.adds_files() && !MayKeepFiles(*states, object)) {
+    return "main has changed a column from FLOAT to DOUBLE";
+  }
+  VARVE_ASSIGN_OR_RETURN(std::string reason, comparison.CompareFiles());
+  if (!reason.empty()) return reason;
   VARVE_ASSIGN_OR_RETURN(const std::set<std::string> keepable,
-                         FindKeepableInlined(sides, table, *object, /*is_squashed=*/false));
-  if (reason.empty() && HasUnkeepableInlined(changes, table, keepable)) {
-    reason = "the branch has inlined rows of columns that main has changed";
+                         FindKeepableInlined(sides, *states, table, /*is_squashed=*/false));
+  return HasUnkeepableInlined(changes, table, keepable)
+             ? "the branch has inlined rows of columns that main has changed"
+             : "";
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> CompareTable(MergeStates* all, const BranchChanges& changes,
+                                         const Shifts& shifts, int64_t table,
+                                         BranchChange* object) {
+  assert(object->kind == "table");
+  const MergeSides& sides = all->sides();
+  VARVE_ASSIGN_OR_RETURN(ObjectStates* const states, all->Of(table, object->branch));
+  std::string reason;
+  if (states->base.exists() && states->branch.exists() && states->main.exists()) {
+    VARVE_ASSIGN_OR_RETURN(reason, CompareDefinitions(sides, changes, table, *states, *object));
+    if (!reason.empty()) return reason;
+    VARVE_ASSIGN_OR_RETURN(reason, CompareWrites(all, changes, table, states));
+  } else {
+    VARVE_ASSIGN_OR_RETURN(reason, CompareExistence(states, *object));
   }
-  if (!reason.empty()) object->MergeByRows(StrCat(both, ": ", reason));
-  return absl::OkStatus();
+  if (!reason.empty() || !object->by_rows.empty()) return reason;
+  VARVE_ASSIGN_OR_RETURN(reason, CompareContents(sides, changes, shifts, table, states, *object));
+  if (!reason.empty()) object->MergeByRows(object->OnBothSides(reason));
+  return "";
 }
 
-absl::StatusOr<bool> MayKeepFiles(const MergeSides& sides, int64_t table,
-                                  const BranchChange& object) {
-  if (object.sheds_definition || object.sheds_steps) return false;
-  if (!object.main.contains(Act::kAlter)) return true;
-  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition fork, ReadDefinition(sides.fork, table));
-  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main, ReadDefinition(sides.main, table));
-  return !WidensFloat(fork, main);
+bool MayKeepFiles(const ObjectStates& states, const BranchChange& object) {
+  return !object.sheds_definition && !object.sheds_steps && !WidensFloat(states.base, states.main);
 }
 
-absl::StatusOr<std::set<std::string>> FindKeepableInlined(const MergeSides& sides, int64_t table,
-                                                          const BranchChange& object,
+absl::StatusOr<std::set<std::string>> FindKeepableInlined(const MergeSides& sides,
+                                                          const ObjectStates& states, int64_t table,
                                                           bool is_squashed) {
-  const bool is_altered = HasAny(object.main, {Act::kAlter, Act::kDrop});
+  const bool is_altered = states.base.exists() && states.main.layout != states.base.layout;
+  const ReadView base = sides.BaseOf(table);
+  int64_t published_version = -1;  // main has the inlined tables up to this one under other names
+  if (sides.published.contains(table)) {
+    VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
+                           ReadCounters(base.state(), base.snapshot()));
+    published_version = counters.schema_version;
+  }
   const CommitView branch(sides.branch.state());
   std::set<std::string> keepable;
   const auto add = [&](const VisitedRow& listing) -> absl::Status {
     const std::string_view name = listing.Text("table_name");
     const bool is_of_fork = sides.fork.relations().FindByName(name) != nullptr;
     // Attached clients would not notice a table that a flush has dropped, and that is listed again.
-    if (is_of_fork ? sides.main.relations().FindByName(name) == nullptr : is_altered) {
+    if (is_of_fork ? sides.main.relations().FindByName(name) == nullptr
+                   : is_altered || listing.Key(1) <= published_version) {
       return absl::OkStatus();
     }
     if (is_squashed && !is_of_fork) {
       VARVE_ASSIGN_OR_RETURN(const auto shape, FindInlinedShape(branch, table, listing.Key(1)));
-      if (shape.made_at > sides.fork.last_snapshot() && shape.made_for != shape.current) {
+      if (shape.made_at > base.snapshot() && shape.made_for != shape.current) {
         return absl::OkStatus();
       }
     }

@@ -12,22 +12,22 @@
 
 #include "absl/status/statusor.h"
 #include "refs/merge/branch_changes.h"
+#include "refs/merge/merge_states.h"
 #include "refs/merge/object_changes.h"
 #include "refs/merge/shifts.h"
 
 namespace varve {
 
-// Sets `conflict` or `by_rows` if they do not combine as they are stored.
-// Requires: both sides have acts in `object`.
-absl::Status CompareTable(const MergeSides& sides, const BranchChanges& changes,
-                          const Shifts& shifts, int64_t table, BranchChange* object);
+// Why the changes do not combine; empty if they do. Sets `by_rows` if they do not as they are
+// stored.
+absl::StatusOr<std::string> CompareTable(MergeStates* all, const BranchChanges& changes,
+                                         const Shifts& shifts, int64_t table, BranchChange* object);
 
 // Whether the statistics of the branch's files hold for main's columns.
-absl::StatusOr<bool> MayKeepFiles(const MergeSides& sides, int64_t table,
-                                  const BranchChange& object);
+bool MayKeepFiles(const ObjectStates& states, const BranchChange& object);
 // The table's inlined tables on the branch whose rows main would read with the right columns.
-absl::StatusOr<std::set<std::string>> FindKeepableInlined(const MergeSides& sides, int64_t table,
-                                                          const BranchChange& object,
+absl::StatusOr<std::set<std::string>> FindKeepableInlined(const MergeSides& sides,
+                                                          const ObjectStates& states, int64_t table,
                                                           bool is_squashed);
 // Whether the branch has created or filled any other.
 bool HasUnkeepableInlined(const BranchChanges& changes, int64_t table,

@@ -12,7 +12,6 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/write_notes.h"
 #include "lake/access/row_delta.h"
 #include "lake/definitions.h"
 #include "refs/merge/left_out.h"
@@ -34,18 +33,56 @@ bool HasRetyped(const BranchChanges& changes, int64_t table, const Columns& of_f
   });
 }
 
-absl::Status RemoveAlters(int64_t table, const Columns& of_fork, BranchChanges* changes) {
+// `columns`: those that stay.
+void RemoveLayouts(int64_t table, const Columns& columns, BranchChanges* changes) {
   for (ChangedRelation& relation : changes->relations) {
     const RelationId id = relation.schema->id;
-    const bool is_definition =
-        IsPartOfDefinition(*relation.schema) || id == kPartitionColumn || id == kSortExpression;
-    if (!is_definition && id != kTableColumnStats) continue;
+    const bool is_layout = HoldsLayout(*relation.schema);
+    if (!is_layout && id != kTableColumnStats && id != kColumnTag) continue;
     std::erase_if(relation.versions, [&](const ChangedVersion& version) {
       const Row& row = version.row();
       return relation.OwnerOf(row) == table &&
-             (is_definition || !of_fork.contains(relation.Int(row, "column_id").value_or(-1)));
+             (is_layout || !columns.contains(relation.Int(row, "column_id").value_or(-1)));
     });
   }
+}
+
+// Also those of columns that main has dropped.
+void RemoveMootComments(int64_t table, const ObjectStates& states, bool was_dropped,
+                        BranchChanges* changes) {
+  const Columns of_base = states.base.Columns();
+  const Columns of_main = states.main.Columns();
+  for (ChangedRelation& relation : changes->relations) {
+    if (!HoldsComments(relation.schema->id)) continue;
+    std::erase_if(relation.versions, [&](const ChangedVersion& version) {
+      if (relation.OwnerOf(version.row()) != table) return false;
+      const int64_t column = relation.schema->id == kColumnTag
+                                 ? relation.Int(version.row(), "column_id").value_or(-1)
+                                 : -1;
+      const std::string key = KeyOfComment(*relation.schema, version.row());
+      const std::optional<Row> base = states.base.Comment(key);
+      const std::optional<Row> branch = states.branch.Comment(key);
+      const std::optional<Row> main = states.main.Comment(key);
+      return (of_base.contains(column) && !of_main.contains(column)) ||
+             ((was_dropped || main != base) && (branch == base || branch == main));
+    });
+  }
+}
+
+absl::Status RemoveAlters(int64_t table, const ObjectStates& states, bool was_dropped,
+                          BranchChanges* changes, BranchChange* object) {
+  const auto& [base, branch, main, rows_of_branch, rows_of_main] = states;
+  RemoveMootComments(table, states, was_dropped, changes);
+  if (ChangesPartOf(*changes, table, HoldsLayout) && (was_dropped || main.layout != base.layout) &&
+      (branch.layout == base.layout || branch.layout == main.layout)) {
+    object->sheds_steps |=
+        branch.layout != base.layout || HasRetyped(*changes, table, base.Columns());
+    RemoveLayouts(table, branch.Columns(), changes);
+    object->sheds_definition = true;
+    object->MergeByRows("its files and inlined tables may have columns that it has dropped");
+  }
+  if (ChangesPartOf(*changes, table, IsPartOfDefinition)) return absl::OkStatus();
+  object->branch.erase(Act::kAlter);
   return EditActions(changes, [&](int64_t /*snapshot*/, std::vector<Action>* actions) {
     std::erase_if(*actions, [&](const Action& action) {
       return action.operation == Operation::kAlterTable && action.id == table;
@@ -186,7 +223,7 @@ absl::Status RemoveDrops(const MergeSides& sides, int64_t table, BranchChanges* 
 
 }  // namespace
 
-absl::Status RemoveTakenBackDefinitions(const MergeSides& sides, BranchChanges* changes,
+absl::Status RemoveTakenBackDefinitions(MergeStates* all, BranchChanges* changes,
                                         ObjectChanges* objects) {
   for (auto& [table, object] : *objects) {
     Acts& acts = object.branch;
@@ -194,28 +231,23 @@ absl::Status RemoveTakenBackDefinitions(const MergeSides& sides, BranchChanges* 
     if (object.kind != "table" || (!acts.contains(Act::kAlter) && !acts.contains(Act::kRename))) {
       continue;
     }
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition fork, ReadDefinition(sides.fork, table));
-    if (!fork.exists()) continue;
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main, ReadDefinition(sides.main, table));
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition branch, ReadDefinition(sides.branch, table));
-    if (!main.exists() || !branch.exists()) continue;
-    VARVE_ASSIGN_OR_RETURN(const Acts of_main, ActsSince(*sides.lake, table, sides.ref->base));
+    VARVE_ASSIGN_OR_RETURN(const bool may_have_changed, all->MayHaveChangedOnMain(table));
+    if (!may_have_changed) continue;
+    VARVE_ASSIGN_OR_RETURN(ObjectStates* const states, all->Of(table, acts));
+    const auto& [base, branch, main, rows_of_branch, rows_of_main] = *states;
+    if (!base.exists() || !main.exists() || !branch.exists()) continue;
     const bool was_dropped = acts.contains(Act::kDrop);
     if (was_dropped) {
-      if (of_main.empty() && main == fork) continue;
-      VARVE_RETURN_IF_ERROR(RemoveDrops(sides, table, changes, &object));
+      VARVE_ASSIGN_OR_RETURN(const bool is_stored_alike, states->rows_of_main.IsStoredAlike());
+      if (is_stored_alike && main == base && !all->sides().published.contains(table)) continue;
+      VARVE_RETURN_IF_ERROR(RemoveDrops(all->sides(), table, changes, &object));
     }
-    if (branch.naming == fork.naming && (was_dropped || main.naming != fork.naming) &&
-        acts.erase(Act::kRename) > 0) {
+    if ((branch.HasNameOf(base) || branch.HasNameOf(main)) &&
+        (was_dropped || !main.HasNameOf(base)) && acts.erase(Act::kRename) > 0) {
       VARVE_RETURN_IF_ERROR(RemoveNamings(table, changes));
     }
-    const Columns columns = fork.Columns();
-    if (branch.parts == fork.parts && (was_dropped || main.parts != fork.parts) &&
-        acts.erase(Act::kAlter) > 0) {
-      object.sheds_steps |= HasRetyped(*changes, table, columns);
-      VARVE_RETURN_IF_ERROR(RemoveAlters(table, columns, changes));
-      object.sheds_definition = true;
-      object.MergeByRows("its files and inlined tables may have columns that it has dropped");
+    if (acts.contains(Act::kAlter)) {
+      VARVE_RETURN_IF_ERROR(RemoveAlters(table, *states, was_dropped, changes, &object));
     }
   }
   return absl::OkStatus();

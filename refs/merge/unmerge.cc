@@ -1,13 +1,12 @@
 #include "refs/merge/unmerge.h"
 
 #include <algorithm>
-#include <limits>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "base/failpoint.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -15,15 +14,14 @@
 #include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
 #include "catalog/snapshot_counters.h"
-#include "lake/commit_pipeline.h"
 #include "lake/retract/merge_action.h"
 #include "lake/transaction.h"
-#include "refs/merge/merge.h"
-#include "refs/merge/merged_rows.h"
+#include "lake/undo.h"
 #include "refs/merge/object_changes.h"
 #include "refs/merge/object_definition.h"
+#include "refs/merge/postcondition.h"
+#include "refs/merge/row_difference.h"
 #include "relations/ownership.h"
-#include "relations/row_reader.h"
 
 namespace varve {
 namespace {
@@ -31,51 +29,37 @@ namespace {
 constexpr std::string_view kRestoreAction = "restore";
 constexpr std::string_view kDropAction = "drop";
 constexpr std::string_view kRevertAction = "revert rows";
+constexpr const char* kChangedSince = "its definition has changed since";
+constexpr const char* kReplacedSince = "it has been replaced since";
 
-// What a range of snapshots has listed in changes_made.
-struct ListedChanges {
-  std::map<int64_t, Acts> acts;
-  std::set<std::string> messages;
-  bool is_complete = true;  // none has expired
+struct LastMerge {
+  SnapshotId first = 0;
+  SnapshotId last = 0;
+  bool was_undone = false;  // its rows may be back all the same
+};
 
-  bool MayHaveDone(Act act, int64_t table) const {
-    const auto found = acts.find(table);
-    return !is_complete || (found != acts.end() && found->second.contains(act));
+// One of the three states.
+struct NamedView {
+  ReadView view;
+  std::shared_ptr<const NameIndex> names;
+
+  static absl::StatusOr<NamedView> Load(ReadView view) {
+    VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const NameIndex> names, NameIndex::Load(view));
+    return NamedView{std::move(view), std::move(names)};
   }
-  bool MayChangeRowsOf(int64_t table) const {
-    return MayHaveDone(Act::kInsert, table) || MayHaveDone(Act::kDelete, table);
+  // What has the name of `like` here, unless that is `object`.
+  std::optional<NamedObject> FindOther(const ObjectDefinition& like, int64_t object) const {
+    const std::optional<NamedObject> holder =
+        like.exists() ? names->FindByPath(like.relation, like.path) : std::nullopt;
+    return holder.has_value() && holder->id != object ? holder : std::nullopt;
   }
 };
 
-// The commit message of an undo, by which a later call knows of it.
-std::string UndoMessage(std::string_view part, std::string_view branch, SnapshotId first,
-                        SnapshotId last) {
-  return StrCat("undid ", part, "the merge of branch '", branch, "' (snapshots ", first, " to ",
-                last, ")");
-}
-
-absl::StatusOr<ListedChanges> ReadListedChanges(const ReadView& view, SnapshotId first,
-                                                SnapshotId last) {
-  ListedChanges listed;
-  const CommitView lake(view.state());
-  for (SnapshotId id = first; id <= last; ++id) {
-    bool is_there = false;
-    VARVE_RETURN_IF_ERROR(lake.ForEachRow(
-        CommitView::Side::kBefore, kSnapshotChanges, {static_cast<int64_t>(id)}, VersionSet::kLive,
-        [&](const VisitedRow& row) -> absl::Status {
-          is_there = true;
-          VARVE_ASSIGN_OR_RETURN(const Footprint made,
-                                 Footprint::FromChangesMade(row.Text("changes_made")));
-          for (auto& [object, acts] : ActsOf(made)) listed.acts[object].merge(acts);
-          if (row.Text("commit_message").starts_with("undid ")) {
-            listed.messages.emplace(row.Text("commit_message"));
-          }
-          return absl::OkStatus();
-        }));
-    listed.is_complete &= is_there;
-  }
-  return listed;
-}
+struct Definitions {
+  ObjectDefinition before;
+  ObjectDefinition merged;
+  ObjectDefinition now;
+};
 
 // Rows come back in new files, whose statistics tell.
 bool MayBreakNotNull(const ObjectDefinition& before, const ObjectDefinition& now,
@@ -96,275 +80,295 @@ bool MayBreakNotNull(const ObjectDefinition& before, const ObjectDefinition& now
 
 class Unmerge {
  public:
-  Unmerge(Catalog* main, const UnmergeRequest* request, const AuditEntry& merge)
-      : main_(*main),
-        request_(*request),
-        report_{.first_snapshot = merge.first_snapshot.value_or(0),
-                .last_snapshot = merge.last_snapshot.value_or(0)},
-        now_(main->Written()) {}
+  Unmerge(const UnmergeRequest* request, const LastMerge* merge, NamedView before, NamedView merged,
+          NamedView now)
+      : request_(*request),
+        merge_(*merge),
+        before_(std::move(before)),
+        merged_(std::move(merged)),
+        now_(std::move(now)) {}
 
-  absl::Status Plan() {
-    VARVE_RETURN_IF_ERROR(main_.WaitForPublication(now_));
-    VARVE_ASSIGN_OR_RETURN(before_, ViewAt(report_.first_snapshot - 1));
-    VARVE_ASSIGN_OR_RETURN(merged_, ViewAt(report_.last_snapshot));
-    VARVE_ASSIGN_OR_RETURN(of_merge_,
-                           ReadListedChanges(now_, report_.first_snapshot, report_.last_snapshot));
-    VARVE_ASSIGN_OR_RETURN(
-        later_, ReadListedChanges(now_, report_.last_snapshot + 1, now_.last_snapshot()));
+  // Stages all steps, unless the report has conflicts.
+  absl::StatusOr<UnmergeReport> Stage(Transaction* lake) {
     VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> objects, FindObjects());
     for (const int64_t id : objects) VARVE_RETURN_IF_ERROR(PlanObject(id));
-    // Drops come first, since they free the names of replaced objects.
-    std::ranges::stable_sort(steps_, {}, [](const Step& step) { return !step.drops; });
-    std::ranges::stable_sort(report_.objects, {}, &UnmergeReport::Object::name);
-    if (report_.has_conflicts() || steps_.empty()) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(Transaction trial, BeginTransaction(&main_));
-    Step blocked;
-    absl::Status status = StageSteps(&trial, &blocked);
-    // A name has been taken since, or a schema is not empty.
-    if (absl::IsAlreadyExists(status) || (absl::IsFailedPrecondition(status) && blocked.drops)) {
-      std::ranges::find(report_.objects, blocked.id, &UnmergeReport::Object::id)->conflict =
-          MessageOf(std::exchange(status, absl::OkStatus()));
+    FindTakenNames();
+    const auto has_conflict = [](const auto& entry) { return !entry.second.conflict.empty(); };
+    if (std::ranges::none_of(steps_, has_conflict)) VARVE_RETURN_IF_ERROR(StageSteps(lake));
+    UnmergeReport report{.first_snapshot = merge_.first,
+                         .last_snapshot = merge_.last,
+                         .warnings = lake->inexact_restores()};
+    for (const auto& [id, step] : steps_) {
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(now_.view, id));
+      VARVE_ASSIGN_OR_RETURN(std::string name, PathOfNaming(now_.view, *naming));
+      report.objects.push_back({.name = std::move(name),
+                                .kind = BuiltinRelationById(step.relation)->short_name(),
+                                .action = step.action,
+                                .conflict = step.conflict});
     }
-    return status;
+    std::ranges::stable_sort(report.objects, {}, &UnmergeReport::Object::name);
+    return report;
   }
 
-  absl::Status Commit() {
-    if (!reverted_.empty()) VARVE_RETURN_IF_ERROR(CommitRevertedRows());
-    VARVE_FAILPOINT("unmerge/reverted");
-    if (steps_.empty()) return absl::OkStatus();
-    const SnapshotId planned = now_.last_snapshot() + (reverted_.empty() ? 0 : 1);
-    VARVE_ASSIGN_OR_RETURN(Transaction transaction, BeginTransaction(&main_));
-    if (transaction.base().last_snapshot() != planned) return LakeHasChanged();
-    Step blocked;
-    VARVE_RETURN_IF_ERROR(StageSteps(&transaction, &blocked));
-    return transaction.Commit({.message = Message(request_.rows_only ? "rows of " : "")}).status();
+  absl::Status CheckOutcome(const CommitView& commit) const {
+    Postcondition expected{.source = before_.view,
+                           .base_of = [&](int64_t) { return merged_.view; },
+                           .id_on_target = [](int64_t object) { return object; },
+                           .objects = redefined_};
+    for (const auto& [id, step] : steps_) {
+      if (step.action == kRevertAction) {
+        const int64_t rows = step.rows.rows_added - step.rows.rows_deleted;
+        expected.growth[id] = {rows, rows};
+      } else if (step.relation == kTable) {
+        VARVE_ASSIGN_OR_RETURN(const StoredDifference rows,
+                               CompareStoredRows({now_.view, id}, {before_.view, id}));
+        expected.growth[id] = {rows.least_growth, rows.most_growth};
+      }
+    }
+    return expected.Check(commit);
   }
-
-  const UnmergeReport& report() const { return report_; }
 
  private:
   struct Step {
     RelationId relation = 0;
-    int64_t id = 0;
-    bool drops = false;
+    std::string_view action;
+    std::string conflict;
+    ObjectDefinition restored;
+    RowMergeResult rows;  // of kRevertAction
   };
 
-  static absl::Status LakeHasChanged() { return absl::AbortedError("the lake has changed"); }
-
-  std::string Message(std::string_view part) const {
-    return UndoMessage(part, request_.branch, report_.first_snapshot, report_.last_snapshot);
-  }
-
-  absl::StatusOr<ReadView> ViewAt(SnapshotId snapshot) const {
-    absl::StatusOr<ReadView> view = main_.At(snapshot);
-    if (view.ok()) return view;
-    return absl::FailedPreconditionError(StrCat("cannot undo the merge of branch '",
-                                                request_.branch, "': ", MessageOf(view.status())));
-  }
-
-  // Those that the merge may have changed.
+  // Those that the merge may have changed: all, if a list of its changes has expired.
   absl::StatusOr<std::set<int64_t>> FindObjects() const {
     std::set<int64_t> objects;
-    for (const auto& [id, acts] : of_merge_.acts) objects.insert(id);
-    const auto is_of_merge = [&](SnapshotId id) {
-      return id >= report_.first_snapshot && id <= report_.last_snapshot;
-    };
+    const CommitView lake(now_.view.state());
+    SnapshotId listed = 0;
+    for (SnapshotId id = merge_.first; id <= merge_.last; ++id) {
+      VARVE_RETURN_IF_ERROR(
+          lake.ForEachRow(CommitView::Side::kBefore, kSnapshotChanges, {static_cast<int64_t>(id)},
+                          VersionSet::kLive, [&](const VisitedRow& row) -> absl::Status {
+                            ++listed;
+                            VARVE_ASSIGN_OR_RETURN(const std::vector<Action> actions,
+                                                   ParseChangesMade(row.Text("changes_made")));
+                            for (const Action& action : actions) {
+                              if (!IsCreation(action.operation)) objects.insert(action.id);
+                            }
+                            return absl::OkStatus();
+                          }));
+    }
+    const auto is_of_merge = [&](SnapshotId id) { return id >= merge_.first && id <= merge_.last; };
+    const bool is_complete = listed == merge_.last - merge_.first + 1;
     for (const ObjectColumns& of : ObjectRelations()) {
-      VARVE_RETURN_IF_ERROR(CommitView(now_.state())
-                                .ForEachRow(CommitView::Side::kBefore, of.relation, {},
+      VARVE_RETURN_IF_ERROR(lake.ForEachRow(CommitView::Side::kBefore, of.relation, {},
                                             VersionSet::kBoth, [&](const VisitedRow& row) {
-                                              if (!of_merge_.is_complete ||
-                                                  is_of_merge(row.begin()) ||
-                                                  is_of_merge(row.end())) {
+                                              if (!is_complete || is_of_merge(row.begin()) ||
+                                                  is_of_merge(row.end()))
                                                 objects.insert(row.Key(0));
-                                              }
                                               return absl::OkStatus();
                                             }));
     }
     return objects;
   }
 
-  // From the merge's last snapshot to `other`.
-  absl::StatusOr<RowMergeResult> MergeRows(int64_t table, SnapshotId other,
-                                           bool only_counts) const {
+  absl::Status PlanObject(int64_t id) {
+    Definitions object;
+    VARVE_ASSIGN_OR_RETURN(object.before, ReadDefinition(before_.view, id));
+    VARVE_ASSIGN_OR_RETURN(object.merged, ReadDefinition(merged_.view, id));
+    if (!object.before.exists() && !object.merged.exists()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(object.now, ReadDefinition(now_.view, id));
+    const RelationId relation = (object.before.exists() ? object.before : object.merged).relation;
+    if (request_.rows_only || object.before == object.merged) {
+      return relation == kTable && object.merged.exists() ? PlanRows(id, object) : absl::OkStatus();
+    }
+    return relation == kTable ? PlanTable(id, object) : PlanByName(id, object);
+  }
+
+  Step& AddStep(int64_t id, const Definitions& object, std::string conflict) {
+    const bool restores = object.before.exists();
+    return steps_[id] = {.relation = (restores ? object.before : object.merged).relation,
+                         .action = restores ? kRestoreAction : kDropAction,
+                         .conflict = std::move(conflict),
+                         .restored = object.before};
+  }
+
+  // A schema, a view or a macro is what its name means, whatever its id.
+  absl::Status PlanByName(int64_t id, const Definitions& object) {
+    const auto& [before, merged, now] = object;
+    if (before.exists() && merged.exists()) {
+      if (now == before) return absl::OkStatus();
+      AddStep(id, object, now == merged ? "" : kChangedSince);
+      redefined_.insert(id);
+      return absl::OkStatus();
+    }
+    const ObjectDefinition& named = before.exists() ? before : merged;
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition was,
+                           ReadNamesake(before_.view, *before_.names, named));
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition became,
+                           ReadNamesake(merged_.view, *merged_.names, named));
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition is, ReadNamesake(now_.view, *now_.names, named));
+    if (was == became || is == was ||
+        (before.exists() ? now.exists() : !now.exists() && !is.exists()))
+      return absl::OkStatus();
+    const std::optional<NamedObject> rebuilt =
+        before.exists() ? std::nullopt : now_.FindOther(merged, id);
+    const bool has_changed =
+        !before.exists() && (is != merged || (rebuilt.has_value() && now.exists()));
+    AddStep(rebuilt.has_value() && !has_changed ? rebuilt->id : id, object,
+            has_changed ? kChangedSince : "");
+    redefined_.insert(id);
+    return absl::OkStatus();
+  }
+
+  // One that the merge has created, dropped, renamed or altered.
+  absl::Status PlanTable(int64_t id, const Definitions& object) {
+    const auto& [before, merged, now] = object;
+    if (now == before && before.exists())
+      return merged.exists() ? PlanRows(id, object) : absl::OkStatus();
+    if (now == before) {
+      const std::optional<NamedObject> holder = now_.FindOther(merged, id);
+      const std::optional<NamedObject> former = before_.FindOther(merged, id);
+      if (holder.has_value() && (!former.has_value() || former->id != holder->id))
+        AddStep(id, object, kReplacedSince);
+      return absl::OkStatus();
+    }
+    redefined_.insert(id);
+    Step& step = AddStep(id, object, now == merged ? "" : kChangedSince);
+    if (now != merged || !now.exists()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(
+        const bool has_changed,
+        RowDifference({merged_.view, id}, {now_.view, id}, std::nullopt, request_.rows)
+            .ChangesRows());
+    if (has_changed)
+      step.conflict = "the merge has created or altered it, and its rows have changed since";
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<RowMergeResult> RevertRows(int64_t table, const Definitions& object) const {
     if (request_.rows == nullptr) return RowMergeResult{.conflict = "its rows have changed since"};
     VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
-                           ReadCounters(now_.state(), std::min(other, report_.last_snapshot)));
-    absl::StatusOr<RowMergeResult> rows =
-        request_.rows->Merge({.side = now_,
-                              .table = table,
-                              .base = report_.last_snapshot,
-                              .first_new_file = counters.next_file_id,
-                              .net_at = other,
-                              .step = now_.last_snapshot() + 1,
-                              .only_counts = only_counts,
-                              .skips_if_unchanged = true,
-                              .target = now_,
-                              .row_ids = {.first = std::numeric_limits<int64_t>::max()}});
+                           ReadCounters(now_.view.state(), merge_.first - 1));
+    absl::StatusOr<RowMergeResult> rows = request_.rows->Merge(
+        {.side = now_.view,
+         .table = table,
+         .base = merge_.last,
+         .first_new_file = counters.next_file_id,
+         .net_at = merge_.first - 1,
+         .step = now_.view.last_snapshot() + 1,
+         .only_counts = !object.now.exists(),
+         .skips_if_unchanged = true,
+         .accepts_agreement = true,
+         .target = TableState{now_.view, table},
+         // By values, a second undo would take other rows that are equal to the merge's.
+         .identity = merge_.was_undone ? RowIdentity::kId : RowIdentity::kIdUnlessSorted,
+         .may_keep_files = object.now.layout == object.before.layout});
     if (!absl::IsFailedPrecondition(rows.status())) return rows;
     return RowMergeResult{.conflict =
                               StrCat("its rows have changed since, and cannot be compared: ",
                                      MessageOf(rows.status()))};
   }
 
-  absl::Status PlanObject(int64_t id) {
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition before, ReadDefinition(*before_, id));
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition merged, ReadDefinition(*merged_, id));
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now, ReadDefinition(now_, id));
-    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(now_, id));
-    if (!naming.has_value() || later_.messages.contains(Message(""))) return absl::OkStatus();
-    const bool is_table = naming->relation == kTable && now.exists();
-    const bool has_later_rows = is_table && later_.MayChangeRowsOf(id);
-    const bool keeps_definition = before == merged || request_.rows_only;
-    UnmergeReport::Object object{.kind = BuiltinRelationById(naming->relation)->short_name(),
-                                 .action = before.exists() ? kRestoreAction : kDropAction,
-                                 .id = id};
-    VARVE_ASSIGN_OR_RETURN(object.name, PathOfNaming(now_, *naming));
-    if (naming->relation == kTable && before.exists() && !merged.exists()) {
-      dropped_tables_.insert(object.name);
-    }
-    if (keeps_definition ? !is_table || !merged.exists() || !of_merge_.MayChangeRowsOf(id)
-                         : !before.exists() && !now.exists()) {
+  // The rows of a table whose definition stays as it is now.
+  absl::Status PlanRows(int64_t id, const Definitions& object) {
+    const auto& [before, merged, now] = object;
+    const bool is_replaced = now_.FindOther(merged, id).has_value() && now != before;
+    if (!before.exists() && before_.FindOther(merged, id).has_value()) {
+      steps_[id] = {
+          .relation = kTable,
+          .action = kDropAction,
+          .conflict = "the merge has replaced it, so its rows come back only without --rows-only"};
       return absl::OkStatus();
     }
-    const bool can_restore = !has_later_rows && now == merged && before == merged;
-    if (keeps_definition && !before.exists() && dropped_tables_.contains(object.name)) {
-      object.conflict = "the merge has replaced it, so its rows come back only without --rows-only";
-    } else if (keeps_definition && (!can_restore || of_merge_.MayHaveDone(Act::kDelete, id))) {
-      // DuckDB's table_changes lists the deleted rows of a restored file as inserted.
-      if (later_.messages.contains(Message("rows of "))) return absl::OkStatus();
-      VARVE_ASSIGN_OR_RETURN(RowMergeResult rows, MergeRows(id, report_.first_snapshot - 1, false));
+    if (!now.exists() && !is_replaced) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const StoredDifference of_merge,
+                           CompareStoredRows({before_.view, id}, {merged_.view, id}));
+    VARVE_ASSIGN_OR_RETURN(const StoredDifference left,
+                           CompareStoredRows({before_.view, id}, {now_.view, id}));
+    if (of_merge.empty() || (now.exists() && left.empty())) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const StoredDifference later,
+                           CompareStoredRows({merged_.view, id}, {now_.view, id}));
+    const bool can_restore = later.empty() && now == merged && before == merged;
+    const bool has_only_added =
+        of_merge.ended.empty() && of_merge.changed.empty() && of_merge.ended_rows.empty();
+    RowMergeResult rows;
+    if (!can_restore || !has_only_added) {
+      VARVE_ASSIGN_OR_RETURN(rows, RevertRows(id, object));
       if (rows.conflict.empty() && rows.is_unchanged()) return absl::OkStatus();
-      if (MayBreakNotNull(before, now, rows)) {
-        rows.conflict = "rows with NULLs would come back, and NOT NULL has been set since";
-      }
-      if (rows.conflict.empty() || !can_restore) {
-        object.action = kRevertAction;
-        object.conflict = rows.conflict;
-        reverted_[id] = std::move(rows);
-      }
-    } else if (now != merged || (naming->relation == kSchema && before.exists() && now.exists())) {
-      object.conflict = "its definition has changed since";
-    } else if (has_later_rows) {
-      VARVE_ASSIGN_OR_RETURN(const RowMergeResult rows, MergeRows(id, now_.last_snapshot(), true));
-      object.conflict =
-          !rows.conflict.empty() || rows.is_unchanged()
-              ? rows.conflict
-              : "the merge has created or altered it, and its rows have changed since";
     }
-    if (object.action != kRevertAction) {
-      steps_.push_back({.relation = naming->relation, .id = id, .drops = !before.exists()});
-    }
-    report_.objects.push_back(std::move(object));
-    return absl::OkStatus();
-  }
-
-  absl::Status StageStep(const Step& step, Transaction* lake) const {
-    const SnapshotId to = report_.first_snapshot - 1;
-    const int64_t id = step.id;
-    switch (step.relation) {
-      case kSchema: return step.drops ? lake->DropSchema(id) : lake->RestoreSchema(id, to);
-      case kView: return step.drops ? lake->DropView(id) : lake->RestoreView(id, to);
-      case kMacro: return step.drops ? lake->DropMacro(id) : lake->RestoreMacro(id, to);
-      default: return step.drops ? lake->DropTable(id) : lake->RestoreTable(id, to);
-    }
-  }
-
-  // One step may free the name or the schema that another needs. `blocked` is the one that fails.
-  absl::Status StageSteps(Transaction* lake, Step* blocked) const {
-    for (std::vector<Step> left = steps_; !left.empty();) {
-      absl::Status failure;
-      size_t done = std::erase_if(left, [&](const Step& step) {
-        const absl::Status status = StageStep(step, lake);
-        if (failure.ok()) *blocked = step;
-        failure.Update(status);
-        return status.ok();
-      });
-      if (done == 0) done = RestoreSwapped(&left, lake);
-      if (done == 0) return failure;
-    }
-    return absl::OkStatus();
-  }
-
-  // Of objects that have swapped their names, none can be restored first. Returns their number.
-  size_t RestoreSwapped(std::vector<Step>* steps, Transaction* lake) const {
-    const auto may_be_swapped = [](const Step& step) {
-      return !step.drops && step.relation != kSchema;
-    };
-    std::vector<std::pair<RelationId, int64_t>> objects;
-    for (const Step& step : *steps) {
-      if (may_be_swapped(step)) objects.emplace_back(step.relation, step.id);
-    }
-    if (objects.size() < 2 || !lake->RestoreTogether(objects, report_.first_snapshot - 1).ok()) {
-      return 0;
-    }
-    return std::erase_if(*steps, may_be_swapped);
-  }
-
-  absl::Status CommitRevertedRows() {
-    RowTransaction rows(&main_, RowTransaction::Base::kWritten);
-    if (rows.base().csn() != now_.csn()) return LakeHasChanged();
-    VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
-                           ReadCounters(now_.state(), now_.last_snapshot()));
-    int64_t next_file_id = counters.next_file_id;
-    std::vector<Action> actions;
-    for (const auto& [table, merged] : reverted_) {
-      VARVE_RETURN_IF_ERROR(request_.rows->Upload(merged));
-      VARVE_RETURN_IF_ERROR(StageMergedRows(table, merged, IdShifts(), &next_file_id, &rows));
-      for (const auto& [snapshot, operations] : merged.operations) {
-        for (const Operation operation : operations) {
-          actions.push_back({.operation = operation, .id = table});
-        }
-      }
-    }
-    VARVE_RETURN_IF_ERROR(InsertNextSnapshot(
-        {.next_file_id = next_file_id,
-         .changes_made = WriteChangesMade(actions),
-         .message = Message(steps_.empty() && !request_.rows_only ? "" : "rows of ")},
-        &rows));
-    const AuditEntry entry{.time = absl::Now(),
-                           .actor = ThisActor(),
-                           .action = "unmerge",
-                           .object = request_.branch,
-                           .first_snapshot = report_.first_snapshot,
-                           .last_snapshot = report_.last_snapshot};
-    VARVE_RETURN_IF_ERROR(RunCommitPipeline(main_,
-                                            {.origin = CommitOrigin::kMerge,
-                                             .guard = request_.guard,
-                                             .stage_server_rows = absl::OkStatus,
-                                             .audit = [&] { return std::vector{entry}; }},
-                                            &rows));
-    rows.AddCommitStep([&](varve::Commit& /*commit*/) {
-      for (const auto& [table, merged] : reverted_) request_.rows->Keep(merged);
+    if (can_restore && (has_only_added || !rows.conflict.empty())) {
+      AddStep(id, object, "");
       return absl::OkStatus();
-    });
-    const absl::Status status = rows.Commit().status();
-    return absl::IsAlreadyExists(status) ? LakeHasChanged() : status;
+    }
+    const std::string column = rows.rows_added > 0 ? FindReplacedColumn(before, now) : "";
+    if (is_replaced) {
+      rows.conflict = kReplacedSince;
+    } else if (!column.empty()) {
+      rows.conflict = StrCat("rows would come back, and the column ", column, " has been replaced");
+    } else if (MayBreakNotNull(before, now, rows)) {
+      rows.conflict = "rows with NULLs would come back, and NOT NULL has been set since";
+    }
+    steps_[id] = {.relation = kTable, .action = kRevertAction, .conflict = rows.conflict};
+    steps_[id].rows = std::move(rows);
+    return absl::OkStatus();
   }
 
-  Catalog& main_;
+  void FindTakenNames() {
+    for (auto& [id, step] : steps_) {
+      if (step.action != kRestoreAction || !step.conflict.empty()) continue;
+      const std::optional<NamedObject> holder = now_.FindOther(step.restored, id);
+      if (holder.has_value() &&
+          (!steps_.contains(holder->id) || steps_.at(holder->id).action == kRevertAction)) {
+        step.conflict = StrCat("its name ", PathText(step.restored.path),
+                               " has been taken since; rename or drop that first");
+      }
+    }
+  }
+
+  absl::Status StageSteps(Transaction* lake) {
+    const SnapshotId to = merge_.first - 1;
+    std::vector<std::pair<RelationId, int64_t>> restored;  // they may get each other's names
+    for (const auto& [id, step] : steps_) {
+      if (step.action == kRevertAction) {
+        VARVE_RETURN_IF_ERROR(lake->RevertRows(id, to, step.rows));
+      } else if (step.relation == kSchema) {
+        if (step.action == kRestoreAction) VARVE_RETURN_IF_ERROR(lake->RecreateSchema(id, to));
+      } else if (step.action == kDropAction) {
+        VARVE_RETURN_IF_ERROR(DropNamedObject({step.relation, id}, lake));
+      } else {
+        restored.emplace_back(step.relation, id);
+      }
+    }
+    if (!restored.empty()) VARVE_RETURN_IF_ERROR(lake->RestoreTogether(restored, to));
+    for (auto step = steps_.rbegin(); step != steps_.rend(); ++step) {  // inner schemas first
+      if (step->second.relation != kSchema || step->second.action != kDropAction) continue;
+      const absl::Status status = lake->DropSchema(step->first);
+      if (!absl::IsFailedPrecondition(status)) VARVE_RETURN_IF_ERROR(status);
+      step->second.conflict = MessageOf(status);
+    }
+    return absl::OkStatus();
+  }
+
   const UnmergeRequest& request_;
-  UnmergeReport report_;
-  const ReadView now_;
-  std::optional<ReadView> before_;
-  std::optional<ReadView> merged_;
-  ListedChanges of_merge_;
-  ListedChanges later_;
-  std::set<std::string> dropped_tables_;  // by the merge; their ids precede their successors'
-  std::vector<Step> steps_;
-  std::map<int64_t, RowMergeResult> reverted_;  // by table
+  const LastMerge& merge_;
+  const NamedView before_;
+  const NamedView merged_;
+  const NamedView now_;
+  std::map<int64_t, Step> steps_;  // by object
+  std::set<int64_t> redefined_;
 };
 
-absl::StatusOr<AuditEntry> FindLastMerge(const Catalog& main, const std::string& branch) {
+absl::StatusOr<LastMerge> FindLastMerge(const Catalog& main, const std::string& branch) {
   std::optional<AuditEntry> last;
+  bool was_undone = false;
   VARVE_RETURN_IF_ERROR(ReadAudit(*main.LatestState(), [&](const AuditEntry& entry) {
-    if (entry.action == kMergeAction && entry.object == branch) last = entry;
+    if (entry.object != branch) return absl::OkStatus();
+    if (entry.action == kMergeAction) last = entry;
+    was_undone = entry.action == kUnmergeAction || (was_undone && entry.action != kMergeAction);
     return absl::OkStatus();
   }));
   if (!last.has_value()) {
     return absl::NotFoundError(StrCat("no branch '", branch, "' was merged; see 'varve audit'"));
   }
-  if (last->first_snapshot.has_value()) return *std::move(last);
+  if (last->first_snapshot.has_value())
+    return LastMerge{*last->first_snapshot, last->last_snapshot.value_or(0), was_undone};
   return absl::FailedPreconditionError(StrCat("the last merge of branch '", branch,
                                               "' had no snapshots, and options have no history"));
 }
@@ -384,38 +388,58 @@ absl::Status UnmergeConflicts(const UnmergeRequest& request, const UnmergeReport
       " discards the merge and all later commits"));
 }
 
+absl::StatusOr<UnmergeReport> TryUnmerge(Catalog* main, const UnmergeRequest& request,
+                                         bool commits) {
+  VARVE_RETURN_IF_ERROR(main->WaitForPublication(main->Written()));
+  VARVE_ASSIGN_OR_RETURN(const LastMerge merge, FindLastMerge(*main, request.branch));
+  const auto load = [&](SnapshotId snapshot) -> absl::StatusOr<NamedView> {
+    absl::StatusOr<ReadView> view = main->At(snapshot);
+    if (view.ok()) return NamedView::Load(*std::move(view));
+    return absl::FailedPreconditionError(StrCat("cannot undo the merge of branch '", request.branch,
+                                                "': ", MessageOf(view.status())));
+  };
+  VARVE_ASSIGN_OR_RETURN(NamedView before, load(merge.first - 1));
+  VARVE_ASSIGN_OR_RETURN(NamedView merged, load(merge.last));
+  std::optional<Unmerge> unmerge;
+  SnapshotId planned = 0;
+  const auto check = [&](const CommitView& commit) {
+    return commit.last_snapshot(CommitView::Side::kBefore) == planned
+               ? unmerge->CheckOutcome(commit)
+               : absl::AbortedError("the lake has changed");
+  };
+  VARVE_ASSIGN_OR_RETURN(Transaction lake,
+                         BeginTransaction(main, {.row_merger = request.rows, .check = check}));
+  planned = lake.base().last_snapshot();
+  VARVE_ASSIGN_OR_RETURN(NamedView now, NamedView::Load(lake.base()));
+  unmerge.emplace(&request, &merge, std::move(before), std::move(merged), std::move(now));
+  VARVE_ASSIGN_OR_RETURN(UnmergeReport report, unmerge->Stage(&lake));
+  if (request.dry_run || report.objects.empty()) return report;
+  if (report.has_conflicts()) return UnmergeConflicts(request, report);
+  lake.AddAuditEntry(std::string(kUnmergeAction), request.branch, merge.first, merge.last);
+  const std::string message =
+      StrCat("undid ", request.rows_only ? "rows of " : "", "the merge of branch '", request.branch,
+             "' (snapshots ", merge.first, " to ", merge.last, ")");
+  VARVE_RETURN_IF_ERROR(lake.UploadFiles());
+  VARVE_FAILPOINT("unmerge/reverted");
+  if (commits) VARVE_RETURN_IF_ERROR(lake.Commit({.message = message}).status());
+  return report;
+}
+
 }  // namespace
 
 bool UnmergeReport::has_conflicts() const {
   return std::ranges::any_of(objects, [](const Object& one) { return !one.conflict.empty(); });
 }
 
-absl::StatusOr<bool> WasMergeUndone(const ReadView& main, std::string_view branch, SnapshotId first,
-                                    SnapshotId last) {
-  VARVE_ASSIGN_OR_RETURN(const ListedChanges later,
-                         ReadListedChanges(main, last + 1, main.last_snapshot()));
-  return later.messages.contains(UndoMessage("", branch, first, last)) ||
-         later.messages.contains(UndoMessage("rows of ", branch, first, last));
-}
-
 absl::StatusOr<UnmergeReport> UndoMerge(Catalog* main, const UnmergeRequest& request) {
-  VARVE_ASSIGN_OR_RETURN(const AuditEntry merge, FindLastMerge(*main, request.branch));
-  // The first plan fetches the files while others commit.
-  CommitTurn::Token turn;
-  for (int attempt = 0; attempt < kMergeAttempts; ++attempt) {
-    Unmerge unmerge(main, &request, merge);
-    VARVE_RETURN_IF_ERROR(unmerge.Plan());
-    if (request.dry_run) return unmerge.report();
-    if (unmerge.report().has_conflicts()) return UnmergeConflicts(request, unmerge.report());
-    if (turn == nullptr) {
-      turn = TakeTurnForRows(*main);
-      continue;
-    }
-    const absl::Status status = unmerge.Commit();
-    if (status.ok()) return unmerge.report();
-    if (!absl::IsAborted(status)) return status;
-  }
-  return absl::AbortedError(StrCat("main changed during ", kMergeAttempts, " attempts; try again"));
+  UnmergeReport report;
+  const auto attempt = [&](bool commits) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(report, TryUnmerge(main, request, commits));
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(request.dry_run ? attempt(/*commits=*/false)
+                                        : CommitInShortTurn(*main, request.rows, attempt));
+  return report;
 }
 
 }  // namespace varve

@@ -40,8 +40,15 @@ absl::StatusOr<UpdateReport> MergeIntoSuccessor(Catalog* main, const MergeReques
   sides.main = rows.base();
   sides.onto = rows.base().last_snapshot();
   VARVE_RETURN_IF_ERROR(CheckMergeable(sides, "update"));
-  VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanMerge(std::move(sides), rows, request, request.rows));
-  if (plan.report.has_conflicts()) return ConflictError(plan, "update");
+  const auto prepare = [&]() -> absl::StatusOr<MergePlan> {
+    VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanMerge(sides, rows, request));
+    if (plan.report.has_conflicts()) return ConflictError(plan, "update");
+    VARVE_RETURN_IF_ERROR(UploadMerge(*target, request, plan, &rows));
+    return plan;
+  };
+  absl::StatusOr<MergePlan> prepared = prepare();
+  if (absl::IsAborted(prepared.status())) prepared = prepare();  // now without new files
+  VARVE_ASSIGN_OR_RETURN(MergePlan plan, std::move(prepared));
   std::vector<ScheduledPath> discarded;
   VARVE_RETURN_IF_ERROR(CommitMerge(*target, request, &plan, &rows,
                                     [&](Commit* /*commit*/, std::vector<ScheduledPath> paths) {
@@ -59,7 +66,8 @@ absl::StatusOr<UpdateReport> MergeIntoSuccessor(Catalog* main, const MergeReques
             StrCat(branch.Label(), " was written during its update; run the update again"));
       }
     }
-    VARVE_ASSIGN_OR_RETURN(report.branch, ReplaceBySuccessor(&commit, branch, successor));
+    VARVE_ASSIGN_OR_RETURN(report.branch,
+                           ReplaceBySuccessor(&commit, branch, successor, plan.part));
     return ScheduleDiscardedFiles(&commit, discarded);
   };
   VARVE_RETURN_IF_ERROR(WithoutCommitsOfRef(*main, *plan.sides.ref, [&] {

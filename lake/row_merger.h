@@ -1,5 +1,5 @@
-// Merges the changes to a table by reading its files, where the catalog cannot tell whether two
-// sides have changed the same row, or where files have numbers inside that must move.
+// Compares and merges the rows of a table by reading its files, where the catalog cannot tell which
+// rows differ, or where files have numbers inside that must move.
 // maintenance/worker_row_merger.h implements it.
 //
 // Thread-safety: one thread. Ownership: removes the files that it has written, unless they are
@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <optional>
 #include <set>
@@ -14,13 +15,22 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "catalog/action.h"
+#include "catalog/catalog.h"
 #include "catalog/read_view.h"
 #include "lake/file_rows.h"
-#include "refs/merge/shifts.h"
+#include "lake/stored_rows.h"
 
 namespace varve {
+
+// How a row of the side is found in the target.
+enum class RowIdentity : uint8_t {
+  kId,
+  kIdUnlessSorted,  // DuckDB's merge of a sorted table makes rows exchange their ids
+  kValues,          // the target has given the rows other ids
+};
 
 struct RowMergeRequest {
   // The changes are those that `side` shows after the snapshot `base`.
@@ -28,21 +38,27 @@ struct RowMergeRequest {
   int64_t table = 0;
   SnapshotId base = 0;
   int64_t first_new_file = 0;  // the next file id at the earliest snapshot that counts
-  // If set, only the difference between `base` and this snapshot counts, as a change of `step`.
-  // It may be the earlier one.
+  // If one of these is set, only the difference between `base` and it counts, as a change of
+  // `step`. The snapshot may be the earlier one, and the state that of another ref.
   std::optional<SnapshotId> net_at;
+  std::optional<TableState> goal;
   SnapshotId step = 0;
-  SnapshotId until = kNoEnd;  // what happens from this snapshot on does not count
-  bool only_counts = false;
+  SnapshotId until = kNoEnd;        // what happens from this snapshot on does not count
+  bool only_counts = false;         // with a goal, rows are then compared by their values alone
   bool skips_if_unchanged = false;  // changes that were all taken back then give only counts
+  bool accepts_agreement = false;   // a change that the target has made too is left out
+  bool replaces_files = false;      // rows in other files differ, and emptied files always end
 
-  std::optional<ReadView> target;  // none if the table is the side's own
+  std::optional<TableState> target;  // none if the table is the side's own
+  RowIdentity identity = RowIdentity::kIdUnlessSorted;
   int64_t snapshot_shift = 0;
-  Shift row_ids;
+  // The side has given out the row ids from this one on, and they move by so much.
+  int64_t first_row_id = std::numeric_limits<int64_t>::max();
+  int64_t row_id_shift = 0;
   // What the target can take over. Other rows of the side are written to new files.
   bool may_keep_files = false;
   std::set<std::string> keepable_inlined;  // relations
-  // If set, new files have only the columns of `base`, and no partitioning from this id on.
+  // If set, new files have only the side's latest columns, and no partitioning from this id on.
   std::optional<int64_t> first_foreign_id;
 };
 
@@ -61,6 +77,7 @@ struct RowMergeResult {
   struct InlinedEnd {
     std::string relation;
     std::string handle;
+    int64_t row_id = 0;
     SnapshotId begin = 0;  // as it is stored
     std::optional<int64_t> end;
   };
@@ -92,11 +109,23 @@ class RowMerger {
   virtual ~RowMerger() = default;
 
   // Writes nothing into the data path. FailedPrecondition says why the rows cannot be compared.
+  // Aborted: it would have to read files, and may not.
   virtual absl::StatusOr<RowMergeResult> Merge(const RowMergeRequest& request) = 0;
-  // Puts the new files of one of its results into the data path.
+  // Puts the new files of one of its results into the data path. Aborted: it has no right to, so
+  // its later results have no files.
   virtual absl::Status Upload(const RowMergeResult& rows) = 0;
   // A commit may name these files.
   virtual void Keep(const RowMergeResult& rows) = 0;
+  // Without that, it answers only from the catalog and from what it has compared before.
+  virtual void AllowReading(bool may_read) = 0;
 };
+
+inline constexpr int kMergeAttempts = 100;
+
+// Calls `attempt` with the commit turn until it is not Aborted. After one that is, a call without
+// the turn and with `commits` false reads and uploads the files, so that writers do not wait for
+// that. `merger` may be null. Requires: the caller does not have the turn.
+absl::Status CommitInShortTurn(const Catalog& catalog, RowMerger* merger,
+                               absl::FunctionRef<absl::Status(bool commits)> attempt);
 
 }  // namespace varve

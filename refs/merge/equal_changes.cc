@@ -1,0 +1,191 @@
+#include "refs/merge/equal_changes.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/name_index.h"
+#include "catalog/upkeep/file_paths.h"
+#include "lake/definitions.h"
+#include "refs/merge/left_out.h"
+#include "refs/merge/object_definition.h"
+
+namespace varve {
+namespace {
+
+class EqualChangeFinder {
+ public:
+  EqualChangeFinder(MergeSides* sides, BranchChanges* changes, ObjectChanges* objects)
+      : sides_(*sides), changes_(*changes), objects_(*objects) {}
+
+  absl::Status Run() {
+    VARVE_ASSIGN_OR_RETURN(names_of_main_, NameIndex::Load(sides_.main));
+    VARVE_ASSIGN_OR_RETURN(names_of_branch_, NameIndex::Load(sides_.branch));
+    VARVE_RETURN_IF_ERROR(CompareSchemas());
+    for (const auto& [id, object] : objects_) {
+      if (object.branch.empty()) continue;
+      VARVE_RETURN_IF_ERROR(object.kind == "view" || object.kind == "macro"
+                                ? AddToNamesakes(id, object)
+                            : object.branch.contains(Act::kDrop) ? CompareDrop(id)
+                                                                 : absl::OkStatus());
+    }
+    for (const auto& [name, namesakes] : namesakes_) VARVE_RETURN_IF_ERROR(Compare(namesakes));
+    for (const int64_t id : equal_) objects_.erase(id);
+    for (const int64_t id : shared_schemas_) objects_.erase(id);
+    VARVE_RETURN_IF_ERROR(LeaveOut(shared_schemas_, &changes_, OptionsOfObjects::kKept));
+    return LeaveOut(equal_, &changes_);
+  }
+
+ private:
+  // The views, or the macros, that have had one name on the branch.
+  struct Namesakes {
+    std::vector<int64_t> all;
+    int64_t of_base = -1;
+    ObjectDefinition base;
+    ObjectDefinition branch;
+    bool has_renamed = false;
+  };
+
+  absl::StatusOr<bool> IsLiveOnMain(int64_t object) const {
+    VARVE_ASSIGN_OR_RETURN(const auto naming,
+                           LastNaming(sides_.main, sides_.IdOnMain(object).value_or(-1)));
+    return naming.has_value() && naming->is_live;
+  }
+
+  absl::Status CompareSchemas() {
+    std::set<int64_t> schemas;
+    for (const SchemaName& schema : names_of_branch_->Schemas()) schemas.insert(schema.id);
+    for (const auto& [id, object] : objects_) {
+      if (object.kind == "schema" &&
+          (object.branch.contains(Act::kCreate) || sides_.published.contains(id)))
+        schemas.insert(id);
+    }
+    for (const int64_t id : schemas) {
+      VARVE_ASSIGN_OR_RETURN(const bool is_on_main, IsLiveOnMain(id));
+      if (is_on_main) continue;
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(sides_.branch, id));
+      VARVE_ASSIGN_OR_RETURN(const NamePath path, NamesOfNaming(sides_.branch, *naming));
+      const std::optional<NamedObject> twin = names_of_main_->FindByPath(kSchema, path);
+      const auto is_dropped_by_branch = [&](const auto& entry) {
+        return entry.first != id && entry.second.kind == "schema" &&
+               sides_.IdOnMain(entry.first) == twin->id;
+      };
+      if (!twin.has_value() || std::ranges::any_of(objects_, is_dropped_by_branch)) continue;
+      sides_.twins[id] = twin->id;
+      if (objects_.contains(id) && objects_.at(id).branch.contains(Act::kCreate))
+        shared_schemas_.insert(id);
+      VARVE_RETURN_IF_ERROR(KeepDirectoriesOfTables(id, twin->id));
+    }
+    return absl::OkStatus();
+  }
+
+  // A schema whose name is not plain lies in a directory of its own on each side.
+  absl::Status KeepDirectoriesOfTables(int64_t schema, int64_t twin) {
+    VARVE_ASSIGN_OR_RETURN(const auto ours, LastVersion(sides_.branch, kSchema, schema));
+    VARVE_ASSIGN_OR_RETURN(const auto theirs, LastVersion(sides_.main, kSchema, twin));
+    const RelationSchema& schemas = *BuiltinRelationById(kSchema);
+    ChangedRelation* const tables = changes_.Find(kTable);
+    if (tables == nullptr ||
+        (TextOf(schemas, ours->values, "path") == TextOf(schemas, theirs->values, "path") &&
+         IsRelative(schemas, ours->values) == IsRelative(schemas, theirs->values))) {
+      return absl::OkStatus();
+    }
+    VARVE_ASSIGN_OR_RETURN(const TableDirectories lake,
+                           TableDirectories::Load(sides_.branch.state()));
+    for (ChangedVersion& version : tables->versions) {
+      const Naming naming = NamingOf(kTable, version.row());
+      if (version.before.has_value() || naming.schema != schema ||
+          !lake.directories().contains(naming.id))
+        continue;
+      SetColumn(*tables->schema, {"path", Datum::Bytes(lake.directories().at(naming.id))},
+                &*version.after);
+      SetColumn(*tables->schema, {"path_is_relative", Datum::Bool(false)}, &*version.after);
+    }
+    return absl::OkStatus();
+  }
+
+  // To drop a table that the other side has replaced is no equal change.
+  absl::Status CompareDrop(int64_t object) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_on_main, IsLiveOnMain(object));
+    if (is_on_main) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition base,
+                           ReadDefinition(sides_.BaseOf(object), object));
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now, LastNaming(sides_.branch, object));
+    if (!base.exists() || now->is_live) return absl::OkStatus();
+    if (base.relation == kSchema ||
+        (!names_of_main_->FindByPath(kTable, base.path).has_value() &&
+         !names_of_branch_->FindByPath(kTable, base.path).has_value())) {
+      equal_.insert(object);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status AddToNamesakes(int64_t id, const BranchChange& object) {
+    VARVE_ASSIGN_OR_RETURN(ObjectDefinition base, ReadDefinition(sides_.BaseOf(id), id));
+    VARVE_ASSIGN_OR_RETURN(ObjectDefinition branch, ReadDefinition(sides_.branch, id));
+    const std::string name = base.exists() ? PathText(base.path) : object.name;
+    Namesakes& namesakes = namesakes_[{object.kind, AsciiStrToLower(name)}];
+    namesakes.all.push_back(id);
+    namesakes.has_renamed |= branch.exists() && !EqualsIgnoreCase(name, object.name);
+    if (branch.exists()) namesakes.branch = std::move(branch);
+    if (base.exists()) {
+      namesakes.of_base = id;
+      namesakes.base = std::move(base);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Compare(const Namesakes& namesakes) {
+    const auto& [all, of_base, base, branch, has_renamed] = namesakes;
+    const ObjectDefinition& named = base.exists() ? base : branch;
+    if (has_renamed || !named.exists()) return absl::OkStatus();
+    const std::optional<NamedObject> holder =
+        names_of_main_->FindByPath(named.relation, named.path);
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main,
+                           ReadNamesake(sides_.main, *names_of_main_, named));
+    VARVE_ASSIGN_OR_RETURN(const bool stays, IsLiveOnMain(of_base));
+    const bool keeps_name = stays && holder.has_value() && holder->id == sides_.IdOnMain(of_base);
+    if (stays && (!keeps_name || main == base)) return absl::OkStatus();
+    if (branch == base || branch == main) {
+      equal_.insert(all.begin(), all.end());
+    } else if (base.exists() && main == base) {
+      sides_.twins[of_base] = holder->id;
+    }
+    return absl::OkStatus();
+  }
+
+  MergeSides& sides_;
+  BranchChanges& changes_;
+  ObjectChanges& objects_;
+  std::shared_ptr<const NameIndex> names_of_main_;
+  std::shared_ptr<const NameIndex> names_of_branch_;
+  std::map<std::pair<std::string_view, std::string>, Namesakes> namesakes_;  // by kind and name
+  std::set<int64_t> equal_;
+  std::set<int64_t> shared_schemas_;
+};
+
+}  // namespace
+
+absl::Status RemoveEqualChanges(MergeSides* sides, BranchChanges* changes, ObjectChanges* objects) {
+  const auto is_defining = [](const auto& entry) {
+    const BranchChange& object = entry.second;
+    return object.kind != "table" || std::ranges::any_of(object.branch, [](Act act) {
+             return act == Act::kCreate || act == Act::kRestore || act == Act::kRename ||
+                    act == Act::kDrop;
+           });
+  };
+  if (!sides->has_diverged() ||
+      (sides->published.empty() && std::ranges::none_of(*objects, is_defining))) {
+    return absl::OkStatus();
+  }
+  return EqualChangeFinder(sides, changes, objects).Run();
+}
+
+}  // namespace varve

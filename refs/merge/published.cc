@@ -1,0 +1,137 @@
+#include "refs/merge/published.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "catalog/changes_made.h"
+#include "lake/access/object_rights.h"
+#include "refs/ancestry.h"
+#include "refs/merge/left_out.h"
+#include "refs/merge/object_changes.h"
+#include "refs/merge/object_definition.h"
+#include "relations/ownership.h"
+#include "relations/row_reader.h"
+
+namespace varve {
+namespace {
+
+// The snapshots that have changed each object.
+absl::StatusOr<std::map<int64_t, std::set<SnapshotId>>> FindSnapshotsOfObjects(
+    const MergeSides& sides, const BranchChanges& changes) {
+  std::map<int64_t, std::set<SnapshotId>> snapshots;
+  const auto add = [&](int64_t object, std::optional<int64_t> snapshot) {
+    if (snapshot > static_cast<int64_t>(sides.start)) snapshots[object].insert(*snapshot);
+  };
+  const ChangedRelation& listed = changes.Of(kSnapshotChanges);
+  for (const ChangedVersion& version : listed.versions) {
+    VARVE_ASSIGN_OR_RETURN(const std::vector<Action> actions,
+                           ParseChangesMade(listed.Text(version.row(), "changes_made")));
+    for (const Action& action : actions) {
+      if (!IsCreation(action.operation)) add(action.id, listed.Int(version.row(), "snapshot_id"));
+    }
+  }
+  for (const ObjectColumns& of : ObjectRelations()) {
+    const ChangedRelation& namings = changes.Of(of.relation);
+    for (const ChangedVersion& version : namings.versions) {
+      const int64_t object = namings.OwnerOf(version.row()).value_or(-1);
+      add(object, namings.Int(version.row(), "begin_snapshot"));
+      add(object, namings.Int(version.row(), "end_snapshot"));
+    }
+  }
+  return snapshots;
+}
+
+absl::Status FindTwinsByUuid(MergeSides* sides) {
+  std::map<std::string, int64_t> on_main;
+  for (const RelationId relation : {kTable, kView}) {
+    const ObjectColumns& of = ObjectColumnsOf(relation);
+    VARVE_RETURN_IF_ERROR(
+        ForEachRow(sides->main, relation, {of.id, of.uuid}, {.rows = ScanRows::kAllVersions},
+                   [&](const RowReader& row) { on_main[UuidKey(row.value(1))] = row.Int(0); }));
+  }
+  for (const auto& [object, snapshot] : sides->published) {
+    if (object < sides->first_own_id) continue;
+    VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides->branch, object));
+    const auto found = on_main.find(key);
+    sides->twins[object] = found == on_main.end() ? std::nullopt : std::optional(found->second);
+  }
+  return absl::OkStatus();
+}
+
+// Later files of the branch may lie in a partitioning that main has under another id.
+absl::Status FindTwinsOfPartitionings(const BranchChanges& changes, MergeSides* sides) {
+  const ChangedRelation& partitionings = changes.Of(kPartitionInfo);
+  for (const ChangedVersion& version : partitionings.versions) {
+    const int64_t table = partitionings.OwnerOf(version.row()).value_or(-1);
+    const int64_t id = partitionings.Int(version.row(), "partition_id").value_or(-1);
+    const auto published = sides->published.find(table);
+    if (published == sides->published.end() || id < sides->first_own_id ||
+        version.begin > published->second)
+      continue;
+    std::optional<int64_t>& twin = sides->twins[id];
+    if (partitionings.Int(version.row(), "end_snapshot").value_or(INT64_MAX) <=
+        static_cast<int64_t>(published->second))
+      continue;
+    const int64_t table_on_main = sides->IdOnMain(table).value_or(-1);
+    VARVE_ASSIGN_OR_RETURN(ObjectDefinition base, ReadDefinition(sides->BaseOf(table), table));
+    VARVE_ASSIGN_OR_RETURN(ObjectDefinition main, ReadDefinition(sides->main, table_on_main));
+    if (base.layout[kPartitionColumn] != main.layout[kPartitionColumn]) continue;
+    VARVE_RETURN_IF_ERROR(ForEachRow(sides->main, kPartitionInfo, {"partition_id", "table_id"}, {},
+                                     [&](const RowReader& row) {
+                                       if (row.Int(1) == table_on_main) twin = row.Int(0);
+                                     }));
+  }
+  return absl::OkStatus();
+}
+
+void SkipEmptySnapshots(SnapshotId last, MergeSides* sides, BranchChanges* changes) {
+  const ChangedRelation& listed = changes->Of(kSnapshotChanges);
+  for (const ChangedVersion& version : listed.versions) {
+    if (version.begin > last || !listed.Text(version.row(), "changes_made").empty()) break;
+    sides->start = version.begin;
+  }
+  for (const RelationId id : {kSnapshot, kSnapshotChanges}) {
+    if (ChangedRelation* const rows = changes->Find(id)) {
+      std::erase_if(rows->versions,
+                    [&](const ChangedVersion& row) { return row.begin <= sides->start; });
+    }
+  }
+}
+
+}  // namespace
+
+absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes) {
+  if (sides->ref->ancestry.published.empty()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const auto snapshots, FindSnapshotsOfObjects(*sides, *changes));
+  std::set<int64_t> unchanged;
+  std::map<int64_t, SnapshotId> changed;
+  for (const auto& [object, of_object] : snapshots) {
+    VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides->branch, object));
+    const std::optional<SnapshotId> until = PublishedUntil(*sides->ref, key);
+    if (until < *of_object.begin()) continue;
+    sides->published[object] = *until;
+    if (*of_object.rbegin() <= *until) {
+      unchanged.insert(object);
+    } else {
+      changed[object] = *until;
+    }
+  }
+  VARVE_RETURN_IF_ERROR(FindTwinsByUuid(sides));
+  VARVE_RETURN_IF_ERROR(FindTwinsOfPartitionings(*changes, sides));
+  VARVE_RETURN_IF_ERROR(LeaveOut(unchanged, changes, OptionsOfObjects::kKept));
+  VARVE_RETURN_IF_ERROR(LeaveOutEarlierDefinitions(changed, changes));
+  // Main may still use what the branch has replaced. The rest is discarded with the branch.
+  if (ChangedRelation* const queue = changes->Find(kFilesScheduledForDeletion)) {
+    std::erase_if(queue->versions,
+                  [](const ChangedVersion& row) { return !row.before.has_value(); });
+  }
+  SkipEmptySnapshots(PublishedUntil(*sides->ref, "").value_or(0), sides, changes);
+  return absl::OkStatus();
+}
+
+}  // namespace varve

@@ -1,0 +1,69 @@
+#include "refs/merge/row_difference.h"
+
+#include <algorithm>
+
+#include "base/status.h"
+
+namespace varve {
+
+bool RowDifference::MayHaveDone(const Acts& acts) const {
+  using enum Act;
+  return !listed_.has_value() || std::ranges::any_of(*listed_, [&](Act act) {
+    return acts.contains(act) || act == kRestore || act == kRepair || act == kDrop;
+  });
+}
+
+absl::StatusOr<const StoredDifference*> RowDifference::Stored() {
+  using enum Act;
+  if (!stored_.has_value() && !MayHaveDone({kCreate, kInsert, kDelete, kFlush, kCompact}))
+    stored_.emplace();
+  if (!stored_.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(stored_, CompareStoredRows(from_, to_));
+  }
+  return &*stored_;
+}
+
+absl::StatusOr<bool> RowDifference::IsStoredAlike() {
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference* const stored, Stored());
+  return stored->empty() && !stored->has_new_ids;
+}
+
+absl::StatusOr<std::optional<RowDifference::Counts>> RowDifference::Count() {
+  if (merger_ == nullptr) return std::nullopt;
+  const absl::StatusOr<RowMergeResult> rows = merger_->Merge({.side = from_.view,
+                                                              .table = from_.table,
+                                                              .base = from_.view.snapshot(),
+                                                              .goal = to_,
+                                                              .only_counts = true});
+  if (absl::IsFailedPrecondition(rows.status())) return std::nullopt;
+  VARVE_RETURN_IF_ERROR(rows.status());
+  return Counts{.added = rows->rows_added, .deleted = rows->rows_deleted};
+}
+
+absl::StatusOr<bool> RowDifference::ChangesRows() {
+  using enum Act;
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference* const stored, Stored());
+  if (stored->empty()) return false;
+  if (stored->least_growth > 0 || stored->most_growth < 0) return true;
+  // The deletes of a transaction that also flushes are not listed.
+  const bool has_same_count = stored->least_growth == stored->most_growth;
+  if (!MayHaveDone({kInsert, kDelete}) && (has_same_count || !MayHaveDone({kFlush}))) return false;
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Counts> counts, Count());
+  return !counts.has_value() || counts->added > 0 || counts->deleted > 0;
+}
+
+absl::StatusOr<bool> RowDifference::AddsRows() {
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference* const stored, Stored());
+  if (stored->least_growth > 0) return true;
+  const auto only_loses_rows = [](const auto& file) {
+    return file.first.id == file.second.id && !file.first.spans;
+  };
+  if (!MayHaveDone({Act::kInsert}) || (stored->begun.empty() && stored->begun_rows.empty() &&
+                                       std::ranges::all_of(stored->changed, only_loses_rows))) {
+    return false;
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Counts> counts, Count());
+  return !counts.has_value() || counts->added > 0;
+}
+
+}  // namespace varve

@@ -1,0 +1,49 @@
+// Whether two states of a table have the same rows, however they are stored.
+//
+// The catalog answers if it can. What commits have listed may spare reading, and never decides that
+// rows differ. Where only the files can tell and cannot be read, they count as different.
+//
+// Thread-safety: one thread. Ownership: borrows the merger.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "catalog/write_notes.h"
+#include "lake/row_merger.h"
+#include "lake/stored_rows.h"
+
+namespace varve {
+
+class RowDifference {
+ public:
+  struct Counts {
+    int64_t added = 0;
+    int64_t deleted = 0;
+  };
+
+  // `listed`: all that was done to the table in between, if that is known. `merger` may be null.
+  RowDifference(TableState from, TableState to, std::optional<Acts> listed, RowMerger* merger)
+      : from_(std::move(from)), to_(std::move(to)), listed_(std::move(listed)), merger_(merger) {}
+
+  // Whether they have the same files and inlined rows, under the same ids.
+  absl::StatusOr<bool> IsStoredAlike();
+  absl::StatusOr<bool> ChangesRows();
+  absl::StatusOr<bool> AddsRows();
+  // Reads the files that differ. nullopt: they cannot be read.
+  absl::StatusOr<std::optional<Counts>> Count();
+
+ private:
+  bool MayHaveDone(const Acts& acts) const;
+  absl::StatusOr<const StoredDifference*> Stored();
+
+  const TableState from_;
+  const TableState to_;
+  const std::optional<Acts> listed_;
+  RowMerger* const merger_;
+  std::optional<StoredDifference> stored_;
+};
+
+}  // namespace varve

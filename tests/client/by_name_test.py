@@ -1,0 +1,26 @@
+"""Merges and undos against the model of by_name/."""
+
+import os
+import unittest
+
+from by_name.runner import run
+from tests.server.effects.fixture import postgres
+
+FIRST = int(os.environ.get("VARVE_TEST_SEED", "1"))
+COUNT = int(os.environ.get("VARVE_TEST_HISTORIES", "10"))
+
+
+class ByNameTest(unittest.TestCase):
+    def test_with_default_flags(self):
+        with postgres() as conninfo:
+            for seed in range(FIRST, FIRST + COUNT):
+                self.assertGreater(run(seed, postgres=conninfo)["snapshots of tables in exports"], 0)
+
+    def test_with_maintenance(self):
+        with postgres() as conninfo:
+            for seed in range(FIRST + COUNT, FIRST + 2 * COUNT):
+                self.assertGreater(run(seed, maintains=True, postgres=conninfo)["snapshots of tables in exports"], 0)
+
+    def test_the_notes_of_main_decide_nothing(self):
+        for seed in range(FIRST, FIRST + COUNT):
+            self.assertEqual(run(seed, environment={"VARVE_TEST_DISABLE_STEP": "merge-notes"}), run(seed))
