@@ -134,6 +134,7 @@ test-ecosystem: client packages
 	  echo "test-ecosystem needs PostgreSQL 18's programs: make test-ecosystem POSTGRES=/path/to/postgresql/bin" >&2; exit 2; }
 	@scripts/install_packages.sh scripts/packages-ecosystem.txt
 	@scripts/install_azurite.sh
+	@scripts/install_dbt.sh
 	@scripts/install_npm_package.sh chdb 3.4.0 chdb
 	@scripts/install_conda_packages.sh trino --no-deps trino-server=434
 	@scripts/install_conda_packages.sh polars $(PYICEBERG_PACKAGES) polars=1.44

@@ -212,7 +212,11 @@ absl::Status RestoreExpiredDetails(Transaction::State* state, const RestorePoint
                          state->rows.base().Versions(*state->relation(then.relation), {&id, 1}));
   std::vector<RelationId> details = {kPartitionColumn, kSortExpression, kMacroImpl,
                                      kMacroParameters};
-  if (versions.empty()) details.insert(details.end(), {kTableStats, kMetadata});
+  if (versions.empty() && then.relation == kTable) {
+    details.insert(details.end(), {kTableStats, kMetadata});
+    // Attached clients remember that it has had inlined deletes.
+    VARVE_RETURN_IF_ERROR(RelationForInlinedDeletes(state, then.id).status());
+  }
   for (const RelationId detail : details) {
     const RelationRef& relation = state->relation(detail);
     VARVE_ASSIGN_OR_RETURN(

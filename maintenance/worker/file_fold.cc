@@ -136,7 +136,9 @@ absl::StatusOr<RowChecksum> FileFold::Inspect(proto::FoldOutput* output) const {
 absl::Status FileFold::VerifyVariants(const std::string& rows) const {
   std::string hashed;
   for (const ParquetField& column : sources_.columns()) {
-    if (column.HasType(kVariantType)) StrAppend(&hashed, QuoteSqlName(column.name), "::VARCHAR, ");
+    if (!column.HasType(kVariantType)) continue;
+    const std::string name = QuoteSqlName(column.name);
+    StrAppend(&hashed, column.fields.empty() ? TypedTextOfVariant(name) : name + "::VARCHAR", ", ");
   }
   if (hashed.empty() || result_.outputs().empty()) return absl::OkStatus();
   std::vector<std::string> scans;

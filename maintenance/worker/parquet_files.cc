@@ -222,6 +222,11 @@ std::string TypeOfField(const ParquetField& field) {
   return StrCat(field.is_collection ? "MAP(" : "STRUCT(", StrJoin(parts, ", "), ")");
 }
 
+std::string TypedTextOfVariant(std::string_view value) {
+  return StrCat("if(", value, " IS NULL, NULL, variant_to_parquet_variant(variant_normalize(",
+                value, "))::VARCHAR)");
+}
+
 // Of the plain types, DuckDB reads only milliseconds as another one.
 std::string TypedColumn(const ParquetField& column) {
   const std::string name = QuoteSqlName(column.name);

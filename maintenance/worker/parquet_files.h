@@ -57,6 +57,8 @@ std::string ReadParquet(const std::vector<std::string>& files);
 std::string ColumnList(const std::vector<ParquetField>& columns);
 // The column's value with its stated type, and with only the listed fields.
 std::string TypedColumn(const ParquetField& column);
+// An expression for the text of a variant that also tells the types of its parts.
+std::string TypedTextOfVariant(std::string_view value);
 std::string TypeOfField(const ParquetField& field);
 
 // Visits a column of `file`, and then its fields. `values` is a subquery that has them as v.

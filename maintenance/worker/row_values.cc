@@ -37,6 +37,7 @@ absl::StatusOr<std::string> TextOfFields(const FoldColumns& columns,
 absl::StatusOr<std::string> TextOfValue(const proto::FoldColumn& column, const ParquetField* stored,
                                         const std::string& value) {
   if (stored == nullptr && !column.has_initial_default()) return "NULL::VARCHAR";
+  if (stored != nullptr && stored->type == kVariantType) return TypedTextOfVariant(value);
   if (stored == nullptr || column.fields().empty()) {
     VARVE_ASSIGN_OR_RETURN(const std::string type, DuckDbTypeOf(column));
     const std::string given = stored == nullptr ? QuoteSqlString(column.initial_default()) : value;

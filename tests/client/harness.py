@@ -53,15 +53,20 @@ def program(variable):
     return os.path.abspath(path)
 
 
-def varve(*arguments, stdin=""):
-    """Runs a varve command and returns its standard output."""
+def run_varve(*arguments, stdin=""):
+    """Runs a varve command that must succeed, and returns the finished process."""
     words = [str(argument) for argument in arguments]
     done = subprocess.run([program_for(program("VARVE")), *words], input=stdin, capture_output=True, text=True,
                           timeout=TIMEOUT_SECONDS)
     if done.returncode != 0:
         raise CommandError("varve " + " ".join(words), (done.stderr + done.stdout).strip(), done.returncode,
                            done.stdout)
-    return done.stdout
+    return done
+
+
+def varve(*arguments, stdin=""):
+    """Runs a varve command and returns its standard output."""
+    return run_varve(*arguments, stdin=stdin).stdout
 
 
 def free_port():
@@ -231,7 +236,11 @@ class Server:
 
     def varve(self, *arguments, lake="lake"):
         """Runs a varve command with --catalog of a served lake and returns its standard output."""
-        return varve(*arguments, f"--catalog={self.catalog(lake)}")
+        return self.run(*arguments, lake=lake).stdout
+
+    def run(self, *arguments, lake="lake"):
+        """The same, but returns the finished process."""
+        return run_varve(*arguments, f"--catalog={self.catalog(lake)}")
 
 
 class BucketServer(Server):

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/status.h"
@@ -17,6 +18,7 @@
 #include "lake/retract/retraction.h"
 #include "lake/transaction.h"
 #include "refs/lifecycle.h"
+#include "refs/merge/postcondition.h"
 #include "refs/merge/shifts.h"
 #include "refs/open_refs.h"
 #include "tests/catalog/support/catalog_fixture.h"
@@ -201,19 +203,45 @@ TEST_F(BranchMergeTest, ConflictsAreFoundWithoutTheListsOfChanges) {
       "its definition. ");
 }
 
-TEST_F(BranchMergeTest, ARetractionOnMainIsNoted) {
+TEST_F(BranchMergeTest, ADropConflictsWithAnInsertUntilThatIsRetracted) {
   Branch({DropStep("t")});
   RunSteps(catalog_.get(), {AppendStep("t", 100)});
+  ExpectRefused("(branch: drop; main: insert): main's changes would be lost");
   ASSERT_EQ(Retract(catalog_.get(), catalog_->Current().last_snapshot()).status(),
             absl::OkStatus());
-  ExpectRefused("(branch: drop; main: insert, delete)");
+  EXPECT_EQ(Merge(), absl::OkStatus());
+  EXPECT_THAT(FindingsIn(catalog_->Current()), IsEmpty());
 }
 
-TEST_F(BranchMergeTest, ARepairOnMainIsAConflict) {
+TEST_F(BranchMergeTest, ARepairOfStatisticsIsNoConflict) {
   MustApply("put file_column_stats 0 | 1 | 1 | - | 11 | 0 | 0 | 9 | - | -");
   Branch({AlterStep("t")});
   ASSERT_EQ(Heal(catalog_.get(), {}).status(), absl::OkStatus());
-  ExpectRefused("(branch: alter; main: repair)");
+  EXPECT_EQ(Merge(), absl::OkStatus());
+  EXPECT_THAT(FindingsIn(catalog_->Current()), IsEmpty());
+}
+
+// The planner is right, so the commits that the check must refuse are staged here.
+TEST_F(BranchMergeTest, ThePostconditionRefusesWhatNeitherSideHasDone) {
+  const ReadView base = catalog_->Current();
+  const Postcondition no_change{.source = base,
+                                .base_of = [&](int64_t) { return base; },
+                                .id_on_target = [](int64_t object) { return object; },
+                                .objects = {1}};
+  const auto check = [&](const CommitView& commit) { return no_change.Check(commit); };
+  const std::vector<std::pair<Step, std::string>> wrong = {
+      {AppendStep("t", 100), "main.t would grow by 10 rows, not by 0"},
+      {InlineStep("u", 1), "main.u would grow by 1 rows"},
+      {DeleteStep(), "main.t would grow by -2 rows"},
+      {AlterStep("t"), "main.t would have other columns"},
+      {RenameStep("t", "r"), "main.t would not be the table that its writer knows"},
+      {DropStep("u"), "main.u would be gone"}};
+  for (const auto& [step, message] : wrong) {
+    absl::StatusOr<Transaction> transaction = BeginTransaction(catalog_.get(), {.check = check});
+    ASSERT_EQ(step(*transaction), absl::OkStatus());
+    EXPECT_THAT(std::string(MessageOf(transaction->Commit().status())), HasSubstr(message));
+  }
+  EXPECT_EQ(catalog_->Current().last_snapshot(), base.last_snapshot());
 }
 
 TEST_F(BranchMergeTest, AFileThatBothSidesHaveExpiredIsScheduledOnce) {

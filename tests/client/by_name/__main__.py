@@ -21,6 +21,7 @@ def main():
         for seed in range(options.seed, options.seed + options.count):
             try:
                 tally += run(seed, options.maintain, conninfo)
+                print(f"seed {seed} passed", file=sys.stderr, flush=True)
             except HistoryFailed as failure:
                 failed.append(seed)
                 print(f"== seed {seed}\n{failure}", flush=True)

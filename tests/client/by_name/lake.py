@@ -27,6 +27,7 @@ class Ref:
     published: dict = field(default_factory=dict)  # how many of them main has, by object
     discarded: set = field(default_factory=set)  # objects that its updates have left out
     past: dict = field(default_factory=dict)  # states by snapshot
+    statements: list = field(default_factory=list)  # of its commits
     is_of_main: bool = True  # it shows a snapshot of main
     alias: str = None
 
@@ -58,6 +59,7 @@ class Lake:
 
     def write(self, ref, statement):
         self.transcript.append(f"{ref.name}> {statement}")
+        ref.statements.append(statement)
         try:
             self.query(ref, statement)
         except CommandError as error:  # a fold may overtake it

@@ -24,6 +24,7 @@ def start_ref(lake, name, source, is_tag=False, at=None):
     if source.commits:
         ref.base, ref.commits, ref.is_of_main = source.base.copy(), list(source.commits), False
         ref.published, ref.discarded = dict(source.published), set(source.discarded)
+        ref.statements = list(source.statements)
     ref.is_of_main &= source is lake.main or (source.is_tag and source.is_of_main)
     lake.refs[name] = ref
     lake.attach(ref)
@@ -35,7 +36,7 @@ def create_ref(lake, is_tag=False):
     if sum(ref.is_tag == is_tag for ref in lake.refs.values()) >= 3:
         return False
     name = f"{'tag' if is_tag else 'branch'}{next(lake.numbers)}"
-    source = lake.rng.choice([lake.main, lake.main, *lake.refs.values()])
+    source = lake.rng.choice([lake.main, *lake.refs.values(), *(ref for ref in lake.refs.values() if ref.commits)])
     at = lake.rng.choice(retained(lake, source)) if source is lake.main and lake.rng.random() < 0.2 else None
     flags = [f"--from={source.name}"] if source is not lake.main else [] if at is None else [f"--at={at}"]
     try:
@@ -137,6 +138,9 @@ def publish(lake, branch, flags, selection, command):
         move_bases(lake, branch, discarded | branch.discarded)
         if outcome.state != before:
             lake.merges[branch.name] = before.copy(), outcome.state.copy(), snapshot
+    elif lake.rng.random() < 0.6:
+        lake.detach(lake.refs.pop(branch.name))
+        lake.varve("branch", "drop", branch.name)
     return lake.main
 
 
@@ -153,8 +157,8 @@ def load_as_limited_user(lake):
     if not parent or not lake.server.login:
         return False
     tables = [(token, table) for token, table in sorted(parent.state.tables.items())
-              if all(state.tables.get(token) == table for state in (parent.base, lake.main.state, *dict(parent.commits).values()))
-              and sum(table.name in names_of(parent, key) for key in parent.state.keys() | parent.state.dropped.keys()) == 1]
+              if parent.base.tables.get(token) == table
+              and not any(table.name in statement or "CALL" in statement for statement in parent.statements)]
     if not tables:
         return False
     (token, table), name = lake.rng.choice(tables), f"ld/{next(lake.numbers)}"
@@ -204,7 +208,7 @@ def update(lake):
 def unmerge(lake):
     if not lake.merges:
         return False
-    name = lake.rng.choice(sorted(lake.merges))
+    name = lake.rng.choice(list(lake.merges)[-2:])
     before, merged, snapshot = lake.merges[name]
     if snapshot < lake.floor:
         return False
@@ -216,6 +220,7 @@ def unmerge(lake):
 
 
 def bring_back(ref, token, table):
+    ref.statements.append(f"CALL restore({table.name})")
     ref.state.put(ref.state.token_of(table.name), None)
     ref.state.put(token, table)
     ref.state.schemas.add(model.schema_of(table.name))
@@ -273,6 +278,6 @@ def expire(lake):
     return lake.main
 
 
-OPERATIONS = {create_ref: 7, create_tag: 2, merge: 7, update: 2.5, load_as_limited_user: 3, unmerge: 3, restore: 4,
+OPERATIONS = {create_ref: 8, create_tag: 1.5, merge: 10, update: 2.5, load_as_limited_user: 4, unmerge: 5, restore: 3,
               drop_and_undrop: 1, fold: 6, expire: 0.8}
 UNDOS = unmerge, restore, drop_and_undrop

@@ -28,7 +28,7 @@ def take_step(lake, mirror):
     if lake.rng.random() < 0.4:
         ref = (step := draw(lake.rng, operations.OPERATIONS))(lake)
     else:
-        ref = (operations.choose_branch(lake) if lake.rng.random() < 0.6 else None) or lake.main
+        ref = (operations.choose_branch(lake) if lake.rng.random() < 0.7 else None) or lake.main
         if draw(lake.rng, writes.WRITES)(lake, ref) is False:
             return False
     if ref:
@@ -64,8 +64,8 @@ def run(seed, maintains=False, postgres=None, environment=None):
             if server.login:
                 lake.varve("sql", "-c", """CREATE USER loader PASSWORD 'pw'; GRANT reader ON DATABASE lake TO loader;
                                            GRANT writer ON DATABASE "lake@ld/*" TO loader""")
-            writes.create(lake, lake.main)
-            writes.create(lake, lake.main)
+            for _ in range(3):
+                writes.create(lake, lake.main)
             lake.note_commit(lake.main)
             mirror = Mirror(lake)
             mirror.skip()

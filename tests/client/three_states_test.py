@@ -1,0 +1,177 @@
+"""Merges are decided by three states and by names: replacements, equal changes, stacks, and branches of the past."""
+
+import contextlib
+import os
+from unittest import mock
+
+import psycopg2
+
+from harness import CommandError, Server, varve
+from merge_fixture import BASE, EXPIRE, FLUSH, MergeCase, insert
+
+VIEW = "BEGIN; DROP VIEW IF EXISTS v; CREATE VIEW v AS SELECT {} AS n; COMMIT;"
+SWAP = "CREATE TABLE new AS FROM t; ALTER TABLE t RENAME TO backup; ALTER TABLE new RENAME TO t;"
+RETYPE = "ALTER TABLE t ADD copy BIGINT; UPDATE t SET copy = i; ALTER TABLE t DROP i; ALTER TABLE t RENAME copy TO i;"
+
+
+class StatesCase(MergeCase):
+    FLAGS = ()
+
+    def count(self, table="t", alias="m"):
+        return self.on(alias, f"SELECT count(i % 2) FROM {table}")[0][0]
+
+    def merge(self, *arguments):
+        self.varve("merge", *arguments)
+        self.varve("verify", "--files")
+
+
+class ReplacementTest(StatesCase):
+    def test_a_name_that_means_another_table(self):
+        for write in insert("t", 500, 50), "DELETE FROM t WHERE i = 50;", "COMMENT ON TABLE t IS 'x';":
+            self.assert_conflict(SWAP, write, "main has replaced it")
+            self.assert_conflict(write, SWAP, "the branch has replaced it")
+
+    def test_a_name_that_means_another_column(self):
+        self.assert_conflict(RETYPE, insert("t", 500, 3), "main has replaced the column i")
+        self.assert_conflict(insert("t", 500, 50), RETYPE, "the branch has replaced the column i")
+
+    def test_a_delete_beside_a_flush_is_a_change(self):
+        self.assert_conflict(f"BEGIN; DELETE FROM t WHERE i < 70; {FLUSH} COMMIT;", "CREATE OR REPLACE TABLE t AS FROM t;",
+                             "main's changes would be lost")
+
+    def test_a_variant_of_another_type_is_a_change(self):
+        self.diverge("DELETE FROM w WHERE i >= 170", "UPDATE w SET doc = {'n': 42}::VARIANT WHERE i < 30",
+                     "CREATE TABLE w AS SELECT range AS i, {'n': '42'}::VARIANT AS doc FROM range(200)")
+        self.merge("b")
+        self.assertEqual(self.on("m", "SELECT count(*) FILTER (variant_typeof(doc.n) <> 'VARCHAR') FROM w"), [(30,)])
+
+    def test_a_name_in_two_schemas_must_be_qualified(self):
+        self.diverge("", insert("t", 500, 5) + "CREATE SCHEMA s; CREATE TABLE s.t AS FROM t;")
+        self.assert_refused("is in more than one schema", "--only=t")
+        self.merge("b", "--only=main.t")
+        self.assertIn("already merged", self.varve("merge", "b", "--only=main.t"))
+        with self.assertRaisesRegex(CommandError, "--only=main.t left out s, s.t"):
+            self.varve("merge", "b", "--only=s.t")
+
+
+class NoConflictTest(StatesCase):
+    def test_views_that_are_written_again(self):
+        for on_main, on_branch, expected in (1, 1, 1), (1, 2, 2), (2, 1, 2), (2, 2, 2):
+            self.diverge(VIEW.format(on_main), VIEW.format(on_branch), VIEW.format(1))
+            self.merge("b")
+            self.assertEqual(self.on("m", "FROM v"), [(expected,)])
+        self.assert_conflict(VIEW.format(2), VIEW.format(3), "view main.v", BASE + VIEW.format(1))
+
+    def test_the_same_new_schema(self):
+        for schema in "marts", '"not plain"':
+            create = f"CREATE SCHEMA {schema}; CREATE TABLE {schema}.{{}} AS FROM t;"
+            self.diverge(create.format("one"), create.format("two"))
+            self.merge("b")
+            self.assertEqual([self.count(f"{schema}.{name}") for name in ("one", "two")], [183, 183])
+
+    def test_the_same_new_column_and_a_comment(self):
+        add = "ALTER TABLE t ADD n INT; INSERT INTO t SELECT range, 'x', 1 FROM range({}, {});"
+        self.diverge(add.format(500, 503), add.format(600, 603) + "COMMENT ON TABLE t IS 'checked';")
+        self.merge("b")
+        self.duck.sql("DETACH b")
+        self.assertEqual(self.on("m", "SELECT sum(n)::INT, (SELECT max(comment) FROM duckdb_tables() "
+                                      "WHERE database_name = 'm') FROM t"), [(6, "checked")])
+
+    def test_a_drop_after_changes_that_main_has_taken_back(self):
+        self.diverge("UPDATE t SET s = s || '!'; UPDATE t SET s = rtrim(s, '!');", "DROP TABLE t")
+        self.assertEqual(self.report("merge", "b")["main.t"]["rows_deleted"], "183")
+
+    def test_a_fold_leaves_a_fast_forward(self):
+        self.diverge("", insert("t", 500, 50) + "DELETE FROM t WHERE i < 70;", BASE + insert("t", 300, 50))
+        self.varve("maintenance", "apply")
+        self.assertGreater(self.head("m"), self.fork)
+        self.merge("b", "--ff-only", "--strict")
+        self.assertEqual(self.count(), 233)
+
+    def test_a_strict_merge_refuses_only_shared_tables(self):
+        self.diverge(insert("t", 500, 3), insert("t", 500, 3) + insert("u", 500, 3))
+        self.assert_refused("table main.t: .* --strict forbids. Nothing", "--strict")
+        self.merge("b", "--strict", "--only=u")
+
+    def test_empty_snapshots_do_not_count_for_retention(self):
+        self.diverge("", "DELETE FROM u WHERE i < 20; DELETE FROM u WHERE i < 40;")
+        for day in range(4):
+            self.on("m", insert("t", 500 + day, 1))
+            self.varve("branch", "update", "b")
+        self.merge("b")
+        self.assertGreater(self.head("m"), self.fork + 8)
+        self.varve("gc", "apply", "--keep-last=7")
+        self.assertEqual(self.count(f"u AT (VERSION => {self.fork})"), 100)
+
+
+class MergeBaseTest(StatesCase):
+    def stack(self, on_parent, on_child):
+        self.diverge(insert("t", 400, 30) + "CREATE TABLE other (i INT);", on_parent)
+        self.branch("child", "--from=b")
+        self.on("b", on_child)
+
+    def test_either_branch_of_a_stack_can_be_merged_first(self):
+        for order in ("b", "child"), ("child", "b"):
+            self.stack(insert("t", 500, 50) + "CREATE TABLE n AS FROM u;",
+                       "UPDATE t SET s = 'new' WHERE i >= 530; DELETE FROM n WHERE i < 30; ALTER TABLE n ADD j INT;")
+            self.attach("b", f"{self.lake}@b")
+            self.on("b", insert("n", 700, 3))
+            for name in order:
+                self.merge(name)
+            self.assertEqual(self.on("m", "SELECT count(DISTINCT rowid), count(*) FILTER (s = 'new') FROM t"), [(263, 20)])
+            self.assertEqual(self.on("m", "SELECT count(DISTINCT rowid), count(j) FROM n"), [(73, 0)])
+
+    def test_a_child_conflicts_with_later_changes_to_its_parents_rows(self):
+        self.stack(insert("t", 500, 50), "DELETE FROM t WHERE i = 510")
+        self.merge("b")
+        self.on("m", "UPDATE t SET s = 'main' WHERE i = 510")
+        with self.assertRaisesRegex(CommandError, "both sides have changed the row"):
+            self.varve("merge", "child")
+
+    def test_what_a_child_leaves_out_stays_with_its_parent(self):
+        self.stack(insert("t", 500, 50), insert("u", 500, 3))
+        self.merge("child", "--only=u")
+        self.merge("b")
+        self.assertEqual((self.count("t"), self.count("u")), (263, 103))
+
+    def test_a_branch_of_the_past(self):
+        for start in "--at=6", "--from=then":
+            self.start()
+            self.on("m", "DELETE FROM u WHERE i < 50;" + insert("u", 200, 20) + "CREATE TABLE later (i INT)")
+            self.varve("tag", "create", "then", "--at=6")
+            self.branch("b", start)
+            self.on("m", EXPIRE)
+            self.on("b", "UPDATE u SET s = 'x' WHERE i = 5")
+            self.assert_refused("both sides have changed the row")
+            self.varve("branch", "update", "b", "--exclude=u")
+            self.branch("past", "--from=then")
+            self.on("b", "DELETE FROM u WHERE i >= 80; CREATE TABLE own AS FROM u")
+            self.merge("past")
+            self.assertEqual((self.count("u"), self.count("own"), self.count("later")), (50, 80, 0))
+
+    def test_a_grant_survives_an_update(self):
+        server = self.enterContext(Server())
+        server.set_role("admin")
+        main = server.attach()
+        main.sql("CREATE TABLE t (i INT)")
+        server.varve("branch", "create", "b")
+        server.attach("lake@b").sql("CREATE TABLE report AS FROM range(77)")
+
+        def on_branch(statement):
+            with contextlib.closing(psycopg2.connect(server.conninfo("lake@b"))) as connection:
+                connection.autocommit = True
+                connection.cursor().execute(statement)
+
+        def shown_tables():
+            with mock.patch.dict(os.environ, PGUSER="bi", PGPASSWORD="pw"):
+                return varve("sql", "-c", "SELECT table_name FROM ducklake_table", "--format=csv",
+                             f"--server=127.0.0.1:{server.port}/lake@b").split()[1:]
+
+        on_branch("CREATE USER bi PASSWORD 'pw'")
+        on_branch('GRANT CONNECT ON DATABASE "lake@b" TO bi')
+        on_branch("GRANT SELECT ON report TO bi")
+        main.sql("CREATE TABLE other (i INT)")
+        server.varve("branch", "update", "b")
+        self.assertEqual(shown_tables(), ["report"])
+        on_branch("REVOKE SELECT ON report FROM bi")
+        self.assertRaisesRegex(CommandError, "does not exist", shown_tables)

@@ -1,0 +1,137 @@
+"""Restore, undrop and unmerge are ordinary changes: table_changes lists their difference, and nothing else."""
+
+from harness import CommandError, Server
+from merge_fixture import COMPACT, EXPIRE, FLUSH, MergeCase, insert
+
+START = ("CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 100) + insert("t", 100, 100) + insert("t", 200, 3)
+         + "DELETE FROM t WHERE i < 20; DELETE FROM t WHERE i = 150;")
+MISTAKES = {
+    "insert": insert("t", 500, 50) + insert("t", 600, 3),
+    "delete": "DELETE FROM t WHERE i BETWEEN 30 AND 60 OR i IN (160, 201);",
+    "update": "UPDATE t SET s = 'wrong' WHERE i % 3 = 0;",
+    "update that changes few": "UPDATE t SET s = if(i = 50, 'wrong', s);",
+    "reload": "DELETE FROM t;" + insert("t", 0, 100),
+    "insert and delete": insert("t", 500, 50) + "DELETE FROM t WHERE i IN (21, 501);",
+    "flush and merge": insert("t", 500, 50) + insert("t", 600, 50) + insert("t", 700, 2) + FLUSH + COMPACT,
+}
+CLEAN_UP = "CALL ducklake_cleanup_old_files(current_catalog(), cleanup_all => true);"
+
+
+class UndoTest(MergeCase):
+    FLAGS = ()
+
+    def rows(self, table="t"):
+        return set(self.on("m", f"SELECT rowid, * FROM {table}"))
+
+    def changes(self, first, last):
+        return sorted(self.on("m", f"""SELECT snapshot_id, change_type IN ('insert', 'update_postimage'), rowid, i, s
+                                       FROM table_changes('t', {first}, {last})"""))
+
+    def assert_undoes(self, expected, *command):
+        """The table gets these rows by one snapshot, which lists the difference."""
+        before, head = self.rows(), self.head("m")
+        earlier = self.changes(1, head)
+        self.varve(*command)
+        self.assertEqual((self.rows(), self.head("m")), (expected, head + 1))
+        self.assertEqual(self.changes(head + 1, head + 1), sorted([(head + 1, False, *row) for row in before - expected]
+                                                                  + [(head + 1, True, *row) for row in expected - before]))
+        self.assertEqual(self.changes(1, head), earlier)
+        self.varve("verify", "--read-files")
+
+    def test_a_restore_lists_its_difference_with_and_without_folds(self):
+        for name, mistake in MISTAKES.items():
+            for folds in (), ("before",), ("after",):
+                with self.subTest(name, folds=folds):
+                    self.start(START)
+                    if "before" in folds:
+                        self.varve("maintenance", "apply")
+                    good, expected = self.head("m"), self.rows()
+                    self.on("m", mistake)
+                    if "after" in folds:
+                        self.varve("maintenance", "apply")
+                        self.on("m", CLEAN_UP)
+                    self.assert_undoes(expected, "restore", "t", f"--to={good}")
+                    head = self.head("m")
+                    self.varve("restore", "t", f"--to={good}")
+                    self.assertEqual(self.head("m"), head)
+
+    def test_an_undrop_inserts_the_rows_that_were_there(self):
+        self.start(START)
+        expected = self.rows()
+        self.on("m", "DROP TABLE t")
+        self.varve("undrop", "t")
+        head = self.head("m")
+        self.assertEqual(self.changes(head, head), sorted((head, True, *row) for row in expected))
+
+    def test_whole_files_return_without_a_copy(self):
+        self.start("CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 100))
+        expected = self.rows()
+        self.on("m", "UPDATE t SET s = 'wrong'")
+        files = self.server.files(self.lake)
+        self.assert_undoes(expected, "restore", "t", "--to=2")
+        self.assertEqual(self.server.files(self.lake), files)
+
+    def test_a_restore_by_metadata_alone(self):
+        self.start(START)
+        good, expected = self.head("m"), self.rows()
+        self.on("m", "DELETE FROM t WHERE i = 30")
+        files = self.server.files(self.lake)
+        self.varve("restore", "t", f"--to={good}", "--metadata-only")
+        self.assertEqual((self.rows(), self.server.files(self.lake)), (expected, files))
+
+    def test_a_server_that_may_add_no_files_warns(self):
+        server = self.enterContext(Server("--forbid-new-files"))
+        duck = server.attach()
+        duck.sql("CREATE TABLE t AS FROM range(100); DELETE FROM t WHERE range < 20")
+        files = server.files()
+        done = server.run("restore", "t", "--to=1")
+        self.assertRegex(done.stderr, "table_changes lists wrongly: .* --forbid-new-files")
+        self.assertEqual((duck.sql("SELECT count(range % 2) FROM t"), server.files()), ([(100,)], files))
+
+    def test_a_tag_is_restored_after_its_snapshot_has_expired(self):
+        self.start(START + "ALTER TABLE t SET PARTITIONED BY (i); CREATE MACRO twice(n) AS 2 * n;"
+                   "CREATE VIEW v AS FROM t WHERE i < 50")
+        expected = self.rows()
+        self.varve("tag", "create", "good")
+        self.on("m", f"DROP VIEW v; DROP MACRO twice; CREATE OR REPLACE TABLE t AS FROM range(5); {EXPIRE} {CLEAN_UP}")
+        self.varve("restore", "--all", "--to-tag=good")
+        self.varve("tag", "drop", "good")
+        self.on("m", CLEAN_UP)
+        self.assertEqual(self.rows(), expected)
+        self.on("m", insert("t", 500, 12))
+        self.assertEqual(self.on("m", "SELECT count(DISTINCT rowid), (SELECT twice(count(*)) FROM v) FROM t"), [(194, 60)])
+        self.varve("verify", "--read-files")
+
+    def test_a_restore_replaces_what_has_the_name(self):
+        self.start("CREATE TABLE t AS FROM range(100); CREATE VIEW v AS SELECT 1 AS n; CREATE OR REPLACE VIEW v AS SELECT 2;"
+                   "CREATE OR REPLACE TABLE t AS FROM range(5)")
+        done = self.server.run("restore", "t", "--to=2", lake=self.lake)
+        self.assertIn('this drops table "main"."t"', done.stderr)
+        self.varve("restore", "v", "--to=2")
+        self.assertEqual(self.on("m", "SELECT count(*), (FROM v) FROM t"), [(100, 1)])
+
+    def test_an_unmerge_goes_by_the_rows_that_are_there(self):
+        self.diverge("", MISTAKES["insert"] + MISTAKES["update"], START)
+        expected = self.rows()
+        self.varve("merge", "b")
+        merged, rows = self.head("m"), self.rows()
+        self.on("m", "DELETE FROM t WHERE i = 501")
+        self.assert_undoes(expected, "unmerge", "b")
+        self.assertIn("nothing to undo", self.varve("unmerge", "b"))
+        self.assert_undoes(rows, "restore", "t", f"--to={merged}")
+        self.assert_undoes(expected, "unmerge", "b")
+
+    def test_an_unmerge_keeps_later_tables(self):
+        self.diverge("", "DROP SCHEMA s CASCADE", "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
+        self.varve("merge", "b")
+        self.on("m", "CREATE SCHEMA s; CREATE TABLE s.fresh AS FROM range(50)")
+        self.varve("unmerge", "b")
+        self.assertEqual((len(self.rows("s.t")), len(self.rows("s.fresh"))), (100, 50))
+
+    def test_rows_do_not_return_to_a_replaced_table_or_column(self):
+        for replacement in ("CREATE TABLE new AS FROM t; ALTER TABLE t RENAME TO old; ALTER TABLE new RENAME TO t; DROP TABLE old",
+                            "ALTER TABLE t ADD copy TEXT; UPDATE t SET copy = s; ALTER TABLE t DROP s; ALTER TABLE t RENAME copy TO s"):
+            self.diverge("", replacement, START)
+            self.varve("merge", "b")
+            with self.assertRaisesRegex(CommandError, "replaced"):
+                self.varve("unmerge", "b", "--rows-only")

@@ -1,0 +1,108 @@
+"""A dbt project is built on a branch beside a writer on main, merged, and unmerged.
+
+dbt reports its use to its makers. That is switched off, and the test runs in a network namespace with loopback only.
+"""
+
+import json
+import os
+import subprocess
+import sys
+import threading
+import unittest
+from pathlib import Path
+
+from tests.client.harness import CommandError, Server
+
+ROOT = Path(__file__).resolve().parents[2]
+DBT = ROOT / "build" / "third_party" / "dbt" / "dbt"
+PROJECT = {
+    "dbt_project.yml": "name: shop\nversion: '1.0.0'\nprofile: shop\nflags:\n  send_anonymous_usage_stats: false\n",
+    "models/sources.yml": "sources:\n  - name: raw\n    schema: raw\n    tables: [{name: orders}, {name: customers}]\n",
+    "models/staged.sql": "{{ config(materialized='view') }} SELECT id, amount FROM {{ source('raw', 'orders') }}",
+    "models/totals.sql": "{{ config(materialized='table') }} SELECT count(*) AS n FROM {{ ref('staged') }}",
+    "models/facts.sql": "{{ config(materialized='incremental', unique_key='id') }} FROM {{ ref('staged') }}"
+                        "{% if is_incremental() %} WHERE id >= (SELECT max(id) - 19 FROM {{ this }}) {% endif %}",
+    "snapshots/history.sql": "{% snapshot history %}{{ config(unique_key='id', strategy='check', check_cols=['tier']) }}"
+                             " FROM {{ source('raw', 'customers') }} {% endsnapshot %}",
+}
+REPORT = "{{ config(materialized='table', schema='marts') }} SELECT sum(amount)::INT AS sum FROM {{ ref('facts') }}"
+STATE = """SELECT (FROM totals), (SELECT count(*) FROM facts), (SELECT count(DISTINCT id) FROM facts),
+                  (SELECT count(*) FROM history), (SELECT count(*) FROM history WHERE dbt_valid_to IS NULL),
+                  (SELECT count(*) FROM duckdb_tables() WHERE table_name = 'report')"""
+
+
+def in_namespace(test):
+    """Runs the test in a process of its own, which has no network but loopback."""
+    def run(self):
+        if os.environ.get("VARVE_TEST_IN_NAMESPACE"):
+            return test(self)
+        name = f"tests.ecosystem.dbt_test.{type(self).__name__}.{test.__name__}"
+        subprocess.run(["unshare", "-rn", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-B",
+                        "-m", "unittest", name], cwd=ROOT, env=os.environ | {"VARVE_TEST_IN_NAMESPACE": "1"}, check=True)
+    return run
+
+
+class DbtTest(unittest.TestCase):
+    def start(self):
+        self.server = self.enterContext(Server())
+        self.project = self.server.folder / "project"
+        for name, text in PROJECT.items():
+            (self.project / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.project / name).write_text(text)
+        self.main = self.server.attach()
+        self.main.sql("""CREATE SCHEMA raw; CREATE TABLE raw.events (id INT);
+                         CREATE TABLE raw.orders AS SELECT range AS id, 10 AS amount FROM range(100);
+                         CREATE TABLE raw.customers AS SELECT range AS id, 'new' AS tier FROM range(50)""")
+        self.dbt("lake", "build")
+        self.server.varve("branch", "create", "pr")
+
+    def dbt(self, database, *arguments):
+        target = {"type": "duckdb", "path": ":memory:", "database": "lake", "threads": 1,
+                  "settings": {"autoinstall_known_extensions": False},
+                  "attach": [{"path": f"ducklake:postgres:{self.server.conninfo(database)}", "alias": "lake"}]}
+        (self.project / "profiles.yml").write_text(json.dumps({"shop": {"target": "t", "outputs": {"t": target}}}))
+        done = subprocess.run([DBT, *arguments], cwd=self.project, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def write_events(self, is_done, written):
+        writer = self.server.attach()
+        while not is_done.wait(0.1):
+            writer.sql("INSERT INTO raw.events VALUES (1)")
+            written.append(1)
+
+    @in_namespace
+    def test_a_project_is_built_on_a_branch_merged_and_unmerged(self):
+        self.start()
+        before, is_done, written = self.main.sql(STATE), threading.Event(), []
+        self.assertEqual(before, [(100, 100, 100, 50, 50, 0)])
+        writer = threading.Thread(target=self.write_events, args=(is_done, written))
+        writer.start()
+        try:
+            self.server.attach("lake@pr").sql("""INSERT INTO raw.orders SELECT range, 20 FROM range(100, 150);
+                                                 UPDATE raw.customers SET tier = 'gold' WHERE id < 20""")
+            self.dbt("lake", "run", "--select=staged")
+            (self.project / "models" / "report.sql").write_text(REPORT)
+            self.dbt("lake@pr", "build")
+            self.server.varve("merge", "pr", "--strict")
+            self.assertEqual(self.main.sql(STATE), [(150, 150, 150, 70, 50, 1)])
+            self.assertEqual(self.main.sql("FROM main_marts.report"), [(2000,)])
+            self.server.varve("unmerge", "pr")
+        finally:
+            is_done.set()
+            writer.join()
+        self.assertEqual(self.main.sql(STATE), before)
+        self.assertEqual(self.main.sql("SELECT (SELECT count(*) FROM staged), count(*) FROM raw.events"),
+                         [(100, len(written))])
+        self.dbt("lake", "build")
+        self.server.varve("verify", "--read-files")
+
+    @in_namespace
+    def test_a_strict_merge_refuses_an_incremental_model_that_both_sides_have_loaded(self):
+        self.start()
+        self.main.sql("INSERT INTO raw.orders SELECT range, 20 FROM range(100, 150)")
+        self.server.varve("branch", "update", "pr")
+        (self.project / "models" / "facts.sql").write_text(PROJECT["models/facts.sql"].replace("- 19", "+ 1"))
+        for database in "lake", "lake@pr":
+            self.dbt(database, "run", "--select=staged facts")
+        with self.assertRaisesRegex(CommandError, "table main.facts: .* which --strict forbids. Nothing"):
+            self.server.varve("merge", "pr", "--strict")
