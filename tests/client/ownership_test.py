@@ -95,7 +95,7 @@ class OwnershipTest(unittest.TestCase):
         server.start()
         server.attach().sql(CLEAN_UP)
         self.assertEqual(server.files(), files)
-        self.assertIn("a later state of this catalog", doctor(server))
+        eventually(lambda: "a later state of this catalog" in doctor(server))  # a background job of the writer finds it
         server.varve("adopt")
         eventually(lambda: "varve adopt" not in doctor(server))
         server.attach().sql("INSERT INTO t FROM range(100)")

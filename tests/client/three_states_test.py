@@ -36,7 +36,8 @@ class ReplacementTest(StatesCase):
         self.assert_conflict(insert("t", 500, 50), RETYPE, "the branch has replaced the column i")
 
     def test_a_delete_beside_a_flush_is_a_change(self):
-        self.assert_conflict(f"BEGIN; DELETE FROM t WHERE i < 70; {FLUSH} COMMIT;", "CREATE OR REPLACE TABLE t AS FROM t;",
+        self.assert_conflict(f"BEGIN; DELETE FROM t WHERE i < 70; {FLUSH} COMMIT;",
+                             "CREATE OR REPLACE TABLE t AS FROM t;",
                              "main's changes would be lost")
 
     def test_a_variant_of_another_type_is_a_change(self):
@@ -118,7 +119,8 @@ class MergeBaseTest(StatesCase):
             self.on("b", insert("n", 700, 3))
             for name in order:
                 self.merge(name)
-            self.assertEqual(self.on("m", "SELECT count(DISTINCT rowid), count(*) FILTER (s = 'new') FROM t"), [(263, 20)])
+            self.assertEqual(self.on("m", "SELECT count(DISTINCT rowid), count(*) FILTER (s = 'new') FROM t"),
+                             [(263, 20)])
             self.assertEqual(self.on("m", "SELECT count(DISTINCT rowid), count(j) FROM n"), [(73, 0)])
 
     def test_a_child_conflicts_with_later_changes_to_its_parents_rows(self):

@@ -33,8 +33,9 @@ class UndoTest(MergeCase):
         earlier = self.changes(1, head)
         self.varve(*command)
         self.assertEqual((self.rows(), self.head("m")), (expected, head + 1))
-        self.assertEqual(self.changes(head + 1, head + 1), sorted([(head + 1, False, *row) for row in before - expected]
-                                                                  + [(head + 1, True, *row) for row in expected - before]))
+        self.assertEqual(self.changes(head + 1, head + 1),
+                         sorted([(head + 1, False, *row) for row in before - expected]
+                                + [(head + 1, True, *row) for row in expected - before]))
         self.assertEqual(self.changes(1, head), earlier)
         self.varve("verify", "--read-files")
 
@@ -99,11 +100,13 @@ class UndoTest(MergeCase):
         self.on("m", CLEAN_UP)
         self.assertEqual(self.rows(), expected)
         self.on("m", insert("t", 500, 12))
-        self.assertEqual(self.on("m", "SELECT count(DISTINCT rowid), (SELECT twice(count(*)) FROM v) FROM t"), [(194, 60)])
+        self.assertEqual(self.on("m", "SELECT count(DISTINCT rowid), (SELECT twice(count(*)) FROM v) FROM t"),
+                         [(194, 60)])
         self.varve("verify", "--read-files")
 
     def test_a_restore_replaces_what_has_the_name(self):
-        self.start("CREATE TABLE t AS FROM range(100); CREATE VIEW v AS SELECT 1 AS n; CREATE OR REPLACE VIEW v AS SELECT 2;"
+        self.start("CREATE TABLE t AS FROM range(100); CREATE VIEW v AS SELECT 1 AS n;"
+                   "CREATE OR REPLACE VIEW v AS SELECT 2;"
                    "CREATE OR REPLACE TABLE t AS FROM range(5)")
         done = self.server.run("restore", "t", "--to=2", lake=self.lake)
         self.assertIn('this drops table "main"."t"', done.stderr)
@@ -129,8 +132,10 @@ class UndoTest(MergeCase):
         self.assertEqual((len(self.rows("s.t")), len(self.rows("s.fresh"))), (100, 50))
 
     def test_rows_do_not_return_to_a_replaced_table_or_column(self):
-        for replacement in ("CREATE TABLE new AS FROM t; ALTER TABLE t RENAME TO old; ALTER TABLE new RENAME TO t; DROP TABLE old",
-                            "ALTER TABLE t ADD copy TEXT; UPDATE t SET copy = s; ALTER TABLE t DROP s; ALTER TABLE t RENAME copy TO s"):
+        for replacement in ("CREATE TABLE new AS FROM t; ALTER TABLE t RENAME TO old;"
+                            "ALTER TABLE new RENAME TO t; DROP TABLE old",
+                            "ALTER TABLE t ADD copy TEXT; UPDATE t SET copy = s; ALTER TABLE t DROP s;"
+                            "ALTER TABLE t RENAME copy TO s"):
             self.diverge("", replacement, START)
             self.varve("merge", "b")
             with self.assertRaisesRegex(CommandError, "replaced"):

@@ -22,7 +22,8 @@ PROJECT = {
     "models/totals.sql": "{{ config(materialized='table') }} SELECT count(*) AS n FROM {{ ref('staged') }}",
     "models/facts.sql": "{{ config(materialized='incremental', unique_key='id') }} FROM {{ ref('staged') }}"
                         "{% if is_incremental() %} WHERE id >= (SELECT max(id) - 19 FROM {{ this }}) {% endif %}",
-    "snapshots/history.sql": "{% snapshot history %}{{ config(unique_key='id', strategy='check', check_cols=['tier']) }}"
+    "snapshots/history.sql": "{% snapshot history %}"
+                             "{{ config(unique_key='id', strategy='check', check_cols=['tier']) }}"
                              " FROM {{ source('raw', 'customers') }} {% endsnapshot %}",
 }
 REPORT = "{{ config(materialized='table', schema='marts') }} SELECT sum(amount)::INT AS sum FROM {{ ref('facts') }}"
@@ -38,7 +39,8 @@ def in_namespace(test):
             return test(self)
         name = f"tests.ecosystem.dbt_test.{type(self).__name__}.{test.__name__}"
         subprocess.run(["unshare", "-rn", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-B",
-                        "-m", "unittest", name], cwd=ROOT, env=os.environ | {"VARVE_TEST_IN_NAMESPACE": "1"}, check=True)
+                        "-m", "unittest", name], cwd=ROOT,
+                       env=os.environ | {"VARVE_TEST_IN_NAMESPACE": "1"}, check=True)
     return run
 
 

@@ -62,6 +62,17 @@ TEST_F(TransactionFiles, LaterFilesTakeTheNextRowIdsAndWidenBounds) {
               ElementsAre("1 | 1 | false | - | -5 | 500 | -", "1 | 3 | - | - | - | - | -"));
 }
 
+TEST_F(TransactionFiles, BoundsThatAConcurrentCommitLeftUnknownStayUnknown) {
+  absl::StatusOr<Transaction> later = BeginTransaction(catalog_.get(), {});
+  ASSERT_TRUE(later.ok()) << later.status();
+  Must(later->RegisterDataFiles(1, FilesOf({"b.parquet 10 100; 1 5 9 0"})).status());
+  Register({"a.parquet 100 2000; 1 - - 0"});
+  Commit();
+  Must(later->Commit().status());
+  EXPECT_THAT(Rows("table_column_stats", {.columns = std::vector<size_t>{1, 4, 5}}),
+              ElementsAre("1 | - | -"));
+}
+
 TEST_F(TransactionFiles, AFileSaysEverythingThereIsToSay) {
   const std::vector<NameMapping> names = {
       {.column_id = 0, .source_name = "ID", .target_field_id = 1},

@@ -73,7 +73,8 @@ def read_all_snapshots(lake, ref):
     queries = []
     for snapshot, name in tables:
         quoted = '"' + name.replace(".", '"."', 1) + '"'
-        queries.append(f"SELECT {snapshot}, '{name}', count(*), sum(hash(t))::TEXT FROM {quoted} t AT (VERSION => {snapshot})")
+        queries.append(f"SELECT {snapshot}, '{name}', count(*), sum(hash(t))::TEXT "
+                       f"FROM {quoted} t AT (VERSION => {snapshot})")
     return set(lake.query(ref, ";".join(queries)))
 
 

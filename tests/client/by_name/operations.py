@@ -20,7 +20,8 @@ def retained(lake, ref):
 
 def start_ref(lake, name, source, is_tag=False, at=None):
     state = (source.state if at is None else source.past[at]).copy()
-    ref = Ref(name, state, is_tag, state.copy(), past={key: one for key, one in source.past.items() if key <= (at or key)})
+    ref = Ref(name, state, is_tag, state.copy(),
+              past={key: one for key, one in source.past.items() if key <= (at or key)})
     if source.commits:
         ref.base, ref.commits, ref.is_of_main = source.base.copy(), list(source.commits), False
         ref.published, ref.discarded = dict(source.published), set(source.discarded)
@@ -69,7 +70,8 @@ def select(branch, flag, name, state=None):
     source = state.copy()
     source.take(branch.base, discarded)
     source.schemas = (branch.base.schemas if flag == "only" else state.schemas) | source.used_schemas()
-    return source, discarded | ({"marts"} if flag == "only" and "marts" not in source.schemas - branch.base.schemas else set())
+    discards_marts = flag == "only" and "marts" not in source.schemas - branch.base.schemas
+    return source, discarded | ({"marts"} if discards_marts else set())
 
 
 def draw_selection(lake, branch):
@@ -98,7 +100,8 @@ def judge(lake, kind, outcome, command):
 
 def doubt_undrops(lake, branch, outcome):
     """Main may have expired a table that the branch has brought back."""
-    if lake.floor and any(token not in branch.base.tables and token in branch.base.dropped for token in branch.state.tables):
+    if lake.floor and any(token not in branch.base.tables and token in branch.base.dropped
+                          for token in branch.state.tables):
         outcome.doubts.append("an undrop of an expired table")
 
 
@@ -131,7 +134,8 @@ def publish(lake, branch, flags, selection, command):
     doubt_undrops(lake, branch, outcome)
     flags = [*flags, *([f"--{selection[0]}={selection[1]}"] if selection[0] else [])]
     before, snapshot = lake.main.state, lake.head(lake.main)
-    if (output := judge(lake, "merge", outcome, lambda: command("merge", branch.name, *flags, "--format=csv"))) is not None:
+    output = judge(lake, "merge", outcome, lambda: command("merge", branch.name, *flags, "--format=csv"))
+    if output is not None:
         check_report(output, before, outcome.state)
         lake.main.state = outcome.state
         lake.detach(lake.refs.pop(branch.name))
@@ -147,7 +151,8 @@ def publish(lake, branch, flags, selection, command):
 def merge(lake):
     if not (branch := choose_branch(lake)) or not branch.commits:
         return False
-    flags = [flag for flag, share in {"--squash": 0.2, "--strict": 0.15, "--ff-only": 0.08}.items() if lake.rng.random() < share]
+    flags = [flag for flag, share in {"--squash": 0.2, "--strict": 0.15, "--ff-only": 0.08}.items()
+             if lake.rng.random() < share]
     return publish(lake, branch, flags, draw_selection(lake, branch), lake.varve)
 
 
@@ -184,7 +189,8 @@ def update(lake):
     outcome = model.merge(branch.base, source, lake.main.state)
     doubt_undrops(lake, branch, outcome)
     flags = [f"--{selection[0]}={selection[1]}"] if selection[0] else []
-    is_stacked = any(ref is not branch and dict(ref.commits).keys() & dict(branch.commits).keys() for ref in lake.refs.values())
+    is_stacked = any(ref is not branch and dict(ref.commits).keys() & dict(branch.commits).keys()
+                     for ref in lake.refs.values())
     if not is_stacked and lake.rng.random() < 0.2:
         flags.append("--squash")
     if judge(lake, "update", outcome, lambda: lake.varve("branch", "update", branch.name, *flags)) is None:

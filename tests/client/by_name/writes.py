@@ -41,7 +41,8 @@ def some_rows(lake, table):
     """A few, a run, or all of one load."""
     keys = sorted(table.rows)
     first = lake.rng.choice(keys)
-    low, high = lake.rng.choice([(first, first + 2), (first, first + 15), (first // 100 * 100, first // 100 * 100 + 99)])
+    hundred = first // 100 * 100
+    low, high = lake.rng.choice([(first, first + 2), (first, first + 15), (hundred, hundred + 99)])
     return [key for key in keys if low <= key <= high], f"id BETWEEN {low} AND {high}"
 
 
@@ -69,7 +70,8 @@ def delete(lake, ref, token, table):
 def update(lake, ref, token, table):
     if not table.rows or not table.columns:
         return False
-    (keys, condition), (column, name), value = some_rows(lake, table), lake.rng.choice(table.columns), next(lake.numbers)
+    keys, condition = some_rows(lake, table)
+    (column, name), value = lake.rng.choice(table.columns), next(lake.numbers)
     lake.write(ref, f"UPDATE {table.name} SET {name} = -{value} WHERE {condition}")
     ref.state.put(token, table.with_rows(table.rows | {key: table.rows[key] | {column: -value} for key in keys}))
 
@@ -106,7 +108,8 @@ def swap(lake, ref, token, table):
         return False
     other_token, other = lake.rng.choice(others)
     lake.write(ref, f"ALTER TABLE {table.name} RENAME TO aside; ALTER TABLE {other.name} RENAME TO "
-                    f"{own_name(table.name)}; ALTER TABLE {schema_of(table.name)}.aside RENAME TO {own_name(other.name)}")
+                    f"{own_name(table.name)}; ALTER TABLE {schema_of(table.name)}.aside "
+                    f"RENAME TO {own_name(other.name)}")
     ref.state.put(token, replace(table, name=other.name))
     ref.state.put(other_token, replace(other, name=table.name))
 
@@ -120,7 +123,8 @@ def add_column(lake, ref, token, table):
     if not (name := free_column(lake, table)):
         return False
     lake.write(ref, f"ALTER TABLE {table.name} ADD COLUMN {name} INT")
-    ref.state.put(token, replace(table, columns=(*table.columns, ((table.added + 1, name), name)), added=table.added + 1))
+    columns = (*table.columns, ((table.added + 1, name), name))
+    ref.state.put(token, replace(table, columns=columns, added=table.added + 1))
 
 
 def drop_column(lake, ref, token, table):
@@ -128,7 +132,8 @@ def drop_column(lake, ref, token, table):
         return False
     column = lake.rng.choice(table.columns)
     lake.write(ref, f"ALTER TABLE {table.name} DROP COLUMN {column[1]}")
-    ref.state.put(token, replace(table, columns=tuple(one for one in table.columns if one != column)).with_rows(table.rows))
+    columns = tuple(one for one in table.columns if one != column)
+    ref.state.put(token, replace(table, columns=columns).with_rows(table.rows))
 
 
 def rename_column(lake, ref, token, table):
@@ -136,7 +141,8 @@ def rename_column(lake, ref, token, table):
         return False
     column = lake.rng.choice(table.columns)
     lake.write(ref, f"ALTER TABLE {table.name} RENAME {column[1]} TO {name}")
-    ref.state.put(token, replace(table, columns=tuple((one[0], name) if one == column else one for one in table.columns)))
+    columns = tuple((one[0], name) if one == column else one for one in table.columns)
+    ref.state.put(token, replace(table, columns=columns))
 
 
 def replace_column(lake, ref, token, table):
@@ -144,7 +150,8 @@ def replace_column(lake, ref, token, table):
     old, name = column = lake.rng.choice(table.columns)
     new = table.added + 1, name
     lake.write(ref, f"ALTER TABLE {table.name} ADD COLUMN copy BIGINT; UPDATE {table.name} SET copy = {name} WHERE "
-                    f"{name} IS NOT NULL; ALTER TABLE {table.name} DROP {name}; ALTER TABLE {table.name} RENAME copy TO {name}")
+                    f"{name} IS NOT NULL; ALTER TABLE {table.name} DROP {name}; "
+                    f"ALTER TABLE {table.name} RENAME copy TO {name}")
     columns = (*(one for one in table.columns if one != column), (new, name))
     rows = {key: row | ({new: row[old]} if old in row else {}) for key, row in table.rows.items()}
     ref.state.put(token, replace(table, columns=columns, added=table.added + 1).with_rows(rows))
@@ -183,7 +190,8 @@ def drop_schema(lake, ref):
         return False
     lake.write(ref, "DROP SCHEMA marts CASCADE")
     ref.state.take(type(ref.state)(), [key for key in ref.state.keys()
-                                       if schema_of(key if isinstance(key, str) else ref.state.tables[key].name) == "marts"])
+                                       if schema_of(key if isinstance(key, str) else ref.state.tables[key].name)
+                                       == "marts"])
     ref.state.schemas.remove("marts")
 
 
