@@ -129,7 +129,7 @@ absl::StatusOr<bool> MayMoveRows(const TableState& now, const StoredDifference& 
       return true;
   }
   for (const ShownFile& file : difference.ended) {
-    if (file.has_snapshots || !file.has_row_id_start) return true;
+    if (file.has_snapshots || file.row_id_start < 0) return true;
     VARVE_ASSIGN_OR_RETURN(const bool is_new, IsOfInsert(now.view, now.table, file.begin));
     if (!is_new) return true;
   }

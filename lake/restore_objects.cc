@@ -9,6 +9,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/column_rules.h"
 #include "lake/columns.h"
 #include "lake/files.h"
 #include "lake/inlined_columns.h"
@@ -127,6 +128,10 @@ absl::StatusOr<Restored> RestoreColumns(Transaction::State* state, const Restore
       if (old != nullptr && old->type != column.type) {
         *is_retyped = true;
         VARVE_RETURN_IF_ERROR(CheckInlinedHistoryFits(*state, past, then, column, *old));
+        if (CheckPromotion(column.name, old->type, column.type).ok()) continue;
+        state->inexact_restores.push_back(StrCat(
+            "column ", QuoteSqlName(column.name), " of ", ObjectText(then), " is ", column.type,
+            " again; table_changes fails on ", old->type, " values that do not fit"));
       }
     }
   }

@@ -69,7 +69,7 @@ class ShownContents {
                                                  .begin = row.begin(),
                                                  .rows = row.Int("record_count"),
                                                  .has_snapshots = row.Int("partial_max") >= 0,
-                                                 .has_row_id_start = row_id_start >= 0,
+                                                 .row_id_start = row_id_start,
                                                  .spans = Spans(row)});
       by_id_[row.Key(1)] = &added->second;
     });

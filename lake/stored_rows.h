@@ -26,9 +26,9 @@ struct ShownFile {
   SnapshotId begin = 0;
   int64_t rows = 0;  // with the deleted ones
   bool has_snapshots = false;
-  bool has_row_id_start = false;
-  bool spans = false;       // it, or its delete file, may also hold later changes
-  std::string delete_file;  // the path
+  int64_t row_id_start = -1;  // -1: none
+  bool spans = false;         // it, or its delete file, may also hold later changes
+  std::string delete_file;    // the path
   int64_t deleted_by_file = 0;
   std::vector<int64_t> inlined_deletes;
 

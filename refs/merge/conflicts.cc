@@ -45,7 +45,10 @@ class ConflictFinder {
   absl::Status CompareObjects(const BranchChanges& changes) {
     for (auto& [id, object] : objects_) {
       VARVE_ASSIGN_OR_RETURN(const bool may_have_changed, states_.MayHaveChangedOnMain(id));
-      if (!may_have_changed || object.branch.empty()) continue;
+      // A restored column needs values that main may have erased without a note.
+      const bool is_altered = object.kind == "table" && object.branch.contains(Act::kAlter) &&
+                              sides_.IdOnMain(id).has_value();
+      if (!(may_have_changed || is_altered) || object.branch.empty()) continue;
       VARVE_ASSIGN_OR_RETURN(const ObjectStates* const states, states_.Of(id, object.branch));
       VARVE_RETURN_IF_ERROR(DescribeActsOfMain(id, *states, &object));
       if (object.kind == "table") {

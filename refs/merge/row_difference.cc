@@ -66,4 +66,20 @@ absl::StatusOr<bool> RowDifference::AddsRows() {
   return !counts.has_value() || counts->added > 0;
 }
 
+absl::StatusOr<bool> RowDifference::MayAddOldRows(int64_t first_new_id) {
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference* const stored, Stored());
+  const auto is_old = [&](const auto& row) { return row.second < first_new_id; };
+  const auto has_returned = [](const auto& file) { return file.first.id != file.second.id; };
+  if (std::ranges::any_of(stored->begun_rows, is_old) ||
+      std::ranges::any_of(stored->changed, has_returned)) {
+    return true;
+  }
+  for (const ShownFile& file : stored->begun) {
+    if (file.has_snapshots || file.row_id_start < first_new_id) return true;
+    VARVE_ASSIGN_OR_RETURN(const bool is_new, IsOfInsert(to_.view, to_.table, file.begin));
+    if (!is_new) return true;
+  }
+  return false;
+}
+
 }  // namespace varve

@@ -32,6 +32,8 @@ class RowDifference {
   absl::StatusOr<bool> IsStoredAlike();
   absl::StatusOr<bool> ChangesRows();
   absl::StatusOr<bool> AddsRows();
+  // Whether it may store rows whose ids are below `first_new_id`, as an update or a restore does.
+  absl::StatusOr<bool> MayAddOldRows(int64_t first_new_id);
   // Reads the files that differ. nullopt: they cannot be read.
   absl::StatusOr<std::optional<Counts>> Count();
 

@@ -203,6 +203,44 @@ absl::StatusOr<bool> HaveBothAddedColumns(const MergeSides& sides, int64_t table
   return branch > base && main > base;
 }
 
+// Whether a restore has brought back a column that the base has dropped.
+absl::StatusOr<bool> RevivesColumn(const TableState& at_base, const ObjectDefinition& base,
+                                   const ObjectDefinition& side) {
+  VARVE_ASSIGN_OR_RETURN(const int64_t highest, HighestColumnId(at_base.view, at_base.table));
+  const std::map<int64_t, Row> before = base.Columns();
+  return std::ranges::any_of(side.Columns(), [&](const auto& column) {
+    return column.first <= highest && !before.contains(column.first);
+  });
+}
+
+// Whether rows may have been stored again, which leaves out dropped columns. No note tells of an
+// erasure.
+absl::StatusOr<bool> MayRewriteRows(const TableState& from, const TableState& to) {
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference stored, CompareStoredRows(from, to));
+  return !(stored.begun.empty() && stored.begun_rows.empty()) &&
+         !(stored.ended.empty() && stored.changed.empty() && stored.ended_rows.empty());
+}
+
+// Empty if a restored column keeps its values.
+absl::StatusOr<std::string> CompareRevivedColumns(const MergeSides& sides, int64_t table,
+                                                  const ObjectStates& states) {
+  if (states.branch.layout == states.main.layout) return "";
+  const TableState base{sides.BaseOf(table), table};
+  for (const bool by_main : {false, true}) {
+    VARVE_ASSIGN_OR_RETURN(const bool revives,
+                           RevivesColumn(base, states.base, by_main ? states.main : states.branch));
+    if (!revives) continue;
+    const TableState other =
+        by_main ? TableState{sides.branch, table} : TableState{sides.main, *sides.IdOnMain(table)};
+    VARVE_ASSIGN_OR_RETURN(const bool loses_values, MayRewriteRows(base, other));
+    if (loses_values) {
+      return StrCat(by_main ? "main" : "the branch", " has restored a dropped column, and ",
+                    by_main ? "the branch" : "main", " has rewritten rows without it");
+    }
+  }
+  return "";
+}
+
 // Empty if the definitions combine with each other. Requires: all three states have the table.
 absl::StatusOr<std::string> CompareDefinitions(const MergeSides& sides,
                                                const BranchChanges& changes, int64_t table,
@@ -296,6 +334,19 @@ absl::StatusOr<std::string> CompareExistence(ObjectStates* states, const BranchC
   return changes_rows ? kLost : "";
 }
 
+// Only the files tell an update from a restore. Where they cannot be read, a restore has brought
+// back the same files or inlined rows, which the commit guard refuses twice.
+absl::StatusOr<bool> MayBothRestoreRows(const MergeSides& sides, int64_t table,
+                                        ObjectStates* states) {
+  VARVE_ASSIGN_OR_RETURN(const int64_t first_new_id, ReadNextRowId(sides.BaseOf(table), table));
+  for (RowDifference* const rows : {&states->rows_of_main, &states->rows_of_branch}) {
+    VARVE_ASSIGN_OR_RETURN(const bool may_restore, rows->MayAddOldRows(first_new_id));
+    if (!may_restore) return false;
+  }
+  VARVE_ASSIGN_OR_RETURN(const auto counts, states->rows_of_branch.Count());
+  return counts.has_value() && counts->added > 0;
+}
+
 // Empty if the branch's files and inlined rows can follow main's as they are.
 absl::StatusOr<std::string> CompareContents(const MergeSides& sides, const BranchChanges& changes,
                                             const Shifts& shifts, int64_t table,
@@ -320,6 +371,8 @@ absl::StatusOr<std::string> CompareContents(const MergeSides& sides, const Branc
   }
   VARVE_ASSIGN_OR_RETURN(std::string reason, comparison.CompareFiles());
   if (!reason.empty()) return reason;
+  VARVE_ASSIGN_OR_RETURN(const bool may_repeat, MayBothRestoreRows(sides, table, states));
+  if (may_repeat) return "both sides may have restored the same rows";
   VARVE_ASSIGN_OR_RETURN(const std::set<std::string> keepable,
                          FindKeepableInlined(sides, *states, table, /*is_squashed=*/false));
   return HasUnkeepableInlined(changes, table, keepable)
@@ -338,6 +391,8 @@ absl::StatusOr<std::string> CompareTable(MergeStates* all, const BranchChanges& 
   std::string reason;
   if (states->base.exists() && states->branch.exists() && states->main.exists()) {
     VARVE_ASSIGN_OR_RETURN(reason, CompareDefinitions(sides, changes, table, *states, *object));
+    if (!reason.empty()) return reason;
+    VARVE_ASSIGN_OR_RETURN(reason, CompareRevivedColumns(sides, table, *states));
     if (!reason.empty()) return reason;
     VARVE_ASSIGN_OR_RETURN(reason, CompareWrites(all, changes, table, states));
   } else {

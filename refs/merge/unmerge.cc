@@ -176,6 +176,10 @@ class Unmerge {
     if (!object.before.exists() && !object.merged.exists()) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(object.now, ReadDefinition(now_.view, id));
     const RelationId relation = (object.before.exists() ? object.before : object.merged).relation;
+    if (relation == kTable && !object.merged.exists() && object.now.exists() &&
+        (request_.rows_only || object.now == object.before)) {
+      return PlanUndropped(id);
+    }
     if (request_.rows_only || object.before == object.merged) {
       return relation == kTable && object.merged.exists() ? PlanRows(id, object) : absl::OkStatus();
     }
@@ -221,8 +225,7 @@ class Unmerge {
   // One that the merge has created, dropped, renamed or altered.
   absl::Status PlanTable(int64_t id, const Definitions& object) {
     const auto& [before, merged, now] = object;
-    if (now == before && before.exists())
-      return merged.exists() ? PlanRows(id, object) : absl::OkStatus();
+    if (now == before && before.exists()) return PlanRows(id, object);
     if (now == before) {
       const std::optional<NamedObject> holder = now_.FindOther(merged, id);
       const std::optional<NamedObject> former = before_.FindOther(merged, id);
@@ -239,6 +242,29 @@ class Unmerge {
             .ChangesRows());
     if (has_changed)
       step.conflict = "the merge has created or altered it, and its rows have changed since";
+    return absl::OkStatus();
+  }
+
+  // One that the merge has dropped. It may be back with what the merge did to its rows before that.
+  absl::Status PlanUndropped(int64_t id) {
+    SnapshotId last_shown = merge_.first - 1;
+    const auto note_end = [&](const VisitedRow& row) {
+      if (row.end() <= merge_.last) last_shown = std::max(last_shown, row.end() - 1);
+      return absl::OkStatus();
+    };
+    VARVE_RETURN_IF_ERROR(
+        CommitView(now_.view.state())
+            .ForEachRow(CommitView::Side::kBefore, kTable, {id}, VersionSet::kEnded, note_end));
+    for (const ReadView& view : {ReadView(now_.view.state(), last_shown), now_.view}) {
+      VARVE_ASSIGN_OR_RETURN(
+          const bool differs,
+          RowDifference({before_.view, id}, {view, id}, std::nullopt, request_.rows).ChangesRows());
+      if (!differs) return absl::OkStatus();
+    }
+    steps_[id] = {
+        .relation = kTable,
+        .action = kRevertAction,
+        .conflict = "the merge has changed its rows and dropped it, and it is back since"};
     return absl::OkStatus();
   }
 

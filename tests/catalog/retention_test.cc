@@ -36,8 +36,9 @@ class RetentionTest : public CatalogFixture {
   void SetUp() override {
     CatalogFixture::SetUp();
     for (int n = 1; n <= 10; ++n) {
-      MustApply(StrCat("snapshot ", n, "\n insert snapshot_changes ", n, "\n insert view ", n,
-                       " | - | ", n, n > 1 ? StrCat("\n end view ", n - 1, " @ ", n) : ""));
+      MustApply(StrCat("snapshot ", n, "\n insert snapshot_changes ", n,
+                       " | created_view:\"main\".\"v\"\n insert view ", n, " | - | ", n,
+                       n > 1 ? StrCat("\n end view ", n - 1, " @ ", n) : ""));
     }
   }
 
@@ -349,6 +350,12 @@ TEST_F(RetentionTest, GcRaisesTheFloorAndDeletesNothing) {
   Reopen();
   EXPECT_EQ(catalog_->LatestState()->retain_from, 5U);
   EXPECT_FALSE(catalog_->At(2).ok());
+}
+
+TEST_F(RetentionTest, KeepLastDoesNotCountEmptySnapshots) {
+  MustApply("snapshot 11\n insert snapshot_changes 11");
+  MustApply("snapshot 12\n insert snapshot_changes 12");
+  EXPECT_EQ(PlanGc(*catalog_, {.keep_last = 2})->floor, 9U);
 }
 
 TEST_F(RetentionTest, KeepLastCountsSnapshots) {

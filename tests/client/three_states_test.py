@@ -40,6 +40,36 @@ class ReplacementTest(StatesCase):
                              "CREATE OR REPLACE TABLE t AS FROM t;",
                              "main's changes would be lost")
 
+    def test_a_restored_column_conflicts_with_its_erasure(self):
+        for rows in 5, 50:
+            with self.subTest(rows=rows):
+                self.start(f"CREATE TABLE t AS SELECT range AS i, 'x' AS v FROM range({rows}); ALTER TABLE t DROP v")
+                self.varve("branch", "create", "b")
+                self.varve("restore", "t", "--to=1", "--ref=b")
+                self.varve("erase", "t", "--expire")
+                for command in ("merge", "b"), ("branch", "update", "b"):
+                    with self.assertRaisesRegex(CommandError, "the branch has restored a dropped column"):
+                        self.varve(*command)
+
+    def test_rows_that_both_sides_restore_are_not_doubled(self):
+        for rows, deleted in (40, 15), (40, 40), (5, 2):
+            with self.subTest(rows=rows, deleted=deleted):
+                self.start(f"CREATE TABLE t AS FROM range({rows}) r(i); DELETE FROM t WHERE i < {deleted}")
+                self.varve("branch", "create", "b")
+                self.varve("restore", "t", "--to=1", "--ref=b")
+                self.varve("restore", "t", "--to=1")
+                with self.assertRaisesRegex(CommandError, "changed on both sides"):
+                    self.varve("merge", "b")
+                self.assertEqual(self.count(), rows)
+
+    def test_unmerge_sees_the_rows_of_an_undropped_table(self):
+        self.diverge("", "DELETE FROM t WHERE i < 15; DROP TABLE t")
+        self.merge("b")
+        self.varve("undrop", "t")
+        for flags in (), ("--rows-only",):
+            with self.assertRaisesRegex(CommandError, "has changed its rows and dropped it"):
+                self.varve("unmerge", "b", *flags)
+
     def test_a_variant_of_another_type_is_a_change(self):
         self.diverge("DELETE FROM w WHERE i >= 170", "UPDATE w SET doc = {'n': 42}::VARIANT WHERE i < 30",
                      "CREATE TABLE w AS SELECT range AS i, {'n': '42'}::VARIANT AS doc FROM range(200)")

@@ -89,6 +89,13 @@ class UndoTest(MergeCase):
         self.assertRegex(done.stderr, "table_changes lists wrongly: .* --forbid-new-files")
         self.assertEqual((duck.sql("SELECT count(range % 2) FROM t"), server.files()), ([(100,)], files))
 
+    def test_a_narrower_type_is_announced(self):
+        self.start("CREATE TABLE t AS SELECT range::INT AS i FROM range(40); ALTER TABLE t ALTER i TYPE BIGINT;"
+                   "INSERT INTO t SELECT range + (1::BIGINT << 40) FROM range(20)")
+        done = self.server.run("restore", "t", "--to=1", lake=self.lake)
+        self.assertIn("table_changes fails on int64 values that do not fit", done.stderr)
+        self.assertEqual(self.on("m", "SELECT count(*), max(i % 100) FROM t"), [(40, 39)])
+
     def test_a_tag_is_restored_after_its_snapshot_has_expired(self):
         self.start(START + "ALTER TABLE t SET PARTITIONED BY (i); CREATE MACRO twice(n) AS 2 * n;"
                    "CREATE VIEW v AS FROM t WHERE i < 50")

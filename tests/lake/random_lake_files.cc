@@ -193,6 +193,7 @@ RandomLake::Operation RandomLake::DrawConsolidation(int64_t table, const LakeRow
   const int64_t pending = static_cast<int64_t>(transaction_->base().last_snapshot()) + 1;
   std::set<int64_t> begins;
   bool inlined = false;
+  int64_t count = 0;
   for (const LakeRow& row : History(kDeleteFile, table)) {
     if (NumberOf(row, "data_file_id") == id) {
       begins.insert(NumberOf(row, "begin_snapshot"));
@@ -201,6 +202,7 @@ RandomLake::Operation RandomLake::DrawConsolidation(int64_t table, const LakeRow
   for (const LakeRow& row : ReadOf(kDeleteFile, table)) {
     if (NumberOf(row, "data_file_id") == id) {
       begins.insert(NumberOf(row, "begin_snapshot"));
+      count += NumberOf(row, "delete_count");
     }
   }
   const RelationRef relation =
@@ -210,6 +212,7 @@ RandomLake::Operation RandomLake::DrawConsolidation(int64_t table, const LakeRow
       if (NumberOf(row, "file_id") == id) {
         begins.insert(NumberOf(row, "begin_snapshot"));
         inlined = true;
+        ++count;
       }
     }
   } else if (inlined_touched_.contains(-table - 1)) {
@@ -223,7 +226,7 @@ RandomLake::Operation RandomLake::DrawConsolidation(int64_t table, const LakeRow
   DeleteFile& deletes = o.delete_files.emplace_back();
   deletes.data_file_id = id;
   deletes.path = NewPath("delete");
-  deletes.delete_count = 1;
+  deletes.delete_count = std::max<int64_t>(std::min(count, NumberOf(file, "record_count")), 1);
   deletes.begin_snapshot = static_cast<SnapshotId>(*begins.begin());
   if (begins.size() > 1) {
     deletes.partial_max = static_cast<SnapshotId>(*begins.rbegin());

@@ -74,9 +74,9 @@ Step DeleteStep() {
     return tx.RegisterDeleteFiles(table, {&file, 1}).status();
   });
 }
-Step AlterStep(const std::string& name) {
-  return OnTable(name, [](Transaction& tx, int64_t table) {
-    return tx.AddColumn(table, {.name = "j", .type = "int32"}).status();
+Step AlterStep(const std::string& name, const std::string& column = "j") {
+  return OnTable(name, [=](Transaction& tx, int64_t table) {
+    return tx.AddColumn(table, {.name = column, .type = "int32"}).status();
   });
 }
 Step RenameStep(const std::string& name, const std::string& to) {
@@ -190,7 +190,7 @@ TEST_F(BranchMergeTest, TheJumpOfANameThatIsUsedAgainIsTakenOut) {
 }
 
 TEST_F(BranchMergeTest, ConflictsAreFoundWithoutTheListsOfChanges) {
-  Branch({DeleteStep(), AlterStep("u"), CreateStep("n")});
+  Branch({DeleteStep(), AlterStep("u", "k"), CreateStep("n")});
   RunSteps(catalog_.get(), {DeleteStep(), AlterStep("u"), RenameStep("u", "N")});
   RowTransaction expiry(catalog_.get());
   ASSERT_TRUE(expiry.Truncate(expiry.FindRelation("ducklake_snapshot_changes")).ok());

@@ -74,7 +74,9 @@ TEST_F(RestoreCommandTest, ASchemaIsRestoredWithWhatWasInIt) {
 }
 
 TEST_F(RestoreCommandTest, EverythingIsRestored) {
-  EXPECT_EQ(Restore({"--all", "--to=3"}).err, "restored everything to snapshot 3, as snapshot 5\n");
+  EXPECT_EQ(
+      Restore({"--all", "--to=3"}).err,
+      "restored everything to snapshot 3, as snapshot 5; this drops table \"main\".\"other\"\n");
   EXPECT_THAT(Tables(), ElementsAre("table_name", "purchases"));
   EXPECT_EQ(Restore({"--all", "--to=4"}).exit_code, 0);
   EXPECT_THAT(Tables(), ElementsAre("table_name", "other"));
@@ -92,11 +94,13 @@ TEST_F(RestoreCommandTest, WhatCannotBeRestoredIsSaid) {
   ExpectError(Restore({"s.orders", "--all", "--to=2"}), 2,
               "restore needs one of a table, --schema=NAME and --all");
   ExpectError(Restore({"s.orders"}), 2,
-              "restore needs --to=S, the target snapshot, or --to-time=TIME; for a dropped object, "
-              "use 'varve undrop'");
+              "restore needs --to=S, the target snapshot, --to-time=TIME or --to-tag=TAG; "
+              "for a dropped object, use 'varve undrop'");
   ExpectError(Restore({"s.orders", "--to=then"}), 2,
               "--to=then: expected a snapshot id; 'varve log' lists them");
-  // The name has been given away.
+}
+
+TEST_F(RestoreCommandTest, WhatHasTakenTheNameIsReplaced) {
   ASSERT_EQ(Restore({"s.orders", "--to=2"}).exit_code, 0);
   {
     absl::StatusOr<std::unique_ptr<Catalog>> catalog = Catalog::Open(path());
@@ -109,9 +113,9 @@ TEST_F(RestoreCommandTest, WhatCannotBeRestoredIsSaid) {
     // Whoever else has the catalog open for writing comes first.
     EXPECT_EQ(Restore({"s.orders", "--to=2"}).exit_code, 6);
   }
-  ExpectError(Restore({"s.orders", "--to=2"}), 9,
-              "table \"s\".\"orders\" cannot be restored: view \"s\".\"orders\" exists already; "
-              "rename or drop that first");
+  EXPECT_EQ(Restore({"s.orders", "--to=2"}).err,
+            "restored table \"s\".\"orders\" to snapshot 2, as snapshot 7; "
+            "this drops view \"s\".\"orders\"\n");
 }
 
 TEST_F(RestoreCommandTest, ATableOfADroppedSchemaBringsItBack) {
