@@ -91,6 +91,13 @@ class RetentionOfScenarios : public testing::TestWithParam<std::string> {
     catalog_ = *std::move(catalog);
   }
 
+  // Unlike keep_last, it counts snapshots that list no change.
+  GcRequest KeepingTheNewest(size_t keep) const {
+    auto oldest = expected_.now.end();
+    for (; keep > 0 && oldest != expected_.now.begin(); --keep) --oldest;
+    return {.retain_from = std::stoull(oldest->first)};
+  }
+
   // The newest `keep` snapshots show what is expected, the others are refused.
   void ExpectOnlyTheNewest(size_t keep, bool excised) {
     size_t older = expected_.now.size() - std::min(keep, expected_.now.size());
@@ -119,7 +126,7 @@ class RetentionOfScenarios : public testing::TestWithParam<std::string> {
 TEST_P(RetentionOfScenarios, WhatIsRetainedShowsTheSameRowsAfterGcAndAfterExcision) {
   ASSERT_NO_FATAL_FAILURE(RunIn(StorageStates().front()));
   for (const size_t keep : {size_t{3}, size_t{1}}) {
-    const absl::StatusOr<GcPlan> gc = ApplyGc(catalog_.get(), {.keep_last = keep});
+    const absl::StatusOr<GcPlan> gc = ApplyGc(catalog_.get(), KeepingTheNewest(keep));
     ASSERT_TRUE(gc.ok()) << gc.status();
     ExpectOnlyTheNewest(keep, /*excised=*/keep == 1);
 
@@ -133,7 +140,7 @@ TEST_P(RetentionOfScenarios, SetsOfStatisticsAreExcisedInEveryStorageState) {
   for (const StorageState& state : StorageStates()) {
     SCOPED_TRACE(state.name);
     ASSERT_NO_FATAL_FAILURE(RunIn(state));
-    ASSERT_TRUE(ApplyGc(catalog_.get(), {.keep_last = 2}).ok());
+    ASSERT_TRUE(ApplyGc(catalog_.get(), KeepingTheNewest(2)).ok());
     const RowCounts row_by_row = PlanExcise(*catalog_, nullptr).value().reclaimable.rows;
     EXPECT_EQ(Excise(catalog_.get(), {.many_files = 0}).value().rows, row_by_row);
     ExpectOnlyTheNewest(2, /*excised=*/true);

@@ -7,7 +7,6 @@
 #include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
 #include "catalog/snapshot_counters.h"
-#include "lake/statistics/inlined_values.h"
 #include "lake/table_statistics.h"
 #include "relations/inlined_names.h"
 
@@ -36,7 +35,7 @@ class ShownContents {
       relations.push_back(view_.relations().FindByName(row.Text("table_name")));
     }));
     for (const RelationRef& relation : relations) {
-      if (relation != nullptr && IsInlinedRowsRelation(*relation)) {
+      if (relation != nullptr && relation->end_column.has_value()) {
         VARVE_RETURN_IF_ERROR(ReadInlinedRows(*relation));
       }
     }
@@ -92,7 +91,7 @@ class ShownContents {
       file.spans |= Spans(row) || (row.Int("partial_max") < 0 && row.Key(1) >= first_later_file);
     }));
     const RelationRef inlined = view_.relations().FindByName(InlinedDeleteName(table_));
-    if (inlined == nullptr || !IsInlinedDeletesRelation(*inlined)) return absl::OkStatus();
+    if (inlined == nullptr || !inlined->begin_column.has_value()) return absl::OkStatus();
     return ForEachShown(inlined->id, {}, [&](const VisitedRow& row) {
       const auto found = by_id_.find(row.Key(0));
       if (found != by_id_.end()) found->second->inlined_deletes.push_back(row.Key(1));

@@ -321,7 +321,7 @@ class UndoTest(MaintenanceTest):
 
     def test_restore_cuts_the_file_that_spans_its_snapshot(self):
         snapshot = self.fold_and_delete_the_inputs()
-        self.must("restore", "main.t", f"--to={snapshot}", self.flag)
+        self.must("restore", "main.t", f"--to={snapshot}", "--metadata-only", self.flag)
         self.assertEqual((self.client.read(), self.client.count()), ([1, 2, 3, 4], 4))
         self.assertIn(("cut",), self.client.query("SELECT action FROM varve.maintenance_log"))
         self.rows[self.client.head()] = [1, 2, 3, 4]
@@ -337,7 +337,7 @@ class UndoTest(MaintenanceTest):
         for snapshot in snapshots:
             self.must("tag", "drop", f"at{snapshot}", self.flag)
             self.client.clean_up()
-            self.must("restore", "main.t", f"--to={snapshot}", self.flag)
+            self.must("restore", "main.t", f"--to={snapshot}", "--metadata-only", self.flag)
             self.rows[self.client.head()] = self.rows[snapshot]
             self.client.clean_up()
             self.assert_whole()
@@ -366,7 +366,7 @@ class UndoTest(MaintenanceTest):
     def restore_on_a_branch(self):
         snapshot = self.fold_and_delete_the_inputs()
         self.must("branch", "create", "past", self.flag)
-        self.must("restore", "--all", f"--to={snapshot}", "--ref=past", self.flag)
+        self.must("restore", "--all", f"--to={snapshot}", "--ref=past", "--metadata-only", self.flag)
         branch = self.client.on("past")
         self.assertEqual((branch.read(), branch.count()), ([1, 2, 3, 4], 4))
         self.assertEqual(branch.read(snapshot), [1, 2, 3, 4])
@@ -393,7 +393,8 @@ class UndoTest(MaintenanceTest):
     def test_without_the_right_to_write_the_error_names_the_flag(self):
         snapshot = self.fold_and_delete_the_inputs()
         self.restart_with()
-        self.assertIn("--maintain", varve("restore", "main.t", f"--to={snapshot}", self.flag).stderr)
+        done = varve("restore", "main.t", f"--to={snapshot}", "--metadata-only", self.flag)
+        self.assertIn("--maintain", done.stderr)
 
 
 class ScheduleTest(MaintenanceTest):

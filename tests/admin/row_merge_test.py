@@ -110,12 +110,12 @@ class MergeByRowsTest(BranchTest):
         self.assert_merges([[*range(15), 19]])
 
     def test_a_server_that_may_neither_write_nor_inline_names_the_flag(self):
-        self.restart_with()
+        self.restart_with("--forbid-new-files")
         self.set_option("data_inlining_row_limit", "0")
         self.run_varve("branch", "update", "b")
         self.branch.delete([1])
         self.do("delete", [19])
-        self.assertIn("--write-delete-files", self.refusal("merge", "b"))
+        self.assertIn("--forbid-new-files", self.refusal("merge", "b"))
 
 
 class SquashTest(BranchTest):
@@ -207,14 +207,17 @@ class UnmergeTest(BranchTest):
         self.run_varve("unmerge", "b")
         self.assert_undone([0, 1, *range(3, 43), 55, 56])
 
-    def test_a_later_change_to_a_merged_row_conflicts(self):
+    def test_a_merged_row_that_was_deleted_since_stays_deleted(self):
         self.do("delete", [50])
-        self.assertIn("the row with rowid 50", self.refusal("unmerge", "b"))
-        self.assertEqual(self.client.head(), max(self.rows))
+        self.run_varve("unmerge", "b")
+        self.assert_undone(list(range(43)))
 
-    def test_a_second_call_finishes_after_a_crash(self):
-        self.do("delete", [2])
+    def test_a_crash_leaves_only_orphans(self):
+        head, scheduled = self.do("delete", [2]), set(self.unreferenced_files())
         self.crash_at("unmerge/reverted", "unmerge", "b")
+        self.assertEqual(self.client.head(), head)
+        for orphan in set(self.unreferenced_files()) - scheduled:
+            (self.client.folder / orphan).unlink()
         self.run_varve("unmerge", "b")
         self.assert_undone([0, 1, *range(3, 43)])
 
@@ -244,7 +247,7 @@ class DerivedRefTest(BranchTest):
         wait(lambda: self.format() == "1", "the return to format 1")
         self.assert_sound()
 
-    def test_only_one_of_two_branches_merges_what_they_share(self):
+    def test_a_parent_goes_on_after_its_child_has_merged(self):
         self.branch.delete([1])
         self.run_varve("branch", "create", "child", "--from=b")
         self.client.on("child").delete([30])
@@ -252,16 +255,17 @@ class DerivedRefTest(BranchTest):
         self.do("delete", [40])
         self.run_varve("merge", "child")
         self.assertEqual(self.missing(), [1, 30, 40])
-        self.assertIn("snapshots of branch 'child', which was merged", self.refusal("merge", "b"))
+        self.run_varve("merge", "b")
+        self.assertEqual(self.missing(), [1, 2, 30, 40])
 
-    def test_a_branch_of_the_past_is_writable_and_not_merged(self):
+    def test_a_branch_of_the_past_is_writable_and_merged(self):
         self.run_varve("branch", "create", "past", "--at=2")
         past = self.client.on("past")
         past.delete([1])
         self.assertEqual(past.read(), [0, *range(2, 20)])
-        self.assertIn("starts from a past snapshot", self.refusal("merge", "past"))
-        for name in "past", "b":
-            self.run_varve("branch", "drop", name)
+        self.run_varve("merge", "past")
+        self.assertEqual(self.missing(), [1])
+        self.run_varve("branch", "drop", "b")
         self.assert_sound()
 
     def test_a_clone_of_a_branch_makes_its_tag(self):

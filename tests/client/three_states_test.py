@@ -58,9 +58,16 @@ class ReplacementTest(StatesCase):
                 self.varve("branch", "create", "b")
                 self.varve("restore", "t", "--to=1", "--ref=b")
                 self.varve("restore", "t", "--to=1")
-                with self.assertRaisesRegex(CommandError, "changed on both sides"):
+                with self.assertRaisesRegex(CommandError, f"both sides have changed the same {deleted} rows"):
                     self.varve("merge", "b")
                 self.assertEqual(self.count(), rows)
+
+    def test_unmerge_refuses_a_row_that_was_updated_since(self):
+        self.diverge("", insert("t", 500, 50))
+        self.merge("b")
+        self.on("m", "UPDATE t SET s = 'new' WHERE i = 500")
+        with self.assertRaisesRegex(CommandError, "the row with rowid 203"):
+            self.varve("unmerge", "b")
 
     def test_unmerge_sees_the_rows_of_an_undropped_table(self):
         self.diverge("", "DELETE FROM t WHERE i < 15; DROP TABLE t")

@@ -83,8 +83,10 @@ def check_export(lake, conninfo):
     expected = read_all_snapshots(lake, lake.main)
     lake.varve("export", "--history", f"--to=postgres:{conninfo}")
     exported = Ref("exported", State(), alias="exported")
-    lake.duck.sql(f"ATTACH 'ducklake:postgres:{conninfo}' AS exported")
+    attach = f"ATTACH 'ducklake:postgres:{conninfo}' AS exported"
+    lake.duck.sql(attach)
     lake.write(exported, "CHECKPOINT")
+    lake.duck.sql(f"DETACH exported; {attach}")  # a rewrite caches later definitions for earlier snapshots
     found = read_all_snapshots(lake, exported)
     expect(sorted(expected - found), [], "what a CHECKPOINT of the export has changed")
     lake.tally["snapshots of tables in exports"] += len(expected)
