@@ -77,7 +77,7 @@ def comparable(command, done):
     """Without times, commit numbers and the lake's name, and without what background maintenance changes."""
     if command.split()[0] in ("flush", "compact", "repair") and done.returncode == 0:
         return 0, re.sub(r"\d+", "N", done.stdout)
-    varying = r"(?m)\d{4}-\d\d-\d\d [\d:.+]+|dbname=\w+|/moved/\S+parquet|\d+\.\d+(?= +NULL$)"
+    varying = r"(?m)\d{4}-\d\d-\d\d [\d:.+]+|dbname=\w+|/(?:moved|srv)/\S+parquet|\d+\.\d+(?= +NULL$)"
     return done.returncode, *(re.sub(varying, "VARIES", text) for text in (done.stdout, done.stderr))
 
 

@@ -46,7 +46,7 @@ class CutTest(unittest.TestCase):
                          [(sum(abs(after - before) for before, after in itertools.pairwise(counts)),)])
         for snapshot, answer in reversed(self.answers.items()):
             self.duck.sql(CLEAN_UP)
-            self.server.varve("restore", "--all", f"--to={snapshot}")
+            self.server.varve("restore", "--all", f"--to={snapshot}", "--metadata-only")
             self.duck.sql(CLEAN_UP)
             self.assertEqual(self.ask(self.duck), answer, snapshot)
         self.duck.sql("CHECKPOINT")

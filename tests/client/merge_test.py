@@ -401,7 +401,8 @@ class ConflictTest(MergeCase):
             ("DELETE FROM t WHERE i = 201;", "DELETE FROM t WHERE i > 200;" + FLUSH, "the row with rowid 201"),
             (APPEND, DROP, "main has dropped it"), (DROP, APPEND, "main's changes would be lost"),
             ("CREATE OR REPLACE TABLE t(i INT);", ALTER, "main's changes would be lost"),
-            (ALTER, ALTER, "both have changed its definition"), (RENAME, RENAME, "both have renamed it"),
+            (ALTER, "ALTER TABLE t ADD COLUMN other INT;", "both have changed its definition"),
+            (RENAME, "ALTER TABLE t RENAME TO other;", "both have renamed it"),
             (not_null, APPEND, "the branch has set NOT NULL"), (APPEND, not_null, "main has set NOT NULL"),
         ]:
             with self.subTest(branch=ours, main=theirs):
@@ -416,8 +417,9 @@ class ConflictTest(MergeCase):
         self.server.attach("tagged@b").sql("DROP TABLE t")
         self.assertRaisesRegex(CommandError, "table main.t", self.server.varve, "merge", "b", lake="tagged")
 
-    def test_a_schema_name(self):
-        self.assert_conflict("CREATE SCHEMA x;", "CREATE SCHEMA x;", "schema x: main has taken the name x")
+    def test_a_name_in_a_schema_that_both_have_created(self):
+        create = "CREATE SCHEMA x; CREATE TABLE x.n(i INT);"
+        self.assert_conflict(create, create, "table x.n: main has taken the name x.n")
 
     def test_a_schema_that_main_has_dropped(self):
         self.assert_conflict("DROP SCHEMA x;", "CREATE TABLE x.n(i INT);", "table x.n: main has dropped its schema",

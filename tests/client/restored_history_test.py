@@ -45,8 +45,8 @@ class RestoredHistoryTest(unittest.TestCase):
     def delete(self, *predicates):
         self.sql(*(f"DELETE FROM t WHERE {predicate}" for predicate in predicates))
 
-    def restore(self, snapshot):
-        self.server.varve("restore", "t", f"--to={snapshot}")
+    def restore(self, snapshot, flags=("--metadata-only",)):
+        self.server.varve("restore", "t", f"--to={snapshot}", *flags)
         self.assertEqual(self.record(), self.history[snapshot])
 
     def drop_and_undrop(self):
@@ -163,3 +163,4 @@ class RestoredHistoryTest(unittest.TestCase):
         self.sql(MERGE, CLEAN_UP)
         with self.assertRaisesRegex(CommandError, f"can be restored to {inside + 1} or a later one"):
             self.restore(inside)
+        self.restore(inside, flags=())

@@ -70,7 +70,7 @@ class ReplacementTest(StatesCase):
             self.varve("unmerge", "b")
 
     def test_unmerge_sees_the_rows_of_an_undropped_table(self):
-        self.diverge("", "DELETE FROM t WHERE i < 15; DROP TABLE t")
+        self.diverge("", "DELETE FROM t WHERE i < 50; DROP TABLE t")
         self.merge("b")
         self.varve("undrop", "t")
         for flags in (), ("--rows-only",):
