@@ -280,7 +280,8 @@ def merge_seconds(options: argparse.Namespace, on_main: str) -> tuple[float, flo
 def report_merges(options: argparse.Namespace) -> None:
     for name, on_main in {"has inserted": f"INSERT INTO t {ROWS.format(-1000, 0)}",
                           "has deleted from the same file": "DELETE FROM t WHERE id % 1000 = 1"}.items():
-        update, merge, longest = map(statistics.median, zip(*(merge_seconds(options, on_main) for _ in range(3))))
+        runs = [merge_seconds(options, on_main) for _ in range(3)]
+        update, merge, longest = (statistics.median(run[part] for run in runs) for part in range(3))
         print(f"main {name}: update {update:.2f} s, merge {merge:.2f} s ({merge / update:.1f} times), "
               f"longest other commit {longest:.3f} s")
 

@@ -12,7 +12,7 @@
 namespace varve {
 
 // A table that loses its ALTERs gets `sheds_definition`, and is merged by rows.
-absl::Status RemoveTakenBackDefinitions(MergeStates* states, BranchChanges* changes,
+absl::Status RemoveTakenBackDefinitions(MergeStates* all, BranchChanges* changes,
                                         ObjectChanges* objects);
 
 }  // namespace varve
