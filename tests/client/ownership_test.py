@@ -584,7 +584,8 @@ class HolderTest(unittest.TestCase):
         self.server.varve("maintenance", "apply")
         self.assertRegex(" ".join(why(self.server, added.name)), "^its name")
         self.assertRaisesRegex(CommandError, "depends on it", self.server.varve, "retract", 4)
-        self.assertRaisesRegex(CommandError, "would split the file", self.server.varve, "restore", "t", "--to=3")
+        self.assertRaisesRegex(CommandError, "would split the file", self.server.varve, "restore", "t", "--to=3",
+                               "--metadata-only")
         self.assertTrue(added.exists())
         self.duck.sql(CLEAN_UP)
         self.assertEqual((added.exists(), self.duck.sql("SELECT max(i % 1000) FROM t")), (False, [(299,)]))
@@ -651,4 +652,5 @@ class JobTest(unittest.TestCase):
         server = self.enterContext(Server("--maintain"))
         server.attach().sql(f"{TWO_FILES}; INSERT INTO t VALUES (1)")
         server.varve("sql", "-c", "INSERT INTO ducklake_metadata VALUES ('keep_for_ever', 'true', NULL, NULL)")
-        self.assertRegex(eventually(lambda: "keep_for_ever" in (text := doctor(server)) and text), "retention|deletion")
+        self.assertRegex(eventually(lambda: "keep_for_ever" in (text := doctor(server)) and text),
+                         "retention|deletion|folding")  # whichever job has run first
