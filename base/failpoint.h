@@ -54,7 +54,7 @@ inline constexpr auto kFailpoints = std::to_array<Failpoint>({
     {"fold/uploaded", "the outputs are in the data path, no row names them"},
     {"fold/committed", "the outputs have replaced the inputs, the job's folder is still there"},
     {"update/merged", "a branch's successor has its changes, and has not yet replaced it"},
-    {"unmerge/reverted", "the rows of a merge are reverted, its other objects not yet restored"},
+    {"unmerge/reverted", "the files of an unmerge are written, and it has not committed"},
     {"delete/before_rows", "scheduled files are deleted, their rows are not"},
 });
 

@@ -1,10 +1,11 @@
 """A consumer of table_changes gets the same changes with and without maintenance, whenever it polls."""
 
+import itertools
 import os
 import random
 import unittest
 
-from harness import Server
+from harness import CommandError, Server
 
 SEEDS = int(os.environ.get("VARVE_TEST_HISTORIES", "3"))
 
@@ -58,6 +59,37 @@ class ChangeFeedTest(unittest.TestCase):
                 statement = draw_statement(rng, step)
             self.assertEqual(maintained.changes(1, maintained.position), plain.changes(1, plain.position), seed)
             self.server.varve("verify", "--read-files", lake=f"maintained{seed}")
+            for shell in plain.writer, plain.reader, maintained.writer, maintained.reader:
+                shell.close()
+
+    def test_deletes_that_have_expired_with_the_snapshot_before_them_are_refused(self):
+        expiries = {"client": lambda lake, name: lake.writer.sql(
+                        "CALL ducklake_expire_snapshots('lake', versions => [0, 1])"),
+                    "server": lambda lake, name: self.server.varve("gc", "apply", "--keep-last=2", lake=name)}
+        for (who, expire), (rows, changed) in itertools.product(expiries.items(), [(5, 2), (100, 2), (100, 30),
+                                                                                    (100, 100)]):
+            with self.subTest(who=who, rows=rows, changed=changed):
+                name = f"{who}_{rows}_{changed}"
+                lake = Consumer(self.server, name)
+                lake.run(1, f"CREATE TABLE t AS SELECT range AS id, 0 AS v FROM range({rows})")
+                self.assertEqual(len(lake.run(2, f"UPDATE t SET v = 1 WHERE id < {changed}")), 2 * changed)
+                later = lake.run(3, "DELETE FROM t WHERE id = 0")
+                expire(lake, name)
+                self.server.varve("maintenance", "apply", lake=name)
+                for last in 2, 3:
+                    self.assertRaisesRegex(CommandError, "snapshot 2 has deleted have expired", lake.changes, 2, last)
+                self.assertEqual(lake.changes(3, 3), later)
+                self.server.varve("pin", "cursor", "--at=2", "--for=1h", lake=name)
+                self.assertEqual([change for change in lake.changes(2, 3) if change[0] == 3], later)
+                lake.writer.close()
+                lake.reader.close()
+
+    def test_a_range_may_begin_with_the_oldest_snapshot_if_that_has_only_inserted(self):
+        lake = Consumer(self.server, "lake")
+        lake.run(1, "CREATE TABLE t (id INT, v INT); CREATE TABLE other AS FROM range(100)")
+        changes = lake.run(2, "BEGIN; INSERT INTO t SELECT range, 0 FROM range(100); DELETE FROM other; COMMIT")
+        self.server.varve("gc", "apply", "--keep-last=1")
+        self.assertEqual(lake.changes(3, 3), changes)
 
     def test_a_delete_that_another_commit_overtakes_has_its_own_snapshot(self):
         lake = self.folded_table("ENCRYPTED")

@@ -1,0 +1,23 @@
+// Refuses a table_changes that would silently lack deletes.
+//
+// The rows that snapshot S has deleted were last shown by S - 1. Once that has expired, folds,
+// excision and DuckDB's own expiry remove them without a trace. So a range must not begin at S.
+// Within a range, such rows were also inserted, and no net change is lost.
+//
+// Thread-safety: a free function.
+#pragma once
+
+#include <span>
+
+#include "absl/status/status.h"
+#include "catalog/read_view.h"
+#include "relations/predicate.h"
+
+namespace varve::sql {
+
+// `terms`: of a scan of ducklake_data_file, by its stored columns. Only the question of
+// table_changes is judged: which files of one table have ended from one snapshot to another.
+// Errors: 55000.
+absl::Status CheckDeletesAreKept(const ReadView& view, std::span<const Term> terms);
+
+}  // namespace varve::sql
