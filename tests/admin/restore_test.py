@@ -107,7 +107,9 @@ class RestoreTest(PastTest):
             restore.start()
             restore.join(1)
         restore.join()
-        self.assertIn("can be restored to 4", outcome[0].stderr)
+        self.assertEqual(outcome[0].returncode, 11, outcome)
+        # The restore misses the files when it plans, or else when it commits.
+        self.assertRegex(outcome[0].stderr, "can be restored to 4|is no longer in storage")
         self.assert_sound()
 
     def test_a_branch_restores_from_the_files_that_it_replaced(self):
