@@ -9,6 +9,7 @@ $VARVE names the varve program and $DUCKDB a DuckDB shell with the ducklake and 
         assert duck.sql("SELECT count(*) FROM t") == [(100,)]
 """
 
+import atexit
 import contextlib
 import json
 import os
@@ -108,15 +109,34 @@ def start_stand_in(stack):
 
 
 class DuckDb:
-    """A DuckDB shell that keeps its attachments, caches and open transaction between calls. Not thread-safe."""
+    """A DuckDB shell that keeps its attachments, caches and open transaction between calls. Not thread-safe.
+
+    Checking the extensions' signatures takes a second at each start. So the process of a closed shell serves the next
+    one, if it is as new once its databases are detached.
+    """
 
     END = b"-- end of output --\n"
+    STATE = """SELECT name, value FROM duckdb_settings() WHERE name NOT IN ('search_path', 'schema')
+        UNION ALL SELECT 'secret', name FROM duckdb_secrets() UNION ALL SELECT 'variable', name FROM duckdb_variables()
+        UNION ALL SELECT 'statement', name FROM duckdb_prepared_statements()
+        UNION ALL SELECT 'table', table_name FROM information_schema.tables ORDER BY ALL"""
+    MOST_IDLE = 8
+    idle = []  # each: the environment, the process and its state when it was new
+    idle_lock = threading.Lock()
 
     def __init__(self):
+        self.environment, self.is_busy = (dict(os.environ), os.getcwd()), False
+        with self.idle_lock:
+            for entry in self.idle:
+                if entry[0] == self.environment:
+                    self.idle.remove(entry)
+                    _, self.process, self.first_state = entry
+                    return
         self.process = subprocess.Popen([program("DUCKDB"), "-batch", "-init", os.devnull], stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self._exchange(".bail off\n.mode jsonlines")
         self.sql("SET autoinstall_known_extensions = false; SET threads = 1; LOAD ducklake; LOAD postgres")
+        self.first_state = self.sql(self.STATE)
 
     def sql(self, statements):
         """Runs complete statements and returns the rows of all of them as tuples of JSON values."""
@@ -127,10 +147,33 @@ class DuckDb:
         return [json.loads(line, object_pairs_hook=lambda pairs: tuple(value for _, value in pairs)) for line in lines]
 
     def close(self):
-        with self.process:
-            self.process.kill()
+        """Ends the shell's connections. One that is in a statement or a transaction is killed."""
+        if self.process is None:
+            return
+        if not self.is_busy and self._reset():
+            with self.idle_lock:
+                self.idle.append((self.environment, self.process, self.first_state))
+                if len(self.idle) > self.MOST_IDLE:
+                    kill(self.idle.pop(0)[1])
+        else:
+            kill(self.process)
+        self.process = None
+
+    def _reset(self):
+        try:
+            if len(set(self.sql("USE memory; SELECT txid_current(); SELECT txid_current()"))) == 1:
+                return False
+            names = self.sql("SELECT database_name FROM duckdb_databases() WHERE NOT internal"
+                             " AND database_name NOT LIKE '__ducklake_metadata_%'")
+            self.sql("ATTACH ':memory:' AS resetting; USE resetting;"
+                     + "".join('DETACH DATABASE IF EXISTS "%s";' % name.replace('"', '""') for name, in names)
+                     + "ATTACH ':memory:' AS memory; USE memory; DETACH resetting")
+            return self.sql(self.STATE) == self.first_state
+        except (CommandError, RuntimeError, BrokenPipeError):
+            return False
 
     def _exchange(self, text):
+        self.is_busy = True
         self.process.stdin.write(text.encode() + b"\n.print " + self.END)
         self.process.stdin.flush()
         output = bytearray()
@@ -141,7 +184,16 @@ class DuckDb:
             if not chunk:
                 raise RuntimeError(f"DuckDB exited with {self.process.wait()}: {text}\n{output.decode()}")
             output += chunk
+        self.is_busy = False
         return output[:-len(self.END)].decode()
+
+
+def kill(process):
+    with contextlib.suppress(BrokenPipeError), process:
+        process.kill()
+
+
+atexit.register(lambda: [kill(process) for _, process, _ in DuckDb.idle])
 
 
 def is_record(path):
