@@ -195,4 +195,10 @@ absl::StatusOr<bool> IsOfInsert(const ReadView& view, int64_t table, SnapshotId 
               VersionSet::kLive, only_inserts);
 }
 
+absl::StatusOr<bool> WasSorted(const ReadView& view, int64_t table) {
+  return CommitView(view.state())
+      .AnyRow(CommitView::Side::kBefore, kSortInfo, {}, VersionSet::kBoth,
+              [&](const VisitedRow& order) { return order.Int("table_id") == table; });
+}
+
 }  // namespace varve

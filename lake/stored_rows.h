@@ -62,4 +62,7 @@ absl::StatusOr<StoredDifference> CompareStoredRows(const TableState& from, const
 // new, and their ids begin at its row_id_start. Requires: it has one, and no snapshots inside.
 absl::StatusOr<bool> IsOfInsert(const ReadView& view, int64_t table, SnapshotId begin);
 
+// Whether the table has, or has had, a sort order.
+absl::StatusOr<bool> WasSorted(const ReadView& view, int64_t table);
+
 }  // namespace varve

@@ -53,12 +53,6 @@ void DescribeEpochs(const RowMergeRequest& request, const ColumnHistories& colum
   }
 }
 
-absl::StatusOr<bool> WasSorted(const ReadView& view, int64_t table) {
-  return CommitView(view.state())
-      .AnyRow(CommitView::Side::kBefore, kSortInfo, {}, VersionSet::kBoth,
-              [&](const VisitedRow& order) { return order.Int("table_id") == table; });
-}
-
 // Requires: the request has a target.
 absl::Status AllowForExchangedIds(const RowMergeRequest& request, proto::MergeJob* job) {
   if (request.identity == RowIdentity::kId) return absl::OkStatus();

@@ -13,9 +13,9 @@
 #include "lake/retract/merge_action.h"
 #include "refs/branch_doubts.h"
 #include "refs/lifecycle.h"
+#include "refs/merge/last_merge.h"
 #include "refs/merge/merge_commit.h"
 #include "refs/merge/merge_plan.h"
-#include "refs/merge/unmerge.h"
 #include "refs/open_refs.h"
 
 namespace varve {
@@ -127,7 +127,7 @@ absl::StatusOr<MergeReport> FindEarlierMerge(Catalog* main, const MergeRequest& 
       is_undone = false;
     }
     if (entry.action == kDiscardAction) discard = entry;
-    is_undone |= entry.action == kUnmergeAction;
+    is_undone |= entry.action == kUnmergeAction || entry.action == kUnmergeRowsAction;
     return absl::OkStatus();
   }));
   if (last.action != kMergeAction || !last.detail.starts_with(kHeadDetail)) return missing;

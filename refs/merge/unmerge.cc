@@ -10,13 +10,12 @@
 #include "base/failpoint.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/audit.h"
 #include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
 #include "catalog/snapshot_counters.h"
-#include "lake/retract/merge_action.h"
 #include "lake/transaction.h"
 #include "lake/undo.h"
+#include "refs/merge/last_merge.h"
 #include "refs/merge/object_changes.h"
 #include "refs/merge/object_definition.h"
 #include "refs/merge/postcondition.h"
@@ -31,12 +30,6 @@ constexpr std::string_view kDropAction = "drop";
 constexpr std::string_view kRevertAction = "revert rows";
 constexpr const char* kChangedSince = "its definition has changed since";
 constexpr const char* kReplacedSince = "it has been replaced since";
-
-struct LastMerge {
-  SnapshotId first = 0;
-  SnapshotId last = 0;
-  bool was_undone = false;  // its rows may be back all the same
-};
 
 // One of the three states.
 struct NamedView {
@@ -90,6 +83,7 @@ class Unmerge {
 
   // Stages all steps, unless the report has conflicts.
   absl::StatusOr<UnmergeReport> Stage(Transaction* lake) {
+    VARVE_ASSIGN_OR_RETURN(later_, LaterCommits::Read(now_.view, merge_.last));
     VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> objects, FindObjects());
     for (const int64_t id : objects) VARVE_RETURN_IF_ERROR(PlanObject(id));
     FindTakenNames();
@@ -268,11 +262,36 @@ class Unmerge {
     return absl::OkStatus();
   }
 
+  // A conflict where the three states cannot tell the merge's changes from those of later deletes.
+  absl::StatusOr<RowMergeResult> RevertOnlyItsRows(RowMergeRequest request) const {
+    VARVE_ASSIGN_OR_RETURN(RowMergeResult rows, request_.rows->Merge(request));
+    if (!rows.conflict.empty() || rows.is_unchanged() || request.only_counts ||
+        !later_.MayHaveDeleted(request.table)) {
+      return rows;
+    }
+    VARVE_ASSIGN_OR_RETURN(const bool is_sorted, WasSorted(now_.view, request.table));
+    if (is_sorted && std::exchange(request.identity, RowIdentity::kId) != RowIdentity::kId) {
+      VARVE_ASSIGN_OR_RETURN(const RowMergeResult by_ids, request_.rows->Merge(request));
+      if (!by_ids.conflict.empty() || by_ids.rows_deleted != rows.rows_deleted) {
+        return RowMergeResult{.conflict =
+                                  "rows have been deleted since, and a compaction has made "
+                                  "the rows of this sorted table exchange their ids"};
+      }
+    }
+    if (rows.rows_added == 0) return rows;
+    request.only_counts = true;
+    VARVE_ASSIGN_OR_RETURN(const RowMergeResult of_merge, request_.rows->Merge(request));
+    if (rows.rows_added == of_merge.rows_added) return rows;
+    return RowMergeResult{.conflict =
+                              "some of the rows that the merge removed are back, so the "
+                              "others may have been deleted since"};
+  }
+
   absl::StatusOr<RowMergeResult> RevertRows(int64_t table, const Definitions& object) const {
     if (request_.rows == nullptr) return RowMergeResult{.conflict = "its rows have changed since"};
     VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
                            ReadCounters(now_.view.state(), merge_.first - 1));
-    absl::StatusOr<RowMergeResult> rows = request_.rows->Merge(
+    absl::StatusOr<RowMergeResult> rows = RevertOnlyItsRows(
         {.side = now_.view,
          .table = table,
          .base = merge_.last,
@@ -283,8 +302,8 @@ class Unmerge {
          .skips_if_unchanged = true,
          .accepts_agreement = true,
          .target = TableState{now_.view, table},
-         // By values, a second undo would take other rows that are equal to the merge's.
-         .identity = merge_.was_undone ? RowIdentity::kId : RowIdentity::kIdUnlessSorted,
+         .identity =
+             later_.MayHaveMergedFiles(table) ? RowIdentity::kIdUnlessSorted : RowIdentity::kId,
          .may_keep_files = object.now.layout == object.before.layout});
     if (!absl::IsFailedPrecondition(rows.status())) return rows;
     return RowMergeResult{.conflict =
@@ -377,27 +396,10 @@ class Unmerge {
   const NamedView before_;
   const NamedView merged_;
   const NamedView now_;
+  LaterCommits later_;
   std::map<int64_t, Step> steps_;  // by object
   std::set<int64_t> redefined_;
 };
-
-absl::StatusOr<LastMerge> FindLastMerge(const Catalog& main, const std::string& branch) {
-  std::optional<AuditEntry> last;
-  bool was_undone = false;
-  VARVE_RETURN_IF_ERROR(ReadAudit(*main.LatestState(), [&](const AuditEntry& entry) {
-    if (entry.object != branch) return absl::OkStatus();
-    if (entry.action == kMergeAction) last = entry;
-    was_undone = entry.action == kUnmergeAction || (was_undone && entry.action != kMergeAction);
-    return absl::OkStatus();
-  }));
-  if (!last.has_value()) {
-    return absl::NotFoundError(StrCat("no branch '", branch, "' was merged; see 'varve audit'"));
-  }
-  if (last->first_snapshot.has_value())
-    return LastMerge{*last->first_snapshot, last->last_snapshot.value_or(0), was_undone};
-  return absl::FailedPreconditionError(StrCat("the last merge of branch '", branch,
-                                              "' had no snapshots, and options have no history"));
-}
 
 absl::Status UnmergeConflicts(const UnmergeRequest& request, const UnmergeReport& report) {
   std::string text;
@@ -417,7 +419,10 @@ absl::Status UnmergeConflicts(const UnmergeRequest& request, const UnmergeReport
 absl::StatusOr<UnmergeReport> TryUnmerge(Catalog* main, const UnmergeRequest& request,
                                          bool commits) {
   VARVE_RETURN_IF_ERROR(main->WaitForPublication(main->Written()));
-  VARVE_ASSIGN_OR_RETURN(const LastMerge merge, FindLastMerge(*main, request.branch));
+  VARVE_ASSIGN_OR_RETURN(const LastMerge merge,
+                         FindLastMerge(*main->LatestState(), request.branch));
+  if (merge.stays_undone)  // whatever differs now is the work of later commits
+    return UnmergeReport{.first_snapshot = merge.first, .last_snapshot = merge.last};
   const auto load = [&](SnapshotId snapshot) -> absl::StatusOr<NamedView> {
     absl::StatusOr<ReadView> view = main->At(snapshot);
     if (view.ok()) return NamedView::Load(*std::move(view));
@@ -441,7 +446,8 @@ absl::StatusOr<UnmergeReport> TryUnmerge(Catalog* main, const UnmergeRequest& re
   VARVE_ASSIGN_OR_RETURN(UnmergeReport report, unmerge->Stage(&lake));
   if (request.dry_run || report.objects.empty()) return report;
   if (report.has_conflicts()) return UnmergeConflicts(request, report);
-  lake.AddAuditEntry(std::string(kUnmergeAction), request.branch, merge.first, merge.last);
+  lake.AddAuditEntry(std::string(request.rows_only ? kUnmergeRowsAction : kUnmergeAction),
+                     request.branch, merge.first, merge.last);
   const std::string message =
       StrCat("undid ", request.rows_only ? "rows of " : "", "the merge of branch '", request.branch,
              "' (snapshots ", merge.first, " to ", merge.last, ")");

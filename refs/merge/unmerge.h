@@ -18,9 +18,6 @@
 
 namespace varve {
 
-// In the audit log.
-inline constexpr std::string_view kUnmergeAction = "unmerge";
-
 struct UnmergeRequest {
   std::string branch;  // its last merge is meant
   bool dry_run = false;

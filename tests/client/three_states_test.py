@@ -7,7 +7,7 @@ from unittest import mock
 import psycopg2
 
 from harness import CommandError, Server, varve
-from merge_fixture import BASE, EXPIRE, FLUSH, MergeCase, insert
+from merge_fixture import BASE, COMPACT, EXPIRE, FLUSH, MergeCase, insert
 
 VIEW = "BEGIN; DROP VIEW IF EXISTS v; CREATE VIEW v AS SELECT {} AS n; COMMIT;"
 SWAP = "CREATE TABLE new AS FROM t; ALTER TABLE t RENAME TO backup; ALTER TABLE new RENAME TO t;"
@@ -68,6 +68,40 @@ class ReplacementTest(StatesCase):
         self.on("m", "UPDATE t SET s = 'new' WHERE i = 500")
         with self.assertRaisesRegex(CommandError, "the row with rowid 203"):
             self.varve("unmerge", "b")
+
+    def test_unmerge_keeps_equal_rows_that_were_loaded_again(self):
+        base = "CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, 100) + "ALTER TABLE t SET SORTED BY (i DESC);"
+        reload = "DELETE FROM t WHERE i >= 100;" + insert("t", 100, 30)
+        for later, rows in (reload, 130), (COMPACT, 100), (reload + COMPACT, None):
+            with self.subTest(later):
+                self.diverge("", insert("t", 100, 30), base)
+                self.merge("b")
+                self.on("m", later)
+                if rows is None:
+                    self.assertRaisesRegex(CommandError, "exchange their ids", self.varve, "unmerge", "b")
+                else:
+                    self.varve("unmerge", "b")
+                self.assertEqual(self.on("m", "SELECT count(i % 2), max(i) + 1 FROM t"), [(rows or 130,) * 2])
+
+    def test_a_second_unmerge_leaves_later_commits_alone(self):
+        mistake = "DELETE FROM t WHERE i < 50; DROP TABLE u;"
+        self.diverge("", mistake)
+        self.merge("b")
+        self.varve("unmerge", "b")
+        self.on("m", mistake)
+        head = self.head("m")
+        self.assertIn("nothing to undo", self.varve("unmerge", "b"))
+        self.assertEqual(self.head("m"), head)
+
+    def test_unmerge_refuses_rows_that_came_back_and_were_deleted(self):
+        for undo in ("unmerge", "b", "--rows-only"), ("restore", "t", "--to={}"):
+            with self.subTest(undo):
+                self.diverge("", "DELETE FROM t WHERE i < 50")
+                self.merge("b")
+                self.varve(*(word.format(self.fork) for word in undo))
+                self.on("m", "DELETE FROM t WHERE i < 35")
+                self.assertRaisesRegex(CommandError, "may have been deleted since", self.varve, "unmerge", "b")
+                self.assertEqual(self.count(), 168)
 
     def test_unmerge_sees_the_rows_of_an_undropped_table(self):
         self.diverge("", "DELETE FROM t WHERE i < 50; DROP TABLE t")

@@ -80,13 +80,14 @@ def read_all_snapshots(lake, ref):
 
 def check_export(lake, conninfo):
     """`conninfo` is of an empty database. The server has stopped maintaining the lake."""
+    lake.attach(lake.main)  # a rewrite caches later definitions for earlier snapshots
     expected = read_all_snapshots(lake, lake.main)
     lake.varve("export", "--history", f"--to=postgres:{conninfo}")
     exported = Ref("exported", State(), alias="exported")
     attach = f"ATTACH 'ducklake:postgres:{conninfo}' AS exported"
     lake.duck.sql(attach)
     lake.write(exported, "CHECKPOINT")
-    lake.duck.sql(f"DETACH exported; {attach}")  # a rewrite caches later definitions for earlier snapshots
+    lake.duck.sql(f"DETACH exported; {attach}")
     found = read_all_snapshots(lake, exported)
     expect(sorted(expected - found), [], "what a CHECKPOINT of the export has changed")
     lake.tally["snapshots of tables in exports"] += len(expected)

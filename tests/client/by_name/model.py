@@ -172,6 +172,9 @@ def revert_rows(outcome, token, before, merged, now):
     open_keys = [key for key in changes if table.rows.get(key) != wanted.get(key)]
     if any(table.rows.get(key) != left.get(key) for key in open_keys):
         outcome.conflicts.append(f"rows of {table.name}")
+    removed = {key for key in changes if key in old_rows}
+    if removed & set(open_keys) and removed - set(open_keys):
+        outcome.doubts.append(f"some rows of {table.name} are back")
     is_replaced_column = was is not None and table.has_replaced_column_of(was)
     if open_keys and (is_replaced or (is_replaced_column and any(key in wanted for key in open_keys))):
         outcome.conflicts.append(f"{became.name}, or a column, is replaced")

@@ -142,6 +142,7 @@ def publish(lake, branch, flags, selection, command):
         move_bases(lake, branch, discarded | branch.discarded)
         if outcome.state != before:
             lake.merges[branch.name] = before.copy(), outcome.state.copy(), snapshot
+            lake.undone = None if lake.undone == branch.name else lake.undone
     elif lake.rng.random() < 0.6:
         lake.detach(lake.refs.pop(branch.name))
         lake.varve("branch", "drop", branch.name)
@@ -220,9 +221,19 @@ def unmerge(lake):
         return False
     rows_only = lake.rng.random() < 0.3
     outcome = model.unmerge(before, merged, lake.main.state, rows_only)
+    if name == lake.undone:
+        outcome = model.Outcome(lake.main.state)
+    head = lake.head(lake.main)
     if judge(lake, "unmerge", outcome, lambda: lake.varve("unmerge", name, *["--rows-only"] * rows_only)) is not None:
         lake.main.state = outcome.state
+        note_undo(lake, head, None if rows_only else name)
     return lake.main
+
+
+def note_undo(lake, head, undone=None):
+    """`head` is main's from before the command. The server's own snapshots do not count."""
+    if lake.query(lake.main, f"FROM snapshots() WHERE snapshot_id > {head} AND author IS DISTINCT FROM 'varve'"):
+        lake.undone = undone
 
 
 def bring_back(ref, token, table):
@@ -246,7 +257,9 @@ def restore(lake):
         return False
     key = lake.rng.choice(sorted(past.keys(), key=str))
     name = key if isinstance(key, str) else past.tables[key].name
+    head = lake.head(lake.main)
     lake.varve("restore", name, flag, *([] if ref is lake.main else [f"--ref={ref.name}"]))
+    note_undo(lake, head)
     lake.tally["restore"] += 1
     if isinstance(key, str):
         ref.state.take(past, [key])
@@ -265,6 +278,7 @@ def drop_and_undrop(lake):
     lake.note_commit(ref)
     lake.varve("undrop", table.name, *([] if ref is lake.main else [f"--ref={ref.name}"]))
     lake.tally["undrop"] += 1
+    lake.undone = None if ref is lake.main else lake.undone
     bring_back(ref, token, table)
     return ref
 

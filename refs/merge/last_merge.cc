@@ -1,0 +1,68 @@
+#include "refs/merge/last_merge.h"
+
+#include <cassert>
+#include <optional>
+#include <vector>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/audit.h"
+#include "catalog/changes_made.h"
+#include "catalog/commit_view.h"
+#include "lake/fold_snapshot.h"
+#include "lake/retract/merge_action.h"
+
+namespace varve {
+
+absl::StatusOr<LastMerge> FindLastMerge(const CatalogState& main, const std::string& branch) {
+  std::optional<AuditEntry> last;
+  bool stays_undone = false;
+  VARVE_RETURN_IF_ERROR(ReadAudit(main, [&](const AuditEntry& entry) {
+    const bool is_its_merge = entry.action == kMergeAction && entry.object == branch;
+    if (is_its_merge) last = entry;
+    if (entry.action == kUnmergeAction) {
+      stays_undone = entry.object == branch;
+    } else if (is_its_merge || entry.action == "restore" || entry.action == "retract" ||
+               entry.action == kUnmergeRowsAction) {
+      stays_undone = false;
+    }
+    return absl::OkStatus();
+  }));
+  if (!last.has_value()) {
+    return absl::NotFoundError(StrCat("no branch '", branch, "' was merged; see 'varve audit'"));
+  }
+  if (last->first_snapshot.has_value())
+    return LastMerge{*last->first_snapshot, last->last_snapshot.value_or(0), stays_undone};
+  return absl::FailedPreconditionError(StrCat("the last merge of branch '", branch,
+                                              "' had no snapshots, and options have no history"));
+}
+
+absl::StatusOr<LaterCommits> LaterCommits::Read(const ReadView& view, SnapshotId after) {
+  assert(after <= view.last_snapshot());
+  LaterCommits commits;
+  SnapshotId listed = 0;
+  const auto add = [&](const VisitedRow& row) {
+    if (static_cast<SnapshotId>(row.Key(0)) <= after) return absl::OkStatus();
+    const std::string_view text = row.Text("changes_made");
+    const absl::StatusOr<std::vector<Action>> actions = ParseChangesMade(text);
+    if (!actions.ok()) return absl::OkStatus();
+    ++listed;
+    for (const Action& action : *actions) {
+      if (row.Text("author") != kFoldAuthor || text != ChangesOfFold(action.id))
+        commits.operations_[action.id].insert(action.operation);
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(
+      CommitView(view.state())
+          .ForEachRow(CommitView::Side::kBefore, kSnapshotChanges, {}, VersionSet::kLive, add));
+  commits.is_complete_ = listed == view.last_snapshot() - after;
+  return commits;
+}
+
+bool LaterCommits::MayHaveDone(int64_t table, Operation operation) const {
+  const auto found = operations_.find(table);
+  return !is_complete_ || (found != operations_.end() && found->second.contains(operation));
+}
+
+}  // namespace varve

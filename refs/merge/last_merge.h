@@ -1,0 +1,51 @@
+// The last merge of a branch, and what main has done since.
+//
+// Thread-safety: free functions.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "catalog/action.h"
+#include "catalog/read_view.h"
+
+namespace varve {
+
+// In the audit log.
+inline constexpr std::string_view kUnmergeAction = "unmerge";
+inline constexpr std::string_view kUnmergeRowsAction = "unmerge rows";
+
+struct LastMerge {
+  SnapshotId first = 0;
+  SnapshotId last = 0;
+  bool stays_undone = false;  // by an unmerge, after which no undo can have brought it back
+};
+
+// Errors: NotFound; FailedPrecondition if it had no snapshots.
+absl::StatusOr<LastMerge> FindLastMerge(const CatalogState& main, const std::string& branch);
+
+// What the snapshots after one list, folds aside. An expired one may have done anything.
+class LaterCommits {
+ public:
+  static absl::StatusOr<LaterCommits> Read(const ReadView& view, SnapshotId after);
+
+  bool MayHaveMergedFiles(int64_t table) const {
+    return MayHaveDone(table, Operation::kMergeAdjacent) ||
+           MayHaveDone(table, Operation::kCompactTable);
+  }
+  bool MayHaveDeleted(int64_t table) const {
+    return MayHaveDone(table, Operation::kDelete) || MayHaveDone(table, Operation::kInlinedDelete);
+  }
+
+ private:
+  bool MayHaveDone(int64_t table, Operation operation) const;
+
+  std::map<int64_t, std::set<Operation>> operations_;  // by object
+  bool is_complete_ = false;
+};
+
+}  // namespace varve
