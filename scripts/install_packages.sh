@@ -40,6 +40,7 @@ listed() {
 # A name with one of Debian 12's versions in it -> the package that stands for the system's own version.
 name_elsewhere() {
   case "$1" in
+    clang-tidy-22) echo clang-tidy ;;
     libclang-rt-14-dev) echo libclang-rt-dev ;;
     openjdk-17-jdk-headless) echo default-jdk-headless ;;
     postgresql-15) echo postgresql ;;

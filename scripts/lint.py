@@ -11,6 +11,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -18,8 +19,10 @@ from pathlib import Path
 from typing import NamedTuple, Sequence
 
 ROOT = Path(__file__).resolve().parent.parent
-# Most of clang-tidy's time goes to library headers, so it gets several files of a folder as one translation unit.
-FILES_PER_UNIT = 32
+# Versions before 21 also match their checks against library headers, which takes most of their time.
+CLANG_TIDY = shutil.which("clang-tidy-22") or "clang-tidy"
+# Library headers take longer to parse than our files, so several files of a folder are one translation unit.
+FILES_PER_UNIT = 64
 # The static analyzer's budget per function. Nearly every test body exhausts it, whatever its size.
 ANALYZER_NODES = 10_000
 
@@ -72,13 +75,13 @@ def compilation_of(file: Path, compilations: dict[Path, Compilation]) -> Compila
 
 
 def tidy_unit(files: Sequence[Path], compilation: Compilation, build: Path) -> bool:
-    checks = output_of("clang-tidy", "--list-checks", files[0], "--").partition(":")[2].split()
+    checks = output_of(CLANG_TIDY, "--list-checks", files[0], "--").partition(":")[2].split()
     # The analyzer follows included .cc files only if the including file has "UnifiedSource" in its name.
     with tempfile.NamedTemporaryFile("w", dir=build, prefix="UnifiedSource", suffix=".cc") as unit:
         unit.writelines(f'#include "{file}"  // NOLINT(bugprone-suspicious-include)\n' for file in files)
         unit.flush()
         main_file = files[0] if [file.suffix for file in files] == [".cc"] else Path(unit.name)
-        return passes("clang-tidy", "--quiet", "--checks=-*," + ",".join(checks), "--warnings-as-errors=*",
+        return passes(CLANG_TIDY, "--quiet", "--checks=-*," + ",".join(checks), "--warnings-as-errors=*",
                       "--header-filter=" + "|".join(re.escape(str(file.relative_to(ROOT))) for file in files),
                       main_file, "--", *compilation.flags,
                       "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={ANALYZER_NODES}")

@@ -43,7 +43,7 @@ void TableCorrector::SetCount(size_t column, int64_t value, Kind kind, std::stri
   if (before == *stored_.counts) return;
   corrections_.push_back({.relation = kTableStats,
                           .before = before,
-                          .after = *stored_.counts,
+                          .after = stored_.counts,
                           .faults = {FaultOfCounts(table_, kind, std::move(message))}});
 }
 
