@@ -427,10 +427,16 @@ absl::StatusOr<RestoredFiles> FileRestore::Run() {
 
 absl::StatusOr<Restored> FileRestore::Exchange(const std::set<int64_t>& ending,
                                                const std::set<int64_t>& returning) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<LiveObject> at_base,
+                         TryFindLive(TransactionRows(state_.rows.base()), kTable, table_.id));
+  const bool was_dropped = !at_base.has_value();
+  if (!was_dropped && ending.empty() && returning.empty()) return Restored();
   VARVE_RETURN_IF_ERROR(Read());
-  std::erase_if(now_, [&](const auto& file) { return !ending.contains(file.first); });
+  // A transaction that writes to a table and drops it leaves its own files without an end.
+  if (!was_dropped)
+    std::erase_if(now_, [&](const auto& file) { return !ending.contains(file.first); });
   std::erase_if(then_, [&](const auto& file) { return !returning.contains(file.first); });
-  assert(now_.size() == ending.size() && then_.size() == returning.size());
+  assert((was_dropped || now_.size() == ending.size()) && then_.size() == returning.size());
   VARVE_RETURN_IF_ERROR(EndFiles());
   for (const auto& [id, row] : then_) VARVE_RETURN_IF_ERROR(RegisterAgain(row, id));
   VARVE_RETURN_IF_ERROR(Finish());
@@ -455,7 +461,6 @@ absl::StatusOr<RestoredFiles> RestoreFiles(Transaction::State* state, const Rest
 absl::StatusOr<Restored> ExchangeFiles(Transaction::State* state, const RestorePoint& past,
                                        const LiveObject& table, const std::set<int64_t>& ending,
                                        const std::set<int64_t>& returning) {
-  if (ending.empty() && returning.empty()) return Restored();
   return FileRestore(state, past, table).Exchange(ending, returning);
 }
 
