@@ -9,6 +9,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/commit_view.h"
 #include "lake/column_rules.h"
 #include "lake/columns.h"
 #include "lake/files.h"
@@ -162,7 +163,10 @@ absl::Status EndInlinedRowsAtDrop(Transaction::State* state, int64_t table_id,
   for (const RelationRef& relation : relations) {
     VARVE_ASSIGN_OR_RETURN(std::vector<VersionedRow> rows, state->rows.Rows(relation, {}));
     for (VersionedRow& row : rows) {
-      if (row.begin >= dropped) continue;
+      if (row.begin >= dropped) {  // written by the transaction that dropped it
+        VARVE_RETURN_IF_ERROR(state->rows.End(relation, HandleValues(*relation, row.values)));
+        continue;
+      }
       VARVE_RETURN_IF_ERROR(
           state->rows.Erase(relation, HandleValues(*relation, row.values), row.begin));
       row.values.Set(*relation->end_column, Datum::Int64(static_cast<int64_t>(dropped)));
@@ -208,6 +212,19 @@ absl::StatusOr<RestoredContents> RestoreOldFiles(Transaction::State* state,
   return RestoredContents{.files = files, .inlined = inlined};
 }
 
+// The files of a tag have the ids of dropped columns inside, which must not be given out again.
+absl::Status RestoreDroppedColumns(Transaction::State* state, const RestorePoint& past,
+                                   int64_t table) {
+  const RelationRef& relation = state->relation(kColumn);
+  const auto restore = [&](const VisitedRow& version) -> absl::Status {
+    Row row(version.values());
+    VARVE_ASSIGN_OR_RETURN(const auto shown, past.rows.Get(relation, HandleValues(*relation, row)));
+    return shown.has_value() ? absl::OkStatus() : state->rows.Insert(relation, std::move(row));
+  };
+  return CommitView(past.rows.base().state())
+      .ForEachRow(CommitView::Side::kBefore, kColumn, {table}, VersionSet::kEnded, restore);
+}
+
 // Rows without an end of their own are erased when the last snapshot that shows them expires.
 absl::Status RestoreExpiredDetails(Transaction::State* state, const RestorePoint& past,
                                    const LiveObject& then) {
@@ -219,6 +236,7 @@ absl::Status RestoreExpiredDetails(Transaction::State* state, const RestorePoint
                                      kMacroParameters};
   if (versions.empty() && then.relation == kTable) {
     details.insert(details.end(), {kTableStats, kMetadata});
+    VARVE_RETURN_IF_ERROR(RestoreDroppedColumns(state, past, then.id));
     // Attached clients remember that it has had inlined deletes.
     VARVE_RETURN_IF_ERROR(RelationForInlinedDeletes(state, then.id).status());
   }

@@ -111,6 +111,15 @@ class UndoTest(MergeCase):
                          [(194, 60)])
         self.varve("verify", "--read-files")
 
+    def test_a_new_column_does_not_get_the_values_of_one_that_a_tag_had_dropped(self):
+        self.start("CREATE TABLE t AS SELECT range AS i, 'old' AS s FROM range(100); ALTER TABLE t DROP s")
+        self.varve("tag", "create", "good")
+        self.on("m", f"DROP TABLE t; CREATE TABLE other (i INT); {EXPIRE} {CLEAN_UP}")
+        self.varve("restore", "t", "--to-tag=good")
+        self.on("m", f"{EXPIRE} ALTER TABLE t ADD note TEXT")
+        self.assertEqual(self.on("m", "SELECT count(i), min(note) FROM t"), [(100, None)])
+        self.varve("verify", "--read-files")
+
     def test_a_restore_replaces_what_has_the_name(self):
         self.start("CREATE TABLE t AS FROM range(100); CREATE VIEW v AS SELECT 1 AS n;"
                    "CREATE OR REPLACE VIEW v AS SELECT 2;"
