@@ -14,6 +14,7 @@
 #include "refs/merge/conflicts.h"
 #include "refs/merge/ended_files.h"
 #include "refs/merge/equal_changes.h"
+#include "refs/merge/last_merge.h"
 #include "refs/merge/left_out.h"
 #include "refs/merge/lost_files.h"
 #include "refs/merge/merge_states.h"
@@ -159,6 +160,31 @@ class MergePlanner {
     return request;
   }
 
+  // Once main has deleted from the table, a row with the same values may be another one. So the
+  // ids must then find the rows too.
+  absl::StatusOr<RowMergeResult> MergeRows(RowMergeRequest request) const {
+    VARVE_ASSIGN_OR_RETURN(RowMergeResult rows, request_.rows->Merge(request));
+    if (!request.target.has_value() || request.only_counts || !rows.conflict.empty() ||
+        rows.rows_deleted == 0) {
+      return rows;
+    }
+    const auto& [main, table] = *request.target;
+    VARVE_ASSIGN_OR_RETURN(const bool is_sorted, WasSorted(main, table));
+    if (!is_sorted && request.identity != RowIdentity::kValues) return rows;
+    VARVE_ASSIGN_OR_RETURN(
+        const LaterCommits later,
+        LaterCommits::Read(main, std::min(sides_.fork.snapshot(), main.last_snapshot())));
+    if (!later.MayHaveDeleted(table)) return rows;
+    request.identity = RowIdentity::kId;
+    VARVE_ASSIGN_OR_RETURN(const RowMergeResult by_ids, request_.rows->Merge(request));
+    if (by_ids.conflict.empty()) return rows;
+    return RowMergeResult{.rows_added = rows.rows_added,
+                          .rows_deleted = rows.rows_deleted,
+                          .conflict =
+                              "both sides have deleted or updated rows, which cannot be "
+                              "told apart, because main has them under other ids"};
+  }
+
   // Returns whether the branch has taken all its changes to the table back. `is_same`: it has the
   // definition of its base.
   absl::StatusOr<bool> ResolveTable(int64_t table, bool is_same, BranchChange* object) {
@@ -175,7 +201,7 @@ class MergePlanner {
     VARVE_ASSIGN_OR_RETURN(RowMergeRequest request, RequestFor(table, *object));
     request.only_counts = has_conflict;
     request.skips_if_unchanged = is_same;
-    absl::StatusOr<RowMergeResult> merged = request_.rows->Merge(request);
+    absl::StatusOr<RowMergeResult> merged = MergeRows(request);
     if (absl::IsFailedPrecondition(merged.status())) {
       object->Refuse(StrCat(object->by_rows,
                             ", and it cannot be merged by rows: ", MessageOf(merged.status())));

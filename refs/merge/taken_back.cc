@@ -242,7 +242,10 @@ absl::Status RemoveTakenBackDefinitions(MergeStates* all, BranchChanges* changes
       if (is_stored_alike && main == base && !all->sides().published.contains(table)) continue;
       VARVE_RETURN_IF_ERROR(RemoveDrops(all->sides(), table, changes, &object));
     }
-    if ((branch.HasNameOf(base) || branch.HasNameOf(main)) &&
+    VARVE_ASSIGN_OR_RETURN(const auto then, LastNaming(all->sides().BaseOf(table), table));
+    VARVE_ASSIGN_OR_RETURN(const auto now, LastNaming(all->sides().branch, table));
+    const bool is_in_new_schema = was_dropped && then->schema != now->schema;
+    if (!is_in_new_schema && (branch.HasNameOf(base) || branch.HasNameOf(main)) &&
         (was_dropped || !main.HasNameOf(base)) && acts.erase(Act::kRename) > 0) {
       VARVE_RETURN_IF_ERROR(RemoveNamings(table, changes));
     }

@@ -122,7 +122,7 @@ class BranchUndoTest(unittest.TestCase):
         (fork,), = duck.sql(HEAD)
         now = duck.sql(SUMMARY)
         server.varve("branch", "create", "past")
-        server.varve("restore", "--all", f"--to={snapshot}", "--ref=past")
+        server.varve("restore", "--all", f"--to={snapshot}", "--ref=past", "--metadata-only")
         self.assertEqual(duck.sql("FROM postgres_query('__ducklake_metadata_lake',"
                                   " 'SELECT action, outcome FROM varve.maintenance_log')"), [("cut", "done")])
         branch = server.attach("lake@past")

@@ -468,9 +468,9 @@ class ConflictTest(MergeCase):
 class PublishTest(MergeCase):
     FLAGS = ()
 
-    def test_large_deletes_need_the_flag(self):
-        self.assert_conflict(ELSEWHERE, "DELETE FROM t WHERE i > 1000; DELETE FROM t WHERE i > 600;",
-                             "table main.t: .*--write-delete-files", BASE + insert("t", 500, 2000))
+    def test_large_deletes_need_no_flag(self):
+        self.assert_merges(ELSEWHERE, "DELETE FROM t WHERE i > 1000; DELETE FROM t WHERE i > 600;",
+                           BASE + insert("t", 500, 2000))
 
     def test_small_deletes_need_no_flag(self):
         self.assert_merges(ELSEWHERE, DELETE)

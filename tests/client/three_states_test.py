@@ -62,6 +62,22 @@ class ReplacementTest(StatesCase):
                     self.varve("merge", "b")
                 self.assertEqual(self.count(), rows)
 
+    def test_an_equal_row_is_not_taken_for_one_that_main_has_deleted(self):
+        base = "CREATE TABLE t(i INT, s TEXT); ALTER TABLE t SET SORTED BY (i);" + insert("t", 100, 20)
+        delete = "DELETE FROM t WHERE i < 100;"
+        self.assert_conflict(delete + insert("t", 0, 20) + COMPACT, delete, "cannot be told apart",
+                             base + insert("t", 0, 20))
+        deduplicate = "DELETE FROM t WHERE rowid NOT IN (SELECT min(rowid) FROM t GROUP BY i);"
+        self.assert_conflict(COMPACT + deduplicate, deduplicate, "cannot be told apart", base + insert("t", 100, 20))
+
+    def test_a_stack_does_not_delete_a_row_that_has_got_the_values_of_another(self):
+        self.diverge("", "INSERT INTO t VALUES (1001, 's'), (1002, 's'), (1003, 's')")
+        self.branch("child", "--from=b")
+        self.on("b", "DELETE FROM t WHERE i = 1002")
+        self.merge("b")
+        self.on("m", "UPDATE t SET i = i + 1 WHERE i > 1000")
+        self.assertRaisesRegex(CommandError, "cannot be told apart", self.varve, "merge", "child")
+
     def test_unmerge_refuses_a_row_that_was_updated_since(self):
         self.diverge("", insert("t", 500, 50))
         self.merge("b")
