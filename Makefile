@@ -1,4 +1,4 @@
-# make build | test | test-client | test-ecosystem | demo | install | dist | deb | bench | bench-client | lint | format | test-asan | test-tsan | fuzz | soak
+# make build | test | test-slow | test-client | test-ecosystem | demo | install | dist | deb | bench | bench-client | lint | format | test-asan | test-tsan | fuzz | soak
 #
 # Each target does all it needs on a fresh Debian: packages, configuration, build, run.
 
@@ -30,7 +30,7 @@ installed_client = $(CURDIR)/build/third_party/client-$(1)/duckdb
 CLIENT_SHELL := $(if $(DUCKDB),$(abspath $(shell command -v "$(DUCKDB)")),$(call installed_client,$(CLIENT)))
 WITH_CLIENT := AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(CLIENT_SHELL)"
 
-.PHONY: build install dist deb test test-client test-ecosystem test-asan test-tsan fuzz soak demo bench bench-client lint format
+.PHONY: build install dist deb test test-slow test-client test-ecosystem test-asan test-tsan fuzz soak demo bench bench-client lint format
 .PHONY: build-packages packaging-packages packages pyiceberg test-packages client quick-start-clients
 # Prerequisites run in order: apt takes one caller at a time, and a client that cannot be installed ends a target early.
 .NOTPARALLEL:
@@ -107,8 +107,9 @@ deb: packaging-packages
 test: client quick-start-clients packages
 	$(call build,release)
 	@echo "== test"
-	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh release; status=$$?; \
+	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh release --label-exclude slow; status=$$?; \
 	  printf '%s\n' "== not run by make test" \
+	    "make test-slow        the slowest tests with the model client and with PostgreSQL" \
 	    "make test-client      the rest of tests/client, with more random histories and pairs" \
 	    "make test-ecosystem   tests/ecosystem: other programs and other systems" \
 	    "make test-asan        these tests under AddressSanitizer" \
@@ -116,6 +117,11 @@ test: client quick-start-clients packages
 	    "make fuzz             the fuzzers" \
 	    "make soak             the long soak test"; \
 	  exit $$status
+
+test-slow: client packages
+	$(call build,release)
+	@echo "== test (slow)"
+	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh release --label-regex slow
 
 # The modules of tests/client that make test does not run in full; with another client than the default, all.
 # The quick start chooses its own clients.

@@ -174,6 +174,10 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
   add_test(NAME tests/capi/install_test
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/capi/install_test.sh" "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}"
       "${PROJECT_SOURCE_DIR}/build/third_party/duckdb/libduckdb.so")
+  # For `make test-slow`. With them, CI would exceed its hour on two slow cores.
+  set_tests_properties(tests/admin/foreign_files_test tests/admin/large_drop_test tests/admin/maintenance_test
+    tests/admin/row_merge_test tests/server/bulk_changes_test tests/server/effects/joins_test
+    tests/server/effects/pruning_test PROPERTIES LABELS slow)
 endif()
 
 add_test(NAME tests/checks_test COMMAND python3 "${CMAKE_CURRENT_SOURCE_DIR}/checks_test.py")
