@@ -66,8 +66,8 @@ class ChangeFeedTest(unittest.TestCase):
         expiries = {"client": lambda lake, name: lake.writer.sql(
                         "CALL ducklake_expire_snapshots('lake', versions => [0, 1])"),
                     "server": lambda lake, name: self.server.varve("gc", "apply", "--keep-last=2", lake=name)}
-        for (who, expire), (rows, changed) in itertools.product(expiries.items(), [(5, 2), (100, 2), (100, 30),
-                                                                                    (100, 100)]):
+        sizes = (5, 2), (100, 2), (100, 30), (100, 100)
+        for (who, expire), (rows, changed) in itertools.product(expiries.items(), sizes):
             with self.subTest(who=who, rows=rows, changed=changed):
                 name = f"{who}_{rows}_{changed}"
                 lake = Consumer(self.server, name)
