@@ -13,8 +13,8 @@
 #include "sql/tables/scan_conditions.h"
 #include "sql/tables/system/system_context.h"
 #include "sql/transaction/ctid_filter.h"
-#include "sql/transaction/expired_deletes.h"
 #include "sql/transaction/lake_definitions.h"
+#include "sql/transaction/listable_deletes.h"
 #include "sql/transaction/unique_keys.h"
 #include "sql/transaction/visible_order.h"
 #include "sql/values/catalog_value.h"
@@ -324,7 +324,7 @@ absl::StatusOr<LakeTable::Plan> LakeTable::PlanScan(const TableScan& scan) const
   }
   VARVE_RETURN_IF_ERROR(AwaitDeletesInDoubt(*transaction_, *relation_, terms));
   if (relation_->id == kDataFile)
-    VARVE_RETURN_IF_ERROR(CheckDeletesAreKept(transaction_->rows.base(), terms));
+    VARVE_RETURN_IF_ERROR(CheckDeletesAreListable(transaction_->rows.base(), terms));
   plan.options.predicate = Predicate(std::move(terms));
   if (at_.has_value()) {
     plan.options.rows = ScanRows::kVisible;

@@ -91,6 +91,22 @@ class ChangeFeedTest(unittest.TestCase):
         self.server.varve("gc", "apply", "--keep-last=1")
         self.assertEqual(lake.changes(3, 3), changes)
 
+    def test_a_drop_that_duckdb_would_list_wrongly_is_refused(self):
+        lake = self.folded_table()
+        deleted = lake.run(1, "DELETE FROM t WHERE id = 7")
+        drop = lake.position + 1
+        lake.writer.sql("DROP TABLE t")
+        self.server.varve("undrop", "t")
+        for first in 0, drop - 1, drop:
+            self.assertRaisesRegex(CommandError, f"go on from {drop + 1}", lake.changes, first, drop + 1)
+        self.assertEqual(lake.changes(drop - 1, drop - 1), deleted)
+        self.assertEqual(lake.changes(drop + 1, drop + 1), [(-1, "insert", i, 0) for i in range(300) if i != 7])
+
+        lake.writer.sql("DROP TABLE t")  # now without inlined deletes
+        self.server.varve("undrop", "t")
+        kinds = [kind for _, kind, *_ in lake.changes(drop + 2, drop + 3)]
+        self.assertEqual(kinds, ["delete"] * 299 + ["insert"] * 299)
+
     def test_a_delete_that_another_commit_overtakes_has_its_own_snapshot(self):
         lake = self.folded_table("ENCRYPTED")
         self.assertEqual(lake.run(1, "DELETE FROM t WHERE id < 15"), [(1, "delete", i, 0) for i in range(15)])
