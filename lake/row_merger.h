@@ -51,6 +51,8 @@ struct RowMergeRequest {
 
   std::optional<TableState> target;  // none if the table is the side's own
   RowIdentity identity = RowIdentity::kIdUnlessSorted;
+  // The target has deleted rows after this snapshot. Values must not confuse them with equal ones.
+  std::optional<SnapshotId> deletes_after;
   int64_t snapshot_shift = 0;
   // The side has given out the row ids from this one on, and they move by so much.
   int64_t first_row_id = std::numeric_limits<int64_t>::max();

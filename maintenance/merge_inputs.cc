@@ -4,9 +4,11 @@
 #include <cassert>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "catalog/retained.h"
 
 namespace varve {
 namespace {
@@ -20,8 +22,8 @@ int64_t SnapshotInJob(const ReadView& view, SnapshotId snapshot) {
   return snapshot == view.last_snapshot() ? kLatestInJob : static_cast<int64_t>(snapshot);
 }
 
-TableFile WithLiveDeletes(TableFile file) {
-  std::erase_if(file.delete_files, [](const StoredFile& one) { return !IsCurrent(one.end); });
+TableFile WithLastDeletes(TableFile file) {
+  std::erase_if(file.delete_files, [&](const StoredFile& one) { return one.end < file.data.end; });
   return file;
 }
 
@@ -236,15 +238,24 @@ absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
   proto::MergeInput role;
   role.set_is_target(true);
   for (const auto& [id, file] : of_target) {
-    if (!file.is_live() || unchanged_paths_.contains(file.data.path)) continue;
-    if (changed_paths_.contains(file.data.path)) {
-      VARVE_RETURN_IF_ERROR(AddFile(target, WithLiveDeletes(file), role, job));
-    } else {
-      other_files_.push_back(WithLiveDeletes(file));
+    if (unchanged_paths_.contains(file.data.path)) continue;
+    if (file.is_live() && changed_paths_.contains(file.data.path)) {
+      VARVE_RETURN_IF_ERROR(AddFile(target, WithLastDeletes(file), role, job));
+    } else if (file.is_live() || file.data.end > request_.deletes_after.value_or(kNoEnd)) {
+      other_files_.push_back(WithLastDeletes(file));
     }
   }
   if (inlined_ids_.empty()) return absl::OkStatus();
   return AddTargetRows([&](int64_t id) { return inlined_ids_.contains(id); }, job);
+}
+
+absl::Status MergeInputs::NoteDeletesOfTarget(proto::MergeJob* job) const {
+  if (!job->has_spare_row_id() || !request_.deletes_after.has_value()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
+                         FindRetained(*request_.target->view.state(), {}, absl::Now()));
+  job->set_deletes_after(static_cast<int64_t>(*request_.deletes_after));
+  job->set_has_expired_deletes(retained.runs().back().begin > *request_.deletes_after);
+  return absl::OkStatus();
 }
 
 absl::Status MergeInputs::AddRestOfTarget(const std::set<int64_t>& row_ids, proto::MergeJob* job) {
@@ -253,9 +264,12 @@ absl::Status MergeInputs::AddRestOfTarget(const std::set<int64_t>& row_ids, prot
   const int64_t last_id = request_.identity == RowIdentity::kValues ? INT64_MAX
                           : may_be_any                              ? request_.first_row_id - 1
                                                                     : *row_ids.rbegin();
+  VARVE_RETURN_IF_ERROR(NoteDeletesOfTarget(job));
+  const bool needs_deleted = job->has_deletes_after() && !job->has_expired_deletes();
   proto::MergeInput role;
   role.set_is_target(true);
   for (const TableFile& file : std::exchange(other_files_, {})) {
+    if (!file.is_live() && !needs_deleted) continue;
     VARVE_ASSIGN_OR_RETURN(const bool is_of_insert,
                            IsFileOfInsert(request_.target->view, request_.target->table, file));
     if (is_of_insert && file.row_id_start > last_id) continue;
@@ -264,7 +278,12 @@ absl::Status MergeInputs::AddRestOfTarget(const std::set<int64_t>& row_ids, prot
   const auto may_be_sought = [&](int64_t id) {
     return (may_be_any ? id <= last_id : row_ids.contains(id)) && !inlined_ids_.contains(id);
   };
-  return AddTargetRows(may_be_sought, job);
+  VARVE_RETURN_IF_ERROR(AddTargetRows(may_be_sought, job));
+  if (!needs_deleted) return absl::OkStatus();
+  const auto is_deleted = [&](const VisitedRow& row) {
+    return !row.is_live() && row.end() > request_.deletes_after && row.Key(0) <= last_id;
+  };
+  return AddInlined(*request_.target, role, is_deleted, job);
 }
 
 }  // namespace varve

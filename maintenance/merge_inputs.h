@@ -60,6 +60,7 @@ class MergeInputs {
   absl::Status AddInlined(const TableState& state, const proto::MergeInput& model,
                           absl::FunctionRef<bool(const VisitedRow&)> is_chosen,
                           proto::MergeJob* job);
+  absl::Status NoteDeletesOfTarget(proto::MergeJob* job) const;
   absl::Status AddTargetRows(absl::FunctionRef<bool(int64_t row_id)> is_chosen,
                              proto::MergeJob* job);
 
@@ -71,7 +72,7 @@ class MergeInputs {
   std::vector<TableFile> appended_;
   std::set<std::string> changed_paths_;
   std::set<std::string> unchanged_paths_;  // of the side's files that are live at the base
-  std::vector<TableFile> other_files_;     // the target's live ones that are no inputs yet
+  std::vector<TableFile> other_files_;     // the target's that are no inputs yet
   std::set<int64_t> inlined_ids_;          // that were looked for in the target
 };
 

@@ -64,6 +64,7 @@ absl::Status AllowForExchangedIds(const RowMergeRequest& request, proto::MergeJo
   VARVE_ASSIGN_OR_RETURN(const int64_t of_target,
                          ReadNextRowId(request.target->view, request.target->table));
   job->set_spare_row_id(std::max(next + request.row_id_shift, of_target));
+  job->set_keeps_old_ids(!on_side && !on_target);
   return absl::OkStatus();
 }
 
@@ -285,6 +286,10 @@ class WorkerRowMerger : public RowMerger {
     if (result.conflicts() > 1) {
       return StrCat("both sides have changed the same ", result.conflicts(),
                     " rows, the first with rowid ", result.conflicting_row_id());
+    }
+    if (result.is_ambiguous()) {
+      return "both sides have deleted or updated rows, which cannot be told apart, because main "
+             "has them under other ids";
     }
     if (!result.needs_files() || write_obstacle_.empty()) return "";
     return StrCat("its changes must be written to new files, but ", write_obstacle_);

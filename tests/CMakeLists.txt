@@ -36,7 +36,8 @@ varve_test(replication_test "${CMAKE_CURRENT_SOURCE_DIR}/replication"
 varve_test(refs_test "${CMAKE_CURRENT_SOURCE_DIR}/refs"
   PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_refs)
 varve_test(maintenance_test "${CMAKE_CURRENT_SOURCE_DIR}/maintenance"
-  PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_maintenance SQL thrift_value_test.cc)
+  PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_maintenance
+  SQL parquet_decoding_test.cc redate_test.cc thrift_value_test.cc)
 varve_test(interchange_test "${CMAKE_CURRENT_SOURCE_DIR}/interchange"
   PRECOMPILED varve_catalog_test_headers varve_lake_test_support varve_interchange SQL duckdb_test.cc)
 if(VARVE_SQL)

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cassert>
+#include <filesystem>
 #include <optional>
 #include <span>
+#include <system_error>
 #include <utility>
 
 #include "absl/hash/hash.h"
@@ -13,6 +15,7 @@
 #include "base/uuid.h"
 #include "maintenance/worker/parquet_cipher.h"
 #include "maintenance/worker/parquet_footer.h"
+#include "maintenance/worker/parquet_patch.h"
 
 namespace varve {
 namespace {
@@ -81,6 +84,10 @@ bool HasUnprovenBloomFilter(const parquet::Leaf& leaf) {
   return leaf.type != "INTEGER" && leaf.type != "BIGINT" && leaf.type != "VARCHAR";
 }
 
+// A delete file with these is small, and has the dictionaries of its snapshots in plain bytes.
+constexpr std::string_view kRedatableOptions =
+    ", PARQUET_VERSION V2, COMPRESSION uncompressed, WRITE_BLOOM_FILTER false";
+constexpr size_t kSnapshotLeafOfDeletes = 2;
 constexpr std::string_view kDeleteFieldIds = "file_path: 2147483646, pos: 2147483645";
 
 // `query` has a column of snapshots, which `field_ids` lacks. `options` begin with a comma.
@@ -120,6 +127,34 @@ absl::Status WriteParquet(DuckDbConnection* duckdb, const std::string& query,
         file->set_row_groups(row[2].integer);
         return absl::OkStatus();
       });
+}
+
+// Redates a copy of the delete file `from` without decoding its rows. False: it has no such form.
+absl::StatusOr<bool> PatchSnapshots(DuckDbConnection* duckdb, const std::string& from,
+                                    int64_t first, int64_t by, proto::FoldOutput* output) {
+  const std::string& name = output->delete_name();
+  std::error_code error;
+  if (!std::filesystem::copy_file(from, name, error)) {
+    return absl::UnavailableError("the worker cannot write a file");
+  }
+  const auto move = [&](int64_t snapshot) { return snapshot < first ? snapshot : snapshot + by; };
+  VARVE_ASSIGN_OR_RETURN(const bool is_patched,
+                         parquet::MapIntegersInPlace(name, kSnapshotLeafOfDeletes, move));
+  if (!is_patched) return false;
+  VARVE_ASSIGN_OR_RETURN(parquet::File patched, parquet::File::Open(name));
+  VARVE_ASSIGN_OR_RETURN(const std::string footer, patched.ReadFooter());
+  proto::FoldFile& file = *output->mutable_deletes();
+  file.set_file(name);
+  file.clear_encryption_key();
+  file.set_bytes(patched.size());
+  file.set_footer_bytes(std::ssize(footer));
+  file.set_first_snapshot(move(file.first_snapshot()));
+  file.set_last_snapshot(move(file.last_snapshot()));
+  VARVE_ASSIGN_OR_RETURN(
+      const std::vector<int64_t> found,
+      QueryNumbers(duckdb, "SELECT min(#3), max(#3) FROM " + ReadParquet({name})));
+  if (found == std::vector{file.first_snapshot(), file.last_snapshot()}) return true;
+  return absl::InternalError("a delete file has not got its new snapshots");
 }
 
 absl::Status EncryptFile(DuckDbConnection* duckdb, proto::FoldFile* file) {
@@ -263,12 +298,14 @@ absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
 
 absl::Status WriteDeleteFile(DuckDbConnection* duckdb, const std::string& query,
                              const std::string& data_path, proto::FoldOutput* output,
-                             std::optional<int64_t> only_snapshot) {
+                             std::optional<int64_t> only_snapshot, bool may_be_redated) {
   assert(output->has_delete_name());
   const std::string rows = StrCat("SELECT ", QuoteSqlString(data_path), " AS file_path, * FROM (",
                                   query, ") AS deletes(pos, ", kSnapshotColumn, ") ORDER BY pos");
-  VARVE_RETURN_IF_ERROR(WriteParquet(duckdb, rows, output->delete_name(), kDeleteFieldIds, "",
-                                     only_snapshot, output->mutable_deletes()));
+  VARVE_RETURN_IF_ERROR(
+      WriteParquet(duckdb, rows, output->delete_name(), kDeleteFieldIds,
+                   may_be_redated && !only_snapshot.has_value() ? kRedatableOptions : "",
+                   only_snapshot, output->mutable_deletes()));
   if (output->deletes().rows() == 0) output->clear_deletes();
   return absl::OkStatus();
 }
@@ -277,12 +314,16 @@ absl::Status RedateDeleteFile(DuckDbConnection* duckdb, int64_t first, int64_t b
                               proto::FoldOutput* output) {
   assert(output->has_deletes() && output->deletes().has_snapshots());
   const bool is_encrypted = output->deletes().has_encryption_key();
-  const std::string rows =
-      StrCat("SELECT file_path, pos, if(#3 < ", first, ", #3, #3 + ", by, ") AS ", kSnapshotColumn,
-             " FROM ", ReadParquet({output->delete_name()}));
+  const std::string old_name = output->delete_name();
   output->set_delete_name(NewFileName("-delete"));
-  VARVE_RETURN_IF_ERROR(WriteParquet(duckdb, rows, output->delete_name(), kDeleteFieldIds, "",
-                                     std::nullopt, output->mutable_deletes()));
+  VARVE_ASSIGN_OR_RETURN(const bool is_patched,
+                         PatchSnapshots(duckdb, old_name, first, by, output));
+  if (!is_patched) {
+    const std::string rows = StrCat("SELECT file_path, pos, if(#3 < ", first, ", #3, #3 + ", by,
+                                    ") AS ", kSnapshotColumn, " FROM ", ReadParquet({old_name}));
+    VARVE_RETURN_IF_ERROR(WriteParquet(duckdb, rows, output->delete_name(), kDeleteFieldIds,
+                                       kRedatableOptions, std::nullopt, output->mutable_deletes()));
+  }
   return is_encrypted ? EncryptFile(duckdb, output->mutable_deletes()) : absl::OkStatus();
 }
 

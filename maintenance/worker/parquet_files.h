@@ -79,10 +79,11 @@ absl::Status WriteDataFile(DuckDbConnection* duckdb, const std::string& query,
                            std::optional<int64_t> only_snapshot = std::nullopt);
 
 // `query` gives positions in `data_path` and their snapshots. Sets or clears the deletes of
-// `output`, and writes to its delete_name.
+// `output`, and writes to its delete_name. `may_be_redated` chooses a form in which that is quick.
 absl::Status WriteDeleteFile(DuckDbConnection* duckdb, const std::string& query,
                              const std::string& data_path, proto::FoldOutput* output,
-                             std::optional<int64_t> only_snapshot = std::nullopt);
+                             std::optional<int64_t> only_snapshot = std::nullopt,
+                             bool may_be_redated = false);
 // Writes the delete file of `output` under a new name, with `by` added to snapshots from `first`
 // on.
 absl::Status RedateDeleteFile(DuckDbConnection* duckdb, int64_t first, int64_t by,

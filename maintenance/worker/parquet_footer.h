@@ -45,6 +45,8 @@ class File {
 
   const std::vector<Leaf>& leaves() const { return leaves_; }  // in the order of the schema
   const std::vector<RowGroup>& row_groups() const { return row_groups_; }
+  int64_t size() const { return size_; }
+  absl::StatusOr<std::string> ReadFooter();
   // Fewer bytes where the file ends.
   absl::StatusOr<std::string> Read(int64_t offset, int64_t size);
 
@@ -56,8 +58,6 @@ class File {
  private:
   explicit File(const std::string& path)
       : stream_(path, std::ios::binary | std::ios::ate), size_(stream_.tellg()) {}
-
-  absl::StatusOr<std::string> ReadFooter();
 
   std::ifstream stream_;
   int64_t size_;

@@ -45,9 +45,11 @@ enum ChunkMetadataField : uint8_t {
   kChunkBytes = 7,
   kDataPageOffset = 9,
   kDictionaryOffset = 11,
+  kChunkStatistics = 12,
   kBloomFilterOffset = 14,
   kBloomFilterBytes = 15,
 };
+enum StatisticsField : uint8_t { kOldMax = 1, kOldMin = 2, kMax = 5, kMin = 6 };
 enum PageField : uint8_t {
   kPlainPageBytes = 2,
   kPageBytes = 3,  // DuckDB does not count what encryption adds
@@ -61,6 +63,7 @@ enum DataHeaderField : uint8_t {
   kValueEncoding = 2,
   kDefinitionEncoding = 3,
   kRepetitionEncoding = 4,
+  kPageStatistics = 5,
 };
 enum DataHeaderV2Field : uint8_t {
   kValueEncodingV2 = 4,

@@ -103,14 +103,21 @@ absl::Status RowComparison::FindStoredVersions() {
         i, StrCat("_varve_born > ", first, " OR (SELECT file_end FROM sources WHERE input = ", i,
                   ") < never() OR pos IN (SELECT pos FROM spans WHERE input = ", i, ")")));
   }
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      "CREATE VIEW spanned AS FROM places LEFT JOIN (SELECT input, pos, min(since) AS first_since, "
+      "min(until) < never() AS may_return FROM spans GROUP BY ALL) USING (input, pos); "
+      "CREATE VIEW returning_places AS FROM places SEMI JOIN (FROM spans WHERE until < never()) "
+      "USING (input, pos)"));
   const std::string stored =
-      "(SELECT input, pos, row_id, born AS b, "
-      "least(any_value(file_end), min(since) FILTER (since > born)) AS e "
-      "FROM (FROM places UNION ALL SELECT DISTINCT input, pos, row_id, until FROM places "
-      "JOIN spans USING (input, pos) WHERE until > born AND until < never()) "
-      "JOIN sources USING (input) LEFT JOIN spans USING (input, pos) "
-      "GROUP BY input, pos, row_id, born "
-      "HAVING NOT coalesce(bool_or(since <= born AND born < until), false))";
+      "(SELECT input, pos, row_id, born AS b, least(file_end, first_since) AS e FROM spanned "
+      "JOIN sources USING (input) WHERE first_since IS NULL OR (first_since > born AND NOT "
+      "may_return) "
+      "UNION ALL SELECT input, pos, row_id, born, "
+      "least(any_value(file_end), min(since) FILTER (since > born)) "
+      "FROM (FROM returning_places UNION ALL SELECT DISTINCT input, pos, row_id, until "
+      "FROM returning_places JOIN spans USING (input, pos) WHERE until > born AND until < never()) "
+      "JOIN sources USING (input) JOIN spans USING (input, pos) GROUP BY input, pos, row_id, born "
+      "HAVING NOT bool_or(since <= born AND born < until))";
   if (job_.is_net()) {
     return duckdb_->Execute(StrCat(
         "CREATE TABLE steps AS SELECT input, pos, row_id, if(was, base(), ", job_.step(),
@@ -147,30 +154,39 @@ absl::Status RowComparison::CountByValues(proto::MergeResult* result) {
   return absl::OkStatus();
 }
 
+// Into `moved`: the steps that follow one with the same values.
+absl::Status RowComparison::FindMoves() {
+  assert(!job_.epochs().empty());
+  VARVE_ASSIGN_OR_RETURN(
+      const std::string ambiguous,
+      QueryText(duckdb_,
+                "SELECT 1 FROM steps WINDOW w AS (ORDER BY row_id, b) QUALIFY row_id IS NULL "
+                "OR (lag(row_id) OVER w = row_id AND lag(e) OVER w > b)"));
+  if (!ambiguous.empty()) return absl::FailedPreconditionError("its rows have no unique ids");
+  const std::string_view may_have_moved =
+      job_.replaces_files() ? " AND a.pos = z.pos AND (SELECT path FROM sources s WHERE s.input = "
+                              "a.input) = (SELECT path FROM sources s WHERE s.input = z.input)"
+                            : "";
+  for (int i = 0; i < job_.epochs_size(); ++i) {
+    const int64_t next = i + 1 < job_.epochs_size() ? job_.epochs(i + 1).begin() : kNeverEnds;
+    VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
+        StrCat("SELECT row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos FROM steps a "
+               "JOIN steps z USING (row_id) WHERE a.e = z.b AND z.b > base() AND z.b >= ",
+               job_.epochs(i).begin(), " AND z.b < ", next, may_have_moved),
+        job_.epochs(i).columns(), "moved"));
+  }
+  return absl::OkStatus();
+}
+
 // Makes `versions`, in which each keeps the place where it began, and `ended`, those of the base.
 absl::Status RowComparison::JoinEqualVersions() {
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(
       "CREATE TABLE chain AS SELECT *, lag(input) OVER w AS a_input, lag(pos) OVER w AS a_pos, "
-      "lag(e) OVER w AS a_e FROM steps WINDOW w AS (PARTITION BY row_id ORDER BY b); "
-      "DROP TABLE steps; DELETE FROM places"));
-  VARVE_ASSIGN_OR_RETURN(const std::string ambiguous,
-                         QueryText(duckdb_, "SELECT 1 FROM chain WHERE a_e > b OR row_id IS NULL"));
-  if (!ambiguous.empty()) return absl::FailedPreconditionError("its rows have no unique ids");
-  assert(!job_.epochs().empty());
-  const std::string_view may_have_moved =
-      job_.replaces_files()
-          ? " AND a_pos = pos AND (SELECT path FROM sources s WHERE s.input = a_input) = "
-            "(SELECT path FROM sources s WHERE s.input = chain.input)"
-          : "";
-  for (int i = 0; i < job_.epochs_size(); ++i) {
-    const int64_t next = i + 1 < job_.epochs_size() ? job_.epochs(i + 1).begin() : kNeverEnds;
-    VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
-        StrCat("SELECT row_id, a_input, a_pos, input, pos FROM chain WHERE a_e = b AND b >= ",
-               job_.epochs(i).begin(), " AND b < ", next, may_have_moved),
-        job_.epochs(i).columns(), "moved"));
-  }
-  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
-      "CREATE TABLE versions AS FROM (SELECT row_id, min(c.b) AS b, max(c.e) AS e, "
+      "lag(e) OVER w AS a_e FROM steps SEMI JOIN moved USING (row_id) "
+      "WINDOW w AS (PARTITION BY row_id ORDER BY b); "
+      "ALTER TABLE steps RENAME TO versions; "
+      "DELETE FROM versions WHERE row_id IN (SELECT row_id FROM moved); "
+      "INSERT INTO versions BY NAME FROM (SELECT row_id, min(c.b) AS b, max(c.e) AS e, "
       "arg_min(c.input, c.b) AS input, arg_min(c.pos, c.b) AS pos FROM (SELECT chain.*, "
       "sum((is_move IS NULL OR a_e < b)::INT) OVER (PARTITION BY row_id ORDER BY b) AS life "
       "FROM chain LEFT JOIN (SELECT DISTINCT *, true AS is_move FROM moved) "
@@ -178,9 +194,12 @@ absl::Status RowComparison::JoinEqualVersions() {
       "WHERE b > base() OR e < never(); DROP TABLE chain; "
       "CREATE TABLE ended AS FROM versions WHERE b = base()"));
   if (job_.is_net()) return absl::OkStatus();
+  // FindMoves has compared a version with its successor, if neither has moved.
   return values_.AddEqualPairs(
-      "SELECT row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos "
-      "FROM ended a JOIN versions z USING (row_id) WHERE z.e = never()",
+      StrCat("SELECT row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos "
+             "FROM ended a JOIN versions z USING (row_id) WHERE z.e = never() AND (a.e < z.b OR "
+             "z.b < ",
+             job_.epochs().rbegin()->begin(), " OR row_id IN (SELECT row_id FROM moved))"),
       job_.epochs().rbegin()->columns(), "taken_back");
 }
 
@@ -188,8 +207,8 @@ absl::Status RowComparison::JoinEqualVersions() {
 absl::Status RowComparison::LocateInTarget() {
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(
       "CREATE TABLE revived AS SELECT DISTINCT row_id FROM versions ANTI JOIN ended USING (row_id) "
-      "WHERE row_id < first_id(); "
-      "CREATE TABLE sought AS SELECT row_id FROM ended UNION ALL FROM revived; "
+      "WHERE b > base() AND row_id < first_id(); "
+      "CREATE VIEW sought AS SELECT row_id FROM ended UNION ALL FROM revived; "
       "CREATE TABLE new_ids (row_id BIGINT, id BIGINT)"));
   const bool needs_all = job_.has_spare_row_id() && job_.has_whole_target();
   for (int32_t i = 0; i < job_.inputs_size(); ++i) {
@@ -198,7 +217,9 @@ absl::Status RowComparison::LocateInTarget() {
     }
   }
   VARVE_RETURN_IF_ERROR(
-      duckdb_->Execute("CREATE TABLE live AS FROM places ANTI JOIN spans USING (input, pos)"));
+      duckdb_->Execute("CREATE TABLE live AS FROM places ANTI JOIN (FROM spans WHERE input IN "
+                       "(SELECT input FROM places)) USING (input, pos) "
+                       "WHERE input IN (SELECT input FROM sources WHERE file_end = never())"));
   VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
       "SELECT row_id, ended.input AS a_input, ended.pos AS a_pos, live.input, live.pos "
       "FROM ended JOIN live USING (row_id)",
@@ -240,6 +261,37 @@ absl::Status RowComparison::LocateByValues() {
       " - 1 + row_number() OVER (ORDER BY row_id) FROM revived SEMI JOIN live USING (row_id) "
       "ANTI JOIN duplicates USING (row_id); "
       "DELETE FROM revived WHERE row_id IN (SELECT row_id FROM new_ids)"));
+}
+
+// A row that was found by its values may be another one, if the target has deleted an equal row.
+// Where ids below first_id() are stable, only one on the same side of it can be confused.
+absl::StatusOr<bool> RowComparison::MayConfuseRows() {
+  if (!job_.has_spare_row_id() || !job_.has_whole_target() || !job_.has_deletes_after())
+    return false;
+  VARVE_ASSIGN_OR_RETURN(const std::string found, QueryText(duckdb_, "FROM found"));
+  if (found.empty() || job_.has_expired_deletes()) return !found.empty();
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
+      "CREATE TABLE gone AS SELECT input, pos, row_id FROM places JOIN sources USING (input) "
+      "LEFT JOIN spans USING (input, pos) GROUP BY input, pos, row_id, file_end "
+      "HAVING least(file_end, min(since)) BETWEEN ",
+      job_.deletes_after() + 1, " AND never() - 1; CREATE TABLE rewritten", kPairColumns)));
+  VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
+      "SELECT row_id, gone.input AS a_input, gone.pos AS a_pos, live.input, live.pos "
+      "FROM gone JOIN live USING (row_id)",
+      job_.target_columns(), "rewritten"));
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      "DELETE FROM gone USING rewritten r WHERE gone.input = r.a_input AND gone.pos = r.a_pos"));
+  VARVE_RETURN_IF_ERROR(values_.Digest(
+      "SELECT input, pos FROM gone UNION ALL SELECT input, pos FROM ended", job_.target_columns()));
+  const std::string kind = job_.keeps_old_ids() ? "row_id < first_id()" : "true";
+  VARVE_ASSIGN_OR_RETURN(
+      const std::string equal,
+      QueryText(duckdb_,
+                StrCat("SELECT 1 FROM gone ANTI JOIN digests USING (input, pos) UNION ALL "
+                       "SELECT 1 FROM (SELECT digest, ",
+                       kind, " FROM gone JOIN digests USING (input, pos) INTERSECT SELECT digest, ",
+                       kind, " FROM ended JOIN digests USING (input, pos))")));
+  return !equal.empty();
 }
 
 // The target has deleted the row too, or has the very version that the side gives it.
@@ -289,10 +341,12 @@ absl::Status RowComparison::Count(proto::MergeResult* result) {
 absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
   VARVE_RETURN_IF_ERROR(LoadInputs());
   VARVE_RETURN_IF_ERROR(FindStoredVersions());
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute("CREATE OR REPLACE TABLE places AS FROM places LIMIT 0"));
   if (job_.counts_by_values()) {
     VARVE_RETURN_IF_ERROR(CountByValues(result));
     return false;
   }
+  VARVE_RETURN_IF_ERROR(FindMoves());
   VARVE_RETURN_IF_ERROR(JoinEqualVersions());
   VARVE_RETURN_IF_ERROR(Count(result));
   const bool is_unchanged = result->rows_added() == 0 && result->rows_deleted() == 0;
@@ -318,6 +372,9 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
   result->set_conflicts(conflicts[0]);
   result->set_conflicting_row_id(conflicts[1]);
   if (result->conflicts() > 0) return false;
+  VARVE_ASSIGN_OR_RETURN(const bool is_ambiguous, MayConfuseRows());
+  result->set_is_ambiguous(is_ambiguous);
+  if (is_ambiguous) return false;
   VARVE_RETURN_IF_ERROR(Renumber());
   VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> spares,
                          QueryNumbers(duckdb_, StrCat("SELECT count(*) FROM new_ids WHERE id >= ",

@@ -23,7 +23,7 @@ class RowComparison {
   RowComparison(DuckDbConnection* duckdb, const proto::MergeJob* job)
       : duckdb_(duckdb), job_(*job), values_(duckdb, job, &layouts_) {}
 
-  // Fills in the counts, `unlocated` and `conflicts`. If the changes are to be written, returns
+  // Fills in the counts, `unlocated` and the conflicts. If the changes are to be written, returns
   // true and leaves these tables, with the target's numbers:
   //   own (input, pos, has_new_id, row_id, since, until)  the versions that the side adds
   //   cuts (input, pos, snapshot)                         the rows of the target that end
@@ -40,10 +40,12 @@ class RowComparison {
   absl::Status LoadTwins();
   absl::Status FindStoredVersions();
   absl::Status CountByValues(proto::MergeResult* result);
+  absl::Status FindMoves();
   absl::Status JoinEqualVersions();
   absl::Status Count(proto::MergeResult* result);
   absl::Status LocateInTarget();
   absl::Status LocateByValues();
+  absl::StatusOr<bool> MayConfuseRows();
   absl::Status RemoveAgreedChanges();
   absl::Status Renumber();
 

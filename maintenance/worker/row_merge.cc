@@ -110,8 +110,8 @@ class RowMerge {
     return WriteDeleteFile(duckdb_,
                            StrCat("FROM ", ends, " UNION ALL SELECT pos, min(since) FROM ", earlier,
                                   " WHERE NOT is_inlined GROUP BY pos"),
-                           input.path(), &output,
-                           is_plain ? std::optional(facts[1]) : std::nullopt);
+                           input.path(), &output, is_plain ? std::optional(facts[1]) : std::nullopt,
+                           /*may_be_redated=*/true);
   }
 
   absl::Status EndRowsOfTarget(proto::MergedInput* merged) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "base/sql_lexer.h"
@@ -97,17 +98,22 @@ std::map<int32_t, ParquetLayout> RowValues::StoredAlike(const std::vector<int32_
 absl::Status RowValues::DigestInput(int32_t input, const ParquetLayout& alike,
                                     FoldColumns columns) const {
   const std::string& file = job_.inputs(input).rows().file();
-  VARVE_ASSIGN_OR_RETURN(
-      const std::vector<int64_t> positions,
-      QueryNumbers(duckdb_, StrCat("SELECT DISTINCT pos FROM wanted WHERE input = ", input,
-                                   " ORDER BY pos")));
+  std::vector<bool> is_wanted;  // by position
+  VARVE_RETURN_IF_ERROR(duckdb_->Query(StrCat("SELECT pos FROM wanted WHERE input = ", input),
+                                       [&](std::span<const SourceValue> row) {
+                                         const auto position = static_cast<size_t>(row[0].integer);
+                                         is_wanted.resize(std::max(is_wanted.size(), position + 1));
+                                         is_wanted[position] = true;
+                                         return absl::OkStatus();
+                                       }));
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DuckDbRows> bits,
                          DuckDbRows::Create(duckdb_, std::vector(2, DuckDbRows::Column::kInteger)));
-  auto next = positions.begin();
   const auto add_wanted = [&](const DigestedRows& rows) -> absl::Status {
-    for (; next != positions.end() && *next < rows.first + std::ssize(rows.digests); ++next) {
-      bits->SetInteger(0, *next);
-      bits->SetInteger(1, static_cast<int64_t>(rows.digests.at(*next - rows.first)));
+    const int64_t end = std::min(rows.first + std::ssize(rows.digests), std::ssize(is_wanted));
+    for (int64_t position = rows.first; position < end; ++position) {
+      if (!is_wanted[position]) continue;
+      bits->SetInteger(0, position);
+      bits->SetInteger(1, static_cast<int64_t>(rows.digests[position - rows.first]));
       VARVE_RETURN_IF_ERROR(bits->EndRow());
     }
     return absl::OkStatus();
@@ -118,10 +124,13 @@ absl::Status RowValues::DigestInput(int32_t input, const ParquetLayout& alike,
     return std::ranges::count(alike.columns, column.id(), &ParquetField::id) > 0;
   };
   columns.erase(std::remove_if(columns.begin(), columns.end(), is_alike), columns.end());
+  if (columns.empty()) {
+    return duckdb_->Execute(StrCat("INSERT INTO digests SELECT ", input, ", * FROM varve_rows"));
+  }
   VARVE_ASSIGN_OR_RETURN(const std::string text,
                          TextOfFields(columns, layouts_.at(input).columns, ""));
   return duckdb_->Execute(StrCat("INSERT INTO digests SELECT ", input,
-                                 ", _varve_pos, md5_number(_varve_bits || ", text, ") FROM ",
+                                 ", _varve_pos, md5_number(_varve_bits || ", text, ") >> 1 FROM ",
                                  ReadParquet({file}),
                                  " JOIN varve_rows AS bits(_varve_pos, _varve_bits) "
                                  "ON file_row_number = _varve_pos"));
@@ -129,8 +138,8 @@ absl::Status RowValues::DigestInput(int32_t input, const ParquetLayout& alike,
 
 absl::Status RowValues::Digest(const std::string& rows, const FoldColumns& columns) const {
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(
-      StrCat("CREATE OR REPLACE TABLE wanted AS ", rows,
-             "; CREATE OR REPLACE TABLE digests (input BIGINT, pos BIGINT, digest UHUGEINT)")));
+      StrCat("CREATE OR REPLACE VIEW wanted AS ", rows,
+             "; CREATE OR REPLACE TABLE digests (input BIGINT, pos BIGINT, digest HUGEINT)")));
   VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> wanted,
                          QueryNumbers(duckdb_, "SELECT DISTINCT input FROM wanted"));
   std::vector<int32_t> inputs(wanted.begin(), wanted.end());
@@ -149,13 +158,15 @@ absl::Status RowValues::AddEqualPairs(const std::string& pairs, const FoldColumn
       pairs, ") p JOIN sources a ON a.input = p.a_input JOIN sources b ON b.input = p.input")));
   VARVE_RETURN_IF_ERROR(
       Digest("SELECT input, pos FROM pairs WHERE NOT is_same "
-             "UNION SELECT a_input, a_pos FROM pairs WHERE NOT is_same",
+             "UNION ALL SELECT a_input, a_pos FROM pairs WHERE NOT is_same",
              columns));
-  return duckdb_->Execute(StrCat("INSERT INTO ", into,
-                                 " SELECT row_id, a_input, a_pos, p.input, p.pos FROM pairs p "
-                                 "LEFT JOIN digests a ON a.input = a_input AND a.pos = a_pos "
-                                 "LEFT JOIN digests b ON b.input = p.input AND b.pos = p.pos "
-                                 "WHERE is_same OR a.digest = b.digest"));
+  const std::string insert =
+      StrCat("INSERT INTO ", into, " SELECT row_id, a_input, a_pos, p.input, p.pos FROM pairs p ");
+  return duckdb_->Execute(
+      StrCat(insert, "WHERE is_same; ", insert,
+             "JOIN digests a ON a.input = a_input AND a.pos = a_pos "
+             "JOIN digests b ON b.input = p.input AND b.pos = p.pos "
+             "WHERE NOT is_same AND a.digest = b.digest; DROP TABLE pairs; DROP TABLE digests"));
 }
 
 }  // namespace varve

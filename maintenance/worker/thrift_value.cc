@@ -126,6 +126,14 @@ std::optional<bool> ThriftValue::Boolean(int64_t field) {
   return flag == nullptr ? std::nullopt : std::optional(flag->type_ == Type::kTrue);
 }
 
+std::optional<std::string_view> ThriftValue::Binary(int64_t field) {
+  const ThriftValue* const binary = Find(field, Type::kBinary, Type::kBinary);
+  if (binary == nullptr) return std::nullopt;
+  std::string_view bytes = binary->encoded_;
+  uint64_t size = 0;
+  return GetVarint64(&bytes, &size) ? std::optional(bytes) : std::nullopt;
+}
+
 void ThriftValue::ReplaceInteger(int64_t field, int64_t value) {
   if (ThriftValue* const number = Find(field, Type::kInt16, Type::kInt64)) number->integer_ = value;
 }

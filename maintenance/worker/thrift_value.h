@@ -25,6 +25,7 @@ class ThriftValue {
   std::span<ThriftValue> List(int64_t field);
   std::optional<int64_t> Integer(int64_t field);
   std::optional<bool> Boolean(int64_t field);
+  std::optional<std::string_view> Binary(int64_t field);
   // The id of the field that a union has; 0: none.
   int64_t UnionField() const { return children_.empty() ? 0 : children_.front().field_; }
   // Nothing happens if it is missing.

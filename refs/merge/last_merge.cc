@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/key_codec.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/audit.h"
@@ -42,7 +43,6 @@ absl::StatusOr<LaterCommits> LaterCommits::Read(const ReadView& view, SnapshotId
   LaterCommits commits;
   SnapshotId listed = 0;
   const auto add = [&](const VisitedRow& row) {
-    if (static_cast<SnapshotId>(row.Key(0)) <= after) return absl::OkStatus();
     const std::string_view text = row.Text("changes_made");
     const absl::StatusOr<std::vector<Action>> actions = ParseChangesMade(text);
     if (!actions.ok()) return absl::OkStatus();
@@ -53,9 +53,11 @@ absl::StatusOr<LaterCommits> LaterCommits::Read(const ReadView& view, SnapshotId
     }
     return absl::OkStatus();
   };
-  VARVE_RETURN_IF_ERROR(
-      CommitView(view.state())
-          .ForEachRow(CommitView::Side::kBefore, kSnapshotChanges, {}, VersionSet::kLive, add));
+  std::string first;
+  AppendIntHandle(static_cast<int64_t>(after + 1), &first);
+  VARVE_RETURN_IF_ERROR(CommitView(view.state())
+                            .ForEachRowInRange(CommitView::Side::kBefore, kSnapshotChanges, first,
+                                               "", VersionSet::kLive, add));
   commits.is_complete_ = listed == view.last_snapshot() - after;
   return commits;
 }

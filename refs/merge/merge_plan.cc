@@ -145,8 +145,14 @@ class MergePlanner {
         .may_keep_files = MayKeepFiles(*states, object) && !with_lost_partitions_.contains(table)};
     if (sides_.published.contains(table)) request.identity = RowIdentity::kValues;
     if (object.sheds_definition) request.first_foreign_id = counters.next_catalog_id;
-    if (const std::optional<int64_t> on_main = sides_.IdOnMain(table))
+    if (const std::optional<int64_t> on_main = sides_.IdOnMain(table)) {
       request.target = TableState{sides_.main, *on_main};
+      const SnapshotId common = std::min(sides_.fork.snapshot(), sides_.main.last_snapshot());
+      if (!later_.has_value()) {
+        VARVE_ASSIGN_OR_RETURN(later_, LaterCommits::Read(sides_.main, common));
+      }
+      if (later_->MayHaveDeleted(*on_main)) request.deletes_after = common;
+    }
     const auto drop = changes_.dropped_tables.find(table);
     if (drop != changes_.dropped_tables.end()) request.until = drop->second;
     if (request_.squash) {
@@ -158,31 +164,6 @@ class MergePlanner {
     }
     VARVE_ASSIGN_OR_RETURN(request.keepable_inlined, KeepableInlined(table, object));
     return request;
-  }
-
-  // Once main has deleted from the table, a row with the same values may be another one. So the
-  // ids must then find the rows too.
-  absl::StatusOr<RowMergeResult> MergeRows(RowMergeRequest request) const {
-    VARVE_ASSIGN_OR_RETURN(RowMergeResult rows, request_.rows->Merge(request));
-    if (!request.target.has_value() || request.only_counts || !rows.conflict.empty() ||
-        rows.rows_deleted == 0) {
-      return rows;
-    }
-    const auto& [main, table] = *request.target;
-    VARVE_ASSIGN_OR_RETURN(const bool is_sorted, WasSorted(main, table));
-    if (!is_sorted && request.identity != RowIdentity::kValues) return rows;
-    VARVE_ASSIGN_OR_RETURN(
-        const LaterCommits later,
-        LaterCommits::Read(main, std::min(sides_.fork.snapshot(), main.last_snapshot())));
-    if (!later.MayHaveDeleted(table)) return rows;
-    request.identity = RowIdentity::kId;
-    VARVE_ASSIGN_OR_RETURN(const RowMergeResult by_ids, request_.rows->Merge(request));
-    if (by_ids.conflict.empty()) return rows;
-    return RowMergeResult{.rows_added = rows.rows_added,
-                          .rows_deleted = rows.rows_deleted,
-                          .conflict =
-                              "both sides have deleted or updated rows, which cannot be "
-                              "told apart, because main has them under other ids"};
   }
 
   // Returns whether the branch has taken all its changes to the table back. `is_same`: it has the
@@ -201,7 +182,7 @@ class MergePlanner {
     VARVE_ASSIGN_OR_RETURN(RowMergeRequest request, RequestFor(table, *object));
     request.only_counts = has_conflict;
     request.skips_if_unchanged = is_same;
-    absl::StatusOr<RowMergeResult> merged = MergeRows(request);
+    absl::StatusOr<RowMergeResult> merged = request_.rows->Merge(request);
     if (absl::IsFailedPrecondition(merged.status())) {
       object->Refuse(StrCat(object->by_rows,
                             ", and it cannot be merged by rows: ", MessageOf(merged.status())));
@@ -279,6 +260,7 @@ class MergePlanner {
   const MergeRequest& request_;
   MergeStates states_{&plan_.sides, request_.rows};
   ObjectChanges objects_;
+  std::optional<LaterCommits> later_;  // main's
   std::set<int64_t> transient_;
   std::set<int64_t> with_lost_partitions_;  // tables with files in a partitioning that main lacks
 };

@@ -566,6 +566,22 @@ class PublishTest(MergeCase):
         self.assertEqual(self.on("m", "SELECT count(*), count(DISTINCT rowid) FROM t"), [(rows, rows)])
         self.varve("verify", "--files")
 
+    def test_deletes_get_the_snapshots_of_their_merge_beside_a_busy_writer(self):
+        for options in (), ("ENCRYPTED",):
+            self.start("CREATE TABLE t AS FROM range(5000) r(i); CREATE TABLE u(i INT)", *options)
+            self.branch()
+            self.on("b", "DELETE FROM t WHERE i % 4 = 0; DELETE FROM t WHERE i % 4 = 1")
+            self.on("m", "DELETE FROM t WHERE i % 4 = 2")
+            own, reports = self.head("m"), []
+            self.beside("INSERT INTO u VALUES (1)", lambda: reports.append(self.report("merge", "b")))
+            first = int(reports[0]["main.t"]["first_snapshot"])
+            self.assertEqual(
+                self.on("m", f"SELECT snapshot_id, min(i), count(*) FROM table_changes('t', {own}, {first + 1}) "
+                             "GROUP BY ALL ORDER BY ALL"), [(own, 2, 1250), (first, 0, 1250), (first + 1, 1, 1250)])
+            counts = [self.on("m", f"SELECT count(i % 2) FROM t AT (VERSION => {first + step})") for step in (-1, 0, 1)]
+            self.assertEqual(counts, [[(3750,)], [(2500,)], [(1250,)]])
+            self.varve("verify", "--read-files")
+
 
 class WriterTest(MergeCase):
     """A writer may not change history, but merges what clients do to it in passing."""

@@ -78,6 +78,35 @@ class ReplacementTest(StatesCase):
         self.on("m", "UPDATE t SET i = i + 1 WHERE i > 1000")
         self.assertRaisesRegex(CommandError, "cannot be told apart", self.varve, "merge", "child")
 
+    def test_other_deletes_are_no_conflict_in_a_sorted_table(self):
+        base = "CREATE TABLE t(i INT, s TEXT); ALTER TABLE t SET SORTED BY (i);" + insert("t", 100, 50) + insert("t", 0, 50)
+        rewrite = "CALL ducklake_rewrite_data_files(current_catalog(), delete_threshold => 0.01);"
+        for on_main in "i = 110;", "i BETWEEN 110 AND 129;", "i BETWEEN 110 AND 129;" + rewrite:
+            self.diverge(COMPACT + "DELETE FROM t WHERE " + on_main, "DELETE FROM t WHERE i < 20", base)
+            expected = self.on("m", "SELECT i FROM t WHERE i >= 20 ORDER BY i")
+            self.merge("b")
+            self.assertEqual(self.on("m", "SELECT i FROM t ORDER BY i"), expected)
+
+    def test_other_deletes_are_no_conflict_in_a_stack(self):
+        for rows in 6, 60:
+            reload = "DELETE FROM u;" + insert("u", 0, rows)  # the old rows equal the new ones
+            self.diverge(insert("u", 500, rows), reload)
+            self.branch("child", "--from=b")
+            self.on("b", "UPDATE u SET s = 'child' WHERE i = 1; DELETE FROM u WHERE i = 2")
+            self.merge("b")
+            self.on("m", "DELETE FROM u WHERE i = 3 OR i > 500")
+            self.merge("child")
+            self.assertEqual(self.on("m", "FROM u WHERE i < 5 OR i >= 500 ORDER BY i"),
+                             [(0, "v0"), (1, "child"), (4, "v4"), (500, "v500")])
+
+    def test_a_stack_is_refused_if_deletes_of_equal_rows_may_have_expired(self):
+        self.diverge(insert("u", 500, 20), insert("u", 1000, 20))
+        self.branch("child", "--from=b")
+        self.on("b", "DELETE FROM u WHERE i = 1002")
+        self.merge("b")
+        self.on("m", "DELETE FROM u WHERE i = 1002;" + insert("u", 1002, 1) + FLUSH + EXPIRE)
+        self.assertRaisesRegex(CommandError, "cannot be told apart", self.varve, "merge", "child")
+
     def test_unmerge_refuses_a_row_that_was_updated_since(self):
         self.diverge("", insert("t", 500, 50))
         self.merge("b")
