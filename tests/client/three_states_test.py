@@ -78,6 +78,17 @@ class ReplacementTest(StatesCase):
         self.on("m", "UPDATE t SET i = i + 1 WHERE i > 1000")
         self.assertRaisesRegex(CommandError, "cannot be told apart", self.varve, "merge", "child")
 
+    def test_the_report_of_an_undrop_counts_the_rows_that_return(self):
+        for rows in 2, 50:
+            self.start("CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, rows + 1)
+                       + "DELETE FROM t WHERE i = 0; DROP TABLE t")
+            self.branch()
+            self.varve("undrop", "t", "--ref=b")
+            for command in ("branch", "diff", "b"), ("merge", "b"):
+                table = self.report(*command)["main.t"]
+                self.assertEqual((int(table["rows_added"]), int(table["rows_deleted"])), (rows, 0))
+            self.assertEqual(self.count(), rows)
+
     def test_other_deletes_are_no_conflict_in_a_sorted_table(self):
         base = "CREATE TABLE t(i INT, s TEXT); ALTER TABLE t SET SORTED BY (i);" + insert("t", 100, 50) + insert("t", 0, 50)
         rewrite = "CALL ducklake_rewrite_data_files(current_catalog(), delete_threshold => 0.01);"
