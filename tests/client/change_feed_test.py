@@ -91,6 +91,18 @@ class ChangeFeedTest(unittest.TestCase):
         self.server.varve("gc", "apply", "--keep-last=1")
         self.assertEqual(lake.changes(3, 3), changes)
 
+    def test_changes_of_a_folded_file_can_be_filtered_as_the_manual_says(self):
+        lake = self.folded_table()
+        lake.run(1, "UPDATE t SET v = 1 WHERE id >= 280")
+        changes = f"table_changes('t', {lake.position}, {lake.position})"
+        lake.reader.sql(f"CREATE TEMP TABLE copied AS FROM {changes}")
+        unpushed = "SET disabled_optimizers = 'filter_pushdown,join_filter_pushdown';"
+        for before, source in ("", "copied"), (unpushed, changes):
+            for condition, rows in ("id = 290", 1), (f"snapshot_id = {lake.position}", 20):
+                found = lake.reader.sql(f"{before} SELECT change_type, count(*) FROM {source} WHERE {condition} "
+                                        "GROUP BY ALL ORDER BY ALL")
+                self.assertEqual(found, [("update_postimage", rows), ("update_preimage", rows)])
+
     def test_a_drop_that_duckdb_would_list_wrongly_is_refused(self):
         lake = self.folded_table()
         deleted = lake.run(1, "DELETE FROM t WHERE id = 7")

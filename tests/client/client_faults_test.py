@@ -61,6 +61,9 @@ CASES = {
         f"{MORE} ALTER TABLE t SET SORTED BY (i DESC); {MERGE} SELECT rowid FROM t WHERE i = 0", 0),
     "first-delete-misdated": (
         f"{MORE} {MERGE} DELETE FROM t WHERE i < 50; SELECT min(snapshot_id) FROM table_changes('t', 4, 4)", 4),
+    "filtered-changes": (
+        "DELETE FROM t WHERE i < 20; DELETE FROM t WHERE i < 50;"
+        "SELECT count(*) FROM table_changes('t', 2, 3) WHERE snapshot_id = 3", 30),
     "flushed-row-changed-twice": (
         f"{INLINED} UPDATE t SET j = 1 WHERE i = 100; UPDATE t SET j = 2 WHERE i = 100; {FLUSH}"
         "SELECT count(DISTINCT snapshot_id) FROM ducklake_table_deletions('lake', 'main', 't', 2, 4)", 2),
@@ -69,7 +72,7 @@ CASES = {
         "SELECT count(*) FROM table_changes('t', 3, 3) WHERE change_type = 'delete'", 0),
     "changes-of-replaced-vector": (
         "CALL lake.set_option('write_deletion_vectors', true); DELETE FROM t WHERE i < 20; DELETE FROM t WHERE i < 50;"
-        "SELECT count(*) FROM table_changes('t', 2, 3) WHERE snapshot_id = 3", 30),
+        "SELECT count(*) FILTER (snapshot_id = 3) FROM table_changes('t', 2, 3)", 30),
     "orphaned-vectors-stay": (
         "SET VARIABLE orphan = (SELECT data_path || 'orphan.puffin' FROM ducklake_settings('lake'));"
         "COPY (SELECT 1) TO (getvariable('orphan')) (FORMAT csv);"

@@ -90,7 +90,8 @@ class ReplacementTest(StatesCase):
             self.assertEqual(self.count(), rows)
 
     def test_other_deletes_are_no_conflict_in_a_sorted_table(self):
-        base = "CREATE TABLE t(i INT, s TEXT); ALTER TABLE t SET SORTED BY (i);" + insert("t", 100, 50) + insert("t", 0, 50)
+        base = "CREATE TABLE t(i INT, s TEXT); ALTER TABLE t SET SORTED BY (i);"
+        base += insert("t", 100, 50) + insert("t", 0, 50)
         rewrite = "CALL ducklake_rewrite_data_files(current_catalog(), delete_threshold => 0.01);"
         for on_main in "i = 110;", "i BETWEEN 110 AND 129;", "i BETWEEN 110 AND 129;" + rewrite:
             self.diverge(COMPACT + "DELETE FROM t WHERE " + on_main, "DELETE FROM t WHERE i < 20", base)

@@ -32,6 +32,7 @@ LINES = {
     "filtered-past-of-merged-file": ("2.0",),
     "sorted-merge-row-ids": ("1.5", "2.0"),
     "first-delete-misdated": ("1.5", "2.0"),
+    "filtered-changes": ("1.5", "2.0"),
     "flushed-row-changed-twice": ("1.5", "2.0"),
     "inlined-deletes-of-ended-file": ("1.5", "2.0"),
     "changes-of-replaced-vector": ("1.5", "2.0"),
