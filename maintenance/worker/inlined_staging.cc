@@ -4,6 +4,7 @@
 #include <cassert>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,7 +70,8 @@ absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column) {
   return absl::FailedPreconditionError(StrCat("column ", column.name(), " has an unknown type"));
 }
 
-absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& input) {
+absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& input,
+                              std::set<int64_t>* inexact) {
   assert(!input.columns().empty());
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DuckDbRows> texts, LoadTexts(duckdb, input));
   std::vector<ParquetField> fields;
@@ -93,13 +95,18 @@ absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& 
   CopyOptions options;
   DisableDictionaries(&options);
   VARVE_RETURN_IF_ERROR(WriteDataFile(duckdb, given, fields, options, &staged));
-  VARVE_ASSIGN_OR_RETURN(const std::string changed,
-                         QueryText(duckdb, StrCat("SELECT max(", first_changed, " END) FROM (",
-                                                  given, ") AS given POSITIONAL JOIN ",
-                                                  ReadParquet({input.file()}), " AS written")));
-  return changed.empty() ? absl::OkStatus()
-                         : absl::FailedPreconditionError(
-                               StrCat("Parquet would change a value of column ", changed));
+  return duckdb->Query(
+      StrCat("FROM (SELECT row_number() OVER () - 1, ", first_changed, " END AS changed FROM (",
+             given, ") AS given POSITIONAL JOIN ", ReadParquet({input.file()}),
+             " AS written) WHERE changed IS NOT NULL"),
+      [&](std::span<const SourceValue> row) {
+        if (inexact == nullptr) {
+          return absl::FailedPreconditionError(
+              StrCat("Parquet would change a value of column ", row[1].text));
+        }
+        inexact->insert(row[0].integer);
+        return absl::OkStatus();
+      });
 }
 
 }  // namespace varve

@@ -3,6 +3,8 @@
 // Thread-safety: as the connection.
 #pragma once
 
+#include <cstdint>
+#include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -14,7 +16,9 @@ namespace varve {
 absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column);
 
 // The rows keep their order. Fails unless every value reads back as it is now: Parquet rounds huge
-// integers and intervals, and drops the offset of a time.
-absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& input);
+// integers and intervals, and drops the offset of a time. With `inexact`, that gets the positions
+// of such rows instead.
+absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& input,
+                              std::set<int64_t>* inexact = nullptr);
 
 }  // namespace varve

@@ -57,8 +57,9 @@ absl::StatusOr<ParquetLayout> ReadMappedLayout(DuckDbConnection* duckdb,
 }
 
 absl::StatusOr<ParquetLayout> ReadInputLayout(DuckDbConnection* duckdb,
-                                              const proto::FoldInput& input) {
-  if (!input.columns().empty()) VARVE_RETURN_IF_ERROR(StageInlinedRows(duckdb, input));
+                                              const proto::FoldInput& input,
+                                              std::set<int64_t>* inexact) {
+  if (!input.columns().empty()) VARVE_RETURN_IF_ERROR(StageInlinedRows(duckdb, input, inexact));
   VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadMappedLayout(duckdb, input));
   const auto reserved =
       std::ranges::find_if(layout.columns, IsReservedInFolds, &ParquetField::name);

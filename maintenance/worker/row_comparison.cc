@@ -39,7 +39,7 @@ absl::Status RowComparison::LoadInputs() {
                              ends.contains(i) ? ends.at(i) : kNeverEnds, ", ",
                              job_.inputs(i).was_at(), ", ", job_.inputs(i).stays_at(), ")"));
     if (!input.has_file()) continue;
-    VARVE_ASSIGN_OR_RETURN(layouts_[i], ReadInputLayout(duckdb_, input));
+    VARVE_ASSIGN_OR_RETURN(layouts_[i], ReadInputLayout(duckdb_, input, values_.InexactRowsOf(i)));
   }
   return duckdb_->Execute(StrCat(
       "CREATE TABLE sources (input BIGINT, path VARCHAR, file_end BIGINT, was_at BIGINT, stays_at "

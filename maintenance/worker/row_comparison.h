@@ -52,7 +52,7 @@ class RowComparison {
   DuckDbConnection* const duckdb_;
   const proto::MergeJob& job_;
   std::map<int32_t, ParquetLayout> layouts_;
-  const RowValues values_;
+  RowValues values_;
 };
 
 }  // namespace varve

@@ -1,5 +1,7 @@
 #include "maintenance/worker/row_values.h"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <memory>
 #include <span>
@@ -95,6 +97,18 @@ std::map<int32_t, ParquetLayout> RowValues::StoredAlike(const std::vector<int32_
   return alike;
 }
 
+uint64_t RowValues::DigestOfInexact(int32_t input, int64_t position) const {
+  const proto::FoldInput& rows = job_.inputs(input).rows();
+  const proto::FoldInlinedRow& row = rows.inlined_rows(static_cast<int>(position));
+  uint64_t digest = 0;
+  for (int i = 0; i < row.values_size(); ++i) {
+    if (!row.values(i).has_text()) continue;
+    const std::string& text = row.values(i).text();
+    digest += XXH3_64bits_withSeed(text.data(), text.size(), rows.columns(i).id());
+  }
+  return digest;
+}
+
 absl::Status RowValues::DigestInput(int32_t input, const ParquetLayout& alike,
                                     FoldColumns columns) const {
   const std::string& file = job_.inputs(input).rows().file();
@@ -108,12 +122,15 @@ absl::Status RowValues::DigestInput(int32_t input, const ParquetLayout& alike,
                                        }));
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DuckDbRows> bits,
                          DuckDbRows::Create(duckdb_, std::vector(2, DuckDbRows::Column::kInteger)));
+  const std::set<int64_t>& inexact = inexact_rows_.at(input);
   const auto add_wanted = [&](const DigestedRows& rows) -> absl::Status {
     const int64_t end = std::min(rows.first + std::ssize(rows.digests), std::ssize(is_wanted));
     for (int64_t position = rows.first; position < end; ++position) {
       if (!is_wanted[position]) continue;
       bits->SetInteger(0, position);
-      bits->SetInteger(1, static_cast<int64_t>(rows.digests[position - rows.first]));
+      const uint64_t digest = inexact.contains(position) ? DigestOfInexact(input, position)
+                                                         : rows.digests[position - rows.first];
+      bits->SetInteger(1, static_cast<int64_t>(digest));
       VARVE_RETURN_IF_ERROR(bits->EndRow());
     }
     return absl::OkStatus();

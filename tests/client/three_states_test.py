@@ -89,6 +89,20 @@ class ReplacementTest(StatesCase):
                 self.assertEqual((int(table["rows_added"]), int(table["rows_deleted"])), (rows, 0))
             self.assertEqual(self.count(), rows)
 
+    def test_inlined_values_that_parquet_would_change_are_merged_as_they_are(self):
+        base = "CREATE TABLE t(i INT, n INTERVAL); INSERT INTO t VALUES (1, '1 us'), (2, '2 us'), (3, '3 us');"
+        changes = "DELETE FROM t WHERE i = 1; UPDATE t SET n = '4 us' WHERE i = 2; INSERT INTO t VALUES (5, '5 us');"
+        self.assert_conflict("UPDATE t SET n = '9 us' WHERE i = 2;", changes, "the row with rowid 1", base)
+        self.diverge(FLUSH, changes, base.replace(" us", " ms"))
+        self.merge("b")
+        self.assertEqual(self.on("m", "SELECT i, epoch_us(n) FROM t ORDER BY i"), [(2, 4), (3, 3000), (5, 5)])
+
+        self.start(base + "UPDATE t SET n = '7 us' WHERE i = 2")
+        self.varve("tag", "create", "before", "--at=2")
+        self.on("m", "CREATE TABLE later(i INT);" + EXPIRE)
+        self.assertRaisesRegex(CommandError, "Parquet would change", self.varve, "restore", "t", "--to-tag=before")
+        self.assertEqual(self.on("m", "SELECT epoch_us(n) FROM t ORDER BY i"), [(1,), (7,), (3,)])
+
     def test_other_deletes_are_no_conflict_in_a_sorted_table(self):
         base = "CREATE TABLE t(i INT, s TEXT); ALTER TABLE t SET SORTED BY (i);"
         base += insert("t", 100, 50) + insert("t", 0, 50)
