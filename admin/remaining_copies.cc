@@ -38,9 +38,12 @@ class CopyCensus {
     }
     const absl::Duration period = RecoveryPeriodOf(main_, *view_.state());
     if (period > absl::ZeroDuration() || !main_.commit_log().url().empty()) {
-      copies_.push_back({.place = "the shared log, and the directories of followers",
-                         .until = StrCat("the log is trimmed to a checkpoint of its own, after ",
-                                         FormatTimestamp(now_ + period), "; see --keep-log")});
+      copies_.push_back(
+          {.place = "the shared log, and the directories of followers",
+           .until =
+               StrCat("the log is trimmed to a checkpoint of its own, after ",
+                      FormatTimestamp(now_ + period),
+                      " (--keep-log), and then each follower starts with an empty directory")});
     }
     return std::move(copies_);
   }

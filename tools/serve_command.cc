@@ -10,6 +10,7 @@
 #include <system_error>
 
 #include <cstdio>
+#include <filesystem>
 #include <optional>
 
 #include "base/log.h"
@@ -17,6 +18,7 @@
 #include "base/spill.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "maintenance/job_folder.h"
 #include "maintenance/worker_limits.h"
 #include "objects/cancel_requests.h"
 #include "server/lake_service.h"
@@ -355,6 +357,16 @@ absl::StatusOr<bool> Serve(Serving* serving, const Signals& signals) {
   return true;
 }
 
+// They hold rows in plain form, and a follower starts no job that would remove them.
+void RemoveAbandonedJobFolders(const std::string& catalog, const std::string& lakes) {
+  JobFolder::RemoveAbandoned(catalog);
+  std::error_code error;
+  for (std::filesystem::directory_iterator lake(lakes, error), end; !error && lake != end;
+       lake.increment(error)) {
+    JobFolder::RemoveAbandoned(lake->path());
+  }
+}
+
 absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/) {
   VARVE_RETURN_IF_ERROR(sql::ReserveThreadStacks());
   VARVE_RETURN_IF_ERROR(SetUpLog());
@@ -367,6 +379,7 @@ absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/)
                                          .scratch = FLAGS_worker_scratch,
                                          .scratch_bytes = int64_t{FLAGS_worker_scratch_mb} << 20,
                                          .folds = FLAGS_workers}));
+  RemoveAbandonedJobFolders(serving.lakes.catalog, serving.lakes.lakes);
   const Signals signals;
   AllowManyFiles();
   std::signal(SIGXFSZ, SIG_IGN);  // a file size limit is a failed write like any other

@@ -128,6 +128,16 @@ class EraseTest(EraseCase):
         (abandoned / "input-0.parquet").write_text(MARKER)
         self.assertEqual((self.erase("--expire"), self.copies()), ([], []))
 
+    def test_a_server_removes_the_scratch_folders_of_killed_jobs_when_it_starts(self):
+        self.write(f"CREATE TABLE t AS {PEOPLE}")
+        scratch = self.server.folder / "scratch"
+        for root, flags in (self.server.catalog(self.lake), ()), (scratch, (f"--worker-scratch={scratch}",)):
+            self.server.stop()
+            (root / "fold.tmp-of-a-crash").mkdir(parents=True)
+            self.server.flags = flags
+            self.server.start()
+            self.assertEqual(list(root.glob("fold.tmp*")), [])
+
     def test_the_value_is_gone_however_it_was_stored(self):
         for number, (name, history) in enumerate(HISTORIES.items()):
             with self.subTest(name):
