@@ -1,7 +1,10 @@
 """Those who take main's data elsewhere: a mirror fed by table_changes, and PostgreSQL after an export."""
 
+import re
+
 from by_name.lake import Ref, expect
 from by_name.model import State
+from harness import CommandError
 
 
 class Mirror:
@@ -47,7 +50,13 @@ class Mirror:
         self.position, self.tables = max(self.lake.main.past), dict(self.lake.main.state.tables)
 
     def follow(self, known, table, first, last, is_undo):
-        rows, changes = dict(known.rows), self.changes(table, first, last)
+        try:
+            rows, changes = dict(known.rows), self.changes(table, first, last)
+        except CommandError as error:
+            if not (advice := re.search(r"delete all rows, and go on from (\d+)", error.message)):
+                raise
+            self.lake.tally["drops that the feed refuses"] += 1
+            return self.follow(known.with_rows({}), table, int(advice[1]), last, is_undo)
         for _, is_there, key, *values in changes:
             rows.pop(key, None)
             if is_there:
