@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/failpoint.h"
@@ -14,6 +15,7 @@
 #include "catalog/duplicate_key.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "interchange/clone_rows.h"
+#include "interchange/export_deletes.h"
 #include "interchange/export_filter.h"
 #include "interchange/export_version.h"
 #include "interchange/inlined_types.h"
@@ -113,6 +115,15 @@ class Exporter {
         filter_(filter),
         clone_(clone) {}
 
+  // A state has no ended rows.
+  absl::Status PrepareForFlush() {
+    if (filter_ != nullptr) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(OverlookedDeletes overlooked, FindOverlookedDeletes(view_));
+    reopened_ = std::move(overlooked.reopened);
+    summary_.first_safe_to_flush = overlooked.last_replaced;
+    return absl::OkStatus();
+  }
+
   absl::Status Write(const RelationRef& relation, const InlinedTypes& inlined_types) {
     VARVE_ASSIGN_OR_RETURN(const RelationRef described, version_.Describe(relation));
     const std::vector<size_t> columns = ColumnsToWrite(*described);
@@ -129,6 +140,10 @@ class Exporter {
     while (rows.valid()) {
       for (size_t i = 0; i < row.size(); ++i) {
         row[i] = rows.value(i);
+      }
+      if (relation->id == kDeleteFile &&
+          reopened_.contains(row[*relation->columns.Find("delete_file_id")].int64_value())) {
+        row[*relation->end_column] = Datum();
       }
       bool is_kept = unsafe.empty() || !unsafe.contains(rows.handle());
       if (is_kept && filter_ != nullptr) {
@@ -209,8 +224,9 @@ class Exporter {
   const ExportOptions& options_;
   const ExportVersion& version_;
   CatalogTarget& target_;
-  ExportFilter* filter_;  // nullptr: the whole history
-  CloneRows* clone_;      // nullptr: the same lake
+  ExportFilter* filter_;        // nullptr: the whole history
+  CloneRows* clone_;            // nullptr: the same lake
+  std::set<int64_t> reopened_;  // delete files
   ExportSummary summary_;
   std::vector<Datum> written_;
 };
@@ -238,6 +254,7 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
   }
   Exporter exporter(view, options, version, *target, filter.has_value() ? &*filter : nullptr,
                     clone.has_value() ? &*clone : nullptr);
+  VARVE_RETURN_IF_ERROR(exporter.PrepareForFlush());
   for (const RelationRef& relation : view.relations().relations()) {
     // What a restored dump of an export brought along is written anew.
     if (IsMadeByExport(relation->name)) continue;

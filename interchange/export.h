@@ -67,6 +67,8 @@ struct ExportSummary {
   // Rows of data and delete files that share their file with another. PostgreSQL and SQLite keep
   // such files from clients that expire snapshots; for CSV files there is a script.
   uint64_t shared_files = 0;
+  // DuckDB's flush would change earlier snapshots (export_deletes.h).
+  SnapshotId first_safe_to_flush = 0;
 };
 
 // Exports to the place that `to` names (location.h). Errors: those of OpenTarget, of reading

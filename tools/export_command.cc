@@ -61,6 +61,12 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
                  WithThousands(summary->shared_files).c_str(),
                  std::string(kFileGuardScript).c_str());
   }
+  if (summary->first_safe_to_flush > 0) {
+    std::fprintf(stderr,
+                 "warning: a flush or CHECKPOINT through the export would show rows twice before "
+                 "snapshot %s; expire the earlier snapshots there first\n",
+                 StrCat(summary->first_safe_to_flush).c_str());
+  }
   // A clone cleans up only in its own data path.
   if (const size_t refs = view.state()->refs->size(); refs > 0 && FLAGS_data_path.empty()) {
     std::fprintf(stderr,
