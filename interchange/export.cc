@@ -5,7 +5,6 @@
 #include <optional>
 #include <set>
 #include <span>
-#include <utility>
 #include <vector>
 
 #include "base/failpoint.h"
@@ -15,7 +14,6 @@
 #include "catalog/duplicate_key.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "interchange/clone_rows.h"
-#include "interchange/export_deletes.h"
 #include "interchange/export_filter.h"
 #include "interchange/export_version.h"
 #include "interchange/inlined_types.h"
@@ -107,21 +105,17 @@ absl::StatusOr<std::set<std::string>> UnsafeRowsOf(const ReadView& view,
 class Exporter {
  public:
   Exporter(const ReadView& view, const ExportOptions& options, const ExportVersion& version,
-           CatalogTarget& target, ExportFilter* filter, CloneRows* clone)
+           CatalogTarget& target, ExportFilter* filter, CloneRows* clone,
+           const ExportDeletes& deletes)
       : view_(view),
         options_(options),
         version_(version),
         target_(target),
         filter_(filter),
-        clone_(clone) {}
-
-  // A state has no ended rows.
-  absl::Status PrepareForFlush() {
-    if (filter_ != nullptr) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(OverlookedDeletes overlooked, FindOverlookedDeletes(view_));
-    reopened_ = std::move(overlooked.reopened);
-    summary_.first_safe_to_flush = overlooked.last_replaced;
-    return absl::OkStatus();
+        clone_(clone),
+        deletes_(deletes) {
+    summary_.first_safe_to_flush = deletes.first_safe_snapshot();
+    summary_.flush_obstacle = deletes.obstacle();
   }
 
   absl::Status Write(const RelationRef& relation, const InlinedTypes& inlined_types) {
@@ -141,11 +135,8 @@ class Exporter {
       for (size_t i = 0; i < row.size(); ++i) {
         row[i] = rows.value(i);
       }
-      if (relation->id == kDeleteFile &&
-          reopened_.contains(row[*relation->columns.Find("delete_file_id")].int64_value())) {
-        row[*relation->end_column] = Datum();
-      }
-      bool is_kept = unsafe.empty() || !unsafe.contains(rows.handle());
+      bool is_kept =
+          (unsafe.empty() || !unsafe.contains(rows.handle())) && deletes_.Adapt(*relation, row);
       if (is_kept && filter_ != nullptr) {
         VARVE_ASSIGN_OR_RETURN(
             is_kept, filter_->Adapt(*relation, {.begin = rows.begin(), .end = rows.end()}, row));
@@ -158,6 +149,9 @@ class Exporter {
       }
       VARVE_RETURN_IF_ERROR(rows.Next());
     }
+    VARVE_RETURN_IF_ERROR(deletes_.ForEachAddedRow(*relation, [&](std::span<const Datum> added) {
+      return WriteRow(*relation, columns, added);
+    }));
     if (clone_ != nullptr && relation->id == kMetadata) {
       clone_->SetOrigin(*relation, row);
       VARVE_RETURN_IF_ERROR(WriteRow(*relation, columns, row));
@@ -224,9 +218,9 @@ class Exporter {
   const ExportOptions& options_;
   const ExportVersion& version_;
   CatalogTarget& target_;
-  ExportFilter* filter_;        // nullptr: the whole history
-  CloneRows* clone_;            // nullptr: the same lake
-  std::set<int64_t> reopened_;  // delete files
+  ExportFilter* filter_;  // nullptr: the whole history
+  CloneRows* clone_;      // nullptr: the same lake
+  const ExportDeletes& deletes_;
   ExportSummary summary_;
   std::vector<Datum> written_;
 };
@@ -245,7 +239,10 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
                          OpenTarget(to, version.text(), dialect));
   VARVE_ASSIGN_OR_RETURN(const InlinedTypes inlined_types, InlinedTypes::Load(view));
   std::optional<ExportFilter> filter;
-  if (!options.history) {
+  ExportDeletes deletes;  // a state has no ended rows
+  if (options.history) {
+    VARVE_ASSIGN_OR_RETURN(deletes, ExportDeletes::Plan(view, options.read_deletes));
+  } else {
     VARVE_ASSIGN_OR_RETURN(filter, ExportFilter::AtSnapshotOf(view));
   }
   std::optional<CloneRows> clone;
@@ -253,8 +250,7 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
     VARVE_ASSIGN_OR_RETURN(clone, CloneRows::Make(view, options.clone_data_path));
   }
   Exporter exporter(view, options, version, *target, filter.has_value() ? &*filter : nullptr,
-                    clone.has_value() ? &*clone : nullptr);
-  VARVE_RETURN_IF_ERROR(exporter.PrepareForFlush());
+                    clone.has_value() ? &*clone : nullptr, deletes);
   for (const RelationRef& relation : view.relations().relations()) {
     // What a restored dump of an export brought along is written anew.
     if (IsMadeByExport(relation->name)) continue;

@@ -37,6 +37,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/read_view.h"
+#include "interchange/export_deletes.h"
 #include "interchange/tables/target.h"
 
 namespace varve {
@@ -59,6 +60,8 @@ struct ExportOptions {
   bool for_duckdb = false;
   // Called every few thousand rows.
   std::function<void(const ExportProgress&)> on_progress;
+  // For the history of replaced delete files (export_deletes.h).
+  DeleteReader read_deletes;
 };
 
 struct ExportSummary {
@@ -67,8 +70,9 @@ struct ExportSummary {
   // Rows of data and delete files that share their file with another. PostgreSQL and SQLite keep
   // such files from clients that expire snapshots; for CSV files there is a script.
   uint64_t shared_files = 0;
-  // DuckDB's flush would change earlier snapshots (export_deletes.h).
+  // DuckDB's flush would change earlier snapshots, because deletes could not be read, and why not.
   SnapshotId first_safe_to_flush = 0;
+  std::string flush_obstacle;
 };
 
 // Exports to the place that `to` names (location.h). Errors: those of OpenTarget, of reading

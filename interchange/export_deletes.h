@@ -1,25 +1,55 @@
-// The ended delete files that DuckDB's flush of inlined deletes would overlook in an export. It
-// would write a second one for the same snapshots, and these would show the data file twice. A
-// server corrects such a flush (lake/protect/backdated_deletes.h, delete_history.h).
+// Makes the deletes of an export safe for DuckDB's flush of inlined deletes. That overlooks delete
+// files which have ended, and writes a second one for the same snapshots, which then show the data
+// file twice. A server corrects such a flush (lake/protect/backdated_deletes.h, delete_history.h).
 //
-// Thread-safety: a free function.
+//   a delete file that ends with its data file    loses its end, so that the flush merges it
+//   one that was replaced                         all deletes of its data file become inlined
+//
+// Thread-safety: one thread.
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <set>
+#include <span>
+#include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "base/datum.h"
 #include "catalog/read_view.h"
 
 namespace varve {
 
-struct OverlookedDeletes {
-  // Ids of those that end with their data file. Without an end, the flush merges them.
-  std::set<int64_t> reopened;
-  // The last end of those that were replaced: earlier snapshots must expire first. 0: none.
-  SnapshotId last_replaced = 0;
-};
+// Reads the deletes of a data file from storage: their snapshots, by position.
+using DeleteReader =
+    std::function<absl::StatusOr<std::map<int64_t, int64_t>>(int64_t table, int64_t data_file)>;
 
-absl::StatusOr<OverlookedDeletes> FindOverlookedDeletes(const ReadView& view);
+class ExportDeletes {
+ public:
+  // `read` may be empty.
+  static absl::StatusOr<ExportDeletes> Plan(const ReadView& view, const DeleteReader& read);
+
+  // Whether a row, with every column of its relation, is kept; if so, makes it the exported one.
+  bool Adapt(const RelationSchema& relation, std::span<Datum> row) const;
+  absl::Status ForEachAddedRow(const RelationSchema& relation,
+                               absl::FunctionRef<absl::Status(std::span<const Datum>)> visit) const;
+
+  // Where deletes could not be read, earlier snapshots must expire before a flush. 0: none.
+  SnapshotId first_safe_snapshot() const { return first_safe_snapshot_; }
+  const std::string& obstacle() const { return obstacle_; }
+
+ private:
+  absl::Status PlanTable(const ReadView& view, int64_t table, const RelationRef& inlined,
+                         const DeleteReader& read);
+
+  std::set<int64_t> reopened_;       // delete files
+  std::set<int64_t> inlined_files_;  // data files
+  // By relation of inlined deletes, data file and position: the snapshot.
+  std::map<RelationId, std::map<int64_t, std::map<int64_t, int64_t>>> inlined_;
+  SnapshotId first_safe_snapshot_ = 0;
+  std::string obstacle_;
+};
 
 }  // namespace varve

@@ -6,10 +6,12 @@
 
 #include <cstdio>
 
+#include "base/spawn.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "interchange/csv/csv_target.h"
+#include "maintenance/delete_lister.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/progress.h"
@@ -47,6 +49,10 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
   options.on_progress = [&](const ExportProgress& at) {
     progress.Update(StrCat("writing ", at.relation), 0, 0, at.rows);
   };
+#ifdef VARVE_HAS_SQL
+  DeleteLister lister(catalog.get(), view, kThisProgram);
+  options.read_deletes = [&](int64_t table, int64_t file) { return lister.List(table, file); };
+#endif
   const absl::StatusOr<ExportSummary> summary = ExportCatalog(view, FLAGS_to, options);
   progress.Clear();
   VARVE_RETURN_IF_ERROR(AsRefusal(AsUsageError(summary.status())));
@@ -64,8 +70,9 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
   if (summary->first_safe_to_flush > 0) {
     std::fprintf(stderr,
                  "warning: a flush or CHECKPOINT through the export would show rows twice before "
-                 "snapshot %s; expire the earlier snapshots there first\n",
-                 StrCat(summary->first_safe_to_flush).c_str());
+                 "snapshot %s, because delete files could not be read (%s); expire the earlier "
+                 "snapshots there first\n",
+                 StrCat(summary->first_safe_to_flush).c_str(), summary->flush_obstacle.c_str());
   }
   // A clone cleans up only in its own data path.
   if (const size_t refs = view.state()->refs->size(); refs > 0 && FLAGS_data_path.empty()) {

@@ -119,4 +119,20 @@ absl::StatusOr<RejectedInputs> LoadRowEnds(
   return rejected;
 }
 
+absl::StatusOr<proto::FoldDeletes> ListDeletes(DuckDbConnection* duckdb,
+                                               const proto::ListDeletesJob& job) {
+  assert(job.deletes_size() == 1);
+  VARVE_ASSIGN_OR_RETURN(const RejectedInputs rejected,
+                         LoadRowEnds(duckdb, job.deletes(), /*oldest=*/0, "ends"));
+  if (!rejected.empty()) return absl::FailedPreconditionError(rejected.begin()->second);
+  proto::FoldDeletes listed;
+  VARVE_RETURN_IF_ERROR(duckdb->Query("SELECT pos, snapshot FROM ends ORDER BY pos",
+                                      [&](std::span<const SourceValue> row) {
+                                        listed.add_positions(row[0].integer);
+                                        listed.add_snapshots(row[1].integer);
+                                        return absl::OkStatus();
+                                      }));
+  return listed;
+}
+
 }  // namespace varve

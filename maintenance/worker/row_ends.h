@@ -32,4 +32,8 @@ absl::StatusOr<RejectedInputs> LoadRowEnds(
     DuckDbConnection* duckdb, const google::protobuf::RepeatedPtrField<proto::FoldDeletes>& deletes,
     int64_t oldest, std::string_view table);
 
+// The result has only positions and snapshots. FailedPrecondition: LoadRowEnds rejects the input.
+absl::StatusOr<proto::FoldDeletes> ListDeletes(DuckDbConnection* duckdb,
+                                               const proto::ListDeletesJob& job);
+
 }  // namespace varve

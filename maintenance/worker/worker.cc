@@ -22,6 +22,7 @@
 #include "maintenance/worker/file_inspection.h"
 #include "maintenance/worker/iceberg_files.h"
 #include "maintenance/worker/parquet_files.h"
+#include "maintenance/worker/row_ends.h"
 #include "maintenance/worker/row_merge.h"
 
 namespace varve {
@@ -106,6 +107,13 @@ class Worker {
       proto::FoldResult result;
       VARVE_ASSIGN_OR_RETURN(*result.mutable_inspect(),
                              InspectFile(duckdb_.get(), request.inspect()));
+      return result;
+    }
+    if (request.has_list_deletes()) {  // likewise
+      const proto::ListDeletesJob& job = request.list_deletes();
+      if (duckdb_ == nullptr) VARVE_RETURN_IF_ERROR(Enter(job.folder(), request));
+      proto::FoldResult result;
+      VARVE_ASSIGN_OR_RETURN(*result.mutable_listed(), ListDeletes(duckdb_.get(), job));
       return result;
     }
     if (request.has_redate()) {  // commits wait, so the database of the last merge serves

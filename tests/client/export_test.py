@@ -43,11 +43,32 @@ class ExportTest(unittest.TestCase):
         self.assertNotIn("warning", self.export())
         self.assert_checkpoint_keeps(range(1, 6))
 
-    def test_a_replaced_delete_file_is_named(self):
+    def overtake_a_delete(self):
         self.duck.sql(TABLE + "BEGIN; DELETE FROM t WHERE i < 45")
         self.server.attach().sql("CREATE TABLE other (i INT)")
         self.duck.sql("COMMIT;" + INLINED)
-        first = int(re.search(r"rows twice before snapshot (\d+)", self.export())[1])
+
+    def test_a_delete_file_that_another_commit_has_overtaken(self):
+        self.overtake_a_delete()
+        self.assertNotIn("warning", self.export())
+        changes = "SELECT snapshot_id, count(*) FROM exported.table_changes('t', 2, 6) GROUP BY ALL ORDER BY ALL"
+        self.assertEqual(self.duck.sql(changes), [(2, 5), (3, 25), (5, 15), (6, 1)])
+        self.assert_checkpoint_keeps(range(1, 7))
+
+    def test_replaced_deletion_vectors_of_two_tables(self):
+        self.duck.sql("CALL set_option('write_deletion_vectors', true)")
+        history = TABLE + "DELETE FROM t WHERE i < 45;" + INLINED + "DELETE FROM t WHERE i < 70;"
+        self.duck.sql(history + "ALTER TABLE t RENAME TO old;" + history + "DROP TABLE t")
+        self.server.varve("undrop", "t")
+        self.assertNotIn("warning", self.export())
+        self.assert_checkpoint_keeps([*range(1, 7), *range(8, 14), 15])
+
+    def test_delete_files_that_cannot_be_read_are_named(self):
+        self.overtake_a_delete()
+        folder = self.server.data_path()
+        away = folder.rename(folder.with_name("away"))
+        first = int(re.search(r"rows twice before snapshot (\d+), because", self.export())[1])
+        away.rename(folder)
         self.assertEqual(first, 5)
         self.duck.sql(f"CALL ducklake_expire_snapshots('exported', versions => {list(range(first))})")
         self.assert_checkpoint_keeps([5, 6])
