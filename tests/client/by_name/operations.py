@@ -168,6 +168,8 @@ def load_as_limited_user(lake):
     if not tables:
         return False
     (token, table), name = lake.rng.choice(tables), f"ld/{next(lake.numbers)}"
+    if lake.main.state.token_of(table.name) is None:  # a grant names a table of main
+        return False
 
     def as_loader(*arguments):
         lake.transcript.append("$ PGUSER=loader varve " + " ".join(arguments))
