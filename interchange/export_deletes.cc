@@ -10,6 +10,7 @@
 #include "lake/statistics/inlined_values.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
+#include "base/strings.h"
 
 namespace varve {
 
