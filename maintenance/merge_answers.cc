@@ -1,6 +1,6 @@
 #include "maintenance/merge_answers.h"
 
-#include <algorithm>
+#include <cassert>
 #include <utility>
 #include <vector>
 
@@ -22,14 +22,6 @@ std::string KeyOfJob(proto::MergeJob job) {
   return key;
 }
 
-bool HasDatedData(const proto::MergeResult& result) {
-  return std::ranges::any_of(result.inputs(), [](const proto::MergedInput& merged) {
-    return std::ranges::any_of(merged.outputs(), [](const proto::FoldOutput& output) {
-      return output.has_data() && output.data().has_snapshots();
-    });
-  });
-}
-
 // Returns the outputs whose delete files have the snapshots inside.
 std::vector<proto::FoldOutput*> MoveSnapshots(int64_t by, proto::MergeResult* result) {
   const auto move_file = [&](proto::FoldFile* file) {
@@ -45,6 +37,7 @@ std::vector<proto::FoldOutput*> MoveSnapshots(int64_t by, proto::MergeResult* re
     }
     for (proto::FoldOutput& output : *merged.mutable_outputs()) {
       if (output.has_end()) output.set_end(output.end() + by);
+      assert(!output.has_data() || !output.data().has_snapshots());
       if (output.has_data()) move_file(output.mutable_data());
       if (!output.has_deletes()) continue;
       if (output.deletes().has_snapshots()) {
@@ -70,7 +63,6 @@ absl::StatusOr<std::optional<proto::MergeResult>> MergeAnswers::Find(const proto
   if (!has_same_ids && answer.result->has_new_row_ids()) return std::nullopt;
   const int64_t by = job.snapshot_shift() - answer.snapshot_shift;
   if (by == 0) return *answer.result;
-  if (HasDatedData(*answer.result)) return std::nullopt;
   proto::MergeResult moved = *answer.result;
   const std::vector<proto::FoldOutput*> dated = MoveSnapshots(by, &moved);
   if (!dated.empty()) {

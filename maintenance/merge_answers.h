@@ -20,7 +20,7 @@ class MergeAnswers {
   using AskWorker = absl::FunctionRef<absl::StatusOr<proto::FoldResult>(const proto::FoldRequest&)>;
 
   // An earlier answer with the snapshots of this job, for which `ask` may have to write delete
-  // files again. nullopt: there is none, or its data files have numbers inside that have changed.
+  // files again. nullopt: there is none, or its data files have row ids inside that have changed.
   absl::StatusOr<std::optional<proto::MergeResult>> Find(const proto::MergeJob& job, AskWorker ask);
   // `first_snapshot`: those from this one on are the merge's own.
   void Add(const proto::MergeJob& job, int64_t first_snapshot,

@@ -56,7 +56,7 @@ absl::StatusOr<proto::FoldOutput> FileFold::WriteOutput(const std::string& query
   VARVE_RETURN_IF_ERROR(WriteDataFile(
       duckdb_, StrCat("SELECT ", ColumnList(sources_.columns()), ", ", RowKey(), " ", query),
       sources_.columns(), sources_.SafeCopyOptions(), &output,
-      job_.has_only_snapshot() ? std::optional(job_.only_snapshot()) : std::nullopt));
+      is_merge() ? std::optional(output.data().first_snapshot()) : std::nullopt));
   return output;
 }
 
@@ -104,10 +104,40 @@ absl::Status FileFold::WriteHistoryFiles(const std::string& rows, const proto::F
     output.set_end(end);
     VARVE_RETURN_IF_ERROR(WriteDeleteFile(
         duckdb_, StrCat("SELECT _varve_new, _varve_end ", of_file, " AND _varve_end < ", end),
-        PathOf(output), &output));
+        PathOf(output), &output, /*only_snapshot=*/std::nullopt, /*may_be_redated=*/is_merge()));
     *result_.add_outputs() = std::move(output);
   }
   return duckdb_->Execute("DROP TABLE history");
+}
+
+absl::Status FileFold::WriteEachPartition(const std::string& rows) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<RowPartition> partitions, FindPartitions(duckdb_, job_));
+  for (const auto& [condition, model] : partitions) {
+    const std::string part = StrCat("(FROM ", rows, " WHERE ", condition, ")");
+    VARVE_RETURN_IF_ERROR(WriteLiveFiles(part, model));
+    if (!job_.deletes().empty()) VARVE_RETURN_IF_ERROR(WriteHistoryFiles(part, model));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status FileFold::WriteEachSnapshot(std::string rows) {
+  assert(is_merge() && job_.partition_keys().empty());
+  VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> snapshots,
+                         QueryNumbers(duckdb_, StrCat("SELECT DISTINCT ", kSnapshotColumn, " FROM ",
+                                                      versions_, " ORDER BY 1")));
+  if (snapshots.size() > 1) {  // the input is read once
+    VARVE_RETURN_IF_ERROR(duckdb_->Execute("CREATE TABLE copied AS FROM " + rows));
+    rows = "copied";
+  }
+  for (const int64_t snapshot : snapshots) {
+    proto::FoldOutput model;
+    model.mutable_data()->set_first_snapshot(snapshot);
+    const std::string part =
+        StrCat("(FROM ", rows, " WHERE ", kSnapshotColumn, " = ", snapshot, ")");
+    VARVE_RETURN_IF_ERROR(WriteLiveFiles(part, model));
+    VARVE_RETURN_IF_ERROR(WriteHistoryFiles(part, model));
+  }
+  return duckdb_->Execute("DROP TABLE IF EXISTS copied");
 }
 
 absl::StatusOr<RowChecksum> FileFold::Inspect(proto::FoldOutput* output) const {
@@ -142,9 +172,8 @@ absl::Status FileFold::VerifyVariants(const std::string& rows) const {
   }
   if (hashed.empty() || result_.outputs().empty()) return absl::OkStatus();
   std::vector<std::string> scans;
-  const std::string select =
-      StrCat("SELECT hash(", hashed,
-             job_.has_only_snapshot() ? std::string(kRowIdColumn) : RowKey(), ") AS h FROM ");
+  const std::string select = StrCat(
+      "SELECT hash(", hashed, is_merge() ? std::string(kRowIdColumn) : RowKey(), ") AS h FROM ");
   for (const proto::FoldOutput& output : result_.outputs()) {
     scans.push_back(select + ReadParquet({output.data_name()}));
   }
@@ -229,14 +258,7 @@ absl::StatusOr<proto::FoldResult> FileFold::Run() {
     return result_;
   }
   const std::string shown = ShownRows(all, job_);
-  VARVE_ASSIGN_OR_RETURN(const std::vector<RowPartition> partitions, FindPartitions(duckdb_, job_));
-  for (const auto& [condition, model] : partitions) {
-    const std::string part = StrCat("(FROM ", shown, " WHERE ", condition, ")");
-    VARVE_RETURN_IF_ERROR(WriteLiveFiles(part, model));
-    if (!job_.deletes().empty() || has_versions_) {
-      VARVE_RETURN_IF_ERROR(WriteHistoryFiles(part, model));
-    }
-  }
+  VARVE_RETURN_IF_ERROR(is_merge() ? WriteEachSnapshot(shown) : WriteEachPartition(shown));
   VARVE_RETURN_IF_ERROR(Verify(shown));
   return Finish();
 }

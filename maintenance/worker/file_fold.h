@@ -17,11 +17,12 @@ namespace varve {
 class FileFold {
  public:
   // `versions`, if any, is a subquery that says which rows of the job's only input are written, and
-  // how: (_varve_pos, the row id, the snapshot, _varve_end).
+  // how: (_varve_pos, the row id, the snapshot, _varve_end). Each data file then has the rows of
+  // one snapshot and does not store it, so that a merge can renumber it in the catalog alone.
   FileFold(DuckDbConnection* duckdb, proto::FoldJob job, const std::string& versions = "")
       : duckdb_(duckdb),
         job_(std::move(job)),
-        has_versions_(!versions.empty()),
+        versions_(versions),
         sources_(duckdb, &job_, versions, &result_) {}
   FileFold(const FileFold&) = delete;
   FileFold& operator=(const FileFold&) = delete;
@@ -33,10 +34,13 @@ class FileFold {
   absl::StatusOr<proto::FoldResult> Carry(const proto::FoldCarry& carry);
 
  private:
+  bool is_merge() const { return !versions_.empty(); }
   absl::Status PrepareSort(const std::string& rows);
   std::string SortKeys() const;
   absl::Status WriteLiveFiles(const std::string& rows, const proto::FoldOutput& model);
   absl::Status WriteHistoryFiles(const std::string& rows, const proto::FoldOutput& model);
+  absl::Status WriteEachPartition(const std::string& rows);
+  absl::Status WriteEachSnapshot(std::string rows);
   absl::Status WriteOnlyDeletes();
   absl::StatusOr<proto::FoldResult> Finish();
   // Reads it as a client would, and gives it its statistics.
@@ -49,7 +53,7 @@ class FileFold {
 
   DuckDbConnection* const duckdb_;
   const proto::FoldJob job_;
-  const bool has_versions_;
+  const std::string versions_;
   proto::FoldResult result_;
   FoldSources sources_;
 };

@@ -179,7 +179,6 @@ class RowMerge {
                                       ? input.path().substr(0, input.path().rfind('/') + 1)
                                       : job_.directory();
     fold.set_directory(directory);
-    if (merged->insert_snapshots_size() == 1) fold.set_only_snapshot(merged->insert_snapshots(0));
     const std::string versions = StrCat(
         "(SELECT pos AS _varve_pos, row_id AS ", kRowIdColumn, ", since AS ", kSnapshotColumn,
         ", until AS _varve_end FROM own WHERE input = ", merged->input(), ")");

@@ -582,6 +582,19 @@ class PublishTest(MergeCase):
             self.assertEqual(counts, [[(3750,)], [(2500,)], [(1250,)]])
             self.varve("verify", "--read-files")
 
+    def test_a_compacted_file_is_copied_once_beside_a_busy_writer(self):
+        self.diverge(ELSEWHERE, "".join(insert("t", first, 20) for first in (1000, 2000, 3000)) + COMPACT
+                     + "DELETE FROM t WHERE i = 1000; DELETE FROM t WHERE i = 1001")
+        before, reports = self.server.files(self.lake), []
+        self.beside("INSERT INTO u VALUES (1)", lambda: reports.append(self.report("merge", "b")))
+        first = int(reports[0]["main.t"]["first_snapshot"])
+        changes = f"SELECT snapshot_id - {first}, min(i), count(*) FROM table_changes('t', {first}, {first + 5})"
+        self.assertEqual(self.on("m", changes + " GROUP BY ALL ORDER BY ALL"),
+                         [(0, 1000, 20), (1, 2000, 20), (2, 3000, 20), (4, 1000, 1), (5, 1001, 1)])
+        copies = [str(path) for path in self.server.files(self.lake) - before if "delete" not in path.name]
+        self.assertEqual(self.duck.sql(f"FROM parquet_schema({copies}) WHERE name LIKE '%snapshot_id'"), [])
+        self.varve("verify", "--read-files")
+
 
 class WriterTest(MergeCase):
     """A writer may not change history, but merges what clients do to it in passing."""
