@@ -1,11 +1,8 @@
 #include "maintenance/delete_lister.h"
 
 #include <algorithm>
-#include <filesystem>
-#include <system_error>
 
 #include "base/status.h"
-#include "base/uuid.h"
 #include "maintenance/fold_inputs.h"
 
 namespace varve {
@@ -19,9 +16,7 @@ absl::Status DeleteLister::Prepare(int64_t table) {
   if (table_ == table) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, LoadDirectories(catalog_, view_));
   if (worker_ == nullptr) {
-    std::error_code error;
-    const auto folder = std::filesystem::temp_directory_path(error) / ("varve-" + RandomUuid());
-    VARVE_ASSIGN_OR_RETURN(scratch_, JobFolder::Create(folder, directories));
+    VARVE_ASSIGN_OR_RETURN(scratch_, JobFolder::CreateTemporary(directories));
     VARVE_ASSIGN_OR_RETURN(worker_, WorkerProcess::Start(worker_program_));
   }
   VARVE_ASSIGN_OR_RETURN(files_, ReadTableFiles(view_, directories, table));

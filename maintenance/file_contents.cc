@@ -1,6 +1,5 @@
 #include "maintenance/file_contents.h"
 
-#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,7 +9,6 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "base/uuid.h"
 #include "catalog/commit_view.h"
 #include "catalog/retained.h"
 #include "lake/statistics/column_history.h"
@@ -46,9 +44,7 @@ class ContentsCheck {
 
   // `only`: the data files to read, by table; null: all.
   absl::Status Run(const LakeStorage::Progress& progress, const FilesByTable* only = nullptr) {
-    std::error_code error;
-    const auto folder = std::filesystem::temp_directory_path(error) / ("varve-" + RandomUuid());
-    VARVE_ASSIGN_OR_RETURN(scratch_, JobFolder::Create(folder, directories_));
+    VARVE_ASSIGN_OR_RETURN(scratch_, JobFolder::CreateTemporary(directories_));
     VARVE_ASSIGN_OR_RETURN(retained_, FindRetained(*view_.state(), /*held=*/{}, absl::Now()));
     std::map<int64_t, uint64_t> tables;
     uint64_t total = 0;

@@ -66,6 +66,13 @@ absl::StatusOr<std::unique_ptr<JobFolder>> JobFolder::Create(const std::string& 
   return std::unique_ptr<JobFolder>(new JobFolder(folder, std::move(lake)));
 }
 
+absl::StatusOr<std::unique_ptr<JobFolder>> JobFolder::CreateTemporary(TableDirectories lake) {
+  std::error_code error;
+  const std::filesystem::path root = std::filesystem::temp_directory_path(error);
+  if (error) return absl::ErrnoToStatus(error.value(), "there is no folder for temporary files");
+  return Create(root / ("varve-" + RandomUuid()), std::move(lake));
+}
+
 absl::StatusOr<std::unique_ptr<JobFolder>> JobFolder::CreateInScratch(const std::string& catalog,
                                                                       TableDirectories lake) {
   const std::string root = ScratchRootOf(catalog);

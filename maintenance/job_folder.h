@@ -23,6 +23,8 @@ class JobFolder {
   // A new one in the workers' scratch folder, or else in `catalog`. Removes what crashes have left.
   static absl::StatusOr<std::unique_ptr<JobFolder>> CreateInScratch(const std::string& catalog,
                                                                     TableDirectories lake);
+  // A new one in the system's folder for temporary files, for commands that only read a catalog.
+  static absl::StatusOr<std::unique_ptr<JobFolder>> CreateTemporary(TableDirectories lake);
   // Removes the folders that crashes have left there.
   static void RemoveAbandoned(const std::string& catalog);
   JobFolder(const JobFolder&) = delete;

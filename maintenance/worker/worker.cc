@@ -95,48 +95,46 @@ class Worker {
       return absl::InvalidArgumentError("a worker takes merges, or one job and its late deletes");
     }
     if (fold_.has_value()) return fold_->Carry(request.carry());
-    if (request.has_iceberg()) {  // one of many, in the same folder
-      if (duckdb_ == nullptr) VARVE_RETURN_IF_ERROR(Enter(request.iceberg().folder(), request));
-      proto::FoldResult result;
+    // Small jobs come in numbers and share a database. Commits wait for a redate.
+    if (duckdb_ == nullptr || request.has_job() || request.has_merge()) {
+      VARVE_RETURN_IF_ERROR(Enter(request));
+    }
+    DuckDbConnection* const duckdb = duckdb_.get();
+    proto::FoldResult result;
+    if (request.has_iceberg()) {
       VARVE_ASSIGN_OR_RETURN(*result.mutable_iceberg(),
-                             RunIcebergJob(duckdb_.get(), std::move(*request.mutable_iceberg())));
-      return result;
-    }
-    if (request.has_inspect()) {  // likewise
-      if (duckdb_ == nullptr) VARVE_RETURN_IF_ERROR(Enter(request.inspect().folder(), request));
-      proto::FoldResult result;
-      VARVE_ASSIGN_OR_RETURN(*result.mutable_inspect(),
-                             InspectFile(duckdb_.get(), request.inspect()));
-      return result;
-    }
-    if (request.has_list_deletes()) {  // likewise
-      const proto::ListDeletesJob& job = request.list_deletes();
-      if (duckdb_ == nullptr) VARVE_RETURN_IF_ERROR(Enter(job.folder(), request));
-      proto::FoldResult result;
-      VARVE_ASSIGN_OR_RETURN(*result.mutable_listed(), ListDeletes(duckdb_.get(), job));
-      return result;
-    }
-    if (request.has_redate()) {  // commits wait, so the database of the last merge serves
+                             RunIcebergJob(duckdb, std::move(*request.mutable_iceberg())));
+    } else if (request.has_inspect()) {
+      VARVE_ASSIGN_OR_RETURN(*result.mutable_inspect(), InspectFile(duckdb, request.inspect()));
+    } else if (request.has_list_deletes()) {
+      VARVE_ASSIGN_OR_RETURN(*result.mutable_listed(), ListDeletes(duckdb, request.list_deletes()));
+    } else if (request.has_redate()) {
       const proto::RedateJob& job = request.redate();
-      if (duckdb_ == nullptr) VARVE_RETURN_IF_ERROR(Enter(job.folder(), request));
-      proto::FoldResult result;
       for (const proto::FoldOutput& output : job.outputs()) {
-        VARVE_RETURN_IF_ERROR(RedateDeleteFile(duckdb_.get(), job.first(), job.by(),
-                                               &(*result.add_outputs() = output)));
+        VARVE_RETURN_IF_ERROR(
+            RedateDeleteFile(duckdb, job.first(), job.by(), &(*result.add_outputs() = output)));
       }
-      return result;
+    } else if (request.has_merge()) {
+      VARVE_ASSIGN_OR_RETURN(*result.mutable_merge(), MergeRows(duckdb, request.merge()));
+    } else {
+      return fold_.emplace(duckdb, std::move(*request.mutable_job())).Run();
     }
-    VARVE_RETURN_IF_ERROR(
-        Enter(request.has_job() ? request.job().folder() : request.merge().folder(), request));
-    if (request.has_merge()) {
-      proto::FoldResult result;
-      VARVE_ASSIGN_OR_RETURN(*result.mutable_merge(), MergeRows(duckdb_.get(), request.merge()));
-      return result;
-    }
-    return fold_.emplace(duckdb_.get(), std::move(*request.mutable_job())).Run();
+    return result;
   }
 
-  absl::Status Enter(const std::string& folder, const proto::FoldRequest& request) {
+  static const std::string& FolderOf(const proto::FoldRequest& request) {
+    switch (request.request_case()) {
+      case proto::FoldRequest::kIceberg: return request.iceberg().folder();
+      case proto::FoldRequest::kInspect: return request.inspect().folder();
+      case proto::FoldRequest::kListDeletes: return request.list_deletes().folder();
+      case proto::FoldRequest::kRedate: return request.redate().folder();
+      case proto::FoldRequest::kMerge: return request.merge().folder();
+      default: return request.job().folder();
+    }
+  }
+
+  absl::Status Enter(const proto::FoldRequest& request) {
+    const std::string& folder = FolderOf(request);
     // Names are then relative, so that no character of the folder's path is taken for a pattern.
     if (::chdir(folder.c_str()) != 0) {
       return absl::ErrnoToStatus(errno, "the worker cannot enter its folder");
