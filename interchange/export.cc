@@ -15,6 +15,7 @@
 #include "catalog/upkeep/deletion_queue.h"
 #include "interchange/clone_rows.h"
 #include "interchange/export_filter.h"
+#include "interchange/export_inlining.h"
 #include "interchange/export_version.h"
 #include "interchange/inlined_types.h"
 #include "interchange/location.h"
@@ -106,14 +107,15 @@ class Exporter {
  public:
   Exporter(const ReadView& view, const ExportOptions& options, const ExportVersion& version,
            CatalogTarget& target, ExportFilter* filter, CloneRows* clone,
-           const ExportDeletes& deletes)
+           const ExportDeletes& deletes, const ExportInlining& inlining)
       : view_(view),
         options_(options),
         version_(version),
         target_(target),
         filter_(filter),
         clone_(clone),
-        deletes_(deletes) {
+        deletes_(deletes),
+        inlining_(inlining) {
     summary_.first_safe_to_flush = deletes.first_safe_snapshot();
     summary_.flush_obstacle = deletes.obstacle();
   }
@@ -135,8 +137,8 @@ class Exporter {
       for (size_t i = 0; i < row.size(); ++i) {
         row[i] = rows.value(i);
       }
-      bool is_kept =
-          (unsafe.empty() || !unsafe.contains(rows.handle())) && deletes_.Adapt(*relation, row);
+      bool is_kept = (unsafe.empty() || !unsafe.contains(rows.handle())) &&
+                     inlining_.KeepsRow(*relation, row) && deletes_.Adapt(*relation, row);
       if (is_kept && filter_ != nullptr) {
         VARVE_ASSIGN_OR_RETURN(
             is_kept, filter_->Adapt(*relation, {.begin = rows.begin(), .end = rows.end()}, row));
@@ -149,9 +151,11 @@ class Exporter {
       }
       VARVE_RETURN_IF_ERROR(rows.Next());
     }
-    VARVE_RETURN_IF_ERROR(deletes_.ForEachAddedRow(*relation, [&](std::span<const Datum> added) {
+    const auto add = [&](std::span<const Datum> added) {
       return WriteRow(*relation, columns, added);
-    }));
+    };
+    VARVE_RETURN_IF_ERROR(deletes_.ForEachAddedRow(*relation, add));
+    VARVE_RETURN_IF_ERROR(inlining_.ForEachAddedRow(*relation, add));
     if (clone_ != nullptr && relation->id == kMetadata) {
       clone_->SetOrigin(*relation, row);
       VARVE_RETURN_IF_ERROR(WriteRow(*relation, columns, row));
@@ -221,6 +225,7 @@ class Exporter {
   ExportFilter* filter_;  // nullptr: the whole history
   CloneRows* clone_;      // nullptr: the same lake
   const ExportDeletes& deletes_;
+  const ExportInlining& inlining_;
   ExportSummary summary_;
   std::vector<Datum> written_;
 };
@@ -249,11 +254,13 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
   if (!options.clone_data_path.empty()) {
     VARVE_ASSIGN_OR_RETURN(clone, CloneRows::Make(view, options.clone_data_path));
   }
-  Exporter exporter(view, options, version, *target, filter.has_value() ? &*filter : nullptr,
-                    clone.has_value() ? &*clone : nullptr, deletes);
+  ExportFilter* const state = filter.has_value() ? &*filter : nullptr;
+  VARVE_ASSIGN_OR_RETURN(const ExportInlining inlining, ExportInlining::Plan(view, *target, state));
+  Exporter exporter(view, options, version, *target, state, clone.has_value() ? &*clone : nullptr,
+                    deletes, inlining);
   for (const RelationRef& relation : view.relations().relations()) {
     // What a restored dump of an export brought along is written anew.
-    if (IsMadeByExport(relation->name)) continue;
+    if (IsMadeByExport(relation->name) || !inlining.KeepsRelation(*relation)) continue;
     if (!relation->absent && (!filter.has_value() || filter->KeepsRelation(*relation))) {
       VARVE_RETURN_IF_ERROR(exporter.Write(relation, inlined_types));
     }

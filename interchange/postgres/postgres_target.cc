@@ -1,5 +1,6 @@
 #include "interchange/postgres/postgres_target.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/sql_lexer.h"
@@ -88,6 +89,12 @@ absl::Status PostgresTarget::CreateTable(const std::string& name,
   table_ = name;
   in_table_ = true;
   return absl::OkStatus();
+}
+
+bool PostgresTarget::ReservesColumn(std::string_view name) const {
+  constexpr std::string_view kSystemColumns[] = {"tableoid", "xmin", "cmin",
+                                                 "xmax",     "cmax", "ctid"};
+  return std::ranges::count(kSystemColumns, name) > 0;
 }
 
 absl::Status PostgresTarget::BeginTable(const TargetTable& table) {

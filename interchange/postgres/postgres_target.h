@@ -20,6 +20,7 @@ class PostgresTarget : public CatalogTarget {
                                                              const std::string& schema,
                                                              std::string_view catalog_version);
 
+  bool ReservesColumn(std::string_view name) const override;
   absl::Status BeginTable(const TargetTable& table) override;
   absl::Status AddRow(std::span<const Datum> values) override;
   absl::Status GuardFiles(const FileGuard& guard) override;

@@ -53,6 +53,8 @@ struct CsvDialect {
 class CatalogTarget {
  public:
   virtual ~CatalogTarget() = default;
+  // Whether no table there can have a column of this name.
+  virtual bool ReservesColumn(std::string_view /*name*/) const { return false; }
   virtual absl::Status BeginTable(const TargetTable& table) = 0;
   // A value for every column of the table begun last, in order.
   virtual absl::Status AddRow(std::span<const Datum> values) = 0;

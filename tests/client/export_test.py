@@ -4,7 +4,7 @@ import re
 import unittest
 
 from by_name.runner import new_database
-from harness import Server
+from harness import CommandError, Server
 from tests.server.effects.fixture import postgres
 
 TABLE = "CREATE TABLE t AS FROM range(100) r(i); DELETE FROM t WHERE i < 5; DELETE FROM t WHERE i < 30;"
@@ -72,3 +72,14 @@ class ExportTest(unittest.TestCase):
         self.assertEqual(first, 5)
         self.duck.sql(f"CALL ducklake_expire_snapshots('exported', versions => {list(range(first))})")
         self.assert_checkpoint_keeps([5, 6])
+
+    def test_a_column_with_the_name_of_a_system_column(self):
+        self.duck.sql("CREATE TABLE t(i INT, xmin INT);"
+                      "CALL set_option('data_inlining_row_limit', 5, table_name => 't');"
+                      "INSERT INTO t VALUES (1, 1), (2, 2); DELETE FROM t WHERE i = 1")
+        self.assertRaisesRegex(CommandError, 'table "t" has inlined rows with the column "xmin"', self.export)
+        self.duck.sql("CALL ducklake_flush_inlined_data('lake')")
+        self.export()
+        self.duck.sql("INSERT INTO exported.t VALUES (3, 3); UPDATE exported.t SET xmin = 4 WHERE i = 2")
+        self.assertEqual(self.duck.sql("FROM exported.t ORDER BY i"), [(2, 4), (3, 3)])
+        self.assert_checkpoint_keeps([2, 3, 4])
