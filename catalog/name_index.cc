@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "base/coding.h"
 #include "base/status.h"
@@ -121,14 +122,31 @@ const NamedRelation& NamedRelationOf(RelationId relation) {
                        [&](const NamedRelation& named) { return named.relation == relation; });
 }
 
+absl::StatusOr<NameSpace> SpaceOf(const ReadView& view, const NamedObject& object) {
+  NameSpace space = NamedRelationOf(object.relation).space;
+  if (object.relation != kMacro) return space;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kMacroImpl, {"type"},
+                 {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(object.id)}},
+                 [&](const RowReader& row) { space = SpaceOfMacro(row.Text(0)); }));
+  return space;
+}
+
 absl::StatusOr<std::shared_ptr<const NameIndex>> NameIndex::Load(const ReadView& view) {
   auto index = std::make_shared<NameIndex>();
+  absl::flat_hash_map<int64_t, NameSpace> spaces_of_macros;
+  VARVE_RETURN_IF_ERROR(ForEachRow(
+      view, kMacroImpl, {"macro_id", "type"}, {},
+      [&](const RowReader& row) { spaces_of_macros[row.Int(0)] = SpaceOfMacro(row.Text(1)); }));
   for (const NamedRelation& named : kNamedRelations) {
     VARVE_RETURN_IF_ERROR(ForEachRow(
         view, named.relation, {named.id_column, named.name_column, named.schema_column}, {},
         [&](const RowReader& row) {
           const int64_t schema_id = row.Int(2, kTopLevel);
-          index->entries_.emplace(KeyOf(named.space, schema_id, row.Text(1)),
+          const bool is_implemented =
+              named.relation == kMacro && spaces_of_macros.contains(row.Int(0));
+          const NameSpace space = is_implemented ? spaces_of_macros.at(row.Int(0)) : named.space;
+          index->entries_.emplace(KeyOf(space, schema_id, row.Text(1)),
                                   Entry{.object = {.relation = named.relation, .id = row.Int(0)},
                                         .schema_id = schema_id,
                                         .name = std::string(row.Text(1))});
@@ -185,7 +203,8 @@ std::string NameIndex::Nearest(NameSpace space, int64_t schema_id, std::string_v
 
 std::vector<NameIndex::Object> NameIndex::ObjectsIn(int64_t schema_id) const {
   std::vector<Object> objects;
-  for (const NameSpace space : {NameSpace::kTableOrView, NameSpace::kMacro, NameSpace::kSchema}) {
+  for (const NameSpace space :
+       {NameSpace::kTableOrView, NameSpace::kMacro, NameSpace::kTableMacro, NameSpace::kSchema}) {
     ForEach(PrefixOf(space, schema_id),
             [&](const Entry& entry) { objects.push_back(entry.object); });
   }
@@ -277,12 +296,12 @@ absl::StatusOr<TableName> NameIndex::FindTable(std::string_view text) const {
   return NothingCalled("table", text, written, tables);
 }
 
-std::optional<NamedObject> NameIndex::FindByPath(RelationId relation, NamePathView path) const {
+std::optional<NamedObject> NameIndex::FindByPath(NameSpace space, NamePathView path) const {
   if (path.empty()) return std::nullopt;
   std::optional<Object> schema = Object{.id = kTopLevel};
-  if (path.size() > 1) schema = FindByPath(kSchema, path.first(path.size() - 1));
+  if (path.size() > 1) schema = FindByPath(NameSpace::kSchema, path.first(path.size() - 1));
   if (!schema.has_value()) return std::nullopt;
-  return Find(NamedRelationOf(relation).space, schema->id, path.back());
+  return Find(space, schema->id, path.back());
 }
 
 absl::StatusOr<std::pair<NamedObject, NamePath>> NameIndex::FindObject(

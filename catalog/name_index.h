@@ -2,8 +2,8 @@
 // in them. Transactions look names up here, beside what they changed themselves (definitions.h);
 // commands find what people write.
 //
-// Tables and views share one namespace of a schema, macros have another, schemas a third (as in
-// DuckDB). Names are case-insensitive.
+// As in DuckDB, tables and views share one namespace of a schema; scalar macros, table macros and
+// schemas each have their own. Names are case-insensitive.
 //
 // Where a damaged catalog says that a schema lies in one that is not there, or in itself, "#7"
 // stands for it in paths.
@@ -27,7 +27,7 @@
 
 namespace varve {
 
-enum class NameSpace : uint8_t { kSchema, kTableOrView, kMacro };
+enum class NameSpace : uint8_t { kSchema, kTableOrView, kMacro, kTableMacro };
 
 // Where schemas lie that are in no other one.
 inline constexpr int64_t kTopLevel = -1;
@@ -35,7 +35,7 @@ inline constexpr int64_t kTopLevel = -1;
 // A relation whose rows have names, and the columns that say them.
 struct NamedRelation {
   RelationId relation = 0;
-  NameSpace space = NameSpace::kSchema;
+  NameSpace space = NameSpace::kSchema;  // but see SpaceOf
   std::string_view id_column;
   std::string_view name_column;
   std::string_view schema_column;  // the schema it lies in
@@ -53,6 +53,13 @@ struct NamedObject {
   RelationId relation = 0;  // kSchema, kTable, kView or kMacro
   int64_t id = 0;
 };
+
+// The namespace of a macro whose implementations have this `type`.
+constexpr NameSpace SpaceOfMacro(std::string_view type) {
+  return type == "table" ? NameSpace::kTableMacro : NameSpace::kMacro;
+}
+// The view need not show the object.
+absl::StatusOr<NameSpace> SpaceOf(const ReadView& view, const NamedObject& object);
 
 struct SchemaName {
   int64_t id = 0;
@@ -82,8 +89,7 @@ class NameIndex {
   // `schema_id`: where it lies, for schemas too (kTopLevel). Of several objects with one name,
   // which a catalog made elsewhere may hold, one is found.
   std::optional<Object> Find(NameSpace space, int64_t schema_id, std::string_view name) const;
-  // What has this path in the namespace of a relation's objects.
-  std::optional<Object> FindByPath(RelationId relation, NamePathView path) const;
+  std::optional<Object> FindByPath(NameSpace space, NamePathView path) const;
   // The name most like it, for messages; empty when none is near.
   std::string Nearest(NameSpace space, int64_t schema_id, std::string_view name) const;
   // What lies directly in a schema: tables and views by name, then macros, then schemas.

@@ -89,6 +89,9 @@ Action ActionOn(const LiveObject& object, Operation operation);
 // For messages: `table "sales"."orders"`.
 std::string ObjectText(const LiveObject& object);
 
+// Requires: the transaction sees the object.
+absl::StatusOr<NameSpace> SpaceOf(const Transaction::State& state, const NamedObject& object);
+
 // The objects of that name which the transaction sees: one at most, except while an operation is
 // under way.
 absl::StatusOr<std::vector<NameIndex::Object>> FindNamed(const Transaction::State& state,

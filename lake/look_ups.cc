@@ -99,8 +99,11 @@ absl::StatusOr<int64_t> Find(const Transaction::State* open_state, RelationId re
   VARVE_RETURN_IF_ERROR(ExpectOpen(open_state));
   const Transaction::State& state = *open_state;
   const NamedRelation& named = NamedRelationOf(relation);
-  VARVE_ASSIGN_OR_RETURN(const std::optional<NameIndex::Object> found,
+  VARVE_ASSIGN_OR_RETURN(std::optional<NameIndex::Object> found,
                          FindName(state, named.space, schema_id, name));
+  if (relation == kMacro && !found.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(found, FindName(state, NameSpace::kTableMacro, schema_id, name));
+  }
   if (found.has_value() && found->relation == relation) {
     return found->id;
   }
@@ -120,17 +123,31 @@ absl::StatusOr<int64_t> Find(const Transaction::State* open_state, RelationId re
 
 }  // namespace
 
+absl::StatusOr<NameSpace> SpaceOf(const Transaction::State& state, const NamedObject& object) {
+  if (object.relation != kMacro) return NamedRelationOf(object.relation).space;
+  const RelationRef& implementations = state.relation(kMacroImpl);
+  const Datum key[] = {Datum::Int64(object.id)};
+  VARVE_ASSIGN_OR_RETURN(const std::vector<VersionedRow> rows,
+                         state.rows.Rows(implementations, key));
+  if (rows.empty()) return SpaceOf(state.rows.base(), object);  // it is being restored
+  return SpaceOfMacro(TextOf(*implementations, rows.front().values, "type"));
+}
+
 absl::StatusOr<std::vector<NameIndex::Object>> FindNamed(const Transaction::State& state,
                                                          NameSpace space, int64_t schema_id,
                                                          std::string_view name) {
   std::vector<NameIndex::Object> found;
   for (const NamedRelation& named : kNamedRelations) {
-    if (named.space == space) {
-      VARVE_RETURN_IF_ERROR(ForEachOwn(state, named, [&](const OwnObject& entry) {
-        if (entry.schema_id == schema_id && EqualsIgnoreCase(entry.name, name)) {
-          found.push_back(entry.object);
-        }
-      }));
+    if (named.space != (space == NameSpace::kTableMacro ? NameSpace::kMacro : space)) continue;
+    std::vector<NameIndex::Object> own;
+    VARVE_RETURN_IF_ERROR(ForEachOwn(state, named, [&](const OwnObject& entry) {
+      if (entry.schema_id == schema_id && EqualsIgnoreCase(entry.name, name)) {
+        own.push_back(entry.object);
+      }
+    }));
+    for (const NameIndex::Object& object : own) {
+      VARVE_ASSIGN_OR_RETURN(const NameSpace of_object, SpaceOf(state, object));
+      if (of_object == space) found.push_back(object);
     }
   }
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const NameIndex> names,

@@ -400,9 +400,7 @@ absl::Status RestoreObject(Transaction::State* state, const RestorePoint& past,
 
 absl::Status CheckRestoredName(const Transaction::State& state, RelationId relation, int64_t id) {
   VARVE_ASSIGN_OR_RETURN(const LiveObject object, FindLive(state, relation, id));
-  const NameSpace space = relation == kSchema  ? NameSpace::kSchema
-                          : relation == kMacro ? NameSpace::kMacro
-                                               : NameSpace::kTableOrView;
+  VARVE_ASSIGN_OR_RETURN(const NameSpace space, SpaceOf(state, {relation, id}));
   const absl::Status free = ExpectFree(state, space, ActionOn(object, Operation::kCreateTable),
                                        NameIndex::Object{.relation = relation, .id = id});
   return free.ok()

@@ -459,11 +459,11 @@ absl::Status TransactionCommit::CheckNames() const {
     if (!IsCreation(action.operation) && !IsRename(action.operation)) {
       continue;
     }
-    const bool is_macro = action.operation == Operation::kCreateScalarMacro ||
-                          action.operation == Operation::kCreateTableMacro;
-    const NameSpace space = is_schema  ? NameSpace::kSchema
-                            : is_macro ? NameSpace::kMacro
-                                       : NameSpace::kTableOrView;
+    const NameSpace space = is_schema                                           ? NameSpace::kSchema
+                            : action.operation == Operation::kCreateScalarMacro ? NameSpace::kMacro
+                            : action.operation == Operation::kCreateTableMacro
+                                ? NameSpace::kTableMacro
+                                : NameSpace::kTableOrView;
     const auto holder = names->Find(space, action.schema_id, action.name);
     if (!holder.has_value()) {
       continue;

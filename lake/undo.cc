@@ -1,7 +1,7 @@
 #include "lake/undo.h"
 
 #include <array>
-#include <functional>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -21,8 +21,8 @@ namespace {
 struct Target {
   std::string text;  // `table "sales"."orders"`
   SnapshotId to = 0;
-  std::function<absl::Status(Transaction&, SnapshotId)> restore;
-  NamedObject object;
+  // None: the whole lake. A name may mean a scalar macro and a table macro.
+  std::map<NameSpace, NamedObject> objects;
   NamePath path;
 };
 
@@ -38,20 +38,23 @@ struct Dropped {
   SnapshotId end = 0;
 };
 
-Target TargetOf(const NamedObject& object, NamePathView path, SnapshotId to) {
-  return {.text = StrCat(KindOf(object.relation), " ", ShownPath(path)),
-          .to = to,
-          .restore =
-              [object](Transaction& transaction, SnapshotId snapshot) {
-                switch (object.relation) {
-                  case kSchema: return transaction.RestoreSchema(object.id, snapshot);
-                  case kView: return transaction.RestoreView(object.id, snapshot);
-                  case kMacro: return transaction.RestoreMacro(object.id, snapshot);
-                  default: return transaction.RestoreTable(object.id, snapshot);
-                }
-              },
-          .object = object,
-          .path = {path.begin(), path.end()}};
+absl::StatusOr<Target> TargetOf(const ReadView& view, const NamedObject& object, NamePathView path,
+                                SnapshotId to) {
+  VARVE_ASSIGN_OR_RETURN(const NameSpace space, SpaceOf(view, object));
+  return Target{.text = StrCat(KindOf(object.relation), " ", ShownPath(path)),
+                .to = to,
+                .objects = {{space, object}},
+                .path = {path.begin(), path.end()}};
+}
+
+absl::Status RestoreNamedObject(const NamedObject& object, SnapshotId to,
+                                Transaction* transaction) {
+  switch (object.relation) {
+    case kSchema: return transaction->RestoreSchema(object.id, to);
+    case kView: return transaction->RestoreView(object.id, to);
+    case kMacro: return transaction->RestoreMacro(object.id, to);
+    default: return transaction->RestoreTable(object.id, to);
+  }
 }
 
 // Of all that has ended and was called so, the one that ended last.
@@ -120,7 +123,7 @@ absl::StatusOr<Target> FindDropped(const Catalog& catalog, const std::string& na
     return absl::NotFoundError(StrCat("no dropped object ", ShownPath(written.names()),
                                       " in retained snapshots", renamed));
   }
-  return TargetOf(last->object, last->path, last->end - 1);
+  return TargetOf(view, last->object, last->path, last->end - 1);
 }
 
 absl::StatusOr<SnapshotId> SnapshotOf(const Catalog& catalog, const UndoRequest& request) {
@@ -145,11 +148,7 @@ absl::StatusOr<Target> FindTarget(const Catalog& catalog, const UndoRequest& req
   }
   VARVE_ASSIGN_OR_RETURN(const SnapshotId to, SnapshotOf(catalog, request));
   if (request.what == UndoRequest::What::kAll) {
-    return Target{.text = "everything",
-                  .to = to,
-                  .restore = [](Transaction& transaction, SnapshotId snapshot) {
-                    return transaction.RestoreAll(snapshot);
-                  }};
+    return Target{.text = "everything", .to = to};
   }
   VARVE_ASSIGN_OR_RETURN(const ReadView view,
                          request.tag.has_value() ? *request.tag : catalog.At(to));
@@ -157,7 +156,7 @@ absl::StatusOr<Target> FindTarget(const Catalog& catalog, const UndoRequest& req
   const absl::StatusOr<SchemaName> schema = names->FindSchema(request.name);
   if (request.what == UndoRequest::What::kSchema) {
     VARVE_RETURN_IF_ERROR(schema.status());
-    return TargetOf({.relation = kSchema, .id = schema->id}, schema->path, to);
+    return TargetOf(view, {.relation = kSchema, .id = schema->id}, schema->path, to);
   }
   const auto object = names->FindObject(request.name);
   if (!object.ok() && schema.ok()) {
@@ -165,14 +164,30 @@ absl::StatusOr<Target> FindTarget(const Catalog& catalog, const UndoRequest& req
         ShownPath(schema->path), " is a schema; to restore it, write --schema=", request.name));
   }
   VARVE_RETURN_IF_ERROR(object.status());
-  return TargetOf(object->first, object->second, to);
+  VARVE_ASSIGN_OR_RETURN(Target target, TargetOf(view, object->first, object->second, to));
+  for (const NameSpace space : {NameSpace::kMacro, NameSpace::kTableMacro}) {
+    const std::optional<NamedObject> macro = names->FindByPath(space, target.path);
+    if (object->first.relation == kMacro && macro.has_value()) target.objects[space] = *macro;
+  }
+  return target;
 }
 
-absl::Status DropHolderOfName(const Target& target, Transaction* transaction) {
+absl::Status DropHoldersOfName(const Target& target, Transaction* transaction) {
   VARVE_ASSIGN_OR_RETURN(const auto names, NameIndex::Load(transaction->base()));
-  const std::optional<NamedObject> holder = names->FindByPath(target.object.relation, target.path);
-  if (!holder.has_value() || holder->id == target.object.id) return absl::OkStatus();
-  return DropNamedObject(*holder, transaction);
+  for (const auto& [space, object] : target.objects) {
+    const std::optional<NamedObject> holder = names->FindByPath(space, target.path);
+    if (!holder.has_value() || holder->id == object.id) continue;
+    VARVE_RETURN_IF_ERROR(DropNamedObject(*holder, transaction));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RestoreTarget(const Target& target, Transaction* transaction) {
+  if (target.objects.empty()) return transaction->RestoreAll(target.to);
+  for (const auto& [space, object] : target.objects) {
+    VARVE_RETURN_IF_ERROR(RestoreNamedObject(object, target.to, transaction));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -194,9 +209,9 @@ absl::StatusOr<UndoReport> Undo(Catalog* catalog, const UndoRequest& request) {
         Transaction transaction,
         BeginTransaction(catalog, {.row_merger = request.rows, .tag = request.tag}));
     if (request.replaces && request.what == UndoRequest::What::kTable) {
-      VARVE_RETURN_IF_ERROR(DropHolderOfName(target, &transaction));
+      VARVE_RETURN_IF_ERROR(DropHoldersOfName(target, &transaction));
     }
-    VARVE_RETURN_IF_ERROR(target.restore(transaction, target.to));
+    VARVE_RETURN_IF_ERROR(RestoreTarget(target, &transaction));
     report.changes = transaction.CountChanges();
     report.drops = transaction.ListDrops();
     report.warnings = transaction.inexact_restores();

@@ -137,7 +137,10 @@ absl::StatusOr<int64_t> MakeMacro(Transaction::State* state, int64_t schema_id,
                 .schema_id = schema_id,
                 .schema_path = schema.path(),
                 .name = std::string(name)};
-  VARVE_RETURN_IF_ERROR(ExpectFree(*state, NameSpace::kMacro, action));
+  // FindMacro could not tell the two kinds apart.
+  for (const NameSpace space : {NameSpace::kMacro, NameSpace::kTableMacro}) {
+    VARVE_RETURN_IF_ERROR(ExpectFree(*state, space, action));
+  }
   VARVE_RETURN_IF_ERROR(CheckMacro(action, implementations));
   action.id = state->NewCatalogId();
   const RelationRef& relation = state->relation(kMacro);

@@ -21,11 +21,12 @@
 namespace varve {
 namespace {
 
-// Tables and views share their names.
-using NameKey = std::tuple<RelationId, int64_t, std::string>;
-NameKey NameKeyOf(const Naming& naming, int64_t schema) {
-  return {naming.relation == kView ? kTable : naming.relation, schema,
-          AsciiStrToLower(naming.name)};
+using NameKey = std::tuple<NameSpace, int64_t, std::string>;
+
+// `naming` is of `view`, and `schema` is main's.
+absl::StatusOr<NameKey> NameKeyOf(const ReadView& view, const Naming& naming, int64_t schema) {
+  VARVE_ASSIGN_OR_RETURN(const NameSpace space, SpaceOf(view, {naming.relation, naming.id}));
+  return NameKey{space, schema, AsciiStrToLower(naming.name)};
 }
 
 // Whether the base has the object, and main has not.
@@ -74,7 +75,8 @@ class ConflictFinder {
         VARVE_RETURN_IF_ERROR(LoadNamesOfMain(*changes));
         Naming naming = NamingOf(of->relation, *version.after);
         if (!version.before.has_value()) {
-          if (GiveWay(&naming)) {
+          VARVE_ASSIGN_OR_RETURN(const bool gives_way, GiveWay(&naming));
+          if (gives_way) {
             version.after->SetBytes(*relation.schema->columns.Find(of->name), naming.name);
           }
           VARVE_RETURN_IF_ERROR(CheckName(naming));
@@ -183,7 +185,8 @@ class ConflictFinder {
       while (rows.valid()) {
         const Naming naming = NamingOf(of.relation, rows.Copy());
         if (!ended.contains(naming.id)) {
-          holders_.emplace(NameKeyOf(naming, naming.schema), naming);
+          VARVE_ASSIGN_OR_RETURN(NameKey key, NameKeyOf(sides_.main, naming, naming.schema));
+          holders_.emplace(std::move(key), naming);
           filled_schemas_.insert(naming.schema);
         }
         VARVE_RETURN_IF_ERROR(rows.Next());
@@ -193,23 +196,26 @@ class ConflictFinder {
   }
 
   // Main's object that keeps the name; null: none.
-  const Naming* HolderOf(const Naming& naming) const {
+  absl::StatusOr<const Naming*> HolderOf(const Naming& naming) const {
     const std::optional<int64_t> schema = sides_.IdOnMain(naming.schema);
-    const auto found =
-        schema.has_value() ? holders_.find(NameKeyOf(naming, *schema)) : holders_.end();
+    if (!schema.has_value()) return nullptr;
+    VARVE_ASSIGN_OR_RETURN(const NameKey key, NameKeyOf(sides_.branch, naming, *schema));
+    const auto found = holders_.find(key);
     return found == holders_.end() ? nullptr : &found->second;
   }
 
   // A name that the branch has given up again becomes NAME@BRANCH in the snapshots that have it.
-  bool GiveWay(Naming* naming) const {
-    if (naming->is_live || naming->relation == kSchema || HolderOf(*naming) == nullptr)
-      return false;
+  absl::StatusOr<bool> GiveWay(Naming* naming) const {
+    if (naming->is_live || naming->relation == kSchema) return false;
+    VARVE_ASSIGN_OR_RETURN(const Naming* const holder, HolderOf(*naming));
+    if (holder == nullptr) return false;
     StrAppend(&naming->name, "@", sides_.ref->name);
     return true;
   }
 
   absl::Status CheckName(const Naming& naming) {
-    if (const Naming* const holder = HolderOf(naming)) {
+    VARVE_ASSIGN_OR_RETURN(const Naming* const holder, HolderOf(naming));
+    if (holder != nullptr) {
       VARVE_ASSIGN_OR_RETURN(const std::string path, PathOfNaming(sides_.branch, naming));
       VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> then, LastNaming(sides_.fork, holder->id));
       objects_[naming.id].Refuse(then.has_value() && then->begin == holder->begin

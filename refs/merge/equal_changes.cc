@@ -16,14 +16,16 @@
 #include "lake/definitions.h"
 #include "refs/merge/left_out.h"
 #include "refs/merge/object_definition.h"
+#include "refs/merge/row_difference.h"
 
 namespace varve {
 namespace {
 
 class EqualChangeFinder {
  public:
-  EqualChangeFinder(MergeSides* sides, BranchChanges* changes, ObjectChanges* objects)
-      : sides_(*sides), changes_(*changes), objects_(*objects) {}
+  EqualChangeFinder(MergeSides* sides, BranchChanges* changes, ObjectChanges* objects,
+                    RowMerger* merger)
+      : sides_(*sides), changes_(*changes), objects_(*objects), merger_(merger) {}
 
   absl::Status Run() {
     VARVE_ASSIGN_OR_RETURN(names_of_main_, NameIndex::Load(sides_.main));
@@ -31,10 +33,13 @@ class EqualChangeFinder {
     VARVE_RETURN_IF_ERROR(CompareSchemas());
     for (const auto& [id, object] : objects_) {
       if (object.branch.empty()) continue;
-      VARVE_RETURN_IF_ERROR(object.kind == "view" || object.kind == "macro"
-                                ? AddToNamesakes(id, object)
-                            : object.branch.contains(Act::kDrop) ? CompareDrop(id)
-                                                                 : absl::OkStatus());
+      if (object.kind == "view" || object.kind == "macro") {
+        VARVE_RETURN_IF_ERROR(AddToNamesakes(id, object));
+        continue;
+      }
+      if (object.branch.contains(Act::kDrop)) VARVE_RETURN_IF_ERROR(CompareDrop(id));
+      if (object.kind == "table" && object.branch.contains(Act::kRestore))
+        VARVE_RETURN_IF_ERROR(CompareUndrop(id));
     }
     for (const auto& [name, namesakes] : namesakes_) VARVE_RETURN_IF_ERROR(Compare(namesakes));
     for (const int64_t id : equal_) objects_.erase(id);
@@ -72,7 +77,7 @@ class EqualChangeFinder {
       if (is_on_main) continue;
       VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(sides_.branch, id));
       VARVE_ASSIGN_OR_RETURN(const NamePath path, NamesOfNaming(sides_.branch, *naming));
-      const std::optional<NamedObject> twin = names_of_main_->FindByPath(kSchema, path);
+      const std::optional<NamedObject> twin = names_of_main_->FindByPath(NameSpace::kSchema, path);
       const auto is_dropped_by_branch = [&](const auto& entry) {
         return entry.first != id && entry.second.kind == "schema" &&
                sides_.IdOnMain(entry.first) == twin->id;
@@ -120,10 +125,25 @@ class EqualChangeFinder {
     VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now, LastNaming(sides_.branch, object));
     if (!base.exists() || now->is_live) return absl::OkStatus();
     if (base.relation == kSchema ||
-        (!names_of_main_->FindByPath(kTable, base.path).has_value() &&
-         !names_of_branch_->FindByPath(kTable, base.path).has_value())) {
+        (!names_of_main_->FindByPath(NameSpace::kTableOrView, base.path).has_value() &&
+         !names_of_branch_->FindByPath(NameSpace::kTableOrView, base.path).has_value())) {
       equal_.insert(object);
     }
+    return absl::OkStatus();
+  }
+
+  absl::Status CompareUndrop(int64_t table) {
+    const int64_t on_main = sides_.IdOnMain(table).value_or(-1);
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition base,
+                           ReadDefinition(sides_.BaseOf(table), table));
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition branch, ReadDefinition(sides_.branch, table));
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main, ReadDefinition(sides_.main, on_main));
+    if (base.exists() || !branch.exists() || branch != main) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(
+        const bool differs,
+        RowDifference({sides_.main, on_main}, {sides_.branch, table}, std::nullopt, merger_)
+            .ChangesRows());
+    if (!differs) equal_.insert(table);
     return absl::OkStatus();
   }
 
@@ -131,7 +151,9 @@ class EqualChangeFinder {
     VARVE_ASSIGN_OR_RETURN(ObjectDefinition base, ReadDefinition(sides_.BaseOf(id), id));
     VARVE_ASSIGN_OR_RETURN(ObjectDefinition branch, ReadDefinition(sides_.branch, id));
     const std::string name = base.exists() ? PathText(base.path) : object.name;
-    Namesakes& namesakes = namesakes_[{object.kind, AsciiStrToLower(name)}];
+    VARVE_ASSIGN_OR_RETURN(const NameSpace space,
+                           SpaceOf(sides_.branch, {object.kind == "view" ? kView : kMacro, id}));
+    Namesakes& namesakes = namesakes_[{space, AsciiStrToLower(name)}];
     namesakes.all.push_back(id);
     namesakes.has_renamed |= branch.exists() && !EqualsIgnoreCase(name, object.name);
     if (branch.exists()) namesakes.branch = std::move(branch);
@@ -146,8 +168,7 @@ class EqualChangeFinder {
     const auto& [all, of_base, base, branch, has_renamed] = namesakes;
     const ObjectDefinition& named = base.exists() ? base : branch;
     if (has_renamed || !named.exists()) return absl::OkStatus();
-    const std::optional<NamedObject> holder =
-        names_of_main_->FindByPath(named.relation, named.path);
+    const std::optional<NamedObject> holder = names_of_main_->FindByPath(named.space, named.path);
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main,
                            ReadNamesake(sides_.main, *names_of_main_, named));
     VARVE_ASSIGN_OR_RETURN(const bool stays, IsLiveOnMain(of_base));
@@ -164,16 +185,18 @@ class EqualChangeFinder {
   MergeSides& sides_;
   BranchChanges& changes_;
   ObjectChanges& objects_;
+  RowMerger* const merger_;
   std::shared_ptr<const NameIndex> names_of_main_;
   std::shared_ptr<const NameIndex> names_of_branch_;
-  std::map<std::pair<std::string_view, std::string>, Namesakes> namesakes_;  // by kind and name
+  std::map<std::pair<NameSpace, std::string>, Namesakes> namesakes_;
   std::set<int64_t> equal_;
   std::set<int64_t> shared_schemas_;
 };
 
 }  // namespace
 
-absl::Status RemoveEqualChanges(MergeSides* sides, BranchChanges* changes, ObjectChanges* objects) {
+absl::Status RemoveEqualChanges(MergeSides* sides, BranchChanges* changes, ObjectChanges* objects,
+                                RowMerger* merger) {
   const auto is_defining = [](const auto& entry) {
     const BranchChange& object = entry.second;
     return object.kind != "table" || std::ranges::any_of(object.branch, [](Act act) {
@@ -185,7 +208,7 @@ absl::Status RemoveEqualChanges(MergeSides* sides, BranchChanges* changes, Objec
       (sides->published.empty() && std::ranges::none_of(*objects, is_defining))) {
     return absl::OkStatus();
   }
-  return EqualChangeFinder(sides, changes, objects).Run();
+  return EqualChangeFinder(sides, changes, objects, merger).Run();
 }
 
 }  // namespace varve

@@ -40,7 +40,7 @@ class MergePlanner {
     VARVE_ASSIGN_OR_RETURN(objects_, ReadObjectChanges(sides_, changes_));
     VARVE_RETURN_IF_ERROR(CountChangedRows(sides_, changes_, &objects_));
     VARVE_RETURN_IF_ERROR(Select());
-    VARVE_RETURN_IF_ERROR(RemoveEqualChanges(&plan_.sides, &changes_, &objects_));
+    VARVE_RETURN_IF_ERROR(RemoveEqualChanges(&plan_.sides, &changes_, &objects_, request_.rows));
     VARVE_RETURN_IF_ERROR(RemoveAgreedOptions(sides_, &changes_));
     VARVE_ASSIGN_OR_RETURN(transient_, FindTransientObjects(sides_, objects_));
     if (request_.squash) {

@@ -88,7 +88,7 @@ absl::StatusOr<bool> MergeStates::HasMainChanged(int64_t object, const NameIndex
   ++*shown;
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main, ReadNamesake(sides_.main, names, base));
   if (main != base || base.relation != kTable) return main != base;
-  const int64_t table = names.FindByPath(kTable, base.path)->id;
+  const int64_t table = names.FindByPath(NameSpace::kTableOrView, base.path)->id;
   if (table != sides_.IdOnMain(object)) return true;
   VARVE_ASSIGN_OR_RETURN(std::optional<Acts> noted, NotedActs(object));
   return RowDifference({view, object}, {sides_.main, table}, std::move(noted), merger_)

@@ -140,6 +140,7 @@ absl::StatusOr<ObjectDefinition> ReadDefinition(const ReadView& view, int64_t ob
   VARVE_ASSIGN_OR_RETURN(std::optional<VersionedRow> row,
                          LastVersion(view, naming->relation, object));
   definition.relation = naming->relation;
+  VARVE_ASSIGN_OR_RETURN(definition.space, SpaceOf(view, {naming->relation, object}));
   definition.naming =
       WithoutIdentity(*BuiltinRelationById(naming->relation), std::move(row->values));
   VARVE_ASSIGN_OR_RETURN(definition.path, NamesOfNaming(view, *naming));
@@ -150,7 +151,7 @@ absl::StatusOr<ObjectDefinition> ReadDefinition(const ReadView& view, int64_t ob
 absl::StatusOr<ObjectDefinition> ReadNamesake(const ReadView& view, const NameIndex& names,
                                               const ObjectDefinition& like) {
   assert(like.exists());
-  const std::optional<NamedObject> holder = names.FindByPath(like.relation, like.path);
+  const std::optional<NamedObject> holder = names.FindByPath(like.space, like.path);
   return holder.has_value() ? ReadDefinition(view, holder->id) : ObjectDefinition();
 }
 

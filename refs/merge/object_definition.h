@@ -22,6 +22,7 @@ namespace varve {
 // Its rows are those of WithoutIdentity.
 struct ObjectDefinition {
   RelationId relation = 0;
+  NameSpace space = NameSpace::kSchema;
   NamePath path;
   std::optional<Row> naming;  // none if the snapshot does not show the object
   // Columns, the keys of its partitioning and its sort order, and the overloads of a macro.

@@ -16,12 +16,13 @@ namespace {
 class Outline {
  public:
   // The kind of name, and the path in lower case.
-  using Name = std::pair<RelationId, std::string>;
+  using Name = std::pair<std::string, std::string>;
   struct Object {
     RelationId relation = 0;
     int64_t id = 0;
     int64_t schema = -1;
     SnapshotId begin = 0;
+    std::string kind_of_name;
     std::string own_name;
     std::string text;  // the SQL of a view or a macro
     Name name;
@@ -41,12 +42,16 @@ class Outline {
                   .id = row.Int(of.id),
                   .schema = row.Int(of.schema),
                   .begin = row.begin(),
+                  .kind_of_name = StrCat(of.relation == kView ? kTable : of.relation),
                   .own_name = std::string(row.Text(of.name)),
                   .text = std::string(of.relation == kView ? row.Text("sql") : "")};
       }));
     }
     VARVE_RETURN_IF_ERROR(ForEachShown(kMacroImpl, {}, [&](const VisitedRow& row) {
-      if (by_id_.contains(row.Key(0))) StrAppend(&by_id_.at(row.Key(0)).text, row.Text("sql"), ";");
+      const auto macro = by_id_.find(row.Key(0));
+      if (macro == by_id_.end()) return;
+      StrAppend(&macro->second.text, row.Text("sql"), ";");
+      macro->second.kind_of_name = StrCat(row.Text("type"), " macro");
     }));
     for (auto& [id, object] : by_id_) {
       NamePath path;
@@ -54,8 +59,7 @@ class Outline {
            part = Find(part->schema)) {
         path.insert(path.begin(), part->own_name);
       }
-      object.name = {object.relation == kView ? kTable : object.relation,
-                     AsciiStrToLower(PathText(path))};
+      object.name = {object.kind_of_name, AsciiStrToLower(PathText(path))};
       by_name_.emplace(object.name, &object);
     }
     return absl::OkStatus();

@@ -306,12 +306,12 @@ absl::StatusOr<std::string> CompareWrites(MergeStates* all, const BranchChanges&
   bool has_branch_replaced = false;
   if (!states->main.HasNameOf(base)) {
     VARVE_ASSIGN_OR_RETURN(const NameIndex* const names, all->NamesOfMain());
-    const std::optional<NamedObject> holder = names->FindByPath(kTable, base.path);
+    const std::optional<NamedObject> holder = names->FindByPath(NameSpace::kTableOrView, base.path);
     has_main_replaced = holder.has_value() && holder->id != sides.IdOnMain(table);
   }
   if (!states->branch.HasNameOf(base)) {
     VARVE_ASSIGN_OR_RETURN(const NameIndex* const names, all->NamesOfBranch());
-    const std::optional<NamedObject> holder = names->FindByPath(kTable, base.path);
+    const std::optional<NamedObject> holder = names->FindByPath(NameSpace::kTableOrView, base.path);
     has_branch_replaced =
         holder.has_value() && holder->id != table &&
         ChangesPartOf(changes, holder->id, [](const RelationSchema&) { return true; });

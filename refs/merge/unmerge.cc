@@ -43,7 +43,7 @@ struct NamedView {
   // What has the name of `like` here, unless that is `object`.
   std::optional<NamedObject> FindOther(const ObjectDefinition& like, int64_t object) const {
     const std::optional<NamedObject> holder =
-        like.exists() ? names->FindByPath(like.relation, like.path) : std::nullopt;
+        like.exists() ? names->FindByPath(like.space, like.path) : std::nullopt;
     return holder.has_value() && holder->id != object ? holder : std::nullopt;
   }
 };

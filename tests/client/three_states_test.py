@@ -89,6 +89,37 @@ class ReplacementTest(StatesCase):
                 self.assertEqual((int(table["rows_added"]), int(table["rows_deleted"])), (rows, 0))
             self.assertEqual(self.count(), rows)
 
+    def test_the_same_undrop_on_both_sides(self):
+        for on_branch in "SELECT 1", "DELETE FROM t WHERE i = 30":
+            self.start(BASE + "DROP TABLE t")
+            self.branch()
+            self.varve("undrop", "t")
+            self.varve("undrop", "t", "--ref=b")
+            self.on("b", f"{on_branch}; {insert('u', 100, 1)}")
+            if on_branch != "SELECT 1":
+                self.assert_refused("main's changes would be lost")
+                self.on("m", on_branch)
+            rows = self.on("m", "SELECT rowid, * FROM t ORDER BY ALL")
+            self.assertEqual(list(self.report("merge", "b")), ["main.u"])
+            self.assertEqual(self.on("m", "SELECT rowid, * FROM t ORDER BY ALL"), rows)
+
+    def test_scalar_and_table_macros_have_names_of_their_own(self):
+        scalar, table = "CREATE MACRO z(a) AS a + 1;", "CREATE MACRO z() AS TABLE SELECT 5 AS y;"
+        both = "SELECT z(y) FROM z()"
+        for on_main, on_branch in (scalar, table), (scalar, table + scalar), (table, scalar + table):
+            self.diverge(on_main, on_branch)
+            self.merge("b")
+            self.assertEqual(self.on("m", both), [(6,)])
+            merged = self.head("m")
+            self.varve("unmerge", "b")
+            self.duck.sql("DETACH b")
+            kinds = "SELECT function_type FROM duckdb_functions() WHERE function_name = 'z'"
+            self.assertEqual(self.on("m", kinds), [("macro" if on_main == scalar else "table_macro",)])
+            self.on("m", "DROP MACRO z" if on_main == scalar else "DROP MACRO TABLE z")
+            self.varve("restore", "z", f"--to={merged}")
+            self.assertEqual(self.on("m", both), [(6,)])
+        self.assert_conflict(table, scalar + table.replace("5", "6"), "main has taken the name")
+
     def test_inlined_values_that_parquet_would_change_are_merged_as_they_are(self):
         base = "CREATE TABLE t(i INT, n INTERVAL); INSERT INTO t VALUES (1, '1 us'), (2, '2 us'), (3, '3 us');"
         changes = "DELETE FROM t WHERE i = 1; UPDATE t SET n = '4 us' WHERE i = 2; INSERT INTO t VALUES (5, '5 us');"
