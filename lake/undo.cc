@@ -1,5 +1,6 @@
 #include "lake/undo.h"
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <memory>
@@ -63,6 +64,7 @@ absl::StatusOr<Target> FindDropped(const Catalog& catalog, const std::string& na
   const WrittenPath written(name);
   std::optional<Dropped> last;
   std::string renamed;
+  std::map<NameSpace, absl::Status> macros;  // that have the name; the other kind may come back
   for (const NamedRelation& named : kNamedRelations) {
     std::vector<Dropped> candidates;
     VARVE_RETURN_IF_ERROR(ForEachRow(
@@ -76,6 +78,8 @@ absl::StatusOr<Target> FindDropped(const Catalog& catalog, const std::string& na
                                   .end = row.end()});
           }
         }));
+    std::stable_partition(candidates.begin(), candidates.end(),
+                          [](const Dropped& one) { return IsCurrent(one.end); });
     for (Dropped& dropped : candidates) {
       const SnapshotId seen = IsCurrent(dropped.end) ? view.snapshot() : dropped.end - 1;
       VARVE_ASSIGN_OR_RETURN(const NearestSnapshots nearest,
@@ -99,12 +103,16 @@ absl::StatusOr<Target> FindDropped(const Catalog& catalog, const std::string& na
       if (written.Match(dropped.path) == PathMatch::kNone) {
         continue;
       }
+      VARVE_ASSIGN_OR_RETURN(const NameSpace space, SpaceOf(view, dropped.object));
       if (IsCurrent(dropped.end)) {
-        return absl::AlreadyExistsError(
+        absl::Status exists = absl::AlreadyExistsError(
             StrCat(KindOf(named.relation), " ", ShownPath(dropped.path),
                    " exists. To revert it, restore it to a snapshot or a time; to recover a "
                    "dropped object of the same name, rename this one first"));
+        if (named.relation != kMacro) return exists;
+        macros[space] = std::move(exists);
       }
+      if (macros.contains(space)) continue;
       VARVE_ASSIGN_OR_RETURN(const std::optional<VersionedRow> now, view.Get(*relation, key));
       if (now.has_value()) {
         renamed = StrCat("; the ", KindOf(named.relation), " that had this name until snapshot ",
@@ -120,6 +128,7 @@ absl::StatusOr<Target> FindDropped(const Catalog& catalog, const std::string& na
     }
   }
   if (!last.has_value()) {
+    if (!macros.empty()) return macros.begin()->second;
     return absl::NotFoundError(StrCat("no dropped object ", ShownPath(written.names()),
                                       " in retained snapshots", renamed));
   }

@@ -16,16 +16,14 @@
 #include "lake/definitions.h"
 #include "refs/merge/left_out.h"
 #include "refs/merge/object_definition.h"
-#include "refs/merge/row_difference.h"
 
 namespace varve {
 namespace {
 
 class EqualChangeFinder {
  public:
-  EqualChangeFinder(MergeSides* sides, BranchChanges* changes, ObjectChanges* objects,
-                    RowMerger* merger)
-      : sides_(*sides), changes_(*changes), objects_(*objects), merger_(merger) {}
+  EqualChangeFinder(MergeSides* sides, BranchChanges* changes, ObjectChanges* objects)
+      : sides_(*sides), changes_(*changes), objects_(*objects) {}
 
   absl::Status Run() {
     VARVE_ASSIGN_OR_RETURN(names_of_main_, NameIndex::Load(sides_.main));
@@ -38,8 +36,6 @@ class EqualChangeFinder {
         continue;
       }
       if (object.branch.contains(Act::kDrop)) VARVE_RETURN_IF_ERROR(CompareDrop(id));
-      if (object.kind == "table" && object.branch.contains(Act::kRestore))
-        VARVE_RETURN_IF_ERROR(CompareUndrop(id));
     }
     for (const auto& [name, namesakes] : namesakes_) VARVE_RETURN_IF_ERROR(Compare(namesakes));
     for (const int64_t id : equal_) objects_.erase(id);
@@ -132,21 +128,6 @@ class EqualChangeFinder {
     return absl::OkStatus();
   }
 
-  absl::Status CompareUndrop(int64_t table) {
-    const int64_t on_main = sides_.IdOnMain(table).value_or(-1);
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition base,
-                           ReadDefinition(sides_.BaseOf(table), table));
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition branch, ReadDefinition(sides_.branch, table));
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main, ReadDefinition(sides_.main, on_main));
-    if (base.exists() || !branch.exists() || branch != main) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(
-        const bool differs,
-        RowDifference({sides_.main, on_main}, {sides_.branch, table}, std::nullopt, merger_)
-            .ChangesRows());
-    if (!differs) equal_.insert(table);
-    return absl::OkStatus();
-  }
-
   absl::Status AddToNamesakes(int64_t id, const BranchChange& object) {
     VARVE_ASSIGN_OR_RETURN(ObjectDefinition base, ReadDefinition(sides_.BaseOf(id), id));
     VARVE_ASSIGN_OR_RETURN(ObjectDefinition branch, ReadDefinition(sides_.branch, id));
@@ -185,7 +166,6 @@ class EqualChangeFinder {
   MergeSides& sides_;
   BranchChanges& changes_;
   ObjectChanges& objects_;
-  RowMerger* const merger_;
   std::shared_ptr<const NameIndex> names_of_main_;
   std::shared_ptr<const NameIndex> names_of_branch_;
   std::map<std::pair<NameSpace, std::string>, Namesakes> namesakes_;
@@ -195,8 +175,7 @@ class EqualChangeFinder {
 
 }  // namespace
 
-absl::Status RemoveEqualChanges(MergeSides* sides, BranchChanges* changes, ObjectChanges* objects,
-                                RowMerger* merger) {
+absl::Status RemoveEqualChanges(MergeSides* sides, BranchChanges* changes, ObjectChanges* objects) {
   const auto is_defining = [](const auto& entry) {
     const BranchChange& object = entry.second;
     return object.kind != "table" || std::ranges::any_of(object.branch, [](Act act) {
@@ -208,7 +187,7 @@ absl::Status RemoveEqualChanges(MergeSides* sides, BranchChanges* changes, Objec
       (sides->published.empty() && std::ranges::none_of(*objects, is_defining))) {
     return absl::OkStatus();
   }
-  return EqualChangeFinder(sides, changes, objects, merger).Run();
+  return EqualChangeFinder(sides, changes, objects).Run();
 }
 
 }  // namespace varve

@@ -36,11 +36,11 @@ class MergePlanner {
 
   absl::StatusOr<MergePlan> Run(const RowTransaction& target) && {
     VARVE_ASSIGN_OR_RETURN(changes_, ReadBranchChanges(sides_));
-    VARVE_RETURN_IF_ERROR(RemovePublishedChanges(&plan_.sides, &changes_));
+    VARVE_RETURN_IF_ERROR(RemovePublishedChanges(&plan_.sides, &changes_, request_.rows));
     VARVE_ASSIGN_OR_RETURN(objects_, ReadObjectChanges(sides_, changes_));
     VARVE_RETURN_IF_ERROR(CountChangedRows(sides_, changes_, &objects_));
     VARVE_RETURN_IF_ERROR(Select());
-    VARVE_RETURN_IF_ERROR(RemoveEqualChanges(&plan_.sides, &changes_, &objects_, request_.rows));
+    VARVE_RETURN_IF_ERROR(RemoveEqualChanges(&plan_.sides, &changes_, &objects_));
     VARVE_RETURN_IF_ERROR(RemoveAgreedOptions(sides_, &changes_));
     VARVE_ASSIGN_OR_RETURN(transient_, FindTransientObjects(sides_, objects_));
     if (request_.squash) {
@@ -93,7 +93,7 @@ class MergePlanner {
   void MarkPublishedTables() {
     for (auto& [id, object] : objects_) {
       if (object.kind == "table" && sides_.published.contains(id)) {
-        object.MergeByRows("main has its earlier changes from another branch");
+        object.MergeByRows("main has its earlier changes already");
       }
     }
     const ChangedRelation& files = changes_.Of(kDataFile);

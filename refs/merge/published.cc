@@ -7,13 +7,16 @@
 #include <string>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "catalog/changes_made.h"
+#include "catalog/retained.h"
 #include "lake/access/object_rights.h"
 #include "refs/ancestry.h"
 #include "refs/merge/left_out.h"
 #include "refs/merge/object_changes.h"
 #include "refs/merge/object_definition.h"
+#include "refs/merge/row_difference.h"
 #include "relations/ownership.h"
 #include "relations/row_reader.h"
 
@@ -44,6 +47,56 @@ absl::StatusOr<std::map<int64_t, std::set<SnapshotId>>> FindSnapshotsOfObjects(
     }
   }
   return snapshots;
+}
+
+// The retained snapshots around a time without the table, which includes `between`.
+struct Absence {
+  std::optional<SnapshotId> last_shown;
+  SnapshotId back = kNoEnd;
+};
+
+absl::StatusOr<Absence> FindAbsence(const ReadView& view, int64_t table, SnapshotId between) {
+  Absence absence;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kTable, {"table_id"},
+                 {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table)}},
+                 [&](const RowReader& row) {
+                   if (row.begin() > between) {
+                     absence.back = std::min(absence.back, row.begin());
+                   } else {
+                     absence.last_shown = std::max(absence.last_shown.value_or(0), row.end() - 1);
+                   }
+                 }));
+  if (absence.back == kNoEnd || absence.last_shown >= between) return Absence();
+  VARVE_ASSIGN_OR_RETURN(
+      const NearestSnapshots before,
+      NearestRetained(*view.state(), absence.last_shown.value_or(0), absl::Now()));
+  VARVE_ASSIGN_OR_RETURN(const NearestSnapshots after,
+                         NearestRetained(*view.state(), absence.back, absl::Now()));
+  return Absence{.last_shown = before.below, .back = after.above.value_or(kNoEnd)};
+}
+
+// The snapshot at which the branch has brought a table back as it was dropped, if main has too.
+absl::StatusOr<std::optional<SnapshotId>> FindCommonUndrop(const MergeSides& sides, int64_t table,
+                                                           RowMerger* merger) {
+  const SnapshotId fork = sides.fork.snapshot();
+  if (table >= sides.first_own_id) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(const Absence on_branch, FindAbsence(sides.branch, table, fork));
+  if (on_branch.back == kNoEnd || !on_branch.last_shown.has_value()) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(const Absence on_main, FindAbsence(sides.main, table, sides.ref->shared));
+  if (on_main.back == kNoEnd) return std::nullopt;
+  const ReadView dropped(sides.branch.state(), *on_branch.last_shown);
+  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition definition, ReadDefinition(dropped, table));
+  for (const ReadView& back : {ReadView(sides.branch.state(), on_branch.back),
+                               ReadView(sides.main.state(), on_main.back)}) {
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then, ReadDefinition(back, table));
+    if (!then.exists() || then != definition) return std::nullopt;
+    VARVE_ASSIGN_OR_RETURN(
+        const bool differs,
+        RowDifference({dropped, table}, {back, table}, std::nullopt, merger).ChangesRows());
+    if (differs) return std::nullopt;
+  }
+  return on_branch.back;
 }
 
 absl::Status FindTwinsByUuid(MergeSides* sides) {
@@ -105,14 +158,19 @@ void SkipEmptySnapshots(SnapshotId last, MergeSides* sides, BranchChanges* chang
 
 }  // namespace
 
-absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes) {
-  if (sides->ref->ancestry.published.empty()) return absl::OkStatus();
+absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes, RowMerger* merger) {
+  const bool is_stacked = !sides->ref->ancestry.published.empty();
+  if (!is_stacked && (!sides->has_diverged() || changes->Of(kTable).versions.empty()))
+    return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const auto snapshots, FindSnapshotsOfObjects(*sides, *changes));
   std::set<int64_t> unchanged;
   std::map<int64_t, SnapshotId> changed;
   for (const auto& [object, of_object] : snapshots) {
     VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides->branch, object));
-    const std::optional<SnapshotId> until = PublishedUntil(*sides->ref, key);
+    std::optional<SnapshotId> until = PublishedUntil(*sides->ref, key);
+    if (until < *of_object.begin()) {
+      VARVE_ASSIGN_OR_RETURN(until, FindCommonUndrop(*sides, object, merger));
+    }
     if (until < *of_object.begin()) continue;
     sides->published[object] = *until;
     if (*of_object.rbegin() <= *until) {
@@ -121,6 +179,7 @@ absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes) {
       changed[object] = *until;
     }
   }
+  if (!is_stacked && sides->published.empty()) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(FindTwinsByUuid(sides));
   VARVE_RETURN_IF_ERROR(FindTwinsOfPartitionings(*changes, sides));
   VARVE_RETURN_IF_ERROR(LeaveOut(unchanged, changes, OptionsOfObjects::kKept));

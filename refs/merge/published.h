@@ -1,16 +1,19 @@
 // The changes of a stacked branch that main has already, from the merge of its parent or its child
-// (refs/ancestry.h). Each such object gets the last common snapshot as its base.
+// (refs/ancestry.h). Each such object gets the last common snapshot as its base. So does a table
+// that both sides have undropped.
 //
 // Thread-safety: a free function.
 #pragma once
 
 #include "absl/status/status.h"
+#include "lake/row_merger.h"
 #include "refs/merge/branch_changes.h"
 
 namespace varve {
 
 // Fills in `published` and the `twins` of tables and views, and moves `start` past the snapshots of
 // which nothing is left. The contents of a table that has changed since must be merged by rows.
-absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes);
+// `merger` may be null.
+absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes, RowMerger* merger);
 
 }  // namespace varve

@@ -89,19 +89,33 @@ class ReplacementTest(StatesCase):
                 self.assertEqual((int(table["rows_added"]), int(table["rows_deleted"])), (rows, 0))
             self.assertEqual(self.count(), rows)
 
-    def test_the_same_undrop_on_both_sides(self):
-        for on_branch in "SELECT 1", "DELETE FROM t WHERE i = 30":
-            self.start(BASE + "DROP TABLE t")
-            self.branch()
-            self.varve("undrop", "t")
-            self.varve("undrop", "t", "--ref=b")
-            self.on("b", f"{on_branch}; {insert('u', 100, 1)}")
-            if on_branch != "SELECT 1":
-                self.assert_refused("main's changes would be lost")
-                self.on("m", on_branch)
-            rows = self.on("m", "SELECT rowid, * FROM t ORDER BY ALL")
-            self.assertEqual(list(self.report("merge", "b")), ["main.u"])
-            self.assertEqual(self.on("m", "SELECT rowid, * FROM t ORDER BY ALL"), rows)
+    def undrop_on_both_sides(self, on_main, on_branch):
+        self.start(BASE + "DROP TABLE t")
+        self.branch()
+        self.varve("undrop", "t")
+        self.varve("undrop", "t", "--ref=b")
+        self.on("m", on_main)
+        self.on("b", on_branch)
+
+    def test_changes_after_the_same_undrop_on_both_sides_combine(self):
+        load, delete = insert("t", 1000, 20) + insert("t", 2000, 1), "DELETE FROM t WHERE i IN ({}, {});"
+        for on_main, on_branch in (("FROM t", "FROM t"), (load, load), (delete.format(30, 200), delete.format(31, 201)),
+                                   (load + "ALTER TABLE t ADD a INT;", "FROM t"),
+                                   (insert("u", 500, 1) + EXPIRE, "UPDATE t SET s = 'x'")):
+            self.undrop_on_both_sides(on_main, on_branch)
+            self.merge("b")
+            self.attach("serial", self.lake + "serial")
+            self.on("serial", f"{BASE} {on_main}; {on_branch}")
+            self.assert_same_answers(["FROM t ORDER BY ALL", "SELECT count(DISTINCT rowid) FROM t"])
+
+    def test_conflicts_and_drops_after_the_same_undrop_on_both_sides(self):
+        self.undrop_on_both_sides("DELETE FROM t WHERE i = 30", "UPDATE t SET s = 'x' WHERE i = 30")
+        self.assert_refused("the row with rowid")
+        self.undrop_on_both_sides(insert("t", 1000, 1), insert("t", 1000, 1))
+        self.assert_refused("--strict forbids", "--strict")
+        self.undrop_on_both_sides("FROM t", "DROP TABLE t")
+        self.merge("b")
+        self.assertRaisesRegex(CommandError, "name t does not exist", self.duck.sql, "DETACH b; FROM m.t")
 
     def test_scalar_and_table_macros_have_names_of_their_own(self):
         scalar, table = "CREATE MACRO z(a) AS a + 1;", "CREATE MACRO z() AS TABLE SELECT 5 AS y;"
@@ -118,6 +132,10 @@ class ReplacementTest(StatesCase):
             self.on("m", "DROP MACRO z" if on_main == scalar else "DROP MACRO TABLE z")
             self.varve("restore", "z", f"--to={merged}")
             self.assertEqual(self.on("m", both), [(6,)])
+        self.on("m", "DROP MACRO TABLE z")
+        self.varve("undrop", "z")
+        self.assertEqual(self.on("m", both), [(6,)])
+        self.assertRaisesRegex(CommandError, "exists", self.varve, "undrop", "z")
         self.assert_conflict(table, scalar + table.replace("5", "6"), "main has taken the name")
 
     def test_inlined_values_that_parquet_would_change_are_merged_as_they_are(self):
