@@ -76,7 +76,8 @@ absl::StatusOr<Absence> FindAbsence(const ReadView& view, int64_t table, Snapsho
   return Absence{.last_shown = before.below, .back = after.above.value_or(kNoEnd)};
 }
 
-// The snapshot at which the branch has brought a table back as it was dropped, if main has too.
+// The snapshot at which the branch has brought a table back as it was dropped, if main has
+// brought back all its rows too. Main may have expired its undrop, and added rows by then.
 absl::StatusOr<std::optional<SnapshotId>> FindCommonUndrop(const MergeSides& sides, int64_t table,
                                                            RowMerger* merger) {
   const SnapshotId fork = sides.fork.snapshot();
@@ -87,16 +88,18 @@ absl::StatusOr<std::optional<SnapshotId>> FindCommonUndrop(const MergeSides& sid
   if (on_main.back == kNoEnd) return std::nullopt;
   const ReadView dropped(sides.branch.state(), *on_branch.last_shown);
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition definition, ReadDefinition(dropped, table));
-  for (const ReadView& back : {ReadView(sides.branch.state(), on_branch.back),
-                               ReadView(sides.main.state(), on_main.back)}) {
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then, ReadDefinition(back, table));
-    if (!then.exists() || then != definition) return std::nullopt;
-    VARVE_ASSIGN_OR_RETURN(
-        const bool differs,
-        RowDifference({dropped, table}, {back, table}, std::nullopt, merger).ChangesRows());
-    if (differs) return std::nullopt;
-  }
-  return on_branch.back;
+  const ReadView back(sides.branch.state(), on_branch.back);
+  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then, ReadDefinition(back, table));
+  const ReadView back_on_main(sides.main.state(), on_main.back);
+  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition of_main, ReadDefinition(back_on_main, table));
+  if (!then.exists() || then != definition || of_main != definition) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(
+      const bool differs,
+      RowDifference({dropped, table}, {back, table}, std::nullopt, merger).ChangesRows());
+  VARVE_ASSIGN_OR_RETURN(
+      const bool lacks_rows,
+      RowDifference({back_on_main, table}, {dropped, table}, std::nullopt, merger).AddsRows());
+  return differs || lacks_rows ? std::nullopt : std::optional(on_branch.back);
 }
 
 absl::Status FindTwinsByUuid(MergeSides* sides) {

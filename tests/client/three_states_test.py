@@ -101,7 +101,7 @@ class ReplacementTest(StatesCase):
         load, delete = insert("t", 1000, 20) + insert("t", 2000, 1), "DELETE FROM t WHERE i IN ({}, {});"
         for on_main, on_branch in (("FROM t", "FROM t"), (load, load), (delete.format(30, 200), delete.format(31, 201)),
                                    (load + "ALTER TABLE t ADD a INT;", "FROM t"),
-                                   (insert("u", 500, 1) + EXPIRE, "UPDATE t SET s = 'x'")):
+                                   (load + EXPIRE, "UPDATE t SET s = 'x' WHERE i < 1000")):
             self.undrop_on_both_sides(on_main, on_branch)
             self.merge("b")
             self.attach("serial", self.lake + "serial")
@@ -113,6 +113,11 @@ class ReplacementTest(StatesCase):
         self.assert_refused("the row with rowid")
         self.undrop_on_both_sides(insert("t", 1000, 1), insert("t", 1000, 1))
         self.assert_refused("--strict forbids", "--strict")
+        self.start(BASE + "DROP TABLE t")
+        self.branch()
+        self.varve("restore", "t", "--to=3")
+        self.varve("undrop", "t", "--ref=b")
+        self.assert_refused("changed on both sides")
         self.undrop_on_both_sides("FROM t", "DROP TABLE t")
         self.merge("b")
         self.assertRaisesRegex(CommandError, "name t does not exist", self.duck.sql, "DETACH b; FROM m.t")
