@@ -61,9 +61,9 @@ quick-start-clients:
 	@scripts/install_client.sh $(DEFAULT_CLIENT)
 	@scripts/install_client.sh $(OLDEST_CLIENT)
 
-PYICEBERG_PACKAGES := python=3.13 pyiceberg=0.11 pyarrow
-pyiceberg:
-	@scripts/install_conda_packages.sh pyiceberg $(PYICEBERG_PACKAGES)
+PYICEBERG_PACKAGES := pyiceberg==0.12.0 pyarrow==27.0.0 pydantic==2.14.4
+pyiceberg: packages
+	@scripts/install_python_packages.sh pyiceberg $(PYICEBERG_PACKAGES)
 
 # Large optional dependencies of tests, which are skipped without them: an object store, drivers, a browser, PyIceberg.
 test-packages: packages pyiceberg
@@ -135,7 +135,7 @@ test-client: client packages pyiceberg
 	@$(WITH_CLIENT) PYTHONPATH="$(CURDIR)/tests/client" /usr/bin/python3 -B -m unittest --verbose $(CLIENT_TESTS)
 
 # Slow tests with other programs and other systems (tests/ecosystem/README.md).
-test-ecosystem: client packages
+test-ecosystem: client packages pyiceberg
 	@test -x "$(POSTGRES)/pg_dump" || { \
 	  echo "test-ecosystem needs PostgreSQL 18's programs: make test-ecosystem POSTGRES=/path/to/postgresql/bin" >&2; exit 2; }
 	@scripts/install_packages.sh scripts/packages-ecosystem.txt
@@ -143,11 +143,14 @@ test-ecosystem: client packages
 	@scripts/install_dbt.sh
 	@scripts/install_npm_package.sh chdb 3.4.0 chdb
 	@scripts/install_conda_packages.sh trino --no-deps trino-server=434
-	@scripts/install_conda_packages.sh polars $(PYICEBERG_PACKAGES) polars=1.44
+	@scripts/install_python_packages.sh polars $(PYICEBERG_PACKAGES) polars==2.2.0
+	@scripts/install_spark.sh
 	$(call build,release,varve varve_shared objects_test)
 	@echo "== test (ecosystem)"
 	@$(WITH_CLIENT) POSTGRES="$(POSTGRES)" \
 	  /usr/bin/python3 -B -m unittest discover --verbose --start-directory tests/ecosystem --pattern '$(TESTS)_test.py'
+	@$(WITH_CLIENT) scripts/with_loopback_only.sh \
+	  /usr/bin/python3 -B -m unittest discover --verbose --start-directory tests/ecosystem/iceberg --pattern '$(TESTS)_test.py'
 
 test-asan: client packages
 	$(call build,asan)

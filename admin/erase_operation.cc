@@ -26,7 +26,7 @@
 #include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/flush.h"
-#include "iceberg/served_tables.h"
+#include "iceberg/sweep.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/ownership.h"
 #include "lake/retract/commits_in_doubt.h"

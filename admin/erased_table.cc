@@ -11,7 +11,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/replacements.h"
-#include "iceberg/served_tables.h"
+#include "iceberg/sweep.h"
 #include "relations/row_reader.h"
 
 namespace varve::admin {

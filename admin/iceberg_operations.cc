@@ -36,11 +36,13 @@ absl::StatusOr<Report> RunIcebergCheck(const Call& call, const Context& context,
   Report report;
   size_t served = 0;
   for (const TableName& table : tables) {
-    const absl::Status status = iceberg::CheckTable(view, directories, table.id, &worker);
+    iceberg::CopyNeeds needs;
+    const absl::Status status = iceberg::CheckTable(view, directories, table.id, &worker, &needs);
     if (!status.ok() && !iceberg::IsRefusal(status)) return status;
     served += status.ok() ? 1 : 0;
-    report.rows.push_back(
-        {PathText(table.path), status.ok() ? "served" : "refused", std::string(MessageOf(status))});
+    report.rows.push_back({PathText(table.path), status.ok() ? "served" : "refused",
+                           std::string(MessageOf(status)), StrCat(needs.copied),
+                           StrCat(needs.budget)});
   }
   report.conclusion = {StrCat(served, " of ", Counted(tables.size(), "table"), " can be served")};
   return report;
@@ -60,14 +62,19 @@ std::vector<Operation> IcebergOperations() {
            .role = Role::kAdmin,
            .access = Access::kRead,
            .is_cancellable = true,
-           .columns = {{"table_name"}, {"status"}, {"reason"}},
+           .columns = {{"table_name"},
+                       {"status"},
+                       {"reason"},
+                       {"copied_bytes", TypeKind::kInt64},
+                       {"copy_budget", TypeKind::kInt64}},
            .run = RunIcebergCheck,
            .verdict = IcebergVerdict,
            .help = {.arguments = "check [TABLE]",
                     .summary = "list the tables that Iceberg engines can read",
                     .details = R"(
 Tries each table as 'varve serve --iceberg' would load it, and writes nothing to the
-lake. Exit code 1: a table is refused; its row names the cause and the remedy.)"},
+lake. copied_bytes is the size of the files that it would serve as converted copies.
+Exit code 1: a table is refused; its row names the cause and the remedy.)"},
            .on_ref = OnRef::kRuns}};
 }
 

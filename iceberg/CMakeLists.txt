@@ -1,2 +1,2 @@
-varve_layer(iceberg PRECOMPILED varve_lake_headers LAYERS maintenance)
+varve_layer(iceberg PRECOMPILED varve_lake_headers LAYERS maintenance LIBRARIES PkgConfig::pc_xxhash)
 varve_check_thread_safety(varve_iceberg)

@@ -1,19 +1,18 @@
-// A table's data files as manifest entries, each with one position delete file for all its deletes.
-// DuckLake's delete files cannot be passed on: they have other field ids, may spell the path in
-// another way, and may hold the deletes of later snapshots.
+// A table's data files and their deletes as the entries of Iceberg snapshots.
 //
-// Thread-safety: one thread. Ownership: borrows the load.
+// Thread-safety: one thread. Ownership: borrows the load and the specs.
 #pragma once
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
-#include <string>
+#include <utility>
 
-#include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
-#include "iceberg/name_mapping.h"
+#include "iceberg/buckets.h"
+#include "iceberg/file_copies.h"
+#include "iceberg/position_deletes.h"
+#include "iceberg/table_step.h"
 
 namespace varve::iceberg {
 
@@ -22,38 +21,35 @@ class DataFiles {
   // A load holds all of them in memory, ended ones too.
   static constexpr uint64_t kMaxFiles = 1'000'000;
 
-  static absl::StatusOr<DataFiles> Read(TableLoad* load);
+  // Those with ids from `first_id` on. `first_unread`: see PositionDeletes.
+  static absl::StatusOr<DataFiles> Read(const TableLoad* load, int64_t first_id,
+                                        int64_t first_unread, Specs* specs);
 
-  absl::Status AddTo(const TableSchema& schema, TableContents* contents);
+  // Reads no delete file that has ended by `since`.
+  absl::Status AddEvents(SnapshotId since, EventsBySnapshot* events) const;
+  // Whether a merged file that the snapshot shows also has later rows.
+  bool IsSpanned(SnapshotId snapshot) const;
+  // The least begin of the files with ids from this one on.
+  SnapshotId FirstBeginFrom(int64_t id) const;
+  // Above the ids of all of them, and of their delete files.
+  int64_t next_id() const;
 
-  // Of all snapshots.
-  const HiveValues& hive_values() const { return hive_values_; }
-  // For the files that were added so far.
-  const NameMapping& name_mapping() const { return names_; }
+  absl::Status AddTo(TableStep* step);
+  // Adds to `appended` the step's rows in files that also have earlier ones.
+  absl::Status AddMergedAppends(TableStep* step);
 
  private:
-  // What must be known of the files for a schema.
-  enum class Evidence : uint8_t { kNone, kStatistics, kFooter };
+  DataFiles(const TableLoad* load, int64_t first_unread, Buckets buckets)
+      : buckets_(std::move(buckets)), copies_(load), deletes_(load, first_unread) {}
 
-  explicit DataFiles(TableLoad* load) : load_(*load), names_(&load->view) {}
+  absl::StatusOr<EntryRef> Serve(const TableFile& file, bool is_copied,
+                                 const CopiedSnapshots& snapshots, const TableStep& step);
 
-  absl::StatusOr<Constants> ConstantsOf(const TableFile& file, const TableSchema& schema,
-                                        Evidence evidence);
-  absl::StatusOr<FileColumns> ColumnsByFooter(const TableFile& file, const TableSchema& schema);
-  // nullopt: they leave it open.
-  absl::StatusOr<std::optional<FileColumns>> ColumnsByStatistics(const StoredFile& file,
-                                                                 const TableSchema& schema);
-  absl::StatusOr<bool> HasStatistics(int64_t file, int64_t column);
-  absl::Status AddDeletes(const TableFile& file, const Constants& constants,
-                          TableContents* contents);
-  absl::StatusOr<DerivedFile> EnsureDeletes(const TableFile& file, SnapshotId cut);
-
-  TableLoad& load_;
   std::map<int64_t, TableFile> files_;
-  NameMapping names_;
-  HiveValues hive_values_;
-  std::map<int64_t, absl::flat_hash_set<int64_t>> with_statistics_;  // files, by column
-  std::map<std::string, std::shared_ptr<const ParquetColumns>> distinct_footers_;
+  std::map<SnapshotId, SnapshotId> spans_;  // the ends by the begins; they do not overlap
+  Buckets buckets_;
+  FileCopies copies_;
+  PositionDeletes deletes_;
 };
 
 }  // namespace varve::iceberg

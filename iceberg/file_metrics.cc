@@ -2,15 +2,16 @@
 
 #include <algorithm>
 #include <array>
-#include <cassert>
 #include <cmath>
+#include <map>
 #include <string_view>
 
 #include "base/ducklake_type.h"
 #include "base/key_codec.h"
 #include "base/status.h"
+#include "base/strings.h"
 #include "catalog/commit_view.h"
-#include "iceberg/file_columns.h"
+#include "iceberg/refusal.h"
 #include "maintenance/position_deletes.h"
 #include "relations/handle.h"
 
@@ -19,9 +20,10 @@ namespace {
 
 void AddBounds(const Field& field, const VisitedRow& statistics, FileMetrics* metrics) {
   const Type& type = *field.type;
-  // Writers and engines do not agree on the order or the text of the first two. PyIceberg compares
-  // a float's bound with a double.
-  if (!field.has_stable_bounds || type.kind() == TypeKind::kUuid ||
+  // Writers and engines do not agree on the order of UUIDs, or the text of blobs. PyIceberg
+  // compares a float's bound with a double.
+  const bool has_one_value = statistics.Text("min_value") == statistics.Text("max_value");
+  if (!field.has_stable_bounds || (type.kind() == TypeKind::kUuid && !has_one_value) ||
       type.kind() == TypeKind::kBlob || type.kind() == TypeKind::kFloat32) {
     return;
   }
@@ -53,13 +55,17 @@ void AddBounds(const Field& field, const VisitedRow& statistics, FileMetrics* me
   metrics->upper_bounds[field.id] = EncodeSingleValue(type, upper);
 }
 
-absl::Status AddStatistics(const TableSchema& schema, const Field& field, const ManifestEntry& file,
+absl::Status AddStatistics(const TableSchema& schema, const Field& field, const Entry& file,
                            const VisitedRow& statistics, FileMetrics* metrics) {
   for (const std::string_view bound : {"min_value", "max_value"}) {
-    VARVE_RETURN_IF_ERROR(CheckInRange(schema, field, statistics.Text(bound), file.location));
+    if (IsOutOfRange(*field.type, statistics.Text(bound))) {
+      return Refusal(StrCat("column ", schema.PathOf(field), " has a value in ", file.path(),
+                            " that is out of Iceberg's range"),
+                     StrCat(kCopyTable, ", replacing infinities and the time 24:00"));
+    }
   }
-  if (field.parent != kNoParent || file.constants.contains(field.id)) return absl::OkStatus();
-  metrics->value_counts[field.id] = file.rows;  // DuckLake's value_count leaves out NULLs
+  if (field.parent != kNoParent) return absl::OkStatus();
+  metrics->value_counts[field.id] = file.rows();  // DuckLake's value_count leaves out NULLs
   if (const int64_t nulls = statistics.Int("null_count"); nulls >= 0) {
     metrics->null_counts[field.id] = nulls;
   }
@@ -71,10 +77,8 @@ absl::Status AddStatistics(const TableSchema& schema, const Field& field, const 
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> StatisticsHandle(int64_t table, int64_t column,
-                                             const ManifestEntry& file) {
-  const std::array key = {Datum::Int64(table), Datum::Int64(column),
-                          Datum::Int64(*file.data_file_id)};
+absl::StatusOr<std::string> StatisticsHandle(int64_t table, int64_t column, int64_t file) {
+  const std::array key = {Datum::Int64(table), Datum::Int64(column), Datum::Int64(file)};
   std::string handle;
   VARVE_RETURN_IF_ERROR(AppendHandle(*BuiltinRelationById(kFileColumnStats), key, &handle));
   return handle;
@@ -82,34 +86,33 @@ absl::StatusOr<std::string> StatisticsHandle(int64_t table, int64_t column,
 
 }  // namespace
 
-absl::StatusOr<std::vector<FileMetrics>> ReadMetrics(
-    const TableLoad& load, const TableSchema& schema,
-    std::span<const ManifestEntry* const> entries) {
-  assert(!entries.empty() && std::ranges::is_sorted(entries, {}, &ManifestEntry::data_file_id));
+absl::StatusOr<std::vector<FileMetrics>> ReadMetrics(const TableLoad& load,
+                                                     const TableSchema& schema,
+                                                     std::span<const EntryRef> entries) {
   std::vector<FileMetrics> metrics(entries.size());
-  if (!entries.front()->deletes_from.empty()) {
-    for (size_t i = 0; i < entries.size(); ++i) {
-      metrics[i].lower_bounds =
-          metrics[i].upper_bounds = {{kDeletedPathField, entries[i]->deletes_from}};
-    }
-    return metrics;
+  std::map<int64_t, size_t> files;  // the indexes by the ids
+  for (size_t i = 0; i < entries.size(); ++i) {
+    const Entry& entry = *entries[i];
+    if (entry.has_data_file_id()) files[entry.data_file_id()] = i;
+    if (entry.kind() != Entry::DELETES) continue;
+    metrics[i].lower_bounds = {{kDeletedPathField, LocationOf(entry.first_target())}};
+    metrics[i].upper_bounds = {{kDeletedPathField, LocationOf(entry.last_target())}};
   }
-  if (!entries.front()->data_file_id.has_value()) return metrics;
+  if (files.empty()) return metrics;
   const CommitView lake(load.view.state());
   for (const auto& column : schema.fields) {
     const Field& field = column.second;
     if (!field.type.has_value()) continue;
     VARVE_ASSIGN_OR_RETURN(const std::string first,
-                           StatisticsHandle(load.table, field.id, *entries.front()));
+                           StatisticsHandle(load.table, field.id, files.begin()->first));
     VARVE_ASSIGN_OR_RETURN(const std::string last,
-                           StatisticsHandle(load.table, field.id, *entries.back()));
-    size_t next = 0;
+                           StatisticsHandle(load.table, field.id, files.rbegin()->first));
     VARVE_RETURN_IF_ERROR(lake.ForEachRowInRange(
         CommitView::Side::kBefore, kFileColumnStats, first, PrefixSuccessor(last),
         VersionSet::kLive, [&](const VisitedRow& row) {
-          while (entries[next]->data_file_id < row.Key(2)) ++next;
-          if (entries[next]->data_file_id != row.Key(2)) return absl::OkStatus();
-          return AddStatistics(schema, field, *entries[next], row, &metrics[next]);
+          const auto file = files.find(row.Key(2));
+          if (file == files.end()) return absl::OkStatus();
+          return AddStatistics(schema, field, *entries[file->second], row, &metrics[file->second]);
         }));
   }
   return metrics;

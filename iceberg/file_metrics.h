@@ -25,9 +25,9 @@ struct FileMetrics {
   std::map<int64_t, std::string> upper_bounds;
 };
 
-// One for each entry. Requires: they are not empty, of one kind, and ascend by data file.
+// One for each entry. Refuses a file with a value that Iceberg lacks.
 absl::StatusOr<std::vector<FileMetrics>> ReadMetrics(const TableLoad& load,
                                                      const TableSchema& schema,
-                                                     std::span<const ManifestEntry* const> entries);
+                                                     std::span<const EntryRef> entries);
 
 }  // namespace varve::iceberg

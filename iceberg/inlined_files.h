@@ -1,15 +1,17 @@
-// A table's inlined rows as Parquet files, with the columns that they were inserted with.
+// A table's inlined rows as Parquet files. Those of a step get files of their own, and the served
+// ones stay as long as they have exactly the earlier rows.
 //
-// Thread-safety: a free function.
+// Thread-safety: free functions.
 #pragma once
 
-#include "absl/status/statusor.h"
-#include "iceberg/table_load.h"
-#include "iceberg/table_schema.h"
+#include "absl/status/status.h"
+#include "iceberg/table_step.h"
 
 namespace varve::iceberg {
 
-absl::Status AddInlinedRows(const InlinedRows& inlined, const TableSchema& schema, TableLoad* load,
-                            TableContents* contents);
+absl::Status AddInlinedEvents(const ReadView& view, const InlinedRows& inlined,
+                              EventsBySnapshot* events);
+
+absl::Status AddInlinedRows(const TableLoad& load, const InlinedRows& inlined, TableStep* step);
 
 }  // namespace varve::iceberg

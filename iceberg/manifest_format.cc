@@ -2,16 +2,14 @@
 
 #include <type_traits>
 
-#include <algorithm>
 #include <cassert>
 #include <map>
 #include <string>
 #include <string_view>
 
-#include "base/status.h"
 #include "base/strings.h"
 #include "iceberg/avro.h"
-#include "lake/table_statistics.h"
+#include "iceberg/buckets.h"
 
 namespace varve::iceberg {
 namespace {
@@ -38,16 +36,10 @@ Json ColumnMap(int64_t id, std::string_view name, int64_t key_id, std::string_vi
   return Optional(id, name, {{"type", "array"}, {"logicalType", "map"}, {"items", pair}});
 }
 
-std::string PartitionName(int64_t column) {
-  return StrCat("_varve_constant_", column);
-}
-
-Json EntrySchema(const PartitionSpec& spec, const TableSchema& schema) {
+Json EntrySchema(const Json& spec) {
   std::vector<Json> partition;
-  for (const int64_t column : spec.columns) {
-    const std::string name = PartitionName(column);
-    partition.push_back(Optional(PartitionSpec::kFirstFieldId + column, name,
-                                 AvroTypeOf(*schema.fields.at(column).type, name)));
+  for (const Json& field : spec) {
+    partition.push_back(Optional(field["field-id"], field["name"].get<std::string>(), "int"));
   }
   const std::vector<Json> file = {
       Required(134, "content", "int"),
@@ -90,23 +82,25 @@ void EncodeColumnMap(const std::map<int64_t, Value>& values, AvroEncoder* out) {
   out->Array(std::ssize(values), pairs);
 }
 
-void EncodeEntry(const ManifestEntry& entry, const FileMetrics& metrics, AvroEncoder* out) {
-  constexpr int64_t kExisting = 0;
-  const bool is_deletes = !entry.deletes_from.empty();
-  out->Long(kExisting);
-  for (int i = 0; i < 3; ++i) {  // the snapshot and both sequence numbers
+void EncodeEntry(const proto::IcebergManifest& manifest, const Entry& entry,
+                 const FileMetrics& metrics, AvroEncoder* out) {
+  const bool is_deletes = entry.kind() == Entry::DELETES;
+  const bool is_removed = manifest.status() == proto::IcebergManifest::DELETED;
+  out->Long(manifest.status());
+  for (const int64_t number :
+       {is_removed ? manifest.snapshot() : entry.snapshot(), entry.sequence(), entry.sequence()}) {
     out->Optional(true);
-    out->Long(static_cast<int64_t>(entry.sequence));
+    out->Long(number);
   }
   out->Long(is_deletes ? 1 : 0);
-  out->Bytes(entry.location);
+  out->Bytes(LocationOf(entry.path()));
   out->Bytes("PARQUET");
-  for (const auto& [column, value] : entry.constants) {
-    out->Optional(true);
-    out->Fixed(value);
+  for (const int32_t bucket : entry.buckets()) {
+    out->Optional(bucket >= 0);
+    if (bucket >= 0) out->Long(bucket);
   }
-  out->Long(entry.rows);
-  out->Long(entry.bytes);
+  out->Long(entry.rows());
+  out->Long(entry.bytes());
   EncodeColumnMap<int64_t>({}, out);
   EncodeColumnMap(metrics.value_counts, out);
   EncodeColumnMap(metrics.null_counts, out);
@@ -114,8 +108,9 @@ void EncodeEntry(const ManifestEntry& entry, const FileMetrics& metrics, AvroEnc
   EncodeColumnMap(metrics.lower_bounds, out);
   EncodeColumnMap(metrics.upper_bounds, out);
   out->Optional(false);
-  out->Optional(is_deletes);
-  if (is_deletes) out->Bytes(entry.deletes_from);
+  const bool has_one_target = is_deletes && entry.first_target() == entry.last_target();
+  out->Optional(has_one_target);
+  if (has_one_target) out->Bytes(LocationOf(entry.first_target()));
 }
 
 Json ListSchema() {
@@ -137,69 +132,51 @@ Json ListSchema() {
 }
 
 void EncodeListed(const Manifest& manifest, AvroEncoder* out) {
-  const DerivedFile& file = manifest.file;
-  const SnapshotId oldest =
-      std::ranges::min(manifest.entries, {}, &ManifestEntry::sequence)->sequence;
-  out->Bytes(LocationOf(file.path));
-  out->Long(file.bytes);
-  out->Long(manifest.spec.id);
+  using Listed = proto::IcebergManifest;
+  const Listed& listed = manifest.listed;
+  out->Bytes(LocationOf(listed.path()));
+  out->Long(listed.bytes());
+  out->Long(manifest.spec());
   out->Long(manifest.has_deletes() ? 1 : 0);
-  for (const SnapshotId number : {file.snapshot, oldest, file.snapshot}) {
-    out->Long(static_cast<int64_t>(number));
-  }
-  for (const int64_t existing : {std::ssize(manifest.entries), file.rows}) {
-    out->Long(0);  // added
-    out->Long(existing);
-    out->Long(0);  // deleted
+  out->Long(listed.sequence());
+  out->Long(listed.least_sequence());
+  out->Long(listed.snapshot());
+  for (const int64_t count : {std::ssize(*manifest.entries), listed.rows()}) {
+    for (const Listed::Status status : {Listed::ADDED, Listed::EXISTING, Listed::DELETED}) {
+      out->Long(status == listed.status() ? count : 0);
+    }
   }
 }
 
 }  // namespace
 
-Json PartitionSpec::FieldsAsJson() const {
-  Json fields = Json::array();
-  for (const int64_t column : columns) {
-    fields.push_back({{"name", PartitionName(column)},
-                      {"transform", "identity"},
-                      {"source-id", column},
-                      {"field-id", kFirstFieldId + column}});
-  }
-  return fields;
-}
-
-absl::StatusOr<NewFile> EncodeManifest(const Manifest& manifest, const TableSchema& schema,
-                                       std::span<const FileMetrics> metrics) {
-  assert(!metrics.empty() && metrics.size() == manifest.entries.size());
-  NewFile file;
+absl::StatusOr<std::string> EncodeManifest(const Manifest& manifest, const proto::IcebergSpec& spec,
+                                           const Json& schema,
+                                           std::span<const FileMetrics> metrics) {
+  assert(!metrics.empty() && metrics.size() == manifest.entries->size());
   AvroEncoder records;
-  for (size_t i = 0; i < metrics.size(); ++i) {
-    const ManifestEntry& entry = *manifest.entries[i];
-    EncodeEntry(entry, metrics[i], &records);
-    file.rows = SaturatingSum(file.rows, entry.rows);
-    file.snapshot = std::max(file.snapshot, entry.sequence);
-  }
+  for (size_t i = 0; i < metrics.size(); ++i)
+    EncodeEntry(manifest.listed, *(*manifest.entries)[i], metrics[i], &records);
+  const Json partition = SpecAsJson(spec);
   const AvroMetadata metadata = {{"format-version", "2"},
                                  {"content", manifest.has_deletes() ? "deletes" : "data"},
-                                 {"schema", schema.json.dump()},
-                                 {"schema-id", StrCat(schema.since)},
-                                 {"partition-spec", manifest.spec.FieldsAsJson().dump()},
-                                 {"partition-spec-id", StrCat(manifest.spec.id)}};
-  VARVE_ASSIGN_OR_RETURN(file.bytes, WriteAvroFile(EntrySchema(manifest.spec, schema).dump(),
-                                                   metadata, std::ssize(metrics), records));
-  return file;
+                                 {"schema", schema.dump()},
+                                 {"schema-id", schema["schema-id"].dump()},
+                                 {"partition-spec", partition.dump()},
+                                 {"partition-spec-id", StrCat(manifest.spec())}};
+  return WriteAvroFile(EntrySchema(partition).dump(), metadata, std::ssize(metrics), records);
 }
 
-absl::StatusOr<NewFile> EncodeManifestList(std::span<const Manifest> manifests,
-                                           SnapshotId snapshot) {
+absl::StatusOr<std::string> EncodeManifestList(std::span<const Manifest> manifests,
+                                               const proto::IcebergSnapshot& snapshot) {
   AvroEncoder records;
   for (const Manifest& manifest : manifests) EncodeListed(manifest, &records);
-  const AvroMetadata metadata = {{"format-version", "2"},
-                                 {"snapshot-id", StrCat(snapshot)},
-                                 {"sequence-number", StrCat(snapshot)}};
-  NewFile file = {.snapshot = snapshot};
-  VARVE_ASSIGN_OR_RETURN(
-      file.bytes, WriteAvroFile(ListSchema().dump(), metadata, std::ssize(manifests), records));
-  return file;
+  const AvroMetadata metadata = {
+      {"format-version", "2"},
+      {"snapshot-id", StrCat(snapshot.id())},
+      {"parent-snapshot-id", snapshot.has_parent() ? StrCat(snapshot.parent()) : "null"},
+      {"sequence-number", StrCat(snapshot.sequence())}};
+  return WriteAvroFile(ListSchema().dump(), metadata, std::ssize(manifests), records);
 }
 
 }  // namespace varve::iceberg

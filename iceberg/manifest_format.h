@@ -1,12 +1,11 @@
 // Manifests and manifest lists of format version 2 (Iceberg table specification).
 //
-// Every entry is EXISTING, so that snapshots can share a manifest.
-//
 // Thread-safety: free functions.
 #pragma once
 
-#include <cstdint>
+#include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -14,28 +13,19 @@
 
 namespace varve::iceberg {
 
-// Identity partitions by the columns of ManifestEntry::constants.
-struct PartitionSpec {
-  static constexpr int64_t kFirstFieldId = 1'000;
-
-  int64_t id = 0;
-  std::vector<int64_t> columns;
-
-  Json FieldsAsJson() const;
-};
-
 struct Manifest {
-  PartitionSpec spec;
-  std::vector<const ManifestEntry*> entries;  // not empty, and all of one content
-  DerivedFile file;                           // once it is written
+  proto::IcebergManifest listed;
+  std::shared_ptr<const std::vector<EntryRef>> entries;  // not empty
 
-  bool has_deletes() const { return !entries.front()->deletes_from.empty(); }
+  int32_t spec() const { return entries->front()->spec(); }
+  bool has_deletes() const { return entries->front()->kind() == Entry::DELETES; }
 };
 
 // `metrics`: one for each entry.
-absl::StatusOr<NewFile> EncodeManifest(const Manifest& manifest, const TableSchema& schema,
-                                       std::span<const FileMetrics> metrics);
-absl::StatusOr<NewFile> EncodeManifestList(std::span<const Manifest> manifests,
-                                           SnapshotId snapshot);
+absl::StatusOr<std::string> EncodeManifest(const Manifest& manifest, const proto::IcebergSpec& spec,
+                                           const Json& schema,
+                                           std::span<const FileMetrics> metrics);
+absl::StatusOr<std::string> EncodeManifestList(std::span<const Manifest> manifests,
+                                               const proto::IcebergSnapshot& snapshot);
 
 }  // namespace varve::iceberg

@@ -1,78 +1,118 @@
 #include "iceberg/manifest_writer.h"
 
-#include <tuple>
-
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <map>
+#include <memory>
+#include <string>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/status.h"
+#include "lake/table_statistics.h"
 
 namespace varve::iceberg {
 namespace {
 
-bool EndsManifest(const ManifestEntry& entry) {
-  constexpr uint64_t kGoldenRatio = 0x9e37'79b9'7f4a'7c15;
-  constexpr int kBitsOfHash = 10;
-  return entry.data_file_id.has_value() &&
-         (static_cast<uint64_t>(*entry.data_file_id) * kGoldenRatio) >> (64 - kBitsOfHash) == 1;
+using Listed = proto::IcebergManifest;
+
+constexpr size_t kMostEntriesOfManifest = 1'000;
+constexpr int kMostSmallManifests = 16;
+
+// Entries can share a manifest if they have the same.
+std::pair<int32_t, bool> ClassOf(const Entry& entry) {
+  return {entry.spec(), entry.kind() == Entry::DELETES};
 }
 
-// Statistics follow from a file's path.
-FileKey KeyOfManifest(FileKey of_schema, const Manifest& manifest) {
-  FileKey key = std::move(of_schema);
-  key.Add(manifest.spec.id).Add(manifest.spec.columns.size());
-  for (const ManifestEntry* entry : manifest.entries) {
-    key.Add(entry->location).Add(entry->sequence).Add(entry->rows).Add(entry->bytes);
-    for (const auto& [column, value] : entry->constants) key.Add(column).Add(value);
+bool IsSmall(const Manifest& manifest) {
+  return manifest.entries->size() < kMostEntriesOfManifest / 2;
+}
+
+absl::StatusOr<Manifest> WriteManifest(const TableLoad& load, const NewSnapshot& next,
+                                       Listed::Status status, std::span<const EntryRef> entries) {
+  VARVE_RETURN_IF_ERROR(load.worker.CheckNotCancelled());
+  Manifest manifest{.entries =
+                        std::make_shared<std::vector<EntryRef>>(entries.begin(), entries.end())};
+  Listed& listed = manifest.listed;
+  listed.set_status(status);
+  listed.set_snapshot(next.snapshot.id());
+  listed.set_sequence(next.snapshot.sequence());
+  listed.set_least_sequence(listed.sequence());
+  for (const EntryRef& entry : entries) {
+    if (status != Listed::DELETED)
+      listed.set_least_sequence(std::min(listed.least_sequence(), entry->sequence()));
+    listed.set_rows(SaturatingSum(listed.rows(), entry->rows()));
+    listed.set_file_bytes(SaturatingSum(listed.file_bytes(), entry->bytes()));
   }
-  return key;
+  std::vector<FileMetrics> metrics(entries.size());
+  if (status != Listed::DELETED) {
+    VARVE_ASSIGN_OR_RETURN(metrics, ReadMetrics(load, next.schema, entries));
+  }
+  VARVE_ASSIGN_OR_RETURN(
+      std::string bytes,
+      EncodeManifest(manifest, next.specs.Get(manifest.spec()), next.schema_json, metrics));
+  VARVE_ASSIGN_OR_RETURN(const DerivedFile file,
+                         load.folder.Write(".avro", listed.sequence(), std::move(bytes)));
+  listed.set_path(file.path);
+  listed.set_bytes(file.bytes);
+  return manifest;
+}
+
+absl::Status WriteAll(const TableLoad& load, const NewSnapshot& next, Listed::Status status,
+                      std::span<const EntryRef> entries, std::vector<Manifest>* manifests) {
+  std::map<std::pair<int32_t, bool>, std::vector<EntryRef>> classes;
+  for (const EntryRef& entry : entries) classes[ClassOf(*entry)].push_back(entry);
+  for (auto& [key, members] : classes) {
+    // Statistics are read by ranges of ids.
+    std::ranges::stable_sort(members, {},
+                             [](const EntryRef& entry) { return entry->data_file_id(); });
+    for (std::span<const EntryRef> rest = members; !rest.empty();) {
+      const size_t count = std::min(rest.size(), kMostEntriesOfManifest);
+      VARVE_ASSIGN_OR_RETURN(manifests->emplace_back(),
+                             WriteManifest(load, next, status, rest.first(count)));
+      rest = rest.subspan(count);
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
 
-const PartitionSpec& ManifestWriter::SpecOf(const Constants& constants) {
-  std::vector<int64_t> columns;
-  for (const auto& [column, value] : constants) columns.push_back(column);
-  const auto known = std::ranges::find(specs_, columns, &PartitionSpec::columns);
-  if (known != specs_.end()) return *known;
-  return specs_.emplace_back(
-      PartitionSpec{.id = std::ssize(specs_), .columns = std::move(columns)});
-}
-
-std::vector<Manifest> ManifestWriter::Divide(const TableContents& contents) {
+absl::StatusOr<std::vector<Manifest>> WriteManifests(const TableLoad& load,
+                                                     std::span<const Manifest> parents,
+                                                     const NewSnapshot& next) {
+  std::vector<EntryRef> added;
+  for (const EntryRef& entry : next.change.added) {
+    auto numbered = std::make_shared<Entry>(*entry);
+    numbered->set_snapshot(next.snapshot.id());
+    numbered->set_sequence(next.snapshot.sequence());
+    added.push_back(std::move(numbered));
+  }
+  // These come first, because Spark's streams count their position in all of a snapshot's
+  // manifests.
   std::vector<Manifest> manifests;
-  std::map<std::tuple<int64_t, bool, bool>, size_t> open;
-  for (const ManifestEntry& entry : contents.entries) {
-    const PartitionSpec& spec = SpecOf(entry.constants);
-    const auto [place, is_new] = open.try_emplace(
-        {spec.id, entry.deletes_from.empty(), entry.data_file_id.has_value()}, manifests.size());
-    if (is_new) manifests.push_back({.spec = spec});
-    manifests[place->second].entries.push_back(&entry);
-    if (EndsManifest(entry)) open.erase(place);
-  }
-  return manifests;
-}
+  VARVE_RETURN_IF_ERROR(WriteAll(load, next, Listed::ADDED, added, &manifests));
 
-absl::StatusOr<DerivedFile> ManifestWriter::Write(const TableSchema& schema,
-                                                  const TableContents& contents,
-                                                  SnapshotId snapshot) {
-  FileKey of_schema(".avro");
-  of_schema.Add(schema.json.dump());
-  for (const auto& [id, field] : schema.fields) of_schema.Add(field.has_stable_bounds ? 1 : 0);
-  FileKey of_list(".list.avro");
-  of_list.Add(snapshot);
-  std::vector<Manifest> manifests = Divide(contents);
-  for (Manifest& manifest : manifests) {
-    const auto encode = [&]() -> absl::StatusOr<NewFile> {
-      VARVE_ASSIGN_OR_RETURN(const auto metrics, ReadMetrics(load_, schema, manifest.entries));
-      return EncodeManifest(manifest, schema, metrics);
-    };
-    VARVE_ASSIGN_OR_RETURN(manifest.file, load_.Ensure(KeyOfManifest(of_schema, manifest), encode));
-    of_list.Add(manifest.file.path);
+  const absl::flat_hash_set<EntryRef> removed(next.change.removed.begin(),
+                                              next.change.removed.end());
+  const auto is_removed = [&](const EntryRef& entry) { return removed.contains(entry); };
+  std::map<std::pair<int32_t, bool>, int> small;
+  for (const Manifest& manifest : parents)
+    small[ClassOf(*manifest.entries->front())] += IsSmall(manifest) ? 1 : 0;
+  std::vector<EntryRef> carried;
+  for (const Manifest& manifest : parents) {
+    const std::vector<EntryRef>& entries = *manifest.entries;
+    if ((IsSmall(manifest) && small.at(ClassOf(*entries.front())) >= kMostSmallManifests) ||
+        (!removed.empty() && std::ranges::any_of(entries, is_removed))) {
+      std::ranges::remove_copy_if(entries, std::back_inserter(carried), is_removed);
+    } else {
+      manifests.push_back(manifest);
+    }
   }
-  return load_.Ensure(of_list, [&] { return EncodeManifestList(manifests, snapshot); });
+  VARVE_RETURN_IF_ERROR(WriteAll(load, next, Listed::EXISTING, carried, &manifests));
+  VARVE_RETURN_IF_ERROR(WriteAll(load, next, Listed::DELETED, next.change.removed, &manifests));
+  return manifests;
 }
 
 }  // namespace varve::iceberg

@@ -1,35 +1,30 @@
-// Divides a snapshot's files among manifests, and writes those that are missing.
+// Writes the manifests of a snapshot. It keeps its parent's, but for those that lose an entry, and
+// small ones when they have become many.
 //
-// A manifest ends after a file whose id has a certain hash, about every 1,000 files. So a change
-// of one file changes one manifest, and nothing has to be remembered.
-//
-// Thread-safety: one thread. Ownership: borrows the load.
+// Thread-safety: a free function.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "iceberg/buckets.h"
 #include "iceberg/manifest_format.h"
+#include "iceberg/served_entries.h"
 
 namespace varve::iceberg {
 
-class ManifestWriter {
- public:
-  explicit ManifestWriter(TableLoad* load) : load_(*load) {}
-
-  // Returns the manifest list.
-  absl::StatusOr<DerivedFile> Write(const TableSchema& schema, const TableContents& contents,
-                                    SnapshotId snapshot);
-
-  // Of all that it has written. The first is unpartitioned.
-  const std::vector<PartitionSpec>& specs() const { return specs_; }
-
- private:
-  const PartitionSpec& SpecOf(const Constants& constants);
-  std::vector<Manifest> Divide(const TableContents& contents);
-
-  TableLoad& load_;
-  std::vector<PartitionSpec> specs_ = {{}};
+struct NewSnapshot {
+  const proto::IcebergSnapshot& snapshot;
+  const TableSchema& schema;
+  const Json& schema_json;
+  const Specs& specs;
+  const EntryChange& change;
 };
+
+// In the order of the manifest list. Requires: the removed entries are those of `parents`.
+absl::StatusOr<std::vector<Manifest>> WriteManifests(const TableLoad& load,
+                                                     std::span<const Manifest> parents,
+                                                     const NewSnapshot& next);
 
 }  // namespace varve::iceberg

@@ -51,12 +51,12 @@ absl::StatusOr<proto::IcebergResult> ParquetWorker::Ask(proto::IcebergJob job,
 
 absl::StatusOr<NewFile> ParquetWorker::Write(proto::IcebergJob job, std::string_view subject) {
   VARVE_ASSIGN_OR_RETURN(const proto::IcebergResult result, Ask(std::move(job), subject));
-  return NewFile{.bytes = result.file(),
-                 .rows = result.rows(),
-                 .snapshot = static_cast<SnapshotId>(result.last_snapshot())};
+  return NewFile{.local_path = folder_->PathOf(result.file().file()),
+                 .local_size = result.file().bytes(),
+                 .rows = result.file().rows()};
 }
 
-absl::StatusOr<ParquetColumns> ParquetWorker::ReadColumns(const StoredFile& file) {
+absl::StatusOr<ColumnTree> ParquetWorker::ReadColumns(const StoredFile& file) {
   VARVE_RETURN_IF_ERROR(Start());
   proto::IcebergJob job;
   VARVE_ASSIGN_OR_RETURN(*job.mutable_footer(),
@@ -65,23 +65,48 @@ absl::StatusOr<ParquetColumns> ParquetWorker::ReadColumns(const StoredFile& file
   return result.columns();
 }
 
-absl::StatusOr<NewFile> ParquetWorker::WriteDeletes(const TableFile& file, SnapshotId cut) {
+absl::Status ParquetWorker::Describe(const TableFile& file, proto::FoldDeletes* deletes) {
   VARVE_RETURN_IF_ERROR(Start());
-  proto::IcebergJob job;
-  job.set_data_location(LocationOf(file.data.path));
-  if (cut != kNoEnd) job.set_cut(static_cast<int64_t>(cut));
-  const auto download = [&](const std::string& path) {
-    return RefuseIfUnreadable(folder_->Download(path));
-  };
-  VARVE_RETURN_IF_ERROR(DescribeDeletes(file, download, job.mutable_deletes()));
-  return Write(std::move(job), file.data.path);
+  return DescribeDeletes(
+      file, [&](const std::string& path) { return RefuseIfUnreadable(folder_->Download(path)); },
+      deletes);
 }
 
-absl::StatusOr<NewFile> ParquetWorker::WriteRows(proto::FoldInput rows) {
-  VARVE_RETURN_IF_ERROR(Start());
+absl::StatusOr<std::vector<SnapshotId>> ParquetWorker::ReadSnapshots(const StoredFile& deletes) {
+  TableFile file{.delete_files = {deletes}};
+  file.delete_files.front().end = kNoEnd;
   proto::IcebergJob job;
-  *job.mutable_rows() = std::move(rows);
-  return Write(std::move(job), "its inlined rows");
+  VARVE_RETURN_IF_ERROR(Describe(file, job.mutable_dated()));
+  VARVE_ASSIGN_OR_RETURN(const proto::IcebergResult result, Ask(std::move(job), deletes.path));
+  return std::vector<SnapshotId>(result.snapshots().begin(), result.snapshots().end());
+}
+
+absl::StatusOr<NewFile> ParquetWorker::WriteDeletes(std::span<const TableFile> files,
+                                                    SnapshotId cut) {
+  assert(!files.empty());
+  proto::IcebergJob job;
+  proto::IcebergDeletes& deletes = *job.mutable_deletes();
+  if (cut != kNoEnd) deletes.set_cut(static_cast<int64_t>(cut));
+  for (const TableFile& file : files) {
+    proto::FoldDeletes& input = *deletes.add_inputs();
+    input.set_input(deletes.locations_size());
+    VARVE_RETURN_IF_ERROR(Describe(file, &input));
+    deletes.add_locations(LocationOf(file.data.path));
+  }
+  return Write(std::move(job), files.front().data.path);
+}
+
+absl::StatusOr<NewFile> ParquetWorker::WriteCopy(proto::IcebergCopy copy) {
+  VARVE_RETURN_IF_ERROR(Start());
+  const std::string path = copy.input().path();
+  proto::IcebergJob job;
+  *job.mutable_copy() = std::move(copy);
+  if (path.empty()) return Write(std::move(job), "its inlined rows");
+  VARVE_ASSIGN_OR_RETURN(*job.mutable_copy()->mutable_input()->mutable_file(),
+                         RefuseIfUnreadable(folder_->Download(path)));
+  absl::StatusOr<NewFile> written = Write(std::move(job), path);
+  folder_->RemoveDownloads();
+  return written;
 }
 
 }  // namespace varve::iceberg

@@ -6,20 +6,21 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "iceberg/derived_folder.h"
+#include "iceberg/table_schema.h"
 #include "maintenance/fold.pb.h"
 #include "maintenance/job_folder.h"
 #include "maintenance/table_files.h"
 #include "maintenance/worker_process.h"
 
 namespace varve::iceberg {
-
-using ParquetColumns = google::protobuf::RepeatedPtrField<proto::FoldColumn>;
 
 struct WorkerOptions {
   std::string program;  // varve
@@ -33,15 +34,18 @@ class ParquetWorker {
       : options_(std::move(options)), lake_(*lake) {}
 
   // From its footer, with DuckDB's names of types. A missing id is -1.
-  absl::StatusOr<ParquetColumns> ReadColumns(const StoredFile& file);
-  // A position delete file, of those of the file's deletes that were made up to `cut`.
-  absl::StatusOr<NewFile> WriteDeletes(const TableFile& file, SnapshotId cut);
-  absl::StatusOr<NewFile> WriteRows(proto::FoldInput rows);
-
+  absl::StatusOr<ColumnTree> ReadColumns(const StoredFile& file);
+  // Those at which a delete file deletes rows, ascending.
+  absl::StatusOr<std::vector<SnapshotId>> ReadSnapshots(const StoredFile& deletes);
+  // A position delete file, of those of the files' deletes that were made up to `cut`.
+  absl::StatusOr<NewFile> WriteDeletes(std::span<const TableFile> files, SnapshotId cut);
+  // Downloads the input, unless it is inlined rows.
+  absl::StatusOr<NewFile> WriteCopy(proto::IcebergCopy copy);
   absl::Status CheckNotCancelled() const;
 
  private:
   absl::Status Start();
+  absl::Status Describe(const TableFile& file, proto::FoldDeletes* deletes);
   // `subject`: for messages.
   absl::StatusOr<proto::IcebergResult> Ask(proto::IcebergJob job, std::string_view subject);
   absl::StatusOr<NewFile> Write(proto::IcebergJob job, std::string_view subject);

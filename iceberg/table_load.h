@@ -3,11 +3,9 @@
 // Thread-safety: one thread. Ownership: borrows all.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,13 +15,21 @@
 #include "base/status.h"
 #include "catalog/read_view.h"
 #include "iceberg/derived_folder.h"
+#include "iceberg/history.pb.h"
 #include "iceberg/parquet_worker.h"
 
 namespace varve::iceberg {
 
-// The columns of data files, which never change, by path and size.
-using FooterCache =
-    std::map<std::pair<std::string, int64_t>, std::shared_ptr<const ParquetColumns>>;
+using Entry = proto::IcebergEntry;
+using EntryRef = std::shared_ptr<const Entry>;
+
+// What has been read of the lake's files, which never change.
+struct FileFacts {
+  std::map<std::pair<std::string, int64_t>, std::shared_ptr<const ColumnTree>>
+      columns;  // by path and size
+  // Of delete files, by path and begin.
+  std::map<std::pair<std::string, SnapshotId>, std::vector<SnapshotId>> snapshots;
+};
 
 struct TableLoad {
   const ReadView& view;  // at the latest snapshot
@@ -31,44 +37,17 @@ struct TableLoad {
   const TableDirectories& directories;
   ParquetWorker& worker;
   DerivedFolder& folder;
-  FooterCache& footers;
-  DerivedFolder::Files named = {};
+  FileFacts& facts;
 
-  absl::StatusOr<DerivedFile> Ensure(const FileKey& key,
-                                     absl::FunctionRef<absl::StatusOr<NewFile>()> make) {
+  // Sets the entry's path, rows and bytes.
+  absl::Status Ensure(const FileKey& key, absl::FunctionRef<absl::StatusOr<NewFile>()> make,
+                      Entry* entry) const {
     VARVE_RETURN_IF_ERROR(worker.CheckNotCancelled());
-    return folder.Ensure(key, make, &named);
-  }
-};
-
-// The values, in Avro, of columns that a file lacks, by field id. Engines get them as identity
-// partition values, because some ignore `initial-default`.
-using Constants = std::map<int64_t, std::string>;
-
-struct ManifestEntry {
-  std::string location;
-  int64_t rows = 0;
-  int64_t bytes = 0;
-  SnapshotId sequence = 0;
-  std::optional<int64_t> data_file_id;  // nullopt: inlined rows
-  Constants constants;
-  std::string deletes_from;  // of a position delete file: the data file's location
-};
-
-// A table at one snapshot.
-struct TableContents {
-  SnapshotId at = 0;
-  SnapshotId since = 0;  // its last change
-  std::vector<ManifestEntry> entries;
-
-  void NoteChange(SnapshotId snapshot) {
-    if (snapshot <= at) since = std::max(since, snapshot);
-  }
-  // Returns whether the version is visible.
-  bool NoteVersion(SnapshotId begin, SnapshotId end) {
-    NoteChange(begin);
-    NoteChange(end);
-    return IsVisible(begin, end, at);
+    VARVE_ASSIGN_OR_RETURN(const DerivedFile file, folder.Ensure(key, make));
+    entry->set_path(file.path);
+    entry->set_rows(file.rows);
+    entry->set_bytes(file.bytes);
+    return absl::OkStatus();
   }
 };
 

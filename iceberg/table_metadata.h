@@ -1,27 +1,16 @@
-// A table and its last changes as Iceberg's table metadata, format version 2.
-//
-// Snapshots have DuckLake's ids, also as their sequence numbers. They have no parents, so that an
-// incremental reader fails instead of missing changes. The history has no gaps: it ends before a
-// snapshot that has expired or would be refused.
+// A table's history as Iceberg's table metadata, format version 2.
 //
 // Thread-safety: a free function.
 #pragma once
 
 #include <string>
-#include <vector>
+#include <string_view>
 
-#include "absl/status/statusor.h"
-#include "iceberg/table_load.h"
+#include "iceberg/table_history.h"
 
 namespace varve::iceberg {
 
-struct TableMetadata {
-  std::string path;
-  std::string json;
-  std::vector<SnapshotId> snapshots;
-};
-
-// Also writes all that it names. Refuses the table if its latest snapshot would be misread.
-absl::StatusOr<TableMetadata> WriteTableMetadata(TableLoad* load, size_t most_snapshots);
+// JSON. Requires: the history has a snapshot.
+std::string WriteTableMetadata(const TableHistory& history, std::string_view location);
 
 }  // namespace varve::iceberg

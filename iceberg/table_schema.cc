@@ -1,12 +1,14 @@
 #include "iceberg/table_schema.h"
 
 #include <algorithm>
+#include <string_view>
+#include <tuple>
 #include <utility>
-#include <vector>
 
 #include "base/ducklake_type.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "iceberg/derived_folder.h"
 #include "iceberg/refusal.h"
 #include "relations/row_reader.h"
 
@@ -14,48 +16,25 @@ namespace varve::iceberg {
 namespace {
 
 constexpr int kMaxNesting = 100;
+constexpr int64_t kFirstReservedFieldId = 2'147'483'447;
 
-struct FieldVersion {
-  SnapshotInterval interval;
-  Field field;
-};
-
-absl::StatusOr<std::vector<FieldVersion>> ReadFieldVersions(const ReadView& view, int64_t table) {
-  std::vector<FieldVersion> versions;
-  VARVE_RETURN_IF_ERROR(
-      ForEachRow(view, kColumn,
-                 {"column_id", "parent_column", "column_order", "column_name", "column_type",
-                  "initial_default"},
-                 {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table)}},
-                 [&](const RowReader& row) {
-                   Field field = {.id = row.Int(0, -1),
-                                  .parent = row.Int(1, kNoParent),
-                                  .order = row.Int(2),
-                                  .name = std::string(row.Text(3)),
-                                  .ducklake_type = TypeToStore(row.Text(4)),
-                                  .type = ToIcebergType(row.Text(4))};
-                   if (!row.IsNull(5)) field.initial_default = row.Text(5);
-                   versions.push_back({{row.begin(), row.end()}, std::move(field)});
-                 }));
-  return versions;
+// Types with the same result are hashed alike. Empty: DuckLake and Iceberg differ.
+std::string_view HashFamilyOf(std::string_view type) {
+  if (type == "int8" || type == "int16" || type == "int32" || type == "int64") return "integer";
+  return type == "varchar" || type == "date" || type == "timestamp" || type == "timestamptz" ? type
+                                                                                             : "";
 }
 
-void NoteOtherType(const FieldVersion& other, SnapshotId at, Field* field) {
-  const std::optional<Type>& type = other.field.type;
-  if (type == field->type) return;
-  const bool is_promotable = IsPromotable(type, field->type);
-  field->has_unpromotable_past |= other.interval.begin <= at && !is_promotable;
-  field->has_stable_bounds &= (is_promotable || IsPromotable(field->type, type)) &&
-                              type->physical() != PhysicalType::kFloat64;
-}
-
-std::optional<std::string> ServedDefaultOf(const Field& field, const HiveValues& in_paths) {
-  if (!field.type.has_value() || !in_paths.contains(field.id)) return field.initial_default;
-  for (const std::string& text : in_paths.at(field.id)) {
-    const std::optional<Constant> value = ParseConstant(*field.type, text);
-    if (value.has_value() && value->is_zero()) return text;
-  }
-  return field.initial_default;
+void NoteOtherVersion(const Field& other, bool is_earlier, Field* field) {
+  const std::string_view family = HashFamilyOf(field->ducklake_type);
+  field->has_iceberg_buckets &= !family.empty() && family == HashFamilyOf(other.ducklake_type);
+  field->was_retyped |= is_earlier && other.ducklake_type != field->ducklake_type;
+  // Files have huge integers as doubles.
+  field->has_stable_bounds &= !other.ducklake_type.ends_with("int128");
+  if (other.type == field->type) return;
+  field->has_stable_bounds &=
+      (IsPromotable(other.type, field->type) || IsPromotable(field->type, other.type)) &&
+      other.type->physical() != PhysicalType::kFloat64;
 }
 
 class SchemaWriter {
@@ -67,30 +46,34 @@ class SchemaWriter {
   }
 
   // All are optional: DuckDB's files say so, and Iceberg has no SET NOT NULL.
-  absl::StatusOr<Json> FieldsOf(int64_t parent, int depth) {
+  absl::StatusOr<Json> FieldsOf(int64_t parent, int depth, ColumnTree* columns) {
     Json fields = Json::array();
     for (const auto& [order, field] : children_[parent]) {
-      VARVE_ASSIGN_OR_RETURN(const Json type, TypeOf(*field, depth));
+      if (!paths_.insert(schema_.PathOf(*field)).second) {
+        return Refusal(StrCat("Iceberg would call two columns ", schema_.PathOf(*field)),
+                       "rename one");
+      }
+      proto::FoldColumn& column = *columns->Add();
+      column.set_id(field->id);
+      column.set_name(field->name);
+      column.set_type(field->ducklake_type);
+      if (field->initial_default.has_value()) column.set_initial_default(*field->initial_default);
+      if (field->type.has_value()) column.set_served_type(AsciiStrToLower(TypeName(*field->type)));
+      VARVE_ASSIGN_OR_RETURN(const Json type, TypeOf(*field, depth, column.mutable_fields()));
       fields.push_back(
           {{"id", field->id}, {"name", field->name}, {"required", false}, {"type", type}});
-      if (parent != kNoParent || !field->type.has_value() || !field->served_default.has_value()) {
-        continue;
-      }
-      if (const auto constant = ParseConstant(*field->type, *field->served_default)) {
-        fields.back()["initial-default"] = constant->json;
-      }
     }
     return fields;
   }
 
  private:
-  absl::StatusOr<Json> TypeOf(const Field& field, int depth) {
-    if (field.id < 0 || field.id >= kFirstSpareFieldId || depth > kMaxNesting) {
+  absl::StatusOr<Json> TypeOf(const Field& field, int depth, ColumnTree* parts) {
+    if (field.id < 0 || field.id >= kFirstReservedFieldId || depth > kMaxNesting) {
       return Refusal(StrCat("column ", field.name, " is nested too deeply, or has an invalid id"),
                      "drop it");
     }
     if (field.type.has_value()) return Json(IcebergTypeName(*field.type));
-    VARVE_ASSIGN_OR_RETURN(const Json inner, FieldsOf(field.id, depth + 1));
+    VARVE_ASSIGN_OR_RETURN(const Json inner, FieldsOf(field.id, depth + 1, parts));
     const std::string& kind = field.ducklake_type;
     if (kind == "struct") return Json{{"type", kind}, {"fields", inner}};
     if (kind == "list" && inner.size() == 1) {
@@ -114,6 +97,7 @@ class SchemaWriter {
 
   const TableSchema& schema_;
   std::map<int64_t, std::multimap<int64_t, const Field*>> children_;  // by parent and order
+  std::set<std::string> paths_;
 };
 
 }  // namespace
@@ -124,23 +108,71 @@ std::string TableSchema::PathOf(const Field& field) const {
   return StrCat(PathOf(parent->second), ".", field.name);
 }
 
-absl::StatusOr<TableSchema> ReadTableSchema(const ReadView& view, int64_t table, SnapshotId at,
-                                            const HiveValues& in_paths) {
-  VARVE_ASSIGN_OR_RETURN(const std::vector<FieldVersion> versions, ReadFieldVersions(view, table));
+absl::StatusOr<TableSchemas> TableSchemas::Read(const ReadView& view, int64_t table) {
+  TableSchemas schemas;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kColumn,
+                 {"column_id", "parent_column", "column_order", "column_name", "column_type",
+                  "initial_default"},
+                 {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table)}},
+                 [&](const RowReader& row) {
+                   Field field = {.id = row.Int(0, -1),
+                                  .parent = row.Int(1, kNoParent),
+                                  .order = row.Int(2),
+                                  .name = std::string(row.Text(3)),
+                                  .ducklake_type = TypeToStore(row.Text(4)),
+                                  .type = ToIcebergType(row.Text(4))};
+                   if (!row.IsNull(5)) field.initial_default = row.Text(5);
+                   schemas.versions_.push_back({{row.begin(), row.end()}, std::move(field)});
+                 }));
+  std::ranges::sort(schemas.versions_, {}, [](const Version& version) {
+    return std::tuple(version.field.id, version.interval.begin);
+  });
+  return schemas;
+}
+
+std::set<SnapshotId> TableSchemas::changes() const {
+  std::set<SnapshotId> changes;
+  for (const auto& [interval, field] : versions_) changes.insert({interval.begin, interval.end});
+  changes.erase(kNoEnd);
+  return changes;
+}
+
+absl::StatusOr<TableSchema> TableSchemas::At(SnapshotId at) const {
   TableSchema schema;
-  for (const auto& [interval, field] : versions) {
+  std::map<int64_t, SnapshotId> revived;  // copies from the time between lack these columns
+  const Version* last = nullptr;
+  for (const Version& version : versions_) {
+    const auto& [interval, field] = version;
     if (interval.begin > at) continue;
     schema.since = std::max(schema.since, interval.end <= at ? interval.end : interval.begin);
-    schema.last_column_id = std::max(schema.last_column_id, field.id);
     if (IsVisible(interval, at)) schema.fields[field.id] = field;
+    if (last != nullptr && last->field.id == field.id && last->interval.end < interval.begin) {
+      revived[field.id] = interval.begin;
+    }
+    last = &version;
   }
-  for (const FieldVersion& version : versions) {
-    const auto field = schema.fields.find(version.field.id);
-    if (field != schema.fields.end()) NoteOtherType(version, at, &field->second);
+  if (schema.fields.empty()) return Refusal("it has no columns", "run 'varve verify'");
+  for (const auto& [interval, other] : versions_) {
+    const auto field = schema.fields.find(other.id);
+    if (field != schema.fields.end()) NoteOtherVersion(other, interval.begin <= at, &field->second);
   }
-  for (auto& [id, field] : schema.fields) field.served_default = ServedDefaultOf(field, in_paths);
-  VARVE_ASSIGN_OR_RETURN(const Json fields, SchemaWriter(&schema).FieldsOf(kNoParent, 0));
-  schema.json = {{"type", "struct"}, {"schema-id", schema.since}, {"fields", fields}};
+  FileKey form("");
+  for (const auto& [id, field] : schema.fields) {
+    schema.has_converted_type |=
+        field.type.has_value() && !IsStoredAsServed(TypeOfColumn(field.ducklake_type));
+    schema.was_retyped |= field.was_retyped;
+    if (field.initial_default.has_value()) schema.with_default.push_back(id);
+    if (field.initial_default.has_value() || field.was_retyped || revived.contains(id)) {
+      form.Add(id)
+          .Add(field.ducklake_type)
+          .Add(field.initial_default.value_or(""))
+          .Add(revived[id]);
+    }
+  }
+  schema.form = form.Number();
+  VARVE_ASSIGN_OR_RETURN(schema.json,
+                         SchemaWriter(&schema).FieldsOf(kNoParent, 0, &schema.columns));
   return schema;
 }
 

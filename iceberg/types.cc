@@ -1,18 +1,13 @@
 #include "iceberg/types.h"
 
-#include <algorithm>
 #include <bit>
 #include <cassert>
-#include <cmath>
 #include <cstdint>
 #include <limits>
 
-#include "absl/strings/escaping.h"
 #include "base/coding.h"
 #include "base/ducklake_type.h"
 #include "base/strings.h"
-#include "base/text.h"
-#include "iceberg/avro.h"
 
 namespace varve::iceberg {
 namespace {
@@ -40,47 +35,10 @@ size_t BytesNeededFor(int128_t value) {
   return bytes;
 }
 
-size_t BytesOfDecimal(const Type& type) {
-  int128_t largest = 0;
-  for (int digit = 0; digit < type.precision(); ++digit) largest = largest * 10 + 9;
-  return BytesNeededFor(largest);
-}
-
-std::string EncodeDecimal(const Datum& value, size_t bytes) {
-  return BigEndianBytes(static_cast<uint128_t>(UnscaledValueOf(value)))
-      .substr(sizeof(int128_t) - bytes);
-}
-
-std::string EncodeAsAvro(const Type& type, const Datum& value) {
-  if (type.kind() == kDecimal) return EncodeDecimal(value, BytesOfDecimal(type));
-  AvroEncoder avro;
-  switch (type.physical()) {
-    case PhysicalType::kInt64: avro.Long(value.int64_value()); break;
-    case PhysicalType::kBytes: avro.Bytes(value.bytes()); break;
-    default: avro.Fixed(EncodeSingleValue(type, value));
-  }
-  return avro.data();
-}
-
-// null: JSON has no form for it.
-Json EncodeAsJson(const Type& type, const Datum& value) {
-  std::string text = ToText(type, value);
-  switch (type.kind()) {
-    case kBoolean: return value.bool_value();
-    case kInt32:
-    case kInt64: return value.int64_value();
-    case kFloat32:
-    case kFloat64:
-      return std::isfinite(value.float64_value()) ? Json(value.float64_value()) : Json();
-    case kBlob: return absl::BytesToHexString(ToAbsl(value.bytes()));
-    case kDate:
-    case kTimestamp:
-    case kTimestampTz:
-      if (text.find('-') != 4 || text.find("(BC)") != std::string::npos) return {};
-      std::ranges::replace(text, ' ', 'T');
-      return type.kind() == kTimestampTz ? text + ":00" : text;
-    default: return text;
-  }
+std::string EncodeDecimal(const Datum& value) {
+  const int128_t unscaled = UnscaledValueOf(value);
+  return BigEndianBytes(static_cast<uint128_t>(unscaled))
+      .substr(sizeof(int128_t) - BytesNeededFor(unscaled));
 }
 
 }  // namespace
@@ -91,14 +49,14 @@ std::optional<Type> ToIcebergType(const Type& type) {
     case kInt16:
     case kUInt8:
     case kUInt16: return kInt32;
-    case kTimestampS:
-    case kTimestampMs: return kTimestamp;
-    case kJson: return kVarchar;
-    case kUInt32:  // Trino reads the largest as -1
-    case kUInt64:
+    case kUInt32: return kInt64;
+    case kUInt64: return TypeOfColumn("decimal(20,0)");
     case kInt128:
-    case kUInt128:
-    case kTimestampNs:
+    case kUInt128: return TypeOfColumn("decimal(38,0)");
+    case kTimestampS:
+    case kTimestampMs:
+    case kTimestampNs: return kTimestamp;
+    case kJson: return kVarchar;
     case kInterval:
     case kText: return std::nullopt;
     default: return type;
@@ -109,6 +67,11 @@ std::optional<Type> ToIcebergType(std::string_view ducklake_type) {
   const Type type = TypeOfColumn(ducklake_type);
   const bool is_unknown = type.kind() == kVarchar && !EqualsIgnoreCase(ducklake_type, "varchar");
   return is_unknown ? std::nullopt : ToIcebergType(type);
+}
+
+bool IsStoredAsServed(const Type& type) {
+  return ToIcebergType(type) == type || type.kind() == kInt8 || type.kind() == kInt16 ||
+         type.kind() == kTimestampS;
 }
 
 bool IsPromotable(const std::optional<Type>& from, const std::optional<Type>& to) {
@@ -139,28 +102,6 @@ std::string IcebergTypeName(const Type& type) {
   }
 }
 
-Json AvroTypeOf(const Type& type, std::string_view name) {
-  switch (type.kind()) {
-    case kDecimal:
-      return {{"type", "fixed"},
-              {"name", name},
-              {"size", BytesOfDecimal(type)},
-              {"logicalType", "decimal"},
-              {"precision", type.precision()},
-              {"scale", type.scale()}};
-    case kUuid: return {{"type", "fixed"}, {"name", name}, {"size", 16}, {"logicalType", "uuid"}};
-    case kDate: return {{"type", "int"}, {"logicalType", "date"}};
-    case kTime: return {{"type", "long"}, {"logicalType", "time-micros"}};
-    case kTimestamp:
-    case kTimestampTz:
-      return {{"type", "long"},
-              {"logicalType", "timestamp-micros"},
-              {"adjust-to-utc", type.kind() == kTimestampTz}};
-    case kBlob: return "bytes";
-    default: return IcebergTypeName(type);
-  }
-}
-
 bool IsOutOfRange(const Type& type, std::string_view text) {
   switch (type.kind()) {
     case kDate:
@@ -182,7 +123,7 @@ std::string EncodeSingleValue(const Type& type, const Datum& value) {
       PutLittleEndian(&bytes, std::bit_cast<uint32_t>(static_cast<float>(value.float64_value())));
       break;
     case kFloat64: PutLittleEndian(&bytes, std::bit_cast<uint64_t>(value.float64_value())); break;
-    case kDecimal: return EncodeDecimal(value, BytesNeededFor(UnscaledValueOf(value)));
+    case kDecimal: return EncodeDecimal(value);
     case kUuid:
       return BigEndianBytes(static_cast<uint128_t>(value.int128_value()) ^ uint128_t{1} << 127);
     case kVarchar:
@@ -190,22 +131,6 @@ std::string EncodeSingleValue(const Type& type, const Datum& value) {
     default: PutLittleEndian(&bytes, static_cast<uint64_t>(value.int64_value()));
   }
   return bytes;
-}
-
-std::optional<Constant> ParseConstant(const Type& type, std::string_view text) {
-  std::string scratch;
-  Datum value;
-  if (IsOutOfRange(type, text) || !ParseBound(type, text, &scratch, &value).ok()) {
-    return std::nullopt;
-  }
-  // PyIceberg rounds Avro's doubles to floats.
-  if (type.kind() == kFloat64 &&
-      static_cast<float>(value.float64_value()) != value.float64_value()) {
-    return std::nullopt;
-  }
-  Constant constant = {.avro = EncodeAsAvro(type, value), .json = EncodeAsJson(type, value)};
-  if (constant.json.is_null()) return std::nullopt;
-  return constant;
 }
 
 }  // namespace varve::iceberg

@@ -13,6 +13,9 @@
 
 namespace varve {
 
+// The most bytes of one table that the Iceberg catalog serves as converted copies.
+inline constexpr std::string_view kIcebergCopyBudgetSetting = "varve_iceberg_copy_bytes";
+
 // The value as DuckLake stores it: sizes in bytes, booleans as true and false, names in lower case.
 // Errors: NotFound (no such option, with the nearest), InvalidArgument (not such a value, or one
 // that is fixed when the lake is made).

@@ -97,6 +97,15 @@ absl::StatusOr<std::optional<absl::Duration>> LakeOptions::Age(std::string_view 
   return absl::Hours(24 * (today - then + interval.days)) + absl::Microseconds(interval.micros);
 }
 
+absl::StatusOr<std::optional<int64_t>> LakeOptions::Bytes(std::string_view key, int64_t table,
+                                                          int64_t schema) const {
+  const std::string* const value = Find(key, table, schema);
+  if (value == nullptr) return std::nullopt;
+  const std::optional<int64_t> bytes = ParseNumber<int64_t>(*value);
+  if (bytes < 0) return BadOption(key, *value, "a number of bytes");
+  return bytes;
+}
+
 absl::StatusOr<TablePolicy> LakeOptions::PolicyOf(int64_t table,
                                                   std::optional<int64_t> schema) const {
   VARVE_RETURN_IF_ERROR(CheckAreKnown(table, schema));

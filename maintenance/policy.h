@@ -44,6 +44,9 @@ class LakeOptions {
   // Of an option that is an interval, such as "30 days"; nullopt: it is not set.
   // InvalidArgument: it is no interval.
   absl::StatusOr<std::optional<absl::Duration>> Age(std::string_view key, absl::Time now) const;
+  // nullopt: it is not set. InvalidArgument: it is no number of bytes.
+  absl::StatusOr<std::optional<int64_t>> Bytes(std::string_view key, int64_t table,
+                                               int64_t schema) const;
   // InvalidArgument names the option that cannot be read; also the errors of CheckAreKnown.
   absl::StatusOr<TablePolicy> PolicyOf(int64_t table, std::optional<int64_t> schema) const;
 

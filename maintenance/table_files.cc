@@ -1,7 +1,10 @@
 #include "maintenance/table_files.h"
 
 #include <algorithm>
+#include <array>
+#include <span>
 
+#include "base/key_codec.h"
 #include "base/percent_encoding.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -9,6 +12,7 @@
 #include "lake/statistics/inlined_values.h"
 #include "lake/table_statistics.h"
 #include "refs/open_refs.h"
+#include "relations/handle.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -125,11 +129,18 @@ absl::StatusOr<TableDirectories> LoadDirectories(const Catalog& catalog, const R
 
 absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view,
                                                             const TableDirectories& directories,
-                                                            int64_t table) {
+                                                            int64_t table, int64_t first_id) {
   const CommitView lake(view.state());
+  const RelationSchema& data_files = *BuiltinRelationById(kDataFile);
+  const std::array key = {Datum::Int64(table), Datum::Int64(first_id)};
+  std::string of_table;
+  VARVE_RETURN_IF_ERROR(AppendHandlePrefix(data_files, std::span(key).first(1), &of_table));
+  std::string first;
+  VARVE_RETURN_IF_ERROR(AppendHandlePrefix(data_files, key, &first));
   std::map<int64_t, TableFile> files;
-  VARVE_RETURN_IF_ERROR(
-      lake.ForEachRow(kStored, kDataFile, {table}, VersionSet::kBoth, [&](const VisitedRow& row) {
+  VARVE_RETURN_IF_ERROR(lake.ForEachRowInRange(
+      kStored, kDataFile, first_id == 0 ? of_table : first, PrefixSuccessor(of_table),
+      VersionSet::kBoth, [&](const VisitedRow& row) {
         TableFile& file = files[row.Key(1)];
         file.data = StoredFileOf(row, directories, &file.obstacle_of_data);
         file.row_id_start = IntOrNull(row, "row_id_start");

@@ -69,10 +69,10 @@ struct TableFile {
 // Of a view of `catalog` or of one of its refs. Main says which folders the server may read.
 absl::StatusOr<TableDirectories> LoadDirectories(const Catalog& catalog, const ReadView& view);
 
-// Those that are stored, live or ended, by id.
+// Those that are stored, live or ended, by id from `first_id` on.
 absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view,
                                                             const TableDirectories& directories,
-                                                            int64_t table);
+                                                            int64_t table, int64_t first_id = 0);
 
 struct InlinedRows {
   RelationRef relation;

@@ -98,6 +98,10 @@ class BucketFolder : public DataFolder {
     return bucket_->Put(key, bytes);
   }
 
+  absl::Status PutFile(const std::string& file, std::string_view path) override {
+    return Upload(file, path, /*model=*/"");
+  }
+
   absl::StatusOr<std::vector<std::string>> List() override { return ListFolder(root_); }
 
   absl::StatusOr<std::vector<std::string>> ListFolder(const std::string& folder) override {
@@ -259,9 +263,20 @@ class LocalFolder : public DataFolder {
   }
 
   absl::Status Put(std::string_view path, std::string_view bytes) override {
+    return Replace(
+        path, [&](const std::string& partial) { return Create(partial, bytes, /*model=*/""); });
+  }
+
+  absl::Status PutFile(const std::string& file, std::string_view path) override {
+    return Replace(path,
+                   [&](const std::string& partial) { return Upload(file, partial, /*model=*/""); });
+  }
+
+  absl::Status Replace(std::string_view path,
+                       absl::FunctionRef<absl::Status(const std::string& partial)> write) {
     const std::string partial = StrCat(path, kPartialSuffix);
     VARVE_RETURN_IF_ERROR(Remove(partial));
-    VARVE_RETURN_IF_ERROR(Create(partial, bytes, /*model=*/""));
+    VARVE_RETURN_IF_ERROR(write(partial));
     VARVE_ASSIGN_OR_RETURN(const Place place, Find(path));
     const int folder = place.folder.get();
     return ::renameat(folder, StrCat(place.name, kPartialSuffix).c_str(), folder,

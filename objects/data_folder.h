@@ -55,6 +55,8 @@ class DataFolder {
   // missing get the permissions of the folder around them.
   virtual absl::Status Upload(const std::string& file, std::string_view path,
                               std::string_view model) = 0;
+  // Like Put.
+  virtual absl::Status PutFile(const std::string& file, std::string_view path) = 0;
   // The full paths of all files. Symbolic links are left out.
   virtual absl::StatusOr<std::vector<std::string>> List() = 0;
   // The same below a folder, which ends with '/' and may be missing.

@@ -22,6 +22,7 @@
 #include "catalog/upkeep/file_paths.h"
 #include "lake/access/commit_check.h"
 #include "lake/access/row_delta.h"
+#include "lake/option_values.h"
 #include "lake/statistics/inlined_values.h"
 #include "relations/inlined_names.h"
 #include "relations/ownership.h"
@@ -95,7 +96,7 @@ absl::Status CheckServerSettingsAreKept(const Catalog& catalog, const RowTransac
   VARVE_ASSIGN_OR_RETURN(const std::vector<RowDelta> deltas, RowDeltasOf(rows, is_setting));
   for (const RowDelta& delta : deltas) {
     const std::string_view key = delta.Text("key");
-    if (key == kReadablePathsSetting ||
+    if (key == kReadablePathsSetting || key == kIcebergCopyBudgetSetting ||
         (key == "expire_older_than" && catalog.listener<ExpiryByServer>().is_on)) {
       return NeedsMaintainer("changing the option", key);
     }

@@ -18,6 +18,7 @@
 #include "catalog/name_index.h"
 #include "catalog/retained.h"
 #include "catalog/retraction_guard.h"
+#include "catalog/retraction_notes.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/file_holders.h"
 #include "catalog/upkeep/write_range_ends.h"
@@ -374,6 +375,13 @@ absl::Status Retraction::Apply(Catalog* catalog, Commit* commit) {
   }
   VARVE_RETURN_IF_ERROR(AddSnapshot(view, commit));
   NoteRetraction(commit);
+  std::set<int64_t> objects;
+  for (const RowEdit& edit : edits_) {
+    if (const std::optional<int64_t> object = edit.Object()) objects.insert(*object);
+  }
+  for (const int64_t object : objects) {
+    VARVE_RETURN_IF_ERROR(NoteRetractionOf(object, snapshot_, view.last_snapshot() + 1, commit));
+  }
   AuditEntry entry{.time = absl::Now(),
                    .actor = ThisActor(),
                    .action = "retract",

@@ -1,9 +1,7 @@
 #include "maintenance/worker/iceberg_files.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <filesystem>
-#include <fstream>
 #include <string>
 #include <vector>
 
@@ -12,7 +10,7 @@
 #include "base/strings.h"
 #include "base/uuid.h"
 #include "maintenance/position_deletes.h"
-#include "maintenance/worker/inlined_staging.h"
+#include "maintenance/worker/iceberg_copy.h"
 #include "maintenance/worker/parquet_files.h"
 #include "maintenance/worker/row_ends.h"
 
@@ -33,36 +31,25 @@ void DescribeFields(const std::vector<ParquetField>& fields,
   }
 }
 
-absl::Status WritePositionDeletes(DuckDbConnection* duckdb, const proto::IcebergJob& job,
-                                  const std::string& file, proto::IcebergResult* result) {
-  google::protobuf::RepeatedPtrField<proto::FoldDeletes> deletes;
-  *deletes.Add() = job.deletes();
+absl::Status LoadSpans(DuckDbConnection* duckdb,
+                       const google::protobuf::RepeatedPtrField<proto::FoldDeletes>& deletes) {
   VARVE_ASSIGN_OR_RETURN(const RejectedInputs rejected, LoadDeleteSpans(duckdb, deletes));
-  if (!rejected.empty()) return absl::FailedPreconditionError(rejected.begin()->second);
-  const std::string spans = StrCat("spans WHERE since <= ", job.has_cut() ? job.cut() : kNeverEnds);
-  VARVE_ASSIGN_OR_RETURN(
-      const DuckDbCopy copy,
-      duckdb->Copy(StrCat("SELECT ", QuoteSqlString(job.data_location()),
-                          " AS file_path, pos FROM ", spans, " GROUP BY pos ORDER BY pos"),
-                   file,
-                   StrCat("FORMAT parquet, FIELD_IDS {file_path: ", kDeletedPathField,
-                          ", pos: ", kDeletedPositionField, "}")));
-  VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> last,
-                         QueryNumbers(duckdb, "SELECT coalesce(max(since), 0) FROM " + spans));
-  result->set_rows(static_cast<int64_t>(copy.rows));
-  result->set_last_snapshot(last.front());
-  return absl::OkStatus();
+  return rejected.empty() ? absl::OkStatus()
+                          : absl::FailedPreconditionError(rejected.begin()->second);
 }
 
-absl::StatusOr<std::string> TakeFile(const std::string& name) {
-  std::error_code error;
-  const uintmax_t size = std::filesystem::file_size(name, error);
-  std::string bytes(error ? 0 : size, '\0');
-  if (error || !std::ifstream(name, std::ios::binary).read(bytes.data(), std::ssize(bytes))) {
-    return absl::InternalError("the worker cannot read the file that it has written");
-  }
-  std::filesystem::remove(name, error);
-  return bytes;
+absl::StatusOr<DuckDbCopy> WritePositionDeletes(DuckDbConnection* duckdb,
+                                                const proto::IcebergDeletes& job,
+                                                const std::string& file) {
+  VARVE_RETURN_IF_ERROR(LoadSpans(duckdb, job.inputs()));
+  std::vector<std::string> locations;
+  for (const std::string& location : job.locations()) locations.push_back(QuoteSqlString(location));
+  return duckdb->Copy(StrCat("SELECT DISTINCT [", StrJoin(locations, ", "),
+                             "][input + 1] AS file_path, pos FROM spans WHERE since <= ",
+                             job.has_cut() ? job.cut() : kNeverEnds, " ORDER BY 1, 2"),
+                      file,
+                      StrCat("FORMAT parquet, FIELD_IDS {file_path: ", kDeletedPathField,
+                             ", pos: ", kDeletedPositionField, "}"));
 }
 
 }  // namespace
@@ -70,25 +57,31 @@ absl::StatusOr<std::string> TakeFile(const std::string& name) {
 absl::StatusOr<proto::IcebergResult> RunIcebergJob(DuckDbConnection* duckdb,
                                                    proto::IcebergJob job) {
   proto::IcebergResult result;
+  std::error_code ignored;
   if (job.has_footer()) {
-    VARVE_ASSIGN_OR_RETURN(const ParquetLayout layout, ReadParquetLayout(duckdb, job.footer()));
+    VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadParquetLayout(duckdb, job.footer()));
+    VARVE_RETURN_IF_ERROR(AssignStoredTypes(job.footer(), &layout.columns));
     DescribeFields(layout.columns, result.mutable_columns());
-    std::error_code ignored;
     std::filesystem::remove(job.footer(), ignored);
     return result;
   }
-  const std::string file = RandomUuid();  // DuckDB caches by name
-  if (job.has_deletes()) {
-    VARVE_RETURN_IF_ERROR(WritePositionDeletes(duckdb, job, file, &result));
-  } else {
-    job.mutable_rows()->set_file(file);
-    VARVE_RETURN_IF_ERROR(StageInlinedRows(duckdb, job.rows()));
-    result.set_rows(job.rows().rows());
-    for (const proto::FoldInlinedRow& row : job.rows().inlined_rows()) {
-      result.set_last_snapshot(std::max(result.last_snapshot(), row.begin()));
-    }
+  if (job.has_dated()) {
+    VARVE_RETURN_IF_ERROR(LoadSpans(duckdb, {&job.dated(), &job.dated() + 1}));
+    VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> snapshots,
+                           QueryNumbers(duckdb, "SELECT DISTINCT since FROM spans ORDER BY 1"));
+    result.mutable_snapshots()->Add(snapshots.begin(), snapshots.end());
+    return result;
   }
-  VARVE_ASSIGN_OR_RETURN(*result.mutable_file(), TakeFile(file));
+  const std::string file = RandomUuid();  // DuckDB caches by name
+  const std::string staged = RandomUuid();
+  if (!job.copy().input().columns().empty()) job.mutable_copy()->mutable_input()->set_file(staged);
+  VARVE_ASSIGN_OR_RETURN(const DuckDbCopy written,
+                         job.has_deletes() ? WritePositionDeletes(duckdb, job.deletes(), file)
+                                           : WriteIcebergCopy(duckdb, job.copy(), file));
+  std::filesystem::remove(staged, ignored);
+  result.mutable_file()->set_file(file);
+  result.mutable_file()->set_rows(static_cast<int64_t>(written.rows));
+  result.mutable_file()->set_bytes(static_cast<int64_t>(written.bytes));
   return result;
 }
 

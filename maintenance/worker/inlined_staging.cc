@@ -19,12 +19,6 @@ namespace {
 
 constexpr size_t kFirstValue = 2;  // after the row id and the snapshot
 
-ParquetField FieldOf(const proto::FoldColumn& column) {
-  ParquetField field{.id = column.id(), .name = column.name()};
-  for (const proto::FoldColumn& inner : column.fields()) field.fields.push_back(FieldOf(inner));
-  return field;
-}
-
 absl::StatusOr<std::unique_ptr<DuckDbRows>> LoadTexts(DuckDbConnection* duckdb,
                                                       const proto::FoldInput& input) {
   std::vector<DuckDbRows::Column> columns(kFirstValue, DuckDbRows::Column::kInteger);
@@ -46,6 +40,12 @@ absl::StatusOr<std::unique_ptr<DuckDbRows>> LoadTexts(DuckDbConnection* duckdb,
 }
 
 }  // namespace
+
+ParquetField FieldOf(const proto::FoldColumn& column) {
+  ParquetField field{.id = column.id(), .name = column.name()};
+  for (const proto::FoldColumn& inner : column.fields()) field.fields.push_back(FieldOf(inner));
+  return field;
+}
 
 absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column) {
   static const auto& renamed = *new std::map<std::string_view, std::string_view>{

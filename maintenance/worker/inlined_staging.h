@@ -10,9 +10,12 @@
 #include "absl/status/statusor.h"
 #include "interchange/duckdb/duckdb_connection.h"
 #include "maintenance/fold.pb.h"
+#include "maintenance/worker/parquet_files.h"
 
 namespace varve {
 
+// Only its ids and names.
+ParquetField FieldOf(const proto::FoldColumn& column);
 absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column);
 
 // The rows keep their order. Fails unless every value reads back as it is now: Parquet rounds huge

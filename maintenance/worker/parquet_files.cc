@@ -52,18 +52,6 @@ void TakeFields(int64_t count, std::span<SchemaNode>* nodes, std::vector<Parquet
   }
 }
 
-std::string FieldIds(const std::vector<ParquetField>& fields) {
-  std::vector<std::string> entries;
-  entries.reserve(fields.size());
-  for (const ParquetField& field : fields) {
-    entries.push_back(StrCat(QuoteSqlString(field.name), ": ",
-                             field.fields.empty() ? StrCat(field.id)
-                                                  : StrCat("{__duckdb_field_id: ", field.id, ", ",
-                                                           FieldIds(field.fields), "}")));
-  }
-  return StrJoin(entries, ", ");
-}
-
 absl::Status VisitField(
     const ParquetField& field, const std::string& values,
     absl::FunctionRef<absl::Status(const ParquetField&, const std::string&)> visit) {
@@ -244,6 +232,18 @@ std::string ColumnList(const std::vector<ParquetField>& columns) {
   names.reserve(columns.size());
   for (const ParquetField& column : columns) names.push_back(QuoteSqlName(column.name));
   return StrJoin(names, ", ");
+}
+
+std::string FieldIds(const std::vector<ParquetField>& fields) {
+  std::vector<std::string> entries;
+  entries.reserve(fields.size());
+  for (const ParquetField& field : fields) {
+    entries.push_back(StrCat(QuoteSqlString(field.name), ": ",
+                             field.fields.empty() ? StrCat(field.id)
+                                                  : StrCat("{__duckdb_field_id: ", field.id, ", ",
+                                                           FieldIds(field.fields), "}")));
+  }
+  return StrJoin(entries, ", ");
 }
 
 std::string TypeOfField(const ParquetField& field) {

@@ -55,6 +55,8 @@ std::string NewFileName(std::string_view suffix);
 std::string ReadParquet(const std::vector<std::string>& files);
 // "a", "b"
 std::string ColumnList(const std::vector<ParquetField>& columns);
+// For COPY's option FIELD_IDS, without the braces.
+std::string FieldIds(const std::vector<ParquetField>& fields);
 // The column's value with its stated type, and with only the listed fields.
 std::string TypedColumn(const ParquetField& column);
 // An expression for the text of a variant that also tells the types of its parts.

@@ -1,7 +1,6 @@
 """Derived files are written once, last as long as a query may need them, and are then deleted."""
 
 import os
-import shutil
 import threading
 import time
 import unittest
@@ -22,10 +21,11 @@ class CacheTest(IcebergTest):
         self.assertEqual((self.load(), self.derived_files()), (first, files))
         self.insert_files(1)
         self.load()
-        self.assertEqual(len(self.derived_files() - files), 3)
+        self.assertCountEqual([name.partition(".")[2] for name in self.derived_files() - files],
+                              ["avro", "entries", "list.avro", "metadata.json", "history"])
         self.assertEqual({path: path.stat().st_mtime_ns for path in times}, times)
 
-    def test_a_cached_answer_equals_a_derived_one(self):
+    def test_a_cached_answer_equals_that_of_a_new_server(self):
         for change in (lambda: self.insert_files(2), lambda: self.do("insert", 2, inlined=True),
                        lambda: self.do("delete", {10}), lambda: self.do("merge"),
                        lambda: self.do("delete", {1}, "inlined"), lambda: self.do("delete", {2}),
@@ -36,7 +36,7 @@ class CacheTest(IcebergTest):
             self.load()
             change()
             cached = self.load()
-            shutil.rmtree(self.client.folder / "_iceberg")
+            self.restart()
             self.assertEqual(self.load(), cached)
             self.assertIn(cached["metadata-location"].rpartition("/")[2], self.derived_files())
 
@@ -65,16 +65,30 @@ class SweepTest(IcebergTest):
         wait(are_released)
         self.assert_whole()
 
+    def drop_table(self):
+        self.must("restore", "--all", "--to=0", self.server.flag + "/lake")
+
     def test_files_of_others_stay(self):
         self.load()
         (self.client.folder / "_iceberg/notes.txt").touch()
+        self.drop_table()
         wait(lambda: self.derived_files() == {"notes.txt"})
 
-    def test_a_restarted_server_sweeps_without_a_load(self):
-        self.load()
+    def test_a_restarted_server_sweeps_all_but_the_history(self):
+        first = self.load()["metadata-location"].rpartition("/")[2]
+        self.do("insert", 1, inlined=True)
+        answer, files = self.load(), self.derived_files()
         self.restart()
         self.client.head()
-        wait(lambda: not self.derived_files())
+        wait(lambda: first not in self.derived_files())
+        self.assertCountEqual([name.partition(".")[2] for name in files - self.derived_files() - {first}], ["history"])
+        self.assertEqual(self.load(), answer)
+
+    def test_an_expired_snapshot_is_offered_until_its_lease_ends(self):
+        changes = [self.do("insert", 2) for _ in range(4)]
+        self.load()
+        self.must("expire", changes[1], self.flag)
+        wait(lambda: [one["snapshot-id"] for one in self.load()["metadata"]["snapshots"]] == changes[2:])
 
     def test_loads_commits_and_sweeps_at_once(self):
         end = time.monotonic() + 3
@@ -93,7 +107,7 @@ class SweepTest(IcebergTest):
                 each.result()
         self.assertEqual(self.load()["metadata"]["current-snapshot-id"], self.client.head())
 
-    def test_the_next_writer_sweeps_what_a_killed_one_wrote(self):
+    def test_the_next_writer_goes_on_with_the_history_and_the_sweep(self):
         self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.folder / "cache")))
         self.do("insert", 3, inlined=True)
         self.server.kill()
@@ -106,8 +120,9 @@ class SweepTest(IcebergTest):
         writer.kill()
         self.assertTrue(self.derived_files())
         self.must("promote", self.server.flag)
-        wait(lambda: not self.derived_files())
         self.assertEqual(self.load(), answer)
+        self.drop_table()
+        wait(lambda: not self.derived_files())
 
 
 class BucketTest(IcebergTest):
@@ -134,7 +149,7 @@ class BucketTest(IcebergTest):
             self.assertEqual(loading.result()["metadata"]["current-snapshot-id"], 1)
         self.assertIn(self.load()["metadata-location"].removeprefix("s3://bucket/"), self.cloud.objects)
         self.restart_with(*SweepTest.flags)
-        self.client.head()
+        self.must("restore", "--all", "--to=0", self.flag)
         wait(lambda: not self.cloud.objects)
 
 

@@ -59,11 +59,12 @@ class ProtocolTest(IcebergTest):
         self.assertEqual(self.ask(f"{TABLE}?snapshots=refs").body["metadata"]["snapshots"],
                          answer["metadata"]["snapshots"][-1:])
 
-    def test_the_history_ends_at_an_expired_snapshot(self):
+    def test_a_first_load_offers_no_expired_snapshot(self):
         changes = [self.do("insert", 2) for _ in range(4)]
-        self.load()
         self.must("expire", changes[1], self.flag)
-        self.assertEqual([entry["snapshot-id"] for entry in self.load()["metadata"]["snapshot-log"]], changes[2:])
+        metadata = self.load()["metadata"]
+        self.assertNotIn(changes[1], [snapshot["snapshot-id"] for snapshot in metadata["snapshots"]])
+        self.assertEqual([entry["snapshot-id"] for entry in metadata["snapshot-log"]], changes[2:])
 
     def test_the_entity_tag_changes_with_the_table(self):
         known = {"If-None-Match": self.ask(TABLE).headers["ETag"]}
@@ -74,14 +75,14 @@ class ProtocolTest(IcebergTest):
 
     def test_a_refused_table_is_listed_with_its_cause(self):
         self.client.create_table("other")
-        self.add_column(2, "uint64")
+        self.add_column(2, "interval")
         self.assertEqual(len(self.ask("/main/tables").body["identifiers"]), 2)
         checked = varve("iceberg", "check", self.flag)
         self.assertEqual(checked.returncode, 1)
         self.assertRegex(checked.stdout, r"main.other +served")
-        self.assertRegex(checked.stdout, r"main.t +refused +column c2 has the type uint64")
+        self.assertRegex(checked.stdout, r"main.t +refused +column c2 has the type interval")
         self.assertEqual(list(self.folder.glob("data/**/_iceberg")), [])
-        self.assert_error(self.ask(TABLE), 400, "BadRequest", "column c2 has the type uint64.*casting")
+        self.assert_error(self.ask(TABLE), 400, "BadRequest", "column c2 has the type interval.*casting")
 
     def test_bad_flags(self):
         for flags, message in ((["--iceberg-lease=1h"], "needs --iceberg"), (["--iceberg=nowhere"], "nowhere"),

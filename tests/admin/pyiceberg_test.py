@@ -11,7 +11,7 @@ from maintenance_test import SEED
 
 # DuckLake's type and text, and the value that PyIceberg gives.
 VALUES = [("boolean", "true", True), ("int8", "-128", -128), ("uint16", "65535", 65535), ("int32", "0", 0),
-          ("int64", "-9007199254740993", -9007199254740993), ("float32", "0.5", 0.5), ("float64", "-1.25", -1.25),
+          ("int64", "-9007199254740993", -9007199254740993), ("float32", "0.5", 0.5), ("float64", "0.1", 0.1),
           ("decimal(4,2)", "-1.29", "-1.29"), ("decimal(38,1)", "9" * 37 + ".9", "9" * 37 + ".9"),
           ("date", "1969-12-31", "1969-12-31"), ("time", "23:59:59.000001", "23:59:59.000001"),
           ("timestamp", "1969-12-31 23:59:59.5", "1969-12-31 23:59:59.500000"),
@@ -43,7 +43,7 @@ class PyIcebergTest(IcebergTest):
             self.do("insert", 4, inlined=True)
             self.do("delete", set(rng.sample(self.client.read(), 3)), how)
             self.assert_agrees(self.client)
-        self.assertEqual(len(self.open()), 10)
+        self.assertEqual(len(self.open()), 11)
         self.apply()
         self.assert_agrees(self.client)
 
@@ -128,8 +128,6 @@ class PyIcebergTest(IcebergTest):
             self.add_column(number, type_name, text)
         self.open()
         self.assertEqual([list(row.values())[1:] for row in self.engine.rows()], [[value for *_, value in VALUES]] * 2)
-        self.add_column(len(VALUES) + 2, "float64", "0.1")
-        self.assertRaisesRegex(reader.ReaderError, "cannot give its default", self.open)
 
     def test_credentials_and_a_write(self):
         self.must("user", "add", "admin", "--role=admin", f"--lakes={self.folder}/lakes")

@@ -14,11 +14,16 @@ SCALARS = {"BOOLEAN": ("false", "true"), "TINYINT": ("-128", "127"), "UTINYINT":
            "TIME": ("00:00:00", "23:59:59.999999"), "TIMESTAMP": ("1969-12-31T23:59:59.5", "2024-02-29T00:00:00"),
            "TIMESTAMP_S": ("1969-12-31T23:59:59", "2024-02-29T00:00:01"),
            "TIMESTAMP_MS": ("1969-12-31T23:59:59.5", "2024-02-29T00:00:00.001"),
-           "TIMESTAMPTZ": ("1970-01-01T00:00:00+09:00", "2024-02-29T00:00:00-03:30"), "VARCHAR": ("", "😀" * 100)}
+           "TIMESTAMPTZ": ("1970-01-01T00:00:00+09:00", "2024-02-29T00:00:00-03:30"), "VARCHAR": ("", "😀" * 100),
+           "UINTEGER": ("0", "4294967295"), "UBIGINT": ("1", "18446744073709551615"),
+           "TIMESTAMP_NS": ("1969-12-31T23:59:59.999999", "2024-02-29T00:00:00.000001"),
+           "HUGEINT": (str(-2 ** 100), "7"), "UHUGEINT": ("0", str(2 ** 126))}
 UNORDERED = {"UUID": ("00000000-0000-0000-0000-000000000001", "ffffffff-0000-0000-0000-000000000000"),
              "BLOB": ("", r"\x00\xFF"), "JSON": ("1", '{"a": null}'), "INTEGER[][]": ("[]", "[[1, NULL], NULL]"),
              "STRUCT(a DATE, b VARCHAR[])": ("{a: NULL, b: []}", "{a: 2024-01-01, b: [x]}"),
-             "MAP(VARCHAR, DOUBLE)": ("{}", "{a=0.1, b=NULL}")}
+             "MAP(VARCHAR, DOUBLE)": ("{}", "{a=0.1, b=NULL}"),
+             "MAP(UBIGINT, TIMESTAMP_MS)": ("{1=NULL}", "{18446744073709551615=2024-01-01}"),
+             "STRUCT(u UINTEGER[], r STRUCT(h HUGEINT))": ("{u: NULL, r: NULL}", "{u: [4294967295], r: {h: -1}}")}
 
 
 class IcebergTest(unittest.TestCase):
@@ -43,8 +48,9 @@ class IcebergTest(unittest.TestCase):
         self.assertCountEqual(self.duck.sql(texts + "seen"), self.duck.sql(texts + source), source)
 
     def assert_agrees(self, *conditions):
-        for snapshot in self.engine.load("main", "t"):
-            self.assert_reads(f"t AT (VERSION => {snapshot})", snapshot=snapshot)
+        self.engine.load("main", "t")
+        for snapshot in self.engine.history():
+            self.assert_reads(f"t AT (VERSION => {snapshot['lake']})", snapshot=snapshot["id"])
         for condition in "true", *conditions:
             self.assert_reads(f"t WHERE {condition}", where=condition)
 
@@ -69,24 +75,74 @@ class IcebergTest(unittest.TestCase):
 
     def test_types_that_iceberg_lacks(self):
         self.duck.sql("CREATE TABLE t AS FROM range(20)")
-        for name in ("UINTEGER", "UBIGINT", "HUGEINT", "UHUGEINT", "TIMESTAMP_NS", "TIMETZ", "INTERVAL", "VARIANT",
-                     "GEOMETRY", "UBIGINT[]"):
+        for name in "TIMETZ", "INTERVAL", "VARIANT", "GEOMETRY", "INTERVAL[]":
             with self.subTest(name):
                 self.duck.sql(f"CREATE OR REPLACE TABLE t (x {name})")
                 self.assert_refused("column x.* has the type")
 
     def test_values_that_iceberg_lacks(self):
-        for value, rows in itertools.product(("DATE 'infinity'", "[TIMESTAMP '-infinity']", "TIME '24:00'"), (1, 20)):
+        values = ("DATE 'infinity'", "[TIMESTAMP '-infinity']", "TIME '24:00'", "TIMESTAMP_MS 'infinity'",
+                  "1.5e38::HUGEINT")
+        for value, rows in itertools.product(values, (1, 20)):
             with self.subTest(value, rows=rows):
                 self.duck.sql(f"CREATE OR REPLACE TABLE t AS SELECT {value} AS x FROM range({rows})")
-                self.assert_refused("out of Iceberg's range")
+                self.assert_refused("out of Iceberg's range|Could not convert")
 
-    def test_the_remedy_of_a_refusal_works(self):
-        self.duck.sql("CREATE TABLE t AS SELECT DATE '2024-01-01' AS x FROM range(20);"
-                      "ALTER TABLE t ALTER x TYPE TIMESTAMP")
-        self.assert_refused("column x has a type in .*parquet")
-        self.duck.sql("CREATE OR REPLACE TABLE t AS FROM t")
-        self.assert_agrees("x = '2024-01-01T00:00:00'")
+    def test_nanoseconds_are_never_rounded(self):
+        for rows in 1, 20:
+            self.duck.sql("CREATE OR REPLACE TABLE t AS SELECT [TIMESTAMP_NS '1969-01-01 00:00:00.000000001'] AS x "
+                          f"FROM range({rows})")
+            self.assert_refused("has a value with nanoseconds")
+        self.duck.sql("CREATE OR REPLACE TABLE t AS SELECT x::TIMESTAMP[] AS x FROM t")
+        self.assert_agrees()
+
+    def test_older_rows_get_new_types_and_defaults(self):
+        self.duck.sql("""CREATE TABLE t AS SELECT DATE '2024-01-01' AS x, range::INT AS i, {a: 0.1::FLOAT} AS r,
+            x::TIMESTAMP_MS AS ms FROM range(20); INSERT INTO t FROM t LIMIT 1; DELETE FROM t WHERE i = 3""")
+        for change in ("ALTER i TYPE BIGINT", "ALTER r TYPE STRUCT(a DOUBLE)", "ADD r.b INTEGER DEFAULT 7",
+                       "ADD d DOUBLE DEFAULT 0.1", "ALTER x TYPE TIMESTAMP", "ALTER ms TYPE TIMESTAMP", "DROP d"):
+            with self.subTest(change):
+                self.duck.sql(f"ALTER TABLE t {change}")
+                self.assert_agrees("i > 17", "ms >= '2024-01-01T00:00:00'")
+
+    def test_a_copy_is_made_again_when_a_dropped_column_comes_back(self):
+        for undo in ("restore", "t", "--to={}"), ("retract", "{1}"):
+            self.duck.sql("CREATE OR REPLACE TABLE t AS SELECT range::UINTEGER AS u, range AS i FROM range(20);"
+                          "ALTER TABLE t DROP i")
+            (drop,), = self.duck.sql("SELECT max(snapshot_id) FROM snapshots()")
+            self.duck.sql("ALTER TABLE t ADD n INT DEFAULT 1" if undo[0] == "restore" else "SELECT 1")
+            self.assert_agrees()
+            self.server.varve(*(word.format(drop - 1, drop) for word in undo), lake=self.lake)
+            self.assert_agrees("i = 3")
+
+    def test_copies_have_a_budget(self):
+        self.duck.sql("CREATE TABLE t AS SELECT range::UINTEGER AS x FROM range(100)")
+        (size,), = self.duck.sql("SELECT file_size_bytes FROM ducklake_table_info('lake')")
+        self.assertRegex(self.server.varve("iceberg", "check", lake=self.lake), f"served .* {size} +100000000000")
+        self.server.varve("sql", "-c", "INSERT INTO ducklake_metadata (key, value) "
+                          f"VALUES ('varve_iceberg_copy_bytes', '{size}')", lake=self.lake)
+        self.assert_agrees()
+        self.duck.sql("INSERT INTO t FROM range(100)")
+        self.assert_refused("raise the setting varve_iceberg_copy_bytes")
+
+    def test_partitions_prune(self):
+        for kind, value, key in (("BIGINT", "range - 200", "bucket(8, x)"), ("VARCHAR", "'é' || range", "bucket(8, x)"),
+                                 ("DATE", "DATE '1969-07-01' + range::INT", "bucket(8, x)"),
+                                 ("TIMESTAMP", "make_timestamp(range)", "bucket(8, x)"),
+                                 ("UUID", "md5((range % 8)::VARCHAR)", "x")):
+            with self.subTest(kind):
+                self.duck.sql(f"""CREATE OR REPLACE TABLE t (x {kind}, i INT); ALTER TABLE t SET PARTITIONED BY ({key});
+                    INSERT INTO t SELECT if(range > 0, {value}, NULL), range FROM range(400);
+                    DELETE FROM t WHERE i % 3 = 1""")
+                conditions = [f"x = '{text.replace(' ', 'T')}'"
+                              for text, in self.duck.sql("SELECT x::VARCHAR FROM t WHERE i IN (200, 201, 203)")]
+                self.assert_agrees("x IS NULL", *conditions)
+                self.assertEqual([self.engine.planned_files(where=where) for where in conditions], [1] * 3)
+        self.duck.sql("CREATE OR REPLACE TABLE t (x INT, i INT); ALTER TABLE t SET PARTITIONED BY (bucket(2, x));"
+                      "INSERT INTO t SELECT range, range FROM range(40)")
+        self.assert_agrees()
+        self.duck.sql("ALTER TABLE t RESET PARTITIONED BY; ALTER TABLE t DROP x")
+        self.assert_agrees("i = 1")
 
     def test_hive_partitions_of_added_files(self):
         self.duck.sql("CREATE TABLE t (i INTEGER, hour INTEGER, city VARCHAR)")
@@ -95,7 +151,7 @@ class IcebergTest(unittest.TestCase):
         self.duck.sql("INSERT INTO t (i) FROM range(20); DELETE FROM t WHERE i % 2 = 0")
         self.assert_agrees("hour = 0", "hour < 1", "hour IS NULL", "city = 'a b'", "city IS NULL")
         self.add_file("hour=NULL/city=c", "SELECT 1 AS i")
-        self.assert_refused("column hour is not in")
+        self.assert_agrees("hour IS NULL")
         self.duck.sql("CREATE OR REPLACE TABLE t (i INTEGER, city VARCHAR)")
         self.add_file("city=NULL", "SELECT 1 AS i")
         self.assert_refused("is NULL in DuckDB 1.5, and a text")
@@ -113,10 +169,10 @@ class IcebergTest(unittest.TestCase):
         self.assert_agrees()
         self.duck.sql("ALTER TABLE t RENAME y TO z; ALTER TABLE t RENAME x TO y")
         self.add_file("reused", "SELECT 3 AS y")
-        self.assert_refused("has the name of another column")
+        self.assert_agrees("y = 3")
         self.duck.sql("CREATE OR REPLACE TABLE t (x INTEGER, y INTEGER)")
         self.add_file("other", "SELECT 3 AS y", "(FIELD_IDS {y: 1})")
-        self.assert_refused("field id that is not the table's")
+        self.assert_agrees("y = 3")
 
     def test_a_query_outlives_a_drop_and_a_checkpoint(self):
         self.duck.sql("""CALL lake.set_option('expire_older_than', '0 seconds');
@@ -157,3 +213,5 @@ class IcebergTest(unittest.TestCase):
             self.engine.load(*name)
             self.assert_reads(table)
         self.assertEqual(self.engine.tables(), sorted(names))
+        self.duck.sql('CREATE TABLE t AS SELECT {b: 1} AS a, 2 AS "a.b"')
+        self.assert_refused("would call two columns a.b")

@@ -5,6 +5,7 @@ import random
 import re
 import unittest
 
+from harness import iceberg
 from history import client_faults, concurrent
 from history.checks import Effort
 from history.runner import MIXES, SERVER_FLAGS, HistoryFailed, Tally, make_plan, run
@@ -29,8 +30,8 @@ class RandomHistoryTest(unittest.TestCase):
         tally = Tally()
         for seed in range(FIRST_SEED, FIRST_SEED + len(MIXES)):
             with self.subTest(seed=seed):
-                run(make_plan(seed), tally, effort=Effort(sample=0, iceberg=True))
-        self.assertGreater(tally.done["pyiceberg"], 0)
+                run(make_plan(seed), tally, effort=Effort(sample=0, iceberg=iceberg.pyiceberg))
+        self.assertGreater(tally.done["iceberg"], 0)
 
     def assert_fails_without(self, rule, symptom):
         with self.assertRaises(HistoryFailed) as caught:

@@ -62,13 +62,20 @@ class MaintainedTest(SampleTest):
         with self.serve(f"--iceberg={address}"):
             prefix = get("config?warehouse=lake")["overrides"]["prefix"]
             loaded = get(f"{prefix}/namespaces/main/tables/events")["metadata"]
-        for key in "table-uuid", "current-snapshot-id", "snapshots", "schemas":
+        for key in "table-uuid", "current-snapshot-id", "last-sequence-number":
             self.assertEqual(loaded[key], stored[key], key)
+
+        def describe(metadata):
+            schemas = {schema["schema-id"]: schema for schema in metadata["schemas"]}
+            return {one["snapshot-id"]: (one["sequence-number"], one["timestamp-ms"], schemas[one["schema-id"]],
+                                         int(one["summary"]["total-records"])
+                                         - int(one["summary"]["total-position-deletes"]))
+                    for one in metadata["snapshots"]}
+
+        self.assertEqual({id: describe(loaded).get(id) for id in describe(stored)}, describe(stored))
         for file, contents in derived.items():
             if file.exists():  # the lease of the sample ends, and a sweep may then take what no load names
                 self.assertEqual(file.read_bytes(), contents, file.name)
-        for snapshot in loaded["snapshots"]:
-            self.assertIn(self.folder / snapshot["manifest-list"].removeprefix("file:///proc/self/cwd/"), derived)
 
 
 if __name__ == "__main__":

@@ -6,12 +6,13 @@ import json
 import os
 import re
 import subprocess
+import tempfile
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 THIRD_PARTY = HERE.parents[1] / "build/third_party"
 PYTHON = Path(os.environ.get("PYICEBERG", THIRD_PARTY / "pyiceberg/bin/python"))
-MISSING = "PyIceberg is missing; make test-packages installs it with micromamba"
+MISSING = "PyIceberg is missing; make test-packages installs it"
 SERVE_FLAG = "--iceberg=127.0.0.1:0"
 
 
@@ -58,5 +59,22 @@ def pyiceberg(server, warehouse="lake", python=PYTHON, **properties):
         properties |= {"s3.endpoint": f"http://{server.address}", "s3.region": "us-east-1",
                        "s3.access-key-id": "testkey", "s3.secret-access-key": "testsecret"}
     reader = start_pyiceberg(python)
+    reader.connect(uri=catalog_uri(server), warehouse=warehouse, **properties)
+    return reader
+
+
+@functools.cache
+def start_spark():
+    folder = tempfile.TemporaryDirectory()
+    atexit.register(folder.cleanup)
+    reader = ReaderProcess(THIRD_PARTY / "spark/bin/python", "-B", HERE / "spark_process.py", cwd=folder.name,
+                           env=os.environ | {"TZ": "UTC"}, stderr=subprocess.DEVNULL)
+    atexit.register(reader.close)
+    return reader
+
+
+def spark(server, warehouse="lake", **properties):
+    """As pyiceberg, for local files."""
+    reader = start_spark()
     reader.connect(uri=catalog_uri(server), warehouse=warehouse, **properties)
     return reader

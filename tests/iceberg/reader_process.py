@@ -1,12 +1,10 @@
-"""Runs in PyIceberg's Python. Each line of input calls a method of Reader, and gets a line of JSON."""
-
-import json
-import os
-import sys
+"""Runs in PyIceberg's Python."""
 
 import pyarrow.parquet
 from pyiceberg import expressions
 from pyiceberg.catalog.rest import RestCatalog
+
+from calls import answer_calls
 
 PREDICATES = {"=": expressions.EqualTo, "<": expressions.LessThan, "<=": expressions.LessThanOrEqual,
               ">": expressions.GreaterThan, ">=": expressions.GreaterThanOrEqual, "IS NULL": expressions.IsNull,
@@ -25,6 +23,16 @@ class Reader:
         """Returns the ids of its snapshots. The other methods read this table."""
         self.table = self.catalog.load_table(name)
         return [snapshot.snapshot_id for snapshot in self.table.snapshots()]
+
+    def history(self):
+        logged = {entry.snapshot_id for entry in self.table.history()}
+        return [{"id": one.snapshot_id, "parent": one.parent_snapshot_id, "operation": one.summary.operation.value,
+                 "lake": int(one.summary["ducklake-snapshot"]), "is_logged": one.snapshot_id in logged}
+                for one in self.table.snapshots()]
+
+    def appended(self, after=None, until=None):
+        scan = self.table.incremental_append_scan(from_snapshot_id_exclusive=after, to_snapshot_id_inclusive=until)
+        return scan.to_arrow().to_pylist()
 
     def scan(self, where="true", snapshot=None):
         """`where` is a text, or a list of a column, a predicate and its constant."""
@@ -47,20 +55,9 @@ class Reader:
     def drop(self):
         self.catalog.drop_table(self.table.name())
 
-    def query_with_polars(self, query):
+    def query_with_polars(self, query, options=None):
         import polars
-        return polars.SQLContext(t=polars.scan_iceberg(self.table)).execute(query).collect().rows()
+        return polars.SQLContext(t=polars.scan_iceberg(self.table, storage_options=options)).execute(query).collect().rows()
 
 
-def main():
-    os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
-    reader = Reader()
-    for method, arguments, options in map(json.loads, sys.stdin):
-        try:
-            answer = {"result": getattr(reader, method)(*arguments, **options)}
-        except Exception as error:
-            answer = {"error": f"{type(error).__name__}: {error}"}
-        print(json.dumps(answer, default=str), flush=True)
-
-
-main()
+answer_calls(Reader)

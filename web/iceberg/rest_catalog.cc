@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "catalog/action.h"
 #include "catalog/catalog_state.h"
+#include "iceberg/sweep.h"
 #include "server/replies.h"
 #include "sql/transaction/database.h"
 #include "sql/values/sql_error.h"

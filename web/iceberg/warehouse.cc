@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_split.h"
 #include "base/log.h"
+#include "base/percent_encoding.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/action.h"
@@ -99,7 +100,9 @@ HttpResponse Warehouse::Answer(const HttpRequest& request, std::span<const std::
                                const ServeOptions& options) const {
   const std::string name = path.empty() ? request.Parameter("parent").value_or("") : path[0];
   if (path.empty() && name.empty()) return ListNamespaces(kTopLevel);
-  const std::optional<int64_t> schema = FindNamespace(name);
+  std::optional<int64_t> schema = FindNamespace(name);
+  // PyIceberg 0.12 encodes the parameter twice.
+  if (path.empty() && !schema.has_value()) schema = FindNamespace(PercentDecode(name));
   if (path.size() > 2) {
     const auto table =
         schema.has_value() ? names_->Find(NameSpace::kTableOrView, *schema, path[2]) : std::nullopt;

@@ -3,6 +3,7 @@
 import argparse
 import sys
 
+from harness import iceberg
 from history import concurrent
 from history.checks import Effort
 from history.runner import BRANCH_MIX, COPY_MIX, OUTAGE_MIX, PLAN_LENGTH, HistoryFailed, Tally, make_plan, run, shrink
@@ -31,7 +32,8 @@ def main():
         parser.error("concurrent histories depend on timing and cannot be shrunk")
     if options.concurrent and options.iceberg:
         parser.error("concurrent histories have no second reader")
-    tally, failed, effort = Tally(), [], Effort(options.sample, options.filters, options.iceberg)
+    engine = iceberg.pyiceberg if options.iceberg else None
+    tally, failed, effort = Tally(), [], Effort(options.sample, options.filters, engine)
     for seed in range(options.seed, options.seed + options.count):
         try:
             if options.concurrent:

@@ -1,6 +1,7 @@
 """Comparisons of a lake with its model. Each raises Mismatch."""
 
 import contextlib
+import json
 from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
@@ -19,7 +20,8 @@ class Effort:
 
     sample: int = 2  # tables at other snapshots or on other refs, besides those that the step changed
     filters: int = 2  # queries with a WHERE clause, for each table
-    iceberg: bool = False  # whether PyIceberg reads too
+    iceberg: object = None  # connects the Iceberg engine that reads too, as reader.pyiceberg does
+    iceberg_share: float = 1  # of the steps after which it does
 
 
 def difference(expected, found):
@@ -151,4 +153,18 @@ def check_no_file_left_over(lake):
     own = {path for path in needed if path.is_relative_to(lake.server.data_path(lake.name))}
     found = {path for path in lake.server.files(lake.name)
              if path in own or not client_faults.spares_orphan(path)}
-    compare(f"files of {lake.name}", own, found)
+    compare(f"files of {lake.name}", own, found - iceberg_histories(lake, found))
+
+
+def iceberg_histories(lake, files):
+    """One metadata file for each live table, and the other derived files beside it."""
+    if not lake.world.effort.iceberg:
+        return set()
+    live = {uuid for uuid, in lake.duck.sql("SELECT table_uuid::VARCHAR FROM ducklake_table_info('lake')")}
+    metadata = {path for path in files if path.name.endswith(".metadata.json")}
+    kept = {}
+    for path in metadata:
+        with contextlib.suppress(FileNotFoundError):  # just swept
+            kept[json.loads(path.read_text())["table-uuid"]] = path
+    kept = {path for uuid, path in kept.items() if uuid in live}
+    return kept | {path for path in files - metadata if path.parent in {one.parent for one in kept}}

@@ -1,11 +1,11 @@
-"""PyIceberg reads a table as the model says, or is refused for a reason that the model has too."""
+"""An Iceberg engine reads a table and its history as the model says. Only an encrypted lake is refused."""
 
 import re
+from collections import Counter
 
 from harness import iceberg
 from history import times, values
 from history.checks import compare
-from history.lake import Mismatch
 from history.model import KEY
 from history.questions import COMPARISONS
 from history.values import NAN, STRUCT
@@ -13,30 +13,12 @@ from history.values import NAN, STRUCT
 # The check for files that are left over waits for the lease to end.
 SERVER_FLAGS = (iceberg.SERVE_FLAG, "--iceberg-lease=5s")
 FILTERS = 4
-UNPROMOTABLE = {("SMALLINT", "DOUBLE"), ("INTEGER", "DOUBLE"), ("DECIMAL(9,2)", "DECIMAL(18,4)"), ("DATE", "TIMESTAMP")}
 
 
 def allow_added_files(server):
     """They are outside the data path, as are those of a clone's origin."""
     server.varve("sql", "-c",
                  f"INSERT INTO ducklake_metadata VALUES ('varve_readable_paths', '{server.folder}/', NULL, NULL)")
-
-
-def allowed_refusals(lake, table):
-    """Patterns for those of docs/iceberg.md."""
-    if lake.world.is_encrypted:
-        yield "the lake is encrypted"
-    for i, column in table.columns.items():
-        name = re.escape(table.column_path(i))
-        if column.type == "HUGEINT":
-            yield f"column {name} has the type int128"
-        if any((former, column.type) in UNPROMOTABLE for former in column.former_types):
-            yield f"column {name} has a type in .* that Iceberg cannot promote"
-        if column.initial is None:
-            continue
-        is_rounded = column.type == "DOUBLE" and values.single_precision(column.initial) != column.initial
-        if is_rounded or column.initial == NAN or column.parent is not None:
-            yield f"column {name} is not in .* cannot give its default"
 
 
 def value_in(row, table, column_id):
@@ -76,33 +58,61 @@ def draw_filter(rng, table):
 
 def read_table(lake, rng, table_id):
     model, table = lake.model, lake.model.now.tables[table_id]
-    engine = iceberg.pyiceberg(lake.server, lake.name, credential="client:pw")
+    engine = lake.world.effort.iceberg(lake.server, lake.name, credential="client:pw")
     compare(f"Iceberg tables of {lake.name}", (each.path for each in model.now.tables.values()),
             map(".".join, engine.tables()))
-    snapshots = engine.load(table.schema, table.name)
+    engine.load(table.schema, table.name)
     check_rows(table.path, table, engine.rows())
     for _ in range(FILTERS):
         where, keys = draw_filter(rng, table)
-        lake.note(f"PyIceberg filters by {where}")
+        lake.note(f"the engine filters by {where}")
         compare("wrong Iceberg filter", keys, (value_in(row, table, KEY) for row in engine.rows(where=where)))
         lake.world.transcript.pop()
-    if not set(snapshots) <= set(model.retained()):
-        raise Mismatch(f"expired Iceberg snapshots among {snapshots}")
-    # Travel by time finds the last change before it, so that one must stand for the snapshots up to the next.
-    at = rng.choice([snapshot for snapshot in model.retained() if snapshot >= snapshots[0]])
-    change = max(snapshot for snapshot in snapshots if snapshot <= at)
-    check_rows(f"{table.path} at {at}, as {change}", model.states[at].tables[table_id], engine.rows(snapshot=change))
+    history = engine.history()
+    try:
+        check_time_travel(model, rng, table_id, engine, history)
+        check_step(model, table_id, engine, history)
+    except iceberg.ReaderError as error:  # after the lease, clean-up deletes the files of replaced snapshots
+        if not re.search("FileNotFound|NotFoundException|does not exist", str(error)) or ".parquet" not in str(error):
+            raise
+        return False
+    return True
+
+
+def check_time_travel(model, rng, table_id, engine, history):
+    """Travel by time finds the last logged change before it, which must stand for the snapshots up to the next."""
+    logged = [one for one in history if one["is_logged"]]
+    at = rng.choice([snapshot for snapshot in model.retained() if snapshot >= logged[0]["lake"]])
+    change = [one["id"] for one in logged if one["lake"] <= at][-1]
+    table = model.states[at].tables.get(table_id)
+    if table is not None:
+        check_rows(f"{table.path} at {at}, as {change}", table, engine.rows(snapshot=change))
+
+
+def check_step(model, table_id, engine, history):
+    """An append has exactly its new rows, and a replace changes none."""
+    table = model.now.tables[table_id]
+
+    def keys_of(rows):
+        return Counter(value_in(row, table, KEY) for row in rows)
+
+    for before, after in zip(history[-4:], history[-4:][1:]):
+        if after["parent"] != before["id"] or after["operation"] not in ("append", "replace"):
+            continue
+        old, new = (keys_of(engine.rows(snapshot=one["id"])) for one in (before, after))
+        added = keys_of(engine.appended(before["id"], after["id"]))
+        compare(f"wrong Iceberg {after['operation']} {after['id']} of {table.path}", new.elements(),
+                (old + added).elements())
 
 
 def check_table(lake, rng, tally):
     if not lake.model.now.tables:
         return
     table_id, table = rng.choice(sorted(lake.model.now.tables.items()))
-    lake.note(f"PyIceberg reads {table.path}")
+    lake.note(f"an Iceberg engine reads {table.path}")
     try:
-        read_table(lake, rng, table_id)
-        tally.done["pyiceberg"] += 1
+        tally.done["iceberg" if read_table(lake, rng, table_id) else "iceberg without its past"] += 1
     except iceberg.ReaderError as error:
-        if not any(re.search(reason, str(error)) for reason in allowed_refusals(lake, table)):
+        if not (lake.world.is_encrypted and "the lake is encrypted" in str(error)):
             raise
-        tally.refused["pyiceberg"] += 1
+        tally.refused["iceberg"] += 1

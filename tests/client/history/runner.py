@@ -187,7 +187,7 @@ def take_step(world, name, rng, tally):
             checks.check_snapshots(each)
     check_sample(world, rng)
     copy_steps.note_moment(world)
-    if world.effort.iceberg:
+    if world.effort.iceberg and rng.random() < world.effort.iceberg_share:
         iceberg_checks.check_table(rng.choice(world.lakes_and_refs()), rng, tally)
 
 

@@ -1,14 +1,12 @@
-"""Trino, ClickHouse and Polars agree with DuckDB, before and after its maintenance. With $MINIO, on a bucket."""
+"""Engines agree with DuckDB, before and after its maintenance. With $MINIO, those that need no more read a bucket."""
 
 import contextlib
 import os
-import sys
+import subprocess
 import unittest
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "client"))
-from harness import iceberg, writing_server  # noqa: E402
-from iceberg_engines import ClickHouse, Polars, Trino  # noqa: E402
+from engines import ClickHouse, DuckDbIceberg, Polars, Spark, Trino, recipes
+from harness import iceberg, writing_server
 
 QUERIES = ["SELECT * FROM {}", "SELECT count(*) FROM {}", "SELECT min(k) AS low, max(k) AS high FROM {}",
            "SELECT k FROM {} WHERE k >= 59", "SELECT k FROM {} WHERE n = 0", "SELECT k FROM {} WHERE n = 2",
@@ -19,25 +17,38 @@ ROWS = "SELECT range AS k, nullif(range % 4, 3) AS n FROM range"
 class EnginesTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
         cls.server = cls.enterClassContext(writing_server(iceberg.SERVE_FLAG))
         cls.server.attach().close()
         cls.server.set_role("admin")
         cls.duck = cls.server.attach()
-        cls.duck.sql("CREATE TABLE probe AS FROM range(20)")
-        cls.trino = cls.enterClassContext(contextlib.closing(Trino(cls.server, "probe")))
-        cls.clickhouse = cls.enterClassContext(contextlib.closing(ClickHouse(cls.server)))
-        cls.polars = Polars(cls.server)
+        cls.duck.sql("CREATE TABLE events AS FROM range(20)")
+        cls.trino = cls.enterClassContext(contextlib.closing(Trino(cls.server, "events")))
+        cls.engines = [cls.trino, cls.enterClassContext(contextlib.closing(ClickHouse(cls.server))), Polars(cls.server)]
+        if not hasattr(cls.server, "bucket"):
+            cls.engines += [Spark(cls.server), cls.enterClassContext(contextlib.closing(DuckDbIceberg(cls.server)))]
 
-    def assert_agree(self, table, but_for=()):
-        """`but_for`: the engines with a fault that docs/iceberg.md lists."""
+    def assert_agree(self, table):
         for step in "SELECT 1", "CHECKPOINT":
             self.duck.sql(step)
-            for engine in {self.trino, self.clickhouse, self.polars} - set(but_for):
+            for engine in self.engines:
                 with self.subTest(type(engine).__name__, after=step):
                     for query in QUERIES:
                         self.assertCountEqual(map(tuple, engine.query(query, table)),
                                               self.duck.sql(query.format(table)), query)
+
+    def run_python(self, installed, script):
+        keys = {"AWS_ACCESS_KEY_ID": "testkey", "AWS_SECRET_ACCESS_KEY": "testsecret", "SPARK_LOCAL_IP": "127.0.0.1"}
+        return subprocess.run([iceberg.THIRD_PARTY / installed / "bin/python", "-c", script], cwd=self.server.folder,
+                              env=os.environ | keys, stdout=subprocess.PIPE, text=True, check=True).stdout.split()
+
+    def test_the_examples_of_the_manual(self):
+        is_local = not hasattr(self.server, "bucket")
+        self.assertEqual(self.run_python("polars", recipes("PyIceberg", self.server)[not is_local]), ["20", "20"])
+        if is_local:
+            self.assertEqual(self.run_python("spark", recipes("Spark", self.server)[0]), ["20"])
+        for engine in self.engines:
+            if isinstance(engine, (ClickHouse, DuckDbIceberg)):
+                self.assertEqual([list(row) for row in engine.sql(engine.example)], [[20]])
 
     def test_deletes(self):
         for table in "deletes", "vectors":
@@ -57,7 +68,7 @@ class EnginesTest(unittest.TestCase):
         self.duck.sql(f"""CREATE TABLE defaults AS SELECT range AS k FROM range(50); INSERT INTO defaults VALUES (50);
             ALTER TABLE defaults ADD n BIGINT DEFAULT 2; INSERT INTO defaults {ROWS}(60, 90);
             ALTER TABLE defaults ADD s VARCHAR DEFAULT 'none'; DELETE FROM defaults WHERE k < 20""")
-        self.assert_agree("defaults", but_for=[self.clickhouse])
+        self.assert_agree("defaults")
 
     def test_added_files_with_hive_partitions(self):
         self.duck.sql(f"CREATE TABLE added AS {ROWS}(30)")
@@ -65,7 +76,20 @@ class EnginesTest(unittest.TestCase):
             folder = f"{self.server.data_path()}/n={value}"
             self.duck.sql(f"""COPY (FROM range(50, 70) r(k)) TO '{folder}' (FORMAT parquet, PER_THREAD_OUTPUT);
                 CALL ducklake_add_data_files('lake', 'added', '{folder}/*')""")
-        self.assert_agree("added", but_for=[self.clickhouse, self.polars])
+        self.assert_agree("added")
+
+    def test_renamed_and_widened_columns(self):
+        path = f"{self.server.data_path()}/renamed.parquet"
+        self.duck.sql(f"""CREATE TABLE renamed AS SELECT range::INT AS a, 1::SMALLINT AS b FROM range(40);
+            COPY (SELECT range::INT AS a, 2::SMALLINT AS b FROM range(50, 70)) TO '{path}';
+            CALL ducklake_add_data_files('lake', 'renamed', '{path}'); ALTER TABLE renamed RENAME a TO k;
+            ALTER TABLE renamed RENAME b TO n; ALTER TABLE renamed ALTER k TYPE BIGINT""")
+        self.assert_agree("renamed")
+
+    def test_buckets(self):
+        self.duck.sql(f"""CREATE TABLE buckets AS {ROWS}(30); ALTER TABLE buckets SET PARTITIONED BY (bucket(4, n));
+            INSERT INTO buckets {ROWS}(30, 200); DELETE FROM buckets WHERE k % 5 = 0""")
+        self.assert_agree("buckets")
 
     def test_negative_bounds(self):
         self.duck.sql("""CREATE TABLE debts AS SELECT range::DECIMAL(9, 2) AS d FROM range(-20, -1);
@@ -73,7 +97,7 @@ class EnginesTest(unittest.TestCase):
             INSERT INTO debts VALUES (-5), (5), (NULL)""")
         for condition in "< 0", "> 0", "= -5", "= 5", "<> 0", "<= -5", "BETWEEN -6 AND -4", "IS NULL":
             query = f"SELECT count(*) FROM {{}} WHERE d {condition}"
-            for engine in self.trino, self.clickhouse, self.polars:
+            for engine in self.engines:
                 with self.subTest(type(engine).__name__, condition=condition):
                     self.assertCountEqual(map(tuple, engine.query(query, "debts")),
                                           self.duck.sql(query.format("debts")))

@@ -3,13 +3,32 @@
 import contextlib
 import json
 import os
+import re
+import socket
 import subprocess
+import sys
 import time
 import urllib.request
+from pathlib import Path
 
-from harness import TIMEOUT_SECONDS, free_port, iceberg
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "client"))
+from harness import TIMEOUT_SECONDS, DuckDb, free_port, iceberg  # noqa: E402
+
+# Engines ignore endpoints, and send telemetry.
+assert [name for _, name in socket.if_nameindex()] == ["lo"], "run this with scripts/with_loopback_only.sh"
+os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
 
 CREDENTIAL = "client:pw"
+MANUAL = Path(__file__).resolve().parents[3] / "docs/iceberg.md"
+
+
+def recipes(engine, server):
+    """The manual's blocks of code for an engine, with the addresses and the user of the server."""
+    text = re.search(rf"^\*\*{engine}.*?(?=^\*\*|^##)", MANUAL.read_text(), re.MULTILINE | re.DOTALL)[0]
+    for placeholder, value in (("http://127.0.0.1:8181", iceberg.catalog_uri(server)), ("USER", "client"),
+                               ("PASSWORD", "pw"), ("127.0.0.1:9000", getattr(server, "address", ""))):
+        text = text.replace(placeholder, value)
+    return re.findall(r"^```\w*\n(.*?)^```", text, re.MULTILINE | re.DOTALL)
 
 
 def write_properties(path, properties):
@@ -24,9 +43,7 @@ class Trino:
         """Waits until it can read the table: it answers other queries before it has a worker."""
         folder, port = server.folder / "trino", free_port()
         self.url = f"http://127.0.0.1:{port}"
-        catalog = {"connector.name": "iceberg", "iceberg.catalog.type": "rest",
-                   "iceberg.rest-catalog.uri": iceberg.catalog_uri(server), "iceberg.rest-catalog.warehouse": "lake",
-                   "iceberg.rest-catalog.security": "OAUTH2", "iceberg.rest-catalog.oauth2.credential": CREDENTIAL}
+        catalog = dict(line.split("=", 1) for line in recipes("Trino", server)[0].splitlines())
         if hasattr(server, "bucket"):
             catalog |= {"hive.s3.endpoint": f"http://{server.address}", "hive.s3.path-style-access": "true",
                         "hive.s3.aws-access-key": "testkey", "hive.s3.aws-secret-key": "testsecret"}
@@ -73,14 +90,12 @@ class ClickHouse(iceberg.ReaderProcess):
     def __init__(self, server):
         super().__init__("node", iceberg.HERE / "clickhouse_process.js", cwd=server.folder, env=os.environ | {
             "NODE_PATH": str(iceberg.THIRD_PARTY / "chdb/node_modules"), "TMPDIR": str(server.folder)})
-        keys = storage = ""
+        setting, create, self.example, _ = recipes("ClickHouse", server)[0].split(";")
         if hasattr(server, "bucket"):
-            keys = ", 'testkey', 'testsecret'"
-            storage = f", storage_endpoint = 'http://{server.address}/bucket'"
-        self.sql("SET allow_database_iceberg = 1, output_format_json_quote_64bit_integers = 0")
-        self.sql(f"CREATE DATABASE lake ENGINE = DataLakeCatalog('{iceberg.catalog_uri(server)}/v1'{keys}) SETTINGS "
-                 f"catalog_type = 'rest', warehouse = 'lake', vended_credentials = false, "
-                 f"catalog_credential = '{CREDENTIAL}'{storage}")
+            create = create.replace("/v1'", "/v1', 'testkey', 'testsecret'")
+            create += f", storage_endpoint = 'http://{server.address}/bucket'"
+        for statement in setting, create, "SET output_format_json_quote_64bit_integers = 0":
+            self.sql(statement)
 
     def query(self, query, table):
         return self.sql(query.format(f"lake.`main.{table}`"))
@@ -90,7 +105,29 @@ class Polars:
     def __init__(self, server):
         python = iceberg.THIRD_PARTY / "polars/bin/python"
         self.reader = iceberg.pyiceberg(server, python=python, credential=CREDENTIAL)
+        self.options = None
+        if hasattr(server, "bucket"):
+            self.options = {"aws_endpoint_url": f"http://{server.address}", "aws_region": "us-east-1",
+                            "aws_access_key_id": "testkey", "aws_secret_access_key": "testsecret"}
 
     def query(self, query, table):
         self.reader.load("main", table)
-        return self.reader.query_with_polars(query.format("t"))
+        return self.reader.query_with_polars(query.format("t"), self.options)
+
+
+class Spark:
+    def __init__(self, server):
+        self.reader = iceberg.spark(server, credential=CREDENTIAL)
+
+    def query(self, query, table):
+        return self.reader.sql(query.format(f"main.{table}"))
+
+
+class DuckDbIceberg(DuckDb):
+    def __init__(self, server):
+        super().__init__()
+        *statements, self.example, _ = recipes("DuckDB", server)[0].split(";")
+        self.sql(";".join(statements))
+
+    def query(self, query, table):
+        return self.sql(query.format(f"served.MAIN.{table}"))

@@ -1,0 +1,87 @@
+#include "iceberg/history_records.h"
+
+#include <string_view>
+#include <utility>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "base/text.h"
+#include "catalog/commit.h"
+#include "catalog/commit_queue.h"
+#include "store/refs/ref_batches.h"
+
+namespace varve::iceberg {
+namespace {
+
+// Of keys in the `default` family. The folder follows the first, and FORK/TABLE the second.
+constexpr std::string_view kFolderPrefix = "iceberg/";
+constexpr std::string_view kRecordPrefix = "iceberg_history/";
+
+std::string KeyOfRecord(HistoryKey key) {
+  return StrCat(kRecordPrefix, key.fork, "/", key.table);
+}
+
+absl::Status CorruptRecord() {
+  return absl::DataLossError("the record of an Iceberg history is corrupt");
+}
+
+absl::Status PutValue(Catalog* main, const std::string& key,
+                      const std::optional<std::string>& value) {
+  return main->Commit({.prepare = [&](Commit& commit) {
+    commit.PutDefault(key, value);
+    return absl::OkStatus();
+  }});
+}
+
+}  // namespace
+
+absl::StatusOr<proto::IcebergRecord> ReadHistoryRecord(const CatalogState& main, HistoryKey key) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> stored,
+                         main.GetDefault(KeyOfRecord(key)));
+  proto::IcebergRecord record;
+  if (!record.ParseFromString(stored.value_or(""))) return CorruptRecord();
+  return record;
+}
+
+absl::StatusOr<std::map<HistoryKey, proto::IcebergRecord>> ReadHistoryRecords(
+    const CatalogState& main) {
+  std::map<HistoryKey, proto::IcebergRecord> records;
+  const auto add = [&](std::string_view key, std::string_view value) -> absl::StatusOr<bool> {
+    key.remove_prefix(kRecordPrefix.size());
+    const auto fork = ParseNumber<Csn>(key.substr(0, key.find('/')));
+    const auto table = ParseNumber<int64_t>(key.substr(key.find('/') + 1));
+    if (!fork.has_value() || !table.has_value() ||
+        !records[{*fork, *table}].ParseFromString(std::string(value)))
+      return CorruptRecord();
+    return true;
+  };
+  VARVE_RETURN_IF_ERROR(ForEachWithPrefix(main, Family::kDefault, kRecordPrefix, add));
+  return records;
+}
+
+absl::Status PutHistoryRecord(Catalog* main, HistoryKey key, const proto::IcebergRecord* record) {
+  return PutValue(main, KeyOfRecord(key),
+                  record == nullptr ? std::nullopt : std::optional(record->SerializeAsString()));
+}
+
+absl::StatusOr<std::vector<std::string>> ReadRegisteredFolders(const CatalogState& main) {
+  std::vector<std::string> names;
+  const auto add = [&](std::string_view key, std::string_view /*value*/) -> absl::StatusOr<bool> {
+    names.emplace_back(key.substr(kFolderPrefix.size()));
+    return true;
+  };
+  VARVE_RETURN_IF_ERROR(ForEachWithPrefix(main, Family::kDefault, kFolderPrefix, add));
+  return names;
+}
+
+absl::StatusOr<bool> IsFolderRegistered(const CatalogState& main, const std::string& folder) {
+  VARVE_ASSIGN_OR_RETURN(const auto value, main.GetDefault(StrCat(kFolderPrefix, folder)));
+  return value.has_value();
+}
+
+absl::Status SetFolderRegistered(Catalog* main, const std::string& folder, bool is_registered) {
+  return PutValue(main, StrCat(kFolderPrefix, folder),
+                  is_registered ? std::optional<std::string>("") : std::nullopt);
+}
+
+}  // namespace varve::iceberg

@@ -1,0 +1,39 @@
+// What main's catalog holds for the Iceberg catalog, so that the next writer finds it: the folders
+// with derived files, and a record of each history.
+//
+// Thread-safety: free functions, from any thread.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "catalog/catalog.h"
+#include "iceberg/history.pb.h"
+
+namespace varve::iceberg {
+
+struct HistoryKey {
+  Csn fork = 0;  // of the ref; 0: main
+  int64_t table = 0;
+
+  friend auto operator<=>(const HistoryKey&, const HistoryKey&) = default;
+};
+
+// An empty one if there is none.
+absl::StatusOr<proto::IcebergRecord> ReadHistoryRecord(const CatalogState& main, HistoryKey key);
+absl::StatusOr<std::map<HistoryKey, proto::IcebergRecord>> ReadHistoryRecords(
+    const CatalogState& main);
+// Null removes it.
+absl::Status PutHistoryRecord(Catalog* main, HistoryKey key, const proto::IcebergRecord* record);
+
+// Folders are named by their paths below the data path.
+absl::StatusOr<std::vector<std::string>> ReadRegisteredFolders(const CatalogState& main);
+absl::StatusOr<bool> IsFolderRegistered(const CatalogState& main, const std::string& folder);
+absl::Status SetFolderRegistered(Catalog* main, const std::string& folder, bool is_registered);
+
+}  // namespace varve::iceberg

@@ -1,0 +1,50 @@
+#include "iceberg/served_folders.h"
+
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "base/status.h"
+#include "lake/files/lake_storage.h"
+
+namespace varve::iceberg {
+
+absl::Status ServedFolder::List(const TableDirectories& directories, const std::string& path) {
+  if (!files.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(auto storage,
+                           DataFolder::Open(directories.data_path(), OpenObjectStore));
+    files.emplace(std::move(storage), path);
+  }
+  return files->List();
+}
+
+std::shared_ptr<ServedFolder> ServedLake::FolderAt(const std::string& path) {
+  const MutexLock lock(&mutex_);
+  std::shared_ptr<ServedFolder>& folder = folders_[path];
+  if (folder == nullptr) folder = std::make_shared<ServedFolder>();
+  return folder;
+}
+
+void ServedLake::KeepOnly(const std::set<std::string>& paths) {
+  const MutexLock lock(&mutex_);
+  std::erase_if(folders_, [&](const auto& entry) {
+    return entry.second.use_count() == 1 && !paths.contains(entry.first);
+  });
+}
+
+std::string ServedLake::ScratchOf(const Catalog& main) {
+  const MutexLock lock(&mutex_);
+  std::string path = main.path() + "/iceberg";
+  std::error_code ignored;
+  if (!std::exchange(has_cleared_scratch_, true)) std::filesystem::remove_all(path, ignored);
+  return path;
+}
+
+std::string FolderOfTable(const TableDirectories& directories, int64_t table) {
+  const std::string path =
+      directories.Resolve(table, "_iceberg/", /*is_relative=*/true).value_or("");
+  const ScheduledPath folder = directories.ToScheduled(path);
+  return folder.is_relative ? folder.path : "_iceberg/";
+}
+
+}  // namespace varve::iceberg

@@ -1,0 +1,129 @@
+"""A table's Iceberg history only grows, and an incremental reader gets exactly the appended rows, or an error."""
+
+import itertools
+import shutil
+import signal
+import unittest
+
+from harness import Server, iceberg
+from merge_fixture import COMPACT, EXPIRE, FLUSH
+
+REWRITE = "CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.01);"
+CLEAN_UP = "CALL ducklake_cleanup_old_files('lake', cleanup_all => true);"
+
+
+class IcebergHistoryTest(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server(iceberg.SERVE_FLAG, "--maintain"))
+        self.duck = self.server.attach()
+        self.server.varve("maintenance", "pause")
+        self.keys = itertools.count()
+        self.duck.sql("CREATE TABLE t (i BIGINT)")
+        self.append(20)
+
+    def append(self, *counts):
+        """One commit for each. Returns the rows."""
+        rows = []
+        for count in counts:
+            keys = list(itertools.islice(self.keys, count))
+            self.duck.sql(f"INSERT INTO t FROM range({keys[0]}, {keys[-1] + 1})")
+            rows += keys
+        return rows
+
+    def load(self):
+        self.engine = iceberg.pyiceberg(self.server)
+        self.engine.load("main", "t")
+        self.assertCountEqual([(row["i"],) for row in self.engine.rows()], self.duck.sql("FROM t"))
+        return self.engine.history()
+
+    def load_more(self, earlier):
+        """Returns the operations since `earlier`, which becomes the new history."""
+        history = self.load()
+        self.assertEqual([one["id"] for one in history[:len(earlier)]], [one["id"] for one in earlier])
+        self.assertEqual([one["parent"] for one in history[1:]], [one["id"] for one in history[:-1]])
+        operations = [one["operation"] for one in history[len(earlier):]]
+        earlier[:] = history
+        return operations
+
+    def appended(self, after):
+        return sorted(row["i"] for row in self.engine.appended(after))
+
+    def test_each_change_has_its_operation(self):
+        history = self.load()
+        for change, operation in (("INSERT INTO t VALUES (-1)", "append"), (FLUSH, "replace"), (COMPACT, "replace"),
+                                  ("DELETE FROM t WHERE i = 1", "delete"), (REWRITE, "replace"),
+                                  ("UPDATE t SET i = -2 WHERE i = 2", "overwrite"),
+                                  ("CREATE TABLE other AS FROM range(20);" + EXPIRE, None), ("DELETE FROM t", "delete")):
+            with self.subTest(change):
+                self.duck.sql(change)
+                self.assertEqual(self.load_more(history), [operation] if operation else [])
+
+    def test_appends_arrive_once_across_folds_expiry_and_a_crash(self):
+        history = self.load()
+        for maintenance in "", "fold", FLUSH + COMPACT, FLUSH + COMPACT + EXPIRE + CLEAN_UP, "crash":
+            with self.subTest(maintenance):
+                last, rows = history[-1]["id"], self.append(20, 1, 30, 2)
+                if maintenance == "fold":
+                    self.server.varve("maintenance", "apply", "main.t")
+                elif maintenance == "crash":
+                    self.server.stop(signal.SIGKILL)
+                    self.server.start()
+                    self.duck = self.server.attach()
+                else:
+                    self.duck.sql(maintenance + "SELECT 1")
+                rows += self.append(1, 20)
+                self.assertLessEqual(set(self.load_more(history)), {"append", "replace"})
+                self.assertEqual(self.appended(last), rows)
+        self.assertEqual(len(self.engine.rows(snapshot=history[1]["id"])), 20)
+
+    def test_many_appends_share_manifests_and_steps(self):
+        history = self.load()
+        last, rows = history[-1]["id"], self.append(*[1] * 110)
+        self.load_more(history)
+        self.assertEqual(self.appended(last), rows)
+        self.assertFalse(history[1]["is_logged"])
+        self.append(1, 1, 1)
+        self.assertIn("replace", self.load_more(history))
+        self.assertLess(self.engine.planned_files(), 10)
+
+    def test_appends_that_a_fold_has_mixed_with_deletes_are_an_error(self):
+        last = self.load()[-1]["id"]
+        self.append(20)
+        self.duck.sql("DELETE FROM t WHERE i = 1")
+        self.append(20)
+        self.server.varve("maintenance", "apply", "main.t")
+        self.load()
+        self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, last)
+
+    def test_a_delete_that_has_left_no_trace_is_no_append(self):
+        last = self.load()[-1]["id"]
+        self.duck.sql("DELETE FROM t")
+        self.append(20)
+        self.duck.sql(EXPIRE)
+        self.assertEqual(self.load()[-1]["operation"], "overwrite")
+        self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, last)
+
+    def test_a_retraction_removes_the_snapshots_that_it_has_changed(self):
+        self.duck.sql("UPDATE t SET i = -1 - i")
+        self.append(20)
+        before = self.load()
+        self.server.varve("retract", before[-2]["id"])
+        after = self.load()
+        self.assertEqual([one["id"] for one in after], [one["id"] for one in before[:-2]] + [before[-1]["id"] + 1])
+        self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, after[0]["id"])
+
+    def test_no_id_comes_twice_after_the_derived_files_are_lost(self):
+        seen = {one["id"] for one in self.load()}
+        for count in 0, 0, 1, 20:
+            shutil.rmtree(self.server.data_path() / "main/t/_iceberg")
+            self.append(*[count] * bool(count))
+            (only,) = self.load()
+            self.assertNotIn(only["id"], seen)
+            seen.add(only["id"])
+
+    def test_a_first_load_writes_few_files(self):
+        self.append(*[100] * 20)
+        for remainder in range(9):
+            self.duck.sql(f"DELETE FROM t WHERE i % 10 = {remainder}")
+        self.assertEqual(len(self.load()), 10)
+        self.assertLess(len(list(self.server.data_path().glob("main/t/_iceberg/*"))), 50)
