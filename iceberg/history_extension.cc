@@ -58,7 +58,7 @@ class HistoryExtension {
     }
     if (!has_goal_ || EventsUpTo(head_).count > 0) VARVE_RETURN_IF_ERROR(Step(head_));
     history_.Reach(head_);
-    return absl::OkStatus();
+    return limits_.has_corrected_statistics ? RenewMetrics() : absl::OkStatus();
   }
 
  private:
@@ -162,8 +162,10 @@ class HistoryExtension {
   absl::Status Step(SnapshotId to) {
     VARVE_ASSIGN_OR_RETURN(const TableSchema schema, schemas_.At(to));
     if (!history_.Admits(schema)) history_.Restart(history_.stored().place());
-    int64_t budget = schema.form == latest_form_ ? limits_.copy_budget
-                                                 : std::min(limits_.copy_budget, kBudgetOfPast);
+    const bool is_lasting = schema.form == latest_form_ ||
+                            (!history_.empty() && schema.form == history_.stored().form());
+    int64_t budget =
+        is_lasting ? limits_.copy_budget : std::min(limits_.copy_budget, kBudgetOfPast);
     const ServedEntries served = FindServed(&budget);
     TableStep step{
         .from = from(), .to = to, .schema = schema, .served = served, .copy_budget = budget};
@@ -187,6 +189,15 @@ class HistoryExtension {
                  !files_->IsSpanned(step.from));
     has_same_past_ = true;
     return absl::OkStatus();
+  }
+
+  absl::Status RenewMetrics() {
+    VARVE_ASSIGN_OR_RETURN(const TableSchema schema, schemas_.At(head_));
+    TableHistory::Addition addition{.lake_snapshot = head_, .operation = "replace"};
+    VARVE_ASSIGN_OR_RETURN(addition.stale_manifests,
+                           FindStaleManifests(load_, schema, history_.manifests()));
+    return addition.stale_manifests.empty() ? absl::OkStatus()
+                                            : history_.Add(load_, schema, addition);
   }
 
   // Makes the change an append if it can be one, even if the lake has other files for earlier rows.

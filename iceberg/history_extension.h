@@ -20,6 +20,7 @@ struct ExtensionLimits {
   int64_t copy_budget = 0;
   // Since the history's last load, no delete and no file that it knows has changed.
   bool has_only_new_files = false;
+  bool has_corrected_statistics = false;
 };
 
 // Refuses the table if its latest snapshot would be misread. The history is of no use after an

@@ -10,6 +10,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/status.h"
+#include "iceberg/refusal.h"
 #include "lake/table_statistics.h"
 
 namespace varve::iceberg {
@@ -27,6 +28,20 @@ std::pair<int32_t, bool> ClassOf(const Entry& entry) {
 
 bool IsSmall(const Manifest& manifest) {
   return manifest.entries->size() < kMostEntriesOfManifest / 2;
+}
+
+uint64_t HashOf(std::span<const FileMetrics> metrics) {
+  FileKey key("");
+  const auto add = [&](const auto& values) {
+    key.Add(values.size());
+    for (const auto& [column, value] : values) key.Add(column).Add(value);
+  };
+  for (const FileMetrics& file : metrics) {
+    add(file.null_counts);
+    add(file.lower_bounds);
+    add(file.upper_bounds);
+  }
+  return key.Number();
 }
 
 absl::StatusOr<Manifest> WriteManifest(const TableLoad& load, const NewSnapshot& next,
@@ -49,6 +64,7 @@ absl::StatusOr<Manifest> WriteManifest(const TableLoad& load, const NewSnapshot&
   if (status != Listed::DELETED) {
     VARVE_ASSIGN_OR_RETURN(metrics, ReadMetrics(load, next.schema, entries));
   }
+  listed.set_metrics_hash(HashOf(metrics));
   VARVE_ASSIGN_OR_RETURN(
       std::string bytes,
       EncodeManifest(manifest, next.specs.Get(manifest.spec()), next.schema_json, metrics));
@@ -79,6 +95,18 @@ absl::Status WriteAll(const TableLoad& load, const NewSnapshot& next, Listed::St
 
 }  // namespace
 
+absl::StatusOr<std::set<std::string>> FindStaleManifests(const TableLoad& load,
+                                                         const TableSchema& schema,
+                                                         std::span<const Manifest> manifests) {
+  std::set<std::string> stale;
+  for (const auto& [listed, entries] : manifests) {
+    const absl::StatusOr<std::vector<FileMetrics>> metrics = ReadMetrics(load, schema, *entries);
+    if (!IsRefusal(metrics.status())) VARVE_RETURN_IF_ERROR(metrics.status());
+    if (!metrics.ok() || HashOf(*metrics) != listed.metrics_hash()) stale.insert(listed.path());
+  }
+  return stale;
+}
+
 absl::StatusOr<std::vector<Manifest>> WriteManifests(const TableLoad& load,
                                                      std::span<const Manifest> parents,
                                                      const NewSnapshot& next) {
@@ -103,7 +131,8 @@ absl::StatusOr<std::vector<Manifest>> WriteManifests(const TableLoad& load,
   std::vector<EntryRef> carried;
   for (const Manifest& manifest : parents) {
     const std::vector<EntryRef>& entries = *manifest.entries;
-    if ((IsSmall(manifest) && small.at(ClassOf(*entries.front())) >= kMostSmallManifests) ||
+    if (next.stale.contains(manifest.listed.path()) ||
+        (IsSmall(manifest) && small.at(ClassOf(*entries.front())) >= kMostSmallManifests) ||
         (!removed.empty() && std::ranges::any_of(entries, is_removed))) {
       std::ranges::remove_copy_if(entries, std::back_inserter(carried), is_removed);
     } else {

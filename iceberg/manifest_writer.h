@@ -4,7 +4,9 @@
 // Thread-safety: a free function.
 #pragma once
 
+#include <set>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -20,7 +22,13 @@ struct NewSnapshot {
   const Json& schema_json;
   const Specs& specs;
   const EntryChange& change;
+  const std::set<std::string>& stale;  // the paths of manifests that must be written again
 };
+
+// The paths of those whose metrics are no longer the catalog's.
+absl::StatusOr<std::set<std::string>> FindStaleManifests(const TableLoad& load,
+                                                         const TableSchema& schema,
+                                                         std::span<const Manifest> manifests);
 
 // In the order of the manifest list. Requires: the removed entries are those of `parents`.
 absl::StatusOr<std::vector<Manifest>> WriteManifests(const TableLoad& load,

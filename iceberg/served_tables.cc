@@ -96,14 +96,9 @@ class TableLoader {
     ServedTable& served = folder->tables[key_];
     served.last_load = SteadyNow();
     VARVE_RETURN_IF_ERROR(Open(view, folder.get(), &served));
-    TableChanges changes = TableChanges::kAny;
-    if (served.csn.has_value()) {
-      VARVE_ASSIGN_OR_RETURN(changes, FindTableChanges(view, key_.table, *served.csn,
-                                                       served.history->stored().next_file_id()));
-    }
     TableHistory next = *served.history;
-    if (changes != TableChanges::kNone)
-      VARVE_RETURN_IF_ERROR(Extend(view, changes, folder.get(), &next));
+    VARVE_RETURN_IF_ERROR(Extend(view, served.csn, folder.get(), &next));
+    next.NoteCheckedAt(view.csn());
     next.RemoveFirst(next.CountOutdated(*view.state(), options_.lease, absl::Now()));
     if (!next.is_saved() || served.metadata.empty()) {
       std::string metadata = WriteTableMetadata(next, LocationOf(folder->files->parent()));
@@ -139,8 +134,20 @@ class TableLoader {
     return absl::OkStatus();
   }
 
-  absl::Status Extend(const ReadView& view, TableChanges changes, ServedFolder* folder,
+  absl::Status Extend(const ReadView& view, std::optional<Csn> since, ServedFolder* folder,
                       TableHistory* history) ABSL_EXCLUSIVE_LOCKS_REQUIRED(folder->mutex) {
+    const int64_t first_new_file = history->stored().next_file_id();
+    TableChanges changes = TableChanges::kAny;
+    if (since.has_value()) {
+      VARVE_ASSIGN_OR_RETURN(changes, FindTableChanges(view, key_.table, *since, first_new_file));
+    }
+    ExtensionLimits limits{.has_only_new_files = changes != TableChanges::kAny};
+    if (!history->empty()) {
+      VARVE_ASSIGN_OR_RETURN(
+          limits.has_corrected_statistics,
+          HasCorrectedStatistics(view, key_.table, history->stored().csn(), first_new_file));
+    }
+    if (changes == TableChanges::kNone && !limits.has_corrected_statistics) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, LoadDirectories(catalog_, view));
     if (directories.data_path() != directories_.data_path()) {
       return absl::UnavailableError("the lake has just been relocated");
@@ -148,14 +155,13 @@ class TableLoader {
     VARVE_ASSIGN_OR_RETURN(const bool is_registered,
                            IsFolderRegistered(*main_.LatestState(), name_));
     if (!is_registered) VARVE_RETURN_IF_ERROR(SetFolderRegistered(&main_, name_, true));
-    VARVE_ASSIGN_OR_RETURN(const int64_t budget, ReadCopyBudget(view, key_.table));
+    VARVE_ASSIGN_OR_RETURN(limits.copy_budget, ReadCopyBudget(view, key_.table));
     ParquetWorker worker({.program = options_.worker_program,
                           .scratch = main_.listener<ServedLake>().ScratchOf(main_),
                           .is_cancelled = options_.is_cancelled},
                          &directories);
-    return ExtendHistory(
-        {view, key_.table, directories, worker, *folder->files, folder->facts},
-        {.copy_budget = budget, .has_only_new_files = changes == TableChanges::kNewFiles}, history);
+    return ExtendHistory({view, key_.table, directories, worker, *folder->files, folder->facts},
+                         limits, history);
   }
 
   // No engine sees a snapshot before the next writer would.

@@ -57,4 +57,17 @@ absl::StatusOr<TableChanges> FindTableChanges(const ReadView& view, int64_t tabl
   return state.table_shapes_csn > since ? TableChanges::kNewFiles : TableChanges::kNone;
 }
 
+absl::StatusOr<bool> HasCorrectedStatistics(const ReadView& view, int64_t table, Csn since,
+                                            int64_t first_new_file) {
+  if (since > view.csn()) return true;
+  DecodedHandle row;
+  return HasChangeSince(*view.state(), since, kFileColumnStats, [&](const ChangeRecord& record) {
+    if (record.kind == ChangeKind::kErase) return false;
+    if (!DecodeHandle(*BuiltinRelationById(kFileColumnStats), record.handle, &row).ok())
+      return true;
+    return row.key[0] == Datum::Int64(table) && !row.key[2].is_null() &&
+           row.key[2].int64_value() < first_new_file;
+  });
+}
+
 }  // namespace varve::iceberg

@@ -20,4 +20,8 @@ enum class TableChanges : uint8_t {
 absl::StatusOr<TableChanges> FindTableChanges(const ReadView& view, int64_t table, Csn since,
                                               int64_t first_new_file);
 
+// Whether statistics of those older files may have been corrected, as by `varve heal`.
+absl::StatusOr<bool> HasCorrectedStatistics(const ReadView& view, int64_t table, Csn since,
+                                            int64_t first_new_file);
+
 }  // namespace varve::iceberg

@@ -222,10 +222,10 @@ absl::Status TableHistory::Add(const TableLoad& load, const TableSchema& schema,
   }
   snapshot.set_schema(served.id());
 
-  VARVE_ASSIGN_OR_RETURN(
-      std::vector<Manifest> listed,
-      WriteManifests(load, manifests_,
-                     {snapshot, schema, SchemaAsJson(served), stored_.specs(), addition.change}));
+  VARVE_ASSIGN_OR_RETURN(std::vector<Manifest> listed,
+                         WriteManifests(load, manifests_,
+                                        {snapshot, schema, SchemaAsJson(served), stored_.specs(),
+                                         addition.change, addition.stale_manifests}));
   VARVE_ASSIGN_OR_RETURN(std::string list, EncodeManifestList(listed, snapshot));
   VARVE_ASSIGN_OR_RETURN(const DerivedFile file,
                          load.folder.Write(".list.avro", snapshot.sequence(), std::move(list)));

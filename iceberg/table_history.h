@@ -23,6 +23,7 @@ class TableHistory {
     SnapshotId lake_snapshot = 0;
     std::string_view operation;
     EntryChange change;
+    std::set<std::string> stale_manifests = {};
     bool follows_gap = false;
     // It then gets a parent that does not exist, at which incremental readers fail.
     bool hides_appends = false;
@@ -52,6 +53,7 @@ class TableHistory {
   absl::Status Add(const TableLoad& load, const TableSchema& schema, const Addition& addition);
   // Notes that the last snapshot has the rows of this one of the lake.
   void Reach(SnapshotId lake_snapshot) { stored_.set_lake_snapshot(lake_snapshot); }
+  void NoteCheckedAt(Csn csn) { stored_.set_csn(csn); }
   // Notes the lake's new files, of which the earliest begins at `first_begin`.
   void NoteFiles(int64_t next_id, SnapshotId first_begin);
   void RemoveFrom(SnapshotId lake_snapshot);

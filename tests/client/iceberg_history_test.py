@@ -53,7 +53,8 @@ class IcebergHistoryTest(unittest.TestCase):
         for change, operation in (("INSERT INTO t VALUES (-1)", "append"), (FLUSH, "replace"), (COMPACT, "replace"),
                                   ("DELETE FROM t WHERE i = 1", "delete"), (REWRITE, "replace"),
                                   ("UPDATE t SET i = -2 WHERE i = 2", "overwrite"),
-                                  ("CREATE TABLE other AS FROM range(20);" + EXPIRE, None), ("DELETE FROM t", "delete")):
+                                  ("CREATE TABLE other AS FROM range(20);" + EXPIRE, None),
+                                  ("DELETE FROM t", "delete")):
             with self.subTest(change):
                 self.duck.sql(change)
                 self.assertEqual(self.load_more(history), [operation] if operation else [])
@@ -120,6 +121,16 @@ class IcebergHistoryTest(unittest.TestCase):
             (only,) = self.load()
             self.assertNotIn(only["id"], seen)
             seen.add(only["id"])
+
+    def test_corrected_statistics_reach_the_manifests(self):
+        for bound, found in ("5", 0), ("19", 1):
+            self.server.stop()
+            self.server.varve("sql", "-c", f"UPDATE ducklake_file_column_stats SET max_value = '{bound}'")
+            self.server.start()
+            self.duck = self.server.attach()
+            history = self.load()
+            self.assertEqual(len(self.engine.rows(where="i = 10")), found)
+        self.assertEqual([one["operation"] for one in history], ["append", "append", "replace"])
 
     def test_a_first_load_writes_few_files(self):
         self.append(*[100] * 20)

@@ -57,7 +57,8 @@ class Reader:
 
     def query_with_polars(self, query, options=None):
         import polars
-        return polars.SQLContext(t=polars.scan_iceberg(self.table, storage_options=options)).execute(query).collect().rows()
+        frame = polars.scan_iceberg(self.table, storage_options=options)
+        return polars.SQLContext(t=frame).execute(query).collect().rows()
 
 
 answer_calls(Reader)

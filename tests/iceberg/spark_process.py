@@ -54,7 +54,8 @@ class Spark:
                 for one in self.sql(f"SELECT * FROM {self.table}.snapshots")]
 
     def scan(self, where="true", snapshot=None):
-        frame = self.spark.sql(f"SELECT * FROM {self.table}" + ("" if snapshot is None else f" VERSION AS OF {snapshot}"))
+        version = "" if snapshot is None else f"VERSION AS OF {snapshot}"
+        frame = self.spark.sql(f"SELECT * FROM {self.table} {version}")
         if isinstance(where, str):
             return frame.where(where)
         column = quoted(*where[0].split("."))
@@ -73,7 +74,8 @@ class Spark:
         self.scan(**scan).coalesce(1).write.parquet(path)
 
     def appended(self, after, until):
-        return as_rows(self.spark.read.options(**{"start-snapshot-id": after, "end-snapshot-id": until}).table(self.table))
+        options = {"start-snapshot-id": after, "end-snapshot-id": until}
+        return as_rows(self.spark.read.options(**options).table(self.table))
 
     def stream(self, checkpoint, **options):
         """Goes on from the folder `checkpoint`, and returns the new rows."""
