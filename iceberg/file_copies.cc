@@ -18,7 +18,7 @@ namespace {
 
 // nullopt: NULL.
 absl::StatusOr<std::optional<std::string>> HiveValueOf(std::string_view path, std::string_view key,
-                                                       bool is_text) {
+                                                       const Field& field) {
   const std::string start = StrCat("/", key, "=");
   const size_t found = path.find(start);
   if (found == std::string_view::npos || path.rfind(start) != found) {
@@ -28,11 +28,18 @@ absl::StatusOr<std::optional<std::string>> HiveValueOf(std::string_view path, st
   std::string_view value = path.substr(found + start.size());
   value = value.substr(0, value.find('/'));
   if (value == "__HIVE_DEFAULT_PARTITION__") return std::nullopt;
-  if (!EqualsIgnoreCase(value, "NULL")) return PercentDecode(value);
-  if (!is_text) return std::nullopt;
-  return Refusal(
-      StrCat("the partition ", key, " of ", path, " is NULL in DuckDB 1.5, and a text in 2.0"),
-      kCopyTable);
+  const std::string text = PercentDecode(value);
+  const bool is_text = field.type == Type(TypeKind::kVarchar);
+  const auto refuse = [&](std::string_view cause) {
+    return Refusal(StrCat("the partition ", key, " of ", path, cause), kCopyTable);
+  };
+  if (EqualsIgnoreCase(value, "NULL") && is_text)
+    return refuse(" is NULL in DuckDB 1.5, and a text in 2.0");
+  if (EqualsIgnoreCase(value, "NULL") || (value.empty() && !is_text)) return std::nullopt;
+  const bool has_offset = text.find_first_of("+-Z", text.find(':')) != std::string::npos;
+  if (field.type == Type(TypeKind::kTimestampTz) && !has_offset)
+    return refuse(" depends on the reader's time zone");
+  return text;
 }
 
 bool IsServedAsStored(const ColumnTree& columns, const ColumnTree& stored,
@@ -99,9 +106,8 @@ absl::Status FileCopies::DescribeAddedFile(const TableFile& file, const TableSch
     column.set_id(row.Int(1));
     const auto field = schema.fields.find(column.id());
     if (field == schema.fields.end()) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(
-        const std::optional<std::string> value,
-        HiveValueOf(file.data.path, row.Text(0), field->second.type == Type(TypeKind::kVarchar)));
+    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> value,
+                           HiveValueOf(file.data.path, row.Text(0), field->second));
     if (value.has_value()) column.set_initial_default(*value);
     return absl::OkStatus();
   };

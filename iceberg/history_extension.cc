@@ -232,7 +232,7 @@ class HistoryExtension {
     addition->operation =
         has_same_past_ && growth < 0 && !adds(/*deletes=*/false) ? "delete" : "overwrite";
     const bool is_one_update = !addition->follows_gap && events.ends_rows;
-    addition->hides_appends = events.begins_rows && !is_one_update;
+    addition->breaks_ancestry = !has_same_past_ || (events.begins_rows && !is_one_update);
     return absl::OkStatus();
   }
 

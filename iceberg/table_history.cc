@@ -204,8 +204,8 @@ absl::Status TableHistory::Add(const TableLoad& load, const TableSchema& schema,
   snapshot.set_sequence(std::max(lake_id, record_.last_sequence() + 1));
   snapshot.set_id(is_taken ? kFirstOwnSnapshotId + snapshot.sequence() : lake_id);
   if (!empty())
-    snapshot.set_parent(addition.hides_appends ? kFirstMissingSnapshotId + snapshot.sequence()
-                                               : record_.last_id());
+    snapshot.set_parent(addition.breaks_ancestry ? kFirstMissingSnapshotId + snapshot.sequence()
+                                                 : record_.last_id());
   snapshot.set_lake_snapshot(addition.lake_snapshot);
   snapshot.set_follows_gap(addition.follows_gap);
   VARVE_ASSIGN_OR_RETURN(const int64_t millis,

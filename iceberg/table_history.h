@@ -26,7 +26,7 @@ class TableHistory {
     std::set<std::string> stale_manifests = {};
     bool follows_gap = false;
     // It then gets a parent that does not exist, at which incremental readers fail.
-    bool hides_appends = false;
+    bool breaks_ancestry = false;
   };
 
   // An empty one, whose numbers follow the record's.

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "base/status.h"
+#include "base/strings.h"
 #include "lake/statistics/inlined_values.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
-#include "base/strings.h"
 
 namespace varve {
 

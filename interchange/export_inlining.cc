@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
-#include "base/name_path.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/action.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 

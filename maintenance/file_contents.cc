@@ -1,5 +1,6 @@
 #include "maintenance/file_contents.h"
 
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>

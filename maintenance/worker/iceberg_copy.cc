@@ -37,7 +37,8 @@ absl::Status RefuseColumn(const proto::FoldColumn& column, std::string_view caus
 
 absl::StatusOr<std::string> ConvertLeaf(const proto::FoldColumn& column, std::string_view stored,
                                         const std::string& value) {
-  const bool has_zone = absl::StrContains(ToAbsl(stored), "ZONE") || stored.ends_with("TZ");
+  const bool has_zone =
+      absl::StrContains(ToAbsl(stored), "ZONE") || absl::StrContains(ToAbsl(stored), "TZ");
   if (!stored.empty() && column.type().starts_with("timestamp") &&
       has_zone != (column.type() == "timestamptz")) {
     return RefuseColumn(column, "has values that depend on the reader's time zone");
@@ -54,6 +55,10 @@ absl::StatusOr<std::string> ConvertLeaf(const proto::FoldColumn& column, std::st
   constexpr std::string_view kOutOfRange = "that is out of Iceberg's range";
   if (column.type() == "timestamp_ns") {
     refuse(StrCat("epoch_ns(", read, ") % 1000 <> 0"), "with nanoseconds, which Iceberg lacks");
+  }
+  // DuckDB 1.5 and 2.0 round these in different ways.
+  if (column.type().starts_with("timestamp") && stored.starts_with("TIMESTAMP")) {
+    refuse(StrCat("CAST(", read, " AS ", stored, ") <> ", value), "with more digits than its type");
   }
   if (column.type() == "date" || column.type().starts_with("timestamp")) {
     refuse(StrCat(read, " IN ('infinity', '-infinity')"), kOutOfRange);

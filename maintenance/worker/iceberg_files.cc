@@ -66,7 +66,9 @@ absl::StatusOr<proto::IcebergResult> RunIcebergJob(DuckDbConnection* duckdb,
     return result;
   }
   if (job.has_dated()) {
-    VARVE_RETURN_IF_ERROR(LoadSpans(duckdb, {&job.dated(), &job.dated() + 1}));
+    google::protobuf::RepeatedPtrField<proto::FoldDeletes> deletes;
+    *deletes.Add() = job.dated();
+    VARVE_RETURN_IF_ERROR(LoadSpans(duckdb, deletes));
     VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> snapshots,
                            QueryNumbers(duckdb, "SELECT DISTINCT since FROM spans ORDER BY 1"));
     result.mutable_snapshots()->Add(snapshots.begin(), snapshots.end());

@@ -111,7 +111,8 @@ class IcebergHistoryTest(unittest.TestCase):
         self.server.varve("retract", before[-2]["id"])
         after = self.load()
         self.assertEqual([one["id"] for one in after], [one["id"] for one in before[:-2]] + [before[-1]["id"] + 1])
-        self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, after[0]["id"])
+        for start in before:
+            self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, start["id"])
 
     def test_no_id_comes_twice_after_the_derived_files_are_lost(self):
         seen = {one["id"] for one in self.load()}

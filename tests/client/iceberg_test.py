@@ -96,6 +96,15 @@ class IcebergTest(unittest.TestCase):
         self.duck.sql("CREATE OR REPLACE TABLE t AS SELECT x::TIMESTAMP[] AS x FROM t")
         self.assert_agrees()
 
+    def test_timestamps_of_added_files_are_never_rounded(self):
+        for number, (kind, stored, fraction) in enumerate((("TIMESTAMP", "TIMESTAMP_NS", "9999999"),
+                                                           ("TIMESTAMP_MS", "TIMESTAMP", "9996"))):
+            self.duck.sql(f"CREATE OR REPLACE TABLE t (x {kind})")
+            self.add_file(f"exact{number}", f"SELECT {stored} '1960-12-31 23:59:59.5' AS x")
+            self.assert_agrees()
+            self.add_file(f"finer{number}", f"SELECT {stored} '2024-12-31 23:59:59.{fraction}' AS x")
+            self.assert_refused("column x has a value with more digits")
+
     def test_older_rows_get_new_types_and_defaults(self):
         self.duck.sql("""CREATE TABLE t AS SELECT DATE '2024-01-01' AS x, range::INT AS i, {a: 0.1::FLOAT} AS r,
             x::TIMESTAMP_MS AS ms FROM range(20); INSERT INTO t FROM t LIMIT 1; DELETE FROM t WHERE i = 3""")
@@ -151,7 +160,13 @@ class IcebergTest(unittest.TestCase):
         self.duck.sql("INSERT INTO t (i) FROM range(20); DELETE FROM t WHERE i % 2 = 0")
         self.assert_agrees("hour = 0", "hour < 1", "hour IS NULL", "city = 'a b'", "city IS NULL")
         self.add_file("hour=NULL/city=c", "SELECT 1 AS i")
-        self.assert_agrees("hour IS NULL")
+        self.add_file("hour=/city=", "SELECT 1 AS i")
+        self.assert_agrees("hour IS NULL", "city = ''")
+        self.duck.sql("CREATE OR REPLACE TABLE t (i INTEGER, seen TIMESTAMPTZ)")
+        self.add_file("seen=2020-01-01 10%3A00%3A00-03", "SELECT 1 AS i")
+        self.assert_agrees()
+        self.add_file("seen=2020-01-01 10%3A00%3A00", "SELECT 1 AS i")
+        self.assert_refused("depends on the reader's time zone")
         self.duck.sql("CREATE OR REPLACE TABLE t (i INTEGER, city VARCHAR)")
         self.add_file("city=NULL", "SELECT 1 AS i")
         self.assert_refused("is NULL in DuckDB 1.5, and a text")
