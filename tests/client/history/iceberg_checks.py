@@ -16,9 +16,9 @@ FILTERS = 4
 
 
 def allow_added_files(server):
-    """They are outside the data path, as are those of a clone's origin."""
-    server.varve("sql", "-c",
-                 f"INSERT INTO ducklake_metadata VALUES ('varve_readable_paths', '{server.folder}/', NULL, NULL)")
+    """They are outside the data path."""
+    server.varve("sql", "-c", "INSERT INTO ducklake_metadata "
+                 f"VALUES ('varve_readable_paths', '{server.folder}/added/', NULL, NULL)")
 
 
 def value_in(row, table, column_id):

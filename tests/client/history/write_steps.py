@@ -97,7 +97,8 @@ def add_file(lake, rng, table):
     lacking = {column.parent or i for i, column in table.columns.items() if column.type in NOT_IN_PARQUET}
     missing = {i: table.columns[i].initial for i in sorted(lacking | some_columns(rng, table, 0.3).keys())}
     query, rows = new_rows(lake, rng, table, rng.randint(1, 40), missing)
-    path = lake.server.folder / f"added{lake.serial()}.parquet"
+    path = lake.server.folder / f"added/{lake.serial()}.parquet"
+    path.parent.mkdir(exist_ok=True)
     lake.sql(f"COPY ({query}) TO '{path}'")
     return (f"CALL ducklake_add_data_files('lake', '{table.name}', '{path}', schema => '{table.schema}', "
             f"allow_missing => {bool(missing)})", replace(table, rows=table.rows | rows))
