@@ -19,6 +19,7 @@
 #include "lake/files/lake_storage.h"
 #include "lake/option_values.h"
 #include "maintenance/policy.h"
+#include "refs/ref_start.h"
 #include "relations/row_reader.h"
 
 namespace varve::iceberg {
@@ -123,6 +124,14 @@ class TableLoader {
         served->history->record().history_path() == record.history_path() &&
         folder->files->Exists(record.history_path())) {
       return absl::OkStatus();
+    }
+    if (const auto& ref = view.state()->ref; ref != nullptr && !record.has_last_id()) {
+      // Readers may know these numbers from an earlier branch, where they meant other rows.
+      VARVE_ASSIGN_OR_RETURN(const SnapshotId retired,
+                             LastRetiredSnapshot(*main_.LatestState(), *ref));
+      record.set_last_id(static_cast<int64_t>(retired));
+      record.set_last_sequence(record.last_id());
+      record.set_last_lake_snapshot(retired);
     }
     record.set_table_uuid(identity.uuid);
     record.set_folder(name_);

@@ -16,11 +16,15 @@
 namespace varve::iceberg {
 namespace {
 
-// These two plus a sequence number are ids that DuckLake does not reach.
-constexpr int64_t kFirstOwnSnapshotId = int64_t{1} << 52;
-constexpr int64_t kFirstMissingSnapshotId = int64_t{3} << 51;
 constexpr int kMostSnapshots = 1'000;
 constexpr int kMostSnapshotsAfterLease = 100;
+
+// One that DuckLake does not reach, and that JavaScript reads exactly.
+int64_t OwnSnapshotId(std::string_view role, const std::string& table_uuid, int64_t sequence) {
+  constexpr uint64_t kFirst = uint64_t{1} << 52;
+  return static_cast<int64_t>(
+      kFirst + FileKey("").Add(role).Add(table_uuid).Add(sequence).Number() % kFirst);
+}
 
 absl::StatusOr<int64_t> ReadSnapshotMillis(const ReadView& view, SnapshotId snapshot) {
   int64_t micros = 0;
@@ -202,10 +206,12 @@ absl::Status TableHistory::Add(const TableLoad& load, const TableSchema& schema,
       stored_.snapshots().empty() ? nullptr : &*stored_.snapshots().rbegin();
   proto::IcebergSnapshot snapshot;
   snapshot.set_sequence(std::max(lake_id, record_.last_sequence() + 1));
-  snapshot.set_id(is_taken ? kFirstOwnSnapshotId + snapshot.sequence() : lake_id);
+  const auto own_id = [&](std::string_view role) {
+    return OwnSnapshotId(role, record_.table_uuid(), snapshot.sequence());
+  };
+  snapshot.set_id(is_taken || addition.needs_own_id ? own_id("snapshot") : lake_id);
   if (!empty())
-    snapshot.set_parent(addition.breaks_ancestry ? kFirstMissingSnapshotId + snapshot.sequence()
-                                                 : record_.last_id());
+    snapshot.set_parent(addition.breaks_ancestry ? own_id("missing") : record_.last_id());
   snapshot.set_lake_snapshot(addition.lake_snapshot);
   snapshot.set_follows_gap(addition.follows_gap);
   VARVE_ASSIGN_OR_RETURN(const int64_t millis,

@@ -25,6 +25,7 @@ class TableHistory {
     EntryChange change;
     std::set<std::string> stale_manifests = {};
     bool follows_gap = false;
+    bool needs_own_id = false;
     // It then gets a parent that does not exist, at which incremental readers fail.
     bool breaks_ancestry = false;
   };

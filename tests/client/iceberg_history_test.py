@@ -123,6 +123,28 @@ class IcebergHistoryTest(unittest.TestCase):
             self.assertNotIn(only["id"], seen)
             seen.add(only["id"])
 
+    def test_a_branch_that_starts_again_gives_no_id_another_meaning(self):
+        self.server.varve("branch", "create", "b")
+        for again in ("update", "b"), ("create", "b", "--replace"):
+            self.server.attach("lake@b").sql("INSERT INTO t FROM range(-20, 0)")
+            self.engine = iceberg.pyiceberg(self.server, "lake@b")
+            known = self.engine.load("main", "t")
+            self.append(20, 20, 20)
+            self.server.varve("branch", *again)
+            self.assertEqual(set(self.engine.load("main", "t")) & set(known), set())
+            self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, known[-1])
+
+    def test_a_snapshot_of_a_ref_with_several_changes_has_an_id_of_its_own(self):
+        self.server.varve("branch", "create", "b")
+        self.append(20)
+        self.server.varve("branch", "update", "b")
+        engine = iceberg.pyiceberg(self.server, "lake@b")
+        last = engine.load("main", "t")[-1]
+        self.duck.sql(COMPACT)
+        self.server.varve("branch", "update", "b")
+        self.assertNotIn(last, engine.load("main", "t"))
+        self.assertEqual(engine.history()[-1]["lake"], last)
+
     def test_corrected_statistics_reach_the_manifests(self):
         for bound, found in ("5", 0), ("19", 1):
             self.server.stop()
