@@ -177,10 +177,6 @@ class HistoryExtension {
                                     .change = served.ChangeTo(step.goal),
                                     .follows_gap = !has_same_past_ || events.count > 1 ||
                                                    (events.count > 0 && files_->IsSpanned(from()))};
-    // A stream may be within this snapshot of an earlier ref of the name, where it added fewer
-    // files.
-    addition.needs_own_id = addition.follows_gap && load_.view.state()->ref != nullptr &&
-                            to <= load_.view.state()->ref->shared;
     const bool loses_files = !addition.change.removed.empty();
     const size_t new_files = addition.change.added.size();
     VARVE_RETURN_IF_ERROR(Classify(events, &step, &addition));

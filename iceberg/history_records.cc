@@ -1,5 +1,6 @@
 #include "iceberg/history_records.h"
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
@@ -13,9 +14,10 @@
 namespace varve::iceberg {
 namespace {
 
-// Of keys in the `default` family. The folder follows the first, and FORK/TABLE the second.
+// Of keys in the `default` family. The folder follows, or FORK/TABLE, or the name.
 constexpr std::string_view kFolderPrefix = "iceberg/";
 constexpr std::string_view kRecordPrefix = "iceberg_history/";
+constexpr std::string_view kNamePrefix = "iceberg_name/";
 
 std::string KeyOfRecord(HistoryKey key) {
   return StrCat(kRecordPrefix, key.fork, "/", key.table);
@@ -59,9 +61,29 @@ absl::StatusOr<std::map<HistoryKey, proto::IcebergRecord>> ReadHistoryRecords(
   return records;
 }
 
-absl::Status PutHistoryRecord(Catalog* main, HistoryKey key, const proto::IcebergRecord* record) {
-  return PutValue(main, KeyOfRecord(key),
-                  record == nullptr ? std::nullopt : std::optional(record->SerializeAsString()));
+absl::StatusOr<proto::IcebergName> ReadNameRecord(const CatalogState& main,
+                                                  const std::string& name) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> stored,
+                         main.GetDefault(StrCat(kNamePrefix, name)));
+  proto::IcebergName record;
+  if (!record.ParseFromString(stored.value_or(""))) return CorruptRecord();
+  return record;
+}
+
+absl::Status PutHistoryRecord(Catalog* main, HistoryKey key, const proto::IcebergRecord& record,
+                              const std::string& name) {
+  return main->Commit({.prepare = [&](Commit& commit) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(proto::IcebergName named, ReadNameRecord(commit.base(), name));
+    named.set_table_uuid(record.table_uuid());
+    named.set_last_lake_snapshot(std::max(named.last_lake_snapshot(), record.last_lake_snapshot()));
+    commit.PutDefault(StrCat(kNamePrefix, name), named.SerializeAsString());
+    commit.PutDefault(KeyOfRecord(key), record.SerializeAsString());
+    return absl::OkStatus();
+  }});
+}
+
+absl::Status RemoveHistoryRecord(Catalog* main, HistoryKey key) {
+  return PutValue(main, KeyOfRecord(key), std::nullopt);
 }
 
 absl::StatusOr<std::vector<std::string>> ReadRegisteredFolders(const CatalogState& main) {

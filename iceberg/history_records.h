@@ -1,5 +1,5 @@
 // What main's catalog holds for the Iceberg catalog, so that the next writer finds it: the folders
-// with derived files, and a record of each history.
+// with derived files, and a record of each history and name.
 //
 // Thread-safety: free functions, from any thread.
 #pragma once
@@ -28,8 +28,13 @@ struct HistoryKey {
 absl::StatusOr<proto::IcebergRecord> ReadHistoryRecord(const CatalogState& main, HistoryKey key);
 absl::StatusOr<std::map<HistoryKey, proto::IcebergRecord>> ReadHistoryRecords(
     const CatalogState& main);
-// Null removes it.
-absl::Status PutHistoryRecord(Catalog* main, HistoryKey key, const proto::IcebergRecord* record);
+// `name`: the ref's and the table's, in one spelling. An empty one if there is none.
+absl::StatusOr<proto::IcebergName> ReadNameRecord(const CatalogState& main,
+                                                  const std::string& name);
+// Also notes that the history is served under this name.
+absl::Status PutHistoryRecord(Catalog* main, HistoryKey key, const proto::IcebergRecord& record,
+                              const std::string& name);
+absl::Status RemoveHistoryRecord(Catalog* main, HistoryKey key);
 
 // Folders are named by their paths below the data path.
 absl::StatusOr<std::vector<std::string>> ReadRegisteredFolders(const CatalogState& main);

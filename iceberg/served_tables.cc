@@ -19,7 +19,6 @@
 #include "lake/files/lake_storage.h"
 #include "lake/option_values.h"
 #include "maintenance/policy.h"
-#include "refs/ref_start.h"
 #include "relations/row_reader.h"
 
 namespace varve::iceberg {
@@ -76,10 +75,11 @@ absl::Status CheckLakeIsServed(const ReadView& view, const TableDirectories& dir
 
 class TableLoader {
  public:
-  TableLoader(Catalog* catalog, int64_t table, const ServeOptions* options)
+  TableLoader(Catalog* catalog, int64_t table, NamePathView path, const ServeOptions* options)
       : catalog_(*catalog),
         main_(catalog->main() == nullptr ? *catalog : *catalog->main()),
         key_{.table = table},
+        known_as_(AsciiStrToLower(QuotePath(path))),
         options_(*options) {}
 
   absl::StatusOr<TableMetadata> Run() {
@@ -93,17 +93,25 @@ class TableLoader {
     const MutexLock lock(&folder->mutex);
     VARVE_RETURN_IF_ERROR(LeaseFiles(&main_, options_.lease));
     const ReadView view = catalog_.Current();  // after the lease, which so holds all its files
-    if (view.state()->ref != nullptr) key_.fork = view.state()->ref->fork;
+    if (const std::shared_ptr<const Ref>& ref = view.state()->ref) {
+      key_.fork = ref->fork;
+      StrAppend(&known_as_, "@", ref->name);
+    }
     ServedTable& served = folder->tables[key_];
     served.last_load = SteadyNow();
     VARVE_RETURN_IF_ERROR(Open(view, folder.get(), &served));
     TableHistory next = *served.history;
+    VARVE_ASSIGN_OR_RETURN(const proto::IcebergName name,
+                           ReadNameRecord(*main_.LatestState(), known_as_));
+    const bool has_new_name = name.table_uuid() != next.record().table_uuid();
+    if (has_new_name && name.has_table_uuid()) next.AvoidIdsUpTo(name.last_lake_snapshot());
     VARVE_RETURN_IF_ERROR(Extend(view, served.csn, folder.get(), &next));
     next.NoteCheckedAt(view.csn());
     next.RemoveFirst(next.CountOutdated(*view.state(), options_.lease, absl::Now()));
-    if (!next.is_saved() || served.metadata.empty()) {
+    const bool must_save = !next.is_saved() || has_new_name;
+    if (must_save || served.metadata.empty()) {
       std::string metadata = WriteTableMetadata(next, LocationOf(folder->files->parent()));
-      if (!next.is_saved()) VARVE_RETURN_IF_ERROR(Save(metadata, &*folder->files, &next));
+      if (must_save) VARVE_RETURN_IF_ERROR(Save(metadata, &*folder->files, &next));
       served.metadata = std::move(metadata);
     }
     served.history = std::move(next);
@@ -125,14 +133,6 @@ class TableLoader {
         folder->files->Exists(record.history_path())) {
       return absl::OkStatus();
     }
-    if (const auto& ref = view.state()->ref; ref != nullptr && !record.has_last_id()) {
-      // Readers may know these numbers from an earlier branch, where they meant other rows.
-      VARVE_ASSIGN_OR_RETURN(const SnapshotId retired,
-                             LastRetiredSnapshot(*main_.LatestState(), *ref));
-      record.set_last_id(static_cast<int64_t>(retired));
-      record.set_last_sequence(record.last_id());
-      record.set_last_lake_snapshot(retired);
-    }
     record.set_table_uuid(identity.uuid);
     record.set_folder(name_);
     VARVE_RETURN_IF_ERROR(CheckLakeIsServed(view, directories_));
@@ -147,7 +147,7 @@ class TableLoader {
                       TableHistory* history) ABSL_EXCLUSIVE_LOCKS_REQUIRED(folder->mutex) {
     const int64_t first_new_file = history->stored().next_file_id();
     TableChanges changes = TableChanges::kAny;
-    if (since.has_value()) {
+    if (since.has_value() && !history->empty()) {
       VARVE_ASSIGN_OR_RETURN(changes, FindTableChanges(view, key_.table, *since, first_new_file));
     }
     ExtensionLimits limits{.has_only_new_files = changes != TableChanges::kAny};
@@ -179,12 +179,13 @@ class TableLoader {
         const DerivedFile file,
         files->Write(".metadata.json", history->record().last_sequence(), metadata));
     VARVE_RETURN_IF_ERROR(history->Save(file.path, files));
-    return PutHistoryRecord(&main_, key_, &history->record());
+    return PutHistoryRecord(&main_, key_, history->record(), known_as_);
   }
 
   Catalog& catalog_;
   Catalog& main_;
   HistoryKey key_;
+  std::string known_as_;  // PATH or PATH@REF
   const ServeOptions& options_;
   TableDirectories directories_;  // before its turn
   std::string name_;              // of the folder, below the data path
@@ -193,10 +194,10 @@ class TableLoader {
 
 }  // namespace
 
-absl::StatusOr<TableMetadata> LoadTable(Catalog* catalog, int64_t table,
+absl::StatusOr<TableMetadata> LoadTable(Catalog* catalog, int64_t table, NamePathView path,
                                         const ServeOptions& options) {
   assert(options.lease > absl::ZeroDuration());
-  return TableLoader(catalog, table, &options).Run();
+  return TableLoader(catalog, table, path, &options).Run();
 }
 
 absl::Status CheckTable(const ReadView& view, const TableDirectories& directories, int64_t table,

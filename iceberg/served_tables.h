@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/name_path.h"
 #include "catalog/catalog.h"
 #include "iceberg/parquet_worker.h"
 
@@ -28,8 +29,9 @@ struct TableMetadata {
   std::string json;
 };
 
-// `catalog`: main or a ref. Errors: a refusal (refusal.h), Unavailable on a follower.
-absl::StatusOr<TableMetadata> LoadTable(Catalog* catalog, int64_t table,
+// `catalog`: main or a ref. `path`: by which the engine knows the table.
+// Errors: a refusal (refusal.h), Unavailable on a follower.
+absl::StatusOr<TableMetadata> LoadTable(Catalog* catalog, int64_t table, NamePathView path,
                                         const ServeOptions& options);
 
 // In bytes of the lake's files.

@@ -39,7 +39,7 @@ absl::StatusOr<Records> FindLiveRecords(Catalog* main) {
                      }));
     }
     if (is_live) live[key] = record;
-    if (!is_stored) VARVE_RETURN_IF_ERROR(PutHistoryRecord(main, key, nullptr));
+    if (!is_stored) VARVE_RETURN_IF_ERROR(RemoveHistoryRecord(main, key));
   }
   return live;
 }

@@ -170,6 +170,17 @@ void TableHistory::Restart(std::string place) {
   is_saved_ = false;
 }
 
+void TableHistory::AvoidIdsUpTo(SnapshotId last) {
+  const auto is_avoided = [&](int64_t id) { return id <= static_cast<int64_t>(last); };
+  if (std::ranges::any_of(stored_.snapshots(), [&](const proto::IcebergSnapshot& snapshot) {
+        return is_avoided(snapshot.id()) ||
+               (snapshot.has_parent() && is_avoided(snapshot.parent()));
+      })) {
+    Restart(stored_.place());
+  }
+  record_.set_last_lake_snapshot(std::max(record_.last_lake_snapshot(), last));
+}
+
 void TableHistory::Release(const std::string& path, int64_t sequence) {
   auto& released = *stored_.add_released();
   released.set_path(path);
@@ -201,7 +212,7 @@ absl::Status TableHistory::Add(const TableLoad& load, const TableSchema& schema,
   assert(Admits(schema));
   const auto lake_id = static_cast<int64_t>(addition.lake_snapshot);
   const bool is_taken =
-      record_.has_last_id() && addition.lake_snapshot <= record_.last_lake_snapshot();
+      record_.has_last_lake_snapshot() && addition.lake_snapshot <= record_.last_lake_snapshot();
   const proto::IcebergSnapshot* const last =
       stored_.snapshots().empty() ? nullptr : &*stored_.snapshots().rbegin();
   proto::IcebergSnapshot snapshot;
@@ -209,7 +220,7 @@ absl::Status TableHistory::Add(const TableLoad& load, const TableSchema& schema,
   const auto own_id = [&](std::string_view role) {
     return OwnSnapshotId(role, record_.table_uuid(), snapshot.sequence());
   };
-  snapshot.set_id(is_taken || addition.needs_own_id ? own_id("snapshot") : lake_id);
+  snapshot.set_id(is_taken ? own_id("snapshot") : lake_id);
   if (!empty())
     snapshot.set_parent(addition.breaks_ancestry ? own_id("missing") : record_.last_id());
   snapshot.set_lake_snapshot(addition.lake_snapshot);

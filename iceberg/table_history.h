@@ -25,7 +25,6 @@ class TableHistory {
     EntryChange change;
     std::set<std::string> stale_manifests = {};
     bool follows_gap = false;
-    bool needs_own_id = false;
     // It then gets a parent that does not exist, at which incremental readers fail.
     bool breaks_ancestry = false;
   };
@@ -51,6 +50,8 @@ class TableHistory {
   bool Admits(const TableSchema& schema) const;
   // Removes all snapshots. `place`: see the stored history.
   void Restart(std::string place);
+  // Gives no snapshot an id up to this one, and starts again if one has it.
+  void AvoidIdsUpTo(SnapshotId last);
   absl::Status Add(const TableLoad& load, const TableSchema& schema, const Addition& addition);
   // Notes that the last snapshot has the rows of this one of the lake.
   void Reach(SnapshotId lake_snapshot) { stored_.set_lake_snapshot(lake_snapshot); }

@@ -32,9 +32,9 @@ std::string RetiredKey(const Ref& ref) {
   return StrCat("retired/", ref.name.substr(0, ref.name.find(kSuccessorSuffix)));
 }
 
-// `main`: a commit or a state.
-absl::StatusOr<proto::RetiredCounters> ReadRetired(const auto& main, const Ref& ref) {
-  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, main.GetDefault(RetiredKey(ref)));
+absl::StatusOr<proto::RetiredCounters> ReadRetired(const Commit& commit, const Ref& ref) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
+                         commit.GetDefault(RetiredKey(ref)));
   proto::RetiredCounters retired;
   if (retired.ParseFromString(bytes.value_or(""))) return retired;
   return absl::DataLossError(StrCat("the retired counters of ", ref.Label(), " are malformed"));
@@ -230,11 +230,6 @@ absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogSt
   PutOwnKeys(ref->fork, keys, commit);
   if (is_base) PutOwnKeys(OwnerOfBase(ref->fork), keys, commit);
   return absl::OkStatus();
-}
-
-absl::StatusOr<SnapshotId> LastRetiredSnapshot(const CatalogState& main, const Ref& ref) {
-  VARVE_ASSIGN_OR_RETURN(const proto::RetiredCounters retired, ReadRetired(main, ref));
-  return retired.snapshot();
 }
 
 absl::Status RetireCounters(Commit* commit, const Ref& ref) {

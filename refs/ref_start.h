@@ -32,9 +32,6 @@ inline constexpr std::string_view kSuccessorSuffix = "~update";
 absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogState>& from,
                       Commit* commit, Ref* ref);
 
-// The last snapshot number that earlier branches of the ref's name have given out; 0: none.
-absl::StatusOr<SnapshotId> LastRetiredSnapshot(const CatalogState& main, const Ref& ref);
-
 // Requires: the base of the commit lists the ref.
 absl::Status RetireCounters(Commit* commit, const Ref& ref);
 

@@ -134,16 +134,25 @@ class IcebergHistoryTest(unittest.TestCase):
             self.assertEqual(set(self.engine.load("main", "t")) & set(known), set())
             self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, known[-1])
 
-    def test_a_snapshot_of_a_ref_with_several_changes_has_an_id_of_its_own(self):
-        self.server.varve("branch", "create", "b")
-        self.append(20)
-        self.server.varve("branch", "update", "b")
-        engine = iceberg.pyiceberg(self.server, "lake@b")
-        last = engine.load("main", "t")[-1]
-        self.duck.sql(COMPACT)
-        self.server.varve("branch", "update", "b")
-        self.assertNotIn(last, engine.load("main", "t"))
-        self.assertEqual(engine.history()[-1]["lake"], last)
+    def test_a_tag_that_is_made_again_gives_no_id_another_meaning(self):
+        self.append(20, 20)
+        seen = set()
+        for change in ("retract", "3"), ("restore", "t", "--to=2"), ("verify",), ("verify",):
+            self.server.varve("tag", "create", "g")
+            ids = set(iceberg.pyiceberg(self.server, "lake@g").load("main", "t"))
+            self.assertEqual(ids & seen, set())
+            seen |= ids
+            self.server.varve("tag", "drop", "g")
+            self.server.varve(*change)
+
+    def test_tables_that_swap_names_share_no_id(self):
+        self.duck.sql("CREATE TABLE u AS FROM t; BEGIN; INSERT INTO t VALUES (-1); INSERT INTO u VALUES (-2); COMMIT")
+        iceberg.pyiceberg(self.server).load("main", "u")
+        known = self.load()[-1]["id"]
+        self.duck.sql("ALTER TABLE t RENAME TO old; ALTER TABLE u RENAME TO t")
+        self.load()
+        self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, known)
+        self.assertIn(known, self.engine.load("main", "old"))
 
     def test_corrected_statistics_reach_the_manifests(self):
         for bound, found in ("5", 0), ("19", 1):

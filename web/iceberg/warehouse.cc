@@ -71,16 +71,16 @@ HttpResponse Warehouse::ListTables(int64_t schema) const {
   return JsonBody({{"identifiers", listed}});
 }
 
-HttpResponse Warehouse::Load(const HttpRequest& request, int64_t table, std::string_view name,
+HttpResponse Warehouse::Load(const HttpRequest& request, int64_t table, NamePathView path,
                              const ServeOptions& options) const {
   const std::string snapshots = request.Parameter("snapshots").value_or("all");
   if (snapshots != "all" && snapshots != "refs") {
     return ErrorBody(400, "snapshots must be all or refs");
   }
-  const absl::StatusOr<TableMetadata> loaded = LoadTable(catalog_, table, options);
+  const absl::StatusOr<TableMetadata> loaded = LoadTable(catalog_, table, path, options);
   if (!loaded.ok()) {
-    const std::string message =
-        StrCat("cannot serve table ", ShownName(name), " as Iceberg: ", MessageOf(loaded.status()));
+    const std::string message = StrCat("cannot serve table ", ShownName(path.back()),
+                                       " as Iceberg: ", MessageOf(loaded.status()));
     if (IsRefusal(loaded.status())) return ErrorBody(400, message);
     LogWarning(message);
     return ErrorBody(503, message);
@@ -111,8 +111,9 @@ HttpResponse Warehouse::Answer(const HttpRequest& request, std::span<const std::
                        StrCat("there is no table ", ShownName(path[2]), " in ", ShownName(name)),
                        "NoSuchTableException");
     }
-    return request.method == "GET" ? Load(request, table->id, path[2], options)
-                                   : HttpResponse{.status = 204};
+    return request.method == "GET"
+               ? Load(request, table->id, Within(names_->PathOf(*schema), path[2]), options)
+               : HttpResponse{.status = 204};
   }
   if (!schema.has_value()) {
     return ErrorBody(404, StrCat("there is no namespace ", ShownName(name)),

@@ -34,7 +34,7 @@ class Warehouse {
   std::optional<int64_t> FindNamespace(std::string_view name) const;
   HttpResponse ListNamespaces(int64_t parent) const;
   HttpResponse ListTables(int64_t schema) const;
-  HttpResponse Load(const HttpRequest& request, int64_t table, std::string_view name,
+  HttpResponse Load(const HttpRequest& request, int64_t table, NamePathView path,
                     const ServeOptions& options) const;
 
   Catalog* catalog_;
