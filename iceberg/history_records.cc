@@ -71,9 +71,14 @@ absl::StatusOr<proto::IcebergName> ReadNameRecord(const CatalogState& main,
 }
 
 absl::Status PutHistoryRecord(Catalog* main, HistoryKey key, const proto::IcebergRecord& record,
-                              const std::string& name) {
+                              const std::string& name, const proto::IcebergName& expected) {
   return main->Commit({.prepare = [&](Commit& commit) -> absl::Status {
-    VARVE_ASSIGN_OR_RETURN(proto::IcebergName named, ReadNameRecord(commit.base(), name));
+    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> stored,
+                           commit.GetDefault(StrCat(kNamePrefix, name)));
+    if (stored.value_or("") != expected.SerializeAsString()) {
+      return absl::AbortedError("another table has just been served under its name");
+    }
+    proto::IcebergName named = expected;
     named.set_table_uuid(record.table_uuid());
     named.set_last_lake_snapshot(std::max(named.last_lake_snapshot(), record.last_lake_snapshot()));
     commit.PutDefault(StrCat(kNamePrefix, name), named.SerializeAsString());

@@ -31,9 +31,10 @@ absl::StatusOr<std::map<HistoryKey, proto::IcebergRecord>> ReadHistoryRecords(
 // `name`: the ref's and the table's, in one spelling. An empty one if there is none.
 absl::StatusOr<proto::IcebergName> ReadNameRecord(const CatalogState& main,
                                                   const std::string& name);
-// Also notes that the history is served under this name.
+// Also notes that the history is served under this name. Aborted: the name's record is no longer
+// `expected`.
 absl::Status PutHistoryRecord(Catalog* main, HistoryKey key, const proto::IcebergRecord& record,
-                              const std::string& name);
+                              const std::string& name, const proto::IcebergName& expected);
 absl::Status RemoveHistoryRecord(Catalog* main, HistoryKey key);
 
 // Folders are named by their paths below the data path.

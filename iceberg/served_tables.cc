@@ -25,6 +25,7 @@ namespace varve::iceberg {
 namespace {
 
 constexpr int64_t kDefaultCopyBudget = 100'000'000'000;
+constexpr int kLoadAttempts = 5;
 
 struct TableIdentity {
   std::string uuid;  // Iceberg's
@@ -111,7 +112,7 @@ class TableLoader {
     const bool must_save = !next.is_saved() || has_new_name;
     if (must_save || served.metadata.empty()) {
       std::string metadata = WriteTableMetadata(next, LocationOf(folder->files->parent()));
-      if (must_save) VARVE_RETURN_IF_ERROR(Save(metadata, &*folder->files, &next));
+      if (must_save) VARVE_RETURN_IF_ERROR(Save(metadata, name, &*folder->files, &next));
       served.metadata = std::move(metadata);
     }
     served.history = std::move(next);
@@ -174,12 +175,13 @@ class TableLoader {
   }
 
   // No engine sees a snapshot before the next writer would.
-  absl::Status Save(const std::string& metadata, DerivedFolder* files, TableHistory* history) {
+  absl::Status Save(const std::string& metadata, const proto::IcebergName& name,
+                    DerivedFolder* files, TableHistory* history) {
     VARVE_ASSIGN_OR_RETURN(
         const DerivedFile file,
         files->Write(".metadata.json", history->record().last_sequence(), metadata));
     VARVE_RETURN_IF_ERROR(history->Save(file.path, files));
-    return PutHistoryRecord(&main_, key_, history->record(), known_as_);
+    return PutHistoryRecord(&main_, key_, history->record(), known_as_, name);
   }
 
   Catalog& catalog_;
@@ -197,7 +199,11 @@ class TableLoader {
 absl::StatusOr<TableMetadata> LoadTable(Catalog* catalog, int64_t table, NamePathView path,
                                         const ServeOptions& options) {
   assert(options.lease > absl::ZeroDuration());
-  return TableLoader(catalog, table, path, &options).Run();
+  absl::StatusOr<TableMetadata> loaded = absl::AbortedError("");
+  for (int attempt = 0; attempt < kLoadAttempts && absl::IsAborted(loaded.status()); ++attempt) {
+    loaded = TableLoader(catalog, table, path, &options).Run();
+  }
+  return loaded;
 }
 
 absl::Status CheckTable(const ReadView& view, const TableDirectories& directories, int64_t table,

@@ -1,9 +1,16 @@
 """A table's Iceberg history only grows, and an incremental reader gets exactly the appended rows, or an error."""
 
+import collections
+import contextlib
 import itertools
+import json
 import shutil
 import signal
+import threading
 import unittest
+import urllib.error
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import Server, iceberg
 from merge_fixture import COMPACT, EXPIRE, FLUSH
@@ -153,6 +160,35 @@ class IcebergHistoryTest(unittest.TestCase):
         self.load()
         self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, known)
         self.assertIn(known, self.engine.load("main", "old"))
+
+    def test_loads_during_a_swap_give_no_id_to_both_tables(self):
+        self.duck.sql("CREATE TABLE u AS FROM t")
+        root, done, owners = f"{iceberg.catalog_uri(self.server)}/v1", threading.Event(), collections.defaultdict(set)
+
+        def get(path):
+            with urllib.request.urlopen(f"{root}/{path}") as answer:
+                return json.load(answer)
+
+        def load():
+            path = get("config")["overrides"]["prefix"] + "/namespaces/main/tables/t"
+            while not done.is_set():
+                with contextlib.suppress(urllib.error.HTTPError):  # it has lost the race five times
+                    metadata = get(path)["metadata"]
+                    for snapshot in metadata["snapshots"]:
+                        owners[snapshot["snapshot-id"]].add(metadata["table-uuid"])
+
+        with ThreadPoolExecutor() as pool:
+            loads = [pool.submit(load) for _ in range(3)]
+            try:
+                for _ in range(30):
+                    self.duck.sql("BEGIN; INSERT INTO t VALUES (1); INSERT INTO u VALUES (2); COMMIT; BEGIN;"
+                                  "ALTER TABLE t RENAME TO x; ALTER TABLE u RENAME TO t; ALTER TABLE x RENAME TO u;"
+                                  "COMMIT")
+            finally:
+                done.set()
+        for each in loads:
+            each.result()
+        self.assertEqual({len(tables) for tables in owners.values()}, {1})
 
     def test_corrected_statistics_reach_the_manifests(self):
         for bound, found in ("5", 0), ("19", 1):
