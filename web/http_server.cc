@@ -153,12 +153,16 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string&
                             nullptr};
   mg_callbacks callbacks{};
   callbacks.log_message = LogNothing;
-  server->context_ = mg_start(&callbacks, /*user_data=*/nullptr, settings);
+  // Before the first request, which the library would answer with 404.
+  callbacks.init_context = [](const mg_context* context) {
+    mg_set_request_handler(const_cast<mg_context*>(context), "/**", AnswerRequest,
+                           mg_get_user_data(context));
+  };
+  server->context_ = mg_start(&callbacks, server.get(), settings);
   if (server->context_ == nullptr) {
     return absl::UnavailableError(StrCat("cannot listen on ", listen, " for HTTP; ",
                                          server->options_.flag, " chooses another address"));
   }
-  mg_set_request_handler(server->context_, "/**", AnswerRequest, server.get());
   mg_server_port ports{};
   mg_get_server_ports(server->context_, 1, &ports);
   server->port_ = static_cast<uint16_t>(ports.port);
