@@ -154,7 +154,8 @@ absl::Status DataFiles::AddTo(TableStep* step) {
   if (copied_bytes > step->copy_budget) {
     return Refusal(StrCat("it needs converted copies of ", copied_bytes,
                           " bytes of files, and its budget has room for ", step->copy_budget),
-                   StrCat("raise the setting ", kIcebergCopyBudgetSetting, ", or ", kCopyTable));
+                   StrCat("raise the setting ", kIcebergCopyBudgetSetting, ", or ", kCopyTable,
+                          ", casting to types that need no copies"));
   }
   for (size_t i = 0; i < shown.size(); ++i) {
     auto& [file, served] = shown[i];

@@ -60,7 +60,7 @@ absl::Status AddStatistics(const TableSchema& schema, const Field& field, const 
   for (const std::string_view bound : {"min_value", "max_value"}) {
     if (IsOutOfRange(*field.type, statistics.Text(bound))) {
       return Refusal(StrCat("column ", schema.PathOf(field), " has a value in ", file.path(),
-                            " that is out of Iceberg's range"),
+                            " that is out of Iceberg's range, perhaps in a deleted row"),
                      StrCat(kCopyTable, ", replacing infinities and the time 24:00"));
     }
   }

@@ -46,7 +46,8 @@ absl::StatusOr<proto::IcebergResult> ParquetWorker::Ask(proto::IcebergJob job,
   const absl::StatusOr<proto::FoldResult> result = process_->Ask(request, options_.is_cancelled);
   if (result.ok()) return result->iceberg();
   if (!IsRefusal(result.status())) return result.status();
-  return Refusal(StrCat(subject, ": ", MessageOf(result.status())), kCopyTable);
+  return Refusal(StrCat(subject, ": ", MessageOf(result.status())),
+                 StrCat(kCopyTable, ", replacing any such value"));
 }
 
 absl::StatusOr<NewFile> ParquetWorker::Write(proto::IcebergJob job, std::string_view subject) {

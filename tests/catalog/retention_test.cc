@@ -308,7 +308,8 @@ TEST_F(RetentionTest, ReadingBelowTheFloorNamesTheNearestRetained) {
   ASSERT_TRUE(Place("p", 3).ok());
   RaiseFloor(7);
   const absl::Time now = absl::Now();
-  const CatalogState& state = *catalog_->LatestState();
+  const std::shared_ptr<const CatalogState> latest = catalog_->LatestState();
+  const CatalogState& state = *latest;
   ExpectError(CheckReadable(state, 5, now), absl::StatusCode::kNotFound,
               "snapshot 5 is no longer retained (retained from 7); the nearest that is: 3 and 7");
   ExpectError(CheckReadable(state, 1, now), absl::StatusCode::kNotFound, "the nearest that is: 3");
