@@ -317,7 +317,8 @@ class WorkerRowMerger : public RowMerger {
     job->set_row_id_shift(request.row_id_shift);
     job->set_accepts_agreement(request.accepts_agreement);
     job->set_replaces_files(request.replaces_files);
-    job->set_counts_by_values(request.only_counts && request.goal.has_value());
+    job->set_counts_by_values(request.only_counts && request.goal.has_value() &&
+                              !request.counts_by_ids);
     job->set_only_counts(request.only_counts);
     job->set_skips_if_unchanged(request.skips_if_unchanged);
     job->set_has_whole_target(!request.target.has_value() || request.goal.has_value());

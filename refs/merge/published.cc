@@ -77,7 +77,8 @@ absl::StatusOr<Absence> FindAbsence(const ReadView& view, int64_t table, Snapsho
 }
 
 // The snapshot at which the branch has brought a table back as it was dropped, if main has
-// brought back all its rows too. Main may have expired its undrop, and added rows by then.
+// brought back all its rows too. Main may have expired its undrop, and added rows by then: only
+// the ids tell those from equal ones that it has not brought back.
 absl::StatusOr<std::optional<SnapshotId>> FindCommonUndrop(const MergeSides& sides, int64_t table,
                                                            RowMerger* merger) {
   const SnapshotId fork = sides.fork.snapshot();
@@ -96,9 +97,9 @@ absl::StatusOr<std::optional<SnapshotId>> FindCommonUndrop(const MergeSides& sid
   VARVE_ASSIGN_OR_RETURN(
       const bool differs,
       RowDifference({dropped, table}, {back, table}, std::nullopt, merger).ChangesRows());
-  VARVE_ASSIGN_OR_RETURN(
-      const bool lacks_rows,
-      RowDifference({back_on_main, table}, {dropped, table}, std::nullopt, merger).AddsRows());
+  VARVE_ASSIGN_OR_RETURN(const bool lacks_rows,
+                         RowDifference({back_on_main, table}, {back, table}, std::nullopt, merger)
+                             .AddsRows(RowDifference::Matching::kByIdsAndValues));
   return differs || lacks_rows ? std::nullopt : std::optional(on_branch.back);
 }
 

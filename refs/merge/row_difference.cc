@@ -28,13 +28,15 @@ absl::StatusOr<bool> RowDifference::IsStoredAlike() {
   return stored->empty() && !stored->has_new_ids;
 }
 
-absl::StatusOr<std::optional<RowDifference::Counts>> RowDifference::Count() {
+absl::StatusOr<std::optional<RowDifference::Counts>> RowDifference::Count(Matching matching) {
   if (merger_ == nullptr) return std::nullopt;
-  const absl::StatusOr<RowMergeResult> rows = merger_->Merge({.side = from_.view,
-                                                              .table = from_.table,
-                                                              .base = from_.view.snapshot(),
-                                                              .goal = to_,
-                                                              .only_counts = true});
+  const absl::StatusOr<RowMergeResult> rows =
+      merger_->Merge({.side = from_.view,
+                      .table = from_.table,
+                      .base = from_.view.snapshot(),
+                      .goal = to_,
+                      .only_counts = true,
+                      .counts_by_ids = matching == Matching::kByIdsAndValues});
   if (absl::IsFailedPrecondition(rows.status())) return std::nullopt;
   VARVE_RETURN_IF_ERROR(rows.status());
   return Counts{.added = rows->rows_added, .deleted = rows->rows_deleted};
@@ -52,7 +54,7 @@ absl::StatusOr<bool> RowDifference::ChangesRows() {
   return !counts.has_value() || counts->added > 0 || counts->deleted > 0;
 }
 
-absl::StatusOr<bool> RowDifference::AddsRows() {
+absl::StatusOr<bool> RowDifference::AddsRows(Matching matching) {
   VARVE_ASSIGN_OR_RETURN(const StoredDifference* const stored, Stored());
   if (stored->least_growth > 0) return true;
   const auto only_loses_rows = [](const auto& file) {
@@ -62,7 +64,7 @@ absl::StatusOr<bool> RowDifference::AddsRows() {
                                        std::ranges::all_of(stored->changed, only_loses_rows))) {
     return false;
   }
-  VARVE_ASSIGN_OR_RETURN(const std::optional<Counts> counts, Count());
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Counts> counts, Count(matching));
   return !counts.has_value() || counts->added > 0;
 }
 

@@ -24,6 +24,8 @@ class RowDifference {
     int64_t deleted = 0;
   };
 
+  enum class Matching : uint8_t { kByValues, kByIdsAndValues };
+
   // `listed`: all that was done to the table in between, if that is known. `merger` may be null.
   RowDifference(TableState from, TableState to, std::optional<Acts> listed, RowMerger* merger)
       : from_(std::move(from)), to_(std::move(to)), listed_(std::move(listed)), merger_(merger) {}
@@ -31,11 +33,11 @@ class RowDifference {
   // Whether they have the same files and inlined rows, under the same ids.
   absl::StatusOr<bool> IsStoredAlike();
   absl::StatusOr<bool> ChangesRows();
-  absl::StatusOr<bool> AddsRows();
+  absl::StatusOr<bool> AddsRows(Matching matching = Matching::kByValues);
   // Whether it may store rows whose ids are below `first_new_id`, as an update or a restore does.
   absl::StatusOr<bool> MayAddOldRows(int64_t first_new_id);
   // Reads the files that differ. nullopt: they cannot be read.
-  absl::StatusOr<std::optional<Counts>> Count();
+  absl::StatusOr<std::optional<Counts>> Count(Matching matching = Matching::kByValues);
 
  private:
   bool MayHaveDone(const Acts& acts) const;

@@ -122,6 +122,16 @@ class ReplacementTest(StatesCase):
         self.merge("b")
         self.assertRaisesRegex(CommandError, "name t does not exist", self.duck.sql, "DETACH b; FROM m.t")
 
+    def test_new_rows_are_not_taken_for_equal_ones_that_an_undrop_brings_back(self):
+        for rows in 2, 50:
+            load = insert("t", 1000, rows)
+            self.start("CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, 50) + load + "DROP TABLE t")
+            self.branch()
+            self.varve("undrop", "t", "--ref=b")
+            self.varve("restore", "t", "--to=2")
+            self.on("m", load + EXPIRE)
+            self.assert_refused("changed on both sides")
+
     def test_scalar_and_table_macros_have_names_of_their_own(self):
         scalar, table = "CREATE MACRO z(a) AS a + 1;", "CREATE MACRO z() AS TABLE SELECT 5 AS y;"
         both = "SELECT z(y) FROM z()"
