@@ -177,16 +177,12 @@ class HistoryExtension {
                                     .change = served.ChangeTo(step.goal),
                                     .follows_gap = !has_same_past_ || events.count > 1 ||
                                                    (events.count > 0 && files_->IsSpanned(from()))};
-    const bool loses_files = !addition.change.removed.empty();
-    const size_t new_files = addition.change.added.size();
-    VARVE_RETURN_IF_ERROR(Classify(events, &step, &addition));
+    VARVE_ASSIGN_OR_RETURN(const bool reaches_goal, Classify(events, &step, &addition));
     if (history_.empty() || !has_same_past_ || !addition.change.empty() || events.alters) {
       VARVE_RETURN_IF_ERROR(history_.Add(load_, schema, addition));
     }
     history_.Reach(to);
-    has_goal_ = addition.operation != "append" ||
-                (!loses_files && addition.change.added.size() == new_files &&
-                 !files_->IsSpanned(step.from));
+    has_goal_ = reaches_goal;
     has_same_past_ = true;
     return absl::OkStatus();
   }
@@ -201,7 +197,9 @@ class HistoryExtension {
   }
 
   // Makes the change an append if it can be one, even if the lake has other files for earlier rows.
-  absl::Status Classify(const Events& events, TableStep* step, TableHistory::Addition* addition) {
+  // Returns whether it still leads to the files that the catalog has.
+  absl::StatusOr<bool> Classify(const Events& events, TableStep* step,
+                                TableHistory::Addition* addition) {
     const auto adds = [&](bool deletes) {
       return std::ranges::any_of(addition->change.added, [&](const EntryRef& entry) {
         return (entry->kind() == Entry::DELETES) == deletes;
@@ -209,16 +207,19 @@ class HistoryExtension {
     };
     if (history_.empty()) {
       addition->operation = adds(/*deletes=*/true) ? "overwrite" : "append";
-      return absl::OkStatus();
+      return true;
     }
     const int64_t growth = CountLiveRows(step->goal) - CountLiveRows(step->served.entries());
     const bool has_same_form = step->schema.form == history_.stored().form();
     if (has_same_past_ && events.begins_rows && !events.ends_rows && has_same_form) {
       VARVE_RETURN_IF_ERROR(files_->AddMergedAppends(step));
       if (CountLiveRows(step->appended) == growth) {
+        const bool is_whole_change = addition->change.removed.empty() &&
+                                     addition->change.added.size() == step->appended.size() &&
+                                     !files_->IsSpanned(step->from);
         addition->operation = "append";
         addition->change = {.added = step->appended};
-        return absl::OkStatus();
+        return is_whole_change;
       }
     }
     bool keeps_rows = !events.begins_rows && !events.ends_rows;
@@ -227,13 +228,13 @@ class HistoryExtension {
     }
     if (keeps_rows && has_same_past_ && growth == 0) {
       addition->operation = addition->change.empty() ? "append" : "replace";
-      return absl::OkStatus();
+      return true;
     }
     addition->operation =
         has_same_past_ && growth < 0 && !adds(/*deletes=*/false) ? "delete" : "overwrite";
     const bool is_one_update = !addition->follows_gap && events.ends_rows;
     addition->breaks_ancestry = !has_same_past_ || (events.begins_rows && !is_one_update);
-    return absl::OkStatus();
+    return true;
   }
 
   const TableLoad& load_;

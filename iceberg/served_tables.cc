@@ -25,7 +25,6 @@ namespace varve::iceberg {
 namespace {
 
 constexpr int64_t kDefaultCopyBudget = 100'000'000'000;
-constexpr int kLoadAttempts = 5;
 
 struct TableIdentity {
   std::string uuid;  // Iceberg's
@@ -127,7 +126,7 @@ class TableLoader {
     VARVE_ASSIGN_OR_RETURN(proto::IcebergRecord record,
                            ReadHistoryRecord(*main_.LatestState(), key_));
     VARVE_ASSIGN_OR_RETURN(const TableIdentity identity, ReadTableIdentity(view, key_.table));
-    if (identity.schema < 0) return absl::UnavailableError("the table has just been dropped");
+    if (identity.schema < 0) return absl::AbortedError("the table has just been dropped");
     if (record.table_uuid() != identity.uuid) record.Clear();
     if (served->history.has_value() && served->history->is_saved() &&
         served->history->record().history_path() == record.history_path() &&
@@ -160,7 +159,7 @@ class TableLoader {
     if (changes == TableChanges::kNone && !limits.has_corrected_statistics) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, LoadDirectories(catalog_, view));
     if (directories.data_path() != directories_.data_path()) {
-      return absl::UnavailableError("the lake has just been relocated");
+      return absl::AbortedError("the lake has just been relocated");
     }
     VARVE_ASSIGN_OR_RETURN(const bool is_registered,
                            IsFolderRegistered(*main_.LatestState(), name_));
@@ -199,11 +198,7 @@ class TableLoader {
 absl::StatusOr<TableMetadata> LoadTable(Catalog* catalog, int64_t table, NamePathView path,
                                         const ServeOptions& options) {
   assert(options.lease > absl::ZeroDuration());
-  absl::StatusOr<TableMetadata> loaded = absl::AbortedError("");
-  for (int attempt = 0; attempt < kLoadAttempts && absl::IsAborted(loaded.status()); ++attempt) {
-    loaded = TableLoader(catalog, table, path, &options).Run();
-  }
-  return loaded;
+  return TableLoader(catalog, table, path, &options).Run();
 }
 
 absl::Status CheckTable(const ReadView& view, const TableDirectories& directories, int64_t table,

@@ -30,7 +30,8 @@ struct TableMetadata {
 };
 
 // `catalog`: main or a ref. `path`: by which the engine knows the table.
-// Errors: a refusal (refusal.h), Unavailable on a follower.
+// Errors: a refusal (refusal.h), Unavailable on a follower, Aborted if the name must be looked up
+// again.
 absl::StatusOr<TableMetadata> LoadTable(Catalog* catalog, int64_t table, NamePathView path,
                                         const ServeOptions& options);
 

@@ -8,13 +8,12 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/action.h"
+#include "lake/option_values.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 
 namespace varve {
 namespace {
-
-constexpr std::string_view kInliningLimitKey = "data_inlining_row_limit";
 
 absl::Status RefuseInlinedRows(const ReadView& view, int64_t table, std::string_view column) {
   std::string name;
@@ -58,7 +57,7 @@ bool ExportInlining::KeepsRow(const RelationSchema& relation, std::span<const Da
   if (relation.id == kInlinedDataTables) {
     return cell("table_name").is_null() || !omitted_.contains(cell("table_name").bytes());
   }
-  return relation.id != kMetadata || cell("key") != Datum::Bytes(kInliningLimitKey) ||
+  return relation.id != kMetadata || cell("key") != Datum::Bytes(kInliningOption) ||
          cell("scope_id").is_null() || !tables_.contains(cell("scope_id").int64_value());
 }
 
@@ -71,7 +70,7 @@ absl::Status ExportInlining::ForEachAddedRow(
     return row[*relation.columns.Find(name)];
   };
   for (const int64_t table : tables_) {
-    cell("key") = Datum::Bytes(kInliningLimitKey);
+    cell("key") = Datum::Bytes(kInliningOption);
     cell("value") = Datum::Bytes("0");
     cell("scope") = Datum::Bytes("table");
     cell("scope_id") = Datum::Int64(table);

@@ -9,11 +9,11 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/definitions.h"
+#include "lake/option_values.h"
 
 namespace varve {
 namespace {
 
-constexpr std::string_view kInliningOption = "data_inlining_row_limit";
 // DuckLake's columns in data files (_ducklake_internal_row_id, …) and, from 1.1 on, in the tables
 // of inlined rows.
 constexpr std::string_view kReservedPrefix = "_ducklake_";

@@ -36,7 +36,7 @@ struct Option {
 };
 constexpr auto kOptions = std::to_array<Option>({
     {"auto_compact", OptionKind::kBoolean},
-    {"data_inlining_row_limit", OptionKind::kCount},
+    {kInliningOption, OptionKind::kCount},
     {"delete_older_than", OptionKind::kInterval, false},
     {"expire_older_than", OptionKind::kInterval, false},
     {"hive_file_pattern", OptionKind::kBoolean},

@@ -13,6 +13,8 @@
 
 namespace varve {
 
+inline constexpr std::string_view kInliningOption = "data_inlining_row_limit";
+
 // The most bytes of one table that the Iceberg catalog serves as converted copies.
 inline constexpr std::string_view kIcebergCopyBudgetSetting = "varve_iceberg_copy_bytes";
 

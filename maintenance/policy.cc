@@ -131,9 +131,9 @@ absl::StatusOr<TablePolicy> LakeOptions::PolicyOf(int64_t table,
       return BadOption("rewrite_delete_threshold", *value, "between 0 and 1");
     }
   }
-  if (const std::string* const value = Find("data_inlining_row_limit", table, schema)) {
+  if (const std::string* const value = Find(kInliningOption, table, schema)) {
     policy.inlining_limit = ParseNumber<int64_t>(*value).value_or(-1);
-    if (policy.inlining_limit < 0) return BadOption("data_inlining_row_limit", *value, "a number");
+    if (policy.inlining_limit < 0) return BadOption(kInliningOption, *value, "a number");
   }
   for (const auto& [key, of_copy] : kParquetOptions) {
     if (const std::string* const value = Find(key, table, schema)) {

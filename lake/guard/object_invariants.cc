@@ -1,5 +1,6 @@
 // Schemas, tables, views and macros, and the tags, partitionings and sort orders attached to them.
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,15 +45,15 @@ void InspectPlaceInSchema(LakeSide* lake, const VisitedRow& object) {
 }
 
 // Scalar and table macros have names of their own.
-std::string MacroKind(LakeSide* lake, const VisitedRow& object) {
-  std::string kind;
+std::optional<NameSpace> MacroSpace(LakeSide* lake, const VisitedRow& object) {
+  std::optional<NameSpace> space;
   if (object.relation().id == kMacro) {
     lake->Any(kMacroImpl, {object.Key(0)}, [&](const VisitedRow& implementation) {
-      kind = implementation.Text("type");
+      space = SpaceOfMacro(implementation.Text("type"));
       return true;
     });
   }
-  return kind;
+  return space;
 }
 
 void InspectName(LakeSide* lake, const VisitedRow& object) {
@@ -64,7 +65,7 @@ void InspectName(LakeSide* lake, const VisitedRow& object) {
       if (LifetimesOverlap(LifetimeOf(object), LifetimeOf(other)) &&
           other.Int(named.schema_column) == schema &&
           EqualsIgnoreCase(other.Text(named.name_column), object.Text(own.name_column)) &&
-          MacroKind(lake, other) == MacroKind(lake, object)) {
+          MacroSpace(lake, other) == MacroSpace(lake, object)) {
         lake->Report(Rule::kNameRepeated,
                      StrCat(RowLabel(object), " has the name of ", RowLabel(other)),
                      own.relation == kMacro ? kMacroImpl : RelationId{0});

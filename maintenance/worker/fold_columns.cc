@@ -14,11 +14,6 @@
 namespace varve {
 namespace {
 
-const ParquetField* FindField(const std::vector<ParquetField>& fields, int64_t id) {
-  const auto found = std::ranges::find(fields, id, &ParquetField::id);
-  return found == fields.end() ? nullptr : &*found;
-}
-
 using Columns = std::vector<ParquetField>;
 
 // The later one among equals.

@@ -20,11 +20,6 @@
 namespace varve {
 namespace {
 
-const ParquetField* FieldWithId(const std::vector<ParquetField>& fields, int64_t id) {
-  const auto found = std::ranges::find(fields, id, &ParquetField::id);
-  return found == fields.end() ? nullptr : &*found;
-}
-
 proto::FoldColumn WithServedTypes(proto::FoldColumn column) {
   if (column.has_served_type()) column.set_type(column.served_type());
   for (proto::FoldColumn& field : *column.mutable_fields()) field = WithServedTypes(field);
@@ -92,7 +87,7 @@ absl::StatusOr<std::string> Convert(const proto::FoldColumn& column, const Parqu
   for (int i = 0; i < column.fields_size(); ++i) {
     const proto::FoldColumn& field = column.fields(i);
     const ParquetField* const inner =
-        is_struct ? FieldWithId(stored->fields, field.id()) : &stored->fields[i];
+        is_struct ? FindField(stored->fields, field.id()) : &stored->fields[i];
     const std::string part = inner == nullptr || column.type() == "list"
                                  ? item
                                  : StrCat("struct_extract_at(", is_struct ? value : item, ", ",
@@ -114,7 +109,7 @@ absl::StatusOr<std::string> QueryOfCopy(const proto::IcebergCopy& job,
   const auto& in_path = job.input().path_columns();
   std::vector<std::string> items;
   for (proto::FoldColumn column : job.columns()) {
-    const ParquetField* stored = FieldWithId(layout.columns, column.id());
+    const ParquetField* stored = FindField(layout.columns, column.id());
     if (const auto constant = std::ranges::find(in_path, column.id(), &proto::FoldColumn::id);
         constant != in_path.end()) {
       stored = nullptr;
@@ -144,7 +139,7 @@ std::vector<ParquetField> CommonLeaves(const std::vector<ParquetField>& fields,
                                        const std::vector<ParquetField>& others) {
   std::vector<ParquetField> common;
   for (ParquetField field : fields) {
-    const ParquetField* const other = FieldWithId(others, field.id);
+    const ParquetField* const other = FindField(others, field.id);
     if (other == nullptr) continue;
     const bool is_same_leaf =
         field.fields.empty() && !field.type.empty() && field.type == other->type;

@@ -168,6 +168,11 @@ absl::Status EncryptFile(DuckDbConnection* duckdb, proto::FoldFile* file) {
 
 }  // namespace
 
+const ParquetField* FindField(const std::vector<ParquetField>& fields, int64_t id) {
+  const auto found = std::ranges::find(fields, id, &ParquetField::id);
+  return found == fields.end() ? nullptr : &*found;
+}
+
 bool ParquetField::HasShapeOf(const ParquetField& other) const {
   return id == other.id && type == other.type && is_collection == other.is_collection &&
          std::ranges::equal(fields, other.fields, [](const auto& one, const auto& another) {

@@ -37,6 +37,9 @@ struct ParquetField {
   bool HasType(std::string_view of_leaf) const;  // itself, or in a field
 };
 
+// Null if none of them has this id.
+const ParquetField* FindField(const std::vector<ParquetField>& fields, int64_t id);
+
 struct ParquetLayout {
   std::vector<ParquetField> columns;  // without DuckLake's own two
   bool has_row_ids = false;

@@ -1,14 +1,12 @@
 """A table's Iceberg history only grows, and an incremental reader gets exactly the appended rows, or an error."""
 
 import collections
-import contextlib
 import itertools
 import json
 import shutil
 import signal
 import threading
 import unittest
-import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
@@ -161,9 +159,9 @@ class IcebergHistoryTest(unittest.TestCase):
         self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, known)
         self.assertIn(known, self.engine.load("main", "old"))
 
-    def test_loads_during_a_swap_give_no_id_to_both_tables(self):
-        self.duck.sql("CREATE TABLE u AS FROM t")
-        root, done, owners = f"{iceberg.catalog_uri(self.server)}/v1", threading.Event(), collections.defaultdict(set)
+    def load_beside(self, sql):
+        """The metadata that three engines get while `sql` runs 30 times."""
+        root, done, loaded = f"{iceberg.catalog_uri(self.server)}/v1", threading.Event(), []
 
         def get(path):
             with urllib.request.urlopen(f"{root}/{path}") as answer:
@@ -172,23 +170,32 @@ class IcebergHistoryTest(unittest.TestCase):
         def load():
             path = get("config")["overrides"]["prefix"] + "/namespaces/main/tables/t"
             while not done.is_set():
-                with contextlib.suppress(urllib.error.HTTPError):  # it has lost the race five times
-                    metadata = get(path)["metadata"]
-                    for snapshot in metadata["snapshots"]:
-                        owners[snapshot["snapshot-id"]].add(metadata["table-uuid"])
+                loaded.append(get(path)["metadata"])
 
         with ThreadPoolExecutor() as pool:
             loads = [pool.submit(load) for _ in range(3)]
             try:
                 for _ in range(30):
-                    self.duck.sql("BEGIN; INSERT INTO t VALUES (1); INSERT INTO u VALUES (2); COMMIT; BEGIN;"
-                                  "ALTER TABLE t RENAME TO x; ALTER TABLE u RENAME TO t; ALTER TABLE x RENAME TO u;"
-                                  "COMMIT")
+                    self.duck.sql(sql)
             finally:
                 done.set()
         for each in loads:
             each.result()
+        return loaded
+
+    def test_loads_during_a_swap_give_no_id_to_both_tables(self):
+        self.duck.sql("CREATE TABLE u AS FROM t")
+        owners = collections.defaultdict(set)
+        for metadata in self.load_beside(
+                "BEGIN; INSERT INTO t VALUES (1); INSERT INTO u VALUES (2); COMMIT; BEGIN;"
+                "ALTER TABLE t RENAME TO x; ALTER TABLE u RENAME TO t; ALTER TABLE x RENAME TO u; COMMIT"):
+            for snapshot in metadata["snapshots"]:
+                owners[snapshot["snapshot-id"]].add(metadata["table-uuid"])
         self.assertEqual({len(tables) for tables in owners.values()}, {1})
+
+    def test_a_load_beside_a_rebuild_gets_one_of_the_tables(self):
+        loaded = self.load_beside("CREATE OR REPLACE TABLE t AS FROM t")
+        self.assertEqual({metadata["snapshots"][-1]["summary"]["total-records"] for metadata in loaded}, {"20"})
 
     def test_corrected_statistics_reach_the_manifests(self):
         for bound, found in ("5", 0), ("19", 1):

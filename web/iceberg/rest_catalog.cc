@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
 #include "admin/served_directory.h"
+#include "base/log.h"
 #include "base/percent_encoding.h"
 #include "base/strings.h"
 #include "base/text.h"
@@ -36,6 +37,8 @@ constexpr auto kEndpoints = std::to_array<std::string_view>({
 // Not announced, since reports are discarded. Older clients send them anyway.
 constexpr std::string_view kMetricsEndpoint =
     "POST /v1/{prefix}/namespaces/{namespace}/tables/{table}/metrics";
+
+constexpr int kLoadAttempts = 20;
 
 // Java clients write a space as '+'.
 std::vector<std::string> SegmentsOf(const HttpRequest& request) {
@@ -146,12 +149,19 @@ HttpResponse RestCatalog::AnswerIn(const std::string& warehouse, const HttpReque
     return JsonBody(
         {{"defaults", Json::object()}, {"overrides", overrides}, {"endpoints", kEndpoints}});
   }
-  const absl::StatusOr<Warehouse> opened =
-      Warehouse::Open(lake->catalog.get(), admission->caller.RightsIn(lake->schema));
-  if (!opened.ok()) return ErrorBody(500, MessageOf(opened.status()));
   ServeOptions options = options_;
   options.is_cancelled = request.is_cancelled;
-  return opened->Answer(request, *path, options);
+  for (int attempt = 1;; ++attempt) {
+    const absl::StatusOr<Warehouse> opened =
+        Warehouse::Open(lake->catalog.get(), admission->caller.RightsIn(lake->schema));
+    if (!opened.ok()) return ErrorBody(500, MessageOf(opened.status()));
+    absl::StatusOr<HttpResponse> response = opened->Answer(request, *path, options);
+    if (response.ok()) return *std::move(response);
+    if (!absl::IsAborted(response.status()) || attempt == kLoadAttempts) {
+      LogWarning(MessageOf(response.status()));
+      return ErrorBody(503, MessageOf(response.status()));
+    }
+  }
 }
 
 }  // namespace varve::iceberg

@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
-#include "base/log.h"
 #include "base/percent_encoding.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -71,8 +70,8 @@ HttpResponse Warehouse::ListTables(int64_t schema) const {
   return JsonBody({{"identifiers", listed}});
 }
 
-HttpResponse Warehouse::Load(const HttpRequest& request, int64_t table, NamePathView path,
-                             const ServeOptions& options) const {
+absl::StatusOr<HttpResponse> Warehouse::Load(const HttpRequest& request, int64_t table,
+                                             NamePathView path, const ServeOptions& options) const {
   const std::string snapshots = request.Parameter("snapshots").value_or("all");
   if (snapshots != "all" && snapshots != "refs") {
     return ErrorBody(400, "snapshots must be all or refs");
@@ -82,8 +81,7 @@ HttpResponse Warehouse::Load(const HttpRequest& request, int64_t table, NamePath
     const std::string message = StrCat("cannot serve table ", ShownName(path.back()),
                                        " as Iceberg: ", MessageOf(loaded.status()));
     if (IsRefusal(loaded.status())) return ErrorBody(400, message);
-    LogWarning(message);
-    return ErrorBody(503, message);
+    return absl::Status(loaded.status().code(), message);
   }
   const std::string tag = StrCat("\"", FileKey("").Add(loaded->path).Add(snapshots).Hash(), "\"");
   HttpResponse response = {.status = 304};
@@ -96,8 +94,9 @@ HttpResponse Warehouse::Load(const HttpRequest& request, int64_t table, NamePath
   return response;
 }
 
-HttpResponse Warehouse::Answer(const HttpRequest& request, std::span<const std::string> path,
-                               const ServeOptions& options) const {
+absl::StatusOr<HttpResponse> Warehouse::Answer(const HttpRequest& request,
+                                               std::span<const std::string> path,
+                                               const ServeOptions& options) const {
   const std::string name = path.empty() ? request.Parameter("parent").value_or("") : path[0];
   if (path.empty() && name.empty()) return ListNamespaces(kTopLevel);
   std::optional<int64_t> schema = FindNamespace(name);
@@ -111,9 +110,8 @@ HttpResponse Warehouse::Answer(const HttpRequest& request, std::span<const std::
                        StrCat("there is no table ", ShownName(path[2]), " in ", ShownName(name)),
                        "NoSuchTableException");
     }
-    return request.method == "GET"
-               ? Load(request, table->id, Within(names_->PathOf(*schema), path[2]), options)
-               : HttpResponse{.status = 204};
+    if (request.method != "GET") return HttpResponse{.status = 204};
+    return Load(request, table->id, Within(names_->PathOf(*schema), path[2]), options);
   }
   if (!schema.has_value()) {
     return ErrorBody(404, StrCat("there is no namespace ", ShownName(name)),
@@ -121,7 +119,7 @@ HttpResponse Warehouse::Answer(const HttpRequest& request, std::span<const std::
   }
   if (path.empty()) return ListNamespaces(*schema);
   if (path.size() == 2) return ListTables(*schema);
-  if (request.method == "HEAD") return {.status = 204};
+  if (request.method == "HEAD") return HttpResponse{.status = 204};
   return JsonBody({{"namespace", names_->PathOf(*schema)}, {"properties", Json::object()}});
 }
 

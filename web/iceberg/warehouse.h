@@ -24,8 +24,9 @@ class Warehouse {
   static absl::StatusOr<Warehouse> Open(Catalog* catalog, const LakeRights& rights);
 
   // `path`: the decoded segments after "namespaces". Requires: the request changes nothing.
-  HttpResponse Answer(const HttpRequest& request, std::span<const std::string> path,
-                      const ServeOptions& options) const;
+  // Fails if a table cannot be loaded for now. Aborted: the lake has changed since Open.
+  absl::StatusOr<HttpResponse> Answer(const HttpRequest& request, std::span<const std::string> path,
+                                      const ServeOptions& options) const;
 
  private:
   explicit Warehouse(Catalog* catalog) : catalog_(catalog) {}
@@ -34,8 +35,8 @@ class Warehouse {
   std::optional<int64_t> FindNamespace(std::string_view name) const;
   HttpResponse ListNamespaces(int64_t parent) const;
   HttpResponse ListTables(int64_t schema) const;
-  HttpResponse Load(const HttpRequest& request, int64_t table, NamePathView path,
-                    const ServeOptions& options) const;
+  absl::StatusOr<HttpResponse> Load(const HttpRequest& request, int64_t table, NamePathView path,
+                                    const ServeOptions& options) const;
 
   Catalog* catalog_;
   std::shared_ptr<const NameIndex> names_;
