@@ -113,9 +113,19 @@ absl::Status MergeInputs::AddTargetRows(absl::FunctionRef<bool(int64_t row_id)> 
                                         proto::MergeJob* job) {
   proto::MergeInput role;
   role.set_is_target(true);
-  return AddInlined(
-      *request_.target, role,
-      [&](const VisitedRow& row) { return row.is_live() && is_chosen(row.Key(0)); }, job);
+  // A drop leaves inlined rows without an end, but its table has lost them.
+  const auto& [target, table] = *request_.target;
+  SnapshotId dropped = 0;
+  VARVE_RETURN_IF_ERROR(CommitView(target.state())
+                            .ForEachRow(CommitView::Side::kBefore, kTable, {table},
+                                        VersionSet::kBoth, [&](const VisitedRow& version) {
+                                          dropped = std::max(dropped, version.end());
+                                          return absl::OkStatus();
+                                        }));
+  const auto is_stored = [&](const VisitedRow& row) {
+    return row.is_live() && (IsCurrent(dropped) || row.begin() >= dropped) && is_chosen(row.Key(0));
+  };
+  return AddInlined(*request_.target, role, is_stored, job);
 }
 
 absl::Status MergeInputs::AddChangesOfSide(proto::MergeJob* job) {

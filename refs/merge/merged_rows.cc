@@ -11,6 +11,7 @@
 #include "catalog/upkeep/deletion_queue.h"
 #include "lake/definitions.h"
 #include "lake/table_statistics.h"
+#include "refs/merge/branch_changes.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -32,6 +33,7 @@ class MergedRowStaging {
       : table_(table), next_file_id_(*next_file_id), target_(*target) {}
 
   absl::Status Run(const RowMergeResult& merged, const Shifts& shifts) {
+    VARVE_RETURN_IF_ERROR(EndInlinedRowsAtDrop());
     if (!merged.target_files.empty()) VARVE_RETURN_IF_ERROR(ReadDeleteFiles());
     for (const auto& [id, ends] : merged.target_files) VARVE_RETURN_IF_ERROR(EndRows(id, ends));
     for (const auto& [id, ends] : merged.kept_files) {
@@ -83,6 +85,25 @@ class MergedRowStaging {
     if (!end.has_value()) return absl::OkStatus();
     version.row.Set(*relation->end_column, Datum::Int64(*end));
     return target_.Update(relation, {version.handle, version.begin}, version.row.values());
+  }
+
+  // As the side's undrop has, whose changes to stored rows are left out.
+  absl::Status EndInlinedRowsAtDrop() {
+    VARVE_ASSIGN_OR_RETURN(const auto table, LastVersion(target_.base(), kTable, table_));
+    if (!table.has_value() || IsCurrent(table->end)) return absl::OkStatus();
+    for (const RelationRef& relation : target_.base().relations().relations()) {
+      const std::optional<InlinedName> name = ParseInlinedName(relation->name);
+      if (!name.has_value() || name->table_id != table_ || name->has_deletes()) continue;
+      const auto end_row = [&](const VisitedRow& row) {
+        return row.begin() < table->end
+                   ? End(relation, StagedVersionOf(row), static_cast<int64_t>(table->end))
+                   : absl::OkStatus();
+      };
+      VARVE_RETURN_IF_ERROR(
+          CommitView(target_.base().state())
+              .ForEachRow(CommitView::Side::kBefore, relation->id, {}, VersionSet::kLive, end_row));
+    }
+    return absl::OkStatus();
   }
 
   absl::Status EraseAndSchedule(const StagedVersion& file) {

@@ -202,7 +202,30 @@ class OutcomeCheck {
                : Breach(name, "would have other columns than its last writer has left");
   }
 
-  // The inlined rows of a dropped table have no end, so an undrop cannot be counted by its changes.
+  // What the drop of a table has left without an end. nullopt: also files, which are not counted.
+  absl::StatusOr<std::optional<int64_t>> CountRowsLeftByDrop(int64_t table) const {
+    constexpr auto kBefore = CommitView::Side::kBefore;
+    VARVE_ASSIGN_OR_RETURN(const bool has_files,
+                           commit_.AnyRow(kBefore, kDataFile, {table}, VersionSet::kLive,
+                                          [](const VisitedRow&) { return true; }));
+    if (has_files) return std::nullopt;
+    int64_t rows = 0;
+    const auto count = [&](const VisitedRow&) {
+      ++rows;
+      return absl::OkStatus();
+    };
+    const auto add_listed = [&](const VisitedRow& listing) {
+      const RelationRef relation =
+          commit_.transaction().base().relations().FindByName(listing.Text("table_name"));
+      return relation == nullptr
+                 ? absl::OkStatus()
+                 : commit_.ForEachRow(kBefore, relation->id, {}, VersionSet::kLive, count);
+    };
+    VARVE_RETURN_IF_ERROR(
+        commit_.ForEachRow(kBefore, kInlinedDataTables, {table}, VersionSet::kLive, add_listed));
+    return rows;
+  }
+
   absl::Status CheckGrowth() const {
     VARVE_ASSIGN_OR_RETURN(auto staged, CountGrowth(commit_));
     std::map<int64_t, CountRange> reported;
@@ -210,13 +233,14 @@ class OutcomeCheck {
       staged[expected_.id_on_target(table).value_or(-1)];
       reported[expected_.id_on_target(table).value_or(-1)] = rows;
     }
-    for (const auto& [table, rows] : staged) {
+    for (auto& [table, rows] : staged) {
       const Outline::Object* const result = result_.Find(table);
-      VARVE_ASSIGN_OR_RETURN(
-          const bool was_stored,
-          commit_.AnyRow(CommitView::Side::kBefore, kTable, {table}, VersionSet::kBoth,
-                         [](const VisitedRow&) { return true; }));
-      if (result == nullptr || (was_stored && target_.Find(table) == nullptr)) continue;
+      if (result == nullptr) continue;
+      if (target_.Find(table) == nullptr) {
+        VARVE_ASSIGN_OR_RETURN(const std::optional<int64_t> left, CountRowsLeftByDrop(table));
+        if (!left.has_value()) continue;
+        rows.Add({*left, *left});
+      }
       if (reported[table].most < rows.least || reported[table].least > rows.most) {
         return Breach(result->name, StrCat("would grow by ", rows.least, " rows, not by ",
                                            reported[table].least));

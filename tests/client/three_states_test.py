@@ -89,6 +89,21 @@ class ReplacementTest(StatesCase):
                 self.assertEqual((int(table["rows_added"]), int(table["rows_deleted"])), (rows, 0))
             self.assertEqual(self.count(), rows)
 
+    def test_inlined_rows_that_a_branch_removes_after_an_undrop_stay_removed(self):
+        for change, flags in (("DELETE FROM t WHERE i = 200", ["--squash"]),
+                              ("UPDATE t SET s = 'x' WHERE i = 200", ["--squash"]),
+                              ("DELETE FROM t WHERE i = 200;" + FLUSH + COMPACT, [])):
+            for last in "", insert("t", 300, 1):
+                with self.subTest(change, last=last):
+                    self.start(f"{BASE} BEGIN; {last} DROP TABLE t; COMMIT")
+                    self.branch()
+                    self.on("m", "CREATE TABLE other (i INT)")
+                    self.varve("undrop", "t", "--ref=b")
+                    self.on("b", change)
+                    rows = self.on("b", "FROM t")
+                    self.merge("b", *flags)
+                    self.assertCountEqual(self.on("m", "FROM t"), rows)
+
     def undrop_on_both_sides(self, on_main, on_branch):
         self.start(BASE + "DROP TABLE t")
         self.branch()
