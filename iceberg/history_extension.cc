@@ -177,14 +177,14 @@ class HistoryExtension {
                                     .change = served.ChangeTo(step.goal),
                                     .follows_gap = !has_same_past_ || events.count > 1 ||
                                                    (events.count > 0 && files_->IsSpanned(from()))};
-    VARVE_ASSIGN_OR_RETURN(const bool reaches_goal, Classify(events, &step, &addition));
+    VARVE_RETURN_IF_ERROR(Classify(events, &step, &addition));
     if (history_.empty() || !has_same_past_ || !addition.change.empty() || events.alters) {
       VARVE_RETURN_IF_ERROR(history_.Add(load_, schema, addition));
     }
     history_.Reach(to);
-    has_goal_ = reaches_goal;
+    has_goal_ = !addition.has_replaced_files;
     has_same_past_ = true;
-    return absl::OkStatus();
+    return has_goal_ ? absl::OkStatus() : Step(to);
   }
 
   absl::Status RenewMetrics() {
@@ -197,9 +197,7 @@ class HistoryExtension {
   }
 
   // Makes the change an append if it can be one, even if the lake has other files for earlier rows.
-  // Returns whether it still leads to the files that the catalog has.
-  absl::StatusOr<bool> Classify(const Events& events, TableStep* step,
-                                TableHistory::Addition* addition) {
+  absl::Status Classify(const Events& events, TableStep* step, TableHistory::Addition* addition) {
     const auto adds = [&](bool deletes) {
       return std::ranges::any_of(addition->change.added, [&](const EntryRef& entry) {
         return (entry->kind() == Entry::DELETES) == deletes;
@@ -207,19 +205,19 @@ class HistoryExtension {
     };
     if (history_.empty()) {
       addition->operation = adds(/*deletes=*/true) ? "overwrite" : "append";
-      return true;
+      return absl::OkStatus();
     }
     const int64_t growth = CountLiveRows(step->goal) - CountLiveRows(step->served.entries());
     const bool has_same_form = step->schema.form == history_.stored().form();
     if (has_same_past_ && events.begins_rows && !events.ends_rows && has_same_form) {
       VARVE_RETURN_IF_ERROR(files_->AddMergedAppends(step));
       if (CountLiveRows(step->appended) == growth) {
-        const bool is_whole_change = addition->change.removed.empty() &&
-                                     addition->change.added.size() == step->appended.size() &&
-                                     !files_->IsSpanned(step->from);
+        addition->has_replaced_files = !addition->change.removed.empty() ||
+                                       addition->change.added.size() != step->appended.size() ||
+                                       files_->IsSpanned(step->from);
         addition->operation = "append";
         addition->change = {.added = step->appended};
-        return is_whole_change;
+        return absl::OkStatus();
       }
     }
     bool keeps_rows = !events.begins_rows && !events.ends_rows;
@@ -228,13 +226,20 @@ class HistoryExtension {
     }
     if (keeps_rows && has_same_past_ && growth == 0) {
       addition->operation = addition->change.empty() ? "append" : "replace";
-      return true;
+      return absl::OkStatus();
     }
     addition->operation =
         has_same_past_ && growth < 0 && !adds(/*deletes=*/false) ? "delete" : "overwrite";
-    const bool is_one_update = !addition->follows_gap && events.ends_rows;
+    bool is_one_update = !addition->follows_gap && events.begins_rows && events.ends_rows;
+    if (is_one_update) {  // an expired append leaves no trace if all its rows were updated
+      VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
+                             FindRetained(*load_.view.state(), {}, now_));
+      is_one_update = std::ranges::any_of(retained.runs(), [&](const SnapshotInterval& run) {
+        return run.begin <= step->from + 1 && step->to < run.end;
+      });
+    }
     addition->breaks_ancestry = !has_same_past_ || (events.begins_rows && !is_one_update);
-    return true;
+    return absl::OkStatus();
   }
 
   const TableLoad& load_;

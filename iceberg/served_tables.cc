@@ -156,7 +156,10 @@ class TableLoader {
           limits.has_corrected_statistics,
           HasCorrectedStatistics(view, key_.table, history->stored().csn(), first_new_file));
     }
-    if (changes == TableChanges::kNone && !limits.has_corrected_statistics) return absl::OkStatus();
+    if (changes == TableChanges::kNone && !limits.has_corrected_statistics) {
+      history->Reach(view.snapshot());
+      return absl::OkStatus();
+    }
     VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, LoadDirectories(catalog_, view));
     if (directories.data_path() != directories_.data_path()) {
       return absl::AbortedError("the lake has just been relocated");

@@ -220,7 +220,7 @@ absl::Status TableHistory::Add(const TableLoad& load, const TableSchema& schema,
   const auto own_id = [&](std::string_view role) {
     return OwnSnapshotId(role, record_.table_uuid(), snapshot.sequence());
   };
-  snapshot.set_id(is_taken ? own_id("snapshot") : lake_id);
+  snapshot.set_id(is_taken || addition.has_replaced_files ? own_id("snapshot") : lake_id);
   if (!empty())
     snapshot.set_parent(addition.breaks_ancestry ? own_id("missing") : record_.last_id());
   snapshot.set_lake_snapshot(addition.lake_snapshot);
@@ -258,7 +258,9 @@ absl::Status TableHistory::Add(const TableLoad& load, const TableSchema& schema,
     stored_.mutable_snapshots()->rbegin()->set_superseded_millis(absl::ToUnixMillis(absl::Now()));
   record_.set_last_id(snapshot.id());
   record_.set_last_sequence(snapshot.sequence());
-  record_.set_last_lake_snapshot(std::max(record_.last_lake_snapshot(), addition.lake_snapshot));
+  if (!addition.has_replaced_files) {
+    record_.set_last_lake_snapshot(std::max(record_.last_lake_snapshot(), addition.lake_snapshot));
+  }
   *stored_.add_snapshots() = std::move(snapshot);
   is_saved_ = false;
   return absl::OkStatus();

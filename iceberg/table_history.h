@@ -27,6 +27,8 @@ class TableHistory {
     bool follows_gap = false;
     // It then gets a parent that does not exist, at which incremental readers fail.
     bool breaks_ancestry = false;
+    // An append to files that the lake has replaced. It leaves DuckLake's id to the next addition.
+    bool has_replaced_files = false;
   };
 
   // An empty one, whose numbers follow the record's.

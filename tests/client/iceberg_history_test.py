@@ -109,6 +109,23 @@ class IcebergHistoryTest(unittest.TestCase):
         self.assertEqual(self.load()[-1]["operation"], "overwrite")
         self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, last)
 
+    def test_an_expired_append_whose_rows_were_all_updated_is_an_error(self):
+        last = self.load()[-1]["id"]
+        self.append(2)
+        self.duck.sql("UPDATE t SET i = -i")
+        self.server.varve("expire", str(last + 1))
+        self.load()
+        self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, last)
+
+    def test_ducklakes_id_of_an_append_has_the_files_of_the_lake(self):
+        self.append(20)
+        last = self.load()[-1]["id"]
+        rows = self.append(20)
+        self.duck.sql(COMPACT)
+        history = self.load()
+        self.assertEqual([one["operation"] for one in history[-2:]], ["append", "replace"])
+        self.assertEqual((history[-1]["id"], self.engine.planned_files(), self.appended(last)), (last + 1, 1, rows))
+
     def test_a_retraction_removes_the_snapshots_that_it_has_changed(self):
         self.duck.sql("UPDATE t SET i = -1 - i")
         self.append(20)
