@@ -111,7 +111,11 @@ class MergePlanner {
   }
 
   absl::Status Forget(const std::set<int64_t>& objects) {
-    for (const int64_t id : objects) objects_.erase(id);
+    for (const int64_t id : objects) {
+      objects_.erase(id);
+      plan_.merged_rows.erase(id);
+      if (transient_.contains(id)) changes_.dropped_tables.erase(id);
+    }
     return LeaveOut(objects, &changes_);
   }
 
@@ -179,6 +183,10 @@ class MergePlanner {
       object->Refuse(object->by_rows);
       return false;
     }
+    if (transient_.contains(table)) {
+      VARVE_ASSIGN_OR_RETURN(const auto last, LastVersion(sides_.branch, kTable, table));
+      if (last.has_value()) changes_.dropped_tables[table] = static_cast<int64_t>(last->end);
+    }
     VARVE_ASSIGN_OR_RETURN(RowMergeRequest request, RequestFor(table, *object));
     request.only_counts = has_conflict;
     request.skips_if_unchanged = is_same;
@@ -214,8 +222,13 @@ class MergePlanner {
       const ObjectDefinition& now = states->branch;
       object.columns = DescribeColumnChanges(then, now);
       if (!is_open) continue;
-      if (transient_.contains(id)) {  // with the others, which may lie in it
-        taken_back.insert(transient_.begin(), transient_.end());
+      if (transient_.contains(id)) {
+        if (object.kind == "table" && object.conflict.empty()) {  // it may yet be undropped
+          VARVE_RETURN_IF_ERROR(ResolveTable(id, /*is_same=*/false, &object).status());
+          object.rows_added = object.rows_deleted = 0;
+          if (object.conflict.empty()) continue;
+        }
+        taken_back.insert(transient_.begin(), transient_.end());  // the others may lie in it
         continue;
       }
       bool is_taken_back = then == now;

@@ -1,8 +1,11 @@
 #include "refs/merge/merged_rows.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "base/status.h"
@@ -33,7 +36,7 @@ class MergedRowStaging {
       : table_(table), next_file_id_(*next_file_id), target_(*target) {}
 
   absl::Status Run(const RowMergeResult& merged, const Shifts& shifts) {
-    VARVE_RETURN_IF_ERROR(EndInlinedRowsAtDrop());
+    VARVE_RETURN_IF_ERROR(EndRowsLeftByDrop(merged));
     if (!merged.target_files.empty()) VARVE_RETURN_IF_ERROR(ReadDeleteFiles());
     for (const auto& [id, ends] : merged.target_files) VARVE_RETURN_IF_ERROR(EndRows(id, ends));
     for (const auto& [id, ends] : merged.kept_files) {
@@ -87,17 +90,29 @@ class MergedRowStaging {
     return target_.Update(relation, {version.handle, version.begin}, version.row.values());
   }
 
-  // As the side's undrop has, whose changes to stored rows are left out.
-  absl::Status EndInlinedRowsAtDrop() {
-    VARVE_ASSIGN_OR_RETURN(const auto table, LastVersion(target_.base(), kTable, table_));
-    if (!table.has_value() || IsCurrent(table->end)) return absl::OkStatus();
+  // A drop leaves inlined rows without an end. They get the one that the side's undrop has given
+  // them, whose changes to stored rows are left out.
+  absl::Status EndRowsLeftByDrop(const RowMergeResult& merged) {
+    VARVE_ASSIGN_OR_RETURN(const auto dropped, LastVersion(target_.base(), kTable, table_));
+    if (!dropped.has_value() || IsCurrent(dropped->end)) return absl::OkStatus();
+    SnapshotId back = kNoEnd;
+    VARVE_RETURN_IF_ERROR(
+        CommitView(&target_).ForEachRow(CommitView::Side::kAfter, kTable, {table_},
+                                        VersionSet::kBoth, [&](const VisitedRow& version) {
+                                          if (version.begin() > dropped->end)
+                                            back = std::min(back, version.begin());
+                                          return absl::OkStatus();
+                                        }));
+    if (back == kNoEnd) return absl::OkStatus();
+    std::set<std::pair<std::string_view, std::string_view>> located;  // they get their end later
+    for (const auto& row : merged.target_rows) located.emplace(row.relation, row.handle);
     for (const RelationRef& relation : target_.base().relations().relations()) {
       const std::optional<InlinedName> name = ParseInlinedName(relation->name);
       if (!name.has_value() || name->table_id != table_ || name->has_deletes()) continue;
       const auto end_row = [&](const VisitedRow& row) {
-        return row.begin() < table->end
-                   ? End(relation, StagedVersionOf(row), static_cast<int64_t>(table->end))
-                   : absl::OkStatus();
+        if (located.contains({relation->name, row.version().handle})) return absl::OkStatus();
+        const SnapshotId end = row.begin() < dropped->end ? dropped->end : back;
+        return End(relation, StagedVersionOf(row), static_cast<int64_t>(end));
       };
       VARVE_RETURN_IF_ERROR(
           CommitView(target_.base().state())

@@ -86,7 +86,8 @@ absl::StatusOr<std::optional<SnapshotId>> FindCommonUndrop(const MergeSides& sid
   VARVE_ASSIGN_OR_RETURN(const Absence on_branch, FindAbsence(sides.branch, table, fork));
   if (on_branch.back == kNoEnd || !on_branch.last_shown.has_value()) return std::nullopt;
   VARVE_ASSIGN_OR_RETURN(const Absence on_main, FindAbsence(sides.main, table, sides.ref->shared));
-  if (on_main.back == kNoEnd) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now_on_main, ReadDefinition(sides.main, table));
+  if (on_main.back == kNoEnd || !now_on_main.exists()) return std::nullopt;
   const ReadView dropped(sides.branch.state(), *on_branch.last_shown);
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition definition, ReadDefinition(dropped, table));
   const ReadView back(sides.branch.state(), on_branch.back);

@@ -104,6 +104,32 @@ class ReplacementTest(StatesCase):
                     self.merge("b", *flags)
                     self.assertCountEqual(self.on("m", "FROM t"), rows)
 
+    def test_a_table_that_a_branch_has_flushed_and_dropped_is_undropped_as_it_left_it(self):
+        for table in "t", "new":
+            self.start(BASE + "DROP TABLE t")
+            self.branch()
+            self.on("m", "CREATE TABLE other (i INT)")
+            self.varve("undrop", "t", "--ref=b")
+            self.on("b", f"CREATE TABLE new AS FROM t WHERE i >= 200; {insert(table, 300, 2)}"
+                         f"DELETE FROM {table} WHERE i = 200; {FLUSH}")
+            rows = self.on("b", f"FROM {table}")
+            self.on("b", f"DROP TABLE {table}")
+            self.merge("b")
+            self.varve("undrop", table)
+            self.assertCountEqual(self.on("m", f"FROM {table}"), rows)
+
+    def test_a_child_undrops_what_its_squashed_parent_has_written_and_dropped(self):
+        self.diverge("", insert("t", 300, 1) + "DROP TABLE t")
+        self.branch("child", "--from=b")
+        self.varve("undrop", "t", "--ref=child")
+        self.merge("b", "--squash")
+        self.merge("child")
+        self.assertEqual(self.on("m", "SELECT i FROM t ORDER BY i"), [(i,) for i in (*range(20, 203), 300)])
+
+    def test_an_undrop_conflicts_with_mains_later_drop(self):
+        self.undrop_on_both_sides("DROP TABLE t", "FROM t")
+        self.assert_refused("changed on both sides")
+
     def undrop_on_both_sides(self, on_main, on_branch):
         self.start(BASE + "DROP TABLE t")
         self.branch()
