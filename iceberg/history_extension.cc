@@ -230,14 +230,15 @@ class HistoryExtension {
     }
     addition->operation =
         has_same_past_ && growth < 0 && !adds(/*deletes=*/false) ? "delete" : "overwrite";
-    bool is_one_update = !addition->follows_gap && events.begins_rows && events.ends_rows;
-    if (is_one_update) {  // an expired append leaves no trace if all its rows were updated
-      VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
-                             FindRetained(*load_.view.state(), {}, now_));
-      is_one_update = std::ranges::any_of(retained.runs(), [&](const SnapshotInterval& run) {
-        return run.begin <= step->from + 1 && step->to < run.end;
-      });
-    }
+    // Expiry may have erased all that showed an earlier append or delete.
+    VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
+                           FindRetained(*load_.view.state(), {}, now_));
+    addition->follows_gap |=
+        step->to > step->from + 1 &&
+        std::ranges::none_of(retained.runs(), [&](const SnapshotInterval& run) {
+          return run.begin <= step->from && step->to < run.end;
+        });
+    const bool is_one_update = !addition->follows_gap && events.ends_rows;
     addition->breaks_ancestry = !has_same_past_ || (events.begins_rows && !is_one_update);
     return absl::OkStatus();
   }

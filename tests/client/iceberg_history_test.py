@@ -117,6 +117,12 @@ class IcebergHistoryTest(unittest.TestCase):
         self.load()
         self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, last)
 
+    def test_travel_by_time_begins_after_a_delete_whose_snapshot_is_not_known(self):
+        last = self.load()[-1]["id"]
+        self.duck.sql(f"DELETE FROM t; CALL ducklake_expire_snapshots('lake', versions => [{last}]);"
+                      "CREATE TABLE other (i INT)")
+        self.assertEqual([one["lake"] for one in self.load() if one["is_logged"]], [last + 2])
+
     def test_ducklakes_id_of_an_append_has_the_files_of_the_lake(self):
         self.append(20)
         last = self.load()[-1]["id"]
