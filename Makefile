@@ -172,9 +172,9 @@ fuzz: packages
 	    build/fuzz/bin/$$fuzzer -max_total_time=$(FUZZ_SECONDS) build/fuzz/corpus/$$fuzzer || exit 1; \
 	done
 
-soak: packages
+soak: client packages pyiceberg
 	$(call build,release,varve)
-	@python3 tests/soak/soak.py --varve="$(CURDIR)/build/release/bin/varve" --minutes=$(SOAK_MINUTES)
+	@$(WITH_CLIENT) /usr/bin/python3 -B -m tests.soak.production --minutes=$(SOAK_MINUTES)
 
 demo: client build-packages
 	$(call build,release,varve)

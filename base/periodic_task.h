@@ -1,14 +1,15 @@
-// Work that a thread of its own does again and again.
+// Work that is done again and again, in the background.
 //
-// Thread-safety: Wake from any thread, at any time. Ownership: owns its thread; Stop and the
-// destructor wait for the work that runs.
+// All tasks of a process share threads. One is started whenever the others are busy, so a task that
+// blocks delays no other, and a task that waits for its time takes none.
+//
+// Thread-safety: Wake from any thread, at any time. Ownership: Stop and the destructor wait for the
+// work that runs.
 #pragma once
 
-#include <condition_variable>
 #include <functional>
-#include <mutex>
+#include <memory>
 #include <string>
-#include <thread>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -18,27 +19,23 @@ namespace varve {
 
 class PeriodicTask {
  public:
-  PeriodicTask() = default;
-  ~PeriodicTask() { Stop(); }
+  PeriodicTask();
+  ~PeriodicTask();
   PeriodicTask(const PeriodicTask&) = delete;
   PeriodicTask& operator=(const PeriodicTask&) = delete;
 
   // Runs `work` now, and then one `period` after each beginning. An error is logged after `doing`,
-  // unless it is that of the time before.
+  // unless it is that of the time before. Throws as std::thread does. Call once.
   void Start(std::string doing, absl::Duration period, std::function<absl::Status()> work);
   // The next time is as soon as can be.
   void Wake();
   void Stop();
 
  private:
-  // false: it was stopped.
-  bool WaitUntil(absl::Time time);
+  struct Task;
+  class Scheduler;
 
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  bool is_woken_ = false;
-  bool is_stopped_ = false;
-  std::thread thread_;
+  const std::unique_ptr<Task> task_;
 };
 
 }  // namespace varve

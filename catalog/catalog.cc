@@ -18,6 +18,7 @@
 #include "catalog/commit_log.h"
 #include "catalog/commit_queue.h"
 #include "catalog/committers.h"
+#include "catalog/lasting_listener.h"
 #include "catalog/lineage.h"
 #include "catalog/lost_commits.h"
 #include "catalog/recent_commits.h"
@@ -95,7 +96,9 @@ struct Catalog::State {
   std::shared_ptr<const CatalogState> current;
 
   std::mutex listeners_mutex;
-  std::map<std::type_index, std::unique_ptr<CommitListener>> listeners;
+  const std::shared_ptr<LastingListeners> lasting = std::make_shared<LastingListeners>();
+  std::map<std::type_index, std::shared_ptr<CommitListener>> listeners = {
+      {typeid(LastingListeners), lasting}};
 
   CatalogMemory memory{{
       .latest = [this] { return Current(); },
@@ -408,9 +411,12 @@ ColumnarTier& Catalog::columnar_tier() const {
 CommitListener& Catalog::FindListener(const std::type_info& type,
                                       std::unique_ptr<CommitListener> (*make)()) const {
   const std::lock_guard<std::mutex> lock(state_->listeners_mutex);
-  std::unique_ptr<CommitListener>& listener = state_->listeners[type];
+  std::shared_ptr<CommitListener>& listener = state_->listeners[type];
   if (listener == nullptr) {
     listener = make();
+    if (auto fresh = std::dynamic_pointer_cast<LastingListener>(listener)) {
+      listener = state_->lasting->Choose(type, std::move(fresh));
+    }
   }
   return *listener;
 }

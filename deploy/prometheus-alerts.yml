@@ -33,7 +33,15 @@ groups:
           severity: critical
         annotations:
           summary: 'A file of lake {{ $labels.lake }} is damaged or missing.'
-          description: 'Put the file back, or restore a backup. With --store, restart this server with an empty directory.'
+          description: 'Put the file back, or restore a backup. With --store and --catalog, restart this server with an empty directory.'
+      - alert: VarveLakeCannotBeOpened
+        expr: 'varve_fault{fault="open_failed"} == 1'
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Lake {{ $labels.lake }} cannot be opened.'
+          description: '/readyz names the error. The server tries again within a minute.'
       - alert: VarveStoreUnreachable
         expr: 'varve_fault{fault="store_unreachable"} == 1'
         for: 0m
@@ -129,3 +137,27 @@ groups:
         annotations:
           summary: 'Maintenance of lake {{ $labels.lake }} keeps failing.'
           description: 'varve.maintenance_log has the errors.'
+      - alert: VarveAbandonedCommits
+        expr: 'varve_abandoned_commits > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Lake {{ $labels.lake }} has commits whose files are gone.'
+          description: 'Queries of their tables fail. varve abandoned lists them, and varve retract takes them back.'
+      - alert: VarveFollowerBehind
+        expr: 'varve_shared_log_follower_lag_seconds > 30'
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A follower lags behind the shared log.'
+          description: 'Its readers see old snapshots, and a failover would be slow. Its log has the errors.'
+      - alert: VarveCertificateExpires
+        expr: 'varve_certificate_expiry_seconds - time() < 14 * 86400'
+        for: 0m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The TLS certificate expires within two weeks.'
+          description: 'Replace its files, and send the server SIGHUP.'

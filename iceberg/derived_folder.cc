@@ -135,6 +135,19 @@ std::vector<std::string> DerivedFolder::FindUnnamed(const std::set<std::string>&
   return unnamed;
 }
 
+DerivedFolder::Unnamed DerivedFolder::unnamed() const {
+  Unnamed unnamed;
+  for (const auto& [path, listed] : files_) {
+    if (listed.unnamed_since.has_value()) unnamed[path] = *listed.unnamed_since;
+  }
+  return unnamed;
+}
+
+void DerivedFolder::SetUnnamed(const Unnamed& unnamed) {
+  assert(files_.empty());
+  for (const auto& [path, since] : unnamed) files_[path].unnamed_since = since;
+}
+
 std::vector<std::string> DerivedFolder::paths() const {
   std::vector<std::string> paths;
   paths.reserve(files_.size());

@@ -84,6 +84,11 @@ class DerivedFolder {
 
   // Notes that all other files are unnamed now. Returns those that have been so for `period`.
   std::vector<std::string> FindUnnamed(const std::set<std::string>& named, absl::Duration period);
+  // Since when, by path and SteadyNow.
+  using Unnamed = std::map<std::string, absl::Time>;
+  Unnamed unnamed() const;
+  // Takes over those of an earlier instance. Requires: it has not been listed yet.
+  void SetUnnamed(const Unnamed& unnamed);
   std::vector<std::string> paths() const;
   absl::Status Remove(const std::vector<std::string>& paths);
 

@@ -13,7 +13,7 @@ absl::Status ServedFolder::List(const TableDirectories& directories, const std::
   if (!files.has_value()) {
     VARVE_ASSIGN_OR_RETURN(auto storage,
                            DataFolder::Open(directories.data_path(), OpenObjectStore));
-    files.emplace(std::move(storage), path);
+    files.emplace(std::move(storage), path).SetUnnamed(std::exchange(unnamed_at_closing, {}));
   }
   return files->List();
 }
@@ -38,6 +38,29 @@ std::string ServedLake::ScratchOf(const Catalog& main) {
   std::error_code ignored;
   if (!std::exchange(has_cleared_scratch_, true)) std::filesystem::remove_all(path, ignored);
   return path;
+}
+
+std::map<std::string, std::shared_ptr<ServedFolder>> ServedLake::folders() {
+  const MutexLock lock(&mutex_);
+  return folders_;
+}
+
+bool ServedLake::AwaitsSweep() {
+  for (const auto& [path, folder] : folders()) {
+    const MutexLock lock(&folder->mutex);
+    if (!folder->files.has_value() || !folder->files->unnamed().empty()) return true;
+  }
+  return false;
+}
+
+void ServedLake::NoteClosing() {
+  for (const auto& [path, folder] : folders()) {
+    const MutexLock lock(&folder->mutex);
+    if (folder->files.has_value()) folder->unnamed_at_closing = folder->files->unnamed();
+    folder->files.reset();
+    folder->facts = {};
+    folder->tables.clear();
+  }
 }
 
 std::string FolderOfTable(const TableDirectories& directories, int64_t table) {

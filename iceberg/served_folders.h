@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
-#include "catalog/commit_listener.h"
+#include "catalog/lasting_listener.h"
 #include "iceberg/history_records.h"
 #include "iceberg/table_history.h"
 
@@ -33,21 +33,27 @@ struct ServedFolder {
   std::optional<DerivedFolder> files ABSL_GUARDED_BY(mutex);
   FileFacts facts ABSL_GUARDED_BY(mutex);
   std::map<HistoryKey, ServedTable> tables ABSL_GUARDED_BY(mutex);
+  DerivedFolder::Unnamed unnamed_at_closing ABSL_GUARDED_BY(mutex);
 
   // `path`: its own.
   absl::Status List(const TableDirectories& directories, const std::string& path)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
 };
 
-class ServedLake : public CommitListener {
+class ServedLake : public LastingListener {
  public:
   std::shared_ptr<ServedFolder> FolderAt(const std::string& path);
   // Removes the folders that nobody uses, but for these.
   void KeepOnly(const std::set<std::string>& paths);
   // The first call removes what a crash has left there.
   std::string ScratchOf(const Catalog& main);
+  // Whether a later sweep has work, even if nothing changes.
+  bool AwaitsSweep();
+  void NoteClosing() override;
 
  private:
+  std::map<std::string, std::shared_ptr<ServedFolder>> folders();
+
   Mutex mutex_;
   std::map<std::string, std::shared_ptr<ServedFolder>> folders_ ABSL_GUARDED_BY(mutex_);
   bool has_cleared_scratch_ ABSL_GUARDED_BY(mutex_) = false;

@@ -44,7 +44,7 @@ void RemoveAbandonedFolders(const std::filesystem::path& root) {
   std::error_code error;
   for (std::filesystem::directory_iterator entry(root, error), end; !error && entry != end;
        entry.increment(error)) {
-    if (!entry->path().filename().string().starts_with(kFolderPrefix)) continue;
+    if (!JobFolder::IsScratchName(entry->path().filename().string())) continue;
     if (const int lock = LockFolder(entry->path()); lock >= 0) {
       std::error_code ignored;
       std::filesystem::remove_all(entry->path(), ignored);
@@ -83,6 +83,10 @@ absl::StatusOr<std::unique_ptr<JobFolder>> JobFolder::CreateInScratch(const std:
       Create(StrCat(root, "/", kFolderPrefix, "-", RandomUuid()), std::move(lake)));
   folder->lock_ = LockFolder(folder->path_);
   return folder;
+}
+
+bool JobFolder::IsScratchName(std::string_view name) {
+  return name.starts_with(kFolderPrefix);
 }
 
 void JobFolder::RemoveAbandoned(const std::string& catalog) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -27,6 +28,8 @@ class JobFolder {
   static absl::StatusOr<std::unique_ptr<JobFolder>> CreateTemporary(TableDirectories lake);
   // Removes the folders that crashes have left there.
   static void RemoveAbandoned(const std::string& catalog);
+  // Whether those in a scratch folder have such names.
+  static bool IsScratchName(std::string_view name);
   JobFolder(const JobFolder&) = delete;
   JobFolder& operator=(const JobFolder&) = delete;
   ~JobFolder();

@@ -17,7 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
-#include "catalog/commit_listener.h"
+#include "catalog/lasting_listener.h"
 
 namespace varve {
 
@@ -61,7 +61,7 @@ using PostponedWork = std::map<std::string, std::string>;  // the reason
 // Stands there for joining a data file with others. Its deletes are still folded.
 std::string JoinOf(int64_t data_file);
 
-class MaintenanceJournal : public CommitListener {
+class MaintenanceJournal : public LastingListener {
  public:
   static constexpr size_t kMostEvents = 1'000;
 

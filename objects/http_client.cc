@@ -194,8 +194,13 @@ absl::StatusOr<HttpAnswer> HttpClient::Send(const HttpCall& call) {
     answer.headers[AsciiStrToLower(header->name)] = header->value;
   }
   {
+    constexpr size_t kMostIdleConnections = 64;
     const std::lock_guard lock(mutex_);
-    idle_.push_back(curl);
+    if (idle_.size() < kMostIdleConnections) {
+      idle_.push_back(curl);
+    } else {
+      curl_easy_cleanup(curl);
+    }
   }
   if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
     return absl::UnavailableError(StrCat("its certificate is for another name, or not trusted by ",

@@ -72,6 +72,15 @@ class ObjectCache {
     uint64_t hits = 0;    // blocks that were here
     uint64_t misses = 0;  // … that were not
     uint64_t size = 0;    // of the files
+
+    Counters& operator+=(const Counters& other) {
+      requests += other.requests;
+      bytes += other.bytes;
+      hits += other.hits;
+      misses += other.misses;
+      size += other.size;
+      return *this;
+    }
   };
   Counters counters();
 

@@ -58,6 +58,8 @@ absl::StatusOr<std::unique_ptr<CatalogCopy>> CatalogCopy::Connect(SharedCatalogO
 
 absl::StatusOr<std::unique_ptr<CatalogCopy>> CatalogCopy::Open(SharedCatalogOptions options) {
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<CatalogCopy> copy, Connect(std::move(options)));
+  VARVE_ASSIGN_OR_RETURN(const bool is_resumed, copy->Resume());
+  if (is_resumed) return copy;
   VARVE_ASSIGN_OR_RETURN(const bool exists, copy->link_->log->Exists());
   VARVE_RETURN_IF_ERROR(exists ? copy->JoinLog() : copy->BeginLog());
   if (copy->options_.makes_base_at_once) {
@@ -79,6 +81,22 @@ absl::StatusOr<std::shared_ptr<Catalog>> CatalogCopy::OpenAt(SharedCatalogOption
   VARVE_RETURN_IF_ERROR(copy->OpenDirectory());
   VARVE_RETURN_IF_ERROR(copy->link_->log->ApplyUpTo(slot));
   return std::shared_ptr<Catalog>(copy, copy->catalog().get());
+}
+
+absl::StatusOr<bool> CatalogCopy::Resume() {
+  const auto found = options_.closed.find(options_.store);
+  if (found == options_.closed.end() || !CheckIsCatalog(options_.directory).ok()) return false;
+  const ClosedLog& closed = found->second;
+  VARVE_RETURN_IF_ERROR(OpenDirectory());
+  if (catalog_->uuid() != closed.catalog || !link_->replica.waiting().origin.empty() ||
+      link_->replica.position() != LogPosition{.slot = closed.slot, .last = closed.last}) {
+    CloseDirectory();
+    return false;
+  }
+  link_->recovery_seconds = absl::ToInt64Seconds(closed.recovery_period);
+  link_->log->Resume(closed.writes, closed.newest_base);
+  if (closed.writes) commit_log_->BeginWriting();
+  return true;
 }
 
 absl::Status CatalogCopy::BeginLog() {
@@ -103,7 +121,10 @@ absl::Status CatalogCopy::BeginLog() {
   VARVE_RETURN_IF_ERROR(SettleLineage(row_store, link_->store->url()));
   VARVE_RETURN_IF_ERROR(OpenCatalog(std::move(row_store)));
   ExpectLake(catalog_->uuid());
-  VARVE_RETURN_IF_ERROR(link_->replica.Apply("", LogPosition()));
+  VARVE_ASSIGN_OR_RETURN(const LogPosition start, link_->log->FindStart());
+  first_slot_ = start.slot;
+  link_->replica.SetEpoch(start.slot);
+  VARVE_RETURN_IF_ERROR(link_->replica.Apply("", start));
   const absl::Status begun = link_->log->MakeBase();
   if (!is_blank || !absl::IsFailedPrecondition(begun)) {
     return begun.ok() ? TakeOver() : begun;
@@ -168,12 +189,14 @@ absl::Status CatalogCopy::CatchUpOrTakeOver() {
   if (!options_.writes) {
     return absl::OkStatus();
   }
-  VARVE_ASSIGN_OR_RETURN(const bool follows, options_.uses_signs ? HasOtherWriter() : false);
+  VARVE_ASSIGN_OR_RETURN(const bool follows,
+                         options_.uses_signs && !options_.is_led ? HasOtherWriter() : false);
   return follows ? absl::OkStatus() : TakeOver();
 }
 
 absl::StatusOr<bool> CatalogCopy::HasOtherWriter() {
-  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> first, ReadSign(*link_->store));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> first,
+                         ReadHeartbeat(*link_->store));
   if (!first.has_value() || first->home() == HomeOf(options_.directory)) {
     return false;
   }
@@ -183,7 +206,8 @@ absl::StatusOr<bool> CatalogCopy::HasOtherWriter() {
   for (const absl::Time until = SteadyNow() + 2 * options_.heartbeat; SteadyNow() < until;) {
     absl::SleepFor(options_.heartbeat / 10);
     VARVE_RETURN_IF_ERROR(CatchUp(/*looks_for_bases=*/false));
-    VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> now, ReadSign(*link_->store));
+    VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> now,
+                           ReadHeartbeat(*link_->store));
     if (now.has_value() && (now->beat() != first->beat() || link_->replica.position() != before)) {
       LogInfo(StrCat(now->address(), " writes to ", options_.store, ": following it"));
       return true;
@@ -240,7 +264,8 @@ void CatalogCopy::ExpectLake(std::string uuid) {
       SharedLogOptions{.catalog = std::move(uuid),
                        .patience = options_.patience,
                        .gives_up = [link = link_.get()] { return link->gives_up.load(); },
-                       .retention = options_.log_retention});
+                       .retention = options_.log_retention,
+                       .on_entry = options_.on_entry});
 }
 
 // --- What it is now ---
@@ -316,11 +341,16 @@ absl::Status CatalogCopy::TakeOverIf(const std::function<absl::Status()>& may_tr
                               : absl::OkStatus());
     // The former writer has acknowledged commits before this store had them. Those that wait here
     // show that it was this server.
-    may_lose_commits = link_->replica.position().slot > 0 && !log.is_last_writer() &&
+    may_lose_commits = link_->replica.position().slot > first_slot_ && !log.is_last_writer() &&
                        link_->replica.waiting().origin.empty() &&
                        (options_.commit_lag.has_value() || link_->replica.is_of_copied_store());
     VARVE_ASSIGN_OR_RETURN(const absl::Duration period, log.RetentionPeriod());
     link_->recovery_seconds = absl::ToInt64Seconds(period);
+    if (options_.is_led && options_.uses_signs) {
+      proto::WriterSign sign;
+      sign.set_leader(options_.leader);
+      VARVE_RETURN_IF_ERROR(WriteSign(*link_->store, sign));
+    }
     const absl::Status taken = log.TakeOver(may_try);
     if (std::exchange(asks_for_way_, false)) {
       StopAskingForWay(*link_->store);  // before this process could heed it
@@ -329,8 +359,8 @@ absl::Status CatalogCopy::TakeOverIf(const std::function<absl::Status()>& may_tr
     if (may_lose_commits) NoteLostCommits(*catalog());
     commit_log()->BeginWriting();
     if (!options_.address.empty()) {
-      LogInfo(StrCat("writing to ", options_.store, " from slot ", link_->replica.position().slot,
-                     " on"));
+      (options_.is_led ? LogDebug : LogInfo)(StrCat("writing to ", options_.store, " from slot ",
+                                                    link_->replica.position().slot, " on"));
     }
     return absl::OkStatus();
   }));
@@ -434,6 +464,18 @@ void CatalogCopy::Close() {
   // For who reads the directory before it is opened for writing again.
   const std::shared_ptr<Catalog> last = catalog();
   last->WithoutCommits([&] { return ApplyUndoRecords(&last->store()); }).IgnoreError();
+}
+
+std::optional<ClosedLog> CatalogCopy::Remains(bool writes) const {
+  const std::shared_ptr<Catalog> last = catalog();
+  if (link_->replica.is_left_behind() || !last->store().CheckWritable().ok()) return std::nullopt;
+  const LogPosition position = link_->replica.position();
+  return ClosedLog{.catalog = last->uuid(),
+                   .slot = position.slot,
+                   .last = position.last,
+                   .writes = writes,
+                   .newest_base = link_->log->newest_base(),
+                   .recovery_period = absl::Seconds(link_->recovery_seconds.load())};
 }
 
 }  // namespace varve

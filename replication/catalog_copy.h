@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -66,11 +67,15 @@ class CatalogCopy {
 
   // Takes no more commits, and gives up on a store that does not answer.
   void Close();
+  // Requires: it is closed. nullopt: it cannot go on from there.
+  std::optional<ClosedLog> Remains(bool writes) const;
 
  private:
   static absl::StatusOr<std::unique_ptr<CatalogCopy>> Connect(SharedCatalogOptions options);
   CatalogCopy(SharedCatalogOptions options, std::unique_ptr<ObjectStore> store);
 
+  // false: the options do not say how the directory stands.
+  absl::StatusOr<bool> Resume();
   absl::Status BeginLog();
   absl::Status JoinLog();
   absl::Status CatchUpOrTakeOver();
@@ -96,9 +101,10 @@ class CatalogCopy {
   const std::shared_ptr<LogLink> link_;
   // Taken first: while it follows, changes its role, or makes a base. Of the next two.
   std::mutex role_mutex_;
-  bool is_probed_ = false;
+  bool is_probed_ = options_.is_led;  // its leader lies in the same store
   bool asks_for_way_ = false;
   FlushCleanupWait flush_cleanup_;
+  uint64_t first_slot_ = 0;  // of a log that it has begun
 
   mutable std::mutex mutex_;  // taken last; of what follows
   std::shared_ptr<SharedCommitLog> commit_log_;

@@ -70,10 +70,10 @@ class LogGroup {
   absl::Status AwaitFlushCleanup();
   absl::Status TakeOver();
   bool Resign(bool hands_over);
-
- private:
+  // Also for a log that is about to become a member.
   absl::Status AlignRole(ReplicatedLog* member, bool writes);
 
+ private:
   ReplicatedLog* leader_ = nullptr;
   Owner owner_;
   std::atomic<bool> leads_ = false;

@@ -90,6 +90,11 @@ absl::StatusOr<std::string> LogFollowedBy(const std::shared_ptr<RowStore>& row_s
   return stored.has_value() && stored->slot() > 0 ? stored->log() : "";
 }
 
+absl::StatusOr<uint64_t> SlotReachedBy(const std::shared_ptr<RowStore>& row_store) {
+  VARVE_ASSIGN_OR_RETURN(const auto stored, StoredPosition(row_store));
+  return stored.has_value() ? stored->slot() : 0;
+}
+
 void LogReplica::Attach(Catalog* catalog) {
   catalog_ = catalog;
   const std::lock_guard lock(mutex_);

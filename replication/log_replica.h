@@ -35,6 +35,9 @@ class CommittedBatch;
 // The URL of the log whose entries a catalog has; empty: of none.
 absl::StatusOr<std::string> LogFollowedBy(const std::shared_ptr<RowStore>& row_store);
 
+// The slot after them.
+absl::StatusOr<uint64_t> SlotReachedBy(const std::shared_ptr<RowStore>& row_store);
+
 class LogReplica : public Replica {
  public:
   // `objects`: the catalog's columnar files stay there; null: they are copied whole.

@@ -9,7 +9,9 @@
 #include "base/strings.h"
 #include "catalog/catalog_set.h"
 #include "catalog/catalog_state.h"
+#include "replication/log_replica.h"
 #include "replication/waiting_commits.h"
+#include "store/store_format.h"
 #include "store/whole_removal.h"
 
 namespace varve {
@@ -51,6 +53,15 @@ absl::Status SettleAside(const std::string& aside, const Catalog& followed) {
                     aside, ": 'varve changes --catalog=", aside, " --from=", lost.after_csn,
                     "' shows them; remove the directory when nobody needs them"));
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> IsCopyUpTo(const std::string& directory, const std::string& uuid,
+                                uint64_t slot) {
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<RowStore> rows,
+                         RowStore::Open(directory, {.read_only = true}));
+  VARVE_ASSIGN_OR_RETURN(const auto own_uuid, TakeSnapshot(rows).GetDefault(kUuidKey));
+  VARVE_ASSIGN_OR_RETURN(const uint64_t reached, SlotReachedBy(rows));
+  return own_uuid == uuid && reached > 0 && reached <= slot;
 }
 
 std::vector<std::string> FindSetAside(const std::string& directory) {

@@ -4,6 +4,7 @@
 // Thread-safety: free functions.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,10 @@ absl::Status RemoveCopy(const std::string& directory);
 // Of a catalog with commits that were not in the log when another process took over: says which
 // never got there, or removes it if all did. `followed` has caught up with the log.
 absl::Status SettleAside(const std::string& aside, const Catalog& followed);
+
+// Whether the directory has this lake, as its log had it at this slot or before.
+absl::StatusOr<bool> IsCopyUpTo(const std::string& directory, const std::string& uuid,
+                                uint64_t slot);
 
 // Those of a directory and of its schemas, in order.
 std::vector<std::string> FindSetAside(const std::string& directory);

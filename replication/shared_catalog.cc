@@ -1,6 +1,7 @@
 #include "replication/shared_catalog.h"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/upkeep/background_work.h"
 #include "replication/catalog_copy.h"
+#include "replication/log_news.h"
 #include "replication/writer_sign.h"
 
 namespace varve {
@@ -25,13 +27,19 @@ constexpr int kPollsBetweenListings = 60;
 constexpr int kPollsOfGrace = 3;
 constexpr int kPollsOfMakingWay = 3;
 constexpr int kPollsAfterFailedBase = 30;
+// Until then, the news may be of entries that a poll has found already.
+constexpr int kPollsBeforeNewsAreMissed = 10;
+
+bool IsOverdue(absl::Duration silence, const SharedCatalogOptions& options) {
+  return silence > options.heartbeat + kPollsOfGrace * options.poll;
+}
 
 absl::Status CheckWrites(const CatalogCopy& copy) {
   if (copy.is_writer()) {
     return absl::OkStatus();
   }
   ObjectStore& store = *copy.link().store;
-  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> sign, ReadSign(store));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> sign, ReadHeartbeat(store));
   return absl::UnavailableError(
       sign.has_value() && !sign->address().empty()
           ? StrCat("the server at ", sign->address(), " writes to ", store.url(),
@@ -43,6 +51,7 @@ absl::Status CheckWrites(const CatalogCopy& copy) {
 
 SharedCatalog::SharedCatalog(SharedCatalogOptions options, std::unique_ptr<CatalogCopy> copy)
     : options_(std::move(options)), copy_(std::move(copy)) {
+  assert(!options_.is_led || (options_.news != nullptr && !options_.leader.empty()));
   if (options_.uses_signs && !options_.is_led && options_.is_failsafe_active != nullptr &&
       !options_.address.empty()) {
     standbys_.emplace(options_.address, HomeOf(options_.directory), options_.heartbeat);
@@ -64,10 +73,11 @@ bool SharedCatalog::Resign(bool hands_over) {
       sender_.join();
     }
     looks_.Stop();
+    has_written_to_end_ = was_writer && is_all_sent_;
     if (was_writer && !is_all_sent_) {
       LogWarning(StrCat(waiting.lag().commits, " groups of commits have not got to ",
                         options_.store, ": they go there when this server starts again"));
-    } else if (was_writer && options_.uses_signs && hands_over) {
+    } else if (was_writer && options_.uses_signs && !options_.is_led && hands_over) {
       // It may be that of a successor, whom this process has not noticed yet.
       const absl::StatusOr<std::optional<proto::WriterSign>> sign = ReadSign(*copy_->link().store);
       if (sign.ok() && sign->has_value() && (*sign)->slot() <= status().slot) {
@@ -76,6 +86,19 @@ bool SharedCatalog::Resign(bool hands_over) {
     }
   });
   return is_all_sent_;
+}
+
+void SharedCatalog::Close(ClosedLogs* closed) {
+  Resign(/*hands_over=*/false);
+  bases_.Stop();
+  if (std::optional<ClosedLog> remains = copy_->Remains(has_written_to_end_)) {
+    (*closed)[options_.store] = *std::move(remains);
+  }
+}
+
+void SharedCatalog::LookSoon() {
+  ++looks_asked_;
+  looks_.Wake();
 }
 
 absl::StatusOr<std::unique_ptr<SharedCatalog>> SharedCatalog::Open(
@@ -107,7 +130,12 @@ absl::StatusOr<std::unique_ptr<SharedCatalog>> SharedCatalog::Open(
 }
 
 absl::StatusOr<bool> SharedCatalog::Exists(const std::string& url) {
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenObjectStore(url));
+  return Exists(SharedCatalogOptions{.store = url});
+}
+
+absl::StatusOr<bool> SharedCatalog::Exists(const SharedCatalogOptions& options) {
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
+                         options.open_store(options.store));
   return SharedLog(store.get(), nullptr, {}).Exists();
 }
 
@@ -202,8 +230,9 @@ SharedCatalog::Status SharedCatalog::status() const {
           .lists = link.store->lists(),
           .deletes = link.store->deletes(),
           .store_error = std::move(store_error),
-          .is_writer_overdue = silence > options_.heartbeat + kPollsOfGrace * options_.poll,
-          .standbys = standbys_.has_value() ? standbys_->addresses() : std::vector<std::string>()};
+          .is_writer_overdue = IsOverdue(silence, options_),
+          .standbys = standbys_.has_value() ? standbys_->addresses() : std::vector<std::string>(),
+          .behind_for = writes ? absl::ZeroDuration() : SteadyNow() - caught_up_};
 }
 
 ObjectCache::Counters SharedCatalog::columnar_cache() const {
@@ -240,8 +269,17 @@ absl::Status SharedCatalog::Look() {
   if (const bool writes = is_writer(); std::exchange(was_writer_, writes) != writes) {
     signed_ = absl::InfinitePast();  // others hear of it at once …
     NoteSignOfLife();  // … and nobody is overdue whom this process has not listened to yet
+    is_idle_ = false;
+    if (options_.news != nullptr && !options_.is_led) options_.news->SetComing(false);
   }
-  absl::Status status = was_writer_ ? Lead() : Follow();
+  const absl::Time begin = SteadyNow();
+  const uint64_t asked = looks_asked_;
+  absl::Status status = was_writer_ ? Lead(owes_look()) : Follow(owes_look());
+  if (status.ok()) {
+    looks_done_ = asked;
+    const std::lock_guard lock(mutex_);
+    caught_up_ = begin;
+  }
   if (status.ok() && standbys_.has_value()) {
     ObjectStore& store = *copy_->link().store;
     status = is_writer() ? standbys_->Refresh(store) : standbys_->Announce(store);
@@ -270,16 +308,18 @@ absl::Status SharedCatalog::MakeWay(bool has_written) {
   return absl::OkStatus();
 }
 
-absl::Status SharedCatalog::Lead() {
+absl::Status SharedCatalog::Lead(bool is_asked) {
   const bool has_written = NoteEntries();
   VARVE_RETURN_IF_ERROR(MakeWay(has_written));
+  if (options_.is_led) return is_asked ? copy_->LookForSuccessor() : absl::OkStatus();
   // By the next look it would be late.
   if (Silence() + options_.poll < options_.heartbeat &&
+      (options_.news == nullptr || !options_.news->is_urgent()) &&
       SteadyNow() - signed_ < kHeartbeatsAmongEntries * options_.heartbeat) {
     return absl::OkStatus();
   }
   VARVE_RETURN_IF_ERROR(has_written ? absl::OkStatus() : copy_->LookForSuccessor());
-  if (is_writer() && options_.uses_signs) {
+  if (is_writer() && options_.uses_signs && options_.can_commit()) {
     const LogPosition position = copy_->link().replica.position();
     proto::WriterSign sign;
     sign.set_address(options_.address);
@@ -287,6 +327,7 @@ absl::Status SharedCatalog::Lead() {
     sign.set_last(position.last);
     sign.set_home(HomeOf(catalog()->path()));
     sign.set_beat(++beats_);
+    if (options_.news != nullptr) options_.news->Tell(SteadyNow(), sign.mutable_news());
     VARVE_RETURN_IF_ERROR(WriteSign(*copy_->link().store, sign));
   }
   signed_ = SteadyNow();
@@ -295,12 +336,13 @@ absl::Status SharedCatalog::Lead() {
 }
 
 absl::StatusOr<bool> SharedCatalog::ReadWriter() {
-  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> sign,
-                         ReadSign(*copy_->link().store));
+  VARVE_ASSIGN_OR_RETURN(std::optional<proto::WriterSign> sign, ReadSign(*copy_->link().store));
   has_writer_left_ = !sign.has_value() && sign_slot_ > copy_->link().log->last_takeover();
-  if (!sign.has_value() || sign->SerializeAsString() == sign_) {
-    return false;
-  }
+  has_sign_news_ = sign.has_value() && sign->has_news();
+  if (!sign.has_value()) return false;
+  if (has_sign_news_ && options_.news != nullptr) options_.news->Hear(sign->news());
+  sign->clear_news();  // a map has no fixed order
+  if (sign->SerializeAsString() == sign_) return false;
   sign_ = sign->SerializeAsString();
   sign_slot_ = sign->slot();
   NoteSignOfLife();
@@ -320,7 +362,9 @@ absl::Status SharedCatalog::FailOver(std::string_view why) {
   return taken;
 }
 
-absl::Status SharedCatalog::Follow() {
+absl::Status SharedCatalog::Follow(bool is_asked) {
+  is_idle_ = is_idle_ && !is_asked && options_.news->are_coming();
+  if (is_idle_) return absl::OkStatus();
   const absl::Time begin = SteadyNow();
   VARVE_RETURN_IF_ERROR(copy_->CatchUp(/*looks_for_bases=*/false));
   if (is_last_writer()) {  // the store is back, and nobody has taken over meanwhile
@@ -332,10 +376,17 @@ absl::Status SharedCatalog::Follow() {
     signed_ = SteadyNow();
     copy_->OpenMissing().IgnoreError();
   }
-  const bool stands_by = options_.takes_over_after < absl::InfiniteDuration();
-  const bool reads_sign = is_due || stands_by || (!options_.is_led && !has_entries);
-  VARVE_ASSIGN_OR_RETURN(const bool is_behind,
-                         options_.uses_signs&& reads_sign ? ReadWriter() : false);
+  const bool stands_by =
+      options_.takes_over_after < absl::InfiniteDuration() && options_.can_commit();
+  // News of entries that cannot be found.
+  bool is_behind =
+      is_asked && options_.uses_signs &&
+      std::min(Silence(), SteadyNow() - listed_) > kPollsBeforeNewsAreMissed * options_.poll;
+  if (options_.uses_signs && !options_.is_led && (is_due || stands_by || !has_entries)) {
+    VARVE_ASSIGN_OR_RETURN(is_behind, ReadWriter());
+    if (options_.news != nullptr)
+      options_.news->SetComing(has_sign_news_ && !IsOverdue(Silence(), options_));
+  }
   Excuse(SteadyNow() - begin - options_.poll);  // a store that hangs does so for the writer, too
   if (stands_by && has_writer_left_) {
     return FailOver("the writer has shut down");
@@ -346,8 +397,9 @@ absl::Status SharedCatalog::Follow() {
   }
   if ((is_behind && !has_entries) ||
       std::min(Silence(), SteadyNow() - listed_) > kPollsBetweenListings * options_.poll) {
+    VARVE_RETURN_IF_ERROR(copy_->CatchUp(/*looks_for_bases=*/true));
     listed_ = SteadyNow();
-    return copy_->CatchUp(/*looks_for_bases=*/true);
+    is_idle_ = options_.is_led && !NoteEntries();
   }
   return absl::OkStatus();
 }

@@ -18,6 +18,7 @@
 // Thread-safety: any thread. Ownership: keeps the catalog open; owns its threads.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -51,6 +52,7 @@ class SharedCatalog : public ReplicatedLog {
       SharedCatalogOptions options, std::function<void()> on_change = [] {});
   // Whether there is a lake in the store.
   static absl::StatusOr<bool> Exists(const std::string& url);
+  static absl::StatusOr<bool> Exists(const SharedCatalogOptions& options);
   // Only the catalog, caught up, for one piece of work: nothing follows the log any more. Errors:
   // as above, and Unavailable (it was to write, and another process does).
   static absl::StatusOr<std::shared_ptr<Catalog>> OpenOnce(const SharedCatalogOptions& options);
@@ -76,6 +78,12 @@ class SharedCatalog : public ReplicatedLog {
   absl::Status AwaitFlushCleanup() override;
   absl::Status CatchUp() override;
   bool Resign(bool hands_over) override;
+  // Resigns, and adds what opens it again without the store.
+  void Close(ClosedLogs* closed);
+  // Has it look at the store as soon as it can. One that is led does not by itself, once its log is
+  // idle.
+  void LookSoon();
+  bool owes_look() const { return looks_done_ < looks_asked_; }
   // Until all that the log has now is here, and a snapshot and a csn of the writer: so whoever has
   // written there reads it here. DeadlineExceeded: they did not come in time.
   struct Awaited {
@@ -108,6 +116,7 @@ class SharedCatalog : public ReplicatedLog {
     absl::Status store_error;           // see WatchedStore
     bool is_writer_overdue = false;     // of a follower: the writer has missed its heartbeat
     std::vector<std::string> standbys;  // their addresses, as far as the writer knows
+    absl::Duration behind_for;  // of a follower: since it has last been sure to have all entries
   };
   Status status() const;
   // What was read of columnar files in the store, and what is kept of it.
@@ -116,9 +125,9 @@ class SharedCatalog : public ReplicatedLog {
  private:
   SharedCatalog(SharedCatalogOptions options, std::unique_ptr<CatalogCopy> copy);
   absl::Status Look();
-  absl::Status Lead();
+  absl::Status Lead(bool is_asked);
   absl::Status MakeWay(bool has_written);
-  absl::Status Follow();
+  absl::Status Follow(bool is_asked);
   // Whether the sign is a new one, and says that the log goes on where this process finds nothing.
   absl::StatusOr<bool> ReadWriter();
   absl::Status FailOver(std::string_view why);
@@ -133,13 +142,18 @@ class SharedCatalog : public ReplicatedLog {
   const SharedCatalogOptions options_;
   const std::unique_ptr<CatalogCopy> copy_;
 
-  mutable std::mutex mutex_;  // of the next two
+  mutable std::mutex mutex_;  // of the next three
   std::string writer_address_;
   absl::Time alive_ = SteadyNow();  // the last sign of life of the writer, be that this process
+  absl::Time caught_up_ = SteadyNow();
+  std::atomic<uint64_t> looks_asked_ = 0;
+  std::atomic<uint64_t> looks_done_ = 0;
 
   // Of the thread that looks.
   std::optional<StandbyList> standbys_;
   bool was_writer_ = false;
+  bool is_idle_ = options_.is_led;  // it has all of the log until the news say otherwise
+  bool has_sign_news_ = false;
   uint64_t slot_ = 0;
   uint64_t beats_ = 0;
   std::string request_;  // for way, the last one
@@ -156,6 +170,7 @@ class SharedCatalog : public ReplicatedLog {
 
   std::once_flag resigned_;
   bool is_all_sent_ = true;  // when it resigned
+  bool has_written_to_end_ = false;
 
   PeriodicTask looks_;
   PeriodicTask bases_;  // apart, since no sign of life may wait for one

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,20 @@
 #include "objects/object_store.h"
 
 namespace varve {
+
+class LogNews;
+
+// How a catalog stood when this process closed it. From there it is opened again without a request
+// to the store: to the protocol, a writer that goes on has only paused.
+struct ClosedLog {
+  std::string catalog;  // its uuid
+  uint64_t slot = 0;
+  uint64_t last = 0;  // as in LogPosition
+  bool writes = false;
+  uint64_t newest_base = 0;
+  absl::Duration recovery_period;
+};
+using ClosedLogs = std::map<std::string, ClosedLog>;  // by SharedCatalogOptions::store
 
 struct SharedCatalogOptions {
   std::string store;      // URL (objects/object_store.h)
@@ -26,7 +41,8 @@ struct SharedCatalogOptions {
   bool leaves_log = false;
   // false: whether it writes is decided elsewhere; it gives no signs of life, and heeds none.
   bool uses_signs = true;
-  // It is told when to take over, and so reads the writer's signs less often.
+  // It is told when to take over and when to look, and has no heartbeat. Requires `leader` and
+  // `news`.
   bool is_led = false;
   std::string address;                     // where clients reach this process, for others to know
   absl::Duration poll = absl::Seconds(1);  // between looks for new entries
@@ -55,6 +71,12 @@ struct SharedCatalogOptions {
   // Whether a writer that has lost the store still presents itself as the primary. Null: it never
   // does, and no list of standbys is kept.
   std::function<bool()> is_failsafe_active = nullptr;
+  std::string leader = {};  // the name of the log beside this one that has the heartbeat
+  std::shared_ptr<LogNews> news = nullptr;  // of the logs that are led; the leader exchanges them
+  std::function<void()> on_entry = [] {};   // this process has added one
+  // While it says no, a writer gives no heartbeat, and a follower does not take over by itself.
+  std::function<bool()> can_commit = [] { return true; };
+  ClosedLogs closed = {};
 };
 
 }  // namespace varve

@@ -165,6 +165,7 @@ SharedCatalog::Status SharedCatalogSet::status(const Sets& beside) const {
     all.waiting_commits += one.waiting_commits;
     all.sent_commits += one.sent_commits;
     all.lag = std::max(all.lag, one.lag);
+    all.behind_for = std::max(all.behind_for, one.behind_for);
     all.writes += one.writes;
     all.reads += one.reads;
     all.lists += one.lists;
@@ -178,22 +179,32 @@ SharedCatalog::Status SharedCatalogSet::status(const Sets& beside) const {
 
 ObjectCache::Counters SharedCatalogSet::columnar_cache(const Sets& beside) const {
   ObjectCache::Counters all = public_->columnar_cache();
-  const auto add = [&](const ObjectCache::Counters& one) {
-    all.requests += one.requests;
-    all.bytes += one.bytes;
-    all.hits += one.hits;
-    all.misses += one.misses;
-    all.size += one.size;
-  };
-  for (const auto& [uuid, other] : others()) add(other.shared->columnar_cache());
-  for (const auto& set : beside) add(set->columnar_cache());
+  for (const auto& [uuid, other] : others()) all += other.shared->columnar_cache();
+  for (const auto& set : beside) all += set->columnar_cache();
   return all;
 }
 
 absl::Status SharedCatalogSet::CatchUp() {
   VARVE_RETURN_IF_ERROR(public_->CatchUp());
   group_.Align().IgnoreError();  // its own thread reports a schema that cannot follow
+  if (!options_.is_led) return absl::OkStatus();
+  for (const auto& [uuid, other] : others()) {
+    if (!other.shared->CatchUp().ok()) other.shared->LookSoon();
+  }
   return absl::OkStatus();
+}
+
+void SharedCatalogSet::LookSoon() {
+  public_->LookSoon();
+  for (const auto& [uuid, other] : others()) other.shared->LookSoon();
+}
+
+ClosedLogs SharedCatalogSet::Close() {
+  group_.Resign(/*hands_over=*/false);
+  ClosedLogs closed;
+  public_->Close(&closed);
+  for (const auto& [uuid, other] : others()) other.shared->Close(&closed);
+  return closed;
 }
 
 absl::Status SharedCatalogSet::Promote() {
@@ -324,7 +335,9 @@ absl::Status SharedCatalogSet::OpenOther(const LakeSchema& schema, const std::st
   options.uses_signs = false;
   options.takes_over_after = absl::InfiniteDuration();
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<SharedCatalog> shared, SharedCatalog::Open(options));
-  LogInfo(StrCat("the log of schema \"", schema.name, "\" is at ", options.store));
+  if (!options.closed.contains(options.store)) {
+    LogInfo(StrCat("the log of schema \"", schema.name, "\" is at ", options.store));
+  }
   const std::lock_guard lock(mutex_);
   others_[uuid] = {.schema = schema, .shared = std::move(shared)};
   return absl::OkStatus();

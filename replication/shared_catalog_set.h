@@ -78,6 +78,9 @@ class SharedCatalogSet : public CatalogSet, public ReplicatedLog {
   bool is_writer() const override;
   absl::Status TakeOver() override { return group_.TakeOver(); }
   bool Resign(bool hands_over) override { return group_.Resign(hands_over); }
+  ClosedLogs Close();
+  void LookSoon();
+  bool owes_look() const { return HoldsForAny(&SharedCatalog::owes_look); }
   // Role and slot are those of public; requests and commits that wait are added up, also over the
   // sets `beside` this one.
   using Sets = std::vector<std::shared_ptr<SharedCatalogSet>>;

@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <cassert>
 #include <deque>
 #include <iterator>
 #include <optional>
@@ -37,7 +38,7 @@ Persistence PersistenceOf(const SharedLogOptions& options, absl::Duration patien
 
 std::optional<uint64_t> SlotOf(std::string_view name, std::string_view folder) {
   const std::string_view rest = name.substr(std::min(folder.size(), name.size()));
-  return name.starts_with(folder) ? ParseNumber<uint64_t>(rest.substr(0, rest.find('-')))
+  return name.starts_with(folder) ? ParseNumber<uint64_t>(rest.substr(0, rest.find_first_of("-/")))
                                   : std::nullopt;
 }
 
@@ -51,6 +52,14 @@ uint64_t HashOf(std::string_view bytes) {
 
 bool IsTakeover(std::string_view head) {
   return head.size() >= 2 && head[0] == 0x08 && head[1] == proto::SharedLogEntry::TAKEOVER;
+}
+
+// The same from every process, so that each takes another's for its own.
+std::string LastEntryOfLog() {
+  proto::SharedLogEntry entry;
+  entry.set_kind(proto::SharedLogEntry::TAKEOVER);
+  entry.set_ends_log(true);
+  return entry.SerializeAsString();
 }
 
 template <typename Message>
@@ -173,6 +182,18 @@ std::string SlotName(std::string_view folder, uint64_t slot) {
 absl::StatusOr<bool> SharedLog::Exists() {
   VARVE_ASSIGN_OR_RETURN(const std::optional<Base> base, NewestBase());
   return base.has_value();
+}
+
+absl::StatusOr<LogPosition> SharedLog::FindStart() {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, store_->List(kLogFolder));
+  for (auto name = entries.rbegin(); name != entries.rend(); ++name) {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, store_->Get(*name));
+    if (bytes == LastEntryOfLog()) {
+      return LogPosition{.slot = SlotOf(*name, kLogFolder).value_or(0) + 1, .last = HashOf(*bytes)};
+    }
+    if (!IsTakeover(bytes.value_or(""))) break;
+  }
+  return LogPosition();
 }
 
 absl::Status SharedLog::Probe() {
@@ -388,6 +409,9 @@ absl::StatusOr<uint64_t> SharedLog::CatchUp(bool looks_for_bases) {
       return applied;
     }
     const auto& [entry, next] = *found;
+    if (entry.ends_log()) {
+      return absl::NotFoundError(StrCat("the lake at ", store_->url(), " was dropped"));
+    }
     VARVE_RETURN_IF_ERROR(CheckLake(entry.catalog()));
     if (entry.predecessor() != at.last) {  // what was applied last is not what the log says
       begins_anew = true;
@@ -445,7 +469,7 @@ absl::Status SharedLog::TakeOver(const std::function<absl::Status()>& may_try) {
     }
     if (options_.looks_for_bases_after_takeover) {
       VARVE_ASSIGN_OR_RETURN(const std::optional<Base> base, NewestBase());
-      if (base.has_value() && IsBeyond(*base, at)) {
+      if (!base.has_value() || IsBeyond(*base, at)) {
         continue;  // a slot had been removed: what was seen was old
       }
     }
@@ -455,8 +479,18 @@ absl::Status SharedLog::TakeOver(const std::function<absl::Status()>& may_try) {
     writer_ = entry.writer();
     is_last_writer_ = true;
     last_takeover_ = at.slot;
+    options_.on_entry();
     return Send();
   }
+}
+
+void SharedLog::Resume(bool writes, uint64_t newest_base) {
+  assert(writer_.empty() && replica_->waiting().origin.empty());
+  newest_base_ = newest_base;
+  if (!writes) return;
+  end_ = replica_->position();
+  writer_ = StrCat(name_, "-", ++takeovers_);
+  is_last_writer_ = true;
 }
 
 absl::Status SharedLog::LookForSuccessor() {
@@ -519,6 +553,7 @@ absl::Status SharedLog::AppendGroup(const WaitingGroup& group, absl::Duration pa
   }
   end_ = {.slot = end_.slot + 1, .last = HashOf(bytes)};
   *next = end_;
+  options_.on_entry();
   return absl::OkStatus();
 }
 
@@ -586,9 +621,10 @@ absl::StatusOr<uint64_t> SharedLog::CleanUp() {
   return removed.load();
 }
 
-absl::Status RemoveLog(ObjectStore* store) {
+absl::Status RemoveLog(ObjectStore* store, uint64_t last_slot) {
   for (const std::string_view folder : {kBase, kFilesFolder, kLogFolder}) {
-    VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> names, store->List(folder));
+    VARVE_ASSIGN_OR_RETURN(std::vector<std::string> names, store->List(folder));
+    std::erase_if(names, [&](const std::string& name) { return SlotOf(name, folder) > last_slot; });
     const auto remove = [&](size_t i) {
       return folder == kLogFolder ? RemoveDataEntry(store, names[i]).status()
                                   : store->Delete(names[i]);
@@ -596,6 +632,15 @@ absl::Status RemoveLog(ObjectStore* store) {
     VARVE_RETURN_IF_ERROR(RunTogether(names.size(), remove, kSlotsAtOnce));
   }
   return absl::OkStatus();
+}
+
+absl::Status EndLog(ObjectStore* store, uint64_t slot) {
+  for (;; ++slot) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_there,
+                           CreateOwnObject(store, SlotName(kLogFolder, slot), LastEntryOfLog(),
+                                           PersistenceOf(SharedLogOptions(), kBriefly)));
+    if (is_there) return RemoveLog(store, slot);
+  }
 }
 
 }  // namespace varve

@@ -16,12 +16,16 @@
 //             found, the more slots it asks for at once.
 //   TakeOver  creates a takeover in that slot, then looks for bases again: one above it, or one of
 //             other entries before it, means that a slot had been removed, and all begins anew.
+//   Resume    lets a writer that has closed its replica go on in the slot where it stopped.
 //   Send      adds what the replica has acknowledged before the log had it.
 //   Append    creates the next slot. Whoever finds another's entry there has lost the log.
 //   MakeBase  states what all slots so far amount to.
 //   CleanUp   removes the data entries below the oldest base that stays (log_retention.h), but for
 //             the last of them, and never a takeover. From there on the lake can be had again as it
 //             stood after any slot (LoadBaseFor, ApplyUpTo).
+//   EndLog    creates a takeover that nobody goes beyond, and removes what lies below it, the bases
+//             first. A log that begins at the same place later does so in the next slot
+//             (FindStart).
 //
 // Why it is safe: a writer creates a slot only after it owns the one before. The takeover of its
 // successor stands for ever in the first slot that it does not own, so its next Create fails. An
@@ -30,7 +34,7 @@
 // what was there from those who had not got that far, and one of them could take over after it,
 // with an entry that nobody else can follow. But only a base lets a slot be removed, so whoever
 // reads the takeover finds a base that says otherwise. The hashes of what came before tell the
-// rest. tests/replication/fence.pml is the model.
+// rest. tests/replication/fence.pml is the model, and drop.pml that of a log's end.
 //
 // Commits may be acknowledged when they are on the writer's own disk, and wait there for the log.
 // Then a takeover of another writer fences them, too: whoever finds one where its own commits
@@ -123,6 +127,7 @@ struct SharedLogOptions {
       together = [](size_t count, const auto& request) {
         return RunTogether(count, request, kSlotsAtOnce);
       };
+  std::function<void()> on_entry = [] {};  // it has added one
   // For tests that prove that these matter.
   bool looks_for_bases_after_takeover = true;
   bool keeps_takeovers = true;
@@ -147,6 +152,8 @@ class SharedLog {
 
   // Whether there is a log in the store at all.
   absl::StatusOr<bool> Exists();
+  // Where a new log begins, in a store that has none.
+  absl::StatusOr<LogPosition> FindStart();
   // FailedPrecondition: the store ignores the condition.
   absl::Status Probe();
 
@@ -175,6 +182,8 @@ class SharedLog {
   // replica.
   // `may_try` is asked before each try, when it has caught up; its error ends them.
   absl::Status TakeOver(const std::function<absl::Status()>& may_try = absl::OkStatus);
+  // For a replica that stands where this process has left it, with no commit that waits.
+  void Resume(bool writes, uint64_t newest_base);
   bool is_writer() const { return !writer_.empty(); }
   const std::string& writer() const { return writer_; }
   // Whether nobody is known to have taken over since this one did, be it the writer still or not.
@@ -241,7 +250,10 @@ class SharedLog {
 };
 
 // Removes all that a log has in the store, but for its takeovers: they go on fencing old writers.
-absl::Status RemoveLog(ObjectStore* store);
+absl::Status RemoveLog(ObjectStore* store, uint64_t last_slot = UINT64_MAX);
+// Ends the log in the first free slot from this one on, and removes it. Any process may, at any
+// time and more than once: a later log at the same place stays whole.
+absl::Status EndLog(ObjectStore* store, uint64_t slot);
 
 inline constexpr std::string_view kFilesFolder = "file/";  // of bases, and columnar ones
 inline constexpr std::string_view kLogFolder = "log/";

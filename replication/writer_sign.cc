@@ -4,6 +4,7 @@
 
 #include <array>
 #include <filesystem>
+#include <memory>
 #include <utility>
 
 #include "base/status.h"
@@ -29,6 +30,17 @@ absl::StatusOr<std::optional<proto::WriterSign>> ReadSign(ObjectStore& store) {
   proto::WriterSign sign;
   return bytes.has_value() && sign.ParseFromString(*bytes) ? std::optional(std::move(sign))
                                                            : std::nullopt;
+}
+
+absl::StatusOr<std::optional<proto::WriterSign>> ReadHeartbeat(ObjectStore& store) {
+  VARVE_ASSIGN_OR_RETURN(std::optional<proto::WriterSign> sign, ReadSign(store));
+  if (!sign.has_value() || sign->leader().empty()) return sign;
+  const std::string& url = store.url();
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> parent,
+                         OpenObjectStore(url.substr(0, url.rfind('/'))));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
+                         parent->Get(StrCat(sign->leader(), "/", kWriterSign)));
+  return bytes.has_value() && sign->ParseFromString(*bytes) ? sign : std::nullopt;
 }
 
 absl::Status WriteSign(ObjectStore& store, const proto::WriterSign& sign) {

@@ -18,6 +18,8 @@ namespace varve {
 
 // nullopt: there is none, or none that can be read.
 absl::StatusOr<std::optional<proto::WriterSign>> ReadSign(ObjectStore& store);
+// The same, or for a log that is led, its leader's.
+absl::StatusOr<std::optional<proto::WriterSign>> ReadHeartbeat(ObjectStore& store);
 absl::Status WriteSign(ObjectStore& store, const proto::WriterSign& sign);
 // Nobody has to wait for signs of life from now on; if this fails, somebody will.
 void RemoveSign(ObjectStore& store);

@@ -13,6 +13,7 @@ root="$work/varve"
 
 DESTDIR="$root" "$here/scripts/install.sh" "$build" "$library" /usr
 install -D -m 644 "$here/deploy/varve.service" "$root/lib/systemd/system/varve.service"
+install -D -m 644 "$here/deploy/varve.toml" "$root/etc/varve/varve.toml"
 install -D -m 644 "$here/LICENSE" "$root/usr/share/doc/varve/copyright"
 cat >>"$root/usr/share/doc/varve/copyright" <<'EOF'
 
@@ -40,6 +41,7 @@ Description: versioned catalog for DuckLake lakehouses
  PostgreSQL: fast with millions of files and a long history, readable at any
  snapshot, and able to restore, compare, check and mend a lake.
 EOF
+echo /etc/varve/varve.toml >"$root/DEBIAN/conffiles"
 cat >"$root/DEBIAN/postinst" <<'EOF'
 #!/bin/sh
 set -e

@@ -52,7 +52,7 @@ while read -r library; do
   package_of "$library"
 done <"$work/needed" >"$work/packages"
 # These are compiled into the program from their headers.
-printf '%s\n' libasio-dev nlohmann-json3-dev >>"$work/packages"
+printf '%s\n' libasio-dev libtomlplusplus-dev nlohmann-json3-dev >>"$work/packages"
 sort -u "$work/packages" | while read -r package; do
   install -m 644 "/usr/share/doc/${package%:*}/copyright" "$licenses/${package%:*}"
   dpkg-query -W -f='${Package} ${Version}, unmodified, from the source package ${source:Package} ${source:Version}\n' "$package"

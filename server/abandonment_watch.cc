@@ -1,5 +1,6 @@
 #include "server/abandonment_watch.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/lasting_listener.h"
 #include "lake/inspect/abandoned_count.h"
 #include "lake/retract/abandonment_report.h"
 #include "lake/retract/retraction.h"
@@ -24,7 +26,7 @@ constexpr absl::Duration kFirstSweepPause = absl::Milliseconds(200);
 constexpr absl::Duration kLongestSweepPause = absl::Hours(3);
 
 // Of a main. Only the watch's thread uses it.
-struct WatchedBranches : CommitListener {
+struct WatchedBranches : LastingListener {
   // Open as long as they have unsettled commits, which they would forget.
   std::vector<std::shared_ptr<Catalog>> held;
   // The previous writer's commits on branches that are not open are checked in sweeps.
@@ -33,10 +35,13 @@ struct WatchedBranches : CommitListener {
   absl::Duration pause = kFirstSweepPause;
   std::optional<Csn> inherited_up_to;  // later forks have no such commits
   std::string obstacle;                // that was logged last
+
+  bool Sweeps(const Ref& ref) const { return !ref.is_tag && ref.fork < inherited_up_to; }
+  void NoteClosing() override { held.clear(); }
 };
 
 // Of main or a branch. Only the watch's thread uses it.
-struct LastDoubtRecord : CommitListener {
+struct LastDoubtRecord : LastingListener {
   std::optional<DoubtRecord> record;
 };
 
@@ -71,6 +76,22 @@ void RecordDoubts(const Catalog& catalog) {
   if (const absl::Status written = WriteDoubtRecord(catalog, *record); !written.ok()) {
     LogWarning(StrCat("recording the commits in doubt: ", MessageOf(written)));
   }
+}
+
+void RecordAllDoubts(const Catalog& main) {
+  RecordDoubts(main);
+  for (const std::shared_ptr<Catalog>& branch : BranchesThatAreOpen(main)) RecordDoubts(*branch);
+}
+
+absl::Duration TimeToNextDoubt(const Catalog& main) {
+  const auto& watched = main.listener<WatchedBranches>();
+  if (!watched.held.empty() || !watched.to_sweep.empty()) return absl::ZeroDuration();
+  const std::shared_ptr<const RefSet> refs = main.LatestState()->refs;
+  const bool sweeps =
+      watched.pause <= 2 * kLongestSweepPause &&
+      std::ranges::any_of(*refs, [&](const auto& ref) { return watched.Sweeps(*ref.second); });
+  return std::min(main.listener<CommitsInDoubt>().TimeToNextCheck(),
+                  sweeps ? watched.next_sweep - SteadyNow() : absl::InfiniteDuration());
 }
 
 void AbandonmentWatch::Watch(Catalog* main, const std::function<bool()>& is_cancelled) {
@@ -122,7 +143,7 @@ absl::Status AbandonmentWatch::SweepBranch(Catalog* main) {
   if (watched.to_sweep.empty() && SteadyNow() >= watched.next_sweep &&
       watched.pause <= 2 * kLongestSweepPause) {
     for (const auto& [name, ref] : *state->refs) {
-      if (!ref->is_tag && ref->fork < watched.inherited_up_to) watched.to_sweep.push_back(name);
+      if (watched.Sweeps(*ref)) watched.to_sweep.push_back(name);
     }
     watched.next_sweep = SteadyNow() + watched.pause;
     watched.pause *= 2;

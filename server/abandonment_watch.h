@@ -41,5 +41,10 @@ class AbandonmentWatch {
 
 // Records what is still in doubt, for the next start.
 void RecordDoubts(const Catalog& catalog);
+// The same for main and its open branches.
+void RecordAllDoubts(const Catalog& main);
+
+// Until Watch has work, if nobody commits. For the thread of the watch.
+absl::Duration TimeToNextDoubt(const Catalog& main);
 
 }  // namespace varve

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/log_scope.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -164,6 +165,7 @@ void Connection::Resume() {
 }
 
 void Connection::Advance() {
+  const LogScope scope(&login_.database, &login_.user);
   next_ = protocol_->Advance(&in_, &out_);
   conversation_ = protocol_->conversation();
 }

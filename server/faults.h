@@ -21,6 +21,7 @@ enum class Fault : uint8_t {
   kStoreUnreachable,
   kNoWriter,
   kBackgroundWork,
+  kOpenFailed,
 };
 
 struct FaultInfo {
@@ -28,6 +29,7 @@ struct FaultInfo {
   std::string_view name;  // in metrics and findings
   std::string_view remedy;
   bool stops_clients = true;
+  bool stops_readers = false;
 };
 // docs/monitoring.md and deploy/prometheus-alerts.yml list these too.
 inline constexpr auto kFaults = std::to_array<FaultInfo>({
@@ -36,13 +38,16 @@ inline constexpr auto kFaults = std::to_array<FaultInfo>({
      "check the disk and its permissions; the server reopens the catalog when it can write there"},
     {Fault::kCorruption, "corruption",
      "put the file back, or restore a backup; with --store, restart this server with an empty "
-     "directory"},
+     "directory",
+     true, true},
     {Fault::kStoreUnreachable, "store_unreachable",
      "check the object store, the network and the credentials; replication then resumes without a "
      "restart"},
     {Fault::kNoWriter, "no_writer", "start the writer, or promote a follower with 'varve promote'"},
     {Fault::kBackgroundWork, "background_work",
      "remove the cause; the server retries the job, and serves clients meanwhile", false},
+    {Fault::kOpenFailed, "open_failed", "remove the cause; the server tries again within a minute",
+     true, true},
 });
 
 constexpr const FaultInfo& InfoOf(Fault fault) {
@@ -57,17 +62,19 @@ struct ServerHealth {
   bool is_writer = true;
 
   // To any lake. One broken lake of several must not take the only writer out of a load balancer.
-  bool AcceptsCommits() const {
+  bool AcceptsCommits() const { return is_writer && HasLakeWithout(&FaultInfo::stops_clients); }
+  bool AnswersReads() const { return HasLakeWithout(&FaultInfo::stops_readers); }
+
+ private:
+  bool HasLakeWithout(bool FaultInfo::*effect) const {
     size_t stopped = 0;
     for (const auto& [lake, faults] : lakes) {
-      if (std::ranges::none_of(faults,
-                               [](const auto& one) { return InfoOf(one.first).stops_clients; }))
+      if (std::ranges::none_of(faults, [&](const auto& one) { return InfoOf(one.first).*effect; }))
         continue;
       if (lake == admin::kUsersFolder) return false;
       ++stopped;
     }
-    return is_writer &&
-           (stopped == 0 || stopped < lakes.size() - lakes.count(std::string(admin::kUsersFolder)));
+    return stopped == 0 || stopped < lakes.size() - lakes.count(std::string(admin::kUsersFolder));
   }
 };
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "base/log.h"
+#include "base/log_scope.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_set.h"
@@ -70,6 +71,7 @@ std::vector<HealthCheck> FindingsOf(const LakeFaults& faults,
 }
 
 void LogChanges(const std::string& lake, const LakeFaults& before, const LakeFaults& now) {
+  const LogScope scope(&lake);
   for (const auto& [fault, cause] : now) {
     if (!before.contains(fault)) LogWarning(DescribeFault(lake, fault, cause));
   }
@@ -125,9 +127,14 @@ std::optional<std::string> HealthMonitor::reason_to_reopen() const {
   return reason_to_reopen_;
 }
 
-void HealthMonitor::AskToReopen(std::string reason) {
+bool HealthMonitor::AskToReopen(const std::string& lake, std::string reason) {
+  if (sources_.reopen(lake, /*is_damaged=*/false)) {
+    LogWarning(StrCat("opening lake ", lake, " again: ", reason));
+    return true;
+  }
   const MutexLock lock(&mutex_);
   reason_to_reopen_ = std::move(reason);
+  return false;
 }
 
 void HealthMonitor::ReportDamage(const std::string& lake, std::vector<std::string> paths,
@@ -153,7 +160,8 @@ void HealthMonitor::CheckCatalog(const std::string& lake, const Catalog& catalog
   if (IsRowStoreDamage(writes)) {
     ReportDamage(lake, {catalog.path()}, writes);
   } else if (!writes.ok() && space.ok() && CheckCanWriteIn(catalog.path()).ok()) {
-    AskToReopen(StrCat("a write to ", catalog.path(), " failed, and its disk takes writes again"));
+    AskToReopen(lake,
+                StrCat("a write to ", catalog.path(), " failed, and its disk takes writes again"));
   }
   // These jobs fail too when nothing can be written.
   const absl::Status jobs = catalog.listener<BackgroundWork>().Check(absl::Now());
@@ -166,7 +174,7 @@ void HealthMonitor::CheckCatalog(const std::string& lake, const Catalog& catalog
 
 void HealthMonitor::Look() {
   const MutexLock one_at_a_time(&look_mutex_);
-  const std::map<std::string, Catalogs> lakes = sources_.open_lakes();
+  const auto [lakes, closed] = sources_.lakes();
   std::map<std::string, std::optional<SharedCatalog::Status>> replication;
   ServerHealth now;
   for (const auto& [lake, catalogs] : lakes) {
@@ -178,6 +186,13 @@ void HealthMonitor::Look() {
     AddReplicationFaults(*status, &faults);
   }
   const MutexLock lock(&mutex_);
+  for (const auto& [lake, of_opening] : closed) {
+    LakeFaults& faults = now.lakes[lake] = of_opening;
+    // A job that has failed is tried again in a visit.
+    const LakeFaults& before = health_.lakes[lake];
+    if (const auto job = before.find(Fault::kBackgroundWork); job != before.end())
+      faults.insert(*job);
+  }
   for (const auto& [lake, damage] : damage_) now.lakes[lake][Fault::kCorruption] = damage.cause;
   for (const auto& [lake, faults] : now.lakes) LogChanges(lake, health_.lakes[lake], faults);
   findings_.clear();
@@ -209,12 +224,14 @@ void HealthMonitor::CheckDamage() {
     }
     // An open row store goes on reading the file that has been replaced.
     if (files.ok() && (damage.is_confirmed || begin - started_ > kBetweenGuessedReopenings) &&
-        sources_.open_lakes().contains(lake)) {
-      AskToReopen(StrCat("the files of lake ", lake, " are intact again"));
+        sources_.lakes().open.contains(lake) &&
+        !AskToReopen(lake, StrCat("the files of lake ", lake, " are intact again"))) {
       continue;
     }
+    const bool is_settled =
+        files.ok() || (absl::IsDataLoss(files) && sources_.reopen(lake, /*is_damaged=*/true));
     const MutexLock lock(&mutex_);
-    if (files.ok()) {
+    if (is_settled) {
       damage_.erase(lake);
       continue;
     }

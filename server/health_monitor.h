@@ -5,7 +5,7 @@
 // background jobs, and replication. A failed read is kept nowhere, so sessions report it here, and
 // it stands until the files pass a check of their checksums.
 //
-// Thread-safety: any thread. Ownership: owns its threads; the sources outlive it.
+// Thread-safety: any thread. Ownership: the sources outlive it.
 #pragma once
 
 #include <functional>
@@ -29,23 +29,29 @@ namespace varve {
 class HealthMonitor {
  public:
   using Catalogs = std::vector<std::shared_ptr<Catalog>>;  // one for each metadata schema
+  struct Lakes {
+    std::map<std::string, Catalogs> open;
+    std::map<std::string, LakeFaults> closed;  // with the faults of an attempt to open them
+  };
   struct Sources {
-    std::function<std::map<std::string, Catalogs>()> open_lakes;
+    std::function<Lakes()> lakes;
     // Of the logs on which a lake depends, so that no lake's users learn of another; nullopt
     // without a store.
     std::function<std::optional<SharedCatalog::Status>(const std::string& lake)> replication;
+    // Has one lake opened again; a damaged one, from its log. false: that cannot be done.
+    std::function<bool(const std::string& lake, bool is_damaged)> reopen;
   };
   // The state is valid when it returns.
   explicit HealthMonitor(Sources sources);
 
-  // A read of the lake has failed with DataLoss. Its catalogs, open or not, are at `paths`.
+  // A read of the lake has failed with DataLoss. Its catalogs are at `paths`.
   void ReportDamage(const std::string& lake, std::vector<std::string> paths,
                     const absl::Status& error);
 
   ServerHealth health() const;
   // The same for one open lake, as varve.health, doctor and the page list it.
   std::vector<HealthCheck> FindingsOn(const std::string& lake);
-  // Why the catalogs should be opened again, which would clear a fault; nullopt: they should not.
+  // Why all catalogs should be opened again, which would clear a fault; nullopt: they should not.
   std::optional<std::string> reason_to_reopen() const;
 
  private:
@@ -59,7 +65,8 @@ class HealthMonitor {
   void Look();
   void CheckCatalog(const std::string& lake, const Catalog& catalog, LakeFaults* faults);
   void CheckDamage();
-  void AskToReopen(std::string reason);
+  // Returns whether the other lakes stay open.
+  bool AskToReopen(const std::string& lake, std::string reason);
 
   const Sources sources_;
   const absl::Time started_ = SteadyNow();

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <cassert>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/time/clock.h"
 #include "base/log.h"
+#include "base/log_scope.h"
 #include "base/mutex.h"
 #include "base/status.h"
 #include "base/steady_time.h"
@@ -24,7 +24,8 @@ namespace varve {
 namespace {
 
 // How often each lane looks for jobs that are due.
-constexpr std::array kLaneTicks = {absl::Seconds(1), absl::Seconds(1), absl::Milliseconds(200)};
+constexpr std::array<absl::Duration, kLanes> kLaneTicks = {
+    absl::Seconds(1), absl::Seconds(1), absl::Milliseconds(200), absl::Milliseconds(250)};
 constexpr absl::Duration kFirstBackOff = absl::Seconds(5);
 constexpr absl::Duration kTimeAtStop = absl::Seconds(2);
 
@@ -50,16 +51,6 @@ bool IsHeldByPause(const Job& job, const Catalog& catalog) {
 
 }  // namespace
 
-// Of one job on one catalog.
-struct JobRunner::Schedule {
-  std::optional<absl::Time> last_start;
-  absl::Time not_before;
-  absl::Duration period;
-  Csn period_read_at = 0;
-  absl::Duration back_off;  // zero: the last run has not failed
-  std::string failure;
-};
-
 JobRunner::JobRunner(std::vector<Job> jobs, Catalogs catalogs)
     : jobs_(std::move(jobs)), catalogs_(std::move(catalogs)) {
   assert(std::ranges::all_of(jobs_, [](const Job& job) { return job.period && job.run; }));
@@ -80,7 +71,7 @@ JobRunner::~JobRunner() {
 void JobRunner::RunAtStop() const {
   const absl::Time deadline = SteadyNow() + kTimeAtStop;
   const auto is_late = [deadline] { return SteadyNow() >= deadline; };
-  for (const std::shared_ptr<Catalog>& catalog : catalogs_()) {
+  for (const auto& [lake, catalog] : catalogs_()) {
     for (const Job& job : jobs_) {
       if (!job.runs_at_stop || !catalog->takes_commits() || is_late()) continue;
       const absl::Status status = job.run({.catalog = catalog.get(), .is_cancelled = is_late});
@@ -90,42 +81,55 @@ void JobRunner::RunAtStop() const {
   }
 }
 
+void JobRunner::Wake() {
+  for (PeriodicTask& lane : lanes_) lane.Wake();
+}
+
 void JobRunner::RunLane(Lane lane) {
-  // They end with their catalog. Each lane's thread uses its own.
-  struct Schedules : CommitListener {
-    std::array<std::map<std::string_view, Schedule>, kLaneTicks.size()> of_lanes;
-  };
   // A long job must not keep other lakes from being closed or reopened.
-  std::vector<std::weak_ptr<Catalog>> lakes;
-  for (const std::shared_ptr<Catalog>& catalog : catalogs_()) lakes.push_back(catalog);
-  for (const std::weak_ptr<Catalog>& lake : lakes) {
-    const std::shared_ptr<Catalog> catalog = lake.lock();
+  std::vector<std::pair<std::string, std::weak_ptr<Catalog>>> lakes;
+  for (auto& [lake, catalog] : catalogs_()) lakes.emplace_back(std::move(lake), catalog);
+  for (const auto& [lake, listed] : lakes) {
+    const std::shared_ptr<Catalog> catalog = listed.lock();
     if (catalog == nullptr) continue;
-    auto& schedules = catalog->listener<Schedules>().of_lanes[static_cast<size_t>(lane)];
-    for (const Job& job : jobs_) {
-      if (is_stopped_) return;
-      if (job.lane != lane || !(job.runs_on_followers || catalog->takes_commits())) continue;
-      const auto [schedule, is_new] = schedules.try_emplace(job.name);
-      if (is_new) schedule->second.not_before = SteadyNow() + job.first_delay;
-      RunIfDue(job, catalog.get(), &schedule->second);
-    }
+    const LogScope scope(&lake);
+    catalog->listener<JobSchedules>().RunPass(lane, *catalog, [&](JobSchedules::OfLane* schedules) {
+      return RunDueJobs(lane, catalog.get(), schedules);
+    });
   }
 }
 
-void JobRunner::RunIfDue(const Job& job, Catalog* catalog, Schedule* schedule) {
-  const absl::Time start = SteadyNow();
-  if (start < schedule->not_before || IsHeldByPause(job, *catalog)) return;
-  if (const Csn csn = catalog->LatestState()->csn;
-      std::exchange(schedule->period_read_at, csn) != csn) {
-    schedule->period = job.period(*catalog);
+absl::Time JobRunner::RunDueJobs(Lane lane, Catalog* catalog, JobSchedules::OfLane* schedules) {
+  absl::Time next = absl::InfiniteFuture();
+  for (const Job& job : jobs_) {
+    if (job.lane != lane || !(job.runs_on_followers || catalog->takes_commits())) continue;
+    const auto [schedule, is_new] = schedules->try_emplace(job.name);
+    if (is_new) schedule->second.not_before = SteadyNow() + job.first_delay;
+    if (IsHeldByPause(job, *catalog)) continue;
+    RunIfDue(job, catalog, &schedule->second);
+    next =
+        std::min(next, schedule->second.NextStart(catalog->LatestState()->csn, /*is_idle=*/true));
   }
-  const bool is_retry = schedule->back_off > absl::ZeroDuration();
-  if (!is_retry && start < schedule->last_start.value_or(absl::InfinitePast()) + schedule->period) {
+  return next;
+}
+
+bool JobRunner::IsEnding(const Catalog& catalog) const {
+  return is_stopped_ || catalog.listener<JobSchedules>().is_suspended();
+}
+
+void JobRunner::RunIfDue(const Job& job, Catalog* catalog, JobSchedule* schedule) {
+  const absl::Time start = SteadyNow();
+  const Csn csn = catalog->LatestState()->csn;
+  if (std::exchange(schedule->period_read_at, csn) != csn) schedule->period = job.period(*catalog);
+  if (start < schedule->NextStart(csn, catalog->listener<JobSchedules>().is_idle()) ||
+      IsEnding(*catalog)) {
     return;
   }
   schedule->last_start = start;
+  schedule->started_at = csn;
   const absl::Status status = Run(job, catalog);
   schedule->period = job.period(*catalog);
+  schedule->idle_period = SteadyNow() - start + job.idle_period(*catalog);
   if (status.ok()) {
     schedule->back_off = absl::ZeroDuration();
     schedule->failure.clear();
@@ -152,7 +156,8 @@ absl::Status JobRunner::Run(const Job& job, Catalog* catalog) const {
   std::optional<ActorScope> actor;
   if (job.lane == Lane::kFiles) actor.emplace("maintenance");
   const JobRun run{.catalog = catalog, .is_cancelled = [&] {
-                     return is_stopped_ || !(job.runs_on_followers || catalog->takes_commits()) ||
+                     return IsEnding(*catalog) ||
+                            !(job.runs_on_followers || catalog->takes_commits()) ||
                             IsHeldByPause(job, *catalog);
                    }};
   return catalog->listener<BackgroundWork>().Run(job.name, [&] {

@@ -3,16 +3,16 @@
 //   pause      A job that destroys does not start on a paused lake, and is canceled by a pause.
 //   back-off   After a failure it waits, twice as long each time.
 //   reports    A failure goes to the log, the journal and the lake's health, until it succeeds.
+//   idleness   It knows when a lake that nobody uses has work again, so that it can be closed.
 //
-// Thread-safety: any thread. Ownership: owns a thread for each lane, and keeps a catalog open only
-// while a job runs on it.
+// Thread-safety: any thread. Ownership: keeps a catalog open only while a job runs on it.
 #pragma once
 
 #include <array>
 #include <atomic>
-#include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -20,11 +20,9 @@
 #include "absl/time/time.h"
 #include "base/periodic_task.h"
 #include "catalog/catalog.h"
+#include "server/job_schedules.h"
 
 namespace varve {
-
-// The jobs of a lane follow each other.
-enum class Lane : uint8_t { kCatalog, kFiles, kWatch };
 
 struct JobRun {
   Catalog* catalog = nullptr;
@@ -36,6 +34,10 @@ struct Job {
   Lane lane = Lane::kCatalog;
   // From one start to the next. It is asked again after each commit.
   std::function<absl::Duration(const Catalog&)> period;
+  // Asked after a run: how much longer it can wait if the lake is idle and does not change.
+  std::function<absl::Duration(const Catalog&)> idle_period = [](const Catalog& /*catalog*/) {
+    return absl::Hours(1);
+  };
   absl::Duration first_delay;
   absl::Duration longest_back_off = absl::Minutes(10);
   bool destroys = false;
@@ -47,7 +49,11 @@ struct Job {
 
 class JobRunner {
  public:
-  using Catalogs = std::function<std::vector<std::shared_ptr<Catalog>>()>;
+  struct LakeCatalog {
+    std::string lake;
+    std::shared_ptr<Catalog> catalog;
+  };
+  using Catalogs = std::function<std::vector<LakeCatalog>()>;
 
   // `catalogs` gives the mains that are open, and is called from several threads.
   JobRunner(std::vector<Job> jobs, Catalogs catalogs);
@@ -55,18 +61,22 @@ class JobRunner {
   JobRunner(const JobRunner&) = delete;
   JobRunner& operator=(const JobRunner&) = delete;
 
- private:
-  struct Schedule;
+  // Looks for jobs that are due as soon as it can.
+  void Wake();
 
+ private:
   void RunLane(Lane lane);
   void RunAtStop() const;
-  void RunIfDue(const Job& job, Catalog* catalog, Schedule* schedule);
+  // Returns when the lane has work next if the lake is idle.
+  absl::Time RunDueJobs(Lane lane, Catalog* catalog, JobSchedules::OfLane* schedules);
+  bool IsEnding(const Catalog& catalog) const;
+  void RunIfDue(const Job& job, Catalog* catalog, JobSchedule* schedule);
   absl::Status Run(const Job& job, Catalog* catalog) const;
 
   const std::vector<Job> jobs_;
   const Catalogs catalogs_;
   std::atomic<bool> is_stopped_ = false;
-  std::array<PeriodicTask, 3> lanes_;
+  std::array<PeriodicTask, kLanes> lanes_;
 };
 
 }  // namespace varve

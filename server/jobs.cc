@@ -14,6 +14,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/commit_listener.h"
 #include "catalog/commit_log.h"
+#include "catalog/lasting_listener.h"
 #include "catalog/lineage.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/prune_replacements.h"
@@ -30,10 +31,16 @@ namespace varve {
 namespace {
 
 constexpr absl::Duration kOften = absl::Seconds(5);
+constexpr absl::Duration kHourly = absl::Hours(1);
+constexpr absl::Duration kDaily = absl::Hours(24);
 constexpr absl::Duration kLongestFoldRound = absl::Seconds(30);
 
 auto Every(absl::Duration period) {
   return [period](const Catalog& /*catalog*/) { return period; };
+}
+
+bool HasSnapshots(const Catalog& catalog) {
+  return catalog.LatestState()->last_snapshot > 0;
 }
 
 // Paces a job that looks at the whole lake: not if nothing has changed, and in at most a twentieth
@@ -50,6 +57,11 @@ class SurveyPace {
     begun_ = now;
     return true;
   }
+  // Job::idle_period, which is `usual` once it has seen the lake as it is.
+  absl::Duration IdlePeriod(const Catalog& catalog, absl::Duration usual) const {
+    return catalog.LatestState()->csn == surveyed_ || !HasSnapshots(catalog) ? usual
+                                                                             : absl::ZeroDuration();
+  }
   void End(absl::Duration working = absl::ZeroDuration()) {
     constexpr int kIdleFactor = 20;
     not_before_ = SteadyNow() + kIdleFactor * (SteadyNow() - begun_ - working);
@@ -62,10 +74,6 @@ class SurveyPace {
 };
 
 // --- Maintenance ---
-
-bool HasSnapshots(const Catalog& catalog) {
-  return catalog.LatestState()->last_snapshot > 0;
-}
 
 MaintenanceRequest IdleRequest(const JobOptions& options, const JobRun& run) {
   return {.worker_program = options.worker_program,
@@ -105,7 +113,7 @@ absl::Status MaintainBy(const MaintenanceRequest& request, Catalog* catalog) {
   return OutcomeOf(events);
 }
 
-struct FoldSurveys : CommitListener {
+struct FoldSurveys : LastingListener {
   SurveyPace pace;
   std::string failure;  // stands while its table is set aside
 };
@@ -149,9 +157,18 @@ absl::Status NarrowLake(const JobOptions& options, const JobRun& run) {
   return outcome;
 }
 
+absl::Duration TimeToFirstExpiryOfRef(const Catalog& catalog) {
+  absl::Duration least = kHourly;
+  const std::shared_ptr<const RefSet> refs = catalog.LatestState()->refs;
+  for (const auto& [name, ref] : *refs) {
+    least = std::min(least, ref->expires.value_or(absl::InfiniteFuture()) - absl::Now());
+  }
+  return least;
+}
+
 // --- Ownership ---
 
-struct OwnershipSurveys : CommitListener {
+struct OwnershipSurveys : LastingListener {
   SurveyPace pace;
   std::string logged;
   absl::Time next_line = absl::InfinitePast();
@@ -219,6 +236,7 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
       {true,
        {.name = "expiry of branches and tags",
         .period = Every(kOften),
+        .idle_period = TimeToFirstExpiryOfRef,
         .destroys = true,
         .run = [](const JobRun& run) { return MaintainRefs(run.catalog); }}},
       {true,
@@ -257,17 +275,23 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
        {.name = "ownership",
         .lane = Lane::kFiles,
         .period = Every(absl::Seconds(2)),
+        .idle_period =
+            [](const Catalog& catalog) {
+              return catalog.listener<OwnershipSurveys>().pace.IdlePeriod(catalog, kDaily);
+            },
         .run = [options](const JobRun& run) { return WatchOwnership(options, run.catalog); }}},
       {options.maintains,
        {.name = "recording of the owner's progress",
         .lane = Lane::kFiles,
         .period = Every(absl::Minutes(1)),
+        .idle_period = Every(kDaily),
         .runs_at_stop = true,
         .run = RecordProgressOfOwner}},
       {options.maintains || !options.retention.empty(),
        {.name = "retention",
         .lane = Lane::kFiles,
         .period = by_policy,
+        .idle_period = Every(absl::ZeroDuration()),
         .destroys = true,
         .has_own_journal = true,
         .run = maintain([](MaintenanceRequest* request) { request->expires = true; })}},
@@ -275,6 +299,12 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
        {.name = "folding",
         .lane = Lane::kFiles,
         .period = Every(kOften),
+        .idle_period =
+            [](const Catalog& catalog) {
+              return HasWaitingFolds(catalog)
+                         ? absl::ZeroDuration()
+                         : catalog.listener<FoldSurveys>().pace.IdlePeriod(catalog, kHourly);
+            },
         .longest_back_off = kOften,  // a table that fails is set aside, and the others go on
         .destroys = true,
         .has_own_journal = true,
@@ -283,6 +313,7 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
        {.name = "narrowing of bounds",
         .lane = Lane::kFiles,
         .period = by_policy,
+        .idle_period = Every(absl::ZeroDuration()),
         .destroys = true,
         .has_own_journal = true,
         .run = [options](const JobRun& run) { return NarrowLake(options, run); }}},
@@ -290,15 +321,16 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
        {.name = "deletion of files",
         .lane = Lane::kFiles,
         .period = by_policy,
+        .idle_period = Every(absl::ZeroDuration()),
         .destroys = true,
         .has_own_journal = true,
         .run = maintain([](MaintenanceRequest* request) { request->deletes = true; })}},
       {options.maintains,
        {.name = "search for orphans",
         .lane = Lane::kFiles,
-        .period = Every(absl::Hours(24)),
+        .period = Every(kDaily),
         .first_delay = absl::Minutes(10),
-        .longest_back_off = absl::Hours(24),
+        .longest_back_off = kDaily,
         .destroys = true,
         .has_own_journal = true,
         .run = maintain(
@@ -307,6 +339,8 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
        {.name = "search for abandoned commits",
         .lane = Lane::kWatch,
         .period = Every(absl::ZeroDuration()),
+        .idle_period =
+            [](const Catalog& catalog) { return std::min(kHourly, TimeToNextDoubt(catalog)); },
         .runs_on_followers = true,
         .run =
             [abandonments](const JobRun& run) {

@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_set.h"
 #include "lake/retract/doubt_record.h"
+#include "maintenance/job_folder.h"
 #include "replication/columnar_objects.h"
 #include "server/replies.h"
 #include "store/catalog_lock.h"
@@ -35,7 +36,7 @@ absl::Status RefuseRemoval(const std::filesystem::path& path, std::string_view r
 bool IsPartOfCatalog(std::string_view name) {
   return name == kIdentityFile || name == CatalogLock::kFileName || name == kRowsDirectory ||
          name == kColumnarDirectory || name == kColumnarCacheDirectory ||
-         name.starts_with(kDoubtRecordFile);
+         name.starts_with(kDoubtRecordFile) || JobFolder::IsScratchName(name);
 }
 
 // A catalog gives up its lock last, so whoever gets it knows that the files are closed.

@@ -1,6 +1,7 @@
 #include "server/lake_service.h"
 
 #include <algorithm>
+#include <array>
 #include <cassert>
 #include <filesystem>
 #include <utility>
@@ -11,10 +12,10 @@
 #include "catalog/actor.h"
 #include "lake/access/commit_check.h"
 #include "lake/retract/commits_in_doubt.h"
-#include "refs/branch_doubts.h"
 #include "refs/open_refs.h"
 #include "refs/ref_name.h"
 #include "server/connection_authority.h"
+#include "server/local_lakes.h"
 #include "server/replies.h"
 #include "sql/lake_function.h"
 #include "store/row_store.h"
@@ -95,20 +96,53 @@ absl::StatusOr<std::unique_ptr<LakeService>> LakeService::Open(const LakeService
   } else {
     VARVE_RETURN_IF_ERROR(PrepareFolderOfLakes(options.lakes));
     VARVE_ASSIGN_OR_RETURN(service->users_, service->OpenDatabase(UsersCatalogOf(options.lakes)));
+    service->source_ = std::make_unique<LocalLakes>(options.lakes, options.catalog_options);
   }
+  if (service->source_ != nullptr) service->OpenPool();
   service->StartHealthMonitor();
   return service;
 }
 
+void LakeService::OpenPool() {
+  const auto opened = [this](const std::string& name, sql::Database* database) {
+    const std::lock_guard lock(mutex_);
+    TakeIn(database, name);
+    if (jobs_ != nullptr) jobs_->Wake();
+  };
+  const auto closing = [this](const std::string& name) {
+    const std::lock_guard lock(mutex_);
+    if (news_ != nullptr) news_->Forget(name);
+    if (tiers_ != nullptr) tiers_->Wake();
+  };
+  pool_ = std::make_unique<LakePool>(
+      source_.get(), options_.close_after,
+      LakePool::Hooks{.opened = opened,
+                      .closing = closing,
+                      .end_sessions = [this](const std::string& name) { EndSessionsOf(name); }});
+}
+
+void LakeService::EndSessionsOf(const std::string& lake) const {
+  for (const sql::SystemSession& session : Sessions()) {
+    if (IsSameLake(session.database, lake)) Signal(session.pid, sql::BackendSignal::kTerminate);
+  }
+}
+
 void LakeService::StartHealthMonitor() {
-  const auto open_lakes = [this] {
-    std::map<std::string, std::shared_ptr<sql::Database>> databases = OpenDatabases();
-    if (only_ == nullptr) databases.emplace(kUsersFolder, users_);
-    std::map<std::string, HealthMonitor::Catalogs> lakes;
-    for (const auto& [name, database] : databases) {
-      for (const sql::LakeRef& lake : database->lakes()) lakes[name].push_back(lake->catalog);
+  const auto all_lakes = [this] {
+    LakePool::State state = PoolState();
+    if (only_ == nullptr) state.open.emplace(kUsersFolder, users_);
+    HealthMonitor::Lakes lakes;
+    for (const auto& [name, database] : state.open) {
+      for (const sql::LakeRef& lake : database->lakes()) lakes.open[name].push_back(lake->catalog);
     }
+    for (auto& [name, closed] : state.closed) lakes.closed[name] = std::move(closed.faults);
     return lakes;
+  };
+  const auto reopen = [this](const std::string& lake, bool is_damaged) {
+    if (pool_ == nullptr || lake == kUsersFolder || (is_damaged && !source_->can_rebuild()))
+      return false;
+    pool_->Reopen(lake, is_damaged);
+    return true;
   };
   const auto replication = [this](const std::string& lake) -> std::optional<SharedCatalog::Status> {
     if (shared_ == nullptr) return std::nullopt;
@@ -119,7 +153,7 @@ void LakeService::StartHealthMonitor() {
     return status;
   };
   monitor_ = std::make_unique<HealthMonitor>(
-      HealthMonitor::Sources{.open_lakes = open_lakes, .replication = replication});
+      HealthMonitor::Sources{.lakes = all_lakes, .replication = replication, .reopen = reopen});
 }
 
 SharedCatalog::Status LakeService::ReplicationStatus(const SharedCatalogSet::Sets& lakes) const {
@@ -171,19 +205,27 @@ absl::Status LakeService::OpenStore() {
   }
   VARVE_RETURN_IF_ERROR(PrepareFolderOfLakes(options_.lakes));
   how.directory = options_.lakes;
-  VARVE_ASSIGN_OR_RETURN(shared_lakes_, SharedLakes::Open(std::move(how)));
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<SharedLakes> lakes, SharedLakes::Open(std::move(how)));
+  shared_lakes_ = lakes.get();
+  source_ = std::move(lakes);
   shared_ = shared_lakes_->users();
   users_ = std::make_shared<sql::Database>(shared_);
   return absl::OkStatus();
 }
 
-void LakeService::TakeInSharedLakes() {
+void LakeService::TakeInOpenLakes() {
   const std::lock_guard lock(mutex_);
-  for (const auto& [name, lake] : shared_lakes_->lakes()) {
-    std::shared_ptr<sql::Database>& database = databases_[name];
-    if (database == nullptr) database = std::make_shared<sql::Database>(lake);
-    TakeIn(database.get(), name);
-  }
+  for (const auto& [name, database] : OpenDatabases()) TakeIn(database.get(), name);
+}
+
+SharedCatalog::Status LakeService::log_status() const {
+  assert(shared_ != nullptr);
+  return shared_lakes_ != nullptr ? shared_lakes_->status() : shared_->status();
+}
+
+ObjectCache::Counters LakeService::columnar_cache() const {
+  assert(shared_ != nullptr);
+  return shared_lakes_ != nullptr ? shared_lakes_->columnar_cache() : shared_->columnar_cache();
 }
 
 SharedCatalogSet::Sets LakeService::SharedBeside() const {
@@ -195,8 +237,7 @@ SharedCatalogSet::Sets LakeService::SharedBeside() const {
 }
 
 std::optional<std::string> LakeService::reason_to_reopen() const {
-  if ((shared_ != nullptr && shared_->is_left_behind()) ||
-      std::ranges::any_of(SharedBeside(), &SharedCatalogSet::is_left_behind)) {
+  if (shared_ != nullptr && shared_->is_left_behind()) {
     return StrCat("the local copy cannot follow ", options_.store, ", and is rebuilt from it");
   }
   return monitor_->reason_to_reopen();
@@ -320,15 +361,22 @@ absl::StatusOr<LakeService::Admission> LakeService::Admit(const LoginRequest& re
   }
   const DatabaseName name = DatabaseName::Split(request.database);
   const bool writes = caller.may_create_schemas() && !is_read_only;
-  // Nothing is removed from a store, so there a login never makes a maintenance database.
-  const bool makes = (IsMaintenanceDatabase(name.lake) ? options_.store.empty() : writes) &&
-                     name.is_main() && !request.peer.has_value() &&
+  // With a store, a maintenance database stays, so not everybody may make one.
+  const bool may_make = IsMaintenanceDatabase(name.lake)
+                            ? options_.store.empty() || (writes && !creates_on_login_)
+                            : writes && creates_on_login_;
+  const bool makes = may_make && name.is_main() && !request.peer.has_value() &&
                      !HasLoginSetting(request, admin::kCreateLakeSetting, "off");
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<sql::Database> database,
                          VisitDatabase(std::string(name.lake), makes));
   if (!name.is_main()) {
     VARVE_ASSIGN_OR_RETURN(const admin::Context context, ContextOf(request));
-    VARVE_ASSIGN_OR_RETURN(database, OpenDatabaseOfRef(database.get(), request.database, context));
+    VARVE_ASSIGN_OR_RETURN(const auto ref,
+                           OpenDatabaseOfRef(database.get(), request.database, context));
+    // Its lake is in use for as long as it is.
+    database = {
+        std::make_shared<std::array<std::shared_ptr<sql::Database>, 2>>(std::array{database, ref}),
+        ref.get()};
   }
   return Admission{.database = std::move(database), .role = role, .caller = caller};
 }
@@ -413,67 +461,53 @@ absl::StatusOr<std::shared_ptr<sql::Database>> LakeService::FindDatabase(const s
     return only_;
   }
   if (!IsLakeName(name)) {
-    return sql::MakeError(protocol_state::kUndefinedDatabase,
-                          StrCat("database \"", name, "\" does not exist"),
-                          "Lakes are called by letters, digits, '_', '-' and '.'.");
+    return NoSuchDatabase(name, "Lakes are called by letters, digits, '_', '-' and '.'.");
   }
-  if (shared_lakes_ != nullptr) {
-    VARVE_RETURN_IF_ERROR(shared_lakes_->Require(name, makes));
-    std::unique_lock lock(mutex_);
-    if (!databases_.contains(name)) {  // the thread that opened it has not told us yet
-      lock.unlock();
-      TakeInSharedLakes();
-      lock.lock();
-    }
-    return databases_.at(name);
-  }
-  const std::string path = StrCat(options_.lakes, "/", name);
-  std::unique_lock lock(mutex_);
-  left_.wait(lock, [&] { return !leaving_.contains(name); });
-  std::error_code error;
-  if (!makes && !databases_.contains(name) && !std::filesystem::exists(path, error)) {
-    return sql::MakeError(protocol_state::kUndefinedDatabase,
-                          StrCat("database \"", name, "\" does not exist"),
-                          "It is made for a client that may write.");
-  }
-  std::shared_ptr<sql::Database>& database = databases_[name];
-  if (database == nullptr) {
-    absl::StatusOr<std::shared_ptr<sql::Database>> opened = OpenDatabase(path);
-    if (!opened.ok()) {
-      databases_.erase(name);
-      if (absl::IsDataLoss(opened.status())) monitor_->ReportDamage(name, {path}, opened.status());
-      return opened.status();
-    }
-    database = *std::move(opened);
-    TakeIn(database.get(), name);
-  }
-  return database;
+  return pool_->Use(name, makes);
 }
 
 std::vector<std::string> LakeService::Lakes() const {
-  if (only_ != nullptr) {
-    return {std::string(kOnlyLake)};
-  }
-  std::vector<std::string> names;
-  if (shared_lakes_ != nullptr) {
-    for (const auto& [name, lake] : shared_lakes_->lakes()) names.push_back(name);
-    return names;
-  }
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(options_.lakes, error)) {
-    std::string name = entry.path().filename();
-    if (IsLakeName(name) && entry.is_directory(error)) {
-      names.push_back(std::move(name));
-    }
-  }
-  std::sort(names.begin(), names.end());
-  return names;
+  return only_ != nullptr ? std::vector{std::string(kOnlyLake)} : source_->Names();
 }
 
 std::map<std::string, std::shared_ptr<sql::Database>> LakeService::OpenDatabases() const {
   if (only_ != nullptr) return {{std::string(kOnlyLake), only_}};
-  const std::lock_guard lock(mutex_);
-  return databases_;
+  return pool_->open();
+}
+
+LakePool::State LakeService::PoolState() const {
+  return only_ != nullptr ? LakePool::State{.open = OpenDatabases()} : pool_->state();
+}
+
+std::vector<CatalogMetrics> LakeService::Metrics(const LakeFilter& filter) const {
+  const LakePool::State state = PoolState();
+  std::vector<CatalogMetrics> all;
+  for (const auto& [name, database] : state.open) {
+    for (const sql::LakeRef& lake : database->lakes()) {
+      if (!filter || filter(name, lake->schema)) all.push_back(CatalogMetrics::Of(name, *lake));
+    }
+  }
+  for (const auto& [name, closed] : state.closed) {
+    if (closed.remains == nullptr) continue;
+    for (const ClosedLake::OfCatalog& catalog : closed.remains->catalogs) {
+      if (!filter || filter(name, catalog.metrics.schema)) all.push_back(catalog.metrics);
+    }
+  }
+  return all;
+}
+
+std::map<std::string, LakeService::LakeState> LakeService::LakeStates() const {
+  const LakePool::State state = PoolState();
+  std::map<std::string, LakeState> all;
+  for (const auto& [name, database] : state.open) {
+    all[name] = {.is_open = true,
+                 .last_snapshot = database->DefaultLake()->catalog->LatestState()->last_snapshot};
+  }
+  for (const auto& [name, closed] : state.closed) {
+    if (closed.remains != nullptr)
+      all[name].last_snapshot = closed.remains->catalogs.front().metrics.last_snapshot;
+  }
+  return all;
 }
 
 std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> LakeService::OpenCatalogs(
@@ -482,8 +516,7 @@ std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> LakeService::OpenC
   for (const auto& [name, database] : OpenDatabases()) {
     for (const sql::LakeRef& lake : database->lakes()) {
       if (filter && !filter(name, lake->schema)) continue;
-      const bool is_first = lake->schema == kPublicSchema;
-      catalogs.emplace_back(is_first ? name : StrCat(name, ".", lake->schema), lake->catalog);
+      catalogs.emplace_back(LabelOfCatalog(name, lake->schema), lake->catalog);
     }
   }
   return catalogs;
@@ -510,8 +543,7 @@ void LakeService::TakeIn(sql::Database* database, std::string_view name) {
 void LakeService::Attach(Offers offers) {
   if (shared_lakes_ != nullptr) {  // without the lock, which the events take
     shared_lakes_->SetEvents(
-        {.opened = [this] { TakeInSharedLakes(); }, .demoted = offers.close_connections});
-    TakeInSharedLakes();
+        {.opened = [this] { TakeInOpenLakes(); }, .demoted = offers.close_connections});
   }
   if (shared_ != nullptr) {
     failsafe_.Start({.status = [this] { return ReplicationStatus(SharedBeside()); },
@@ -532,36 +564,41 @@ void LakeService::Attach(Offers offers) {
     shared_->SetEvents({.reopened = [this] { news_->Watch(PublicCatalog(*only_)); },
                         .demoted = offers_.close_connections});
   }
-  if (only_ != nullptr) {
-    TakeIn(only_.get(), kOnlyLake);
-  }
-  for (const auto& [name, database] : databases_) TakeIn(database.get(), name);
+  for (const auto& [name, database] : OpenDatabases()) TakeIn(database.get(), name);
   const auto all = [this] {
-    std::vector<std::shared_ptr<Catalog>> catalogs;
-    for (auto& [name, catalog] : OpenCatalogs()) {
-      NoteRoleOf(*catalog);
-      if (options_.maintains) NoteExpiryByServer(*catalog);
-      catalogs.push_back(std::move(catalog));
+    std::vector<JobRunner::LakeCatalog> catalogs;
+    for (const auto& [name, database] : OpenDatabases()) {
+      for (const sql::LakeRef& lake : database->lakes()) {
+        NoteRoleOf(*lake->catalog);
+        if (options_.maintains) NoteExpiryByServer(*lake->catalog);
+        catalogs.push_back({.lake = name, .catalog = lake->catalog});
+      }
     }
     return catalogs;
   };
-  tiers_ = std::make_unique<TierKeeper>([all] {
-    std::vector<std::shared_ptr<Catalog>> catalogs = all();
-    for (const auto& catalog : catalogs) CloseIdleRefs(*catalog, kRefsStayOpenFor);
-    // What the writer does to its tiers comes to followers with its commits.
-    std::erase_if(catalogs, [](const auto& catalog) { return !catalog->takes_commits(); });
+  const auto written = [all] {
+    std::vector<std::shared_ptr<Catalog>> catalogs;
+    for (auto& [lake, catalog] : all()) {
+      CloseIdleRefs(*catalog, kRefsStayOpenFor);
+      // What the writer does to its tiers comes to followers with its commits.
+      if (catalog->takes_commits()) catalogs.push_back(std::move(catalog));
+    }
     return catalogs;
-  });
-  jobs_ = std::make_unique<JobRunner>(ServerJobs({.retention = options_.retention,
-                                                  .worker_program = options_.worker_program,
-                                                  .maintains = options_.maintains,
-                                                  .deletes_orphans = options_.deletes_orphans},
-                                                 &abandonments_),
-                                      all);
+  };
+  tiers_ = std::make_unique<TierKeeper>(written, options_.memrowset_bytes);
+  std::vector<Job> jobs = ServerJobs({.retention = options_.retention,
+                                      .worker_program = options_.worker_program,
+                                      .maintains = options_.maintains,
+                                      .deletes_orphans = options_.deletes_orphans},
+                                     &abandonments_);
+  jobs.insert(jobs.end(), options_.more_jobs.begin(), options_.more_jobs.end());
+  jobs_ = std::make_unique<JobRunner>(std::move(jobs), all);
+  if (pool_ != nullptr) pool_->Start();
 }
 
 void LakeService::Detach() {
   failsafe_.Stop();
+  if (pool_ != nullptr) pool_->Stop();
   if (shared_lakes_ != nullptr) {
     shared_lakes_->SetEvents({});
   } else if (shared_ != nullptr) {
@@ -576,20 +613,12 @@ void LakeService::Detach() {
     tiers.swap(tiers_);
     jobs.swap(jobs_);
     offers_ = {};
-    if (only_ != nullptr) {
-      only_->SetSessions(nullptr);
-    }
-    for (const auto& [name, database] : databases_) {
-      database->SetSessions(nullptr);
-    }
+    for (const auto& [name, database] : OpenDatabases()) database->SetSessions(nullptr);
   }
   // They end without the lock, which their threads ask for.
   if (jobs == nullptr) return;
   jobs.reset();
-  for (const auto& [name, catalog] : OpenCatalogs()) {
-    RecordDoubts(*catalog);
-    for (const auto& branch : BranchesThatAreOpen(*catalog)) RecordDoubts(*branch);
-  }
+  for (const auto& [name, catalog] : OpenCatalogs()) RecordAllDoubts(*catalog);
 }
 
 }  // namespace varve

@@ -4,7 +4,7 @@
 // Thread-safety: any thread. Ownership: owns the catalogs; a session keeps its own open.
 #pragma once
 
-#include <condition_variable>
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -26,6 +26,7 @@
 #include "server/failsafe.h"
 #include "server/health_monitor.h"
 #include "server/jobs.h"
+#include "server/lake_pool.h"
 #include "server/service.h"
 #include "server/shared_lakes.h"
 #include "server/snapshot_news.h"
@@ -65,6 +66,11 @@ struct LakeServiceOptions {
   bool maintains = false;
   bool deletes_orphans = false;
   absl::Duration log_retention = kDefaultLogRetention;  // for point-in-time recovery
+  // Of `lakes`: after so long without a client, one is closed.
+  absl::Duration close_after = absl::Minutes(1);
+  bool creates_on_login = true;
+  uint64_t memrowset_bytes = uint64_t{256} << 20;  // of all lakes together
+  std::vector<Job> more_jobs = {};
 };
 
 // Where the users of a folder of lakes are kept: a catalog of its own, which is no lake.
@@ -99,10 +105,22 @@ class LakeService : public Service {
   std::vector<std::pair<std::string, std::shared_ptr<Catalog>>> OpenCatalogs(
       const LakeFilter& filter = nullptr) const;
 
+  // Of all lakes that have been open since the start.
+  std::vector<CatalogMetrics> Metrics(const LakeFilter& filter = nullptr) const;
+  struct LakeState {
+    bool is_open = false;
+    SnapshotId last_snapshot = 0;  // of public
+  };
+  std::map<std::string, LakeState> LakeStates() const;
+  void SetCreatesOnLogin(bool creates) { creates_on_login_ = creates; }
+
   // The set that has the users, and whose role is the server's. nullptr: there is no store.
   const SharedCatalogSet* shared() const { return shared_.get(); }
-  // The other sets, of a folder of lakes.
+  // The other sets that are open, of a folder of lakes.
   SharedCatalogSet::Sets SharedBeside() const;
+  // Of all logs. Require: there is a store.
+  SharedCatalog::Status log_status() const;
+  ObjectCache::Counters columnar_cache() const;
   // Whether a catalog cannot follow its log or be written before the service is opened again.
   bool has_to_reopen() const { return reason_to_reopen().has_value(); }
   std::optional<std::string> reason_to_reopen() const;
@@ -122,7 +140,7 @@ class LakeService : public Service {
   // Errors: 42602, 42P04.
   absl::Status CreateLake(const std::string& name);
   // Removes its catalogs. Calls `evict` while logins to it wait, and then gives its sessions a few
-  // seconds to end. Errors: 0A000 (with a store), 3D000, 55000, 55006, and those of `evict`.
+  // seconds to end. Errors: 3D000, 55000, 55006, and those of `evict`.
   absl::Status DropLake(const std::string& name, absl::FunctionRef<absl::Status()> evict);
 
   // Who is connected, to whichever lake.
@@ -146,7 +164,8 @@ class LakeService : public Service {
   void Detach() override;
 
  private:
-  explicit LakeService(const LakeServiceOptions& options) : options_(options) {}
+  explicit LakeService(const LakeServiceOptions& options)
+      : options_(options), creates_on_login_(options.creates_on_login) {}
 
   // The lake of this name, which is opened if need be; `makes`: or made.
   absl::StatusOr<std::shared_ptr<sql::Database>> FindDatabase(const std::string& name, bool makes);
@@ -158,25 +177,25 @@ class LakeService : public Service {
   SharedCatalog::Status ReplicationStatus(const SharedCatalogSet::Sets& lakes) const;
   // By the names of their lakes.
   std::map<std::string, std::shared_ptr<sql::Database>> OpenDatabases() const;
-  // Gives each of shared_lakes_ a database, and watches its newest catalog.
-  void TakeInSharedLakes();
+  LakePool::State PoolState() const;
+  void OpenPool();
+  // Watches the newest catalog of each open lake.
+  void TakeInOpenLakes();
+  void EndSessionsOf(const std::string& lake) const;
   // FindDatabase for a login. Tools connect to `postgres` or `template1` to work on other
   // databases; if that makes the lake, it is removed when the last of them leaves it blank.
   absl::StatusOr<std::shared_ptr<sql::Database>> VisitDatabase(const std::string& name, bool makes);
   bool IsMaintenanceDatabase(std::string_view name) const;
   absl::Status SweepProvisionalLakes();
-  using LakeCheck = absl::FunctionRef<absl::Status(const sql::Database& database)>;
-  // Removes an open lake, if it passes `check` both before `evict` and when nobody uses it.
-  absl::Status RemoveLake(const std::string& name, LakeCheck check,
-                          absl::FunctionRef<absl::Status()> evict);
-  absl::Status CloseLake(const std::string& name, LakeCheck check,
-                         absl::FunctionRef<absl::Status()> evict);
   // Requires: mutex_ is held.
   void TakeIn(sql::Database* database, std::string_view name);
 
   const LakeServiceOptions options_;
+  std::atomic<bool> creates_on_login_;
   Failsafe failsafe_;  // outlives the sets, which ask it; runs while the service is attached
-  std::unique_ptr<SharedLakes> shared_lakes_;  // with both a folder and a store
+  std::unique_ptr<LakeSource> source_;   // with a folder
+  SharedLakes* shared_lakes_ = nullptr;  // the same, with a store
+  std::unique_ptr<LakePool> pool_;       // of the source
   std::shared_ptr<SharedCatalogSet> shared_;
   std::shared_ptr<sql::Database> only_;   // of options_.catalog
   std::shared_ptr<sql::Database> users_;  // that one, or one of their own
@@ -184,10 +203,7 @@ class LakeService : public Service {
   std::set<std::string> provisional_;  // the lakes that VisitDatabase has made
   std::once_flag sweeper_started_;
   PeriodicTask sweeper_;
-  mutable std::mutex mutex_;  // of what follows
-  std::map<std::string, std::shared_ptr<sql::Database>> databases_;
-  std::set<std::string> leaving_;  // lakes that are being removed; nobody may open them meanwhile
-  std::condition_variable left_;
+  mutable std::mutex mutex_;  // of what follows; taken before the pool's
   Offers offers_;
   std::unique_ptr<SnapshotNews> news_;
   std::unique_ptr<TierKeeper> tiers_;

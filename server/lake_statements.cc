@@ -2,36 +2,21 @@
 // maintenance databases that tools connect to for them.
 
 #include <algorithm>
-#include <filesystem>
 #include <utility>
 
 #include "absl/time/clock.h"
 #include "base/status.h"
-#include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "server/lake_removal.h"
 #include "server/lake_service.h"
 #include "server/replies.h"
 #include "sql/settings/no_effect.h"
-#include "store/row_store.h"
 
 namespace varve {
 namespace {
 
-// As long as PostgreSQL waits for other sessions to end.
-constexpr absl::Duration kSessionsEndWithin = absl::Seconds(5);
-constexpr absl::Duration kBetweenSessionCounts = absl::Milliseconds(2);
 constexpr absl::Duration kBetweenSweeps = absl::Seconds(5);
-
-absl::Status NoSuchDatabase(std::string_view name) {
-  return sql::MakeError(protocol_state::kUndefinedDatabase,
-                        StrCat("database \"", name, "\" does not exist"));
-}
-
-bool IsNoSuchDatabase(const absl::Status& status) {
-  return !status.ok() && sql::SqlErrorOf(status).state == protocol_state::kUndefinedDatabase;
-}
 
 // Refs and pins are promises to others that snapshots stay.
 absl::Status CheckHoldsNothing(const sql::Database& database, std::string_view name) {
@@ -75,10 +60,7 @@ std::vector<std::string> LakeService::NamedLakes() const {
   if (only_ != nullptr) return {};
   std::vector<std::string> names = Lakes();
   // A lake's data files may be in a folder beside it.
-  std::erase_if(names, [&](const std::string& name) {
-    return options_.store.empty() &&
-           absl::IsNotFound(CheckIsCatalog(StrCat(options_.lakes, "/", name)));
-  });
+  std::erase_if(names, [&](const std::string& name) { return !source_->Contains(name); });
   return names;
 }
 
@@ -101,64 +83,18 @@ absl::Status LakeService::CreateLake(const std::string& name) {
 
 absl::Status LakeService::DropLake(const std::string& name,
                                    absl::FunctionRef<absl::Status()> evict) {
-  if (!options_.store.empty()) {
-    return sql::RefuseFeature("DROP DATABASE on a server with --store",
-                              "Other servers may follow the lake's log.");
-  }
   if (name.find('@') != std::string::npos) {
     return sql::RefuseFeature("DROP DATABASE for a branch or tag",
                               "Use varve.drop_branch or varve.drop_tag.");
   }
   const std::string path = StrCat(options_.lakes, "/", name);
-  if (!admin::IsLakeName(name) || absl::IsNotFound(CheckIsCatalog(path))) {
-    return NoSuchDatabase(name);
-  }
-  VARVE_RETURN_IF_ERROR(FindDatabase(name, /*makes=*/false).status());
+  if (!admin::IsLakeName(name) || !source_->Contains(name)) return NoSuchDatabase(name);
   const auto check = [&](const sql::Database& database) -> absl::Status {
+    VARVE_RETURN_IF_ERROR(database.DefaultLake()->catalog->CheckWritable());
     VARVE_RETURN_IF_ERROR(CheckHoldsNothing(database, name));
     return CheckHasOnlyCatalogs(path);
   };
-  return RemoveLake(name, check, evict);
-}
-
-absl::Status LakeService::RemoveLake(const std::string& name, LakeCheck check,
-                                     absl::FunctionRef<absl::Status()> evict) {
-  std::unique_lock lock(mutex_);
-  left_.wait(lock, [&] { return !leaving_.contains(name); });
-  if (!databases_.contains(name)) return NoSuchDatabase(name);
-  leaving_.insert(name);
-  lock.unlock();
-  absl::Status status = CloseLake(name, check, evict);
-  if (status.ok()) status = RemoveCatalogs(options_.lakes, name);
-  lock.lock();
-  leaving_.erase(name);
-  left_.notify_all();
-  return status;
-}
-
-absl::Status LakeService::CloseLake(const std::string& name, LakeCheck check,
-                                    absl::FunctionRef<absl::Status()> evict) {
-  std::unique_lock lock(mutex_);
-  const std::shared_ptr<sql::Database> database = databases_.at(name);
-  lock.unlock();
-  VARVE_RETURN_IF_ERROR(check(*database));
-  VARVE_RETURN_IF_ERROR(evict());
-  // Sessions and requests of the page share the database; beside them, only the map and this do.
-  for (const absl::Time deadline = SteadyNow() + kSessionsEndWithin; database.use_count() > 2;) {
-    if (SteadyNow() > deadline) {
-      return sql::MakeError(protocol_state::kObjectInUse,
-                            StrCat("database \"", name, "\" is being accessed by other users"),
-                            "DROP DATABASE ... WITH (FORCE) terminates their sessions.");
-    }
-    absl::SleepFor(kBetweenSessionCounts);
-  }
-  VARVE_RETURN_IF_ERROR(check(*database));
-  lock.lock();
-  databases_.erase(name);
-  if (news_ != nullptr) news_->Forget(name);
-  if (tiers_ != nullptr) tiers_->Wake();
-  lock.unlock();  // the catalogs close without it
-  return absl::OkStatus();
+  return pool_->Remove(name, check, evict);
 }
 
 bool LakeService::IsMaintenanceDatabase(std::string_view name) const {
@@ -167,7 +103,7 @@ bool LakeService::IsMaintenanceDatabase(std::string_view name) const {
 
 absl::StatusOr<std::shared_ptr<sql::Database>> LakeService::VisitDatabase(const std::string& name,
                                                                           bool makes) {
-  if (!IsMaintenanceDatabase(name)) return FindDatabase(name, makes);
+  if (!IsMaintenanceDatabase(name) || !options_.store.empty()) return FindDatabase(name, makes);
   const std::lock_guard lock(creation_mutex_);
   const bool is_new = IsNoSuchDatabase(FindDatabase(name, /*makes=*/false).status());
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<sql::Database> database, FindDatabase(name, makes));
@@ -187,22 +123,17 @@ absl::StatusOr<std::shared_ptr<sql::Database>> LakeService::VisitDatabase(const 
 }
 
 absl::Status LakeService::SweepProvisionalLakes() {
-  const auto is_in_use = [this](const std::string& name) {
-    const std::lock_guard lock(mutex_);
-    const auto found = databases_.find(name);
-    return found != databases_.end() && found->second.use_count() > 1;
-  };
   const std::lock_guard lock(creation_mutex_);
   absl::Status status;
   std::erase_if(provisional_, [&](const std::string& name) {
-    if (is_in_use(name)) return false;
+    if (pool_->IsInUse(name)) return false;
     bool is_blank = false;
     const auto check = [&](const sql::Database& database) {
       is_blank = IsBlankDatabase(database);
       return is_blank ? CheckHasOnlyCatalogs(StrCat(options_.lakes, "/", name))
                       : absl::CancelledError();
     };
-    const absl::Status removed = RemoveLake(name, check, [] { return absl::OkStatus(); });
+    const absl::Status removed = pool_->Remove(name, check, [] { return absl::OkStatus(); });
     if (is_blank) status.Update(removed);
     return true;
   });

@@ -4,6 +4,7 @@
 
 #include "base/json_text.h"
 #include "base/log.h"
+#include "base/log_scope.h"
 #include "base/strings.h"
 #include "base/text.h"
 #include "catalog/actor.h"
@@ -32,6 +33,9 @@ void LogFailedLogin(const LoginRequest& request, std::string_view cause) {
   const std::string origin = request.peer.has_value()
                                  ? ProcessActor(request.peer->uid, request.peer->pid)
                                  : request.address;
+  const std::string lake = ShortenedForLog(request.database, kLongestLoggedName);
+  const std::string user = ShortenedForLog(request.user, kLongestLoggedName);
+  const LogScope scope(&lake, &user);
   LogWarning(StrCat("failed login from ", origin, ": user ", QuotedForLog(request.user),
                     ", database ", QuotedForLog(request.database), ": ",
                     ShortenedForLog(cause, kLongestLoggedCause)));

@@ -87,8 +87,8 @@ struct Server::State {
   Clients clients;
   sql::CommitFollowUps follow_ups;
   std::atomic<bool> is_stepping_down = false;
-  const StatementLog log;
-  std::unique_ptr<TlsCertificate> tls;
+  StatementLog log;
+  std::shared_ptr<TlsCertificate> tls = options.tls;
   ConnectionContext context;
   asio::io_context io;  // its end is that of the connections, which need what stands above
   asio::executor_work_guard<asio::io_context::executor_type> guard;
@@ -172,7 +172,7 @@ Server::Server(std::unique_ptr<State> state) : state_(std::move(state)) {}
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(Service* service,
                                                       const ServerOptions& options) {
   auto state = std::make_unique<State>(service, options);
-  if (!options.certificate.empty() || !options.private_key.empty()) {
+  if (state->tls == nullptr && (!options.certificate.empty() || !options.private_key.empty())) {
     VARVE_ASSIGN_OR_RETURN(state->tls,
                            TlsCertificate::Load(options.certificate, options.private_key));
   }
@@ -255,6 +255,10 @@ size_t Server::connections() const {
 
 TlsCertificate* Server::certificate() const {
   return state_->tls.get();
+}
+
+void Server::SetSlowStatement(absl::Duration slow) {
+  state_->log.SetSlow(slow);
 }
 
 void Server::Drain(absl::Duration patience) {

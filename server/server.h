@@ -35,6 +35,7 @@ struct ServerOptions {
   // PEM files. With them TLS is offered, and asked of clients on other machines.
   std::string certificate;
   std::string private_key;
+  std::shared_ptr<TlsCertificate> tls = nullptr;  // in their place, if it is loaded already
 };
 
 class Server {
@@ -55,6 +56,7 @@ class Server {
   size_t connections() const;
   // Null without TLS.
   TlsCertificate* certificate() const;
+  void SetSlowStatement(absl::Duration slow);
 
   // Serves on until the open transactions and their follow-up queries
   // (sql/transaction/commit_follow_ups.h) have ended. Then takes no more clients, and closes each

@@ -161,6 +161,9 @@ std::string SharedLogMetricsText(const SharedCatalog::Status& status) {
            static_cast<double>(status.waiting_commits), &now);
   SetGauge("varve_shared_log_lag_seconds", "Since the oldest of them was acknowledged.",
            absl::ToDoubleSeconds(status.lag), &now);
+  SetGauge("varve_shared_log_follower_lag_seconds",
+           "Since a follower was last sure to have all entries.",
+           absl::ToDoubleSeconds(status.behind_for), &now);
   prometheus::Family<prometheus::Counter>& requests = prometheus::BuildCounter()
                                                           .Name("varve_shared_log_requests_total")
                                                           .Help("Requests to the object store.")
@@ -217,6 +220,23 @@ std::string MaintenanceMetricsText(const std::map<std::string, MaintenanceJourna
     written.Add({{"lake", lake}}).Increment(static_cast<double>(totals.bytes_written));
     orphans.Add({{"lake", lake}}).Set(static_cast<double>(totals.orphans));
   }
+  return TextOf(now.Collect());
+}
+
+std::string LakeCountMetricsText(size_t open, size_t closed) {
+  prometheus::Registry now;
+  auto& lakes =
+      prometheus::BuildGauge().Name("varve_lakes").Help("Lakes that are served.").Register(now);
+  lakes.Add({{"state", "open"}}).Set(static_cast<double>(open));
+  lakes.Add({{"state", "closed"}}).Set(static_cast<double>(closed));
+  return TextOf(now.Collect());
+}
+
+std::string CertificateMetricsText(absl::Time expiry) {
+  prometheus::Registry now;
+  SetGauge("varve_certificate_expiry_seconds",
+           "When the TLS certificate expires, in seconds since 1970.",
+           absl::ToDoubleSeconds(expiry - absl::UnixEpoch()), &now);
   return TextOf(now.Collect());
 }
 

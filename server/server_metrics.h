@@ -38,6 +38,9 @@ std::string ColumnarCacheMetricsText(const ObjectCache::Counters& counters);
 // The jobs of each lake's maintenance.
 std::string MaintenanceMetricsText(const std::map<std::string, MaintenanceJournal::Totals>& lakes);
 
+std::string LakeCountMetricsText(size_t open, size_t closed);
+std::string CertificateMetricsText(absl::Time expiry);
+
 // varve_fault, with a sample for each lake and kind of fault.
 std::string HealthMetricsText(const ServerHealth& health);
 

@@ -1,63 +1,101 @@
 #include "server/shared_lakes.h"
 
 #include <algorithm>
-#include <filesystem>
-#include <optional>
-#include <regex>
-#include <vector>
+#include <cassert>
+#include <iterator>
+#include <utility>
 
-#include "absl/strings/str_split.h"
 #include "admin/served_directory.h"
 #include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
-#include "catalog/commit_queue.h"
-#include "replication/set_aside.h"
-#include "server/replies.h"
-#include "sql/values/sql_error.h"
-#include "store/row_store.h"
+#include "objects/store_folder.h"
+#include "server/lake_list.h"
+#include "store/store_health.h"
 
 namespace varve {
 namespace {
 
-// In the family `default` of the users' catalog: the names of the lakes, one on each line.
-constexpr std::string_view kSharedLakesKey = "shared_lakes";
+constexpr absl::Duration kBetweenAttemptsToFinishDrops = absl::Seconds(5);
 
-// Of directories that replication and commands make beside a catalog.
-bool IsWorkingName(const std::string& name) {
-  static const std::regex working(
-      R"(.*\.(aside-.*|kept-schemas|shared-log-base|loading|cloning|restoring|making))");
-  return std::regex_match(name, working);
+// So that each log's URL is the store's own and a folder.
+SharedCatalogOptions WithinStore(SharedCatalogOptions options, std::shared_ptr<ObjectStore> store,
+                                 std::shared_ptr<LogNews> news) {
+  options.store = store->url();
+  options.open_store = [store = std::move(store)](std::string_view url) {
+    assert(url.starts_with(store->url()));
+    return std::make_unique<StoreFolder>(store, url.substr(store->url().size() + 1));
+  };
+  options.news = std::move(news);
+  return options;
 }
 
 }  // namespace
 
+SharedLakes::SharedLakes(SharedCatalogOptions options, std::unique_ptr<ObjectStore> store)
+    : store_(std::make_shared<CountedStore>(std::move(store))),
+      news_(std::make_shared<LogNews>([this] { group_.Wake(); })),
+      options_(WithinStore(std::move(options), store_, news_)) {}
+
 absl::StatusOr<std::unique_ptr<SharedLakes>> SharedLakes::Open(SharedCatalogOptions options) {
-  std::unique_ptr<SharedLakes> lakes(new SharedLakes(std::move(options)));
+  VARVE_ASSIGN_OR_RETURN(const bool is_of_one, SharedCatalog::Exists(options));
+  if (is_of_one) {
+    return absl::FailedPreconditionError(
+        StrCat(options.store, " holds a single lake: serve it with --catalog, or give --lakes ",
+               "another URL"));
+  }
+  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store, options.open_store(options.store));
+  std::unique_ptr<SharedLakes> lakes(new SharedLakes(std::move(options), std::move(store)));
   SharedLakes* const self = lakes.get();
   VARVE_RETURN_IF_ERROR(self->OpenUsers());
-  self->group_.Configure(self->users_.get(), self->AsOwner());
+  self->group_.Configure(
+      self->users_.get(),
+      {.members =
+           [self] {
+             const SharedCatalogSet::Sets sets = self->OpenSets();
+             return LogGroup::Members(sets.begin(), sets.end());
+           },
+       .find_role = [self] { return self->users_->is_writer(); },
+       .update_members = [self](bool writes) { return self->FollowList(writes); },
+       .finish =
+           [self](bool writes) {
+             self->FollowNews(writes);
+             return absl::OkStatus();
+           }});
   VARVE_RETURN_IF_ERROR(self->group_.Align());
   self->group_.Start(StrCat("the lakes of ", self->options_.store), self->options_.poll,
                      [self] { return self->group_.Align(); });
+  self->CompleteCopies();
+  self->drops_.Start("removing the logs of dropped lakes", kBetweenAttemptsToFinishDrops, [self] {
+    VARVE_ASSIGN_OR_RETURN(const auto names, self->list_->Read());
+    absl::Status status;
+    for (const std::string& name : names->dropping) {
+      if (self->leads()) status.Update(self->FinishDrop(name));
+    }
+    return status;
+  });
   return lakes;
 }
 
 SharedLakes::~SharedLakes() {
   Resign();
-  for (const auto& [name, lake] : lakes_) lake->SetEvents({});
+  for (const auto& [name, lake] : lakes()) lake->SetEvents({});
   if (users_ != nullptr) users_->SetEvents({});
 }
 
+void SharedLakes::Resign() {
+  drops_.Stop();
+  group_.Resign(/*hands_over=*/true);
+}
+
 absl::Status SharedLakes::OpenUsers() {
-  VARVE_ASSIGN_OR_RETURN(const bool is_of_one, SharedCatalog::Exists(options_.store));
-  if (is_of_one) {
-    return absl::FailedPreconditionError(
-        StrCat(options_.store, " holds a single lake: serve it with --catalog, or give --lakes ",
-               "another URL"));
-  }
-  VARVE_ASSIGN_OR_RETURN(users_, SharedCatalogSet::OpenLed(OptionsOf(admin::kUsersFolder), this));
+  SharedCatalogOptions options = options_;
+  StrAppend(&options.store, "/", admin::kUsersFolder);
+  options.directory = DirectoryOf(admin::kUsersFolder);
+  options.can_commit = [this] { return CanCommit(); };
+  VARVE_ASSIGN_OR_RETURN(users_, SharedCatalogSet::OpenLed(std::move(options), this));
+  list_ = std::make_unique<LakeList>(users_.get());
   users_->SetEvents({.demoted = [this] {
     group_.StopLeading();
     Tell(&Events::demoted);
@@ -66,181 +104,163 @@ absl::Status SharedLakes::OpenUsers() {
   return absl::OkStatus();
 }
 
-SharedCatalogOptions SharedLakes::OptionsOf(std::string_view name) const {
+std::string SharedLakes::DirectoryOf(std::string_view name) const {
+  return StrCat(options_.directory, "/", name);
+}
+
+SharedCatalogOptions SharedLakes::OptionsOf(const std::string& name) {
   SharedCatalogOptions options = options_;
-  StrAppend(&options.store, options.store.ends_with('/') ? "" : "/", name);
-  StrAppend(&options.directory, "/", name);
-  // A lake keeps its heartbeat, by which commands on its URL know that a server writes to it.
-  options.is_led = name != admin::kUsersFolder;
-  if (options.is_led) options.takes_over_after = absl::InfiniteDuration();
+  StrAppend(&options.store, "/", name);
+  options.directory = DirectoryOf(name);
+  options.is_led = true;
+  options.leader = admin::kUsersFolder;
+  options.takes_over_after = absl::InfiniteDuration();
+  options.on_entry = [this, name] {
+    if (news_->NoteEntry(name, SteadyNow())) users_->LookSoon();
+  };
   return options;
 }
 
+// Only a full disk counts: another fault of one lake could pass all from server to server for ever.
+bool SharedLakes::CanCommit() const {
+  for (const Set& lake : OpenSets()) {
+    const CatalogSet::Members members = lake->members();
+    for (const CatalogSet::Member& member : *members) {
+      Catalog& catalog = *member.catalog;
+      if (!catalog.store().CheckWritable().ok() && !CheckRoomToReopen(catalog.path()).ok())
+        return false;
+    }
+  }
+  return CheckDiskSpace(DirectoryOf(admin::kUsersFolder)).ok();
+}
+
 void SharedLakes::SetEvents(Events events) {
-  const std::lock_guard lock(events_mutex_);
+  const MutexLock lock(&events_mutex_);
   events_ = std::move(events);
 }
 
 void SharedLakes::Tell(std::function<void()> Events::*event) {
-  const std::lock_guard lock(events_mutex_);
+  const MutexLock lock(&events_mutex_);
   (events_.*event)();
 }
 
+// --- What there is ---
+
 std::map<std::string, SharedLakes::Set> SharedLakes::lakes() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(&mutex_);
   return lakes_;
 }
 
+SharedCatalogSet::Sets SharedLakes::OpenSets() const {
+  SharedCatalogSet::Sets sets;
+  for (auto& [name, lake] : lakes()) sets.push_back(std::move(lake));
+  return sets;
+}
+
 SharedLakes::Set SharedLakes::Find(const std::string& name) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(&mutex_);
   const auto lake = lakes_.find(name);
   return lake == lakes_.end() ? nullptr : lake->second;
 }
 
-void SharedLakes::Add(const std::string& name, Set lake) {
-  const auto demoted = [this] {
-    if (group_.leads()) Tell(&Events::demoted);  // else the users' catalog has told it
-    group_.Wake();
-  };
-  lake->SetEvents({.reopened = [this] { Tell(&Events::opened); }, .demoted = demoted});
-  {
-    const std::lock_guard lock(mutex_);
-    lakes_[name] = std::move(lake);
+SharedCatalog::Status SharedLakes::status() const {
+  SharedCatalog::Status all = users_->status(OpenSets());
+  all.writes = store_->writes();
+  all.reads = store_->reads();
+  all.lists = store_->lists();
+  all.deletes = store_->deletes();
+  return all;
+}
+
+ObjectCache::Counters SharedLakes::columnar_cache() const {
+  const MutexLock lock(&mutex_);
+  ObjectCache::Counters all = cache_of_closed_;
+  all += users_->columnar_cache();
+  for (const auto& [name, lake] : lakes_) all += lake->columnar_cache();
+  return all;
+}
+
+std::vector<std::string> SharedLakes::Names() const {
+  const auto names = list_->Read().value_or(std::make_shared<const LakeList::Names>());
+  return {names->live.begin(), names->live.end()};
+}
+
+bool SharedLakes::Contains(const std::string& name) const {
+  const auto names = list_->Read();
+  return !names.ok() || (*names)->live.contains(name) ||
+         (leads() && !absl::IsNotFound(CheckIsCatalog(DirectoryOf(name))));
+}
+
+LakeSource::Activity SharedLakes::ActivityOf(const std::string& name) const {
+  const Set lake = Find(name);
+  if (lake == nullptr) return Activity::kNone;
+  if (lake->is_writer() && lake->status().waiting_commits > 0) return Activity::kSending;
+  return lake->owes_look() || (leads() && !lake->is_writer()) ? Activity::kCatchingUp
+                                                              : Activity::kNone;
+}
+
+LakeSource::News SharedLakes::TakeNews() {
+  const MutexLock lock(&mutex_);
+  for (const auto& [name, lake] : lakes_) {
+    if (lake->is_left_behind()) untaken_.to_reopen.insert(name);
   }
-  Tell(&Events::opened);
+  return std::exchange(untaken_, {});
 }
 
-// --- The list of lakes ---
-
-absl::StatusOr<SharedLakes::Names> SharedLakes::ReadNames() const {
-  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> stored,
-                         users_->of_public().catalog()->LatestState()->GetDefault(kSharedLakesKey));
-  const std::string text = stored.value_or("");
-  Names names = absl::StrSplit(text, '\n', absl::SkipEmpty());
-  if (!std::ranges::all_of(names, admin::IsLakeName)) {
-    return absl::DataLossError(StrCat(options_.store, ": the list of lakes is damaged"));
-  }
-  return names;
-}
-
-absl::Status SharedLakes::EditNames(const std::function<void(Names*)>& edit) {
-  const std::shared_ptr<Catalog> catalog = users_->of_public().catalog();
-  VARVE_RETURN_IF_ERROR(catalog->CheckWritable());  // so nobody else changes the list from here on
-  VARVE_ASSIGN_OR_RETURN(Names names, ReadNames());
-  edit(&names);
-  return catalog->Commit({.prepare = [&](Commit& commit) {
-    commit.PutDefault(std::string(kSharedLakesKey), StrJoin(names, "\n"));
-    return absl::OkStatus();
-  }});
-}
-
-// --- Roles ---
+// --- In line with the users' log ---
 
 bool SharedLakes::leads() const {
   return group_.leads() && users_->is_writer();
 }
 
-LogGroup::Owner SharedLakes::AsOwner() {
-  const auto list = [this] {
-    LogGroup::Members logs;
-    for (const auto& [name, lake] : lakes()) logs.push_back(lake);
-    return logs;
-  };
-  return {.members = list,
-          .find_role = [this] { return users_->is_writer(); },
-          .update_members = [this](bool writes) { return OpenMissing(writes); },
-          .finish =
-              [this](bool writes) {
-                return writes && !group_.leads() ? TakeInFolders() : absl::OkStatus();
-              }};
+void SharedLakes::NoteOutdated(const std::string& name) {
+  if (const auto open = lakes_.find(name); open != lakes_.end()) {
+    open->second->LookSoon();
+  } else {
+    outdated_.insert(name);
+    untaken_.to_visit.insert(name);
+  }
 }
 
-// --- Lakes that come ---
-
-absl::Status SharedLakes::OpenMissing(bool writes) {
-  VARVE_ASSIGN_OR_RETURN(const Names names, ReadNames());
-  std::vector<std::string> missing;
-  for (const std::string& name : names) {
-    if (Find(name) == nullptr) missing.push_back(name);
-  }
-  absl::Status status =
-      RunAllAtOnce(missing.size(), [&](size_t i) { return OpenListed(missing[i], writes); });
-  for (const std::string& name : missing) {
-    if (!writes || Find(name) != nullptr || CheckIsCatalog(OptionsOf(name).directory).ok() ||
-        SharedCatalog::Exists(OptionsOf(name).store).value_or(true)) {
-      continue;
+absl::Status SharedLakes::FollowList(bool writes) {
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const LakeList::Names> names, list_->Read());
+  if (std::exchange(followed_list_, names) == names) return absl::OkStatus();
+  std::vector<std::string> changed;
+  std::set_symmetric_difference(names->live.begin(), names->live.end(), followed_names_.begin(),
+                                followed_names_.end(), std::back_inserter(changed));
+  followed_names_ = names->live;
+  if (writes && was_writer_) return absl::OkStatus();  // it has made the changes
+  for (const auto& [name, lake] : lakes()) {
+    VARVE_ASSIGN_OR_RETURN(const auto dropped, list_->FindDropped(name));
+    if (dropped.has_value() && dropped->catalog() == lake->of_public().catalog()->uuid() &&
+        lake->of_public().status().slot <= dropped->ends().at("")) {
+      const MutexLock lock(&mutex_);
+      untaken_.to_reopen.insert(name);
     }
-    LogWarning(StrCat("lake \"", name, "\" is neither in ", options_.store, " nor in ",
-                      options_.directory, ", and is removed from the list of lakes"));
-    status.Update(EditNames([&](Names* listed) { listed->erase(name); }));
   }
-  return status;
-}
-
-absl::Status SharedLakes::OpenListed(const std::string& name, bool writes) {
-  SharedCatalogOptions options = OptionsOf(name);
-  VARVE_ASSIGN_OR_RETURN(const bool has_log, SharedCatalog::Exists(options.store));
-  // The writer will upload it, or give it up.
-  if (!has_log && !(writes && CheckIsCatalog(options.directory).ok())) return absl::OkStatus();
-  // A log is joined as a follower: the takeover need not wait for its heartbeat to be overdue.
-  options.writes = !has_log;
-  options.leaves_log = true;  // with the users' catalog
-  VARVE_ASSIGN_OR_RETURN(Set lake, SharedCatalogSet::OpenLed(std::move(options), this));
-  Add(name, std::move(lake));
+  const MutexLock lock(&mutex_);
+  for (const std::string& name : changed) NoteOutdated(name);
   return absl::OkStatus();
 }
 
-absl::Status SharedLakes::TakeInFolders() {
-  VARVE_ASSIGN_OR_RETURN(const Names listed, ReadNames());
-  absl::Status status;
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(options_.directory, error)) {
-    const std::string name = entry.path().filename();
-    if (admin::IsLakeName(name) && !listed.contains(name) && !IsWorkingName(name) &&
-        CheckIsCatalog(entry.path()).ok()) {
-      status.Update(TakeIn(name));
-    }
+void SharedLakes::FollowNews(bool writes) {
+  const LogNews::Grown grown = news_->Take();
+  const bool has_new_role = std::exchange(was_writer_, writes) != writes;
+  const std::set<std::string> folders =
+      has_new_role && writes ? FindCatalogsIn(options_.directory) : std::set<std::string>();
+  const MutexLock lock(&mutex_);
+  for (const std::string& name : grown.are_all || has_new_role ? followed_names_ : grown.logs) {
+    if (admin::IsLakeName(name)) NoteOutdated(name);
   }
-  return status;
-}
-
-absl::Status SharedLakes::TakeIn(const std::string& name) {
-  SharedCatalogOptions options = OptionsOf(name);
-  options.writes = true;
-  std::error_code error;
-  const bool is_new = !std::filesystem::exists(options.directory, error) && !error;
-  absl::StatusOr<Set> lake = SharedCatalogSet::OpenLed(options, this);
-  if (!lake.ok()) {
-    // Another server may give the name a log, which this blank catalog could never join.
-    if (is_new) RemoveCopy(options.directory).IgnoreError();
-    return lake.status();
+  untaken_.to_visit.insert(folders.begin(), folders.end());
+  // A command of an earlier release does not see the heartbeat, and may take a lake over.
+  if (writes && !lakes_.empty() && SteadyNow() >= next_check_) {
+    auto next = lakes_.upper_bound(last_checked_);
+    if (next == lakes_.end()) next = lakes_.begin();
+    next->second->LookSoon();
+    last_checked_ = next->first;
+    next_check_ = SteadyNow() + options_.heartbeat;
   }
-  VARVE_RETURN_IF_ERROR(EditNames([&](Names* names) { names->insert(name); }));
-  Add(name, *std::move(lake));
-  return absl::OkStatus();
-}
-
-absl::Status SharedLakes::Require(const std::string& name, bool creates) {
-  if (Find(name) != nullptr) return absl::OkStatus();
-  VARVE_RETURN_IF_ERROR(users_->CatchUp());  // the client may just have created it on the writer
-  const MutexLock lock(group_.change_mutex());
-  const bool writes = users_->is_writer();
-  VARVE_ASSIGN_OR_RETURN(const Names names, ReadNames());
-  if (names.contains(name) && Find(name) == nullptr) {
-    VARVE_RETURN_IF_ERROR(OpenListed(name, writes));
-  }
-  if (Find(name) != nullptr) return absl::OkStatus();
-  const std::string missing = StrCat("database \"", name, "\" does not exist");
-  if (IsWorkingName(name)) {
-    return sql::MakeError(protocol_state::kUndefinedDatabase, missing,
-                          "The ending of this name is reserved for working directories.");
-  }
-  if (writes && (creates || CheckIsCatalog(OptionsOf(name).directory).ok())) return TakeIn(name);
-  return creates ? sql::MakeError(protocol_state::kCannotConnectNow,
-                                  StrCat(missing, ", and this server is a follower"),
-                                  "Connect to the writer, which creates it.")
-                 : sql::MakeError(protocol_state::kUndefinedDatabase, missing,
-                                  "It is made for a client that may write.");
 }
 
 }  // namespace varve

@@ -56,7 +56,8 @@ void StatementLog::Note(int32_t process, std::string_view text, absl::Duration t
                         const absl::Status& outcome,
                         std::optional<sql::PruningObstacle> unpruned) const {
   NoteServedStatement(took, outcome);
-  const bool is_slow = slow_ > absl::ZeroDuration() && took >= slow_;
+  const absl::Duration slow = absl::Microseconds(slow_.load(std::memory_order_relaxed));
+  const bool is_slow = slow > absl::ZeroDuration() && took >= slow;
   if (is_slow) {
     const std::string remark =
         unpruned.has_value()

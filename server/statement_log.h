@@ -7,6 +7,7 @@
 // Thread-safety: any thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -24,13 +25,14 @@ std::string StatementShape(std::string_view text, size_t most = 300);
 class StatementLog {
  public:
   // `slow`: statements that take at least this long are logged as warnings; zero: none.
-  explicit StatementLog(absl::Duration slow) : slow_(slow) {}
+  explicit StatementLog(absl::Duration slow) { SetSlow(slow); }
+  void SetSlow(absl::Duration slow) { slow_ = absl::ToInt64Microseconds(slow); }
   void Note(int32_t process, std::string_view text, absl::Duration took,
             const absl::Status& outcome,
             std::optional<sql::PruningObstacle> unpruned = std::nullopt) const;
 
  private:
-  const absl::Duration slow_;
+  std::atomic<int64_t> slow_;  // in microseconds
 };
 
 }  // namespace varve

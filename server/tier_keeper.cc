@@ -7,16 +7,25 @@
 
 namespace varve {
 
-TierKeeper::TierKeeper(std::function<std::vector<std::shared_ptr<Catalog>>()> catalogs)
+TierKeeper::TierKeeper(std::function<std::vector<std::shared_ptr<Catalog>>()> catalogs,
+                       uint64_t memory_bytes)
     : catalogs_(std::move(catalogs)) {
-  task_.Start("keeping the tiers", absl::Seconds(5), [this] {
+  task_.Start("keeping the tiers", absl::Seconds(5), [this, memory_bytes] {
     TakeIn();
+    ShareMemory(memory_bytes);
     return absl::OkStatus();
   });
 }
 
 TierKeeper::~TierKeeper() {
   task_.Stop();
+}
+
+void TierKeeper::ShareMemory(uint64_t bytes) const {
+  constexpr uint64_t kPartOfSmallOne = 128;
+  const uint64_t large = std::ranges::count_if(
+      kept_, [&](const auto& tiers) { return tiers->MemoryBytes() > bytes / kPartOfSmallOne; });
+  for (const auto& tiers : kept_) tiers->SetMemoryBudget(bytes / std::max<uint64_t>(large, 1));
 }
 
 void TierKeeper::TakeIn() {

@@ -1,8 +1,9 @@
-// Gives each of a server's catalogs the thread that flushes and compacts its tiers.
+// Gives each of a server's catalogs the task that flushes and compacts its tiers.
 //
-// Thread-safety: any thread. Ownership: owns those threads and its own; keeps the catalogs open.
+// Thread-safety: any thread. Ownership: keeps the catalogs open.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <vector>
@@ -14,8 +15,10 @@ namespace varve {
 
 class TierKeeper {
  public:
-  // `catalogs` is asked now and then which there are.
-  explicit TierKeeper(std::function<std::vector<std::shared_ptr<Catalog>>()> catalogs);
+  // `catalogs` is asked now and then which there are. Those with large MemRowSets get equal parts
+  // of `memory_bytes`.
+  explicit TierKeeper(std::function<std::vector<std::shared_ptr<Catalog>>()> catalogs,
+                      uint64_t memory_bytes = uint64_t{256} << 20);
   ~TierKeeper();
   TierKeeper(const TierKeeper&) = delete;
   TierKeeper& operator=(const TierKeeper&) = delete;
@@ -26,6 +29,7 @@ class TierKeeper {
  private:
   // Begins to keep catalogs that are new, and lets go of those that are gone.
   void TakeIn();
+  void ShareMemory(uint64_t bytes) const;
 
   const std::function<std::vector<std::shared_ptr<Catalog>>()> catalogs_;
   std::vector<std::unique_ptr<TierMaintenance>> kept_;  // of the task's thread alone

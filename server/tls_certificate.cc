@@ -1,6 +1,7 @@
 #include "server/tls_certificate.h"
 
 #include <asio/ssl/context.hpp>
+#include <ctime>
 #include <system_error>
 
 #include "base/status.h"
@@ -34,6 +35,13 @@ absl::Status TlsCertificate::Reload() {
   const MutexLock lock(&mutex_);
   context_ = std::move(tls);
   return absl::OkStatus();
+}
+
+absl::Time TlsCertificate::expiry() const {
+  const std::shared_ptr<asio::ssl::context> tls = context();
+  std::tm end{};
+  ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(tls->native_handle())), &end);
+  return absl::FromTM(end, absl::UTCTimeZone());
 }
 
 std::shared_ptr<asio::ssl::context> TlsCertificate::context() const {

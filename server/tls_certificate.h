@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "base/mutex.h"
 
 namespace asio::ssl {
@@ -26,6 +27,8 @@ class TlsCertificate {
   absl::Status Reload();
   // For a new connection, which must keep it.
   std::shared_ptr<asio::ssl::context> context() const;
+  // Of the server's own certificate.
+  absl::Time expiry() const;
 
  private:
   TlsCertificate(std::string chain_file, std::string key_file)

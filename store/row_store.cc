@@ -24,6 +24,7 @@
 #include "store/durable_file.h"
 #include "store/log_check.h"
 #include "store/log_marker.h"
+#include "store/shared_memory.h"
 #include "store/snapshot_holder.h"
 #include "store/store_format.h"
 
@@ -65,6 +66,7 @@ rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env = nullptr) {
   rocksdb::DBOptions options;
   options.env = env != nullptr ? env : CheckedEnvironment();
   options.max_open_files = -1;
+  options.write_buffer_manager = SharedStoreMemory::OfProcess().write_buffers;
   options.info_log = std::make_shared<RocksDbLogger>();
   options.info_log->SetInfoLogLevel(rocksdb::InfoLogLevel::WARN_LEVEL);
   options.max_background_jobs = 2;
@@ -321,7 +323,8 @@ absl::StatusOr<std::shared_ptr<RowStore>> RowStore::Open(const std::string& path
     store->env_ = MakeCheckedEnvironment(options.file_system);
   }
   store->options_ = options;
-  store->cache_ = rocksdb::NewLRUCache(options.block_cache_bytes);
+  store->cache_ = SharedStoreMemory::OfProcess().cache;
+  if (store->cache_ == nullptr) store->cache_ = rocksdb::NewLRUCache(options.block_cache_bytes);
   rocksdb::Env* const env = store->env_.get();
   const std::string rows = StrCat(path, "/", kRowsDirectory);
   VARVE_ASSIGN_OR_RETURN(OpenDatabase open,

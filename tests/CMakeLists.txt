@@ -108,7 +108,7 @@ add_test(NAME tests/replication/model_test
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/replication/model_test.sh" "${CMAKE_CURRENT_SOURCE_DIR}/replication")
 
 if(VARVE_SQL)  # these start no program but varve, so they run under sanitizers too
-  foreach(name faults failover recovery store_outage early_reads iceberg_files iceberg_rest)
+  foreach(name config idle_lakes faults failover recovery store_outage early_reads iceberg_files iceberg_rest)
     add_test(NAME tests/admin/${name}_test COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/admin/${name}_test.py")
     set_tests_properties(tests/admin/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
   endforeach()
@@ -120,6 +120,7 @@ endif()
 if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizers
   add_test(NAME tests/soak/soak_test
     COMMAND python3 "${CMAKE_CURRENT_SOURCE_DIR}/soak/soak.py" --varve=$<TARGET_FILE:varve> --minutes=0.3)
+  varve_client_test(tests/soak/production -m tests.soak.production --minutes=2)
   add_test(NAME tests/replication/partition_test
     COMMAND python3 "${CMAKE_CURRENT_SOURCE_DIR}/replication/partition_test.py" $<TARGET_FILE:varve>)
   add_test(NAME tests/replication/ceph_test

@@ -1,6 +1,6 @@
 file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cc")
 # These commands stand on rooms that may be left out (VARVE_SQL).
-set(sql_commands serve_command.cc
+set(sql_commands config_command.cc serve_command.cc serve_config.cc serve_flags.cc server_log.cc
   client_copy.cc command_process.cc file_output.cc line_editor.cc pager.cc parquet_writer.cc served_session.cc sql_command.cc
   sql_completion.cc sql_connection.cc sql_error_text.cc sql_shell.cc
   sql_shell_commands.cc statement_runner.cc statement_splitter.cc)
@@ -28,6 +28,9 @@ if(sources)
   if(TARGET varve_server)
     target_link_libraries(varve_program PUBLIC varve_web PkgConfig::pc_libedit)
     target_compile_definitions(varve_program PRIVATE VARVE_HAS_SQL)
+    # Only its headers are used, so the program needs no further library.
+    find_path(toml_headers toml++/toml.h REQUIRED)
+    target_include_directories(varve_program SYSTEM PRIVATE "${toml_headers}")
   endif()
   # tests/ links the same objects once more, with its switches.
   add_executable(varve)

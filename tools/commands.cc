@@ -41,8 +41,8 @@ std::vector<CommandGroup> AllGroups() {
         OperationCommand("relocate")}},
 #ifdef VARVE_HAS_SQL
       {"SQL and server",
-       {SqlCommand(), ServeCommand(), OperationCommand("promote"), OperationCommand("user"),
-        OperationCommand("iceberg")}},
+       {SqlCommand(), ServeCommand(), ConfigCommand(), OperationCommand("promote"),
+        OperationCommand("user"), OperationCommand("iceberg")}},
 #endif
   };
   // An operation without a place above is still a command, and is listed in the last group.

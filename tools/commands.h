@@ -41,6 +41,7 @@ Command CloneCommand();
 Command AbandonedCommand();
 Command SqlCommand();
 Command ServeCommand();
+Command ConfigCommand();
 Command CompletionCommand();
 Command HelpCommand();
 

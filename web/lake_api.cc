@@ -219,6 +219,14 @@ Json JsonOrNull(const std::optional<std::string>& text) {
   return text.has_value() ? Json(*text) : Json();
 }
 
+// Where a merged file spans the snapshot, the catalog knows only bounds of the rows.
+template <typename Counts>
+void AddRowBounds(const Counts& counts, Json* to) {
+  if (counts.maybe_later_rows == 0 && counts.maybe_later_deletes == 0) return;
+  (*to)["rows_at_least"] = std::max<int64_t>(counts.rows - counts.maybe_later_rows, 0);
+  (*to)["rows_at_most"] = counts.rows + counts.maybe_later_deletes;
+}
+
 JsonAnswer Tables(const LakeVisit& visit, const HttpRequest& request) {
   VARVE_ASSIGN_OR_RETURN(const ReadView view, ViewOf(visit, request));
   VARVE_ASSIGN_OR_RETURN(const std::vector<TableListing> tables, ListTables(view, ""));
@@ -236,6 +244,7 @@ JsonAnswer Tables(const LakeVisit& visit, const HttpRequest& request) {
                                 {"rows", table.rows},
                                 {"bytes", table.bytes},
                                 {"comment", JsonOrNull(comments.On(path))}});
+    AddRowBounds(table, &answer["tables"].back());
   }
   for (const ViewListing& listed : views) {
     const std::string path = PathIn(listed.schema, listed.name);
@@ -339,6 +348,7 @@ JsonAnswer Table(const LakeVisit& visit, const HttpRequest& request) {
                                  {"rows", moment.rows},
                                  {"deletes", moment.deletes},
                                  {"bytes", moment.bytes}});
+    AddRowBounds(moment, &answer["history"].back());
   }
   std::vector<int64_t> sizes;
   VARVE_RETURN_IF_ERROR(ForEachRow(view, kDataFile, {"file_size_bytes"},

@@ -83,6 +83,13 @@ bool IsOwnRequest(const HttpRequest& request) {
          (site.empty() || site == "same-origin" || site == "none");
 }
 
+std::string CatalogMetricsText(const std::vector<CatalogMetrics>& catalogs) {
+  std::vector<std::shared_ptr<const LakeSamples>> samples;
+  samples.reserve(catalogs.size());
+  for (const CatalogMetrics& catalog : catalogs) samples.push_back(catalog.samples);
+  return MetricsText(samples);
+}
+
 // Of "DATABASE/QUESTION" or "DATABASE/OPERATION". The name of a ref may have slashes, and the
 // question may be left out.
 std::string_view DatabaseIn(std::string_view path, bool is_operation) {
@@ -106,7 +113,9 @@ HttpResponse LakeSite::AnswerProbe(Probe probe) const {
     }
   }
   for (const std::string& line : lines) StrAppend(&body, line, "\n");
-  const bool passes = probe == Probe::kReady ? lines.empty() : health.AcceptsCommits();
+  const bool passes = probe == Probe::kReady    ? lines.empty()
+                      : probe == Probe::kWriter ? health.AcceptsCommits()
+                                                : health.AnswersReads();
   return {.status = passes ? 200 : 503, .body = body.empty() ? "ready\n" : body};
 }
 
@@ -117,7 +126,6 @@ admin::Caller LakeSite::CallerIn(LoginRequest login, const std::string& lake) co
 
 HttpResponse LakeSite::Metrics(const HttpRequest& request) const {
   const std::string type = "text/plain; version=0.0.4; charset=utf-8";
-  std::vector<NamedLake> lakes;
   ServerHealth health = service_.health();
   if (options_.authenticates_metrics) {
     const absl::StatusOr<LoginRequest> login = LogIn(request, "");
@@ -126,29 +134,58 @@ HttpResponse LakeSite::Metrics(const HttpRequest& request) const {
       const auto is_readable = [&](const std::string& lake, std::string_view schema) {
         return CallerIn(*login, lake).RoleIn(schema).has_value();
       };
-      for (const auto& [name, catalog] : service_.OpenCatalogs(is_readable)) {
-        lakes.push_back({.name = name, .view = catalog->Current(), .catalog = catalog});
-      }
       std::erase_if(health.lakes, [&](const auto& lake) {
         return lake.first == admin::kUsersFolder || !is_readable(lake.first, kPublicSchema);
       });
-      return {.type = type, .body = StrCat(MetricsText(lakes), HealthMetricsText(health))};
+      return {.type = type,
+              .body = StrCat(CatalogMetricsText(service_.Metrics(is_readable)),
+                             HealthMetricsText(health))};
     }
   }
+  const std::vector<CatalogMetrics> catalogs = service_.Metrics();
   std::map<std::string, MaintenanceJournal::Totals> maintenance;
-  for (const auto& [name, catalog] : service_.OpenCatalogs()) {
-    lakes.push_back({.name = name, .view = catalog->Current(), .catalog = catalog});
-    maintenance[name] = catalog->listener<MaintenanceJournal>().totals();
+  for (const CatalogMetrics& one : catalogs)
+    maintenance[LabelOfCatalog(one.lake, one.schema)] = one.maintenance;
+  const auto states = service_.LakeStates();
+  const size_t open =
+      std::ranges::count_if(states, [](const auto& lake) { return lake.second.is_open; });
+  std::string body = StrCat(
+      CatalogMetricsText(catalogs), HealthMetricsText(health), MaintenanceMetricsText(maintenance),
+      ServerMetricsText(service_.Sessions()), LakeCountMetricsText(open, states.size() - open));
+  if (service_.shared() != nullptr) {
+    StrAppend(&body, SharedLogMetricsText(service_.log_status()),
+              ColumnarCacheMetricsText(service_.columnar_cache()));
   }
-  const SharedCatalogSet::Sets beside = service_.SharedBeside();
-  return {.type = type,
-          .body = StrCat(
-              MetricsText(lakes), HealthMetricsText(health), MaintenanceMetricsText(maintenance),
-              ServerMetricsText(service_.Sessions()),
-              service_.shared() == nullptr
-                  ? ""
-                  : StrCat(SharedLogMetricsText(service_.shared()->status(beside)),
-                           ColumnarCacheMetricsText(service_.shared()->columnar_cache(beside))))};
+  body += CertificateMetricsText(options_.certificate == nullptr ? absl::InfiniteFuture()
+                                                                 : options_.certificate->expiry());
+  return {.type = type, .body = std::move(body)};
+}
+
+Json LakeSite::DescribeLakes(const LoginRequest& login,
+                             const std::vector<std::string>& lakes) const {
+  const auto states = service_.LakeStates();
+  ServerHealth health = service_.health();
+  std::map<std::string, int, std::less<>> sessions;
+  for (const sql::SystemSession& session : service_.Sessions()) {
+    ++sessions[lakes.size() == 1 && service_.IsSameLake(session.database, lakes.front())
+                   ? lakes.front()
+                   : std::string(DatabaseName::Split(session.database).lake)];
+  }
+  Json described = Json::array();
+  for (const std::string& name : lakes) {
+    const auto state = states.find(name);
+    const bool is_known = state != states.end();
+    const bool reads = CallerIn(login, name).RoleIn(kPublicSchema).has_value();
+    Json faults = Json::array();
+    for (const auto& [fault, cause] : health.lakes[name]) faults.push_back(InfoOf(fault).name);
+    described.push_back(
+        {{"name", name},
+         {"is_open", is_known && state->second.is_open},
+         {"faults", std::move(faults)},
+         {"sessions", sessions[name]},
+         {"last_snapshot", is_known && reads ? Json(state->second.last_snapshot) : Json()}});
+  }
+  return described;
 }
 
 absl::StatusOr<LoginRequest> LakeSite::LogIn(const HttpRequest& request,
@@ -176,8 +213,12 @@ HttpResponse LakeSite::AnswerApi(const HttpRequest& request) const {
   if (database == "lakes" && path.empty()) {
     std::erase_if(lakes,
                   [&](const std::string& name) { return !CallerIn(*login, name).may_connect(); });
-    const absl::Status checked = CheckQueryParameters(request, {});
-    return checked.ok() ? JsonResponse(200, lakes) : ErrorResponse(checked);
+    const absl::Status checked = CheckQueryParameters(request, {"details"});
+    if (!checked.ok()) return ErrorResponse(checked);
+    const std::string details = request.Parameter("details").value_or("false");
+    if (details != "true" && details != "false")
+      return Refuse(400, "details must be true or false");
+    return JsonResponse(200, details == "true" ? DescribeLakes(*login, lakes) : Json(lakes));
   }
   // Without rights, the answer is the same whether or not the lake exists.
   const std::string_view lake = DatabaseName::Split(database).lake;
@@ -212,6 +253,9 @@ HttpResponse LakeSite::Answer(const HttpRequest& request) const {
     }
     if (request.path == "/writerz") {
       return AnswerProbe(Probe::kWriter);
+    }
+    if (request.path == "/readerz") {
+      return AnswerProbe(Probe::kReader);
     }
     if (request.path == "/metrics") {
       return Metrics(request);

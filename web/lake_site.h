@@ -5,6 +5,7 @@
 //   /metrics              for Prometheus
 //   /healthz, /readyz     for supervisors: the process lives; no lake has a fault
 //   /writerz              for load balancers: this server is the writer, and serves its clients
+//   /readerz              the same for clients that only read
 //
 // Without TLS (https_server.h), other machines get only the metrics and these probes. Whoever comes
 // through a proxy has to log in. Clients prove who they are with each request, by the users' names
@@ -16,10 +17,13 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "server/lake_service.h"
+#include "server/tls_certificate.h"
 #include "web/http_server.h"
+#include "web/lake_api.h"
 
 namespace varve {
 
@@ -28,17 +32,20 @@ class LakeSite {
   struct Options {
     // /metrics needs a login and shows that user's lakes; the probes name no lake or cause.
     bool authenticates_metrics;
+    const TlsCertificate* certificate;  // null: there is none
   };
   explicit LakeSite(LakeService* service, Options options = {})
       : service_(*service), options_(options) {}
   HttpResponse Answer(const HttpRequest& request) const;
 
  private:
-  enum class Probe : uint8_t { kReady, kWriter };
+  enum class Probe : uint8_t { kReady, kWriter, kReader };
   HttpResponse AnswerProbe(Probe probe) const;
   HttpResponse Metrics(const HttpRequest& request) const;
   // Without rights if they cannot be read.
   admin::Caller CallerIn(LoginRequest login, const std::string& lake) const;
+  // Opens none of them.
+  Json DescribeLakes(const LoginRequest& login, const std::vector<std::string>& lakes) const;
   HttpResponse AnswerApi(const HttpRequest& request) const;
   // Who asks for something of a lake. Errors: Unauthenticated, and those of LakeService.
   absl::StatusOr<LoginRequest> LogIn(const HttpRequest& request, const std::string& lake) const;

@@ -1,5 +1,6 @@
 #include "catalog/upkeep/background_work.h"
 
+#include <algorithm>
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -21,6 +22,12 @@ absl::Status BackgroundWork::Run(std::string_view job, absl::FunctionRef<absl::S
   absl::Status outcome = work();
   Report(job, outcome);
   return outcome;
+}
+
+bool BackgroundWork::is_running() const {
+  const MutexLock lock(&mutex_);
+  return std::ranges::any_of(
+      jobs_, [](const auto& job) { return job.second.running_since != absl::InfiniteFuture(); });
 }
 
 absl::Status BackgroundWork::Check(absl::Time now) const {

@@ -26,6 +26,7 @@ class BackgroundWork : public CommitListener {
 
   // An error that names a job which has failed, or has run for longer than kStalledAfter.
   absl::Status Check(absl::Time now) const;
+  bool is_running() const;
 
  private:
   struct Job {

@@ -1,7 +1,6 @@
 #include "catalog/upkeep/maintenance.h"
 
 #include <algorithm>
-#include <chrono>
 
 #include "absl/time/clock.h"
 #include "base/log.h"
@@ -23,10 +22,10 @@
 namespace varve {
 namespace {
 
-constexpr double kSecondsBetweenLooks = 1;
+constexpr absl::Duration kBetweenTierLooks = absl::Seconds(1);
 // The pause after a failure is ten times as long as the attempt took, within these bounds.
-constexpr double kLeastSecondsAfterFailure = 3;
-constexpr double kMostSecondsAfterFailure = 30;
+constexpr absl::Duration kShortestPauseAfterFailure = absl::Seconds(3);
+constexpr absl::Duration kLongestPauseAfterFailure = absl::Seconds(30);
 // An excision fills memory about as fast as a flush empties it.
 constexpr uint64_t kFlushesPerBudgetWhileExcising = 4;
 constexpr std::string_view kTierJob = "flush or compaction";
@@ -69,7 +68,12 @@ TierMaintenance::TierMaintenance(Catalog* catalog, uint64_t memory_budget_bytes,
       budget_(memory_budget_bytes),
       trigger_(trigger),
       merged_(catalog->LatestState()->store.get()),
-      thread_([this] { Run(); }) {}
+      not_before_(SteadyNow() + kBetweenTierLooks) {
+  task_.Start("keeping the tiers", kBetweenTierLooks, [this] {
+    if (SteadyNow() >= not_before_ && catalog_->takes_commits()) Look();
+    return absl::OkStatus();
+  });
+}
 
 TierMaintenance::TierMaintenance(std::shared_ptr<Catalog> catalog)
     : TierMaintenance(catalog.get()) {
@@ -77,27 +81,21 @@ TierMaintenance::TierMaintenance(std::shared_ptr<Catalog> catalog)
 }
 
 TierMaintenance::~TierMaintenance() {
-  {
-    const std::lock_guard lock(mutex_);
-    stop_ = true;
-  }
-  wake_.notify_all();
-  thread_.join();
+  stop_ = true;
+  task_.Stop();
 }
 
-bool TierMaintenance::Sleep(double seconds) {
-  std::unique_lock lock(mutex_);
-  wake_.wait_for(lock, std::chrono::duration<double>(seconds), [&] { return stop_.load(); });
-  return !stop_;
-}
-
-bool TierMaintenance::IsOverBudget() const {
+uint64_t TierMaintenance::MemoryBytes() const {
   uint64_t bytes = 0;
   const std::shared_ptr<const CatalogState> state = catalog_->LatestState();
   for (const MemorySet* set = state->memory.get(); set != nullptr; set = set->older.get()) {
     bytes += set->bytes();
   }
-  return bytes > (IsExcising(*catalog_) ? budget_ / kFlushesPerBudgetWhileExcising : budget_);
+  return bytes;
+}
+
+bool TierMaintenance::IsOverBudget() const {
+  return MemoryBytes() > budget_ / (IsExcising(*catalog_) ? kFlushesPerBudgetWhileExcising : 1);
 }
 
 absl::Status TierMaintenance::Rebuild() {
@@ -125,45 +123,38 @@ absl::Status TierMaintenance::Compact(const std::vector<RelationId>& eager) {
   return absl::OkStatus();
 }
 
-void TierMaintenance::Run() {
+void TierMaintenance::Look() {
   BackgroundWork& work = catalog_->listener<BackgroundWork>();
-  bool owes_compaction = false;
-  bool is_store_delayed = false;
-  while (Sleep(kSecondsBetweenLooks)) {
-    if (!catalog_->takes_commits()) {
-      continue;
-    }
-    bool needs_files = false;
-    CompactionNeed need;
-    if (trigger_ == Trigger::kBudgetOrMissingFiles) {
-      const std::shared_ptr<const CatalogState> state = catalog_->LatestState();
-      needs_files = IsDamageSeen(*state->columnar) || LacksColumns(*state);
-      need = FindCompactionNeed(*state, merged_);
-    }
-    // Compactions would rewrite rows that are about to change, and delay flushes.
-    const bool may_compact = !IsChangingInSteps(*catalog_);
-    if (is_store_delayed == may_compact &&
-        DelayStoreCompactions(catalog_->store(), !may_compact).ok()) {
-      is_store_delayed = !may_compact;
-    }
-    const bool flushes = (may_compact && (need.is_due || owes_compaction)) || IsOverBudget();
-    if (flushes) owes_compaction = !may_compact;
-    if (!flushes && !needs_files) {
-      work.Report(kTierJob, absl::OkStatus());
-      continue;
-    }
-    const absl::Time begin = absl::Now();
-    const absl::Status status = work.Run(kTierJob, [&]() -> absl::Status {
-      if (flushes) VARVE_RETURN_IF_ERROR(FlushMemory(*catalog_, {.stop = &stop_}).status());
-      VARVE_RETURN_IF_ERROR(Rebuild());  // what has no files, or damaged ones
-      return flushes && may_compact ? Compact(need.relations) : absl::OkStatus();
-    });
-    if (!status.ok() && !stop_) {
-      LogWarning(StrCat("flushing and compacting ", catalog_->path(),
-                        " in the background: ", MessageOf(status)));
-      Sleep(std::clamp(10 * absl::ToDoubleSeconds(absl::Now() - begin), kLeastSecondsAfterFailure,
-                       kMostSecondsAfterFailure));
-    }
+  bool needs_files = false;
+  CompactionNeed need;
+  if (trigger_ == Trigger::kBudgetOrMissingFiles) {
+    const std::shared_ptr<const CatalogState> state = catalog_->LatestState();
+    needs_files = IsDamageSeen(*state->columnar) || LacksColumns(*state);
+    need = FindCompactionNeed(*state, merged_);
+  }
+  // Compactions would rewrite rows that are about to change, and delay flushes.
+  const bool may_compact = !IsChangingInSteps(*catalog_);
+  if (is_store_delayed_ == may_compact &&
+      DelayStoreCompactions(catalog_->store(), !may_compact).ok()) {
+    is_store_delayed_ = !may_compact;
+  }
+  const bool flushes = (may_compact && (need.is_due || owes_compaction_)) || IsOverBudget();
+  if (flushes) owes_compaction_ = !may_compact;
+  if (!flushes && !needs_files) {
+    work.Report(kTierJob, absl::OkStatus());
+    return;
+  }
+  const absl::Time begin = absl::Now();
+  const absl::Status status = work.Run(kTierJob, [&]() -> absl::Status {
+    if (flushes) VARVE_RETURN_IF_ERROR(FlushMemory(*catalog_, {.stop = &stop_}).status());
+    VARVE_RETURN_IF_ERROR(Rebuild());  // what has no files, or damaged ones
+    return flushes && may_compact ? Compact(need.relations) : absl::OkStatus();
+  });
+  if (!status.ok() && !stop_) {
+    LogWarning(StrCat("flushing and compacting ", catalog_->path(),
+                      " in the background: ", MessageOf(status)));
+    not_before_ = SteadyNow() + std::clamp(10 * (absl::Now() - begin), kShortestPauseAfterFailure,
+                                           kLongestPauseAfterFailure);
   }
 }
 

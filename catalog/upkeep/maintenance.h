@@ -8,19 +8,18 @@
 // Catalog::Open starts one that acts on the budget alone. The server runs its own, which also
 // compacts for the sake of reads (compaction_policy.h).
 //
-// Thread-safety: any thread. Ownership: owns its thread; a borrowed catalog outlives it. The
+// Thread-safety: any thread. Ownership: a borrowed catalog outlives it. The
 // destructor gives up what is under way.
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
 #include <memory>
-#include <mutex>
-#include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "base/periodic_task.h"
 #include "catalog/merged_rows.h"
 #include "relations/relation.h"
 
@@ -36,18 +35,19 @@ class TierMaintenance {
   // `memory_budget_bytes`: of MemRowSets.
   explicit TierMaintenance(Catalog* catalog, uint64_t memory_budget_bytes = uint64_t{256} << 20,
                            Trigger trigger = Trigger::kBudgetOrMissingFiles);
-  // Keeps the catalog open until its thread has ended.
+  // Keeps the catalog open until its work has ended.
   explicit TierMaintenance(std::shared_ptr<Catalog> catalog);
   ~TierMaintenance();
   TierMaintenance(const TierMaintenance&) = delete;
   TierMaintenance& operator=(const TierMaintenance&) = delete;
 
   Catalog* catalog() const { return catalog_; }
+  // Of the catalog's MemRowSets.
+  uint64_t MemoryBytes() const;
+  void SetMemoryBudget(uint64_t bytes) { budget_ = bytes; }
 
  private:
-  void Run();
-  // Waits; false: it is to end.
-  bool Sleep(double seconds);
+  void Look();
   bool IsOverBudget() const;
   // What has no files, or files in which damage was seen: once for each time it was.
   absl::Status Rebuild();
@@ -55,13 +55,15 @@ class TierMaintenance {
 
   std::shared_ptr<Catalog> owned_;  // null: it is borrowed. First, so that it goes last.
   Catalog* const catalog_;
-  const uint64_t budget_;
+  std::atomic<uint64_t> budget_;
   const Trigger trigger_;
   MergedRows merged_;
   std::atomic<bool> stop_ = false;
-  std::mutex mutex_;
-  std::condition_variable wake_;
-  std::thread thread_;
+  // Of the task alone.
+  absl::Time not_before_;  // by SteadyNow
+  bool owes_compaction_ = false;
+  bool is_store_delayed_ = false;
+  PeriodicTask task_;
 };
 
 }  // namespace varve

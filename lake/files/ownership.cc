@@ -20,6 +20,7 @@
 #include "catalog/commit_listener.h"
 #include "catalog/commit_log.h"
 #include "catalog/commit_queue.h"
+#include "catalog/lasting_listener.h"
 #include "catalog/lineage.h"
 #include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/path_aliases.h"
@@ -214,7 +215,7 @@ struct FirstClaim : CommitListener {
   std::once_flag once;
 };
 
-struct ProgressSeen : CommitListener {
+struct ProgressSeen : LastingListener {
   std::atomic<Csn> csn = 0;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <tuple>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "base/status.h"
@@ -24,22 +25,31 @@ struct TableTotals {
   int64_t rows = 0;
   int64_t bytes = 0;
   int64_t columns = 0;
+  int64_t maybe_later_rows = 0;
+  int64_t maybe_later_deletes = 0;
 };
 
 using TotalsById = absl::flat_hash_map<int64_t, TableTotals>;
 
 absl::Status AddFiles(const ReadView& view, TotalsById* totals) {
-  VARVE_RETURN_IF_ERROR(ForEachRow(view, kDataFile, {"table_id", "record_count", "file_size_bytes"},
+  const auto spans = [&](const RowReader& row) {
+    return std::cmp_greater(row.Int(3), view.snapshot());
+  };
+  VARVE_RETURN_IF_ERROR(ForEachRow(view, kDataFile,
+                                   {"table_id", "record_count", "file_size_bytes", "partial_max"},
                                    {}, [&](const RowReader& row) {
                                      TableTotals& table = (*totals)[row.Int(0)];
                                      ++table.files;
                                      table.rows += row.Int(1);
+                                     if (spans(row)) table.maybe_later_rows += row.Int(1);
                                      table.bytes += row.Int(2);
                                    }));
-  return ForEachRow(view, kDeleteFile, {"table_id", "delete_count", "file_size_bytes"}, {},
+  return ForEachRow(view, kDeleteFile,
+                    {"table_id", "delete_count", "file_size_bytes", "partial_max"}, {},
                     [&](const RowReader& row) {
                       TableTotals& table = (*totals)[row.Int(0)];
                       table.rows -= row.Int(1);
+                      if (spans(row)) table.maybe_later_deletes += row.Int(1);
                       table.bytes += row.Int(2);
                     });
 }
@@ -161,7 +171,9 @@ absl::StatusOr<std::vector<TableListing>> ListTables(const ReadView& view,
                         .columns = total.columns,
                         .files = total.files,
                         .rows = total.rows,
-                        .bytes = total.bytes});
+                        .bytes = total.bytes,
+                        .maybe_later_rows = total.maybe_later_rows,
+                        .maybe_later_deletes = total.maybe_later_deletes});
   }
   return listings;
 }

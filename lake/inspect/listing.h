@@ -38,6 +38,9 @@ struct TableListing {
   // later snapshots (partial_max) counts whole.
   int64_t rows = 0;
   int64_t bytes = 0;  // of data and delete files
+  // Of files that also hold later snapshots. The table had up to so many rows fewer, or more.
+  int64_t maybe_later_rows = 0;
+  int64_t maybe_later_deletes = 0;
 };
 
 struct ViewListing {

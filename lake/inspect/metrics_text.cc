@@ -5,8 +5,8 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
+#include <algorithm>
 #include <filesystem>
-#include <iterator>
 #include <system_error>
 #include <vector>
 
@@ -98,9 +98,11 @@ void SetLake(const ReadView& view, Gauges* gauges) {
   gauges->Set("varve_pins", "Pins and leases, expired ones included.", view.state()->pins->size());
   gauges->Set("varve_refs", "Branches and tags.", view.state()->refs->size());
   gauges->Set("varve_catalog_bytes", "Bytes of the catalog's files.", CatalogBytes(view));
+}
+
+void SetDisk(const std::string& path, Gauges* gauges) {
   std::error_code error;
-  const std::filesystem::space_info disk =
-      std::filesystem::space(view.state()->store->db().GetName(), error);
+  const std::filesystem::space_info disk = std::filesystem::space(path, error);
   if (!error) {
     gauges->Set("varve_disk_free_bytes", "Bytes left on the catalog's disk.", disk.available);
     gauges->Set("varve_disk_bytes", "Bytes that disk has.", disk.capacity);
@@ -121,24 +123,55 @@ void SetViolations(const Catalog& catalog, Gauges* gauges) {
 
 }  // namespace
 
-std::string MetricsText(std::span<const NamedLake> lakes) {
+struct LakeSamples {
+  std::string name;
+  std::string path;
+  std::vector<prometheus::MetricFamily> families;
+};
+
+std::shared_ptr<const LakeSamples> TakeSamples(const NamedLake& lake) {
   Gauges gauges;
-  gauges.Set("varve_spilled_bytes", "Bytes of large changes in temporary files.", SpilledBytes());
-  for (const NamedLake& lake : lakes) {
-    gauges.Describe(lake.name);
-    SetLake(lake.view, &gauges);
-    if (lake.catalog != nullptr) SetViolations(*lake.catalog, &gauges);
-  }
+  gauges.Describe(lake.name);
+  SetLake(lake.view, &gauges);
+  if (lake.catalog != nullptr) SetViolations(*lake.catalog, &gauges);
+  return std::make_shared<LakeSamples>(LakeSamples{.name = lake.name,
+                                                   .path = lake.view.state()->store->db().GetName(),
+                                                   .families = gauges.Collect()});
+}
+
+std::string MetricsText(std::span<const NamedLake> lakes) {
+  std::vector<std::shared_ptr<const LakeSamples>> samples;
+  for (const NamedLake& lake : lakes) samples.push_back(TakeSamples(lake));
+  return MetricsText(samples);
+}
+
+std::string MetricsText(std::span<const std::shared_ptr<const LakeSamples>> lakes) {
   std::vector<prometheus::MetricFamily> families = TierRegistry().Collect();
-  std::vector<prometheus::MetricFamily> of_lakes = gauges.Collect();
-  families.insert(families.end(), std::make_move_iterator(of_lakes.begin()),
-                  std::make_move_iterator(of_lakes.end()));
+  const auto add = [&](const std::vector<prometheus::MetricFamily>& more) {
+    for (const prometheus::MetricFamily& family : more) {
+      const auto same = std::ranges::find(families, family.name, &prometheus::MetricFamily::name);
+      if (same == families.end()) {
+        families.push_back(family);
+      } else {
+        same->metric.insert(same->metric.end(), family.metric.begin(), family.metric.end());
+      }
+    }
+  };
+  Gauges now;
+  now.Set("varve_spilled_bytes", "Bytes of large changes in temporary files.", SpilledBytes());
+  for (const std::shared_ptr<const LakeSamples>& lake : lakes) {
+    add(lake->families);
+    now.Describe(lake->name);
+    SetDisk(lake->path, &now);
+  }
+  add(now.Collect());
   const prometheus::TextSerializer serializer;
   return static_cast<const prometheus::Serializer&>(serializer).Serialize(families);
 }
 
 std::string MetricsText(const ReadView& view) {
-  return MetricsText({{{.name = "", .view = view}}});
+  const NamedLake lake = {.name = "", .view = view};
+  return MetricsText(std::span(&lake, 1));
 }
 
 }  // namespace varve

@@ -19,9 +19,14 @@ struct NamedLake {
   std::shared_ptr<const Catalog> catalog = nullptr;  // given: with the counts of its commit guard
 };
 
+// The metrics of a catalog as they were at one moment.
+struct LakeSamples;
+std::shared_ptr<const LakeSamples> TakeSamples(const NamedLake& lake);
+
 // What the process has done with tiers (tiers/tier_metrics.h), then what each catalog holds: files,
 // rows, bytes, snapshots and MemRowSets as gauges.
 std::string MetricsText(std::span<const NamedLake> lakes);
+std::string MetricsText(std::span<const std::shared_ptr<const LakeSamples>> lakes);
 std::string MetricsText(const ReadView& view);
 
 }  // namespace varve

@@ -18,6 +18,8 @@ struct Delta {
   int64_t rows = 0;
   int64_t deletes = 0;
   int64_t bytes = 0;
+  int64_t maybe_later_rows = 0;
+  int64_t maybe_later_deletes = 0;
 };
 using Deltas = std::map<SnapshotId, Delta>;
 
@@ -26,6 +28,8 @@ void Add(const Delta& what, int64_t sign, Delta* to) {
   to->rows += sign * what.rows;
   to->deletes += sign * what.deletes;
   to->bytes += sign * what.bytes;
+  to->maybe_later_rows += sign * what.maybe_later_rows;
+  to->maybe_later_deletes += sign * what.maybe_later_deletes;
 }
 
 // Counts every version of a relation's rows from its begin to its end.
@@ -73,6 +77,22 @@ absl::Status AddInlinedDeletes(const ReadView& view, int64_t table_id, const Rel
                     });
 }
 
+// The catalog does not know when the rows of a merged file came, only that all had by its last
+// snapshot.
+absl::Status AddMergedFiles(const ReadView& view, int64_t table_id, RelationId files,
+                            std::string_view count, int64_t Delta::*uncertain, Deltas* deltas) {
+  return ForEachRow(view, files, {count, "partial_max"},
+                    {.rows = ScanRows::kRetainedVersions,
+                     .key_prefix = {Datum::Int64(table_id)},
+                     .with_intervals = true},
+                    [&](const RowReader& row) {
+                      const SnapshotId whole = std::min<SnapshotId>(row.Int(1), row.end());
+                      if (row.begin() > view.snapshot() || whole <= row.begin()) return;
+                      (*deltas)[row.begin()].*uncertain += row.Int(0);
+                      if (whole <= view.snapshot()) (*deltas)[whole].*uncertain -= row.Int(0);
+                    });
+}
+
 absl::StatusOr<Deltas> DeltasOf(const ReadView& view, int64_t table_id) {
   Deltas deltas;
   const std::vector<Datum> of_table = {Datum::Int64(table_id)};
@@ -88,6 +108,10 @@ absl::StatusOr<Deltas> DeltasOf(const ReadView& view, int64_t table_id) {
         return Delta{.rows = -row.Int(0), .deletes = row.Int(0), .bytes = row.Int(1)};
       },
       &deltas));
+  VARVE_RETURN_IF_ERROR(
+      AddMergedFiles(view, table_id, kDataFile, "record_count", &Delta::maybe_later_rows, &deltas));
+  VARVE_RETURN_IF_ERROR(AddMergedFiles(view, table_id, kDeleteFile, "delete_count",
+                                       &Delta::maybe_later_deletes, &deltas));
   if (const RelationRef relation = view.relations().FindByName(InlinedDeleteName(table_id));
       relation != nullptr) {
     VARVE_RETURN_IF_ERROR(AddInlinedDeletes(view, table_id, relation, &deltas));
@@ -131,7 +155,9 @@ absl::StatusOr<std::vector<TableMoment>> TableHistory(const ReadView& view, int6
                    .files = sum.files,
                    .rows = sum.rows,
                    .deletes = sum.deletes,
-                   .bytes = sum.bytes});
+                   .bytes = sum.bytes,
+                   .maybe_later_rows = sum.maybe_later_rows,
+                   .maybe_later_deletes = sum.maybe_later_deletes});
   }
   std::vector<TableMoment> chosen;
   for (const size_t i : Choose(all.size(), most)) {

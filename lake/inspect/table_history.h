@@ -18,9 +18,11 @@ struct TableMoment {
   SnapshotId snapshot = 0;
   absl::Time time;
   int64_t files = 0;
-  int64_t rows = 0;     // in files and inlined, without deleted ones
-  int64_t deletes = 0;  // rows that are still in files
-  int64_t bytes = 0;    // of data and delete files
+  int64_t rows = 0;              // in files and inlined, without deleted ones
+  int64_t deletes = 0;           // rows that are still in files
+  int64_t bytes = 0;             // of data and delete files
+  int64_t maybe_later_rows = 0;  // as in TableListing
+  int64_t maybe_later_deletes = 0;
 };
 
 // The moments at which the table changed, up to the view's snapshot, the earliest first; at most

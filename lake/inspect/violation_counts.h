@@ -10,11 +10,11 @@
 #include <string_view>
 
 #include "absl/time/clock.h"
-#include "catalog/commit_listener.h"
+#include "catalog/lasting_listener.h"
 
 namespace varve {
 
-class ViolationCounts : public CommitListener {
+class ViolationCounts : public LastingListener {
  public:
   struct OfRule {
     int64_t refused = 0;

@@ -365,6 +365,24 @@ std::vector<Abandonment> CommitsInDoubt::Abandoned() const {
   return all;
 }
 
+absl::Duration CommitsInDoubt::TimeToNextCheck() const {
+  absl::Duration least = absl::InfiniteDuration();
+  const std::lock_guard lock(mutex_);
+  for (const auto& [id, entry] : entries_) {
+    if (!entry.IsDormant()) return absl::ZeroDuration();
+    least = std::min(least, absl::FromChrono(entry.next_check - Clock::now()));
+  }
+  return least;
+}
+
+void CommitsInDoubt::NoteClosing() {
+  const std::scoped_lock lock(role_mutex_, mutex_);
+  if (std::ranges::all_of(entries_, [](const auto& entry) { return entry.second.IsDormant(); }))
+    return;
+  entries_.clear();
+  is_writer_ = false;
+}
+
 std::optional<DoubtRecord> CommitsInDoubt::Record(const Catalog& catalog) const {
   // Read first: a commit has its entry before it is published.
   DoubtRecord record{.settled_up_to = catalog.LatestState()->last_snapshot};

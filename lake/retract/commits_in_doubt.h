@@ -30,7 +30,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
-#include "catalog/commit_listener.h"
+#include "catalog/lasting_listener.h"
 #include "catalog/row_transaction.h"
 #include "lake/retract/abandonment_report.h"
 #include "lake/retract/doubt_record.h"
@@ -39,7 +39,7 @@ namespace varve {
 
 class Dependents;
 
-class CommitsInDoubt : public CommitListener {
+class CommitsInDoubt : public LastingListener {
  public:
   using Clock = std::chrono::steady_clock;
   using Id = uint64_t;
@@ -99,6 +99,10 @@ class CommitsInDoubt : public CommitListener {
 
   // The newest first.
   std::vector<Abandonment> Abandoned() const;
+  // Zero while a commit holds others back, or holds retention.
+  absl::Duration TimeToNextCheck() const;
+  // If one does, all are inherited anew from the record, as after a restart.
+  void NoteClosing() override;
   // For the next start. nullopt: there is nothing to record.
   std::optional<DoubtRecord> Record(const Catalog& catalog) const;
 
@@ -124,6 +128,10 @@ class CommitsInDoubt : public CommitListener {
     std::vector<std::function<void()>> waiters;
 
     bool Holds(Clock::time_point now) const;
+    bool IsDormant() const {
+      return stage == Stage::kInDoubt && !held_until.has_value() && retention == nullptr &&
+             !abandonment.has_value();
+    }
     bool Refuses() const { return abandonment.has_value() && abandonment->obstacle.empty(); }
     void Doubt();
     void Release();

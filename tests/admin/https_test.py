@@ -6,21 +6,11 @@ import http.client
 import re
 import signal
 import ssl
-import subprocess
 import unittest
 
 import psycopg2
 from fixture import PASSWORD, varve
-from operated import OperationTest, wait
-
-
-def issue_certificate(folder, name):
-    """Returns a copy of the new certificate."""
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                    "-subj", f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key", "-out",
-                    "certificate"], cwd=folder, check=True, capture_output=True)
-    (folder / name).write_bytes((folder / "certificate").read_bytes())
-    return folder / name
+from operated import OperationTest, issue_certificate, wait
 
 
 class HttpsTest(OperationTest):

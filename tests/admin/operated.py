@@ -34,6 +34,15 @@ def free_port():
         return probe.getsockname()[1]
 
 
+def issue_certificate(folder, name):
+    """Returns a copy of the new certificate."""
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key", "-out",
+                    "certificate"], cwd=folder, check=True, capture_output=True)
+    (folder / name).write_bytes((folder / "certificate").read_bytes())
+    return folder / name
+
+
 @contextlib.contextmanager
 def frozen(process):
     process.send_signal(signal.SIGSTOP)
@@ -61,7 +70,7 @@ class OperatedServer(Server):
         self.port = int(ready.rsplit(":", 1)[1])
         self.flag = f"--server=127.0.0.1:{self.port}"
         wait(lambda: "http://" in self.log())
-        self.http = re.search(r"http://(\S+)", self.log())[1]
+        self.http = re.search(r'http://([^\s"]+)', self.log())[1]
 
     def log(self):
         return "".join(self._lines)

@@ -270,6 +270,7 @@ def check_first_lake(browser, varve, source, lakes):
             page.log_in("boss").open(hidden).shows("match").lacks("0 matches")
         page.open("#c/tables/größe").shows("1 match", "main.v3 name Größe 'q'")
         page.use("element('main a[href*=v3]').click()").shows("Column comments", "name Größe 'q'")
+        page.open("#/lakes").shows("3 lakes", "last snapshot", "a open 0 93", "b open 0 93", "c open")
 
 
 @contextlib.contextmanager

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "catalog/action.h"
 #include "catalog/catalog_state.h"
+#include "iceberg/served_folders.h"
 #include "iceberg/sweep.h"
 #include "server/replies.h"
 #include "sql/transaction/database.h"
@@ -79,20 +80,26 @@ HttpResponse AdmissionError(const absl::Status& status, std::string_view warehou
 
 }  // namespace
 
-RestCatalog::RestCatalog(LakeService* service, ServeOptions options)
-    : service_(*service), options_(std::move(options)) {
-  sweeper_.Start("sweeping Iceberg files", options_.lease / 4, [this] { return Sweep(); });
+Job SweepJob(const ServeOptions& options) {
+  return {.name = "sweep of Iceberg files",
+          .lane = Lane::kSweeps,
+          .period = [options](const Catalog& /*catalog*/) { return options.lease / 4; },
+          .idle_period =
+              [](const Catalog& catalog) {
+                return catalog.listener<ServedLake>().AwaitsSweep() ? absl::ZeroDuration()
+                                                                    : absl::InfiniteDuration();
+              },
+          .longest_back_off = options.lease / 4,
+          .run =
+              [options](const JobRun& run) {
+                ServeOptions cancellable = options;
+                cancellable.is_cancelled = run.is_cancelled;
+                return SweepDerivedFiles(run.catalog, cancellable);
+              }};
 }
 
-absl::Status RestCatalog::Sweep() const {
-  ServeOptions options = options_;
-  options.is_cancelled = [this] { return is_stopping_.load(); };
-  absl::Status status;
-  for (const auto& [name, catalog] : service_.OpenCatalogs()) {
-    status.Update(SweepDerivedFiles(catalog.get(), options));
-  }
-  return status;
-}
+RestCatalog::RestCatalog(LakeService* service, ServeOptions options)
+    : service_(*service), options_(std::move(options)) {}
 
 HttpResponse RestCatalog::Answer(const HttpRequest& request) const {
   HttpResponse response = Route(request);

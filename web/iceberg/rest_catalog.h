@@ -4,24 +4,23 @@
 // Thread-safety: any thread. Ownership: the service outlives it. Owns the thread that sweeps.
 #pragma once
 
-#include <atomic>
-
 #include <optional>
 #include <span>
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "base/periodic_task.h"
 #include "iceberg/served_tables.h"
 #include "server/lake_service.h"
 #include "web/http_server.h"
 
 namespace varve::iceberg {
 
+// For LakeServiceOptions::more_jobs of a server that has this catalog.
+Job SweepJob(const ServeOptions& options);
+
 class RestCatalog {
  public:
   RestCatalog(LakeService* service, ServeOptions options);
-  ~RestCatalog() { is_stopping_ = true; }
 
   HttpResponse Answer(const HttpRequest& request) const;
 
@@ -30,12 +29,9 @@ class RestCatalog {
   // `path`: the segments after "namespaces"; nullopt: the configuration.
   HttpResponse AnswerIn(const std::string& warehouse, const HttpRequest& request,
                         std::optional<std::span<const std::string>> path) const;
-  absl::Status Sweep() const;
 
   LakeService& service_;
-  std::atomic<bool> is_stopping_ = false;
   const ServeOptions options_;
-  PeriodicTask sweeper_;
 };
 
 }  // namespace varve::iceberg

@@ -48,8 +48,9 @@ function chart(marks, x, y, caption) {
 }
 
 // A value over time, as steps: it stays until the next moment. Null if it was always zero.
-function growth(name, moments, end, value, text) {
-  const most = Math.max(...moments.map(value));
+// Where only bounds are known, `value` is the lower one, and a dashed line shows the upper one.
+function growth(name, moments, end, value, text, upper = value) {
+  const most = Math.max(...moments.map(upper));
   if (most <= 0) {
     return null;
   }
@@ -59,11 +60,15 @@ function growth(name, moments, end, value, text) {
   const times = moments.map((moment) => reached = Math.max(reached, Date.parse(moment.time) || 0));
   const length = Math.max(Math.max(reached, Date.parse(end) || 0) - begin, 1);
   const y = valueAxis(most, text === size);
-  const steps = moments.map((moment, i) => `H${plotX((times[i] - begin) / length)}V${plotY(value(moment) / y.top)}`);
-  const path = `M${plotX(0)} ${plotY(0)}${steps.join('')}H${plotX(1)}`;
-  const last = value(moments[moments.length - 1]);
-  return chart([['path', {class: 'area', d: `${path}V${plotY(0)}Z`}], ['path', {class: 'line', d: path}]],
-    timeAxis(begin, length), y, `${name}: ${text(last)}` + (last < most ? `, peak ${text(most)}` : ''));
+  const steps = (of) => `M${plotX(0)} ${plotY(0)}` +
+    moments.map((moment, i) => `H${plotX((times[i] - begin) / length)}V${plotY(of(moment) / y.top)}`).join('') + `H${plotX(1)}`;
+  const path = steps(value);
+  const isExact = moments.every((moment) => value(moment) === upper(moment));
+  const last = moments[moments.length - 1];
+  return chart([['path', {class: 'area', d: `${path}V${plotY(0)}Z`}], ['path', {class: 'line', d: path}],
+    ...isExact ? [] : [['path', {class: 'line', 'stroke-dasharray': '4 4', d: steps(upper)}]]],
+    timeAxis(begin, length), y, `${name}: ${between(value(last), upper(last), text)}` +
+      (!isExact ? '; within merged files, between the two lines' : value(last) < most ? `, peak ${text(most)}` : ''));
 }
 
 // A histogram with a bar for each power of two.

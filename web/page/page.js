@@ -67,6 +67,9 @@ function make(tag, attributes, ...children) {
 const button = (label, onclick) => make('button', {type: 'button', onclick}, label);
 const count = (number) => number.toLocaleString('en');
 const counted = (number, one, many = `${one}s`) => `${count(number)} ${number === 1 ? one : many}`;
+const between = (least, most, text) => least === most ? text(least) : `${text(least)} to ${text(most)}`;
+const leastRows = (of) => of.rows_at_least ?? of.rows;
+const mostRows = (of) => of.rows_at_most ?? of.rows;
 const when = (text) => text ? text.replace('T', '\u00a0').replace(/\.\d+/, '').replace('Z', '\u00a0UTC') : '';
 function size(bytes) {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
@@ -121,7 +124,7 @@ function listTables({tables, views}) {
     ? `The first ${kMostShown} of ${count(tables.length)} tables: search for the others.`
     : counted(tables.length, 'table')),
   grid([['table', (t) => link(t.path)], ['columns', (t) => count(t.columns), true], ['files', (t) => count(t.files), true],
-    ['rows', (t) => count(t.rows), true], ['size', (t) => size(t.bytes), true], ['comment', comment]],
+    ['rows', (t) => between(leastRows(t), mostRows(t), count), true], ['size', (t) => size(t.bytes), true], ['comment', comment]],
   tables.slice(0, kMostShown)),
   ...views.length ? [make('h2', {}, 'Views'),
     grid([['view', (view) => link(view.path, 'view')], ['definition', (view) => view.sql], ['comment', comment]], views)] : []];
@@ -136,12 +139,13 @@ async function showTable(name) {
   const [table, files] = await Promise.all([ask('table', {name, at: lake.at}),
     ask('files', {table: name, at: lake.at, limit: 100})]);
   const history = table.history;
-  const plot = (name, value, text) => growth(name, history, table.time, value, text);
+  const plot = (name, value, text, upper) => growth(name, history, table.time, value, text, upper);
+  const leastDeletes = (m) => m.deletes - (mostRows(m) - m.rows);
   const snapshot = lake.at === null ? lake.last : lake.at;
   return [make('h2', {}, table.path), comment(table, 'p'), make('p', {class: 'quiet'}, table.directory),
-    history.length ? make('div', {class: 'plots'}, plot('Rows', (m) => m.rows, count),
+    history.length ? make('div', {class: 'plots'}, plot('Rows', leastRows, count, mostRows),
       plot('Files', (m) => m.files, count), plot('Size', (m) => m.bytes, size),
-      plot('Deleted rows still in files', (m) => m.deletes, count),
+      plot('Deleted rows still in files', leastDeletes, count, (m) => m.deletes),
       table.sizes.length ? sizes(table.sizes) : null) : null,
     make('h3', {}, 'Columns'),
     grid([['column', (c) => c.name], ['type', (c) => c.type], ['nullable', (c) => c.nullable === false ? 'no' : 'yes'],
@@ -216,9 +220,20 @@ async function showSessions() {
   return [grid(names.map((name) => [name.replaceAll('_', ' '), (row) => row[name]]), sessions, 'No sessions.')];
 }
 
+// It opens no lake.
+async function showLakes() {
+  const lakes = await request('/api/lakes?details=true');
+  lakes.sort((a, b) => b.faults.length - a.faults.length || b.is_open - a.is_open);
+  return [make('p', {class: 'quiet'}, `${counted(lakes.length, 'lake')}, ${count(lakes.filter((one) => one.is_open).length)} open`),
+    grid([['lake', (one) => make('a', {href: `#${encodeURIComponent(one.name)}`}, one.name)],
+      ['state', (one) => one.is_open ? 'open' : 'closed'], ['faults', (one) => one.faults.join(', ')],
+      ['sessions', (one) => count(one.sessions), true],
+      ['last snapshot', (one) => one.last_snapshot === null ? null : count(one.last_snapshot), true]], lakes)];
+}
+
 const views = {tables: showTables, table: showTable, view: showView, changes: showChanges, snapshots: showSnapshots,
   branches: showBranches, diff: showDiff, retention: showRetention, maintenance: showMaintenance,
-  storage: showStorage, sessions: showSessions};
+  storage: showStorage, sessions: showSessions, lakes: showLakes};
 const tabs = {table: 'tables', view: 'tables', diff: 'branches'};  // of the views that have none of their own
 
 // --- Moving about ---
@@ -292,7 +307,11 @@ async function open() {
   const wanted = readAddress();
   find('problem').hidden = true;
   try {
-    await loadLake(wanted.lake || find('lake').value, wanted.ref, () => turn === showing);
+    await loadLake(wanted.lake || find('lake').value, wanted.ref, () => turn === showing).catch((error) => {
+      if (wanted.view !== 'lakes') {  // the overview is for broken lakes too
+        throw error;
+      }
+    });
     if (turn !== showing) {
       return;
     }
@@ -328,7 +347,7 @@ function travel(id) {
 // The first lake in which the user may read something. A right to connect, or a catalog without a lake, is not enough.
 async function firstReadable(lakes) {
   let empty = null;
-  for (const name of lakes.length > 1 ? lakes : []) {
+  for (const name of lakes.length > 1 ? lakes.slice(0, 20) : []) {  // each is opened for that
     const all = await request(`/api/${encodeURIComponent(name)}/tables`).catch(() => null);
     if (all && all.tables.length + all.views.length) {
       return name;

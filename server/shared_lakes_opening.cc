@@ -1,0 +1,251 @@
+// How a lake of SharedLakes is opened and closed, made and dropped.
+
+#include <algorithm>
+#include <cassert>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include "base/log.h"
+#include "base/status.h"
+#include "base/strings.h"
+#include "objects/together.h"
+#include "replication/set_aside.h"
+#include "replication/shared_log.h"
+#include "server/lake_list.h"
+#include "server/lake_removal.h"
+#include "server/replies.h"
+#include "server/shared_lakes.h"
+#include "sql/values/sql_error.h"
+#include "store/row_store.h"
+#include "store/store_health.h"
+
+namespace varve {
+namespace {
+
+bool HasDamagedFiles(const std::string& directory) {
+  std::vector<LakeSchema> schemas = SchemasIn(directory);
+  schemas.emplace_back();
+  return std::ranges::any_of(schemas, [&](const LakeSchema& schema) {
+    return absl::IsDataLoss(VerifyRowStoreFiles(schema.PathIn(directory)));
+  });
+}
+
+}  // namespace
+
+// What fails here fails again in the lake's first visit, which reports it.
+void SharedLakes::CompleteCopies() {
+  // Any lake may lack its log in a new store, or have commits that wait for it.
+  const bool needs_all = options_.leaves_log || options_.commit_lag.has_value();
+  const std::set<std::string> folders = FindCatalogsIn(options_.directory);
+  std::set<std::string> all = folders;
+  const std::vector<std::string> listed = Names();
+  all.insert(listed.begin(), listed.end());
+  std::vector<std::string> chosen;
+  for (const std::string& name : all) {
+    if (needs_all || !folders.contains(name) ||
+        !std::binary_search(listed.begin(), listed.end(), name)) {
+      chosen.push_back(name);
+    }
+  }
+  RunTogether(chosen.size(), [&](size_t i) {
+    if (const auto database = Open(chosen[i], Purpose::kVisit); database.ok()) Close(chosen[i]);
+    return absl::OkStatus();
+  }).IgnoreError();
+}
+
+absl::StatusOr<std::shared_ptr<sql::Database>> SharedLakes::Open(const std::string& name,
+                                                                 Purpose purpose) {
+  assert(Find(name) == nullptr);
+  absl::StatusOr<Set> opened = OpenSet(name, purpose);
+  if (absl::IsDataLoss(opened.status()) && HasDamagedFiles(DirectoryOf(name)) &&
+      SetAside(name).ok()) {
+    opened = OpenSet(name, purpose);
+  }
+  VARVE_ASSIGN_OR_RETURN(const Set lake, std::move(opened));
+  const auto demoted = [this] {
+    if (group_.leads()) Tell(&Events::demoted);  // else the users' catalog has told it
+    group_.Wake();
+  };
+  lake->SetEvents({.reopened = [this] { Tell(&Events::opened); }, .demoted = demoted});
+  {
+    const MutexLock lock(&mutex_);
+    lakes_[name] = lake;
+    if (outdated_.erase(name) > 0) lake->LookSoon();  // news have come meanwhile
+  }
+  if (lake->is_writer() != users_->is_writer()) group_.Wake();
+  return std::make_shared<sql::Database>(lake);
+}
+
+absl::StatusOr<SharedLakes::Set> SharedLakes::OpenSet(const std::string& name, Purpose purpose) {
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const LakeList::Names> names, list_->Read());
+  if (!names->live.contains(name) && purpose != Purpose::kVisit) {
+    VARVE_RETURN_IF_ERROR(users_->CatchUp());  // the client may just have created it on the writer
+    VARVE_ASSIGN_OR_RETURN(names, list_->Read());
+  }
+  VARVE_RETURN_IF_ERROR(DiscardDroppedCopy(name));
+  if (names->live.contains(name)) return OpenListed(name, purpose);
+  {
+    const MutexLock lock(&mutex_);
+    closed_.erase(name);
+    outdated_.erase(name);
+  }
+  if (IsWorkingName(name)) {
+    return NoSuchDatabase(name, "The ending of this name is reserved for working directories.");
+  }
+  const bool creates = purpose == Purpose::kCreation;
+  if (users_->is_writer() && (creates || !absl::IsNotFound(CheckIsCatalog(DirectoryOf(name))))) {
+    return TakeIn(name);
+  }
+  return creates ? sql::MakeError(protocol_state::kCannotConnectNow,
+                                  StrCat("database \"", name,
+                                         "\" does not exist, and this server is a follower"),
+                                  "Connect to the writer, which creates it.")
+                 : NoSuchDatabase(name, kHowLakesAreMade);
+}
+
+absl::StatusOr<SharedLakes::Set> SharedLakes::OpenListed(const std::string& name, Purpose purpose) {
+  const bool writes = users_->is_writer();
+  SharedCatalogOptions options = OptionsOf(name);
+  options.leaves_log = true;  // with the users' catalog
+  // A log is joined as a follower: the takeover need not wait for its heartbeat to be overdue.
+  options.writes = false;
+  bool is_outdated = !writes && !news_->are_coming();
+  {
+    const MutexLock lock(&mutex_);
+    is_outdated |= outdated_.erase(name) > 0;
+    if (auto closed = closed_.extract(name)) options.closed = std::move(closed.mapped());
+  }
+  for (auto& [url, log] : options.closed) log.writes &= writes && !is_outdated;
+  const bool resumes = options.closed.contains(options.store);
+  if (!resumes) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_log, SharedCatalog::Exists(options));
+    options.writes = !has_log;
+    if (!has_log && !writes)
+      return NoSuchDatabase(name);  // the writer will upload it, or give it up
+    if (!has_log && absl::IsNotFound(CheckIsCatalog(options.directory))) {
+      LogWarning(StrCat("lake \"", name, "\" is neither in ", options_.store, " nor in ",
+                        options_.directory, ", and is removed from the list of lakes"));
+      VARVE_RETURN_IF_ERROR(list_->Forget(name));
+      return purpose == Purpose::kCreation ? TakeIn(name) : NoSuchDatabase(name);
+    }
+  }
+  VARVE_ASSIGN_OR_RETURN(Set lake, SharedCatalogSet::OpenLed(std::move(options), this));
+  if (writes ? lake->is_writer() : !(resumes && is_outdated)) {
+    if (writes && resumes && purpose != Purpose::kVisit) lake->LookSoon();
+    return lake;
+  }
+  absl::Status aligned = users_->status().store_error;  // a client should not wait for that
+  if (aligned.ok()) aligned = group_.AlignRole(lake.get(), writes);
+  if (aligned.ok()) return lake;
+  if (absl::IsUnavailable(aligned)) {
+    lake->LookSoon();
+    return lake;
+  }
+  lake.reset();
+  // From the beginning, it finds out whether the directory is to be made anew.
+  return resumes ? OpenListed(name, purpose) : aligned;
+}
+
+absl::StatusOr<SharedLakes::Set> SharedLakes::TakeIn(const std::string& name) {
+  VARVE_RETURN_IF_ERROR(FinishDrop(name));
+  SharedCatalogOptions options = OptionsOf(name);
+  options.writes = true;
+  std::error_code error;
+  const bool is_new = !std::filesystem::exists(options.directory, error) && !error;
+  absl::StatusOr<Set> lake = SharedCatalogSet::OpenLed(options, this);
+  if (!lake.ok()) {
+    // Another server may give the name a log, which this blank catalog could never join.
+    if (is_new) RemoveCopy(options.directory).IgnoreError();
+    return lake.status();
+  }
+  VARVE_RETURN_IF_ERROR(list_->Add(name));
+  return lake;
+}
+
+void SharedLakes::Close(const std::string& name) {
+  const Set lake = Find(name);
+  assert(lake != nullptr);
+  lake->SetEvents({});
+  const bool has_written = lake->is_writer();
+  ClosedLogs logs = lake->Close();
+  const bool is_outdated = has_written ? !users_->is_writer() : users_->is_writer();
+  const MutexLock lock(&mutex_);
+  lakes_.erase(name);
+  closed_[name] = std::move(logs);
+  ObjectCache::Counters counted = lake->columnar_cache();
+  counted.size = 0;
+  cache_of_closed_ += counted;
+  if (is_outdated || (!has_written && lake->owes_look())) NoteOutdated(name);
+}
+
+absl::Status SharedLakes::SetAside(const std::string& name) {
+  const SharedCatalogOptions options = OptionsOf(name);
+  VARVE_ASSIGN_OR_RETURN(const bool has_log, SharedCatalog::Exists(options));
+  if (!has_log) return absl::FailedPreconditionError(StrCat("there is no log at ", options.store));
+  VARVE_ASSIGN_OR_RETURN(const std::string aside, varve::SetAside(options.directory));
+  LogWarning(StrCat("the copy of lake ", name, " is damaged, and is rebuilt from ", options.store,
+                    "; it is kept in ", aside));
+  const MutexLock lock(&mutex_);
+  closed_.erase(name);
+  return absl::OkStatus();
+}
+
+// --- Drops ---
+
+absl::Status SharedLakes::Remove(const std::string& name) {
+  const std::string url = OptionsOf(name).store;
+  proto::DroppedLake dropped;
+  {
+    const MutexLock lock(&mutex_);
+    for (const auto& [log_url, log] : closed_[name]) {
+      (*dropped.mutable_ends())[log_url.substr(url.size())] = log.slot;
+      if (log_url == url && log.writes) dropped.set_catalog(log.catalog);
+    }
+  }
+  if (dropped.catalog().empty()) {
+    return sql::MakeError(
+        sql::sqlstate::kObjectNotInPrerequisiteState,
+        StrCat("cannot drop database \"", name, "\": this server does not write to it"),
+        "Connect to the writer, and try again.");
+  }
+  VARVE_RETURN_IF_ERROR(list_->Drop(name, dropped));
+  // It is gone. What is left of it is removed later, if need be.
+  FinishDrop(name).IgnoreError();
+  DiscardDroppedCopy(name).IgnoreError();
+  return absl::OkStatus();
+}
+
+absl::Status SharedLakes::FinishDrop(const std::string& name) {
+  return list_->FinishDrop(name, [&](const proto::DroppedLake& dropped) -> absl::Status {
+    for (const auto& [below, slot] : dropped.ends()) {
+      VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
+                             options_.open_store(StrCat(options_.store, "/", name, below)));
+      VARVE_RETURN_IF_ERROR(EndLog(store.get(), slot));
+    }
+    return absl::OkStatus();
+  });
+}
+
+absl::Status SharedLakes::DiscardDroppedCopy(const std::string& name) {
+  const std::string directory = DirectoryOf(name);
+  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::DroppedLake> dropped, list_->FindDropped(name));
+  if (!dropped.has_value() || !CheckIsCatalog(directory).ok()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const bool is_of_dropped,
+                         IsCopyUpTo(directory, dropped->catalog(), dropped->ends().at("")));
+  if (!is_of_dropped) return absl::OkStatus();
+  bool has_served = false;
+  {
+    const MutexLock lock(&mutex_);
+    has_served = closed_.erase(name) > 0;
+  }
+  if (has_served && CheckHasOnlyCatalogs(directory).ok())
+    return RemoveCatalogs(options_.directory, name);
+  // Somebody may have put it there, as the last copy.
+  VARVE_ASSIGN_OR_RETURN(const std::string aside, varve::SetAside(directory));
+  LogWarning(StrCat("lake ", name, " has been dropped; this server's copy is kept in ", aside,
+                    ", which you may remove"));
+  return absl::OkStatus();
+}
+
+}  // namespace varve

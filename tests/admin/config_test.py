@@ -1,0 +1,102 @@
+"""The server's configuration file, its check, its reloading, and the structured log."""
+
+import datetime
+import json
+import re
+import signal
+import tomllib
+import unittest
+
+import psycopg2
+from fixture import ROOT, varve
+from operated import OperationTest, issue_certificate, wait
+
+
+class ConfigTest(OperationTest):
+    def setUp(self):
+        super().setUp()
+        self.file = self.folder / "varve.toml"
+
+    def check(self, text):
+        self.file.write_text(text)
+        return varve("config", self.file)
+
+    def test_the_output_has_every_flag_and_is_a_configuration_itself(self):
+        shown = self.check('lakes = "my \\"lakes\\""\nmaintain = "orphans"\nkeep-last = 5\nfollow = false').stdout
+        settings = tomllib.loads(shown)
+        self.assertEqual([settings[key] for key in ("lakes", "maintain", "keep_last", "slow_ms")],
+                         [f'{self.folder}/my "lakes"', "orphans", 5, 1000])
+        flags = set(re.findall(r"^  --([a-z-]+)", self.must("help", "serve"), re.MULTILINE)) - {"config"}
+        self.assertEqual({key.replace("_", "-") for key in re.findall(r"^(?:# )?(\w+)", shown, re.MULTILINE)}, flags)
+        self.assertEqual(self.check(shown).stdout, shown)
+        self.assertEqual(list(self.folder.iterdir()), [self.file])
+
+    def test_bad_files_are_refused_with_their_cause(self):
+        for text, message in (("lisen = 'x'", "varve.toml:2: unknown key 'lisen'; did you mean 'listen'"),
+                              ("[server]\nlisten = 'x'", "the file has no sections"),
+                              ("listen = 5477", 'listen: expected "HOST:PORT", in quotes'),
+                              ("listen = 'nowhere'", "HOST:PORT"),
+                              ("advertise = 'host'", "HOST:PORT"),
+                              ("follow = 'yes'", "expected true or false"),
+                              ("workers = -1", "not negative"),
+                              ("workers = 9999999999", "out of range"),
+                              ("workers = 0", "from 1 to"),
+                              ("drain = ''", "in quotes"),
+                              ("guard = 'refuze'", "expected refuse"),
+                              ("store = 'http://x'", "no object store"),
+                              ("slow_ms = 1\nslow-ms = 2", "given twice"),
+                              ("catalog = 'x'", "exclude each other"),
+                              ("take_over_after = '1s'", "need --store"),
+                              ("tls_certificate = 'missing'", "no certificate"),
+                              ("drain = ", "varve.toml:2: ")):
+            with self.subTest(text):
+                for done in self.check(f"lakes = 'lakes'\n{text}"), varve("serve", f"--config={self.file}", timeout=60):
+                    self.assertNotEqual(done.returncode, 0)
+                    self.assertIn(message, done.stderr)
+
+    def test_the_shipped_file_passes_also_with_all_that_it_suggests(self):
+        issue_certificate(self.folder, "server.crt")
+        (self.folder / "key").rename(self.folder / "server.key")
+        shipped = (ROOT / "deploy/varve.toml").read_text()
+        for text in shipped, re.sub(r"^# (\w+ = )", r"\1", shipped, flags=re.MULTILINE):
+            self.assertEqual(self.check(text).stderr, "")
+
+    def test_sighup_applies_what_can_change_and_names_the_rest(self):
+        self.file.write_text("lakes = 'lakes'\nlisten = '127.0.0.1:1'")
+        server = self.serve(f"--config={self.file}")
+
+        def reload(text, message):
+            self.file.write_text(f"lakes = 'lakes'\n{text}")
+            server.process.send_signal(signal.SIGHUP)
+            wait(lambda: message in server.log(), message)
+
+        reload("create_on_login = false\nlog_level = 'loud'", "keeping the previous configuration")
+        self.assertEqual(server.sql("SELECT 1", lake="first"), [(1,)])
+        reload("create_on_login = false\nworkers = 2", "need a restart: workers\n")
+        self.assertRaisesRegex(psycopg2.OperationalError, "does not exist", server.sql, "SELECT 1", lake="second")
+        reload("slow_ms = 1", "applied: create_on_login, slow_ms\n")
+        server.sql("SELECT sum(i) FROM generate_series(1, 3000000) i", lake="second")
+        wait(lambda: " ms: SELECT sum" in server.log())
+
+    def test_a_json_log_has_zone_lake_and_user(self):
+        issue_certificate(self.folder, "first")
+        server = self.serve(f"--lakes={self.folder}/lakes", "--log-format=json", "--slow-ms=1",
+                            f"--tls-certificate={self.folder}/certificate", f"--tls-key={self.folder}/key")
+        server.sql("SELECT sum(i) FROM generate_series(1, 3000000) i", lake="sales", user='a"\nb')
+        wait(lambda: "SELECT sum" in server.log())
+        slow, = (line for line in map(json.loads, server.log().splitlines()) if "SELECT sum" in line["message"])
+        self.assertEqual((slow["level"], slow["lake"], slow["user"]), ("warning", "sales", 'a"\nb'))
+        logged = datetime.datetime.fromisoformat(slow["time"])
+        self.assertIsNotNone(logged.tzinfo)
+        expiry = float(re.search(r"^varve_certificate_expiry_seconds (\S+)", server.metrics(), re.MULTILINE)[1])
+        self.assertEqual(round((expiry - logged.timestamp()) / 86400), 30)
+
+    def test_followers_name_the_advertised_address(self):
+        store = f"--store=file:{self.folder}/store"
+        self.serve(f"--catalog={self.folder}/a", store, "--advertise=localhost:1")
+        follower = self.serve(f"--catalog={self.folder}/b", store, "--follow")
+        wait(lambda: ("follower of localhost:1",) in follower.sql("SELECT found FROM varve.health"))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,269 @@
+"""Idle lakes are closed and cost nothing, but are still maintained, monitored and failed over."""
+
+import os
+import re
+import shutil
+import signal
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import psycopg2
+from fixture import varve
+from operated import OperationTest, frozen, wait
+
+
+def sample(server, name):
+    return sum(float(value) for value in re.findall(rf"^varve_{name}\S* (\S+)$", server.metrics(), re.MULTILINE))
+
+
+def open_lakes(server):
+    return {lake["name"] for lake in server.api("lakes?details=true")[1] if lake["is_open"]}
+
+
+class FleetTest(OperationTest):
+    def setUp(self):
+        super().setUp()
+        self.store = self.folder / "store"
+        self.url = f"file:{self.store}"
+
+    def local(self, *flags):
+        return self.serve(f"--lakes={self.folder}/a", "--close-after=1s", *flags)
+
+    def replica(self, name, *flags):
+        return self.serve(f"--lakes={self.folder / name}", f"--store={self.url}", "--close-after=1s", *flags)
+
+    def fill(self, server, *lakes):
+        for lake in lakes:
+            self.assertEqual(server.sql("CREATE TABLE t (n int); INSERT INTO t VALUES (1)", lake=lake), [])
+
+    def numbers(self, server, lake, table="t"):
+        return [n for n, in server.sql(f"SELECT n FROM {table} ORDER BY n", lake=lake)]
+
+    def await_closed(self, *servers):
+        wait(lambda: not any(map(open_lakes, servers)), "all lakes closed")
+
+    def names(self, server):
+        return server.api("lakes")[1]
+
+
+class ClosingTest(FleetTest):
+    def test_a_closed_lake_has_metrics_but_no_descriptors(self):
+        server = self.local()
+        self.fill(server, "first")
+        self.await_closed(server)
+        descriptors = f"/proc/{server.process.pid}/fd"
+        before = len(os.listdir(descriptors))
+        self.fill(server, *(f"lake{i}" for i in range(10)))
+        self.await_closed(server)
+        wait(lambda: len(os.listdir(descriptors)) <= before + 2)
+        self.assertEqual(len(re.findall(r"^varve_csn{", server.metrics(), re.MULTILINE)), 11)
+        self.assertEqual(self.numbers(server, "lake3"), [1])
+
+    def test_a_session_keeps_its_lake_open_also_on_a_branch(self):
+        self.lake_with_snapshots("sales")
+        server = self.local()
+        server.sql("CALL varve.create_branch('b')", lake="sales")
+        with server.cursor(lake="sales@b") as client:
+            self.fill(server, "other")
+            wait(lambda: open_lakes(server) == {"sales"})
+            client.execute("CREATE TABLE t (n int)")
+
+    def lake_with_snapshots(self, name):
+        self.must("init", f"--catalog={self.folder}/a/{name}")
+
+    def test_a_branch_of_a_closed_lake_expires(self):
+        self.lake_with_snapshots("sales")
+        server = self.local()
+        self.must("branch", "create", "b", "--for=20s", f"{server.flag}/sales")
+        self.await_closed(server)
+        self.assertEqual(sample(server, "refs"), 1)
+        wait(lambda: sample(server, "refs") == 0)
+
+    def test_clients_that_come_and_go_lose_no_commit(self):
+        server = self.replica("a", "--commit=local")
+        lakes = [f"lake{i}" for i in range(4)]
+        self.fill(server, *lakes)
+
+        def write(lake):
+            for n in range(2, 8):
+                time.sleep(0.9 + 0.1 * n)  # about when it closes
+                self.assertEqual(server.sql(f"INSERT INTO t VALUES ({n})", lake=lake), [])
+
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(write, lakes))
+        server.stop()
+        server = self.replica("b")
+        self.assertEqual([self.numbers(server, lake) for lake in lakes], [list(range(1, 8))] * 4)
+
+    def test_creation_by_a_login_can_be_switched_off(self):
+        for server in self.local("--nocreate-on-login"), self.replica("b", "--nocreate-on-login"):
+            self.assertRaisesRegex(psycopg2.OperationalError, "does not exist", server.sql, "SELECT 1", lake="slaes")
+            self.assertEqual(server.sql("CREATE DATABASE sales", lake="postgres"), [])
+            self.fill(server, "sales")
+
+
+class ReplicationTest(FleetTest):
+    def test_idle_lakes_leave_the_store_alone(self):
+        writer = self.replica("a")
+        self.fill(writer, "x", "y")
+        follower = self.replica("b", "--follow")
+        self.await_closed(writer, follower)
+        stored = {file: file.stat().st_mtime_ns for file in self.store.glob("[xy]/**/*")}
+        self.assertEqual(self.numbers(writer, "x"), [1])
+        beat = (self.store / ".users/writer").read_bytes()
+        wait(lambda: (self.store / ".users/writer").read_bytes() != beat)
+        self.assertEqual({file: file.stat().st_mtime_ns for file in self.store.glob("[xy]/**/*")}, stored)
+
+    def test_a_follower_hears_of_closed_and_open_lakes_and_of_what_it_has_missed(self):
+        writer = self.replica("a")
+        self.fill(writer, "x", "y")
+        self.assertEqual(writer.sql("CREATE SCHEMA s", lake="y"), [])
+        follower = self.replica("b", "--follow")
+        with follower.cursor(lake="y") as client:
+            wait(lambda: open_lakes(follower) == {"y"})
+            with frozen(follower.process):
+                writer.sql("INSERT INTO t VALUES (2)", lake="x")
+                writer.sql("CREATE TABLE s.t AS SELECT 3 AS n", lake="y")
+            wait(lambda: sample(follower, 'csn{lake="x"}') == sample(writer, 'csn{lake="x"}'))
+            wait(lambda: client.execute("SELECT n FROM s.t") or client.fetchall() == [(3,)])
+
+    def test_closed_lakes_fail_over_and_fence_their_old_writer(self):
+        first = self.replica("a")
+        self.fill(first, "x", "y")
+        second = self.replica("b", "--follow")
+        self.await_closed(first, second)
+        with frozen(first.process):
+            self.must("promote", f"{second.flag}/x")
+            for lake in "x", "y":
+                self.assertEqual(second.sql("INSERT INTO t VALUES (2)", lake=lake), [])
+        self.assertNotEqual(first.sql("INSERT INTO t VALUES (3)", lake="y"), [])
+        wait(lambda: self.numbers(first, "y") == [1, 2])
+        self.await_closed(first, second)
+        self.must("promote", f"{first.flag}/x")
+        self.assertEqual(first.sql("INSERT INTO t VALUES (4)", lake="y"), [])
+        self.assertEqual(self.numbers(first, "y"), [1, 2, 4])
+
+    def test_closed_lakes_are_read_while_the_store_hangs(self):
+        service, self.url = self.start_s3(), "s3://bucket/lakes"
+        writer = self.replica("a")
+        self.fill(writer, "x")
+        follower = self.replica("b", "--follow")
+        self.await_closed(writer, follower)
+        with frozen(service):
+            for server in writer, follower:
+                wait(lambda: "store_unreachable" in server.get("/readyz")[1])
+                self.assertEqual((self.numbers(server, "x"), server.get("/readerz")[0]), ([1], 200))
+        wait(lambda: writer.sql("INSERT INTO t VALUES (2)", lake="x") == [])
+        wait(lambda: self.numbers(follower, "x") == [1, 2])
+
+    def test_a_command_does_not_write_beside_the_server_of_a_closed_lake(self):
+        server = self.replica("a")
+        self.fill(server, "x")
+        self.await_closed(server)
+        insert = "sql", "-c", "INSERT INTO t VALUES (2)", f"--catalog={self.url}/x"
+        self.assertIn(f"writes to file://{self.store}/x", varve(*insert).stderr)
+        server.stop()
+        self.must(*insert)
+        self.assertEqual(self.numbers(self.replica("a"), "x"), [1, 2])
+
+    def test_a_process_is_alive_before_it_is_ready(self):
+        first = self.replica("a")
+        first.kill()
+        with ThreadPoolExecutor() as pool:
+            starting = pool.submit(self.replica, "b", f"--http={first.http}")
+            wait(lambda: first.get("/healthz")[0] == 200)
+            self.assertEqual((first.get("/readyz")[0], starting.done()), (503, False))
+
+
+class FaultTest(FleetTest):
+    def test_a_damaged_copy_is_set_aside_and_rebuilt(self):
+        server = self.replica("a")
+        self.fill(server, "x", "y")
+        self.await_closed(server)
+        for file in self.folder.glob("a/x/rows/*.sst"):
+            file.write_bytes(bytes(file.stat().st_size))
+        self.assertEqual(self.numbers(server, "x"), [1])
+        self.assertEqual(server.sql("INSERT INTO t VALUES (2)", lake="x"), [])
+        self.assertEqual(len(list(self.folder.glob("a/x.aside-*"))), 1)
+
+    def test_a_lake_that_cannot_be_opened_is_a_fault_of_its_own_until_it_is_repaired(self):
+        server = self.local()
+        self.fill(server, "x", "y", "z")
+        server.stop()
+        table = max(self.folder.glob("a/x/rows/*.sst"))
+        shutil.move(table, self.folder)
+        (self.folder / "a/y/VARVE").write_text("varve catalog, format 999\n")
+        server = self.local()
+        wait(lambda: re.findall(r"lake (\w): (\w+)", server.get("/readyz")[1]) == [
+            ("x", "corruption"), ("y", "open_failed")])
+        self.assertEqual((server.get("/writerz")[0], server.get("/readerz")[0]), (200, 200))
+        self.assertEqual([lake["faults"] for lake in server.api("lakes?details=true")[1]],
+                         [["corruption"], ["open_failed"], []])
+        shutil.move(self.folder / table.name, table)
+        shutil.rmtree(self.folder / "a/y")
+        wait(lambda: server.get("/readyz")[0] == 200)
+        self.assertEqual((self.names(server), self.numbers(server, "x")), (["x", "z"], [1]))
+
+
+class DropTest(FleetTest):
+    def test_a_name_is_dropped_and_used_again(self):
+        writer = self.replica("a")
+        self.fill(writer, "keep")
+        follower = self.replica("b", "--follow")
+        for number in range(3):
+            self.assertEqual(writer.sql("CREATE SCHEMA s", lake="x"), [])
+            self.assertEqual(writer.sql(f"CREATE TABLE t AS SELECT {number} AS n", lake="x"), [])
+            wait(lambda: follower.sql("SELECT n FROM t", lake="x") == [(number,)])
+            self.assertEqual(self.must("sql", "--format=csv", "-c", "SELECT n FROM t", f"--catalog={self.url}/x"),
+                             f"n\n{number}\n")
+            self.assertNotEqual(follower.sql("DROP DATABASE x", lake="keep"), [])
+            self.assertEqual(writer.sql("DROP DATABASE x", lake="keep"), [])
+        wait(lambda: self.names(follower) == ["keep"] and not list(self.folder.glob("[ab]/x*")))
+        self.assertLess(sum(file.stat().st_size for file in self.store.glob("x/**/*") if file.is_file()), 2000)
+
+    def test_the_folder_of_a_worker_does_not_prevent_a_drop(self):
+        server = self.local()
+        self.fill(server, "keep", "x")
+        (self.folder / "a/x/fold.tmp-1").mkdir()
+        self.assertEqual(server.sql("DROP DATABASE x", lake="keep"), [])
+        self.assertEqual(list(self.folder.glob("a/x*")), [])
+
+    def test_a_server_that_has_missed_a_drop_does_not_bring_the_lake_back(self):
+        first = self.replica("a")
+        self.fill(first, "keep", "gone", "again")
+        self.replica("b", "--follow").stop()
+        for lake in "gone", "again":
+            self.assertEqual(first.sql(f"DROP DATABASE {lake}", lake="keep"), [])
+        self.assertEqual(first.sql("CREATE TABLE t AS SELECT 2 AS n", lake="again"), [])
+        first.stop()
+        second = self.replica("b")
+        self.assertEqual((self.names(second), self.numbers(second, "again")), (["again", "keep"], [2]))
+        self.assertEqual(len(list(self.folder.glob("b/*.aside-*"))), 2)
+
+    def test_a_frozen_writer_commits_to_neither_the_dropped_lake_nor_the_new_one(self):
+        first = self.replica("a")
+        self.fill(first, "keep", "x")
+        second = self.replica("b", "--follow")
+        with first.cursor(lake="x") as stale:
+            first.process.send_signal(signal.SIGSTOP)
+            self.must("promote", f"{second.flag}/keep")
+            self.assertEqual(second.sql("DROP DATABASE x", lake="keep"), [])
+            self.assertEqual(second.sql("CREATE TABLE t AS SELECT 2 AS n", lake="x"), [])
+            first.process.send_signal(signal.SIGCONT)
+            self.assertRaises(psycopg2.Error, stale.execute, "INSERT INTO t VALUES (3)")
+        wait(lambda: first.sql("SELECT n FROM t", lake="x") == [(2,)])
+
+    def test_a_backup_is_restored_under_the_name_of_its_dropped_lake(self):
+        server = self.replica("a")
+        self.fill(server, "keep", "x")
+        self.must("checkpoint", "create", self.folder / "backup", f"--catalog={self.url}/x")
+        self.assertEqual(server.sql("DROP DATABASE x", lake="keep"), [])
+        self.must("checkpoint", "restore", self.folder / "backup", f"--to={self.url}/x")
+        self.assertEqual(server.sql("INSERT INTO t VALUES (2)", lake="x"), [])
+        server.kill()
+        self.assertEqual(self.numbers(self.replica("a"), "x"), [1, 2])
+
+
+if __name__ == "__main__":
+    unittest.main()
