@@ -8,7 +8,9 @@
 #include "base/failpoint.h"
 #include "base/status.h"
 #include "catalog/commit_turn.h"
+#include "catalog/commit_view.h"
 #include "lake/commit/writer_gate.h"
+#include "lake/statistics/column_history.h"
 #include "maintenance/earlier_deletes.h"
 #include "maintenance/fold.h"
 
@@ -27,6 +29,12 @@ absl::StatusOr<FoldInputs> FoldJob::Reread(const ReadView& view) const {
   if (directory == directories.directories().end() ||
       directory->second != directories_.directories().at(plan_.table)) {
     return absl::AbortedError("the table has moved");
+  }
+  VARVE_ASSIGN_OR_RETURN(
+      const ColumnHistories columns,
+      ReadColumnHistories(CommitView(view.state()), CommitView::Side::kBefore, plan_.table));
+  if (IsLiveTable(columns_) && !IsLiveTable(columns)) {
+    return absl::AbortedError("the table has been dropped");
   }
   return RereadFoldInputs(view, directories, plan_, first_);
 }

@@ -8,7 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/civil_time.h"
 #include "absl/time/clock.h"
-#include "base/interval.h"
+#include "base/datetime/interval_fields.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/action.h"
@@ -84,10 +84,9 @@ absl::StatusOr<std::optional<absl::Duration>> LakeOptions::Age(std::string_view 
                                                                absl::Time now) const {
   const std::string* const setting = Find(key);
   if (setting == nullptr || setting->empty()) return std::nullopt;
-  Interval interval;
-  if (ParseInterval(*setting, &interval) != TextFault::kNone || interval.months < 0 ||
-      interval.days < 0 || interval.micros < 0) {
-    return BadOption(key, *setting, "an interval");
+  const Interval interval = ParseAge(*setting).value_or(Interval{.micros = -1});
+  if (interval.months < 0 || interval.days < 0 || interval.micros < 0) {
+    return BadOption(key, *setting, "an interval such as '90 minutes' or '6 months'");
   }
   // As in SQL, a month before 31 March is the last day of February.
   const absl::CivilDay today = absl::ToCivilDay(now, absl::UTCTimeZone());

@@ -341,6 +341,24 @@ absl::StatusOr<admin::Context> LakeService::ContextOf(const LoginRequest& reques
 }
 
 absl::StatusOr<LakeService::Admission> LakeService::Admit(const LoginRequest& request) {
+  absl::StatusOr<Admission> admission = AdmitNow(request);
+  // The client may just have created the lake, the ref or the right on the writer.
+  if (admission.ok() || !is_follower() || !CatchUpFor(request).ok()) return admission;
+  return AdmitNow(request);
+}
+
+absl::Status LakeService::CatchUpFor(const LoginRequest& request) {
+  VARVE_RETURN_IF_ERROR(shared_->status().store_error);  // a client should not wait for that
+  VARVE_RETURN_IF_ERROR(shared_->CatchUp());
+  const DatabaseName name = DatabaseName::Split(request.database);
+  VARVE_ASSIGN_OR_RETURN(const admin::Caller caller, CallerOf(request));
+  if (shared_lakes_ == nullptr || name.is_main() || !caller.may_connect()) return absl::OkStatus();
+  const std::string lake(name.lake);
+  VARVE_ASSIGN_OR_RETURN(const auto in_use, FindDatabase(lake, /*makes=*/false));
+  return shared_lakes_->Find(lake)->CatchUp();
+}
+
+absl::StatusOr<LakeService::Admission> LakeService::AdmitNow(const LoginRequest& request) {
   VARVE_ASSIGN_OR_RETURN(const admin::Caller caller, CallerOf(request));
   const Role role = caller.RoleIn(kPublicSchema).value_or(Role::kReader);
   if (request.peer.has_value() && !caller.may_connect()) {
@@ -383,7 +401,15 @@ absl::StatusOr<LakeService::Admission> LakeService::Admit(const LoginRequest& re
 
 absl::StatusOr<std::unique_ptr<sql::Session>> LakeService::OpenSession(const LoginRequest& request,
                                                                        sql::SessionEvents events) {
-  VARVE_ASSIGN_OR_RETURN(Admission admission, Admit(request));
+  absl::StatusOr<Admission> admitted = Admit(request);
+  // Only at this state does libpq try its next host, which may be the writer.
+  if (IsNoSuchDatabase(admitted.status()) && is_follower() &&
+      (options_.commit_lag.has_value() || !shared_->status().store_error.ok())) {
+    return sql::MakeError(protocol_state::kCannotConnectNow,
+                          std::string(MessageOf(admitted.status())),
+                          "This server is a follower, and the writer may know of it.");
+  }
+  VARVE_ASSIGN_OR_RETURN(Admission admission, std::move(admitted));
   const auto name = request.settings.find("application_name");
   const auto admin_context = [this, request](admin::Context* context) -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(*context, ContextOf(request));

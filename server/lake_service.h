@@ -179,6 +179,10 @@ class LakeService : public Service {
   std::map<std::string, std::shared_ptr<sql::Database>> OpenDatabases() const;
   LakePool::State PoolState() const;
   void OpenPool();
+  // By what this server knows.
+  absl::StatusOr<Admission> AdmitNow(const LoginRequest& request);
+  // Of a follower: applies the log entries that a login depends on.
+  absl::Status CatchUpFor(const LoginRequest& request);
   // Watches the newest catalog of each open lake.
   void TakeInOpenLakes();
   void EndSessionsOf(const std::string& lake) const;

@@ -78,11 +78,7 @@ absl::StatusOr<std::shared_ptr<sql::Database>> SharedLakes::Open(const std::stri
 }
 
 absl::StatusOr<SharedLakes::Set> SharedLakes::OpenSet(const std::string& name, Purpose purpose) {
-  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const LakeList::Names> names, list_->Read());
-  if (!names->live.contains(name) && purpose != Purpose::kVisit) {
-    VARVE_RETURN_IF_ERROR(users_->CatchUp());  // the client may just have created it on the writer
-    VARVE_ASSIGN_OR_RETURN(names, list_->Read());
-  }
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const LakeList::Names> names, list_->Read());
   VARVE_RETURN_IF_ERROR(DiscardDroppedCopy(name));
   if (names->live.contains(name)) return OpenListed(name, purpose);
   {

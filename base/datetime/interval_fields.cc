@@ -336,4 +336,20 @@ IntervalFault ParseIntervalFields(std::string_view text, const IntervalSyntax& s
   return IntervalParser(text, syntax).Parse(interval);
 }
 
+std::optional<Interval> ParseAge(std::string_view text) {
+  const std::string lower = AsciiStrToLower(Trimmed(text));
+  const bool is_iso = lower.starts_with('p');
+  for (size_t at = text.find('M'); !is_iso && at != std::string_view::npos;
+       at = text.find('M', at + 1)) {
+    if (at + 1 == text.size() || !absl::ascii_isalpha(static_cast<unsigned char>(text[at + 1]))) {
+      return std::nullopt;
+    }
+  }
+  Interval interval;
+  if (ParseIntervalFields(lower, {.is_lenient = true}, &interval) != IntervalFault::kNone) {
+    return std::nullopt;
+  }
+  return interval;
+}
+
 }  // namespace varve

@@ -25,4 +25,8 @@ struct IntervalSyntax {
 IntervalFault ParseIntervalFields(std::string_view text, const IntervalSyntax& syntax,
                                   Interval* interval);
 
+// What a user gives as a period, in any letter case. nullopt also for "6M": SQL reads it as
+// minutes, and whoever means months would expire a lake's history with it.
+std::optional<Interval> ParseAge(std::string_view text);
+
 }  // namespace varve

@@ -128,6 +128,22 @@ class ReplicationTest(FleetTest):
             wait(lambda: sample(follower, 'csn{lake="x"}') == sample(writer, 'csn{lake="x"}'))
             wait(lambda: client.execute("SELECT n FROM s.t") or client.fetchall() == [(3,)])
 
+    def test_a_client_of_both_servers_gets_what_it_has_just_created(self):
+        for flag in "--commit=shared", "--commit=local":
+            self.url = f"file:{self.store}/{flag}"
+            self.must("init", f"--catalog={self.folder}/a{flag}/x")
+            writer = self.replica(f"a{flag}", flag, "--nocreate-on-login")
+            follower = self.replica(f"b{flag}", flag, "--nocreate-on-login", "--follow")
+            both = f"host=127.0.0.1,127.0.0.1 port={follower.port},{writer.port} target_session_attrs=read-write"
+            for n in range(3):
+                for statement, name in ((f"CALL varve.create_branch('b{n}')", f"x@b{n}"),
+                                        (f"CREATE DATABASE y{n}", f"y{n}")):
+                    writer.sql(statement, lake="x")
+                    psycopg2.connect(both, dbname=name).close()
+                    if flag == "--commit=shared":
+                        self.assertEqual(follower.sql("SELECT 1", lake=name), [(1,)])
+            self.assertRaisesRegex(psycopg2.OperationalError, "does not exist", psycopg2.connect, both, dbname="x@z")
+
     def test_closed_lakes_fail_over_and_fence_their_old_writer(self):
         first = self.replica("a")
         self.fill(first, "x", "y")

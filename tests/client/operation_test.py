@@ -1,14 +1,15 @@
-"""The move from PostgreSQL as its guide has it, and what the page says of a folded table's past."""
+"""The guide's rehearsal of a move, what the page says of a folded table's past, and maintenance beside rebuilds."""
 
 import json
 import re
 import shlex
 import unittest
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from by_name.runner import new_database
-from harness import Server, free_port, varve
+from harness import Server, eventually, free_port, varve
 from tests.server.effects.fixture import postgres
 
 GUIDE = Path(__file__).resolve().parents[2] / "docs/moving-from-postgresql.md"
@@ -69,3 +70,17 @@ class GrowthTest(unittest.TestCase):
                         self.assertTrue(least <= rows <= most, (snapshot, least, rows, most))
                 self.assertEqual(bounds(history[-1]), (rows, rows))
                 server.varve("maintenance", "apply")
+
+
+class RebuildTest(unittest.TestCase):
+    def test_a_fold_does_not_fail_because_its_table_is_replaced(self):
+        server = self.enterContext(Server("--write-delete-files"))
+        duck = server.attach()
+        for _ in range(4):
+            duck.sql("CREATE OR REPLACE TABLE t AS FROM range(100) r(i); INSERT INTO t FROM t")
+            with ThreadPoolExecutor() as pool:
+                applied = pool.submit(server.varve, "maintenance", "apply")
+                eventually(lambda: applied.done() or any(server.catalog().glob("fold.tmp*")))
+                duck.sql("CREATE OR REPLACE TABLE t AS FROM range(30) r(i)")
+                applied.result()
+            self.assertEqual(duck.sql(SUMS.format("lake")), [(30, 435)])
