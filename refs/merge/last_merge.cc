@@ -1,6 +1,8 @@
 #include "refs/merge/last_merge.h"
 
+#include <algorithm>
 #include <cassert>
+#include <iterator>
 #include <optional>
 #include <vector>
 
@@ -18,9 +20,14 @@ namespace varve {
 absl::StatusOr<LastMerge> FindLastMerge(const CatalogState& main, const std::string& branch) {
   std::optional<AuditEntry> last;
   bool stays_undone = false;
+  SnapshotId restored_to = kNoEnd;
   VARVE_RETURN_IF_ERROR(ReadAudit(main, [&](const AuditEntry& entry) {
     const bool is_its_merge = entry.action == kMergeAction && entry.object == branch;
-    if (is_its_merge) last = entry;
+    if (is_its_merge) {
+      last = entry;
+      restored_to = kNoEnd;
+    }
+    if (entry.action == "restore") restored_to = entry.first_snapshot.value_or(kNoEnd);
     if (entry.action == kUnmergeAction) {
       stays_undone = entry.object == branch;
     } else if (is_its_merge || entry.action == "restore" || entry.action == "retract" ||
@@ -32,8 +39,10 @@ absl::StatusOr<LastMerge> FindLastMerge(const CatalogState& main, const std::str
   if (!last.has_value()) {
     return absl::NotFoundError(StrCat("no branch '", branch, "' was merged; see 'varve audit'"));
   }
-  if (last->first_snapshot.has_value())
-    return LastMerge{*last->first_snapshot, last->last_snapshot.value_or(0), stays_undone};
+  if (last->first_snapshot.has_value()) {
+    return LastMerge{*last->first_snapshot, last->last_snapshot.value_or(0), stays_undone,
+                     restored_to < *last->first_snapshot};
+  }
   return absl::FailedPreconditionError(StrCat("the last merge of branch '", branch,
                                               "' had no snapshots, and options have no history"));
 }
@@ -49,7 +58,7 @@ absl::StatusOr<LaterCommits> LaterCommits::Read(const ReadView& view, SnapshotId
     ++listed;
     for (const Action& action : *actions) {
       if (row.Text("author") != kFoldAuthor || text != ChangesOfFold(action.id))
-        commits.operations_[action.id].insert(action.operation);
+        commits.operations_[action.id][action.operation].insert(row.Key(0));
     }
     return absl::OkStatus();
   };
@@ -60,6 +69,24 @@ absl::StatusOr<LaterCommits> LaterCommits::Read(const ReadView& view, SnapshotId
                                                "", VersionSet::kLive, add));
   commits.is_complete_ = listed == view.last_snapshot() - after;
   return commits;
+}
+
+std::vector<SnapshotId> LaterCommits::Rewrites(int64_t table) const {
+  using enum Operation;
+  const auto found = operations_.find(table);
+  if (found == operations_.end()) return {};
+  std::set<SnapshotId> inserts;
+  std::set<SnapshotId> deletes;
+  for (const auto& [operation, snapshots] : found->second) {
+    if (operation == kInsert || operation == kInlinedInsert)
+      inserts.insert(snapshots.begin(), snapshots.end());
+    if (operation == kDelete || operation == kInlinedDelete)
+      deletes.insert(snapshots.begin(), snapshots.end());
+  }
+  std::vector<SnapshotId> both;
+  std::set_intersection(inserts.begin(), inserts.end(), deletes.begin(), deletes.end(),
+                        std::back_inserter(both));
+  return both;
 }
 
 bool LaterCommits::MayHaveDone(int64_t table, Operation operation) const {

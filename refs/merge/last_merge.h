@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "catalog/action.h"
@@ -22,7 +23,8 @@ inline constexpr std::string_view kUnmergeRowsAction = "unmerge rows";
 struct LastMerge {
   SnapshotId first = 0;
   SnapshotId last = 0;
-  bool stays_undone = false;  // by an unmerge, after which no undo can have brought it back
+  bool stays_undone = false;     // by an unmerge, after which no undo can have brought it back
+  bool may_be_restored = false;  // the last restore since has gone back to before it
 };
 
 // Errors: NotFound; FailedPrecondition if it had no snapshots.
@@ -41,10 +43,13 @@ class LaterCommits {
     return MayHaveDone(table, Operation::kDelete) || MayHaveDone(table, Operation::kInlinedDelete);
   }
 
+  // The retained snapshots that both insert and delete, as a restore does.
+  std::vector<SnapshotId> Rewrites(int64_t table) const;
+
  private:
   bool MayHaveDone(int64_t table, Operation operation) const;
 
-  std::map<int64_t, std::set<Operation>> operations_;  // by object
+  std::map<int64_t, std::map<Operation, std::set<SnapshotId>>> operations_;  // by object
   bool is_complete_ = false;
 };
 

@@ -92,6 +92,7 @@ class Unmerge {
     UnmergeReport report{.first_snapshot = merge_.first,
                          .last_snapshot = merge_.last,
                          .warnings = lake->inexact_restores()};
+    report.warnings.insert(report.warnings.end(), warnings_.begin(), warnings_.end());
     for (const auto& [id, step] : steps_) {
       VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(now_.view, id));
       VARVE_ASSIGN_OR_RETURN(std::string name, PathOfNaming(now_.view, *naming));
@@ -229,7 +230,16 @@ class Unmerge {
     }
     redefined_.insert(id);
     Step& step = AddStep(id, object, now == merged ? "" : kChangedSince);
-    if (now != merged || !now.exists()) return absl::OkStatus();
+    if (now != merged) return absl::OkStatus();
+    if (!now.exists()) {
+      return CommitView(now_.view.state())
+          .ForEachRow(CommitView::Side::kBefore, kTable, {id}, VersionSet::kEnded,
+                      [&](const VisitedRow& row) {
+                        if (row.begin() > merge_.last)
+                          step.conflict = "it has been brought back since, and dropped again";
+                        return absl::OkStatus();
+                      });
+    }
     VARVE_ASSIGN_OR_RETURN(
         const bool has_changed,
         RowDifference({merged_.view, id}, {now_.view, id}, std::nullopt, request_.rows)
@@ -281,10 +291,33 @@ class Unmerge {
     if (rows.rows_added == 0) return rows;
     request.only_counts = true;
     VARVE_ASSIGN_OR_RETURN(const RowMergeResult of_merge, request_.rows->Merge(request));
-    if (rows.rows_added == of_merge.rows_added) return rows;
+    if (rows.rows_added != of_merge.rows_added) {
+      return RowMergeResult{.conflict =
+                                "some of the rows that the merge removed are back, so the "
+                                "others may have been deleted since"};
+    }
+    VARVE_ASSIGN_OR_RETURN(const bool were_back, HaveRowsBeenBack(request.table));
+    if (!were_back) return rows;
     return RowMergeResult{.conflict =
-                              "some of the rows that the merge removed are back, so the "
-                              "others may have been deleted since"};
+                              "rows that the merge removed have been restored, and deleted again"};
+  }
+
+  // Whether a restore has left the table lacking fewer of its earlier rows than the merge did.
+  absl::StatusOr<bool> HaveRowsBeenBack(int64_t table) const {
+    if (!merge_.may_be_restored) return false;
+    const auto count_missing = [&](const ReadView& view) -> absl::StatusOr<int64_t> {
+      VARVE_ASSIGN_OR_RETURN(
+          const std::optional<RowDifference::Counts> counts,
+          RowDifference({before_.view, table}, {view, table}, std::nullopt, request_.rows).Count());
+      return counts.value_or(RowDifference::Counts()).deleted;
+    };
+    VARVE_ASSIGN_OR_RETURN(const int64_t removed, count_missing(merged_.view));
+    for (const SnapshotId snapshot : later_.Rewrites(table)) {
+      VARVE_ASSIGN_OR_RETURN(const int64_t missing,
+                             count_missing(ReadView(now_.view.state(), snapshot)));
+      if (missing < removed) return true;
+    }
+    return false;
   }
 
   absl::StatusOr<RowMergeResult> RevertRows(int64_t table, const Definitions& object) const {
@@ -322,9 +355,16 @@ class Unmerge {
           .conflict = "the merge has replaced it, so its rows come back only without --rows-only"};
       return absl::OkStatus();
     }
-    if (!now.exists() && !is_replaced) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(const StoredDifference of_merge,
                            CompareStoredRows({before_.view, id}, {merged_.view, id}));
+    if (!now.exists() && !is_replaced) {
+      if (!of_merge.empty()) {
+        warnings_.push_back(StrCat("table ", PathText(merged.path),
+                                   " has been dropped since, and keeps the "
+                                   "merge's changes; after an undrop, run unmerge again"));
+      }
+      return absl::OkStatus();
+    }
     VARVE_ASSIGN_OR_RETURN(const StoredDifference left,
                            CompareStoredRows({before_.view, id}, {now_.view, id}));
     if (of_merge.empty() || (now.exists() && left.empty())) return absl::OkStatus();
@@ -399,6 +439,7 @@ class Unmerge {
   LaterCommits later_;
   std::map<int64_t, Step> steps_;  // by object
   std::set<int64_t> redefined_;
+  std::vector<std::string> warnings_;
 };
 
 absl::Status UnmergeConflicts(const UnmergeRequest& request, const UnmergeReport& report) {

@@ -140,6 +140,30 @@ class UndoTest(MergeCase):
         self.assert_undoes(rows, "restore", "t", f"--to={merged}")
         self.assert_undoes(expected, "unmerge", "b")
 
+    def test_an_unmerge_does_not_bring_back_what_was_removed_again_after_an_undo(self):
+        for key in 21, 201:  # in a file, and inlined
+            self.diverge("", f"DELETE FROM t WHERE i = {key}", START)
+            before = self.head("m")
+            self.varve("merge", "b")
+            self.varve("restore", "t", f"--to={before}")
+            self.on("m", f"INSERT INTO t VALUES (-1, ''); DELETE FROM t WHERE i = {key}")
+            self.assertRaisesRegex(CommandError, "restored, and deleted again", self.varve, "unmerge", "b")
+        self.diverge("", "DROP TABLE t", START)
+        self.varve("merge", "b")
+        self.varve("undrop", "t")
+        self.on("m", MISTAKES["insert"] + "DROP TABLE t")
+        self.assertRaisesRegex(CommandError, "dropped again", self.varve, "unmerge", "b")
+
+    def test_an_unmerge_names_a_dropped_table_that_it_leaves(self):
+        self.diverge("", MISTAKES["delete"], START)
+        expected = self.rows()
+        self.varve("merge", "b")
+        self.on("m", "DROP TABLE t")
+        self.assertIn("main.t has been dropped since", self.server.run("unmerge", "b", lake=self.lake).stderr)
+        self.varve("undrop", "t")
+        self.varve("unmerge", "b")
+        self.assertEqual(self.rows(), expected)
+
     def test_an_unmerge_keeps_later_tables(self):
         self.diverge("", "DROP SCHEMA s CASCADE", "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
         self.varve("merge", "b")

@@ -40,7 +40,7 @@ class Lake:
         self.transcript, self.tally = [], Counter()
         self.main = Ref("main", State())
         self.refs = {}
-        self.merges = {}  # by branch: the states before and after, and the snapshot before
+        self.merges = {}  # by branch: the states before and after, and their snapshots
         self.undone = None  # the branch whose merge the last undo on main has undone in full
         self.floor = 0  # earlier snapshots of main have expired
         self.attach(self.main)

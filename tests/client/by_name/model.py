@@ -184,6 +184,14 @@ def revert_rows(outcome, token, before, merged, now):
     outcome.state.put(token, table.with_rows({key: row for key, row in rows.items() if row is not None}))
 
 
+def removed_again(before, merged, later, now):
+    """The tables and rows that the merge has removed, that an undo has brought back by `later`, and that are gone."""
+    def contents(state):
+        return {(token, key) for token, table in state.tables.items() for key in [None, *table.rows]}
+
+    return [f"{one} has been back" for one in (contents(before) & contents(later)) - contents(merged) - contents(now)]
+
+
 def unmerge(before, merged, now, rows_only):
     outcome = Outcome(now.copy()) if rows_only else merge_rowless(merged, before, now)
     for token in before.tables | merged.tables:

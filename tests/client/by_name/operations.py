@@ -141,7 +141,7 @@ def publish(lake, branch, flags, selection, command):
         lake.detach(lake.refs.pop(branch.name))
         move_bases(lake, branch, discarded | branch.discarded)
         if outcome.state != before:
-            lake.merges[branch.name] = before.copy(), outcome.state.copy(), snapshot
+            lake.merges[branch.name] = before.copy(), outcome.state.copy(), snapshot, lake.head(lake.main)
             lake.undone = None if lake.undone == branch.name else lake.undone
     elif lake.rng.random() < 0.6:
         lake.detach(lake.refs.pop(branch.name))
@@ -218,11 +218,13 @@ def unmerge(lake):
     if not lake.merges:
         return False
     name = lake.rng.choice(list(lake.merges)[-2:])
-    before, merged, snapshot = lake.merges[name]
+    before, merged, snapshot, merged_at = lake.merges[name]
     if snapshot < lake.floor:
         return False
     rows_only = lake.rng.random() < 0.3
     outcome = model.unmerge(before, merged, lake.main.state, rows_only)
+    for later in (state for at, state in lake.main.past.items() if at > merged_at):
+        outcome.doubts += model.removed_again(before, merged, later, lake.main.state)
     if name == lake.undone:
         outcome = model.Outcome(lake.main.state)
     head = lake.head(lake.main)
