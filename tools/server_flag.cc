@@ -96,7 +96,13 @@ absl::StatusOr<std::string> ServerConninfo() {
 }
 
 absl::StatusOr<std::string> ReadingConninfo() {
-  return ConninfoWithSetting("default_transaction_read_only=on");
+  VARVE_ASSIGN_OR_RETURN(std::string conninfo,
+                         ConninfoWithSetting("default_transaction_read_only=on"));
+  // libpq would find every server read-only for this session.
+  const Settings settings(PQconninfoParse(conninfo.c_str(), nullptr), &PQconninfoFree);
+  if (ValueOf(settings, "target_session_attrs") == "read-write")
+    conninfo += " target_session_attrs=primary";
+  return conninfo;
 }
 
 absl::StatusOr<std::string> ExistingLakeConninfo() {
