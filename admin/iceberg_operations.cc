@@ -1,7 +1,6 @@
 // Which tables the Iceberg catalog can serve.
 
 #include <algorithm>
-#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -24,15 +23,12 @@ absl::StatusOr<Report> RunIcebergCheck(const Call& call, const Context& context,
   if (context.worker_program.empty()) {
     return absl::FailedPreconditionError("this needs a server, or 'varve iceberg check'");
   }
-  std::error_code error;
-  const std::string scratch = std::filesystem::temp_directory_path(error);
-  if (error) return absl::ErrnoToStatus(error.value(), "there is no folder for temporary files");
   VARVE_ASSIGN_OR_RETURN(const auto names, NameIndex::Load(view));
   VARVE_ASSIGN_OR_RETURN(const std::vector<TableName> tables,
                          names->SelectTables(call.Text("name")));
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, LoadDirectories(*catalog, view));
-  iceberg::ParquetWorker worker({context.worker_program, scratch, context.is_cancelled},
-                                &directories);
+  iceberg::ParquetWorker worker(
+      {.program = context.worker_program, .is_cancelled = context.is_cancelled}, &directories);
   Report report;
   size_t served = 0;
   for (const TableName& table : tables) {

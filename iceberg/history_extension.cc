@@ -48,6 +48,7 @@ class HistoryExtension {
 
   absl::Status Run() {
     VARVE_RETURN_IF_ERROR(Read());
+    const SnapshotId start = from();
     VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> steps, ChooseSteps());
     for (const SnapshotId to : steps) {
       // A replace needs a number that no change of the table has.
@@ -57,6 +58,7 @@ class HistoryExtension {
       VARVE_RETURN_IF_ERROR(to == head_ ? Step(to) : TryStep(to));
     }
     if (!has_goal_ || EventsUpTo(head_).count > 0) VARVE_RETURN_IF_ERROR(Step(head_));
+    VARVE_RETURN_IF_ERROR(AccountForRowIds(start));
     history_.Reach(head_);
     return limits_.has_corrected_statistics ? RenewMetrics() : absl::OkStatus();
   }
@@ -181,10 +183,41 @@ class HistoryExtension {
     if (history_.empty() || !has_same_past_ || !addition.change.empty() || events.alters) {
       VARVE_RETURN_IF_ERROR(history_.Add(load_, schema, addition));
     }
+    has_broken_ancestry_ |= addition.breaks_ancestry;
+    for (const EntryRef& entry : addition.change.added) {
+      if (addition.operation != "replace" && entry->kind() != Entry::DELETES)
+        new_rows_ += entry->rows();
+    }
     history_.Reach(to);
     has_goal_ = !addition.has_replaced_files;
     has_same_past_ = true;
     return has_goal_ ? absl::OkStatus() : Step(to);
+  }
+
+  absl::StatusOr<bool> HasExpiredSnapshots(SnapshotId first, SnapshotId last) const {
+    VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
+                           FindRetained(*load_.view.state(), {}, now_));
+    return last > first + 1 &&
+           std::ranges::none_of(retained.runs(), [&](const SnapshotInterval& run) {
+             return run.begin <= first && last < run.end;
+           });
+  }
+
+  // Rows that only expired snapshots had leave no trace but the ids that they have taken.
+  absl::Status AccountForRowIds(SnapshotId start) {
+    int64_t next_id = 0;
+    VARVE_RETURN_IF_ERROR(ForEachRow(load_.view, kTableStats, {"next_row_id"},
+                                     {.key_prefix = {Datum::Int64(load_.table)}},
+                                     [&](const RowReader& row) { next_id = row.Int(0); }));
+    const bool lacks_rows = history_.stored().has_next_row_id() && !has_broken_ancestry_ &&
+                            next_id - new_rows_ > history_.stored().next_row_id();
+    history_.NoteNextRowId(next_id);
+    if (!lacks_rows) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const bool has_expired, HasExpiredSnapshots(start, head_));
+    if (!has_expired) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const TableSchema schema, schemas_.At(head_));
+    return history_.Add(
+        load_, schema, {.lake_snapshot = head_, .operation = "overwrite", .breaks_ancestry = true});
   }
 
   absl::Status RenewMetrics() {
@@ -231,13 +264,8 @@ class HistoryExtension {
     addition->operation =
         has_same_past_ && growth < 0 && !adds(/*deletes=*/false) ? "delete" : "overwrite";
     // Expiry may have erased all that showed an earlier append or delete.
-    VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
-                           FindRetained(*load_.view.state(), {}, now_));
-    addition->follows_gap |=
-        step->to > step->from + 1 &&
-        std::ranges::none_of(retained.runs(), [&](const SnapshotInterval& run) {
-          return run.begin <= step->from && step->to < run.end;
-        });
+    VARVE_ASSIGN_OR_RETURN(const bool has_expired, HasExpiredSnapshots(step->from, step->to));
+    addition->follows_gap |= has_expired;
     const bool is_one_update = !addition->follows_gap && events.ends_rows;
     addition->breaks_ancestry = !has_same_past_ || (events.begins_rows && !is_one_update);
     return absl::OkStatus();
@@ -256,6 +284,9 @@ class HistoryExtension {
   EventsBySnapshot events_;
   bool has_same_past_ = true;  // no retraction has changed the rows of the last snapshot
   bool has_goal_ = false;      // the last snapshot is known to have the files that the catalog has
+  // Of the steps of this load.
+  int64_t new_rows_ = 0;
+  bool has_broken_ancestry_ = false;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "iceberg/history_records.h"
 
 #include <algorithm>
+#include <bit>
 #include <string_view>
 #include <utility>
 
@@ -18,6 +19,7 @@ namespace {
 constexpr std::string_view kFolderPrefix = "iceberg/";
 constexpr std::string_view kRecordPrefix = "iceberg_history/";
 constexpr std::string_view kNamePrefix = "iceberg_name/";
+constexpr std::string_view kWarehousePrefix = "iceberg_warehouse/";
 
 std::string KeyOfRecord(HistoryKey key) {
   return StrCat(kRecordPrefix, key.fork, "/", key.table);
@@ -33,6 +35,19 @@ absl::Status PutValue(Catalog* main, const std::string& key,
     commit.PutDefault(key, value);
     return absl::OkStatus();
   }});
+}
+
+// As `main` continues it. `state`: a state or a commit of the users' catalog.
+template <typename State>
+absl::StatusOr<proto::IcebergWarehouse> ReadWarehouse(State& state, const std::string& name,
+                                                      const Catalog& main) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> stored,
+                         state.GetDefault(StrCat(kWarehousePrefix, name)));
+  proto::IcebergWarehouse record;
+  if (!record.ParseFromString(stored.value_or(""))) return CorruptRecord();
+  if (stored.has_value() && record.catalog_uuid() != main.uuid())
+    record.set_earlier_ids(record.all_ids());
+  return record;
 }
 
 }  // namespace
@@ -89,6 +104,29 @@ absl::Status PutHistoryRecord(Catalog* main, HistoryKey key, const proto::Iceber
 
 absl::Status RemoveHistoryRecord(Catalog* main, HistoryKey key) {
   return PutValue(main, KeyOfRecord(key), std::nullopt);
+}
+
+absl::StatusOr<std::optional<SnapshotId>> ReadIdsOfEarlierLakes(const WarehouseName& warehouse,
+                                                                const Catalog& main) {
+  if (warehouse.users == nullptr) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(const proto::IcebergWarehouse record,
+                         ReadWarehouse(*warehouse.users->LatestState(), warehouse.name, main));
+  return record.has_earlier_ids() ? std::optional<SnapshotId>(record.earlier_ids()) : std::nullopt;
+}
+
+absl::Status ReserveIds(const WarehouseName& warehouse, const Catalog& main, SnapshotId last) {
+  if (warehouse.users == nullptr) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const proto::IcebergWarehouse known,
+                         ReadWarehouse(*warehouse.users->LatestState(), warehouse.name, main));
+  if (known.catalog_uuid() == main.uuid() && known.all_ids() >= last) return absl::OkStatus();
+  return warehouse.users->Commit({.prepare = [&](Commit& commit) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(proto::IcebergWarehouse record,
+                           ReadWarehouse(commit, warehouse.name, main));
+    record.set_catalog_uuid(main.uuid());
+    record.set_all_ids(std::max<SnapshotId>(record.all_ids(), std::bit_ceil(last)));
+    commit.PutDefault(StrCat(kWarehousePrefix, warehouse.name), record.SerializeAsString());
+    return absl::OkStatus();
+  }});
 }
 
 absl::StatusOr<std::vector<std::string>> ReadRegisteredFolders(const CatalogState& main) {

@@ -37,6 +37,17 @@ absl::Status PutHistoryRecord(Catalog* main, HistoryKey key, const proto::Iceber
                               const std::string& name, const proto::IcebergName& expected);
 absl::Status RemoveHistoryRecord(Catalog* main, HistoryKey key);
 
+// The name under which engines know a lake, which a later lake may get.
+struct WarehouseName {
+  Catalog* users = nullptr;  // stores its record; null: no other lake can have had the name
+  std::string name;
+};
+// No greater id has been served by another lake of this name; nullopt: none has.
+absl::StatusOr<std::optional<SnapshotId>> ReadIdsOfEarlierLakes(const WarehouseName& warehouse,
+                                                                const Catalog& main);
+// Before `main` serves this id. It is rounded up, so that few loads commit to the users' catalog.
+absl::Status ReserveIds(const WarehouseName& warehouse, const Catalog& main, SnapshotId last);
+
 // Folders are named by their paths below the data path.
 absl::StatusOr<std::vector<std::string>> ReadRegisteredFolders(const CatalogState& main);
 absl::StatusOr<bool> IsFolderRegistered(const CatalogState& main, const std::string& folder);

@@ -5,7 +5,6 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "base/uuid.h"
 #include "iceberg/refusal.h"
 #include "maintenance/fold_inputs.h"
 
@@ -30,8 +29,9 @@ absl::Status ParquetWorker::CheckNotCancelled() const {
 
 absl::Status ParquetWorker::Start() {
   if (process_ != nullptr) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(
-      folder_, JobFolder::Create(StrCat(options_.scratch, "/varve-", RandomUuid()), lake_));
+  VARVE_ASSIGN_OR_RETURN(folder_, options_.catalog.empty()
+                                      ? JobFolder::CreateTemporary(lake_)
+                                      : JobFolder::CreateInScratch(options_.catalog, lake_));
   VARVE_ASSIGN_OR_RETURN(process_, WorkerProcess::Start(options_.program));
   return absl::OkStatus();
 }

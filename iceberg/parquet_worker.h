@@ -24,7 +24,7 @@ namespace varve::iceberg {
 
 struct WorkerOptions {
   std::string program;  // varve
-  std::string scratch;  // a folder on this machine
+  std::string catalog;  // its directory; empty: a temporary folder is used
   std::function<bool()> is_cancelled = [] { return false; };
 };
 

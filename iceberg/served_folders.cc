@@ -1,7 +1,5 @@
 #include "iceberg/served_folders.h"
 
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "base/status.h"
@@ -30,14 +28,6 @@ void ServedLake::KeepOnly(const std::set<std::string>& paths) {
   std::erase_if(folders_, [&](const auto& entry) {
     return entry.second.use_count() == 1 && !paths.contains(entry.first);
   });
-}
-
-std::string ServedLake::ScratchOf(const Catalog& main) {
-  const MutexLock lock(&mutex_);
-  std::string path = main.path() + "/iceberg";
-  std::error_code ignored;
-  if (!std::exchange(has_cleared_scratch_, true)) std::filesystem::remove_all(path, ignored);
-  return path;
 }
 
 std::map<std::string, std::shared_ptr<ServedFolder>> ServedLake::folders() {

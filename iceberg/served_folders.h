@@ -45,8 +45,6 @@ class ServedLake : public LastingListener {
   std::shared_ptr<ServedFolder> FolderAt(const std::string& path);
   // Removes the folders that nobody uses, but for these.
   void KeepOnly(const std::set<std::string>& paths);
-  // The first call removes what a crash has left there.
-  std::string ScratchOf(const Catalog& main);
   // Whether a later sweep has work, even if nothing changes.
   bool AwaitsSweep();
   void NoteClosing() override;
@@ -56,7 +54,6 @@ class ServedLake : public LastingListener {
 
   Mutex mutex_;
   std::map<std::string, std::shared_ptr<ServedFolder>> folders_ ABSL_GUARDED_BY(mutex_);
-  bool has_cleared_scratch_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 // The path of the folder with a table's derived files, below the data path.

@@ -105,6 +105,9 @@ class TableLoader {
                            ReadNameRecord(*main_.LatestState(), known_as_));
     const bool has_new_name = name.table_uuid() != next.record().table_uuid();
     if (has_new_name && name.has_table_uuid()) next.AvoidIdsUpTo(name.last_lake_snapshot());
+    VARVE_ASSIGN_OR_RETURN(const std::optional<SnapshotId> earlier_ids,
+                           ReadIdsOfEarlierLakes(options_.warehouse, main_));
+    if (earlier_ids.has_value()) next.AvoidIdsUpTo(*earlier_ids);
     VARVE_RETURN_IF_ERROR(Extend(view, served.csn, folder.get(), &next));
     next.NoteCheckedAt(view.csn());
     next.RemoveFirst(next.CountOutdated(*view.state(), options_.lease, absl::Now()));
@@ -169,7 +172,7 @@ class TableLoader {
     if (!is_registered) VARVE_RETURN_IF_ERROR(SetFolderRegistered(&main_, name_, true));
     VARVE_ASSIGN_OR_RETURN(limits.copy_budget, ReadCopyBudget(view, key_.table));
     ParquetWorker worker({.program = options_.worker_program,
-                          .scratch = main_.listener<ServedLake>().ScratchOf(main_),
+                          .catalog = main_.path(),
                           .is_cancelled = options_.is_cancelled},
                          &directories);
     return ExtendHistory({view, key_.table, directories, worker, *folder->files, folder->facts},
@@ -183,6 +186,8 @@ class TableLoader {
         const DerivedFile file,
         files->Write(".metadata.json", history->record().last_sequence(), metadata));
     VARVE_RETURN_IF_ERROR(history->Save(file.path, files));
+    VARVE_RETURN_IF_ERROR(
+        ReserveIds(options_.warehouse, main_, history->record().last_lake_snapshot()));
     return PutHistoryRecord(&main_, key_, history->record(), known_as_, name);
   }
 

@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "base/name_path.h"
 #include "catalog/catalog.h"
+#include "iceberg/history_records.h"
 #include "iceberg/parquet_worker.h"
 
 namespace varve::iceberg {
@@ -22,6 +23,7 @@ struct ServeOptions {
   std::string worker_program;
   absl::Duration lease = absl::Hours(1);
   std::function<bool()> is_cancelled = [] { return false; };
+  WarehouseName warehouse = {};
 };
 
 struct TableMetadata {

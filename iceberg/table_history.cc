@@ -163,6 +163,7 @@ void TableHistory::Restart(std::string place) {
   stored_.clear_schemas();
   stored_.clear_released();
   stored_.clear_column_types();
+  stored_.clear_next_row_id();
   stored_.clear_specs();
   stored_.add_specs();
   stored_.set_place(std::move(place));

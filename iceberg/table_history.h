@@ -57,6 +57,7 @@ class TableHistory {
   absl::Status Add(const TableLoad& load, const TableSchema& schema, const Addition& addition);
   // Notes that the last snapshot has the rows of this one of the lake.
   void Reach(SnapshotId lake_snapshot) { stored_.set_lake_snapshot(lake_snapshot); }
+  void NoteNextRowId(int64_t id) { stored_.set_next_row_id(id); }
   void NoteCheckedAt(Csn csn) { stored_.set_csn(csn); }
   // Notes the lake's new files, of which the earliest begins at `first_begin`.
   void NoteFiles(int64_t next_id, SnapshotId first_begin);

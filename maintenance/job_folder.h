@@ -18,9 +18,7 @@ namespace varve {
 
 class JobFolder {
  public:
-  // Replaces whatever is at `path`. `lake` says from where files may be read.
-  static absl::StatusOr<std::unique_ptr<JobFolder>> Create(const std::string& path,
-                                                           TableDirectories lake);
+  // `lake` says from where files may be read.
   // A new one in the workers' scratch folder, or else in `catalog`. Removes what crashes have left.
   static absl::StatusOr<std::unique_ptr<JobFolder>> CreateInScratch(const std::string& catalog,
                                                                     TableDirectories lake);
@@ -51,6 +49,9 @@ class JobFolder {
   JobFolder(std::string path, TableDirectories lake)
       : path_(std::move(path)), lake_(std::move(lake)) {}
 
+  // Replaces whatever is at `path`.
+  static absl::StatusOr<std::unique_ptr<JobFolder>> Create(const std::string& path,
+                                                           TableDirectories lake);
   absl::StatusOr<DataFolder*> SourceOf(const std::string& path);
 
   const std::string path_;

@@ -63,7 +63,10 @@ absl::Status CheckHasOnlyCatalogs(const std::string& directory) {
   for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end;
        it.increment(error)) {
     const std::string name = it->path().filename();
-    if (IsLeftByRemoval(name)) continue;
+    if (std::error_code ignored;
+        IsLeftByRemoval(name) ||
+        (it->is_directory(ignored) && std::filesystem::is_empty(it->path(), ignored)))
+      continue;
     if (has_schemas ? LakeSchema::OfFolder(name).has_value() : name == kSchemasDirectory) {
       VARVE_RETURN_IF_ERROR(CheckHasOnlyCatalogs(it->path()));
     } else if (has_schemas || !IsPartOfCatalog(name)) {

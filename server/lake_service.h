@@ -92,6 +92,8 @@ class LakeService : public Service {
   };
   // Opens the lake if need be, or makes it, unless the client only reads. Errors are told to it.
   absl::StatusOr<Admission> Admit(const LoginRequest& request);
+  // Without a ref, and whatever a client of --catalog calls it.
+  std::string LakeOf(const LoginRequest& request) const;
   // Where users are looked up.
   std::shared_ptr<Catalog> UsersCatalog() const;
   // Who the client is, with the roles that it has now.
@@ -172,7 +174,6 @@ class LakeService : public Service {
   absl::StatusOr<std::shared_ptr<sql::Database>> OpenDatabase(const std::string& path);
   absl::Status OpenStore();
   void StartHealthMonitor();
-  std::string LakeOf(const LoginRequest& request) const;
   // Of the set that has the users, and of these. Requires: there is a store.
   SharedCatalog::Status ReplicationStatus(const SharedCatalogSet::Sets& lakes) const;
   // By the names of their lakes.

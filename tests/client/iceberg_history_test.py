@@ -5,6 +5,7 @@ import itertools
 import json
 import shutil
 import signal
+import subprocess
 import threading
 import unittest
 import urllib.request
@@ -116,6 +117,35 @@ class IcebergHistoryTest(unittest.TestCase):
         self.server.varve("expire", str(last + 1))
         self.load()
         self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, last)
+
+    def test_appended_rows_that_only_expired_snapshots_had_are_an_error(self):
+        for count, deleted in (40, 20), (20, 20), (2, 1), (2, 2):
+            last = self.load()[-1]["id"]
+            rows = self.append(count)
+            self.duck.sql(f"DELETE FROM t WHERE i IN {rows[:deleted]};" + REWRITE + EXPIRE)
+            self.load()
+            self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, last)
+
+    def test_appends_arrive_across_a_flush_a_compaction_and_expiry(self):
+        for maintenance in FLUSH, COMPACT, FLUSH + COMPACT:
+            last = self.load()[-1]["id"]
+            rows = self.append(2, 20, 3)
+            self.duck.sql(maintenance + EXPIRE)
+            self.load()
+            self.assertEqual(self.appended(last), rows)
+
+    def test_a_lake_with_the_name_of_a_dropped_one_shares_no_id(self):
+        self.append(2)
+        known = set()
+        for _ in range(3):
+            ids = {one["id"] for one in self.load()}
+            self.assertFalse(ids & known)
+            known |= ids
+            self.duck.close()
+            subprocess.run(["psql", self.server.conninfo("postgres"), "-qc", "DROP DATABASE lake"], check=True)
+            self.duck = self.server.attach()
+            self.duck.sql("CREATE TABLE t (i BIGINT)")
+            self.append(20, 20, 2)
 
     def test_travel_by_time_begins_after_a_delete_whose_snapshot_is_not_known(self):
         last = self.load()[-1]["id"]

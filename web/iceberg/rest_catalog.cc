@@ -17,6 +17,7 @@
 #include "catalog/catalog_state.h"
 #include "iceberg/served_folders.h"
 #include "iceberg/sweep.h"
+#include "refs/open_refs.h"
 #include "server/replies.h"
 #include "sql/transaction/database.h"
 #include "sql/values/sql_error.h"
@@ -158,6 +159,11 @@ HttpResponse RestCatalog::AnswerIn(const std::string& warehouse, const HttpReque
   }
   ServeOptions options = options_;
   options.is_cancelled = request.is_cancelled;
+  const std::shared_ptr<Catalog> users = service_.UsersCatalog();
+  if (users.get() != &MainOf(*lake->catalog)) {
+    options.warehouse = {.users = users.get(),
+                         .name = StrCat(service_.LakeOf(*login), "/", lake->schema)};
+  }
   for (int attempt = 1;; ++attempt) {
     const absl::StatusOr<Warehouse> opened =
         Warehouse::Open(lake->catalog.get(), admission->caller.RightsIn(lake->schema));
