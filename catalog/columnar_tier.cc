@@ -104,8 +104,13 @@ absl::StatusOr<std::shared_ptr<const CatalogState>> ColumnarTier::WithFiles(
   VARVE_ASSIGN_OR_RETURN(proto::ColumnarManifest manifest, ReadManifest(*state));
   is_of_ref_ = state->ref != nullptr;
   next_file_ = std::max(next_file_.load(), manifest.next_file());
-  std::call_once(cache_made_,
-                 [&] { cache_ = std::make_shared<const PackCache>(state->store->cache()); });
+  // All catalogs of a process may have one cache. Each opening of a row store has another session.
+  std::string session;
+  VARVE_RETURN_IF_ERROR(
+      FromRocksDb(state->store->db().GetDbSessionId(session), "reading the row store's session"));
+  std::call_once(cache_made_, [&] {
+    cache_ = std::make_shared<const PackCache>(state->store->cache(), session);
+  });
   return WithColumnar(
       *state, ColumnarSet::Open(file_system_, catalog_path_, std::move(manifest), earlier, cache_));
 }

@@ -16,8 +16,11 @@ namespace {
 using SharedPack = std::shared_ptr<const ColumnVector>;
 
 // Longer than the 16 bytes of a RocksDB block's key.
-std::string CacheKey(const PackKey& key) {
-  std::string bytes("pack");
+std::string CacheKey(const std::string& owner, const PackKey& key) {
+  constexpr size_t kKeyBytes = 21;
+  std::string bytes;
+  bytes.reserve(owner.size() + kKeyBytes);
+  bytes += owner;
   PutLittleEndian(&bytes, key.file_id);
   PutLittleEndian(&bytes, key.relation);
   PutLittleEndian(&bytes, key.column_id);
@@ -47,7 +50,7 @@ rocksdb::Status InsertPack(rocksdb::Cache* cache, const std::string& key, Shared
 }  // namespace
 
 std::shared_ptr<const ColumnVector> PackCache::Lookup(const PackKey& key) const {
-  rocksdb::Cache::Handle* handle = cache_->Lookup(CacheKey(key));
+  rocksdb::Cache::Handle* handle = cache_->Lookup(CacheKey(owner_, key));
   if (handle == nullptr) {
     return nullptr;
   }
@@ -60,7 +63,7 @@ void PackCache::Insert(const PackKey& key, std::shared_ptr<const ColumnVector> p
   const size_t charge = MemoryOf(*pack);
   auto owned = std::make_unique<SharedPack>(std::move(pack));
   // With a strict limit and no room the cache takes no ownership, and says so.
-  if (InsertPack(cache_.get(), CacheKey(key), owned.get(), charge).ok()) {
+  if (InsertPack(cache_.get(), CacheKey(owner_, key), owned.get(), charge).ok()) {
     static_cast<void>(owned.release());
   }
 }

@@ -10,6 +10,8 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "base/column_batch.h"
 #include "rocksdb/cache.h"
@@ -34,7 +36,9 @@ struct PackKey {
 
 class PackCache {
  public:
-  explicit PackCache(std::shared_ptr<rocksdb::Cache> cache) : cache_(std::move(cache)) {}
+  // Files are numbered within their `owner`, and only caches of one owner find each other's packs.
+  PackCache(std::shared_ptr<rocksdb::Cache> cache, std::string owner)
+      : cache_(std::move(cache)), owner_(std::move(owner)) {}
 
   // Null if the pack is not there.
   std::shared_ptr<const ColumnVector> Lookup(const PackKey& key) const;
@@ -45,6 +49,7 @@ class PackCache {
 
  private:
   std::shared_ptr<rocksdb::Cache> cache_;
+  std::string owner_;
 };
 
 // The memory a vector's values take, in bytes.

@@ -1,8 +1,9 @@
-"""The guide's rehearsal of a move, what the page says of a folded table's past, and maintenance beside rebuilds."""
+"""Lakes beside each other, the guide's rehearsal of a move, the page's charts, and maintenance beside rebuilds."""
 
 import json
 import re
 import shlex
+import subprocess
 import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
@@ -42,6 +43,29 @@ class MoveTest(unittest.TestCase):
                   "CHECKPOINT; DROP TABLE t; CHECKPOINT")
         server.varve("maintenance", "apply", lake="trial")
         self.assertEqual((server.files(), live.sql(SUMS.format("live"))), (files, rows))
+
+
+class SharedCacheTest(unittest.TestCase):
+    def test_lakes_with_equally_numbered_columnar_files_keep_their_own_rows(self):
+        server = self.enterContext(Server())
+
+        def create(name, first):
+            server.attach(name).sql(f"CREATE TABLE t AS FROM range({first}, {first + 50}) r(i)")
+            for command in "flush", "compact":
+                server.varve(command, lake=name)
+
+        def check(name, first):
+            for _ in range(3):  # a pack is kept once it has been wanted twice
+                self.assertEqual(server.attach(name).sql(SUMS.format("lake")), [(50, 50 * first + 1225)])
+                server.shells[-1].close()
+
+        create("a", 0)
+        create("b", 1000)
+        check("a", 0)
+        check("b", 1000)
+        subprocess.run(["psql", server.conninfo("b"), "-qc", "DROP DATABASE a WITH (FORCE)"], check=True)
+        create("a", 2000)
+        check("a", 2000)
 
 
 class GrowthTest(unittest.TestCase):

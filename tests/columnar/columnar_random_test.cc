@@ -126,7 +126,7 @@ TEST(ColumnarRandomTest, WhatWasWrittenIsReadInEveryWay) {
     const std::vector<RandomTable> tables =
         WriteRandomFile(&file_system, /*max_rows=*/300, 1 + random.Below(60), &random);
     const auto file = OpenFile(&file_system);
-    PackCache cache(rocksdb::NewLRUCache(random.Below(200'000), 0));
+    PackCache cache(rocksdb::NewLRUCache(random.Below(200'000), 0), "owner");
     for (const RandomTable& written : tables) {
       const ColumnarTable* table = file->FindTable(written.schema.relation);
       ASSERT_NE(table, nullptr);

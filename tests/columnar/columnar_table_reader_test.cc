@@ -285,7 +285,7 @@ TEST(ColumnarTableReaderTest, LongPiecesAreReadInSeveral) {
 
 TEST(ColumnarTableReaderTest, ASelectionReadsTheRowsItNames) {
   for (const bool cached : {false, true}) {
-    PackCache cache(rocksdb::NewLRUCache(1 << 20));
+    PackCache cache(rocksdb::NewLRUCache(1 << 20), "owner");
     World world(HandleType::kInt, TwoRowsAPack(), {.cache = cached ? &cache : nullptr});
     ColumnVector all(PhysicalType::kBytes);
     ASSERT_TRUE(world.reader->ReadPack(0, ColumnSlot::Data(2), &all).ok());
@@ -312,7 +312,7 @@ TEST(ColumnarTableReaderTest, ASelectionReadsTheRowsItNames) {
 }
 
 TEST(ColumnarTableReaderTest, ACacheSparesReadingAndGivesTheSameRows) {
-  PackCache cache(rocksdb::NewLRUCache(1 << 20));
+  PackCache cache(rocksdb::NewLRUCache(1 << 20), "owner");
   World world(HandleType::kCommon, TwoRowsAPack(), {.cache = &cache});
   EXPECT_EQ(TextOf(*ReadTable(world.reader.get(), world.schema)), kRowsRead);
   EXPECT_EQ(world.counters.cache_hits, 0U);
@@ -327,7 +327,7 @@ TEST(ColumnarTableReaderTest, ACacheSparesReadingAndGivesTheSameRows) {
 }
 
 TEST(ColumnarTableReaderTest, ASharedPackIsThatOfTheCache) {
-  PackCache cache(rocksdb::NewLRUCache(1 << 20));
+  PackCache cache(rocksdb::NewLRUCache(1 << 20), "owner");
   World world(HandleType::kInt, TwoRowsAPack(), {.cache = &cache});
   const auto read = [&world](ColumnSlot slot) {
     return *world.reader->ReadPackShared(0, slot, PhysicalType::kInt64);
@@ -358,7 +358,7 @@ TEST(ColumnarTableReaderTest, WideIntegersThatFitAreReadNarrowed) {
   MemoryFileSystem file_system;
   WriteFile(&file_system, schema, rows);
   const auto file = OpenFile(&file_system);
-  PackCache cache(rocksdb::NewLRUCache(1 << 20));
+  PackCache cache(rocksdb::NewLRUCache(1 << 20), "owner");
   ReadCounters counters;
   ColumnarTableReader reader(file, file->FindTable(7), &counters, {.cache = &cache});
   const auto narrowed = reader.ReadPackNarrowed(0, ColumnSlot::Data(1));
@@ -377,7 +377,7 @@ TEST(ColumnarTableReaderTest, WideIntegersThatFitAreReadNarrowed) {
 }
 
 TEST(ColumnarTableReaderTest, AFileIsReadByManyThreads) {
-  PackCache cache(rocksdb::NewLRUCache(1 << 20));
+  PackCache cache(rocksdb::NewLRUCache(1 << 20), "owner");
   World world(HandleType::kCommon);
   std::vector<std::string> texts(4);
   std::vector<std::thread> threads;

@@ -18,7 +18,7 @@ std::shared_ptr<const ColumnVector> Pack(int64_t value, size_t rows = 1) {
 }
 
 TEST(PackCacheTest, FindsAPackByEveryPartOfItsKey) {
-  const PackCache cache(rocksdb::NewLRUCache(1 << 20));
+  const PackCache cache(rocksdb::NewLRUCache(1 << 20), "owner");
   const PackKey key{.file_id = 1, .relation = 2, .column_id = 3, .pack = 4};
   cache.Insert(key, Pack(42));
   ASSERT_NE(cache.Lookup(key), nullptr);
@@ -31,10 +31,17 @@ TEST(PackCacheTest, FindsAPackByEveryPartOfItsKey) {
   }
 }
 
+TEST(PackCacheTest, FindsOnlyThePacksOfItsOwner) {
+  const std::shared_ptr<rocksdb::Cache> shared = rocksdb::NewLRUCache(1 << 20);
+  PackCache(shared, "a").Insert({}, Pack(1));
+  EXPECT_TRUE(PackCache(shared, "a").Contains({}));
+  EXPECT_FALSE(PackCache(shared, "b").Contains({}));
+}
+
 TEST(PackCacheTest, StaysWithinTheBudgetOfTheCache) {
   constexpr size_t kCapacity = 1 << 20;
   const std::shared_ptr<rocksdb::Cache> shared = rocksdb::NewLRUCache(kCapacity, 0);
-  const PackCache cache(shared);
+  const PackCache cache(shared, "owner");
   for (uint32_t pack = 0; pack < 100; ++pack) {
     cache.Insert({.pack = pack}, Pack(pack, 8'192));
   }
@@ -46,7 +53,7 @@ TEST(PackCacheTest, StaysWithinTheBudgetOfTheCache) {
 
 TEST(PackCacheTest, APackInUseOutlivesItsPlace) {
   const std::shared_ptr<rocksdb::Cache> shared = rocksdb::NewLRUCache(1 << 20, 0);
-  const PackCache cache(shared);
+  const PackCache cache(shared, "owner");
   cache.Insert({.pack = 1}, Pack(42));
   const std::shared_ptr<const ColumnVector> held = cache.Lookup({.pack = 1});
   shared->EraseUnRefEntries();
@@ -55,7 +62,8 @@ TEST(PackCacheTest, APackInUseOutlivesItsPlace) {
 }
 
 TEST(PackCacheTest, AFullCacheWithAStrictLimitKeepsNothing) {
-  const PackCache cache(rocksdb::NewLRUCache(/*capacity=*/16, 0, /*strict_capacity_limit=*/true));
+  const PackCache cache(rocksdb::NewLRUCache(/*capacity=*/16, 0, /*strict_capacity_limit=*/true),
+                        "owner");
   cache.Insert({.pack = 1}, Pack(42, 1'000));
   EXPECT_FALSE(cache.Contains({.pack = 1}));
 }
