@@ -43,6 +43,7 @@ class LaterCommits {
     return MayHaveDone(table, Operation::kDelete) || MayHaveDone(table, Operation::kInlinedDelete);
   }
 
+  bool is_complete() const { return is_complete_; }
   // The retained snapshots that both insert and delete, as a restore does.
   std::vector<SnapshotId> Rewrites(int64_t table) const;
 

@@ -86,6 +86,7 @@ class Unmerge {
     VARVE_ASSIGN_OR_RETURN(later_, LaterCommits::Read(now_.view, merge_.last));
     VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> objects, FindObjects());
     for (const int64_t id : objects) VARVE_RETURN_IF_ERROR(PlanObject(id));
+    for (auto& [id, step] : steps_) VARVE_RETURN_IF_ERROR(CheckLaterDeletes(id, &step));
     FindTakenNames();
     const auto has_conflict = [](const auto& entry) { return !entry.second.conflict.empty(); };
     if (std::ranges::none_of(steps_, has_conflict)) VARVE_RETURN_IF_ERROR(StageSteps(lake));
@@ -291,20 +292,22 @@ class Unmerge {
     if (rows.rows_added == 0) return rows;
     request.only_counts = true;
     VARVE_ASSIGN_OR_RETURN(const RowMergeResult of_merge, request_.rows->Merge(request));
-    if (rows.rows_added != of_merge.rows_added) {
-      return RowMergeResult{.conflict =
-                                "some of the rows that the merge removed are back, so the "
-                                "others may have been deleted since"};
-    }
-    VARVE_ASSIGN_OR_RETURN(const bool were_back, HaveRowsBeenBack(request.table));
-    if (!were_back) return rows;
+    if (rows.rows_added == of_merge.rows_added) return rows;
     return RowMergeResult{.conflict =
-                              "rows that the merge removed have been restored, and deleted again"};
+                              "some of the rows that the merge removed are back, so the "
+                              "others may have been deleted since"};
   }
 
-  // Whether a restore has left the table lacking fewer of its earlier rows than the merge did.
-  absl::StatusOr<bool> HaveRowsBeenBack(int64_t table) const {
-    if (!merge_.may_be_restored) return false;
+  // Rows that a restore has brought back, and a later commit has deleted, stay deleted. They show
+  // as a snapshot that lacks fewer of the earlier rows than the merge's.
+  absl::Status CheckLaterDeletes(int64_t table, Step* step) const {
+    if (step->relation != kTable || !step->conflict.empty() || !merge_.may_be_restored ||
+        !later_.MayHaveDeleted(table) ||
+        (step->action != kRestoreAction && step->rows.rows_added == 0)) {
+      return absl::OkStatus();
+    }
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition merged, ReadDefinition(merged_.view, table));
+    if (!merged.exists()) return absl::OkStatus();
     const auto count_missing = [&](const ReadView& view) -> absl::StatusOr<int64_t> {
       VARVE_ASSIGN_OR_RETURN(
           const std::optional<RowDifference::Counts> counts,
@@ -312,12 +315,20 @@ class Unmerge {
       return counts.value_or(RowDifference::Counts()).deleted;
     };
     VARVE_ASSIGN_OR_RETURN(const int64_t removed, count_missing(merged_.view));
+    if (removed == 0) return absl::OkStatus();
+    bool were_back = !later_.is_complete();
     for (const SnapshotId snapshot : later_.Rewrites(table)) {
+      if (were_back) break;
       VARVE_ASSIGN_OR_RETURN(const int64_t missing,
                              count_missing(ReadView(now_.view.state(), snapshot)));
-      if (missing < removed) return true;
+      were_back = missing < removed;
     }
-    return false;
+    if (were_back) {
+      step->action = kRevertAction;
+      step->conflict = StrCat("rows that the merge removed ", later_.is_complete() ? "" : "may ",
+                              "have been restored, and deleted again");
+    }
+    return absl::OkStatus();
   }
 
   absl::StatusOr<RowMergeResult> RevertRows(int64_t table, const Definitions& object) const {

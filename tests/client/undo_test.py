@@ -1,5 +1,7 @@
 """Restore, undrop and unmerge are ordinary changes: table_changes lists their difference, and nothing else."""
 
+import itertools
+
 from harness import CommandError, Server
 from merge_fixture import COMPACT, EXPIRE, FLUSH, MergeCase, insert
 
@@ -141,12 +143,18 @@ class UndoTest(MergeCase):
         self.assert_undoes(expected, "unmerge", "b")
 
     def test_an_unmerge_does_not_bring_back_what_was_removed_again_after_an_undo(self):
-        for key in 21, 201:  # in a file, and inlined
+        for key, later in itertools.product((21, 201), ("", "INSERT INTO t VALUES (-1, '')", "fold", "expire")):
             self.diverge("", f"DELETE FROM t WHERE i = {key}", START)
             before = self.head("m")
             self.varve("merge", "b")
             self.varve("restore", "t", f"--to={before}")
-            self.on("m", f"INSERT INTO t VALUES (-1, ''); DELETE FROM t WHERE i = {key}")
+            self.on("m", f"DELETE FROM t WHERE i = {key}")
+            if later == "fold":
+                self.varve("maintenance", "apply")
+            elif later == "expire":
+                self.varve("expire", str(before + 2))
+            elif later:
+                self.on("m", later)
             self.assertRaisesRegex(CommandError, "restored, and deleted again", self.varve, "unmerge", "b")
         self.diverge("", "DROP TABLE t", START)
         self.varve("merge", "b")
