@@ -180,7 +180,7 @@ class HistoryExtension {
                                     .follows_gap = !has_same_past_ || events.count > 1 ||
                                                    (events.count > 0 && files_->IsSpanned(from()))};
     VARVE_RETURN_IF_ERROR(Classify(events, &step, &addition));
-    if (history_.empty() || !has_same_past_ || !addition.change.empty() || events.alters) {
+    if (history_.empty() || addition.breaks_ancestry || !addition.change.empty() || events.alters) {
       VARVE_RETURN_IF_ERROR(history_.Add(load_, schema, addition));
     }
     has_broken_ancestry_ |= addition.breaks_ancestry;

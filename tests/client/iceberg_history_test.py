@@ -119,10 +119,11 @@ class IcebergHistoryTest(unittest.TestCase):
         self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, last)
 
     def test_appended_rows_that_only_expired_snapshots_had_are_an_error(self):
-        for count, deleted in (40, 20), (20, 20), (2, 1), (2, 2):
+        for rewrite, (count, deleted) in itertools.product(("", REWRITE), ((2, 2), (2, 1), (20, 20), (40, 20))):
             last = self.load()[-1]["id"]
             rows = self.append(count)
-            self.duck.sql(f"DELETE FROM t WHERE i IN {rows[:deleted]};" + REWRITE + EXPIRE)
+            self.duck.sql(f"DELETE FROM t WHERE i IN {rows[:deleted]};" + rewrite + EXPIRE)
+            self.append(1)
             self.load()
             self.assertRaisesRegex(iceberg.ReaderError, "ancestor", self.appended, last)
 
