@@ -87,6 +87,7 @@ absl::StatusOr<bool> CatalogCopy::Resume() {
   const auto found = options_.closed.find(options_.store);
   if (found == options_.closed.end() || !CheckIsCatalog(options_.directory).ok()) return false;
   const ClosedLog& closed = found->second;
+  if (closed.is_of_copied_store) link_->replica.NoteCopiedStore();
   VARVE_RETURN_IF_ERROR(OpenDirectory());
   if (catalog_->uuid() != closed.catalog || !link_->replica.waiting().origin.empty() ||
       link_->replica.position() != LogPosition{.slot = closed.slot, .last = closed.last}) {
@@ -475,7 +476,8 @@ std::optional<ClosedLog> CatalogCopy::Remains(bool writes) const {
                    .last = position.last,
                    .writes = writes,
                    .newest_base = link_->log->newest_base(),
-                   .recovery_period = absl::Seconds(link_->recovery_seconds.load())};
+                   .recovery_period = absl::Seconds(link_->recovery_seconds.load()),
+                   .is_of_copied_store = link_->replica.is_of_copied_store() && !writes};
 }
 
 }  // namespace varve

@@ -82,6 +82,7 @@ class LogReplica : public Replica {
   bool is_left_behind() const { return is_left_behind_; }
   // Whether it has loaded a base that was made for another URL: the store is a copy.
   bool is_of_copied_store() const { return is_of_copied_store_; }
+  void NoteCopiedStore() { is_of_copied_store_ = true; }
 
   // Removes files that neither the bases in the store name, the oldest first, nor an entry since
   // the last but one of them. Who applies earlier entries uses the row store instead of their

@@ -55,13 +55,12 @@ absl::Status SettleAside(const std::string& aside, const Catalog& followed) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<bool> IsCopyUpTo(const std::string& directory, const std::string& uuid,
-                                uint64_t slot) {
+absl::StatusOr<CopyState> ReadCopyState(const std::string& directory) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<RowStore> rows,
                          RowStore::Open(directory, {.read_only = true}));
   VARVE_ASSIGN_OR_RETURN(const auto own_uuid, TakeSnapshot(rows).GetDefault(kUuidKey));
   VARVE_ASSIGN_OR_RETURN(const uint64_t reached, SlotReachedBy(rows));
-  return own_uuid == uuid && reached > 0 && reached <= slot;
+  return CopyState{.uuid = own_uuid.value_or(""), .slot = reached};
 }
 
 std::vector<std::string> FindSetAside(const std::string& directory) {

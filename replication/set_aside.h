@@ -23,9 +23,12 @@ absl::Status RemoveCopy(const std::string& directory);
 // never got there, or removes it if all did. `followed` has caught up with the log.
 absl::Status SettleAside(const std::string& aside, const Catalog& followed);
 
-// Whether the directory has this lake, as its log had it at this slot or before.
-absl::StatusOr<bool> IsCopyUpTo(const std::string& directory, const std::string& uuid,
-                                uint64_t slot);
+struct CopyState {
+  std::string uuid;
+  uint64_t slot = 0;  // the next one of its log; 0: it has followed none
+};
+// Of a catalog that is not open.
+absl::StatusOr<CopyState> ReadCopyState(const std::string& directory);
 
 // Those of a directory and of its schemas, in order.
 std::vector<std::string> FindSetAside(const std::string& directory);

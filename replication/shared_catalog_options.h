@@ -26,6 +26,7 @@ struct ClosedLog {
   bool writes = false;
   uint64_t newest_base = 0;
   absl::Duration recovery_period;
+  bool is_of_copied_store = false;  // as LogReplica has it
 };
 using ClosedLogs = std::map<std::string, ClosedLog>;  // by SharedCatalogOptions::store
 

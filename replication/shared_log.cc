@@ -191,7 +191,11 @@ absl::StatusOr<LogPosition> SharedLog::FindStart() {
     if (bytes == LastEntryOfLog()) {
       return LogPosition{.slot = SlotOf(*name, kLogFolder).value_or(0) + 1, .last = HashOf(*bytes)};
     }
-    if (!IsTakeover(bytes.value_or(""))) break;
+    if (IsTakeover(bytes.value_or(""))) continue;
+    VARVE_ASSIGN_OR_RETURN(const bool has_just_begun, Exists());
+    if (has_just_begun) break;
+    return absl::DataLossError(StrCat(
+        store_->url(), " has log entries, but no base; put its objects back, or delete the rest"));
   }
   return LogPosition();
 }

@@ -152,7 +152,7 @@ class SharedLog {
 
   // Whether there is a log in the store at all.
   absl::StatusOr<bool> Exists();
-  // Where a new log begins, in a store that has none.
+  // Where a new log begins, in a store that has none. DataLoss: it has the remains of one.
   absl::StatusOr<LogPosition> FindStart();
   // FailedPrecondition: the store ignores the condition.
   absl::Status Probe();

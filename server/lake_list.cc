@@ -19,6 +19,8 @@ namespace {
 constexpr std::string_view kLiveLakesKey = "shared_lakes";
 constexpr std::string_view kDroppingLakesKey = "dropping_lakes";
 constexpr std::string_view kDroppedLakePrefix = "dropped_lake/";
+// A server that has missed more drops of one name reports its copy as a fault.
+constexpr int kMostEarlierLakes = 1'000;
 
 absl::Status DamagedList() {
   return absl::DataLossError("the list of lakes in the users' catalog is damaged");
@@ -34,6 +36,13 @@ absl::StatusOr<std::set<std::string>> ReadLakeNames(const CatalogState& state,
 }
 
 }  // namespace
+
+bool IsCopyOfDropped(const proto::DroppedLake& dropped, const std::string& uuid, uint64_t slot) {
+  const auto& earlier = dropped.earlier_catalogs();
+  return slot > 0 && slot <= dropped.ends().at("") &&
+         (uuid == dropped.catalog() ||
+          std::find(earlier.begin(), earlier.end(), uuid) != earlier.end());
+}
 
 absl::StatusOr<std::shared_ptr<const LakeList::Names>> LakeList::Read() const {
   const std::shared_ptr<const CatalogState> state = users_.of_public().catalog()->LatestState();
@@ -84,7 +93,14 @@ absl::Status LakeList::Forget(const std::string& name) {
   return Edit([&](Names* names, Commit* /*commit*/) { names->live.erase(name); });
 }
 
-absl::Status LakeList::Drop(const std::string& name, const proto::DroppedLake& dropped) {
+absl::Status LakeList::Drop(const std::string& name, proto::DroppedLake dropped) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::DroppedLake> last, FindDropped(name));
+  if (last.has_value()) {
+    const auto& earlier = last->earlier_catalogs();
+    dropped.mutable_earlier_catalogs()->Add(
+        earlier.end() - std::min(earlier.size(), kMostEarlierLakes - 1), earlier.end());
+    dropped.add_earlier_catalogs(last->catalog());
+  }
   return Edit([&](Names* names, Commit* commit) {
     names->live.erase(name);
     names->dropping.insert(name);

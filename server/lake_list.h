@@ -4,6 +4,7 @@
 // Thread-safety: any thread. Ownership: borrows the users' set.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -16,6 +17,9 @@
 #include "replication/shared_catalog_set.h"
 
 namespace varve {
+
+// Whether a catalog that stands at this slot is a copy of the dropped lake, or of an earlier one.
+bool IsCopyOfDropped(const proto::DroppedLake& dropped, const std::string& uuid, uint64_t slot);
 
 class LakeList {
  public:
@@ -36,7 +40,7 @@ class LakeList {
   absl::Status Add(const std::string& name);
   // For a lake of which nothing is left.
   absl::Status Forget(const std::string& name);
-  absl::Status Drop(const std::string& name, const proto::DroppedLake& dropped);
+  absl::Status Drop(const std::string& name, proto::DroppedLake dropped);
   // Calls `end_logs` once the store has the drop, if the lake is among those that are dropping.
   absl::Status FinishDrop(const std::string& name,
                           const std::function<absl::Status(const proto::DroppedLake&)>& end_logs);

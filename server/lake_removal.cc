@@ -39,6 +39,12 @@ bool IsPartOfCatalog(std::string_view name) {
          name.starts_with(kDoubtRecordFile) || JobFolder::IsScratchName(name);
 }
 
+// Release 0.4 leaves it after an Iceberg load.
+bool IsFormerScratch(const std::filesystem::path& path) {
+  std::error_code error;
+  return path.filename() == "iceberg" && std::filesystem::is_empty(path, error) && !error;
+}
+
 // A catalog gives up its lock last, so whoever gets it knows that the files are closed.
 absl::StatusOr<std::unique_ptr<CatalogLock>> LockOnceClosed(const std::string& catalog) {
   const absl::Time deadline = SteadyNow() + kCatalogClosesWithin;
@@ -63,10 +69,7 @@ absl::Status CheckHasOnlyCatalogs(const std::string& directory) {
   for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end;
        it.increment(error)) {
     const std::string name = it->path().filename();
-    if (std::error_code ignored;
-        IsLeftByRemoval(name) ||
-        (it->is_directory(ignored) && std::filesystem::is_empty(it->path(), ignored)))
-      continue;
+    if (IsLeftByRemoval(name) || IsFormerScratch(it->path())) continue;
     if (has_schemas ? LakeSchema::OfFolder(name).has_value() : name == kSchemasDirectory) {
       VARVE_RETURN_IF_ERROR(CheckHasOnlyCatalogs(it->path()));
     } else if (has_schemas || !IsPartOfCatalog(name)) {

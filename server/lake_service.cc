@@ -252,6 +252,7 @@ void LakeService::Resign() {
 }
 
 LakeService::~LakeService() {
+  if (monitor_ == nullptr) return;  // it has failed to open
   Detach();
   monitor_.reset();
   sweeper_.Stop();

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cassert>
+#include <filesystem>
 #include <iterator>
+#include <system_error>
 #include <utility>
 
 #include "admin/served_directory.h"
@@ -11,13 +13,18 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "objects/store_folder.h"
+#include "replication/set_aside.h"
 #include "server/lake_list.h"
+#include "store/durable_file.h"
 #include "store/store_health.h"
 
 namespace varve {
 namespace {
 
 constexpr absl::Duration kBetweenAttemptsToFinishDrops = absl::Seconds(5);
+// A file in the folder, from when another server may have written until this one has taken over
+// every lake.
+constexpr std::string_view kCatchingUpFile = ".catching-up";
 
 // So that each log's URL is the store's own and a folder.
 SharedCatalogOptions WithinStore(SharedCatalogOptions options, std::shared_ptr<ObjectStore> store,
@@ -48,7 +55,13 @@ absl::StatusOr<std::unique_ptr<SharedLakes>> SharedLakes::Open(SharedCatalogOpti
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store, options.open_store(options.store));
   std::unique_ptr<SharedLakes> lakes(new SharedLakes(std::move(options), std::move(store)));
   SharedLakes* const self = lakes.get();
+  VARVE_RETURN_IF_ERROR(self->CheckMayLeaveLog());
+  const uint64_t slot =
+      ReadCopyState(self->DirectoryOf(admin::kUsersFolder)).value_or(CopyState()).slot;
   VARVE_RETURN_IF_ERROR(self->OpenUsers());
+  // The last writer has found no entry before its own takeover.
+  if (slot == 0 || self->users_->status().slot != slot + 1)
+    VARVE_RETURN_IF_ERROR(self->NoteCatchingUp());
   self->group_.Configure(
       self->users_.get(),
       {.members =
@@ -61,7 +74,7 @@ absl::StatusOr<std::unique_ptr<SharedLakes>> SharedLakes::Open(SharedCatalogOpti
        .finish =
            [self](bool writes) {
              self->FollowNews(writes);
-             return absl::OkStatus();
+             return writes ? self->NoteIfCaughtUp() : self->NoteCatchingUp();
            }});
   VARVE_RETURN_IF_ERROR(self->group_.Align());
   self->group_.Start(StrCat("the lakes of ", self->options_.store), self->options_.poll,
@@ -207,6 +220,53 @@ LakeSource::News SharedLakes::TakeNews() {
   return std::exchange(untaken_, {});
 }
 
+// --- Moving to another store ---
+
+absl::Status SharedLakes::CheckMayLeaveLog() const {
+  const std::string file = DirectoryOf(kCatchingUpFile);
+  std::error_code error;
+  if (!options_.leaves_log || !std::filesystem::exists(file, error)) return absl::OkStatus();
+  SharedCatalogOptions users = options_;
+  StrAppend(&users.store, "/", admin::kUsersFolder);
+  VARVE_ASSIGN_OR_RETURN(const bool has_moved, SharedCatalog::Exists(users));
+  if (has_moved) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat("the lakes in ", options_.directory,
+             " may lack commits of the old store; make this server its writer, and "
+             "wait for the log line 'has taken over all lakes'. If that store is lost, remove ",
+             file));
+}
+
+absl::Status SharedLakes::NoteCatchingUp() {
+  is_catching_up_ = true;
+  const std::string file = DirectoryOf(kCatchingUpFile);
+  std::error_code error;
+  return std::filesystem::exists(file, error) ? absl::OkStatus() : WriteDurableFile(file, "");
+}
+
+absl::Status SharedLakes::NoteIfCaughtUp() {
+  if (!is_catching_up_) return absl::OkStatus();
+  const std::map<std::string, Set> open = lakes();
+  for (const std::string& name : followed_names_) {
+    if (const auto lake = open.find(name); lake != open.end()) {
+      if (!lake->second->is_writer()) return absl::OkStatus();
+      continue;
+    }
+    const MutexLock lock(&mutex_);
+    const auto closed = closed_.find(name);
+    if (closed == closed_.end() || closed->second.empty() || outdated_.contains(name) ||
+        !std::ranges::all_of(closed->second, [](const auto& log) { return log.second.writes; })) {
+      return absl::OkStatus();
+    }
+  }
+  std::error_code error;
+  std::filesystem::remove(DirectoryOf(kCatchingUpFile), error);
+  if (error) return absl::ErrnoToStatus(error.value(), StrCat("removing ", kCatchingUpFile));
+  is_catching_up_ = false;
+  LogInfo("this server has taken over all lakes");
+  return absl::OkStatus();
+}
+
 // --- In line with the users' log ---
 
 bool SharedLakes::leads() const {
@@ -232,8 +292,8 @@ absl::Status SharedLakes::FollowList(bool writes) {
   if (writes && was_writer_) return absl::OkStatus();  // it has made the changes
   for (const auto& [name, lake] : lakes()) {
     VARVE_ASSIGN_OR_RETURN(const auto dropped, list_->FindDropped(name));
-    if (dropped.has_value() && dropped->catalog() == lake->of_public().catalog()->uuid() &&
-        lake->of_public().status().slot <= dropped->ends().at("")) {
+    if (dropped.has_value() && IsCopyOfDropped(*dropped, lake->of_public().catalog()->uuid(),
+                                               lake->of_public().status().slot)) {
       const MutexLock lock(&mutex_);
       untaken_.to_reopen.insert(name);
     }

@@ -86,6 +86,11 @@ class SharedLakes : public LakeSource, public SharedCatalogSet::Leader {
   void Tell(std::function<void()> Events::*event);
   bool CanCommit() const;
 
+  // --- Moving to another store, which takes this server's copies for complete ---
+  absl::Status CheckMayLeaveLog() const;
+  absl::Status NoteCatchingUp();
+  absl::Status NoteIfCaughtUp();
+
   // --- In line with the users' log; each requires the group's change_mutex() ---
   absl::Status FollowList(bool writes);
   void FollowNews(bool writes);
@@ -116,6 +121,7 @@ class SharedLakes : public LakeSource, public SharedCatalogSet::Leader {
   std::shared_ptr<const void> followed_list_;
   std::set<std::string> followed_names_;
   bool was_writer_ = false;
+  bool is_catching_up_ = true;  // it is not known to have taken over all lakes
   std::string last_checked_;
   absl::Time next_check_ = absl::InfinitePast();
 

@@ -4,6 +4,7 @@
 #include <cassert>
 #include <filesystem>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 #include "base/log.h"
@@ -27,7 +28,12 @@ bool HasDamagedFiles(const std::string& directory) {
   std::vector<LakeSchema> schemas = SchemasIn(directory);
   schemas.emplace_back();
   return std::ranges::any_of(schemas, [&](const LakeSchema& schema) {
-    return absl::IsDataLoss(VerifyRowStoreFiles(schema.PathIn(directory)));
+    const std::string path = schema.PathIn(directory);
+    std::error_code error;
+    const bool lacks_rows =
+        std::filesystem::exists(path, error) &&
+        !std::filesystem::exists(StrCat(path, "/", kRowsDirectory, "/CURRENT"), error) && !error;
+    return lacks_rows || absl::IsDataLoss(VerifyRowStoreFiles(path));
   });
 }
 
@@ -58,7 +64,7 @@ absl::StatusOr<std::shared_ptr<sql::Database>> SharedLakes::Open(const std::stri
                                                                  Purpose purpose) {
   assert(Find(name) == nullptr);
   absl::StatusOr<Set> opened = OpenSet(name, purpose);
-  if (absl::IsDataLoss(opened.status()) && HasDamagedFiles(DirectoryOf(name)) &&
+  if (!opened.ok() && !absl::IsUnavailable(opened.status()) && HasDamagedFiles(DirectoryOf(name)) &&
       SetAside(name).ok()) {
     opened = OpenSet(name, purpose);
   }
@@ -120,6 +126,9 @@ absl::StatusOr<SharedLakes::Set> SharedLakes::OpenListed(const std::string& name
     if (!has_log && !writes)
       return NoSuchDatabase(name);  // the writer will upload it, or give it up
     if (!has_log && absl::IsNotFound(CheckIsCatalog(options.directory))) {
+      VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
+                             options.open_store(options.store));
+      VARVE_RETURN_IF_ERROR(SharedLog(store.get(), nullptr, {}).FindStart().status());
       LogWarning(StrCat("lake \"", name, "\" is neither in ", options_.store, " nor in ",
                         options_.directory, ", and is removed from the list of lakes"));
       VARVE_RETURN_IF_ERROR(list_->Forget(name));
@@ -138,7 +147,15 @@ absl::StatusOr<SharedLakes::Set> SharedLakes::OpenListed(const std::string& name
     lake->LookSoon();
     return lake;
   }
+  const bool is_of_incomplete_copy =
+      absl::IsDataLoss(aligned) && std::ranges::any_of(lake->Close(), [](const auto& log) {
+        return log.second.is_of_copied_store;
+      });
   lake.reset();
+  if (is_of_incomplete_copy) {
+    RemoveCopy(DirectoryOf(name)).IgnoreError();  // so that the next opening checks the store again
+    return aligned;
+  }
   // From the beginning, it finds out whether the directory is to be made anew.
   return resumes ? OpenListed(name, purpose) : aligned;
 }
@@ -179,6 +196,7 @@ absl::Status SharedLakes::SetAside(const std::string& name) {
   const SharedCatalogOptions options = OptionsOf(name);
   VARVE_ASSIGN_OR_RETURN(const bool has_log, SharedCatalog::Exists(options));
   if (!has_log) return absl::FailedPreconditionError(StrCat("there is no log at ", options.store));
+  VARVE_RETURN_IF_ERROR(CheckHasOnlyCatalogs(options.directory));  // data files must not move
   VARVE_ASSIGN_OR_RETURN(const std::string aside, varve::SetAside(options.directory));
   LogWarning(StrCat("the copy of lake ", name, " is damaged, and is rebuilt from ", options.store,
                     "; it is kept in ", aside));
@@ -227,9 +245,8 @@ absl::Status SharedLakes::DiscardDroppedCopy(const std::string& name) {
   const std::string directory = DirectoryOf(name);
   VARVE_ASSIGN_OR_RETURN(const std::optional<proto::DroppedLake> dropped, list_->FindDropped(name));
   if (!dropped.has_value() || !CheckIsCatalog(directory).ok()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const bool is_of_dropped,
-                         IsCopyUpTo(directory, dropped->catalog(), dropped->ends().at("")));
-  if (!is_of_dropped) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const CopyState copy, ReadCopyState(directory));
+  if (!IsCopyOfDropped(*dropped, copy.uuid, copy.slot)) return absl::OkStatus();
   bool has_served = false;
   {
     const MutexLock lock(&mutex_);

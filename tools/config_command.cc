@@ -13,7 +13,7 @@ namespace {
 absl::StatusOr<ExitCode> RunConfig(const std::vector<std::string>& arguments) {
   VARVE_RETURN_IF_ERROR(ServeConfig::Apply(arguments.front()).status());
   VARVE_ASSIGN_OR_RETURN(const ServeSettings settings, ChosenServeSettings());
-  VARVE_RETURN_IF_ERROR(SetWorkerLimits(settings.workers));
+  VARVE_RETURN_IF_ERROR(AsUsageError(SetWorkerLimits(settings.workers)));
   Stdout out;
   VARVE_RETURN_IF_ERROR(out.Write(DescribeServeFlags()));
   VARVE_RETURN_IF_ERROR(out.Flush());

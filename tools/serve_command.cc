@@ -211,7 +211,7 @@ absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/)
   VARVE_ASSIGN_OR_RETURN(ServeSettings settings, ChosenServeSettings());
   Serving serving{std::move(settings), std::move(config)};
   serving.live.log.Apply();
-  VARVE_RETURN_IF_ERROR(SetWorkerLimits(serving.workers));
+  VARVE_RETURN_IF_ERROR(AsUsageError(SetWorkerLimits(serving.workers)));
   SharedStoreMemory::Share(serving.block_cache, serving.write_buffers);
   RemoveAbandonedJobFolders(serving.lakes.catalog, serving.lakes.lakes);
   const Signals signals;

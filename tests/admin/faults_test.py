@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 
 import psycopg2
-from fixture import ROOT, varve
+from fixture import ROOT, VARVE, varve
 from operated import OperationTest, frozen, wait
 
 FAULTS = {"disk_full", "write_failed", "corruption", "store_unreachable", "no_writer", "background_work"}
@@ -249,9 +249,11 @@ class SeveralLakesTest(OperationTest):
         server = self.serve(f"--lakes={self.folder}/lakes", f"--store=file:{store}")
         self.assertEqual(server.sql("CREATE TABLE t (n int)"), [])
         self.assertEqual(server.sql("CREATE DATABASE secret"), [])
-        with frozen(server.process):
-            (store / "secret").rename(store / "aside")
-            (store / "secret").touch()
+        (store / "secret").rename(store / "aside")
+        (store / "secret").touch()
+        client = self.enterContext(subprocess.Popen(  # an idle lake sends no write to the store
+            [VARVE, "sql", f"{server.flag}/secret", "-c", "CREATE TABLE t (n int)"]))
+        self.addCleanup(client.kill)
         wait(lambda: "lake secret: store_unreachable" in server.get("/readyz")[1])
         self.assertEqual(server.sql("SELECT about FROM varve.health WHERE health <> 'good'"), [])
         self.assertTrue(server.is_writer())

@@ -173,6 +173,21 @@ class ReplicationTest(FleetTest):
         wait(lambda: writer.sql("INSERT INTO t VALUES (2)", lake="x") == [])
         wait(lambda: self.numbers(follower, "x") == [1, 2])
 
+    def test_only_a_server_that_has_caught_up_moves_to_another_store(self):
+        first = self.replica("a")
+        self.fill(first, "x", "y")
+        self.replica("b", "--follow").stop()
+        first.sql("INSERT INTO t VALUES (2)", lake="x")
+        first.stop()
+        old, self.url = self.url, f"{self.url}2"
+        self.assertRaisesRegex(ChildProcessError, "may lack commits", self.replica, "b", "--new-log")
+        new, self.url = self.url, old
+        second = self.replica("b")
+        wait(lambda: "has taken over all lakes" in second.log())
+        second.stop()
+        self.url = new
+        self.assertEqual(self.numbers(self.replica("b", "--new-log"), "x"), [1, 2])
+
     def test_a_command_does_not_write_beside_the_server_of_a_closed_lake(self):
         server = self.replica("a")
         self.fill(server, "x")
@@ -195,13 +210,35 @@ class ReplicationTest(FleetTest):
 class FaultTest(FleetTest):
     def test_a_damaged_copy_is_set_aside_and_rebuilt(self):
         server = self.replica("a")
-        self.fill(server, "x", "y")
+        lakes = "zeroed", "VARVE", "CURRENT", "rows"
+        self.fill(server, *lakes)
         self.await_closed(server)
-        for file in self.folder.glob("a/x/rows/*.sst"):
+        for file in self.folder.glob("a/zeroed/rows/*.sst"):
             file.write_bytes(bytes(file.stat().st_size))
-        self.assertEqual(self.numbers(server, "x"), [1])
-        self.assertEqual(server.sql("INSERT INTO t VALUES (2)", lake="x"), [])
-        self.assertEqual(len(list(self.folder.glob("a/x.aside-*"))), 1)
+        os.remove(self.folder / "a/VARVE/VARVE")
+        os.remove(self.folder / "a/CURRENT/rows/CURRENT")
+        shutil.rmtree(self.folder / "a/rows/rows")
+        for lake in lakes:
+            self.assertEqual(self.numbers(server, lake), [1])
+            self.assertEqual(server.sql("INSERT INTO t VALUES (2)", lake=lake), [])
+            self.assertEqual(len(list(self.folder.glob(f"a/{lake}.aside-*"))), 1)
+
+    def test_the_incomplete_logs_of_a_copied_store_are_refused(self):
+        server = self.replica("a")
+        self.fill(server, "gap", "baseless", "whole")
+        for n in 2, 3:
+            server.sql(f"INSERT INTO t VALUES ({n})", lake="gap")
+        server.stop()
+        copy = shutil.copytree(self.store, self.folder / "copy")
+        sorted(copy.glob("gap/log/*"))[-2].unlink()
+        shutil.rmtree(copy / "baseless/base")
+        self.url = f"file:{copy}"
+        for _ in range(2):
+            server = self.replica("b")
+            for lake, cause in [("gap", "incomplete copy"), ("baseless", "no base")] * 2:
+                self.assertRaisesRegex(psycopg2.OperationalError, cause, server.sql, "SELECT 1", lake=lake)
+            self.assertEqual(self.numbers(server, "whole"), [1])
+            server.stop()
 
     def test_a_lake_that_cannot_be_opened_is_a_fault_of_its_own_until_it_is_repaired(self):
         server = self.local()
@@ -249,7 +286,8 @@ class DropTest(FleetTest):
         first = self.replica("a")
         self.fill(first, "keep", "gone", "again")
         self.replica("b", "--follow").stop()
-        for lake in "gone", "again":
+        for lake in ["gone", "again"] * 2:
+            first.sql("SELECT 1", lake=lake)
             self.assertEqual(first.sql(f"DROP DATABASE {lake}", lake="keep"), [])
         self.assertEqual(first.sql("CREATE TABLE t AS SELECT 2 AS n", lake="again"), [])
         first.stop()

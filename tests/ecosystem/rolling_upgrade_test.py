@@ -1,6 +1,7 @@
 """Earlier releases and this build share a log, in both roles."""
 
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -103,6 +104,8 @@ class SeveralLakesTest(unittest.TestCase):
         self.flags = f"--store=file:{first.folder}/store", "--take-over-after=5s"
         self.data, self.duck, self.steps = first.folder / "data", first.new_shell(), {}
         for server in first, second:
+            server.stop()
+            shutil.rmtree(server.folder / "lakes")
             self.run_as(server, is_released=True)
         self.step(first, second)
         self.run_as(second, is_released=False)
