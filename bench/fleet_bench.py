@@ -26,7 +26,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 Pair: Any = importlib.import_module("tests.soak.pair").Pair
 harness: Any = importlib.import_module("harness")
 
-IDLE_SECONDS = 30
+SETTLING_SECONDS = 75  # for the jobs that follow a commit within a minute
+IDLE_SECONDS = 60
 FILE_ROWS = 20
 
 
@@ -93,10 +94,11 @@ def await_settled(pair: Any, open_lakes: int) -> None:
             node.metric('lakes{state="open"}') <= open_lakes for node in pair.nodes))
 
 
-def report_idle_requests(pair: Any) -> None:
+def report_idle_requests(pair: Any, lakes: int) -> None:
     def count() -> list[float]:
         return [node.metric("shared_log_requests_total") for node in pair.nodes]
 
+    time.sleep(SETTLING_SECONDS if lakes > 1 else 0)
     await_settled(pair, 0)
     before = count()
     time.sleep(IDLE_SECONDS)
@@ -120,7 +122,9 @@ def report_failovers(pair: Any, writers: list[Writer], idle: list[str], how: sig
     seconds = []
     for _ in range(rounds):
         await_settled(pair, len(writers))
-        old, begin = pair.writer(), time.monotonic()
+        old = pair.writer()
+        harness.eventually(lambda: pair.other(old).metric("shared_log_writer_silent_seconds") < 0.5)  # the worst moment
+        begin = time.monotonic()
         old.stop(how)
         stopped = time.monotonic()
         seconds.append(max(writer.first_commit_after(stopped) for writer in writers) - begin)
@@ -139,7 +143,7 @@ def run(folder: Path, lakes: int, busy: int, rounds: int) -> None:
             with concurrent.futures.ThreadPoolExecutor(3) as pool:
                 list(pool.map(lambda name: pair.create(
                     name, f"CREATE TABLE lake.t AS SELECT 0 AS n FROM range({FILE_ROWS})"), names))
-            report_idle_requests(pair)
+            report_idle_requests(pair, lakes)
             with writing(pair, names[:busy]) as writers:
                 report_closed_lakes(pair, names[busy:], "beside the busy ones")
                 for how in signal.SIGTERM, signal.SIGKILL:

@@ -37,6 +37,7 @@ struct Dropped {
   NamePath path;
   SnapshotId begin = 0;
   SnapshotId end = 0;
+  SnapshotId last_retained = 0;
 };
 
 absl::StatusOr<Target> TargetOf(const ReadView& view, const NamedObject& object, NamePathView path,
@@ -121,7 +122,7 @@ absl::StatusOr<Target> FindDropped(const Catalog& catalog, const std::string& na
                          " now");
         continue;
       }
-      dropped.end = *nearest.below + 1;
+      dropped.last_retained = *nearest.below;
       if (!last.has_value() || dropped.end > last->end) {
         last = std::move(dropped);
       }
@@ -132,7 +133,15 @@ absl::StatusOr<Target> FindDropped(const Catalog& catalog, const std::string& na
     return absl::NotFoundError(StrCat("no dropped object ", ShownPath(written.names()),
                                       " in retained snapshots", renamed));
   }
-  return TargetOf(view, last->object, last->path, last->end - 1);
+  VARVE_ASSIGN_OR_RETURN(Target target,
+                         TargetOf(view, last->object, last->path, last->last_retained));
+  const RelationId relation = last->object.relation;
+  if (target.to + 1 == last->end || (relation != kTable && relation != kSchema)) return target;
+  return absl::FailedPreconditionError(StrCat(
+      "snapshot ", last->end - 1, ", the last with ", target.text,
+      ", has expired, and its rows may have "
+      "changed after snapshot ",
+      target.to, "; 'varve restore' with --to=", target.to, " brings it back as it was then"));
 }
 
 absl::StatusOr<SnapshotId> SnapshotOf(const Catalog& catalog, const UndoRequest& request) {
@@ -147,7 +156,13 @@ absl::StatusOr<SnapshotId> SnapshotOf(const Catalog& catalog, const UndoRequest&
     return absl::InvalidArgumentError("a target snapshot or time is required");
   }
   VARVE_ASSIGN_OR_RETURN(const ReadView view, catalog.AtTime(*request.to_time));
-  return view.snapshot();
+  const SnapshotId found = view.snapshot();
+  VARVE_ASSIGN_OR_RETURN(const NearestSnapshots next,
+                         NearestRetained(*view.state(), found + 1, absl::Now()));
+  if (next.above.value_or(found + 1) == found + 1) return found;
+  return absl::FailedPreconditionError(
+      StrCat("the snapshot of that time may have expired: it lies between the retained snapshots ",
+             found, " and ", *next.above, "; give one of them with --to"));
 }
 
 // Names are those of the snapshot: what was dropped or renamed since is found by the name it had.

@@ -66,6 +66,17 @@ class UndoTest(MergeCase):
         head = self.head("m")
         self.assertEqual(self.changes(head, head), sorted((head, True, *row) for row in expected))
 
+    def test_an_older_snapshot_does_not_stand_in_for_an_expired_one(self):
+        self.start(START)
+        pinned, rows = self.head("m"), self.rows()
+        self.varve("pin", "audit")
+        (time,), = self.on("m", MISTAKES["delete"] + "SELECT now()::TEXT")
+        self.on("m", MISTAKES["insert"] + "DROP TABLE t;" + EXPIRE)
+        for command in ("undrop", "t"), ("restore", "t", f"--to-time={time}"):
+            self.assertRaisesRegex(CommandError, f"expired.* {pinned}", self.varve, *command)
+        self.varve("restore", "t", f"--to={pinned}")
+        self.assertEqual(self.rows(), rows)
+
     def test_whole_files_return_without_a_copy(self):
         self.start("CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 100))
         expected = self.rows()
