@@ -63,12 +63,26 @@ void AddSchemaToKey(const TableSchema& schema, FileKey* key) {
 // A file's begin does not tell its columns: merges and restores register old files anew.
 absl::StatusOr<bool> FileCopies::IsNeeded(const TableFile& file, const TableSchema& schema) {
   if (file.mapping.has_value() || schema.has_converted_type) return true;
-  if (!schema.was_retyped) {
+  VARVE_ASSIGN_OR_RETURN(const bool has_had_added_files, HasHadAddedFiles());
+  if (!schema.was_retyped && !has_had_added_files) {
     VARVE_ASSIGN_OR_RETURN(const bool is_complete, HasStatisticsOfDefaults(file.data, schema));
     if (is_complete) return false;
   }
   VARVE_ASSIGN_OR_RETURN(const ColumnTree* const stored, ColumnsOf(file.data));
   return !IsServedAsStored(schema.columns, *stored, schema);
+}
+
+// They may have narrower types than their columns, and so has what a fold, a merge or a restore
+// writes of their rows. Their mappings stay for as long as the table does.
+absl::StatusOr<bool> FileCopies::HasHadAddedFiles() {
+  if (!has_had_added_files_.has_value()) {
+    bool is_mapped = false;
+    VARVE_RETURN_IF_ERROR(
+        ForEachRow(load_.view, kColumnMapping, {"table_id"}, {.rows = ScanRows::kAllVersions},
+                   [&](const RowReader& row) { is_mapped |= row.Int(0) == load_.table; }));
+    has_had_added_files_ = is_mapped;
+  }
+  return *has_had_added_files_;
 }
 
 absl::StatusOr<bool> FileCopies::HasStatisticsOfDefaults(const StoredFile& file,

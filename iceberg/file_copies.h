@@ -34,6 +34,7 @@ class FileCopies {
                       const CopiedSnapshots& snapshots, Entry* entry) const;
 
  private:
+  absl::StatusOr<bool> HasHadAddedFiles();
   absl::StatusOr<bool> HasStatisticsOfDefaults(const StoredFile& file,
                                                const TableSchema& schema) const;
   absl::StatusOr<const ColumnTree*> ColumnsOf(const StoredFile& file);
@@ -41,6 +42,7 @@ class FileCopies {
                                  proto::FoldInput* input) const;
 
   const TableLoad& load_;
+  std::optional<bool> has_had_added_files_;
   std::map<std::string, std::shared_ptr<const ColumnTree>> distinct_footers_;
 };
 

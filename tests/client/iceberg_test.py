@@ -105,6 +105,29 @@ class IcebergTest(unittest.TestCase):
             self.add_file(f"finer{number}", f"SELECT {stored} '2024-12-31 23:59:59.{fraction}' AS x")
             self.assert_refused("column x has a value with more digits")
 
+    def test_rewritten_rows_of_narrower_added_files_are_served_in_the_types_of_the_table(self):
+        def varve(*arguments):
+            self.server.varve(*arguments, lake=self.lake)
+
+        def check():
+            self.assert_agrees("u = 4294967295", "d = 1.2500")
+            for path in self.engine.planned_paths():
+                types = self.duck.sql(f"SELECT DISTINCT typeof(COLUMNS('^(d|u|ts)$')) FROM read_parquet('{path}')")
+                self.assertEqual(types, [("DECIMAL(18,4)", "BIGINT", "TIMESTAMP")])
+
+        self.duck.sql("CREATE TABLE t (k BIGINT, d DECIMAL(18,4), u BIGINT, ts TIMESTAMP)")
+        for folder in "ab":
+            self.add_file(folder, "SELECT range AS k, 1.25::DECIMAL(12,2) AS d, 4294967295::UINTEGER AS u,"
+                                  " TIMESTAMP_NS '2024-01-01' AS ts FROM range(20)")
+        self.duck.sql("DELETE FROM t WHERE k < 1")
+        varve("restore", "t", "--to=3")
+        check()
+        varve("maintenance", "apply")
+        check()
+        self.duck.sql("DELETE FROM t WHERE k < 2")
+        varve("erase", "t", "--expire")
+        check()
+
     def test_older_rows_get_new_types_and_defaults(self):
         self.duck.sql("""CREATE TABLE t AS SELECT DATE '2024-01-01' AS x, range::INT AS i, {a: 0.1::FLOAT} AS r,
             x::TIMESTAMP_MS AS ms FROM range(20); INSERT INTO t FROM t LIMIT 1; DELETE FROM t WHERE i = 3""")

@@ -49,6 +49,9 @@ class Reader:
     def planned_files(self, **scan):
         return len(list(self.scan(**scan).plan_files()))
 
+    def planned_paths(self):
+        return [task.file.file_path for task in self.scan().plan_files()]
+
     def save(self, path, **scan):
         pyarrow.parquet.write_table(self.scan(**scan).to_arrow(), path)
 
