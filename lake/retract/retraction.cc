@@ -16,6 +16,7 @@
 #include "catalog/commit_queue.h"
 #include "catalog/footprint.h"
 #include "catalog/name_index.h"
+#include "catalog/ref_ordinals.h"
 #include "catalog/retained.h"
 #include "catalog/retraction_guard.h"
 #include "catalog/retraction_notes.h"
@@ -37,6 +38,25 @@
 
 namespace varve {
 namespace {
+
+// What relatives have in common is their merge base, which must stay the same for all.
+absl::Status CheckIsOnlyOn(const Ref& branch, SnapshotId snapshot, const RefSet& refs) {
+  const uint64_t ordinal = OrdinalOf(branch, snapshot);
+  for (const auto& [name, ref] : refs) {
+    if (ref->fork == branch.fork) {
+      if (std::ranges::any_of(ref->ancestry.published,
+                              [&](const auto& part) { return part.until >= ordinal; })) {
+        return absl::FailedPreconditionError(
+            "another branch has merged it into main; use 'varve restore' instead");
+      }
+    } else if (ref->family == branch.family &&
+               CountCommonSnapshots(branch, *ref).value_or(0) >= ordinal) {
+      return absl::FailedPreconditionError(
+          StrCat(ref->Label(), " contains it; drop that first, or use 'varve restore'"));
+    }
+  }
+  return absl::OkStatus();
+}
 
 // What the retraction of an edit is to clients, who find conflicts by it.
 std::vector<Operation> OperationsOfRetracting(const RowEdit& edit, const ReadView& view) {
@@ -188,7 +208,7 @@ class Retraction {
     VARVE_ASSIGN_OR_RETURN(const std::vector<RowEdit> all, ReadCommit(view));
     VARVE_RETURN_IF_ERROR(Choose(view, all));
     VARVE_RETURN_IF_ERROR(IncludeLaterFolds(view));
-    VARVE_RETURN_IF_ERROR(CheckUpTo(view));
+    VARVE_RETURN_IF_ERROR(CheckUpTo(*catalog, view));
     for (const RowEdit& edit : edits_) {
       RetractionReport::Versions& versions = report_.changes[edit.relation->name];
       ++(edit.before.has_value() ? versions.restored : versions.removed);
@@ -217,7 +237,7 @@ class Retraction {
   using Folds = std::map<Csn, std::vector<RowEdit>>;
   absl::Status FindDependents(const ReadView& view, const Folds& retracted_too);
   absl::Status IncludeLaterFolds(const ReadView& view);
-  absl::Status CheckUpTo(const ReadView& view);
+  absl::Status CheckUpTo(const Catalog& catalog, const ReadView& view);
   absl::Status RefuseFor(const ReadView& view, const Dependents::Dependent& dependent) const;
 
   absl::Status Apply(Catalog* catalog, Commit* commit);
@@ -318,7 +338,7 @@ absl::Status Retraction::IncludeLaterFolds(const ReadView& view) {
   return absl::OkStatus();
 }
 
-absl::Status Retraction::CheckUpTo(const ReadView& view) {
+absl::Status Retraction::CheckUpTo(const Catalog& catalog, const ReadView& view) {
   VARVE_RETURN_IF_ERROR(ForEachEdit(view, std::exchange(checked_, view.csn()), view.csn(),
                                     [&](const RowEdit& later) { return dependents_->Add(later); }));
   if (const std::optional<Dependents::Dependent> dependent = dependents_->Newest()) {
@@ -326,6 +346,9 @@ absl::Status Retraction::CheckUpTo(const ReadView& view) {
   }
   if (const auto& own = view.state()->ref; own != nullptr && own->start >= snapshot_) {
     return absl::FailedPreconditionError(StrCat("it is older than ", own->Label()));
+  }
+  if (const auto& own = view.state()->ref; own != nullptr) {
+    VARVE_RETURN_IF_ERROR(CheckIsOnlyOn(*own, snapshot_, *catalog.main()->LatestState()->refs));
   }
   for (const auto& [name, ref] : *view.state()->refs) {
     if (ref->shared >= snapshot_) {
@@ -364,7 +387,7 @@ absl::Status Retraction::RefuseFor(const ReadView& view,
 
 absl::Status Retraction::Apply(Catalog* catalog, Commit* commit) {
   const ReadView view(commit->base_state(), commit->last_snapshot());
-  VARVE_RETURN_IF_ERROR(CheckUpTo(view));
+  VARVE_RETURN_IF_ERROR(CheckUpTo(*catalog, view));
   VARVE_RETURN_IF_ERROR(CheckNoneIsBeingExcised(commit->base(), edits_));
   commit->AcceptOverlaps(&overlaps_);  // those that a client had written before
   VARVE_ASSIGN_OR_RETURN(const std::set<std::string> dropped, DropOwnRelations(commit));

@@ -265,6 +265,18 @@ class ByEffectTest(MergeCase):
         self.assertEqual(self.on("m", "SELECT count(*), min(i), max(i) FROM t"), [(185, 50, 1101)])
         self.varve("verify", "--files")
 
+    def test_a_commit_that_a_stack_shares_is_not_retracted(self):
+        self.diverge("", DELETE)
+        shared = str(self.head("b"))
+        self.varve("branch", "create", "c", "--from=b")
+        for ref, other in "bc", "cb":
+            with self.assertRaisesRegex(CommandError, f"'{other}' contains it"):
+                self.varve("retract", shared, f"--ref={ref}")
+        self.on("b", APPEND)
+        self.varve("retract", str(self.head("b")), "--ref=b")
+        self.varve("merge", "b")
+        self.assertRaisesRegex(CommandError, "has merged it", self.varve, "retract", shared, "--ref=c")
+
     def test_the_drop_of_a_schema_that_was_taken_back(self):
         base = "CREATE SCHEMA x; CREATE TABLE x.t(i INT, s TEXT);" + insert("x.t", 0, 50)
         for between in "", "CREATE SCHEMA x; CREATE TABLE other(i INT);":
