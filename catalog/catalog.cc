@@ -22,6 +22,7 @@
 #include "catalog/lineage.h"
 #include "catalog/lost_commits.h"
 #include "catalog/recent_commits.h"
+#include "catalog/ref_is_gone.h"
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/store_follower.h"
@@ -372,6 +373,8 @@ absl::Status Catalog::Replay(rocksdb::WriteBatch* batch) {
 absl::Status Catalog::ReadOn() {
   const std::shared_ptr<const CatalogState> last = state_->Current();
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const CatalogState> next, ReadState(last->store));
+  // A follower's row store has the drop before main's state shows it.
+  if (last->ref != nullptr && next->ref == nullptr) return RefIsGone(*last->ref);
   VARVE_ASSIGN_OR_RETURN(next, state_->columnar.WithFiles(next, last->columnar.get()));
   VARVE_ASSIGN_OR_RETURN(next, state_->memory.CatchUp(std::move(next)));
   for (const auto& [number, file] : last->columnar->files()) {

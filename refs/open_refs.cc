@@ -12,6 +12,7 @@
 #include "catalog/commit_listener.h"
 #include "catalog/commit_log.h"
 #include "catalog/commit_queue.h"
+#include "catalog/ref_is_gone.h"
 #include "catalog/ref_state.h"
 #include "store/refs/ref_batches.h"
 #include "store/refs/ref_format.h"
@@ -19,12 +20,6 @@
 
 namespace varve {
 namespace {
-
-// DuckDB must not retry after this, so it has none of the words that make it.
-absl::Status RefIsGone(const Ref& ref) {
-  return absl::FailedPreconditionError(
-      StrCat("the ", ref.kind(), " of this connection was merged or dropped; attach again"));
-}
 
 class RefCommitLog : public CommitLog {
  public:

@@ -116,9 +116,14 @@ class Pair(contextlib.AbstractContextManager):
         with contextlib.closing(DuckDb()) as duck:
             self.attach(duck, lake, user="boss").sql(statements)
 
+    def check_processes(self):
+        for node in self.nodes:
+            assert node.process.poll() is None, f"{node.name} has exited with {node.process.returncode}"
+
     def await_ready(self):
         """Until there is one writer, and neither server has had a fault for a second."""
         def is_ready():
+            self.check_processes()
             return all(node.get("/readyz") for node in self.nodes) and sum(map(Node.is_writer, self.nodes)) == 1
 
         eventually(lambda: is_ready() and not time.sleep(1) and is_ready())

@@ -152,8 +152,7 @@ class Soak:
         for client in self.clients:
             if client.failure is not None:
                 raise client.failure
-        for node in self.pair.nodes:
-            assert node.process.poll() is None, f"{node.name} has exited with {node.process.returncode}"
+        self.pair.check_processes()
 
     def await_recovery(self):
         """Until every client has got through a step that began when the servers were ready."""
@@ -199,6 +198,7 @@ class Soak:
         while (progress := (time.monotonic() - begin) / (60 * minutes)) < 1 or first_round:
             is_middle = 0.25 < progress < 0.75 and not first_round
             time.sleep(self.chance.uniform(0.2, 1) * min(minutes, 40))
+            self.check_processes()
             if is_middle:
                 self.sample()
             disturb = first_round.pop() if first_round else self.chance.choice(lasting if is_middle else every)
