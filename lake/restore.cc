@@ -1,6 +1,7 @@
 // Restoring one table, one schema, or all.
 
 #include "lake/restore.h"
+#include "lake/retract/audit_actions.h"
 
 #include <algorithm>
 #include <utility>
@@ -296,7 +297,7 @@ absl::StatusOr<std::vector<LiveObject>> SchemasIn(const TransactionRows& rows,
 void NoteRestored(Transaction::State* state, std::string object, SnapshotId snapshot) {
   state->audit.push_back({.time = absl::Now(),
                           .actor = ThisActor(),
-                          .action = "restore",
+                          .action = std::string(kRestoreAuditAction),
                           .object = std::move(object),
                           .first_snapshot = snapshot,
                           .last_snapshot = snapshot});

@@ -13,7 +13,7 @@
 #include "catalog/audit.h"
 #include "catalog/change_feed.h"
 #include "lake/inspect/listing.h"
-#include "lake/retract/merge_action.h"
+#include "lake/retract/audit_actions.h"
 #include "lake/retract/row_edit.h"
 #include "relations/relative_path.h"
 #include "relations/row_reader.h"

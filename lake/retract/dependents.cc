@@ -6,9 +6,11 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/audit.h"
 #include "catalog/name_index.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/definitions.h"
+#include "lake/retract/audit_actions.h"
 #include "relations/inlined_names.h"
 #include "relations/payload_codec.h"
 
@@ -120,6 +122,24 @@ bool ErasesWholePath(const RowEdit& edit) {
 
 }  // namespace
 
+absl::Status Dependents::ReadAuditLog(const CatalogState& state) {
+  return ReadAudit(state, [this](const AuditEntry& entry) {
+    if (entry.action == kMergeAction) merges_.insert(entry.csn);
+    if (entry.action == kRestoreAuditAction || entry.action == kUnmergeAction ||
+        entry.action == kUnmergeRowsAction) {
+      undos_.insert(entry.csn);
+    }
+    return absl::OkStatus();
+  });
+}
+
+bool Dependents::MayReturnDeletedRows(const RowEdit& later) const {
+  return later.relation->id == kDataFile && !later.before.has_value() &&
+         guarded_.contains(NullsSubject(later.Object().value_or(-1))) &&
+         (undos_.contains(later.csn) ||
+          (merges_.contains(later.csn) && !later.Id("row_id_start").has_value()));
+}
+
 bool Dependents::RelocatesErasedPath(const RowEdit& later) const {
   if (later.relation->id != kMetadata ||
       TextOf(*later.relation, later.row(), "key") != "data_path") {
@@ -167,6 +187,8 @@ absl::Status Dependents::Add(const RowEdit& later) {
       Book(StrCat(life, " at ", TurnOfLife(later)), later, LivesGained(later));
     }
   }
+  if (MayReturnDeletedRows(later))
+    guarded_.insert(FileSubject(later.Id("data_file_id").value_or(-1)));
   const Subjects subjects = TouchedBy(later);
   if (!RelocatesErasedPath(later) &&
       std::none_of(subjects.begin(), subjects.end(),

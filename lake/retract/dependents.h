@@ -7,7 +7,8 @@
 //   created, altered or dropped an object   does anything to it, or in it
 //   gave up a name                          takes it
 //   ended or erased something of an object  drops that object
-//   deleted rows                            makes a column of that table NOT NULL
+//   deleted rows                            makes a column of that table NOT NULL, or may
+//                                           bring rows back: an undo, or a merge with old row ids
 //   erased a row with a whole path          relocates the lake from around that path
 //
 // So inserts into the same table do not. Nor does what has been retracted itself: versions are
@@ -35,6 +36,8 @@ class Dependents {
 
   // For a further commit that is retracted. Edits that were added before do not depend on it.
   void Guard(std::span<const RowEdit> retracted);
+  // Tells undos and merges from other commits. Before their edits are added.
+  absl::Status ReadAuditLog(const CatalogState& state);
   // Takes the edits of later commits, in their order.
   absl::Status Add(const RowEdit& later);
 
@@ -46,6 +49,7 @@ class Dependents {
   std::set<Csn> Commits() const;
 
  private:
+  bool MayReturnDeletedRows(const RowEdit& later) const;
   bool RelocatesErasedPath(const RowEdit& later) const;
   absl::Status Count(const RowEdit& edit, const Row& version, int change);
   void Book(std::string what, const RowEdit& edit, int change);
@@ -55,6 +59,8 @@ class Dependents {
     Dependent first;
   };
   absl::flat_hash_set<std::string> guarded_;
+  absl::flat_hash_set<Csn> undos_;
+  absl::flat_hash_set<Csn> merges_;
   std::vector<std::string> erased_paths_;              // the whole ones
   absl::flat_hash_map<std::string, Balance> changed_;  // by all that a version is, or a life
 };

@@ -308,6 +308,7 @@ absl::Status Retraction::Choose(const ReadView& view, const std::vector<RowEdit>
 
 absl::Status Retraction::FindDependents(const ReadView& view, const Folds& retracted_too) {
   dependents_.emplace(edits_);
+  VARVE_RETURN_IF_ERROR(dependents_->ReadAuditLog(*view.state()));
   Csn guarded = 0;
   return ForEachEdit(view, checked_, view.csn(), [&](const RowEdit& later) {
     const auto fold = retracted_too.find(later.csn);
@@ -339,6 +340,7 @@ absl::Status Retraction::IncludeLaterFolds(const ReadView& view) {
 }
 
 absl::Status Retraction::CheckUpTo(const Catalog& catalog, const ReadView& view) {
+  if (checked_ != view.csn()) VARVE_RETURN_IF_ERROR(dependents_->ReadAuditLog(*view.state()));
   VARVE_RETURN_IF_ERROR(ForEachEdit(view, std::exchange(checked_, view.csn()), view.csn(),
                                     [&](const RowEdit& later) { return dependents_->Add(later); }));
   if (const std::optional<Dependents::Dependent> dependent = dependents_->Newest()) {

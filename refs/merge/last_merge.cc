@@ -13,7 +13,7 @@
 #include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
 #include "lake/fold_snapshot.h"
-#include "lake/retract/merge_action.h"
+#include "lake/retract/audit_actions.h"
 
 namespace varve {
 
@@ -27,10 +27,10 @@ absl::StatusOr<LastMerge> FindLastMerge(const CatalogState& main, const std::str
       last = entry;
       restored_to = kNoEnd;
     }
-    if (entry.action == "restore") restored_to = entry.first_snapshot.value_or(kNoEnd);
+    if (entry.action == kRestoreAuditAction) restored_to = entry.first_snapshot.value_or(kNoEnd);
     if (entry.action == kUnmergeAction) {
       stays_undone = entry.object == branch;
-    } else if (is_its_merge || entry.action == "restore" || entry.action == "retract" ||
+    } else if (is_its_merge || entry.action == kRestoreAuditAction || entry.action == "retract" ||
                entry.action == kUnmergeRowsAction) {
       stays_undone = false;
     }

@@ -7,7 +7,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -15,10 +14,6 @@
 #include "catalog/read_view.h"
 
 namespace varve {
-
-// In the audit log.
-inline constexpr std::string_view kUnmergeAction = "unmerge";
-inline constexpr std::string_view kUnmergeRowsAction = "unmerge rows";
 
 struct LastMerge {
   SnapshotId first = 0;

@@ -10,7 +10,7 @@
 #include "catalog/commit_view.h"
 #include "catalog/ref_state.h"
 #include "catalog/row_transaction.h"
-#include "lake/retract/merge_action.h"
+#include "lake/retract/audit_actions.h"
 #include "refs/branch_doubts.h"
 #include "refs/lifecycle.h"
 #include "refs/merge/last_merge.h"

@@ -14,7 +14,7 @@
 #include "catalog/restore_guard.h"
 #include "lake/access/permitted_rows.h"
 #include "lake/commit_pipeline.h"
-#include "lake/retract/merge_action.h"
+#include "lake/retract/audit_actions.h"
 #include "refs/merge/postcondition.h"
 #include "refs/merge/replacements.h"
 #include "refs/merge/staging.h"

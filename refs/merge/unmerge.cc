@@ -13,6 +13,7 @@
 #include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
 #include "catalog/snapshot_counters.h"
+#include "lake/retract/audit_actions.h"
 #include "lake/transaction.h"
 #include "lake/undo.h"
 #include "refs/merge/last_merge.h"

@@ -183,6 +183,26 @@ class UndoTest(MergeCase):
         self.varve("unmerge", "b")
         self.assertEqual(self.rows(), expected)
 
+    def test_a_delete_that_an_undo_has_taken_back_is_not_retracted(self):
+        for key, how in itertools.product((21, 201), ("restore", "unmerge", "merged restore", "on a branch")):
+            with self.subTest(how, key=key):
+                self.diverge("", f"DELETE FROM t WHERE i = {key}", START)
+                before, rows = self.head("m"), self.rows()
+                on_branch = ["--ref=b"] * (how == "on a branch")
+                if not on_branch:
+                    self.varve("merge", "b")
+                if how == "unmerge":
+                    self.varve("unmerge", "b")
+                elif how == "merged restore":
+                    self.varve("branch", "create", "c")
+                    self.varve("restore", "t", f"--to={before}", "--ref=c")
+                    self.varve("merge", "c")
+                else:
+                    self.varve("restore", "t", f"--to={before}", *on_branch)
+                with self.assertRaisesRegex(CommandError, "depends on it"):
+                    self.varve("retract", str(before + 1), *on_branch)
+                self.assertEqual(self.rows(), rows)
+
     def test_an_unmerge_keeps_later_tables(self):
         self.diverge("", "DROP SCHEMA s CASCADE", "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
         self.varve("merge", "b")

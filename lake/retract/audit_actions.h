@@ -1,0 +1,13 @@
+// How the audit log names merges, which are never taken for abandoned commits, and undos.
+#pragma once
+
+#include <string_view>
+
+namespace varve {
+
+inline constexpr std::string_view kMergeAction = "merge branch";
+inline constexpr std::string_view kUnmergeAction = "unmerge";
+inline constexpr std::string_view kUnmergeRowsAction = "unmerge rows";
+inline constexpr std::string_view kRestoreAuditAction = "restore";
+
+}  // namespace varve
