@@ -72,6 +72,8 @@ struct SharedCatalogOptions {
   // Whether a writer that has lost the store still presents itself as the primary. Null: it never
   // does, and no list of standbys is kept.
   std::function<bool()> is_failsafe_active = nullptr;
+  // Whether it presents itself as a standby, though none of its commits has failed yet.
+  std::function<bool()> has_stepped_down = [] { return false; };
   std::string leader = {};  // the name of the log beside this one that has the heartbeat
   std::shared_ptr<LogNews> news = nullptr;  // of the logs that are led; the leader exchanges them
   std::function<void()> on_entry = [] {};   // this process has added one

@@ -145,6 +145,7 @@ bool SharedCatalogSet::accepts_writes() const {
 }
 
 bool SharedCatalogSet::is_standby() const {
+  if (options_.has_stepped_down()) return true;
   return !accepts_writes() && !(options_.is_failsafe_active != nullptr &&
                                 public_->is_last_writer() && options_.is_failsafe_active());
 }

@@ -89,6 +89,7 @@ void Failsafe::Check(const Sources& sources) {
   const SharedCatalog::Status status = sources.status();
   const bool is_last_writer = sources.is_last_writer();
   if (is_last_writer && status.store_error.ok()) {
+    is_in_doubt_ = false;
     if (status.is_writer) is_active_ = false;  // else it is about to resume
     if (SteadyNow() - last_asked_ >= kBetweenRoleRequestsWithStore) AskStandbys(status.standbys);
     return;
@@ -96,7 +97,8 @@ void Failsafe::Check(const Sources& sources) {
   const std::optional<std::string> in_doubt =
       AskStandbys(is_last_writer ? status.standbys : std::vector<std::string>());
   const bool is_active = is_last_writer && !in_doubt.has_value();
-  if (!is_active_.exchange(is_active) || is_active) return;
+  const bool has_new_doubt = !is_in_doubt_.exchange(in_doubt.has_value()) && in_doubt.has_value();
+  if (!(is_active_.exchange(is_active) && !is_active) && !has_new_doubt) return;
   if (in_doubt.has_value()) {
     LogWarning(StrCat("the server at ", *in_doubt, " may have taken over; sending clients there"));
   }

@@ -34,6 +34,8 @@ class Failsafe {
   void Stop() { checks_.Stop(); }
 
   bool is_active() const { return is_active_; }
+  // It lacks the store, and another server may have taken over.
+  bool is_in_doubt() const { return is_in_doubt_; }
   // The addresses of those that answered the last request.
   std::vector<std::string> running_standbys() const;
 
@@ -43,6 +45,7 @@ class Failsafe {
   std::optional<std::string> AskStandbys(const std::vector<std::string>& addresses);
 
   std::atomic<bool> is_active_ = false;
+  std::atomic<bool> is_in_doubt_ = false;
   absl::Time last_asked_ = absl::InfinitePast();  // of the thread alone
   // Of the thread alone. A refused connection means something only where an address has worked.
   std::set<std::string> known_standbys_;

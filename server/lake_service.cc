@@ -198,6 +198,10 @@ absl::Status LakeService::OpenStore() {
                               .log_retention = options_.log_retention,
                               .columnar_cache_bytes = options_.columnar_cache_bytes,
                               .is_failsafe_active = [this] { return failsafe_.is_active(); }};
+  // The fault of one lake's log does not count.
+  how.has_stepped_down = [this] {
+    return failsafe_.is_in_doubt() && !shared_->status().store_error.ok();
+  };
   if (options_.lakes.empty()) {
     VARVE_ASSIGN_OR_RETURN(shared_, SharedCatalogSet::Open(std::move(how)));
     users_ = only_ = std::make_shared<sql::Database>(shared_);

@@ -81,6 +81,11 @@ class StoreOutageTest(OperationTest):
         self.a.relay.is_cut = False
         wait(lambda: self.a.numbers() == [(1,), (4,)])
 
+    def test_an_idle_writer_without_the_store_sends_clients_to_its_successor(self):
+        self.a.relay.is_cut = True
+        wait(lambda: self.b.sql("INSERT INTO t VALUES (2)") == [], "a failover")
+        wait(lambda: self.run_on_primary("TABLE t ORDER BY n") == (self.b.port, [(1,), (2,)]))
+
     def test_health_has_no_gap_while_the_writer_steps_down(self):
         self.a.relay.is_cut = self.b.relay.is_cut = True
         answers = []
