@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -30,6 +31,8 @@ struct RefAncestry {
   struct Publication {
     uint64_t until = 0;
     std::set<std::string> except;
+    // By table: the row ids that the merge has given out on main, [first, second).
+    std::map<std::string, std::pair<int64_t, int64_t>> row_ids;
   };
 
   Csn line = 0;  // identifies the branch across its updates

@@ -30,6 +30,8 @@ RefAncestry ParseAncestry(const proto::StoredAncestry& stored, Csn fork) {
     ancestry.inherited.push_back({run.line(), run.until()});
   for (const auto& part : stored.published()) {
     ancestry.published.push_back({part.until(), {part.except().begin(), part.except().end()}});
+    for (const auto& ids : part.row_ids())
+      ancestry.published.back().row_ids[ids.table()] = {ids.begin(), ids.end()};
   }
   return ancestry;
 }
@@ -48,6 +50,12 @@ proto::StoredAncestry StoredAncestryOf(const RefAncestry& ancestry, Csn fork) {
     auto& added = *stored.add_published();
     added.set_until(part.until);
     added.mutable_except()->Add(part.except.begin(), part.except.end());
+    for (const auto& [table, range] : part.row_ids) {
+      auto& ids = *added.add_row_ids();
+      ids.set_table(table);
+      ids.set_begin(range.first);
+      ids.set_end(range.second);
+    }
   }
   stored.mutable_discarded()->Add(ancestry.discarded.begin(), ancestry.discarded.end());
   return stored;

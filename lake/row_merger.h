@@ -54,6 +54,9 @@ struct RowMergeRequest {
   RowIdentity identity = RowIdentity::kIdUnlessSorted;
   // The target has deleted rows after this snapshot. Values must not confuse them with equal ones.
   std::optional<SnapshotId> deletes_after;
+  // Unless it is empty: of the target's rows from `first_row_id` on, only those with ids in these
+  // ranges can be rows of the side. The others are its own, even if they have equal values.
+  std::vector<std::pair<int64_t, int64_t>> shared_row_ids;
   int64_t snapshot_shift = 0;
   // The side has given out the row ids from this one on, and they move by so much.
   int64_t first_row_id = std::numeric_limits<int64_t>::max();

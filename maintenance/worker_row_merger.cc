@@ -65,6 +65,11 @@ absl::Status AllowForExchangedIds(const RowMergeRequest& request, proto::MergeJo
                          ReadNextRowId(request.target->view, request.target->table));
   job->set_spare_row_id(std::max(next + request.row_id_shift, of_target));
   job->set_keeps_old_ids(!on_side && !on_target);
+  for (const auto& [begin, end] : request.shared_row_ids) {
+    proto::MergeJob::RowIds& ids = *job->add_shared_row_ids();
+    ids.set_begin(begin);
+    ids.set_end(end);
+  }
   return absl::OkStatus();
 }
 

@@ -42,7 +42,7 @@ Ref RelativeAfterMerge(const Ref& merged, const TakenPart& part, Ref relative) {
   const std::optional<uint64_t> common = CountCommonSnapshots(merged, relative);
   if (common.has_value() && *common > ancestry.skipped) {
     RefAncestry::Publication& added = ancestry.published.emplace_back(
-        RefAncestry::Publication{*common, merged.ancestry.discarded});
+        RefAncestry::Publication{*common, merged.ancestry.discarded, part.row_ids});
     added.except.insert(part.discarded.begin(), part.discarded.end());
     return relative;
   }
@@ -64,6 +64,15 @@ std::optional<SnapshotId> PublishedUntil(const Ref& ref, const std::string& obje
   }
   if (last <= ref.ancestry.skipped) return std::nullopt;
   return ref.start + (last - ref.ancestry.skipped);
+}
+
+std::vector<std::pair<int64_t, int64_t>> PublishedRowIds(const Ref& ref, const std::string& table) {
+  std::vector<std::pair<int64_t, int64_t>> ranges;
+  for (const RefAncestry::Publication& part : ref.ancestry.published) {
+    if (const auto found = part.row_ids.find(table); found != part.row_ids.end())
+      ranges.push_back(found->second);
+  }
+  return ranges;
 }
 
 }  // namespace varve

@@ -6,9 +6,13 @@
 // Thread-safety: pure functions.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "catalog/ref_set.h"
 
@@ -20,7 +24,8 @@ struct TakenPart {
   SnapshotId first_change = 0;  // the first snapshot of which it has taken something
   SnapshotId head = 0;
   bool is_squashed = false;
-  std::set<std::string> discarded;  // objects
+  std::set<std::string> discarded;                             // objects
+  std::map<std::string, std::pair<int64_t, int64_t>> row_ids;  // as in RefAncestry::Publication
 };
 
 // Of a new ref that starts at one of the source's own snapshots.
@@ -34,5 +39,7 @@ Ref RelativeAfterMerge(const Ref& merged, const TakenPart& part, Ref relative);
 
 // The last own snapshot whose changes to the object main has from another branch.
 std::optional<SnapshotId> PublishedUntil(const Ref& ref, const std::string& object);
+// The ranges of ids that other branches' rows of the table have got there. Empty: it is not known.
+std::vector<std::pair<int64_t, int64_t>> PublishedRowIds(const Ref& ref, const std::string& table);
 
 }  // namespace varve

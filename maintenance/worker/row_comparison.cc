@@ -216,6 +216,13 @@ absl::Status RowComparison::LocateInTarget() {
       VARVE_RETURN_IF_ERROR(LoadPlaces(i, needs_all ? "true" : "_varve_id IN (FROM sought)"));
     }
   }
+  if (!job_.shared_row_ids().empty()) {
+    std::string removal = "DELETE FROM places WHERE row_id >= first_id()";
+    for (const auto& ids : job_.shared_row_ids()) {
+      StrAppend(&removal, " AND NOT (row_id >= ", ids.begin(), " AND row_id < ", ids.end(), ")");
+    }
+    VARVE_RETURN_IF_ERROR(duckdb_->Execute(removal));
+  }
   VARVE_RETURN_IF_ERROR(
       duckdb_->Execute("CREATE TABLE live AS FROM places ANTI JOIN (FROM spans WHERE input IN "
                        "(SELECT input FROM places)) USING (input, pos) "

@@ -11,6 +11,8 @@
 #include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
 #include "lake/access/row_delta.h"
+#include "lake/stored_rows.h"
+#include "refs/ancestry.h"
 #include "refs/merge/conflicts.h"
 #include "refs/merge/ended_files.h"
 #include "refs/merge/equal_changes.h"
@@ -18,6 +20,7 @@
 #include "refs/merge/left_out.h"
 #include "refs/merge/lost_files.h"
 #include "refs/merge/merge_states.h"
+#include "refs/merge/object_changes.h"
 #include "refs/merge/object_definition.h"
 #include "refs/merge/published.h"
 #include "refs/merge/row_counts.h"
@@ -156,6 +159,12 @@ class MergePlanner {
         VARVE_ASSIGN_OR_RETURN(later_, LaterCommits::Read(sides_.main, common));
       }
       if (later_->MayHaveDeleted(*on_main)) request.deletes_after = common;
+      VARVE_ASSIGN_OR_RETURN(const bool is_sorted, WasSorted(sides_.main, *on_main));
+      if (sides_.published.contains(table) &&
+          !(is_sorted && later_->MayHaveMergedFiles(*on_main))) {
+        VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides_.branch, table));
+        request.shared_row_ids = PublishedRowIds(*sides_.ref, key);
+      }
     }
     const auto drop = changes_.dropped_tables.find(table);
     if (drop != changes_.dropped_tables.end()) request.until = drop->second;
@@ -240,6 +249,16 @@ class MergePlanner {
     return Forget(taken_back);
   }
 
+  // For the relatives of the branch, which have the same rows under other ids.
+  absl::Status NoteRowIds(int64_t table) {
+    VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides_.branch, table));
+    VARVE_ASSIGN_OR_RETURN(const int64_t first, ReadNextRowId(sides_.fork, table));
+    VARVE_ASSIGN_OR_RETURN(const int64_t next, ReadNextRowId(sides_.branch, table));
+    const int64_t by = plan_.shifts.OfRowIds(table).by;
+    plan_.part.row_ids[key] = {std::max<int64_t>(first, 0) + by, next + by};
+    return absl::OkStatus();
+  }
+
   absl::Status Report() {
     MergeReport& report = plan_.report;
     report.head = sides_.branch.last_snapshot();
@@ -251,7 +270,10 @@ class MergePlanner {
     VARVE_ASSIGN_OR_RETURN(report.objects, CompareOptions(sides_, changes_));
     for (auto& [id, object] : objects_) {
       const int64_t growth = object.rows_added - object.rows_deleted;
-      if (object.kind == "table") plan_.growth[id] = {growth, growth};
+      if (object.kind == "table") {
+        plan_.growth[id] = {growth, growth};
+        VARVE_RETURN_IF_ERROR(NoteRowIds(id));
+      }
       if (!object.branch.empty() || !object.conflict.empty()) {
         report.objects.push_back(std::move(object));
       }

@@ -1,6 +1,7 @@
 """Merges are decided by three states and by names: replacements, equal changes, stacks, and branches of the past."""
 
 import contextlib
+import itertools
 import os
 from unittest import mock
 
@@ -230,13 +231,29 @@ class ReplacementTest(StatesCase):
             self.assertEqual(self.on("m", "FROM u WHERE i < 5 OR i >= 500 ORDER BY i"),
                              [(0, "v0"), (1, "child"), (4, "v4"), (500, "v500")])
 
+    def test_a_stack_leaves_equal_rows_of_main_alone(self):
+        for rows, flags in itertools.product((3, 30), ((), ("--squash",))):
+            with self.subTest(rows=rows, flags=flags):
+                self.diverge(insert("t", 0, rows), insert("t", 0, rows), "CREATE TABLE t (i INT, s TEXT);")
+                own = self.on("m", "SELECT rowid, * FROM t ORDER BY ALL")
+                for name in "cd":
+                    self.varve("branch", "create", name, "--from=b")
+                self.on("b", "DELETE FROM t WHERE i = 1")
+                for name, key in ("c", 1), ("d", 2):
+                    self.server.attach(f"{self.lake}@{name}").sql(f"DELETE FROM t WHERE i = {key}")
+                self.varve("merge", "b", *flags)
+                self.assertRaises(CommandError, self.varve, "merge", "c")
+                self.varve("merge", "d")
+                self.assertEqual(self.on("m", f"SELECT rowid, * FROM t WHERE rowid < {rows} ORDER BY ALL"), own)
+                self.assertEqual(self.on("m", "SELECT count(i + 1) FROM t"), [(2 * rows - 2,)])
+
     def test_a_stack_is_refused_if_deletes_of_equal_rows_may_have_expired(self):
         self.diverge(insert("u", 500, 20), insert("u", 1000, 20))
         self.branch("child", "--from=b")
         self.on("b", "DELETE FROM u WHERE i = 1002")
         self.merge("b")
         self.on("m", "DELETE FROM u WHERE i = 1002;" + insert("u", 1002, 1) + FLUSH + EXPIRE)
-        self.assertRaisesRegex(CommandError, "cannot be told apart", self.varve, "merge", "child")
+        self.assertRaisesRegex(CommandError, "both sides have changed the row", self.varve, "merge", "child")
 
     def test_unmerge_refuses_a_row_that_was_updated_since(self):
         self.diverge("", insert("t", 500, 50))
