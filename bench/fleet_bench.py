@@ -90,8 +90,8 @@ def await_settled(pair: Any, open_lakes: int) -> None:
     """Until both servers have visited every lake."""
     pair.await_ready()
     for _ in range(3):
-        harness.eventually(lambda: not time.sleep(1) and all(
-            node.metric('lakes{state="open"}') <= open_lakes for node in pair.nodes))
+        time.sleep(1)
+        harness.eventually(lambda: all(node.metric('lakes{state="open"}') <= open_lakes for node in pair.nodes))
 
 
 def report_idle_requests(pair: Any, lakes: int) -> None:
@@ -141,8 +141,8 @@ def run(folder: Path, lakes: int, busy: int, rounds: int) -> None:
         pair.start()
         with reporting_peaks(pair):
             with concurrent.futures.ThreadPoolExecutor(3) as pool:
-                list(pool.map(lambda name: pair.create(
-                    name, f"CREATE TABLE lake.t AS SELECT 0 AS n FROM range({FILE_ROWS})"), names))
+                first_rows = f"CREATE TABLE lake.t AS SELECT 0 AS n FROM range({FILE_ROWS})"
+                list(pool.map(pair.create, names, itertools.repeat(first_rows)))
             report_idle_requests(pair, lakes)
             with writing(pair, names[:busy]) as writers:
                 report_closed_lakes(pair, names[busy:], "beside the busy ones")

@@ -270,12 +270,38 @@ absl::Status RowComparison::LocateByValues() {
       "DELETE FROM revived WHERE row_id IN (SELECT row_id FROM new_ids)"));
 }
 
+// Whether the side ends a relative's row, and the target has another one with the same values. They
+// may yet differ: in a dropped column, or in the merge that has brought them.
+absl::StatusOr<bool> RowComparison::HasUnclaimedTwins() {
+  VARVE_RETURN_IF_ERROR(
+      duckdb_->Execute("CREATE TABLE of_relatives AS FROM ended ANTI JOIN taken_back USING "
+                       "(row_id) WHERE row_id >= first_id(); "
+                       "CREATE TABLE others AS FROM live ANTI JOIN located USING (input, pos) "
+                       "WHERE row_id >= first_id() AND EXISTS (FROM of_relatives)"));
+  VARVE_RETURN_IF_ERROR(
+      values_.Digest("SELECT input, pos FROM of_relatives UNION ALL SELECT input, pos FROM others",
+                     job_.target_columns()));
+  VARVE_ASSIGN_OR_RETURN(const std::string equal,
+                         QueryText(duckdb_,
+                                   "SELECT 1 FROM (SELECT digest FROM of_relatives JOIN digests "
+                                   "USING (input, pos) INTERSECT "
+                                   "SELECT digest FROM others JOIN digests USING (input, pos))"));
+  return !equal.empty();
+}
+
 // A row that was found by its values may be another one, if the target has deleted an equal row.
 // Where ids below first_id() are stable, only one on the same side of it can be confused.
 absl::StatusOr<bool> RowComparison::MayConfuseRows() {
-  if (!job_.has_spare_row_id() || !job_.has_whole_target() || !job_.has_deletes_after())
-    return false;
-  VARVE_ASSIGN_OR_RETURN(const std::string found, QueryText(duckdb_, "FROM found"));
+  if (!job_.has_spare_row_id() || !job_.has_whole_target()) return false;
+  VARVE_ASSIGN_OR_RETURN(const bool has_twins, HasUnclaimedTwins());
+  if (has_twins || !job_.has_deletes_after()) return has_twins;
+  // Without the ranges, even a row with the same id may be the target's own.
+  VARVE_ASSIGN_OR_RETURN(
+      const std::string found,
+      QueryText(duckdb_, StrCat("SELECT 1 FROM found",
+                                job_.shared_row_ids().empty()
+                                    ? " UNION ALL SELECT 1 FROM ended WHERE row_id >= first_id()"
+                                    : "")));
   if (found.empty() || job_.has_expired_deletes()) return !found.empty();
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
       "CREATE TABLE gone AS SELECT input, pos, row_id FROM places JOIN sources USING (input) "
@@ -361,8 +387,13 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
 
   VARVE_RETURN_IF_ERROR(LocateInTarget());
   if (!job_.has_whole_target()) {
-    VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> unlocated,
-                           QueryNumbers(duckdb_, "FROM sought ANTI JOIN located USING (row_id)"));
+    VARVE_ASSIGN_OR_RETURN(
+        const std::vector<int64_t> unlocated,
+        QueryNumbers(duckdb_,
+                     StrCat("FROM sought ANTI JOIN located USING (row_id)",
+                            job_.has_spare_row_id()
+                                ? " UNION SELECT row_id FROM ended WHERE row_id >= first_id()"
+                                : "")));
     result->mutable_unlocated()->Add(unlocated.begin(), unlocated.end());
     if (!unlocated.empty()) return false;
   }

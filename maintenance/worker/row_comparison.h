@@ -45,6 +45,7 @@ class RowComparison {
   absl::Status Count(proto::MergeResult* result);
   absl::Status LocateInTarget();
   absl::Status LocateByValues();
+  absl::StatusOr<bool> HasUnclaimedTwins();
   absl::StatusOr<bool> MayConfuseRows();
   absl::Status RemoveAgreedChanges();
   absl::Status Renumber();

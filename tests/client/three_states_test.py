@@ -247,6 +247,19 @@ class ReplacementTest(StatesCase):
                 self.assertEqual(self.on("m", f"SELECT rowid, * FROM t WHERE rowid < {rows} ORDER BY ALL"), own)
                 self.assertEqual(self.on("m", "SELECT count(i + 1) FROM t"), [(2 * rows - 2,)])
 
+    def test_a_stack_is_refused_where_main_has_rows_that_look_like_the_one_it_deletes(self):
+        empty, load = "CREATE TABLE t (i INT, s TEXT);", "INSERT INTO t SELECT range, 's' || range FROM range(12)"
+        for base, on_parent, before, after in (
+                (empty, "INSERT INTO t VALUES (1, 'a'), (1, 's1')", insert("t", 5, 1), "ALTER TABLE t DROP s"),
+                (empty + "ALTER TABLE t SET SORTED BY (i DESC)", load, load,
+                 "DELETE FROM t WHERE rowid >= 12; INSERT INTO t FROM t;" + COMPACT)):
+            self.diverge(before, on_parent, base)
+            self.branch("child", "--from=b")
+            self.on("b", "DELETE FROM t WHERE s = 's1'")
+            self.merge("b")
+            self.on("m", after)
+            self.assertRaisesRegex(CommandError, "cannot be told apart", self.varve, "merge", "child")
+
     def test_a_stack_is_refused_if_deletes_of_equal_rows_may_have_expired(self):
         self.diverge(insert("u", 500, 20), insert("u", 1000, 20))
         self.branch("child", "--from=b")
