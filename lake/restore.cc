@@ -1,7 +1,7 @@
 // Restoring one table, one schema, or all.
 
 #include "lake/restore.h"
-#include "lake/retract/audit_actions.h"
+#include "catalog/audit_actions.h"
 
 #include <algorithm>
 #include <utility>

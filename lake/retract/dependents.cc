@@ -7,10 +7,10 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/audit.h"
+#include "catalog/audit_actions.h"
 #include "catalog/name_index.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/definitions.h"
-#include "lake/retract/audit_actions.h"
 #include "relations/inlined_names.h"
 #include "relations/payload_codec.h"
 

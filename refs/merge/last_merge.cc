@@ -10,10 +10,10 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/audit.h"
+#include "catalog/audit_actions.h"
 #include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
 #include "lake/fold_snapshot.h"
-#include "lake/retract/audit_actions.h"
 
 namespace varve {
 
