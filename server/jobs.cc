@@ -25,6 +25,7 @@
 #include "maintenance/fold_runner.h"
 #include "maintenance/maintenance.h"
 #include "refs/lifecycle.h"
+#include "store/small_files.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -270,6 +271,15 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
         .run =
             [](const JobRun& run) {
               return ExciseExpiredRows(run.catalog, run.is_cancelled).status();
+            }}},
+      {true,
+       {.name = "merging of small row store files",
+        .period = Every(kOften),
+        .runs_on_followers = true,
+        .run =
+            [](const JobRun& run) {
+              const std::shared_ptr<RowStore> store = run.catalog->LatestState()->store;
+              return store->read_only() ? absl::OkStatus() : MergeSmallFiles(store.get());
             }}},
       {true,
        {.name = "ownership",
