@@ -20,27 +20,46 @@
 namespace varve {
 
 // What a ref has in common with the other refs of its family (refs/ancestry.h). Own snapshots are
-// counted from 1 along a stack of branches, because an update gives them other ids.
+// counted from 1 along a stack of branches, and the own rows of each table from 0, because an
+// update gives them other ids. These numbers are their ordinals.
 struct RefAncestry {
+  using RowCounts = std::map<std::string, int64_t>;  // by table
   // The snapshots up to `until` that no earlier run covers were committed on one branch.
   struct Run {
     Csn line = 0;
     uint64_t until = 0;
+    RowCounts rows;  // the ordinals that it had given out
   };
   // Main has the snapshots up to `until` from another branch, but for the changes to some objects.
   struct Publication {
     uint64_t until = 0;
     std::set<std::string> except;
-    // By table: the row ids that the merge has given out on main, [first, second).
-    std::map<std::string, std::pair<int64_t, int64_t>> row_ids;
   };
+  // An update has kept only the net change that the snapshots from `first` to `last` made to an
+  // object. None of them but the last can be a merge base.
+  struct Joined {
+    uint64_t first = 0;
+    uint64_t last = 0;
+    std::string name;
+  };
+  // The rows with the ordinals [begin, end) have the ids from `id` on, on main.
+  struct RowSpan {
+    int64_t begin = 0;
+    int64_t end = 0;
+    int64_t id = 0;
+  };
+  using RowSpans = std::map<std::string, std::vector<RowSpan>>;  // by table; they do not overlap
 
   Csn line = 0;  // identifies the branch across its updates
   std::vector<Run> inherited;
   uint64_t skipped = 0;   // those before its first own snapshot
   uint64_t squashed = 0;  // how many of these that snapshot contains
   std::vector<Publication> published;
-  std::set<std::string> discarded;  // the objects that its updates have left out
+  // The objects that its updates have left out, with the last snapshot that lacks their changes.
+  std::map<std::string, int64_t> discarded;
+  std::vector<Joined> joined;
+  RowCounts skipped_rows;  // those before its first own row
+  RowSpans merged_rows;    // by other branches, since its last update
 };
 
 struct Ref {

@@ -21,18 +21,36 @@ namespace {
 // Keeps releases that know only the fork from merging a ref with another base.
 constexpr std::string_view kObstacleOfOtherBase = "only a later release knows its merge base";
 
+using StoredCounts = google::protobuf::RepeatedPtrField<proto::StoredAncestry::Count>;
+
+std::map<std::string, int64_t> ParseCounts(const StoredCounts& stored) {
+  std::map<std::string, int64_t> counts;
+  for (const auto& one : stored) counts[one.object()] = one.count();
+  return counts;
+}
+
+void StoreCounts(const std::map<std::string, int64_t>& counts, StoredCounts* stored) {
+  for (const auto& [object, count] : counts) {
+    auto& added = *stored->Add();
+    added.set_object(object);
+    added.set_count(count);
+  }
+}
+
 RefAncestry ParseAncestry(const proto::StoredAncestry& stored, Csn fork) {
   RefAncestry ancestry{.line = stored.line() == 0 ? fork : stored.line(),
                        .skipped = stored.skipped(),
                        .squashed = stored.squashed(),
-                       .discarded = {stored.discarded().begin(), stored.discarded().end()}};
+                       .discarded = ParseCounts(stored.discarded()),
+                       .skipped_rows = ParseCounts(stored.skipped_rows())};
   for (const auto& run : stored.inherited())
-    ancestry.inherited.push_back({run.line(), run.until()});
-  for (const auto& part : stored.published()) {
+    ancestry.inherited.push_back({run.line(), run.until(), ParseCounts(run.rows())});
+  for (const auto& part : stored.published())
     ancestry.published.push_back({part.until(), {part.except().begin(), part.except().end()}});
-    for (const auto& ids : part.row_ids())
-      ancestry.published.back().row_ids[ids.table()] = {ids.begin(), ids.end()};
-  }
+  for (const auto& steps : stored.joined())
+    ancestry.joined.push_back({steps.first(), steps.last(), steps.name()});
+  for (const auto& span : stored.merged_rows())
+    ancestry.merged_rows[span.table()].push_back({span.begin(), span.end(), span.id()});
   return ancestry;
 }
 
@@ -43,6 +61,7 @@ proto::StoredAncestry StoredAncestryOf(const RefAncestry& ancestry, Csn fork) {
     auto& added = *stored.add_inherited();
     added.set_line(run.line);
     added.set_until(run.until);
+    StoreCounts(run.rows, added.mutable_rows());
   }
   stored.set_skipped(ancestry.skipped);
   stored.set_squashed(ancestry.squashed);
@@ -50,14 +69,24 @@ proto::StoredAncestry StoredAncestryOf(const RefAncestry& ancestry, Csn fork) {
     auto& added = *stored.add_published();
     added.set_until(part.until);
     added.mutable_except()->Add(part.except.begin(), part.except.end());
-    for (const auto& [table, range] : part.row_ids) {
-      auto& ids = *added.add_row_ids();
-      ids.set_table(table);
-      ids.set_begin(range.first);
-      ids.set_end(range.second);
+  }
+  StoreCounts(ancestry.discarded, stored.mutable_discarded());
+  for (const RefAncestry::Joined& steps : ancestry.joined) {
+    auto& added = *stored.add_joined();
+    added.set_first(steps.first);
+    added.set_last(steps.last);
+    added.set_name(steps.name);
+  }
+  StoreCounts(ancestry.skipped_rows, stored.mutable_skipped_rows());
+  for (const auto& [table, spans] : ancestry.merged_rows) {
+    for (const RefAncestry::RowSpan& span : spans) {
+      auto& added = *stored.add_merged_rows();
+      added.set_table(table);
+      added.set_begin(span.begin);
+      added.set_end(span.end);
+      added.set_id(span.id);
     }
   }
-  stored.mutable_discarded()->Add(ancestry.discarded.begin(), ancestry.discarded.end());
   return stored;
 }
 

@@ -29,7 +29,13 @@ namespace varve {
 enum class RowIdentity : uint8_t {
   kId,
   kIdUnlessSorted,  // DuckDB's merge of a sorted table makes rows exchange their ids
-  kValues,          // the target has given the rows other ids
+};
+
+// The side's row ids [begin, end), and how much higher they are in the target.
+struct RowIdRange {
+  int64_t begin = 0;
+  int64_t end = 0;
+  int64_t shift = 0;
 };
 
 struct RowMergeRequest {
@@ -54,13 +60,12 @@ struct RowMergeRequest {
   RowIdentity identity = RowIdentity::kIdUnlessSorted;
   // The target has deleted rows after this snapshot. Values must not confuse them with equal ones.
   std::optional<SnapshotId> deletes_after;
-  // Unless it is empty: of the target's rows from `first_row_id` on, only those with ids in these
-  // ranges can be rows of the side. The others are its own, even if they have equal values.
-  std::vector<std::pair<int64_t, int64_t>> shared_row_ids;
   int64_t snapshot_shift = 0;
   // The side has given out the row ids from this one on, and they move by so much.
   int64_t first_row_id = std::numeric_limits<int64_t>::max();
   int64_t row_id_shift = 0;
+  // But for these, which the target knows from another branch. They need RowIdentity::kId.
+  std::vector<RowIdRange> shared_row_ids;
   // What the target can take over. Other rows of the side are written to new files.
   bool may_keep_files = false;
   std::set<std::string> keepable_inlined;  // relations
@@ -104,6 +109,7 @@ struct RowMergeResult {
   int64_t stored_rows = 0;
   int64_t stored_bytes = 0;
   int64_t spare_row_ids_used = 0;  // after those that the two sides have given out
+  bool has_lost_steps = false;     // a change that was taken back is left out of the history
   // All new data and delete files: what the merger calls them, by their full paths.
   std::map<std::string, std::string> uploads;
 

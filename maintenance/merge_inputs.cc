@@ -22,6 +22,22 @@ int64_t SnapshotInJob(const ReadView& view, SnapshotId snapshot) {
   return snapshot == view.last_snapshot() ? kLatestInJob : static_cast<int64_t>(snapshot);
 }
 
+// nullopt: the row is new to the target.
+std::optional<int64_t> KnownIdInTarget(const RowMergeRequest& request, int64_t id) {
+  if (id < request.first_row_id) return id;
+  for (const RowIdRange& range : request.shared_row_ids) {
+    if (range.begin <= id && id < range.end) return id + range.shift;
+  }
+  return std::nullopt;
+}
+
+// The first id from which all rows of the side are new to the target.
+int64_t FirstUnknownId(const RowMergeRequest& request) {
+  int64_t first = request.first_row_id;
+  for (const RowIdRange& range : request.shared_row_ids) first = std::max(first, range.end);
+  return first;
+}
+
 TableFile WithLastDeletes(TableFile file) {
   std::erase_if(file.delete_files, [&](const StoredFile& one) { return one.end < file.data.end; });
   return file;
@@ -122,6 +138,7 @@ absl::Status MergeInputs::AddTargetRows(absl::FunctionRef<bool(int64_t row_id)> 
                                           dropped = std::max(dropped, version.end());
                                           return absl::OkStatus();
                                         }));
+  if (!IsCurrent(dropped)) role.set_sought(proto::MergeInput::ENDED);
   const auto is_stored = [&](const VisitedRow& row) {
     return row.is_live() && (IsCurrent(dropped) || row.begin() >= dropped) && is_chosen(row.Key(0));
   };
@@ -147,7 +164,8 @@ absl::Status MergeInputs::AddChangesOfSide(proto::MergeJob* job) {
     const bool is_first = seen_paths.insert(file.data.path).second;
     if (!HasChanged(file)) {
       if (IsVisible(file.data.begin, file.data.end, request_.base)) {
-        unchanged_paths_.insert(file.data.path);
+        unchanged_paths_[file.data.path] |=
+            !file.delete_files.empty() || !file.inlined_deletes.empty();
       }
       continue;
     }
@@ -155,7 +173,7 @@ absl::Status MergeInputs::AddChangesOfSide(proto::MergeJob* job) {
         request_.may_keep_files && (goes_back ? !live_paths.contains(file.data.path)
                                               : is_first && file.data.begin > request_.base);
     if (may_keep && file.data.end >= request_.until && file.delete_files.empty() &&
-        file.inlined_deletes.empty() && file.row_id_start >= request_.first_row_id) {
+        file.inlined_deletes.empty() && file.row_id_start >= FirstUnknownId(request_)) {
       VARVE_ASSIGN_OR_RETURN(const bool is_appended, IsFileOfInsert(side, request_.table, file));
       if (is_appended) {
         appended_.push_back(file);
@@ -168,7 +186,7 @@ absl::Status MergeInputs::AddChangesOfSide(proto::MergeJob* job) {
   }
   const auto has_changed = [&](const VisitedRow& row) {
     if (!IsBetween(row.begin()) && !IsBetween(row.end())) return false;
-    if (row.Key(0) < request_.first_row_id) inlined_ids_.insert(row.Key(0));
+    if (const auto id = KnownIdInTarget(request_, row.Key(0))) inlined_ids_.insert(*id);
     return true;
   };
   return AddInlined({side, request_.table}, role, has_changed, job);
@@ -248,8 +266,10 @@ absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
   proto::MergeInput role;
   role.set_is_target(true);
   for (const auto& [id, file] : of_target) {
-    if (unchanged_paths_.contains(file.data.path)) continue;
-    if (file.is_live() && changed_paths_.contains(file.data.path)) {
+    if (const auto unchanged = unchanged_paths_.find(file.data.path);
+        unchanged != unchanged_paths_.end()) {
+      if (unchanged->second && file.is_live()) files_with_deletes_.push_back(WithLastDeletes(file));
+    } else if (file.is_live() && changed_paths_.contains(file.data.path)) {
       VARVE_RETURN_IF_ERROR(AddFile(target, WithLastDeletes(file), role, job));
     } else if (file.is_live() || file.data.end > request_.deletes_after.value_or(kNoEnd)) {
       other_files_.push_back(WithLastDeletes(file));
@@ -268,12 +288,11 @@ absl::Status MergeInputs::NoteDeletesOfTarget(proto::MergeJob* job) const {
   return absl::OkStatus();
 }
 
-absl::Status MergeInputs::AddRestOfTarget(const std::set<int64_t>& row_ids, proto::MergeJob* job) {
+absl::Status MergeInputs::AddRestOfTarget(const proto::MergeResult& result, proto::MergeJob* job) {
+  const std::set<int64_t> row_ids(result.unlocated().begin(), result.unlocated().end());
   assert(request_.target.has_value() && !row_ids.empty());
   const bool may_be_any = job->has_spare_row_id();
-  const int64_t last_id = request_.identity == RowIdentity::kValues ? INT64_MAX
-                          : may_be_any                              ? request_.first_row_id - 1
-                                                                    : *row_ids.rbegin();
+  const int64_t last_id = may_be_any ? request_.first_row_id - 1 : *row_ids.rbegin();
   VARVE_RETURN_IF_ERROR(NoteDeletesOfTarget(job));
   const bool needs_deleted = job->has_deletes_after() && !job->has_expired_deletes();
   proto::MergeInput role;
@@ -284,6 +303,13 @@ absl::Status MergeInputs::AddRestOfTarget(const std::set<int64_t>& row_ids, prot
                            IsFileOfInsert(request_.target->view, request_.target->table, file));
     if (is_of_insert && file.row_id_start > last_id) continue;
     VARVE_RETURN_IF_ERROR(AddFile(request_.target->view, file, role, job));
+  }
+  if (result.revives_rows()) {
+    proto::MergeInput of_revived = role;
+    of_revived.set_sought(proto::MergeInput::REVIVED);
+    for (const TableFile& file : std::exchange(files_with_deletes_, {})) {
+      VARVE_RETURN_IF_ERROR(AddFile(request_.target->view, file, of_revived, job));
+    }
   }
   const auto may_be_sought = [&](int64_t id) {
     return (may_be_any ? id <= last_id : row_ids.contains(id)) && !inlined_ids_.contains(id);

@@ -39,8 +39,8 @@ class MergeInputs {
 
   // Adds what the side has changed, and the same files and inlined rows of the target.
   absl::Status AddChanged(proto::MergeJob* job);
-  // Adds what else of the target may have these rows. Requires: AddChanged has succeeded.
-  absl::Status AddRestOfTarget(const std::set<int64_t>& row_ids, proto::MergeJob* job);
+  // Adds what else of the target may have the unlocated rows. Requires: AddChanged has succeeded.
+  absl::Status AddRestOfTarget(const proto::MergeResult& result, proto::MergeJob* job);
 
   const Input& at(int32_t input) const { return inputs_.at(input); }
   // The side's files that have only new rows and no deletes, and so need not be read.
@@ -71,9 +71,12 @@ class MergeInputs {
   std::vector<Input> inputs_;
   std::vector<TableFile> appended_;
   std::set<std::string> changed_paths_;
-  std::set<std::string> unchanged_paths_;  // of the side's files that are live at the base
-  std::vector<TableFile> other_files_;     // the target's that are no inputs yet
-  std::set<int64_t> inlined_ids_;          // that were looked for in the target
+  // Of the side's files that are live at the base: whether they have deletes.
+  std::map<std::string, bool> unchanged_paths_;
+  std::vector<TableFile>
+      files_with_deletes_;              // those in the target, which may have taken them back
+  std::vector<TableFile> other_files_;  // the target's that are no inputs yet
+  std::set<int64_t> inlined_ids_;       // that were looked for in the target
 };
 
 }  // namespace varve

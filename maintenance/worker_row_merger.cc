@@ -56,20 +56,15 @@ void DescribeEpochs(const RowMergeRequest& request, const ColumnHistories& colum
 // Requires: the request has a target.
 absl::Status AllowForExchangedIds(const RowMergeRequest& request, proto::MergeJob* job) {
   if (request.identity == RowIdentity::kId) return absl::OkStatus();
+  assert(request.shared_row_ids.empty());
   VARVE_ASSIGN_OR_RETURN(const bool on_side, WasSorted(request.side, request.table));
   VARVE_ASSIGN_OR_RETURN(const bool on_target,
                          WasSorted(request.target->view, request.target->table));
-  if (!on_side && !on_target && request.identity != RowIdentity::kValues) return absl::OkStatus();
+  if (!on_side && !on_target) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const int64_t next, ReadNextRowId(request.side, request.table));
   VARVE_ASSIGN_OR_RETURN(const int64_t of_target,
                          ReadNextRowId(request.target->view, request.target->table));
   job->set_spare_row_id(std::max(next + request.row_id_shift, of_target));
-  job->set_keeps_old_ids(!on_side && !on_target);
-  for (const auto& [begin, end] : request.shared_row_ids) {
-    proto::MergeJob::RowIds& ids = *job->add_shared_row_ids();
-    ids.set_begin(begin);
-    ids.set_end(end);
-  }
   return absl::OkStatus();
 }
 
@@ -220,8 +215,7 @@ class WorkerRowMerger : public RowMerger {
     if (!inputs.appended().empty()) job.set_skips_if_unchanged(false);
     VARVE_ASSIGN_OR_RETURN(proto::MergeResult result, Ask(request, EngineFor(columns), &asked));
     if (!result.unlocated().empty()) {
-      VARVE_RETURN_IF_ERROR(
-          inputs.AddRestOfTarget({result.unlocated().begin(), result.unlocated().end()}, &job));
+      VARVE_RETURN_IF_ERROR(inputs.AddRestOfTarget(result, &job));
       job.set_has_whole_target(true);
       VARVE_ASSIGN_OR_RETURN(result, Ask(request, EngineFor(columns), &asked));
     }
@@ -231,6 +225,7 @@ class WorkerRowMerger : public RowMerger {
                         .conflict = ConflictOf(result)};
     for (const TableFile& file : inputs.appended()) rows.rows_added += file.data.rows;
     if (!rows.conflict.empty()) return rows;
+    rows.has_lost_steps = result.has_lost_steps();
     rows.spare_row_ids_used = result.spare_row_ids_used();
     MergedRowsBuilder builder(&job, &inputs, &of_both, &rows);
     for (const proto::MergedInput& merged : result.inputs()) builder.Add(merged);
@@ -320,6 +315,12 @@ class WorkerRowMerger : public RowMerger {
     if (request.until != kNoEnd) job->set_until(static_cast<int64_t>(request.until));
     job->set_first_row_id(request.first_row_id);
     job->set_row_id_shift(request.row_id_shift);
+    for (const RowIdRange& range : request.shared_row_ids) {
+      proto::MergeJob::RowIds& ids = *job->add_shared_row_ids();
+      ids.set_begin(range.begin);
+      ids.set_end(range.end);
+      ids.set_shift(range.shift);
+    }
     job->set_accepts_agreement(request.accepts_agreement);
     job->set_replaces_files(request.replaces_files);
     job->set_counts_by_values(request.only_counts && request.goal.has_value() &&

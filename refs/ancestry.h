@@ -1,5 +1,6 @@
-// Which own snapshots the refs of a family have in common, and which of them main has
-// (RefAncestry in catalog/ref_set.h). That makes the merge base of a stacked branch.
+// Which own snapshots and rows the refs of a family have in common, and which of them main has
+// (RefAncestry in catalog/ref_set.h). That makes the merge base of a stacked branch, and tells the
+// ids that its rows have on main.
 //
 // Objects are named by keys that no merge changes (KeyOfObject in merge/object_changes.h).
 //
@@ -11,10 +12,11 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "catalog/ref_set.h"
+#include "lake/row_merger.h"
+#include "refs/own_rows.h"
 
 namespace varve {
 
@@ -24,12 +26,16 @@ struct TakenPart {
   SnapshotId first_change = 0;  // the first snapshot of which it has taken something
   SnapshotId head = 0;
   bool is_squashed = false;
-  std::set<std::string> discarded;                             // objects
-  std::map<std::string, std::pair<int64_t, int64_t>> row_ids;  // as in RefAncestry::Publication
+  std::set<std::string> discarded;  // objects
+  std::vector<RefAncestry::Joined> joined;
+  OwnRowsByTable own_rows;
+  // By how much their ids have moved, for the tables whose row ids it has taken.
+  std::map<int64_t, int64_t> row_id_shifts;
 };
 
 // Of a new ref that starts at one of the source's own snapshots.
-RefAncestry AncestryAt(const Ref& source, SnapshotId snapshot, Csn fork);
+RefAncestry AncestryAt(const Ref& source, const OwnRowsByTable& own_rows, SnapshotId snapshot,
+                       Csn fork);
 
 // Of the branch's successor.
 RefAncestry AncestryAfterUpdate(const Ref& branch, const TakenPart& part);
@@ -39,7 +45,7 @@ Ref RelativeAfterMerge(const Ref& merged, const TakenPart& part, Ref relative);
 
 // The last own snapshot whose changes to the object main has from another branch.
 std::optional<SnapshotId> PublishedUntil(const Ref& ref, const std::string& object);
-// The ranges of ids that other branches' rows of the table have got there. Empty: it is not known.
-std::vector<std::pair<int64_t, int64_t>> PublishedRowIds(const Ref& ref, const std::string& table);
+// Those of the ref's own rows to which the merges of other branches have given ids on main.
+std::vector<RowIdRange> MergedRowIds(const Ref& ref, const OwnRows& rows);
 
 }  // namespace varve

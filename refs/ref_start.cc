@@ -19,6 +19,7 @@
 #include "lake/definitions.h"
 #include "lake/lost_ids.h"
 #include "refs/ancestry.h"
+#include "refs/own_rows.h"
 #include "refs/tag_cut.h"
 #include "refs/tag_files.h"
 #include "store/refs/ref_batches.h"
@@ -114,9 +115,11 @@ absl::Status RaiseCounters(const proto::RetiredCounters& retired, const Ref& ref
   return start->Apply(changes);
 }
 
-// Sets what the ref has from main, or from the ref of `from`. `head` is its last snapshot.
-absl::Status Inherit(const CatalogState& from, SnapshotId head, Commit* commit, Ref* ref,
+// Sets what the ref has from main, or from the ref that `source_head` reads. `head` is its last
+// snapshot.
+absl::Status Inherit(const ReadView& source_head, SnapshotId head, Commit* commit, Ref* ref,
                      OwnKeys* keys) {
+  const CatalogState& from = *source_head.state();
   ref->base = ref->family = ref->ancestry.line = ref->fork;
   ref->shared = ref->snapshot;
   ref->start = head;
@@ -137,7 +140,10 @@ absl::Status Inherit(const CatalogState& from, SnapshotId head, Commit* commit, 
   if (listed.start < ref->snapshot) {
     ref->start = listed.start;
     ref->family = listed.family;
-    ref->ancestry = AncestryAt(listed, ref->snapshot, ref->fork);
+    VARVE_ASSIGN_OR_RETURN(const auto base, ReadBaseState(commit->base(), listed));
+    VARVE_ASSIGN_OR_RETURN(const OwnRowsByTable own_rows,
+                           ReadOwnRows(ReadView(base, base->last_snapshot), source_head));
+    ref->ancestry = AncestryAt(listed, own_rows, ref->snapshot, ref->fork);
     ref->merge_obstacle = listed.merge_obstacle;
     ref->keeps_base = listed.keeps_base;
     OwnKeys of_base;
@@ -176,7 +182,7 @@ absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogSt
   const bool follows_skip = !is_past && (taken.ByteSizeLong() == 0 || taken.skipped_loss() == loss);
   if (is_past) taken.set_snapshot(std::max(taken.snapshot(), at_fork.last_snapshot()));
   OwnKeys keys;
-  VARVE_RETURN_IF_ERROR(Inherit(*from, FirstHeadOf(*ref, taken), commit, ref, &keys));
+  VARVE_RETURN_IF_ERROR(Inherit(at_fork, FirstHeadOf(*ref, taken), commit, ref, &keys));
   bool is_base = false;
   std::shared_ptr<const CatalogState> base = from;
   if (from->ref != nullptr) {

@@ -17,6 +17,22 @@ namespace {
 constexpr std::string_view kPairColumns =
     " (row_id BIGINT, a_input BIGINT, a_pos BIGINT, input BIGINT, pos BIGINT)";
 
+// `in_target` turns a row id of the side into the target's. Of those, `is_shared` tells the ones
+// that another branch has brought, and the side's new rows begin at `first_id`.
+std::string RowIdMacros(const proto::MergeJob& job) {
+  std::string cases = StrCat("WHEN id < ", job.first_row_id(), " THEN id");
+  std::string is_shared = "false";
+  for (const proto::MergeJob::RowIds& ids : job.shared_row_ids()) {
+    StrAppend(&cases, " WHEN id >= ", ids.begin(), " AND id < ", ids.end(), " THEN id + ",
+              ids.shift());
+    StrAppend(&is_shared, " OR (id >= ", ids.begin() + ids.shift(), " AND id < ",
+              ids.end() + ids.shift(), ")");
+  }
+  return StrCat("CREATE MACRO in_target(id) AS CASE ", cases, " ELSE id + ", job.row_id_shift(),
+                " END; CREATE MACRO is_shared(id) AS ", is_shared, "; CREATE MACRO first_id() AS ",
+                job.first_row_id() + job.row_id_shift(), "::BIGINT; ");
+}
+
 }  // namespace
 
 const ParquetLayout* RowComparison::LayoutOf(int32_t input) const {
@@ -46,8 +62,8 @@ absl::Status RowComparison::LoadInputs() {
       "BIGINT); "
       "INSERT INTO sources VALUES ",
       StrJoin(sources, ", "), "; CREATE MACRO never() AS ", kNeverEnds, "; CREATE MACRO base() AS ",
-      job_.base(), "::BIGINT; CREATE MACRO first_id() AS ", job_.first_row_id(),
-      "::BIGINT; CREATE TABLE places (input BIGINT, pos BIGINT, row_id BIGINT, born BIGINT); "
+      job_.base(), "::BIGINT; ", RowIdMacros(job_),
+      "CREATE TABLE places (input BIGINT, pos BIGINT, row_id BIGINT, born BIGINT); "
       "CREATE TABLE moved",
       kPairColumns, "; CREATE TABLE taken_back", kPairColumns, "; CREATE TABLE located",
       kPairColumns));
@@ -62,10 +78,11 @@ absl::Status RowComparison::LoadPlaces(int32_t input, const std::string& conditi
                                  ? ReadParquet({given.file()})
                                  : StrCat("range(", given.rows(), ") AS rows(file_row_number)");
   return duckdb_->Execute(
-      StrCat("INSERT INTO places FROM (SELECT ", input, ", file_row_number AS pos, coalesce(",
+      StrCat("INSERT INTO places FROM (SELECT ", input, ", file_row_number AS pos, ",
+             job_.inputs(input).is_target() ? "" : "in_target", "(coalesce(",
              has_ids ? kRowIdColumn : "NULL", ", ",
              given.has_row_id_start() ? StrCat(given.row_id_start()) : "NULL",
-             " + file_row_number) AS _varve_id, greatest(", given.begin(), ", least(",
+             " + file_row_number)) AS _varve_id, greatest(", given.begin(), ", least(",
              has_snapshots ? kSnapshotColumn : "0", ", ", given.partial_max(),
              ")) AS _varve_born FROM ", source, ") WHERE ", condition));
 }
@@ -212,21 +229,23 @@ absl::Status RowComparison::LocateInTarget() {
       "CREATE TABLE new_ids (row_id BIGINT, id BIGINT)"));
   const bool needs_all = job_.has_spare_row_id() && job_.has_whole_target();
   for (int32_t i = 0; i < job_.inputs_size(); ++i) {
-    if (job_.inputs(i).is_target()) {
-      VARVE_RETURN_IF_ERROR(LoadPlaces(i, needs_all ? "true" : "_varve_id IN (FROM sought)"));
-    }
-  }
-  if (!job_.shared_row_ids().empty()) {
-    std::string removal = "DELETE FROM places WHERE row_id >= first_id()";
-    for (const auto& ids : job_.shared_row_ids()) {
-      StrAppend(&removal, " AND NOT (row_id >= ", ids.begin(), " AND row_id < ", ids.end(), ")");
-    }
-    VARVE_RETURN_IF_ERROR(duckdb_->Execute(removal));
+    if (!job_.inputs(i).is_target()) continue;
+    const proto::MergeInput::Sought sought = job_.inputs(i).sought();
+    VARVE_RETURN_IF_ERROR(
+        LoadPlaces(i, sought == proto::MergeInput::ENDED ? "_varve_id IN (SELECT row_id FROM ended)"
+                      : sought == proto::MergeInput::REVIVED ? "_varve_id IN (FROM revived)"
+                      : needs_all                            ? "true"
+                                                             : "_varve_id IN (FROM sought)"));
   }
   VARVE_RETURN_IF_ERROR(
       duckdb_->Execute("CREATE TABLE live AS FROM places ANTI JOIN (FROM spans WHERE input IN "
                        "(SELECT input FROM places)) USING (input, pos) "
                        "WHERE input IN (SELECT input FROM sources WHERE file_end = never())"));
+  // A row that the side has brought back and ended again leaves the target's alone.
+  VARVE_RETURN_IF_ERROR(
+      duckdb_->Execute("CREATE TABLE forgotten AS FROM revived SEMI JOIN live USING (row_id) "
+                       "ANTI JOIN (FROM versions WHERE e = never()) USING (row_id); "
+                       "DELETE FROM revived WHERE row_id IN (FROM forgotten)"));
   VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
       "SELECT row_id, ended.input AS a_input, ended.pos AS a_pos, live.input, live.pos "
       "FROM ended JOIN live USING (row_id)",
@@ -255,9 +274,7 @@ absl::Status RowComparison::LocateByValues() {
       numbered("strays"), " a JOIN ", numbered("unclaimed"),
       " z USING (digest, n); INSERT INTO located SELECT * EXCLUDE (id) FROM found; "
       "INSERT INTO new_ids SELECT row_id, id FROM found; "
-      "INSERT INTO new_ids SELECT DISTINCT row_id, row_id FROM located ANTI JOIN found USING "
-      "(row_id) "
-      "WHERE row_id >= first_id(); CREATE TABLE duplicates",
+      "CREATE TABLE duplicates",
       kPairColumns)));
   VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
       "SELECT row_id, v.input AS a_input, v.pos AS a_pos, live.input, live.pos "
@@ -270,38 +287,11 @@ absl::Status RowComparison::LocateByValues() {
       "DELETE FROM revived WHERE row_id IN (SELECT row_id FROM new_ids)"));
 }
 
-// Whether the side ends a relative's row, and the target has another one with the same values. They
-// may yet differ: in a dropped column, or in the merge that has brought them.
-absl::StatusOr<bool> RowComparison::HasUnclaimedTwins() {
-  VARVE_RETURN_IF_ERROR(
-      duckdb_->Execute("CREATE TABLE of_relatives AS FROM ended ANTI JOIN taken_back USING "
-                       "(row_id) WHERE row_id >= first_id(); "
-                       "CREATE TABLE others AS FROM live ANTI JOIN located USING (input, pos) "
-                       "WHERE row_id >= first_id() AND EXISTS (FROM of_relatives)"));
-  VARVE_RETURN_IF_ERROR(
-      values_.Digest("SELECT input, pos FROM of_relatives UNION ALL SELECT input, pos FROM others",
-                     job_.target_columns()));
-  VARVE_ASSIGN_OR_RETURN(const std::string equal,
-                         QueryText(duckdb_,
-                                   "SELECT 1 FROM (SELECT digest FROM of_relatives JOIN digests "
-                                   "USING (input, pos) INTERSECT "
-                                   "SELECT digest FROM others JOIN digests USING (input, pos))"));
-  return !equal.empty();
-}
-
 // A row that was found by its values may be another one, if the target has deleted an equal row.
-// Where ids below first_id() are stable, only one on the same side of it can be confused.
 absl::StatusOr<bool> RowComparison::MayConfuseRows() {
-  if (!job_.has_spare_row_id() || !job_.has_whole_target()) return false;
-  VARVE_ASSIGN_OR_RETURN(const bool has_twins, HasUnclaimedTwins());
-  if (has_twins || !job_.has_deletes_after()) return has_twins;
-  // Without the ranges, even a row with the same id may be the target's own.
-  VARVE_ASSIGN_OR_RETURN(
-      const std::string found,
-      QueryText(duckdb_, StrCat("SELECT 1 FROM found",
-                                job_.shared_row_ids().empty()
-                                    ? " UNION ALL SELECT 1 FROM ended WHERE row_id >= first_id()"
-                                    : "")));
+  if (!job_.has_spare_row_id() || !job_.has_whole_target() || !job_.has_deletes_after())
+    return false;
+  VARVE_ASSIGN_OR_RETURN(const std::string found, QueryText(duckdb_, "SELECT 1 FROM found"));
   if (found.empty() || job_.has_expired_deletes()) return !found.empty();
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
       "CREATE TABLE gone AS SELECT input, pos, row_id FROM places JOIN sources USING (input) "
@@ -316,14 +306,12 @@ absl::StatusOr<bool> RowComparison::MayConfuseRows() {
       "DELETE FROM gone USING rewritten r WHERE gone.input = r.a_input AND gone.pos = r.a_pos"));
   VARVE_RETURN_IF_ERROR(values_.Digest(
       "SELECT input, pos FROM gone UNION ALL SELECT input, pos FROM ended", job_.target_columns()));
-  const std::string kind = job_.keeps_old_ids() ? "row_id < first_id()" : "true";
   VARVE_ASSIGN_OR_RETURN(
       const std::string equal,
       QueryText(duckdb_,
-                StrCat("SELECT 1 FROM gone ANTI JOIN digests USING (input, pos) UNION ALL "
-                       "SELECT 1 FROM (SELECT digest, ",
-                       kind, " FROM gone JOIN digests USING (input, pos) INTERSECT SELECT digest, ",
-                       kind, " FROM ended JOIN digests USING (input, pos))")));
+                "SELECT 1 FROM gone ANTI JOIN digests USING (input, pos) UNION ALL "
+                "SELECT 1 FROM (SELECT digest FROM gone JOIN digests USING (input, pos) "
+                "INTERSECT SELECT digest FROM ended JOIN digests USING (input, pos))"));
   return !equal.empty();
 }
 
@@ -348,11 +336,12 @@ absl::Status RowComparison::RemoveAgreedChanges() {
 absl::Status RowComparison::Renumber() {
   const std::string by = StrCat(" + ", job_.snapshot_shift());
   return duckdb_->Execute(StrCat(
-      "CREATE TABLE forgotten AS SELECT row_id FROM taken_back",
+      "INSERT INTO forgotten SELECT row_id FROM taken_back",
       job_.may_write() ? " ANTI JOIN located USING (row_id)" : "",
-      "; CREATE TABLE own AS SELECT input, pos, id IS NOT NULL AS has_new_id, "
-      "coalesce(id, if(v.row_id < first_id(), v.row_id, v.row_id + ",
-      job_.row_id_shift(), ")) AS row_id, b", by, " AS since, nullif(e, never())", by,
+      "; CREATE TABLE own AS SELECT input, pos, id IS NOT NULL OR is_shared(v.row_id) AS "
+      "has_new_id, "
+      "coalesce(id, v.row_id) AS row_id, b",
+      by, " AS since, nullif(e, never())", by,
       " AS until FROM versions v LEFT JOIN new_ids USING (row_id) "
       "ANTI JOIN forgotten USING (row_id) WHERE b > base(); "
       "CREATE TABLE cuts AS SELECT DISTINCT ON (row_id) located.input, located.pos, e",
@@ -387,14 +376,12 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
 
   VARVE_RETURN_IF_ERROR(LocateInTarget());
   if (!job_.has_whole_target()) {
-    VARVE_ASSIGN_OR_RETURN(
-        const std::vector<int64_t> unlocated,
-        QueryNumbers(duckdb_,
-                     StrCat("FROM sought ANTI JOIN located USING (row_id)",
-                            job_.has_spare_row_id()
-                                ? " UNION SELECT row_id FROM ended WHERE row_id >= first_id()"
-                                : "")));
+    VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> unlocated,
+                           QueryNumbers(duckdb_, "FROM sought ANTI JOIN located USING (row_id)"));
     result->mutable_unlocated()->Add(unlocated.begin(), unlocated.end());
+    VARVE_ASSIGN_OR_RETURN(const std::string revived,
+                           QueryText(duckdb_, "SELECT 1 FROM revived LIMIT 1"));
+    result->set_revives_rows(!revived.empty());
     if (!unlocated.empty()) return false;
   }
   if (job_.accepts_agreement()) {
@@ -417,6 +404,9 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
   VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> spares,
                          QueryNumbers(duckdb_, StrCat("SELECT count(*) FROM new_ids WHERE id >= ",
                                                       job_.spare_row_id())));
+  VARVE_ASSIGN_OR_RETURN(const std::string forgotten,
+                         QueryText(duckdb_, "SELECT 1 FROM forgotten LIMIT 1"));
+  result->set_has_lost_steps(!forgotten.empty());
   result->set_spare_row_ids_used(spares[0]);
   result->set_has_new_row_ids(spares[0] > 0);
   return true;

@@ -1,7 +1,7 @@
 // What one side of a merge has made of a table's rows, and where the target has the rows that it
-// ends (docs/decisions/0034-merge.md). Rows are followed by their ids. One that moves to another
-// file with the same values has not changed. DuckDB's merge of a sorted table makes rows exchange
-// their ids; they are then followed by their values.
+// ends (docs/decisions/0034-merge.md). Rows are followed by the ids that they have or get there.
+// One that moves to another file with the same values has not changed. DuckDB's merge of a sorted
+// table makes rows exchange their ids; they are then followed by their values.
 //
 // Thread-safety: as the connection. Ownership: borrows all, and keeps tables in the connection.
 #pragma once
@@ -45,7 +45,6 @@ class RowComparison {
   absl::Status Count(proto::MergeResult* result);
   absl::Status LocateInTarget();
   absl::Status LocateByValues();
-  absl::StatusOr<bool> HasUnclaimedTwins();
   absl::StatusOr<bool> MayConfuseRows();
   absl::Status RemoveAgreedChanges();
   absl::Status Renumber();

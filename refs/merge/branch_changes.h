@@ -38,6 +38,8 @@ struct MergeSides {
   std::map<int64_t, SnapshotId> published;
   // Main's ids of objects and layouts that it has under another one, or no longer.
   std::map<int64_t, std::optional<int64_t>> twins;
+  // In an update: a relative may yet merge some of its snapshots, so what it has taken back counts.
+  bool keeps_steps = false;
 
   // NotFound; FailedPrecondition: it is a tag.
   static absl::StatusOr<MergeSides> Read(const ReadView& main, std::string_view branch);

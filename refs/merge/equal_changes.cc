@@ -155,9 +155,10 @@ class EqualChangeFinder {
     VARVE_ASSIGN_OR_RETURN(const bool stays, IsLiveOnMain(of_base));
     const bool keeps_name = stays && holder.has_value() && holder->id == sides_.IdOnMain(of_base);
     if (stays && (!keeps_name || main == base)) return absl::OkStatus();
-    if (branch == base || branch == main) {
+    const bool is_rewritten_on_main = base.exists() && main == base;
+    if ((branch == base || branch == main) && !(sides_.keeps_steps && is_rewritten_on_main)) {
       equal_.insert(all.begin(), all.end());
-    } else if (base.exists() && main == base) {
+    } else if (is_rewritten_on_main) {
       sides_.twins[of_base] = holder->id;
     }
     return absl::OkStatus();

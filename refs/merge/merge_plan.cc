@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/ref_ordinals.h"
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
@@ -39,7 +40,11 @@ class MergePlanner {
 
   absl::StatusOr<MergePlan> Run(const RowTransaction& target) && {
     VARVE_ASSIGN_OR_RETURN(changes_, ReadBranchChanges(sides_));
+    VARVE_ASSIGN_OR_RETURN(plan_.part.own_rows, ReadOwnRows(sides_.fork, sides_.branch));
     VARVE_RETURN_IF_ERROR(RemovePublishedChanges(&plan_.sides, &changes_, request_.rows));
+    if (sides_.keeps_steps) {
+      VARVE_ASSIGN_OR_RETURN(steps_, FindSnapshotsOfObjects(sides_, changes_));
+    }
     VARVE_ASSIGN_OR_RETURN(objects_, ReadObjectChanges(sides_, changes_));
     VARVE_RETURN_IF_ERROR(CountChangedRows(sides_, changes_, &objects_));
     VARVE_RETURN_IF_ERROR(Select());
@@ -69,6 +74,7 @@ class MergePlanner {
     }
     VARVE_RETURN_IF_ERROR(FindLostFiles(sides_, changes_, &objects_));
     if (request_.squash) VARVE_RETURN_IF_ERROR(Squash(sides_, &changes_));
+    NoteRowIdShifts();
     VARVE_RETURN_IF_ERROR(Report());
     return std::move(plan_);
   }
@@ -83,19 +89,29 @@ class MergePlanner {
     const auto first = std::ranges::find_if(listed.versions, [&](const ChangedVersion& version) {
       return !listed.Text(version.row(), "changes_made").empty();
     });
-    const SnapshotId head = sides_.branch.last_snapshot();
-    plan_.part = {.start = sides_.start,
-                  .first_change = first == listed.versions.end() ? head + 1 : first->begin,
-                  .head = head,
-                  .is_squashed = request_.squash,
-                  .discarded = std::move(discarded.keys)};
+    TakenPart& part = plan_.part;
+    part.start = sides_.start;
+    part.head = sides_.branch.last_snapshot();
+    part.first_change = first == listed.versions.end() ? part.head + 1 : first->begin;
+    part.is_squashed = request_.squash;
+    part.discarded = std::move(discarded.keys);
     return absl::OkStatus();
   }
 
-  // Main has their earlier rows with other ids, and perhaps in other files.
+  std::vector<RowIdRange> SharedRowIds(int64_t table) const {
+    const auto rows = plan_.part.own_rows.find(table);
+    if (rows == plan_.part.own_rows.end() || !sides_.IdOnMain(table).has_value()) return {};
+    return MergedRowIds(*sides_.ref, rows->second);
+  }
+
+  // Main has earlier rows of it from another branch, with other ids and perhaps in other files.
+  bool IsPublished(int64_t table) const {
+    return sides_.published.contains(table) || !SharedRowIds(table).empty();
+  }
+
   void MarkPublishedTables() {
     for (auto& [id, object] : objects_) {
-      if (object.kind == "table" && sides_.published.contains(id)) {
+      if (object.kind == "table" && IsPublished(id)) {
         object.MergeByRows("main has its earlier changes already");
       }
     }
@@ -149,22 +165,20 @@ class MergePlanner {
         .snapshot_shift = sides_.snapshot_shift(),
         .first_row_id = std::max<int64_t>(next_row_id, 0),
         .row_id_shift = plan_.shifts.OfRowIds(table).by,
+        .shared_row_ids = SharedRowIds(table),
         .may_keep_files = MayKeepFiles(*states, object) && !with_lost_partitions_.contains(table)};
-    if (sides_.published.contains(table)) request.identity = RowIdentity::kValues;
+    // Values would mislead: the other branch may have ended a row, and main have no record of it.
+    if (IsPublished(table)) request.identity = RowIdentity::kId;
     if (object.sheds_definition) request.first_foreign_id = counters.next_catalog_id;
     if (const std::optional<int64_t> on_main = sides_.IdOnMain(table)) {
       request.target = TableState{sides_.main, *on_main};
+    }
+    if (request.target.has_value() && request.identity != RowIdentity::kId) {
       const SnapshotId common = std::min(sides_.fork.snapshot(), sides_.main.last_snapshot());
       if (!later_.has_value()) {
         VARVE_ASSIGN_OR_RETURN(later_, LaterCommits::Read(sides_.main, common));
       }
-      if (later_->MayHaveDeleted(*on_main)) request.deletes_after = common;
-      VARVE_ASSIGN_OR_RETURN(const bool is_sorted, WasSorted(sides_.main, *on_main));
-      if (sides_.published.contains(table) &&
-          !(is_sorted && later_->MayHaveMergedFiles(*on_main))) {
-        VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides_.branch, table));
-        request.shared_row_ids = PublishedRowIds(*sides_.ref, key);
-      }
+      if (later_->MayHaveDeleted(request.target->table)) request.deletes_after = common;
     }
     const auto drop = changes_.dropped_tables.find(table);
     if (drop != changes_.dropped_tables.end()) request.until = drop->second;
@@ -177,6 +191,21 @@ class MergePlanner {
     }
     VARVE_ASSIGN_OR_RETURN(request.keepable_inlined, KeepableInlined(table, object));
     return request;
+  }
+
+  // For an object whose steps are not all kept.
+  void NoteJoined(int64_t id) {
+    const auto steps = steps_.find(id);
+    if (steps == steps_.end() || !objects_.contains(id)) return;
+    const BranchChange& object = objects_.at(id);
+    const auto published = sides_.published.find(id);
+    const auto first =
+        steps->second.upper_bound(published == sides_.published.end() ? 0 : published->second);
+    if (first == steps->second.end()) return;
+    const SnapshotId last =
+        object.sheds_steps ? sides_.branch.last_snapshot() : *steps->second.rbegin();
+    plan_.part.joined.push_back(
+        {OrdinalOf(*sides_.ref, *first), OrdinalOf(*sides_.ref, last), object.name});
   }
 
   // Returns whether the branch has taken all its changes to the table back. `is_same`: it has the
@@ -198,7 +227,7 @@ class MergePlanner {
     }
     VARVE_ASSIGN_OR_RETURN(RowMergeRequest request, RequestFor(table, *object));
     request.only_counts = has_conflict;
-    request.skips_if_unchanged = is_same;
+    request.skips_if_unchanged = is_same && (has_conflict || !sides_.keeps_steps);
     absl::StatusOr<RowMergeResult> merged = request_.rows->Merge(request);
     if (absl::IsFailedPrecondition(merged.status())) {
       object->Refuse(StrCat(object->by_rows,
@@ -206,7 +235,7 @@ class MergePlanner {
       return false;
     }
     VARVE_RETURN_IF_ERROR(merged.status());
-    if (is_same && merged->is_unchanged()) return true;
+    if (request.skips_if_unchanged && merged->is_unchanged()) return true;
     object->rows_added = merged->rows_added;
     object->rows_deleted = merged->rows_deleted;
     object->Refuse(merged->conflict);
@@ -216,6 +245,8 @@ class MergePlanner {
       VARVE_ASSIGN_OR_RETURN(request.keepable_inlined, KeepableInlined(table, *object));
     }
     VARVE_RETURN_IF_ERROR(KeepOnlyMergedRows(request, *merged, &changes_));
+    if (merged->has_lost_steps || object->sheds_definition || object->sheds_steps)
+      NoteJoined(table);
     plan_.merged_rows[table] = *std::move(merged);
     return false;
   }
@@ -246,17 +277,19 @@ class MergePlanner {
       }
       if (is_taken_back) taken_back.insert(id);
     }
+    for (const int64_t id : taken_back) NoteJoined(id);
     return Forget(taken_back);
   }
 
-  // For the relatives of the branch, which have the same rows under other ids.
-  absl::Status NoteRowIds(int64_t table) {
-    VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides_.branch, table));
-    VARVE_ASSIGN_OR_RETURN(const int64_t first, ReadNextRowId(sides_.fork, table));
-    VARVE_ASSIGN_OR_RETURN(const int64_t next, ReadNextRowId(sides_.branch, table));
-    const int64_t by = plan_.shifts.OfRowIds(table).by;
-    plan_.part.row_ids[key] = {std::max<int64_t>(first, 0) + by, next + by};
-    return absl::OkStatus();
+  // Main takes all row ids of a table with its statistics, also those of rows that are left out.
+  void NoteRowIdShifts() {
+    const ChangedRelation& statistics = changes_.Of(kTableStats);
+    for (const ChangedVersion& version : statistics.versions) {
+      const int64_t table = statistics.OwnerOf(version.row()).value_or(-1);
+      if (version.after.has_value() && plan_.part.own_rows.contains(table)) {
+        plan_.part.row_id_shifts[table] = plan_.shifts.OfRowIds(table).by;
+      }
+    }
   }
 
   absl::Status Report() {
@@ -270,10 +303,7 @@ class MergePlanner {
     VARVE_ASSIGN_OR_RETURN(report.objects, CompareOptions(sides_, changes_));
     for (auto& [id, object] : objects_) {
       const int64_t growth = object.rows_added - object.rows_deleted;
-      if (object.kind == "table") {
-        plan_.growth[id] = {growth, growth};
-        VARVE_RETURN_IF_ERROR(NoteRowIds(id));
-      }
+      if (object.kind == "table") plan_.growth[id] = {growth, growth};
       if (!object.branch.empty() || !object.conflict.empty()) {
         report.objects.push_back(std::move(object));
       }
@@ -296,6 +326,7 @@ class MergePlanner {
   MergeStates states_{&plan_.sides, request_.rows};
   ObjectChanges objects_;
   std::optional<LaterCommits> later_;  // main's
+  SnapshotsOfObjects steps_;           // only if they are to be kept
   std::set<int64_t> transient_;
   std::set<int64_t> with_lost_partitions_;  // tables with files in a partitioning that main lacks
 };

@@ -23,32 +23,6 @@
 namespace varve {
 namespace {
 
-// The snapshots that have changed each object.
-absl::StatusOr<std::map<int64_t, std::set<SnapshotId>>> FindSnapshotsOfObjects(
-    const MergeSides& sides, const BranchChanges& changes) {
-  std::map<int64_t, std::set<SnapshotId>> snapshots;
-  const auto add = [&](int64_t object, std::optional<int64_t> snapshot) {
-    if (snapshot > static_cast<int64_t>(sides.start)) snapshots[object].insert(*snapshot);
-  };
-  const ChangedRelation& listed = changes.Of(kSnapshotChanges);
-  for (const ChangedVersion& version : listed.versions) {
-    VARVE_ASSIGN_OR_RETURN(const std::vector<Action> actions,
-                           ParseChangesMade(listed.Text(version.row(), "changes_made")));
-    for (const Action& action : actions) {
-      if (!IsCreation(action.operation)) add(action.id, listed.Int(version.row(), "snapshot_id"));
-    }
-  }
-  for (const ObjectColumns& of : ObjectRelations()) {
-    const ChangedRelation& namings = changes.Of(of.relation);
-    for (const ChangedVersion& version : namings.versions) {
-      const int64_t object = namings.OwnerOf(version.row()).value_or(-1);
-      add(object, namings.Int(version.row(), "begin_snapshot"));
-      add(object, namings.Int(version.row(), "end_snapshot"));
-    }
-  }
-  return snapshots;
-}
-
 // The retained snapshots around a time without the table, which includes `between`.
 struct Absence {
   std::optional<SnapshotId> last_shown;
@@ -162,6 +136,31 @@ void SkipEmptySnapshots(SnapshotId last, MergeSides* sides, BranchChanges* chang
 }
 
 }  // namespace
+
+absl::StatusOr<SnapshotsOfObjects> FindSnapshotsOfObjects(const MergeSides& sides,
+                                                          const BranchChanges& changes) {
+  SnapshotsOfObjects snapshots;
+  const auto add = [&](int64_t object, std::optional<int64_t> snapshot) {
+    if (snapshot > static_cast<int64_t>(sides.start)) snapshots[object].insert(*snapshot);
+  };
+  const ChangedRelation& listed = changes.Of(kSnapshotChanges);
+  for (const ChangedVersion& version : listed.versions) {
+    VARVE_ASSIGN_OR_RETURN(const std::vector<Action> actions,
+                           ParseChangesMade(listed.Text(version.row(), "changes_made")));
+    for (const Action& action : actions) {
+      if (!IsCreation(action.operation)) add(action.id, listed.Int(version.row(), "snapshot_id"));
+    }
+  }
+  for (const ObjectColumns& of : ObjectRelations()) {
+    const ChangedRelation& namings = changes.Of(of.relation);
+    for (const ChangedVersion& version : namings.versions) {
+      const int64_t object = namings.OwnerOf(version.row()).value_or(-1);
+      add(object, namings.Int(version.row(), "begin_snapshot"));
+      add(object, namings.Int(version.row(), "end_snapshot"));
+    }
+  }
+  return snapshots;
+}
 
 absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes, RowMerger* merger) {
   const bool is_stacked = !sides->ref->ancestry.published.empty();

@@ -5,11 +5,21 @@
 // Thread-safety: a free function.
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <set>
+
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "lake/row_merger.h"
 #include "refs/merge/branch_changes.h"
 
 namespace varve {
+
+// The own snapshots that have changed each object.
+using SnapshotsOfObjects = std::map<int64_t, std::set<SnapshotId>>;
+absl::StatusOr<SnapshotsOfObjects> FindSnapshotsOfObjects(const MergeSides& sides,
+                                                          const BranchChanges& changes);
 
 // Fills in `published` and the `twins` of tables and views, and moves `start` past the snapshots of
 // which nothing is left. The contents of a table that has changed since must be merged by rows.

@@ -163,6 +163,7 @@ class TableComparison {
     return shifts_.OfRowIds(table_).by != 0 && first_own_delete_ <= last_new_file_;
   }
 
+  bool ends_own_rows() const { return first_own_delete_ < std::numeric_limits<int64_t>::max(); }
   bool adds_files() const { return last_new_file_ >= 0; }
 
  private:
@@ -336,15 +337,16 @@ absl::StatusOr<std::string> CompareExistence(ObjectStates* states, const BranchC
 
 // Only the files tell an update from a restore. Where they cannot be read, a restore has brought
 // back the same files or inlined rows, which the commit guard refuses twice.
-absl::StatusOr<bool> MayBothRestoreRows(const MergeSides& sides, int64_t table,
+// `ends_own_rows`: the branch may have restored a row that it no longer has.
+absl::StatusOr<bool> MayBothRestoreRows(const MergeSides& sides, int64_t table, bool ends_own_rows,
                                         ObjectStates* states) {
   VARVE_ASSIGN_OR_RETURN(const int64_t first_new_id, ReadNextRowId(sides.BaseOf(table), table));
-  for (RowDifference* const rows : {&states->rows_of_main, &states->rows_of_branch}) {
-    VARVE_ASSIGN_OR_RETURN(const bool may_restore, rows->MayAddOldRows(first_new_id));
-    if (!may_restore) return false;
-  }
+  VARVE_ASSIGN_OR_RETURN(const bool by_main, states->rows_of_main.MayAddOldRows(first_new_id));
+  if (!by_main) return false;
+  VARVE_ASSIGN_OR_RETURN(const bool by_branch, states->rows_of_branch.MayAddOldRows(first_new_id));
+  if (!by_branch && !ends_own_rows) return false;
   VARVE_ASSIGN_OR_RETURN(const auto counts, states->rows_of_branch.Count());
-  return counts.has_value() && counts->added > 0;
+  return counts.has_value();
 }
 
 // Empty if the branch's files and inlined rows can follow main's as they are.
@@ -371,7 +373,8 @@ absl::StatusOr<std::string> CompareContents(const MergeSides& sides, const Branc
   }
   VARVE_ASSIGN_OR_RETURN(std::string reason, comparison.CompareFiles());
   if (!reason.empty()) return reason;
-  VARVE_ASSIGN_OR_RETURN(const bool may_repeat, MayBothRestoreRows(sides, table, states));
+  VARVE_ASSIGN_OR_RETURN(const bool may_repeat,
+                         MayBothRestoreRows(sides, table, comparison.ends_own_rows(), states));
   if (may_repeat) return "both sides may have restored the same rows";
   VARVE_ASSIGN_OR_RETURN(const std::set<std::string> keepable,
                          FindKeepableInlined(sides, *states, table, /*is_squashed=*/false));

@@ -1,5 +1,6 @@
 #include "refs/merge/update.h"
 
+#include <algorithm>
 #include <cassert>
 #include <utility>
 #include <vector>
@@ -39,6 +40,12 @@ absl::StatusOr<UpdateReport> MergeIntoSuccessor(Catalog* main, const MergeReques
   VARVE_ASSIGN_OR_RETURN(MergeSides sides, MergeSides::Read(main->Written(), request.branch));
   sides.main = rows.base();
   sides.onto = rows.base().last_snapshot();
+  sides.keeps_steps =
+      !request.squash && std::ranges::any_of(*sides.lake->refs, [&](const auto& listed) {
+        const Ref& ref = *listed.second;
+        return ref.family == sides.ref->family && ref.fork != sides.ref->fork &&
+               ref.fork != successor.fork;
+      });
   VARVE_RETURN_IF_ERROR(CheckMergeable(sides, "update"));
   const auto prepare = [&]() -> absl::StatusOr<MergePlan> {
     VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanMerge(sides, rows, request));

@@ -77,7 +77,7 @@ class ReplacementTest(StatesCase):
         self.on("b", "DELETE FROM t WHERE i = 1002")
         self.merge("b")
         self.on("m", "UPDATE t SET i = i + 1 WHERE i > 1000")
-        self.assertRaisesRegex(CommandError, "cannot be told apart", self.varve, "merge", "child")
+        self.assertRaisesRegex(CommandError, "both sides have changed the row", self.varve, "merge", "child")
 
     def test_the_report_of_an_undrop_counts_the_rows_that_return(self):
         for rows in 2, 50:
@@ -247,18 +247,88 @@ class ReplacementTest(StatesCase):
                 self.assertEqual(self.on("m", f"SELECT rowid, * FROM t WHERE rowid < {rows} ORDER BY ALL"), own)
                 self.assertEqual(self.on("m", "SELECT count(i + 1) FROM t"), [(2 * rows - 2,)])
 
-    def test_a_stack_is_refused_where_main_has_rows_that_look_like_the_one_it_deletes(self):
-        empty, load = "CREATE TABLE t (i INT, s TEXT);", "INSERT INTO t SELECT range, 's' || range FROM range(12)"
-        for base, on_parent, before, after in (
-                (empty, "INSERT INTO t VALUES (1, 'a'), (1, 's1')", insert("t", 5, 1), "ALTER TABLE t DROP s"),
-                (empty + "ALTER TABLE t SET SORTED BY (i DESC)", load, load,
-                 "DELETE FROM t WHERE rowid >= 12; INSERT INTO t FROM t;" + COMPACT)):
-            self.diverge(before, on_parent, base)
-            self.branch("child", "--from=b")
-            self.on("b", "DELETE FROM t WHERE s = 's1'")
+    def test_a_stack_deletes_its_own_row_among_equal_ones(self):
+        self.diverge(insert("t", 1, 1), "INSERT INTO t VALUES (1, 'a'), (1, 'b')", "CREATE TABLE t (i INT, s TEXT);")
+        self.branch("child", "--from=b")
+        self.on("b", "DELETE FROM t WHERE s = 'b'")
+        self.merge("b")
+        before = self.head("m")
+        self.on("m", "ALTER TABLE t DROP s")
+        self.merge("child")
+        self.assertEqual(self.on("m", f"SELECT s FROM t AT (VERSION => {before}) SEMI JOIN (SELECT rowid AS id FROM t) "
+                                      "ON t.rowid = id ORDER BY s"), [("a",), ("v1",)])
+
+    def test_a_stack_does_not_take_mains_copy_for_the_row_that_it_deletes(self):
+        load = "INSERT INTO t SELECT range, 's' || range FROM range(12)"
+        self.diverge(load, load, "CREATE TABLE t (i INT, s TEXT); ALTER TABLE t SET SORTED BY (i DESC)")
+        self.branch("child", "--from=b")
+        self.on("b", "DELETE FROM t WHERE s = 's1'")
+        self.merge("b")
+        self.on("m", "DELETE FROM t WHERE rowid >= 12; INSERT INTO t FROM t;" + COMPACT)
+        self.assertRaisesRegex(CommandError, "both sides have changed the row", self.varve, "merge", "child")
+
+    def test_a_row_of_a_stack_that_both_sides_restore_is_not_doubled(self):
+        for rows, by_main in itertools.product((3, 30), (False, True)):
+            with self.subTest(rows=rows, by_main=by_main):
+                self.diverge(insert("u", 500, 1), insert("u", 1000, rows) + "DELETE FROM u WHERE i = 1001")
+                self.varve("branch", "create", "child", "--from=b")
+                for name in ["child"] if by_main else ["child", "b"]:
+                    self.varve("restore", "u", f"--to={self.fork + 1}", f"--ref={name}")
+                self.merge("b")
+                if by_main:
+                    self.varve("restore", "u", f"--to={self.fork + 2}")
+                self.assertRaisesRegex(CommandError, "both sides have changed the row", self.varve, "merge", "child")
+                self.assertEqual(self.count("u"), 101 + rows)
+
+    def test_a_restore_that_was_taken_back_is_no_conflict(self):
+        for rows, deleted in (5, "i = 1"), (40, "i = 1"), (40, "i > 9"):
+            self.start(f"CREATE TABLE t AS FROM range({rows}) r(i); DELETE FROM t WHERE {deleted}")
+            self.branch()
+            self.varve("restore", "t", "--to=1", "--ref=b")
+            self.on("b", f"DELETE FROM t WHERE {deleted} OR i = 2")
+            self.varve("restore", "t", "--to=1")
             self.merge("b")
-            self.on("m", after)
-            self.assertRaisesRegex(CommandError, "cannot be told apart", self.varve, "merge", "child")
+            self.assertEqual(self.on("m", "FROM t ORDER BY i"), [(i,) for i in range(rows) if i != 2])
+            for snapshot in range(1, self.head("m")):
+                self.assertEqual(self.on("m", f"FROM t AT (VERSION => {snapshot}) GROUP BY i HAVING count(*) > 1"), [])
+
+    def test_a_restore_by_metadata_conflicts_with_one_by_rows(self):
+        for on_main, on_branch in (["--metadata-only"], []), ([], ["--metadata-only"]):
+            self.start("CREATE TABLE t AS FROM range(40) r(i); DELETE FROM t WHERE i < 15")
+            self.branch()
+            self.varve("restore", "t", "--to=1", "--ref=b", *on_branch)
+            self.varve("restore", "t", "--to=1", *on_main)
+            self.assertRaisesRegex(CommandError, "both sides have changed the same 15 rows", self.varve, "merge", "b")
+
+    def test_a_stack_shares_what_was_written_after_a_discard(self):
+        self.diverge(insert("u", 500, 1), insert("u", 1000, 20))
+        self.varve("branch", "update", "b", "--exclude=u")
+        self.attach("b", f"{self.lake}@b")
+        self.on("b", insert("u", 2000, 20))
+        self.branch("child", "--from=b")
+        self.on("b", "DELETE FROM u WHERE i = 2001")
+        self.merge("b")
+        self.merge("child")
+        self.assertEqual(self.on("m", "SELECT i FROM u WHERE i > 99 ORDER BY i"),
+                         [(500,), (2000,), *((i,) for i in range(2002, 2020))])
+
+    def test_an_update_keeps_what_a_child_has_taken_back(self):
+        self.diverge(insert("u", 500, 1) + VIEW.format(1), insert("u", 1000, 20) + VIEW.format(2), BASE + VIEW.format(1))
+        self.branch("child", "--from=b")
+        self.varve("restore", "u", f"--to={self.fork}", "--ref=child")
+        self.on("b", VIEW.format(1))
+        self.varve("branch", "update", "child")
+        self.merge("b")
+        self.merge("child")
+        self.assertEqual(self.on("m", "SELECT count(i % 2), (FROM v) FROM u"), [(101, 1)])
+
+    def test_a_stack_is_refused_if_an_update_has_joined_its_changes_with_the_parents(self):
+        self.diverge("ALTER TABLE u ADD a INT", "ALTER TABLE u ADD a INT;" + insert("u", 1000, 20))
+        self.branch("child", "--from=b")
+        self.on("b", "DELETE FROM u WHERE i = 1001")
+        self.varve("branch", "update", "child")
+        self.merge("b")
+        self.assertRaisesRegex(CommandError, "only its net change to main.u", self.varve, "merge", "child")
 
     def test_a_stack_is_refused_if_deletes_of_equal_rows_may_have_expired(self):
         self.diverge(insert("u", 500, 20), insert("u", 1000, 20))

@@ -25,7 +25,7 @@ class Ref:
     base: State = None  # for each object, the last state that it has in common with main
     commits: list = field(default_factory=list)  # its own, as (number, state); a stack shares some
     published: dict = field(default_factory=dict)  # how many of them main has, by object
-    discarded: set = field(default_factory=set)  # objects that its updates have left out
+    discarded: dict = field(default_factory=dict)  # of how many its updates have left out an object
     past: dict = field(default_factory=dict)  # states by snapshot
     statements: list = field(default_factory=list)  # of its commits
     is_of_main: bool = True  # it shows a snapshot of main

@@ -24,7 +24,7 @@ def start_ref(lake, name, source, is_tag=False, at=None):
               past={key: one for key, one in source.past.items() if key <= (at or key)})
     if source.commits:
         ref.base, ref.commits, ref.is_of_main = source.base.copy(), list(source.commits), False
-        ref.published, ref.discarded = dict(source.published), set(source.discarded)
+        ref.published, ref.discarded = dict(source.published), dict(source.discarded)
         ref.statements = list(source.statements)
     ref.is_of_main &= source is lake.main or (source.is_tag and source.is_of_main)
     lake.refs[name] = ref
@@ -112,7 +112,7 @@ def move_bases(lake, merged, discarded):
             continue
         last = common[-1]
         keys = [key for key in (ref.base.keys() | last.keys() | {"marts"}) - discarded
-                if ref.published.get(key, 0) < len(common)]
+                if max(ref.published.get(key, 0), merged.discarded.get(key, 0)) < len(common)]
         ref.published |= dict.fromkeys(keys, len(common))
         if "marts" in keys:
             ref.base.schemas = set(last.schemas)
@@ -139,7 +139,7 @@ def publish(lake, branch, flags, selection, command):
         check_report(output, before, outcome.state)
         lake.main.state = outcome.state
         lake.detach(lake.refs.pop(branch.name))
-        move_bases(lake, branch, discarded | branch.discarded)
+        move_bases(lake, branch, discarded)
         if outcome.state != before:
             lake.merges[branch.name] = before.copy(), outcome.state.copy(), snapshot, lake.head(lake.main)
             lake.undone = None if lake.undone == branch.name else lake.undone
@@ -208,7 +208,7 @@ def update(lake):
     outcome.state.dropped = {token: table for token, table in (lake.main.state.dropped | branch.state.dropped).items()
                              if token not in outcome.state.tables and token not in discarded}
     branch.base, branch.state, branch.commits, branch.published = lake.main.state.copy(), outcome.state, commits, {}
-    branch.discarded |= discarded
+    branch.discarded |= dict.fromkeys(discarded, len(commits))
     lake.attach(branch)
     branch.past = lake.main.past | {lake.head(branch): branch.state.copy()}
     return branch
