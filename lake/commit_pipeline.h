@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -26,6 +27,7 @@ enum class GuardMode : uint8_t;
 class CommitView;
 class PermittedRows;
 class ProtectedRows;
+struct SnapshotCounters;
 struct StatisticsCorrection;
 
 enum class CommitOrigin : uint8_t {
@@ -64,6 +66,8 @@ struct PendingCommit {
   std::function<absl::Status()> date_deletes;
   // Of kClient, on a server that writes files: an unclaimed data path gets its owner record.
   bool claims_data_path = false;
+  // Of kClient: the counters of a dropped lake that clients may still have cached under this name.
+  std::shared_ptr<const SnapshotCounters> retired_ids;
   // Of kFold: the commit narrows bounds to what the retained snapshots show.
   bool narrows_bounds = false;
 

@@ -17,6 +17,7 @@
 #include "server/connection_authority.h"
 #include "server/local_lakes.h"
 #include "server/replies.h"
+#include "server/retired_ids.h"
 #include "sql/lake_function.h"
 #include "store/row_store.h"
 #include "store/store_health.h"
@@ -105,6 +106,9 @@ absl::StatusOr<std::unique_ptr<LakeService>> LakeService::Open(const LakeService
 
 void LakeService::OpenPool() {
   const auto opened = [this](const std::string& name, sql::Database* database) {
+    const auto retired = ReadRetiredIds(*UsersCatalog(), name);
+    if (!retired.ok()) LogWarning(MessageOf(retired.status()));
+    database->SetRetiredIds(retired.value_or(nullptr));
     const std::lock_guard lock(mutex_);
     TakeIn(database, name);
     if (jobs_ != nullptr) jobs_->Wake();

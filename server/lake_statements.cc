@@ -2,6 +2,7 @@
 // maintenance databases that tools connect to for them.
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -11,6 +12,7 @@
 #include "server/lake_removal.h"
 #include "server/lake_service.h"
 #include "server/replies.h"
+#include "server/retired_ids.h"
 #include "sql/settings/no_effect.h"
 
 namespace varve {
@@ -82,19 +84,26 @@ absl::Status LakeService::CreateLake(const std::string& name) {
 }
 
 absl::Status LakeService::DropLake(const std::string& name,
-                                   absl::FunctionRef<absl::Status()> evict) {
+                                   absl::FunctionRef<absl::StatusOr<bool>()> evict) {
   if (name.find('@') != std::string::npos) {
     return sql::RefuseFeature("DROP DATABASE for a branch or tag",
                               "Use varve.drop_branch or varve.drop_tag.");
   }
   const std::string path = StrCat(options_.lakes, "/", name);
   if (!admin::IsLakeName(name) || !source_->Contains(name)) return NoSuchDatabase(name);
+  std::optional<bool> has_evicted;
   const auto check = [&](const sql::Database& database) -> absl::Status {
     VARVE_RETURN_IF_ERROR(database.DefaultLake()->catalog->CheckWritable());
     VARVE_RETURN_IF_ERROR(CheckHoldsNothing(database, name));
-    return CheckHasOnlyCatalogs(path);
+    VARVE_RETURN_IF_ERROR(CheckHasOnlyCatalogs(path));
+    const bool may_be_cached =
+        has_evicted.has_value() && (*has_evicted || database.retired_ids() != nullptr);
+    return may_be_cached ? RetireIds(UsersCatalog().get(), name, database) : absl::OkStatus();
   };
-  return pool_->Remove(name, check, evict);
+  return pool_->Remove(name, check, [&]() -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(has_evicted, evict());
+    return absl::OkStatus();
+  });
 }
 
 bool LakeService::IsMaintenanceDatabase(std::string_view name) const {

@@ -16,6 +16,7 @@
 #include "lake/commit/current_inlined_table.h"
 #include "lake/commit/dropped_tables.h"
 #include "lake/commit/file_steps.h"
+#include "lake/commit/first_ids.h"
 #include "lake/commit/initial_defaults.h"
 #include "lake/commit/inlined_schema_version.h"
 #include "lake/commit/inlined_structs.h"
@@ -263,6 +264,14 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
 
     {.stage = Stage::kAuthorize, .name = "rights", .origins = {kClient, kMerge}, .run = Authorize},
 
+    {.stage = Stage::kDerive,
+     .name = "first-ids",
+     .origins = {kClient},
+     .run =
+         [](PipelineRun& run) {
+           const auto& retired = run.pending.retired_ids;
+           return retired != nullptr ? StartAboveRetiredIds(*retired, run.rows) : absl::OkStatus();
+         }},
     {.stage = Stage::kDerive,
      .name = "schema-version",
      .origins = {kClient},

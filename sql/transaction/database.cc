@@ -119,6 +119,16 @@ absl::Status Database::DropLake(std::string_view schema) {
                          : catalogs()->Drop({.number = lake->number, .name = lake->schema});
 }
 
+void Database::SetRetiredIds(std::shared_ptr<const SnapshotCounters> ids) {
+  const std::lock_guard lock(mutex_);
+  retired_ids_ = std::move(ids);
+}
+
+std::shared_ptr<const SnapshotCounters> Database::retired_ids() const {
+  const std::lock_guard lock(mutex_);
+  return retired_ids_;
+}
+
 void Database::SetSessions(std::function<std::vector<SystemSession>()> sessions) {
   const std::lock_guard<std::mutex> lock(mutex_);
   sessions_ = std::move(sessions);

@@ -26,6 +26,10 @@
 #include "sql/transaction/sequence_numbers.h"
 #include "sql/transaction/system_answers.h"
 
+namespace varve {
+struct SnapshotCounters;
+}  // namespace varve
+
 namespace varve::sql {
 
 class LockTable;  // sql/locks/lock_table.h
@@ -85,6 +89,10 @@ class Database : public std::enable_shared_from_this<Database> {
   void SetSessions(std::function<std::vector<SystemSession>()> sessions);
   std::vector<SystemSession> Sessions() const;
 
+  // As in PendingCommit; the server sets them.
+  void SetRetiredIds(std::shared_ptr<const SnapshotCounters> ids);
+  std::shared_ptr<const SnapshotCounters> retired_ids() const;
+
  private:
   std::shared_ptr<CatalogSet> catalogs() const;
   // One for each member of the set. Requires: `mutex_` is held.
@@ -103,6 +111,7 @@ class Database : public std::enable_shared_from_this<Database> {
   mutable CatalogSet::Members members_;  // that `lakes_` were made of
   mutable std::vector<LakeRef> lakes_;
   std::function<std::vector<SystemSession>()> sessions_;
+  std::shared_ptr<const SnapshotCounters> retired_ids_;
 };
 
 // The lake in which a session looks for unqualified relations.

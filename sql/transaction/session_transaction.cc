@@ -333,6 +333,7 @@ absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake, DatedDel
     pending.date_deletes = [lake, dated] { return dated->Replace(&lake->rows); };
     pending.claims_data_path = true;
   }
+  pending.retired_ids = database_->retired_ids();
   if (is_restoring_) {
     VARVE_ASSIGN_OR_RETURN(const bool is_piece, FillsRestoredLake(*lake));
     if (is_piece) pending.origin = CommitOrigin::kDump;

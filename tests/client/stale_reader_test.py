@@ -1,8 +1,12 @@
-"""An attached client goes on after another one has flushed, and so dropped, an inlined table that it knows."""
+"""An attached client goes on after another one has flushed, and so dropped, an inlined table that it knows, or
+dropped the whole lake."""
 
+import contextlib
 import unittest
 
-from harness import Server
+import psycopg2
+
+from harness import CommandError, Server, eventually
 
 ROWS = [(1, "one", None), (2, "two", 2)]
 
@@ -38,3 +42,27 @@ class StaleReaderTest(unittest.TestCase):
         self.flush_after("FROM t")
         self.reader.sql("UPDATE t SET b = 1 WHERE a = 1; CALL ducklake_flush_inlined_data('lake'); CHECKPOINT")
         self.assertEqual(self.writer.sql("SELECT a, b FROM t ORDER BY a"), [(1, 1), (2, 2)])
+
+
+class DroppedLakeTest(unittest.TestCase):
+    def test_a_client_that_was_forced_out_does_not_take_new_tables_for_its_own(self):
+        server = self.enterContext(Server())
+        stale = server.attach()
+        stale.sql("CREATE TABLE t0 AS FROM range(50) r(a); FROM t0")
+        for old, new in ("t0", "t1"), ("t1", "t2"):
+            with contextlib.closing(psycopg2.connect(server.conninfo("postgres"))) as connection:
+                connection.autocommit = True
+                connection.cursor().execute("DROP DATABASE lake WITH (FORCE)")
+                connection.cursor().execute("CREATE DATABASE lake")
+            fresh = server.attach()
+            fresh.sql(f"CREATE TABLE {new} AS FROM range(50) r(a)")
+            self.assertEqual(fresh.sql("SELECT list(snapshot_id)::TEXT FROM snapshots()"), [("[0, 1]",)])
+
+            def finds_no_table(table=old):
+                with self.assertRaises(CommandError) as refusal:
+                    stale.sql(f"DELETE FROM {table}")
+                return f"{table} does not exist" in refusal.exception.message
+
+            eventually(finds_no_table)  # the first statements may meet the ended connections
+            self.assertEqual(stale.sql(f"SELECT sum(a)::INT FROM {new}"), [(1225,)])
+            server.varve("verify", "--files")
