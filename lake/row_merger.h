@@ -48,6 +48,7 @@ struct RowMergeRequest {
   // `step`. The snapshot may be the earlier one, and the state that of another ref.
   std::optional<SnapshotId> net_at;
   std::optional<TableState> goal;
+  std::optional<SnapshotId> columns_at;  // with a goal: rows are compared in its columns of then
   SnapshotId step = 0;
   SnapshotId until = kNoEnd;        // what happens from this snapshot on does not count
   bool only_counts = false;         // with a goal, rows are then compared by their values alone

@@ -33,8 +33,9 @@ void DescribeEpochs(const RowMergeRequest& request, const ColumnHistories& colum
                     proto::MergeJob* job) {
   if (job->is_net()) {
     DescribeColumns(columns,
-                    request.goal.has_value() ? request.goal->view.snapshot()
-                                             : std::max(request.base, *request.net_at),
+                    request.goal.has_value()
+                        ? request.columns_at.value_or(request.goal->view.snapshot())
+                        : std::max(request.base, *request.net_at),
                     job->add_epochs()->mutable_columns());
     return;
   }

@@ -215,7 +215,8 @@ class MergePlanner {
     if (is_same && !ChangesPartOf(changes_, table, HoldsTableContents)) return true;
     // A restore, and an update that is taken back, both add and end rows.
     const bool may_be_unchanged =
-        is_same && (object->rows_added == object->rows_deleted || sides_.published.contains(table));
+        is_same && !object->may_hide_changes &&
+        (object->rows_added == object->rows_deleted || sides_.published.contains(table));
     if (has_conflict && !may_be_unchanged) return false;
     if (request_.rows == nullptr) {
       object->Refuse(object->by_rows);

@@ -31,7 +31,8 @@ struct BranchChange {
   std::string by_rows;      // why a RowMerger must merge this table; empty if it need not
   bool sheds_definition =
       false;  // its rows are merged without the columns and layouts that it had on the way
-  bool sheds_steps = false;  // only the net change of its rows is merged
+  bool sheds_steps = false;       // only the net change of its rows is merged
+  bool may_hide_changes = false;  // rows that look unchanged may differ in a column of main
 
   // "changed on both sides (branch: insert; main: drop): REASON"
   std::string OnBothSides(std::string_view reason) const;

@@ -29,12 +29,18 @@ absl::StatusOr<bool> RowDifference::IsStoredAlike() {
 }
 
 absl::StatusOr<std::optional<RowDifference::Counts>> RowDifference::Count(Matching matching) {
+  return Count(matching, std::nullopt);
+}
+
+absl::StatusOr<std::optional<RowDifference::Counts>> RowDifference::Count(
+    Matching matching, std::optional<SnapshotId> columns_at) {
   if (merger_ == nullptr) return std::nullopt;
   const absl::StatusOr<RowMergeResult> rows =
       merger_->Merge({.side = from_.view,
                       .table = from_.table,
                       .base = from_.view.snapshot(),
                       .goal = to_,
+                      .columns_at = columns_at,
                       .only_counts = true,
                       .counts_by_ids = matching == Matching::kByIdsAndValues});
   if (absl::IsFailedPrecondition(rows.status())) return std::nullopt;
@@ -52,6 +58,18 @@ absl::StatusOr<bool> RowDifference::ChangesRows() {
   if (!MayHaveDone({kInsert, kDelete}) && (has_same_count || !MayHaveDone({kFlush}))) return false;
   VARVE_ASSIGN_OR_RETURN(const std::optional<Counts> counts, Count());
   return !counts.has_value() || counts->added > 0 || counts->deleted > 0;
+}
+
+absl::StatusOr<bool> RowDifference::ChangesColumnsOf(SnapshotId snapshot) {
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference* const stored, Stored());
+  if (stored->empty()) return false;
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Counts> counts, Count(Matching::kByValues, snapshot));
+  return !counts.has_value() || counts->added > 0 || counts->deleted > 0;
+}
+
+absl::StatusOr<bool> RowDifference::StoresRows() {
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference* const stored, Stored());
+  return !stored->begun.empty() || !stored->begun_rows.empty();
 }
 
 absl::StatusOr<bool> RowDifference::AddsRows(Matching matching) {

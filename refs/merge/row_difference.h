@@ -33,7 +33,11 @@ class RowDifference {
   // Whether they have the same files and inlined rows, under the same ids.
   absl::StatusOr<bool> IsStoredAlike();
   absl::StatusOr<bool> ChangesRows();
+  // In the columns and types of an earlier snapshot, which a later definition may hide.
+  absl::StatusOr<bool> ChangesColumnsOf(SnapshotId snapshot);
   absl::StatusOr<bool> AddsRows(Matching matching = Matching::kByValues);
+  // Also if they have the values that they had.
+  absl::StatusOr<bool> StoresRows();
   // Whether it may store rows whose ids are below `first_new_id`, as an update or a restore does.
   absl::StatusOr<bool> MayAddOldRows(int64_t first_new_id);
   // Reads the files that differ. nullopt: they cannot be read.
@@ -42,6 +46,8 @@ class RowDifference {
  private:
   bool MayHaveDone(const Acts& acts) const;
   absl::StatusOr<const StoredDifference*> Stored();
+  absl::StatusOr<std::optional<Counts>> Count(Matching matching,
+                                              std::optional<SnapshotId> columns_at);
 
   const TableState from_;
   const TableState to_;

@@ -204,6 +204,14 @@ absl::StatusOr<bool> HaveBothAddedColumns(const MergeSides& sides, int64_t table
   return branch > base && main > base;
 }
 
+// Whether `side` has a type whose values those of `base` may round.
+bool RestoresDigits(const ObjectDefinition& base, const ObjectDefinition& side) {
+  const std::map<int64_t, Row> rounding = base.Columns();
+  return std::ranges::any_of(side.Columns(), [&](const auto& column) {
+    return rounding.contains(column.first) && MayRound(column.second, rounding.at(column.first));
+  });
+}
+
 // Whether a restore has brought back a column that the base has dropped.
 absl::StatusOr<bool> RevivesColumn(const TableState& at_base, const ObjectDefinition& base,
                                    const ObjectDefinition& side) {
@@ -294,6 +302,13 @@ absl::StatusOr<std::string> CompareWrites(const ReadView& at_base, int64_t table
                              : SetsNotNull(base, other.definition) ? "set NOT NULL"
                                                                    : "";
   if (change.empty()) return "";
+  if (is_narrower && RestoresDigits(base, other.definition)) {
+    VARVE_ASSIGN_OR_RETURN(const bool may_round, writer.rows.StoresRows());
+    if (may_round) {
+      return StrCat(other.name, " has ", change, ", and ", writer.name,
+                    " has added rows or rewritten them");
+    }
+  }
   VARVE_ASSIGN_OR_RETURN(const bool adds_rows, writer.rows.AddsRows());
   return adds_rows ? StrCat(other.name, " has ", change, ", and ", writer.name, " has added rows")
                    : "";
@@ -396,6 +411,7 @@ absl::StatusOr<std::string> CompareTable(MergeStates* all, const BranchChanges& 
     VARVE_ASSIGN_OR_RETURN(reason, CompareDefinitions(sides, changes, table, *states, *object));
     if (!reason.empty()) return reason;
     VARVE_ASSIGN_OR_RETURN(reason, CompareRevivedColumns(sides, table, *states));
+    object->may_hide_changes = !reason.empty();
     if (!reason.empty()) return reason;
     VARVE_ASSIGN_OR_RETURN(reason, CompareWrites(all, changes, table, states));
   } else {

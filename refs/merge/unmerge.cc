@@ -242,10 +242,13 @@ class Unmerge {
                         return absl::OkStatus();
                       });
     }
-    VARVE_ASSIGN_OR_RETURN(
-        const bool has_changed,
-        RowDifference({merged_.view, id}, {now_.view, id}, std::nullopt, request_.rows)
-            .ChangesRows());
+    RowDifference later({merged_.view, id}, {now_.view, id}, std::nullopt, request_.rows);
+    VARVE_ASSIGN_OR_RETURN(bool has_changed, later.ChangesRows());
+    // A merge or an undo can update a column that has been dropped, or digits that a type rounds.
+    if (!has_changed && before.exists() && HidesValues(before, now) &&
+        (!later_.is_complete() || !later_.Rewrites(id).empty())) {
+      VARVE_ASSIGN_OR_RETURN(has_changed, later.ChangesColumnsOf(before_.view.snapshot()));
+    }
     if (has_changed)
       step.conflict = "the merge has created or altered it, and its rows have changed since";
     return absl::OkStatus();

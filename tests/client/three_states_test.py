@@ -52,6 +52,50 @@ class ReplacementTest(StatesCase):
                     with self.assertRaisesRegex(CommandError, "the branch has restored a dropped column"):
                         self.varve(*command)
 
+    def test_unmerge_sees_later_changes_of_the_column_that_it_brings_back(self):
+        for rows, is_undone in itertools.product((2, 30), (False, True)):
+            with self.subTest(rows=rows, is_undone=is_undone):
+                self.diverge("", "UPDATE t SET s = 'new'", "CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, rows))
+                if is_undone:
+                    self.merge("b")
+                self.branch("drop")
+                self.on("b", "ALTER TABLE t DROP s")
+                self.merge("drop")
+                self.varve("unmerge" if is_undone else "merge", "b")
+                self.assertRaisesRegex(CommandError, "its rows have changed since", self.varve, "unmerge", "drop")
+
+    def test_a_merge_after_a_dropped_column_is_undone_before_it(self):
+        for rows in 2, 30:
+            self.diverge("", "ALTER TABLE t DROP s", "CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, rows))
+            before = self.on("m", "FROM t ORDER BY i")
+            self.merge("b")
+            self.branch("later")
+            self.on("b", "UPDATE t SET i = -1 WHERE i = 1")
+            self.merge("later")
+            for name in "later", "b":
+                self.varve("unmerge", name)
+            self.assertEqual(self.on("m", "FROM t ORDER BY i"), before)
+
+    def test_an_update_of_a_column_that_main_has_dropped_conflicts_with_its_restore(self):
+        self.diverge("ALTER TABLE t DROP s", "UPDATE t SET s = 'new' WHERE i = 200")
+        self.varve("branch", "update", "b")
+        self.varve("restore", "t", f"--to={self.fork}")
+        self.assertRaisesRegex(CommandError, "main has restored a dropped column", self.varve, "merge", "b")
+
+    def test_an_update_in_a_rounding_type_does_not_replace_a_restored_value(self):
+        for rows, by_main in itertools.product((1, 30), (False, True)):
+            with self.subTest(rows=rows, by_main=by_main):
+                self.start(f"CREATE TABLE t AS SELECT range AS i, {2**53 + 1} AS k FROM range({rows});"
+                           "ALTER TABLE t ALTER k TYPE DOUBLE")
+                self.branch()
+                self.varve("restore", "t", "--to=1", *([] if by_main else ["--ref=b"]))
+                self.on("b" if by_main else "m", "UPDATE t SET i = i")
+                if by_main:
+                    self.merge("b")
+                    self.assertEqual(self.on("m", "SELECT DISTINCT k FROM t"), [(2**53 + 1,)])
+                else:
+                    self.assertRaisesRegex(CommandError, "restored an earlier type", self.varve, "merge", "b")
+
     def test_rows_that_both_sides_restore_are_not_doubled(self):
         for rows, deleted in (40, 15), (40, 40), (5, 2):
             with self.subTest(rows=rows, deleted=deleted):
