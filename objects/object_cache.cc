@@ -247,12 +247,17 @@ absl::Status ObjectCache::Read(const std::string& object, uint64_t object_size,
   return status;
 }
 
-void ObjectCache::Drop(const std::string& object, uint64_t object_size) {
+void ObjectCache::Remove(const std::string& object, uint64_t object_size) {
   const Source source{.object = object, .size = object_size, .ranges = {}};
   std::error_code ignored;
   for (uint64_t block = 0; block * kBlockSize < object_size; ++block) {
     fs::remove(PathOf(source, block), ignored);
   }
+  is_listed_ = false;
+}
+
+void ObjectCache::Drop(const std::string& object, uint64_t object_size) {
+  Remove(object, object_size);
   Note(object, absl::DataLossError(""));
 }
 

@@ -63,6 +63,8 @@ class ObjectCache {
   absl::Status Read(const std::string& object, uint64_t object_size,
                     std::span<const ObjectRange> ranges);
 
+  // Removes what is kept of an object that is no longer needed.
+  void Remove(const std::string& object, uint64_t object_size);
   // What came of the object is damaged: it goes, and is asked for again after a minute.
   void Drop(const std::string& object, uint64_t object_size);
 

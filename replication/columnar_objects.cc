@@ -316,6 +316,9 @@ rocksdb::IOStatus ColumnarObjects::GetChildren(const std::string& directory,
 rocksdb::IOStatus ColumnarObjects::DeleteFile(const std::string& path,
                                               const rocksdb::IOOptions& options,
                                               rocksdb::IODebugContext* context) {
+  if (const std::optional<std::string> object = ObjectOf(path)) {
+    source_->cache.Remove(*object, *SizeOfObject(*object));
+  }
   std::error_code error;
   const bool was_object = fs::remove(SignOf(path), error);
   const rocksdb::IOStatus status = target()->DeleteFile(path, options, context);

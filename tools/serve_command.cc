@@ -1,6 +1,7 @@
 // varve serve: lakes for everything that speaks PostgreSQL's protocol.
 
 #include <gflags/gflags.h>
+#include <malloc.h>
 #include <signal.h>  // NOLINT(modernize-deprecated-headers): POSIX has more in it than C++
 #include <sys/resource.h>
 #include <csignal>
@@ -12,6 +13,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "base/log.h"
+#include "base/periodic_task.h"
 #include "base/spill.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -224,11 +226,16 @@ absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/)
        .budget_bytes =
            serving.spill_after != 0 ? serving.spill_after : sql::AvailableMemory() / 8});
   std::optional<Listeners> page;
+  PeriodicTask trimming;  // malloc keeps the free pages in the middle of each thread's heap
   while (true) {
     absl::StatusOr<bool> has_ended;
     try {
       if (!page.has_value()) {
         VARVE_ASSIGN_OR_RETURN(page, Prepare(&serving));
+        trimming.Start("returning free memory", absl::Seconds(30), [] {
+          malloc_trim(0);
+          return absl::OkStatus();
+        });
       }
       has_ended = Serve(&serving, signals);
     } catch (const std::system_error& error) {  // of std::thread

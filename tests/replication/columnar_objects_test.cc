@@ -120,6 +120,16 @@ TEST_F(ColumnarFilesFarAway, AnswerAsIfTheyLayHere) {
   EXPECT_EQ(here, FilesInManifest());
 }
 
+TEST_F(ColumnarFilesFarAway, LeaveTheCacheWhenTheyAreDeleted) {
+  const auto far = Objects(kRoom);
+  std::vector<std::string> paths;
+  for (const std::string& name : files_) paths.push_back(StrCat(ColumnarPath(), "/", name));
+  ASSERT_EQ(far->Prepare(paths), paths.size());
+  ASSERT_GT(far->cache().counters().size, 0U);
+  for (const std::string& path : paths) ASSERT_TRUE(far->DeleteFile(path, {}, nullptr).ok());
+  EXPECT_EQ(far->cache().counters().size, 0U);
+}
+
 TEST_F(ColumnarFilesFarAway, GiveTheSameBytesOrAnError) {
   std::mt19937_64 random(TestSeed());
   const auto near = rocksdb::FileSystem::Default();
