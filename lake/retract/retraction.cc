@@ -286,7 +286,8 @@ absl::StatusOr<std::vector<RowEdit>> Retraction::ReadCommit(const ReadView& view
       const auto renumbered = static_cast<SnapshotId>(edit.Id("snapshot_id").value_or(0));
       first_changed_ = std::min(first_changed_, renumbered);
     } else if (edit.Id("snapshot_id") != static_cast<int64_t>(snapshot_)) {
-      return absl::FailedPreconditionError("its commit made or expired other snapshots, too");
+      return absl::FailedPreconditionError(
+          "its commit made or expired other snapshots, too; 'varve unmerge' undoes a merge");
     }
     return absl::OkStatus();
   }));

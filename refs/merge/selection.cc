@@ -36,13 +36,24 @@ class NameList {
   bool empty() const { return names_.empty(); }
 
   absl::Status Resolve(const std::vector<NamePath>& objects, const std::vector<NamePath>& schemas) {
+    constexpr std::string_view kWholeSchema = ".*";
     for (const std::string& name : names_) {
-      VARVE_ASSIGN_OR_RETURN(std::optional<NamePath> path, ChoosePath("object", name, objects));
-      const bool is_schema = !path.has_value();
-      if (is_schema) {
-        VARVE_ASSIGN_OR_RETURN(path, ChoosePath("schema", name, schemas));
+      VARVE_ASSIGN_OR_RETURN(const std::optional<NamePath> object,
+                             ChoosePath("object", name, objects));
+      const std::string stem =
+          name.ends_with(kWholeSchema) ? name.substr(0, name.size() - kWholeSchema.size()) : name;
+      VARVE_ASSIGN_OR_RETURN(const std::optional<NamePath> schema,
+                             ChoosePath("schema", stem, schemas));
+      if (object.has_value() && schema.has_value() && !MeanTheSame(*object, *schema, objects)) {
+        return absl::InvalidArgumentError(
+            StrCat("'", name, "' may mean an object or a schema; write ", PathText(*object), " or ",
+                   PathText(*schema), kWholeSchema));
       }
-      if (path.has_value()) (is_schema ? schemas_ : objects_)[name] = *std::move(path);
+      if (object.has_value()) {
+        objects_[name] = *object;
+      } else if (schema.has_value()) {
+        schemas_[name] = *schema;
+      }
     }
     return absl::OkStatus();
   }
@@ -70,6 +81,13 @@ class NameList {
   }
 
  private:
+  static bool MeanTheSame(const NamePath& object, const NamePath& schema,
+                          const std::vector<NamePath>& objects) {
+    return std::ranges::all_of(objects, [&](const NamePath& one) {
+      return SamePath(one, object) == StartsWithPath(one, schema);
+    });
+  }
+
   std::vector<std::string> names_;
   // What they mean.
   std::map<std::string, NamePath> objects_;

@@ -437,6 +437,15 @@ class ReplacementTest(StatesCase):
         self.merge("b")
         self.assertEqual(self.on("m", "SELECT count(*) FILTER (variant_typeof(doc.n) <> 'VARCHAR') FROM w"), [(30,)])
 
+    def test_a_name_of_a_schema_and_a_table_must_be_qualified(self):
+        base = "CREATE SCHEMA s; CREATE TABLE s.s(i INT); CREATE TABLE s.u(i INT); CREATE TABLE t(i INT);"
+        for name, counts in ("s.s", [1, 0, 0]), ("s.*", [1, 1, 0]):
+            self.diverge("", "".join(f"INSERT INTO {table} VALUES (1);" for table in ("s.s", "s.u", "t")), base)
+            for flag in "--only=s", "--exclude=s":
+                self.assertRaisesRegex(CommandError, r"write s\.s or s\.\*", self.varve, "merge", "b", flag)
+            self.merge("b", f"--only={name}")
+            self.assertEqual([self.count(table) for table in ("s.s", "s.u", "t")], counts)
+
     def test_a_name_in_two_schemas_must_be_qualified(self):
         self.diverge("", insert("t", 500, 5) + "CREATE SCHEMA s; CREATE TABLE s.t AS FROM t;")
         self.assert_refused("is in more than one schema", "--only=t")
