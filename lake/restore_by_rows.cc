@@ -46,10 +46,6 @@ class RowMergeStaging {
     for (const RowMergeResult::NewFile& file : rows.new_files) VARVE_RETURN_IF_ERROR(AddFile(file));
     for (const auto& row : rows.target_rows) VARVE_RETURN_IF_ERROR(EndInlinedRow(row));
     for (const auto& row : rows.kept_rows) VARVE_RETURN_IF_ERROR(ReturnInlinedRow(row));
-    if (rows.spare_row_ids_used > 0) {
-      state_.NewRowIds(table_.id, rows.spare_row_ids_used);
-      state_.names_snapshot = true;  // no other commit may take these ids
-    }
     return RestoredContents{
         .files = {.came = !returning.empty() || !rows.new_files.empty(),
                   .went = !rows.target_files.empty()},

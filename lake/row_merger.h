@@ -109,8 +109,7 @@ struct RowMergeResult {
   // Of kept and new data, whether or not it has ended.
   int64_t stored_rows = 0;
   int64_t stored_bytes = 0;
-  int64_t spare_row_ids_used = 0;  // after those that the two sides have given out
-  bool has_lost_steps = false;     // a change that was taken back is left out of the history
+  bool has_lost_steps = false;  // a change that was taken back is left out of the history
   // All new data and delete files: what the merger calls them, by their full paths.
   std::map<std::string, std::string> uploads;
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/ducklake_type.h"
 #include "lake/widened_float.h"
 
 namespace varve {
@@ -26,13 +27,23 @@ WrittenFile FileOf(const proto::FoldOutput& output, const proto::FoldFile& file,
               file.has_encryption_key() ? NullableText(file.encryption_key()) : std::nullopt};
 }
 
+// Whether clients would read the file's bounds as other values than its rows. The file may have an
+// earlier type than its begin tells.
+bool IsConvertedOtherwise(const proto::FoldStatistics& stated, const ColumnHistory& column) {
+  const Type read = TypeOfColumn(column.type());
+  return stated.has_zone() != column.type().ends_with("tz") ||
+         (stated.has_decimal_scale() &&
+          (read.kind() != TypeKind::kDecimal || read.scale() < stated.decimal_scale()));
+}
+
 ColumnStatistics StatisticsOf(const proto::FoldStatistics& stated, const ColumnHistory& column) {
   ColumnStatistics statistics{.column_id = column.id, .column_size_bytes = stated.bytes()};
   if (stated.has_values()) statistics.value_count = stated.values();
   if (stated.has_nulls()) statistics.null_count = stated.nulls();
   // Parquet has doubles for them, also in the files that remain after a restore of another type.
   const auto is_int128 = [](const auto& version) { return version.type.ends_with("int128"); };
-  if (std::ranges::any_of(column.versions, is_int128)) return statistics;
+  if (std::ranges::any_of(column.versions, is_int128) || IsConvertedOtherwise(stated, column))
+    return statistics;
   // The file's begin does not tell that it holds floats, and some snapshots read doubles.
   const bool is_widened =
       stated.is_float32() &&

@@ -12,7 +12,6 @@ namespace {
 std::string KeyOfJob(proto::MergeJob job) {
   job.clear_snapshot_shift();
   job.clear_row_id_shift();
-  if (job.has_spare_row_id()) job.set_spare_row_id(0);
   // The bytes of a map are in no certain order.
   const std::map<std::string, std::string> options(job.copy_options().begin(),
                                                    job.copy_options().end());
@@ -58,9 +57,8 @@ absl::StatusOr<std::optional<proto::MergeResult>> MergeAnswers::Find(const proto
   if (found == answers_.end()) return std::nullopt;
   Answer& answer = found->second;
   VARVE_RETURN_IF_ERROR(answer.result.status());
-  const bool has_same_ids =
-      answer.row_id_shift == job.row_id_shift() && answer.spare_row_id == job.spare_row_id();
-  if (!has_same_ids && answer.result->has_new_row_ids()) return std::nullopt;
+  if (answer.row_id_shift != job.row_id_shift() && answer.result->has_new_row_ids())
+    return std::nullopt;
   const int64_t by = job.snapshot_shift() - answer.snapshot_shift;
   if (by == 0) return *answer.result;
   proto::MergeResult moved = *answer.result;
@@ -86,8 +84,7 @@ void MergeAnswers::Add(const proto::MergeJob& job, int64_t first_snapshot,
   answers_[KeyOfJob(job)] = {.result = std::move(result),
                              .first_snapshot = first_snapshot,
                              .snapshot_shift = job.snapshot_shift(),
-                             .row_id_shift = job.row_id_shift(),
-                             .spare_row_id = job.spare_row_id()};
+                             .row_id_shift = job.row_id_shift()};
 }
 
 }  // namespace varve

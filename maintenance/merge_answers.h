@@ -32,7 +32,6 @@ class MergeAnswers {
     int64_t first_snapshot = 0;
     int64_t snapshot_shift = 0;
     int64_t row_id_shift = 0;
-    int64_t spare_row_id = 0;
   };
 
   std::map<std::string, Answer> answers_;  // by the job without those numbers

@@ -280,7 +280,7 @@ absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
 }
 
 absl::Status MergeInputs::NoteDeletesOfTarget(proto::MergeJob* job) const {
-  if (!job->has_spare_row_id() || !request_.deletes_after.has_value()) return absl::OkStatus();
+  if (!job->may_exchange_ids() || !request_.deletes_after.has_value()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
                          FindRetained(*request_.target->view.state(), {}, absl::Now()));
   job->set_deletes_after(static_cast<int64_t>(*request_.deletes_after));
@@ -291,7 +291,7 @@ absl::Status MergeInputs::NoteDeletesOfTarget(proto::MergeJob* job) const {
 absl::Status MergeInputs::AddRestOfTarget(const proto::MergeResult& result, proto::MergeJob* job) {
   const std::set<int64_t> row_ids(result.unlocated().begin(), result.unlocated().end());
   assert(request_.target.has_value() && !row_ids.empty());
-  const bool may_be_any = job->has_spare_row_id();
+  const bool may_be_any = job->matches_by_values();
   const int64_t last_id = may_be_any ? request_.first_row_id - 1 : *row_ids.rbegin();
   VARVE_RETURN_IF_ERROR(NoteDeletesOfTarget(job));
   const bool needs_deleted = job->has_deletes_after() && !job->has_expired_deletes();

@@ -17,7 +17,6 @@
 #include "maintenance/policy.h"
 #include "maintenance/worker_process.h"
 #include "refs/merge/object_changes.h"
-#include "refs/merge/shifts.h"
 
 namespace varve {
 namespace {
@@ -56,16 +55,12 @@ void DescribeEpochs(const RowMergeRequest& request, const ColumnHistories& colum
 
 // Requires: the request has a target.
 absl::Status AllowForExchangedIds(const RowMergeRequest& request, proto::MergeJob* job) {
-  if (request.identity == RowIdentity::kId) return absl::OkStatus();
-  assert(request.shared_row_ids.empty());
+  assert(request.shared_row_ids.empty() || request.identity == RowIdentity::kId);
   VARVE_ASSIGN_OR_RETURN(const bool on_side, WasSorted(request.side, request.table));
   VARVE_ASSIGN_OR_RETURN(const bool on_target,
                          WasSorted(request.target->view, request.target->table));
-  if (!on_side && !on_target) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const int64_t next, ReadNextRowId(request.side, request.table));
-  VARVE_ASSIGN_OR_RETURN(const int64_t of_target,
-                         ReadNextRowId(request.target->view, request.target->table));
-  job->set_spare_row_id(std::max(next + request.row_id_shift, of_target));
+  job->set_may_exchange_ids(on_side || on_target);
+  job->set_matches_by_values(job->may_exchange_ids() && request.identity != RowIdentity::kId);
   return absl::OkStatus();
 }
 
@@ -227,7 +222,6 @@ class WorkerRowMerger : public RowMerger {
     for (const TableFile& file : inputs.appended()) rows.rows_added += file.data.rows;
     if (!rows.conflict.empty()) return rows;
     rows.has_lost_steps = result.has_lost_steps();
-    rows.spare_row_ids_used = result.spare_row_ids_used();
     MergedRowsBuilder builder(&job, &inputs, &of_both, &rows);
     for (const proto::MergedInput& merged : result.inputs()) builder.Add(merged);
     for (const TableFile& file : inputs.appended()) builder.AddAppended(file);
@@ -289,7 +283,7 @@ class WorkerRowMerger : public RowMerger {
                     " rows, the first with rowid ", result.conflicting_row_id());
     }
     if (result.is_ambiguous()) {
-      return "both sides have deleted or updated rows, which cannot be told apart, because main "
+      return "both sides have changed rows, which cannot be told apart, because main "
              "has them under other ids";
     }
     if (!result.needs_files() || write_obstacle_.empty()) return "";

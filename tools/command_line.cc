@@ -197,7 +197,12 @@ absl::StatusOr<CommandLine> ReadCommandLine(const std::vector<std::string>& word
         std::ranges::count(line.flags, word.name, &CommandLine::Flag::name) > 0) {
       return UsageError(StrCat("-", word.name, " is given twice; give all statements with one"));
     }
-    line.flags.push_back(word);
+    const auto earlier = std::ranges::find(line.flags, word.name, &CommandLine::Flag::name);
+    if (earlier != line.flags.end() && FlagOfAny(word.name)->value.ends_with(",…")) {
+      StrAppend(&earlier->value, ",", word.value);  // lists add up
+    } else {
+      line.flags.push_back(word);
+    }
   }
   if (line.command != nullptr && !line.help && !line.version) {
     VARVE_RETURN_IF_ERROR(CheckArguments(*line.command, line.arguments));

@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "base/ducklake_type.h"
 #include "base/status.h"
 #include "base/strings.h"
 
@@ -85,6 +86,10 @@ absl::Status AddOutputStatistics(DuckDbConnection* duckdb, const std::vector<Par
     proto::FoldStatistics& statistics = *output->add_statistics();
     statistics.set_column_id(field.id);
     statistics.set_is_float32(type == "FLOAT");
+    statistics.set_has_zone(field.has_zone());
+    if (type.starts_with("DECIMAL")) {
+      statistics.set_decimal_scale(TypeOfColumn(TypeToStore(type)).scale());
+    }
     statistics.set_bytes(leaf.stored_bytes);
     statistics.set_values(leaf.values);
     statistics.set_nulls(leaf.nulls);

@@ -34,6 +34,7 @@ struct ParquetField {
 
   // Whether the two hold the same values in the same way, whatever they are named themselves.
   bool HasShapeOf(const ParquetField& other) const;
+  bool has_zone() const { return type.ends_with("TZ") || type.ends_with("WITH TIME ZONE"); }
   bool HasType(std::string_view of_leaf) const;  // itself, or in a field
 };
 

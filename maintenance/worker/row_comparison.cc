@@ -227,7 +227,7 @@ absl::Status RowComparison::LocateInTarget() {
       "WHERE b > base() AND row_id < first_id(); "
       "CREATE VIEW sought AS SELECT row_id FROM ended UNION ALL FROM revived; "
       "CREATE TABLE new_ids (row_id BIGINT, id BIGINT)"));
-  const bool needs_all = job_.has_spare_row_id() && job_.has_whole_target();
+  const bool needs_all = job_.matches_by_values() && job_.has_whole_target();
   for (int32_t i = 0; i < job_.inputs_size(); ++i) {
     if (!job_.inputs(i).is_target()) continue;
     const proto::MergeInput::Sought sought = job_.inputs(i).sought();
@@ -241,11 +241,13 @@ absl::Status RowComparison::LocateInTarget() {
       duckdb_->Execute("CREATE TABLE live AS FROM places ANTI JOIN (FROM spans WHERE input IN "
                        "(SELECT input FROM places)) USING (input, pos) "
                        "WHERE input IN (SELECT input FROM sources WHERE file_end = never())"));
-  // A row that the side has brought back and ended again leaves the target's alone.
-  VARVE_RETURN_IF_ERROR(
-      duckdb_->Execute("CREATE TABLE forgotten AS FROM revived SEMI JOIN live USING (row_id) "
-                       "ANTI JOIN (FROM versions WHERE e = never()) USING (row_id); "
-                       "DELETE FROM revived WHERE row_id IN (FROM forgotten)"));
+  // A row that the side has brought back and ended again leaves the target's alone, unless it may
+  // live on under another id.
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      StrCat("CREATE TABLE forgotten AS FROM revived SEMI JOIN live USING (row_id) "
+             "ANTI JOIN (FROM versions WHERE e = never()) USING (row_id) WHERE ",
+             job_.may_exchange_ids() ? "false" : "true",
+             "; DELETE FROM revived WHERE row_id IN (FROM forgotten)")));
   VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
       "SELECT row_id, ended.input AS a_input, ended.pos AS a_pos, live.input, live.pos "
       "FROM ended JOIN live USING (row_id)",
@@ -253,8 +255,7 @@ absl::Status RowComparison::LocateInTarget() {
   return needs_all ? LocateByValues() : absl::OkStatus();
 }
 
-// Equal rows are interchangeable. `new_ids` gets the target's id for each row that is found so, and
-// a spare one for each new row whose id a different row of the target has.
+// Equal rows are interchangeable. `new_ids` gets the target's id for each row that is found so.
 absl::Status RowComparison::LocateByValues() {
   VARVE_RETURN_IF_ERROR(
       duckdb_->Execute("CREATE TABLE strays AS FROM ended ANTI JOIN located USING (row_id) "
@@ -268,31 +269,22 @@ absl::Status RowComparison::LocateByValues() {
     return StrCat("(SELECT *, row_number() OVER (PARTITION BY digest ORDER BY row_id) AS n FROM ",
                   rows, " JOIN digests USING (input, pos))");
   };
-  VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
+  return duckdb_->Execute(StrCat(
       "CREATE TABLE found AS SELECT a.row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos, "
       "z.row_id AS id FROM ",
       numbered("strays"), " a JOIN ", numbered("unclaimed"),
       " z USING (digest, n); INSERT INTO located SELECT * EXCLUDE (id) FROM found; "
-      "INSERT INTO new_ids SELECT row_id, id FROM found; "
-      "CREATE TABLE duplicates",
-      kPairColumns)));
-  VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
-      "SELECT row_id, v.input AS a_input, v.pos AS a_pos, live.input, live.pos "
-      "FROM revived JOIN versions v USING (row_id) JOIN live USING (row_id)",
-      job_.target_columns(), "duplicates"));
-  return duckdb_->Execute(StrCat(
-      "INSERT INTO new_ids SELECT row_id, ", job_.spare_row_id(),
-      " - 1 + row_number() OVER (ORDER BY row_id) FROM revived SEMI JOIN live USING (row_id) "
-      "ANTI JOIN duplicates USING (row_id); "
-      "DELETE FROM revived WHERE row_id IN (SELECT row_id FROM new_ids)"));
+      "INSERT INTO new_ids SELECT row_id, id FROM found"));
 }
 
-// A row that was found by its values may be another one, if the target has deleted an equal row.
+// A row that was found by its values may be another one, if the target has deleted an equal row. A
+// revived one may be there under another id, if the target has deleted a row with its own.
 absl::StatusOr<bool> RowComparison::MayConfuseRows() {
-  if (!job_.has_spare_row_id() || !job_.has_whole_target() || !job_.has_deletes_after())
+  if (!job_.may_exchange_ids() || !job_.has_whole_target() || !job_.has_deletes_after())
     return false;
-  VARVE_ASSIGN_OR_RETURN(const std::string found, QueryText(duckdb_, "SELECT 1 FROM found"));
-  if (found.empty() || job_.has_expired_deletes()) return !found.empty();
+  VARVE_ASSIGN_OR_RETURN(const std::string doubtful,
+                         QueryText(duckdb_, "SELECT 1 FROM new_ids UNION SELECT 1 FROM revived"));
+  if (doubtful.empty() || job_.has_expired_deletes()) return !doubtful.empty();
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
       "CREATE TABLE gone AS SELECT input, pos, row_id FROM places JOIN sources USING (input) "
       "LEFT JOIN spans USING (input, pos) GROUP BY input, pos, row_id, file_end "
@@ -309,9 +301,11 @@ absl::StatusOr<bool> RowComparison::MayConfuseRows() {
   VARVE_ASSIGN_OR_RETURN(
       const std::string equal,
       QueryText(duckdb_,
+                "SELECT 1 FROM gone SEMI JOIN revived USING (row_id) UNION ALL "
+                "SELECT 1 FROM new_ids WHERE EXISTS ("
                 "SELECT 1 FROM gone ANTI JOIN digests USING (input, pos) UNION ALL "
                 "SELECT 1 FROM (SELECT digest FROM gone JOIN digests USING (input, pos) "
-                "INTERSECT SELECT digest FROM ended JOIN digests USING (input, pos))"));
+                "INTERSECT SELECT digest FROM ended JOIN digests USING (input, pos))) LIMIT 1"));
   return !equal.empty();
 }
 
@@ -401,14 +395,9 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
   result->set_is_ambiguous(is_ambiguous);
   if (is_ambiguous) return false;
   VARVE_RETURN_IF_ERROR(Renumber());
-  VARVE_ASSIGN_OR_RETURN(const std::vector<int64_t> spares,
-                         QueryNumbers(duckdb_, StrCat("SELECT count(*) FROM new_ids WHERE id >= ",
-                                                      job_.spare_row_id())));
   VARVE_ASSIGN_OR_RETURN(const std::string forgotten,
                          QueryText(duckdb_, "SELECT 1 FROM forgotten LIMIT 1"));
   result->set_has_lost_steps(!forgotten.empty());
-  result->set_spare_row_ids_used(spares[0]);
-  result->set_has_new_row_ids(spares[0] > 0);
   return true;
 }
 

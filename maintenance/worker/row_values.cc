@@ -44,6 +44,11 @@ absl::StatusOr<std::string> TextOfValue(const proto::FoldColumn& column, const P
   if (stored == nullptr || column.fields().empty()) {
     VARVE_ASSIGN_OR_RETURN(const std::string type, DuckDbTypeOf(column));
     const std::string given = stored == nullptr ? QuoteSqlString(column.initial_default()) : value;
+    // Each reader converts such a value in its own zone, so it equals none that is stored
+    // otherwise.
+    if (stored != nullptr && stored->has_zone() != column.type().ends_with("tz")) {
+      return StrCat("('converted ' || ", given, "::VARCHAR)");
+    }
     return StrCat("coalesce(TRY_CAST(", given, " AS ", type, ")::VARCHAR, ", given, "::VARCHAR)");
   }
   if (column.type() == "struct") {

@@ -34,6 +34,9 @@ class LaterCommits {
     return MayHaveDone(table, Operation::kMergeAdjacent) ||
            MayHaveDone(table, Operation::kCompactTable);
   }
+  bool MayHaveInserted(int64_t table) const {
+    return MayHaveDone(table, Operation::kInsert) || MayHaveDone(table, Operation::kInlinedInsert);
+  }
   bool MayHaveDeleted(int64_t table) const {
     return MayHaveDone(table, Operation::kDelete) || MayHaveDone(table, Operation::kInlinedDelete);
   }

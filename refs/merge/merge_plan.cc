@@ -29,6 +29,7 @@
 #include "refs/merge/stamped_files.h"
 #include "refs/merge/table_conflicts.h"
 #include "refs/merge/taken_back.h"
+#include "refs/merge/type_changes.h"
 
 namespace varve {
 namespace {
@@ -169,16 +170,18 @@ class MergePlanner {
         .may_keep_files = MayKeepFiles(*states, object) && !with_lost_partitions_.contains(table)};
     // Values would mislead: the other branch may have ended a row, and main have no record of it.
     if (IsPublished(table)) request.identity = RowIdentity::kId;
+    request.replaces_files = !FindNarrowedColumn(states->base, states->branch).empty();
     if (object.sheds_definition) request.first_foreign_id = counters.next_catalog_id;
     if (const std::optional<int64_t> on_main = sides_.IdOnMain(table)) {
       request.target = TableState{sides_.main, *on_main};
-    }
-    if (request.target.has_value() && request.identity != RowIdentity::kId) {
       const SnapshotId common = std::min(sides_.fork.snapshot(), sides_.main.last_snapshot());
       if (!later_.has_value()) {
         VARVE_ASSIGN_OR_RETURN(later_, LaterCommits::Read(sides_.main, common));
       }
-      if (later_->MayHaveDeleted(request.target->table)) request.deletes_after = common;
+      if (later_->MayHaveDeleted(*on_main) &&
+          (!IsPublished(table) || later_->MayHaveMergedFiles(*on_main))) {
+        request.deletes_after = common;
+      }
     }
     const auto drop = changes_.dropped_tables.find(table);
     if (drop != changes_.dropped_tables.end()) request.until = drop->second;

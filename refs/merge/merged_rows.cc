@@ -180,9 +180,6 @@ class MergedRowStaging {
     };
     add("record_count", merged.stored_rows);
     add("file_size_bytes", merged.stored_bytes);
-    const int64_t next_row_id = IdOf(*stats, after->row, "next_row_id").value_or(0);
-    SetColumn(*stats, {"next_row_id", Datum::Int64(next_row_id + merged.spare_row_ids_used)},
-              &after->row);
     return target_.Update(stats, {.handle = after->handle}, after->row.values());
   }
 

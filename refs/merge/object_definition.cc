@@ -7,7 +7,6 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/access/row_delta.h"
-#include "lake/column_rules.h"
 #include "lake/definitions.h"
 #include "refs/merge/object_changes.h"
 #include "relations/ownership.h"
@@ -154,20 +153,6 @@ absl::StatusOr<ObjectDefinition> ReadNamesake(const ReadView& view, const NameIn
   assert(like.exists());
   const std::optional<NamedObject> holder = names.FindByPath(like.space, like.path);
   return holder.has_value() ? ReadDefinition(view, holder->id) : ObjectDefinition();
-}
-
-bool MayRound(const Row& column, const Row& retyped) {
-  const RelationSchema& columns = *BuiltinRelationById(kColumn);
-  const std::string from = AsciiStrToLower(TextOf(columns, column, "column_type"));
-  const std::string to = AsciiStrToLower(TextOf(columns, retyped, "column_type"));
-  return from != to && !CheckPromotion("", from, to).ok();
-}
-
-bool HidesValues(const ObjectDefinition& known, const ObjectDefinition& now) {
-  const std::map<int64_t, Row> shown = now.Columns();
-  return std::ranges::any_of(known.Columns(), [&](const auto& column) {
-    return !shown.contains(column.first) || MayRound(column.second, shown.at(column.first));
-  });
 }
 
 std::string FindReplacedColumn(const ObjectDefinition& known, const ObjectDefinition& now) {

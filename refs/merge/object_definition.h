@@ -58,11 +58,6 @@ absl::StatusOr<ObjectDefinition> ReadNamesake(const ReadView& view, const NameIn
 // "added currency; renamed amount to total"; empty if a table's columns are the same.
 std::string DescribeColumnChanges(const ObjectDefinition& before, const ObjectDefinition& after);
 
-// Whether a value that has the first type may be another one in the second.
-bool MayRound(const Row& column, const Row& retyped);
-// Whether rows that differ in the columns of `known` may be equal in those of `now`.
-bool HidesValues(const ObjectDefinition& known, const ObjectDefinition& now);
-
 // A column of `known` whose name means another column in `now`; empty if there is none.
 std::string FindReplacedColumn(const ObjectDefinition& known, const ObjectDefinition& now);
 

@@ -14,10 +14,11 @@
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "catalog/snapshot_counters.h"
-#include "lake/column_rules.h"
 #include "lake/definitions.h"
 #include "lake/inlined_shape.h"
+#include "refs/merge/last_merge.h"
 #include "refs/merge/object_definition.h"
+#include "refs/merge/type_changes.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -56,38 +57,6 @@ absl::Status ReadFileDeletes(const ReadView& view, int64_t table, DeletesOfFiles
 // The rows of the other side were not checked against the constraint.
 bool SetsNotNull(const ObjectDefinition& fork, const ObjectDefinition& side) {
   return !std::ranges::includes(fork.NotNullColumns(), side.NotNullColumns());
-}
-
-std::string TypeOf(const Row& column) {
-  return AsciiStrToLower(TextOf(*BuiltinRelationById(kColumn), column, "column_type"));
-}
-
-// The bounds of a file that begins later are taken for those of doubles.
-bool WidensFloat(const ObjectDefinition& fork, const ObjectDefinition& side) {
-  const std::map<int64_t, Row> after = side.Columns();
-  return std::ranges::any_of(fork.Columns(), [&](const auto& column) {
-    return TypeOf(column.second) == "float32" && after.contains(column.first) &&
-           TypeOf(after.at(column.first)) != "float32";
-  });
-}
-
-// Clients only widen types, but a restore can bring back one that the other side's values exceed.
-absl::StatusOr<bool> NarrowsType(const ReadView& at_fork, int64_t table,
-                                 const ObjectDefinition& fork, const ObjectDefinition& side) {
-  const std::map<int64_t, Row> before = fork.Columns();
-  for (const auto& [id, column] : side.Columns()) {
-    if (!before.contains(id)) continue;
-    const std::string from = TypeOf(before.at(id));
-    const std::string to = TypeOf(column);
-    if (from == to || CheckPromotion("", from, to).ok()) continue;
-    const std::array key = {Datum::Int64(table), Datum::Int64(id)};
-    VARVE_ASSIGN_OR_RETURN(const std::vector<VersionedRow> earlier,
-                           at_fork.Versions(*at_fork.relations().FindById(kColumn), key));
-    for (const VersionedRow& version : earlier) {
-      if (TypeOf(version.values) == to) return true;
-    }
-  }
-  return false;
 }
 
 class TableComparison {
@@ -204,14 +173,6 @@ absl::StatusOr<bool> HaveBothAddedColumns(const MergeSides& sides, int64_t table
   return branch > base && main > base;
 }
 
-// Whether `side` has a type whose values those of `base` may round.
-bool RestoresDigits(const ObjectDefinition& base, const ObjectDefinition& side) {
-  const std::map<int64_t, Row> rounding = base.Columns();
-  return std::ranges::any_of(side.Columns(), [&](const auto& column) {
-    return rounding.contains(column.first) && MayRound(column.second, rounding.at(column.first));
-  });
-}
-
 // Whether a restore has brought back a column that the base has dropped.
 absl::StatusOr<bool> RevivesColumn(const TableState& at_base, const ObjectDefinition& base,
                                    const ObjectDefinition& side) {
@@ -278,12 +239,22 @@ struct Party {
   std::string_view name;
   const ObjectDefinition& definition;
   RowDifference& rows;
+  TableState state;
+  SnapshotId after = 0;  // its own snapshots follow this one
 };
+
+// Also rows that it has ended again, or only moved: readers convert all that a file holds.
+absl::StatusOr<bool> MayHaveStoredRows(const Party& side) {
+  VARVE_ASSIGN_OR_RETURN(const bool stores_rows, side.rows.StoresRows());
+  if (stores_rows) return true;
+  VARVE_ASSIGN_OR_RETURN(const LaterCommits commits,
+                         LaterCommits::Read(side.state.view, side.after));
+  return commits.MayHaveInserted(side.state.table);
+}
 
 // Empty if what `writer` has done to the table is still there under its names after the changes of
 // `other`. `is_replaced`: that has another object where the base has the table.
-absl::StatusOr<std::string> CompareWrites(const ReadView& at_base, int64_t table,
-                                          const ObjectDefinition& base, const Party& writer,
+absl::StatusOr<std::string> CompareWrites(const ObjectDefinition& base, const Party& writer,
                                           const Party& other, bool is_replaced) {
   if (is_replaced && writer.definition.HasNameOf(base)) {
     VARVE_ASSIGN_OR_RETURN(const bool changes_rows, writer.rows.ChangesRows());
@@ -294,21 +265,18 @@ absl::StatusOr<std::string> CompareWrites(const ReadView& at_base, int64_t table
   }
   if (other.definition.layout == base.layout || other.definition.layout == writer.definition.layout)
     return "";
-  VARVE_ASSIGN_OR_RETURN(const bool is_narrower,
-                         NarrowsType(at_base, table, base, other.definition));
+  if (const std::string narrowed = FindNarrowedColumn(base, other.definition); !narrowed.empty()) {
+    VARVE_ASSIGN_OR_RETURN(const bool may_exceed, MayHaveStoredRows(writer));
+    if (may_exceed) {
+      return StrCat(other.name, " has restored an earlier type of the column ", narrowed,
+                    " or narrowed it, and ", writer.name, " has added rows or rewritten them");
+    }
+  }
   const std::string column = FindReplacedColumn(base, other.definition);
-  const std::string change = is_narrower       ? "restored an earlier type of a column"
-                             : !column.empty() ? StrCat("replaced the column ", column)
+  const std::string change = !column.empty() ? StrCat("replaced the column ", column)
                              : SetsNotNull(base, other.definition) ? "set NOT NULL"
                                                                    : "";
   if (change.empty()) return "";
-  if (is_narrower && RestoresDigits(base, other.definition)) {
-    VARVE_ASSIGN_OR_RETURN(const bool may_round, writer.rows.StoresRows());
-    if (may_round) {
-      return StrCat(other.name, " has ", change, ", and ", writer.name,
-                    " has added rows or rewritten them");
-    }
-  }
   VARVE_ASSIGN_OR_RETURN(const bool adds_rows, writer.rows.AddsRows());
   return adds_rows ? StrCat(other.name, " has ", change, ", and ", writer.name, " has added rows")
                    : "";
@@ -332,12 +300,19 @@ absl::StatusOr<std::string> CompareWrites(MergeStates* all, const BranchChanges&
         holder.has_value() && holder->id != table &&
         ChangesPartOf(changes, holder->id, [](const RelationSchema&) { return true; });
   }
-  const Party branch{"the branch", states->branch, states->rows_of_branch};
-  const Party main{"main", states->main, states->rows_of_main};
-  VARVE_ASSIGN_OR_RETURN(std::string reason, CompareWrites(sides.BaseOf(table), table, base, branch,
-                                                           main, has_main_replaced));
+  const Party branch{"the branch",
+                     states->branch,
+                     states->rows_of_branch,
+                     {sides.branch, table},
+                     std::max(sides.BaseOf(table).snapshot(), sides.start)};
+  const Party main{"main",
+                   states->main,
+                   states->rows_of_main,
+                   {sides.main, *sides.IdOnMain(table)},
+                   std::min(sides.fork.snapshot(), sides.main.last_snapshot())};
+  VARVE_ASSIGN_OR_RETURN(std::string reason, CompareWrites(base, branch, main, has_main_replaced));
   if (!reason.empty()) return reason;
-  return CompareWrites(sides.BaseOf(table), table, base, main, branch, has_branch_replaced);
+  return CompareWrites(base, main, branch, has_branch_replaced);
 }
 
 // For a table that one of the three states lacks.
@@ -384,7 +359,7 @@ absl::StatusOr<std::string> CompareContents(const MergeSides& sides, const Branc
     return "the branch may have updated rows that it has inserted, and main has taken their ids";
   }
   if (comparison.adds_files() && !MayKeepFiles(*states, object)) {
-    return "main has changed a column from FLOAT to DOUBLE";
+    return "main has changed the type of a column, for which the bounds of its files do not hold";
   }
   VARVE_ASSIGN_OR_RETURN(std::string reason, comparison.CompareFiles());
   if (!reason.empty()) return reason;
@@ -424,7 +399,8 @@ absl::StatusOr<std::string> CompareTable(MergeStates* all, const BranchChanges& 
 }
 
 bool MayKeepFiles(const ObjectStates& states, const BranchChange& object) {
-  return !object.sheds_definition && !object.sheds_steps && !WidensFloat(states.base, states.main);
+  return !object.sheds_definition && !object.sheds_steps &&
+         !ChangesBounds(states.base, states.main);
 }
 
 absl::StatusOr<std::set<std::string>> FindKeepableInlined(const MergeSides& sides,

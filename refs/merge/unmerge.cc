@@ -21,6 +21,7 @@
 #include "refs/merge/object_definition.h"
 #include "refs/merge/postcondition.h"
 #include "refs/merge/row_difference.h"
+#include "refs/merge/type_changes.h"
 #include "relations/ownership.h"
 
 namespace varve {
@@ -398,10 +399,14 @@ class Unmerge {
       return absl::OkStatus();
     }
     const std::string column = rows.rows_added > 0 ? FindReplacedColumn(before, now) : "";
+    const std::string narrowed = rows.rows_added > 0 ? FindNarrowedColumn(before, now) : "";
     if (is_replaced) {
       rows.conflict = kReplacedSince;
     } else if (!column.empty()) {
       rows.conflict = StrCat("rows would come back, and the column ", column, " has been replaced");
+    } else if (!narrowed.empty()) {
+      rows.conflict =
+          StrCat("rows would come back, and the column ", narrowed, " has a narrower type now");
     } else if (MayBreakNotNull(before, now, rows)) {
       rows.conflict = "rows with NULLs would come back, and NOT NULL has been set since";
     }

@@ -96,6 +96,59 @@ class ReplacementTest(StatesCase):
                 else:
                     self.assertRaisesRegex(CommandError, "restored an earlier type", self.varve, "merge", "b")
 
+    def test_rows_of_a_sorted_table_that_both_sides_restore_are_not_doubled(self):
+        base = ("CREATE TABLE t(i INT, s TEXT); ALTER TABLE t SET SORTED BY (i DESC);" + insert("t", 0, 20)
+                + insert("t", 20, 20) + "DELETE FROM t WHERE i >= 20")
+        for on_main in COMPACT, "UPDATE t SET s = 'new'", COMPACT + "DELETE FROM t WHERE rowid >= 20":
+            with self.subTest(on_main):
+                self.start(base)
+                self.branch()
+                for flags in [], ["--ref=b"]:
+                    self.varve("restore", "t", "--to=4", *flags)
+                self.on("m", on_main)
+                self.assertRaisesRegex(CommandError, "both sides have changed", self.varve, "merge", "b")
+
+    def test_local_times_that_get_a_zone(self):
+        self.duck.sql("SET TimeZone = 'Asia/Tokyo'")
+        self.addCleanup(self.duck.sql, "RESET TimeZone")
+        noon, zone = "SELECT count(*) FROM t WHERE x = '2024-01-01 12:00:00+09'", "ALTER TABLE t ALTER x TYPE TIMESTAMPTZ;"
+        base = "CREATE TABLE t AS SELECT range AS i, TIMESTAMP '2024-01-01 12:00' AS x FROM range(30);"
+        shift = "UPDATE t SET x = x + INTERVAL 9 HOUR WHERE i < 20"
+        self.assert_conflict(shift, "UPDATE t SET i = -1 WHERE i = 1", "the row with rowid 1", base + zone)
+        self.diverge("DELETE FROM t WHERE i = 25", shift, base + zone)
+        self.merge("b")
+        self.assertEqual(self.on("m", noon), [(9,)])
+        self.varve("restore", "t", "--to=2")
+        self.assertEqual(self.on("m", noon), [(30,)])
+        self.diverge(zone, "INSERT INTO t FROM t", base)
+        self.merge("b")
+        self.assertEqual(self.on("m", noon), [(60,)])
+
+    def test_rows_do_not_come_back_into_a_narrower_type(self):
+        for narrow, wide, value in ("INT", "BIGINT", 2**40), ("DECIMAL(8,1)", "DECIMAL(12,3)", 1.234):
+            self.diverge("", "DELETE FROM t", f"CREATE TABLE t(x {narrow}); ALTER TABLE t ALTER x TYPE {wide};"
+                                              f"INSERT INTO t SELECT {value} FROM range(20)")
+            self.merge("b")
+            self.varve("restore", "t", "--to=1")
+            self.assertRaisesRegex(CommandError, "x has a narrower type now", self.varve, "unmerge", "b")
+
+    def test_a_value_that_was_taken_back_does_not_stay_under_a_narrower_type(self):
+        change = f"INSERT INTO t VALUES ({2**40}); DELETE FROM t WHERE i > 100"
+        base = "CREATE TABLE t AS SELECT range::INT AS i FROM range(20); ALTER TABLE t ALTER i TYPE BIGINT"
+        self.diverge(change, "FROM t", base)
+        self.varve("restore", "t", "--to=1", "--ref=b")
+        self.assertRaisesRegex(CommandError, "restored an earlier type", self.varve, "merge", "b")
+        self.diverge("", change, base)
+        self.varve("restore", "t", "--to=1")
+        self.merge("b")
+        self.on("m", FLUSH)
+        for snapshot in range(1, self.head("m") + 1):
+            self.assertEqual(self.on("m", f"SELECT max(i + 1) FROM t AT (VERSION => {snapshot})"), [(20,)])
+
+    def test_lists_of_names_add_up(self):
+        self.diverge("", insert("t", 500, 1) + insert("u", 500, 1))
+        self.assertEqual(set(self.report("merge", "b", "--only=t", "--only=u")), {"main.t", "main.u"})
+
     def test_rows_that_both_sides_restore_are_not_doubled(self):
         for rows, deleted in (40, 15), (40, 40), (5, 2):
             with self.subTest(rows=rows, deleted=deleted):
