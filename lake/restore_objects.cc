@@ -212,14 +212,20 @@ absl::StatusOr<RestoredContents> RestoreOldFiles(Transaction::State* state,
   return RestoredContents{.files = files, .inlined = inlined};
 }
 
-// The files of a tag have the ids of dropped columns inside, which must not be given out again.
-absl::Status RestoreDroppedColumns(Transaction::State* state, const RestorePoint& past,
-                                   int64_t table) {
+// The files of a tag have the ids of dropped columns inside, which must not be given out again, and
+// the earlier types of others.
+absl::Status RestoreFormerColumns(Transaction::State* state, const RestorePoint& past,
+                                  int64_t table) {
   const RelationRef& relation = state->relation(kColumn);
   const auto restore = [&](const VisitedRow& version) -> absl::Status {
     Row row(version.values());
     VARVE_ASSIGN_OR_RETURN(const auto shown, past.rows.Get(relation, HandleValues(*relation, row)));
-    return shown.has_value() ? absl::OkStatus() : state->rows.Insert(relation, std::move(row));
+    if (shown.has_value()) {
+      row.Set(*relation->end_column, Datum::Int64(static_cast<int64_t>(version.begin())));
+      SetColumn(*relation, {"column_name", ColumnOf(*relation, shown->values, "column_name")},
+                &row);
+    }
+    return state->rows.Insert(relation, std::move(row));
   };
   return CommitView(past.rows.base().state())
       .ForEachRow(CommitView::Side::kBefore, kColumn, {table}, VersionSet::kEnded, restore);
@@ -236,7 +242,7 @@ absl::Status RestoreExpiredDetails(Transaction::State* state, const RestorePoint
                                      kMacroParameters};
   if (versions.empty() && then.relation == kTable) {
     details.insert(details.end(), {kTableStats, kMetadata});
-    VARVE_RETURN_IF_ERROR(RestoreDroppedColumns(state, past, then.id));
+    VARVE_RETURN_IF_ERROR(RestoreFormerColumns(state, past, then.id));
     // Attached clients remember that it has had inlined deletes.
     VARVE_RETURN_IF_ERROR(RelationForInlinedDeletes(state, then.id).status());
   }

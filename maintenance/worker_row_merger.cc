@@ -197,7 +197,8 @@ class WorkerRowMerger : public RowMerger {
       VARVE_ASSIGN_OR_RETURN(const auto of_target, ColumnsOfTable(target, table));
       DescribeColumns(of_target, target.last_snapshot(), job.mutable_target_columns());
       for (const auto& [id, column] : of_target) {
-        if (column.was_retyped()) of_both[id] = column;
+        if (column.was_retyped() || (columns.contains(id) && !columns.at(id).was_retyped()))
+          of_both[id] = column;
       }
       VARVE_RETURN_IF_ERROR(AllowForExchangedIds(request, &job));
     }

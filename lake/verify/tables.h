@@ -28,8 +28,10 @@ struct CheckedColumn {
   Lifetime lifetime;
 };
 
-inline bool IsSameColumn(const CheckedColumn& a, const CheckedColumn& b) {
-  return a.parent == b.parent && a.name == b.name && a.type == b.type;
+// A version that no snapshot shows records a type that files may have (refs/merge/former_types.h).
+inline bool IsSameColumn(const CheckedColumn& earlier, const CheckedColumn& later) {
+  return earlier.parent == later.parent && earlier.name == later.name &&
+         (earlier.type == later.type || earlier.lifetime.begin == earlier.lifetime.end);
 }
 
 // When some field of `parent` is visible; for nullopt, some top-level column. Normalized.

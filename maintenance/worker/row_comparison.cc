@@ -151,6 +151,28 @@ absl::Status RowComparison::FindStoredVersions() {
              ") AND s.e > base()) WHERE b > base() OR e < never()"));
 }
 
+// DuckDB's sorted merge of adjacent files numbers their rows by position, so the side's new rows
+// get ids of old ones. If a file has just as many of them as it has new ids, `new_ids` gives them
+// those.
+absl::Status RowComparison::RenumberShuffledRows() {
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute("CREATE TABLE new_ids (row_id BIGINT, id BIGINT)"));
+  for (const auto& [i, layout] : layouts_) {
+    const proto::MergeInput& input = job_.inputs(i);
+    const int64_t start = input.rows().row_id_start();
+    const int64_t own_ids = start + input.rows().rows() - job_.first_row_id();
+    if (!job_.matches_by_values() || input.is_target() || layout.has_row_ids ||
+        !input.rows().has_row_id_start() || start >= job_.first_row_id() || own_ids <= 0) {
+      continue;
+    }
+    VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
+        "INSERT INTO new_ids SELECT row_id, first_id() - 1 + row_number() OVER (ORDER BY pos) "
+        "FROM places WHERE input = ",
+        i, " AND born > ", job_.is_net() ? input.was_at() : job_.base(),
+        " QUALIFY count(*) OVER () = ", own_ids)));
+  }
+  return absl::OkStatus();
+}
+
 // The rows of a file that is not read equal no others.
 absl::Status RowComparison::CountByValues(proto::MergeResult* result) {
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(
@@ -224,9 +246,10 @@ absl::Status RowComparison::JoinEqualVersions() {
 absl::Status RowComparison::LocateInTarget() {
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(
       "CREATE TABLE revived AS SELECT DISTINCT row_id FROM versions ANTI JOIN ended USING (row_id) "
-      "WHERE b > base() AND row_id < first_id(); "
+      "ANTI JOIN new_ids USING (row_id) WHERE b > base() AND row_id < first_id(); "
       "CREATE VIEW sought AS SELECT row_id FROM ended UNION ALL FROM revived; "
-      "CREATE TABLE new_ids (row_id BIGINT, id BIGINT)"));
+      "CREATE TABLE found (row_id BIGINT, a_input BIGINT, a_pos BIGINT, input BIGINT, pos BIGINT, "
+      "id BIGINT)"));
   const bool needs_all = job_.matches_by_values() && job_.has_whole_target();
   for (int32_t i = 0; i < job_.inputs_size(); ++i) {
     if (!job_.inputs(i).is_target()) continue;
@@ -270,7 +293,7 @@ absl::Status RowComparison::LocateByValues() {
                   rows, " JOIN digests USING (input, pos))");
   };
   return duckdb_->Execute(StrCat(
-      "CREATE TABLE found AS SELECT a.row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos, "
+      "INSERT INTO found SELECT a.row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos, "
       "z.row_id AS id FROM ",
       numbered("strays"), " a JOIN ", numbered("unclaimed"),
       " z USING (digest, n); INSERT INTO located SELECT * EXCLUDE (id) FROM found; "
@@ -283,7 +306,7 @@ absl::StatusOr<bool> RowComparison::MayConfuseRows() {
   if (!job_.may_exchange_ids() || !job_.has_whole_target() || !job_.has_deletes_after())
     return false;
   VARVE_ASSIGN_OR_RETURN(const std::string doubtful,
-                         QueryText(duckdb_, "SELECT 1 FROM new_ids UNION SELECT 1 FROM revived"));
+                         QueryText(duckdb_, "SELECT 1 FROM found UNION SELECT 1 FROM revived"));
   if (doubtful.empty() || job_.has_expired_deletes()) return !doubtful.empty();
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
       "CREATE TABLE gone AS SELECT input, pos, row_id FROM places JOIN sources USING (input) "
@@ -302,7 +325,7 @@ absl::StatusOr<bool> RowComparison::MayConfuseRows() {
       const std::string equal,
       QueryText(duckdb_,
                 "SELECT 1 FROM gone SEMI JOIN revived USING (row_id) UNION ALL "
-                "SELECT 1 FROM new_ids WHERE EXISTS ("
+                "SELECT 1 FROM found WHERE EXISTS ("
                 "SELECT 1 FROM gone ANTI JOIN digests USING (input, pos) UNION ALL "
                 "SELECT 1 FROM (SELECT digest FROM gone JOIN digests USING (input, pos) "
                 "INTERSECT SELECT digest FROM ended JOIN digests USING (input, pos))) LIMIT 1"));
@@ -357,6 +380,7 @@ absl::Status RowComparison::Count(proto::MergeResult* result) {
 absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
   VARVE_RETURN_IF_ERROR(LoadInputs());
   VARVE_RETURN_IF_ERROR(FindStoredVersions());
+  VARVE_RETURN_IF_ERROR(RenumberShuffledRows());
   VARVE_RETURN_IF_ERROR(duckdb_->Execute("CREATE OR REPLACE TABLE places AS FROM places LIMIT 0"));
   if (job_.counts_by_values()) {
     VARVE_RETURN_IF_ERROR(CountByValues(result));

@@ -39,6 +39,7 @@ class RowComparison {
   absl::Status LoadPlaces(int32_t input, const std::string& condition);
   absl::Status LoadTwins();
   absl::Status FindStoredVersions();
+  absl::Status RenumberShuffledRows();
   absl::Status CountByValues(proto::MergeResult* result);
   absl::Status FindMoves();
   absl::Status JoinEqualVersions();

@@ -15,6 +15,7 @@
 #include "catalog/restore_guard.h"
 #include "lake/access/permitted_rows.h"
 #include "lake/commit_pipeline.h"
+#include "refs/merge/former_types.h"
 #include "refs/merge/postcondition.h"
 #include "refs/merge/replacements.h"
 #include "refs/merge/staging.h"
@@ -50,6 +51,15 @@ absl::Status CheckOutcome(const MergePlan& plan, const CommitView& commit) {
   return expected.Check(commit);
 }
 
+absl::Status StageServerRows(const MergePlan& plan, RowTransaction* rows) {
+  for (const auto& [table, growth] : plan.growth) {
+    if (const std::optional<int64_t> on_target = plan.shifts.IdOf(table)) {
+      VARVE_RETURN_IF_ERROR(StageFormerTypes({plan.sides.branch, table}, *on_target, rows));
+    }
+  }
+  return StageOwnGarbage(plan.changes, plan.shifts, rows);
+}
+
 absl::Status StageMerge(const Catalog& target, const MergeRequest& request, const MergePlan& plan,
                         bool is_dry_run, RowTransaction* rows) {
   VARVE_RETURN_IF_ERROR(
@@ -62,7 +72,7 @@ absl::Status StageMerge(const Catalog& target, const MergeRequest& request, cons
       .guard = request.guard,
       .is_dry_run = is_dry_run,
       .permitted = &permitted,
-      .stage_server_rows = [&] { return StageOwnGarbage(plan.changes, plan.shifts, rows); },
+      .stage_server_rows = [&] { return StageServerRows(plan, rows); },
       .postcondition = [&](const CommitView& commit) { return CheckOutcome(plan, commit); },
       .audit = [&] { return AuditOfMerge(request, plan); }};
   VARVE_ASSIGN_OR_RETURN(const bool has_restored, HasRestored(*plan.sides.branch.state()));

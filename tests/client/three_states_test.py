@@ -99,13 +99,15 @@ class ReplacementTest(StatesCase):
     def test_rows_of_a_sorted_table_that_both_sides_restore_are_not_doubled(self):
         base = ("CREATE TABLE t(i INT, s TEXT); ALTER TABLE t SET SORTED BY (i DESC);" + insert("t", 0, 20)
                 + insert("t", 20, 20) + "DELETE FROM t WHERE i >= 20")
-        for on_main in COMPACT, "UPDATE t SET s = 'new'", COMPACT + "DELETE FROM t WHERE rowid >= 20":
-            with self.subTest(on_main):
+        for on_main, on_branch in ((COMPACT, ""), ("UPDATE t SET s = 'new'", ""), ("", insert("t", 50, 20) + COMPACT),
+                                   (COMPACT + "DELETE FROM t WHERE rowid >= 20", "")):
+            with self.subTest(on_main=on_main, on_branch=on_branch):
                 self.start(base)
                 self.branch()
                 for flags in [], ["--ref=b"]:
                     self.varve("restore", "t", "--to=4", *flags)
                 self.on("m", on_main)
+                self.on("b", on_branch)
                 self.assertRaisesRegex(CommandError, "both sides have changed", self.varve, "merge", "b")
 
     def test_local_times_that_get_a_zone(self):
@@ -144,6 +146,30 @@ class ReplacementTest(StatesCase):
         self.on("m", FLUSH)
         for snapshot in range(1, self.head("m") + 1):
             self.assertEqual(self.on("m", f"SELECT max(i + 1) FROM t AT (VERSION => {snapshot})"), [(20,)])
+
+    def test_filters_find_rows_of_a_type_that_main_has_never_had(self):
+        buckets = "CREATE TABLE t(x DECIMAL(8,1)); ALTER TABLE t SET PARTITIONED BY (bucket(4, x));"
+        for create, value, wider in (buckets, "12", "DECIMAL(12,3)"), ("CREATE TABLE t(x FLOAT);", "0.3::FLOAT", "DOUBLE"):
+            load, widen = f"INSERT INTO t SELECT {value} FROM range(20);", f"ALTER TABLE t ALTER x TYPE {wider};"
+            found = f"SELECT count(*) FROM t WHERE x = {value}::{wider}"
+            with self.subTest(wider):
+                self.diverge("", create + load + widen, "CREATE TABLE u(i INT)")
+                self.merge("b", "--squash")
+                self.assertEqual(self.on("m", found), [(20,)])
+                self.varve("tag", "create", "kept")
+                self.on("m", "DROP TABLE t; DROP TABLE u;" + EXPIRE)
+                self.varve("restore", "t", "--to-tag=kept")
+                self.assertEqual(self.on("m", found), [(20,)])
+                self.varve("verify", "--files")
+
+                self.diverge("", create, "CREATE TABLE u(i INT)")
+                self.varve("branch", "create", "child", "--from=b")
+                self.on("b", widen)
+                self.attach("b", f"{self.lake}@child")
+                self.on("b", load)
+                self.merge("b", "--squash")
+                self.merge("child")
+                self.assertEqual(self.on("m", found), [(20,)])
 
     def test_lists_of_names_add_up(self):
         self.diverge("", insert("t", 500, 1) + insert("u", 500, 1))
