@@ -61,6 +61,10 @@ struct RowMergeRequest {
   RowIdentity identity = RowIdentity::kIdUnlessSorted;
   // The target has deleted rows after this snapshot. Values must not confuse them with equal ones.
   std::optional<SnapshotId> deletes_after;
+  // If set: the target's last snapshot that the side knows. DuckDB repeats the temporary ids that
+  // it leaves in some files, so a later row with such an id may be another one.
+  std::optional<SnapshotId> known_until;
+  bool may_have_restored = true;  // without, the side's new rows with such ids are no old ones
   int64_t snapshot_shift = 0;
   // The side has given out the row ids from this one on, and they move by so much.
   int64_t first_row_id = std::numeric_limits<int64_t>::max();

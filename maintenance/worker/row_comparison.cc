@@ -17,10 +17,20 @@ namespace {
 constexpr std::string_view kPairColumns =
     " (row_id BIGINT, a_input BIGINT, a_pos BIGINT, input BIGINT, pos BIGINT)";
 
+// DuckDB's fault `update-of-new-rows` leaves ids from this one on in files.
+constexpr int64_t kFirstTemporaryId = 1'000'000'000'000'000'000;
+
+// Of the places `a` and `z`.
+constexpr std::string_view kIsSamePlace =
+    "(a.pos = z.pos AND (SELECT path FROM sources s WHERE s.input = a.input) = "
+    "(SELECT path FROM sources s WHERE s.input = z.input))";
+
 // `in_target` turns a row id of the side into the target's. Of those, `is_shared` tells the ones
-// that another branch has brought, and the side's new rows begin at `first_id`.
+// that another branch has brought, and the side's new rows begin at `first_id`. An id for which
+// `may_repeat` holds tells nothing of a row that was stored later.
 std::string RowIdMacros(const proto::MergeJob& job) {
-  std::string cases = StrCat("WHEN id < ", job.first_row_id(), " THEN id");
+  std::string cases =
+      StrCat("WHEN id < ", job.first_row_id(), " OR id >= ", kFirstTemporaryId, " THEN id");
   std::string is_shared = "false";
   for (const proto::MergeJob::RowIds& ids : job.shared_row_ids()) {
     StrAppend(&cases, " WHEN id >= ", ids.begin(), " AND id < ", ids.end(), " THEN id + ",
@@ -30,7 +40,9 @@ std::string RowIdMacros(const proto::MergeJob& job) {
   }
   return StrCat("CREATE MACRO in_target(id) AS CASE ", cases, " ELSE id + ", job.row_id_shift(),
                 " END; CREATE MACRO is_shared(id) AS ", is_shared, "; CREATE MACRO first_id() AS ",
-                job.first_row_id() + job.row_id_shift(), "::BIGINT; ");
+                job.first_row_id() + job.row_id_shift(),
+                "::BIGINT; CREATE MACRO may_repeat(id) AS ",
+                job.has_known_until() ? StrCat("id >= ", kFirstTemporaryId) : "false", "; ");
 }
 
 }  // namespace
@@ -202,10 +214,9 @@ absl::Status RowComparison::FindMoves() {
                 "SELECT 1 FROM steps WINDOW w AS (ORDER BY row_id, b) QUALIFY row_id IS NULL "
                 "OR (lag(row_id) OVER w = row_id AND lag(e) OVER w > b)"));
   if (!ambiguous.empty()) return absl::FailedPreconditionError("its rows have no unique ids");
-  const std::string_view may_have_moved =
-      job_.replaces_files() ? " AND a.pos = z.pos AND (SELECT path FROM sources s WHERE s.input = "
-                              "a.input) = (SELECT path FROM sources s WHERE s.input = z.input)"
-                            : "";
+  const std::string may_have_moved =
+      StrCat(" AND (", job_.replaces_files() ? "false" : "NOT may_repeat(row_id)", " OR ",
+             kIsSamePlace, ")");
   for (int i = 0; i < job_.epochs_size(); ++i) {
     const int64_t next = i + 1 < job_.epochs_size() ? job_.epochs(i + 1).begin() : kNeverEnds;
     VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
@@ -238,18 +249,25 @@ absl::Status RowComparison::JoinEqualVersions() {
       StrCat("SELECT row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos "
              "FROM ended a JOIN versions z USING (row_id) WHERE z.e = never() AND (a.e < z.b OR "
              "z.b < ",
-             job_.epochs().rbegin()->begin(), " OR row_id IN (SELECT row_id FROM moved))"),
+             job_.epochs().rbegin()->begin(),
+             " OR row_id IN (SELECT row_id FROM moved)) AND (NOT may_repeat(row_id) OR ",
+             kIsSamePlace, ")"),
       job_.epochs().rbegin()->columns(), "taken_back");
 }
 
 // `revived` has the rows that the side brings back from before the base.
 absl::Status RowComparison::LocateInTarget() {
-  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
       "CREATE TABLE revived AS SELECT DISTINCT row_id FROM versions ANTI JOIN ended USING (row_id) "
-      "ANTI JOIN new_ids USING (row_id) WHERE b > base() AND row_id < first_id(); "
+      "ANTI JOIN new_ids USING (row_id) WHERE b > base() AND if(may_repeat(row_id), ",
+      job_.may_have_restored() ? "true" : "false",
+      ", row_id < first_id()); "
       "CREATE VIEW sought AS SELECT row_id FROM ended UNION ALL FROM revived; "
       "CREATE TABLE found (row_id BIGINT, a_input BIGINT, a_pos BIGINT, input BIGINT, pos BIGINT, "
-      "id BIGINT)"));
+      "id BIGINT)")));
+  const std::string is_sought = StrCat("_varve_id IN (FROM sought) OR (_varve_born > ",
+                                       job_.has_known_until() ? job_.known_until() : kNeverEnds,
+                                       " AND EXISTS (FROM revived))");
   const bool needs_all = job_.matches_by_values() && job_.has_whole_target();
   for (int32_t i = 0; i < job_.inputs_size(); ++i) {
     if (!job_.inputs(i).is_target()) continue;
@@ -258,7 +276,7 @@ absl::Status RowComparison::LocateInTarget() {
         LoadPlaces(i, sought == proto::MergeInput::ENDED ? "_varve_id IN (SELECT row_id FROM ended)"
                       : sought == proto::MergeInput::REVIVED ? "_varve_id IN (FROM revived)"
                       : needs_all                            ? "true"
-                                                             : "_varve_id IN (FROM sought)"));
+                                                             : is_sought));
   }
   VARVE_RETURN_IF_ERROR(
       duckdb_->Execute("CREATE TABLE live AS FROM places ANTI JOIN (FROM spans WHERE input IN "
@@ -272,9 +290,13 @@ absl::Status RowComparison::LocateInTarget() {
              job_.may_exchange_ids() ? "false" : "true",
              "; DELETE FROM revived WHERE row_id IN (FROM forgotten)")));
   VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
-      "SELECT row_id, ended.input AS a_input, ended.pos AS a_pos, live.input, live.pos "
-      "FROM ended JOIN live USING (row_id)",
+      StrCat("SELECT row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos "
+             "FROM ended a JOIN live z USING (row_id) WHERE NOT may_repeat(row_id) OR z.born <= ",
+             job_.known_until(), " OR ", kIsSamePlace),
       job_.target_columns(), "located"));
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      StrCat("DELETE FROM live WHERE may_repeat(row_id) AND born <= ", job_.known_until(),
+             " AND row_id IN (FROM revived)")));
   return needs_all ? LocateByValues() : absl::OkStatus();
 }
 
@@ -332,13 +354,32 @@ absl::StatusOr<bool> RowComparison::MayConfuseRows() {
   return !equal.empty();
 }
 
+// DuckDB's compaction replaces temporary ids, so both sides may have restored a row under two.
+absl::StatusOr<bool> RowComparison::MayRepeatRevivedRows() {
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      StrCat("CREATE TABLE rivals AS SELECT input, pos, row_id, false AS is_of_side FROM live "
+             "WHERE born > ",
+             job_.known_until(),
+             " UNION ALL SELECT input, pos, row_id, true FROM versions SEMI JOIN revived USING "
+             "(row_id) WHERE e = never(); "
+             "DELETE FROM rivals WHERE NOT EXISTS (FROM rivals WHERE may_repeat(row_id)) "
+             "OR NOT EXISTS (FROM revived)")));
+  VARVE_RETURN_IF_ERROR(values_.Digest("SELECT input, pos FROM rivals", job_.target_columns()));
+  VARVE_ASSIGN_OR_RETURN(
+      const std::string equal,
+      QueryText(duckdb_,
+                "SELECT 1 FROM rivals JOIN digests USING (input, pos) GROUP BY digest "
+                "HAVING count(DISTINCT is_of_side) = 2 AND bool_or(may_repeat(row_id)) LIMIT 1"));
+  return !equal.empty();
+}
+
 // The target has deleted the row too, or has the very version that the side gives it.
 absl::Status RowComparison::RemoveAgreedChanges() {
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat("CREATE TABLE present", kPairColumns)));
   VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
       "SELECT row_id, v.input AS a_input, v.pos AS a_pos, live.input, live.pos "
       "FROM versions v JOIN live USING (row_id) ANTI JOIN located USING (row_id) WHERE v.e = "
-      "never()",
+      "never() AND NOT may_repeat(row_id)",
       job_.target_columns(), "present"));
   return duckdb_->Execute(
       "CREATE TABLE agreed AS SELECT row_id FROM present UNION SELECT row_id FROM ended "
@@ -415,7 +456,10 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
   result->set_conflicts(conflicts[0]);
   result->set_conflicting_row_id(conflicts[1]);
   if (result->conflicts() > 0) return false;
-  VARVE_ASSIGN_OR_RETURN(const bool is_ambiguous, MayConfuseRows());
+  VARVE_ASSIGN_OR_RETURN(bool is_ambiguous, MayConfuseRows());
+  if (!is_ambiguous && job_.has_known_until() && job_.may_have_restored()) {
+    VARVE_ASSIGN_OR_RETURN(is_ambiguous, MayRepeatRevivedRows());
+  }
   result->set_is_ambiguous(is_ambiguous);
   if (is_ambiguous) return false;
   VARVE_RETURN_IF_ERROR(Renumber());

@@ -47,6 +47,7 @@ class RowComparison {
   absl::Status LocateInTarget();
   absl::Status LocateByValues();
   absl::StatusOr<bool> MayConfuseRows();
+  absl::StatusOr<bool> MayRepeatRevivedRows();
   absl::Status RemoveAgreedChanges();
   absl::Status Renumber();
 

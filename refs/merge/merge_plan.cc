@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/ref_ordinals.h"
+#include "catalog/restore_guard.h"
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
@@ -175,6 +176,8 @@ class MergePlanner {
     if (const std::optional<int64_t> on_main = sides_.IdOnMain(table)) {
       request.target = TableState{sides_.main, *on_main};
       const SnapshotId common = std::min(sides_.fork.snapshot(), sides_.main.last_snapshot());
+      request.known_until = common;
+      VARVE_ASSIGN_OR_RETURN(request.may_have_restored, HasRestored(*sides_.branch.state()));
       if (!later_.has_value()) {
         VARVE_ASSIGN_OR_RETURN(later_, LaterCommits::Read(sides_.main, common));
       }

@@ -124,7 +124,10 @@ absl::Status FindTwinsOfPartitionings(const BranchChanges& changes, MergeSides* 
 void SkipEmptySnapshots(SnapshotId last, MergeSides* sides, BranchChanges* changes) {
   const ChangedRelation& listed = changes->Of(kSnapshotChanges);
   for (const ChangedVersion& version : listed.versions) {
-    if (version.begin > last || !listed.Text(version.row(), "changes_made").empty()) break;
+    const bool follows_gap = version.begin > sides->start + 1;  // as a branch of the past does
+    if ((version.begin > last && !follows_gap) ||
+        !listed.Text(version.row(), "changes_made").empty())
+      break;
     sides->start = version.begin;
   }
   for (const RelationId id : {kSnapshot, kSnapshotChanges}) {

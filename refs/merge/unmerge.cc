@@ -353,6 +353,7 @@ class Unmerge {
          .target = TableState{now_.view, table},
          .identity =
              later_.MayHaveMergedFiles(table) ? RowIdentity::kIdUnlessSorted : RowIdentity::kId,
+         .known_until = merge_.last,
          .may_keep_files = object.now.layout == object.before.layout});
     if (!absl::IsFailedPrecondition(rows.status())) return rows;
     return RowMergeResult{.conflict =

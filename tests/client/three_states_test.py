@@ -171,6 +171,36 @@ class ReplacementTest(StatesCase):
                 self.merge("child")
                 self.assertEqual(self.on("m", found), [(20,)])
 
+    def test_rows_with_temporary_ids_are_not_taken_for_each_other(self):
+        empty, delete = "CREATE TABLE t(i INT, s TEXT);", "DELETE FROM t;"
+        load = f"BEGIN; {insert('t', 0, 20)} UPDATE t SET s = 'u' WHERE s LIKE 'v%'; COMMIT;"
+        for on_main, on_branch in (delete + load, delete), (delete, delete + load):
+            self.assert_conflict(on_main, on_branch, "both sides have changed", empty + load)
+        for compacted in "", "m", "b":
+            self.diverge("FROM t", "FROM t", empty + load + delete)
+            for flags in [], ["--ref=b"]:
+                self.varve("restore", "t", "--to=2", *flags)
+            if compacted:
+                self.on(compacted, insert("t", 100, 20) + COMPACT)
+            self.assertRaisesRegex(CommandError, "both sides have changed", self.varve, "merge", "b")
+        for base, on_branch, later in (empty, load, delete + load), (empty + load, delete, load):
+            self.diverge("", on_branch, base)
+            self.merge("b")
+            self.on("m", later)
+            self.assertRaisesRegex(CommandError, "both sides have changed", self.varve, "unmerge", "b")
+        self.diverge(insert("t", 100, 20) + "DELETE FROM t WHERE i = 1", "DELETE FROM t WHERE i > 5", empty + load)
+        self.merge("b")
+        self.assertEqual(self.count(), 25)
+
+    def test_the_reported_snapshots_of_a_stack_from_the_past_exist(self):
+        self.diverge("", insert("t", 500, 1) + insert("t", 501, 1) + insert("t", 502, 1))
+        self.branch("child", "--from=b", f"--at={self.fork + 1}")
+        self.on("b", insert("t", 600, 1))
+        self.merge("b")
+        table = self.report("merge", "child")["main.t"]
+        changes = f"SELECT i FROM table_changes('t', {table['first_snapshot']}, {table['last_snapshot']})"
+        self.assertEqual(self.on("m", changes), [(600,)])
+
     def test_lists_of_names_add_up(self):
         self.diverge("", insert("t", 500, 1) + insert("u", 500, 1))
         self.assertEqual(set(self.report("merge", "b", "--only=t", "--only=u")), {"main.t", "main.u"})
