@@ -33,6 +33,13 @@ absl::Status GuardRestore(Csn base, Commit* commit) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<bool> HasRestoredSince(const StoreSnapshot& rows, const StoreSnapshot& earlier) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> last, rows.GetDefault(kLastRestoreKey));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> known,
+                         earlier.GetDefault(kLastRestoreKey));
+  return last != known;
+}
+
 absl::StatusOr<bool> HasRestored(const StoreSnapshot& rows) {
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> last, rows.GetDefault(kLastRestoreKey));
   return last.has_value();

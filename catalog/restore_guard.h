@@ -19,6 +19,8 @@ absl::Status GuardRestore(Csn base, Commit* commit);
 
 // Whether any commit has passed GuardRestore.
 absl::StatusOr<bool> HasRestored(const StoreSnapshot& rows);
+// The same for one that `earlier` does not have.
+absl::StatusOr<bool> HasRestoredSince(const StoreSnapshot& rows, const StoreSnapshot& earlier);
 // Whether a restore or retraction has committed after `base`.
 absl::StatusOr<bool> HasRestoredSince(const Commit& commit, Csn base);
 

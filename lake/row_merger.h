@@ -64,7 +64,7 @@ struct RowMergeRequest {
   // If set: the target's last snapshot that the side knows. DuckDB repeats the temporary ids that
   // it leaves in some files, so a later row with such an id may be another one.
   std::optional<SnapshotId> known_until;
-  bool may_have_restored = true;  // without, the side's new rows with such ids are no old ones
+  bool have_both_restored = false;  // or may have; such ids cannot tell whether the same rows
   int64_t snapshot_shift = 0;
   // The side has given out the row ids from this one on, and they move by so much.
   int64_t first_row_id = std::numeric_limits<int64_t>::max();

@@ -319,7 +319,7 @@ class WorkerRowMerger : public RowMerger {
     }
     if (request.known_until.has_value())
       job->set_known_until(static_cast<int64_t>(*request.known_until));
-    job->set_may_have_restored(request.may_have_restored);
+    job->set_have_both_restored(request.have_both_restored);
     job->set_accepts_agreement(request.accepts_agreement);
     job->set_replaces_files(request.replaces_files);
     job->set_counts_by_values(request.only_counts && request.goal.has_value() &&

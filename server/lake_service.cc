@@ -261,7 +261,7 @@ void LakeService::Resign() {
 
 LakeService::~LakeService() {
   if (monitor_ == nullptr) return;  // it has failed to open
-  Detach();
+  LakeService::Detach();
   monitor_.reset();
   sweeper_.Stop();
   SweepProvisionalLakes().IgnoreError();  // a blank lake that stays does no harm

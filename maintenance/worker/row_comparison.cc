@@ -260,14 +260,14 @@ absl::Status RowComparison::LocateInTarget() {
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat(
       "CREATE TABLE revived AS SELECT DISTINCT row_id FROM versions ANTI JOIN ended USING (row_id) "
       "ANTI JOIN new_ids USING (row_id) WHERE b > base() AND if(may_repeat(row_id), ",
-      job_.may_have_restored() ? "true" : "false",
+      job_.have_both_restored() ? "true" : "false",
       ", row_id < first_id()); "
       "CREATE VIEW sought AS SELECT row_id FROM ended UNION ALL FROM revived; "
       "CREATE TABLE found (row_id BIGINT, a_input BIGINT, a_pos BIGINT, input BIGINT, pos BIGINT, "
       "id BIGINT)")));
-  const std::string is_sought = StrCat("_varve_id IN (FROM sought) OR (_varve_born > ",
-                                       job_.has_known_until() ? job_.known_until() : kNeverEnds,
-                                       " AND EXISTS (FROM revived))");
+  const std::string is_sought =
+      StrCat("_varve_id IN (FROM sought) OR (may_repeat(_varve_id) AND _varve_born > ",
+             job_.known_until(), ")");
   const bool needs_all = job_.matches_by_values() && job_.has_whole_target();
   for (int32_t i = 0; i < job_.inputs_size(); ++i) {
     if (!job_.inputs(i).is_target()) continue;
@@ -287,16 +287,13 @@ absl::Status RowComparison::LocateInTarget() {
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(
       StrCat("CREATE TABLE forgotten AS FROM revived SEMI JOIN live USING (row_id) "
              "ANTI JOIN (FROM versions WHERE e = never()) USING (row_id) WHERE ",
-             job_.may_exchange_ids() ? "false" : "true",
+             job_.may_exchange_ids() ? "false" : "NOT may_repeat(row_id)",
              "; DELETE FROM revived WHERE row_id IN (FROM forgotten)")));
   VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
       StrCat("SELECT row_id, a.input AS a_input, a.pos AS a_pos, z.input, z.pos "
              "FROM ended a JOIN live z USING (row_id) WHERE NOT may_repeat(row_id) OR z.born <= ",
              job_.known_until(), " OR ", kIsSamePlace),
       job_.target_columns(), "located"));
-  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
-      StrCat("DELETE FROM live WHERE may_repeat(row_id) AND born <= ", job_.known_until(),
-             " AND row_id IN (FROM revived)")));
   return needs_all ? LocateByValues() : absl::OkStatus();
 }
 
@@ -354,32 +351,31 @@ absl::StatusOr<bool> RowComparison::MayConfuseRows() {
   return !equal.empty();
 }
 
-// DuckDB's compaction replaces temporary ids, so both sides may have restored a row under two.
+// An update or a compaction replaces a temporary id, so both sides may have restored a row under
+// two.
 absl::StatusOr<bool> RowComparison::MayRepeatRevivedRows() {
-  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
-      StrCat("CREATE TABLE rivals AS SELECT input, pos, row_id, false AS is_of_side FROM live "
-             "WHERE born > ",
-             job_.known_until(),
-             " UNION ALL SELECT input, pos, row_id, true FROM versions SEMI JOIN revived USING "
-             "(row_id) WHERE e = never(); "
-             "DELETE FROM rivals WHERE NOT EXISTS (FROM rivals WHERE may_repeat(row_id)) "
-             "OR NOT EXISTS (FROM revived)")));
-  VARVE_RETURN_IF_ERROR(values_.Digest("SELECT input, pos FROM rivals", job_.target_columns()));
   VARVE_ASSIGN_OR_RETURN(
-      const std::string equal,
-      QueryText(duckdb_,
-                "SELECT 1 FROM rivals JOIN digests USING (input, pos) GROUP BY digest "
-                "HAVING count(DISTINCT is_of_side) = 2 AND bool_or(may_repeat(row_id)) LIMIT 1"));
-  return !equal.empty();
+      const std::string doubtful,
+      QueryText(
+          duckdb_,
+          StrCat("SELECT 1 FROM revived WHERE may_repeat(row_id) OR EXISTS (FROM places WHERE "
+                 "may_repeat(row_id) AND born > ",
+                 job_.known_until(), ") LIMIT 1")));
+  return !doubtful.empty();
 }
 
 // The target has deleted the row too, or has the very version that the side gives it.
+// Temporary ids do not tell an update from a delete and an insert, so with them nothing is agreed.
 absl::Status RowComparison::RemoveAgreedChanges() {
+  VARVE_ASSIGN_OR_RETURN(
+      const std::string temporary,
+      QueryText(duckdb_, "SELECT 1 FROM versions WHERE may_repeat(row_id) LIMIT 1"));
+  if (!temporary.empty()) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat("CREATE TABLE present", kPairColumns)));
   VARVE_RETURN_IF_ERROR(values_.AddEqualPairs(
       "SELECT row_id, v.input AS a_input, v.pos AS a_pos, live.input, live.pos "
       "FROM versions v JOIN live USING (row_id) ANTI JOIN located USING (row_id) WHERE v.e = "
-      "never() AND NOT may_repeat(row_id)",
+      "never()",
       job_.target_columns(), "present"));
   return duckdb_->Execute(
       "CREATE TABLE agreed AS SELECT row_id FROM present UNION SELECT row_id FROM ended "
@@ -457,7 +453,7 @@ absl::StatusOr<bool> RowComparison::Run(proto::MergeResult* result) {
   result->set_conflicting_row_id(conflicts[1]);
   if (result->conflicts() > 0) return false;
   VARVE_ASSIGN_OR_RETURN(bool is_ambiguous, MayConfuseRows());
-  if (!is_ambiguous && job_.has_known_until() && job_.may_have_restored()) {
+  if (!is_ambiguous && job_.have_both_restored()) {
     VARVE_ASSIGN_OR_RETURN(is_ambiguous, MayRepeatRevivedRows());
   }
   result->set_is_ambiguous(is_ambiguous);

@@ -50,7 +50,7 @@ class ConflictFinder {
       const bool is_altered = object.kind == "table" && object.branch.contains(Act::kAlter) &&
                               sides_.IdOnMain(id).has_value();
       if (!(may_have_changed || is_altered) || object.branch.empty()) continue;
-      VARVE_ASSIGN_OR_RETURN(const ObjectStates* const states, states_.Of(id, object.branch));
+      VARVE_ASSIGN_OR_RETURN(ObjectStates* const states, states_.Of(id, object.branch));
       VARVE_RETURN_IF_ERROR(DescribeActsOfMain(id, *states, &object));
       if (object.kind == "table") {
         VARVE_ASSIGN_OR_RETURN(const std::string reason,
@@ -143,8 +143,7 @@ class ConflictFinder {
                : main.ForEachRow(kStored, schema.id, {}, VersionSet::kLive, take);
   }
 
-  absl::Status DescribeActsOfMain(int64_t id, const ObjectStates& states,
-                                  BranchChange* object) const {
+  absl::Status DescribeActsOfMain(int64_t id, ObjectStates& states, BranchChange* object) const {
     VARVE_ASSIGN_OR_RETURN(const std::optional<Acts> noted, states_.NotedActs(id));
     Acts& acts = object->main = noted.value_or(Acts());
     VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> base, LastNaming(sides_.BaseOf(id), id));
@@ -161,8 +160,10 @@ class ConflictFinder {
       if (!states.main.HasNameOf(states.base)) acts.insert(Act::kRename);
       if (states.main.layout != states.base.layout || states.main.comments != states.base.comments)
         acts.insert(Act::kAlter);
-      if (!noted.has_value() && !is_published && shifts_.OfRowIds(id).by != 0)
-        acts.insert(Act::kInsert);
+      if (!noted.has_value() && object->kind == "table") {
+        VARVE_ASSIGN_OR_RETURN(const Acts of_rows, states.rows_of_main.Describe());
+        acts.insert(of_rows.begin(), of_rows.end());
+      }
     }
     if (!now.has_value() && object->branch.contains(Act::kRestore)) {
       object->Refuse("main has expired the snapshots that it was restored from");

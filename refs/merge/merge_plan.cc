@@ -177,7 +177,11 @@ class MergePlanner {
       request.target = TableState{sides_.main, *on_main};
       const SnapshotId common = std::min(sides_.fork.snapshot(), sides_.main.last_snapshot());
       request.known_until = common;
-      VARVE_ASSIGN_OR_RETURN(request.may_have_restored, HasRestored(*sides_.branch.state()));
+      const CatalogState& fork = *sides_.fork.state();
+      VARVE_ASSIGN_OR_RETURN(const bool by_branch, HasRestoredSince(*sides_.branch.state(), fork));
+      VARVE_ASSIGN_OR_RETURN(const bool by_main, HasRestoredSince(*sides_.main.state(), fork));
+      // The base of a branch of the past has the mark of main's later restores.
+      request.have_both_restored = by_branch && (by_main || sides_.ref->keeps_base);
       if (!later_.has_value()) {
         VARVE_ASSIGN_OR_RETURN(later_, LaterCommits::Read(sides_.main, common));
       }

@@ -60,6 +60,25 @@ absl::StatusOr<bool> RowDifference::ChangesRows() {
   return !counts.has_value() || counts->added > 0 || counts->deleted > 0;
 }
 
+absl::StatusOr<Acts> RowDifference::Describe() {
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference* const stored, Stored());
+  const bool only_adds =
+      stored->ended.empty() && stored->changed.empty() && stored->ended_rows.empty();
+  std::optional<Counts> counts;
+  if (!only_adds) {
+    const absl::StatusOr<std::optional<Counts>> read = Count();
+    // A merge must not start again, while main is written, for its report alone.
+    if (!absl::IsAborted(read.status())) VARVE_RETURN_IF_ERROR(read.status());
+    counts = read.value_or(std::nullopt);
+  }
+  const Counts least =
+      counts.value_or(Counts{.added = stored->least_growth, .deleted = -stored->most_growth});
+  Acts acts;
+  if (least.added > 0) acts.insert(Act::kInsert);
+  if (least.deleted > 0) acts.insert(Act::kDelete);
+  return acts;
+}
+
 absl::StatusOr<bool> RowDifference::ChangesColumnsOf(SnapshotId snapshot) {
   VARVE_ASSIGN_OR_RETURN(const StoredDifference* const stored, Stored());
   if (stored->empty()) return false;

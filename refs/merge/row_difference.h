@@ -33,6 +33,9 @@ class RowDifference {
   // Whether they have the same files and inlined rows, under the same ids.
   absl::StatusOr<bool> IsStoredAlike();
   absl::StatusOr<bool> ChangesRows();
+  // kInsert and kDelete, as far as they have left a difference. Where it may not read files, only
+  // those that the catalog shows.
+  absl::StatusOr<Acts> Describe();
   // In the columns and types of an earlier snapshot, which a later definition may hide.
   absl::StatusOr<bool> ChangesColumnsOf(SnapshotId snapshot);
   absl::StatusOr<bool> AddsRows(Matching matching = Matching::kByValues);

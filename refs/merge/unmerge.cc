@@ -354,6 +354,7 @@ class Unmerge {
          .identity =
              later_.MayHaveMergedFiles(table) ? RowIdentity::kIdUnlessSorted : RowIdentity::kId,
          .known_until = merge_.last,
+         .have_both_restored = merge_.may_be_restored,
          .may_keep_files = object.now.layout == object.before.layout});
     if (!absl::IsFailedPrecondition(rows.status())) return rows;
     return RowMergeResult{.conflict =

@@ -110,7 +110,8 @@ class History:
         if len(self.branches) == 4:
             return
         at = self.rng.choice(sorted(source.past)[-self.rng.choice([1, 1, 3]):])
-        ref = Ref(f"b{next(self.numbers)}", source.past[at], {key: rows for key, rows in source.past.items() if key <= at},
+        past = {snapshot: rows for snapshot, rows in source.past.items() if snapshot <= at}
+        ref = Ref(f"b{next(self.numbers)}", past[at], past,
                   dict.fromkeys(source.past, 0) if source is self.main else dict(source.last_commits))
         flags = [] if at == max(source.past) else [f"--at={at}"]
         if source is not self.main:

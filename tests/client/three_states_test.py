@@ -113,7 +113,8 @@ class ReplacementTest(StatesCase):
     def test_local_times_that_get_a_zone(self):
         self.duck.sql("SET TimeZone = 'Asia/Tokyo'")
         self.addCleanup(self.duck.sql, "RESET TimeZone")
-        noon, zone = "SELECT count(*) FROM t WHERE x = '2024-01-01 12:00:00+09'", "ALTER TABLE t ALTER x TYPE TIMESTAMPTZ;"
+        noon = "SELECT count(*) FROM t WHERE x = '2024-01-01 12:00:00+09'"
+        zone = "ALTER TABLE t ALTER x TYPE TIMESTAMPTZ;"
         base = "CREATE TABLE t AS SELECT range AS i, TIMESTAMP '2024-01-01 12:00' AS x FROM range(30);"
         shift = "UPDATE t SET x = x + INTERVAL 9 HOUR WHERE i < 20"
         self.assert_conflict(shift, "UPDATE t SET i = -1 WHERE i = 1", "the row with rowid 1", base + zone)
@@ -149,7 +150,8 @@ class ReplacementTest(StatesCase):
 
     def test_filters_find_rows_of_a_type_that_main_has_never_had(self):
         buckets = "CREATE TABLE t(x DECIMAL(8,1)); ALTER TABLE t SET PARTITIONED BY (bucket(4, x));"
-        for create, value, wider in (buckets, "12", "DECIMAL(12,3)"), ("CREATE TABLE t(x FLOAT);", "0.3::FLOAT", "DOUBLE"):
+        floats = "CREATE TABLE t(x FLOAT);"
+        for create, value, wider in (buckets, "12", "DECIMAL(12,3)"), (floats, "0.3::FLOAT", "DOUBLE"):
             load, widen = f"INSERT INTO t SELECT {value} FROM range(20);", f"ALTER TABLE t ALTER x TYPE {wider};"
             found = f"SELECT count(*) FROM t WHERE x = {value}::{wider}"
             with self.subTest(wider):
@@ -176,18 +178,25 @@ class ReplacementTest(StatesCase):
         load = f"BEGIN; {insert('t', 0, 20)} UPDATE t SET s = 'u' WHERE s LIKE 'v%'; COMMIT;"
         for on_main, on_branch in (delete + load, delete), (delete, delete + load):
             self.assert_conflict(on_main, on_branch, "both sides have changed", empty + load)
-        for compacted in "", "m", "b":
+        for side, change in itertools.product("mb", ("FROM t", insert("t", 100, 20) + COMPACT,
+                                                     "UPDATE t SET s = 'x' WHERE i = 1")):
             self.diverge("FROM t", "FROM t", empty + load + delete)
             for flags in [], ["--ref=b"]:
                 self.varve("restore", "t", "--to=2", *flags)
-            if compacted:
-                self.on(compacted, insert("t", 100, 20) + COMPACT)
+            self.on(side, change)
             self.assertRaisesRegex(CommandError, "both sides have changed", self.varve, "merge", "b")
-        for base, on_branch, later in (empty, load, delete + load), (empty + load, delete, load):
+        update = "UPDATE t SET s = 'x' WHERE i = 1;"  # inlined, and with a new id
+        for base, on_branch, later in ((empty, load, delete + load), (empty, load, update),
+                                       (empty + load, update, "DELETE FROM t WHERE i = 1")):
             self.diverge("", on_branch, base)
             self.merge("b")
             self.on("m", later)
             self.assertRaisesRegex(CommandError, "both sides have changed", self.varve, "unmerge", "b")
+        self.diverge("", delete, empty + load)
+        self.merge("b")
+        self.on("m", load)
+        self.varve("unmerge", "b")
+        self.assertEqual(self.count(), 40)
         self.diverge(insert("t", 100, 20) + "DELETE FROM t WHERE i = 1", "DELETE FROM t WHERE i > 5", empty + load)
         self.merge("b")
         self.assertEqual(self.count(), 25)
@@ -200,6 +209,16 @@ class ReplacementTest(StatesCase):
         table = self.report("merge", "child")["main.t"]
         changes = f"SELECT i FROM table_changes('t', {table['first_snapshot']}, {table['last_snapshot']})"
         self.assertEqual(self.on("m", changes), [(600,)])
+
+    def test_the_diff_of_a_stack_shows_what_main_has_done_to_the_rows(self):
+        self.diverge("", insert("t", 500, 20))
+        self.branch("child", "--from=b")
+        self.on("b", "DELETE FROM t WHERE i = 501")
+        self.merge("b")
+        for on_main, acts in ("FROM t", ""), (insert("t", 600, 20), "insert"), ("DELETE FROM t WHERE i = 30",
+                                                                                "insert, delete"):
+            self.on("m", on_main)
+            self.assertEqual(self.report("branch", "diff", "child")["main.t"]["main"], acts)
 
     def test_lists_of_names_add_up(self):
         self.diverge("", insert("t", 500, 1) + insert("u", 500, 1))
@@ -466,7 +485,8 @@ class ReplacementTest(StatesCase):
                          [(500,), (2000,), *((i,) for i in range(2002, 2020))])
 
     def test_an_update_keeps_what_a_child_has_taken_back(self):
-        self.diverge(insert("u", 500, 1) + VIEW.format(1), insert("u", 1000, 20) + VIEW.format(2), BASE + VIEW.format(1))
+        self.diverge(insert("u", 500, 1) + VIEW.format(1), insert("u", 1000, 20) + VIEW.format(2),
+                     BASE + VIEW.format(1))
         self.branch("child", "--from=b")
         self.varve("restore", "u", f"--to={self.fork}", "--ref=child")
         self.on("b", VIEW.format(1))

@@ -35,6 +35,12 @@ class Table:
         before = self.with_rows(base.rows).rows
         return {key: self.rows.get(key) for key in before | self.rows if before.get(key) != self.rows.get(key)}
 
+    def written_since(self, base):
+        """The ids of the rows that differ in more than a column that a restore has brought back."""
+        known = dict(base.columns)
+        own = replace(self, columns=tuple(one for one in self.columns if one[0] in known or one[0][0] > base.added))
+        return own.with_rows(self.rows).changes_since(base).keys()
+
     def has_replaced_column_of(self, known):
         tokens = {name: token for token, name in self.columns}
         return any(tokens.get(name, token) != token for token, name in known.columns)
@@ -69,6 +75,8 @@ class State:
         for key in keys:
             if isinstance(key, int):
                 self.put(key, other.tables.get(key))
+                if key in other.tables:  # also without the columns that were added since
+                    self.tables[key] = other.tables[key]
             elif key in other.views:
                 self.views[key] = other.views[key]
             else:
@@ -130,8 +138,10 @@ def merge_table(outcome, token, base, source, target, strict):
             if other.has_replaced_column_of(old):
                 outcome.conflicts.append(f"a column of {old.name} is replaced")
     our_rows, their_rows = ours.changes_since(old), theirs.changes_since(old)
-    if our_rows.keys() & their_rows.keys() or (strict and our_rows and their_rows):
+    if ours.written_since(old) & theirs.written_since(old) or (strict and our_rows and their_rows):
         outcome.conflicts.append(f"rows of {old.name}")
+    elif our_rows.keys() & their_rows.keys():
+        outcome.doubts.append(f"rows of {old.name} have a restored column")
     table = Table(outcome.choose(old.name, ours.name, theirs.name, f"name of {old.name}"), columns, is_partitioned,
                   outcome.choose(old.comment, ours.comment, theirs.comment, f"comment of {old.name}"),
                   added=max(ours.added, theirs.added))
