@@ -137,7 +137,9 @@ absl::Status SettleRepeatedPaths(Healing* healing) {
          .rule = Rule::kPathRepeated,
          .what = StrCat("data file ", row.Int(1), " registers ", row.Text(2), " again in table ",
                         row.Int(0), "; to keep the rows twice, give it a copy of the file"),
-         .choices = {{"remove", "removes this registration and its deletes from every snapshot"}}});
+         .choices = {{"remove",
+                      "removes this registration and its deletes from every snapshot; rows that "
+                      "are deleted only from the other one then go too"}}});
     return answer.has_value() ? UnregisterDataFile(healing, Rule::kPathRepeated, row.Int(0),
                                                    row.Int(1), "removed, as chosen")
                               : absl::OkStatus();

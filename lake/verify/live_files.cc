@@ -1,5 +1,6 @@
 // The live data files of a table as a whole: none is there twice, and none has been erased.
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -62,6 +63,26 @@ absl::StatusOr<absl::flat_hash_map<int64_t, absl::int128>> CountStoredRows(const
   return rows;
 }
 
+// By live data file. One whose size is unknown has more than any other.
+using ShownRows = absl::flat_hash_map<int64_t, absl::int128>;
+
+absl::StatusOr<ShownRows> CountShownRows(const VerifyRun& run, int64_t table) {
+  const ReadView& view = run.view();
+  const ScanOptions of_table = {.key_prefix = {Datum::Int64(table)}};
+  ShownRows rows;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kDataFile, {"data_file_id", "record_count"}, of_table,
+                 [&](const RowReader& row) { rows[row.Int(0)] = row.Int(1, INT64_MAX); }));
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kDeleteFile, {"data_file_id", "delete_count"}, of_table,
+                 [&](const RowReader& row) { rows[row.Int(0, -1)] -= row.Int(1); }));
+  const RelationRef inlined = view.relations().FindByName(InlinedDeleteName(table));
+  if (inlined == nullptr || run.IsDamaged(inlined->id)) return rows;
+  VARVE_RETURN_IF_ERROR(ForEachRow(view, inlined, {"file_id"}, {},
+                                   [&](const RowReader& row) { --rows[row.Int(0, -1)]; }));
+  return rows;
+}
+
 // A file that a retained snapshot wrote, and that only its column statistics still name.
 absl::StatusOr<std::optional<int64_t>> FindErasedFile(const ReadView& view,
                                                       const CommitHistory& history, int64_t table) {
@@ -89,18 +110,33 @@ absl::Status CheckRepeatedPaths(VerifyRun* run) {
   VARVE_ASSIGN_OR_RETURN(const SharedPaths shared,
                          SharedPaths::Find(view, directories, IsLiveDataFile));
   if (shared.empty()) return absl::OkStatus();
-  absl::flat_hash_map<std::pair<int64_t, std::string>, int64_t> first_ids;  // by table and path
-  return ForEachNamedFile(view, directories, [&](const NamedFile& file) {
-    if (!IsLiveDataFile(file) || !shared.MayContain(file.path)) return absl::OkStatus();
-    const int64_t table = file.table_id.value_or(-1);
-    const int64_t first = first_ids.try_emplace({table, file.path}, file.id).first->second;
-    if (first != file.id) {
-      run->Report(Rule::kPathRepeated, BuiltinRelationById(kDataFile)->name,
-                  StrCat("table_id=", table, " data_file_id=", file.id),
-                  StrCat("live data file ", first, " has the same path; its rows are read twice"));
+  std::map<std::pair<int64_t, std::string>, std::vector<int64_t>> ids;  // by table and path
+  VARVE_RETURN_IF_ERROR(ForEachNamedFile(view, directories, [&](const NamedFile& file) {
+    if (IsLiveDataFile(file) && shared.MayContain(file.path)) {
+      ids[{file.table_id.value_or(-1), file.path}].push_back(file.id);
     }
     return absl::OkStatus();
-  });
+  }));
+  std::optional<int64_t> counted;
+  ShownRows shown;  // of that table
+  for (auto& [name, files] : ids) {
+    const int64_t table = name.first;
+    if (files.size() < 2) continue;
+    if (std::exchange(counted, table) != table) {
+      VARVE_ASSIGN_OR_RETURN(shown, CountShownRows(*run, table));
+    }
+    // DuckDB may leave a file live whose rows are all deleted. Heal keeps the one that shows most.
+    std::erase_if(files, [&](int64_t file) { return shown.contains(file) && shown.at(file) <= 0; });
+    const auto kept =
+        std::ranges::max_element(files, {}, [&](int64_t file) { return shown[file]; });
+    for (const int64_t file : files) {
+      if (file == *kept) continue;
+      run->Report(Rule::kPathRepeated, BuiltinRelationById(kDataFile)->name,
+                  StrCat("table_id=", table, " data_file_id=", file),
+                  StrCat("live data file ", *kept, " has the same path; its rows are read twice"));
+    }
+  }
+  return absl::OkStatus();
 }
 
 // record_count may be approximate, and a retraction does not lower it. So a shortfall alone is no
