@@ -63,7 +63,7 @@ absl::StatusOr<absl::flat_hash_map<int64_t, absl::int128>> CountStoredRows(const
   return rows;
 }
 
-// By live data file. One whose size is unknown has more than any other.
+// By live data file. One whose size is unknown has some.
 using ShownRows = absl::flat_hash_map<int64_t, absl::int128>;
 
 absl::StatusOr<ShownRows> CountShownRows(const VerifyRun& run, int64_t table) {
@@ -125,15 +125,14 @@ absl::Status CheckRepeatedPaths(VerifyRun* run) {
     if (std::exchange(counted, table) != table) {
       VARVE_ASSIGN_OR_RETURN(shown, CountShownRows(*run, table));
     }
-    // DuckDB may leave a file live whose rows are all deleted. Heal keeps the one that shows most.
+    // DuckDB may leave a file live whose rows are all deleted.
     std::erase_if(files, [&](int64_t file) { return shown.contains(file) && shown.at(file) <= 0; });
-    const auto kept =
-        std::ranges::max_element(files, {}, [&](int64_t file) { return shown[file]; });
     for (const int64_t file : files) {
-      if (file == *kept) continue;
-      run->Report(Rule::kPathRepeated, BuiltinRelationById(kDataFile)->name,
-                  StrCat("table_id=", table, " data_file_id=", file),
-                  StrCat("live data file ", *kept, " has the same path; its rows are read twice"));
+      if (file == files.front()) continue;
+      run->Report(
+          Rule::kPathRepeated, BuiltinRelationById(kDataFile)->name,
+          StrCat("table_id=", table, " data_file_id=", file),
+          StrCat("live data file ", files.front(), " has the same path; its rows are read twice"));
     }
   }
   return absl::OkStatus();
