@@ -53,6 +53,7 @@ struct RowMergeRequest {
   SnapshotId until = kNoEnd;        // what happens from this snapshot on does not count
   bool only_counts = false;         // with a goal, rows are then compared by their values alone
   bool counts_by_ids = false;       // an equal row under another id then differs after all
+  bool only_conflicts = false;      // gives the counts and a conflict, but no changes
   bool skips_if_unchanged = false;  // changes that were all taken back then give only counts
   bool accepts_agreement = false;   // a change that the target has made too is left out
   bool replaces_files = false;      // rows in other files differ, and emptied files always end

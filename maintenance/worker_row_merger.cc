@@ -221,7 +221,7 @@ class WorkerRowMerger : public RowMerger {
                         .rows_deleted = result.rows_deleted(),
                         .conflict = ConflictOf(result)};
     for (const TableFile& file : inputs.appended()) rows.rows_added += file.data.rows;
-    if (!rows.conflict.empty()) return rows;
+    if (!rows.conflict.empty() || request.only_conflicts) return rows;
     rows.has_lost_steps = result.has_lost_steps();
     MergedRowsBuilder builder(&job, &inputs, &of_both, &rows);
     for (const proto::MergedInput& merged : result.inputs()) builder.Add(merged);
@@ -325,6 +325,7 @@ class WorkerRowMerger : public RowMerger {
     job->set_counts_by_values(request.only_counts && request.goal.has_value() &&
                               !request.counts_by_ids);
     job->set_only_counts(request.only_counts);
+    job->set_only_conflicts(request.only_conflicts);
     job->set_skips_if_unchanged(request.skips_if_unchanged);
     job->set_has_whole_target(!request.target.has_value() || request.goal.has_value());
     job->set_may_write(write_obstacle_.empty());

@@ -310,6 +310,9 @@ class TableChangeReader {
       }
       for (auto& [column, values] : change.added) {
         if (!file.described.contains(column)) values.AddFile(*file.after, nullptr);
+        // A census takes the files that begin at its end for its rewrites.
+        if (values.column().was_retyped() && !IsNew(file.after->interval.end))
+          change.unsettled.insert(column);
       }
     } else if (file.before.has_value()) {
       change.removes_files = true;

@@ -7,21 +7,20 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <string>
 
 #include "absl/status/statusor.h"
 #include "interchange/duckdb/duckdb_connection.h"
 #include "maintenance/fold.pb.h"
 #include "maintenance/worker/parquet_files.h"
-#include "maintenance/worker/row_values.h"
+#include "maintenance/worker/row_places.h"
+#include "maintenance/worker/target_rows.h"
 
 namespace varve {
 
 class RowComparison {
  public:
   RowComparison(DuckDbConnection* duckdb, const proto::MergeJob* job)
-      : duckdb_(duckdb), job_(*job), values_(duckdb, job, &layouts_) {}
+      : duckdb_(duckdb), job_(*job), places_(duckdb, job), target_(duckdb, job, &places_) {}
 
   // Fills in the counts, `unlocated` and the conflicts. If the changes are to be written, returns
   // true and leaves these tables, with the target's numbers:
@@ -31,12 +30,9 @@ class RowComparison {
   absl::StatusOr<bool> Run(proto::MergeResult* result);
 
   // Null: the file is not there.
-  const ParquetLayout* LayoutOf(int32_t input) const;
+  const ParquetLayout* LayoutOf(int32_t input) const { return places_.LayoutOf(input); }
 
  private:
-  absl::Status LoadInputs();
-  // Into the table `places`: those rows of an input that meet a condition.
-  absl::Status LoadPlaces(int32_t input, const std::string& condition);
   absl::Status LoadTwins();
   absl::Status FindStoredVersions();
   absl::Status RenumberShuffledRows();
@@ -44,17 +40,12 @@ class RowComparison {
   absl::Status FindMoves();
   absl::Status JoinEqualVersions();
   absl::Status Count(proto::MergeResult* result);
-  absl::Status LocateInTarget();
-  absl::Status LocateByValues();
-  absl::StatusOr<bool> MayConfuseRows();
-  absl::StatusOr<bool> MayRepeatRevivedRows();
-  absl::Status RemoveAgreedChanges();
   absl::Status Renumber();
 
   DuckDbConnection* const duckdb_;
   const proto::MergeJob& job_;
-  std::map<int32_t, ParquetLayout> layouts_;
-  RowValues values_;
+  RowPlaces places_;
+  TargetRows target_;
 };
 
 }  // namespace varve

@@ -1,5 +1,6 @@
 // Records on the target the types that a branch's files may have, where a squash or a stack leaves
 // them out of its history. Lookups of buckets, folds and Iceberg go by a column's earlier versions.
+// So does the commit guard, to tell a restored column from a reused id; that needs its new name.
 //
 // Thread-safety: as the transaction.
 #pragma once

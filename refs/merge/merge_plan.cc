@@ -218,6 +218,20 @@ class MergePlanner {
         {OrdinalOf(*sides_.ref, *first), OrdinalOf(*sides_.ref, last), object.name});
   }
 
+  // The net change does not show that a row was restored, if DuckDB has given it another id since.
+  absl::StatusOr<RowMergeResult> MergeRows(const RowMergeRequest& request) const {
+    VARVE_ASSIGN_OR_RETURN(RowMergeResult merged, request_.rows->Merge(request));
+    if (!request.net_at.has_value() || !request.have_both_restored || request.only_counts ||
+        merged.rows_added == 0 || !merged.conflict.empty()) {
+      return merged;
+    }
+    RowMergeRequest steps = request;
+    steps.net_at.reset();
+    steps.only_conflicts = true;
+    VARVE_ASSIGN_OR_RETURN(RowMergeResult of_steps, request_.rows->Merge(steps));
+    return std::move(of_steps.conflict.empty() ? merged : of_steps);
+  }
+
   // Returns whether the branch has taken all its changes to the table back. `is_same`: it has the
   // definition of its base.
   absl::StatusOr<bool> ResolveTable(int64_t table, bool is_same, BranchChange* object) {
@@ -239,7 +253,7 @@ class MergePlanner {
     VARVE_ASSIGN_OR_RETURN(RowMergeRequest request, RequestFor(table, *object));
     request.only_counts = has_conflict;
     request.skips_if_unchanged = is_same && (has_conflict || !sides_.keeps_steps);
-    absl::StatusOr<RowMergeResult> merged = request_.rows->Merge(request);
+    absl::StatusOr<RowMergeResult> merged = MergeRows(request);
     if (absl::IsFailedPrecondition(merged.status())) {
       object->Refuse(StrCat(object->by_rows,
                             ", and it cannot be merged by rows: ", MessageOf(merged.status())));

@@ -71,6 +71,23 @@ class NameList {
     return is_covered;
   }
 
+  // For the list of --only.
+  absl::Status CheckNotExcluded(const NameList& excluded) const {
+    for (const std::string& name : names_) {
+      const bool is_object = objects_.contains(name);
+      if (!is_object && !schemas_.contains(name)) continue;
+      const NamePath& path = (is_object ? objects_ : schemas_).at(name);
+      const auto is_same = [&](const auto& entry) { return SamePath(entry.second, path); };
+      const auto is_around = [&](const auto& entry) { return StartsWithPath(path, entry.second); };
+      if ((is_object && std::ranges::any_of(excluded.objects_, is_same)) ||
+          std::ranges::any_of(excluded.schemas_, is_around)) {
+        return absl::InvalidArgumentError(
+            StrCat("--only names '", name, "', which --exclude leaves out"));
+      }
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status CheckAllMatched(const Ref& branch) const {
     for (const std::string& name : names_) {
       if (matched_.contains(name)) continue;
@@ -120,7 +137,8 @@ class Selector {
       }
     }
     VARVE_RETURN_IF_ERROR(only_.Resolve(named, schemas));
-    return exclude_.Resolve(named, schemas);
+    VARVE_RETURN_IF_ERROR(exclude_.Resolve(named, schemas));
+    return only_.CheckNotExcluded(exclude_);
   }
 
   absl::StatusOr<std::set<int64_t>> FindOthers(const ObjectChanges& objects) {

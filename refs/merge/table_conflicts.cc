@@ -13,6 +13,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "catalog/restore_guard.h"
 #include "catalog/snapshot_counters.h"
 #include "lake/definitions.h"
 #include "lake/inlined_shape.h"
@@ -325,15 +326,27 @@ absl::StatusOr<std::string> CompareExistence(ObjectStates* states, const BranchC
   return changes_rows ? kLost : "";
 }
 
+// A restored row has its old id, unless DuckDB has given it another one since.
+absl::StatusOr<bool> MayRestoreRows(const MergeSides& sides, const ReadView& side,
+                                    int64_t first_new_id, RowDifference* rows) {
+  VARVE_ASSIGN_OR_RETURN(const bool has_restored,
+                         HasRestoredSince(*side.state(), *sides.fork.state()));
+  VARVE_ASSIGN_OR_RETURN(const bool adds_old_rows, rows->MayAddOldRows(first_new_id));
+  if (adds_old_rows || !has_restored) return adds_old_rows;
+  return rows->StoresRows();
+}
+
 // Only the files tell an update from a restore. Where they cannot be read, a restore has brought
 // back the same files or inlined rows, which the commit guard refuses twice.
 // `ends_own_rows`: the branch may have restored a row that it no longer has.
 absl::StatusOr<bool> MayBothRestoreRows(const MergeSides& sides, int64_t table, bool ends_own_rows,
                                         ObjectStates* states) {
   VARVE_ASSIGN_OR_RETURN(const int64_t first_new_id, ReadNextRowId(sides.BaseOf(table), table));
-  VARVE_ASSIGN_OR_RETURN(const bool by_main, states->rows_of_main.MayAddOldRows(first_new_id));
+  VARVE_ASSIGN_OR_RETURN(const bool by_main,
+                         MayRestoreRows(sides, sides.main, first_new_id, &states->rows_of_main));
   if (!by_main) return false;
-  VARVE_ASSIGN_OR_RETURN(const bool by_branch, states->rows_of_branch.MayAddOldRows(first_new_id));
+  VARVE_ASSIGN_OR_RETURN(const bool by_branch, MayRestoreRows(sides, sides.branch, first_new_id,
+                                                              &states->rows_of_branch));
   if (!by_branch && !ends_own_rows) return false;
   VARVE_ASSIGN_OR_RETURN(const auto counts, states->rows_of_branch.Count());
   return counts.has_value();

@@ -132,7 +132,8 @@ class Unmerge {
     std::string_view action;
     std::string conflict;
     ObjectDefinition restored;
-    RowMergeResult rows;  // of kRevertAction
+    RowMergeResult rows;   // of kRevertAction
+    bool is_done = false;  // of the drop of a schema
   };
 
   // Those that the merge may have changed: all, if a list of its changes has expired.
@@ -429,26 +430,39 @@ class Unmerge {
     }
   }
 
+  // Drops come first, since what returns may need their names.
   absl::Status StageSteps(Transaction* lake) {
     const SnapshotId to = merge_.first - 1;
-    std::vector<std::pair<RelationId, int64_t>> restored;  // they may get each other's names
     for (const auto& [id, step] : steps_) {
       if (step.action == kRevertAction) {
         VARVE_RETURN_IF_ERROR(lake->RevertRows(id, to, step.rows));
-      } else if (step.relation == kSchema) {
-        if (step.action == kRestoreAction) VARVE_RETURN_IF_ERROR(lake->RecreateSchema(id, to));
-      } else if (step.action == kDropAction) {
+      } else if (step.action == kDropAction && step.relation != kSchema) {
         VARVE_RETURN_IF_ERROR(DropNamedObject({step.relation, id}, lake));
+      }
+    }
+    VARVE_RETURN_IF_ERROR(DropEmptySchemas(lake));
+    std::vector<std::pair<RelationId, int64_t>> restored;  // they may get each other's names
+    for (const auto& [id, step] : steps_) {
+      if (step.action != kRestoreAction) continue;
+      if (step.relation == kSchema) {
+        VARVE_RETURN_IF_ERROR(lake->RecreateSchema(id, to));
       } else {
         restored.emplace_back(step.relation, id);
       }
     }
     if (!restored.empty()) VARVE_RETURN_IF_ERROR(lake->RestoreTogether(restored, to));
-    for (auto step = steps_.rbegin(); step != steps_.rend(); ++step) {  // inner schemas first
-      if (step->second.relation != kSchema || step->second.action != kDropAction) continue;
-      const absl::Status status = lake->DropSchema(step->first);
+    return DropEmptySchemas(lake);  // a restore may have moved a table out
+  }
+
+  // The step of one that is not empty has a conflict, until a later call drops it.
+  absl::Status DropEmptySchemas(Transaction* lake) {
+    for (auto entry = steps_.rbegin(); entry != steps_.rend(); ++entry) {  // inner schemas first
+      auto& [id, step] = *entry;
+      if (step.relation != kSchema || step.action != kDropAction || step.is_done) continue;
+      const absl::Status status = lake->DropSchema(id);
       if (!absl::IsFailedPrecondition(status)) VARVE_RETURN_IF_ERROR(status);
-      step->second.conflict = MessageOf(status);
+      step.conflict = MessageOf(status);
+      step.is_done = status.ok();
     }
     return absl::OkStatus();
   }

@@ -110,6 +110,51 @@ class ReplacementTest(StatesCase):
                 self.on("b", on_branch)
                 self.assertRaisesRegex(CommandError, "both sides have changed", self.varve, "merge", "b")
 
+    def test_a_squash_does_not_hide_that_a_row_with_a_new_id_was_restored(self):
+        create, load = "CREATE TABLE t(i INT, s TEXT);", insert("t", 0, 30)
+        exchange = insert("t", 30, 30) + COMPACT + "DELETE FROM t WHERE i >= 30"
+        cases = ((create + "ALTER TABLE t SET SORTED BY (i DESC);" + load + "DELETE FROM t", exchange),
+                 (create + f"BEGIN; {load} UPDATE t SET s = 'u'; COMMIT; DELETE FROM t WHERE i = 3",
+                  "UPDATE t SET s = 'b' WHERE i = 3"))
+        for (base, renumber), by_main in itertools.product(cases, (True, False)):
+            with self.subTest(renumber, by_main=by_main):
+                self.diverge("FROM t", "FROM t", base)
+                self.varve("branch", "create", "other")
+                for flags in ["--ref=b"], [] if by_main else ["--ref=other"]:
+                    self.varve("restore", "t", f"--to={self.fork - 1}", *flags)
+                self.on("b", renumber)
+                if not by_main:
+                    self.merge("b", "--squash")
+                with self.assertRaisesRegex(CommandError, "both sides have changed"):
+                    self.varve("merge", "b" if by_main else "other", "--squash")
+                self.assertEqual(self.count(), 30)
+
+    def test_a_squash_takes_a_column_that_was_restored_and_changed(self):
+        for drop, change in itertools.product(("DROP TABLE u", "ALTER TABLE u DROP i"),
+                                              ("RENAME i TO k", "ALTER i TYPE BIGINT; ALTER TABLE u RENAME i TO k")):
+            with self.subTest(drop, change=change):
+                self.diverge(insert("t", 500, 1), "FROM t", BASE + drop)
+                self.varve("restore", "u", f"--to={self.fork - 1}", "--ref=b")
+                self.on("b", f"ALTER TABLE u {change}")
+                self.merge("b", "--squash")
+                self.assertEqual(self.on("m", "SELECT k, s FROM u WHERE k = 7"), [(7, "v7")])
+                self.assertEqual(self.on("m", f"FROM u AT (VERSION => {self.fork - 1}) WHERE i = 7"), [(7, "v7")])
+
+    def test_a_name_is_not_both_chosen_and_excluded(self):
+        self.diverge("", insert("t", 500, 1) + insert("u", 500, 1))
+        for excluded in "t", "main":
+            self.assert_refused("--only names 't', which --exclude leaves out", "--only=t,u", f"--exclude={excluded}")
+        self.merge("b", "--only=main", "--exclude=t")
+        self.assertEqual((self.count("t"), self.count("u")), (183, 101))
+
+    def test_a_fold_corrects_the_bounds_of_an_update_after_a_type_change(self):
+        self.start("CREATE TABLE t AS SELECT range AS i, TIMESTAMP '2024-01-01' AS x FROM range(30);"
+                   "INSERT INTO t SELECT i + 30, x FROM t; ALTER TABLE t ALTER x TYPE TIMESTAMPTZ;"
+                   "UPDATE t SET i = -i WHERE i < 15")
+        self.varve("maintenance", "apply")
+        self.varve("verify", "--read-files")
+        self.assertEqual(self.on("m", "SELECT count(*) FROM t WHERE x = TIMESTAMP '2024-01-01'"), [(60,)])
+
     def test_local_times_that_get_a_zone(self):
         self.duck.sql("SET TimeZone = 'Asia/Tokyo'")
         self.addCleanup(self.duck.sql, "RESET TimeZone")

@@ -211,6 +211,14 @@ class UndoTest(MergeCase):
                     self.varve("retract", str(before + 1), *on_branch)
                 self.assertEqual(self.rows(), rows)
 
+    def test_an_unmerge_brings_back_a_schema_whose_name_was_written_otherwise(self):
+        self.diverge("", 'DROP SCHEMA s CASCADE; CREATE SCHEMA "S"; CREATE TABLE s.other(i INT)',
+                     "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
+        self.varve("merge", "b")
+        self.varve("unmerge", "b")
+        self.assertEqual([table[:2] for table in self.tables("m", self.head("m"))], [("s", "t")])
+        self.assertEqual(len(self.rows("s.t")), 100)
+
     def test_an_unmerge_keeps_later_tables(self):
         self.diverge("", "DROP SCHEMA s CASCADE", "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
         self.varve("merge", "b")
