@@ -11,8 +11,8 @@ namespace varve {
 
 // DuckDB must not retry after this, so it has none of the words that make it.
 inline absl::Status RefIsGone(const Ref& ref) {
-  return absl::FailedPreconditionError(
-      StrCat("the ", ref.kind(), " of this connection was merged or dropped; attach again"));
+  return absl::FailedPreconditionError(StrCat(
+      "the ", ref.kind(), " of this connection was replaced, merged or dropped; attach again"));
 }
 
 }  // namespace varve

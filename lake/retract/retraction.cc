@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/audit.h"
+#include "catalog/audit_actions.h"
 #include "catalog/changes_made.h"
 #include "catalog/changes_made_value.h"
 #include "catalog/commit_queue.h"
@@ -56,6 +57,21 @@ absl::Status CheckIsOnlyOn(const Ref& branch, SnapshotId snapshot, const RefSet&
     }
   }
   return absl::OkStatus();
+}
+
+// A merge leaves its commits on the branch's relatives, which take it that main has them.
+absl::Status CheckNoRefHasMerged(const CatalogState& main, SnapshotId snapshot) {
+  const auto relative = std::ranges::find_if(*main.refs, [](const auto& entry) {
+    const RefAncestry& ancestry = entry.second->ancestry;
+    return !ancestry.published.empty() || !ancestry.merged_rows.empty();
+  });
+  if (relative == main.refs->end()) return absl::OkStatus();
+  return ReadAudit(main, [&](const AuditEntry& entry) {
+    if (entry.action != kMergeAction || entry.last_snapshot != snapshot) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        StrCat("it is a merge, and ", relative->second->Label(),
+               " may contain it; drop that first, or use 'varve unmerge'"));
+  });
 }
 
 // What the retraction of an edit is to clients, who find conflicts by it.
@@ -268,7 +284,12 @@ absl::StatusOr<std::vector<RowEdit>> Retraction::ReadCommit(const ReadView& view
     return absl::FailedPreconditionError(
         "the change feed begins after it; 'varve restore' goes back further");
   }
-  VARVE_ASSIGN_OR_RETURN(checked_, CsnOfSnapshot(view, snapshot_));
+  constexpr const char* kIsOneOfSeveral =
+      "its commit made or expired other snapshots, too; 'varve unmerge' undoes a merge";
+  const absl::StatusOr<Csn> csn = CsnOfSnapshot(view, snapshot_);
+  if (absl::IsNotFound(csn.status()) && snapshot_ < view.last_snapshot())
+    return absl::FailedPreconditionError(kIsOneOfSeveral);
+  VARVE_ASSIGN_OR_RETURN(checked_, csn);
   std::vector<RowEdit> all;
   VARVE_RETURN_IF_ERROR(ForEachEdit(view, *before, checked_, [&](RowEdit edit) {
     if (!edit.has_row()) {
@@ -286,8 +307,7 @@ absl::StatusOr<std::vector<RowEdit>> Retraction::ReadCommit(const ReadView& view
       const auto renumbered = static_cast<SnapshotId>(edit.Id("snapshot_id").value_or(0));
       first_changed_ = std::min(first_changed_, renumbered);
     } else if (edit.Id("snapshot_id") != static_cast<int64_t>(snapshot_)) {
-      return absl::FailedPreconditionError(
-          "its commit made or expired other snapshots, too; 'varve unmerge' undoes a merge");
+      return absl::FailedPreconditionError(kIsOneOfSeveral);
     }
     return absl::OkStatus();
   }));
@@ -358,6 +378,7 @@ absl::Status Retraction::CheckUpTo(const Catalog& catalog, const ReadView& view)
       return absl::FailedPreconditionError(StrCat(ref->Label(), " contains it; drop that first"));
     }
   }
+  VARVE_RETURN_IF_ERROR(CheckNoRefHasMerged(*view.state(), snapshot_));
   for (const auto& [name, pin] : *view.state()->pins) {
     if (pin.snapshot >= snapshot_ && !IsExpired(pin, absl::Now())) {
       return absl::FailedPreconditionError(StrCat("that would change snapshot ", pin.snapshot,

@@ -277,6 +277,23 @@ class ByEffectTest(MergeCase):
         self.varve("merge", "b")
         self.assertRaisesRegex(CommandError, "has merged it", self.varve, "retract", shared, "--ref=c")
 
+    def test_a_merge_that_a_relative_contains_is_not_retracted(self):
+        for merged, other, flags in ("b", "c", []), ("c", "b", []), ("b", "c", ["--squash"]):
+            self.diverge("", "ALTER TABLE t ADD x INT;")
+            self.varve("branch", "create", "c", "--from=b")
+            self.varve("merge", merged, *flags)
+            head = str(self.head("m"))
+            self.assertRaisesRegex(CommandError, f"'{other}' may contain it", self.varve, "retract", head)
+            self.on("m", insert("u", 500, 1))
+            self.varve("retract", str(self.head("m")))
+            self.varve("branch", "drop", other)
+            self.varve("retract", head)
+
+    def test_the_first_snapshot_of_a_merge_is_not_retracted(self):
+        self.diverge("", DELETE + APPEND)
+        self.varve("merge", "b")
+        self.assertRaisesRegex(CommandError, "varve unmerge", self.varve, "retract", str(self.fork + 1))
+
     def test_the_drop_of_a_schema_that_was_taken_back(self):
         base = "CREATE SCHEMA x; CREATE TABLE x.t(i INT, s TEXT);" + insert("x.t", 0, 50)
         for between in "", "CREATE SCHEMA x; CREATE TABLE other(i INT);":
