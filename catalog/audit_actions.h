@@ -8,6 +8,7 @@ namespace varve {
 inline constexpr std::string_view kMergeAction = "merge branch";
 inline constexpr std::string_view kUnmergeAction = "unmerge";
 inline constexpr std::string_view kUnmergeRowsAction = "unmerge rows";
+inline constexpr std::string_view kRetractAction = "retract";
 inline constexpr std::string_view kRestoreAuditAction = "restore";
 
 }  // namespace varve

@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_listener.h"
+#include "maintenance/tables_in_merge.h"
 
 namespace varve {
 namespace {
@@ -44,6 +45,10 @@ MaintenanceAction ActionOf(const FoldPlan& plan) {
   return plan.cut.has_value() ? MaintenanceAction::kCut
          : plan.only_deletes  ? MaintenanceAction::kMoveDeletes
                               : MaintenanceAction::kFold;
+}
+
+bool YieldsToMerge(const Catalog& catalog, const FoldPlan& plan) {
+  return plan.is_scheduled && catalog.listener<TablesInMerge>().Contains(plan.table);
 }
 
 absl::Status WriterStaysInTransaction() {
@@ -86,7 +91,7 @@ absl::Status FoldRunner::ResumeWaiting(const std::optional<std::set<int64_t>>& t
       fold.job->Discard();
       continue;
     }
-    bool waits = tables.has_value() && !tables->contains(plan.table);
+    bool waits = tables.has_value() ? !tables->contains(plan.table) : YieldsToMerge(catalog_, plan);
     const auto publish = [&](MaintenanceEvent* event) -> absl::Status {
       VARVE_ASSIGN_OR_RETURN(const bool is_committed, Publish(fold.job.get()));
       waits = !is_committed;
@@ -117,7 +122,7 @@ std::optional<FoldRunner::Task> FoldRunner::TakeTask() {
   while (!tasks_.empty()) {
     Task task = std::move(tasks_.front());
     tasks_.pop_front();
-    if (!stopped_.contains(task.plan.table) &&
+    if (!stopped_.contains(task.plan.table) && !YieldsToMerge(catalog_, task.plan) &&
         (task.is_first || absl::Now() <= request_.deadline)) {
       return task;
     }
@@ -151,6 +156,10 @@ absl::Status FoldRunner::WriteAndPublish(const Task& task, std::unique_ptr<FoldJ
     return SplitOrSetAside(task, &fold, written);
   PushFront(fold.deferred(), task);
   if (!written.ok() || !fold.has_outputs()) return written;
+  if (YieldsToMerge(catalog_, task.plan)) {
+    fold.Discard();
+    return absl::AbortedError("a merge or an undo is comparing the rows of the table");
+  }
   const absl::StatusOr<bool> is_committed = Publish(&fold);
   fold.Describe(event);
   VARVE_RETURN_IF_ERROR(is_committed.status());

@@ -15,6 +15,7 @@
 #include "maintenance/merge_answers.h"
 #include "maintenance/merge_inputs.h"
 #include "maintenance/policy.h"
+#include "maintenance/tables_in_merge.h"
 #include "maintenance/worker_process.h"
 #include "refs/merge/object_changes.h"
 
@@ -179,6 +180,8 @@ class WorkerRowMerger : public RowMerger {
   }
 
   absl::StatusOr<RowMergeResult> Merge(const RowMergeRequest& request) override {
+    const int64_t on_main = request.target.has_value() ? request.target->table : request.table;
+    holds_.try_emplace(on_main, &catalog_.listener<TablesInMerge>(), on_main);
     // The state that has the rows which are written.
     const TableState source = request.goal.value_or(TableState{request.side, request.table});
     VARVE_ASSIGN_OR_RETURN(const auto columns, ColumnsOfTable(source.view, source.table));
@@ -410,6 +413,7 @@ class WorkerRowMerger : public RowMerger {
   WorkerEngine engine_ = WorkerEngine::kDuckDb2;
   std::unique_ptr<WorkerProcess> worker_;
   MergeAnswers answers_;
+  std::map<int64_t, TablesInMerge::Hold> holds_;
   std::set<std::string> downloaded_;
   std::set<std::string> uploaded_;
   std::set<std::string> kept_;

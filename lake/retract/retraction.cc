@@ -431,7 +431,7 @@ absl::Status Retraction::Apply(Catalog* catalog, Commit* commit) {
   }
   AuditEntry entry{.time = absl::Now(),
                    .actor = ThisActor(),
-                   .action = "retract",
+                   .action = std::string(kRetractAction),
                    .first_snapshot = snapshot_,
                    .last_snapshot = snapshot_};
   for (const auto& [relation, versions] : report_.changes) {

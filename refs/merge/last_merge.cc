@@ -30,8 +30,8 @@ absl::StatusOr<LastMerge> FindLastMerge(const CatalogState& main, const std::str
     if (entry.action == kRestoreAuditAction) restored_to = entry.first_snapshot.value_or(kNoEnd);
     if (entry.action == kUnmergeAction) {
       stays_undone = entry.object == branch;
-    } else if (is_its_merge || entry.action == kRestoreAuditAction || entry.action == "retract" ||
-               entry.action == kUnmergeRowsAction) {
+    } else if (is_its_merge || entry.action == kRestoreAuditAction ||
+               entry.action == kRetractAction || entry.action == kUnmergeRowsAction) {
       stays_undone = false;
     }
     return absl::OkStatus();

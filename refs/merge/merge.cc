@@ -120,11 +120,14 @@ absl::StatusOr<MergeReport> FindEarlierMerge(Catalog* main, const MergeRequest& 
   AuditEntry last;
   AuditEntry discard;
   bool is_undone = false;
+  bool is_retracted = false;
   VARVE_RETURN_IF_ERROR(ReadAudit(*view.state(), [&](const AuditEntry& entry) {
+    is_retracted |= entry.action == kRetractAction && last.last_snapshot.has_value() &&
+                    entry.last_snapshot == last.last_snapshot;
     if (entry.object != request.branch) return absl::OkStatus();
     if (entry.action.ends_with(" branch")) {
       last = entry;
-      is_undone = false;
+      is_undone = is_retracted = false;
     }
     if (entry.action == kDiscardAction) discard = entry;
     is_undone |= entry.action == kUnmergeAction || entry.action == kUnmergeRowsAction;
@@ -149,6 +152,10 @@ absl::StatusOr<MergeReport> FindEarlierMerge(Catalog* main, const MergeRequest& 
   if (discard.csn == last.csn && !discard.detail.starts_with(SelectionText(request.selection))) {
     return absl::FailedPreconditionError(
         StrCat("branch '", request.branch, "' was merged and dropped, and ", discard.detail));
+  }
+  if (is_retracted) {
+    return absl::FailedPreconditionError(
+        StrCat("branch '", request.branch, "' was merged, and the merge was retracted"));
   }
   if (is_undone) {
     return absl::FailedPreconditionError(

@@ -10,6 +10,7 @@ import os
 import random
 import re
 import threading
+import time
 import unittest
 from collections import Counter
 
@@ -149,6 +150,25 @@ class LiveMergeTest(unittest.TestCase):
         self.assertEqual(self.main.shell.sql("SELECT count(*) FROM t"), [(len(self.main.rows) + len(writer.rows),)])
         self.server.varve("verify", "--files")
         print(dict(self.outcomes), "folds:", self.main.shell.sql(FOLDS)[0][0])
+
+
+class RestoreBesideFoldsTest(unittest.TestCase):
+    def test_the_schedule_leaves_the_table_alone(self):
+        """The delete makes a fold due in each partition. Every one would make the restore read its files again."""
+        partitions = 60
+        server = self.enterContext(Server("--maintain"))
+        shell = server.attach()
+        self.addCleanup(shell.close)
+        shell.sql(f"""CREATE TABLE t(i INT, p INT); ALTER TABLE t SET PARTITIONED BY (p);
+            INSERT INTO t SELECT range, range % {partitions} FROM range({4 * partitions});
+            DELETE FROM t WHERE i < {2 * partitions}""")
+        deadline = time.monotonic() + 120
+        while shell.sql(FOLDS) == [(0,)]:
+            self.assertLess(time.monotonic(), deadline, "the schedule never folds")
+            time.sleep(0.05)
+        restored = int(re.search(r"as snapshot (\d+)", server.run("restore", "t", "--to=3").stderr)[1])
+        self.assertLess(restored, partitions // 2)  # each fold has a snapshot
+        self.assertEqual(shell.sql("SELECT i FROM t ORDER BY i"), [(i,) for i in range(4 * partitions)])
 
 
 if __name__ == "__main__":

@@ -288,6 +288,7 @@ class ByEffectTest(MergeCase):
             self.varve("retract", str(self.head("m")))
             self.varve("branch", "drop", other)
             self.varve("retract", head)
+            self.assertRaisesRegex(CommandError, "the merge was retracted", self.varve, "merge", merged)
 
     def test_the_first_snapshot_of_a_merge_is_not_retracted(self):
         self.diverge("", DELETE + APPEND)
