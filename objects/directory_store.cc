@@ -96,12 +96,14 @@ class DirectoryStore : public ObjectStore {
   absl::StatusOr<std::vector<std::string>> List(std::string_view prefix) override {
     std::vector<std::string> names;
     std::error_code error;
-    for (fs::recursive_directory_iterator it(PathOf(prefix), error), end; !error && it != end;
+    const std::string folder = PathOf(prefix.substr(0, prefix.rfind('/') + 1));
+    for (fs::recursive_directory_iterator it(folder, error), end; !error && it != end;
          it.increment(error)) {
+      std::string name = it->path().string().substr(directory_.size() + 1);
       const std::string file = it->path().filename().string();
       std::error_code gone;
-      if (!file.starts_with(kWorking) && it->is_regular_file(gone)) {
-        names.push_back(it->path().string().substr(directory_.size() + 1));
+      if (name.starts_with(prefix) && !file.starts_with(kWorking) && it->is_regular_file(gone)) {
+        names.push_back(std::move(name));
       }
     }
     if (error && error != std::errc::no_such_file_or_directory) {

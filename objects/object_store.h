@@ -48,7 +48,7 @@ class ObjectStore {
     }
     return bytes;
   }
-  // The names that begin with `prefix`, which ends with '/', in order.
+  // The names that begin with `prefix`, which has a '/', in order.
   virtual absl::StatusOr<std::vector<std::string>> List(std::string_view prefix) = 0;
   // The same with their sizes in bytes, of a bucket or container.
   virtual absl::StatusOr<std::map<std::string, uint64_t>> ListSizes(std::string_view /*prefix*/) {

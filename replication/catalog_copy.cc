@@ -337,9 +337,6 @@ absl::Status CatalogCopy::TakeOverIf(const std::function<absl::Status()>& may_tr
   VARVE_RETURN_IF_ERROR(AsFollower([&](SharedLog& log) {
     VARVE_RETURN_IF_ERROR(Probe());
     VARVE_RETURN_IF_ERROR(log.CatchUp(/*looks_for_bases=*/false).status());
-    VARVE_RETURN_IF_ERROR(link_->replica.is_of_copied_store() && !log.is_last_writer()
-                              ? log.CheckHasNoGap()
-                              : absl::OkStatus());
     // The former writer has acknowledged commits before this store had them. Those that wait here
     // show that it was this server.
     may_lose_commits = link_->replica.position().slot > first_slot_ && !log.is_last_writer() &&
@@ -352,7 +349,13 @@ absl::Status CatalogCopy::TakeOverIf(const std::function<absl::Status()>& may_tr
       sign.set_leader(options_.leader);
       VARVE_RETURN_IF_ERROR(WriteSign(*link_->store, sign));
     }
-    const absl::Status taken = log.TakeOver(may_try);
+    // A takeover in a gap would cut off the commits behind it.
+    bool may_be_in_gap = !log.is_last_writer();
+    const absl::Status taken = log.TakeOver([&]() -> absl::Status {
+      if (std::exchange(may_be_in_gap, false))
+        VARVE_RETURN_IF_ERROR(log.CheckHasNoGap(link_->replica.is_of_copied_store()));
+      return may_try();
+    });
     if (std::exchange(asks_for_way_, false)) {
       StopAskingForWay(*link_->store);  // before this process could heed it
     }
@@ -456,6 +459,20 @@ absl::Status CatalogCopy::MakeBaseIfDue() {
   VARVE_RETURN_IF_ERROR(log.CleanUp().status());
   VARVE_ASSIGN_OR_RETURN(const std::vector<StoredBase> bases, log.ReadBases());
   return link_->replica.RemoveUnused(bases);
+}
+
+absl::Status CatalogCopy::Scrub() {
+  SharedLog& log = *link_->log;
+  const absl::StatusOr<StoredBase> base = log.ReadBaseThatLeadsTo(link_->replica.position().slot);
+  const absl::Status found = base.ok() ? link_->replica.CheckHasRowsOf(*base) : base.status();
+  if (!absl::IsDataLoss(found)) return found;
+  VARVE_RETURN_IF_ERROR(LookForSuccessor(/*waits=*/true));  // it may have dropped the lake
+  const std::lock_guard role(role_mutex_);
+  if (!is_writer()) return absl::OkStatus();
+  LogWarning(StrCat(MessageOf(found), "; making a new base backup. Earlier states may be lost; ",
+                    "check that no lifecycle rule deletes objects of the log"));
+  link_->replica.ForgetUploads();
+  return log.MakeBase();
 }
 
 void CatalogCopy::Close() {

@@ -64,6 +64,8 @@ class CatalogCopy {
   // If there are enough entries since the last one; then removes what that makes superfluous.
   // One thread at a time.
   absl::Status MakeBaseIfDue();
+  // Makes a base if the store has lost an object that a new copy would need.
+  absl::Status Scrub();
 
   // Takes no more commits, and gives up on a store that does not answer.
   void Close();

@@ -460,6 +460,22 @@ absl::Status LogReplica::OpenMissing() {
   return objects_->Prepare(missing) == 0 ? absl::OkStatus() : Apply("", position());
 }
 
+absl::Status LogReplica::CheckHasRowsOf(const StoredBase& base) const {
+  VARVE_ASSIGN_OR_RETURN(const proto::BaseFiles files, ParseBase(base.content, base.slot, *store_));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> names, store_->List(kFilesFolder));
+  for (const proto::BaseFiles::File& file : files.files()) {
+    if (!IsColumnar(file.name()) && !std::ranges::binary_search(names, file.object())) {
+      return absl::DataLossError(StrCat(store_->url(), " lacks ", file.object()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+void LogReplica::ForgetUploads() {
+  const std::lock_guard lock(mutex_);
+  for (auto& [object, kept] : kept_) kept.is_there = false;
+}
+
 absl::Status LogReplica::RemoveUnused(const std::vector<StoredBase>& bases) {
   if (bases.empty()) {
     return absl::OkStatus();

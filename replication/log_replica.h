@@ -88,6 +88,10 @@ class LogReplica : public Replica {
   // the last but one of them. Who applies earlier entries uses the row store instead of their
   // columnar files. Not beside MakeBase.
   absl::Status RemoveUnused(const std::vector<StoredBase>& bases);
+  // DataLoss: the store lacks a file of the base's row store.
+  absl::Status CheckHasRowsOf(const StoredBase& base) const;
+  // The next base uploads all its files, also those that earlier ones have.
+  void ForgetUploads();
 
  private:
   static std::string FolderOf(uint64_t epoch) { return SlotName(kFilesFolder, epoch) + "/"; }

@@ -27,6 +27,8 @@ constexpr int kPollsBetweenListings = 60;
 constexpr int kPollsOfGrace = 3;
 constexpr int kPollsOfMakingWay = 3;
 constexpr int kPollsAfterFailedBase = 30;
+constexpr int kPollsBeforeFirstScrub = 30;
+constexpr int kPollsBetweenScrubs = 300;
 // Until then, the news may be of entries that a poll has found already.
 constexpr int kPollsBeforeNewsAreMissed = 10;
 
@@ -50,7 +52,10 @@ absl::Status CheckWrites(const CatalogCopy& copy) {
 }  // namespace
 
 SharedCatalog::SharedCatalog(SharedCatalogOptions options, std::unique_ptr<CatalogCopy> copy)
-    : options_(std::move(options)), copy_(std::move(copy)) {
+    : options_(std::move(options)),
+      copy_(std::move(copy)),
+      scrubbed_slot_(copy_->link().replica.position().slot),
+      next_scrub_(SteadyNow() + kPollsBeforeFirstScrub * options_.poll) {
   assert(!options_.is_led || (options_.news != nullptr && !options_.leader.empty()));
   if (options_.uses_signs && !options_.is_led && options_.is_failsafe_active != nullptr &&
       !options_.address.empty()) {
@@ -404,9 +409,20 @@ absl::Status SharedCatalog::Follow(bool is_asked) {
   return absl::OkStatus();
 }
 
+// An idle log costs no request.
+absl::Status SharedCatalog::ScrubIfDue() {
+  const uint64_t slot = copy_->link().replica.position().slot;
+  if (!is_writer() || slot == scrubbed_slot_ || SteadyNow() < next_scrub_) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(copy_->Scrub());
+  scrubbed_slot_ = slot;
+  next_scrub_ = SteadyNow() + kPollsBetweenScrubs * options_.poll;
+  return absl::OkStatus();
+}
+
 absl::Status SharedCatalog::KeepBases() {
   if (SteadyNow() < next_base_) return absl::OkStatus();
   absl::Status status = copy_->MakeBaseIfDue();
+  if (status.ok()) status = ScrubIfDue();
   if (!status.ok()) {
     next_base_ = SteadyNow() + kPollsAfterFailedBase * options_.poll;
   }

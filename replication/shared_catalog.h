@@ -137,6 +137,7 @@ class SharedCatalog : public ReplicatedLog {
   // Whether the log has grown since it was last asked, which is a sign of life.
   bool NoteEntries();
   absl::Duration Silence() const;
+  absl::Status ScrubIfDue();
   absl::Status KeepBases();
 
   const SharedCatalogOptions options_;
@@ -167,6 +168,8 @@ class SharedCatalog : public ReplicatedLog {
   // Of the thread that makes bases.
   absl::Time next_base_ = absl::InfinitePast();
   bool has_base_failed_ = false;
+  uint64_t scrubbed_slot_;
+  absl::Time next_scrub_;
 
   std::once_flag resigned_;
   bool is_all_sent_ = true;  // when it resigned

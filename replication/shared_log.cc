@@ -31,6 +31,9 @@ constexpr absl::Duration kLongestPause = absl::Seconds(1);
 constexpr uint64_t kHeadBytes = 2;
 // The patience for probes and bases: nothing is in doubt if they fail.
 constexpr absl::Duration kBriefly = absl::Seconds(5);
+// The names of so many slots differ only in their last digits, and fill one page of a listing.
+constexpr uint64_t kSlotsPerListing = 1'000;
+constexpr size_t kDigitsPerListing = 3;
 
 Persistence PersistenceOf(const SharedLogOptions& options, absl::Duration patience) {
   return {.patience = patience, .pause = options.pause, .gives_up = options.gives_up};
@@ -332,16 +335,48 @@ absl::StatusOr<std::optional<SlotRange>> SharedLog::Retained() {
   return std::nullopt;
 }
 
-absl::Status SharedLog::CheckHasNoGap() {
-  const std::string next = SlotName(kLogFolder, replica_->position().slot);
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, store_->List(kLogFolder));
+absl::StatusOr<std::vector<std::string>> SharedLog::ListEntries(uint64_t first, uint64_t last) {
+  std::vector<std::string> entries;
+  for (uint64_t page = first / kSlotsPerListing; page <= last / kSlotsPerListing; ++page) {
+    std::string prefix = SlotName(kLogFolder, page * kSlotsPerListing);
+    prefix.resize(prefix.size() - kDigitsPerListing);
+    VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> listed, store_->List(prefix));
+    entries.insert(entries.end(), listed.begin(), listed.end());
+  }
+  return entries;
+}
+
+absl::Status SharedLog::CheckHasNoGap(bool is_copy) {
+  const LogPosition at = replica_->position();
+  const std::string next = SlotName(kLogFolder, at.slot);
+  VARVE_ASSIGN_OR_RETURN(
+      const std::vector<std::string> entries,
+      is_copy ? store_->List(kLogFolder) : ListEntries(at.slot, at.slot + kSlotsPerListing));
   if (entries.empty() || entries.back() < next) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> head, store_->Get(next, kHeadBytes));
   if (head.has_value()) return absl::OkStatus();  // a writer is at work
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Base> base, NewestBase());
+  if (!base.has_value() || IsBeyond(*base, at)) return absl::OkStatus();  // so is a clean-up
   return absl::DataLossError(
-      StrCat(store_->url(), " is an incomplete copy: it lacks ", next,
-             ", and has later entries; finish copying, or recover the commits before the gap with "
-             "'varve checkpoint create'"));
+      StrCat(store_->url(), is_copy ? " is an incomplete copy: it" : "", " lacks ", next,
+             ", and has later entries; ",
+             is_copy ? "finish copying" : "put it back, or start the last writer again",
+             ", or recover the commits before the gap with 'varve checkpoint create'"));
+}
+
+absl::StatusOr<StoredBase> SharedLog::ReadBaseThatLeadsTo(uint64_t end) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<Base> base, NewestBase());
+  if (!base.has_value()) return absl::DataLossError(StrCat(store_->url(), " has no base backup"));
+  const uint64_t first = base->position.slot;
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, ListEntries(first, end));
+  for (uint64_t slot = first; slot < end; ++slot) {
+    const std::string name = SlotName(kLogFolder, slot);
+    if (!std::ranges::binary_search(entries, name)) {
+      return absl::DataLossError(StrCat(store_->url(), " lacks ", name));
+    }
+  }
+  VARVE_ASSIGN_OR_RETURN(const proto::SharedLogBase stored, ReadBase(*base));
+  return StoredBase{.slot = first, .content = stored.content()};
 }
 
 absl::Status SharedLog::LoadBaseFor(uint64_t slot) {

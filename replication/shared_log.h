@@ -42,7 +42,7 @@
 // that it wrote, it knows by their origin.
 //
 // Thread-safety: one thread at a time; Exists, Probe, MakeBase, ReadBases, CleanUp,
-// is_last_writer, last_takeover and newest_base may run beside it.
+// ReadBaseThatLeadsTo, is_last_writer, last_takeover and newest_base may run beside it.
 // Ownership: borrows store and replica.
 #pragma once
 
@@ -165,9 +165,11 @@ class SharedLog {
 
   // The slots after which the lake can be had again; nullopt: there is no entry yet.
   absl::StatusOr<std::optional<SlotRange>> Retained();
-  // DataLoss: there are entries behind a missing one, as in a copy of a store that is not complete.
-  // Requires: it has caught up.
-  absl::Status CheckHasNoGap();
+  // DataLoss: there are entries behind a missing one, which somebody has deleted, or has not copied
+  // yet. Unless it is a copy, the next thousand slots are enough. Requires: it has caught up.
+  absl::Status CheckHasNoGap(bool is_copy);
+  // The newest base. DataLoss: there is none, or an entry between it and the slot `end` is missing.
+  absl::StatusOr<StoredBase> ReadBaseThatLeadsTo(uint64_t end);
   // Has the replica load the newest base that leads to the state after `slot`. NotFound: that state
   // is gone, or is yet to come; names those there are.
   absl::Status LoadBaseFor(uint64_t slot);
@@ -229,6 +231,8 @@ class SharedLog {
   }
   absl::StatusOr<std::vector<Base>> Bases();  // the oldest first
   absl::StatusOr<std::optional<Base>> NewestBase();
+  // The entries from `first` to `last`, and some around them, in order.
+  absl::StatusOr<std::vector<std::string>> ListEntries(uint64_t first, uint64_t last);
   absl::Status CheckLake(const std::string& catalog) const;
   absl::StatusOr<proto::SharedLogBase> ReadBase(const Base& base);
   absl::Status Load(const Base& base);

@@ -143,15 +143,13 @@ absl::Status ConnectionAuthority::DropDatabase(const std::string& name, bool for
   LoginRequest there = login_;
   there.database = name;
   const ConnectionAuthority authority(&service_, std::move(there), caller);
-  VARVE_RETURN_IF_ERROR(service_.DropLake(name, [&]() -> absl::StatusOr<bool> {
-    if (!force) return false;
-    bool has_ended_any = false;
+  VARVE_RETURN_IF_ERROR(service_.DropLake(name, [&]() -> absl::Status {
+    if (!force) return absl::OkStatus();
     for (const sql::SystemSession& session : authority.Sessions()) {
       if (!service_.IsSameLake(session.database, name)) continue;
       VARVE_RETURN_IF_ERROR(authority.Signal(session.pid, sql::BackendSignal::kTerminate).status());
-      has_ended_any = true;
     }
-    return has_ended_any;
+    return absl::OkStatus();
   }));
   LogInfo(StrCat(caller.actor, " dropped the lake ", name));
   return absl::OkStatus();

@@ -141,10 +141,9 @@ class LakeService : public Service {
   std::vector<std::string> NamedLakes() const;
   // Errors: 42602, 42P04.
   absl::Status CreateLake(const std::string& name);
-  // Removes its catalogs. Calls `evict`, which tells whether it has ended any session, while logins
-  // to it wait, and then gives its sessions a few seconds to end. Errors: 3D000, 55000, 55006, and
-  // those of `evict`.
-  absl::Status DropLake(const std::string& name, absl::FunctionRef<absl::StatusOr<bool>()> evict);
+  // Removes its catalogs. Calls `evict` while logins to it wait, and then gives its sessions a few
+  // seconds to end. Errors: 3D000, 55000, 55006, and those of `evict`.
+  absl::Status DropLake(const std::string& name, absl::FunctionRef<absl::Status()> evict);
 
   // Who is connected, to whichever lake.
   std::vector<sql::SystemSession> Sessions() const;

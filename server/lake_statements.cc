@@ -84,25 +84,23 @@ absl::Status LakeService::CreateLake(const std::string& name) {
 }
 
 absl::Status LakeService::DropLake(const std::string& name,
-                                   absl::FunctionRef<absl::StatusOr<bool>()> evict) {
+                                   absl::FunctionRef<absl::Status()> evict) {
   if (name.find('@') != std::string::npos) {
     return sql::RefuseFeature("DROP DATABASE for a branch or tag",
                               "Use varve.drop_branch or varve.drop_tag.");
   }
   const std::string path = StrCat(options_.lakes, "/", name);
   if (!admin::IsLakeName(name) || !source_->Contains(name)) return NoSuchDatabase(name);
-  std::optional<bool> has_evicted;
+  bool has_evicted = false;
   const auto check = [&](const sql::Database& database) -> absl::Status {
     VARVE_RETURN_IF_ERROR(database.DefaultLake()->catalog->CheckWritable());
     VARVE_RETURN_IF_ERROR(CheckHoldsNothing(database, name));
     VARVE_RETURN_IF_ERROR(CheckHasOnlyCatalogs(path));
-    const bool may_be_cached =
-        has_evicted.has_value() && (*has_evicted || database.retired_ids() != nullptr);
-    return may_be_cached ? RetireIds(UsersCatalog().get(), name, database) : absl::OkStatus();
+    return has_evicted ? RetireIds(UsersCatalog().get(), name, database) : absl::OkStatus();
   };
-  return pool_->Remove(name, check, [&]() -> absl::Status {
-    VARVE_ASSIGN_OR_RETURN(has_evicted, evict());
-    return absl::OkStatus();
+  return pool_->Remove(name, check, [&] {
+    has_evicted = true;
+    return evict();
   });
 }
 

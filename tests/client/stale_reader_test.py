@@ -46,13 +46,22 @@ class StaleReaderTest(unittest.TestCase):
 
 class DroppedLakeTest(unittest.TestCase):
     def test_a_client_that_was_forced_out_does_not_take_new_tables_for_its_own(self):
+        self.check_stale_client(restarts=False)
+
+    def test_neither_does_one_that_had_no_connection(self):
+        self.check_stale_client(restarts=True)
+
+    def check_stale_client(self, restarts):
         server = self.enterContext(Server())
         stale = server.attach()
         stale.sql("CREATE TABLE t0 AS FROM range(50) r(a); FROM t0")
         for old, new in ("t0", "t1"), ("t1", "t2"):
+            if restarts:
+                server.stop()
+                server.start()
             with contextlib.closing(psycopg2.connect(server.conninfo("postgres"))) as connection:
                 connection.autocommit = True
-                connection.cursor().execute("DROP DATABASE lake WITH (FORCE)")
+                connection.cursor().execute("DROP DATABASE lake" + ("" if restarts else " WITH (FORCE)"))
                 connection.cursor().execute("CREATE DATABASE lake")
             fresh = server.attach()
             fresh.sql(f"CREATE TABLE {new} AS FROM range(50) r(a)")

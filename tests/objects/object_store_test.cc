@@ -132,6 +132,7 @@ TEST_P(Stores, ReplaceListAndDelete) {
   EXPECT_TRUE(store_->Delete("log/2").ok());
   EXPECT_TRUE(store_->Delete("log/2").ok());
   EXPECT_THAT(*store_->List("log/"), ElementsAre("log/1", "log/3", "log/4", "log/5"));
+  EXPECT_THAT(*store_->List("log/4"), ElementsAre("log/4"));
   EXPECT_THAT(*store_->List("none/"), IsEmpty());
 }
 

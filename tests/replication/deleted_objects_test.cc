@@ -1,0 +1,65 @@
+// Somebody deletes objects of a shared log that is in use.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <string>
+#include <string_view>
+
+#include "base/strings.h"
+#include "replication/shared_catalog.h"
+#include "replication/shared_log.h"
+#include "tests/catalog/support/catalog_fixture.h"
+#include "tests/replication/processes.h"
+
+namespace varve {
+namespace {
+
+class DeletedObjects : public Processes {
+ protected:
+  std::string PathInStore(std::string_view name) { return StrCat(dir_ / "store", "/", name); }
+};
+
+TEST_F(DeletedObjects, NobodyTakesOverInAGap) {
+  CopyNewCatalog(dir_ / "a");
+  const Process writer = Start("a", true);
+  const Process follower = Start("b", false);
+  const std::string entry = PathInStore(SlotName(kLogFolder, writer->status().slot));
+  ASSERT_TRUE(CommitWord(*writer->catalog(), "one").ok());
+  ASSERT_TRUE(CommitWord(*writer->catalog(), "two").ok());
+  std::filesystem::rename(entry, dir_ / "entry");
+
+  const absl::Status refused = follower->Promote();
+  EXPECT_EQ(refused.code(), absl::StatusCode::kDataLoss);
+  EXPECT_THAT(std::string(MessageOf(refused)), ::testing::HasSubstr("has later entries"));
+  EXPECT_FALSE(std::filesystem::exists(entry));
+
+  std::filesystem::rename(dir_ / "entry", entry);
+  ASSERT_TRUE(follower->Promote().ok());
+  EXPECT_EQ(WordsIn(*follower->catalog()), "one two ");
+}
+
+class DeletedFolder : public DeletedObjects, public ::testing::WithParamInterface<const char*> {};
+
+TEST_P(DeletedFolder, TheWriterMakesANewBase) {
+  CopyNewCatalog(dir_ / "a");
+  SharedCatalogOptions options = OptionsOf("a", true);
+  options.poll = absl::Milliseconds(2);
+  const Process writer = Start(options);
+  ASSERT_TRUE(CommitWord(*writer->catalog(), "one").ok());
+  std::filesystem::remove_all(PathInStore(GetParam()));
+  ASSERT_TRUE(CommitWord(*writer->catalog(), "two").ok());
+
+  int copies = 0;
+  WaitUntil([&] {
+    const auto copy = SharedCatalog::OpenOnce(OptionsOf(StrCat("copy", ++copies), false));
+    return copy.ok() && WordsIn(**copy) == "one two ";
+  });
+  EXPECT_TRUE(writer->is_writer());
+}
+
+INSTANTIATE_TEST_SUITE_P(Log, DeletedFolder, ::testing::Values("log", "base", "file"));
+
+}  // namespace
+}  // namespace varve
