@@ -10,6 +10,7 @@
 
 #include "absl/time/clock.h"
 #include "base/mutex.h"
+#include "base/status.h"
 #include "base/strings.h"
 
 namespace varve {
@@ -28,7 +29,7 @@ WorkerPool& TheWorkerPool() {
 
 }  // namespace
 
-absl::Status SetWorkerLimits(WorkerLimits limits) {
+absl::Status CheckWorkerLimits(const WorkerLimits& limits) {
   constexpr int64_t kLeastMemoryMb = 384;
   constexpr int64_t kLeastScratchMb = 16;
   constexpr int64_t kMostFolds = 64;
@@ -46,6 +47,11 @@ absl::Status SetWorkerLimits(WorkerLimits limits) {
     return absl::InvalidArgumentError(
         StrCat("the workers' scratch folder '", limits.scratch, "' is no writable directory"));
   }
+  return absl::OkStatus();
+}
+
+absl::Status SetWorkerLimits(WorkerLimits limits) {
+  VARVE_RETURN_IF_ERROR(CheckWorkerLimits(limits));
   WorkerPool& pool = TheWorkerPool();
   const MutexLock lock(&pool.mutex);
   pool.limits = std::move(limits);

@@ -27,6 +27,7 @@ struct WorkerLimits {
 };
 
 // InvalidArgument: no job could run within them.
+absl::Status CheckWorkerLimits(const WorkerLimits& limits);
 absl::Status SetWorkerLimits(WorkerLimits limits);
 WorkerLimits CurrentWorkerLimits();
 

@@ -206,6 +206,10 @@ class WorkerRowMerger : public RowMerger {
       VARVE_RETURN_IF_ERROR(AllowForExchangedIds(request, &job));
     }
     DescribeEpochs(request, columns, &job);
+    if (request.accepts_agreement) {
+      assert(request.net_at.has_value());
+      DescribeColumns(columns, *request.net_at, job.mutable_goal_columns());
+    }
     for (const auto& [id, column] : columns) {
       if (request.first_foreign_id.has_value() &&
           column.At(request.side.last_snapshot()) != nullptr) {

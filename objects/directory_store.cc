@@ -1,6 +1,7 @@
 #include "objects/directory_store.h"
 
 #include <algorithm>
+#include <atomic>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
@@ -35,7 +36,9 @@ absl::Status CopyDurably(const std::string& from, const std::string& to) {
 class DirectoryStore : public ObjectStore {
  public:
   explicit DirectoryStore(std::string directory)
-      : directory_(std::move(directory)), url_(StrCat("file://", directory_)) {}
+      : directory_(std::move(directory)), url_(StrCat("file://", directory_)) {
+    CheckIsMounted().IgnoreError();
+  }
 
   const std::string& url() const override { return url_; }
 
@@ -68,6 +71,7 @@ class DirectoryStore : public ObjectStore {
     std::ifstream file(path, std::ios::binary | std::ios::ate);
     std::error_code error;
     if (!file && !fs::exists(path, error) && !error) {
+      VARVE_RETURN_IF_ERROR(CheckIsMounted());
       return std::nullopt;
     }
     std::string bytes(file ? std::min(static_cast<uint64_t>(file.tellg()), most) : 0, '\0');
@@ -83,6 +87,7 @@ class DirectoryStore : public ObjectStore {
     std::ifstream file(path, std::ios::binary | std::ios::ate);
     std::error_code error;
     if (!file && !fs::exists(path, error) && !error) {
+      VARVE_RETURN_IF_ERROR(CheckIsMounted());
       return std::nullopt;
     }
     const uint64_t end = file ? static_cast<uint64_t>(file.tellg()) : 0;
@@ -109,6 +114,7 @@ class DirectoryStore : public ObjectStore {
     if (error && error != std::errc::no_such_file_or_directory) {
       return absl::UnavailableError(StrCat("listing ", PathOf(prefix), ": ", error.message()));
     }
+    if (names.empty()) VARVE_RETURN_IF_ERROR(CheckIsMounted());
     std::sort(names.begin(), names.end());
     return names;
   }
@@ -129,16 +135,32 @@ class DirectoryStore : public ObjectStore {
   absl::Status Download(std::string_view name, const std::string& file) override {
     const std::string path = PathOf(name);
     std::error_code error;
-    return fs::exists(path, error) || error
-               ? CopyDurably(path, file)
-               : absl::NotFoundError(StrCat("there is no ", url_, "/", name));
+    if (fs::exists(path, error) || error) return CopyDurably(path, file);
+    VARVE_RETURN_IF_ERROR(CheckIsMounted());
+    return absl::NotFoundError(StrCat("there is no ", url_, "/", name));
   }
 
  private:
   std::string PathOf(std::string_view name) const { return StrCat(directory_, "/", name); }
 
+  // Deleted objects leave their folders, so a directory that has become empty is another one, such
+  // as the mount point of a file system that is gone.
+  absl::Status CheckIsMounted() {
+    std::error_code error;
+    fs::directory_iterator entry(directory_, error);
+    if (error && error != std::errc::no_such_file_or_directory) return absl::OkStatus();
+    const bool is_empty = entry == fs::directory_iterator();
+    for (; !has_had_folders_ && entry != fs::directory_iterator(); entry.increment(error)) {
+      if (entry->is_directory(error)) has_had_folders_ = true;
+    }
+    if (!is_empty || !has_had_folders_) return absl::OkStatus();
+    return absl::UnavailableError(
+        StrCat(directory_, " has become empty or is gone; is its file system mounted?"));
+  }
+
   // A name to write under, in the object's folder, which is made if need be.
-  static absl::StatusOr<std::string> WorkingName(const std::string& path) {
+  absl::StatusOr<std::string> WorkingName(const std::string& path) {
+    VARVE_RETURN_IF_ERROR(CheckIsMounted());
     const std::string folder = FolderOf(path);
     std::error_code error;
     fs::create_directories(folder, error);
@@ -165,6 +187,7 @@ class DirectoryStore : public ObjectStore {
 
   const std::string directory_;
   const std::string url_;
+  std::atomic<bool> has_had_folders_ = false;
 };
 
 }  // namespace

@@ -90,6 +90,14 @@ absl::StatusOr<std::string> LogFollowedBy(const std::shared_ptr<RowStore>& row_s
   return stored.has_value() && stored->slot() > 0 ? stored->log() : "";
 }
 
+void WarnOfLeavingLog(const Catalog& catalog) {
+  if (const std::string url = LogFollowedBy(catalog.LatestState()->store).value_or("");
+      !url.empty()) {
+    LogWarning(StrCat(catalog.path(), " is a copy of the lake at ", url,
+                      ": commits here are not replicated, and it can no longer be a follower"));
+  }
+}
+
 absl::StatusOr<uint64_t> SlotReachedBy(const std::shared_ptr<RowStore>& row_store) {
   VARVE_ASSIGN_OR_RETURN(const auto stored, StoredPosition(row_store));
   return stored.has_value() ? stored->slot() : 0;

@@ -34,6 +34,8 @@ class CommittedBatch;
 
 // The URL of the log whose entries a catalog has; empty: of none.
 absl::StatusOr<std::string> LogFollowedBy(const std::shared_ptr<RowStore>& row_store);
+// For a catalog that was opened for writing without the store whose log it has followed.
+void WarnOfLeavingLog(const Catalog& catalog);
 
 // The slot after them.
 absl::StatusOr<uint64_t> SlotReachedBy(const std::shared_ptr<RowStore>& row_store);

@@ -28,6 +28,8 @@ constexpr absl::Duration kShortestRest = absl::Seconds(1);
 constexpr absl::Duration kWorthStayingOpen = absl::Seconds(10);
 constexpr absl::Duration kLongestVisitWhileOthersWait = absl::Seconds(30);
 constexpr absl::Duration kLongestPauseAfterFailedOpening = absl::Minutes(1);
+// A lock is given up within this time, and an outage of the whole store is noticed.
+constexpr absl::Duration kUnavailableIsFaultAfter = absl::Seconds(10);
 // As long as PostgreSQL waits for other sessions to end.
 constexpr absl::Duration kSessionsEndWithin = absl::Seconds(5);
 constexpr absl::Duration kFilesCloseWithin = absl::Seconds(30);
@@ -73,9 +75,7 @@ void CloseFiles(std::shared_ptr<sql::Database> database) {
   }
 }
 
-// An unreachable store is a fault of the whole server, and a lock is given up soon.
 LakeFaults FaultsOfOpening(const absl::Status& error) {
-  if (absl::IsUnavailable(error)) return {};
   return {{absl::IsDataLoss(error) ? Fault::kCorruption : Fault::kOpenFailed,
            std::string(MessageOf(error))}};
 }
@@ -212,6 +212,7 @@ absl::Status LakePool::Open(Place lake, LakeSource::Purpose purpose) {
   entry.is_outdated = false;
   bool has_changed = false;
   bool is_there = true;
+  bool is_reachable = true;
   const auto open = [&,
                      remains = entry.remains]() -> absl::StatusOr<std::shared_ptr<sql::Database>> {
     absl::StatusOr<std::shared_ptr<sql::Database>> opened;
@@ -222,6 +223,7 @@ absl::Status LakePool::Open(Place lake, LakeSource::Purpose purpose) {
     }
     if (!opened.ok()) {
       is_there = !IsNoSuchDatabase(opened.status()) && source_.Contains(name);
+      is_reachable = source_.is_reachable();
       return opened;
     }
     has_changed = remains != nullptr && !remains->HandOver(**opened);
@@ -231,7 +233,10 @@ absl::Status LakePool::Open(Place lake, LakeSource::Purpose purpose) {
   };
   const absl::StatusOr<std::shared_ptr<sql::Database>> opened = mutex_.Without(open);
   if (!opened.ok()) {
-    entry.faults = FaultsOfOpening(opened.status());
+    if (entry.back_off == absl::ZeroDuration() || !is_reachable) entry.failing_since = SteadyNow();
+    const bool may_pass = absl::IsUnavailable(opened.status()) &&
+                          SteadyNow() - entry.failing_since < kUnavailableIsFaultAfter;
+    entry.faults = may_pass ? LakeFaults() : FaultsOfOpening(opened.status());
     entry.back_off =
         std::clamp(2 * entry.back_off, absl::Seconds(1), kLongestPauseAfterFailedOpening);
     entry.next_visit = SteadyNow() + entry.back_off;

@@ -84,6 +84,7 @@ class LakePool {
     Csn followed_csns = 0;  // their sum, when it was last looked at
     absl::Time next_visit = absl::InfinitePast();
     absl::Duration back_off;
+    absl::Time failing_since;  // to open, while the source was reachable
     bool is_outdated = false;
     bool must_reopen = false;
     bool is_damaged = false;

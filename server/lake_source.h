@@ -48,6 +48,9 @@ class LakeSource {
   // Nobody commits to it any more.
   virtual void Close(const std::string& /*name*/) {}
 
+  // If not, that is a fault of the whole server.
+  virtual bool is_reachable() const { return true; }
+
   // Whether a damaged directory can be made anew. SetAside then gets it out of the way.
   virtual bool can_rebuild() const { return false; }
   virtual absl::Status SetAside(const std::string& /*name*/) { return absl::OkStatus(); }

@@ -76,7 +76,11 @@ absl::Status LakeService::CreateLake(const std::string& name) {
   const absl::Status found = FindDatabase(name, /*makes=*/false).status();
   if (IsNoSuchDatabase(found)) {
     provisional_.erase(name);
-    return FindDatabase(name, /*makes=*/true).status();
+    VARVE_ASSIGN_OR_RETURN(const auto made, FindDatabase(name, /*makes=*/true));
+    if (IsBlankDatabase(*made)) return absl::OkStatus();
+    return sql::MakeError(protocol_state::kDuplicateDatabase,
+                          StrCat("database \"", name, "\" already exists"),
+                          "The store had a catalog of this name, which is served from now on.");
   }
   VARVE_RETURN_IF_ERROR(found);
   return sql::MakeError(protocol_state::kDuplicateDatabase,

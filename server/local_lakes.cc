@@ -5,7 +5,9 @@
 #include <system_error>
 
 #include "admin/served_directory.h"
+#include "base/status.h"
 #include "base/strings.h"
+#include "replication/log_replica.h"
 #include "server/lake_removal.h"
 #include "store/row_store.h"
 
@@ -37,7 +39,11 @@ absl::StatusOr<std::shared_ptr<sql::Database>> LocalLakes::Open(const std::strin
   const bool is_there =
       purpose == Purpose::kVisit ? Contains(name) : std::filesystem::exists(path, error);
   if (!is_there && purpose != Purpose::kCreation) return NoSuchDatabase(name, kHowLakesAreMade);
-  return sql::Database::Open(path, {.catalog = options_, .create_if_missing = true});
+  VARVE_ASSIGN_OR_RETURN(
+      std::shared_ptr<sql::Database> database,
+      sql::Database::Open(path, {.catalog = options_, .create_if_missing = true}));
+  for (const sql::LakeRef& lake : database->lakes()) WarnOfLeavingLog(*lake->catalog);
+  return database;
 }
 
 absl::Status LocalLakes::Remove(const std::string& name) {

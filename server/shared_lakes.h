@@ -67,6 +67,7 @@ class SharedLakes : public LakeSource, public SharedCatalogSet::Leader {
                                                       Purpose purpose) override;
   Activity ActivityOf(const std::string& name) const override;
   void Close(const std::string& name) override;
+  bool is_reachable() const override { return users_->status().store_error.ok(); }
   bool can_rebuild() const override { return true; }
   absl::Status SetAside(const std::string& name) override;
   absl::Status Remove(const std::string& name) override;

@@ -109,7 +109,6 @@ absl::StatusOr<SharedLakes::Set> SharedLakes::OpenSet(const std::string& name, P
 absl::StatusOr<SharedLakes::Set> SharedLakes::OpenListed(const std::string& name, Purpose purpose) {
   const bool writes = users_->is_writer();
   SharedCatalogOptions options = OptionsOf(name);
-  options.leaves_log = true;  // with the users' catalog
   // A log is joined as a follower: the takeover need not wait for its heartbeat to be overdue.
   options.writes = false;
   bool is_outdated = !writes && !news_->are_coming();

@@ -1,7 +1,6 @@
 // varve config: checks a configuration file of varve serve, and prints what it puts in force.
 
 #include "base/status.h"
-#include "maintenance/worker_limits.h"
 #include "tools/commands.h"
 #include "tools/serve_config.h"
 #include "tools/serve_flags.h"
@@ -12,8 +11,7 @@ namespace {
 
 absl::StatusOr<ExitCode> RunConfig(const std::vector<std::string>& arguments) {
   VARVE_RETURN_IF_ERROR(ServeConfig::Apply(arguments.front()).status());
-  VARVE_ASSIGN_OR_RETURN(const ServeSettings settings, ChosenServeSettings());
-  VARVE_RETURN_IF_ERROR(AsUsageError(SetWorkerLimits(settings.workers)));
+  VARVE_RETURN_IF_ERROR(ChosenServeSettings().status());
   Stdout out;
   VARVE_RETURN_IF_ERROR(out.Write(DescribeServeFlags()));
   VARVE_RETURN_IF_ERROR(out.Flush());

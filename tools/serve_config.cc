@@ -52,9 +52,9 @@ absl::StatusOr<std::string> ValueOfKey(const std::string& file, const CommandFla
       number != nullptr && is_number && number->get() >= 0) {
     return StrCat(number->get());
   }
-  if (const auto* const text = node.as_string(); text != nullptr && !is_number &&
-                                                 type == "string" && !text->get().empty() &&
-                                                 text->get().find('\0') == std::string::npos) {
+  if (const auto* const text = node.as_string();
+      text != nullptr && !is_number && type == "string" && !text->get().empty() &&
+      text->get() != "file:" && text->get().find('\0') == std::string::npos) {
     const bool is_path = flag.value == "PATH" || flag.value == "DIR" || flag.value == "FILE" ||
                          text->get().starts_with("file:");
     return is_path ? PathFrom(file, text->get()) : text->get();
@@ -139,18 +139,20 @@ absl::StatusOr<ServeConfig::Reloaded> ServeConfig::Reload() {
     (std::ranges::count(LiveSettings::kFlags, key) > 0 ? reloaded.applied : reloaded.need_restart)
         .push_back(key);
   }
-  const auto choose = [&](const Values& values) -> absl::StatusOr<LiveSettings> {
-    for (const std::string& key : reloaded.applied)
-      VARVE_RETURN_IF_ERROR(SetFlagOfKey(path_, key, value_in(values, key)));
-    return ChosenLiveSettings();
+  const auto set_flags = [&](const std::vector<std::string>& keys) -> absl::Status {
+    for (const std::string& key : keys)
+      VARVE_RETURN_IF_ERROR(SetFlagOfKey(path_, key, value_in(read, key)));
+    return absl::OkStatus();
   };
-  const absl::StatusOr<LiveSettings> live = choose(read);
-  if (!live.ok()) {
-    choose(in_force_).status().IgnoreError();  // they have passed before
-    return live.status();
+  {
+    const gflags::FlagSaver in_force;  // the file is checked as at a start
+    VARVE_RETURN_IF_ERROR(set_flags(reloaded.applied));
+    VARVE_RETURN_IF_ERROR(set_flags(reloaded.need_restart));
+    VARVE_ASSIGN_OR_RETURN(const ServeSettings settings, ChosenServeSettings());
+    reloaded.live = settings.live;
   }
+  VARVE_RETURN_IF_ERROR(set_flags(reloaded.applied));
   for (const std::string& key : reloaded.applied) in_force_[key] = value_in(read, key);
-  reloaded.live = *live;
   return reloaded;
 }
 

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -91,9 +92,13 @@ absl::StatusOr<ServerOptions> ChosenServerOptions() {
       return UsageError(StrCat(flag, " needs --tls-certificate and --tls-key"));
     }
   }
+  std::set<std::string> addresses;
   for (const std::string& address :
        {FLAGS_listen, FLAGS_http, FLAGS_https, FLAGS_iceberg, FLAGS_iceberg_https}) {
-    if (!address.empty()) VARVE_RETURN_IF_ERROR(AsUsageError(ParseListenAddress(address).status()));
+    if (address.empty()) continue;
+    VARVE_RETURN_IF_ERROR(AsUsageError(ParseListenAddress(address).status()));
+    if (!addresses.insert(address).second && !address.ends_with(":0"))
+      return UsageError(StrCat("two services cannot both listen on ", address));
   }
   if (!options.certificate.empty() || !options.private_key.empty()) {
     auto loaded = TlsCertificate::Load(options.certificate, options.private_key);
@@ -187,6 +192,9 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   if (options.store.empty() && (FLAGS_follow || !FLAGS_take_over_after.empty())) {
     return UsageError("--follow and --take-over-after need --store=URL, where the log is");
   }
+  if (options.store.empty() && FLAGS_new_log) {
+    return UsageError("--new-log needs --store=URL, where the log is to be");
+  }
   if (!FLAGS_keep_log.empty()) {
     if (options.store.empty()) return UsageError("--keep-log needs --store=URL, where the log is");
     VARVE_ASSIGN_OR_RETURN(options.log_retention, ParseDurationFlag("keep-log", FLAGS_keep_log));
@@ -229,8 +237,6 @@ absl::StatusOr<std::optional<iceberg::ServeOptions>> ChosenIceberg() {
   return options;
 }
 
-}  // namespace
-
 absl::StatusOr<LiveSettings> ChosenLiveSettings() {
   LiveSettings live{.slow_statement = absl::Milliseconds(FLAGS_slow_ms),
                     .creates_on_login = FLAGS_create_on_login};
@@ -238,6 +244,8 @@ absl::StatusOr<LiveSettings> ChosenLiveSettings() {
   VARVE_ASSIGN_OR_RETURN(live.drain, DurationOf("drain", FLAGS_drain));
   return live;
 }
+
+}  // namespace
 
 absl::StatusOr<ServeSettings> ChosenServeSettings() {
   constexpr uint32_t kLeastLakeMemoryMb = 64;
@@ -259,6 +267,7 @@ absl::StatusOr<ServeSettings> ChosenServeSettings() {
                          .spill_after = FLAGS_spill_after_mb << 20,
                          .block_cache = lake_memory / 4,
                          .write_buffers = lake_memory / 2};
+  VARVE_RETURN_IF_ERROR(AsUsageError(CheckWorkerLimits(settings.workers)));
   VARVE_ASSIGN_OR_RETURN(settings.live, ChosenLiveSettings());
   VARVE_ASSIGN_OR_RETURN(settings.server, ChosenServerOptions());
   VARVE_ASSIGN_OR_RETURN(settings.lakes, ChosenLakes());

@@ -33,7 +33,6 @@ struct LiveSettings {
   absl::Duration drain;
   bool creates_on_login = true;
 };
-absl::StatusOr<LiveSettings> ChosenLiveSettings();
 
 struct ServeSettings {
   LiveSettings live;

@@ -127,14 +127,6 @@ absl::Status CheckIsNoUrl(std::string_view path) {
              : absl::OkStatus();
 }
 
-void WarnOfLeavingLog(const Catalog& catalog) {
-  if (const std::string url = LogFollowedBy(catalog.LatestState()->store).value_or("");
-      !url.empty()) {
-    LogWarning(StrCat(catalog.path(), " is a copy of the lake at ", url,
-                      ": commits here are not replicated, and it can no longer be a follower"));
-  }
-}
-
 absl::Status PrintOtherSchemas(const Catalog& catalog, const std::string& place) {
   std::vector<std::string> others;
   if (IsStoreUrl(place)) {

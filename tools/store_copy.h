@@ -39,8 +39,6 @@ absl::Status MakeCatalogAt(const std::string& place,
 
 // Usage error: it looks like a URL, and would be taken for a directory of that name.
 absl::Status CheckIsNoUrl(std::string_view path);
-// For a catalog that was opened for writing without the store whose log it has followed.
-void WarnOfLeavingLog(const Catalog& catalog);
 // Tells who has copied the lake at `place` that those of other schemas are not in the copy.
 absl::Status PrintOtherSchemas(const Catalog& catalog, const std::string& place);
 

@@ -1,5 +1,6 @@
 #include "maintenance/worker/target_rows.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -125,12 +126,23 @@ absl::Status TargetRows::RemoveAgreedChanges() {
       const std::string temporary,
       QueryText(duckdb_, "SELECT 1 FROM versions WHERE may_repeat(row_id) LIMIT 1"));
   if (!temporary.empty()) return absl::OkStatus();
-  VARVE_RETURN_IF_ERROR(duckdb_->Execute(StrCat("CREATE TABLE present", kPairColumns)));
-  VARVE_RETURN_IF_ERROR(places_.values().AddEqualPairs(
+  VARVE_RETURN_IF_ERROR(duckdb_->Execute(
+      StrCat("CREATE TABLE present", kPairColumns, "; CREATE TABLE alike", kPairColumns)));
+  const std::string pairs =
       "SELECT row_id, v.input AS a_input, v.pos AS a_pos, live.input, live.pos "
-      "FROM versions v JOIN live USING (row_id) ANTI JOIN located USING (row_id) WHERE v.e = "
-      "never()",
-      job_.target_columns(), "present"));
+      "FROM (FROM versions WHERE e = never()) v JOIN live USING (row_id) ";
+  // The target's columns may not show the change, so that its row equals both versions in them.
+  // It stays if it also has the values of the columns that were dropped since.
+  const FoldColumns& changed = job_.epochs().rbegin()->columns();
+  if (!std::ranges::equal(changed, job_.target_columns(), [](const auto& one, const auto& other) {
+        return one.SerializeAsString() == other.SerializeAsString();
+      })) {
+    VARVE_RETURN_IF_ERROR(places_.values().AddEqualPairs(pairs + "SEMI JOIN located USING (row_id)",
+                                                         job_.goal_columns(), "alike"));
+  }
+  VARVE_RETURN_IF_ERROR(places_.values().AddEqualPairs(
+      pairs + "ANTI JOIN located USING (row_id) UNION ALL FROM alike", job_.target_columns(),
+      "present"));
   return duckdb_->Execute(
       "CREATE TABLE agreed AS SELECT row_id FROM present UNION SELECT row_id FROM ended "
       "ANTI JOIN located USING (row_id) ANTI JOIN live USING (row_id) "

@@ -47,6 +47,9 @@ class ConfigTest(OperationTest):
                               ("slow_ms = 1\nslow-ms = 2", "given twice"),
                               ("catalog = 'x'", "exclude each other"),
                               ("take_over_after = '1s'", "need --store"),
+                              ("new_log = true", "needs --store"),
+                              ("store = 'file:'", "in quotes"),
+                              ("listen = '127.0.0.1:1'\nhttp = '127.0.0.1:1'", "cannot both listen"),
                               ("tls_certificate = 'missing'", "no certificate"),
                               ("drain = ", "varve.toml:2: ")):
             with self.subTest(text):
@@ -71,6 +74,7 @@ class ConfigTest(OperationTest):
             wait(lambda: message in server.log(), message)
 
         reload("create_on_login = false\nlog_level = 'loud'", "keeping the previous configuration")
+        reload("create_on_login = false\nworkers = 0", "keeping the previous configuration: the number of workers")
         self.assertEqual(server.sql("SELECT 1", lake="first"), [(1,)])
         reload("create_on_login = false\nworkers = 2", "need a restart: workers\n")
         self.assertRaisesRegex(psycopg2.OperationalError, "does not exist", server.sql, "SELECT 1", lake="second")

@@ -240,6 +240,60 @@ class FaultTest(FleetTest):
             self.assertEqual(self.numbers(server, "whole"), [1])
             server.stop()
 
+    def test_a_stale_copy_does_not_stand_in_for_a_deleted_log(self):
+        first, second = self.replica("a"), self.replica("b")
+        self.fill(first, "x")
+        wait(lambda: "x" in self.names(second))
+        second.sql("CALL varve.wait_for()", lake="x")
+        second.stop()
+        first.sql("INSERT INTO t VALUES (2)", lake="x")
+        first.stop()
+        shutil.rmtree(self.store / "x")
+        second = self.replica("b")
+        self.assertRaisesRegex(psycopg2.OperationalError, "--new-log", second.sql, "SELECT 1", lake="x")
+        wait(lambda: "lake x: open_failed" in second.get("/readyz")[1])
+        second.stop()
+        self.replica("a", "--new-log").stop()
+        self.assertEqual(self.numbers(self.replica("c"), "x"), [1, 2])
+
+    def test_no_commit_goes_into_the_mount_point_of_a_lost_store(self):
+        server = self.replica("a")
+        self.fill(server, "x")
+        self.await_closed(server)
+        mounted = self.store.rename(self.folder / "mounted")
+        self.store.mkdir()
+        with ThreadPoolExecutor() as pool:
+            inserting = pool.submit(server.sql, "INSERT INTO t VALUES (2)", lake="x")
+            wait(lambda: "store_unreachable" in server.get("/readyz")[1])
+            self.assertEqual((list(self.store.iterdir()), inserting.done()), ([], False))
+            mounted.rename(self.store)
+            self.assertEqual(inserting.result(), [])
+        server.stop()
+        self.assertEqual(self.numbers(self.replica("b"), "x"), [1, 2])
+
+    def test_a_lake_whose_log_stays_unreadable_is_a_fault(self):
+        server = self.replica("a")
+        self.fill(server, "x")
+        server.stop()
+        shutil.rmtree(self.store / "x/base")
+        (self.store / "x/base").symlink_to("base")  # permissions would not stop root
+        server = self.replica("a")
+        wait(lambda: "lake x: open_failed" in server.get("/readyz")[1])
+
+    def test_create_database_does_not_pass_off_an_imported_lake_as_new(self):
+        server = self.replica("a", "--nocreate-on-login")
+        self.must("init", f"--catalog={self.url}/x", f"--data-path={self.folder}/data/")
+        self.assertEqual(server.sql("CREATE DATABASE x", lake="postgres"), "42P04")
+        self.assertEqual(server.sql("SELECT count(*) FROM ducklake_snapshot", lake="x"), [(1,)])
+
+    def test_a_server_without_the_store_warns_that_its_lakes_leave_their_logs(self):
+        server = self.replica("a")
+        self.fill(server, "x")
+        server.stop()
+        server = self.local()
+        self.assertEqual(self.numbers(server, "x"), [1])
+        self.assertIn("commits here are not replicated", server.log())
+
     def test_a_lake_that_cannot_be_opened_is_a_fault_of_its_own_until_it_is_repaired(self):
         server = self.local()
         self.fill(server, "x", "y", "z")

@@ -219,6 +219,14 @@ class UndoTest(MergeCase):
         self.assertEqual([table[:2] for table in self.tables("m", self.head("m"))], [("s", "t")])
         self.assertEqual(len(self.rows("s.t")), 100)
 
+    def test_an_unmerge_leaves_rows_alone_that_a_restore_has_brought_back(self):
+        self.diverge("", "ALTER TABLE t ADD copy TEXT; UPDATE t SET copy = s; ALTER TABLE t DROP s;"
+                     "ALTER TABLE t RENAME copy TO s", START)
+        self.varve("merge", "b")
+        self.varve("restore", "t", f"--to={self.fork}")
+        self.varve("maintenance", "apply")
+        self.assertIn("nothing to undo", self.varve("unmerge", "b"))
+
     def test_an_unmerge_keeps_later_tables(self):
         self.diverge("", "DROP SCHEMA s CASCADE", "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
         self.varve("merge", "b")
