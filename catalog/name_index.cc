@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -327,7 +328,7 @@ absl::StatusOr<std::optional<NamePath>> ChoosePath(std::string_view kind, std::s
                                                    const std::vector<NamePath>& paths) {
   std::vector<SchemaName> named;
   named.reserve(paths.size());
-  for (const NamePath& path : paths) named.push_back({.path = path});
+  for (const NamePath& path : std::set(paths.begin(), paths.end())) named.push_back({.path = path});
   const WrittenPath written(text);
   std::vector<SchemaName> found = BestMatches(written, named);
   if (found.empty()) return std::nullopt;

@@ -113,7 +113,9 @@ absl::Status CatalogCopy::BeginLog() {
   }
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<RowStore> row_store, OpenRows());
   VARVE_ASSIGN_OR_RETURN(const std::string followed, LogFollowedBy(row_store));
-  if (!followed.empty() && !options_.leaves_log) {
+  const bool may_leave =
+      options_.leaves_log || (options_.moves_with_public && followed != link_->store->url());
+  if (!followed.empty() && !may_leave) {
     return absl::FailedPreconditionError(StrCat(
         "there is no lake at ", options_.store, ", and ", options_.directory, " has followed ",
         followed, "; check the URL and the endpoint, or give --new-log to move the lake there"));

@@ -132,7 +132,9 @@ absl::Status LogReplica::ReadPosition(const std::shared_ptr<RowStore>& row_store
         "the catalog ", directory_,
         stored.has_value() ? StrCat(" follows ", stored->log(), ", not ")
                            : std::string(" has commits of its own that are not in the log of "),
-        store_->url(), "; give a directory that does not exist, and it is made from the store"));
+        store_->url(),
+        "; move it away and keep it, as it may have commits that the store lacks. A new copy is "
+        "then made from the store"));
   }
   SetPosition(PositionOf(*stored));
   return waiting_.Read(*row_store);

@@ -40,6 +40,7 @@ struct SharedCatalogOptions {
   bool begins_log = true;
   // … even with a catalog that has followed another log, which may have a writer of its own.
   bool leaves_log = false;
+  bool moves_with_public = false;  // the same, unless that log was this one, and has been deleted
   // false: whether it writes is decided elsewhere; it gives no signs of life, and heeds none.
   bool uses_signs = true;
   // It is told when to take over and when to look, and has no heartbeat. Requires `leader` and

@@ -11,6 +11,7 @@
 #include "catalog/bootstrap.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_queue.h"
+#include "catalog/upkeep/background_work.h"
 #include "replication/log.pb.h"
 #include "replication/set_aside.h"
 #include "replication/shared_log.h"
@@ -281,6 +282,10 @@ absl::Status SharedCatalogSet::AlignSchemas(bool writes) {
       status.Update(OpenKnown(LakeSchemaOf(stored), stored.catalog(), writes));
     }
   }
+  // A follower may not know of a drop yet, and an unreachable store has a report of its own.
+  const bool may_pass = absl::IsUnavailable(status) || (!writes && absl::IsNotFound(status));
+  public_->catalog()->listener<BackgroundWork>().Report("opening metadata schemas",
+                                                        may_pass ? absl::OkStatus() : status);
   aligned_ = status.ok() ? std::optional(std::move(now)) : std::nullopt;
   return status;
 }
@@ -332,7 +337,7 @@ absl::Status SharedCatalogSet::OpenOther(const LakeSchema& schema, const std::st
   options.directory = schema.PathIn(options_.directory);
   options.writes = writes;
   options.begins_log = CheckIsCatalog(options.directory).ok();
-  options.leaves_log = true;  // with public
+  options.moves_with_public = true;
   options.uses_signs = false;
   options.takes_over_after = absl::InfiniteDuration();
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<SharedCatalog> shared, SharedCatalog::Open(options));

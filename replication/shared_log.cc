@@ -302,10 +302,10 @@ absl::Status SharedLog::CheckPosition() {
   if (base.has_value() && base->position.slot >= at.slot) {
     return ReadBase(*base).status();
   }
-  return absl::FailedPreconditionError(
-      StrCat("the log at ", store_->url(),
-             " is not the one that this catalog has followed; give a "
-             "directory that does not exist, and it is made from the store"));
+  return absl::FailedPreconditionError(StrCat(
+      "the log at ", store_->url(),
+      " is not the one that this catalog has followed; move the catalog away and keep it, as it "
+      "may have commits that the store lacks. A new copy is then made from the store"));
 }
 
 absl::Status SharedLog::LoadBase() {

@@ -79,7 +79,7 @@ absl::StatusOr<std::unique_ptr<SharedLakes>> SharedLakes::Open(SharedCatalogOpti
   VARVE_RETURN_IF_ERROR(self->group_.Align());
   self->group_.Start(StrCat("the lakes of ", self->options_.store), self->options_.poll,
                      [self] { return self->group_.Align(); });
-  self->CompleteCopies();
+  VARVE_RETURN_IF_ERROR(self->CompleteCopies());
   self->drops_.Start("removing the logs of dropped lakes", kBetweenAttemptsToFinishDrops, [self] {
     VARVE_ASSIGN_OR_RETURN(const auto names, self->list_->Read());
     absl::Status status;

@@ -80,7 +80,7 @@ class SharedLakes : public LakeSource, public SharedCatalogSet::Leader {
  private:
   SharedLakes(SharedCatalogOptions options, std::unique_ptr<ObjectStore> store);
   absl::Status OpenUsers();
-  void CompleteCopies();
+  absl::Status CompleteCopies();
   SharedCatalogOptions OptionsOf(const std::string& name);
   std::string DirectoryOf(std::string_view name) const;
   SharedCatalogSet::Sets OpenSets() const;

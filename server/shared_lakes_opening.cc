@@ -39,8 +39,9 @@ bool HasDamagedFiles(const std::string& directory) {
 
 }  // namespace
 
-// What fails here fails again in the lake's first visit, which reports it.
-void SharedLakes::CompleteCopies() {
+// What fails here fails again in the lake's first visit, which reports it. But a move must not
+// leave a lake behind: other servers would take it for removed.
+absl::Status SharedLakes::CompleteCopies() {
   // Any lake may lack its log in a new store, or have commits that wait for it.
   const bool needs_all = options_.leaves_log || options_.commit_lag.has_value();
   const std::set<std::string> folders = FindCatalogsIn(options_.directory);
@@ -54,10 +55,20 @@ void SharedLakes::CompleteCopies() {
       chosen.push_back(name);
     }
   }
-  RunTogether(chosen.size(), [&](size_t i) {
-    if (const auto database = Open(chosen[i], Purpose::kVisit); database.ok()) Close(chosen[i]);
+  std::vector<absl::Status> outcomes(chosen.size());
+  VARVE_RETURN_IF_ERROR(RunTogether(chosen.size(), [&](size_t i) {
+    const auto database = Open(chosen[i], Purpose::kVisit);
+    if (database.ok()) Close(chosen[i]);
+    outcomes[i] = database.status();
     return absl::OkStatus();
-  }).IgnoreError();
+  }));
+  for (size_t i = 0; i < chosen.size() && options_.leaves_log; ++i) {
+    if (outcomes[i].ok() || IsNoSuchDatabase(outcomes[i])) continue;
+    return absl::FailedPreconditionError(
+        StrCat("the move is incomplete: lake ", chosen[i], ": ", MessageOf(outcomes[i]),
+               ". Repair or remove it, and start with --new-log again before any other server"));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::shared_ptr<sql::Database>> SharedLakes::Open(const std::string& name,
@@ -122,8 +133,10 @@ absl::StatusOr<SharedLakes::Set> SharedLakes::OpenListed(const std::string& name
   if (!resumes) {
     VARVE_ASSIGN_OR_RETURN(const bool has_log, SharedCatalog::Exists(options));
     options.writes = !has_log;
-    if (!has_log && !writes)
-      return NoSuchDatabase(name);  // the writer will upload it, or give it up
+    if (!has_log && !writes) {  // the writer may upload it, or give it up
+      return absl::UnavailableError(
+          StrCat("lake \"", name, "\" is listed, but has no log at ", options.store));
+    }
     if (!has_log && absl::IsNotFound(CheckIsCatalog(options.directory))) {
       VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
                              options.open_store(options.store));

@@ -391,6 +391,11 @@ absl::Status Retraction::CheckUpTo(const Catalog& catalog, const ReadView& view)
 
 absl::Status Retraction::RefuseFor(const ReadView& view,
                                    const Dependents::Dependent& dependent) const {
+  bool was_partial = false;
+  VARVE_RETURN_IF_ERROR(ReadAudit(*view.state(), [&](const AuditEntry& entry) {
+    was_partial |= entry.csn == dependent.csn && !entry.detail.empty();
+    return absl::OkStatus();
+  }));
   std::string why = StrCat("a commit without a snapshot (csn ", dependent.csn,
                            "), such as a clean-up or a relocation, has changed ", dependent.row);
   VARVE_RETURN_IF_ERROR(
@@ -398,7 +403,10 @@ absl::Status Retraction::RefuseFor(const ReadView& view,
         if (edit.relation->id == kSnapshotChanges && !edit.before.has_value()) {
           const int64_t later = edit.Id("snapshot_id").value_or(0);
           why = TextOf(*edit.relation, edit.row(), "commit_message") == Message()
-                    ? StrCat("snapshot ", later, " already retracted it")
+                    ? StrCat("snapshot ", later,
+                             was_partial ? " retracted a part of it; the rows of other tables can "
+                                           "be retracted with --table"
+                                         : " already retracted it")
                     : StrCat("snapshot ", later, " depends on it (", dependent.row, "); ",
                              defined_.empty()
                                  ? "retract that first, or only other tables with --table"
@@ -434,6 +442,8 @@ absl::Status Retraction::Apply(Catalog* catalog, Commit* commit) {
                    .action = std::string(kRetractAction),
                    .first_snapshot = snapshot_,
                    .last_snapshot = snapshot_};
+  if (options_.rows_only || !options_.table.empty())
+    entry.detail = options_.table.empty() ? "only rows" : StrCat("only rows of ", options_.table);
   for (const auto& [relation, versions] : report_.changes) {
     if (versions.removed > 0) {
       entry.rows[relation] = versions.removed;

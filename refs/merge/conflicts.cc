@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "catalog/restore_guard.h"
 #include "lake/access/row_delta.h"
 #include "lake/definitions.h"
 #include "refs/merge/statistics.h"
@@ -160,7 +161,12 @@ class ConflictFinder {
       if (!states.main.HasNameOf(states.base)) acts.insert(Act::kRename);
       if (states.main.layout != states.base.layout || states.main.comments != states.base.comments)
         acts.insert(Act::kAlter);
-      if (!noted.has_value() && object->kind == "table") {
+      // Notes also list what an undo has taken back.
+      VARVE_ASSIGN_OR_RETURN(const bool has_undone,
+                             HasRestoredSince(*sides_.main.state(), *sides_.fork.state()));
+      if ((!noted.has_value() || has_undone) && object->kind == "table") {
+        acts.erase(Act::kInsert);
+        acts.erase(Act::kDelete);
         VARVE_ASSIGN_OR_RETURN(const Acts of_rows, states.rows_of_main.Describe());
         acts.insert(of_rows.begin(), of_rows.end());
       }

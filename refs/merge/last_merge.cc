@@ -43,8 +43,9 @@ absl::StatusOr<LastMerge> FindLastMerge(const CatalogState& main, const std::str
     return LastMerge{*last->first_snapshot, last->last_snapshot.value_or(0), stays_undone,
                      restored_to < *last->first_snapshot};
   }
-  return absl::FailedPreconditionError(StrCat("the last merge of branch '", branch,
-                                              "' had no snapshots, and options have no history"));
+  return absl::FailedPreconditionError(StrCat(
+      "the last merge of branch '", branch,
+      "' had no snapshots, and options have no history; 'varve restore' undoes earlier merges"));
 }
 
 absl::StatusOr<LaterCommits> LaterCommits::Read(const ReadView& view, SnapshotId after) {

@@ -256,6 +256,38 @@ class FaultTest(FleetTest):
         self.replica("a", "--new-log").stop()
         self.assertEqual(self.numbers(self.replica("c"), "x"), [1, 2])
 
+    def test_nor_does_it_for_that_of_a_metadata_schema(self):
+        first, second = self.replica("a"), self.replica("b")
+        self.assertEqual(first.sql("CREATE SCHEMA s; CREATE TABLE s.t AS SELECT 1 AS n", lake="x"), [])
+        wait(lambda: "x" in self.names(second) and second.sql("SELECT n FROM s.t", lake="x") == [(1,)])
+        second.stop()
+        first.sql("INSERT INTO s.t VALUES (2)", lake="x")
+        first.stop()
+        shutil.rmtree(self.store / "x/schemas")
+        second = self.replica("b")
+        wait(lambda: second.api("lakes?details=true")[1][0]["faults"])
+        self.await_closed(second)
+        self.assertRaisesRegex(psycopg2.OperationalError, "--new-log", second.sql, "FROM s.t", lake="x")
+        self.assertEqual(list(self.store.glob("x/schemas/*/base")), [])
+        second.stop()
+        self.replica("a", "--new-log").stop()
+        self.assertEqual(self.numbers(self.replica("c"), "x", "s.t"), [1, 2])
+
+    def test_a_move_does_not_leave_a_damaged_lake_behind(self):
+        server = self.replica("a")
+        self.fill(server, "x", "y")
+        wait(lambda: "has taken over all lakes" in server.log())
+        server.stop()
+        current = self.folder / "a/y/rows/CURRENT"
+        kept = current.rename(self.folder / "CURRENT")
+        self.url += "2"
+        self.assertRaisesRegex(ChildProcessError, "the move is incomplete: lake y", self.replica, "a", "--new-log")
+        follower = self.replica("b", "--follow")
+        wait(lambda: "lake y: open_failed" in follower.get("/readyz")[1])
+        kept.rename(current)
+        self.replica("a", "--new-log")
+        self.assertEqual(self.numbers(follower, "y"), [1])
+
     def test_no_commit_goes_into_the_mount_point_of_a_lost_store(self):
         server = self.replica("a")
         self.fill(server, "x")

@@ -227,6 +227,19 @@ class UndoTest(MergeCase):
         self.varve("maintenance", "apply")
         self.assertIn("nothing to undo", self.varve("unmerge", "b"))
 
+    def test_a_partial_retraction_is_not_reported_as_a_whole_one(self):
+        self.start("CREATE TABLE t(i INT); CREATE TABLE u(i INT);"
+                   "BEGIN; INSERT INTO t VALUES (1); INSERT INTO u VALUES (1); COMMIT")
+        self.varve("retract", "3", "--table=u")
+        self.assertRaisesRegex(CommandError, "retracted a part of it", self.varve, "retract", "3")
+        self.varve("retract", "3", "--table=t")
+        self.assertEqual(self.on("m", "FROM t UNION ALL FROM u"), [])
+
+    def test_a_diff_does_not_list_what_main_has_retracted(self):
+        self.diverge("DELETE FROM t WHERE i = 21", MISTAKES["insert"], START)
+        self.varve("retract", str(self.head("m")))
+        self.assertNotRegex(self.report("branch", "diff", "b")["main.t"]["main"], "insert|delete")
+
     def test_an_unmerge_keeps_later_tables(self):
         self.diverge("", "DROP SCHEMA s CASCADE", "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
         self.varve("merge", "b")
