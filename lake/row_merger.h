@@ -57,6 +57,7 @@ struct RowMergeRequest {
   bool skips_if_unchanged = false;  // changes that were all taken back then give only counts
   bool accepts_agreement = false;   // a change that the target has made too is left out
   bool replaces_files = false;      // rows in other files differ, and emptied files always end
+  std::set<int64_t> ending_files;   // with a goal and replaces_files: even if the goal has them
 
   std::optional<TableState> target;  // none if the table is the side's own
   RowIdentity identity = RowIdentity::kIdUnlessSorted;

@@ -126,9 +126,10 @@ void CountShownFile(const ShownFile& file, bool is_added, StoredDifference* diff
   difference->most_growth = SaturatingSum(difference->most_growth, is_added ? most : -least);
 }
 
-void CompareShownFiles(ShownContents* from, ShownContents* to, StoredDifference* difference) {
+void CompareShownFiles(ShownContents* from, ShownContents* to, const std::set<int64_t>& ending,
+                       StoredDifference* difference) {
   for (auto& [key, old] : from->files) {
-    auto node = to->files.extract(key);
+    auto node = ending.contains(old.id) ? decltype(to->files)::node_type() : to->files.extract(key);
     if (node.empty()) {
       CountShownFile(old, /*is_added=*/false, difference);
       difference->ended.push_back(std::move(old));
@@ -167,13 +168,14 @@ void CompareShownRows(const ShownContents& from, ShownContents* to, StoredDiffer
 
 }  // namespace
 
-absl::StatusOr<StoredDifference> CompareStoredRows(const TableState& from, const TableState& to) {
+absl::StatusOr<StoredDifference> CompareStoredRows(const TableState& from, const TableState& to,
+                                                   const std::set<int64_t>& ending) {
   ShownContents before(from);
   ShownContents after(to);
   VARVE_RETURN_IF_ERROR(before.Read());
   VARVE_RETURN_IF_ERROR(after.Read());
   StoredDifference difference;
-  CompareShownFiles(&before, &after, &difference);
+  CompareShownFiles(&before, &after, ending, &difference);
   CompareShownRows(before, &after, &difference);
   return difference;
 }

@@ -55,8 +55,9 @@ struct StoredDifference {
   }
 };
 
-// Reads all file rows and inlined rows of both.
-absl::StatusOr<StoredDifference> CompareStoredRows(const TableState& from, const TableState& to);
+// Reads all file rows and inlined rows of both. The files `ending` of `from` equal none of `to`.
+absl::StatusOr<StoredDifference> CompareStoredRows(const TableState& from, const TableState& to,
+                                                   const std::set<int64_t>& ending = {});
 
 // Whether a snapshot that lists only inserts into the table has added the file. Its rows are then
 // new, and their ids begin at its row_id_start. Requires: it has one, and no snapshots inside.

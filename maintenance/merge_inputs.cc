@@ -200,6 +200,7 @@ absl::Status MergeInputs::AddState(const TableState& state, const std::map<int64
   for (const auto& [id, is_in_both] : has_twin) {
     const TableFile& file = files.at(id);
     role.set_has_twin(is_in_both);
+    role.set_must_end(role.has_was_at() && request_.ending_files.contains(id));
     role.set_may_keep(request_.may_keep_files && !changed_paths_.contains(file.data.path));
     VARVE_RETURN_IF_ERROR(AddFile(state.view, file, role, job));
     if (role.has_was_at()) changed_paths_.insert(file.data.path);
@@ -210,7 +211,8 @@ absl::Status MergeInputs::AddState(const TableState& state, const std::map<int64
 absl::Status MergeInputs::AddDifferenceToGoal(proto::MergeJob* job) {
   const TableState from{ReadView(request_.side.state(), request_.base), request_.table};
   const TableState& to = *request_.goal;
-  VARVE_ASSIGN_OR_RETURN(const StoredDifference difference, CompareStoredRows(from, to));
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference difference,
+                         CompareStoredRows(from, to, request_.ending_files));
   const bool has_ends =
       !difference.ended.empty() || !difference.changed.empty() || !difference.ended_rows.empty();
   std::map<int64_t, bool> of_from;

@@ -33,6 +33,7 @@
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/flush_positions.h"
 #include "lake/guard/flush_rules.h"
+#include "lake/guard/hidden_column_law.h"
 #include "lake/guard/invariants.h"
 #include "lake/guard/nested_values.h"
 #include "lake/guard/row_laws.h"
@@ -146,6 +147,10 @@ absl::Status CheckLaws(PipelineRun& run) {
   if (found.ok() && pending.origin != CommitOrigin::kRetract) found = CheckRowCounts(commit);
   if (found.ok()) found = CheckNothingIsDeletedTwice(commit);
   if (found.ok() && pending.origin == CommitOrigin::kClient) found = CheckNestedValues(commit);
+  if (found.ok()) {
+    found = pending.origin == CommitOrigin::kClient ? CheckCompactionKeepsColumns(commit)
+                                                    : CheckReturningColumns(commit);
+  }
   if (is_of_user && !pending.is_dry_run) return ReportAtCommit(run.catalog, mode, found, run.rows);
   if (!ViolatedRule(found).has_value()) return found;
   return mode == GuardMode::kRefuse ? RefusalFor(found) : absl::OkStatus();

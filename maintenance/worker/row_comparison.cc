@@ -128,9 +128,13 @@ absl::Status RowComparison::FindMoves() {
                 "SELECT 1 FROM steps WINDOW w AS (ORDER BY row_id, b) QUALIFY row_id IS NULL "
                 "OR (lag(row_id) OVER w = row_id AND lag(e) OVER w > b)"));
   if (!ambiguous.empty()) return absl::FailedPreconditionError("its rows have no unique ids");
+  std::string ending = "-1";
+  for (int32_t i = 0; i < job_.inputs_size(); ++i) {
+    if (job_.inputs(i).must_end()) StrAppend(&ending, ", ", i);
+  }
   const std::string may_have_moved =
       StrCat(" AND (", job_.replaces_files() ? "false" : "NOT may_repeat(row_id)", " OR ",
-             kIsSamePlace, ")");
+             kIsSamePlace, ") AND a.input NOT IN (", ending, ")");
   for (int i = 0; i < job_.epochs_size(); ++i) {
     const int64_t next = i + 1 < job_.epochs_size() ? job_.epochs(i + 1).begin() : kNeverEnds;
     VARVE_RETURN_IF_ERROR(places_.values().AddEqualPairs(

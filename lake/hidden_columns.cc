@@ -1,0 +1,71 @@
+#include "lake/hidden_columns.h"
+
+#include <algorithm>
+#include <cassert>
+
+#include "base/status.h"
+
+namespace varve {
+
+absl::StatusOr<HiddenColumns> HiddenColumns::Read(const CommitView* lake, CommitView::Side side,
+                                                  int64_t table) {
+  assert(lake != nullptr);
+  HiddenColumns columns(lake, side, table);
+  const auto add = [&](const VisitedRow& version) {
+    columns.versions_[version.Key(1)].push_back({.begin = version.begin(), .end = version.end()});
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(lake->ForEachRow(side, kColumn, {table}, VersionSet::kBoth, add));
+  return columns;
+}
+
+bool HiddenColumns::IsShown(int64_t column, SnapshotId snapshot) const {
+  const auto found = versions_.find(column);  // it may have expired
+  return found != versions_.end() && std::ranges::any_of(found->second, [&](const auto& version) {
+           return IsVisible(version, snapshot);
+         });
+}
+
+std::set<int64_t> HiddenColumns::ShownAt(SnapshotId snapshot) const {
+  std::set<int64_t> shown;
+  for (const auto& [column, versions] : versions_) {
+    if (IsShown(column, snapshot)) shown.insert(column);
+  }
+  return shown;
+}
+
+absl::StatusOr<bool> HiddenColumns::HasStatistics(CommitView::KeyPrefix table_column_file) const {
+  return lake_->AnyRow(side_, kFileColumnStats, table_column_file, VersionSet::kLive,
+                       [](const VisitedRow&) { return true; });
+}
+
+absl::StatusOr<bool> HiddenColumns::IsHeldBy(int64_t file, int64_t column) const {
+  return HasStatistics({table_, column, file});
+}
+
+absl::StatusOr<bool> HiddenColumns::IsHiddenBy(int64_t file, SnapshotId begin,
+                                               int64_t column) const {
+  return IsShown(column, begin) ? false : IsHeldBy(file, column);
+}
+
+absl::StatusOr<std::set<int64_t>> HiddenColumns::FindLiveFilesHiding(
+    const std::set<int64_t>& columns) const {
+  std::vector<int64_t> held;
+  for (const int64_t column : columns) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_held, HasStatistics({table_, column}));
+    if (is_held) held.push_back(column);
+  }
+  std::set<int64_t> files;
+  if (held.empty()) return files;
+  const auto inspect = [&](const VisitedRow& file) -> absl::Status {
+    for (const int64_t column : held) {
+      VARVE_ASSIGN_OR_RETURN(const bool is_hidden, IsHiddenBy(file.Key(1), file.begin(), column));
+      if (is_hidden) files.insert(file.Key(1));
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(lake_->ForEachRow(side_, kDataFile, {table_}, VersionSet::kLive, inspect));
+  return files;
+}
+
+}  // namespace varve

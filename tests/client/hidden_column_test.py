@@ -1,0 +1,86 @@
+"""DuckDB compacts a file with the columns of the snapshot at which it begins. A restored column must survive that."""
+
+import contextlib
+import itertools
+import unittest
+
+import psycopg2
+
+from harness import CommandError, Server
+from merge_fixture import COMPACT, EXPIRE, FLUSH, MergeCase, insert
+
+LOADED = "CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, 20) + insert("t", 20, 20)  # snapshot 3
+DROP = "ALTER TABLE t DROP s;"
+REWRITE = "DELETE FROM t WHERE i % 2 = 0; CALL ducklake_rewrite_data_files(current_catalog(), delete_threshold => 0.01);"
+VALUES = "SELECT count(*) FROM t WHERE s = 'v' || i"
+
+
+class RestoredColumnTest(MergeCase):
+    FLAGS = ()
+
+    def assert_survives(self, rows):
+        self.assertEqual(self.on("m", VALUES), [(rows,)])
+        self.on("m", FLUSH + COMPACT)
+        self.assertEqual(self.on("m", VALUES), [(rows,)])
+        self.on("m", REWRITE)
+        self.assertEqual(self.on("m", VALUES), [(rows // 2,)])
+        self.varve("verify", "--read-files")
+
+    def test_after_rows_have_returned_without_it(self):
+        removals = "DROP TABLE t", "DELETE FROM t", "DELETE FROM t WHERE i < 30"
+        for removal, flag in itertools.product(removals, ("--to=3", "--to-tag=q", "--metadata-only")):
+            with self.subTest(removal, flag=flag):
+                self.start(LOADED)
+                self.varve("tag", "create", "q")
+                self.on("m", DROP + removal)
+                self.varve("restore", "t", "--to=4")
+                if flag == "--to-tag=q":
+                    self.on("m", EXPIRE)
+                self.varve("restore", "t", flag, *["--to=3"] * (flag == "--metadata-only"))
+                self.assert_survives(40)
+
+    def test_after_expiry_has_removed_its_definition(self):
+        self.start(LOADED)
+        self.varve("tag", "create", "q")
+        self.on("m", DROP + EXPIRE)
+        self.varve("restore", "t", "--to-tag=q")
+        self.assert_survives(40)
+
+    def test_after_two_unmerges(self):
+        self.diverge("", DROP, LOADED)
+        self.varve("merge", "b")
+        self.branch("c")
+        self.on("b", "DELETE FROM t")
+        self.varve("merge", "c")
+        self.varve("unmerge", "c")
+        self.varve("unmerge", "b")
+        self.assert_survives(40)
+
+    def test_a_merge_does_not_bring_it_back_beside_such_files(self):
+        self.diverge(DROP, insert("t", 40, 20) + insert("t", 60, 20), LOADED)
+        self.varve("branch", "create", "c")
+        self.varve("restore", "t", "--to=3", "--ref=c")
+        self.varve("merge", "b")
+        self.assertIn("hidden-column", self.varve("branch", "diff", "c"))
+        self.assertRaisesRegex(CommandError, "hidden-column", self.varve, "merge", "c")
+
+
+class EarlierReleaseTest(unittest.TestCase):
+    def test_a_compaction_that_would_lose_a_column_is_refused(self):
+        server = self.enterContext(Server("--guard=off"))
+        with contextlib.closing(server.attach()) as shell:
+            shell.sql(LOADED + DROP)
+        server.varve("restore", "t", "--to=3")
+        with contextlib.closing(psycopg2.connect(server.conninfo())) as connection, connection:
+            connection.cursor().execute("UPDATE ducklake_data_file SET begin_snapshot = 4")
+        server.stop()
+        server.flags = ()
+        server.start()
+        shell = self.enterContext(contextlib.closing(server.attach()))
+        self.assertRaisesRegex(CommandError, "would lose the values.*hidden-column", shell.sql, COMPACT)
+        shell.sql("UPDATE t SET s = s;" + insert("t", 40, 20) + "CHECKPOINT")
+        self.assertEqual(shell.sql(VALUES), [(60,)])
+
+
+if __name__ == "__main__":
+    unittest.main()
