@@ -4,6 +4,7 @@
 #include <cassert>
 
 #include "base/status.h"
+#include "lake/inlined_shape.h"
 
 namespace varve {
 
@@ -66,6 +67,31 @@ absl::StatusOr<std::set<int64_t>> HiddenColumns::FindLiveFilesHiding(
   };
   VARVE_RETURN_IF_ERROR(lake_->ForEachRow(side_, kDataFile, {table_}, VersionSet::kLive, inspect));
   return files;
+}
+
+absl::StatusOr<std::map<std::string, std::set<SnapshotId>>> HiddenColumns::FindInlinedRowsHiding(
+    const std::set<int64_t>& columns) const {
+  std::map<std::string, std::set<SnapshotId>> begins;
+  if (columns.empty()) return begins;
+  const auto inspect = [&](const VisitedRow& listing) -> absl::Status {
+    const RelationRef relation = lake_->relations(side_).FindByName(listing.Text("table_name"));
+    if (relation == nullptr || !relation->end_column.has_value()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const InlinedShape shape,
+                           FindInlinedShape(*lake_, table_, listing.Key(1)));
+    std::set<int64_t> held = columns;
+    std::erase_if(held, [&](int64_t column) { return !IsShown(column, shape.made_at); });
+    if (held.empty()) return absl::OkStatus();
+    return lake_->ForEachRow(
+        side_, relation->id, {}, VersionSet::kLive, [&](const VisitedRow& row) {
+          if (std::ranges::any_of(held,
+                                  [&](int64_t column) { return !IsShown(column, row.begin()); }))
+            begins[relation->name].insert(row.begin());
+          return absl::OkStatus();
+        });
+  };
+  VARVE_RETURN_IF_ERROR(
+      lake_->ForEachRow(side_, kInlinedDataTables, {table_}, VersionSet::kLive, inspect));
+  return begins;
 }
 
 }  // namespace varve

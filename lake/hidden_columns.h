@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -30,6 +31,10 @@ class HiddenColumns {
   absl::StatusOr<bool> IsHeldBy(int64_t file, int64_t column) const;
   // Reads the table's live files only if one of its files has one of the columns.
   absl::StatusOr<std::set<int64_t>> FindLiveFilesHiding(const std::set<int64_t>& columns) const;
+  // The begins of the live inlined rows that would hide one of them after a flush, by relation.
+  // Requires: the side is kAfter, or the view has no changes.
+  absl::StatusOr<std::map<std::string, std::set<SnapshotId>>> FindInlinedRowsHiding(
+      const std::set<int64_t>& columns) const;
 
  private:
   HiddenColumns(const CommitView* lake, CommitView::Side side, int64_t table)

@@ -91,10 +91,12 @@ absl::StatusOr<RestoredContents> ApplyRowMerge(Transaction::State* state, const 
 
 // Gives a table the rows that it had, and changes no other. `is_retyped`: later files have types
 // that the table no longer has. nullopt: it cannot, and nothing has changed.
+// The files `replaced` end, even if the past has them.
 absl::StatusOr<std::optional<RestoredContents>> RestoreByRows(Transaction::State* state,
                                                               const RestorePoint& past,
                                                               const LiveObject& table,
-                                                              bool is_retyped);
+                                                              bool is_retyped,
+                                                              const std::set<int64_t>& replaced);
 
 // Makes the inlined rows of a table what they were.
 absl::StatusOr<Restored> RestoreInlinedRows(Transaction::State* state, const RestorePoint& past,

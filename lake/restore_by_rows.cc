@@ -13,7 +13,6 @@
 #include "base/strings.h"
 #include "lake/delete_files.h"
 #include "lake/files.h"
-#include "lake/hidden_columns.h"
 #include "lake/inlined_relations.h"
 #include "lake/restore.h"
 #include "lake/row_merger.h"
@@ -149,19 +148,6 @@ std::set<int64_t> IdsOfShownFiles(const std::vector<ShownFile>& files) {
   return ids;
 }
 
-// Those that have values of a returning column, and must begin anew with it.
-absl::StatusOr<std::set<int64_t>> FindFilesToReplace(const TableState& now,
-                                                     const TableState& then) {
-  constexpr auto kStored = CommitView::Side::kBefore;
-  const CommitView present(now.view.state());
-  const CommitView past(then.view.state());
-  VARVE_ASSIGN_OR_RETURN(const auto columns, HiddenColumns::Read(&present, kStored, now.table));
-  VARVE_ASSIGN_OR_RETURN(const auto restored, HiddenColumns::Read(&past, kStored, then.table));
-  std::set<int64_t> returning = restored.ShownAt(then.view.snapshot());
-  for (const int64_t column : columns.ShownAt(now.view.snapshot())) returning.erase(column);
-  return columns.FindLiveFilesHiding(returning);
-}
-
 // The next attempt would fail alike, unlike one after a crash or an outage.
 bool IsLastingObstacle(const absl::Status& status) {
   return !absl::IsAborted(status) && !absl::IsCancelled(status) && !absl::IsUnavailable(status) &&
@@ -182,14 +168,14 @@ absl::StatusOr<RestoredContents> ApplyRowMerge(Transaction::State* state, const 
 absl::StatusOr<std::optional<RestoredContents>> RestoreByRows(Transaction::State* state,
                                                               const RestorePoint& past,
                                                               const LiveObject& table,
-                                                              bool is_retyped) {
+                                                              bool is_retyped,
+                                                              const std::set<int64_t>& replaced) {
   RowMerger* const merger = state->options.row_merger;
   if (merger == nullptr) return std::nullopt;
   const TableState now{state->rows.base(), table.id};
   const TableState then{past.rows.base(), table.id};
   VARVE_ASSIGN_OR_RETURN(const StoredDifference difference, CompareStoredRows(now, then));
   VARVE_ASSIGN_OR_RETURN(const bool can_exchange, CanExchangeFiles(now, difference));
-  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> replaced, FindFilesToReplace(now, then));
   if (can_exchange && !past.is_of_tag && replaced.empty()) {
     RestoredContents contents;
     VARVE_ASSIGN_OR_RETURN(contents.files,

@@ -13,6 +13,7 @@
 #include "lake/column_rules.h"
 #include "lake/columns.h"
 #include "lake/files.h"
+#include "lake/hidden_columns.h"
 #include "lake/inlined_columns.h"
 #include "lake/inlined_relations.h"
 #include "lake/known_bounds.h"
@@ -261,6 +262,48 @@ absl::Status RestoreExpiredDetails(Transaction::State* state, const RestorePoint
   return absl::OkStatus();
 }
 
+// What hides a column that returns (lake/hidden_columns.h). Its rows must begin anew.
+struct HidingRows {
+  std::set<int64_t> files;
+  std::map<std::string, std::set<SnapshotId>> inlined;
+};
+
+absl::StatusOr<HidingRows> FindHidingRows(const ReadView& now, const ReadView& then,
+                                          int64_t table) {
+  constexpr auto kStored = CommitView::Side::kBefore;
+  const CommitView present(now.state());
+  const CommitView past(then.state());
+  VARVE_ASSIGN_OR_RETURN(const auto columns, HiddenColumns::Read(&present, kStored, table));
+  VARVE_ASSIGN_OR_RETURN(const auto restored, HiddenColumns::Read(&past, kStored, table));
+  const std::set<int64_t> shown = columns.ShownAt(now.snapshot());
+  HidingRows hiding;
+  if (shown.empty()) return hiding;  // all rows return with the table
+  std::set<int64_t> returning = restored.ShownAt(then.snapshot());
+  for (const int64_t column : shown) returning.erase(column);
+  VARVE_ASSIGN_OR_RETURN(hiding.files, columns.FindLiveFilesHiding(returning));
+  VARVE_ASSIGN_OR_RETURN(hiding.inlined, columns.FindInlinedRowsHiding(returning));
+  return hiding;
+}
+
+// Those of them that the restore has left.
+absl::Status RenewInlinedRows(Transaction::State* state, int64_t table, const HidingRows& hiding,
+                              Restored* inlined) {
+  for (const auto& [name, begins] : hiding.inlined) {
+    const RelationRef relation = state->rows.FindRelation(name);
+    if (relation == nullptr) continue;
+    state->inlined_relations.try_emplace(relation->id, InlinedRelation{.table_id = table});
+    VARVE_ASSIGN_OR_RETURN(std::vector<VersionedRow> rows, state->rows.Rows(relation, {}));
+    for (VersionedRow& row : rows) {
+      if (!begins.contains(row.begin)) continue;
+      VARVE_RETURN_IF_ERROR(state->rows.End(relation, HandleValues(*relation, row.values)));
+      row.values.Set(*relation->begin_column, Datum());
+      VARVE_RETURN_IF_ERROR(state->rows.Insert(relation, std::move(row.values)));
+      inlined->came = inlined->went = true;
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
                           const LiveObject& then, int64_t schema_id) {
   if (state->dropped_tables.contains(then.id)) {
@@ -295,12 +338,15 @@ absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
                            InlinedRelationsOf(*state, then.id));
     VARVE_RETURN_IF_ERROR(EndInlinedRowsAtDrop(state, then.id, relations));
   }
+  VARVE_ASSIGN_OR_RETURN(const HidingRows hiding,
+                         FindHidingRows(state->rows.base(), past.rows.base(), then.id));
   VARVE_ASSIGN_OR_RETURN(std::optional<RestoredContents> contents,
-                         RestoreByRows(state, past, then, is_retyped));
+                         RestoreByRows(state, past, then, is_retyped, hiding.files));
   bool has_new_relation = false;
   if (!contents.has_value()) {
     VARVE_ASSIGN_OR_RETURN(contents, RestoreOldFiles(state, past, then, &has_new_relation));
   }
+  VARVE_RETURN_IF_ERROR(RenewInlinedRows(state, then.id, hiding, &contents->inlined));
   schema.came |= has_new_relation;  // clients cache the list by schema version
   if (place.any()) {
     VARVE_RETURN_IF_ERROR(

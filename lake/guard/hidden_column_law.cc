@@ -82,12 +82,13 @@ absl::Status CheckReturningColumns(const CommitView& commit) {
     for (const int64_t column : shown) columns.erase(column);
     VARVE_ASSIGN_OR_RETURN(const auto after, HiddenColumns::Read(&commit, Side::kAfter, table));
     VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> files, after.FindLiveFilesHiding(columns));
-    if (files.empty()) continue;
-    return InvalidCommit(
-        kHiddenColumnRule,
-        StrCat("a dropped column of table ", table, " returns, and data file ", *files.begin(),
-               ", which was added since, has values of it that DuckDB's compaction would lose"),
-        "bring the column back with 'varve restore' on main");
+    VARVE_ASSIGN_OR_RETURN(const auto rows, after.FindInlinedRowsHiding(columns));
+    if (files.empty() && rows.empty()) continue;
+    return InvalidCommit(kHiddenColumnRule,
+                         StrCat("a dropped column of table ", table,
+                                " returns, and rows that were added since have values of it, which "
+                                "DuckDB's compaction would lose"),
+                         "bring the column back with 'varve restore' on main");
   }
   return absl::OkStatus();
 }

@@ -9,7 +9,8 @@
 
 namespace varve {
 
-// A violation (violation.h) if the commit brings back a column that a live file hides.
+// A violation (violation.h) if the commit brings back a column that a live file or inlined row
+// hides.
 absl::Status CheckReturningColumns(const CommitView& commit);
 // A violation if it compacts such a file without the column. Earlier releases have left some.
 absl::Status CheckCompactionKeepsColumns(const CommitView& commit);

@@ -11,7 +11,8 @@ from merge_fixture import COMPACT, EXPIRE, FLUSH, MergeCase, insert
 
 LOADED = "CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, 20) + insert("t", 20, 20)  # snapshot 3
 DROP = "ALTER TABLE t DROP s;"
-REWRITE = "DELETE FROM t WHERE i % 2 = 0; CALL ducklake_rewrite_data_files(current_catalog(), delete_threshold => 0.01);"
+REWRITE = ("DELETE FROM t WHERE i % 2 = 0;"
+           "CALL ducklake_rewrite_data_files(current_catalog(), delete_threshold => 0.01);")
 VALUES = "SELECT count(*) FROM t WHERE s = 'v' || i"
 
 
@@ -39,6 +40,14 @@ class RestoredColumnTest(MergeCase):
                 self.varve("restore", "t", flag, *["--to=3"] * (flag == "--metadata-only"))
                 self.assert_survives(40)
 
+    def test_in_inlined_rows(self):
+        for maintain in (lambda: self.on("m", EXPIRE)), (lambda: self.varve("maintenance", "apply")):
+            self.start("CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, 6) + DROP + "DROP TABLE t")
+            self.varve("undrop", "t")
+            self.varve("restore", "t", "--to=2")
+            maintain()
+            self.assert_survives(6)
+
     def test_after_expiry_has_removed_its_definition(self):
         self.start(LOADED)
         self.varve("tag", "create", "q")
@@ -57,12 +66,13 @@ class RestoredColumnTest(MergeCase):
         self.assert_survives(40)
 
     def test_a_merge_does_not_bring_it_back_beside_such_files(self):
-        self.diverge(DROP, insert("t", 40, 20) + insert("t", 60, 20), LOADED)
-        self.varve("branch", "create", "c")
-        self.varve("restore", "t", "--to=3", "--ref=c")
-        self.varve("merge", "b")
-        self.assertIn("hidden-column", self.varve("branch", "diff", "c"))
-        self.assertRaisesRegex(CommandError, "hidden-column", self.varve, "merge", "c")
+        for rows in 3, 20:
+            self.diverge(DROP, insert("t", 40, rows), LOADED)
+            self.varve("branch", "create", "c")
+            self.varve("restore", "t", "--to=3", "--ref=c")
+            self.varve("merge", "b")
+            self.assertIn("hidden-column", self.varve("branch", "diff", "c"))
+            self.assertRaisesRegex(CommandError, "hidden-column", self.varve, "merge", "c")
 
 
 class EarlierReleaseTest(unittest.TestCase):
