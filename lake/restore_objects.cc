@@ -19,6 +19,7 @@
 #include "lake/known_bounds.h"
 #include "lake/layouts.h"
 #include "lake/restore.h"
+#include "lake/type_conversion.h"
 #include "relations/ownership.h"
 #include "relations/row_reader.h"
 
@@ -130,7 +131,7 @@ absl::StatusOr<Restored> RestoreColumns(Transaction::State* state, const Restore
       if (old != nullptr && old->type != column.type) {
         *is_retyped = true;
         VARVE_RETURN_IF_ERROR(CheckInlinedHistoryFits(*state, past, then, column, *old));
-        if (CheckPromotion(column.name, old->type, column.type).ok()) continue;
+        if (ConversionBetween(old->type, column.type) != Conversion::kNarrowing) continue;
         state->inexact_restores.push_back(StrCat(
             "column ", QuoteSqlName(column.name), " of ", ObjectText(then), " is ", column.type,
             " again; table_changes fails on ", old->type, " values that do not fit"));

@@ -117,6 +117,12 @@ class UndoTest(MergeCase):
         self.assertIn("table_changes fails on int64 values that do not fit", done.stderr)
         self.assertEqual(self.on("m", "SELECT count(*), max(i % 100) FROM t"), [(40, 39)])
 
+    def test_a_wider_type_is_not(self):
+        for narrow, wide in ("DECIMAL(4, 1)", "DECIMAL(20, 5)"), ("INT", "DOUBLE"):
+            self.start(f"CREATE TABLE t(x {narrow}); INSERT INTO t VALUES (9); ALTER TABLE t ALTER x TYPE {wide}")
+            self.assertIn("do not fit", self.server.run("restore", "t", "--to=2", lake=self.lake).stderr)
+            self.assertNotIn("do not fit", self.server.run("restore", "t", "--to=3", lake=self.lake).stderr)
+
     def test_a_tag_is_restored_after_its_snapshot_has_expired(self):
         self.start(START + "ALTER TABLE t SET PARTITIONED BY (i); CREATE MACRO twice(n) AS 2 * n;"
                    "CREATE VIEW v AS FROM t WHERE i < 50")
