@@ -27,7 +27,7 @@ constexpr int kPollsBetweenListings = 60;
 constexpr int kPollsOfGrace = 3;
 constexpr int kPollsOfMakingWay = 3;
 constexpr int kPollsAfterFailedBase = 30;
-constexpr int kPollsBeforeFirstScrub = 30;
+constexpr int kPollsBeforeFirstScrub = 3;
 constexpr int kPollsBetweenScrubs = 300;
 // Until then, the news may be of entries that a poll has found already.
 constexpr int kPollsBeforeNewsAreMissed = 10;
@@ -72,7 +72,7 @@ bool SharedCatalog::Resign(bool hands_over) {
   std::call_once(resigned_, [&] {
     const WaitingCommits& waiting = copy_->link().replica.waiting_commits();
     is_all_sent_ = waiting.WaitForNone(options_.sends_at_end);
-    const bool was_writer = is_writer();
+    const bool was_writer = copy_->is_writer();
     copy_->Close();
     if (sender_.joinable()) {
       sender_.join();
@@ -85,7 +85,8 @@ bool SharedCatalog::Resign(bool hands_over) {
     } else if (was_writer && options_.uses_signs && !options_.is_led && hands_over) {
       // It may be that of a successor, whom this process has not noticed yet.
       const absl::StatusOr<std::optional<proto::WriterSign>> sign = ReadSign(*copy_->link().store);
-      if (sign.ok() && sign->has_value() && (*sign)->slot() <= status().slot) {
+      if (sign.ok() && sign->has_value() &&
+          (*sign)->slot() <= copy_->link().replica.position().slot) {
         RemoveSign(*copy_->link().store);
       }
     }

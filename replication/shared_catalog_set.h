@@ -77,6 +77,8 @@ class SharedCatalogSet : public CatalogSet, public ReplicatedLog {
   // Of this set alone, whatever its leader says.
   bool is_writer() const override;
   absl::Status TakeOver() override { return group_.TakeOver(); }
+  // Fails if a metadata schema cannot be opened, which does not fail a takeover.
+  absl::Status OpenSchemas() { return group_.Align(); }
   bool Resign(bool hands_over) override { return group_.Resign(hands_over); }
   ClosedLogs Close();
   void LookSoon();

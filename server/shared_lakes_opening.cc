@@ -154,6 +154,7 @@ absl::StatusOr<SharedLakes::Set> SharedLakes::OpenListed(const std::string& name
   }
   absl::Status aligned = users_->status().store_error;  // a client should not wait for that
   if (aligned.ok()) aligned = group_.AlignRole(lake.get(), writes);
+  if (aligned.ok() && writes && lake->is_writer()) aligned = lake->OpenSchemas();
   if (aligned.ok()) return lake;
   if (absl::IsUnavailable(aligned)) {
     lake->LookSoon();

@@ -53,11 +53,12 @@ class Faults:
         findings = [json.loads(line) for line in doctor.stdout.splitlines()]
         status, ready = self.server.get("/readyz")
         self.assertEqual(status == 200, ready == "ready\n")
+        _, page = self.server.get("/api/lake/health")
         return {"readyz": set(re.findall(r"lake lake: (\w+): .+; remedy: ", ready)),
                 "writerz": set(re.findall(r"lake lake: (\w+): ", self.server.get("/writerz")[1])),
                 "metrics": set(re.findall(r'varve_fault{fault="(\w+)",lake="lake"} 1', self.server.get("/metrics")[1])),
                 "doctor": bad(findings) if doctor.returncode == 1 else set(),
-                "page": bad(self.server.api("lake/health")[1])}
+                "page": {"reopening"} if "opening or closing" in page else bad(json.loads(page))}
 
     def assert_shows(self, fault):
         seconds = wait(lambda: fault in self.server.get("/readyz")[1], fault)

@@ -48,7 +48,7 @@ class RestoredColumnTest(MergeCase):
             maintain()
             self.assert_survives(6)
 
-    def test_after_expiry_has_removed_its_definition(self):
+    def test_from_a_tag_of_an_expired_snapshot(self):
         self.start(LOADED)
         self.varve("tag", "create", "q")
         self.on("m", DROP + EXPIRE)
