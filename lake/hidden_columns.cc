@@ -4,6 +4,7 @@
 #include <cassert>
 
 #include "base/status.h"
+#include "base/strings.h"
 #include "lake/inlined_shape.h"
 
 namespace varve {
@@ -92,6 +93,28 @@ absl::StatusOr<std::map<std::string, std::set<SnapshotId>>> HiddenColumns::FindI
   VARVE_RETURN_IF_ERROR(
       lake_->ForEachRow(side_, kInlinedDataTables, {table_}, VersionSet::kLive, inspect));
   return begins;
+}
+
+absl::StatusOr<std::vector<TableWithHiddenColumn>> FindTablesWithHiddenColumns(
+    const CommitView& lake) {
+  constexpr auto kStored = CommitView::Side::kBefore;
+  std::vector<TableWithHiddenColumn> tables;
+  const auto inspect = [&](const VisitedRow& row) -> absl::Status {
+    const int64_t table = row.Key(0);
+    VARVE_ASSIGN_OR_RETURN(const auto columns, HiddenColumns::Read(&lake, kStored, table));
+    const std::set<int64_t> live = columns.ShownAt(lake.last_snapshot(kStored));
+    VARVE_ASSIGN_OR_RETURN(const auto files, columns.FindLiveFilesHiding(live));
+    VARVE_ASSIGN_OR_RETURN(const auto rows, columns.FindInlinedRowsHiding(live));
+    if (!files.empty() || !rows.empty()) {
+      tables.push_back(
+          {.id = table,
+           .name = std::string(row.Text("table_name")),
+           .place = files.empty() ? rows.begin()->first : StrCat("data file ", *files.begin())});
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(lake.ForEachRow(kStored, kTable, {}, VersionSet::kLive, inspect));
+  return tables;
 }
 
 }  // namespace varve

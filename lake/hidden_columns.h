@@ -48,4 +48,15 @@ class HiddenColumns {
   std::map<int64_t, std::vector<SnapshotInterval>> versions_;  // by column
 };
 
+struct TableWithHiddenColumn {
+  int64_t id = 0;
+  std::string name;
+  std::string place;  // of some such rows: a data file, or a relation of inlined rows
+};
+
+// The tables in which DuckDB's flush and compaction would lose values of a live column, as in a
+// lake that an earlier release has restored. Requires: the view has no changes.
+absl::StatusOr<std::vector<TableWithHiddenColumn>> FindTablesWithHiddenColumns(
+    const CommitView& lake);
+
 }  // namespace varve

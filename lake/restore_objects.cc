@@ -10,7 +10,6 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
-#include "lake/column_rules.h"
 #include "lake/columns.h"
 #include "lake/files.h"
 #include "lake/hidden_columns.h"

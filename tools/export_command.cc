@@ -9,8 +9,11 @@
 #include "base/spawn.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/action.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit_view.h"
 #include "interchange/csv/csv_target.h"
+#include "lake/hidden_columns.h"
 #include "maintenance/delete_lister.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
@@ -21,6 +24,20 @@ DEFINE_string(for, "", "who reads the export");
 
 namespace varve {
 namespace {
+
+// Only this server refuses the compaction that would lose their values.
+absl::Status WarnOfHiddenColumns(const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<TableWithHiddenColumn> tables,
+                         FindTablesWithHiddenColumns(CommitView(view.state())));
+  for (const TableWithHiddenColumn& table : tables) {
+    std::fprintf(stderr,
+                 "warning: a compaction or CHECKPOINT through the export would lose values of a "
+                 "restored column of table %s; first write its rows again, by an UPDATE that sets "
+                 "a column to itself (hidden-column)\n",
+                 ShownName(table.name).c_str());
+  }
+  return absl::OkStatus();
+}
 
 absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/) {
   if (FLAGS_to.empty()) {
@@ -74,6 +91,7 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
                  "snapshots there first\n",
                  StrCat(summary->first_safe_to_flush).c_str(), summary->flush_obstacle.c_str());
   }
+  VARVE_RETURN_IF_ERROR(WarnOfHiddenColumns(view));
   // A clone cleans up only in its own data path.
   if (const size_t refs = view.state()->refs->size(); refs > 0 && FLAGS_data_path.empty()) {
     std::fprintf(stderr,

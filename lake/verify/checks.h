@@ -40,9 +40,10 @@ absl::Status CheckInlinedSchemas(VerifyRun* run);
 absl::Status CheckInlinedLayouts(VerifyRun* run);
 absl::Status CheckInlinedValues(VerifyRun* run);
 
-// Types and NOT NULL constraints (column_definitions.cc).
+// Types, NOT NULL constraints and hidden columns (column_definitions.cc).
 absl::Status CheckColumnTypes(VerifyRun* run);
 absl::Status CheckNotNullColumns(VerifyRun* run);
+absl::Status CheckHiddenColumns(VerifyRun* run);
 
 // Lost and repeated deletes (deletes.cc), and data files (live_files.cc).
 absl::Status CheckDeletes(VerifyRun* run);

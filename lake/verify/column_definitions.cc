@@ -1,4 +1,5 @@
-// Columns against their definitions: types that clients know, and no NULLs where none are allowed.
+// Columns against their definitions: types that clients know, no NULLs where none are allowed, and
+// no values that a compaction would lose.
 #include <map>
 #include <string>
 #include <vector>
@@ -8,6 +9,8 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/action.h"
+#include "catalog/commit_view.h"
+#include "lake/hidden_columns.h"
 #include "lake/inlined_columns.h"
 #include "lake/verify/checks.h"
 #include "relations/inlined_names.h"
@@ -108,6 +111,18 @@ absl::Status CheckColumnTypes(VerifyRun* run) {
                              " is not a DuckLake type; clients cannot load the lake"));
         }
       });
+}
+
+absl::Status CheckHiddenColumns(VerifyRun* run) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<TableWithHiddenColumn> tables,
+                         FindTablesWithHiddenColumns(CommitView(run->view().state())));
+  for (const TableWithHiddenColumn& table : tables) {
+    run->Report(Rule::kHiddenColumn, BuiltinRelationById(kTable)->name,
+                StrCat("table_id=", table.id),
+                StrCat("DuckDB's compaction would lose values of a column of table ",
+                       ShownName(table.name), ", such as those in ", table.place));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckNotNullColumns(VerifyRun* run) {

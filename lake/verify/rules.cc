@@ -66,6 +66,7 @@ constexpr RuleInfo kRules[] = {
      Cure::kDecide},
     {Rule::kUnknownType, "unknown-type", kErr, Harm::kRefused, Cure::kDecide},
     {Rule::kNullInNotNullColumn, "null-in-not-null-column", kErr, Harm::kWrongRows, Cure::kDecide},
+    {Rule::kHiddenColumn, "hidden-column", kErr, Harm::kLater, Cure::kNone, kCommitsOnly},
     {Rule::kPathRepeated, "path-repeated", kErr, Harm::kWrongRows, Cure::kDecide},
     {Rule::kLiveRowsMissing, "live-rows-missing", kErr, Harm::kWrongRows, Cure::kDecide},
     {Rule::kRowsRepeated, "rows-repeated", kErr, Harm::kWrongRows, Cure::kNone},

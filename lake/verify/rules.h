@@ -73,6 +73,7 @@ enum class Rule : uint8_t {
   kNestedValueUnreadable,
   kUnknownType,
   kNullInNotNullColumn,
+  kHiddenColumn,
   // Files and statistics.
   kPathRepeated,
   kLiveRowsMissing,

@@ -59,6 +59,8 @@ absl::StatusOr<VerifySummary> Verify(const ReadView& view, const VerifyOptions& 
       {CheckColumnTypes, {kColumn}},
       {CheckNotNullColumns,
        {kColumn, kDataFile, kDeleteFile, kFileColumnStats, kSchemaVersions, kInlinedDataTables}},
+      {CheckHiddenColumns,
+       {kTable, kColumn, kDataFile, kFileColumnStats, kSchemaVersions, kInlinedDataTables}},
       {CheckDeletes, {kSnapshotChanges, kTable, kDataFile, kDeleteFile}},
       {CheckRepeatedPaths, {kMetadata, kSchema, kTable, kDataFile, kDeleteFile}},
       {CheckErasedFiles, {kTable, kTableStats, kDataFile, kFileColumnStats}},

@@ -76,7 +76,7 @@ class RestoredColumnTest(MergeCase):
 
 
 class EarlierReleaseTest(unittest.TestCase):
-    def test_a_compaction_that_would_lose_a_column_is_refused(self):
+    def test_a_hidden_column_is_reported_and_its_compaction_refused(self):
         server = self.enterContext(Server("--guard=off"))
         with contextlib.closing(server.attach()) as shell:
             shell.sql(LOADED + DROP)
@@ -88,7 +88,11 @@ class EarlierReleaseTest(unittest.TestCase):
         server.start()
         shell = self.enterContext(contextlib.closing(server.attach()))
         self.assertRaisesRegex(CommandError, "would lose the values.*hidden-column", shell.sql, COMPACT)
+        self.assertRaisesRegex(CommandError, "hidden-column", server.varve, "verify")
+        exported = server.run("export", f"--to=sqlite:{server.data_path().parent}/out.sqlite")
+        self.assertIn("would lose values of a restored column", exported.stderr)
         shell.sql("UPDATE t SET s = s;" + insert("t", 40, 20) + "CHECKPOINT")
+        server.varve("verify")
         self.assertEqual(shell.sql(VALUES), [(60,)])
 
 
