@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "objects/together.h"
+#include "replication/log_group.h"
 #include "replication/set_aside.h"
 #include "replication/shared_log.h"
 #include "server/lake_list.h"
@@ -55,20 +55,16 @@ absl::Status SharedLakes::CompleteCopies() {
       chosen.push_back(name);
     }
   }
-  std::vector<absl::Status> outcomes(chosen.size());
-  VARVE_RETURN_IF_ERROR(RunTogether(chosen.size(), [&](size_t i) {
-    const auto database = Open(chosen[i], Purpose::kVisit);
-    if (database.ok()) Close(chosen[i]);
-    outcomes[i] = database.status();
-    return absl::OkStatus();
-  }));
-  for (size_t i = 0; i < chosen.size() && options_.leaves_log; ++i) {
-    if (outcomes[i].ok() || IsNoSuchDatabase(outcomes[i])) continue;
+  return RunAllAtOnce(chosen.size(), [&](size_t i) {
+    const absl::Status opened = Open(chosen[i], Purpose::kVisit).status();
+    if (opened.ok()) Close(chosen[i]);
+    const bool is_left_behind = !opened.ok() && options_.leaves_log && !IsNoSuchDatabase(opened) &&
+                                !SharedCatalog::Exists(OptionsOf(chosen[i])).value_or(false);
+    if (!is_left_behind) return absl::OkStatus();
     return absl::FailedPreconditionError(
-        StrCat("the move is incomplete: lake ", chosen[i], ": ", MessageOf(outcomes[i]),
+        StrCat("the move is incomplete: lake ", chosen[i], ": ", MessageOf(opened),
                ". Repair or remove it, and start with --new-log again before any other server"));
-  }
-  return absl::OkStatus();
+  });
 }
 
 absl::StatusOr<std::shared_ptr<sql::Database>> SharedLakes::Open(const std::string& name,

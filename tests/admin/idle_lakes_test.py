@@ -287,6 +287,15 @@ class FaultTest(FleetTest):
         self.replica("a", "--new-log")
         self.assertEqual(self.numbers(follower, "y"), [1])
 
+    def test_a_damaged_lake_that_has_moved_does_not_stop_a_start_with_new_log(self):
+        server = self.replica("a", "--new-log")
+        self.fill(server, "x", "y")
+        server.stop()
+        (self.folder / "a/y/rows/CURRENT").rename(self.folder / "a/y/data.parquet")  # so it is not rebuilt
+        server = self.replica("a", "--new-log")
+        wait(lambda: "lake y: open_failed" in server.get("/readyz")[1])
+        self.assertEqual(self.numbers(server, "x"), [1])
+
     def test_no_commit_goes_into_the_mount_point_of_a_lost_store(self):
         server = self.replica("a")
         self.fill(server, "x")
