@@ -84,8 +84,8 @@ void ColumnChanges::Describe(SnapshotInterval rows, SnapshotId newest, proto::Fo
       fillable.set_initial_default(*version->initial_default);
     DescribeColumns(columns_, newest, fillable.mutable_fields(), id);
   }
-  if (const SnapshotId change = LastUpTo(changes_, newest); change < oldest_) {
-    job->set_least_begin(static_cast<int64_t>(change));
+  if (oldest_ > 0) {
+    job->set_least_begin(static_cast<int64_t>(LastUpTo(changes_, std::min(newest, oldest_ - 1))));
   }
 }
 
