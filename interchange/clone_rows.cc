@@ -7,7 +7,6 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
-#include "catalog/retained.h"
 #include "lake/clone_path.h"
 #include "store/store_format.h"
 
@@ -34,7 +33,7 @@ absl::StatusOr<CloneRows> CloneRows::Make(const ReadView& origin, std::string da
   VARVE_RETURN_IF_ERROR(CheckCloneStaysApart(origin, directories, data_path, CloneStep::kCreation));
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> uuid,
                          origin.state()->GetDefault(kUuidKey));
-  return CloneRows(origin, std::move(directories), std::move(data_path), uuid.value_or(""));
+  return CloneRows(std::move(directories), std::move(data_path), uuid.value_or(""));
 }
 
 bool CloneRows::Adapt(const RelationSchema& relation, std::span<Datum> row) {
@@ -76,11 +75,6 @@ bool CloneRows::Adapt(const RelationSchema& relation, std::span<Datum> row) {
         at("path_is_relative") = Datum::Bool(false);
       }
       return true;
-    }
-    case kSnapshot:
-    case kSnapshotChanges: {
-      const auto snapshot = static_cast<SnapshotId>(at("snapshot_id").int64_value());
-      return snapshot == view_.snapshot() || IsRetained(*view_.state(), snapshot, now_);
     }
     case kFilesScheduledForDeletion: return false;
     default: return true;

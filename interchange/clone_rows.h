@@ -5,7 +5,6 @@
 //   - The files there are keep their places: their paths become whole ones. What does not lie below
 //     its data path a clone never deletes (catalog/upkeep/file_paths.h).
 //   - Nothing is scheduled for deletion: that is the origin's to do.
-//   - It has only the retained snapshots: clients' expiry may have erased rows of the others.
 //   - The setting varve_clone_of names the origin, and varve_readable_paths the folders of its
 //   files.
 //
@@ -17,7 +16,6 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "absl/time/clock.h"
 #include "base/datum.h"
 #include "catalog/read_view.h"
 #include "catalog/upkeep/file_paths.h"
@@ -40,14 +38,11 @@ class CloneRows {
   void SetReadablePaths(const RelationSchema& metadata, std::span<Datum> row);
 
  private:
-  CloneRows(ReadView view, TableDirectories directories, std::string data_path, std::string origin)
-      : view_(std::move(view)),
-        directories_(std::move(directories)),
+  CloneRows(TableDirectories directories, std::string data_path, std::string origin)
+      : directories_(std::move(directories)),
         data_path_(std::move(data_path)),
         origin_(std::move(origin)) {}
 
-  ReadView view_;
-  absl::Time now_ = absl::Now();
   TableDirectories directories_;
   std::string data_path_;
   std::string origin_;

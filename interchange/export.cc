@@ -7,11 +7,13 @@
 #include <span>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "base/failpoint.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
 #include "catalog/duplicate_key.h"
+#include "catalog/retained.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "interchange/clone_rows.h"
 #include "interchange/export_filter.h"
@@ -138,7 +140,8 @@ class Exporter {
         row[i] = rows.value(i);
       }
       bool is_kept = (unsafe.empty() || !unsafe.contains(rows.handle())) &&
-                     inlining_.KeepsRow(*relation, row) && deletes_.Adapt(*relation, row);
+                     !IsOfExpiredSnapshot(*relation, row) && inlining_.KeepsRow(*relation, row) &&
+                     deletes_.Adapt(*relation, row);
       if (is_kept && filter_ != nullptr) {
         VARVE_ASSIGN_OR_RETURN(
             is_kept, filter_->Adapt(*relation, {.begin = rows.begin(), .end = rows.end()}, row));
@@ -189,6 +192,14 @@ class Exporter {
   const ExportSummary& summary() const { return summary_; }
 
  private:
+  // Maintenance has had no regard for such a snapshot, so it may show wrong rows.
+  bool IsOfExpiredSnapshot(const RelationSchema& relation, std::span<const Datum> row) const {
+    if (relation.id != kSnapshot && relation.id != kSnapshotChanges) return false;
+    const auto snapshot =
+        static_cast<SnapshotId>(row[*relation.columns.Find("snapshot_id")].int64_value());
+    return snapshot != view_.snapshot() && !IsRetained(*view_.state(), snapshot, now_);
+  }
+
   absl::Status WriteRow(const RelationSchema& relation, std::span<const size_t> columns,
                         std::span<const Datum> row) {
     written_.clear();
@@ -219,6 +230,7 @@ class Exporter {
   }
 
   const ReadView& view_;
+  const absl::Time now_ = absl::Now();
   const ExportOptions& options_;
   const ExportVersion& version_;
   CatalogTarget& target_;

@@ -1,9 +1,9 @@
 // Writes a catalog out in one of the forms it can be imported from (location.h).
 //
-// With the whole history, every version of every row is written, and importing the export gives the
-// same catalog, row for row. What the catalog had not got when it came in (tables and columns newer
-// than its version) is left out, so that an export is what came in; rows without a key keep their
-// order.
+// With the whole history, every version of every row is written, but no snapshot that has expired,
+// and importing the export gives the same catalog. What the catalog had not got when it came in
+// (tables and columns newer than its version) is left out, so that an export is what came in; rows
+// without a key keep their order.
 //
 // Without it, the state at the view's snapshot S is written, as a catalog that DuckLake can open:
 // as if every snapshot but S had been expired.

@@ -43,6 +43,14 @@ class ExportTest(unittest.TestCase):
         self.assertNotIn("warning", self.export())
         self.assert_checkpoint_keeps(range(1, 6))
 
+    def test_a_snapshot_that_has_expired_is_left_out(self):
+        self.duck.sql(TABLE)
+        self.server.varve("pin", "p", "--at=2")
+        self.server.varve("gc", "apply", "--keep-last=1")
+        self.export()
+        self.assertEqual(self.duck.sql("SELECT snapshot_id FROM exported.snapshots()"), [(2,), (3,)])
+        self.assert_checkpoint_keeps([2, 3])
+
     def overtake_a_delete(self):
         self.duck.sql(TABLE + "BEGIN; DELETE FROM t WHERE i < 45")
         self.server.attach().sql("CREATE TABLE other (i INT)")

@@ -26,10 +26,10 @@ class EveryRelease:
         self.assertIn("ducklake_snapshot", tables)
         return tables
 
-    def assert_tables(self, export, reference, hidden_snapshots=()):
+    def assert_tables(self, export, reference, without_expired):
         found, expected = self.tables(export), self.tables(reference)
-        expected["ducklake_snapshot"] = [row for row in expected["ducklake_snapshot"]
-                                         if row.partition(",")[0] not in hidden_snapshots]
+        for name in without_expired:
+            expected[name] = [row for row in expected[name] if row.partition(",")[0] not in self.expired_snapshots]
         self.assertEqual(found.keys(), expected.keys())
         for name, rows in expected.items():
             with self.subTest(name):
@@ -43,7 +43,11 @@ class EveryRelease:
 
     def assert_whole(self, catalog, reference="catalog.export"):
         self.varve("export", f"--catalog={catalog}", "--history", "--to=csv:exported")
-        self.assert_tables("exported", reference)
+        relations = "ducklake_snapshot", "ducklake_snapshot_changes"
+        self.assert_tables("exported", reference, without_expired=relations)
+        for name in relations if self.expired_snapshots else ():
+            stored = self.varve("scan", name, "--history", "--format=csv", f"--catalog={catalog}").stdout
+            self.assertLessEqual(set(self.expired_snapshots), {row["snapshot_id"] for row in csv_rows(stored)})
         self.assert_verifies(catalog)
 
     def assert_serves_and_commits(self, catalog, *flags, reference="catalog.export"):
@@ -51,7 +55,7 @@ class EveryRelease:
             (self.folder / "served").mkdir()
             self.psql(conninfo, *(rf"\copy {name} TO 'served/{name}.csv' (FORMAT csv, HEADER, NULL '\N')"
                                   for name in self.tables(reference)))
-            self.assert_tables("served", reference, self.expired_snapshots)
+            self.assert_tables("served", reference, without_expired=["ducklake_snapshot"])
             self.psql(conninfo, NEW_SNAPSHOT)
         self.assertIn("after the upgrade", self.varve("log", "--limit=1", f"--catalog={catalog}").stdout)
         self.assert_verifies(catalog)
@@ -114,7 +118,7 @@ class D0b0062Test(EveryRelease, SampleTest):
 
 class Fe3cd40Test(EveryRelease, SampleTest):
     release = "fe3cd40"
-    expired_snapshots = "0", "2", "3"  # by gc: still stored and exported, but not offered to SQL clients
+    expired_snapshots = "0", "2", "3"  # by gc: still stored, but neither exported nor offered to SQL clients
 
     def test_users_keep_passwords_and_roles(self):
         for flags in ["--catalog=catalog"], ["--catalog=fresh", f"--store={LOG}"]:
