@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "admin/call.h"
+#include "admin/granted_database.h"
 #include "admin/phrases.h"
+#include "admin/user_edits.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "refs/merge/merge.h"
@@ -143,13 +145,42 @@ absl::StatusOr<Report> RunMerge(const Call& call, const Context& context, Catalo
   return report;
 }
 
+// Grants name an object by its UUID, so those on a replaced one would apply to nothing.
+absl::Status MoveGrantsOfReplaced(const Context& context, const UpdateReport& update) {
+  if (update.replaced.empty() || context.users == nullptr) return absl::OkStatus();
+  const std::string database =
+      StrCat(DatabaseName::Split(context.database).lake, "@", update.branch->name);
+  VARVE_ASSIGN_OR_RETURN(const Users users, LoadUsers(*context.users));
+  std::vector<UserEdit> edits;
+  for (const auto& [name, user] : users) {
+    for (const PrivilegeGrant& grant : user.privileges) {
+      const PrivilegeTarget& target = grant.target;
+      if (!target.object.has_value() || target.metadata_schema != context.metadata_schema ||
+          !IsGrantOnRefs(target.database) || !GrantCovers(target.database, database)) {
+        continue;
+      }
+      for (const auto& [own, of_main] : update.replaced) {
+        if (own.uuid == target.object->uuid)
+          edits.push_back(MovePrivilegesEdit(name, grant, of_main));
+      }
+    }
+  }
+  return edits.empty() ? absl::OkStatus() : CommitUserEdits(context.users.get(), edits);
+}
+
 absl::StatusOr<Report> RunBranchUpdate(const Call& call, const Context& context, Catalog* main) {
   const std::unique_ptr<RowMerger> rows = RowMergerFor(context, *main);
   VARVE_ASSIGN_OR_RETURN(const MergeRequest request, RequestOf(call, context, rows.get()));
   VARVE_ASSIGN_OR_RETURN(const UpdateReport update, UpdateBranch(main, request));
   const Ref& branch = *update.branch;
   const SnapshotId head = update.is_changed ? update.merge.last_snapshot : update.merge.head;
-  return Report{.rows = {{branch.name, StrCat(branch.shared), StrCat(head), StrCat(branch.fork)}},
+  std::vector<std::string> warnings;
+  if (const absl::Status moved = MoveGrantsOfReplaced(context, update); !moved.ok()) {
+    warnings.push_back(StrCat("repeat the grants on the schemas and views that main has made too: ",
+                              MessageOf(moved)));
+  }
+  return Report{.warnings = std::move(warnings),
+                .rows = {{branch.name, StrCat(branch.shared), StrCat(head), StrCat(branch.fork)}},
                 .conclusion = {update.is_changed
                                    ? StrCat(branch.Label(), " now follows snapshot ", branch.shared,
                                             " of main", DiscardedText(update.merge),

@@ -133,6 +133,27 @@ UserEdit PublicGrantEdit(std::string detail, std::function<absl::Status(User*)> 
           }};
 }
 
+UserEdit MovePrivilegesEdit(const std::string& name, const PrivilegeGrant& grant,
+                            const LakeObject& to) {
+  return {"grant", name, grant.ToText(), [name, from = grant.target, to](Users* users) {
+            const auto user = users->find(name);
+            if (user == users->end()) return absl::OkStatus();
+            std::vector<PrivilegeGrant>& grants = user->second.privileges;
+            const auto moved = std::ranges::find(grants, from, &PrivilegeGrant::target);
+            if (moved == grants.end()) return absl::OkStatus();
+            PrivilegeTarget target = from;
+            target.object = to;
+            if (const auto held = std::ranges::find(grants, target, &PrivilegeGrant::target);
+                held != grants.end()) {
+              held->privileges |= moved->privileges;
+              grants.erase(moved);
+            } else {
+              moved->target = std::move(target);
+            }
+            return absl::OkStatus();
+          }};
+}
+
 UserEdit RoleEdit(const std::string& name, const std::string& lake, std::optional<Role> role) {
   const std::string detail = role.has_value() ? DescribeGrant(*role, lake)
                                               : StrCat("nothing", lake.empty() ? "" : " of ", lake);

@@ -31,6 +31,9 @@ UserEdit GrantEdit(const std::string& name, std::string detail,
                    std::function<absl::Status(User*)> change);
 // The same for PUBLIC, which no other edit can name.
 UserEdit PublicGrantEdit(std::string detail, std::function<absl::Status(User*)> change);
+// Moves what a user, or PUBLIC, holds on the target to another object.
+UserEdit MovePrivilegesEdit(const std::string& name, const PrivilegeGrant& grant,
+                            const LakeObject& to);
 // Replaces the role on a lake (empty: on all lakes); no role takes it away.
 UserEdit RoleEdit(const std::string& name, const std::string& lake, std::optional<Role> role);
 // Fails with InvalidArgument if a group would contain itself.

@@ -11,11 +11,15 @@
 #include "base/strings.h"
 #include "catalog/commit_queue.h"
 #include "catalog/ref_state.h"
+#include "lake/access/object_rights.h"
 #include "refs/branch_doubts.h"
 #include "refs/lifecycle.h"
 #include "refs/merge/merge_commit.h"
 #include "refs/merge/merge_plan.h"
+#include "refs/merge/object_changes.h"
+#include "refs/merge/object_definition.h"
 #include "refs/open_refs.h"
+#include "relations/ownership.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -31,6 +35,33 @@ absl::StatusOr<std::vector<Row>> OptionsOf(const ReadView& view) {
     VARVE_RETURN_IF_ERROR(rows.Next());
   }
   return options;
+}
+
+absl::StatusOr<std::vector<std::pair<LakeObject, LakeObject>>> FindReplacedObjects(
+    const MergeSides& sides, const ReadView& updated) {
+  std::vector<LakeObject> own;
+  for (const RelationId relation : {kSchema, kView}) {
+    const ObjectColumns& of = ObjectColumnsOf(relation);
+    VARVE_RETURN_IF_ERROR(
+        ForEachRow(sides.branch, relation, {of.id, of.uuid}, {}, [&](const RowReader& row) {
+          if (row.Int(0) >= sides.first_own_id)
+            own.push_back({.id = row.Int(0), .uuid = UuidKey(row.value(1))});
+        }));
+  }
+  std::vector<std::pair<LakeObject, LakeObject>> replaced;
+  if (own.empty()) return replaced;
+  VARVE_ASSIGN_OR_RETURN(const auto names, NameIndex::Load(updated));
+  for (const LakeObject& object : own) {
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition before, ReadDefinition(sides.branch, object.id));
+    const std::optional<NamedObject> holder = names->FindByPath(before.space, before.path);
+    if (!holder.has_value()) continue;
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition after, ReadDefinition(updated, holder->id));
+    VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(updated, holder->id));
+    if (naming->uuid != object.uuid && (before.relation == kSchema || after == before)) {
+      replaced.emplace_back(object, LakeObject{.id = holder->id, .uuid = naming->uuid});
+    }
+  }
+  return replaced;
 }
 
 absl::StatusOr<UpdateReport> MergeIntoSuccessor(Catalog* main, const MergeRequest& request,
@@ -64,6 +95,7 @@ absl::StatusOr<UpdateReport> MergeIntoSuccessor(Catalog* main, const MergeReques
                                     }));
   VARVE_FAILPOINT("update/merged");
   UpdateReport report{.merge = std::move(plan.report), .is_changed = true};
+  VARVE_ASSIGN_OR_RETURN(report.replaced, FindReplacedObjects(plan.sides, target->Current()));
   const auto replace = [&](Commit& commit) -> absl::Status {
     const Ref& branch = *plan.sides.ref;
     if (ListsRef(commit.refs(), branch)) {

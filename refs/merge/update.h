@@ -5,8 +5,11 @@
 #pragma once
 
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
+#include "lake/access/lake_rights.h"
 #include "refs/merge/merge.h"
 
 namespace varve {
@@ -16,6 +19,8 @@ struct UpdateReport {
   MergeReport merge;
   std::shared_ptr<const Ref> branch;
   bool is_changed = false;  // false: the branch was up to date
+  // The branch's own schemas and views that main has made alike, and main's, which replace them.
+  std::vector<std::pair<LakeObject, LakeObject>> replaced = {};
 };
 
 // On error the branch is as it was. Errors: as MergeBranch.

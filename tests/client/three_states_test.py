@@ -731,7 +731,8 @@ class MergeBaseTest(StatesCase):
         main = server.attach()
         main.sql("CREATE TABLE t (i INT)")
         server.varve("branch", "create", "b")
-        server.attach("lake@b").sql("CREATE TABLE report AS FROM range(77)")
+        alike = "CREATE SCHEMA z; CREATE VIEW v AS FROM t;"
+        server.attach("lake@b").sql(alike + "CREATE TABLE report AS FROM range(77); CREATE TABLE z.n (i INT)")
 
         def on_branch(statement):
             with contextlib.closing(psycopg2.connect(server.conninfo("lake@b"))) as connection:
@@ -740,14 +741,16 @@ class MergeBaseTest(StatesCase):
 
         def shown_tables():
             with mock.patch.dict(os.environ, PGUSER="bi", PGPASSWORD="pw"):
-                return varve("sql", "-c", "SELECT table_name FROM ducklake_table", "--format=csv",
+                return varve("sql", "-c", "SELECT table_name FROM ducklake_table UNION "
+                             "SELECT view_name FROM ducklake_view ORDER BY 1", "--format=csv",
                              f"--server=127.0.0.1:{server.port}/lake@b").split()[1:]
 
         on_branch("CREATE USER bi PASSWORD 'pw'")
         on_branch('GRANT CONNECT ON DATABASE "lake@b" TO bi')
-        on_branch("GRANT SELECT ON report TO bi")
-        main.sql("CREATE TABLE other (i INT)")
-        server.varve("branch", "update", "b")
-        self.assertEqual(shown_tables(), ["report"])
-        on_branch("REVOKE SELECT ON report FROM bi")
+        on_branch("GRANT SELECT ON report, v TO bi; GRANT SELECT ON ALL TABLES IN SCHEMA z TO bi")
+        for change in "CREATE TABLE other (i INT);" + alike, "DROP TABLE other":
+            main.sql(change)
+            server.varve("branch", "update", "b")
+            self.assertEqual(shown_tables(), ["n", "report", "v"])
+        on_branch("REVOKE SELECT ON report, v FROM bi; REVOKE ALL ON ALL TABLES IN SCHEMA z FROM bi")
         self.assertRaisesRegex(CommandError, "does not exist", shown_tables)
