@@ -148,7 +148,9 @@ class DirectoryStore : public ObjectStore {
   absl::Status CheckIsMounted() {
     std::error_code error;
     fs::directory_iterator entry(directory_, error);
-    if (error && error != std::errc::no_such_file_or_directory) return absl::OkStatus();
+    const bool is_gone =
+        error == std::errc::no_such_file_or_directory || error == std::errc::not_a_directory;
+    if (error && !is_gone) return absl::OkStatus();
     const bool is_empty = entry == fs::directory_iterator();
     for (; !has_had_folders_ && entry != fs::directory_iterator(); entry.increment(error)) {
       if (entry->is_directory(error)) has_had_folders_ = true;

@@ -60,6 +60,8 @@ absl::StatusOr<std::unique_ptr<CatalogCopy>> CatalogCopy::Open(SharedCatalogOpti
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<CatalogCopy> copy, Connect(std::move(options)));
   VARVE_ASSIGN_OR_RETURN(const bool is_resumed, copy->Resume());
   if (is_resumed) return copy;
+  if (absl::Status own = CheckIsCatalog(copy->options_.directory); absl::IsDataLoss(own))
+    return own;
   VARVE_ASSIGN_OR_RETURN(const bool exists, copy->link_->log->Exists());
   VARVE_RETURN_IF_ERROR(exists ? copy->JoinLog() : copy->BeginLog());
   if (copy->options_.makes_base_at_once) {
@@ -190,6 +192,10 @@ absl::Status CatalogCopy::CatchUpOrTakeOver() {
     return TakeOver();  // nobody else has written since, and they are to go there
   }
   if (!options_.writes) {
+    const absl::Status whole = link_->replica.is_of_copied_store()
+                                   ? link_->log->CheckHasNoGap(/*is_copy=*/true)
+                                   : absl::OkStatus();
+    if (!whole.ok()) LogWarning(MessageOf(whole));
     return absl::OkStatus();
   }
   VARVE_ASSIGN_OR_RETURN(const bool follows,
@@ -330,7 +336,11 @@ absl::Status CatalogCopy::CatchUp(bool looks_for_bases) {
   return AsFollower([&](SharedLog& log) {
     // Entries first: a base above them would have the directory made anew, though they are there.
     VARVE_RETURN_IF_ERROR(log.CatchUp(/*looks_for_bases=*/false).status());
-    return looks_for_bases ? log.CatchUp(/*looks_for_bases=*/true).status() : absl::OkStatus();
+    if (!looks_for_bases) return absl::OkStatus();
+    VARVE_RETURN_IF_ERROR(log.CatchUp(/*looks_for_bases=*/true).status());
+    // A copied store gets its objects in any order.
+    return link_->replica.is_of_copied_store() ? absl::OkStatus()
+                                               : log.CheckHasNoGap(/*is_copy=*/false);
   });
 }
 

@@ -41,6 +41,7 @@ class CatalogCopy {
   // --- Of a follower; nothing happens at the writer ---
 
   // `looks_for_bases`: also finds out whether the next slot is missing because it was removed.
+  // DataLoss: it is missing, and later ones are there.
   absl::Status CatchUp(bool looks_for_bases);
   // Asks a writer that is faster to make way (writer_sign.h).
   // `is_planned`: the writer may be alive, and its clients get to finish a flush (flush_cleanup.h).

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <regex>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -39,11 +40,38 @@ LakeSchema LakeSchemaOf(const StoredSchema& stored) {
   return {.number = stored.number(), .name = stored.name()};
 }
 
-std::string UrlOfSchema(std::string_view store, const LakeSchema& schema, std::string_view uuid) {
+// Below the log of public; the uuid of the schema's catalog follows.
+std::string LogPrefixOf(const LakeSchema& schema) {
   std::string name = schema.Folder();
   name.erase(0, name.find('.') + 1);
   std::replace(name.begin(), name.end(), '%', '_');
-  return StrCat(store, store.ends_with('/') ? "" : "/", kSchemasDirectory, "/", name, "-", uuid);
+  return StrCat(kSchemasDirectory, "/", name, "-");
+}
+
+std::string UrlOfSchema(std::string_view store, const LakeSchema& schema, std::string_view uuid) {
+  return StrCat(store, store.ends_with('/') ? "" : "/", LogPrefixOf(schema), uuid);
+}
+
+// By name, since a damaged catalog does not tell its uuid.
+absl::StatusOr<bool> HasLogOf(const LakeSchema& schema, SharedCatalogOptions options) {
+  constexpr size_t kUuidLength = 36;
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
+                         options.open_store(options.store));
+  const std::string prefix = LogPrefixOf(schema);
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> names, store->List(prefix));
+  std::set<std::string> uuids;
+  for (const std::string& name : names) {
+    if (name.find('/', prefix.size()) == prefix.size() + kUuidLength) {
+      uuids.insert(name.substr(prefix.size(), kUuidLength));
+    }
+  }
+  const std::string of_public = options.store;
+  for (const std::string& uuid : uuids) {
+    options.store = UrlOfSchema(of_public, schema, uuid);
+    VARVE_ASSIGN_OR_RETURN(const bool exists, SharedCatalog::Exists(options));
+    if (exists) return true;
+  }
+  return false;
 }
 
 // nullopt: it is not known.
@@ -130,6 +158,19 @@ absl::StatusOr<std::vector<std::string>> SharedCatalogSet::UrlsOfOthers(const Ca
     }
   }
   return urls;
+}
+
+absl::Status SharedCatalogSet::CheckStoreHasAll(const SharedCatalogOptions& options) {
+  VARVE_ASSIGN_OR_RETURN(const bool has_public, SharedCatalog::Exists(options));
+  if (!has_public)
+    return absl::FailedPreconditionError(StrCat("there is no log at ", options.store));
+  for (const LakeSchema& schema : SchemasIn(options.directory)) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_log, HasLogOf(schema, options));
+    if (has_log) continue;
+    return absl::FailedPreconditionError(
+        StrCat(options.store, " has no log of schema \"", schema.name, "\""));
+  }
+  return absl::OkStatus();
 }
 
 std::optional<std::string> SharedCatalogSet::UrlOfPublic(std::string_view url) {

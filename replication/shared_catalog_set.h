@@ -55,6 +55,9 @@ class SharedCatalogSet : public CatalogSet, public ReplicatedLog {
                                                                    Leader* leader);
   ~SharedCatalogSet() override;
 
+  // FailedPrecondition: the directory has a catalog without a log, of which it may be the only
+  // copy.
+  static absl::Status CheckStoreHasAll(const SharedCatalogOptions& options);
   // Of the URL of another schema's log; nullopt: it is none.
   static std::optional<std::string> UrlOfPublic(std::string_view url);
   // The reverse, for all that the catalog at this URL names.

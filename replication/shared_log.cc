@@ -360,8 +360,10 @@ absl::Status SharedLog::CheckHasNoGap(bool is_copy) {
   return absl::DataLossError(
       StrCat(store_->url(), is_copy ? " is an incomplete copy: it" : "", " lacks ", next,
              ", and has later entries; ",
-             is_copy ? "finish copying" : "put it back, or start the last writer again",
-             ", or recover the commits before the gap with 'varve checkpoint create'"));
+             is_copy ? "finish copying"
+                     : "put it back, or commit on the last writer, which then repairs the log",
+             ", or recover the commits before the gap with 'varve checkpoint create --slot=",
+             std::max<uint64_t>(at.slot, 1) - 1, "'"));
 }
 
 absl::StatusOr<StoredBase> SharedLog::ReadBaseThatLeadsTo(uint64_t end) {

@@ -59,11 +59,12 @@ absl::Status SharedLakes::CompleteCopies() {
     const absl::Status opened = Open(chosen[i], Purpose::kVisit).status();
     if (opened.ok()) Close(chosen[i]);
     const bool is_left_behind = !opened.ok() && options_.leaves_log && !IsNoSuchDatabase(opened) &&
-                                !SharedCatalog::Exists(OptionsOf(chosen[i])).value_or(false);
+                                !SharedCatalogSet::CheckStoreHasAll(OptionsOf(chosen[i])).ok();
     if (!is_left_behind) return absl::OkStatus();
     return absl::FailedPreconditionError(
         StrCat("the move is incomplete: lake ", chosen[i], ": ", MessageOf(opened),
-               ". Repair or remove it, and start with --new-log again before any other server"));
+               ". Repair it, or restore it from the old store, and start with --new-log again "
+               "before any other server"));
   });
 }
 
@@ -137,8 +138,13 @@ absl::StatusOr<SharedLakes::Set> SharedLakes::OpenListed(const std::string& name
       VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
                              options.open_store(options.store));
       VARVE_RETURN_IF_ERROR(SharedLog(store.get(), nullptr, {}).FindStart().status());
-      LogWarning(StrCat("lake \"", name, "\" is neither in ", options_.store, " nor in ",
-                        options_.directory, ", and is removed from the list of lakes"));
+      const std::string absent = StrCat("lake \"", name, "\" is neither in ", options_.store,
+                                        " nor in ", options_.directory);
+      if (options_.leaves_log) {
+        return absl::FailedPreconditionError(
+            StrCat(absent, "; a start without --new-log removes it from the list of lakes"));
+      }
+      LogWarning(StrCat(absent, ", and is removed from the list of lakes"));
       VARVE_RETURN_IF_ERROR(list_->Forget(name));
       return purpose == Purpose::kCreation ? TakeIn(name) : NoSuchDatabase(name);
     }
@@ -203,8 +209,7 @@ void SharedLakes::Close(const std::string& name) {
 
 absl::Status SharedLakes::SetAside(const std::string& name) {
   const SharedCatalogOptions options = OptionsOf(name);
-  VARVE_ASSIGN_OR_RETURN(const bool has_log, SharedCatalog::Exists(options));
-  if (!has_log) return absl::FailedPreconditionError(StrCat("there is no log at ", options.store));
+  VARVE_RETURN_IF_ERROR(SharedCatalogSet::CheckStoreHasAll(options));
   VARVE_RETURN_IF_ERROR(CheckHasOnlyCatalogs(options.directory));  // data files must not move
   VARVE_ASSIGN_OR_RETURN(const std::string aside, varve::SetAside(options.directory));
   LogWarning(StrCat("the copy of lake ", name, " is damaged, and is rebuilt from ", options.store,

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <regex>
 #include <utility>
 #include <vector>
 
@@ -99,6 +100,18 @@ absl::Status CheckNobodyServes(const std::string& url) {
   const std::optional<std::string> of_public = SharedCatalogSet::UrlOfPublic(url);
   return of_public.has_value() ? OpenStoreCopy(*of_public, {.writes = true}).status()
                                : absl::OkStatus();
+}
+
+// A server would not find a metadata schema at the path that it has in a directory.
+absl::Status CheckIsNoSchemaFolder(const std::string& url) {
+  static const std::regex folder(StrCat("(.+)/", kSchemasDirectory, "/[0-9]+\\.[^/]+/*"));
+  std::smatch parts;
+  if (SharedCatalogSet::UrlOfPublic(url).has_value() || !std::regex_match(url, parts, folder)) {
+    return absl::OkStatus();
+  }
+  return UsageError(StrCat("in a store, a metadata schema is at ", parts.str(1), "/",
+                           kSchemasDirectory, "/NAME-UUID; the restore of its lake to ",
+                           parts.str(1), " prints that URL"));
 }
 
 // Returns where the copy is. One that a command keeps for writing may be behind the store, in other
@@ -195,6 +208,7 @@ absl::Status MakeCatalogAt(const std::string& place,
     VARVE_RETURN_IF_ERROR(CheckIsNoUrl(place));
     return make(place);
   }
+  VARVE_RETURN_IF_ERROR(CheckIsNoSchemaFolder(place));
   VARVE_ASSIGN_OR_RETURN(SharedCatalogOptions how, OptionsOfCopy(place, {.writes = true}));
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<CatalogLock> alone, WaitForCopy(how.directory));
   VARVE_ASSIGN_OR_RETURN(const bool exists, SharedCatalog::Exists(place));
@@ -206,7 +220,8 @@ absl::Status MakeCatalogAt(const std::string& place,
   VARVE_RETURN_IF_ERROR(make(how.directory));
   how.begins_log = true;
   how.leaves_log = true;
-  return SharedCatalog::OpenOnce(how).status();
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, SharedCatalog::OpenOnce(how));
+  return PrintOtherSchemas(*catalog, place);
 }
 
 }  // namespace varve

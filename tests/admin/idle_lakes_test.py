@@ -287,6 +287,39 @@ class FaultTest(FleetTest):
         self.replica("a", "--new-log")
         self.assertEqual(self.numbers(follower, "y"), [1])
 
+    def test_a_move_does_not_leave_a_damaged_schema_or_a_missing_lake_behind(self):
+        server = self.replica("a")
+        self.fill(server, "x", "y")
+        server.sql("CREATE SCHEMA s", lake="x")
+        server.sql("CREATE TABLE s.t (n int); INSERT INTO s.t VALUES (7)", lake="x")
+        wait(lambda: "has taken over all lakes" in server.log())
+        server.stop()
+        self.url += "2"
+        parts = {"x": self.folder / "a/x/schemas/1.s/rows/CURRENT", "y": self.folder / "a/y"}
+        for lake, part in parts.items():
+            part.rename(self.folder / lake)
+        for lake, part in parts.items():
+            self.assertRaisesRegex(ChildProcessError, f"move is incomplete: lake {lake}", self.replica, "a", "--new-log")
+            (self.folder / lake).rename(part)
+        self.replica("a", "--new-log").stop()
+        server = self.replica("b")
+        self.assertEqual((self.numbers(server, "x", "s.t"), self.numbers(server, "y")), ([7], [1]))
+
+    def test_the_only_copy_of_a_damaged_schema_stays_at_the_first_upload(self):
+        server = self.serve(f"--lakes={self.folder}/a")
+        self.fill(server, "x")
+        server.sql("CREATE SCHEMA s", lake="x")
+        server.sql("CREATE TABLE s.t (n int); INSERT INTO s.t VALUES (7)", lake="x")
+        server.stop()
+        current = self.folder / "a/x/schemas/1.s/rows/CURRENT"
+        kept = current.rename(self.folder / "CURRENT")
+        server = self.replica("a")
+        wait(lambda: "lake x: corruption" in server.get("/readyz")[1])
+        server.stop()
+        kept.rename(current)
+        self.replica("a").stop()
+        self.assertEqual(self.numbers(self.replica("b"), "x", "s.t"), [7])
+
     def test_a_damaged_lake_that_has_moved_does_not_stop_a_start_with_new_log(self):
         server = self.replica("a", "--new-log")
         self.fill(server, "x", "y")
@@ -310,6 +343,29 @@ class FaultTest(FleetTest):
             self.assertEqual(inserting.result(), [])
         server.stop()
         self.assertEqual(self.numbers(self.replica("b"), "x"), [1, 2])
+
+    def test_a_follower_reports_a_file_in_place_of_the_store(self):
+        self.fill(self.replica("a"), "x")
+        follower = self.replica("b")
+        self.store.rename(self.folder / "mounted")
+        self.store.touch()
+        wait(lambda: "store_unreachable" in follower.get("/readyz")[1])
+        self.store.unlink()
+        (self.folder / "mounted").rename(self.store)
+        self.assertEqual(self.numbers(follower, "x"), [1])
+
+    def test_a_dropped_lake_is_restored_with_its_schema(self):
+        server = self.replica("a")
+        self.fill(server, "x")
+        server.sql("CREATE SCHEMA s", lake="x")
+        server.sql("CREATE TABLE s.t (n int); INSERT INTO s.t VALUES (7)", lake="x")
+        for name, path in ("public", "a/x"), ("s", "a/x/schemas/1.s"):
+            self.must("checkpoint", "create", self.folder / name, f"--catalog={self.folder / path}")
+        self.assertEqual(server.sql("DROP DATABASE x WITH (FORCE)", lake="other"), [])
+        printed = varve("checkpoint", "restore", self.folder / "public", f"--to={self.url}/x").stderr
+        self.assertIn("NAME-UUID", varve("checkpoint", "restore", self.folder / "s", f"--to={self.url}/x/schemas/1.s").stderr)
+        self.must("checkpoint", "restore", self.folder / "s", "--to=" + re.search(r"--catalog=(\S+)", printed)[1])
+        self.assertEqual(self.numbers(server, "x", "s.t"), [7])
 
     def test_a_lake_whose_log_stays_unreadable_is_a_fault(self):
         server = self.replica("a")

@@ -40,6 +40,24 @@ TEST_F(DeletedObjects, NobodyTakesOverInAGap) {
   EXPECT_EQ(WordsIn(*follower->catalog()), "one two ");
 }
 
+TEST_F(DeletedObjects, NoReaderTakesAGapForTheEnd) {
+  CopyNewCatalog(dir_ / "a");
+  const Process writer = Start("a", true);
+  const Process follower = Start("b", false);
+  const std::string entry = PathInStore(SlotName(kLogFolder, writer->status().slot));
+  ASSERT_TRUE(CommitWord(*writer->catalog(), "one").ok());
+  ASSERT_TRUE(CommitWord(*writer->catalog(), "two").ok());
+  std::filesystem::rename(entry, dir_ / "entry");
+
+  EXPECT_EQ(follower->WaitFor({}, absl::Seconds(1)).code(), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(SharedCatalog::OpenOnce(OptionsOf("c", false)).status().code(),
+            absl::StatusCode::kDataLoss);
+
+  std::filesystem::rename(dir_ / "entry", entry);
+  ASSERT_TRUE(follower->WaitFor({}, absl::Seconds(1)).ok());
+  EXPECT_EQ(WordsIn(*follower->catalog()), "one two ");
+}
+
 class DeletedFolder : public DeletedObjects, public ::testing::WithParamInterface<const char*> {};
 
 TEST_P(DeletedFolder, TheWriterMakesANewBase) {
