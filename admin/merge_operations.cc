@@ -44,7 +44,22 @@ absl::StatusOr<MergeRequest> RequestOf(const Call& call, const Context& context,
       .selection = {.only = call.Text(kOnly.name), .exclude = call.Text(kExclude.name)},
       .squash = call.Boolean(kSquash.name),
       .rows = rows,
-      .strict = call.Boolean(kStrict.name)};
+      .strict = call.Boolean(kStrict.name),
+      .may_write = [&context](const std::string& branch) {
+        const absl::StatusOr<Caller> caller = context.CallerOn(branch);
+        return caller.ok() && caller->RoleIn(context.metadata_schema) >= Role::kWriter;
+      }};
+}
+
+std::vector<std::string> WarningsOf(const MergeReport& merge) {
+  std::vector<std::string> warnings;
+  warnings.reserve(merge.stranded.size());
+  for (const std::string& branch : merge.stranded) {
+    warnings.push_back(StrCat("after this merge, branch '", branch,
+                              "' can be read, but neither merged nor updated: "
+                              "its update has joined shared snapshots with its own"));
+  }
+  return warnings;
 }
 
 std::string DiscardedText(const MergeReport& merge) {
@@ -88,7 +103,8 @@ absl::StatusOr<Report> RunBranchDiff(const Call& call, const Context& context, C
   VARVE_ASSIGN_OR_RETURN(const MergeReport diff, DiffBranch(main, request));
   const auto changed = std::ranges::count_if(
       diff.objects, [](const BranchChange& object) { return object.kind != "branch"; });
-  Report report{.conclusion = {StrCat("branch '", name, "' is at snapshot ", diff.head, ": ",
+  Report report{.warnings = WarningsOf(diff),
+                .conclusion = {StrCat("branch '", name, "' is at snapshot ", diff.head, ": ",
                                       Counted(static_cast<uint64_t>(changed), "changed object"),
                                       ", ", ConflictCount(diff))}};
   for (const BranchChange& object : diff.objects) {
@@ -133,7 +149,7 @@ absl::StatusOr<Report> RunMerge(const Call& call, const Context& context, Catalo
   request.rights = publisher.RightsIn(context.metadata_schema);
   if (call.Has("expect_state")) request.expected_state = call.Text("expect_state");
   VARVE_ASSIGN_OR_RETURN(MergeReport merge, MergeBranch(main, request));
-  Report report{.conclusion = {MergeConclusion(request, merge)}};
+  Report report{.warnings = WarningsOf(merge), .conclusion = {MergeConclusion(request, merge)}};
   const bool has_snapshots = merge.first_snapshot <= merge.last_snapshot && !merge.has_conflicts();
   // SQL has only the rows to tell the snapshots by.
   if (merge.objects.empty() && has_snapshots) merge.objects.emplace_back();

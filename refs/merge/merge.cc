@@ -11,6 +11,7 @@
 #include "catalog/commit_view.h"
 #include "catalog/ref_state.h"
 #include "catalog/row_transaction.h"
+#include "refs/ancestry.h"
 #include "refs/branch_doubts.h"
 #include "refs/lifecycle.h"
 #include "refs/merge/last_merge.h"
@@ -66,6 +67,28 @@ absl::Status CheckConditions(const MergePlan& plan, const MergeRequest& request)
   return absl::OkStatus();
 }
 
+// A relative whose update has joined snapshots has no merge base once a part of them is merged.
+absl::Status FindStrandedBranches(const MergeRequest& request, MergePlan* plan) {
+  const Ref& merged = *plan->sides.ref;
+  for (const auto& [name, ref] : *plan->sides.lake->refs) {
+    if (ref->is_tag || ref->family != merged.family || ref->fork == merged.fork ||
+        !ref->merge_obstacle.empty() ||
+        RelativeAfterMerge(merged, plan->part, *ref).merge_obstacle.empty()) {
+      continue;
+    }
+    if (!request.may_write(name)) {
+      return CannotMerge(
+          plan->sides,
+          StrCat(
+              ref->Label(),
+              ", which you may not write, could no longer be merged, "
+              "because its update has joined shared snapshots with its own; have it merged first"));
+    }
+    plan->report.stranded.push_back(name);
+  }
+  return absl::OkStatus();
+}
+
 // Whether main or the branch is no longer as the plan has read it.
 absl::StatusOr<bool> IsOutdated(const MergeSides& sides, const CatalogState& main) {
   if (!ListsRef(*main.refs, *sides.ref)) return true;
@@ -102,6 +125,7 @@ absl::StatusOr<MergeReport> TryMerge(Catalog* main, const MergeRequest& request,
     if (request.dry_run) return std::move(plan.report);
     return ConflictError(plan, "merge");
   }
+  VARVE_RETURN_IF_ERROR(FindStrandedBranches(request, &plan));
   const absl::Status status = commits           ? CommitToMain(*main, request, &plan, &rows)
                               : request.dry_run ? PreviewMerge(*main, request, plan, &rows)
                                                 : UploadMerge(*main, request, plan, &rows);
@@ -205,7 +229,10 @@ absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request) {
   absl::Status status = CheckMergeable(sides, "merge");
   if (status.ok()) {
     VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanMerge(std::move(sides), rows, request));
-    if (!plan.report.has_conflicts()) status = PreviewMerge(*main, request, plan, &rows);
+    if (!plan.report.has_conflicts()) {
+      status = FindStrandedBranches(request, &plan);
+      if (status.ok()) status = PreviewMerge(*main, request, plan, &rows);
+    }
     report = std::move(plan.report);
   }
   if (!status.ok()) {

@@ -4,6 +4,7 @@
 // Thread-safety: free functions, from any thread. `main` is never a ref's catalog.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,6 +33,10 @@ struct MergeRequest {
   bool squash = false;
   RowMerger* rows = nullptr;  // null: a table that needs one is a conflict
   bool strict = false;        // a table whose rows both sides have changed is a conflict
+  // Whether the caller may write another branch, and so may leave it unable to merge.
+  std::function<bool(const std::string& branch)> may_write = [](const std::string&) {
+    return true;
+  };
 };
 
 struct MergeReport {
@@ -43,7 +48,8 @@ struct MergeReport {
   // Set if the branch is gone because an earlier call has merged it; `objects` is empty then.
   std::optional<absl::Time> merged_earlier;
   std::string state;  // of the branch; it changes with every commit, also one without a snapshot
-  std::vector<std::string> discarded;  // what the selection leaves out
+  std::vector<std::string> discarded;      // what the selection leaves out
+  std::vector<std::string> stranded = {};  // the branches that can no longer be merged or updated
 
   bool has_conflicts() const;
 };

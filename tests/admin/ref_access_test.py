@@ -146,6 +146,24 @@ class ConfinementTest(RefTest):
         self.assertEqual(self.ci(SNAPSHOT, "ci/1"), [])
         self.assertEqual(self.ci("CALL varve.merge('ci/1')"), DENIED)
 
+    def test_nobody_strands_a_branch_that_they_may_not_write(self):
+        self.admin('GRANT reader ON DATABASE lake TO ci; GRANT writer ON DATABASE "lake@ci/*" TO ci;'
+                   'GRANT MERGE ON DATABASE "lake@ci/*" TO ci')
+        self.admin(create_table("a"), "cj/2")
+        for child in "ci/child", "ci/other":
+            self.admin(f"CALL varve.create_branch('{child}', source => 'cj/2')")
+        self.admin(create_table("b"), "cj/2")
+        self.admin("CALL varve.update_branch('cj/2', squash => true)")
+        as_ci = f"{self.server.flag}/lake"
+        for command in ["branch", "diff"], ["merge"]:
+            done = varve(*command, "ci/child", as_ci, environment=AS_CI)
+            self.assertIn("which you may not write", done.stdout + done.stderr)
+        preview = varve("merge", "ci/other", "--dry-run", as_ci, environment=AS_CI | {"PGUSER": "admin"})
+        self.assertIn("neither merged nor updated", preview.stderr)
+        self.admin("CALL varve.merge('cj/2')")
+        self.must("merge", "ci/child", as_ci, environment=AS_CI)
+        self.assertLessEqual({"a", "b"}, self.tables("main"))
+
     def test_a_branch_is_no_way_around_table_rights(self):
         self.admin('GRANT SELECT ON sales.customers TO ci; GRANT writer ON DATABASE "lake@new" TO ci')
         self.assertEqual(self.ci("CALL varve.create_branch('new')"), DENIED)
