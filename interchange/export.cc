@@ -18,6 +18,7 @@
 #include "interchange/clone_rows.h"
 #include "interchange/export_filter.h"
 #include "interchange/export_inlining.h"
+#include "interchange/export_statistics.h"
 #include "interchange/export_version.h"
 #include "interchange/inlined_types.h"
 #include "interchange/location.h"
@@ -109,7 +110,8 @@ class Exporter {
  public:
   Exporter(const ReadView& view, const ExportOptions& options, const ExportVersion& version,
            CatalogTarget& target, ExportFilter* filter, CloneRows* clone,
-           const ExportDeletes& deletes, const ExportInlining& inlining)
+           const ExportDeletes& deletes, const ExportInlining& inlining,
+           const ExportStatistics& statistics)
       : view_(view),
         options_(options),
         version_(version),
@@ -117,7 +119,8 @@ class Exporter {
         filter_(filter),
         clone_(clone),
         deletes_(deletes),
-        inlining_(inlining) {
+        inlining_(inlining),
+        statistics_(statistics) {
     summary_.first_safe_to_flush = deletes.first_safe_snapshot();
     summary_.flush_obstacle = deletes.obstacle();
   }
@@ -141,7 +144,7 @@ class Exporter {
       }
       bool is_kept = (unsafe.empty() || !unsafe.contains(rows.handle())) &&
                      !IsOfExpiredSnapshot(*relation, row) && inlining_.KeepsRow(*relation, row) &&
-                     deletes_.Adapt(*relation, row);
+                     deletes_.Adapt(*relation, row) && statistics_.Adapt(*relation, row);
       if (is_kept && filter_ != nullptr) {
         VARVE_ASSIGN_OR_RETURN(
             is_kept, filter_->Adapt(*relation, {.begin = rows.begin(), .end = rows.end()}, row));
@@ -238,6 +241,7 @@ class Exporter {
   CloneRows* clone_;      // nullptr: the same lake
   const ExportDeletes& deletes_;
   const ExportInlining& inlining_;
+  const ExportStatistics& statistics_;
   ExportSummary summary_;
   std::vector<Datum> written_;
 };
@@ -268,8 +272,10 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
   }
   ExportFilter* const state = filter.has_value() ? &*filter : nullptr;
   VARVE_ASSIGN_OR_RETURN(const ExportInlining inlining, ExportInlining::Plan(view, *target, state));
+  VARVE_ASSIGN_OR_RETURN(const ExportStatistics statistics,
+                         ExportStatistics::Plan(view, !options.history && !view.is_current()));
   Exporter exporter(view, options, version, *target, state, clone.has_value() ? &*clone : nullptr,
-                    deletes, inlining);
+                    deletes, inlining, statistics);
   for (const RelationRef& relation : view.relations().relations()) {
     // What a restored dump of an export brought along is written anew.
     if (IsMadeByExport(relation->name) || !inlining.KeepsRelation(*relation)) continue;

@@ -21,7 +21,7 @@
 //   - Statistics of tables and columns, column mappings and names: those of tables visible at S, as
 //     they are now. DuckLake overwrites statistics in place; at an older S rows and bytes of tables
 //     are counted anew (next_row_id is at least what it has to be), and the bounds of columns,
-//     which may not cover what was there, are left out as unknown.
+//     which may not cover what was there, are left out (export_statistics.h).
 //   - Settings: the global ones, and those of schemas and tables visible at S.
 //   - Files scheduled for deletion: as they are now; no file that S needs is among them.
 //

@@ -209,13 +209,6 @@ absl::StatusOr<bool> ExportFilter::Adapt(const RelationSchema& relation,
   if (relation.id == kTableStats && !is_last_) {
     SetTableStats(relation, row);
   }
-  if (relation.id == kTableColumnStats && !is_last_) {
-    // They describe the last snapshot, and need not cover what was there at S: unknown.
-    for (const std::string_view column : {"contains_null", "contains_nan", "min_value", "max_value",
-                                          "extra_stats", "min_is_exact", "max_is_exact"}) {
-      at(column) = Datum::Null();
-    }
-  }
   return true;
 }
 

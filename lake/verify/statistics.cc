@@ -5,6 +5,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/statistics/statistics_rows.h"
 #include "lake/verify/tables.h"
 #include "lake/verify/value_bounds.h"
 
@@ -66,7 +67,8 @@ void CheckCounts(VerifyRun* run, const RowReader& rows, std::span<const CheckedC
 
 absl::Status CheckTableColumnStats(VerifyRun* run, RowReader* rows, const TableContext& table) {
   while (IsOf(*rows, table.table)) {
-    if (const std::optional<int64_t> column = rows->IntOrNull(1); column.has_value()) {
+    if (const std::optional<int64_t> column = rows->IntOrNull(1);
+        column.has_value() && column != column_stats::kPlaceholderColumn) {
       if (table.ColumnVersions(*column).empty()) {
         run->Report(Rule::kOrphan, rows->relation().name, rows->Key(),
                     StrCat("table ", table.table, " never had a column ", *column));

@@ -20,10 +20,10 @@ class ExportTest(unittest.TestCase):
         self.server = self.enterContext(Server())
         self.duck = self.server.attach()
 
-    def export(self):
+    def export(self, what="--history"):
         """Attaches it as `exported`, and returns the command's messages."""
         conninfo = self.enterContext(new_database(self.postgres))
-        messages = self.server.run("export", "--history", f"--to=postgres:{conninfo}").stderr
+        messages = self.server.run("export", what, f"--to=postgres:{conninfo}").stderr
         self.duck.sql(f"ATTACH 'ducklake:postgres:{conninfo}' AS exported")
         return messages
 
@@ -50,6 +50,34 @@ class ExportTest(unittest.TestCase):
         self.export()
         self.assertEqual(self.duck.sql("SELECT snapshot_id FROM exported.snapshots()"), [(2,), (3,)])
         self.assert_checkpoint_keeps([2, 3])
+
+    def assert_bounds_survive_an_insert(self, value):
+        self.duck.sql(f"INSERT INTO exported.t SELECT {value} FROM range(20); USE exported; CHECKPOINT")
+        self.assertEqual(self.duck.sql(f"SELECT count(*) FROM t WHERE i < {value}; SELECT min(i) < {value} FROM t"),
+                         [(33,), (True,)])
+
+    def test_the_bounds_of_a_past_snapshot(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(30) r(i); INSERT INTO t FROM range(100, 103); DELETE FROM t")
+        self.export("--at=2")
+        self.assert_bounds_survive_an_insert(500)
+
+    def test_a_past_snapshot_is_imported_and_written(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(33) r(i); DELETE FROM t")
+        place = f"csv:{self.server.data_path().parent}/past"
+        self.server.varve("export", "--at=1", f"--to={place}")
+        self.server.varve("import", f"--from={place}", lake="past")
+        self.assertIn("0 errors, 0 notes", self.server.varve("verify", lake="past"))
+        self.duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo('past')}' AS exported")
+        self.duck.sql("INSERT INTO exported.t FROM range(500, 520)")
+        self.assertEqual(self.duck.sql("SELECT count(*) FROM exported.t WHERE i < 500"), [(33,)])
+
+    def test_bounds_that_are_unknown(self):
+        self.duck.sql("CREATE TABLE t AS SELECT TIMESTAMP '2020-01-01' AS i FROM range(20);"
+                      "ALTER TABLE t ALTER i TYPE TIMESTAMPTZ;"
+                      "CALL ducklake_expire_snapshots('lake', older_than => '9999-01-01');"
+                      "INSERT INTO t SELECT '2026-01-01' FROM range(13)")
+        self.export()
+        self.assert_bounds_survive_an_insert("TIMESTAMPTZ '2030-01-01'")
 
     def overtake_a_delete(self):
         self.duck.sql(TABLE + "BEGIN; DELETE FROM t WHERE i < 45")

@@ -19,6 +19,7 @@ class EveryRelease:
 
     known_errors = set()
     expired_snapshots = ()
+    unknown_bounds = ()  # rows of ducklake_table_column_stats that are served, but not exported
 
     def tables(self, export):
         tables = {file.stem: sorted(file.read_text().splitlines())
@@ -26,8 +27,10 @@ class EveryRelease:
         self.assertIn("ducklake_snapshot", tables)
         return tables
 
-    def assert_tables(self, export, reference, without_expired):
+    def assert_tables(self, export, reference, without_expired, without_statistics=()):
         found, expected = self.tables(export), self.tables(reference)
+        for row in without_statistics:
+            expected["ducklake_table_column_stats"].remove(row)
         for name in without_expired:
             expected[name] = [row for row in expected[name] if row.partition(",")[0] not in self.expired_snapshots]
         self.assertEqual(found.keys(), expected.keys())
@@ -44,7 +47,7 @@ class EveryRelease:
     def assert_whole(self, catalog, reference="catalog.export"):
         self.varve("export", f"--catalog={catalog}", "--history", "--to=csv:exported")
         relations = "ducklake_snapshot", "ducklake_snapshot_changes"
-        self.assert_tables("exported", reference, without_expired=relations)
+        self.assert_tables("exported", reference, without_expired=relations, without_statistics=self.unknown_bounds)
         for name in relations if self.expired_snapshots else ():
             stored = self.varve("scan", name, "--history", "--format=csv", f"--catalog={catalog}").stdout
             self.assertLessEqual(set(self.expired_snapshots), {row["snapshot_id"] for row in csv_rows(stored)})
@@ -112,6 +115,7 @@ class D0b0062Test(EveryRelease, SampleTest):
 
     def test_catalog_written_by_the_library(self):
         self.known_errors = set()
+        self.unknown_bounds = ["1,2" + r",\N" * 5]
         self.assert_whole("example", "example.export")
         self.assert_serves_and_commits("example", reference="example.export")
 

@@ -1,0 +1,77 @@
+#include "interchange/export_statistics.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/status.h"
+#include "catalog/commit_view.h"
+#include "lake/statistics/statistics_rows.h"
+#include "lake/statistics/table_census.h"
+
+namespace varve {
+namespace {
+
+constexpr auto kStoredSide = CommitView::Side::kBefore;
+
+// Those of `unbounded` that hold values, and whose bounds DuckDB would use.
+absl::StatusOr<std::set<int64_t>> FindUnknownBounds(const CommitView& lake, int64_t table,
+                                                    const std::vector<int64_t>& unbounded) {
+  VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
+                         ReadColumnHistories(lake, kStoredSide, table));
+  const IsShownFunction is_shown = [](SnapshotInterval) { return true; };
+  TableCensus census(&lake, kStoredSide, table, &columns, &is_shown);
+  std::set<int64_t> unknown;
+  for (const int64_t id : unbounded) {
+    const auto column = columns.find(id);
+    if (column == columns.end() || !column->second.order().has_value() ||
+        !column->second.decides_filters()) {
+      continue;
+    }
+    VARVE_ASSIGN_OR_RETURN(const bool has_values, census.HasValues(column->second));
+    if (has_values) unknown.insert(id);
+  }
+  return unknown;
+}
+
+}  // namespace
+
+absl::StatusOr<ExportStatistics> ExportStatistics::Plan(const ReadView& view, bool is_of_past) {
+  const CommitView lake(view.state());
+  std::map<int64_t, std::set<int64_t>> stated;
+  std::map<int64_t, std::vector<int64_t>> unbounded;
+  const auto add = [&](const VisitedRow& row) {
+    stated[row.Key(0)].insert(row.Key(1));
+    // DuckDB ignores the bounds of a column that has NaNs.
+    if ((row.Value(column_stats::kMin).is_null() || row.Value(column_stats::kMax).is_null()) &&
+        row.Value(column_stats::kContainsNan) != Datum::Bool(true)) {
+      unbounded[row.Key(0)].push_back(row.Key(1));
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(
+      lake.ForEachRow(kStoredSide, kTableColumnStats, {}, VersionSet::kLive, add));
+  ExportStatistics statistics;
+  for (const auto& [id, columns] : stated) {
+    Table& table = statistics.tables_[id];
+    if (is_of_past) {
+      table.omitted = columns;
+    } else if (unbounded.contains(id)) {
+      VARVE_ASSIGN_OR_RETURN(table.omitted, FindUnknownBounds(lake, id, unbounded.at(id)));
+    }
+    table.keeps_any = table.omitted.size() < columns.size();
+  }
+  return statistics;
+}
+
+bool ExportStatistics::Adapt(const RelationSchema& relation, std::span<Datum> row) const {
+  if (relation.id != kTableColumnStats || row[0].is_null() || row[1].is_null()) return true;
+  const Table& table = tables_.at(row[0].int64_value());
+  const int64_t column = row[1].int64_value();
+  if (!table.omitted.contains(column)) return true;
+  if (table.keeps_any || column != *table.omitted.rbegin()) return false;
+  std::ranges::fill(row.subspan(1), Datum::Null());
+  row[1] = Datum::Int64(column_stats::kPlaceholderColumn);
+  return true;
+}
+
+}  // namespace varve
