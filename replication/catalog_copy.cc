@@ -191,16 +191,25 @@ absl::Status CatalogCopy::CatchUpOrTakeOver() {
   if (!link_->replica.waiting().origin.empty()) {
     return TakeOver();  // nobody else has written since, and they are to go there
   }
-  if (!options_.writes) {
-    const absl::Status whole = link_->replica.is_of_copied_store()
-                                   ? link_->log->CheckHasNoGap(/*is_copy=*/true)
-                                   : absl::OkStatus();
+  if (options_.writes) {
+    VARVE_ASSIGN_OR_RETURN(const bool follows,
+                           options_.uses_signs && !options_.is_led ? HasOtherWriter() : false);
+    if (!follows) return TakeOver();
+  }
+  if (link_->replica.is_of_copied_store()) {
+    const absl::Status whole = link_->log->CheckHasNoGap(/*is_copy=*/true);
     if (!whole.ok()) LogWarning(MessageOf(whole));
+  }
+  if (options_.is_led || options_.takes_over_after == absl::InfiniteDuration()) {
     return absl::OkStatus();
   }
-  VARVE_ASSIGN_OR_RETURN(const bool follows,
-                         options_.uses_signs && !options_.is_led ? HasOtherWriter() : false);
-  return follows ? absl::OkStatus() : TakeOver();
+  // It would take the silence of a log without a heartbeat for the writer's death.
+  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::WriterSign> sign, ReadSign(*link_->store));
+  if (!sign.has_value() || sign->leader().empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat(options_.store,
+             " is one lake of a server with --lakes, and fails over with the others; "
+             "serve them all, or leave out --take-over-after"));
 }
 
 absl::StatusOr<bool> CatalogCopy::HasOtherWriter() {

@@ -60,7 +60,8 @@ absl::StatusOr<CopyState> ReadCopyState(const std::string& directory) {
                          RowStore::Open(directory, {.read_only = true}));
   VARVE_ASSIGN_OR_RETURN(const auto own_uuid, TakeSnapshot(rows).GetDefault(kUuidKey));
   VARVE_ASSIGN_OR_RETURN(const uint64_t reached, SlotReachedBy(rows));
-  return CopyState{.uuid = own_uuid.value_or(""), .slot = reached};
+  VARVE_ASSIGN_OR_RETURN(std::string log, LogFollowedBy(rows));
+  return CopyState{.uuid = own_uuid.value_or(""), .slot = reached, .log = std::move(log)};
 }
 
 std::vector<std::string> FindSetAside(const std::string& directory) {

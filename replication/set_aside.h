@@ -25,7 +25,8 @@ absl::Status SettleAside(const std::string& aside, const Catalog& followed);
 
 struct CopyState {
   std::string uuid;
-  uint64_t slot = 0;  // the next one of its log; 0: it has followed none
+  uint64_t slot = 0;     // the next one of its log; 0: it has followed none
+  std::string log = {};  // its URL
 };
 // Of a catalog that is not open.
 absl::StatusOr<CopyState> ReadCopyState(const std::string& directory);

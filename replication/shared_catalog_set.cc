@@ -354,11 +354,16 @@ absl::Status SharedCatalogSet::OpenKnown(const LakeSchema& schema, const std::st
       SharedCatalog::Exists(UrlOfSchema(options_.store, schema, uuid)).value_or(true)) {
     return opened;
   }
+  const std::string absent = StrCat("schema \"", schema.name, "\" is neither in ", options_.store);
+  if (options_.leaves_log) {
+    return absl::FailedPreconditionError(StrCat(absent, " nor at ",
+                                                schema.PathIn(options_.directory),
+                                                "; a start without --new-log leaves it out"));
+  }
   // Public alone was restored from a checkpoint, to a store of its own.
-  LogWarning(
-      StrCat("schema \"", schema.name, "\" is neither in ", options_.store,
-             " nor here, and is left out; it comes back if a server starts with its catalog at ",
-             schema.PathIn(options_.directory)));
+  LogWarning(StrCat(
+      absent, " nor here, and is left out; it comes back if a server starts with its catalog at ",
+      schema.PathIn(options_.directory)));
   return EditSchemas([&](proto::SharedSchemas* all) {
     auto& list = *all->mutable_schemas();
     list.erase(std::remove_if(list.begin(), list.end(),

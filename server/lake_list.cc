@@ -39,7 +39,7 @@ absl::StatusOr<std::set<std::string>> ReadLakeNames(const CatalogState& state,
 
 bool IsCopyOfDropped(const proto::DroppedLake& dropped, const std::string& uuid, uint64_t slot) {
   const auto& earlier = dropped.earlier_catalogs();
-  return slot > 0 && slot <= dropped.ends().at("") &&
+  return slot <= dropped.ends().at("") &&
          (uuid == dropped.catalog() ||
           std::find(earlier.begin(), earlier.end(), uuid) != earlier.end());
 }

@@ -15,6 +15,7 @@
 #include "objects/store_folder.h"
 #include "replication/set_aside.h"
 #include "server/lake_list.h"
+#include "server/store_move.h"
 #include "store/durable_file.h"
 #include "store/store_health.h"
 
@@ -22,9 +23,6 @@ namespace varve {
 namespace {
 
 constexpr absl::Duration kBetweenAttemptsToFinishDrops = absl::Seconds(5);
-// A file in the folder, from when another server may have written until this one has taken over
-// every lake.
-constexpr std::string_view kCatchingUpFile = ".catching-up";
 
 // So that each log's URL is the store's own and a folder.
 SharedCatalogOptions WithinStore(SharedCatalogOptions options, std::shared_ptr<ObjectStore> store,
@@ -55,7 +53,7 @@ absl::StatusOr<std::unique_ptr<SharedLakes>> SharedLakes::Open(SharedCatalogOpti
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store, options.open_store(options.store));
   std::unique_ptr<SharedLakes> lakes(new SharedLakes(std::move(options), std::move(store)));
   SharedLakes* const self = lakes.get();
-  VARVE_RETURN_IF_ERROR(self->CheckMayLeaveLog());
+  VARVE_ASSIGN_OR_RETURN(const bool moves, BeginMove(self->options_, self->store_.get()));
   const uint64_t slot =
       ReadCopyState(self->DirectoryOf(admin::kUsersFolder)).value_or(CopyState()).slot;
   VARVE_RETURN_IF_ERROR(self->OpenUsers());
@@ -79,7 +77,8 @@ absl::StatusOr<std::unique_ptr<SharedLakes>> SharedLakes::Open(SharedCatalogOpti
   VARVE_RETURN_IF_ERROR(self->group_.Align());
   self->group_.Start(StrCat("the lakes of ", self->options_.store), self->options_.poll,
                      [self] { return self->group_.Align(); });
-  VARVE_RETURN_IF_ERROR(self->CompleteCopies());
+  VARVE_RETURN_IF_ERROR(self->CompleteCopies(moves));
+  if (moves) VARVE_RETURN_IF_ERROR(FinishMove(self->store_.get()));
   self->drops_.Start("removing the logs of dropped lakes", kBetweenAttemptsToFinishDrops, [self] {
     VARVE_ASSIGN_OR_RETURN(const auto names, self->list_->Read());
     absl::Status status;
@@ -221,21 +220,6 @@ LakeSource::News SharedLakes::TakeNews() {
 }
 
 // --- Moving to another store ---
-
-absl::Status SharedLakes::CheckMayLeaveLog() const {
-  const std::string file = DirectoryOf(kCatchingUpFile);
-  std::error_code error;
-  if (!options_.leaves_log || !std::filesystem::exists(file, error)) return absl::OkStatus();
-  SharedCatalogOptions users = options_;
-  StrAppend(&users.store, "/", admin::kUsersFolder);
-  VARVE_ASSIGN_OR_RETURN(const bool has_moved, SharedCatalog::Exists(users));
-  if (has_moved) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      StrCat("the lakes in ", options_.directory,
-             " may lack commits of the old store; make this server its writer, and "
-             "wait for the log line 'has taken over all lakes'. If that store is lost, remove ",
-             file));
-}
 
 absl::Status SharedLakes::NoteCatchingUp() {
   is_catching_up_ = true;

@@ -80,15 +80,14 @@ class SharedLakes : public LakeSource, public SharedCatalogSet::Leader {
  private:
   SharedLakes(SharedCatalogOptions options, std::unique_ptr<ObjectStore> store);
   absl::Status OpenUsers();
-  absl::Status CompleteCopies();
+  absl::Status CompleteCopies(bool moves);
   SharedCatalogOptions OptionsOf(const std::string& name);
   std::string DirectoryOf(std::string_view name) const;
   SharedCatalogSet::Sets OpenSets() const;
   void Tell(std::function<void()> Events::*event);
   bool CanCommit() const;
 
-  // --- Moving to another store, which takes this server's copies for complete ---
-  absl::Status CheckMayLeaveLog() const;
+  // --- For a move to another store, which takes this server's copies for complete ---
   absl::Status NoteCatchingUp();
   absl::Status NoteIfCaughtUp();
 

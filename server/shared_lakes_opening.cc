@@ -41,9 +41,9 @@ bool HasDamagedFiles(const std::string& directory) {
 
 // What fails here fails again in the lake's first visit, which reports it. But a move must not
 // leave a lake behind: other servers would take it for removed.
-absl::Status SharedLakes::CompleteCopies() {
+absl::Status SharedLakes::CompleteCopies(bool moves) {
   // Any lake may lack its log in a new store, or have commits that wait for it.
-  const bool needs_all = options_.leaves_log || options_.commit_lag.has_value();
+  const bool needs_all = moves || options_.leaves_log || options_.commit_lag.has_value();
   const std::set<std::string> folders = FindCatalogsIn(options_.directory);
   std::set<std::string> all = folders;
   const std::vector<std::string> listed = Names();
@@ -58,9 +58,7 @@ absl::Status SharedLakes::CompleteCopies() {
   return RunAllAtOnce(chosen.size(), [&](size_t i) {
     const absl::Status opened = Open(chosen[i], Purpose::kVisit).status();
     if (opened.ok()) Close(chosen[i]);
-    const bool is_left_behind = !opened.ok() && options_.leaves_log && !IsNoSuchDatabase(opened) &&
-                                !SharedCatalogSet::CheckStoreHasAll(OptionsOf(chosen[i])).ok();
-    if (!is_left_behind) return absl::OkStatus();
+    if (opened.ok() || !moves || IsNoSuchDatabase(opened)) return absl::OkStatus();
     return absl::FailedPreconditionError(
         StrCat("the move is incomplete: lake ", chosen[i], ": ", MessageOf(opened),
                ". Repair it, or restore it from the old store, and start with --new-log again "
@@ -261,17 +259,22 @@ absl::Status SharedLakes::DiscardDroppedCopy(const std::string& name) {
   if (!dropped.has_value() || !CheckIsCatalog(directory).ok()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const CopyState copy, ReadCopyState(directory));
   if (!IsCopyOfDropped(*dropped, copy.uuid, copy.slot)) return absl::OkStatus();
+  // A command has detached it from the log, and it may have commits of its own.
+  const bool is_detached = copy.slot == 0;
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const LakeList::Names> names, list_->Read());
+  if (is_detached && names->live.contains(name)) return absl::OkStatus();
   bool has_served = false;
   {
     const MutexLock lock(&mutex_);
     has_served = closed_.erase(name) > 0;
   }
-  if (has_served && CheckHasOnlyCatalogs(directory).ok())
+  if (has_served && !is_detached && CheckHasOnlyCatalogs(directory).ok())
     return RemoveCatalogs(options_.directory, name);
   // Somebody may have put it there, as the last copy.
   VARVE_ASSIGN_OR_RETURN(const std::string aside, varve::SetAside(directory));
   LogWarning(StrCat("lake ", name, " has been dropped; this server's copy is kept in ", aside,
-                    ", which you may remove"));
+                    ", which you may remove. To bring the lake back, restore a checkpoint to ",
+                    OptionsOf(name).store));
   return absl::OkStatus();
 }
 

@@ -1,6 +1,8 @@
 // varve doctor: what a person should know before something goes wrong.
 
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
 #include <iterator>
 
 #include <algorithm>
@@ -56,10 +58,12 @@ HealthCheck CheckDuckDb() {
           loaded.ok() ? "" : "DuckDB cannot attach served lakes without it"};
 }
 
-absl::StatusOr<std::vector<HealthCheck>> AskServer(const DirectoryServer& server) {
-  VARVE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<PostgresConnection> connection,
-      PostgresConnection::Connect(StrCat(server.conninfo, " connect_timeout=5")));
+bool MayAdminister(const std::string& path) {
+  struct stat directory = {};
+  return geteuid() == 0 || (stat(path.c_str(), &directory) == 0 && directory.st_uid == geteuid());
+}
+
+absl::StatusOr<std::vector<HealthCheck>> AskServer(PostgresConnection* connection) {
   VARVE_ASSIGN_OR_RETURN(
       const PostgresResult rows,
       connection->Query("SELECT about, health, found, advice FROM varve.health"));
@@ -80,7 +84,14 @@ std::vector<HealthCheck> CheckServer() {
   const std::optional<DirectoryServer> server =
       path.ok() ? FindDirectoryServer(*path) : std::nullopt;
   if (!server.has_value()) return {};
-  absl::StatusOr<std::vector<HealthCheck>> checks = AskServer(*server);
+  const auto connection =
+      PostgresConnection::Connect(StrCat(server->conninfo, " connect_timeout=5"));
+  if (!connection.ok() && MayAdminister(*path)) {
+    return {{"server", Health::kBad, std::string(MessageOf(connection.status())),
+             "see the server's log"}};
+  }
+  absl::StatusOr<std::vector<HealthCheck>> checks =
+      connection.ok() ? AskServer(connection->get()) : connection.status();
   if (checks.ok()) return *std::move(checks);
   // It may be of an earlier release, or this user may not own the catalog.
   return {{"server", Health::kWatch, StrCat("not checked: ", MessageOf(checks.status())),

@@ -281,29 +281,51 @@ class FaultTest(FleetTest):
         kept = current.rename(self.folder / "CURRENT")
         self.url += "2"
         self.assertRaisesRegex(ChildProcessError, "the move is incomplete: lake y", self.replica, "a", "--new-log")
-        follower = self.replica("b", "--follow")
-        wait(lambda: "lake y: open_failed" in follower.get("/readyz")[1])
+        for flags in [], ["--follow"], ["--new-log"]:
+            self.assertRaisesRegex(ChildProcessError, "start that server with --new-log", self.replica, "b", *flags)
         kept.rename(current)
         self.replica("a", "--new-log")
-        self.assertEqual(self.numbers(follower, "y"), [1])
+        self.assertEqual(self.numbers(self.replica("b", "--follow"), "y"), [1])
 
-    def test_a_move_does_not_leave_a_damaged_schema_or_a_missing_lake_behind(self):
+    def test_a_move_leaves_no_schema_lake_or_users_behind(self):
         server = self.replica("a")
-        self.fill(server, "x", "y")
-        server.sql("CREATE SCHEMA s", lake="x")
-        server.sql("CREATE TABLE s.t (n int); INSERT INTO s.t VALUES (7)", lake="x")
+        self.fill(server, "w", "x", "y")
+        for lake in "wx":
+            server.sql("CREATE SCHEMA s", lake=lake)
+            server.sql("CREATE TABLE s.t (n int); INSERT INTO s.t VALUES (7)", lake=lake)
         wait(lambda: "has taken over all lakes" in server.log())
         server.stop()
         self.url += "2"
-        parts = {"x": self.folder / "a/x/schemas/1.s/rows/CURRENT", "y": self.folder / "a/y"}
-        for lake, part in parts.items():
-            part.rename(self.folder / lake)
-        for lake, part in parts.items():
-            self.assertRaisesRegex(ChildProcessError, f"move is incomplete: lake {lake}", self.replica, "a", "--new-log")
-            (self.folder / lake).rename(part)
+        parts = {"users would stay behind": ".users", "incomplete: lake w": "w/schemas",
+                 "incomplete: lake x": "x/schemas/1.s/rows/CURRENT", "incomplete: lake y": "y"}
+        for error, part in parts.items():
+            (self.folder / "a" / part).rename(self.folder / error)
+        for error, part in parts.items():
+            self.assertRaisesRegex(ChildProcessError, error, self.replica, "a", "--new-log")
+            (self.folder / error).rename(self.folder / "a" / part)
         self.replica("a", "--new-log").stop()
         server = self.replica("b")
-        self.assertEqual((self.numbers(server, "x", "s.t"), self.numbers(server, "y")), ([7], [1]))
+        self.assertEqual([self.numbers(server, lake, "s.t") for lake in "wx"], [[7], [7]])
+        self.assertEqual(self.numbers(server, "y"), [1])
+
+    def test_a_detached_copy_does_not_bring_a_dropped_lake_back(self):
+        first, second = self.replica("a"), self.replica("b")
+        self.fill(first, "x", "y")
+        wait(lambda: "x" in self.names(second) and second.sql("SELECT n FROM t", lake="x") == [(1,)])
+        second.stop()
+        self.must("sql", "-c", "INSERT INTO t VALUES (2)", f"--catalog={self.folder}/b/x")
+        second = self.replica("b")
+        self.assertEqual(varve("doctor", f"--catalog={self.folder}/b/x").returncode, 1)
+        second.stop()
+        self.assertEqual(first.sql("DROP DATABASE x WITH (FORCE)", lake="y"), [])
+        first.stop()
+        self.assertNotIn("x", self.names(self.replica("b")))
+        self.assertEqual(len(list(self.folder.glob("b/x.aside-*"))), 1)
+
+    def test_one_lake_has_no_standby_of_its_own(self):
+        self.fill(self.replica("a"), "x")
+        self.assertRaisesRegex(ChildProcessError, "fails over with the others", self.serve, "--follow",
+                               f"--catalog={self.folder}/solo", f"--store={self.url}/x", "--take-over-after=2s")
 
     def test_the_only_copy_of_a_damaged_schema_stays_at_the_first_upload(self):
         server = self.serve(f"--lakes={self.folder}/a")

@@ -152,6 +152,8 @@ TEST_F(SharedSchemas, AreLeftOutWherePublicAloneWasRestored) {
   std::filesystem::remove_all(dir_ / "store");
   SharedCatalogOptions options = OptionsOf("b", true);
   options.leaves_log = true;
+  EXPECT_EQ(SharedCatalogSet::Open(options).status().code(), absl::StatusCode::kFailedPrecondition);
+  options.leaves_log = false;
   writer = SharedCatalogSet::Open(options).value();
   EXPECT_THAT(Schemas(writer), IsEmpty());
   EXPECT_TRUE(writer->Create(sales_).ok());
