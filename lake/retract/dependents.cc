@@ -10,6 +10,7 @@
 #include "catalog/audit_actions.h"
 #include "catalog/name_index.h"
 #include "catalog/upkeep/path_aliases.h"
+#include "lake/column_rules.h"
 #include "lake/definitions.h"
 #include "relations/inlined_names.h"
 #include "relations/payload_codec.h"
@@ -133,11 +134,25 @@ absl::Status Dependents::ReadAuditLog(const CatalogState& state) {
   });
 }
 
-bool Dependents::MayReturnDeletedRows(const RowEdit& later) const {
+bool Dependents::ReliesOnDeletes(const RowEdit& later) {
+  if (!guarded_.contains(NullsSubject(later.Object().value_or(-1)))) return false;
+  if (undos_.contains(later.csn)) return true;
+  if (!merges_.contains(later.csn)) return false;
+  if (later.relation->id == kColumn) return NarrowsType(later);
   return later.relation->id == kDataFile && !later.before.has_value() &&
-         guarded_.contains(NullsSubject(later.Object().value_or(-1))) &&
-         (undos_.contains(later.csn) ||
-          (merges_.contains(later.csn) && !later.Id("row_id_start").has_value()));
+         !later.Id("row_id_start").has_value();
+}
+
+// Among the versions that merges have ended or begun so far.
+bool Dependents::NarrowsType(const RowEdit& column) {
+  std::map<int64_t, std::string>& types =
+      merged_types_[StrCat(column.Object().value_or(-1), " ", column.Id("column_id").value_or(-1))];
+  types[column.Id("begin_snapshot").value_or(0)] =
+      TextOf(*column.relation, column.row(), "column_type");
+  return std::ranges::adjacent_find(types, [](const auto& earlier, const auto& later) {
+           return earlier.second != later.second &&
+                  !CheckPromotion("", earlier.second, later.second).ok();
+         }) != types.end();
 }
 
 bool Dependents::RelocatesErasedPath(const RowEdit& later) const {
@@ -187,8 +202,8 @@ absl::Status Dependents::Add(const RowEdit& later) {
       Book(StrCat(life, " at ", TurnOfLife(later)), later, LivesGained(later));
     }
   }
-  if (MayReturnDeletedRows(later))
-    guarded_.insert(FileSubject(later.Id("data_file_id").value_or(-1)));
+  // Its row is guarded from now on, so that a retraction of this edit cancels it.
+  if (ReliesOnDeletes(later)) guarded_.insert(SubjectsOf(later).front());
   const Subjects subjects = TouchedBy(later);
   if (!RelocatesErasedPath(later) &&
       std::none_of(subjects.begin(), subjects.end(),

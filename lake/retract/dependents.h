@@ -7,8 +7,8 @@
 //   created, altered or dropped an object   does anything to it, or in it
 //   gave up a name                          takes it
 //   ended or erased something of an object  drops that object
-//   deleted rows                            makes a column of that table NOT NULL, or may
-//                                           bring rows back: an undo, or a merge with old row ids
+//   deleted rows                            makes a column of that table NOT NULL, is an undo in
+//                                           it, or a merge with old row ids or a narrower type
 //   erased a row with a whole path          relocates the lake from around that path
 //
 // So inserts into the same table do not. Nor does what has been retracted itself: versions are
@@ -18,6 +18,8 @@
 // lake/retract/.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -49,7 +51,8 @@ class Dependents {
   std::set<Csn> Commits() const;
 
  private:
-  bool MayReturnDeletedRows(const RowEdit& later) const;
+  bool ReliesOnDeletes(const RowEdit& later);
+  bool NarrowsType(const RowEdit& column);
   bool RelocatesErasedPath(const RowEdit& later) const;
   absl::Status Count(const RowEdit& edit, const Row& version, int change);
   void Book(std::string what, const RowEdit& edit, int change);
@@ -61,7 +64,8 @@ class Dependents {
   absl::flat_hash_set<std::string> guarded_;
   absl::flat_hash_set<Csn> undos_;
   absl::flat_hash_set<Csn> merges_;
-  std::vector<std::string> erased_paths_;              // the whole ones
+  std::map<std::string, std::map<int64_t, std::string>> merged_types_;  // by column and begin
+  std::vector<std::string> erased_paths_;                               // the whole ones
   absl::flat_hash_map<std::string, Balance> changed_;  // by all that a version is, or a life
 };
 

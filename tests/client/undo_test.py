@@ -217,6 +217,39 @@ class UndoTest(MergeCase):
                     self.varve("retract", str(before + 1), *on_branch)
                 self.assertEqual(self.rows(), rows)
 
+    def test_a_delete_that_an_undo_relies_on_is_not_retracted(self):
+        for rows, how in itertools.product((3, 30), ("restore", "narrowing", "merged narrowing", "unmerge")):
+            with self.subTest(how, rows=rows):
+                self.start("CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 30))
+                if how == "unmerge":
+                    self.branch("b")
+                    self.on("b", insert("t", 100, rows))
+                    self.varve("merge", "b")
+                else:
+                    self.on("m", "ALTER TABLE t ALTER i TYPE BIGINT;" * ("narrowing" in how) + insert("t", 100, rows))
+                self.on("m", f"DELETE FROM t WHERE i >= {101 if how == 'unmerge' else 100}")
+                delete = self.head("m")
+                if how == "restore":
+                    self.on("m", insert("t", 200, 2))
+                if how == "unmerge":
+                    self.varve("unmerge", "b")
+                elif how == "merged narrowing":
+                    self.varve("branch", "create", "c")
+                    self.varve("restore", "t", "--to=2", "--ref=c")
+                    self.varve("merge", "c")
+                else:
+                    self.varve("restore", "t", "--to=2")
+                self.assertRaisesRegex(CommandError, "depends on it", self.varve, "retract", str(delete))
+                self.assertEqual(self.on("m", "SELECT count(i + 1) FROM t"), [(30,)])
+
+    def test_a_delete_is_retracted_after_the_restore_that_relies_on_it(self):
+        self.start("CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 30) + insert("t", 100, 30)
+                   + "DELETE FROM t WHERE i >= 100;" + insert("t", 200, 2))
+        self.varve("restore", "t", "--to=2")
+        for snapshot in "6", "4":
+            self.varve("retract", snapshot)
+        self.assertEqual(self.on("m", "SELECT count(i + 1) FROM t"), [(62,)])
+
     def test_an_unmerge_brings_back_a_schema_whose_name_was_written_otherwise(self):
         self.diverge("", 'DROP SCHEMA s CASCADE; CREATE SCHEMA "S"; CREATE TABLE s.other(i INT)',
                      "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
