@@ -195,6 +195,12 @@ absl::Status StampLineage(CatalogOrigin origin, RowStore* store) {
   return WriteLineage(lineage, store);
 }
 
+absl::StatusOr<bool> IsFreshCopy(const std::shared_ptr<RowStore>& store) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<proto::Lineage> stored,
+                         StoredLineage(TakeSnapshot(store)));
+  return stored.has_value() && stored->home().empty();
+}
+
 absl::Status StampFormerLog(const std::string& url, const std::shared_ptr<RowStore>& store) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const CatalogState> state, ReadState(store));
   VARVE_ASSIGN_OR_RETURN(const std::optional<proto::Lineage> stored, StoredLineage(*state));

@@ -36,6 +36,8 @@ void PutLineage(const proto::Lineage& lineage, Commit* commit);
 
 enum class CatalogOrigin : uint8_t { kNewLake, kImport, kBackup };
 absl::Status StampLineage(CatalogOrigin origin, RowStore* store);
+// Whether it has not been served since it was restored or imported.
+absl::StatusOr<bool> IsFreshCopy(const std::shared_ptr<RowStore>& store);
 // For a base of the log at `url` that is found in another. Only one of an earlier release needs it.
 absl::Status StampFormerLog(const std::string& url, const std::shared_ptr<RowStore>& store);
 // Saves the lineage that the store has in its directory. With `log_url`, that becomes its home.

@@ -38,6 +38,19 @@ absl::Status RenameIfThere(const std::string& from, const std::string& to) {
              : absl::OkStatus();
 }
 
+// A former writer does not know what its successor has committed. The old store may be lost, and a
+// restored backup is behind on purpose.
+absl::Status CheckIsNotBehind(const std::shared_ptr<RowStore>& rows, const std::string& followed) {
+  VARVE_ASSIGN_OR_RETURN(const bool is_backup, IsFreshCopy(rows));
+  if (followed.empty() || is_backup) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const uint64_t slot, SlotReachedBy(rows));
+  const absl::StatusOr<std::unique_ptr<ObjectStore>> old = OpenObjectStore(followed);
+  if (!old.ok() || !HasLogGrown(old->get(), slot).value_or(false)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat(followed, " has entries that ", rows->path(),
+             " lacks; move with the last writer, or first start this server with the old store"));
+}
+
 }  // namespace
 
 // --- Opening ---
@@ -122,6 +135,7 @@ absl::Status CatalogCopy::BeginLog() {
         "there is no lake at ", options_.store, ", and ", options_.directory, " has followed ",
         followed, "; check the URL and the endpoint, or give --new-log to move the lake there"));
   }
+  if (followed != link_->store->url()) VARVE_RETURN_IF_ERROR(CheckIsNotBehind(row_store, followed));
   VARVE_RETURN_IF_ERROR(link_->replica.waiting_commits().Forget(row_store.get()));
   VARVE_RETURN_IF_ERROR(SettleLineage(row_store, link_->store->url()));
   VARVE_RETURN_IF_ERROR(OpenCatalog(std::move(row_store)));

@@ -34,6 +34,7 @@ constexpr absl::Duration kBriefly = absl::Seconds(5);
 // The names of so many slots differ only in their last digits, and fill one page of a listing.
 constexpr uint64_t kSlotsPerListing = 1'000;
 constexpr size_t kDigitsPerListing = 3;
+constexpr size_t kDigitsOfSlot = 20;
 
 Persistence PersistenceOf(const SharedLogOptions& options, absl::Duration patience) {
   return {.patience = patience, .pause = options.pause, .gives_up = options.gives_up};
@@ -41,8 +42,9 @@ Persistence PersistenceOf(const SharedLogOptions& options, absl::Duration patien
 
 std::optional<uint64_t> SlotOf(std::string_view name, std::string_view folder) {
   const std::string_view rest = name.substr(std::min(folder.size(), name.size()));
-  return name.starts_with(folder) ? ParseNumber<uint64_t>(rest.substr(0, rest.find_first_of("-/")))
-                                  : std::nullopt;
+  const std::string_view digits = rest.substr(0, rest.find_first_of("-/"));
+  return name.starts_with(folder) && digits.size() == kDigitsOfSlot ? ParseNumber<uint64_t>(digits)
+                                                                    : std::nullopt;
 }
 
 std::string BaseName(const LogPosition& position) {
@@ -180,6 +182,13 @@ class SharedLog::Reader {
 
 std::string SlotName(std::string_view folder, uint64_t slot) {
   return StrCat(folder, std::string_view(absl::StrFormat("%020d", slot)));
+}
+
+absl::StatusOr<bool> HasLogGrown(ObjectStore* store, uint64_t slot) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> head,
+                         store->Get(SlotName(kLogFolder, slot), kHeadBytes));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> bases, store->List(kBase));
+  return head.has_value() || (!bases.empty() && SlotOf(bases.back(), kBase) > slot);
 }
 
 absl::StatusOr<bool> SharedLog::Exists() {
@@ -665,7 +674,10 @@ absl::StatusOr<uint64_t> SharedLog::CleanUp() {
 absl::Status RemoveLog(ObjectStore* store, uint64_t last_slot) {
   for (const std::string_view folder : {kBase, kFilesFolder, kLogFolder}) {
     VARVE_ASSIGN_OR_RETURN(std::vector<std::string> names, store->List(folder));
-    std::erase_if(names, [&](const std::string& name) { return SlotOf(name, folder) > last_slot; });
+    std::erase_if(names, [&](const std::string& name) {
+      const std::optional<uint64_t> slot = SlotOf(name, folder);  // none: it is not the log's
+      return !slot.has_value() || *slot > last_slot;
+    });
     const auto remove = [&](size_t i) {
       return folder == kLogFolder ? RemoveDataEntry(store, names[i]).status()
                                   : store->Delete(names[i]);

@@ -264,4 +264,7 @@ inline constexpr std::string_view kLogFolder = "log/";
 // "log/00000000000000000017"
 std::string SlotName(std::string_view folder, uint64_t slot);
 
+// Whether a copy that stands at this slot lacks entries.
+absl::StatusOr<bool> HasLogGrown(ObjectStore* store, uint64_t slot);
+
 }  // namespace varve

@@ -51,26 +51,27 @@ absl::Status CheckHasUsers(const std::string& folder) {
 
 absl::StatusOr<bool> BeginMove(const SharedCatalogOptions& options, ObjectStore* store) {
   assert(store != nullptr);
-  const std::string home = HomeOf(options.directory);
-  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> mover, store->Get(kMovingObject));
-  // A restarted container has another host name, but has the lakes.
-  const bool resumes =
-      mover == home || (options.leaves_log && !FindCatalogsIn(options.directory).empty());
-  if (mover.has_value() && !resumes) {
-    return absl::FailedPreconditionError(
-        StrCat("the move of the lakes in ", *mover, " to ", options.store,
-               " is incomplete; start that server with --new-log first. If it is lost, delete ",
-               options.store, "/", kMovingObject));
-  }
-  if (mover.has_value() || !options.leaves_log || !options.writes) return mover.has_value();
   SharedCatalogOptions users = options;
   StrAppend(&users.store, "/", admin::kUsersFolder);
-  VARVE_ASSIGN_OR_RETURN(const bool has_moved, SharedCatalog::Exists(users));
-  if (has_moved) return false;
-  VARVE_RETURN_IF_ERROR(CheckHasCaughtUp(options.directory));
-  VARVE_RETURN_IF_ERROR(CheckHasUsers(options.directory));
-  VARVE_RETURN_IF_ERROR(store->Put(kMovingObject, home));
-  return true;
+  const std::string home = HomeOf(options.directory);
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> mover, store->Get(kMovingObject));
+  if (!mover.has_value() && (!options.leaves_log || !options.writes)) return false;
+  VARVE_ASSIGN_OR_RETURN(const bool has_list, SharedCatalog::Exists(users));
+  if (!has_list && options.leaves_log) {
+    VARVE_RETURN_IF_ERROR(CheckHasCaughtUp(options.directory));
+    VARVE_RETURN_IF_ERROR(CheckHasUsers(options.directory));
+    VARVE_RETURN_IF_ERROR(store->Put(kMovingObject, home));
+    return true;
+  }
+  if (!mover.has_value()) return false;
+  // A restarted container has another host name, but its users follow this store.
+  const std::string own_users = StrCat(options.directory, "/", admin::kUsersFolder);
+  if (mover == home || ReadCopyState(own_users).value_or(CopyState()).log == users.store)
+    return true;
+  return absl::FailedPreconditionError(
+      StrCat("the move of the lakes in ", *mover, " to ", options.store,
+             " is incomplete; start that server with --new-log first. If it is lost, delete ",
+             options.store, "/", kMovingObject));
 }
 
 absl::Status FinishMove(ObjectStore* store) {

@@ -13,6 +13,7 @@
 #include "admin/file_keepers.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/catalog_set.h"
 #include "catalog/catalog_state.h"
 #include "lake/inspect/health.h"
 #include "lake/retract/abandonment_report.h"
@@ -183,6 +184,10 @@ std::vector<HealthCheck> CheckCatalog() {
                       StrCat("not checked: ", MessageOf(ownership.status())), ""});
   } else if (ownership->has_value()) {
     checks.push_back(**ownership);
+  }
+  for (const LakeSchema& schema : SchemasIn((*catalog)->path())) {
+    checks.push_back({"metadata schema", Health::kWatch, StrCat("not checked: ", schema.name),
+                      StrCat("varve doctor --catalog=", schema.PathIn((*catalog)->path()))});
   }
   CheckUsers(catalog, &checks);
   CheckUsersOfFolder((*catalog)->path(), &checks);

@@ -308,6 +308,29 @@ class FaultTest(FleetTest):
         self.assertEqual([self.numbers(server, lake, "s.t") for lake in "wx"], [[7], [7]])
         self.assertEqual(self.numbers(server, "y"), [1])
 
+    def test_a_former_writer_does_not_move_without_the_commits_of_its_successor(self):
+        first = self.replica("a")
+        self.fill(first, "x")
+        wait(lambda: "has taken over all lakes" in first.log())
+        first.stop()
+        second = self.replica("b")
+        self.assertEqual(second.sql("INSERT INTO t VALUES (2)", lake="x"), [])
+        wait(lambda: "has taken over all lakes" in second.log())
+        second.stop()
+        self.url += "2"
+        self.assertRaisesRegex(ChildProcessError, "move with the last writer", self.replica, "a", "--new-log")
+        self.assertEqual(self.numbers(self.replica("b", "--new-log"), "x"), [1, 2])
+
+    def test_a_drop_leaves_other_files_beside_the_log(self):
+        server = self.replica("a")
+        self.fill(server, "x", "y")
+        files = [self.store / "x" / folder / "1/a.parquet" for folder in ("log", "base", "file")]
+        for file in files:
+            file.parent.mkdir()
+            file.write_text("rows")
+        self.assertEqual(server.sql("DROP DATABASE x WITH (FORCE)", lake="y"), [])
+        self.assertEqual([file.read_text() for file in files], ["rows"] * 3)
+
     def test_a_detached_copy_does_not_bring_a_dropped_lake_back(self):
         first, second = self.replica("a"), self.replica("b")
         self.fill(first, "x", "y")
