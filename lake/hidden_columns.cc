@@ -47,7 +47,8 @@ absl::StatusOr<bool> HiddenColumns::IsHeldBy(int64_t file, int64_t column) const
 
 absl::StatusOr<bool> HiddenColumns::IsHiddenBy(int64_t file, SnapshotId begin,
                                                int64_t column) const {
-  return IsShown(column, begin) ? false : IsHeldBy(file, column);
+  // A file from before its table is another fault.
+  return IsShown(column, begin) || ShownAt(begin).empty() ? false : IsHeldBy(file, column);
 }
 
 absl::StatusOr<std::set<int64_t>> HiddenColumns::FindLiveFilesHiding(

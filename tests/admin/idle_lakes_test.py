@@ -200,6 +200,7 @@ class ReplicationTest(FleetTest):
 
     def test_a_process_is_alive_before_it_is_ready(self):
         first = self.replica("a")
+        wait((self.store / ".users/writer").exists, "a heartbeat, for which the next server waits")
         first.kill()
         with ThreadPoolExecutor() as pool:
             starting = pool.submit(self.replica, "b", f"--http={first.http}")

@@ -1,8 +1,10 @@
 // Operations on data files, delete files and inlined rows.
 #include <algorithm>
+#include <set>
 #include <string_view>
 
 #include "base/strings.h"
+#include "lake/hidden_columns.h"
 #include "tests/lake/lake_values.h"
 #include "tests/lake/random_lake.h"
 
@@ -410,6 +412,14 @@ RandomLake::Operation RandomLake::DrawFlush(int64_t table) {
     return std::nullopt;
   }
   o.files = {RandomFile(table, static_cast<int64_t>(o.versions.size()), true)};
+  // A sound file holds no column that began after its first row (lake/hidden_columns.h).
+  const SnapshotId first =
+      std::ranges::min(o.versions, {}, [](const auto& one) { return one.begin; }).begin;
+  const CommitView lake(transaction_->base().state());
+  const std::set<int64_t> shown =
+      HiddenColumns::Read(&lake, CommitView::Side::kBefore, table)->ShownAt(first);
+  std::erase_if(o.files[0].columns,
+                [&](const auto& column) { return !shown.contains(column.column_id); });
   if (const size_t keys = ReadOf(kPartitionColumn, table).size(); keys > 0 && OneIn(2)) {
     o.files[0].partition_values.assign(keys, "p");
   }

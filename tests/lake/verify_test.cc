@@ -61,6 +61,7 @@ TEST(VerifyRules, EveryRuleIsBrokenBySomeTest) {
                                      "file-outside-statistics"});
   broken.insert("file-missing");        // by tests/server/file_safety_test.cc
   broken.insert("bound-misread");       // by tests/client/commit_path_test.py
+  broken.insert("hidden-column");       // by tests/client/hidden_column_test.py
   broken.insert("tag-has-later-rows");  // by tests/compat/stored_test.py
   for (const RuleInfo& info : AllRules()) {
     EXPECT_TRUE(broken.contains(std::string(info.name))) << info.name;
