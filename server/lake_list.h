@@ -18,6 +18,8 @@
 
 namespace varve {
 
+class Commit;
+
 // Whether a catalog that stands at this slot is a copy of the dropped lake, or of an earlier one.
 bool IsCopyOfDropped(const proto::DroppedLake& dropped, const std::string& uuid, uint64_t slot);
 

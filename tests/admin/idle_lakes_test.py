@@ -409,7 +409,8 @@ class FaultTest(FleetTest):
             self.must("checkpoint", "create", self.folder / name, f"--catalog={self.folder / path}")
         self.assertEqual(server.sql("DROP DATABASE x WITH (FORCE)", lake="other"), [])
         printed = varve("checkpoint", "restore", self.folder / "public", f"--to={self.url}/x").stderr
-        self.assertIn("NAME-UUID", varve("checkpoint", "restore", self.folder / "s", f"--to={self.url}/x/schemas/1.s").stderr)
+        refused = varve("checkpoint", "restore", self.folder / "s", f"--to={self.url}/x/schemas/1.s")
+        self.assertIn("NAME-UUID", refused.stderr)
         self.must("checkpoint", "restore", self.folder / "s", "--to=" + re.search(r"--catalog=(\S+)", printed)[1])
         self.assertEqual(self.numbers(server, "x", "s.t"), [7])
 
