@@ -5,6 +5,7 @@
 #include <gflags/gflags.h>
 
 #include <cstdio>
+#include <set>
 
 #include "base/spawn.h"
 #include "base/status.h"
@@ -14,7 +15,9 @@
 #include "catalog/commit_view.h"
 #include "interchange/csv/csv_target.h"
 #include "lake/hidden_columns.h"
+#include "lake/protect/bucket_rows.h"
 #include "maintenance/delete_lister.h"
+#include "relations/row_reader.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/progress.h"
@@ -37,6 +40,21 @@ absl::Status WarnOfHiddenColumns(const ReadView& view) {
                  ShownName(table.name).c_str());
   }
   return absl::OkStatus();
+}
+
+// Only this server lists their files under every bucket.
+absl::Status WarnOfBuckets(Catalog* catalog, const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> tables,
+                         FindTablesOutsideBuckets(RowTransaction(catalog)));
+  return ForEachRow(view, kTable, {"table_id", "table_name"}, {}, [&](const RowReader& row) {
+    if (!tables.contains(row.Int(0))) return;
+    std::fprintf(
+        stderr,
+        "warning: through the export, DuckDB's filters miss the rows of table %s that are older "
+        "than its buckets; first copy its rows into an empty partitioned table "
+        "(bucket-over-rows)\n",
+        ShownName(row.Text(1)).c_str());
+  });
 }
 
 absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/) {
@@ -92,6 +110,7 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
                  StrCat(summary->first_safe_to_flush).c_str(), summary->flush_obstacle.c_str());
   }
   VARVE_RETURN_IF_ERROR(WarnOfHiddenColumns(view));
+  VARVE_RETURN_IF_ERROR(WarnOfBuckets(catalog.get(), view));
   // A clone cleans up only in its own data path.
   if (const size_t refs = view.state()->refs->size(); refs > 0 && FLAGS_data_path.empty()) {
     std::fprintf(stderr,

@@ -106,7 +106,42 @@ bool IsOutsideBuckets(const BucketKeys& keys, int64_t partitioning, SnapshotInte
   });
 }
 
+absl::StatusOr<std::vector<int64_t>> FindFilesOutsideBuckets(const RowTransaction& rows,
+                                                             int64_t table, int64_t key_index) {
+  VARVE_ASSIGN_OR_RETURN(const BucketKeys keys, ReadBucketKeys(rows, table, key_index));
+  std::vector<int64_t> files;
+  if (keys.empty()) return files;
+  VARVE_RETURN_IF_ERROR(ForEachRow(
+      rows, rows.directory()->FindById(kDataFile), {"data_file_id", "partition_id"},
+      {.rows = ScanRows::kRetainedVersions, .key_prefix = {Datum::Int64(table)}},
+      [&](const RowReader& file) {
+        if (IsOutsideBuckets(keys, file.Int(1, -1), {.begin = file.begin(), .end = file.end()})) {
+          files.push_back(file.Int(0));
+        }
+      }));
+  return files;
+}
+
 }  // namespace
+
+absl::StatusOr<std::set<int64_t>> FindTablesOutsideBuckets(const RowTransaction& rows) {
+  std::set<std::pair<int64_t, int64_t>> keys;
+  VARVE_RETURN_IF_ERROR(ForEachRow(rows, rows.directory()->FindById(kPartitionColumn),
+                                   {"table_id", "partition_key_index", "transform"},
+                                   {.rows = ScanRows::kAllVersions}, [&](const RowReader& row) {
+                                     const auto transform = PartitionTransform::Parse(row.Text(2));
+                                     if (transform.has_value() &&
+                                         transform->kind == PartitionTransform::Kind::kBucket) {
+                                       keys.emplace(row.Int(0, -1), row.Int(1, -1));
+                                     }
+                                   }));
+  std::set<int64_t> tables;
+  for (const auto& [table, key_index] : keys) {
+    VARVE_ASSIGN_OR_RETURN(const auto files, FindFilesOutsideBuckets(rows, table, key_index));
+    if (!files.empty()) tables.insert(table);
+  }
+  return tables;
+}
 
 bool LooksUpPartition(const RelationSchema& relation, const ScanOptions& options) {
   assert(relation.id == kFilePartitionValue);
@@ -125,18 +160,9 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> BucketRows(const RowTransaction& ro
   }
   const Datum table = row[*relation->columns.Find("table_id")];
   const Datum key_index = row[*relation->columns.Find("partition_key_index")];
-  VARVE_ASSIGN_OR_RETURN(const BucketKeys keys,
-                         ReadBucketKeys(rows, table.int64_value(), key_index.int64_value()));
-  if (keys.empty()) return nullptr;
-
-  std::vector<int64_t> files;
-  VARVE_RETURN_IF_ERROR(ForEachRow(
-      rows, rows.directory()->FindById(kDataFile), {"data_file_id", "partition_id"},
-      {.rows = ScanRows::kRetainedVersions, .key_prefix = {table}}, [&](const RowReader& file) {
-        if (IsOutsideBuckets(keys, file.Int(1, -1), {.begin = file.begin(), .end = file.end()})) {
-          files.push_back(file.Int(0));
-        }
-      }));
+  VARVE_ASSIGN_OR_RETURN(
+      std::vector<int64_t> files,
+      FindFilesOutsideBuckets(rows, table.int64_value(), key_index.int64_value()));
   if (files.empty()) return nullptr;
   const size_t count = files.size();
   return std::make_unique<ComputedRows>(

@@ -9,7 +9,9 @@
 // Thread-safety: as the transaction.
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <set>
 
 #include "absl/status/statusor.h"
 #include "catalog/overlay_scan.h"
@@ -18,6 +20,9 @@
 #include "relations/scan.h"
 
 namespace varve {
+
+// The tables that have such files.
+absl::StatusOr<std::set<int64_t>> FindTablesOutsideBuckets(const RowTransaction& rows);
 
 // Whether a scan of ducklake_file_partition_value names a table, a partition key and values of it.
 // Other queries, dumps, UPDATE and DELETE never meet the computed rows.

@@ -79,6 +79,13 @@ class ExportTest(unittest.TestCase):
         self.export()
         self.assert_bounds_survive_an_insert("TIMESTAMPTZ '2030-01-01'")
 
+    def test_a_table_whose_rows_are_older_than_its_buckets_is_named(self):
+        rows, buckets = "INSERT INTO {0} FROM range(40);", "ALTER TABLE {0} SET PARTITIONED BY (bucket(4, i));"
+        for table, steps in ("late", rows + buckets), ("early", buckets + rows):
+            self.duck.sql(f"CREATE TABLE {table} (i INT);" + steps.format(table))
+        self.assertEqual(re.findall(r'table "(\w+)".*bucket-over-rows', self.export()), ["late"])
+        self.assertEqual(self.duck.sql("FROM exported.early WHERE i = 7"), [(7,)])
+
     def overtake_a_delete(self):
         self.duck.sql(TABLE + "BEGIN; DELETE FROM t WHERE i < 45")
         self.server.attach().sql("CREATE TABLE other (i INT)")
