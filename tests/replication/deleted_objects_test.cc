@@ -21,41 +21,44 @@ class DeletedObjects : public Processes {
   std::string PathInStore(std::string_view name) { return StrCat(dir_ / "store", "/", name); }
 };
 
-TEST_F(DeletedObjects, NobodyTakesOverInAGap) {
-  CopyNewCatalog(dir_ / "a");
-  const Process writer = Start("a", true);
-  const Process follower = Start("b", false);
-  const std::string entry = PathInStore(SlotName(kLogFolder, writer->status().slot));
-  ASSERT_TRUE(CommitWord(*writer->catalog(), "one").ok());
-  ASSERT_TRUE(CommitWord(*writer->catalog(), "two").ok());
-  std::filesystem::rename(entry, dir_ / "entry");
+// The first of two commits is missing from the log, and the follower has seen neither.
+class DeletedEntry : public DeletedObjects {
+ protected:
+  void SetUp() override {
+    DeletedObjects::SetUp();
+    CopyNewCatalog(dir_ / "a");
+    writer_ = Start("a", true);
+    follower_ = Start("b", false);
+    entry_ = PathInStore(SlotName(kLogFolder, writer_->status().slot));
+    ASSERT_TRUE(CommitWord(*writer_->catalog(), "one").ok());
+    ASSERT_TRUE(CommitWord(*writer_->catalog(), "two").ok());
+    std::filesystem::rename(entry_, dir_ / "entry");
+  }
 
-  const absl::Status refused = follower->Promote();
+  Process writer_;
+  Process follower_;
+  std::string entry_;
+};
+
+TEST_F(DeletedEntry, NobodyTakesOverInAGap) {
+  const absl::Status refused = follower_->Promote();
   EXPECT_EQ(refused.code(), absl::StatusCode::kDataLoss);
   EXPECT_THAT(std::string(MessageOf(refused)), ::testing::HasSubstr("has later entries"));
-  EXPECT_FALSE(std::filesystem::exists(entry));
+  EXPECT_FALSE(std::filesystem::exists(entry_));
 
-  std::filesystem::rename(dir_ / "entry", entry);
-  ASSERT_TRUE(follower->Promote().ok());
-  EXPECT_EQ(WordsIn(*follower->catalog()), "one two ");
+  std::filesystem::rename(dir_ / "entry", entry_);
+  ASSERT_TRUE(follower_->Promote().ok());
+  EXPECT_EQ(WordsIn(*follower_->catalog()), "one two ");
 }
 
-TEST_F(DeletedObjects, NoReaderTakesAGapForTheEnd) {
-  CopyNewCatalog(dir_ / "a");
-  const Process writer = Start("a", true);
-  const Process follower = Start("b", false);
-  const std::string entry = PathInStore(SlotName(kLogFolder, writer->status().slot));
-  ASSERT_TRUE(CommitWord(*writer->catalog(), "one").ok());
-  ASSERT_TRUE(CommitWord(*writer->catalog(), "two").ok());
-  std::filesystem::rename(entry, dir_ / "entry");
-
-  EXPECT_EQ(follower->WaitFor({}, absl::Seconds(1)).code(), absl::StatusCode::kDataLoss);
+TEST_F(DeletedEntry, NoReaderTakesAGapForTheEnd) {
+  EXPECT_EQ(follower_->WaitFor({}, absl::Seconds(1)).code(), absl::StatusCode::kDataLoss);
   EXPECT_EQ(SharedCatalog::OpenOnce(OptionsOf("c", false)).status().code(),
             absl::StatusCode::kDataLoss);
 
-  std::filesystem::rename(dir_ / "entry", entry);
-  ASSERT_TRUE(follower->WaitFor({}, absl::Seconds(1)).ok());
-  EXPECT_EQ(WordsIn(*follower->catalog()), "one two ");
+  std::filesystem::rename(dir_ / "entry", entry_);
+  ASSERT_TRUE(follower_->WaitFor({}, absl::Seconds(1)).ok());
+  EXPECT_EQ(WordsIn(*follower_->catalog()), "one two ");
 }
 
 class DeletedFolder : public DeletedObjects, public ::testing::WithParamInterface<const char*> {};
