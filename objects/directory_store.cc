@@ -1,9 +1,12 @@
 #include "objects/directory_store.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
+#include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 #include <utility>
 
@@ -21,6 +24,14 @@ constexpr std::string_view kWorking = ".writing-";
 
 absl::Status Failed(std::string_view what, const std::string& path, const std::error_code& error) {
   return absl::UnavailableError(StrCat(what, " ", path, ": ", error.message()));
+}
+
+std::error_code LastError() {
+  return {errno, std::generic_category()};
+}
+
+bool IsAbsence(const std::error_code& error) {
+  return error == std::errc::no_such_file_or_directory || error == std::errc::not_a_directory;
 }
 
 std::string FolderOf(const std::string& path) {
@@ -67,35 +78,31 @@ class DirectoryStore : public ObjectStore {
   }
 
   absl::StatusOr<std::optional<std::string>> Get(std::string_view name, uint64_t most) override {
-    const std::string path = PathOf(name);
-    std::ifstream file(path, std::ios::binary | std::ios::ate);
-    std::error_code error;
-    if (!file && !fs::exists(path, error) && !error) {
-      VARVE_RETURN_IF_ERROR(CheckIsMounted());
-      return std::nullopt;
-    }
-    std::string bytes(file ? std::min(static_cast<uint64_t>(file.tellg()), most) : 0, '\0');
-    file.seekg(0);
-    file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-    return file ? absl::StatusOr<std::optional<std::string>>(std::move(bytes))
-                : absl::UnavailableError(StrCat("reading ", path, " failed"));
+    return GetRange(name, 0, most);
   }
 
   absl::StatusOr<std::optional<std::string>> GetRange(std::string_view name, uint64_t offset,
                                                       uint64_t size) override {
     const std::string path = PathOf(name);
-    std::ifstream file(path, std::ios::binary | std::ios::ate);
-    std::error_code error;
-    if (!file && !fs::exists(path, error) && !error) {
+    // Only the error of opening it says that it is absent: the next moment it may exist.
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"),
+                                                               std::fclose);
+    if (file == nullptr) {
+      const std::error_code error = LastError();
+      if (!IsAbsence(error)) return Failed("reading", path, error);
       VARVE_RETURN_IF_ERROR(CheckIsMounted());
       return std::nullopt;
     }
-    const uint64_t end = file ? static_cast<uint64_t>(file.tellg()) : 0;
+    struct stat facts {};
+    if (::fstat(::fileno(file.get()), &facts) != 0) return Failed("reading", path, LastError());
+    const auto end = static_cast<uint64_t>(facts.st_size);
     std::string bytes(offset < end ? std::min(size, end - offset) : 0, '\0');
-    file.seekg(static_cast<std::streamoff>(std::min(offset, end)));
-    file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-    return file ? absl::StatusOr<std::optional<std::string>>(std::move(bytes))
-                : absl::UnavailableError(StrCat("reading ", path, " failed"));
+    errno = EIO;  // a short read sets none
+    if (::fseeko(file.get(), static_cast<off_t>(std::min(offset, end)), SEEK_SET) != 0 ||
+        std::fread(bytes.data(), 1, bytes.size(), file.get()) != bytes.size()) {
+      return Failed("reading", path, LastError());
+    }
+    return bytes;
   }
 
   absl::StatusOr<std::vector<std::string>> List(std::string_view prefix) override {
@@ -135,7 +142,10 @@ class DirectoryStore : public ObjectStore {
   absl::Status Download(std::string_view name, const std::string& file) override {
     const std::string path = PathOf(name);
     std::error_code error;
-    if (fs::exists(path, error) || error) return CopyDurably(path, file);
+    if (fs::exists(path, error) || error) {
+      const absl::Status copied = CopyDurably(path, file);
+      if (copied.ok() || fs::exists(path, error) || error) return copied;  // else just deleted
+    }
     VARVE_RETURN_IF_ERROR(CheckIsMounted());
     return absl::NotFoundError(StrCat("there is no ", url_, "/", name));
   }
@@ -148,9 +158,7 @@ class DirectoryStore : public ObjectStore {
   absl::Status CheckIsMounted() {
     std::error_code error;
     fs::directory_iterator entry(directory_, error);
-    const bool is_gone =
-        error == std::errc::no_such_file_or_directory || error == std::errc::not_a_directory;
-    if (error && !is_gone) return absl::OkStatus();
+    if (error && !IsAbsence(error)) return absl::OkStatus();
     const bool is_empty = entry == fs::directory_iterator();
     for (; !has_had_folders_ && entry != fs::directory_iterator(); entry.increment(error)) {
       if (entry->is_directory(error)) has_had_folders_ = true;

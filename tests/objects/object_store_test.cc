@@ -123,6 +123,19 @@ TEST_P(Stores, OfManyAtOnceOneCreates) {
   }
 }
 
+TEST_P(Stores, AnObjectThatIsBeingCreatedIsAbsentOrWhole) {
+  const int rounds = GetParam() == Tried::kDirectory ? 300 : 5;
+  for (int round = 0; round < rounds; ++round) {
+    const std::string name = StrCat("race/", round);
+    std::thread writer([&] { EXPECT_TRUE(*store_->Create(name, "whole")); });
+    absl::StatusOr<std::optional<std::string>> read = std::nullopt;
+    while (read.ok() && !read->has_value()) read = store_->Get(name);
+    writer.join();
+    ASSERT_TRUE(read.ok()) << read.status();
+    ASSERT_EQ(*read, "whole");
+  }
+}
+
 TEST_P(Stores, ReplaceListAndDelete) {
   for (const std::string_view name : {"log/3", "log/1", "log/2", "base/1", "log/5", "log/4"}) {
     ASSERT_TRUE(store_->Put(name, "a").ok());
