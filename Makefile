@@ -124,8 +124,8 @@ test-slow: client packages
 	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh release --label-regex slow
 
 # The modules of tests/client that make test does not run in full; with another client than the default, all.
-# The quick start chooses its own clients.
-CLIENT_TESTS := $(filter-out quick_start_test,$(sort $(basename $(notdir $(wildcard tests/client/*_test.py)))))
+# Two modules choose their own clients.
+CLIENT_TESTS := $(filter-out quick_start_test oldest_client_test,$(sort $(basename $(notdir $(wildcard tests/client/*_test.py)))))
 ifeq ($(CLIENT_SHELL),$(call installed_client,$(DEFAULT_CLIENT)))
 CLIENT_TESTS := $(filter-out $(shell grep -x '[a-z0-9_]*' tests/client/core.txt),$(CLIENT_TESTS))
 endif

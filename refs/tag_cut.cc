@@ -17,6 +17,7 @@
 #include "catalog/snapshot_counters.h"
 #include "lake/definitions.h"
 #include "lake/inlined_columns.h"
+#include "lake/statistics/statistics_rows.h"
 #include "relations/handle.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
@@ -339,9 +340,12 @@ class TagCut {
     for (const RelationId relation : {kTableStats, kTableColumnStats}) {
       VARVE_RETURN_IF_ERROR(NoteRewrittenStatistics(fork_.relations().FindById(relation), cut));
     }
-    VARVE_RETURN_IF_ERROR(EraseIf(kTableColumnStats, {"table_id"}, [&](const RowReader& row) {
-      return changed_tables_.contains(row.Int(0));
-    }));
+    const RelationRef bounds = fork_.relations().FindById(kTableColumnStats);
+    VARVE_RETURN_IF_ERROR(
+        EraseIf(kTableColumnStats, {"table_id", "column_id"}, [&](const RowReader& row) {
+          return changed_tables_.contains(row.Int(0)) &&
+                 (row.Int(1) != column_stats::kPlaceholderColumn || IsLaterObject(row.Int(0)));
+        }));
     return Scan(stats, {"table_id", "next_row_id"}, [&](const RowReader& row) {
       const int64_t table = row.Int(0);
       if (!changed_tables_.contains(table)) return absl::OkStatus();
@@ -352,7 +356,11 @@ class TagCut {
                            {"next_row_id", row.value(1)},
                            {"record_count", Datum::Int64(static_cast<int64_t>(size.rows))},
                            {"file_size_bytes", Datum::Int64(static_cast<int64_t>(size.bytes))}});
-      return start_.Put(stats, recounted.values());
+      VARVE_RETURN_IF_ERROR(start_.Put(stats, recounted.values()));
+      const Row placeholder =
+          RowWith(*bounds, {{"table_id", row.value(0)},
+                            {"column_id", Datum::Int64(column_stats::kPlaceholderColumn)}});
+      return start_.Put(bounds, placeholder.values());
     });
   }
 

@@ -23,8 +23,8 @@ inline constexpr size_t kRecordCount = 1, kNextRowId = 2, kFileSize = 3;
 namespace column_stats {
 inline constexpr size_t kContainsNull = 2, kContainsNan = 3, kMin = 4, kMax = 5, kExtra = 6;
 inline constexpr size_t kMinIsExact = 7, kMaxIsExact = 8;
-// The id of no column. DuckDB 1.5.2 cannot read a table that has no row at all, so exports write
-// one.
+// The id of no column. DuckDB 1.5.2 cannot read a table that has no row at all, so exports and
+// refs of the past have one.
 inline constexpr int64_t kPlaceholderColumn = 2'147'483'647;
 }  // namespace column_stats
 namespace file_stats {

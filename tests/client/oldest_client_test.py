@@ -1,0 +1,39 @@
+"""The oldest supported client reads what the server writes by itself, whatever $DUCKDB is."""
+
+import os
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from harness import Server
+
+OLDEST = Path(__file__).resolve().parents[2] / "build/third_party/client-1.5.2/duckdb"
+COUNT = "SELECT count(*) FROM {}.t WHERE i > 3"
+
+
+class OldestClientTest(unittest.TestCase):
+    def setUp(self):
+        self.assertTrue(OLDEST.exists(), f"{OLDEST} is missing; run scripts/install_client.sh 1.5.2")
+        self.enterContext(mock.patch.dict(os.environ, DUCKDB=str(OLDEST)))
+        self.server = self.enterContext(Server())
+        self.duck = self.server.attach()
+        self.assertEqual(self.duck.sql("SELECT version()"), [("v1.5.2",)])
+
+    def attach(self, ref):
+        self.duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(f'lake@{ref}')}' AS {ref}")
+
+    def test_a_changed_table_on_refs_of_the_past(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(30) r(i); INSERT INTO t FROM range(50)")
+        self.server.varve("tag", "create", "q", "--at=1")
+        self.server.varve("branch", "create", "b", "--from=q")
+        self.attach("q")
+        self.attach("b")
+        self.duck.sql("INSERT INTO b.t FROM range(100, 120)")
+        self.assertEqual(self.duck.sql(";".join(map(COUNT.format, "qb"))), [(26,), (46,)])
+        self.server.varve("merge", "b")
+        self.assertEqual(self.duck.sql(COUNT.format("lake")), [(92,)])
+        self.assertIn("0 errors, 0 notes", self.server.varve("verify"))
+
+
+if __name__ == "__main__":
+    unittest.main()
