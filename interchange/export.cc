@@ -16,16 +16,20 @@
 #include "catalog/retained.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "interchange/clone_rows.h"
+#include "interchange/export_buckets.h"
 #include "interchange/export_filter.h"
 #include "interchange/export_inlining.h"
 #include "interchange/export_statistics.h"
+#include "interchange/export_table_options.h"
 #include "interchange/export_version.h"
 #include "interchange/inlined_types.h"
 #include "interchange/location.h"
 #include "interchange/tables/file_guard.h"
 #include "interchange/tables/guard_functions.h"
 #include "interchange/tables/source_database.h"
+#include "lake/hidden_columns.h"
 #include "lake/migrate/migration.h"
+#include "lake/option_values.h"
 #include "lake/shared_paths.h"
 #include "relations/ducklake_version.h"
 #include "relations/inlined_names.h"
@@ -106,24 +110,74 @@ absl::StatusOr<std::set<std::string>> UnsafeRowsOf(const ReadView& view,
   return handles;
 }
 
+// What is written otherwise than stored, so that a client needs no server to correct it.
+struct Corrections {
+  ExportDeletes deletes;  // none for a state, which has no ended rows
+  ExportInlining inlining;
+  ExportStatistics statistics;
+  ExportBuckets buckets;
+  ExportTableOptions table_options;
+};
+
+absl::StatusOr<std::vector<std::string>> NamesOfTables(const ReadView& view,
+                                                       const std::set<int64_t>& tables) {
+  std::vector<std::string> names;
+  for (const int64_t table : tables) {
+    std::string& name = names.emplace_back();
+    SnapshotId named_at = 0;
+    VARVE_RETURN_IF_ERROR(
+        ForEachRow(view, kTable, {"table_name"},
+                   {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table)}},
+                   [&](const RowReader& row) {
+                     if (row.begin() > view.snapshot() || row.begin() < named_at) return;
+                     named_at = row.begin();
+                     name = row.Text(0);
+                   }));
+  }
+  return names;
+}
+
+// Also names, in `summary`, what the user has to know of them.
+absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOptions& options,
+                                            const CatalogTarget& target, const ExportFilter* filter,
+                                            ExportSummary* summary) {
+  Corrections plan;
+  SnapshotInterval snapshots = {.begin = view.snapshot(), .end = view.snapshot() + 1};
+  if (options.history) {
+    VARVE_ASSIGN_OR_RETURN(plan.deletes, ExportDeletes::Plan(view, options.read_deletes));
+    snapshots = {.begin = std::min(options.last_inherited_snapshot, view.snapshot())};
+  }
+  summary->first_safe_to_flush = plan.deletes.first_safe_snapshot();
+  summary->flush_obstacle = plan.deletes.obstacle();
+  VARVE_ASSIGN_OR_RETURN(plan.inlining,
+                         ExportInlining::Plan(view, target, filter, &plan.table_options));
+  VARVE_ASSIGN_OR_RETURN(plan.statistics,
+                         ExportStatistics::Plan(view, !options.history && !view.is_current()));
+  VARVE_ASSIGN_OR_RETURN(plan.buckets, ExportBuckets::Plan(view, snapshots));
+  VARVE_ASSIGN_OR_RETURN(summary->tables_without_buckets,
+                         NamesOfTables(view, plan.buckets.tables()));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<TableWithHiddenColumn> hiding,
+                         FindTablesWithHiddenColumns(view));
+  for (const TableWithHiddenColumn& table : hiding) {
+    plan.table_options.Set(table.id, kAutoCompactOption, "false");
+    summary->tables_without_compaction.push_back(table.name);
+  }
+  return plan;
+}
+
 class Exporter {
  public:
   Exporter(const ReadView& view, const ExportOptions& options, const ExportVersion& version,
            CatalogTarget& target, ExportFilter* filter, CloneRows* clone,
-           const ExportDeletes& deletes, const ExportInlining& inlining,
-           const ExportStatistics& statistics)
+           const Corrections& corrections, ExportSummary* summary)
       : view_(view),
         options_(options),
         version_(version),
         target_(target),
         filter_(filter),
         clone_(clone),
-        deletes_(deletes),
-        inlining_(inlining),
-        statistics_(statistics) {
-    summary_.first_safe_to_flush = deletes.first_safe_snapshot();
-    summary_.flush_obstacle = deletes.obstacle();
-  }
+        corrections_(corrections),
+        summary_(*summary) {}
 
   absl::Status Write(const RelationRef& relation, const InlinedTypes& inlined_types) {
     VARVE_ASSIGN_OR_RETURN(const RelationRef described, version_.Describe(relation));
@@ -143,13 +197,17 @@ class Exporter {
         row[i] = rows.value(i);
       }
       bool is_kept = (unsafe.empty() || !unsafe.contains(rows.handle())) &&
-                     !IsOfExpiredSnapshot(*relation, row) && inlining_.KeepsRow(*relation, row) &&
-                     deletes_.Adapt(*relation, row) && statistics_.Adapt(*relation, row);
+                     !IsOfExpiredSnapshot(*relation, row) &&
+                     corrections_.inlining.KeepsRow(*relation, row) &&
+                     corrections_.table_options.KeepsRow(*relation, row) &&
+                     corrections_.deletes.Adapt(*relation, row) &&
+                     corrections_.statistics.Adapt(*relation, row);
       if (is_kept && filter_ != nullptr) {
         VARVE_ASSIGN_OR_RETURN(
             is_kept, filter_->Adapt(*relation, {.begin = rows.begin(), .end = rows.end()}, row));
       }
       if (is_kept && (clone_ == nullptr || clone_->Adapt(*relation, row))) {
+        corrections_.buckets.Adapt(*relation, row);
         VARVE_RETURN_IF_ERROR(version_.Adapt(*relation, row));
         if (!described->absent) {
           VARVE_RETURN_IF_ERROR(WriteRow(*relation, columns, row));
@@ -160,8 +218,8 @@ class Exporter {
     const auto add = [&](std::span<const Datum> added) {
       return WriteRow(*relation, columns, added);
     };
-    VARVE_RETURN_IF_ERROR(deletes_.ForEachAddedRow(*relation, add));
-    VARVE_RETURN_IF_ERROR(inlining_.ForEachAddedRow(*relation, add));
+    VARVE_RETURN_IF_ERROR(corrections_.deletes.ForEachAddedRow(*relation, add));
+    VARVE_RETURN_IF_ERROR(corrections_.table_options.ForEachAddedRow(*relation, add));
     if (clone_ != nullptr && relation->id == kMetadata) {
       clone_->SetOrigin(*relation, row);
       VARVE_RETURN_IF_ERROR(WriteRow(*relation, columns, row));
@@ -191,8 +249,6 @@ class Exporter {
     }
     return guard.any() ? target_.GuardFiles(guard) : absl::OkStatus();
   }
-
-  const ExportSummary& summary() const { return summary_; }
 
  private:
   // Maintenance has had no regard for such a snapshot, so it may show wrong rows.
@@ -239,10 +295,8 @@ class Exporter {
   CatalogTarget& target_;
   ExportFilter* filter_;  // nullptr: the whole history
   CloneRows* clone_;      // nullptr: the same lake
-  const ExportDeletes& deletes_;
-  const ExportInlining& inlining_;
-  const ExportStatistics& statistics_;
-  ExportSummary summary_;
+  const Corrections& corrections_;
+  ExportSummary& summary_;
   std::vector<Datum> written_;
 };
 
@@ -260,10 +314,7 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
                          OpenTarget(to, version.text(), dialect));
   VARVE_ASSIGN_OR_RETURN(const InlinedTypes inlined_types, InlinedTypes::Load(view));
   std::optional<ExportFilter> filter;
-  ExportDeletes deletes;  // a state has no ended rows
-  if (options.history) {
-    VARVE_ASSIGN_OR_RETURN(deletes, ExportDeletes::Plan(view, options.read_deletes));
-  } else {
+  if (!options.history) {
     VARVE_ASSIGN_OR_RETURN(filter, ExportFilter::AtSnapshotOf(view));
   }
   std::optional<CloneRows> clone;
@@ -271,14 +322,14 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
     VARVE_ASSIGN_OR_RETURN(clone, CloneRows::Make(view, options.clone_data_path));
   }
   ExportFilter* const state = filter.has_value() ? &*filter : nullptr;
-  VARVE_ASSIGN_OR_RETURN(const ExportInlining inlining, ExportInlining::Plan(view, *target, state));
-  VARVE_ASSIGN_OR_RETURN(const ExportStatistics statistics,
-                         ExportStatistics::Plan(view, !options.history && !view.is_current()));
+  ExportSummary summary;
+  VARVE_ASSIGN_OR_RETURN(const Corrections corrections,
+                         PlanCorrections(view, options, *target, state, &summary));
   Exporter exporter(view, options, version, *target, state, clone.has_value() ? &*clone : nullptr,
-                    deletes, inlining, statistics);
+                    corrections, &summary);
   for (const RelationRef& relation : view.relations().relations()) {
     // What a restored dump of an export brought along is written anew.
-    if (IsMadeByExport(relation->name) || !inlining.KeepsRelation(*relation)) continue;
+    if (IsMadeByExport(relation->name) || !corrections.inlining.KeepsRelation(*relation)) continue;
     if (!relation->absent && (!filter.has_value() || filter->KeepsRelation(*relation))) {
       VARVE_RETURN_IF_ERROR(exporter.Write(relation, inlined_types));
     }
@@ -286,7 +337,7 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
   VARVE_RETURN_IF_ERROR(exporter.GuardFiles());
   VARVE_FAILPOINT("export/before_finish");
   VARVE_RETURN_IF_ERROR(target->Finish());
-  return exporter.summary();
+  return summary;
 }
 
 }  // namespace varve

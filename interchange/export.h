@@ -34,6 +34,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "catalog/read_view.h"
@@ -62,6 +63,9 @@ struct ExportOptions {
   std::function<void(const ExportProgress&)> on_progress;
   // For the history of replaced delete files (export_deletes.h).
   DeleteReader read_deletes;
+  // The history before this snapshot came from another catalog, and keeps its bucket partitionings
+  // as they came (export_buckets.h).
+  SnapshotId last_inherited_snapshot = kNoEnd;
 };
 
 struct ExportSummary {
@@ -73,6 +77,11 @@ struct ExportSummary {
   // DuckDB's flush would change earlier snapshots, because deletes could not be read, and why not.
   SnapshotId first_safe_to_flush = 0;
   std::string flush_obstacle;
+  // Names of tables: clients of the export see no bucket partitioning of theirs (export_buckets.h).
+  std::vector<std::string> tables_without_buckets;
+  // These have auto_compact set to false, since a compaction would lose values
+  // (lake/hidden_columns.h).
+  std::vector<std::string> tables_without_compaction;
 };
 
 // Exports to the place that `to` names (location.h). Errors: those of OpenTarget, of reading

@@ -5,6 +5,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/flushed_deletes.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 
@@ -96,22 +97,37 @@ absl::Status ExportFilter::ReadColumns() {
 absl::Status ExportFilter::ReadFiles() {
   std::string merged;
   SnapshotId newest = snapshot_;
-  const auto note_merged = [&](const RowReader& row, size_t path, size_t partial_max) {
-    if (row.Int(partial_max) > static_cast<int64_t>(newest) && Holds(tables_, row.value(0))) {
-      newest = static_cast<SnapshotId>(row.Int(partial_max));
-      merged = row.Text(path);
+  const auto note_last = [&](const RowReader& row, SnapshotId last) {
+    if (last > newest && Holds(tables_, row.value(0))) {
+      newest = last;
+      merged = row.Text(1);
     }
   };
+  absl::flat_hash_set<int64_t> partial_files;
   VARVE_RETURN_IF_ERROR(ForEachRow(
-      view_, kDataFile, {"table_id", "path", "partial_max", "record_count", "file_size_bytes"}, {},
+      view_, kDataFile,
+      {"table_id", "path", "partial_max", "data_file_id", "record_count", "file_size_bytes"}, {},
       [&](const RowReader& row) {
-        note_merged(row, 1, 2);
+        note_last(row, static_cast<SnapshotId>(row.Int(2)));
+        if (!row.IsNull(2)) partial_files.insert(row.Int(3));
         Size& size = sizes_[row.Int(0)];
-        size.rows += row.Int(3);
-        size.bytes += row.Int(4);
+        size.rows += row.Int(4);
+        size.bytes += row.Int(5);
       }));
-  VARVE_RETURN_IF_ERROR(ForEachRow(view_, kDeleteFile, {"table_id", "path", "partial_max"}, {},
-                                   [&](const RowReader& row) { note_merged(row, 1, 2); }));
+  const ReadView latest(view_.state(), view_.last_snapshot());
+  VARVE_RETURN_IF_ERROR(ForEachRow(
+      view_, kDeleteFile,
+      {"table_id", "path", "partial_max", "data_file_id", "delete_file_id", "delete_count"}, {},
+      [&](const RowReader& row) -> absl::Status {
+        auto last = static_cast<SnapshotId>(row.Int(2));
+        if (row.IsNull(2) && Holds(partial_files, row.value(3))) {
+          const FlushedDeletes flushed = {
+              .id = row.Int(4), .table_id = row.Int(0), .begin = row.begin(), .count = row.Int(5)};
+          VARVE_ASSIGN_OR_RETURN(last, LastFlushedDelete(latest, flushed, snapshot_));
+        }
+        note_last(row, last);
+        return absl::OkStatus();
+      }));
   return merged.empty() ? absl::OkStatus()
                         : absl::FailedPreconditionError(StrCat(
                               "the state at snapshot ", snapshot_, " cannot be exported: file ",

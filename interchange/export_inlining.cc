@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include "base/status.h"
 #include "base/strings.h"
@@ -31,7 +30,8 @@ absl::Status RefuseInlinedRows(const ReadView& view, int64_t table, std::string_
 
 absl::StatusOr<ExportInlining> ExportInlining::Plan(const ReadView& view,
                                                     const CatalogTarget& target,
-                                                    const ExportFilter* filter) {
+                                                    const ExportFilter* filter,
+                                                    ExportTableOptions* options) {
   ExportInlining inlining;
   for (const RelationRef& relation : view.relations().relations()) {
     const std::optional<InlinedName> name = ParseInlinedName(relation->name);
@@ -46,37 +46,15 @@ absl::StatusOr<ExportInlining> ExportInlining::Plan(const ReadView& view,
                            RowReader::Open(view, relation, {.rows = exported}));
     if (rows.valid()) return RefuseInlinedRows(view, name->table_id, reserved->name);
     inlining.omitted_.insert(relation->name);
-    inlining.tables_.insert(name->table_id);
+    options->Set(name->table_id, kInliningOption, "0");
   }
   return inlining;
 }
 
 bool ExportInlining::KeepsRow(const RelationSchema& relation, std::span<const Datum> row) const {
-  if (omitted_.empty()) return true;
-  const auto cell = [&](std::string_view name) { return row[*relation.columns.Find(name)]; };
-  if (relation.id == kInlinedDataTables) {
-    return cell("table_name").is_null() || !omitted_.contains(cell("table_name").bytes());
-  }
-  return relation.id != kMetadata || cell("key") != Datum::Bytes(kInliningOption) ||
-         cell("scope_id").is_null() || !tables_.contains(cell("scope_id").int64_value());
-}
-
-absl::Status ExportInlining::ForEachAddedRow(
-    const RelationSchema& relation,
-    absl::FunctionRef<absl::Status(std::span<const Datum>)> visit) const {
-  if (relation.id != kMetadata) return absl::OkStatus();
-  std::vector<Datum> row(relation.columns.num_columns());
-  const auto cell = [&](std::string_view name) -> Datum& {
-    return row[*relation.columns.Find(name)];
-  };
-  for (const int64_t table : tables_) {
-    cell("key") = Datum::Bytes(kInliningOption);
-    cell("value") = Datum::Bytes("0");
-    cell("scope") = Datum::Bytes("table");
-    cell("scope_id") = Datum::Int64(table);
-    VARVE_RETURN_IF_ERROR(visit(row));
-  }
-  return absl::OkStatus();
+  if (relation.id != kInlinedDataTables) return true;
+  const Datum& name = row[*relation.columns.Find("table_name")];
+  return name.is_null() || !omitted_.contains(name.bytes());
 }
 
 }  // namespace varve

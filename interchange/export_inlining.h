@@ -4,17 +4,16 @@
 // Thread-safety: one thread.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <set>
 #include <span>
 #include <string>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "base/datum.h"
 #include "catalog/read_view.h"
 #include "interchange/export_filter.h"
+#include "interchange/export_table_options.h"
 #include "interchange/tables/target.h"
 
 namespace varve {
@@ -23,19 +22,17 @@ class ExportInlining {
  public:
   // `filter` is null for the whole history. FailedPrecondition: such a table has inlined rows.
   static absl::StatusOr<ExportInlining> Plan(const ReadView& view, const CatalogTarget& target,
-                                             const ExportFilter* filter);
+                                             const ExportFilter* filter,
+                                             ExportTableOptions* options);
 
   bool KeepsRelation(const RelationSchema& relation) const {
     return !omitted_.contains(relation.name);
   }
   // `row` has every column of its relation.
   bool KeepsRow(const RelationSchema& relation, std::span<const Datum> row) const;
-  absl::Status ForEachAddedRow(const RelationSchema& relation,
-                               absl::FunctionRef<absl::Status(std::span<const Datum>)> visit) const;
 
  private:
   std::set<std::string, std::less<>> omitted_;  // empty relations of inlined rows
-  std::set<int64_t> tables_;                    // theirs
 };
 
 }  // namespace varve

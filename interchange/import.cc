@@ -12,6 +12,7 @@
 #include "base/uuid.h"
 #include "catalog/catalog.h"
 #include "catalog/lineage.h"
+#include "interchange/export_buckets.h"
 #include "interchange/heal/healed_source.h"
 #include "interchange/import_plan.h"
 #include "interchange/location.h"
@@ -94,7 +95,10 @@ absl::StatusOr<ImportSummary> Load(CatalogSource& source, SourceDatabase& databa
         progress.bytes = source.bytes_read();
         report();
       }
-      return loader->AddRow(*relation, values, origin, line);
+      if (relation->id != kPartitionColumn) return loader->AddRow(*relation, values, origin, line);
+      std::vector<Datum> key(values.begin(), values.end());
+      ResumePartitionKey(*relation, key);
+      return loader->AddRow(*relation, key, origin, line);
     });
   };
   for (const TablePlan& table : plan.tables) {

@@ -6,19 +6,32 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/inlined_shape.h"
+#include "relations/row_reader.h"
 
 namespace varve {
 
 absl::StatusOr<HiddenColumns> HiddenColumns::Read(const CommitView* lake, CommitView::Side side,
-                                                  int64_t table) {
+                                                  int64_t table,
+                                                  std::optional<SnapshotId> live_at) {
   assert(lake != nullptr);
   HiddenColumns columns(lake, side, table);
+  columns.live_at_ = live_at;
   const auto add = [&](const VisitedRow& version) {
     columns.versions_[version.Key(1)].push_back({.begin = version.begin(), .end = version.end()});
     return absl::OkStatus();
   };
   VARVE_RETURN_IF_ERROR(lake->ForEachRow(side, kColumn, {table}, VersionSet::kBoth, add));
   return columns;
+}
+
+absl::Status HiddenColumns::ForEachLiveRow(RelationId relation, CommitView::KeyPrefix key,
+                                           CommitView::Visitor visit) const {
+  if (!live_at_.has_value())
+    return lake_->ForEachRow(side_, relation, key, VersionSet::kLive, visit);
+  return lake_->ForEachRow(side_, relation, key, VersionSet::kBoth, [&](const VisitedRow& row) {
+    const SnapshotInterval version = {.begin = row.begin(), .end = row.end()};
+    return IsVisible(version, *live_at_) ? visit(row) : absl::OkStatus();
+  });
 }
 
 bool HiddenColumns::IsShown(int64_t column, SnapshotId snapshot) const {
@@ -67,7 +80,7 @@ absl::StatusOr<std::set<int64_t>> HiddenColumns::FindLiveFilesHiding(
     }
     return absl::OkStatus();
   };
-  VARVE_RETURN_IF_ERROR(lake_->ForEachRow(side_, kDataFile, {table_}, VersionSet::kLive, inspect));
+  VARVE_RETURN_IF_ERROR(ForEachLiveRow(kDataFile, {table_}, inspect));
   return files;
 }
 
@@ -83,13 +96,11 @@ absl::StatusOr<std::map<std::string, std::set<SnapshotId>>> HiddenColumns::FindI
     std::set<int64_t> held = columns;
     std::erase_if(held, [&](int64_t column) { return !IsShown(column, shape.made_at); });
     if (held.empty()) return absl::OkStatus();
-    return lake_->ForEachRow(
-        side_, relation->id, {}, VersionSet::kLive, [&](const VisitedRow& row) {
-          if (std::ranges::any_of(held,
-                                  [&](int64_t column) { return !IsShown(column, row.begin()); }))
-            begins[relation->name].insert(row.begin());
-          return absl::OkStatus();
-        });
+    return ForEachLiveRow(relation->id, {}, [&](const VisitedRow& row) {
+      if (std::ranges::any_of(held, [&](int64_t column) { return !IsShown(column, row.begin()); }))
+        begins[relation->name].insert(row.begin());
+      return absl::OkStatus();
+    });
   };
   VARVE_RETURN_IF_ERROR(
       lake_->ForEachRow(side_, kInlinedDataTables, {table_}, VersionSet::kLive, inspect));
@@ -97,24 +108,26 @@ absl::StatusOr<std::map<std::string, std::set<SnapshotId>>> HiddenColumns::FindI
 }
 
 absl::StatusOr<std::vector<TableWithHiddenColumn>> FindTablesWithHiddenColumns(
-    const CommitView& lake) {
-  constexpr auto kStored = CommitView::Side::kBefore;
+    const ReadView& view) {
+  const CommitView lake(view.state());
+  const auto past = view.is_current() ? std::nullopt : std::optional(view.snapshot());
   std::vector<TableWithHiddenColumn> tables;
-  const auto inspect = [&](const VisitedRow& row) -> absl::Status {
-    const int64_t table = row.Key(0);
-    VARVE_ASSIGN_OR_RETURN(const auto columns, HiddenColumns::Read(&lake, kStored, table));
-    const std::set<int64_t> live = columns.ShownAt(lake.last_snapshot(kStored));
+  const auto inspect = [&](const RowReader& row) -> absl::Status {
+    const int64_t table = row.Int(0);
+    VARVE_ASSIGN_OR_RETURN(const auto columns,
+                           HiddenColumns::Read(&lake, CommitView::Side::kBefore, table, past));
+    const std::set<int64_t> live = columns.ShownAt(view.snapshot());
     VARVE_ASSIGN_OR_RETURN(const auto files, columns.FindLiveFilesHiding(live));
     VARVE_ASSIGN_OR_RETURN(const auto rows, columns.FindInlinedRowsHiding(live));
     if (!files.empty() || !rows.empty()) {
       tables.push_back(
           {.id = table,
-           .name = std::string(row.Text("table_name")),
+           .name = std::string(row.Text(1)),
            .place = files.empty() ? rows.begin()->first : StrCat("data file ", *files.begin())});
     }
     return absl::OkStatus();
   };
-  VARVE_RETURN_IF_ERROR(lake.ForEachRow(kStored, kTable, {}, VersionSet::kLive, inspect));
+  VARVE_RETURN_IF_ERROR(ForEachRow(view, kTable, {"table_id", "table_name"}, {}, inspect));
   return tables;
 }
 

@@ -9,12 +9,14 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "catalog/commit_view.h"
+#include "catalog/read_view.h"
 #include "mvcc/visibility.h"
 
 namespace varve {
@@ -22,8 +24,9 @@ namespace varve {
 // Of one table.
 class HiddenColumns {
  public:
+  // With `live_at`, the rows that this snapshot shows count as the live ones.
   static absl::StatusOr<HiddenColumns> Read(const CommitView* lake, CommitView::Side side,
-                                            int64_t table);
+                                            int64_t table, std::optional<SnapshotId> live_at = {});
 
   std::set<int64_t> ShownAt(SnapshotId snapshot) const;
   // For a version of the file that begins at `begin`.
@@ -39,12 +42,15 @@ class HiddenColumns {
  private:
   HiddenColumns(const CommitView* lake, CommitView::Side side, int64_t table)
       : lake_(lake), side_(side), table_(table) {}
+  absl::Status ForEachLiveRow(RelationId relation, CommitView::KeyPrefix key,
+                              CommitView::Visitor visit) const;
   bool IsShown(int64_t column, SnapshotId snapshot) const;
   absl::StatusOr<bool> HasStatistics(CommitView::KeyPrefix table_column_file) const;
 
   const CommitView* lake_;
   CommitView::Side side_;
   int64_t table_;
+  std::optional<SnapshotId> live_at_;
   std::map<int64_t, std::vector<SnapshotInterval>> versions_;  // by column
 };
 
@@ -54,9 +60,9 @@ struct TableWithHiddenColumn {
   std::string place;  // of some such rows: a data file, or a relation of inlined rows
 };
 
-// The tables in which DuckDB's flush and compaction would lose values of a live column, as in a
-// lake that an earlier release has restored. Requires: the view has no changes.
+// The tables in which DuckDB's flush and compaction would lose values of a column that the view
+// shows, as in a lake that an earlier release has restored.
 absl::StatusOr<std::vector<TableWithHiddenColumn>> FindTablesWithHiddenColumns(
-    const CommitView& lake);
+    const ReadView& view);
 
 }  // namespace varve

@@ -14,6 +14,7 @@
 namespace varve {
 
 inline constexpr std::string_view kInliningOption = "data_inlining_row_limit";
+inline constexpr std::string_view kAutoCompactOption = "auto_compact";
 
 // The most bytes of one table that the Iceberg catalog serves as converted copies.
 inline constexpr std::string_view kIcebergCopyBudgetSetting = "varve_iceberg_copy_bytes";

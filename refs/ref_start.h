@@ -20,9 +20,6 @@
 
 namespace varve {
 
-// Release 0.3 started each branch with this global option set to false. That is not merged.
-inline constexpr std::string_view kAutoCompactOption = "auto_compact";
-
 // Ends the name of a branch's successor, until that takes its place (lifecycle.h).
 inline constexpr std::string_view kSuccessorSuffix = "~update";
 

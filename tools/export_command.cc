@@ -5,19 +5,15 @@
 #include <gflags/gflags.h>
 
 #include <cstdio>
-#include <set>
 
 #include "base/spawn.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/action.h"
 #include "catalog/catalog_state.h"
-#include "catalog/commit_view.h"
+#include "catalog/lineage.h"
 #include "interchange/csv/csv_target.h"
-#include "lake/hidden_columns.h"
-#include "lake/protect/bucket_rows.h"
 #include "maintenance/delete_lister.h"
-#include "relations/row_reader.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/progress.h"
@@ -28,33 +24,29 @@ DEFINE_string(for, "", "who reads the export");
 namespace varve {
 namespace {
 
-// Only this server refuses the compaction that would lose their values.
-absl::Status WarnOfHiddenColumns(const ReadView& view) {
-  VARVE_ASSIGN_OR_RETURN(const std::vector<TableWithHiddenColumn> tables,
-                         FindTablesWithHiddenColumns(CommitView(view.state())));
-  for (const TableWithHiddenColumn& table : tables) {
-    std::fprintf(stderr,
-                 "warning: a compaction or CHECKPOINT through the export would lose values of a "
-                 "restored column of table %s; first write its rows again, by an UPDATE that sets "
-                 "a column to itself (hidden-column)\n",
-                 ShownName(table.name).c_str());
-  }
-  return absl::OkStatus();
+// 0: the catalog is no import or copy.
+absl::StatusOr<SnapshotId> LastInheritedSnapshot(const Catalog& catalog) {
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  const absl::StatusOr<ReadView> then =
+      catalog.AtTime(absl::FromUnixMicros(lineage.inherited_until()));
+  return then.ok() ? then->snapshot() : 0;  // else all of that time have expired
 }
 
-// Only this server lists their files under every bucket.
-absl::Status WarnOfBuckets(Catalog* catalog, const ReadView& view) {
-  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> tables,
-                         FindTablesOutsideBuckets(RowTransaction(catalog)));
-  return ForEachRow(view, kTable, {"table_id", "table_name"}, {}, [&](const RowReader& row) {
-    if (!tables.contains(row.Int(0))) return;
-    std::fprintf(
-        stderr,
-        "warning: through the export, DuckDB's filters miss the rows of table %s that are older "
-        "than its buckets; first copy its rows into an empty partitioned table "
-        "(bucket-over-rows)\n",
-        ShownName(row.Text(1)).c_str());
-  });
+void WarnOfCorrections(const ExportSummary& summary) {
+  for (const std::string& table : summary.tables_without_buckets) {
+    std::fprintf(stderr,
+                 "warning: clients of the export see table %s without the bucket partitioning "
+                 "under which DuckDB would miss its older rows; an import restores it "
+                 "(bucket-over-rows)\n",
+                 ShownName(table).c_str());
+  }
+  for (const std::string& table : summary.tables_without_compaction) {
+    std::fprintf(stderr,
+                 "warning: the export has auto_compact off for table %s, whose compaction would "
+                 "lose values of a column; before you switch it on, write its rows again by an "
+                 "UPDATE that sets a column to itself (hidden-column)\n",
+                 ShownName(table).c_str());
+  }
 }
 
 absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/) {
@@ -81,6 +73,7 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
   options.clone_data_path = FLAGS_data_path;
   options.ducklake_version = FLAGS_ducklake_version;
   options.for_duckdb = !FLAGS_for.empty();
+  VARVE_ASSIGN_OR_RETURN(options.last_inherited_snapshot, LastInheritedSnapshot(*catalog));
   options.on_progress = [&](const ExportProgress& at) {
     progress.Update(StrCat("writing ", at.relation), 0, 0, at.rows);
   };
@@ -109,8 +102,7 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
                  "snapshots there first\n",
                  StrCat(summary->first_safe_to_flush).c_str(), summary->flush_obstacle.c_str());
   }
-  VARVE_RETURN_IF_ERROR(WarnOfHiddenColumns(view));
-  VARVE_RETURN_IF_ERROR(WarnOfBuckets(catalog.get(), view));
+  WarnOfCorrections(*summary);
   // A clone cleans up only in its own data path.
   if (const size_t refs = view.state()->refs->size(); refs > 0 && FLAGS_data_path.empty()) {
     std::fprintf(stderr,

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -13,12 +14,15 @@
 #include "base/ducklake_type.h"
 #include "base/status.h"
 #include "catalog/commit_view.h"
+#include "lake/inlined_shape.h"
 #include "lake/partition_transform.h"
 #include "lake/protect/computed_rows.h"
 #include "relations/row_reader.h"
 
 namespace varve {
 namespace {
+
+constexpr auto kLatest = CommitView::Side::kAfter;
 
 // The first of the constants that the scan asks for in the column.
 std::optional<Datum> ValueAskedFor(const RelationSchema& relation, const ScanOptions& options,
@@ -47,7 +51,7 @@ Type HashedAs(const Type& type) {
 // Which files have the hash of which type is not known: a restore registers old files anew.
 absl::StatusOr<bool> HasChangedItsHash(const CommitView& lake, int64_t table, int64_t column) {
   std::optional<Type> first;
-  return lake.AnyRow(CommitView::Side::kAfter, kColumn, {table, column}, VersionSet::kBoth,
+  return lake.AnyRow(kLatest, kColumn, {table, column}, VersionSet::kBoth,
                      [&](const VisitedRow& version) {
                        const Type hashed = HashedAs(TypeOfColumn(version.Text("column_type")));
                        if (!first.has_value()) first = hashed;
@@ -63,9 +67,10 @@ struct BucketKey {
 };
 using BucketKeys = std::map<int64_t, BucketKey>;  // by partitioning
 
-absl::StatusOr<BucketKeys> ReadBucketKeys(const RowTransaction& rows, int64_t table,
+// `rows` and `lake` show the same state.
+absl::StatusOr<BucketKeys> ReadBucketKeys(const auto& rows, const CommitView& lake, int64_t table,
                                           int64_t key_index) {
-  const RelationRef relation = rows.directory()->FindById(kPartitionColumn);
+  const RelationRef relation = lake.relations(kLatest).FindById(kPartitionColumn);
   const Term of_table{.column = *relation->columns.Find("table_id"),
                       .constants = Row(std::array{Datum::Int64(table)})};
   BucketKeys keys;
@@ -79,68 +84,108 @@ absl::StatusOr<BucketKeys> ReadBucketKeys(const RowTransaction& rows, int64_t ta
           keys[row.Int(0, -1)] = {.column = row.Int(2, -1), .buckets = transform->buckets};
         }
       }));
-  const CommitView lake(&rows);
   for (auto& [partitioning, key] : keys) {
     VARVE_ASSIGN_OR_RETURN(key.has_changed_hash, HasChangedItsHash(lake, table, key.column));
     std::vector<SnapshotInterval>& in_force = key.in_force;
-    VARVE_RETURN_IF_ERROR(lake.ForEachRow(CommitView::Side::kAfter, kPartitionInfo, {partitioning},
-                                          VersionSet::kBoth, [&](const VisitedRow& version) {
-                                            in_force.push_back(
-                                                {.begin = version.begin(), .end = version.end()});
-                                            return absl::OkStatus();
-                                          }));
+    VARVE_RETURN_IF_ERROR(lake.ForEachRow(
+        kLatest, kPartitionInfo, {partitioning}, VersionSet::kBoth, [&](const VisitedRow& version) {
+          in_force.push_back({.begin = version.begin(), .end = version.end()});
+          return absl::OkStatus();
+        }));
   }
   return keys;
 }
 
-// Whether some snapshot shows the file under a bucket key that it was not written with.
-bool IsOutsideBuckets(const BucketKeys& keys, int64_t partitioning, SnapshotInterval file) {
+// Whether a snapshot of `shown` has `key` in force, and a file of `partitioning` was not written
+// with it.
+bool Misses(const BucketKeys& keys, const BucketKey& key, int64_t partitioning,
+            SnapshotInterval shown) {
   const auto own = keys.find(partitioning);
-  return std::ranges::any_of(keys, [&](const auto& entry) {
-    const BucketKey& key = entry.second;
-    const bool is_own = own != keys.end() && own->second.column == key.column &&
-                        own->second.buckets == key.buckets && !key.has_changed_hash;
-    return !is_own && std::ranges::any_of(key.in_force, [&](SnapshotInterval interval) {
-      return std::max(interval.begin, file.begin) < std::min(interval.end, file.end);
-    });
+  const bool is_own = own != keys.end() && own->second.column == key.column &&
+                      own->second.buckets == key.buckets && !key.has_changed_hash;
+  return !is_own && std::ranges::any_of(key.in_force, [&](SnapshotInterval interval) {
+    return std::max(interval.begin, shown.begin) < std::min(interval.end, shown.end);
   });
 }
 
 absl::StatusOr<std::vector<int64_t>> FindFilesOutsideBuckets(const RowTransaction& rows,
                                                              int64_t table, int64_t key_index) {
-  VARVE_ASSIGN_OR_RETURN(const BucketKeys keys, ReadBucketKeys(rows, table, key_index));
+  VARVE_ASSIGN_OR_RETURN(const BucketKeys keys,
+                         ReadBucketKeys(rows, CommitView(&rows), table, key_index));
   std::vector<int64_t> files;
   if (keys.empty()) return files;
-  VARVE_RETURN_IF_ERROR(ForEachRow(
-      rows, rows.directory()->FindById(kDataFile), {"data_file_id", "partition_id"},
-      {.rows = ScanRows::kRetainedVersions, .key_prefix = {Datum::Int64(table)}},
-      [&](const RowReader& file) {
-        if (IsOutsideBuckets(keys, file.Int(1, -1), {.begin = file.begin(), .end = file.end()})) {
-          files.push_back(file.Int(0));
-        }
-      }));
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(rows, rows.directory()->FindById(kDataFile), {"data_file_id", "partition_id"},
+                 {.rows = ScanRows::kRetainedVersions, .key_prefix = {Datum::Int64(table)}},
+                 [&](const RowReader& file) {
+                   if (std::ranges::any_of(keys, [&](const auto& entry) {
+                         return Misses(keys, entry.second, file.Int(1, -1),
+                                       {.begin = file.begin(), .end = file.end()});
+                       })) {
+                     files.push_back(file.Int(0));
+                   }
+                 }));
   return files;
+}
+
+using RowsVisitor = absl::FunctionRef<void(int64_t partitioning, SnapshotInterval shown)>;
+
+// A flush writes inlined rows with the partitioning for which their relation was made.
+absl::Status ForEachInlinedRow(const CommitView& lake, int64_t table, const BucketKeys& keys,
+                               RowsVisitor visit) {
+  const auto inspect = [&](const VisitedRow& listing) -> absl::Status {
+    const RelationRef relation = lake.relations(kLatest).FindByName(listing.Text("table_name"));
+    if (relation == nullptr) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const InlinedShape shape, FindInlinedShape(lake, table, listing.Key(1)));
+    const auto own = std::ranges::find_if(keys, [&](const auto& entry) {
+      return std::ranges::any_of(entry.second.in_force, [&](SnapshotInterval interval) {
+        return IsVisible(interval, shape.made_at);
+      });
+    });
+    return lake.ForEachRow(
+        kLatest, relation->id, {}, VersionSet::kBoth, [&](const VisitedRow& row) {
+          visit(own == keys.end() ? -1 : own->first, {.begin = row.begin(), .end = row.end()});
+          return absl::OkStatus();
+        });
+  };
+  return lake.ForEachRow(kLatest, kInlinedDataTables, {table}, VersionSet::kLive, inspect);
 }
 
 }  // namespace
 
-absl::StatusOr<std::set<int64_t>> FindTablesOutsideBuckets(const RowTransaction& rows) {
-  std::set<std::pair<int64_t, int64_t>> keys;
-  VARVE_RETURN_IF_ERROR(ForEachRow(rows, rows.directory()->FindById(kPartitionColumn),
-                                   {"table_id", "partition_key_index", "transform"},
-                                   {.rows = ScanRows::kAllVersions}, [&](const RowReader& row) {
-                                     const auto transform = PartitionTransform::Parse(row.Text(2));
-                                     if (transform.has_value() &&
-                                         transform->kind == PartitionTransform::Kind::kBucket) {
-                                       keys.emplace(row.Int(0, -1), row.Int(1, -1));
-                                     }
-                                   }));
-  std::set<int64_t> tables;
-  for (const auto& [table, key_index] : keys) {
-    VARVE_ASSIGN_OR_RETURN(const auto files, FindFilesOutsideBuckets(rows, table, key_index));
-    if (!files.empty()) tables.insert(table);
+absl::StatusOr<std::map<int64_t, int64_t>> FindBucketsOverRows(const ReadView& view,
+                                                               SnapshotInterval snapshots) {
+  std::set<std::pair<int64_t, int64_t>> bucketed;
+  VARVE_RETURN_IF_ERROR(ForEachRow(
+      view, kPartitionColumn, {"table_id", "partition_key_index", "transform"},
+      {.rows = ScanRows::kAllVersions}, [&](const RowReader& row) {
+        const auto transform = PartitionTransform::Parse(row.Text(2));
+        if (transform.has_value() && transform->kind == PartitionTransform::Kind::kBucket) {
+          bucketed.emplace(row.Int(0, -1), row.Int(1, -1));
+        }
+      }));
+  const CommitView lake(view.state());
+  std::map<int64_t, int64_t> found;
+  for (const std::pair<int64_t, int64_t>& table_and_key : bucketed) {
+    const int64_t table = table_and_key.first;
+    VARVE_ASSIGN_OR_RETURN(const BucketKeys keys,
+                           ReadBucketKeys(view, lake, table, table_and_key.second));
+    const auto inspect = [&](int64_t written_with, SnapshotInterval shown) {
+      shown = {.begin = std::max(shown.begin, snapshots.begin),
+               .end = std::min(shown.end, snapshots.end)};
+      for (const auto& [partitioning, key] : keys) {
+        if (Misses(keys, key, written_with, shown)) found.emplace(partitioning, table);
+      }
+    };
+    VARVE_RETURN_IF_ERROR(
+        ForEachRow(view, kDataFile, {"partition_id"},
+                   {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table)}},
+                   [&](const RowReader& file) {
+                     inspect(file.Int(0, -1), {.begin = file.begin(), .end = file.end()});
+                   }));
+    VARVE_RETURN_IF_ERROR(ForEachInlinedRow(lake, table, keys, inspect));
   }
-  return tables;
+  return found;
 }
 
 bool LooksUpPartition(const RelationSchema& relation, const ScanOptions& options) {

@@ -10,8 +10,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
-#include <set>
 
 #include "absl/status/statusor.h"
 #include "catalog/overlay_scan.h"
@@ -21,8 +21,10 @@
 
 namespace varve {
 
-// The tables that have such files.
-absl::StatusOr<std::set<int64_t>> FindTablesOutsideBuckets(const RowTransaction& rows);
+// The partitionings, each with its table, under which one of `snapshots` shows such a file, or
+// inlined rows that a flush would make one.
+absl::StatusOr<std::map<int64_t, int64_t>> FindBucketsOverRows(const ReadView& view,
+                                                               SnapshotInterval snapshots);
 
 // Whether a scan of ducklake_file_partition_value names a table, a partition key and values of it.
 // Other queries, dumps, UPDATE and DELETE never meet the computed rows.

@@ -115,7 +115,7 @@ absl::Status CheckColumnTypes(VerifyRun* run) {
 
 absl::Status CheckHiddenColumns(VerifyRun* run) {
   VARVE_ASSIGN_OR_RETURN(const std::vector<TableWithHiddenColumn> tables,
-                         FindTablesWithHiddenColumns(CommitView(run->view().state())));
+                         FindTablesWithHiddenColumns(run->view()));
   for (const TableWithHiddenColumn& table : tables) {
     run->Report(Rule::kHiddenColumn, BuiltinRelationById(kTable)->name,
                 StrCat("table_id=", table.id),

@@ -12,6 +12,7 @@
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/access/row_delta.h"
+#include "lake/option_values.h"
 #include "lake/statistics/inlined_values.h"
 #include "refs/ref_start.h"
 #include "relations/ownership.h"
@@ -117,6 +118,7 @@ class ChangeReader {
   }
 
   absl::StatusOr<bool> IsOptionOfStart(const ChangedRelation& options, const Row& row) const {
+    // Release 0.3 started each branch with this global option set to false.
     if (options.Text(row, "key") != kAutoCompactOption) return false;
     VARVE_ASSIGN_OR_RETURN(const auto set, LastVersionLike(sides_.branch, *options.schema, row));
     return set.has_value() && set->csn == sides_.ref->base + 1;

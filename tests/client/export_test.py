@@ -22,9 +22,9 @@ class ExportTest(unittest.TestCase):
 
     def export(self, what="--history"):
         """Attaches it as `exported`, and returns the command's messages."""
-        conninfo = self.enterContext(new_database(self.postgres))
-        messages = self.server.run("export", what, f"--to=postgres:{conninfo}").stderr
-        self.duck.sql(f"ATTACH 'ducklake:postgres:{conninfo}' AS exported")
+        self.conninfo = self.enterContext(new_database(self.postgres))
+        messages = self.server.run("export", what, f"--to=postgres:{self.conninfo}").stderr
+        self.duck.sql(f"ATTACH 'ducklake:postgres:{self.conninfo}' AS exported")
         return messages
 
     def assert_checkpoint_keeps(self, snapshots):
@@ -79,12 +79,39 @@ class ExportTest(unittest.TestCase):
         self.export()
         self.assert_bounds_survive_an_insert("TIMESTAMPTZ '2030-01-01'")
 
-    def test_a_table_whose_rows_are_older_than_its_buckets_is_named(self):
-        rows, buckets = "INSERT INTO {0} FROM range(40);", "ALTER TABLE {0} SET PARTITIONED BY (bucket(4, i));"
-        for table, steps in ("late", rows + buckets), ("early", buckets + rows):
+    def test_rows_that_are_older_than_their_buckets(self):
+        rows, few = "INSERT INTO {0} FROM range(40);", "INSERT INTO {0} FROM range(8);"
+        buckets, reset = "ALTER TABLE {0} SET PARTITIONED BY (bucket(4, i));", "ALTER TABLE {0} RESET PARTITIONED BY;"
+        tables = {"early": buckets + rows + few, "late": rows + rows + buckets + rows, "inlined": few + buckets + few,
+                  "widened": buckets + rows + "ALTER TABLE {0} ALTER i TYPE DOUBLE;", "ended": rows + buckets + reset}
+        for table, steps in tables.items():
             self.duck.sql(f"CREATE TABLE {table} (i INT);" + steps.format(table))
-        self.assertEqual(re.findall(r'table "(\w+)".*bucket-over-rows', self.export()), ["late"])
-        self.assertEqual(self.duck.sql("FROM exported.early WHERE i = 7"), [(7,)])
+        [(last,)] = self.duck.sql("SELECT max(snapshot_id) FROM lake.snapshots()")
+        self.assertEqual(re.findall(r'table "(\w+)".*bucket-over-rows', self.export()), list(tables)[1:])
+        query = ";".join(f"SELECT count(*) FROM {{0}}.{table} WHERE i = 7"
+                         for table in [*tables, f"ended AT (VERSION => {last - 1})"])
+        for step in "SELECT 1", "USE exported; CHECKPOINT":
+            self.duck.sql(step)
+            self.assertEqual(self.duck.sql(query.format("exported")), [(2,), (3,), (2,), (1,), (1,), (1,)])
+
+    def test_suspended_buckets_come_back(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(40) r(i); ALTER TABLE t SET PARTITIONED BY (bucket(4, i))")
+        self.assertIn("bucket-over-rows", self.export("--at=2"))
+        self.duck.sql("INSERT INTO exported.t FROM range(40); USE exported; CHECKPOINT")
+        self.server.varve("import", f"--from=postgres:{self.conninfo}", lake="back")
+        self.assertIn("0 errors, 0 notes", self.server.varve("verify", lake="back"))
+        self.duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo('back')}' AS back;"
+                      "INSERT INTO back.t FROM range(400)")
+        files = "SELECT count(*) FROM ducklake_list_files('back', 't') WHERE data_file LIKE '%/bucket=%'"
+        self.assertEqual(self.duck.sql(f"SELECT count(*) FROM back.t WHERE i = 7; {files}"), [(3,), (4,)])
+
+    def test_a_past_snapshot_whose_flushed_file_has_later_deletes(self):
+        self.duck.sql("CREATE TABLE t (i INT); INSERT INTO t FROM range(8); DELETE FROM t WHERE i = 1;"
+                      "DELETE FROM t WHERE i = 2; CALL ducklake_flush_inlined_data('lake')")
+        self.assertRaisesRegex(CommandError, "export --at=4 or a later one", self.export, "--at=3")
+        self.export("--at=4")
+        self.duck.sql("INSERT INTO exported.t VALUES (8); INSERT INTO exported.t VALUES (9)")
+        self.assertEqual(self.duck.sql("SELECT count(i % 2) FROM exported.t"), [(8,)])
 
     def overtake_a_delete(self):
         self.duck.sql(TABLE + "BEGIN; DELETE FROM t WHERE i < 45")

@@ -6,8 +6,10 @@ import unittest
 
 import psycopg2
 
-from harness import CommandError, Server
+from by_name.runner import new_database
+from harness import CommandError, DuckDb, Server
 from merge_fixture import COMPACT, EXPIRE, FLUSH, MergeCase, insert
+from tests.server.effects.fixture import postgres
 
 LOADED = "CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, 20) + insert("t", 20, 20)  # snapshot 3
 DROP = "ALTER TABLE t DROP s;"
@@ -89,9 +91,19 @@ class EarlierReleaseTest(unittest.TestCase):
         shell = self.enterContext(contextlib.closing(server.attach()))
         self.assertRaisesRegex(CommandError, "would lose the values.*hidden-column", shell.sql, COMPACT)
         self.assertRaisesRegex(CommandError, "hidden-column", server.varve, "verify")
-        exported = server.run("export", f"--to=sqlite:{server.data_path().parent}/out.sqlite")
-        self.assertIn("would lose values of a restored column", exported.stderr)
-        shell.sql("UPDATE t SET s = s;" + insert("t", 40, 20) + "CHECKPOINT")
+        database = self.enterContext(postgres())
+
+        def assert_export_keeps_them(what):
+            with new_database(database) as conninfo, contextlib.closing(DuckDb()) as client:
+                self.assertIn("hidden-column", server.run("export", what, f"--to=postgres:{conninfo}").stderr)
+                client.sql(f"ATTACH 'ducklake:postgres:{conninfo}' AS lake; USE lake; {COMPACT}; CHECKPOINT")
+                self.assertEqual(client.sql(VALUES), [(40,)])
+
+        assert_export_keeps_them("--history")
+        [(hiding,)] = shell.sql("SELECT max(snapshot_id) FROM snapshots()")
+        shell.sql("UPDATE t SET s = s;" + insert("t", 40, 20))
+        assert_export_keeps_them(f"--at={hiding}")
+        shell.sql("CHECKPOINT")
         server.varve("verify")
         self.assertEqual(shell.sql(VALUES), [(60,)])
 

@@ -113,12 +113,7 @@ TEST(ImportExport, OfTheWholeHistoryIsTheIdentity) {
     const std::string target = StrCat(kind, ":", dir / StrCat("export-", kind));
     const Outcome exported = RunVarve(unhealed, {"export", StrCat("--to=", target), "--history"});
     EXPECT_EQ(exported.exit_code, 0) << exported.err;
-    EXPECT_EQ(
-        exported.err,
-        "exported the whole history: 650 rows of 46 relations\n"
-        "warning: through the export, DuckDB's filters miss the rows of table \"events\" that "
-        "are older than its buckets; first copy its rows into an empty partitioned table "
-        "(bucket-over-rows)\n");
+    EXPECT_EQ(exported.err, "exported the whole history: 650 rows of 46 relations\n");
     EXPECT_THAT(exported.out, IsEmpty());
 
     const std::string copy = dir / StrCat("copy-", kind);
