@@ -366,7 +366,8 @@ class Unmerge {
   // The rows of a table whose definition stays as it is now.
   absl::Status PlanRows(int64_t id, const Definitions& object) {
     const auto& [before, merged, now] = object;
-    const bool is_replaced = now_.FindOther(merged, id).has_value() && now != before;
+    const bool is_replaced =
+        now_.FindOther(merged, id).has_value() && (now != before || !now.exists());
     if (!before.exists() && before_.FindOther(merged, id).has_value()) {
       steps_[id] = {
           .relation = kTable,

@@ -183,6 +183,12 @@ class ByEffectTest(MergeCase):
             self.varve("unmerge", "b", "--rows-only")
         self.assertEqual(self.on("m", "FROM t"), [(1,)])
 
+    def test_rows_only_refuses_a_created_table_that_has_been_rebuilt(self):
+        self.diverge("", "CREATE TABLE n AS FROM t;")
+        self.varve("merge", "b")
+        self.on("m", "CREATE TABLE rebuilt AS FROM n; DROP TABLE n; ALTER TABLE rebuilt RENAME TO n")
+        self.assertRaisesRegex(CommandError, "replaced since", self.varve, "unmerge", "b", "--rows-only")
+
     def test_an_unmerge_swaps_names_back(self):
         swap = "ALTER {0} {1} RENAME TO x; ALTER {0} {2} RENAME TO {1}; ALTER {0} x RENAME TO {2};".format
         self.diverge("", swap("TABLE", "t", "u") + swap("VIEW", "v", "w"),
