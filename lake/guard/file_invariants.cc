@@ -102,6 +102,8 @@ bool HasNewPartitioning(InvariantCheck* check, const VisitedRow& file) {
          id < check->after().counters().next_catalog_id;
 }
 
+// DuckDB tells files apart by path: DELETE and UPDATE reach only one, even if that has no rows
+// left.
 void InspectPath(LakeSide* lake, const VisitedRow& file) {
   if (!file.is_live()) return;
   const DataFileColumns& columns = FileColumns();
@@ -109,18 +111,13 @@ void InspectPath(LakeSide* lake, const VisitedRow& file) {
     if (other.is_live() && other.Value(columns.path) == file.Value(columns.path) &&
         other.Value(columns.path_is_relative) == file.Value(columns.path_is_relative)) {
       lake->Report(Rule::kPathRepeated,
-                   StrCat(RowLabel(file), " has the path of data file ", other.Key(1)));
+                   StrCat(RowLabel(file), " has the path of data file ", other.Key(1),
+                          "; add a copy of the file, or first replace the live one by "
+                          "ducklake_rewrite_data_files if it has deleted rows"));
     }
   };
   lake->ForEachCandidate({kDataFile, file.Key(0), file.Value(columns.path)}, compare,
                          /*but=*/file.Key(1));
-}
-
-// ducklake_add_data_files adds a file as often as it is asked to, with a mapping and new row ids.
-bool IsImportedFile(InvariantCheck* check, const ChangedRow& change) {
-  const VisitedRow& file = *change.after;
-  return change.before == nullptr && !file.Value(FileColumns().mapping_id).is_null() &&
-         file.Int(FileColumns().row_id_start) >= check->before().NextRowId(file.Key(0)).value_or(0);
 }
 
 void ForEachDeleteFileOf(LakeSide* lake, int64_t table, int64_t data_file,
@@ -306,7 +303,7 @@ void OnDataFile(InvariantCheck* check, const ChangedRow& change) {
       if (!HasNewPartitioning(check, file)) check->Require(file, InspectPartitioning);
       check->Require(file, InspectRowIdsOfFile);
     }
-    if (!IsImportedFile(check, change)) check->Require(file, InspectPath);
+    check->Require(file, InspectPath);
     if (change.before != nullptr) RequireStatsOfFile(check, file);
   }
   if (change.before != nullptr) {

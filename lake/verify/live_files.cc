@@ -125,14 +125,18 @@ absl::Status CheckRepeatedPaths(VerifyRun* run) {
     if (std::exchange(counted, table) != table) {
       VARVE_ASSIGN_OR_RETURN(shown, CountShownRows(*run, table));
     }
-    // DuckDB may leave a file live whose rows are all deleted.
-    std::erase_if(files, [&](int64_t file) { return shown.contains(file) && shown.at(file) <= 0; });
+    // The one to keep has rows. DuckDB may leave a file live whose rows are all deleted.
+    std::stable_partition(files.begin(), files.end(), [&](int64_t file) {
+      return !shown.contains(file) || shown.at(file) > 0;
+    });
     for (const int64_t file : files) {
       if (file == files.front()) continue;
       run->Report(
           Rule::kPathRepeated, BuiltinRelationById(kDataFile)->name,
           StrCat("table_id=", table, " data_file_id=", file),
-          StrCat("live data file ", files.front(), " has the same path; its rows are read twice"));
+          StrCat("live data file ", files.front(), " has the same path; ",
+                 shown.contains(file) && shown.at(file) <= 0 ? "DELETE and UPDATE miss its rows"
+                                                             : "its rows are read twice"));
     }
   }
   return absl::OkStatus();

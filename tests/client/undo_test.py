@@ -1,6 +1,7 @@
 """Restore, undrop and unmerge are ordinary changes: table_changes lists their difference, and nothing else."""
 
 import itertools
+import re
 
 from harness import CommandError, Server
 from merge_fixture import COMPACT, EXPIRE, FLUSH, MergeCase, insert
@@ -22,13 +23,50 @@ CLEAN_UP = "CALL ducklake_cleanup_old_files(current_catalog(), cleanup_all => tr
 class UndoTest(MergeCase):
     FLAGS = ()
 
-    def test_heal_keeps_the_rows_of_a_file_that_was_added_again(self):
+    def start_with_file(self):
+        """Returns the statement that adds it, and the one that makes room for it."""
         self.start("CREATE TABLE t AS FROM range(20) r(i)")
-        add = f"CALL ducklake_add_data_files('m', 't', '{self.added_file('FROM range(100, 130) r(i)')}');"
-        self.on("m", f"{add} DELETE FROM t WHERE i = 101; DELETE FROM t WHERE i >= 100; {add}")
+        path = self.added_file("FROM range(100, 130) r(i)")
+        return (f"CALL ducklake_add_data_files(current_catalog(), 't', '{path}');",
+                FLUSH + "CALL ducklake_rewrite_data_files('m', delete_threshold => 0.001);")
+
+    def assert_can_delete_from_the_file(self):
         self.varve("verify")
-        self.assertNotIn("path:", self.varve("heal"))
-        self.assertEqual(self.on("m", "SELECT count(i + 1), count(DISTINCT i) FROM t"), [(50, 50)])
+        self.assertEqual(self.on("m", "DELETE FROM t WHERE i >= 110; SELECT count(i + 1) FROM t"), [(30,)])
+
+    def test_a_file_is_added_again_after_its_undo(self):
+        add, rewrite = self.start_with_file()
+        self.on("m", f"{add} DELETE FROM t WHERE i = 101")
+        self.varve("restore", "t", "--to=1")
+        self.assertRaisesRegex(CommandError, "ducklake_rewrite_data_files.*path-repeated", self.on, "m", add)
+        self.on("m", rewrite + add)
+        self.assert_can_delete_from_the_file()
+
+    def test_a_file_does_not_return_beside_one_of_its_path(self):
+        add, _ = self.start_with_file()
+        self.on("m", f"{add} DELETE FROM t WHERE i >= 100; {add} DELETE FROM t WHERE i = 101")
+        self.assertRaisesRegex(CommandError, "snapshot 4 depends on it", self.varve, "retract", "3")
+        self.varve("restore", "t", "--to=2")
+        self.assert_can_delete_from_the_file()
+
+    def test_a_file_that_both_sides_have_added_is_not_merged(self):
+        add, _ = self.start_with_file()
+        self.branch()
+        self.on("b", add)
+        self.on("m", add)
+        self.assertIn("path-repeated", self.varve("branch", "diff", "b"))
+        self.assertRaisesRegex(CommandError, "path-repeated", self.varve, "merge", "b")
+        self.assert_can_delete_from_the_file()
+
+    def test_heal_keeps_the_rows_of_a_file_that_was_added_again(self):
+        server = self.enterContext(Server("--guard=off"))
+        duck = server.attach()
+        add = f"CALL ducklake_add_data_files('lake', 't', '{self.added_file('FROM range(100, 130) r(i)')}');"
+        duck.sql(f"CREATE TABLE t (i BIGINT); {add} DELETE FROM t WHERE i = 101; DELETE FROM t WHERE i >= 100; {add}")
+        self.assertRaisesRegex(CommandError, "DELETE and UPDATE miss its rows", server.varve, "verify")
+        question = re.search(r"path:[\d.]*\d", server.varve("heal"))[0]
+        server.varve("heal", f"--choose={question}=remove")
+        self.assertEqual(duck.sql("DELETE FROM t WHERE i >= 110; SELECT count(i + 1) FROM t"), [(10,)])
 
     def rows(self, table="t"):
         return set(self.on("m", f"SELECT rowid, * FROM {table}"))
