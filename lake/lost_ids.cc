@@ -32,6 +32,7 @@ namespace {
 constexpr std::string_view kSkippedLossKey = "skipped_loss";
 constexpr std::string_view kSkipMessage =
     "skipped the ids of commits that a recovery may have lost";
+constexpr std::string_view kRetiredMessage = "skipped the ids of a dropped lake of this name";
 constexpr int64_t kFileIdsPerCommit = 1'000;
 
 struct SkippedIds : CommitListener {
@@ -68,7 +69,9 @@ absl::Status AddInlinedDeleteTables(const ReadView& view, Commit* commit) {
   return ForEachRow(view, kTable, {"table_id"}, {.rows = ScanRows::kAllVersions}, add);
 }
 
-absl::Status AddSkippingSnapshot(Commit* commit, SkippedIds* gap) {
+// It skips from `used` where that is beyond the last snapshot.
+absl::Status AddSkippingSnapshot(const SnapshotCounters& used, std::string_view message,
+                                 Commit* commit, SkippedIds* gap) {
   const ReadView view(commit->base_state(), commit->last_snapshot());
   const RelationRef snapshots = view.relations().FindById(kSnapshot);
   const auto last_id = static_cast<int64_t>(view.last_snapshot());
@@ -79,14 +82,15 @@ absl::Status AddSkippingSnapshot(Commit* commit, SkippedIds* gap) {
   const int64_t now = absl::ToUnixMicros(absl::Now());
   const int64_t then = IdOf(*snapshots, next, "snapshot_time").value_or(0);
   const int64_t commits = MostCommitsWithin(absl::FromUnixMicros(now) - absl::FromUnixMicros(then));
-  const auto raise = [&](std::string_view column, int64_t by) {
+  const auto raise = [&](std::string_view column, int64_t from, int64_t by) {
     if (const std::optional<int64_t> value = IdOf(*snapshots, next, column)) {
-      SetColumn(*snapshots, {column, Datum::Int64(SaturatingSum(*value, by))}, &next);
+      SetColumn(*snapshots, {column, Datum::Int64(SaturatingSum(std::max(*value, from), by))},
+                &next);
     }
   };
-  raise("schema_version", commits);
-  raise("next_catalog_id", commits);
-  raise("next_file_id", commits * kFileIdsPerCommit);
+  raise("schema_version", used.schema_version, commits);
+  raise("next_catalog_id", used.next_catalog_id, commits);
+  raise("next_file_id", used.next_file_id, commits * kFileIdsPerCommit);
   const SnapshotId id = view.last_snapshot() + static_cast<SnapshotId>(commits);
   gap->last_before = view.last_snapshot();
   gap->first_after = id;
@@ -94,7 +98,7 @@ absl::Status AddSkippingSnapshot(Commit* commit, SkippedIds* gap) {
   for (auto& [relation, row] : EmptySnapshot(view.relations(), std::move(next), id, time)) {
     if (relation->id == kSnapshotChanges &&
         !relation->IsAbsentColumn(*relation->columns.Find("commit_message"))) {
-      SetColumn(*relation, {"commit_message", Datum::Bytes(kSkipMessage)}, &row);
+      SetColumn(*relation, {"commit_message", Datum::Bytes(message)}, &row);
     }
     VARVE_RETURN_IF_ERROR(commit->Insert(relation, row.values()));
   }
@@ -115,7 +119,8 @@ absl::Status SkipLostIds(Catalog* catalog) {
       VARVE_ASSIGN_OR_RETURN(const auto by_now, commit.GetDefault(kSkippedLossKey));
       if (by_now == loss) return absl::OkStatus();
       commit.PutDefault(std::string(kSkippedLossKey), loss);
-      return commit.is_draft() ? absl::OkStatus() : AddSkippingSnapshot(&commit, &ids);
+      return commit.is_draft() ? absl::OkStatus()
+                               : AddSkippingSnapshot({}, kSkipMessage, &commit, &ids);
     };
     VARVE_RETURN_IF_ERROR(catalog->Commit({.prepare = skip, .reads_widely = true}));
     LogInfo(StrCat(catalog->path(), ": ", kSkipMessage, ", up to snapshot ",
@@ -123,6 +128,21 @@ absl::Status SkipLostIds(Catalog* catalog) {
   }
   ids.are_current = true;
   return absl::OkStatus();
+}
+
+absl::Status SkipRetiredIds(const SnapshotCounters& retired, Catalog* catalog) {
+  const auto has_retired_ids = [&](const std::shared_ptr<const CatalogState>& state) {
+    const absl::StatusOr<SnapshotCounters> own = ReadCounters(state, state->last_snapshot);
+    return own.ok() && (own->schema_version <= retired.schema_version ||
+                        own->next_file_id <= retired.next_file_id);
+  };
+  if (!catalog->takes_commits() || !has_retired_ids(catalog->LatestState()))
+    return absl::OkStatus();
+  const auto skip = [&](Commit& commit) -> absl::Status {
+    if (commit.is_draft() || !has_retired_ids(commit.base_state())) return absl::OkStatus();
+    return AddSkippingSnapshot(retired, kRetiredMessage, &commit, &catalog->listener<SkippedIds>());
+  };
+  return catalog->Commit({.prepare = skip, .reads_widely = true});
 }
 
 absl::StatusOr<std::string> ReadSkippedLoss(const CatalogState& state) {

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
 #include "catalog/commit.h"
+#include "catalog/snapshot_counters.h"
 
 namespace varve {
 
@@ -20,6 +21,10 @@ namespace varve {
 // and on each branch, it commits an empty snapshot whose id and counters lie beyond what the lost
 // commits can have reached. Does nothing where the catalog takes no commits.
 absl::Status SkipLostIds(Catalog* catalog);
+
+// The same for a lake that has come with ids of its own, by an import, clone or dump, to the name
+// of a dropped one whose highest counters were `retired`.
+absl::Status SkipRetiredIds(const SnapshotCounters& retired, Catalog* catalog);
 
 // The loss after which main or a ref has last skipped ids; empty: it never has.
 absl::StatusOr<std::string> ReadSkippedLoss(const CatalogState& state);

@@ -174,6 +174,11 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::BeginIn(std::string_view 
   if (!options_.read_only && options_.isolation != Isolation::kReadCommitted) {
     SkipLostIds(&catalog).IgnoreError();  // it can still read
   }
+  // DuckDB's transactions, also those that read; not those that load a dump.
+  if (const auto retired = database_->retired_ids();
+      retired != nullptr && options_.isolation != Isolation::kReadCommitted) {
+    SkipRetiredIds(*retired, &catalog).IgnoreError();
+  }
   CommitTurn::Token turn;
   if (options_.reading_turn > absl::ZeroDuration() && TakesTurnToRead(catalog, options_.is_retry)) {
     VARVE_ASSIGN_OR_RETURN(turn, options_.take_turn(lake, options_.reading_turn));

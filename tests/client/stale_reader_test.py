@@ -51,6 +51,27 @@ class DroppedLakeTest(unittest.TestCase):
     def test_neither_does_one_that_had_no_connection(self):
         self.check_stale_client(restarts=True)
 
+    def test_nor_those_of_a_lake_that_is_imported_under_the_name(self):
+        server = self.enterContext(Server())
+        stale = server.attach()
+        stale.sql("CREATE TABLE old AS FROM range(50) r(a); FROM old")
+        other = server.new_shell()
+        other.sql(f"ATTACH 'ducklake:{server.folder}/other.db' AS other (DATA_PATH '{server.data_path()}/');"
+                  "CREATE TABLE other.new AS FROM range(50) r(a); DETACH other")
+        with contextlib.closing(psycopg2.connect(server.conninfo("postgres"))) as connection:
+            connection.autocommit = True
+            connection.cursor().execute("DROP DATABASE lake WITH (FORCE)")
+        server.varve("import", f"--from=duckdb:{server.folder}/other.db")
+
+        def finds_no_table():
+            with self.assertRaises(CommandError) as refusal:
+                stale.sql("DELETE FROM old")
+            return "old does not exist" in refusal.exception.message
+
+        eventually(finds_no_table)
+        self.assertEqual(stale.sql("SELECT sum(a)::INT FROM new"), [(1225,)])
+        server.varve("verify", "--files")
+
     def check_stale_client(self, restarts):
         server = self.enterContext(Server())
         stale = server.attach()
