@@ -208,6 +208,7 @@ absl::StatusOr<Listeners> Prepare(Serving* serving) {
 }
 
 absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/) {
+  const Signals signals;
   VARVE_RETURN_IF_ERROR(sql::ReserveThreadStacks());
   VARVE_ASSIGN_OR_RETURN(ServeConfig config, ServeConfig::Apply(FLAGS_config));
   VARVE_ASSIGN_OR_RETURN(ServeSettings settings, ChosenServeSettings());
@@ -216,7 +217,6 @@ absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/)
   VARVE_RETURN_IF_ERROR(AsUsageError(SetWorkerLimits(serving.workers)));
   SharedStoreMemory::Share(serving.block_cache, serving.write_buffers);
   RemoveAbandonedJobFolders(serving.lakes.catalog, serving.lakes.lakes);
-  const Signals signals;
   AllowManyFiles();
   std::signal(SIGXFSZ, SIG_IGN);  // a file size limit is a failed write like any other
   sql::GeneralEngine::LimitMemory(FLAGS_query_memory_mb << 20);

@@ -132,11 +132,14 @@ absl::StatusOr<std::optional<absl::Duration>> ChosenCommitLag() {
   return FLAGS_commit_lag.empty() ? kDefault : ParseDurationFlag("commit-lag", FLAGS_commit_lag);
 }
 
+bool IsWildcardHost(std::string_view host) {
+  return host.empty() || host == "*" || host == "0.0.0.0" || host == "[::]" || host == "::";
+}
+
 // Where other machines reach a server that listens at this address.
 std::string AdvertisedAddress(const std::string& listen) {
   const size_t colon = std::min(listen.rfind(':'), listen.size());
-  const std::string host = listen.substr(0, colon);
-  if (!host.empty() && host != "*" && host != "0.0.0.0" && host != "[::]") return listen;
+  if (!IsWildcardHost(listen.substr(0, colon))) return listen;
   std::array<char, 256> name{};
   ::gethostname(name.data(), name.size() - 1);
   return StrCat(name.data(), listen.substr(colon));
@@ -182,9 +185,9 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   options.leaves_log = FLAGS_new_log;
   options.address = FLAGS_advertise.empty() ? AdvertisedAddress(FLAGS_listen) : FLAGS_advertise;
   if (const std::optional<HostAndPort> given = SplitAddress(FLAGS_advertise);
-      !FLAGS_advertise.empty() && (!given.has_value() || given->host.empty() ||
+      !FLAGS_advertise.empty() && (!given.has_value() || IsWildcardHost(given->host) ||
                                    ParseNumber<uint16_t>(given->port).value_or(0) == 0)) {
-    return UsageError(StrCat("--advertise=", FLAGS_advertise, ": expected HOST:PORT"));
+    return UsageError(StrCat("--advertise=", FLAGS_advertise, ": expected HOST:PORT, of one host"));
   }
   VARVE_ASSIGN_OR_RETURN(options.close_after, ParseDurationFlag("close-after", FLAGS_close_after));
   options.run_command = StartCommandProcess;

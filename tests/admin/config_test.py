@@ -37,6 +37,7 @@ class ConfigTest(OperationTest):
                               ("listen = 5477", 'listen: expected "HOST:PORT", in quotes'),
                               ("listen = 'nowhere'", "HOST:PORT"),
                               ("advertise = 'host'", "HOST:PORT"),
+                              ("advertise = '0.0.0.0:5477'", "of one host"),
                               ("follow = 'yes'", "expected true or false"),
                               ("workers = -1", "not negative"),
                               ("workers = 9999999999", "out of range"),
