@@ -57,6 +57,8 @@ SharedCatalog::SharedCatalog(SharedCatalogOptions options, std::unique_ptr<Catal
       scrubbed_slot_(copy_->link().replica.position().slot),
       next_scrub_(SteadyNow() + kPollsBeforeFirstScrub * options_.poll) {
   assert(!options_.is_led || (options_.news != nullptr && !options_.leader.empty()));
+  // What a reopened writer finds is no new entry, after which it would ask the store.
+  if (options_.is_led && copy_->is_writer()) slot_ = copy_->link().replica.position().slot;
   if (options_.uses_signs && !options_.is_led && options_.is_failsafe_active != nullptr &&
       !options_.address.empty()) {
     standbys_.emplace(options_.address, HomeOf(options_.directory), options_.heartbeat);
