@@ -24,6 +24,7 @@
 #include "interchange/export_version.h"
 #include "interchange/inlined_types.h"
 #include "interchange/location.h"
+#include "interchange/table_names.h"
 #include "interchange/tables/file_guard.h"
 #include "interchange/tables/guard_functions.h"
 #include "interchange/tables/source_database.h"
@@ -119,33 +120,13 @@ struct Corrections {
   ExportTableOptions table_options;
 };
 
-absl::StatusOr<std::vector<std::string>> NamesOfTables(const ReadView& view,
-                                                       const std::set<int64_t>& tables) {
-  std::vector<std::string> names;
-  for (const int64_t table : tables) {
-    std::string& name = names.emplace_back();
-    SnapshotId named_at = 0;
-    VARVE_RETURN_IF_ERROR(
-        ForEachRow(view, kTable, {"table_name"},
-                   {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table)}},
-                   [&](const RowReader& row) {
-                     if (row.begin() > view.snapshot() || row.begin() < named_at) return;
-                     named_at = row.begin();
-                     name = row.Text(0);
-                   }));
-  }
-  return names;
-}
-
 // Also names, in `summary`, what the user has to know of them.
 absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOptions& options,
                                             const CatalogTarget& target, const ExportFilter* filter,
                                             ExportSummary* summary) {
   Corrections plan;
-  SnapshotInterval snapshots = {.begin = view.snapshot(), .end = view.snapshot() + 1};
   if (options.history) {
     VARVE_ASSIGN_OR_RETURN(plan.deletes, ExportDeletes::Plan(view, options.read_deletes));
-    snapshots = {.begin = std::min(options.last_inherited_snapshot, view.snapshot())};
   }
   summary->first_safe_to_flush = plan.deletes.first_safe_snapshot();
   summary->flush_obstacle = plan.deletes.obstacle();
@@ -153,9 +134,13 @@ absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOp
                          ExportInlining::Plan(view, target, filter, &plan.table_options));
   VARVE_ASSIGN_OR_RETURN(plan.statistics,
                          ExportStatistics::Plan(view, !options.history && !view.is_current()));
-  VARVE_ASSIGN_OR_RETURN(plan.buckets, ExportBuckets::Plan(view, snapshots));
-  VARVE_ASSIGN_OR_RETURN(summary->tables_without_buckets,
-                         NamesOfTables(view, plan.buckets.tables()));
+  VARVE_ASSIGN_OR_RETURN(plan.buckets, options.history ? ExportBuckets::PlanHistory(
+                                                             view, options.last_inherited_snapshot)
+                                                       : ExportBuckets::PlanState(view));
+  for (const int64_t table : plan.buckets.tables()) {
+    VARVE_ASSIGN_OR_RETURN(summary->tables_without_buckets.emplace_back(),
+                           LastNameOfTable(view, table));
+  }
   VARVE_ASSIGN_OR_RETURN(const std::vector<TableWithHiddenColumn> hiding,
                          FindTablesWithHiddenColumns(view));
   for (const TableWithHiddenColumn& table : hiding) {

@@ -7,23 +7,34 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/action.h"
+#include "interchange/table_names.h"
 #include "lake/option_values.h"
+#include "lake/statistics/inlined_values.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 
 namespace varve {
 namespace {
 
-absl::Status RefuseInlinedRows(const ReadView& view, int64_t table, std::string_view column) {
-  std::string name;
-  VARVE_RETURN_IF_ERROR(
-      ForEachRow(view, kTable, {"table_name"},
-                 {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table)}},
-                 [&](const RowReader& row) { name = row.Text(0); }));
+// `what` follows "has inlined rows".
+absl::Status RefuseInlinedRows(const ReadView& view, int64_t table, std::string_view what) {
+  VARVE_ASSIGN_OR_RETURN(const std::string name, LastNameOfTable(view, table));
   return absl::FailedPreconditionError(
-      StrCat("table ", ShownName(name), " has inlined rows with the column ", ShownName(column),
-             ", a name that the target reserves. Run ducklake_flush_inlined_data first; if the "
-             "table was dropped, expire its snapshots"));
+      StrCat("table ", ShownName(name), " has inlined rows ", what));
+}
+
+absl::Status CheckFlushKeepsDeletes(const ReadView& view, const RelationRef& relation,
+                                    const CatalogTarget& target) {
+  const std::optional<InlinedStorage> storage = target.inlined_storage();
+  if (!storage.has_value() || !IsInlinedRowsRelation(*relation)) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const bool misplaces,
+                         WouldFlushMisplaceDeletes(CommitView(view.state()), relation, *storage));
+  if (!misplaces) return absl::OkStatus();
+  return RefuseInlinedRows(
+      view, ParseInlinedName(relation->name)->table_id,
+      "whose deletes a flush or CHECKPOINT in the target would apply to other rows. Write them to "
+      "files first, by ducklake_flush_inlined_data or, if that is refused, 'varve maintenance "
+      "apply' (flush-positions)");
 }
 
 }  // namespace
@@ -36,6 +47,8 @@ absl::StatusOr<ExportInlining> ExportInlining::Plan(const ReadView& view,
   for (const RelationRef& relation : view.relations().relations()) {
     const std::optional<InlinedName> name = ParseInlinedName(relation->name);
     if (!name.has_value() || (filter != nullptr && !filter->KeepsRelation(*relation))) continue;
+    // A state has no ended rows.
+    if (filter == nullptr) VARVE_RETURN_IF_ERROR(CheckFlushKeepsDeletes(view, relation, target));
     const auto& columns = relation->columns.columns();
     const auto reserved = std::ranges::find_if(
         columns, [&](const ColumnSchema& column) { return target.ReservesColumn(column.name); });
@@ -44,7 +57,13 @@ absl::StatusOr<ExportInlining> ExportInlining::Plan(const ReadView& view,
         filter == nullptr ? ScanRows::kAllVersions : ExportFilter::RowsToScan(*relation);
     VARVE_ASSIGN_OR_RETURN(const RowReader rows,
                            RowReader::Open(view, relation, {.rows = exported}));
-    if (rows.valid()) return RefuseInlinedRows(view, name->table_id, reserved->name);
+    if (rows.valid()) {
+      return RefuseInlinedRows(
+          view, name->table_id,
+          StrCat("with the column ", ShownName(reserved->name),
+                 ", a name that the target reserves. Run ducklake_flush_inlined_data first; if the "
+                 "table was dropped, expire its snapshots"));
+    }
     inlining.omitted_.insert(relation->name);
     options->Set(name->table_id, kInliningOption, "0");
   }

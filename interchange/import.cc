@@ -65,7 +65,9 @@ absl::StatusOr<ImportSummary> Load(CatalogSource& source, SourceDatabase& databa
   };
   BulkLoadOptions load_options{.keep_anomalies = options.keep_anomalies,
                                .memory_bytes = options.memory_bytes};
+  SuspendedBuckets buckets;
   load_options.finish_store = [&](RowStore* store) {
+    VARVE_RETURN_IF_ERROR(buckets.Stamp(store));
     return StampLineage(options.is_new_lake ? CatalogOrigin::kNewLake : CatalogOrigin::kImport,
                         store);
   };
@@ -90,16 +92,22 @@ absl::StatusOr<ImportSummary> Load(CatalogSource& source, SourceDatabase& databa
     summary.dynamic_relations += relation->dynamic ? 1 : 0;
     const uint32_t origin = loader->AddOrigin(table.table->origin);
     progress.relation = table.table->name;
-    return ReadPlannedRows(from, table, [&](std::span<const Datum> values, uint64_t line) {
-      if (++progress.rows % kRowsPerProgress == 0) {
-        progress.bytes = source.bytes_read();
-        report();
-      }
-      if (relation->id != kPartitionColumn) return loader->AddRow(*relation, values, origin, line);
-      std::vector<Datum> key(values.begin(), values.end());
-      ResumePartitionKey(*relation, key);
-      return loader->AddRow(*relation, key, origin, line);
-    });
+    VARVE_RETURN_IF_ERROR(
+        ReadPlannedRows(from, table, [&](std::span<const Datum> values, uint64_t line) {
+          if (++progress.rows % kRowsPerProgress == 0) {
+            progress.bytes = source.bytes_read();
+            report();
+          }
+          return buckets.Withholds(*relation, values)
+                     ? absl::OkStatus()
+                     : loader->AddRow(*relation, values, origin, line);
+        }));
+    if (relation->id != kPartitionColumn) return absl::OkStatus();
+    // Columns and partitionings have been read before.
+    for (const Row& key : buckets.Resume(&summary.warnings)) {
+      VARVE_RETURN_IF_ERROR(loader->AddRow(*relation, key.values(), origin, /*line=*/0));
+    }
+    return absl::OkStatus();
   };
   for (const TablePlan& table : plan.tables) {
     VARVE_RETURN_IF_ERROR(load_table(source, table));

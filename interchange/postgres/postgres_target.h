@@ -21,6 +21,9 @@ class PostgresTarget : public CatalogTarget {
                                                              std::string_view catalog_version);
 
   bool ReservesColumn(std::string_view name) const override;
+  std::optional<InlinedStorage> inlined_storage() const override {
+    return InlinedStorage::kPostgres;
+  }
   absl::Status BeginTable(const TargetTable& table) override;
   absl::Status AddRow(std::span<const Datum> values) override;
   absl::Status GuardFiles(const FileGuard& guard) override;

@@ -19,6 +19,7 @@ class SqliteTarget : public CatalogTarget {
   // Error: AlreadyExists when something is at `path`.
   static absl::StatusOr<std::unique_ptr<CatalogTarget>> Open(const std::string& path);
 
+  std::optional<InlinedStorage> inlined_storage() const override { return InlinedStorage::kSqlite; }
   absl::Status BeginTable(const TargetTable& table) override;
   absl::Status AddRow(std::span<const Datum> values) override;
   absl::Status GuardFiles(const FileGuard& guard) override;

@@ -5,6 +5,7 @@
 // Thread-safety: none.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "base/text.h"
 #include "base/type.h"
 #include "interchange/tables/file_guard.h"
+#include "lake/guard/flush_positions.h"
 
 namespace varve {
 
@@ -55,6 +57,8 @@ class CatalogTarget {
   virtual ~CatalogTarget() = default;
   // Whether no table there can have a column of this name.
   virtual bool ReservesColumn(std::string_view /*name*/) const { return false; }
+  // nullopt: in their own types, or no client attaches it.
+  virtual std::optional<InlinedStorage> inlined_storage() const { return std::nullopt; }
   virtual absl::Status BeginTable(const TargetTable& table) = 0;
   // A value for every column of the table begun last, in order.
   virtual absl::Status AddRow(std::span<const Datum> values) = 0;

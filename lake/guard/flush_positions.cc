@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -21,6 +22,7 @@
 #include "lake/guard/flush_time_zones.h"
 #include "lake/guard/violation.h"
 #include "lake/inlined_columns.h"
+#include "lake/inlined_shape.h"
 #include "lake/partition_transform.h"
 #include "lake/statistics/inlined_values.h"
 #include "lake/verify/value_bounds.h"
@@ -40,7 +42,12 @@ bool IsLargeInteger(std::string_view type) {
   return type == "uint64" || type == "int128" || type == "uint128";
 }
 
-bool IsStoredAsText(std::string_view type) {
+bool IsStoredAsText(std::string_view type, InlinedStorage storage) {
+  if (storage == InlinedStorage::kSqlite &&
+      (type.starts_with("float") || type.starts_with("decimal") || type.starts_with("time") ||
+       type == "interval")) {
+    return true;
+  }
   return IsLargeInteger(type) || type == "date" || type.starts_with("timestamp") ||
          IsNestedType(type);
 }
@@ -136,28 +143,26 @@ bool IsCastToNumber(const std::vector<SqlToken>& expression) {
          });
 }
 
-// The rows that a commit removes from one inlined table.
+// The rows that a commit removes from one inlined table. With `elsewhere`: all its rows, as stored
+// there.
 class FlushedRows {
  public:
-  FlushedRows(const CommitView* commit, RelationRef relation)
+  FlushedRows(const CommitView* commit, RelationRef relation,
+              std::optional<InlinedStorage> elsewhere = {})
       : commit_(*commit),
         relation_(std::move(relation)),
-        table_(ParseInlinedName(relation_->name)->table_id) {}
+        table_(ParseInlinedName(relation_->name)->table_id),
+        elsewhere_(elsewhere) {}
 
   absl::Status Check() {
-    std::set<int64_t> partitionings;
-    VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
-      if (file.Key(0) == table_ && file.begin() <= commit_.last_snapshot(kBefore)) {
-        partitionings.insert(file.Int("partition_id"));
-      }
-      return absl::OkStatus();
-    }));
+    VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> partitionings, FindPartitionings());
     if (partitionings.empty()) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(columns_, StoredColumnsOf(commit_, *relation_));
     for (const int64_t partitioning : partitionings) {
       VARVE_RETURN_IF_ERROR(
           commit_.ForEachRow(kAfter, kPartitionColumn, {partitioning}, VersionSet::kLive,
                              [&](const VisitedRow& key) { return CheckPartitionKey(key); }));
+      if (elsewhere_.has_value()) continue;
       VARVE_RETURN_IF_ERROR(CheckFlushTimeZones(commit_, *relation_, columns_, partitioning));
     }
     // The transaction may have changed the order before or after its flush.
@@ -179,20 +184,54 @@ class FlushedRows {
     size_t rows = 0;
   };
 
-  absl::StatusOr<Values> ValuesOf(const StoredTree& column) const {
-    Values values;
-    VARVE_RETURN_IF_ERROR(commit_.ForEachChange(
-        relation_->id, [&](const VisitedRow* before, const VisitedRow* after) {
-          if (after != nullptr) return absl::OkStatus();
-          ++values.rows;
-          values.ends.insert(before->end());
-          const Datum& value = before->Value(column.position);
-          if (value.is_null()) return absl::OkStatus();
-          std::string text = TextOfInlined(relation_->columns.column(column.position).type, value);
-          if (!before->is_live()) values.ended.insert(text);
-          values.all.insert(std::move(text));
+  // Of the files that the flush writes; -1 stands for none.
+  absl::StatusOr<std::set<int64_t>> FindPartitionings() const {
+    std::set<int64_t> partitionings;
+    if (!elsewhere_.has_value()) {
+      VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
+        if (file.Key(0) == table_ && file.begin() <= commit_.last_snapshot(kBefore)) {
+          partitionings.insert(file.Int("partition_id"));
+        }
+        return absl::OkStatus();
+      }));
+      return partitionings;
+    }
+    VARVE_ASSIGN_OR_RETURN(
+        const InlinedShape shape,
+        FindInlinedShape(commit_, table_, *ParseInlinedName(relation_->name)->schema_version));
+    partitionings.insert(-1);
+    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(
+        kBefore, kPartitionInfo, {}, VersionSet::kBoth, [&](const VisitedRow& row) {
+          if (row.Int("table_id") == table_ && IsVisible(row.begin(), row.end(), shape.made_at)) {
+            partitionings.insert(row.Key(0));
+          }
           return absl::OkStatus();
         }));
+    return partitionings;
+  }
+
+  absl::Status ForEachFlushedRow(CommitView::Visitor visit) const {
+    if (elsewhere_.has_value()) {
+      return commit_.ForEachRow(kBefore, relation_->id, {}, VersionSet::kBoth, visit);
+    }
+    return commit_.ForEachChange(relation_->id,
+                                 [&](const VisitedRow* before, const VisitedRow* after) {
+                                   return after == nullptr ? visit(*before) : absl::OkStatus();
+                                 });
+  }
+
+  absl::StatusOr<Values> ValuesOf(const StoredTree& column) const {
+    Values values;
+    VARVE_RETURN_IF_ERROR(ForEachFlushedRow([&](const VisitedRow& row) {
+      ++values.rows;
+      values.ends.insert(row.end());
+      const Datum& value = row.Value(column.position);
+      if (value.is_null()) return absl::OkStatus();
+      std::string text = TextOfInlined(relation_->columns.column(column.position).type, value);
+      if (!row.is_live()) values.ended.insert(text);
+      values.all.insert(std::move(text));
+      return absl::OkStatus();
+    }));
     return values;
   }
 
@@ -278,7 +317,9 @@ class FlushedRows {
       return Violation(
           StrCat("sorts the inlined values of column ", column.tree.id, " in two ways"));
     }
-    if (!IsStoredAsText(type) && (is_bare || !IsStoredAsBytes(type))) return absl::OkStatus();
+    if (!IsStoredAsText(type, elsewhere_.value_or(InlinedStorage::kPostgres)) &&
+        (is_bare || !IsStoredAsBytes(type)))
+      return absl::OkStatus();
     if (values.ends.size() <= 1 || (IsLargeInteger(type) && IsCastToNumber(expression))) {
       return absl::OkStatus();
     }
@@ -307,6 +348,7 @@ class FlushedRows {
   const CommitView& commit_;
   const RelationRef relation_;
   const int64_t table_;
+  const std::optional<InlinedStorage> elsewhere_;
   std::vector<StoredTree> columns_;
 };
 
@@ -320,6 +362,19 @@ absl::Status CheckFlushPositions(const CommitView& commit) {
     }
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> WouldFlushMisplaceDeletes(const CommitView& lake, const RelationRef& inlined,
+                                               InlinedStorage storage) {
+  assert(IsInlinedRowsRelation(*inlined));
+  VARVE_ASSIGN_OR_RETURN(const bool has_deletes,
+                         lake.AnyRow(kBefore, inlined->id, {}, VersionSet::kEnded,
+                                     [](const VisitedRow&) { return true; }));
+  const absl::Status found =
+      has_deletes ? FlushedRows(&lake, inlined, storage).Check() : absl::OkStatus();
+  if (ViolatedRule(found).has_value()) return true;
+  VARVE_RETURN_IF_ERROR(found);
+  return false;
 }
 
 }  // namespace varve

@@ -9,9 +9,10 @@
 // Cost: the flushed rows of tables that are partitioned or sorted. Thread-safety: as the view.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "catalog/commit_view.h"
 
 namespace varve {
@@ -20,5 +21,13 @@ inline constexpr std::string_view kFlushPositionsRule = "flush-positions";
 
 // A violation (violation.h) if the passes differ for rows that the commit flushes.
 absl::Status CheckFlushPositions(const CommitView& commit);
+
+// SQLite stores more types as text.
+enum class InlinedStorage : uint8_t { kPostgres, kSqlite };
+
+// Whether they would differ in a flush of these inlined rows from another database. The time zones
+// of its clients are not known. Requires: the view has no changes.
+absl::StatusOr<bool> WouldFlushMisplaceDeletes(const CommitView& lake, const RelationRef& inlined,
+                                               InlinedStorage storage);
 
 }  // namespace varve

@@ -105,6 +105,23 @@ class ExportTest(unittest.TestCase):
         files = "SELECT count(*) FROM ducklake_list_files('back', 't') WHERE data_file LIKE '%/bucket=%'"
         self.assertEqual(self.duck.sql(f"SELECT count(*) FROM back.t WHERE i = 7; {files}"), [(3,), (4,)])
 
+    def test_suspended_buckets_that_have_ended_or_lost_their_column(self):
+        for table in "ended", "dropped":
+            self.duck.sql(f"CREATE TABLE {table} AS SELECT i, i AS k FROM range(40) r(i);"
+                          f"ALTER TABLE {table} SET PARTITIONED BY (bucket(4, k))")
+        self.duck.sql("ALTER TABLE ended RESET PARTITIONED BY")
+        self.export()
+        self.duck.sql("ALTER TABLE exported.dropped DROP k")
+        imported = self.server.run("import", f"--from=postgres:{self.conninfo}", lake="back")
+        self.assertIn("stays unpartitioned", imported.stderr)
+        self.duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo('back')}' AS back;"
+                      "INSERT INTO back.dropped FROM range(40)")
+        self.server.varve("verify", lake="back")
+        again = self.enterContext(new_database(self.postgres))
+        self.server.varve("export", "--history", f"--to=postgres:{again}", lake="back")
+        self.duck.sql(f"ATTACH 'ducklake:postgres:{again}' AS again")
+        self.assertEqual(self.duck.sql("SELECT i FROM again.ended AT (VERSION => 2) WHERE k = 7"), [(7,)])
+
     def test_a_past_snapshot_whose_flushed_file_has_later_deletes(self):
         self.duck.sql("CREATE TABLE t (i INT); INSERT INTO t FROM range(8); DELETE FROM t WHERE i = 1;"
                       "DELETE FROM t WHERE i = 2; CALL ducklake_flush_inlined_data('lake')")
@@ -112,6 +129,23 @@ class ExportTest(unittest.TestCase):
         self.export("--at=4")
         self.duck.sql("INSERT INTO exported.t VALUES (8); INSERT INTO exported.t VALUES (9)")
         self.assertEqual(self.duck.sql("SELECT count(i % 2) FROM exported.t"), [(8,)])
+
+    def test_inlined_rows_whose_flush_would_delete_others(self):
+        for number, (kind, layout, values) in enumerate((("UBIGINT", "SORTED", "9, 10, 11"),
+                                                         ("TEXT", "PARTITIONED", "'é', 'é', 'x'"))):
+            self.duck.sql(f"CREATE TABLE t{number} (i INT, k {kind}); ALTER TABLE t{number} SET {layout} BY (k);"
+                          f"INSERT INTO t{number} SELECT unnest([1, 2, 3]), unnest([{values}]);"
+                          f"DELETE FROM t{number} WHERE i = 1")
+            self.assertRaisesRegex(CommandError, f'"t{number}".*flush-positions', self.export)
+            self.server.varve("maintenance", "apply")
+        self.duck.sql("CREATE TABLE t (i INT, k DOUBLE); ALTER TABLE t SET SORTED BY (k);"
+                      "INSERT INTO t VALUES (1, 9), (2, 10), (3, 11); DELETE FROM t WHERE i = 1")
+        self.assertRaisesRegex(CommandError, '"t".*flush-positions', self.server.varve, "export", "--history",
+                               f"--to=sqlite:{self.server.folder}/out.sqlite")
+        self.export()
+        self.duck.sql("USE exported; CHECKPOINT")
+        self.assertEqual(self.duck.sql("SELECT sum(i)::INT FROM (SELECT i FROM t0 UNION ALL"
+                                       " SELECT i FROM t1 UNION ALL SELECT i FROM t)"), [(15,)])
 
     def overtake_a_delete(self):
         self.duck.sql(TABLE + "BEGIN; DELETE FROM t WHERE i < 45")

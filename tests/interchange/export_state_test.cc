@@ -56,7 +56,7 @@ class ExportState : public testing::Test {
 // What is exported at any snapshot breaks no rule: no dangling partitioning, no id that would be
 // given out again, no bounds that do not cover a file.
 TEST_F(ExportState, BreaksNoRuleAtAnySnapshot) {
-  for (const SnapshotId snapshot : {0, 1, 5, 16, 27, 34, 37, 48, 60, 79, 93}) {
+  for (const SnapshotId snapshot : {0, 1, 5, 17, 27, 34, 37, 48, 60, 79, 93}) {
     const std::unique_ptr<Catalog> state = StateAt(snapshot);
     ASSERT_NE(state, nullptr);
     const absl::StatusOr<VerifySummary> summary =
