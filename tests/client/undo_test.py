@@ -1,7 +1,6 @@
 """Restore, undrop and unmerge are ordinary changes: table_changes lists their difference, and nothing else."""
 
 import itertools
-import re
 
 from harness import CommandError, Server
 from merge_fixture import COMPACT, EXPIRE, FLUSH, MergeCase, insert
@@ -64,8 +63,7 @@ class UndoTest(MergeCase):
         add = f"CALL ducklake_add_data_files('lake', 't', '{self.added_file('FROM range(100, 130) r(i)')}');"
         duck.sql(f"CREATE TABLE t (i BIGINT); {add} DELETE FROM t WHERE i = 101; DELETE FROM t WHERE i >= 100; {add}")
         self.assertRaisesRegex(CommandError, "DELETE and UPDATE miss its rows", server.varve, "verify")
-        question = re.search(r"path:[\d.]*\d", server.varve("heal"))[0]
-        server.varve("heal", f"--choose={question}=remove")
+        server.varve("heal", "--choose=path:1.1=remove")
         self.assertEqual(duck.sql("DELETE FROM t WHERE i >= 110; SELECT count(i + 1) FROM t"), [(10,)])
 
     def rows(self, table="t"):
