@@ -136,7 +136,11 @@ absl::Status RecountRows(MergeStates* states, ObjectChanges* objects) {
     }
     const bool may_count_moved_rows =
         acts.contains(Act::kCompact) || acts.contains(Act::kFlush) || acts.contains(Act::kDrop);
-    if (!may_count_moved_rows || !object.by_rows.empty() || object.rows_deleted == 0) continue;
+    // Deletes from a file that the branch has moved rows into are missing from both counts. Those
+    // of a transaction that also flushes are not listed.
+    const bool may_have_deleted =
+        object.rows_deleted > 0 || acts.contains(Act::kDelete) || acts.contains(Act::kFlush);
+    if (!may_count_moved_rows || !object.by_rows.empty() || !may_have_deleted) continue;
     VARVE_ASSIGN_OR_RETURN(ObjectStates* const table, states->Of(id, acts));
     VARVE_ASSIGN_OR_RETURN(const auto counts, table->rows_of_branch.Count());
     if (!counts.has_value()) continue;

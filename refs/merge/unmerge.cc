@@ -221,6 +221,19 @@ class Unmerge {
     return absl::OkStatus();
   }
 
+  absl::StatusOr<bool> HaveRowsChangedSince(const ReadView& then, int64_t id,
+                                            const Definitions& object) const {
+    const auto& [before, merged, now] = object;
+    RowDifference later({then, id}, {now_.view, id}, std::nullopt, request_.rows);
+    VARVE_ASSIGN_OR_RETURN(const bool has_changed, later.ChangesRows());
+    // A merge or an undo can update a column that has been dropped, or digits that a type rounds.
+    if (has_changed || !before.exists() || !HidesValues(before, now) ||
+        (later_.is_complete() && later_.Rewrites(id).empty())) {
+      return has_changed;
+    }
+    return later.ChangesColumnsOf(before_.view.snapshot());
+  }
+
   // One that the merge has created, dropped, renamed or altered.
   absl::Status PlanTable(int64_t id, const Definitions& object) {
     const auto& [before, merged, now] = object;
@@ -244,12 +257,9 @@ class Unmerge {
                         return absl::OkStatus();
                       });
     }
-    RowDifference later({merged_.view, id}, {now_.view, id}, std::nullopt, request_.rows);
-    VARVE_ASSIGN_OR_RETURN(bool has_changed, later.ChangesRows());
-    // A merge or an undo can update a column that has been dropped, or digits that a type rounds.
-    if (!has_changed && before.exists() && HidesValues(before, now) &&
-        (!later_.is_complete() || !later_.Rewrites(id).empty())) {
-      VARVE_ASSIGN_OR_RETURN(has_changed, later.ChangesColumnsOf(before_.view.snapshot()));
+    VARVE_ASSIGN_OR_RETURN(bool has_changed, HaveRowsChangedSince(merged_.view, id, object));
+    if (has_changed && before.exists()) {  // they may be undone already
+      VARVE_ASSIGN_OR_RETURN(has_changed, HaveRowsChangedSince(before_.view, id, object));
     }
     if (has_changed)
       step.conflict = "the merge has created or altered it, and its rows have changed since";

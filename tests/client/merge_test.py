@@ -189,6 +189,29 @@ class ByEffectTest(MergeCase):
         self.on("m", "CREATE TABLE rebuilt AS FROM n; DROP TABLE n; ALTER TABLE rebuilt RENAME TO n")
         self.assertRaisesRegex(CommandError, "replaced since", self.varve, "unmerge", "b", "--rows-only")
 
+    def test_an_unmerge_follows_that_of_the_rows(self):
+        for later, is_refused in ("", False), ("UPDATE t SET c = 1 WHERE i = 50", True):
+            self.diverge("", "ALTER TABLE t ADD c INT DEFAULT 7;" + insert("t", 500, 30) + DELETE)
+            rows = self.on("m", "FROM t ORDER BY i")
+            self.varve("merge", "b")
+            self.varve("unmerge", "b", "--rows-only")
+            self.on("m", later)
+            if is_refused:
+                self.assertRaisesRegex(CommandError, "its rows have changed since", self.varve, "unmerge", "b")
+            else:
+                self.varve("unmerge", "b")
+                self.assertEqual(self.on("m", "FROM t ORDER BY i"), rows)
+
+    def test_the_counts_of_changes_to_rows_that_the_branch_has_moved(self):
+        base = "CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, 30) + insert("t", 30, 30) + insert("t", 60, 5)
+        for statements, added, deleted in ((COMPACT + "UPDATE t SET s = NULL WHERE i < 13", "13", "13"),
+                                           (COMPACT + "DELETE FROM t WHERE i < 20;" + insert("t", 100, 25), "25", "20"),
+                                           (FLUSH + "UPDATE t SET s = NULL WHERE i > 61", "3", "3")):
+            self.diverge("", statements, base)
+            for command in ("branch", "diff", "b"), ("merge", "b"):
+                row = self.report(*command)["main.t"]
+                self.assertEqual((row["rows_added"], row["rows_deleted"]), (added, deleted))
+
     def test_an_unmerge_swaps_names_back(self):
         swap = "ALTER {0} {1} RENAME TO x; ALTER {0} {2} RENAME TO {1}; ALTER {0} x RENAME TO {2};".format
         self.diverge("", swap("TABLE", "t", "u") + swap("VIEW", "v", "w"),

@@ -211,8 +211,11 @@ def unmerge(before, merged, now, rows_only):
             if became is not None:
                 revert_rows(outcome, token, before, merged, now)
         elif current != old:
-            if table != became:
+            is_undone = None not in (was, table) and current == new and not table.changes_since(was)
+            if table != became and not is_undone:
                 outcome.conflicts.append(f"{(was or became).name} has changed since")
+            elif table != became and not dict(was.columns).keys() <= dict(table.columns).keys():
+                outcome.doubts.append(f"rows of {table.name} are back without a column")
             outcome.state.put(token, was)
         elif was is None and now.token_of(became.name) not in (None, before.token_of(became.name)):
             outcome.conflicts.append(f"{became.name} is replaced")
