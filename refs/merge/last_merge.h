@@ -20,6 +20,8 @@ struct LastMerge {
   SnapshotId last = 0;
   bool stays_undone = false;     // by an unmerge, after which no undo can have brought it back
   bool may_be_restored = false;  // the last restore since has gone back to before it
+  bool was_unmerged = false;     // at least in part
+  std::vector<SnapshotInterval> later_merges;  // of other branches
 };
 
 // Errors: NotFound; FailedPrecondition if it had no snapshots.
@@ -44,11 +46,16 @@ class LaterCommits {
   bool is_complete() const { return is_complete_; }
   // The retained snapshots that both insert and delete, as a restore does.
   std::vector<SnapshotId> Rewrites(int64_t table) const;
+  // The retained snapshots that have a message and list both kinds of deletes, as every undo does.
+  std::set<SnapshotId> Undos(int64_t table) const;
+  bool InsertsIn(int64_t table, SnapshotInterval snapshots) const;
 
  private:
   bool MayHaveDone(int64_t table, Operation operation) const;
+  const std::set<SnapshotId>& SnapshotsOf(int64_t table, Operation operation) const;
 
   std::map<int64_t, std::map<Operation, std::set<SnapshotId>>> operations_;  // by object
+  std::set<SnapshotId> with_message_;
   bool is_complete_ = false;
 };
 

@@ -234,6 +234,13 @@ class Unmerge {
     return later.ChangesColumnsOf(before_.view.snapshot());
   }
 
+  // Equal rows under other ids are the work of a later commit.
+  absl::StatusOr<bool> WereRowsLoadedAgain(int64_t id) const {
+    if (!later_.MayHaveInserted(id)) return false;
+    return RowDifference({merged_.view, id}, {now_.view, id}, std::nullopt, request_.rows)
+        .AddsRows(RowDifference::Matching::kByIdsAndValues);
+  }
+
   // One that the merge has created, dropped, renamed or altered.
   absl::Status PlanTable(int64_t id, const Definitions& object) {
     const auto& [before, merged, now] = object;
@@ -258,6 +265,9 @@ class Unmerge {
                       });
     }
     VARVE_ASSIGN_OR_RETURN(bool has_changed, HaveRowsChangedSince(merged_.view, id, object));
+    if (!has_changed) {
+      VARVE_ASSIGN_OR_RETURN(has_changed, WereRowsLoadedAgain(id));
+    }
     if (has_changed && before.exists()) {  // they may be undone already
       VARVE_ASSIGN_OR_RETURN(has_changed, HaveRowsChangedSince(before_.view, id, object));
     }
@@ -314,34 +324,69 @@ class Unmerge {
                               "others may have been deleted since"};
   }
 
-  // Rows that a restore has brought back, and a later commit has deleted, stay deleted. They show
-  // as a snapshot that lacks fewer of the earlier rows than the merge's.
+  // The rows that a state lacks of an earlier one; 0 if the files cannot be read.
+  absl::StatusOr<int64_t> CountMissing(int64_t table, const ReadView& of, SnapshotId state) const {
+    const ReadView view(now_.view.state(), state);
+    VARVE_ASSIGN_OR_RETURN(
+        const std::optional<RowDifference::Counts> counts,
+        RowDifference({of, table}, {view, table}, std::nullopt, request_.rows).Count());
+    return counts.value_or(RowDifference::Counts()).deleted;
+  }
+
+  // Rises by one with each row of the merge that goes, and each that it had removed and is back.
+  // Other rows do not change it.
+  absl::StatusOr<int64_t> MeasureUndo(int64_t table, SnapshotId state) const {
+    VARVE_ASSIGN_OR_RETURN(const int64_t of_merged, CountMissing(table, merged_.view, state));
+    VARVE_ASSIGN_OR_RETURN(const int64_t of_before, CountMissing(table, before_.view, state));
+    return of_merged - of_before;
+  }
+
+  // Whether an undo, perhaps a merged one, has taken back more of the merge than is undone now.
+  // What another undo has done again does not count.
+  absl::StatusOr<bool> WasUndoneFurther(int64_t table, const std::set<SnapshotId>& undos,
+                                        const std::set<SnapshotId>& merges) const {
+    std::set<SnapshotId> snapshots = undos;
+    snapshots.insert(merges.begin(), merges.end());
+    std::optional<int64_t> furthest;
+    for (const SnapshotId snapshot : snapshots) {
+      VARVE_ASSIGN_OR_RETURN(const int64_t after, MeasureUndo(table, snapshot));
+      if (furthest.has_value() && undos.contains(snapshot)) {
+        VARVE_ASSIGN_OR_RETURN(const int64_t before, MeasureUndo(table, snapshot - 1));
+        *furthest += std::min<int64_t>(after - before, 0);
+      }
+      furthest = std::max(furthest.value_or(after), after);
+    }
+    VARVE_ASSIGN_OR_RETURN(const int64_t now, MeasureUndo(table, now_.view.snapshot()));
+    return furthest > now;
+  }
+
+  // Rows that an undo has brought back, and a later commit has changed again, stay as they are.
   absl::Status CheckLaterDeletes(int64_t table, Step* step) const {
-    if (step->relation != kTable || !step->conflict.empty() || !merge_.may_be_restored ||
-        !later_.MayHaveDeleted(table) ||
+    if (step->relation != kTable || !step->conflict.empty() || !later_.MayHaveDeleted(table) ||
         (step->action != kRestoreAction && step->rows.rows_added == 0)) {
       return absl::OkStatus();
     }
+    const std::set<SnapshotId> undos = later_.Undos(table);
+    std::set<SnapshotId> merges;
+    for (const SnapshotInterval merge : merge_.later_merges) {
+      if (later_.InsertsIn(table, merge)) merges.insert(merge.end - 1);
+    }
+    const bool is_unknown =
+        !later_.is_complete() && (merge_.may_be_restored || merge_.was_unmerged);
+    if (undos.empty() && merges.empty() && !is_unknown) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition merged, ReadDefinition(merged_.view, table));
     if (!merged.exists()) return absl::OkStatus();
-    const auto count_missing = [&](const ReadView& view) -> absl::StatusOr<int64_t> {
-      VARVE_ASSIGN_OR_RETURN(
-          const std::optional<RowDifference::Counts> counts,
-          RowDifference({before_.view, table}, {view, table}, std::nullopt, request_.rows).Count());
-      return counts.value_or(RowDifference::Counts()).deleted;
-    };
-    VARVE_ASSIGN_OR_RETURN(const int64_t removed, count_missing(merged_.view));
-    if (removed == 0) return absl::OkStatus();
-    bool were_back = !later_.is_complete();
-    for (const SnapshotId snapshot : later_.Rewrites(table)) {
-      if (were_back) break;
-      VARVE_ASSIGN_OR_RETURN(const int64_t missing,
-                             count_missing(ReadView(now_.view.state(), snapshot)));
-      were_back = missing < removed;
+    for (const SnapshotId state : {merge_.last, now_.view.snapshot()}) {
+      VARVE_ASSIGN_OR_RETURN(const int64_t removed, CountMissing(table, before_.view, state));
+      if (removed == 0) return absl::OkStatus();
+    }
+    bool were_back = is_unknown;
+    if (!is_unknown) {
+      VARVE_ASSIGN_OR_RETURN(were_back, WasUndoneFurther(table, undos, merges));
     }
     if (were_back) {
       step->action = kRevertAction;
-      step->conflict = StrCat("rows that the merge removed ", later_.is_complete() ? "" : "may ",
+      step->conflict = StrCat("rows that the merge removed ", is_unknown ? "may " : "",
                               "have been restored, and deleted again");
     }
     return absl::OkStatus();

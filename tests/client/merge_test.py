@@ -202,6 +202,39 @@ class ByEffectTest(MergeCase):
                 self.varve("unmerge", "b")
                 self.assertEqual(self.on("m", "FROM t ORDER BY i"), rows)
 
+    def test_an_unmerge_keeps_rows_that_were_loaded_again(self):
+        for table, definition in ("t", "COMMENT ON TABLE t IS 'c';"), ("n", "CREATE TABLE n(i INT, s TEXT);"):
+            for rows in 3, 30:
+                self.diverge("", definition + insert(table, 500, rows))
+                self.varve("merge", "b")
+                self.on("m", f"DELETE FROM {table} WHERE i >= 500;" + insert(table, 500, rows))
+                self.assertRaisesRegex(CommandError, "its rows have changed since", self.varve, "unmerge", "b")
+
+    def test_an_unmerge_keeps_a_change_that_was_made_again_after_an_undo(self):
+        def unmerge_rows():
+            self.on("m", "DELETE FROM t WHERE i BETWEEN 100 AND 150")
+            self.varve("unmerge", "b", "--rows-only")
+
+        def unmerge_beside_a_drop():
+            self.on("m", "DROP TABLE u")
+            self.varve("unmerge", "b")
+            self.varve("undrop", "u")
+
+        def merge_a_restore(*flags):
+            self.varve("branch", "create", "c")
+            self.varve("restore", "t", f"--to={self.fork}", "--ref=c")
+            self.varve("merge", "c", *flags)
+
+        undos = unmerge_rows, unmerge_beside_a_drop, merge_a_restore, lambda: merge_a_restore("--squash")
+        for undo, change in itertools.product(undos, ("DELETE FROM t WHERE i = 21;", "DELETE FROM t WHERE i < 40;",
+                                                      "UPDATE t SET s = 'x' WHERE i < 40;")):
+            with self.subTest(undo=undo.__name__, change=change):
+                self.diverge("", change + "DELETE FROM u WHERE i = 1;")
+                self.varve("merge", "b")
+                undo()
+                self.on("m", change)
+                self.assertRaisesRegex(CommandError, "restored, and deleted again", self.varve, "unmerge", "b")
+
     def test_the_counts_of_changes_to_rows_that_the_branch_has_moved(self):
         base = "CREATE TABLE t(i INT, s TEXT);" + insert("t", 0, 30) + insert("t", 30, 30) + insert("t", 60, 5)
         for statements, added, deleted in ((COMPACT + "UPDATE t SET s = NULL WHERE i < 13", "13", "13"),
