@@ -207,15 +207,7 @@ absl::Status FoldJob::Prepare(proto::FoldJob* job) {
   for (const auto& [number, file] : first_.files) {
     if (plan_.only_deletes) continue;
     VARVE_ASSIGN_OR_RETURN(*job->mutable_inputs(number)->mutable_file(), Download(file.data.path));
-    for (const auto& [id, value] : file.path_columns) {
-      const ColumnHistory& history = columns_.at(id);
-      const ColumnHistory::Version* const version = history.At(file.data.begin);
-      proto::FoldColumn& column = *job->mutable_inputs(number)->add_path_columns();
-      column.set_id(id);
-      column.set_name((version == nullptr ? history.versions.back() : *version).name);
-      column.set_type(history.type());
-      column.set_initial_default(value);
-    }
+    DescribePathColumns(file, job->mutable_inputs(number));
   }
   return AddDeletes(first_, nullptr, job->mutable_deletes());
 }

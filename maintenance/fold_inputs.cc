@@ -150,6 +150,16 @@ absl::StatusOr<bool> DescribeMapping(const ReadView& view, int64_t mapping,
   return is_whole;
 }
 
+void DescribePathColumns(const TableFile& file, proto::FoldInput* input) {
+  for (const auto& [id, in_path] : file.path_columns) {
+    proto::FoldColumn& column = *input->add_path_columns();
+    column.set_id(id);
+    column.set_name(in_path.name);
+    column.set_type(in_path.type);
+    column.set_initial_default(in_path.value);
+  }
+}
+
 absl::Status DescribeDeletes(
     const TableFile& file,
     absl::FunctionRef<absl::StatusOr<std::string>(const std::string& path)> download,

@@ -43,6 +43,8 @@ void DescribeFile(const TableFile& file, proto::FoldInput* input);
 // Of an added file. Returns false if some columns are in the file's path, and not in the file.
 absl::StatusOr<bool> DescribeMapping(const ReadView& view, int64_t mapping,
                                      proto::FoldInput* input);
+// Those others.
+void DescribePathColumns(const TableFile& file, proto::FoldInput* input);
 // `download` fetches a delete file by its full path, and returns its name in the job's folder.
 absl::Status DescribeDeletes(
     const TableFile& file,

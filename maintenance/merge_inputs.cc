@@ -83,9 +83,11 @@ absl::Status MergeInputs::AddFile(const ReadView& view, const TableFile& file,
   DescribeFile(file, &input);
   bool is_readable = directories_.ReadableRootOf(file.data.path).has_value();
   if (is_readable && file.mapping.has_value()) {
-    VARVE_ASSIGN_OR_RETURN(is_readable, DescribeMapping(view, *file.mapping, &input));
+    VARVE_ASSIGN_OR_RETURN(const bool is_whole, DescribeMapping(view, *file.mapping, &input));
+    is_readable = is_whole || file.obstacle_of_data.empty();
   }
   if (is_readable) {
+    DescribePathColumns(file, &input);
     VARVE_ASSIGN_OR_RETURN(*input.mutable_file(), download_(file.data.path));
   }
   proto::FoldDeletes& deletes = *job->add_deletes();

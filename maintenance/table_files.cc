@@ -71,7 +71,12 @@ absl::Status ReadColumnsInPaths(const CommitView& lake, int64_t table,
     for (const auto& [column, name] : in_path) {
       const std::optional<std::string> value = ValueInPath(file.data.path, name);
       if (value.has_value() && columns.contains(column) && IsReadFromPaths(columns.at(column))) {
-        file.path_columns[column] = *value;
+        const ColumnHistory& history = columns.at(column);
+        const ColumnHistory::Version* const version = history.At(file.data.begin);
+        file.path_columns[column] = {
+            .name = (version == nullptr ? history.versions.back() : *version).name,
+            .type = history.type(),
+            .value = *value};
       } else {
         file.obstacle_of_data = StrCat("added files whose paths give no certain value of ", name);
       }

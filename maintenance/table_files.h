@@ -47,11 +47,19 @@ struct InlinedDelete {
   friend bool operator==(const InlinedDelete&, const InlinedDelete&) = default;
 };
 
+struct PathColumn {
+  std::string name;  // when the file began
+  std::string type;
+  std::string value;
+
+  friend bool operator==(const PathColumn&, const PathColumn&) = default;
+};
+
 struct TableFile {
   StoredFile data;
   std::optional<int64_t> row_id_start;
   std::optional<int64_t> mapping;
-  std::map<int64_t, std::string> path_columns;  // of an added file: their values, by id
+  std::map<int64_t, PathColumn> path_columns;  // of an added file, by id
   FilePartition partition;
   std::vector<StoredFile> delete_files;  // ended ones too
   std::vector<InlinedDelete> inlined_deletes;

@@ -274,10 +274,10 @@ class WorkerRowMerger : public RowMerger {
     for (const proto::MergeInput& input : job.inputs()) {
       const proto::FoldInput& file = input.rows();
       if (file.has_file() || file.begin() > job.base() || of_target.contains(file.path())) continue;
-      return absl::FailedPreconditionError(
-          StrCat("the added file ", file.path(),
-                 " cannot be compared: some of its columns are in its path, or the setting ",
-                 kReadablePathsSetting, " does not list its folder"));
+      return absl::FailedPreconditionError(StrCat(
+          "the added file ", file.path(),
+          " cannot be compared: its path gives no certain value of a column, or the setting ",
+          kReadablePathsSetting, " does not list its folder"));
     }
     return absl::OkStatus();
   }

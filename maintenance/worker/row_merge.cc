@@ -171,7 +171,7 @@ class RowMerge {
     if (!input.has_file()) {
       return absl::FailedPreconditionError(
           StrCat("the added file ", input.path(),
-                 " cannot be copied: some of its columns are in its path, or the setting ",
+                 " cannot be copied: its path gives no certain value of a column, or the setting ",
                  kReadablePathsSetting, " does not list its folder"));
     }
     // DuckDB compacts a partition only if all its files are in one folder.

@@ -146,6 +146,11 @@ absl::Status RowValues::DigestInput(int32_t input, const ParquetLayout& alike,
     return std::ranges::count(alike.columns, column.id(), &ParquetField::id) > 0;
   };
   columns.erase(std::remove_if(columns.begin(), columns.end(), is_alike), columns.end());
+  // The file lacks these, so all its rows have the default.
+  for (const proto::FoldColumn& in_path : job_.inputs(input).rows().path_columns()) {
+    const auto column = std::ranges::find(columns, in_path.id(), &proto::FoldColumn::id);
+    if (column != columns.end()) column->set_initial_default(in_path.initial_default());
+  }
   if (columns.empty()) {
     return duckdb_->Execute(StrCat("INSERT INTO digests SELECT ", input, ", * FROM varve_rows"));
   }

@@ -57,6 +57,19 @@ class UndoTest(MergeCase):
         self.assertRaisesRegex(CommandError, "path-repeated", self.varve, "merge", "b")
         self.assert_can_delete_from_the_file()
 
+    def test_rows_of_added_files_with_a_column_in_their_paths(self):
+        self.start("CREATE TABLE t (i INT, s TEXT)")
+        folder = self.server.data_path(self.lake) / "added"
+        folder.mkdir(parents=True)
+        self.on("m", f"COPY (SELECT range::INT AS i, 'p' || range % 2 AS s FROM range(60)) TO '{folder}' "
+                     "(FORMAT parquet, PARTITION_BY s);"
+                     f"CALL ducklake_add_data_files('m', 't', '{folder}/*/*.parquet', hive_partitioning => true)")
+        rows = self.rows()
+        for mistake in "DELETE FROM t WHERE i = 1", "UPDATE t SET s = 'p0' WHERE i < 40":
+            good = self.head("m")
+            self.on("m", mistake)
+            self.assert_undoes(rows, "restore", "t", f"--to={good}")
+
     def test_heal_keeps_the_rows_of_a_file_that_was_added_again(self):
         server = self.enterContext(Server("--guard=off"))
         duck = server.attach()
