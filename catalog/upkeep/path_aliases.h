@@ -41,6 +41,12 @@ inline std::string_view FileNameOf(std::string_view path) {
   return path.substr(path.rfind('/') + 1);
 }
 
+// Whether it is named like the files that DuckDB and Varve write. Any other name may be given again
+// to another file, or be known to other lakes, so the server does not delete such a file.
+inline bool IsClientFile(std::string_view path) {
+  return path.substr(path.find_last_of("/\\") + 1).starts_with("ducklake-");
+}
+
 // Whether one folder is the other or lies below it, however they are spelt. Both end with a slash.
 bool FoldersOverlap(std::string_view one, std::string_view other);
 

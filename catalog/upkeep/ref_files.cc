@@ -14,6 +14,7 @@
 #include "catalog/restore_guard.h"
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/file_paths.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "store/refs/ref_batches.h"
 #include "store/refs/ref_format.h"
 #include "store/refs/ref_view.h"
@@ -54,7 +55,8 @@ class RefFileDecoder {
     file.id = NumberOf(id);
     file.path = *std::move(whole);
     file.bytes = NumberOf(bytes).value_or(0);
-    file.is_added = !mapping.is_null();
+    // The queue has no mapping.
+    file.is_added = is_queue ? !IsClientFile(file.path) : !mapping.is_null();
     files->push_back(std::move(file));
     return absl::OkStatus();
   }

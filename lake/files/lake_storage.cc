@@ -239,10 +239,6 @@ bool HasReusableName(std::string_view path) {
          std::search(name.begin(), name.end(), kUuid.begin(), kUuid.end(), fits) == name.end();
 }
 
-bool IsClientFile(std::string_view path) {
-  return path.substr(path.find_last_of("/\\") + 1).starts_with("ducklake-");
-}
-
 absl::StatusOr<std::unique_ptr<DataFolder>> OpenLakeFolder(const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const LakeStorage storage, LakeStorage::Open(view));
   return storage.OpenFolder();

@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/read_view.h"
 #include "catalog/upkeep/file_paths.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "objects/data_folder.h"
 #include "objects/file_probe.h"
 
@@ -80,10 +81,6 @@ class LakeStorage {
   TableDirectories directories_;
   std::unique_ptr<FileProbe> probe_ = std::make_unique<FileProbe>();
 };
-
-// Whether it is named like the files that DuckDB and Varve write. Any other name may be given again
-// to another file, or be known to other lakes, so the server does not delete such a file.
-bool IsClientFile(std::string_view path);
 
 // Whether another file may have the path of this added one by the time it is needed again.
 bool HasReusableName(std::string_view path);

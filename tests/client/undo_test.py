@@ -70,6 +70,18 @@ class UndoTest(MergeCase):
             self.on("m", mistake)
             self.assert_undoes(rows, "restore", "t", f"--to={good}")
 
+    def test_the_drop_of_a_branch_leaves_added_files_that_it_has_compacted(self):
+        self.start("CREATE TABLE t AS FROM range(20) r(i)")
+        self.branch()
+        paths = [self.server.data_path(self.lake) / f"{name}.parquet" for name in "fg"]
+        for path in paths:
+            self.on("b", f"COPY (FROM range(30) r(i)) TO '{path}'; CALL ducklake_add_data_files('b', 't', '{path}')")
+        self.on("b", COMPACT)
+        self.varve("branch", "drop", "b")
+        self.on("m", CLEAN_UP)
+        self.assertEqual(len(list(self.server.data_path(self.lake).rglob("ducklake-*"))), 1)
+        self.assertTrue(all(path.exists() for path in paths))
+
     def test_heal_keeps_the_rows_of_a_file_that_was_added_again(self):
         server = self.enterContext(Server("--guard=off"))
         duck = server.attach()
