@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "absl/time/clock.h"
@@ -19,6 +20,7 @@
 #include "interchange/export_buckets.h"
 #include "interchange/export_filter.h"
 #include "interchange/export_inlining.h"
+#include "interchange/export_paths.h"
 #include "interchange/export_statistics.h"
 #include "interchange/export_table_options.h"
 #include "interchange/export_version.h"
@@ -154,7 +156,7 @@ class Exporter {
  public:
   Exporter(const ReadView& view, const ExportOptions& options, const ExportVersion& version,
            CatalogTarget& target, ExportFilter* filter, CloneRows* clone,
-           const Corrections& corrections, ExportSummary* summary)
+           const Corrections& corrections, ExportPaths* paths, ExportSummary* summary)
       : view_(view),
         options_(options),
         version_(version),
@@ -162,6 +164,7 @@ class Exporter {
         filter_(filter),
         clone_(clone),
         corrections_(corrections),
+        paths_(*paths),
         summary_(*summary) {}
 
   absl::Status Write(const RelationRef& relation, const InlinedTypes& inlined_types) {
@@ -191,6 +194,7 @@ class Exporter {
         VARVE_ASSIGN_OR_RETURN(
             is_kept, filter_->Adapt(*relation, {.begin = rows.begin(), .end = rows.end()}, row));
       }
+      paths_.Adapt(*relation, row);
       if (is_kept && (clone_ == nullptr || clone_->Adapt(*relation, row))) {
         corrections_.buckets.Adapt(*relation, row);
         VARVE_RETURN_IF_ERROR(version_.Adapt(*relation, row));
@@ -217,20 +221,21 @@ class Exporter {
 
   // The files that several rows name, and what keeps them from clients (tables/file_guard.h).
   absl::Status GuardFiles() {
-    VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
-                           TableDirectories::Load(view_.state()));
-    SharedPaths shared;
-    // A state has no ended rows, and of the files it begins with a clone deletes none.
-    if (filter_ == nullptr && clone_ == nullptr) {
-      VARVE_ASSIGN_OR_RETURN(
-          shared, SharedPaths::Find(view_, directories, [](const NamedFile&) { return true; }));
+    const TableDirectories& directories = paths_.directories();
+    SharedFileIds shared;
+    // Of the files that it begins with, a clone deletes none.
+    if (clone_ == nullptr) {
+      const auto is_exported = [&](const NamedFile& file) {
+        return filter_ == nullptr || IsVisible(file.interval, view_.snapshot());
+      };
+      VARVE_ASSIGN_OR_RETURN(shared, FindSharedFileIds(view_, directories, is_exported));
     }
     VARVE_ASSIGN_OR_RETURN(const bool has_moved_tables, HasMovedTables(view_));
     const FileGuard guard = {.is_clone = clone_ != nullptr || directories.is_clone(),
                              .has_shared_files = !shared.empty(),
                              .has_moved_tables = has_moved_tables};
     if (guard.has_shared_files) {
-      VARVE_RETURN_IF_ERROR(WriteSharedFiles(directories, shared));
+      VARVE_RETURN_IF_ERROR(WriteSharedFiles(shared));
     }
     return guard.any() ? target_.GuardFiles(guard) : absl::OkStatus();
   }
@@ -257,20 +262,21 @@ class Exporter {
     return absl::OkStatus();
   }
 
-  absl::Status WriteSharedFiles(const TableDirectories& directories, const SharedPaths& shared) {
+  absl::Status WriteSharedFiles(const SharedFileIds& shared) {
     VARVE_RETURN_IF_ERROR(target_.BeginTable(
         {.name = std::string(kSharedFilesTable),
          .columns = {{.name = "path", .type = TypeKind::kVarchar, .is_builtin = true},
                      {.name = "file_id", .type = TypeKind::kInt64, .is_builtin = true}}}));
-    return ForEachNamedFile(view_, directories, [&](const NamedFile& file) {
-      if (!shared.MayContain(file.path)) {
-        return absl::OkStatus();
+    std::set<int64_t> rows;
+    for (const auto& [path, ids] : shared) {
+      for (const int64_t id : ids) {
+        rows.insert(id);
+        const Datum row[] = {Datum::Bytes(path), Datum::Int64(id)};
+        VARVE_RETURN_IF_ERROR(target_.AddRow(row));
       }
-      ++summary_.shared_files;
-      const ScheduledPath path = directories.ToScheduled(file.path);
-      const Datum row[] = {Datum::Bytes(path.path), Datum::Int64(file.id)};
-      return target_.AddRow(row);
-    });
+    }
+    summary_.shared_files = rows.size();
+    return absl::OkStatus();
   }
 
   const ReadView& view_;
@@ -281,6 +287,7 @@ class Exporter {
   ExportFilter* filter_;  // nullptr: the whole history
   CloneRows* clone_;      // nullptr: the same lake
   const Corrections& corrections_;
+  ExportPaths& paths_;
   ExportSummary& summary_;
   std::vector<Datum> written_;
 };
@@ -310,8 +317,10 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
   ExportSummary summary;
   VARVE_ASSIGN_OR_RETURN(const Corrections corrections,
                          PlanCorrections(view, options, *target, state, &summary));
+  VARVE_ASSIGN_OR_RETURN(TableDirectories directories, TableDirectories::Load(view.state()));
+  ExportPaths paths(std::move(directories));
   Exporter exporter(view, options, version, *target, state, clone.has_value() ? &*clone : nullptr,
-                    corrections, &summary);
+                    corrections, &paths, &summary);
   for (const RelationRef& relation : view.relations().relations()) {
     // What a restored dump of an export brought along is written anew.
     if (IsMadeByExport(relation->name) || !corrections.inlining.KeepsRelation(*relation)) continue;

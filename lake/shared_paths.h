@@ -5,11 +5,12 @@
 // expires the snapshots of one row, or merges the file of another, it schedules the path for
 // deletion, whatever else names it.
 //
-// Thread-safety: free functions; the class is immutable once built.
+// Thread-safety: free functions; the class is for one thread.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/read_view.h"
 #include "catalog/upkeep/file_paths.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "mvcc/visibility.h"
 
 namespace varve {
@@ -37,7 +39,7 @@ struct NamedFile {
 absl::Status ForEachNamedFile(const ReadView& view, const TableDirectories& directories,
                               const std::function<absl::Status(const NamedFile&)>& visit);
 
-// The paths that stand in several rows. Takes some 8 bytes a file while it is
+// The paths that stand in several rows, in any spelling. Takes some 8 bytes a file while it is
 // built.
 class SharedPaths {
  public:
@@ -50,7 +52,18 @@ class SharedPaths {
   bool MayContain(std::string_view path) const;
 
  private:
+  explicit SharedPaths(std::string_view data_path) : aliases_(data_path) {}
+  uint64_t HashOf(std::string_view path) const;
+
+  mutable PathAliases aliases_;
   std::vector<uint64_t> hashes_;  // sorted
 };
+
+// For the triggers of interchange/tables/file_guard.h: by each path that a client may schedule for
+// such a file, the ids of all its rows that `counts` takes.
+using SharedFileIds = std::map<std::string, std::vector<int64_t>>;
+absl::StatusOr<SharedFileIds> FindSharedFileIds(
+    const ReadView& view, const TableDirectories& directories,
+    const std::function<bool(const NamedFile&)>& counts);
 
 }  // namespace varve

@@ -164,9 +164,10 @@ absl::Status DuckDbTarget::GuardFiles(const FileGuard& guard) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(StrCat(
-      guard.is_clone           ? "clients would delete files of the lake this is a clone of"
-      : guard.has_shared_files ? "clients would delete files that restored tables still need"
-                               : "clients would delete schemas that moved tables still need",
+      guard.is_clone ? "clients would delete files of the lake this is a clone of"
+      : guard.has_shared_files
+          ? "clients would delete files that several rows name, as after a restore"
+          : "clients would delete former schemas that restored or moved tables still need",
       ", and a DuckDB file has no triggers to keep them from it; export to sqlite: or postgres:"));
 }
 

@@ -17,17 +17,10 @@ namespace {
 absl::StatusOr<std::string> SharedFilesAsJson(const ReadView& lake,
                                               const TableDirectories& directories) {
   VARVE_ASSIGN_OR_RETURN(
-      const SharedPaths shared,
-      SharedPaths::Find(lake, directories, [](const NamedFile& /*file*/) { return true; }));
-  if (shared.empty()) return std::string();
-  nlohmann::json ids = nlohmann::json::object();
-  VARVE_RETURN_IF_ERROR(ForEachNamedFile(lake, directories, [&](const NamedFile& file) {
-    if (shared.MayContain(file.path)) {
-      ids[directories.ToScheduled(file.path).path].push_back(file.id);
-    }
-    return absl::OkStatus();
-  }));
-  return ids.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+      const SharedFileIds ids,
+      FindSharedFileIds(lake, directories, [](const NamedFile& /*file*/) { return true; }));
+  if (ids.empty()) return std::string();
+  return nlohmann::json(ids).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 // Empty unless it is plain PL/pgSQL that sets nothing but its search path.

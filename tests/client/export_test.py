@@ -1,5 +1,6 @@
 """An export stays right under DuckDB's own CHECKPOINT, or says what must expire first."""
 
+import itertools
 import re
 import unittest
 
@@ -146,6 +147,21 @@ class ExportTest(unittest.TestCase):
         self.duck.sql("USE exported; CHECKPOINT")
         self.assertEqual(self.duck.sql("SELECT sum(i)::INT FROM (SELECT i FROM t0 UNION ALL"
                                        " SELECT i FROM t1 UNION ALL SELECT i FROM t)"), [(15,)])
+
+    def test_a_file_that_two_tables_share(self):
+        folder = self.server.data_path()
+        folder.mkdir(parents=True, exist_ok=True)
+        for number, (what, step) in enumerate(itertools.product(("--history", "--nohistory"), ("/", "//", "/./"))):
+            self.duck.sql(f"COPY (FROM range(30) r(i)) TO '{folder}/{number}.parquet';"
+                          "CREATE OR REPLACE TABLE t (i BIGINT); CREATE OR REPLACE TABLE u (i BIGINT);"
+                          f"CALL ducklake_add_data_files('lake', 't', '{folder}{step}{number}.parquet');"
+                          f"CALL ducklake_add_data_files('lake', 'u', '{folder}/{number}.parquet')")
+            self.export(what)
+            self.duck.sql("DROP TABLE exported.u; CALL ducklake_expire_snapshots('exported', older_than => now());"
+                          "CALL ducklake_cleanup_old_files('exported', cleanup_all => true);"
+                          "CALL ducklake_delete_orphaned_files('exported', cleanup_all => true)")
+            self.assertEqual(self.duck.sql("SELECT sum(i)::INT FROM exported.t; DETACH exported"), [(435,)])
+            self.assertTrue((folder / f"{number}.parquet").exists())
 
     def overtake_a_delete(self):
         self.duck.sql(TABLE + "BEGIN; DELETE FROM t WHERE i < 45")
