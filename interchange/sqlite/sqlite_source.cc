@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "base/type.h"
 #include "interchange/tables/script_objects.h"
+#include "relations/inlined_names.h"
 
 namespace varve {
 namespace {
@@ -29,6 +30,27 @@ std::string WidenedType(std::string_view declared) {
     case TypeKind::kFloat32: return "DOUBLE";
     default: return std::string(declared);
   }
+}
+
+// SQLite has inlined booleans as integers and intervals as texts, and a client of the server could
+// not insert into such columns. Returns their types by name; none if the catalog does not say.
+absl::StatusOr<std::map<std::string, std::string>> LakeTypesOfInlined(SqliteDatabase* database,
+                                                                      std::string_view table) {
+  std::map<std::string, std::string> types;
+  const std::optional<InlinedName> inlined = ParseInlinedName(table);
+  if (!inlined.has_value() || inlined->has_deletes()) return types;
+  absl::StatusOr<SqliteStatement> columns = database->Prepare(StrCat(
+      "SELECT column_name, upper(column_type) FROM ducklake_column, (SELECT min(begin_snapshot) AS "
+      "made FROM ducklake_schema_versions WHERE schema_version = ",
+      *inlined->schema_version, ") WHERE table_id = ", inlined->table_id,
+      " AND parent_column IS NULL AND column_type IN ('boolean', 'interval') AND begin_snapshot <= "
+      "made AND (end_snapshot IS NULL OR end_snapshot > made)"));
+  while (columns.ok()) {
+    VARVE_ASSIGN_OR_RETURN(const bool more, columns->Step());
+    if (!more) break;
+    types.emplace(columns->Bytes(0), columns->Bytes(1));
+  }
+  return types;
 }
 
 SourceValue ValueOf(const SqliteStatement& row, int column, bool is_blob) {
@@ -134,6 +156,7 @@ absl::StatusOr<SourceTable> SqliteSource::Describe(const std::string& name,
       database_->Prepare(StrCat("SELECT name, type, \"notnull\", pk FROM ",
                                 is_users ? "pragma_table_xinfo(" : "pragma_table_info(",
                                 QuoteSqlString(name), ") ORDER BY cid")));
+  VARVE_ASSIGN_OR_RETURN(const auto lake_types, LakeTypesOfInlined(database_.get(), name));
   std::map<int, std::string> key;  // by place in the key, from 1
   for (;;) {
     VARVE_ASSIGN_OR_RETURN(const bool more, columns.Step());
@@ -146,6 +169,8 @@ absl::StatusOr<SourceTable> SqliteSource::Describe(const std::string& name,
                         .not_null = sqlite3_column_int(columns.get(), 2) != 0};
     if (const std::string_view type = types.Find(name, column.name); !type.empty()) {
       column.declared_type = std::string(type);
+    } else if (lake_types.contains(column.name)) {
+      column.declared_type = lake_types.at(column.name);
     } else if (is_users && columns.Bytes(1).empty()) {
       VARVE_ASSIGN_OR_RETURN(column.declared_type, TypeOfValues(name, column.name));
     }

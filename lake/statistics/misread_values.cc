@@ -14,7 +14,9 @@ namespace varve {
 namespace {
 
 bool LooksNested(const VisitedRow& row, size_t position) {
-  return row.relation().columns.column(position).type.kind() == TypeKind::kVarchar &&
+  // kText: as imported from a DuckDB file, under the lake's own type.
+  const TypeKind stored = row.relation().columns.column(position).type.kind();
+  return (stored == TypeKind::kVarchar || stored == TypeKind::kText) &&
          (row.Text(position).starts_with('[') || row.Text(position).starts_with('{'));
 }
 
