@@ -124,11 +124,11 @@ bool LaterCommits::InsertsIn(int64_t table, SnapshotInterval snapshots) const {
 }
 
 const std::set<SnapshotId>& LaterCommits::SnapshotsOf(int64_t table, Operation operation) const {
-  static const std::set<SnapshotId> kNone;
+  static const std::set<SnapshotId> none;
   const auto found = operations_.find(table);
   return found != operations_.end() && found->second.contains(operation)
              ? found->second.at(operation)
-             : kNone;
+             : none;
 }
 
 bool LaterCommits::MayHaveDone(int64_t table, Operation operation) const {
