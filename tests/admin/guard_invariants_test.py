@@ -171,7 +171,7 @@ MISTAKES = {
     "dangling-reference": [change("data_file", "mapping_id = 77"), change("data_file", "partition_id = 77"),
                            erase("column_mapping"), erase("partition_info")],
     "path-repeated": [INSERT + data_file(9, 302, path="1"), change("data_file", "path = 'same'"),
-                      DATA + data_file(9, 100, path="1", mapping=3)],
+                      DATA + data_file(9, 100, path="1", mapping=3), INSERT + data_file(9, 302, path="1", mapping=3)],
     "partial-max-out-of-range": [change("data_file", "partial_max = 1"), change("delete_file", "partial_max = 1")],
     "scheduled-file-in-use": [schedule(1), schedule(4), schedule(0)],
     "delete-count-above-records": [change("delete_file", "delete_count = 101")],
@@ -204,7 +204,6 @@ HARMLESS = {
     "finer bounds than the column": ALTER + column(9, "at", "timestamp_s")
     + add("table_column_stats", "2, 9, true, NULL, '2020-01-01 00:00:00.123', '2020-01-01 00:00:01.5', NULL"),
     "changes ahead of their snapshot": add("snapshot_changes", "5, 'later', NULL, NULL, NULL"),
-    "import a file again": INSERT + data_file(9, 302, path="1", mapping=3),
     "register an ended file again": DATA + data_file(9, 0, path="0"),
     "update an inlined row": DATA + end("inlined_data_2_1", "row_id = 300")
     + add("inlined_data_2_1", "300, 5, NULL, 1, ''"),
