@@ -104,7 +104,7 @@ deb: packaging-packages
 	$(call build,release,varve varve_shared)
 	@scripts/make_deb.sh build/release $(LIBDUCKDB) build
 
-test: client quick-start-clients packages
+test: client quick-start-clients packages pyiceberg
 	$(call build,release)
 	@echo "== test"
 	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh release --label-exclude slow; status=$$?; \
