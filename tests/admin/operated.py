@@ -3,6 +3,7 @@
 import contextlib
 import os
 import re
+import select
 import signal
 import socket
 import subprocess
@@ -60,8 +61,9 @@ class OperatedServer(Server):
         self.process = subprocess.Popen(
             [*prefix, VARVE, "serve", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", *flags],
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        self._lines = []
-        self._reader = threading.Thread(target=lambda: self._lines.extend(self.process.stderr))
+        self._logged, self._reading = bytearray(), threading.Lock()
+        os.set_blocking(self.process.stderr.fileno(), False)
+        self._reader = threading.Thread(target=self._follow_log)
         self._reader.start()
         ready = self.process.stdout.readline()
         if not ready:
@@ -72,8 +74,26 @@ class OperatedServer(Server):
         wait(lambda: "http://" in self.log())
         self.http = re.search(r'http://([^\s"]+)', self.log())[1]
 
+    def _drain_log(self):
+        """Returns whether more can come."""
+        with self._reading:
+            try:
+                while not self.process.stderr.closed and (part := os.read(self.process.stderr.fileno(), 1 << 16)):
+                    self._logged += part
+            except BlockingIOError:
+                return True
+            return False
+
+    def _follow_log(self):
+        pipe = select.poll()
+        pipe.register(self.process.stderr, select.POLLIN)
+        while self._drain_log():
+            pipe.poll()
+
     def log(self):
-        return "".join(self._lines)
+        """Every line that the server has written by now."""
+        self._drain_log()
+        return self._logged[:self._logged.rfind(b"\n") + 1].decode(errors="replace")
 
     def kill(self):
         self.process.kill()
