@@ -5,42 +5,16 @@
 #include <utility>
 
 #include "base/ducklake_type.h"
-#include "base/percent_encoding.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "iceberg/refusal.h"
 #include "maintenance/fold_inputs.h"
+#include "maintenance/hive_path.h"
 #include "relations/row_reader.h"
 
 namespace varve::iceberg {
 namespace {
-
-// nullopt: NULL.
-absl::StatusOr<std::optional<std::string>> HiveValueOf(std::string_view path, std::string_view key,
-                                                       const Field& field) {
-  const std::string start = StrCat("/", key, "=");
-  const size_t found = path.find(start);
-  if (found == std::string_view::npos || path.rfind(start) != found) {
-    return Refusal(StrCat("the path ", path, " does not name the partition ", key, " once"),
-                   kCopyTable);
-  }
-  std::string_view value = path.substr(found + start.size());
-  value = value.substr(0, value.find('/'));
-  if (value == "__HIVE_DEFAULT_PARTITION__") return std::nullopt;
-  const std::string text = PercentDecode(value);
-  const bool is_text = field.type == Type(TypeKind::kVarchar);
-  const auto refuse = [&](std::string_view cause) {
-    return Refusal(StrCat("the partition ", key, " of ", path, cause), kCopyTable);
-  };
-  if (EqualsIgnoreCase(value, "NULL") && is_text)
-    return refuse(" is NULL in DuckDB 1.5, and a text in 2.0");
-  if (EqualsIgnoreCase(value, "NULL") || (value.empty() && !is_text)) return std::nullopt;
-  const bool has_offset = text.find_first_of("+-Z", text.find(':')) != std::string::npos;
-  if (field.type == Type(TypeKind::kTimestampTz) && !has_offset)
-    return refuse(" depends on the reader's time zone");
-  return text;
-}
 
 bool IsServedAsStored(const ColumnTree& columns, const ColumnTree& stored,
                       const TableSchema& schema) {
@@ -120,9 +94,11 @@ absl::Status FileCopies::DescribeAddedFile(const TableFile& file, const TableSch
     column.set_id(row.Int(1));
     const auto field = schema.fields.find(column.id());
     if (field == schema.fields.end()) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> value,
-                           HiveValueOf(file.data.path, row.Text(0), field->second));
-    if (value.has_value()) column.set_initial_default(*value);
+    if (!field->second.type.has_value())
+      return Refusal(StrCat("the partition ", row.Text(0), " has a nested type"), kCopyTable);
+    const auto value = HiveValueOf(file.data.path, row.Text(0), *field->second.type);
+    if (!value.ok()) return Refusal(MessageOf(value.status()), kCopyTable);
+    if (value->has_value()) column.set_initial_default(**value);
     return absl::OkStatus();
   };
   return ForEachRow(load_.view, kNameMapping, {"source_name", "target_field_id", "is_partition"},

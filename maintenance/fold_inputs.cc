@@ -156,7 +156,7 @@ void DescribePathColumns(const TableFile& file, proto::FoldInput* input) {
     column.set_id(id);
     column.set_name(in_path.name);
     column.set_type(in_path.type);
-    column.set_initial_default(in_path.value);
+    if (in_path.value.has_value()) column.set_initial_default(*in_path.value);
   }
 }
 

@@ -5,12 +5,12 @@
 #include <span>
 
 #include "base/key_codec.h"
-#include "base/percent_encoding.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "lake/statistics/inlined_values.h"
 #include "lake/table_statistics.h"
+#include "maintenance/hive_path.h"
 #include "refs/open_refs.h"
 #include "relations/handle.h"
 #include "relations/inlined_names.h"
@@ -24,28 +24,32 @@ std::optional<int64_t> IntOrNull(const VisitedRow& row, std::string_view column)
   return row.Value(column).is_null() ? std::nullopt : std::optional(row.Int(column));
 }
 
-// The text after `name=` in a folder of the path. nullopt: readers may not agree on it.
-std::optional<std::string> ValueInPath(std::string_view path, std::string_view name) {
-  const std::string key = StrCat("/", name, "=");
-  const size_t found = path.find(key);
-  if (found == std::string_view::npos || found != path.rfind(key)) return std::nullopt;
-  const std::string_view rest = path.substr(found + key.size());
-  const std::string_view text = rest.substr(0, rest.find('/'));
-  if (text.empty() || text.size() == rest.size() || EqualsIgnoreCase(text, "NULL") ||
-      text == "__HIVE_DEFAULT_PARTITION__" ||
-      text.find_first_of("=?\\\n") != std::string_view::npos) {
-    return std::nullopt;
-  }
-  return PercentDecode(text);
+// Whether its text in a path is the same value under each type that it has had, or can get.
+bool IsReadFromPaths(const ColumnHistory& column) {
+  static constexpr auto kTypes = std::to_array<std::string_view>(
+      {"varchar", "date", "time", "timestamp", "timestamptz", "boolean", "uuid", "float64"});
+  const auto is_exact_number = [](const ColumnHistory::Version& version) {
+    const std::string& type = version.type;
+    return type.starts_with("decimal") || type.starts_with("uint") ||
+           (type.starts_with("int") && type != "interval");
+  };
+  return !column.parent.has_value() &&
+         (std::ranges::all_of(column.versions, is_exact_number) ||
+          (!column.was_retyped() && std::ranges::count(kTypes, column.type()) > 0));
 }
 
-// Whether its text in a path is the same value in every session and at every snapshot.
-bool IsReadFromPaths(const ColumnHistory& column) {
-  const std::string& type = column.type();
-  return !column.was_retyped() && !column.parent.has_value() &&
-         (type == "varchar" || type == "date" || type == "timestamp" || type == "boolean" ||
-          type == "uuid" || type.starts_with("decimal") ||
-          (type != "interval" && (type.starts_with("int") || type.starts_with("uint"))));
+// nullopt: readers may not agree on its value.
+std::optional<PathColumn> ReadPathColumn(const StoredFile& file, std::string_view key,
+                                         const ColumnHistory& column) {
+  if (!IsReadFromPaths(column)) return std::nullopt;
+  const ColumnHistory::Version* version = column.At(file.begin);
+  if (version == nullptr) version = &column.versions.back();
+  auto value = HiveValueOf(file.path, key, TypeFromDeclaration(version->type));
+  if (!value.ok()) return std::nullopt;
+  // Each type would round a fraction in its own way.
+  if (column.was_retyped() && !ParseNumber<int64_t>(value->value_or("0")).has_value())
+    return std::nullopt;
+  return PathColumn{.name = version->name, .type = version->type, .value = *std::move(value)};
 }
 
 absl::Status ReadColumnsInPaths(const CommitView& lake, int64_t table,
@@ -69,14 +73,10 @@ absl::Status ReadColumnsInPaths(const CommitView& lake, int64_t table,
       VARVE_ASSIGN_OR_RETURN(columns, ReadColumnHistories(lake, kStored, table));
     }
     for (const auto& [column, name] : in_path) {
-      const std::optional<std::string> value = ValueInPath(file.data.path, name);
-      if (value.has_value() && columns.contains(column) && IsReadFromPaths(columns.at(column))) {
-        const ColumnHistory& history = columns.at(column);
-        const ColumnHistory::Version* const version = history.At(file.data.begin);
-        file.path_columns[column] = {
-            .name = (version == nullptr ? history.versions.back() : *version).name,
-            .type = history.type(),
-            .value = *value};
+      std::optional<PathColumn> read;
+      if (columns.contains(column)) read = ReadPathColumn(file.data, name, columns.at(column));
+      if (read.has_value()) {
+        file.path_columns[column] = *std::move(read);
       } else {
         file.obstacle_of_data = StrCat("added files whose paths give no certain value of ", name);
       }

@@ -48,9 +48,9 @@ struct InlinedDelete {
 };
 
 struct PathColumn {
-  std::string name;  // when the file began
-  std::string type;
-  std::string value;
+  std::string name;                  // when the file began
+  std::string type;                  // likewise
+  std::optional<std::string> value;  // nullopt: NULL
 
   friend bool operator==(const PathColumn&, const PathColumn&) = default;
 };

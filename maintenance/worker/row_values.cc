@@ -149,7 +149,9 @@ absl::Status RowValues::DigestInput(int32_t input, const ParquetLayout& alike,
   // The file lacks these, so all its rows have the default.
   for (const proto::FoldColumn& in_path : job_.inputs(input).rows().path_columns()) {
     const auto column = std::ranges::find(columns, in_path.id(), &proto::FoldColumn::id);
-    if (column != columns.end()) column->set_initial_default(in_path.initial_default());
+    if (column == columns.end()) continue;
+    column->clear_initial_default();
+    if (in_path.has_initial_default()) column->set_initial_default(in_path.initial_default());
   }
   if (columns.empty()) {
     return duckdb_->Execute(StrCat("INSERT INTO digests SELECT ", input, ", * FROM varve_rows"));

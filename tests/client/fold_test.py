@@ -173,7 +173,7 @@ class ColumnsTest(FoldCase):
                       f"CALL ducklake_add_data_files('lake', 't', '{folder}/*/*/*.parquet', hive_partitioning => true)")
         rows = self.rows()
         self.apply()
-        self.assertEqual((len(self.files()), self.rows()), (5, rows))
+        self.assertEqual((len(self.files()), self.rows()), (3, rows))
         self.assertEqual(self.query("SELECT skipped FROM varve.table_health"),
                          [("added files whose paths give no certain value of place",)])
         self.server.varve("verify", "--read-files")

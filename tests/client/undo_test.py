@@ -82,6 +82,28 @@ class UndoTest(MergeCase):
         self.assertEqual(len(list(self.server.data_path(self.lake).rglob("ducklake-*"))), 1)
         self.assertTrue(all(path.exists() for path in paths))
 
+    def test_nulls_and_further_types_in_paths(self):
+        for kind, values, alter in (
+                ("TEXT", ["", "__HIVE_DEFAULT_PARTITION__"], ""), ("DATE", ["NULL", "2026-01-01"], ""),
+                ("DOUBLE", ["0.1", "1e300"], ""), ("TIME", ["10%3A00%3A00.5", "NULL"], ""),
+                ("TIMESTAMPTZ", ["2026-01-01%2010%3A00%3A00%2B05", "NULL"], ""),
+                ("INT DEFAULT 7", ["-1", "__HIVE_DEFAULT_PARTITION__"], "ALTER TABLE t ALTER s TYPE BIGINT")):
+            with self.subTest(kind):
+                self.start(f"CREATE TABLE t (i INT); ALTER TABLE t ADD s {kind}")
+                for first, value in zip((0, 30), values):
+                    folder = self.server.data_path(self.lake) / f"added/s={value}"
+                    folder.mkdir(parents=True)
+                    self.on("m", f"COPY (SELECT {first} + range::INT AS i FROM range(30)) TO '{folder}/a.parquet';"
+                                 f"CALL ducklake_add_data_files('m', 't', '{folder}/a.parquet',"
+                                 "hive_partitioning => true)")
+                self.on("m", alter)
+                rows, good = self.rows(), self.head("m")
+                self.on("m", "DELETE FROM t WHERE i % 2 = 1")
+                self.assert_undoes(rows, "restore", "t", f"--to={good}")
+                self.varve("maintenance", "apply")
+                self.assertEqual(self.rows(), rows)
+                self.varve("verify", "--read-files")
+
     def test_heal_keeps_the_rows_of_a_file_that_was_added_again(self):
         server = self.enterContext(Server("--guard=off"))
         duck = server.attach()
