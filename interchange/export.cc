@@ -32,7 +32,6 @@
 #include "interchange/tables/source_database.h"
 #include "lake/hidden_columns.h"
 #include "lake/migrate/migration.h"
-#include "lake/option_values.h"
 #include "lake/shared_paths.h"
 #include "relations/ducklake_version.h"
 #include "relations/inlined_names.h"
@@ -128,10 +127,9 @@ absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOp
                                             ExportSummary* summary) {
   Corrections plan;
   if (options.history) {
-    VARVE_ASSIGN_OR_RETURN(plan.deletes, ExportDeletes::Plan(view, options.read_deletes));
+    VARVE_ASSIGN_OR_RETURN(plan.deletes,
+                           ExportDeletes::Plan(view, options.read_deletes, &plan.table_options));
   }
-  summary->first_safe_to_flush = plan.deletes.first_safe_snapshot();
-  summary->flush_obstacle = plan.deletes.obstacle();
   VARVE_ASSIGN_OR_RETURN(plan.inlining,
                          ExportInlining::Plan(view, target, filter, &plan.table_options));
   VARVE_ASSIGN_OR_RETURN(plan.statistics,
@@ -146,8 +144,14 @@ absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOp
   VARVE_ASSIGN_OR_RETURN(const std::vector<TableWithHiddenColumn> hiding,
                          FindTablesWithHiddenColumns(view));
   for (const TableWithHiddenColumn& table : hiding) {
-    plan.table_options.Set(table.id, kAutoCompactOption, "false");
-    summary->tables_without_compaction.push_back(table.name);
+    plan.table_options.SuspendCompaction(
+        table.id,
+        "its compaction would lose values of a column; before you switch it on, write its rows "
+        "again by an UPDATE that sets a column to itself (hidden-column)");
+  }
+  for (const auto& [table, reason] : plan.table_options.suspensions()) {
+    VARVE_ASSIGN_OR_RETURN(std::string name, LastNameOfTable(view, table));
+    summary->tables_without_compaction.emplace_back(std::move(name), reason);
   }
   return plan;
 }

@@ -34,6 +34,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -63,8 +64,8 @@ struct ExportOptions {
   std::function<void(const ExportProgress&)> on_progress;
   // For the history of replaced delete files (export_deletes.h).
   DeleteReader read_deletes;
-  // The history before this snapshot came from another catalog, and keeps its bucket partitionings
-  // as they came (export_buckets.h).
+  // The history before this snapshot was imported. It keeps its bucket partitionings, so that the
+  // export is what came in (export_buckets.h).
   SnapshotId last_inherited_snapshot = kNoEnd;
 };
 
@@ -74,14 +75,10 @@ struct ExportSummary {
   // Rows of data and delete files that share their file with another. PostgreSQL and SQLite keep
   // such files from clients that expire snapshots; for CSV files there is a script.
   uint64_t shared_files = 0;
-  // DuckDB's flush would change earlier snapshots, because deletes could not be read, and why not.
-  SnapshotId first_safe_to_flush = 0;
-  std::string flush_obstacle;
   // Names of tables: clients of the export see no bucket partitioning of theirs (export_buckets.h).
   std::vector<std::string> tables_without_buckets;
-  // These have auto_compact set to false, since a compaction would lose values
-  // (lake/hidden_columns.h).
-  std::vector<std::string> tables_without_compaction;
+  // These have auto_compact set to false: the name, and the reason with its remedy.
+  std::vector<std::pair<std::string, std::string>> tables_without_compaction;
 };
 
 // Exports to the place that `to` names (location.h). Errors: those of OpenTarget, of reading

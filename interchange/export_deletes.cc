@@ -15,7 +15,8 @@
 namespace varve {
 
 absl::Status ExportDeletes::PlanTable(const ReadView& view, int64_t table,
-                                      const RelationRef& inlined, const DeleteReader& read) {
+                                      const RelationRef& inlined, const DeleteReader& read,
+                                      ExportTableOptions* options) {
   std::set<int64_t> with_inlined;
   VARVE_RETURN_IF_ERROR(ForEachRow(view, inlined, {"file_id"}, {.rows = ScanRows::kAllVersions},
                                    [&](const RowReader& row) { with_inlined.insert(row.Int(0)); }));
@@ -38,25 +39,34 @@ absl::Status ExportDeletes::PlanTable(const ReadView& view, int64_t table,
   };
   VARVE_RETURN_IF_ERROR(
       ForEachRow(view, kDeleteFile, {"data_file_id", "delete_file_id"}, of_table, classify));
+  SnapshotId first_safe = 0;
+  absl::Status obstacle;
   for (const auto& [file, replaced_at] : last_replaced) {
     auto deletes = read ? read(table, file) : absl::UnimplementedError("files are not read");
     if (deletes.ok()) {
       inlined_files_.insert(file);
       inlined_[inlined->id][file] = *std::move(deletes);
     } else {
-      first_safe_snapshot_ = std::max(first_safe_snapshot_, replaced_at);
-      obstacle_ = MessageOf(deletes.status());
+      first_safe = std::max(first_safe, replaced_at);
+      obstacle.Update(deletes.status());
     }
+  }
+  if (!obstacle.ok()) {
+    options->SuspendCompaction(
+        table, StrCat("a flush would show rows twice before snapshot ", first_safe,
+                      ", because delete files could not be read (", MessageOf(obstacle),
+                      "); before you switch it on, expire the earlier snapshots"));
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<ExportDeletes> ExportDeletes::Plan(const ReadView& view, const DeleteReader& read) {
+absl::StatusOr<ExportDeletes> ExportDeletes::Plan(const ReadView& view, const DeleteReader& read,
+                                                  ExportTableOptions* options) {
   ExportDeletes deletes;
   for (const RelationRef& relation : view.relations().relations()) {
     const std::optional<InlinedName> name = ParseInlinedName(relation->name);
     if (!name.has_value() || !IsInlinedDeletesRelation(*relation)) continue;
-    VARVE_RETURN_IF_ERROR(deletes.PlanTable(view, name->table_id, relation, read));
+    VARVE_RETURN_IF_ERROR(deletes.PlanTable(view, name->table_id, relation, read, options));
   }
   return deletes;
 }

@@ -13,12 +13,12 @@
 #include <map>
 #include <set>
 #include <span>
-#include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "base/datum.h"
 #include "catalog/read_view.h"
+#include "interchange/export_table_options.h"
 
 namespace varve {
 
@@ -28,28 +28,23 @@ using DeleteReader =
 
 class ExportDeletes {
  public:
-  // `read` may be empty.
-  static absl::StatusOr<ExportDeletes> Plan(const ReadView& view, const DeleteReader& read);
+  // `read` may be empty. Suspends the compaction of tables whose deletes it cannot read.
+  static absl::StatusOr<ExportDeletes> Plan(const ReadView& view, const DeleteReader& read,
+                                            ExportTableOptions* options);
 
   // Whether a row, with every column of its relation, is kept; if so, makes it the exported one.
   bool Adapt(const RelationSchema& relation, std::span<Datum> row) const;
   absl::Status ForEachAddedRow(const RelationSchema& relation,
                                absl::FunctionRef<absl::Status(std::span<const Datum>)> visit) const;
 
-  // Where deletes could not be read, earlier snapshots must expire before a flush. 0: none.
-  SnapshotId first_safe_snapshot() const { return first_safe_snapshot_; }
-  const std::string& obstacle() const { return obstacle_; }
-
  private:
   absl::Status PlanTable(const ReadView& view, int64_t table, const RelationRef& inlined,
-                         const DeleteReader& read);
+                         const DeleteReader& read, ExportTableOptions* options);
 
   std::set<int64_t> reopened_;       // delete files
   std::set<int64_t> inlined_files_;  // data files
   // By relation of inlined deletes, data file and position: the snapshot.
   std::map<RelationId, std::map<int64_t, std::map<int64_t, int64_t>>> inlined_;
-  SnapshotId first_safe_snapshot_ = 0;
-  std::string obstacle_;
 };
 
 }  // namespace varve

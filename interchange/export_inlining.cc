@@ -16,25 +16,19 @@
 namespace varve {
 namespace {
 
-// `what` follows "has inlined rows".
-absl::Status RefuseInlinedRows(const ReadView& view, int64_t table, std::string_view what) {
-  VARVE_ASSIGN_OR_RETURN(const std::string name, LastNameOfTable(view, table));
-  return absl::FailedPreconditionError(
-      StrCat("table ", ShownName(name), " has inlined rows ", what));
-}
-
-absl::Status CheckFlushKeepsDeletes(const ReadView& view, const RelationRef& relation,
-                                    const CatalogTarget& target) {
+absl::Status SuspendHarmfulFlush(const ReadView& view, const RelationRef& relation,
+                                 const CatalogTarget& target, ExportTableOptions* options) {
   const std::optional<InlinedStorage> storage = target.inlined_storage();
   if (!storage.has_value() || !IsInlinedRowsRelation(*relation)) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const bool misplaces,
                          WouldFlushMisplaceDeletes(CommitView(view.state()), relation, *storage));
   if (!misplaces) return absl::OkStatus();
-  return RefuseInlinedRows(
-      view, ParseInlinedName(relation->name)->table_id,
-      "whose deletes a flush or CHECKPOINT in the target would apply to other rows. Write them to "
-      "files first, by ducklake_flush_inlined_data or, if that is refused, 'varve maintenance "
-      "apply' (flush-positions)");
+  options->SuspendCompaction(
+      ParseInlinedName(relation->name)->table_id,
+      "a flush would apply the deletes of its inlined rows to other rows; to avoid that, write "
+      "them to files here, by ducklake_flush_inlined_data or 'varve maintenance apply', and export "
+      "again (flush-positions)");
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -48,7 +42,8 @@ absl::StatusOr<ExportInlining> ExportInlining::Plan(const ReadView& view,
     const std::optional<InlinedName> name = ParseInlinedName(relation->name);
     if (!name.has_value() || (filter != nullptr && !filter->KeepsRelation(*relation))) continue;
     // A state has no ended rows.
-    if (filter == nullptr) VARVE_RETURN_IF_ERROR(CheckFlushKeepsDeletes(view, relation, target));
+    if (filter == nullptr)
+      VARVE_RETURN_IF_ERROR(SuspendHarmfulFlush(view, relation, target, options));
     const auto& columns = relation->columns.columns();
     const auto reserved = std::ranges::find_if(
         columns, [&](const ColumnSchema& column) { return target.ReservesColumn(column.name); });
@@ -58,9 +53,10 @@ absl::StatusOr<ExportInlining> ExportInlining::Plan(const ReadView& view,
     VARVE_ASSIGN_OR_RETURN(const RowReader rows,
                            RowReader::Open(view, relation, {.rows = exported}));
     if (rows.valid()) {
-      return RefuseInlinedRows(
-          view, name->table_id,
-          StrCat("with the column ", ShownName(reserved->name),
+      VARVE_ASSIGN_OR_RETURN(const std::string table, LastNameOfTable(view, name->table_id));
+      return absl::FailedPreconditionError(
+          StrCat("table ", ShownName(table), " has inlined rows with the column ",
+                 ShownName(reserved->name),
                  ", a name that the target reserves. Run ducklake_flush_inlined_data first; if the "
                  "table was dropped, expire its snapshots"));
     }

@@ -20,8 +20,8 @@ namespace varve {
 
 class ExportInlining {
  public:
-  // `filter` is null for the whole history. FailedPrecondition: such a table has inlined rows,
-  // or a flush in the target would delete the wrong ones of any table.
+  // `filter` is null for the whole history. FailedPrecondition: such a table has inlined rows.
+  // Suspends the compaction of tables whose flush in the target would delete the wrong rows.
   static absl::StatusOr<ExportInlining> Plan(const ReadView& view, const CatalogTarget& target,
                                              const ExportFilter* filter,
                                              ExportTableOptions* options);

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "lake/option_values.h"
 
 namespace varve {
 namespace {
@@ -10,6 +11,11 @@ namespace {
 constexpr std::string_view kTableScope = "table";
 
 }  // namespace
+
+void ExportTableOptions::SuspendCompaction(int64_t table, std::string reason) {
+  Set(table, kAutoCompactOption, "false");
+  suspensions_.emplace(table, std::move(reason));
+}
 
 bool ExportTableOptions::KeepsRow(const RelationSchema& relation,
                                   std::span<const Datum> row) const {

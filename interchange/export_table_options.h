@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -23,6 +25,10 @@ class ExportTableOptions {
     values_[{table, key}] = value;
   }
 
+  // Keeps DuckDB's flushes and compactions off the table. `reason` also names the remedy.
+  void SuspendCompaction(int64_t table, std::string reason);
+  const std::set<std::pair<int64_t, std::string>>& suspensions() const { return suspensions_; }
+
   // `row` has every column of its relation.
   bool KeepsRow(const RelationSchema& relation, std::span<const Datum> row) const;
   absl::Status ForEachAddedRow(const RelationSchema& relation,
@@ -30,6 +36,7 @@ class ExportTableOptions {
 
  private:
   std::map<std::pair<int64_t, std::string_view>, std::string_view> values_;  // by table and key
+  std::set<std::pair<int64_t, std::string>> suspensions_;                    // table and reason
 };
 
 }  // namespace varve

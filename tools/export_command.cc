@@ -24,9 +24,10 @@ DEFINE_string(for, "", "who reads the export");
 namespace varve {
 namespace {
 
-// 0: the catalog is no import or copy.
+// 0: the catalog is no import.
 absl::StatusOr<SnapshotId> LastInheritedSnapshot(const Catalog& catalog) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  if (!lineage.is_import()) return 0;
   const absl::StatusOr<ReadView> then =
       catalog.AtTime(absl::FromUnixMicros(lineage.inherited_until()));
   return then.ok() ? then->snapshot() : 0;  // else all of that time have expired
@@ -40,12 +41,9 @@ void WarnOfCorrections(const ExportSummary& summary) {
                  "(bucket-over-rows)\n",
                  ShownName(table).c_str());
   }
-  for (const std::string& table : summary.tables_without_compaction) {
-    std::fprintf(stderr,
-                 "warning: the export has auto_compact off for table %s, whose compaction would "
-                 "lose values of a column; before you switch it on, write its rows again by an "
-                 "UPDATE that sets a column to itself (hidden-column)\n",
-                 ShownName(table).c_str());
+  for (const auto& [table, reason] : summary.tables_without_compaction) {
+    std::fprintf(stderr, "warning: the export has auto_compact off for table %s: %s\n",
+                 ShownName(table).c_str(), reason.c_str());
   }
 }
 
@@ -94,13 +92,6 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
                  "snapshots\n",
                  WithThousands(summary->shared_files).c_str(),
                  std::string(kFileGuardScript).c_str());
-  }
-  if (summary->first_safe_to_flush > 0) {
-    std::fprintf(stderr,
-                 "warning: a flush or CHECKPOINT through the export would show rows twice before "
-                 "snapshot %s, because delete files could not be read (%s); expire the earlier "
-                 "snapshots there first\n",
-                 StrCat(summary->first_safe_to_flush).c_str(), summary->flush_obstacle.c_str());
   }
   WarnOfCorrections(*summary);
   // A clone cleans up only in its own data path.

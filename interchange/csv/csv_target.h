@@ -25,6 +25,10 @@ class CsvTarget : public CatalogTarget {
   static absl::StatusOr<std::unique_ptr<CatalogTarget>> Open(const std::string& directory,
                                                              const CsvDialect& dialect);
 
+  // schema.sql is in PostgreSQL's syntax.
+  std::optional<InlinedStorage> inlined_storage() const override {
+    return dialect_.has_lake_types ? std::nullopt : std::optional(InlinedStorage::kPostgres);
+  }
   absl::Status BeginTable(const TargetTable& table) override;
   absl::Status AddRow(std::span<const Datum> values) override;
   absl::Status GuardFiles(const FileGuard& guard) override;

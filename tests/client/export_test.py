@@ -1,11 +1,11 @@
-"""An export stays right under DuckDB's own CHECKPOINT, or says what must expire first."""
+"""An export stays right under DuckDB's own CHECKPOINT."""
 
 import itertools
 import re
 import unittest
 
 from by_name.runner import new_database
-from harness import CommandError, Server
+from harness import CommandError, Server, varve
 from tests.server.effects.fixture import postgres
 
 TABLE = "CREATE TABLE t AS FROM range(100) r(i); DELETE FROM t WHERE i < 5; DELETE FROM t WHERE i < 30;"
@@ -123,6 +123,17 @@ class ExportTest(unittest.TestCase):
         self.duck.sql(f"ATTACH 'ducklake:postgres:{again}' AS again")
         self.assertEqual(self.duck.sql("SELECT i FROM again.ended AT (VERSION => 2) WHERE k = 7"), [(7,)])
 
+    def test_ended_buckets_of_a_restored_backup(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(40) r(i); ALTER TABLE t SET PARTITIONED BY (bucket(4, i));"
+                      "ALTER TABLE t RESET PARTITIONED BY")
+        backup = self.server.folder / "backup"
+        self.server.varve("checkpoint", "create", backup)
+        varve("checkpoint", "restore", backup, f"--to={self.server.catalog('back')}")
+        target = self.enterContext(new_database(self.postgres))
+        self.server.varve("export", "--history", f"--to=postgres:{target}", lake="back")
+        self.duck.sql(f"ATTACH 'ducklake:postgres:{target}' AS exported")
+        self.assertEqual(self.duck.sql("FROM exported.t AT (VERSION => 2) WHERE i = 7"), [(7,)])
+
     def test_a_past_snapshot_whose_flushed_file_has_later_deletes(self):
         self.duck.sql("CREATE TABLE t (i INT); INSERT INTO t FROM range(8); DELETE FROM t WHERE i = 1;"
                       "DELETE FROM t WHERE i = 2; CALL ducklake_flush_inlined_data('lake')")
@@ -137,16 +148,19 @@ class ExportTest(unittest.TestCase):
             self.duck.sql(f"CREATE TABLE t{number} (i INT, k {kind}); ALTER TABLE t{number} SET {layout} BY (k);"
                           f"INSERT INTO t{number} SELECT unnest([1, 2, 3]), unnest([{values}]);"
                           f"DELETE FROM t{number} WHERE i = 1")
-            self.assertRaisesRegex(CommandError, f'"t{number}".*flush-positions', self.export)
-            self.server.varve("maintenance", "apply")
         self.duck.sql("CREATE TABLE t (i INT, k DOUBLE); ALTER TABLE t SET SORTED BY (k);"
                       "INSERT INTO t VALUES (1, 9), (2, 10), (3, 11); DELETE FROM t WHERE i = 1")
-        self.assertRaisesRegex(CommandError, '"t".*flush-positions', self.server.varve, "export", "--history",
-                               f"--to=sqlite:{self.server.folder}/out.sqlite")
-        self.export()
-        self.duck.sql("USE exported; CHECKPOINT")
-        self.assertEqual(self.duck.sql("SELECT sum(i)::INT FROM (SELECT i FROM t0 UNION ALL"
-                                       " SELECT i FROM t1 UNION ALL SELECT i FROM t)"), [(15,)])
+        suspended = re.compile(r'auto_compact off for table "(\w+)".*flush-positions')
+        for form, table in ("sqlite", "t"), ("csv", "t0"):
+            done = self.server.run("export", "--history", f"--to={form}:{self.server.folder}/{form}")
+            self.assertIn(table, suspended.findall(done.stderr))
+        for tables in ["t0", "t1"], []:
+            self.assertEqual(suspended.findall(self.export()), tables)
+            self.duck.sql("USE exported; CHECKPOINT")
+            self.assertEqual(self.duck.sql("SELECT sum(i)::INT FROM (SELECT i FROM t0 UNION ALL"
+                                           " SELECT i FROM t1 UNION ALL SELECT i FROM t)"), [(15,)])
+            self.duck.sql("USE lake; DETACH exported")
+            self.server.varve("maintenance", "apply")
 
     def test_a_file_that_two_tables_share(self):
         folder = self.server.data_path()
@@ -183,14 +197,16 @@ class ExportTest(unittest.TestCase):
         self.assertNotIn("warning", self.export())
         self.assert_checkpoint_keeps([*range(1, 7), *range(8, 14), 15])
 
-    def test_delete_files_that_cannot_be_read_are_named(self):
+    def test_delete_files_that_cannot_be_read_suspend_the_flush(self):
         self.overtake_a_delete()
         folder = self.server.data_path()
         away = folder.rename(folder.with_name("away"))
         first = int(re.search(r"rows twice before snapshot (\d+), because", self.export())[1])
         away.rename(folder)
         self.assertEqual(first, 5)
-        self.duck.sql(f"CALL ducklake_expire_snapshots('exported', versions => {list(range(first))})")
+        self.assert_checkpoint_keeps(range(1, 7))
+        self.duck.sql(f"CALL ducklake_expire_snapshots('exported', versions => {list(range(first))});"
+                      "CALL exported.set_option('auto_compact', true, table_name => 't')")
         self.assert_checkpoint_keeps([5, 6])
 
     def test_a_column_with_the_name_of_a_system_column(self):
