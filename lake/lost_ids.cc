@@ -133,8 +133,10 @@ absl::Status SkipLostIds(Catalog* catalog) {
 absl::Status SkipRetiredIds(const SnapshotCounters& retired, Catalog* catalog) {
   const auto has_retired_ids = [&](const std::shared_ptr<const CatalogState>& state) {
     const absl::StatusOr<SnapshotCounters> own = ReadCounters(state, state->last_snapshot);
-    return own.ok() && (own->schema_version <= retired.schema_version ||
-                        own->next_file_id <= retired.next_file_id);
+    // A counter that is NULL reads as -1, and cannot be raised.
+    const auto is_used = [](int64_t id, int64_t highest) { return id >= 0 && id <= highest; };
+    return own.ok() && (is_used(own->schema_version, retired.schema_version) ||
+                        is_used(own->next_file_id, retired.next_file_id));
   };
   if (!catalog->takes_commits() || !has_retired_ids(catalog->LatestState()))
     return absl::OkStatus();
