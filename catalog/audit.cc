@@ -49,6 +49,7 @@ std::string Serialize(const AuditEntry& entry) {
     count->set_rows(rows);
   }
   stored.set_detail(entry.detail);
+  if (entry.new_snapshot.has_value()) stored.set_new_snapshot(*entry.new_snapshot);
   return stored.SerializeAsString();
 }
 
@@ -70,6 +71,7 @@ std::optional<AuditEntry> Parse(std::string_view key, std::string_view value) {
   if (stored.has_last_snapshot()) {
     entry.last_snapshot = stored.last_snapshot();
   }
+  if (stored.has_new_snapshot()) entry.new_snapshot = stored.new_snapshot();
   for (const proto::RowCount& count : stored.rows()) {
     entry.rows[count.relation()] += count.rows();
   }

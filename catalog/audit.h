@@ -35,6 +35,8 @@ struct AuditEntry {
   std::optional<SnapshotId> last_snapshot;
   RowCounts rows;      // physically removed
   std::string detail;  // the rest, for people
+  // Of a restore or an unmerge: the snapshot that it made. Release 0.4 and earlier recorded none.
+  std::optional<SnapshotId> new_snapshot;
 };
 
 // Adds entries to the commit.

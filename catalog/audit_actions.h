@@ -11,4 +11,9 @@ inline constexpr std::string_view kUnmergeRowsAction = "unmerge rows";
 inline constexpr std::string_view kRetractAction = "retract";
 inline constexpr std::string_view kRestoreAuditAction = "restore";
 
+// Whether the commit takes changes back in a snapshot of its own.
+constexpr bool IsUndoAction(std::string_view action) {
+  return action == kRestoreAuditAction || action == kUnmergeAction || action == kUnmergeRowsAction;
+}
+
 }  // namespace varve

@@ -561,6 +561,7 @@ absl::StatusOr<CommitResult> TransactionCommit::Run() {
     VARVE_RETURN_IF_ERROR(WriteSnapshot());
   }
   if (makes_snapshot_ && state_.restores()) {
+    for (AuditEntry& entry : state_.audit) entry.new_snapshot = snapshot_;
     VARVE_RETURN_IF_ERROR(RunCommitPipeline(state_.catalog,
                                             {.origin = CommitOrigin::kRestore,
                                              .postcondition = state_.options.check,

@@ -126,10 +126,7 @@ bool ErasesWholePath(const RowEdit& edit) {
 absl::Status Dependents::ReadAuditLog(const CatalogState& state) {
   return ReadAudit(state, [this](const AuditEntry& entry) {
     if (entry.action == kMergeAction) merges_.insert(entry.csn);
-    if (entry.action == kRestoreAuditAction || entry.action == kUnmergeAction ||
-        entry.action == kUnmergeRowsAction) {
-      undos_.insert(entry.csn);
-    }
+    if (IsUndoAction(entry.action)) undos_.insert(entry.csn);
     return absl::OkStatus();
   });
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cassert>
-#include <iterator>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -18,46 +17,46 @@
 #include "lake/fold_snapshot.h"
 
 namespace varve {
+namespace {
+
+void AddLaterEntry(const AuditEntry& entry, const std::string& branch, LastMerge* merge) {
+  if (entry.action == kMergeAction && entry.first_snapshot.has_value()) {
+    merge->later_merges.push_back(
+        {.begin = *entry.first_snapshot, .end = entry.last_snapshot.value_or(0) + 1});
+  }
+  if (entry.action == kRetractAction) merge->stays_undone = false;
+  if (!IsUndoAction(entry.action)) return;
+  merge->stays_undone = entry.action == kUnmergeAction && entry.object == branch;
+  if (entry.action == kRestoreAuditAction) {
+    merge->may_be_restored = entry.first_snapshot.value_or(kNoEnd) < merge->first;
+  } else {
+    merge->was_unmerged |= entry.object == branch;
+  }
+  if (entry.new_snapshot.has_value()) {
+    merge->later_undos.insert(*entry.new_snapshot);
+  } else {
+    merge->has_unnumbered_undos = true;
+  }
+}
+
+}  // namespace
 
 absl::StatusOr<LastMerge> FindLastMerge(const CatalogState& main, const std::string& branch) {
-  std::optional<AuditEntry> last;
-  bool stays_undone = false;
-  bool was_unmerged = false;
-  std::vector<SnapshotInterval> later_merges;
-  SnapshotId restored_to = kNoEnd;
+  std::optional<LastMerge> merge;
+  bool has_snapshots = false;
   VARVE_RETURN_IF_ERROR(ReadAudit(main, [&](const AuditEntry& entry) {
-    const bool is_its_merge = entry.action == kMergeAction && entry.object == branch;
-    if (is_its_merge) {
-      last = entry;
-      restored_to = kNoEnd;
-      was_unmerged = false;
-      later_merges.clear();
-    } else if (entry.action == kMergeAction && entry.first_snapshot.has_value()) {
-      later_merges.push_back(
-          {.begin = *entry.first_snapshot, .end = entry.last_snapshot.value_or(0) + 1});
-    }
-    was_unmerged |= entry.object == branch &&
-                    (entry.action == kUnmergeAction || entry.action == kUnmergeRowsAction);
-    if (entry.action == kRestoreAuditAction) restored_to = entry.first_snapshot.value_or(kNoEnd);
-    if (entry.action == kUnmergeAction) {
-      stays_undone = entry.object == branch;
-    } else if (is_its_merge || entry.action == kRestoreAuditAction ||
-               entry.action == kRetractAction || entry.action == kUnmergeRowsAction) {
-      stays_undone = false;
+    if (entry.action == kMergeAction && entry.object == branch) {
+      has_snapshots = entry.first_snapshot.has_value();
+      merge = {.first = entry.first_snapshot.value_or(0), .last = entry.last_snapshot.value_or(0)};
+    } else if (merge.has_value()) {
+      AddLaterEntry(entry, branch, &*merge);
     }
     return absl::OkStatus();
   }));
-  if (!last.has_value()) {
+  if (!merge.has_value()) {
     return absl::NotFoundError(StrCat("no branch '", branch, "' was merged; see 'varve audit'"));
   }
-  if (last->first_snapshot.has_value()) {
-    return LastMerge{.first = *last->first_snapshot,
-                     .last = last->last_snapshot.value_or(0),
-                     .stays_undone = stays_undone,
-                     .may_be_restored = restored_to < *last->first_snapshot,
-                     .was_unmerged = was_unmerged,
-                     .later_merges = std::move(later_merges)};
-  }
+  if (has_snapshots) return *std::move(merge);
   return absl::FailedPreconditionError(StrCat(
       "the last merge of branch '", branch,
       "' had no snapshots, and options have no history; 'varve restore' undoes earlier merges"));
@@ -72,7 +71,6 @@ absl::StatusOr<LaterCommits> LaterCommits::Read(const ReadView& view, SnapshotId
     const absl::StatusOr<std::vector<Action>> actions = ParseChangesMade(text);
     if (!actions.ok()) return absl::OkStatus();
     ++listed;
-    if (!row.Text("commit_message").empty()) commits.with_message_.insert(row.Key(0));
     for (const Action& action : *actions) {
       if (row.Text("author") != kFoldAuthor || text != ChangesOfFold(action.id))
         commits.operations_[action.id][action.operation].insert(row.Key(0));
@@ -90,29 +88,13 @@ absl::StatusOr<LaterCommits> LaterCommits::Read(const ReadView& view, SnapshotId
 
 std::vector<SnapshotId> LaterCommits::Rewrites(int64_t table) const {
   using enum Operation;
-  const auto found = operations_.find(table);
-  if (found == operations_.end()) return {};
-  std::set<SnapshotId> inserts;
-  std::set<SnapshotId> deletes;
-  for (const auto& [operation, snapshots] : found->second) {
-    if (operation == kInsert || operation == kInlinedInsert)
-      inserts.insert(snapshots.begin(), snapshots.end());
-    if (operation == kDelete || operation == kInlinedDelete)
-      deletes.insert(snapshots.begin(), snapshots.end());
+  std::set<SnapshotId> both;
+  for (const Operation operation : {kDelete, kInlinedDelete}) {
+    for (const SnapshotId snapshot : SnapshotsOf(table, operation)) {
+      if (InsertsIn(table, {.begin = snapshot, .end = snapshot + 1})) both.insert(snapshot);
+    }
   }
-  std::vector<SnapshotId> both;
-  std::set_intersection(inserts.begin(), inserts.end(), deletes.begin(), deletes.end(),
-                        std::back_inserter(both));
-  return both;
-}
-
-std::set<SnapshotId> LaterCommits::Undos(int64_t table) const {
-  std::set<SnapshotId> undos = SnapshotsOf(table, Operation::kDelete);
-  std::erase_if(undos, [&](SnapshotId snapshot) {
-    return !with_message_.contains(snapshot) ||
-           !SnapshotsOf(table, Operation::kInlinedDelete).contains(snapshot);
-  });
-  return undos;
+  return {both.begin(), both.end()};
 }
 
 bool LaterCommits::InsertsIn(int64_t table, SnapshotInterval snapshots) const {

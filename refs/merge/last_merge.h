@@ -22,6 +22,8 @@ struct LastMerge {
   bool may_be_restored = false;  // the last restore since has gone back to before it
   bool was_unmerged = false;     // at least in part
   std::vector<SnapshotInterval> later_merges;  // of other branches
+  std::set<SnapshotId> later_undos;            // restores and unmerges, of any object
+  bool has_unnumbered_undos = false;  // an earlier release has not recorded their snapshots
 };
 
 // Errors: NotFound; FailedPrecondition if it had no snapshots.
@@ -46,8 +48,10 @@ class LaterCommits {
   bool is_complete() const { return is_complete_; }
   // The retained snapshots that both insert and delete, as a restore does.
   std::vector<SnapshotId> Rewrites(int64_t table) const;
-  // The retained snapshots that have a message and list both kinds of deletes, as every undo does.
-  std::set<SnapshotId> Undos(int64_t table) const;
+  // The retained snapshots that delete from its files, which every undo of the table claims to do.
+  const std::set<SnapshotId>& FileDeletes(int64_t table) const {
+    return SnapshotsOf(table, Operation::kDelete);
+  }
   bool InsertsIn(int64_t table, SnapshotInterval snapshots) const;
 
  private:
@@ -55,7 +59,6 @@ class LaterCommits {
   const std::set<SnapshotId>& SnapshotsOf(int64_t table, Operation operation) const;
 
   std::map<int64_t, std::map<Operation, std::set<SnapshotId>>> operations_;  // by object
-  std::set<SnapshotId> with_message_;
   bool is_complete_ = false;
 };
 

@@ -324,13 +324,14 @@ class Unmerge {
                               "others may have been deleted since"};
   }
 
-  // The rows that a state lacks of an earlier one; 0 if the files cannot be read.
+  // The rows that a state lacks of an earlier one. FailedPrecondition: the files cannot be read.
   absl::StatusOr<int64_t> CountMissing(int64_t table, const ReadView& of, SnapshotId state) const {
     const ReadView view(now_.view.state(), state);
     VARVE_ASSIGN_OR_RETURN(
         const std::optional<RowDifference::Counts> counts,
         RowDifference({of, table}, {view, table}, std::nullopt, request_.rows).Count());
-    return counts.value_or(RowDifference::Counts()).deleted;
+    if (!counts.has_value()) return absl::FailedPreconditionError("the rows cannot be compared");
+    return counts->deleted;
   }
 
   // Rises by one with each row of the merge that goes, and each that it had removed and is back.
@@ -360,34 +361,41 @@ class Unmerge {
     return furthest > now;
   }
 
+  // Whether the table lacks rows from before the merge, both after it and now.
+  absl::StatusOr<bool> AreRemovedRowsMissing(int64_t table) const {
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition merged, ReadDefinition(merged_.view, table));
+    if (!merged.exists()) return false;
+    for (const SnapshotId state : {merge_.last, now_.view.snapshot()}) {
+      VARVE_ASSIGN_OR_RETURN(const int64_t removed, CountMissing(table, before_.view, state));
+      if (removed == 0) return false;
+    }
+    return true;
+  }
+
   // Rows that an undo has brought back, and a later commit has changed again, stay as they are.
   absl::Status CheckLaterDeletes(int64_t table, Step* step) const {
     if (step->relation != kTable || !step->conflict.empty() || !later_.MayHaveDeleted(table) ||
         (step->action != kRestoreAction && step->rows.rows_added == 0)) {
       return absl::OkStatus();
     }
-    const std::set<SnapshotId> undos = later_.Undos(table);
+    std::set<SnapshotId> undos = later_.FileDeletes(table);
+    std::erase_if(undos, [&](SnapshotId one) { return !merge_.later_undos.contains(one); });
     std::set<SnapshotId> merges;
     for (const SnapshotInterval merge : merge_.later_merges) {
       if (later_.InsertsIn(table, merge)) merges.insert(merge.end - 1);
     }
-    const bool is_unknown =
-        !later_.is_complete() && (merge_.may_be_restored || merge_.was_unmerged);
+    const bool may_be_undone = merge_.may_be_restored || merge_.was_unmerged;
+    const bool is_unknown = may_be_undone && (!later_.is_complete() || merge_.has_unnumbered_undos);
     if (undos.empty() && merges.empty() && !is_unknown) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition merged, ReadDefinition(merged_.view, table));
-    if (!merged.exists()) return absl::OkStatus();
-    for (const SnapshotId state : {merge_.last, now_.view.snapshot()}) {
-      VARVE_ASSIGN_OR_RETURN(const int64_t removed, CountMissing(table, before_.view, state));
-      if (removed == 0) return absl::OkStatus();
-    }
-    bool were_back = is_unknown;
-    if (!is_unknown) {
-      VARVE_ASSIGN_OR_RETURN(were_back, WasUndoneFurther(table, undos, merges));
-    }
-    if (were_back) {
+    absl::StatusOr<bool> were_back = AreRemovedRowsMissing(table);
+    if (were_back.value_or(false) && !is_unknown)
+      were_back = WasUndoneFurther(table, undos, merges);
+    if (!absl::IsFailedPrecondition(were_back.status())) VARVE_RETURN_IF_ERROR(were_back.status());
+    if (were_back.value_or(may_be_undone)) {
       step->action = kRevertAction;
-      step->conflict = StrCat("rows that the merge removed ", is_unknown ? "may " : "",
-                              "have been restored, and deleted again");
+      step->conflict =
+          StrCat("rows that the merge removed ", is_unknown || !were_back.ok() ? "may " : "",
+                 "have been restored, and deleted again");
     }
     return absl::OkStatus();
   }
