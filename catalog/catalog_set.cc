@@ -10,7 +10,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/bootstrap.h"
-#include "catalog/catalog_state.h"
+#include "store/open_stores.h"
 #include "store/whole_removal.h"
 
 namespace varve {
@@ -99,8 +99,7 @@ CatalogSet::Members CatalogSet::members() const {
 
 bool CatalogSet::IsClosing(const LakeSchema& schema) const {
   const std::lock_guard lock(members_mutex_);
-  const auto found = closing_.find(schema.Folder());
-  return found != closing_.end() && !found->second.expired();
+  return !members_->empty() && IsStoreOpen(schema.PathIn(members_->front().catalog->path()));
 }
 
 bool CatalogSet::SetMember(const LakeSchema& schema, std::shared_ptr<Catalog> catalog) const {
@@ -118,9 +117,6 @@ bool CatalogSet::SetMember(const LakeSchema& schema, std::shared_ptr<Catalog> ca
       return member.schema.number > schema.number;
     });
     next->insert(place, {.schema = schema, .catalog = std::move(catalog)});
-  } else {
-    std::erase_if(closing_, [](const auto& entry) { return entry.second.expired(); });
-    closing_[schema.Folder()] = known->catalog->LatestState()->store;
   }
   before = std::exchange(members_, std::move(next));
   return true;

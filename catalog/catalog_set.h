@@ -12,7 +12,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -61,7 +60,8 @@ class CatalogSet {
   // Whether another process writes to them, and this one follows.
   virtual bool is_standby() const { return false; }
 
-  // Whether somebody still holds a catalog that was dropped from this schema's folder.
+  // Whether a catalog that was dropped from this schema's folder is still open. Requires: the
+  // schema is no member.
   bool IsClosing(const LakeSchema& schema) const;
 
   // Adds a blank catalog. Requires: neither number nor name is taken; not IsClosing.
@@ -78,7 +78,6 @@ class CatalogSet {
  private:
   mutable std::mutex members_mutex_;
   mutable Members members_ = std::make_shared<std::vector<Member>>();
-  mutable std::map<std::string, std::weak_ptr<RowStore>> closing_;  // by folder
 };
 
 // Opens all that are there, and later new ones, by `open`, whose errors it passes on.

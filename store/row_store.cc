@@ -24,6 +24,7 @@
 #include "store/durable_file.h"
 #include "store/log_check.h"
 #include "store/log_marker.h"
+#include "store/open_stores.h"
 #include "store/shared_memory.h"
 #include "store/snapshot_holder.h"
 #include "store/store_format.h"
@@ -312,7 +313,9 @@ absl::Status CheckIsCatalog(const std::string& path) {
 absl::StatusOr<std::shared_ptr<RowStore>> RowStore::Open(const std::string& path,
                                                          const RowStoreOptions& options) {
   VARVE_RETURN_IF_ERROR(CheckIsCatalog(path));
-  std::shared_ptr<RowStore> store(new RowStore());
+  std::unique_ptr<RowStore> blank(new RowStore());
+  std::shared_ptr<RowStore> store =
+      options.read_only ? std::move(blank) : TrackOpenStore(std::move(blank), path);
   store->path_ = path;
   store->read_only_ = options.read_only;
   if (!options.read_only) {
