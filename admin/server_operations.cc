@@ -127,6 +127,18 @@ absl::Status WaitForRef(const Context& context, std::string_view schema,
   }
 }
 
+absl::Status WaitForOtherSchemas(SharedCatalogSet* replication) {
+  std::vector<std::string> names;  // a catalog that is held cannot be opened anew
+  for (const auto members = replication->members(); const CatalogSet::Member& member : *members) {
+    if (member.schema.name != kPublicSchema) names.push_back(member.schema.name);
+  }
+  for (const std::string& name : names) {
+    const absl::Status waited = replication->WaitFor(name, {}, kLongestWaitForSnapshot);
+    if (!absl::IsNotFound(waited)) VARVE_RETURN_IF_ERROR(waited);  // else it has been dropped
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Report> RunWaitFor(const Call& call, const Context& context, Catalog* /*catalog*/) {
   VARVE_ASSIGN_OR_RETURN(SharedCatalogSet* const replication, ReplicationOf(context));
   const std::string schema = call.Has("schema") ? call.Text("schema") : std::string(kPublicSchema);
@@ -138,6 +150,8 @@ absl::StatusOr<Report> RunWaitFor(const Call& call, const Context& context, Cata
   }();
   VARVE_RETURN_IF_ERROR(is_on_ref ? WaitForRef(context, schema, awaited)
                                   : replication->WaitFor(schema, awaited, kLongestWaitForSnapshot));
+  if (!call.Has("schema") && !call.Has("snapshot") && !call.Has("csn"))
+    VARVE_RETURN_IF_ERROR(WaitForOtherSchemas(replication));
   return Report{.rows = {{schema}}};
 }
 

@@ -8,22 +8,21 @@ namespace varve {
 namespace {
 
 constexpr absl::Duration kNewsAreKeptFor = absl::Minutes(1);
-// Followers poll a log for much longer after its last entry.
-constexpr absl::Duration kSurelyPolledFor = absl::Seconds(10);
+// Followers poll a log for much longer after its last entry, unless they close its lake.
+constexpr absl::Duration kLikelyPolledFor = absl::Seconds(10);
 
 }  // namespace
 
 bool LogNews::NoteEntry(const std::string& log, absl::Time now) {
   const MutexLock lock(&mutex_);
   const LastEntry before = std::exchange(recent_[log], {.version = ++version_, .time = now});
-  const bool is_urgent = now - before.time > kSurelyPolledFor;
-  if (is_urgent) is_urgent_ = true;
-  return is_urgent;
+  has_untold_ = true;
+  return now - before.time > kLikelyPolledFor;
 }
 
 void LogNews::Tell(absl::Time now, proto::RecentEntries* news) {
   const MutexLock lock(&mutex_);
-  is_urgent_ = false;
+  has_untold_ = false;
   for (auto entry = recent_.begin(); entry != recent_.end();) {
     if (now - entry->second.time > kNewsAreKeptFor) {
       forgotten_ = std::max(forgotten_, entry->second.version);

@@ -32,9 +32,9 @@ class LogNews {
 
   // --- Of the writer; times are by SteadyNow ---
 
-  // Returns whether it must not wait for the next heartbeat, because nobody polls this log.
+  // Returns whether it should be told at once, because nobody polls this log.
   bool NoteEntry(const std::string& log, absl::Time now);
-  bool is_urgent() const { return is_urgent_; }
+  bool has_untold() const { return has_untold_; }
   void Tell(absl::Time now, proto::RecentEntries* news);
 
   // --- Of a follower ---
@@ -58,7 +58,7 @@ class LogNews {
 
   const std::function<void()> on_heard_;
   const std::string source_ = RandomUuid();
-  std::atomic<bool> is_urgent_ = false;
+  std::atomic<bool> has_untold_ = false;
   std::atomic<bool> are_coming_ = false;
 
   Mutex mutex_;

@@ -322,7 +322,7 @@ absl::Status SharedCatalog::Lead(bool is_asked) {
   if (options_.is_led) return is_asked ? copy_->LookForSuccessor() : absl::OkStatus();
   // By the next look it would be late.
   if (Silence() + options_.poll < options_.heartbeat &&
-      (options_.news == nullptr || !options_.news->is_urgent()) &&
+      (options_.news == nullptr || !options_.news->has_untold()) &&
       SteadyNow() - signed_ < kHeartbeatsAmongEntries * options_.heartbeat) {
     return absl::OkStatus();
   }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -259,9 +260,17 @@ absl::Status SharedCatalogSet::WaitFor(std::string_view schema,
                                        absl::Duration longest) {
   const bool is_public = schema == kPublicSchema;
   VARVE_RETURN_IF_ERROR(public_->WaitFor(is_public ? awaited : SharedCatalog::Awaited(), longest));
-  const absl::Status aligned = group_.Align();  // what fails there, does so for other schemas
+  absl::Status aligned = group_.Align();  // what fails there, does so for other schemas
   if (is_public) {
     return absl::OkStatus();
+  }
+  // A dropped schema of this name may still be closing.
+  const auto is_it = [&](const auto& entry) { return entry.second.schema.name == schema; };
+  const absl::Time deadline = SteadyNow() + longest;
+  while (absl::IsUnavailable(aligned) && std::ranges::none_of(others(), is_it) &&
+         SteadyNow() < deadline) {
+    absl::SleepFor(options_.poll / 10);
+    aligned = group_.Align();
   }
   for (const auto& [uuid, other] : others()) {
     if (other.schema.name == schema) {

@@ -51,10 +51,10 @@ TEST(LogNews, OnlyTheFirstEntryAfterAPauseIsUrgent) {
   EXPECT_TRUE(news.NoteEntry("a", start));
   proto::RecentEntries told;
   news.Tell(start, &told);
+  EXPECT_FALSE(news.has_untold());
   EXPECT_FALSE(news.NoteEntry("a", start + absl::Seconds(5)));
-  EXPECT_FALSE(news.is_urgent());
+  EXPECT_TRUE(news.has_untold());
   EXPECT_TRUE(news.NoteEntry("a", start + absl::Seconds(20)));
-  EXPECT_TRUE(news.is_urgent());
 }
 
 }  // namespace
