@@ -97,6 +97,13 @@ std::vector<SnapshotId> LaterCommits::Rewrites(int64_t table) const {
   return {both.begin(), both.end()};
 }
 
+std::set<SnapshotId> LaterCommits::PossibleUndos(int64_t table) const {
+  std::set<SnapshotId> both = SnapshotsOf(table, Operation::kDelete);
+  const std::set<SnapshotId>& inlined = SnapshotsOf(table, Operation::kInlinedDelete);
+  std::erase_if(both, [&](SnapshotId snapshot) { return !inlined.contains(snapshot); });
+  return both;
+}
+
 bool LaterCommits::InsertsIn(int64_t table, SnapshotInterval snapshots) const {
   return std::ranges::any_of(
       std::array{Operation::kInsert, Operation::kInlinedInsert}, [&](Operation operation) {

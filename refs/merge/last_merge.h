@@ -48,10 +48,8 @@ class LaterCommits {
   bool is_complete() const { return is_complete_; }
   // The retained snapshots that both insert and delete, as a restore does.
   std::vector<SnapshotId> Rewrites(int64_t table) const;
-  // The retained snapshots that delete from its files, which every undo of the table claims to do.
-  const std::set<SnapshotId>& FileDeletes(int64_t table) const {
-    return SnapshotsOf(table, Operation::kDelete);
-  }
+  // The retained snapshots that list both kinds of deletes. Every undo of the table is among them.
+  std::set<SnapshotId> PossibleUndos(int64_t table) const;
   bool InsertsIn(int64_t table, SnapshotInterval snapshots) const;
 
  private:

@@ -378,12 +378,14 @@ class Unmerge {
         (step->action != kRestoreAction && step->rows.rows_added == 0)) {
       return absl::OkStatus();
     }
-    std::set<SnapshotId> undos = later_.FileDeletes(table);
-    std::erase_if(undos, [&](SnapshotId one) { return !merge_.later_undos.contains(one); });
-    std::set<SnapshotId> merges;
+    std::set<SnapshotId> undos = later_.PossibleUndos(table);
+    std::set<SnapshotId> merges;  // main's audit log does not list the undos of a branch
     for (const SnapshotInterval merge : merge_.later_merges) {
-      if (later_.InsertsIn(table, merge)) merges.insert(merge.end - 1);
+      if (!later_.InsertsIn(table, merge)) continue;
+      merges.insert(undos.lower_bound(merge.begin), undos.lower_bound(merge.end));
+      merges.insert(merge.end - 1);
     }
+    std::erase_if(undos, [&](SnapshotId one) { return !merge_.later_undos.contains(one); });
     const bool may_be_undone = merge_.may_be_restored || merge_.was_unmerged;
     const bool is_unknown = may_be_undone && (!later_.is_complete() || merge_.has_unnumbered_undos);
     if (undos.empty() && merges.empty() && !is_unknown) return absl::OkStatus();

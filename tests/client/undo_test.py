@@ -250,6 +250,14 @@ class UndoTest(MergeCase):
         self.assert_undoes(rows, "restore", "t", f"--to={merged}")
         self.assert_undoes(expected, "unmerge", "b")
 
+    def test_a_commit_that_looks_like_an_undo_is_none(self):
+        delete = "DELETE FROM t WHERE i BETWEEN 21 AND 60 OR i = 201;"
+        self.diverge("", delete, START)
+        self.varve("merge", "b")
+        self.varve("restore", "t", f"--to={self.fork}")
+        self.on("m", f"BEGIN; {delete} CALL set_commit_message('me', 'restored table t'); COMMIT")
+        self.assertRaisesRegex(CommandError, "restored, and deleted again", self.varve, "unmerge", "b")
+
     def test_an_unmerge_does_not_bring_back_what_was_removed_again_after_an_undo(self):
         for key, later in itertools.product((21, 201), ("", "INSERT INTO t VALUES (-1, '')", "fold", "expire")):
             self.diverge("", f"DELETE FROM t WHERE i = {key}", START)
