@@ -1,6 +1,7 @@
 #include "server/closed_lake.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
@@ -15,12 +16,24 @@ std::string LabelOfCatalog(const std::string& lake, const std::string& schema) {
 
 CatalogMetrics CatalogMetrics::Of(const std::string& lake, const sql::Lake& open) {
   const ReadView view = open.catalog->Current();
+  const std::string label = LabelOfCatalog(lake, open.schema);
   return {.lake = lake,
           .schema = open.schema,
+          .label = label,
           .last_snapshot = view.last_snapshot(),
-          .samples = TakeSamples(
-              {.name = LabelOfCatalog(lake, open.schema), .view = view, .catalog = open.catalog}),
+          .samples = TakeSamples({.name = label, .view = view, .catalog = open.catalog}),
           .maintenance = open.catalog->listener<MaintenanceJournal>().totals()};
+}
+
+std::vector<CatalogMetrics> WithDistinctLabels(std::vector<CatalogMetrics> catalogs) {
+  std::map<std::string, int> uses;
+  for (const CatalogMetrics& one : catalogs) ++uses[one.label];
+  for (CatalogMetrics& one : catalogs) {
+    if (uses[one.label] == 1 || one.schema == kPublicSchema) continue;
+    one.label = StrCat(one.lake, "/", one.schema);
+    one.samples = Relabeled(*one.samples, one.label);
+  }
+  return catalogs;
 }
 
 ClosedLake ClosedLake::Of(const std::string& name, const sql::Database& database) {

@@ -19,6 +19,7 @@ namespace varve {
 struct CatalogMetrics {
   std::string lake;
   std::string schema;
+  std::string label;
   SnapshotId last_snapshot = 0;
   std::shared_ptr<const LakeSamples> samples;
   MaintenanceJournal::Totals maintenance;
@@ -44,5 +45,8 @@ struct ClosedLake {
   // Requires: nobody uses the database yet.
   bool HandOver(const sql::Database& database) const;
 };
+
+// The schema s of the lake z is labeled "z/s" beside a lake that is called z.s.
+std::vector<CatalogMetrics> WithDistinctLabels(std::vector<CatalogMetrics> catalogs);
 
 }  // namespace varve

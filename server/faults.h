@@ -37,7 +37,8 @@ inline constexpr auto kFaults = std::to_array<FaultInfo>({
     {Fault::kWriteFailed, "write_failed",
      "check the disk and its permissions; the server reopens the catalog when it can write there"},
     {Fault::kCorruption, "corruption",
-     "put the file back, or restore a backup; with --store, restart this server with an empty "
+     "put the file back, or restore a backup; with --store and --catalog, restart this server with "
+     "an empty "
      "directory",
      true, true},
     {Fault::kStoreUnreachable, "store_unreachable",

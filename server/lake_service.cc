@@ -528,7 +528,7 @@ std::vector<CatalogMetrics> LakeService::Metrics(const LakeFilter& filter) const
       if (!filter || filter(name, catalog.metrics.schema)) all.push_back(catalog.metrics);
     }
   }
-  return all;
+  return WithDistinctLabels(std::move(all));
 }
 
 std::map<std::string, LakeService::LakeState> LakeService::LakeStates() const {

@@ -67,10 +67,11 @@ std::vector<std::string> LakeService::NamedLakes() const {
 }
 
 absl::Status LakeService::CreateLake(const std::string& name) {
-  if (!admin::IsLakeName(name)) {
+  if (!admin::IsLakeName(name) || (IsWorkingName(name) && !options_.store.empty())) {
     return sql::MakeError(protocol_state::kInvalidName,
                           StrCat("\"", name, "\" cannot be the name of a database"),
-                          "Lakes are called by letters, digits, '_', '-' and '.'.");
+                          "Lakes are called by letters, digits, '_', '-' and '.', and do not end "
+                          "like a working directory, as in '.aside-1' or '.loading'.");
   }
   const std::lock_guard lock(creation_mutex_);
   const absl::Status found = FindDatabase(name, /*makes=*/false).status();

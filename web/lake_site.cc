@@ -144,8 +144,7 @@ HttpResponse LakeSite::Metrics(const HttpRequest& request) const {
   }
   const std::vector<CatalogMetrics> catalogs = service_.Metrics();
   std::map<std::string, MaintenanceJournal::Totals> maintenance;
-  for (const CatalogMetrics& one : catalogs)
-    maintenance[LabelOfCatalog(one.lake, one.schema)] = one.maintenance;
+  for (const CatalogMetrics& one : catalogs) maintenance[one.label] = one.maintenance;
   const auto states = service_.LakeStates();
   const size_t open =
       std::ranges::count_if(states, [](const auto& lake) { return lake.second.is_open; });

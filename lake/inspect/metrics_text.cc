@@ -139,6 +139,19 @@ std::shared_ptr<const LakeSamples> TakeSamples(const NamedLake& lake) {
                                                    .families = gauges.Collect()});
 }
 
+std::shared_ptr<const LakeSamples> Relabeled(const LakeSamples& samples, const std::string& name) {
+  auto copy = std::make_shared<LakeSamples>(samples);
+  copy->name = name;
+  for (prometheus::MetricFamily& family : copy->families) {
+    for (prometheus::ClientMetric& metric : family.metric) {
+      for (prometheus::ClientMetric::Label& label : metric.label) {
+        if (label.name == "lake") label.value = name;
+      }
+    }
+  }
+  return copy;
+}
+
 std::string MetricsText(std::span<const NamedLake> lakes) {
   std::vector<std::shared_ptr<const LakeSamples>> samples;
   for (const NamedLake& lake : lakes) samples.push_back(TakeSamples(lake));

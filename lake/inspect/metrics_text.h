@@ -22,6 +22,7 @@ struct NamedLake {
 // The metrics of a catalog as they were at one moment.
 struct LakeSamples;
 std::shared_ptr<const LakeSamples> TakeSamples(const NamedLake& lake);
+std::shared_ptr<const LakeSamples> Relabeled(const LakeSamples& samples, const std::string& name);
 
 // What the process has done with tiers (tiers/tier_metrics.h), then what each catalog holds: files,
 // rows, bytes, snapshots and MemRowSets as gauges.

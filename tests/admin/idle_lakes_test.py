@@ -60,6 +60,12 @@ class ClosingTest(FleetTest):
         self.assertEqual(len(re.findall(r"^varve_csn{", server.metrics(), re.MULTILINE)), 11)
         self.assertEqual(self.numbers(server, "lake3"), [1])
 
+    def test_a_lake_and_a_schema_of_one_label_have_metrics_of_their_own(self):
+        server = self.local()
+        self.fill(server, "z", "z.s")
+        server.sql("CREATE SCHEMA s; CREATE SCHEMA u", lake="z")
+        self.assertCountEqual(re.findall(r'varve_csn{lake="(.*)"}', server.metrics()), ["z", "z.s", "z/s", "z.u"])
+
     def test_a_session_keeps_its_lake_open_also_on_a_branch(self):
         self.lake_with_snapshots("sales")
         server = self.local()
@@ -471,6 +477,19 @@ class DropTest(FleetTest):
             self.assertEqual(writer.sql("DROP DATABASE x", lake="keep"), [])
         wait(lambda: self.names(follower) == ["keep"] and not list(self.folder.glob("[ab]/x*")))
         self.assertLess(sum(file.stat().st_size for file in self.store.glob("x/**/*") if file.is_file()), 2000)
+
+    def test_the_name_of_a_schema_is_used_again(self):
+        writer = self.replica("a")
+        self.fill(writer, "x")
+        follower = self.replica("b", "--follow")
+        for n in range(20):
+            writer.sql("DROP SCHEMA IF EXISTS s CASCADE", lake="x")
+            self.assertEqual(writer.sql(f"CREATE SCHEMA s; CREATE TABLE s.t AS SELECT {n} AS n", lake="x"), [])
+            self.assertEqual(follower.sql("CALL varve.wait_for(schema => 's')", lake="x"), [("s",)])
+            writer.sql("INSERT INTO s.t VALUES (99)", lake="x")
+            follower.sql("CALL varve.wait_for()", lake="x")
+            self.assertEqual(self.numbers(follower, "x", "s.t"), [n, 99])
+        self.assertNotRegex(writer.log() + follower.log(), "LOCK|MANIFEST")
 
     def test_the_folder_of_a_worker_does_not_prevent_a_drop(self):
         server = self.local()
