@@ -1,5 +1,7 @@
 #include "refs/ref_start.h"
 
+#include <rocksdb/iterator.h>
+
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -29,8 +31,10 @@
 namespace varve {
 namespace {
 
+constexpr std::string_view kRetiredPrefix = "retired/";
+
 std::string RetiredKey(const Ref& ref) {
-  return StrCat("retired/", ref.name.substr(0, ref.name.find(kSuccessorSuffix)));
+  return StrCat(kRetiredPrefix, ref.name.substr(0, ref.name.find(kSuccessorSuffix)));
 }
 
 absl::StatusOr<proto::RetiredCounters> ReadRetired(const Commit& commit, const Ref& ref) {
@@ -257,6 +261,23 @@ absl::Status RetireCounters(Commit* commit, const Ref& ref) {
   VARVE_ASSIGN_OR_RETURN(*retired.mutable_skipped_loss(), ReadSkippedLoss(*head));
   commit->PutDefault(RetiredKey(ref), retired.SerializeAsString());
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<SnapshotCounters>> ReadRetiredCounters(const CatalogState& main) {
+  std::vector<SnapshotCounters> all;
+  const std::unique_ptr<rocksdb::Iterator> key(
+      main.store->db().NewIterator(main.read_options(), main.store->family(Family::kDefault)));
+  for (key->Seek(ToSlice(kRetiredPrefix));
+       key->Valid() && ToView(key->key()).starts_with(kRetiredPrefix); key->Next()) {
+    proto::RetiredCounters retired;
+    if (!retired.ParseFromString(key->value().ToString()))
+      return absl::DataLossError(StrCat("the counters in ", ToView(key->key()), " are malformed"));
+    all.push_back({.schema_version = retired.schema_version(),
+                   .next_catalog_id = retired.next_catalog_id(),
+                   .next_file_id = retired.next_file_id()});
+  }
+  VARVE_RETURN_IF_ERROR(FromRocksDb(key->status(), "reading retired counters"));
+  return all;
 }
 
 }  // namespace varve

@@ -12,11 +12,13 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
 #include "catalog/commit.h"
 #include "catalog/ref_set.h"
+#include "catalog/snapshot_counters.h"
 
 namespace varve {
 
@@ -31,5 +33,7 @@ absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogSt
 
 // Requires: the base of the commit lists the ref.
 absl::Status RetireCounters(Commit* commit, const Ref& ref);
+// Of every name. It needs no lock.
+absl::StatusOr<std::vector<SnapshotCounters>> ReadRetiredCounters(const CatalogState& main);
 
 }  // namespace varve

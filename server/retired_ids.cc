@@ -10,6 +10,7 @@
 #include "catalog/commit_queue.h"
 #include "catalog/refs.pb.h"
 #include "catalog/snapshot_counters.h"
+#include "refs/ref_start.h"
 
 namespace varve {
 namespace {
@@ -49,6 +50,8 @@ absl::Status RetireIds(Catalog* users, std::string_view lake, const sql::Databas
     if (absl::IsNotFound(used.status())) continue;
     VARVE_RETURN_IF_ERROR(used.status());
     include(*used);
+    VARVE_ASSIGN_OR_RETURN(const auto of_branches, ReadRetiredCounters(*state));
+    std::ranges::for_each(of_branches, include);
     has_lake = true;
   }
   const auto store = [&](Commit& commit) {

@@ -72,6 +72,31 @@ class DroppedLakeTest(unittest.TestCase):
         self.assertEqual(stale.sql("SELECT sum(a)::INT FROM new"), [(1225,)])
         server.varve("verify", "--files")
 
+    def test_nor_does_the_client_of_a_branch(self):
+        server = self.enterContext(Server())
+
+        def create(tables):
+            server.attach()
+            server.varve("branch", "create", "b")
+            duck = server.new_shell()
+            duck.sql(f"ATTACH 'ducklake:postgres:{server.conninfo('lake@b')}' AS b")
+            for table in tables:
+                duck.sql(f"CREATE TABLE b.{table} AS SELECT '{table}' AS v FROM range(50); FROM b.{table}")
+            return duck
+
+        stale = create("wxyz")
+        server.varve("branch", "drop", "b")
+        with contextlib.closing(psycopg2.connect(server.conninfo("postgres"))) as connection:
+            connection.autocommit = True
+            connection.cursor().execute("DROP DATABASE lake WITH (FORCE)")
+        create("yxw")
+
+        def read():
+            with contextlib.suppress(CommandError):
+                return stale.sql("SELECT DISTINCT v FROM b.x; SELECT DISTINCT v FROM b.y")
+
+        self.assertEqual(eventually(read), [("x",), ("y",)])
+
     def check_stale_client(self, restarts):
         server = self.enterContext(Server())
         stale = server.attach()
