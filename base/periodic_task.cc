@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/log_scope.h"
 #include "base/monitor.h"
 #include "base/strings.h"
 
@@ -18,6 +19,7 @@ namespace varve {
 
 struct PeriodicTask::Task {
   void Run() {
+    const LogScope scope(&lake);
     const absl::Status status = work();
     std::string failure(MessageOf(status));
     if (!status.ok() && failure != last_failure) LogWarning(StrCat(doing, ": ", failure));
@@ -26,6 +28,7 @@ struct PeriodicTask::Task {
 
   Scheduler* scheduler = nullptr;
   std::string doing;
+  std::string lake;  // of the LogScope in which it was started
   absl::Duration period;
   std::function<absl::Status()> work;
   std::string last_failure;
@@ -153,6 +156,7 @@ PeriodicTask::~PeriodicTask() {
 void PeriodicTask::Start(std::string doing, absl::Duration period,
                          std::function<absl::Status()> work) {
   task_->doing = std::move(doing);
+  task_->lake = LogScope::Lake();
   task_->period = period;
   task_->work = std::move(work);
   task_->scheduler->Add(task_.get());

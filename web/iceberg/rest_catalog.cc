@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "admin/served_directory.h"
 #include "base/log.h"
+#include "base/log_scope.h"
 #include "base/percent_encoding.h"
 #include "base/strings.h"
 #include "base/text.h"
@@ -157,6 +158,7 @@ HttpResponse RestCatalog::AnswerIn(const std::string& warehouse, const HttpReque
     return JsonBody(
         {{"defaults", Json::object()}, {"overrides", overrides}, {"endpoints", kEndpoints}});
   }
+  const LogScope scope(&login->database, &login->user);
   ServeOptions options = options_;
   options.is_cancelled = request.is_cancelled;
   const std::shared_ptr<Catalog> users = service_.UsersCatalog();
