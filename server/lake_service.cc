@@ -394,8 +394,14 @@ absl::StatusOr<LakeService::Admission> LakeService::AdmitNow(const LoginRequest&
                             : writes && creates_on_login_;
   const bool makes = may_make && name.is_main() && !request.peer.has_value() &&
                      !HasLoginSetting(request, admin::kCreateLakeSetting, "off");
-  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<sql::Database> database,
-                         VisitDatabase(std::string(name.lake), makes));
+  auto visited = VisitDatabase(std::string(name.lake), makes);
+  if (!visited.ok() && is_follower() && source_ != nullptr && source_->Contains(LakeOf(request))) {
+    // So libpq tries its next host.
+    return sql::MakeError(protocol_state::kCannotConnectNow,
+                          std::string(MessageOf(visited.status())),
+                          "This server is a follower, and the writer has a copy of its own.");
+  }
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<sql::Database> database, std::move(visited));
   if (!name.is_main()) {
     VARVE_ASSIGN_OR_RETURN(const admin::Context context, ContextOf(request));
     VARVE_ASSIGN_OR_RETURN(const auto ref,

@@ -259,10 +259,14 @@ absl::Status SharedLakes::DiscardDroppedCopy(const std::string& name) {
   if (!dropped.has_value() || !CheckIsCatalog(directory).ok()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const CopyState copy, ReadCopyState(directory));
   if (!IsCopyOfDropped(*dropped, copy.uuid, copy.slot)) return absl::OkStatus();
-  // A command has detached it from the log, and it may have commits of its own.
+  // A command has detached it from the log, and it may have commits of its own. Or the drop came
+  // just after the download of the first base backup.
   const bool is_detached = copy.slot == 0;
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const LakeList::Names> names, list_->Read());
-  if (is_detached && names->live.contains(name)) return absl::OkStatus();
+  if (is_detached && names->live.contains(name)) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_log, SharedCatalog::Exists(OptionsOf(name)));
+    if (!has_log) return absl::OkStatus();  // it may begin one
+  }
   bool has_served = false;
   {
     const MutexLock lock(&mutex_);

@@ -352,6 +352,26 @@ class FaultTest(FleetTest):
         self.assertNotIn("x", self.names(self.replica("b")))
         self.assertEqual(len(list(self.folder.glob("b/x.aside-*"))), 1)
 
+    def test_a_detached_copy_makes_way_for_the_next_lake_of_its_name(self):
+        writer = self.replica("a")
+        self.fill(writer, "x", "y")
+        self.replica("b").stop()
+        self.must("sql", "-c", "INSERT INTO t VALUES (2)", f"--catalog={self.folder}/b/x")
+        self.assertEqual(writer.sql("DROP DATABASE x WITH (FORCE)", lake="y"), [])
+        self.fill(writer, "x")
+        self.assertEqual(self.numbers(self.replica("b"), "x"), [1])
+        self.assertEqual(len(list(self.folder.glob("b/x.aside-*"))), 1)
+
+    def test_a_follower_that_cannot_open_a_lake_sends_its_clients_on(self):
+        writer = self.replica("a")
+        self.fill(writer, "x")
+        self.replica("b", "--follow").stop()
+        (self.folder / "b/x/VARVE").write_text("varve catalog, format 999\n")
+        follower = self.replica("b", "--follow")
+        client = psycopg2.connect(f"host=127.0.0.1,127.0.0.1 port={follower.port},{writer.port} dbname=x")
+        self.addCleanup(client.close)
+        self.assertEqual(client.info.port, writer.port)
+
     def test_one_lake_has_no_standby_of_its_own(self):
         self.fill(self.replica("a"), "x")
         self.assertRaisesRegex(ChildProcessError, "fails over with the others", self.serve, "--follow",
