@@ -56,4 +56,16 @@ absl::StatusOr<std::optional<std::string>> SaveLatestLoss(Catalog* main) {
   return main->LatestState()->GetDefault(kLostCommitsKey);
 }
 
+absl::StatusOr<bool> HasSavedLoss(const Catalog& main) {
+  VARVE_ASSIGN_OR_RETURN(const auto loss, main.LatestState()->GetDefault(kLostCommitsKey));
+  return loss.has_value();
+}
+
+absl::Status InheritLoss(Catalog* parent, Catalog* blank) {
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> loss, SaveLatestLoss(parent));
+  if (!loss.has_value()) return absl::OkStatus();
+  NoteLostCommits(*blank);
+  return SaveLatestLoss(blank).status();
+}
+
 }  // namespace varve

@@ -22,5 +22,10 @@ absl::Status NoteLostCommits(RowStore* store);
 // A text that names the latest loss; nullopt: there has been none. Commits one that is only in
 // memory. Requires: the catalog takes commits.
 absl::StatusOr<std::optional<std::string>> SaveLatestLoss(Catalog* main);
+absl::StatusOr<bool> HasSavedLoss(const Catalog& main);
+
+// For a catalog that has just been created. If the one that lists it has lost commits, those may
+// have created another in its place. Requires: both take commits.
+absl::Status InheritLoss(Catalog* parent, Catalog* blank);
 
 }  // namespace varve

@@ -14,6 +14,7 @@
 #include "lake/retract/doubt_record.h"
 #include "maintenance/job_folder.h"
 #include "replication/columnar_objects.h"
+#include "server/lake_source.h"
 #include "server/replies.h"
 #include "store/catalog_lock.h"
 #include "store/row_store.h"
@@ -61,6 +62,12 @@ absl::StatusOr<std::unique_ptr<CatalogLock>> LockOnceClosed(const std::string& c
 
 }  // namespace
 
+bool IsBlankCatalog(const Catalog& catalog) {
+  const ReadView view = catalog.Current();
+  return std::ranges::all_of(view.relations().relations(),
+                             [](const RelationRef& relation) { return relation->absent; });
+}
+
 absl::Status CheckHasOnlyCatalogs(const std::string& directory) {
   std::error_code error;
   if (std::filesystem::is_symlink(directory, error)) return RefuseRemoval(directory, "is a link");
@@ -70,6 +77,8 @@ absl::Status CheckHasOnlyCatalogs(const std::string& directory) {
        it.increment(error)) {
     const std::string name = it->path().filename();
     if (IsLeftByRemoval(name) || IsFormerScratch(it->path())) continue;
+    // Of an interrupted download. What was set aside may have commits that are nowhere else.
+    if (has_schemas && IsWorkingName(name) && name.find(".aside-") == std::string::npos) continue;
     if (has_schemas ? LakeSchema::OfFolder(name).has_value() : name == kSchemasDirectory) {
       VARVE_RETURN_IF_ERROR(CheckHasOnlyCatalogs(it->path()));
     } else if (has_schemas || !IsPartOfCatalog(name)) {

@@ -9,6 +9,11 @@
 
 namespace varve {
 
+class Catalog;
+
+// Whether it has no table at all.
+bool IsBlankCatalog(const Catalog& catalog);
+
 // 55000 if it is a link, or has anything in it that Varve did not put there: a data path, say.
 absl::Status CheckHasOnlyCatalogs(const std::string& directory);
 

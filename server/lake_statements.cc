@@ -41,10 +41,7 @@ absl::Status CheckHoldsNothing(const sql::Database& database, std::string_view n
 }
 
 bool IsBlankDatabase(const sql::Database& database) {
-  const ReadView view = database.DefaultLake()->catalog->Current();
-  const auto is_absent = [](const RelationRef& relation) { return relation->absent; };
-  return database.lakes().size() == 1 &&
-         std::ranges::all_of(view.relations().relations(), is_absent) &&
+  return database.lakes().size() == 1 && IsBlankCatalog(*database.DefaultLake()->catalog) &&
          CheckHoldsNothing(database, "").ok();
 }
 

@@ -10,6 +10,7 @@
 #include "catalog/commit_queue.h"
 #include "catalog/refs.pb.h"
 #include "catalog/snapshot_counters.h"
+#include "lake/lost_ids.h"
 #include "refs/ref_start.h"
 
 namespace varve {
@@ -45,6 +46,7 @@ absl::Status RetireIds(Catalog* users, std::string_view lake, const sql::Databas
   if (const auto earlier = database.retired_ids()) include(*earlier);
   bool has_lake = false;
   for (const sql::LakeRef& one : database.lakes()) {
+    VARVE_RETURN_IF_ERROR(SkipLostIds(one->catalog.get()));
     const auto state = one->catalog->LatestState();
     const absl::StatusOr<SnapshotCounters> used = ReadCounters(state, state->last_snapshot);
     if (absl::IsNotFound(used.status())) continue;

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/lost_commits.h"
 #include "replication/log_group.h"
 #include "replication/set_aside.h"
 #include "replication/shared_log.h"
@@ -35,6 +36,13 @@ bool HasDamagedFiles(const std::string& directory) {
         !std::filesystem::exists(StrCat(path, "/", kRowsDirectory, "/CURRENT"), error) && !error;
     return lacks_rows || absl::IsDataLoss(VerifyRowStoreFiles(path));
   });
+}
+
+// What a crash during CREATE DATABASE leaves. Another server may have given the name a log since.
+bool IsUnfinishedCreation(const std::string& directory) {
+  if (!SchemasIn(directory).empty()) return false;
+  const auto catalog = Catalog::Open(directory, {.read_only = true});
+  return catalog.ok() && IsBlankCatalog(**catalog);
 }
 
 }  // namespace
@@ -70,7 +78,9 @@ absl::StatusOr<std::shared_ptr<sql::Database>> SharedLakes::Open(const std::stri
                                                                  Purpose purpose) {
   assert(Find(name) == nullptr);
   absl::StatusOr<Set> opened = OpenSet(name, purpose);
-  if (!opened.ok() && !absl::IsUnavailable(opened.status()) && HasDamagedFiles(DirectoryOf(name)) &&
+  if (!opened.ok() && !absl::IsUnavailable(opened.status()) &&
+      (HasDamagedFiles(DirectoryOf(name)) ||
+       (absl::IsFailedPrecondition(opened.status()) && IsUnfinishedCreation(DirectoryOf(name)))) &&
       SetAside(name).ok()) {
     opened = OpenSet(name, purpose);
   }
@@ -185,6 +195,9 @@ absl::StatusOr<SharedLakes::Set> SharedLakes::TakeIn(const std::string& name) {
     if (is_new) RemoveCopy(options.directory).IgnoreError();
     return lake.status();
   }
+  if (const auto made = (*lake)->of_public().catalog();
+      IsBlankCatalog(*made) && made->takes_commits())
+    VARVE_RETURN_IF_ERROR(InheritLoss(users_->of_public().catalog().get(), made.get()));
   VARVE_RETURN_IF_ERROR(list_->Add(name));
   return lake;
 }

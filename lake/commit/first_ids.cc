@@ -6,15 +6,17 @@
 #include <string>
 #include <string_view>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "catalog/commit_view.h"
+#include "catalog/lost_commits.h"
 #include "lake/definitions.h"
 #include "lake/table_statistics.h"
 
 namespace varve {
+namespace {
 
-absl::Status StartAboveRetiredIds(const SnapshotCounters& retired, RowTransaction* rows) {
-  if (rows->last_snapshot() != 0) return absl::OkStatus();
+absl::Status StartAbove(const SnapshotCounters& retired, RowTransaction* rows) {
   std::string handle;
   std::optional<Row> snapshot;
   VARVE_RETURN_IF_ERROR(CommitView(rows).ForEachWritten(kSnapshot, [&](const VisitedRow& row) {
@@ -34,6 +36,26 @@ absl::Status StartAboveRetiredIds(const SnapshotCounters& retired, RowTransactio
   raise("next_catalog_id", retired.next_catalog_id);
   raise("next_file_id", retired.next_file_id);
   return rows->Update(snapshots, {handle, 0}, snapshot->values());
+}
+
+// Nothing is known of a lost lake, which may itself have followed a loss. So the clock tells them
+// apart. It wraps around every three years, so that the ids of objects fit 32 bits.
+SnapshotCounters CountersByClock() {
+  constexpr int64_t kLowest = 100'000;
+  constexpr int64_t kRange = int64_t{1} << 30;
+  constexpr int64_t kFilesPerObject = 1'000;
+  const int64_t id = kLowest + absl::ToUnixMillis(absl::Now()) / 100 % kRange;
+  return {.schema_version = id, .next_catalog_id = id, .next_file_id = id * kFilesPerObject};
+}
+
+}  // namespace
+
+absl::Status ChooseFirstIds(const Catalog& catalog, const SnapshotCounters* retired,
+                            RowTransaction* rows) {
+  if (rows->last_snapshot() != 0) return absl::OkStatus();
+  if (retired != nullptr) VARVE_RETURN_IF_ERROR(StartAbove(*retired, rows));
+  VARVE_ASSIGN_OR_RETURN(const bool follows_loss, HasSavedLoss(catalog));
+  return follows_loss ? StartAbove(CountersByClock(), rows) : absl::OkStatus();
 }
 
 }  // namespace varve

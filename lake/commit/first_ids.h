@@ -1,4 +1,4 @@
-// Lets a new lake begin above the ids of a dropped one of the same name. A DuckDB that has stayed
+// Keeps a new lake off the ids of a dropped or lost one of the same name. A DuckDB that has stayed
 // attached connects again, and would take the new tables for those that it has cached.
 //
 // Thread-safety: as the transaction.
@@ -10,7 +10,8 @@
 
 namespace varve {
 
-// Changes only a commit that makes snapshot 0, and no other.
-absl::Status StartAboveRetiredIds(const SnapshotCounters& retired, RowTransaction* rows);
+// Changes only a commit that makes snapshot 0, and no other. `retired` may be null.
+absl::Status ChooseFirstIds(const Catalog& catalog, const SnapshotCounters* retired,
+                            RowTransaction* rows);
 
 }  // namespace varve

@@ -274,8 +274,7 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .origins = {kClient},
      .run =
          [](PipelineRun& run) {
-           const auto& retired = run.pending.retired_ids;
-           return retired != nullptr ? StartAboveRetiredIds(*retired, run.rows) : absl::OkStatus();
+           return ChooseFirstIds(run.catalog, run.pending.retired_ids.get(), run.rows);
          }},
     {.stage = Stage::kDerive,
      .name = "schema-version",

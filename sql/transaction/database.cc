@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/bootstrap.h"
+#include "catalog/lost_commits.h"
 #include "refs/ref_catalog_set.h"
 #include "sql/locks/lock_table.h"
 
@@ -105,7 +106,10 @@ absl::StatusOr<LakeRef> Database::CreateLake(std::string_view schema) {
     const auto has_number = [&](const LakeRef& lake) { return lake->number == name.number; };
     if (std::none_of(there.begin(), there.end(), has_number) && !set->IsClosing(name)) {
       VARVE_RETURN_IF_ERROR(set->Create(name));
-      return FindLake(schema);
+      LakeRef made = FindLake(schema);
+      if (made != nullptr)
+        VARVE_RETURN_IF_ERROR(InheritLoss(DefaultLake()->catalog.get(), made->catalog.get()));
+      return made;
     }
   }
   return absl::ResourceExhaustedError(

@@ -372,6 +372,14 @@ class FaultTest(FleetTest):
         self.addCleanup(client.close)
         self.assertEqual(client.info.port, writer.port)
 
+    def test_the_blank_catalog_of_an_interrupted_creation_is_replaced(self):
+        crashed = self.local()
+        crashed.sql("SELECT 1", lake="x")
+        crashed.kill()
+        shutil.rmtree(self.folder / "a/.users")
+        self.fill(self.replica("b"), "x")
+        self.assertEqual(self.numbers(self.replica("a", "--follow"), "x"), [1])
+
     def test_one_lake_has_no_standby_of_its_own(self):
         self.fill(self.replica("a"), "x")
         self.assertRaisesRegex(ChildProcessError, "fails over with the others", self.serve, "--follow",
@@ -511,10 +519,11 @@ class DropTest(FleetTest):
             self.assertEqual(self.numbers(follower, "x", "s.t"), [n, 99])
         self.assertNotRegex(writer.log() + follower.log(), "LOCK|MANIFEST")
 
-    def test_the_folder_of_a_worker_does_not_prevent_a_drop(self):
+    def test_the_folder_of_a_worker_or_a_download_does_not_prevent_a_drop(self):
         server = self.local()
         self.fill(server, "keep", "x")
         (self.folder / "a/x/fold.tmp-1").mkdir()
+        (self.folder / "a/x/schemas/1.s.loading").mkdir(parents=True)
         self.assertEqual(server.sql("DROP DATABASE x", lake="keep"), [])
         self.assertEqual(list(self.folder.glob("a/x*")), [])
 

@@ -8,7 +8,7 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import CommandError, Server, varve
+from harness import CommandError, Server, eventually, varve
 
 LOST = "CREATE TABLE lost (id BIGINT); INSERT INTO t FROM range(1000, 1100)"
 
@@ -302,6 +302,35 @@ class LostCommitsTest(unittest.TestCase):
         while self.server.varve("sql", "-c", "SHOW in_hot_standby", "--format=csv").split()[-1] != "off":
             time.sleep(0.1)
         self.assert_sees_new_commits(self.duck)
+
+    def test_a_takeover_loses_a_whole_lake(self):
+        store = Path(self.enterContext(tempfile.TemporaryDirectory())) / "store"
+        self.start(f"--store=file:{store}", "--commit=local", "--take-over-after=1s")
+        self.server.stop()
+        shutil.copytree(store, store.with_name("uploaded"))
+        self.server.start()
+
+        def create(tables):
+            for lake, schema in ("lake", "s"), ("other", "public"):
+                shell = self.server.new_shell()
+                shell.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(lake)}' AS l (METADATA_SCHEMA '{schema}',"
+                          f" DATA_PATH '{self.server.folder}/{schema}/'); USE l")
+                for table in tables:
+                    shell.sql(f"CREATE TABLE {table} AS SELECT '{table}' AS v FROM range(50); FROM {table}")
+                yield shell
+
+        stale = list(create("ab"))
+        self.server.stop(signal.SIGKILL)
+        shutil.rmtree(store)
+        shutil.rmtree(self.server.folder / "lakes")
+        store.with_name("uploaded").rename(store)
+        self.server.start()
+        eventually(lambda: self.server.varve("sql", "-c", "SHOW in_hot_standby", "--format=csv").split()[-1] == "off")
+        for old, new in zip(stale, create("ba")):
+            self.reconnect(old)
+            old.sql("INSERT INTO b FROM b")
+            self.assertEqual(new.sql("SELECT v, count(*) FROM b GROUP BY v"), [("b", 100)])
+        self.server.varve("verify", "--files", lake="other")
 
 
 if __name__ == "__main__":
