@@ -38,14 +38,16 @@ absl::Status StartAbove(const SnapshotCounters& retired, RowTransaction* rows) {
   return rows->Update(snapshots, {handle, 0}, snapshot->values());
 }
 
-// Nothing is known of a lost lake, which may itself have followed a loss. So the clock tells them
-// apart. It wraps around every three years, so that the ids of objects fit 32 bits.
-SnapshotCounters CountersByClock() {
-  constexpr int64_t kLowest = 100'000;
-  constexpr int64_t kRange = int64_t{1} << 30;
+// A lost lake has started from the same counters, and may itself have followed a loss. So the clock
+// tells the two apart. It wraps around every 19 days, which keeps the ids small.
+SnapshotCounters SkipByClock(const SnapshotCounters& used) {
+  constexpr int64_t kLeast = 100'000;
+  constexpr int64_t kRange = int64_t{1} << 24;
   constexpr int64_t kFilesPerObject = 1'000;
-  const int64_t id = kLowest + absl::ToUnixMillis(absl::Now()) / 100 % kRange;
-  return {.schema_version = id, .next_catalog_id = id, .next_file_id = id * kFilesPerObject};
+  const int64_t ids = kLeast + absl::ToUnixMillis(absl::Now()) / 100 % kRange;
+  return {.schema_version = SaturatingSum(used.schema_version, ids),
+          .next_catalog_id = SaturatingSum(used.next_catalog_id, ids),
+          .next_file_id = SaturatingSum(used.next_file_id, ids * kFilesPerObject)};
 }
 
 }  // namespace
@@ -53,9 +55,10 @@ SnapshotCounters CountersByClock() {
 absl::Status ChooseFirstIds(const Catalog& catalog, const SnapshotCounters* retired,
                             RowTransaction* rows) {
   if (rows->last_snapshot() != 0) return absl::OkStatus();
-  if (retired != nullptr) VARVE_RETURN_IF_ERROR(StartAbove(*retired, rows));
   VARVE_ASSIGN_OR_RETURN(const bool follows_loss, HasSavedLoss(catalog));
-  return follows_loss ? StartAbove(CountersByClock(), rows) : absl::OkStatus();
+  if (retired == nullptr && !follows_loss) return absl::OkStatus();
+  const SnapshotCounters used = retired != nullptr ? *retired : SnapshotCounters();
+  return StartAbove(follows_loss ? SkipByClock(used) : used, rows);
 }
 
 }  // namespace varve

@@ -306,15 +306,19 @@ class LostCommitsTest(unittest.TestCase):
     def test_a_takeover_loses_a_whole_lake(self):
         store = Path(self.enterContext(tempfile.TemporaryDirectory())) / "store"
         self.start(f"--store=file:{store}", "--commit=local", "--take-over-after=1s")
+        self.server.attach("again")
+        self.server.varve("sql", "-c", f"INSERT INTO ducklake_snapshot VALUES (1, now(), {2**33}, {2**33}, {2**43});"
+                          "INSERT INTO ducklake_snapshot_changes VALUES (1, '')", lake="again")
+        self.server.varve("sql", "-c", "DROP DATABASE again WITH (FORCE)")
         self.server.stop()
         shutil.copytree(store, store.with_name("uploaded"))
         self.server.start()
 
         def create(tables):
-            for lake, schema in ("lake", "s"), ("other", "public"):
+            for lake, schema in ("lake", "s"), ("other", "public"), ("again", "public"):
                 shell = self.server.new_shell()
                 shell.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(lake)}' AS l (METADATA_SCHEMA '{schema}',"
-                          f" DATA_PATH '{self.server.folder}/{schema}/'); USE l")
+                          f" DATA_PATH '{self.server.folder}/{lake}-{schema}/'); USE l")
                 for table in tables:
                     shell.sql(f"CREATE TABLE {table} AS SELECT '{table}' AS v FROM range(50); FROM {table}")
                 yield shell
