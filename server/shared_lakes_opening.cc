@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/log_scope.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/lost_commits.h"
@@ -64,6 +65,7 @@ absl::Status SharedLakes::CompleteCopies(bool moves) {
     }
   }
   return RunAllAtOnce(chosen.size(), [&](size_t i) {
+    const LogScope scope(&chosen[i]);
     const absl::Status opened = Open(chosen[i], Purpose::kVisit).status();
     if (opened.ok()) Close(chosen[i]);
     if (opened.ok() || !moves || IsNoSuchDatabase(opened)) return absl::OkStatus();

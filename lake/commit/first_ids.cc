@@ -39,12 +39,12 @@ absl::Status StartAbove(const SnapshotCounters& retired, RowTransaction* rows) {
 }
 
 // A lost lake has started from the same counters, and may itself have followed a loss. So the clock
-// tells the two apart. It wraps around every 19 days, which keeps the ids small.
+// tells the two apart, by more ids a second than a client can use. It wraps around every 12 days.
 SnapshotCounters SkipByClock(const SnapshotCounters& used) {
   constexpr int64_t kLeast = 100'000;
-  constexpr int64_t kRange = int64_t{1} << 24;
+  constexpr int64_t kRange = int64_t{1} << 30;
   constexpr int64_t kFilesPerObject = 1'000;
-  const int64_t ids = kLeast + absl::ToUnixMillis(absl::Now()) / 100 % kRange;
+  const int64_t ids = kLeast + absl::ToUnixMillis(absl::Now()) % kRange;
   return {.schema_version = SaturatingSum(used.schema_version, ids),
           .next_catalog_id = SaturatingSum(used.next_catalog_id, ids),
           .next_file_id = SaturatingSum(used.next_file_id, ids * kFilesPerObject)};
