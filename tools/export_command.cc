@@ -4,6 +4,7 @@
 
 #include <gflags/gflags.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "base/spawn.h"
@@ -11,7 +12,9 @@
 #include "base/strings.h"
 #include "catalog/action.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit_view.h"
 #include "catalog/lineage.h"
+#include "catalog/upkeep/file_paths.h"
 #include "interchange/csv/csv_target.h"
 #include "maintenance/delete_lister.h"
 #include "tools/commands.h"
@@ -24,10 +27,25 @@ DEFINE_string(for, "", "who reads the export");
 namespace varve {
 namespace {
 
-// 0: the catalog is no import.
+// The rows of an import keep the number of their commit in every copy of the catalog. Those of a
+// clone have that number too, but may have been written on a server.
+absl::StatusOr<SnapshotId> LastLoadedSnapshot(const std::shared_ptr<const CatalogState>& state) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(state));
+  SnapshotId last = 0;
+  if (directories.is_clone()) return last;
+  VARVE_RETURN_IF_ERROR(CommitView(state).ForEachRow(CommitView::Side::kBefore, kSnapshot, {},
+                                                     VersionSet::kLive, [&](const VisitedRow& row) {
+                                                       if (row.version().csn == kBulkLoadCsn)
+                                                         last = std::max(last, row.begin());
+                                                       return absl::OkStatus();
+                                                     }));
+  return last;
+}
+
+// 0: the catalog is no import, nor a copy of one.
 absl::StatusOr<SnapshotId> LastInheritedSnapshot(const Catalog& catalog) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
-  if (!lineage.is_import()) return 0;
+  if (!lineage.is_import()) return LastLoadedSnapshot(catalog.LatestState());
   const absl::StatusOr<ReadView> then =
       catalog.AtTime(absl::FromUnixMicros(lineage.inherited_until()));
   return then.ok() ? then->snapshot() : 0;  // else all of that time have expired
