@@ -42,7 +42,7 @@ void AddReplicationFaults(const SharedCatalog::Status& status, LakeFaults* fault
 
 // Every user of the lake reads the findings, also one without rights on that metadata schema.
 std::string WithoutSchemaNames(const std::string& cause) {
-  static const std::regex schema(StrCat("/", kSchemasDirectory, "/[^/ :]+"));
+  static const std::regex& schema = *new std::regex(StrCat("/", kSchemasDirectory, "/[^/ :]+"));
   return std::regex_replace(cause, schema, StrCat("/", kSchemasDirectory, "/..."));
 }
 

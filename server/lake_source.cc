@@ -23,7 +23,7 @@ bool IsNoSuchDatabase(const absl::Status& status) {
 }
 
 bool IsWorkingName(const std::string& name) {
-  static const std::regex working(
+  static const std::regex& working = *new std::regex(
       R"(.*\.(aside-.*|kept-schemas|shared-log-base|loading|cloning|restoring|making))");
   return std::regex_match(name, working);
 }
