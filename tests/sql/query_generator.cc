@@ -1,5 +1,6 @@
 #include "tests/sql/query_generator.h"
 
+#include <regex>
 #include <set>
 
 #include "base/strings.h"
@@ -416,7 +417,9 @@ std::string QueryGenerator::Grouped(int depth, std::span<const Kind> kinds) {
     const std::string value = is_group ? Expression(kind, 1, columns) : Aggregate(kind, columns);
     StrAppend(&targets, targets.empty() ? "" : ", ", value);
     if (is_group) {
-      may_have_totals = may_have_totals && NamesColumn(value) && grouped.insert(value).second;
+      static const std::regex casts("::[a-z0-9]+|[()]");  // some are none in DuckDB
+      may_have_totals = may_have_totals && NamesColumn(value) &&
+                        grouped.insert(std::regex_replace(value, casts, "")).second;
       StrAppend(&groups, groups.empty() ? " GROUP BY " : ", ", i + 1);
     }
   }
