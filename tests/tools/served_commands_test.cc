@@ -285,6 +285,7 @@ class ServedLargeCatalog : public ServedCommands {
     std::error_code error;
     for (const auto& entry : std::filesystem::directory_iterator("/proc", error)) {
       const std::string status = ReadFile(entry.path() / "status");
+      if (status.starts_with("Name:\tllvm-symbolizer")) continue;  // a sanitizer's
       if (status.find(StrCat("\nPPid:\t", served_->process(), "\n")) != std::string::npos) {
         children.push_back(entry.path());
       }
