@@ -15,6 +15,7 @@
 #include "refs/merge/merge.h"
 #include "refs/merge/unmerge.h"
 #include "refs/merge/update.h"
+#include "refs/ref_id.h"
 #include "refs/ref_name.h"
 
 namespace varve::admin {
@@ -195,13 +196,14 @@ absl::StatusOr<Report> RunBranchUpdate(const Call& call, const Context& context,
     warnings.push_back(StrCat("repeat the grants on the schemas and views that main has made too: ",
                               MessageOf(moved)));
   }
-  return Report{.warnings = std::move(warnings),
-                .rows = {{branch.name, StrCat(branch.shared), StrCat(head), StrCat(branch.fork)}},
-                .conclusion = {update.is_changed
-                                   ? StrCat(branch.Label(), " now follows snapshot ", branch.shared,
-                                            " of main", DiscardedText(update.merge),
-                                            ", and is at snapshot ", head, "; attach it again")
-                                   : StrCat(branch.Label(), " is up to date")}};
+  return Report{
+      .warnings = std::move(warnings),
+      .rows = {{branch.name, StrCat(branch.shared), StrCat(head), StrCat(IdOfRef(branch))}},
+      .conclusion = {update.is_changed
+                         ? StrCat(branch.Label(), " now follows snapshot ", branch.shared,
+                                  " of main", DiscardedText(update.merge), ", and is at snapshot ",
+                                  head, "; attach it again")
+                         : StrCat(branch.Label(), " is up to date")}};
 }
 
 absl::StatusOr<Report> RunUnmerge(const Call& call, const Context& context, Catalog* main) {

@@ -13,6 +13,7 @@
 #include "catalog/ref_state.h"
 #include "refs/lifecycle.h"
 #include "refs/open_refs.h"
+#include "refs/ref_id.h"
 #include "refs/ref_name.h"
 #include "refs/ref_summary.h"
 
@@ -24,7 +25,8 @@ std::string ExpiryOf(const Ref& ref) {
 }
 
 std::vector<std::string> RefRow(const Ref& ref) {
-  return {ref.name, std::string(ref.kind()), StrCat(ref.snapshot), ExpiryOf(ref), StrCat(ref.fork)};
+  return {ref.name, std::string(ref.kind()), StrCat(ref.snapshot), ExpiryOf(ref),
+          StrCat(IdOfRef(ref))};
 }
 
 template <bool kIsTag>
@@ -91,7 +93,7 @@ absl::StatusOr<Report> RunListRefs(const Call& /*call*/, const Context& /*contex
     report.rows.push_back({ref.name, StrCat(ref.snapshot), StrCat(summary.head),
                            StrCat(summary.ahead), StrCat(summary.behind),
                            StrCat(summary.bytes_held), ref.owner, FormatTimestamp(ref.created),
-                           ExpiryOf(ref), StrCat(ref.fork)});
+                           ExpiryOf(ref), StrCat(IdOfRef(ref))});
   }
   return report;
 }

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "catalog/ref_state.h"
 #include "refs/open_refs.h"
+#include "refs/ref_id.h"
 
 namespace varve {
 namespace {
@@ -18,7 +19,7 @@ absl::StatusOr<std::shared_ptr<const Ref>> FindSelectedRef(const CatalogState& m
                                                            std::string_view selector) {
   const std::string_view name = selector.substr(0, selector.find('~'));
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const Ref> ref, FindRef(main, name));
-  if (selector == name || selector == StrCat(name, "~", ref->fork)) return ref;
+  if (selector == name || IsIdOfRef(selector.substr(name.size() + 1), *ref)) return ref;
   return absl::NotFoundError(
       StrCat(ref->Label(), " has been replaced or updated, or never had this id"));
 }

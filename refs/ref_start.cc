@@ -263,18 +263,24 @@ absl::Status RetireCounters(Commit* commit, const Ref& ref) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<SnapshotCounters> DecodeRetiredCounters(const std::string& bytes,
+                                                       std::string_view owner) {
+  proto::RetiredCounters retired;
+  if (!retired.ParseFromString(bytes))
+    return absl::DataLossError(StrCat("the retired counters of ", owner, " are malformed"));
+  return SnapshotCounters{.schema_version = retired.schema_version(),
+                          .next_catalog_id = retired.next_catalog_id(),
+                          .next_file_id = retired.next_file_id()};
+}
+
 absl::StatusOr<std::vector<SnapshotCounters>> ReadRetiredCounters(const CatalogState& main) {
   std::vector<SnapshotCounters> all;
   const std::unique_ptr<rocksdb::Iterator> key(
       main.store->db().NewIterator(main.read_options(), main.store->family(Family::kDefault)));
   for (key->Seek(ToSlice(kRetiredPrefix));
        key->Valid() && ToView(key->key()).starts_with(kRetiredPrefix); key->Next()) {
-    proto::RetiredCounters retired;
-    if (!retired.ParseFromString(key->value().ToString()))
-      return absl::DataLossError(StrCat("the counters in ", ToView(key->key()), " are malformed"));
-    all.push_back({.schema_version = retired.schema_version(),
-                   .next_catalog_id = retired.next_catalog_id(),
-                   .next_file_id = retired.next_file_id()});
+    VARVE_ASSIGN_OR_RETURN(all.emplace_back(),
+                           DecodeRetiredCounters(key->value().ToString(), ToView(key->key())));
   }
   VARVE_RETURN_IF_ERROR(FromRocksDb(key->status(), "reading retired counters"));
   return all;

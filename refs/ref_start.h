@@ -33,6 +33,9 @@ absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogSt
 
 // Requires: the base of the commit lists the ref.
 absl::Status RetireCounters(Commit* commit, const Ref& ref);
+// Errors: DataLoss, which names `owner`.
+absl::StatusOr<SnapshotCounters> DecodeRetiredCounters(const std::string& bytes,
+                                                       std::string_view owner);
 // Of every name. It needs no lock.
 absl::StatusOr<std::vector<SnapshotCounters>> ReadRetiredCounters(const CatalogState& main);
 

@@ -26,14 +26,9 @@ absl::StatusOr<std::shared_ptr<const SnapshotCounters>> ReadRetiredIds(const Cat
                                                                        std::string_view lake) {
   VARVE_ASSIGN_OR_RETURN(const auto bytes, users.LatestState()->GetDefault(KeyOfRetiredIds(lake)));
   if (!bytes.has_value()) return nullptr;
-  proto::RetiredCounters stored;
-  if (!stored.ParseFromString(*bytes)) {
-    return absl::DataLossError(StrCat("the retired counters of lake ", lake, " are malformed"));
-  }
-  return std::make_shared<const SnapshotCounters>(
-      SnapshotCounters{.schema_version = stored.schema_version(),
-                       .next_catalog_id = stored.next_catalog_id(),
-                       .next_file_id = stored.next_file_id()});
+  VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
+                         DecodeRetiredCounters(*bytes, StrCat("lake ", lake)));
+  return std::make_shared<const SnapshotCounters>(counters);
 }
 
 absl::Status RetireIds(Catalog* users, std::string_view lake, const sql::Database& database) {

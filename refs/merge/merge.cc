@@ -18,6 +18,7 @@
 #include "refs/merge/merge_commit.h"
 #include "refs/merge/merge_plan.h"
 #include "refs/open_refs.h"
+#include "refs/ref_id.h"
 
 namespace varve {
 namespace {
@@ -49,7 +50,8 @@ absl::Status CheckNoOptionIsLater(const MergeSides& sides, const ChangedRelation
 absl::Status CheckConditions(const MergePlan& plan, const MergeRequest& request) {
   const MergeSides& sides = plan.sides;
   const SnapshotId head = sides.branch.last_snapshot();
-  if (request.expected_state.value_or(plan.report.state) != plan.report.state) {
+  if (request.expected_state.has_value() &&
+      !IsStateOfBranch(*request.expected_state, *sides.ref, sides.branch.csn())) {
     return CannotMerge(sides, StrCat("its state is ", plan.report.state, ", not the expected ",
                                      *request.expected_state));
   }

@@ -31,6 +31,7 @@
 #include "refs/merge/table_conflicts.h"
 #include "refs/merge/taken_back.h"
 #include "refs/merge/type_changes.h"
+#include "refs/ref_id.h"
 
 namespace varve {
 namespace {
@@ -323,8 +324,7 @@ class MergePlanner {
     const SnapshotId own = report.head - sides_.start;
     report.first_snapshot = sides_.main.last_snapshot() + 1;
     report.last_snapshot = sides_.onto + (request_.squash ? std::min<SnapshotId>(own, 1) : own);
-    // No two commits of any branches of a lake have the same.
-    report.state = StrCat(sides_.ref->fork, ".", sides_.branch.csn());
+    report.state = StateOfBranch(*sides_.ref, sides_.branch.csn());
     VARVE_ASSIGN_OR_RETURN(report.objects, CompareOptions(sides_, changes_));
     for (auto& [id, object] : objects_) {
       const int64_t growth = object.rows_added - object.rows_deleted;

@@ -305,6 +305,14 @@ class IdentityTest(BranchTest):
             self.assertRaisesRegex(psycopg2.Error, "attach again", old.execute, QUEUE)
         self.assertRaisesRegex(psycopg2.Error, "has been replaced", self.client.on(f"b~{number}").head)
 
+    def test_the_id_and_the_state_that_release_0_4_showed_are_accepted(self):
+        self.branch.delete([1])
+        (fork,), = self.client.query("SELECT id - (extract(epoch FROM created) * 1000000)::bigint FROM varve.refs")
+        self.assertLess(fork, 100)
+        self.assertEqual(self.client.on(f"b~{fork}").head(), self.branch.head())
+        (state,), = self.client.query("SELECT state FROM varve.branch_diff('b')")
+        self.run_varve("merge", "b", f"--expect-state={fork}.{state.split('.')[1]}")
+
     def test_a_lifetime_is_extended_and_removed(self):
         hours = "SELECT ceil(extract(epoch FROM expires - now()) / 3600)::int FROM varve.refs"
         for flag, left in ("--for=1h", 1), ("--for=2d", 48), ("--forever", None):

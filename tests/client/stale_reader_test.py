@@ -11,6 +11,12 @@ from harness import CommandError, Server, eventually
 ROWS = [(1, "one", None), (2, "two", 2)]
 
 
+def drop_lake(server):
+    with contextlib.closing(psycopg2.connect(server.conninfo("postgres"))) as connection:
+        connection.autocommit = True
+        connection.cursor().execute("DROP DATABASE lake WITH (FORCE)")
+
+
 class StaleReaderTest(unittest.TestCase):
     def setUp(self):
         self.server = self.enterContext(Server())
@@ -58,9 +64,7 @@ class DroppedLakeTest(unittest.TestCase):
         other = server.new_shell()
         other.sql(f"ATTACH 'ducklake:{server.folder}/other.db' AS other (DATA_PATH '{server.data_path()}/');"
                   "CREATE TABLE other.new AS FROM range(50) r(a); DETACH other")
-        with contextlib.closing(psycopg2.connect(server.conninfo("postgres"))) as connection:
-            connection.autocommit = True
-            connection.cursor().execute("DROP DATABASE lake WITH (FORCE)")
+        drop_lake(server)
         server.varve("import", f"--from=duckdb:{server.folder}/other.db")
 
         def finds_no_table():
@@ -86,9 +90,7 @@ class DroppedLakeTest(unittest.TestCase):
 
         stale = create("wxyz")
         server.varve("branch", "drop", "b")
-        with contextlib.closing(psycopg2.connect(server.conninfo("postgres"))) as connection:
-            connection.autocommit = True
-            connection.cursor().execute("DROP DATABASE lake WITH (FORCE)")
+        drop_lake(server)
         create("yxw")
 
         def read():
@@ -96,6 +98,31 @@ class DroppedLakeTest(unittest.TestCase):
                 return stale.sql("SELECT DISTINCT v FROM b.x; SELECT DISTINCT v FROM b.y")
 
         self.assertEqual(eventually(read), [("x",), ("y",)])
+
+    def test_neither_the_id_nor_the_state_of_a_branch_comes_again(self):
+        server = self.enterContext(Server())
+
+        def create():
+            server.attach().sql("CREATE TABLE t (i INT)")
+            server.varve("branch", "create", "b")
+            duck = server.new_shell()
+            duck.sql(f"ATTACH 'ducklake:postgres:{server.conninfo('lake@b')}' AS b; INSERT INTO b.t VALUES (1)")
+            with contextlib.closing(psycopg2.connect(server.conninfo())) as connection, connection.cursor() as cursor:
+                cursor.execute("SELECT id FROM varve.refs")
+                number, = cursor.fetchone()
+                cursor.execute("SELECT state FROM varve.branch_diff('b')")
+                return number, cursor.fetchone()[0]
+
+        old_id, old_state = create()
+        server.varve("branch", "drop", "b")
+        drop_lake(server)
+        new_id, new_state = create()
+        with self.assertRaisesRegex(psycopg2.Error, "never had this id"):
+            psycopg2.connect(server.conninfo(f"lake@b~{old_id}"))
+        psycopg2.connect(server.conninfo(f"lake@b~{new_id}")).close()
+        with self.assertRaisesRegex(CommandError, "not the expected"):
+            server.varve("merge", "b", f"--expect-state={old_state}")
+        server.varve("merge", "b", f"--expect-state={new_state}")
 
     def check_stale_client(self, restarts):
         server = self.enterContext(Server())

@@ -12,6 +12,7 @@
 #include "lake/files/ownership.h"
 #include "lake/inspect/listing.h"
 #include "refs/open_refs.h"
+#include "refs/ref_id.h"
 #include "refs/ref_summary.h"
 #include "relations/handle.h"
 #include "relations/row_json.h"
@@ -154,7 +155,7 @@ absl::Status RefRows(const VarveContext& context, RowWriter* rows) {
     rows->Set("owner", summary.ref->owner);
     rows->Set("created", summary.ref->created);
     rows->Set("expires", summary.ref->expires);
-    rows->Set("id", summary.ref->fork);
+    rows->Set("id", IdOfRef(*summary.ref));
   }
   return absl::OkStatus();
 }
