@@ -89,9 +89,7 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
   options.clone_data_path = FLAGS_data_path;
   options.ducklake_version = FLAGS_ducklake_version;
   options.for_duckdb = !FLAGS_for.empty();
-  if (options.history) {
-    VARVE_ASSIGN_OR_RETURN(options.last_inherited_snapshot, LastInheritedSnapshot(*catalog));
-  }
+  VARVE_ASSIGN_OR_RETURN(options.last_inherited_snapshot, LastInheritedSnapshot(*catalog));
   options.on_progress = [&](const ExportProgress& at) {
     progress.Update(StrCat("writing ", at.relation), 0, 0, at.rows);
   };

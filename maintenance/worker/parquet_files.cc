@@ -52,9 +52,13 @@ void TakeFields(int64_t count, std::span<SchemaNode>* nodes, std::vector<Parquet
   }
 }
 
-absl::Status VisitField(
-    const ParquetField& field, const std::string& values,
-    absl::FunctionRef<absl::Status(const ParquetField&, const std::string&)> visit) {
+std::string ValuesOfColumn(const ParquetField& column, const std::string& file) {
+  return StrCat("(SELECT ", QuoteSqlName(column.name), " AS v FROM ", ReadParquet({file}), ")");
+}
+
+// `Field` is ParquetField, const or not.
+template <typename Field, typename Visit>
+absl::Status VisitField(Field& field, const std::string& values, const Visit& visit) {
   VARVE_RETURN_IF_ERROR(visit(field, values));
   for (size_t i = 0; i < field.fields.size(); ++i) {
     const std::string part = !field.is_collection ? StrCat("struct_extract_at(v, ", i + 1, ")")
@@ -65,6 +69,18 @@ absl::Status VisitField(
         VisitField(field.fields[i], StrCat("(SELECT ", part, " AS v FROM ", values, ")"), visit));
   }
   return absl::OkStatus();
+}
+
+// parquet_schema() takes a geometry for a blob. Only a scan tells its whole type.
+absl::Status AddCoordinateSystems(DuckDbConnection* duckdb, const std::string& file,
+                                  ParquetField* column) {
+  const auto complete = [&](ParquetField& field, const std::string& values) -> absl::Status {
+    if (field.type != "GEOMETRY") return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(field.type,
+                           QueryText(duckdb, StrCat("SELECT typeof((FROM ", values, " LIMIT 0))")));
+    return absl::OkStatus();
+  };
+  return VisitField(*column, ValuesOfColumn(*column, file), complete);
 }
 
 // DuckDB 1.5 probes those of blobs, floats and intervals with other bits than it has stored.
@@ -191,7 +207,8 @@ absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const 
   std::vector<SchemaNode> nodes;
   int64_t leaves = 0;
   VARVE_RETURN_IF_ERROR(duckdb->Query(
-      StrCat("SELECT coalesce(field_id, -1)::BIGINT, name, if(type IS NULL, '', duckdb_type), "
+      StrCat("SELECT coalesce(field_id, -1)::BIGINT, name, CASE WHEN type IS NULL THEN '' "
+             "WHEN starts_with(logical_type, 'Geometry') THEN 'GEOMETRY' ELSE duckdb_type END, "
              "coalesce(num_children, 0)::BIGINT, (repetition_type = 'REPEATED')::BIGINT "
              "FROM parquet_schema(",
              QuoteSqlString(file), ")"),
@@ -208,6 +225,9 @@ absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const 
   if (nodes.empty()) return absl::FailedPreconditionError("it has no schema");
   std::span<SchemaNode> below_root = std::span(nodes).subspan(1);
   TakeFields(nodes.front().children, &below_root, &layout.columns);
+  for (ParquetField& column : layout.columns) {
+    VARVE_RETURN_IF_ERROR(AddCoordinateSystems(duckdb, file, &column));
+  }
   const auto take = [&](int64_t id, std::string_view name, int64_t* leaf) {
     const auto column = std::ranges::find(layout.columns, id, &ParquetField::id);
     if (column == layout.columns.end() || column->name != name) return false;
@@ -278,10 +298,7 @@ std::string TypedColumn(const ParquetField& column) {
 absl::Status ForEachField(
     const ParquetField& column, const std::string& file,
     absl::FunctionRef<absl::Status(const ParquetField& field, const std::string& values)> visit) {
-  return VisitField(
-      column,
-      StrCat("(SELECT ", QuoteSqlName(column.name), " AS v FROM ", ReadParquet({file}), ")"),
-      visit);
+  return VisitField(column, ValuesOfColumn(column, file), visit);
 }
 
 void DisableDictionaries(CopyOptions* options) {
