@@ -26,6 +26,7 @@
 #include "interchange/export_version.h"
 #include "interchange/inlined_types.h"
 #include "interchange/location.h"
+#include "interchange/rewrite_forecast.h"
 #include "interchange/table_names.h"
 #include "interchange/tables/file_guard.h"
 #include "interchange/tables/guard_functions.h"
@@ -132,8 +133,11 @@ absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOp
   }
   VARVE_ASSIGN_OR_RETURN(plan.inlining,
                          ExportInlining::Plan(view, target, filter, &plan.table_options));
-  VARVE_ASSIGN_OR_RETURN(plan.statistics,
-                         ExportStatistics::Plan(view, !options.history && !view.is_current()));
+  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> rewritten,
+                         FindTablesDueForRewrite(view, options.last_inherited_snapshot));
+  VARVE_ASSIGN_OR_RETURN(
+      plan.statistics,
+      ExportStatistics::Plan(view, !options.history && !view.is_current(), rewritten));
   VARVE_ASSIGN_OR_RETURN(plan.buckets, options.history ? ExportBuckets::PlanHistory(
                                                              view, options.last_inherited_snapshot)
                                                        : ExportBuckets::PlanState(view));

@@ -35,7 +35,8 @@ absl::StatusOr<std::set<int64_t>> FindUnknownBounds(const CommitView& lake, int6
 
 }  // namespace
 
-absl::StatusOr<ExportStatistics> ExportStatistics::Plan(const ReadView& view, bool is_of_past) {
+absl::StatusOr<ExportStatistics> ExportStatistics::Plan(const ReadView& view, bool is_of_past,
+                                                        const std::set<int64_t>& unstable) {
   const CommitView lake(view.state());
   std::map<int64_t, std::set<int64_t>> stated;
   std::map<int64_t, std::vector<int64_t>> unbounded;
@@ -53,7 +54,7 @@ absl::StatusOr<ExportStatistics> ExportStatistics::Plan(const ReadView& view, bo
   ExportStatistics statistics;
   for (const auto& [id, columns] : stated) {
     Table& table = statistics.tables_[id];
-    if (is_of_past) {
+    if (is_of_past || unstable.contains(id)) {
       table.omitted = columns;
     } else if (unbounded.contains(id)) {
       VARVE_ASSIGN_OR_RETURN(table.omitted, FindUnknownBounds(lake, id, unbounded.at(id)));

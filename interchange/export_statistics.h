@@ -19,7 +19,9 @@ namespace varve {
 class ExportStatistics {
  public:
   // `is_of_past`: all bounds are unknown, since they are stored for the latest snapshot only.
-  static absl::StatusOr<ExportStatistics> Plan(const ReadView& view, bool is_of_past);
+  // The tables in `unstable` get none either (rewrite_forecast.h).
+  static absl::StatusOr<ExportStatistics> Plan(const ReadView& view, bool is_of_past,
+                                               const std::set<int64_t>& unstable);
 
   // Whether a row, with every column of its relation, is kept; if so, makes it the exported one.
   bool Adapt(const RelationSchema& relation, std::span<Datum> row) const;

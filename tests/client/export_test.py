@@ -44,6 +44,37 @@ class ExportTest(unittest.TestCase):
         self.assertNotIn("warning", self.export())
         self.assert_checkpoint_keeps(range(1, 6))
 
+    def test_filters_after_a_rewrite_of_all_files_with_deletes(self):
+        histories = {
+            "mostly_deleted": "DELETE FROM {0} WHERE i < 96",
+            "deleted_inline": "DELETE FROM {0} WHERE i < 90; DELETE FROM {0} WHERE i < 95",
+            "low_threshold": "CALL lake.set_option('rewrite_delete_threshold', 0.2, table_name => '{0}');"
+                             "DELETE FROM {0} WHERE i < 20",
+            "inlined": "INSERT INTO {0} VALUES (-1); DELETE FROM {0} WHERE i < 0",
+            "inlined_partition": "ALTER TABLE {0} SET PARTITIONED BY (i); INSERT INTO {0} VALUES (-1), (5);"
+                                 "DELETE FROM {0} WHERE i < 0",
+            "not_rewritten": "DELETE FROM {0} WHERE i < 90",
+        }
+        head, queries = "SELECT max(snapshot_id) FROM lake.snapshots()", []
+        for table, history in histories.items():
+            (first,), (last,) = self.duck.sql(
+                f"CREATE TABLE {table} AS FROM range(100) r(i); {head}; {history.format(table)}; {head}")
+            queries += [f"SELECT count(*) FROM {table} AT (VERSION => {snapshot}) WHERE i < {limit}"
+                        for snapshot in range(first, last + 1) for limit in (0, 10)]
+        expected = {query: self.duck.sql(query) for query in queries}
+        self.export()
+        self.duck.sql("USE exported; CHECKPOINT")
+        self.assertEqual({query: self.duck.sql(query) for query in queries}, expected)
+        self.duck.sql("ALTER TABLE not_rewritten ALTER i SET NOT NULL")  # which needs its statistics
+
+    def test_restored_geometries_after_a_rewrite(self):
+        self.duck.sql("CREATE TABLE t AS SELECT i, printf('POINT (%d 2)', i)::GEOMETRY AS g FROM range(100) r(i);"
+                      "DELETE FROM t WHERE i < 96")
+        self.server.varve("restore", "t", "--to=1")
+        self.export("--at=3")
+        self.duck.sql("USE exported; CHECKPOINT")
+        self.assertEqual(self.duck.sql("SELECT i FROM t WHERE g && 'POINT (5 2)'::GEOMETRY"), [(5,)])
+
     def test_a_snapshot_that_has_expired_is_left_out(self):
         self.duck.sql(TABLE)
         self.server.varve("pin", "p", "--at=2")
