@@ -57,6 +57,7 @@ SharedCatalog::SharedCatalog(SharedCatalogOptions options, std::unique_ptr<Catal
       scrubbed_slot_(copy_->link().replica.position().slot),
       next_scrub_(SteadyNow() + kPollsBeforeFirstScrub * options_.poll) {
   assert(!options_.is_led || (options_.news != nullptr && !options_.leader.empty()));
+  scrub_tried_at_ = scrubbed_slot_;
   // What a reopened writer finds is no new entry, after which it would ask the store.
   if (options_.is_led && copy_->is_writer()) slot_ = copy_->link().replica.position().slot;
   if (options_.uses_signs && !options_.is_led && options_.is_failsafe_active != nullptr &&
@@ -107,6 +108,14 @@ void SharedCatalog::Close(ClosedLogs* closed) {
 void SharedCatalog::LookSoon() {
   ++looks_asked_;
   looks_.Wake();
+}
+
+bool SharedCatalog::ScrubSoon() {
+  const uint64_t slot = copy_->link().replica.position().slot;
+  if (!is_writer() || slot <= scrub_tried_at_) return false;
+  scrub_asked_at_ = slot;
+  bases_.Wake();
+  return true;
 }
 
 absl::StatusOr<std::unique_ptr<SharedCatalog>> SharedCatalog::Open(
@@ -413,9 +422,10 @@ absl::Status SharedCatalog::Follow(bool is_asked) {
 }
 
 // An idle log costs no request.
-absl::Status SharedCatalog::ScrubIfDue() {
+absl::Status SharedCatalog::ScrubIfDue(bool is_asked) {
   const uint64_t slot = copy_->link().replica.position().slot;
-  if (!is_writer() || slot == scrubbed_slot_ || SteadyNow() < next_scrub_) return absl::OkStatus();
+  if (!is_writer() || slot == scrubbed_slot_ || (!is_asked && SteadyNow() < next_scrub_))
+    return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(copy_->Scrub());
   scrubbed_slot_ = slot;
   next_scrub_ = SteadyNow() + kPollsBetweenScrubs * options_.poll;
@@ -423,9 +433,12 @@ absl::Status SharedCatalog::ScrubIfDue() {
 }
 
 absl::Status SharedCatalog::KeepBases() {
-  if (SteadyNow() < next_base_) return absl::OkStatus();
+  const uint64_t asked_at = scrub_asked_at_;
+  const bool is_asked = asked_at > scrub_tried_at_;
+  if (!is_asked && SteadyNow() < next_base_) return absl::OkStatus();
   absl::Status status = copy_->MakeBaseIfDue();
-  if (status.ok()) status = ScrubIfDue();
+  if (status.ok()) status = ScrubIfDue(is_asked);
+  scrub_tried_at_ = std::max(asked_at, scrubbed_slot_);
   if (!status.ok()) {
     next_base_ = SteadyNow() + kPollsAfterFailedBase * options_.poll;
   }

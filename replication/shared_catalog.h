@@ -84,6 +84,9 @@ class SharedCatalog : public ReplicatedLog {
   // idle.
   void LookSoon();
   bool owes_look() const { return looks_done_ < looks_asked_; }
+  // Has a writer check, as soon as it can, that the store has all of a log that has grown. Returns
+  // whether that is still to be tried.
+  bool ScrubSoon();
   // Until all that the log has now is here, and a snapshot and a csn of the writer: so whoever has
   // written there reads it here. DeadlineExceeded: they did not come in time.
   struct Awaited {
@@ -137,7 +140,7 @@ class SharedCatalog : public ReplicatedLog {
   // Whether the log has grown since it was last asked, which is a sign of life.
   bool NoteEntries();
   absl::Duration Silence() const;
-  absl::Status ScrubIfDue();
+  absl::Status ScrubIfDue(bool is_asked);
   absl::Status KeepBases();
 
   const SharedCatalogOptions options_;
@@ -149,6 +152,8 @@ class SharedCatalog : public ReplicatedLog {
   absl::Time caught_up_ = SteadyNow();
   std::atomic<uint64_t> looks_asked_ = 0;
   std::atomic<uint64_t> looks_done_ = 0;
+  std::atomic<uint64_t> scrub_asked_at_ = 0;  // slots
+  std::atomic<uint64_t> scrub_tried_at_ = 0;
 
   // Of the thread that looks.
   std::optional<StandbyList> standbys_;

@@ -243,6 +243,12 @@ void SharedCatalogSet::LookSoon() {
   for (const auto& [uuid, other] : others()) other.shared->LookSoon();
 }
 
+bool SharedCatalogSet::ScrubSoon() {
+  bool is_pending = public_->ScrubSoon();
+  for (const auto& [uuid, other] : others()) is_pending |= other.shared->ScrubSoon();
+  return is_pending;
+}
+
 ClosedLogs SharedCatalogSet::Close() {
   group_.Resign(/*hands_over=*/false);
   ClosedLogs closed;

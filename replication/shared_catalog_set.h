@@ -84,6 +84,7 @@ class SharedCatalogSet : public CatalogSet, public ReplicatedLog {
   absl::Status OpenSchemas() { return group_.Align(); }
   bool Resign(bool hands_over) override { return group_.Resign(hands_over); }
   ClosedLogs Close();
+  bool ScrubSoon();
   void LookSoon();
   bool owes_look() const { return HoldsForAny(&SharedCatalog::owes_look); }
   // Role and slot are those of public; requests and commits that wait are added up, also over the

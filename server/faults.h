@@ -37,9 +37,8 @@ inline constexpr auto kFaults = std::to_array<FaultInfo>({
     {Fault::kWriteFailed, "write_failed",
      "check the disk and its permissions; the server reopens the catalog when it can write there"},
     {Fault::kCorruption, "corruption",
-     "put the file back, or restore a backup; with --store and --catalog, restart this server with "
-     "an empty "
-     "directory",
+     "put the file back, or restore a backup; if a store has the log, move the catalog's directory "
+     "away and restart this server",
      true, true},
     {Fault::kStoreUnreachable, "store_unreachable",
      "check the object store, the network and the credentials; replication then resumes without a "

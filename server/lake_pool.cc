@@ -354,6 +354,7 @@ std::optional<LakePool::Place> LakePool::ChooseToClose() {
         oldest = lake;
       continue;
     }
+    if (entry.last_use >= entry.opened && !source_.PrepareToClose(lake->first)) continue;
     const absl::Time next =
         activity == LakeSource::Activity::kNone ? NextJobOf(*entry.database) : now;
     if (do_others_wait ? next > now || now - entry.opened > kLongestVisitWhileOthersWait

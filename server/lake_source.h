@@ -45,6 +45,8 @@ class LakeSource {
   virtual absl::StatusOr<std::shared_ptr<sql::Database>> Open(const std::string& name,
                                                               Purpose purpose) = 0;
   virtual Activity ActivityOf(const std::string& /*name*/) const { return Activity::kNone; }
+  // Starts what should follow the last client of a lake, without waiting. True: that is done.
+  virtual bool PrepareToClose(const std::string& /*name*/) { return true; }
   // Nobody commits to it any more.
   virtual void Close(const std::string& /*name*/) {}
 

@@ -66,6 +66,7 @@ class SharedLakes : public LakeSource, public SharedCatalogSet::Leader {
   absl::StatusOr<std::shared_ptr<sql::Database>> Open(const std::string& name,
                                                       Purpose purpose) override;
   Activity ActivityOf(const std::string& name) const override;
+  bool PrepareToClose(const std::string& name) override;
   void Close(const std::string& name) override;
   bool is_reachable() const override { return users_->status().store_error.ok(); }
   bool can_rebuild() const override { return true; }

@@ -191,6 +191,7 @@ absl::StatusOr<SharedLakes::Set> SharedLakes::TakeIn(const std::string& name) {
   options.writes = true;
   std::error_code error;
   const bool is_new = !std::filesystem::exists(options.directory, error) && !error;
+  options.leaves_log |= !is_new && IsUnfinishedCreation(options.directory);  // it loses nothing
   absl::StatusOr<Set> lake = SharedCatalogSet::OpenLed(options, this);
   if (!lake.ok()) {
     // Another server may give the name a log, which this blank catalog could never join.
@@ -202,6 +203,11 @@ absl::StatusOr<SharedLakes::Set> SharedLakes::TakeIn(const std::string& name) {
     VARVE_RETURN_IF_ERROR(InheritLoss(users_->of_public().catalog().get(), made.get()));
   VARVE_RETURN_IF_ERROR(list_->Add(name));
   return lake;
+}
+
+bool SharedLakes::PrepareToClose(const std::string& name) {
+  const Set lake = Find(name);
+  return lake == nullptr || !lake->ScrubSoon();
 }
 
 void SharedLakes::Close(const std::string& name) {

@@ -380,6 +380,38 @@ class FaultTest(FleetTest):
         self.fill(self.replica("b"), "x")
         self.assertEqual(self.numbers(self.replica("a", "--follow"), "x"), [1])
 
+    def test_the_interrupted_creation_of_a_dropped_name_is_completed(self):
+        server = self.replica("a")
+        self.fill(server, "other", "x")
+        server.sql("DROP DATABASE x", lake="other")
+        server.stop()
+        before = {path: shutil.copytree(path, self.folder / f"saved{path.name}")
+                  for path in (self.store, self.folder / "a/.users")}
+        server = self.replica("a")
+        server.sql("CREATE DATABASE x", lake="other")
+        server.stop()
+        shutil.rmtree(self.folder / "a/other")
+        for path, saved in before.items():  # only the new directory is left, as after a crash
+            shutil.rmtree(path)
+            saved.rename(path)
+        self.fill(self.replica("a"), "x")
+        self.assertEqual(self.numbers(self.replica("b", "--follow"), "x"), [1])
+
+    def test_a_log_with_a_deleted_entry_is_repaired_before_its_lake_closes(self):
+        server = self.replica("a")
+        self.fill(server, "x")
+        self.await_closed(server)
+        bases = set(self.store.glob("x/base/0*"))
+        with server.cursor(lake="x") as client:
+            for n in 2, 4:  # the first repair puts the next check five minutes off
+                client.execute(f"INSERT INTO t VALUES ({n})")
+                max(self.store.glob("x/log/*")).unlink()
+                client.execute(f"INSERT INTO t VALUES ({n + 1})")
+                wait(lambda: set(self.store.glob("x/base/0*")) - bases)
+        self.await_closed(server)
+        server.stop()
+        self.assertEqual(self.numbers(self.replica("b"), "x"), [1, 2, 3, 4, 5])
+
     def test_one_lake_has_no_standby_of_its_own(self):
         self.fill(self.replica("a"), "x")
         self.assertRaisesRegex(ChildProcessError, "fails over with the others", self.serve, "--follow",
