@@ -13,6 +13,25 @@ namespace {
 
 constexpr auto kStoredSide = CommitView::Side::kBefore;
 
+// The server's files have no statistics of geometries and variants. DuckDB's next rewrite in the
+// table would compute its bounds without those files.
+absl::StatusOr<bool> LacksExtraStatistics(const CommitView& lake, int64_t table,
+                                          const ColumnHistory& column) {
+  if (column.type() != "geometry" && column.type() != "variant") return false;
+  std::set<int64_t> files;
+  VARVE_RETURN_IF_ERROR(lake.ForEachRow(kStoredSide, kDataFile, {table}, VersionSet::kLive,
+                                        [&](const VisitedRow& file) {
+                                          files.insert(file.Int("data_file_id"));
+                                          return absl::OkStatus();
+                                        }));
+  VARVE_RETURN_IF_ERROR(lake.ForEachRow(kStoredSide, kFileColumnStats, {table, column.id},
+                                        VersionSet::kLive, [&](const VisitedRow& row) {
+                                          files.erase(row.Int("data_file_id"));
+                                          return absl::OkStatus();
+                                        }));
+  return !files.empty();
+}
+
 // Those of `unbounded` that hold values, and whose bounds DuckDB would use.
 absl::StatusOr<std::set<int64_t>> FindUnknownBounds(const CommitView& lake, int64_t table,
                                                     const std::vector<int64_t>& unbounded) {
@@ -23,10 +42,11 @@ absl::StatusOr<std::set<int64_t>> FindUnknownBounds(const CommitView& lake, int6
   std::set<int64_t> unknown;
   for (const int64_t id : unbounded) {
     const auto column = columns.find(id);
-    if (column == columns.end() || !column->second.order().has_value() ||
-        !column->second.decides_filters()) {
-      continue;
-    }
+    if (column == columns.end()) continue;
+    VARVE_ASSIGN_OR_RETURN(const bool is_incomplete,
+                           LacksExtraStatistics(lake, table, column->second));
+    if (is_incomplete) unknown.insert(id);
+    if (!column->second.order().has_value() || !column->second.decides_filters()) continue;
     VARVE_ASSIGN_OR_RETURN(const bool has_values, census.HasValues(column->second));
     if (has_values) unknown.insert(id);
   }

@@ -67,13 +67,14 @@ class ExportTest(unittest.TestCase):
         self.assertEqual({query: self.duck.sql(query) for query in queries}, expected)
         self.duck.sql("ALTER TABLE not_rewritten ALTER i SET NOT NULL")  # which needs its statistics
 
-    def test_restored_geometries_after_a_rewrite(self):
-        self.duck.sql("CREATE TABLE t AS SELECT i, printf('POINT (%d 2)', i)::GEOMETRY AS g FROM range(100) r(i);"
-                      "DELETE FROM t WHERE i < 96")
+    def test_restored_geometries_and_variants_after_a_rewrite(self):
+        self.duck.sql("CREATE TABLE t AS SELECT i, printf('POINT (%d 2)', i)::GEOMETRY AS g, {'a': i}::VARIANT AS v,"
+                      "{'p': g} AS s FROM range(50) r(i); DELETE FROM t WHERE i < 20")
         self.server.varve("restore", "t", "--to=1")
         self.export("--at=3")
-        self.duck.sql("USE exported; CHECKPOINT")
-        self.assertEqual(self.duck.sql("SELECT i FROM t WHERE g && 'POINT (5 2)'::GEOMETRY"), [(5,)])
+        self.duck.sql("USE exported; DELETE FROM t WHERE i > 20; CHECKPOINT")
+        for condition in "g && 'POINT (5 2)'::GEOMETRY", "s.p && 'POINT (5 2)'::GEOMETRY", "v.a::BIGINT = 5":
+            self.assertEqual(self.duck.sql(f"SELECT i FROM t WHERE {condition}"), [(5,)], condition)
 
     def test_a_snapshot_that_has_expired_is_left_out(self):
         self.duck.sql(TABLE)
