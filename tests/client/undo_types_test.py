@@ -64,6 +64,15 @@ class UndoTypesTest(MergeCase):
         self.varve("restore", "t", "--to-tag=whole")
         self.assertEqual((self.rows(), self.last_changes()), (rows, [("insert", 32)]))
 
+    def test_inlined_rows_are_merged_into_a_table_that_no_longer_inlines(self):
+        for column in "v VARIANT", "v GEOMETRY", f"{'v' * 70} INT":
+            with self.subTest(column):
+                self.diverge(f"ALTER TABLE t ADD {column}", "INSERT INTO t VALUES (50)",
+                             "CREATE TABLE t AS FROM range(50) r(i)")
+                self.varve("merge", "b")
+                self.assertEqual(self.on("m", "FROM t WHERE i = 50; CHECKPOINT; FROM t WHERE i = 50"), [(50, None)] * 2)
+                self.varve("verify", "--read-files")
+
     def test_a_table_that_only_a_tag_has_keeps_its_extent(self):
         self.start(table_with(POINT) + "DELETE FROM t WHERE i < 20")
         self.varve("tag", "create", "whole")
