@@ -130,7 +130,9 @@ class RowMerge {
     if (layout != nullptr && layout->has_snapshots) return false;
     const proto::FoldInput& file = job_.inputs(input).rows();
     const int64_t begin = (job_.is_net() ? job_.step() : file.begin()) + job_.snapshot_shift();
-    const bool has_fixed_ids = layout != nullptr && layout->has_row_ids && job_.row_id_shift() != 0;
+    // A net change drops the step that tells the file of an UPDATE from that of an INSERT.
+    const bool may_misnumber = job_.row_id_shift() != 0 || (job_.is_net() && job_.may_write());
+    const bool has_fixed_ids = layout != nullptr && layout->has_row_ids && may_misnumber;
     VARVE_ASSIGN_OR_RETURN(
         const std::vector<int64_t> counts,
         QueryNumbers(duckdb_,

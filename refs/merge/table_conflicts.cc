@@ -74,6 +74,7 @@ class TableComparison {
         return;
       }
       last_new_file_ = std::max(last_new_file_, number("begin_snapshot").value_or(0));
+      has_rewritten_file_ |= !number("row_id_start").has_value();
       NoteOwnDelete(number("end_snapshot"));
     } else if (relation.schema->id == kDeleteFile) {
       const int64_t file = number("data_file_id").value_or(-1);
@@ -128,9 +129,11 @@ class TableComparison {
     return "";
   }
 
-  // The file of an update has the ids of its rows inside, where no shift reaches them.
+  // The file of an UPDATE has the ids of its rows inside, where no shift reaches them. So has each
+  // that the server has written, as in an update of the branch.
   bool HasOwnRowIdsInFiles() const {
-    return shifts_.OfRowIds(table_).by != 0 && first_own_delete_ <= last_new_file_;
+    return shifts_.OfRowIds(table_).by != 0 &&
+           (has_rewritten_file_ || first_own_delete_ <= last_new_file_);
   }
 
   bool ends_own_rows() const { return first_own_delete_ < std::numeric_limits<int64_t>::max(); }
@@ -150,6 +153,7 @@ class TableComparison {
   std::set<int64_t> replaced_;
   std::map<int64_t, std::set<int64_t>> inlined_deletes_;
   // The rows that the branch has added.
+  bool has_rewritten_file_ = false;
   int64_t last_new_file_ = -1;                                      // its begin
   int64_t first_own_delete_ = std::numeric_limits<int64_t>::max();  // the snapshot
 };

@@ -105,9 +105,11 @@ class Lake:
         rows = [(key, *(row.get(token) for token, _ in table.columns)) for key, row in sorted(table.rows.items())]
         keys = list(table.rows)
         summary = (len(keys), min(keys, default=None), max(keys, default=None), sum(key % 2 for key in keys))
-        *found, counts = self.query(ref, f"""
+        *found, repeated, counts = self.query(ref, f"""
             SELECT id{names} FROM {table.name} ORDER BY id;
+            SELECT count(own) - count(DISTINCT own) FROM (SELECT if(rowid < 1e18, rowid, NULL) own FROM {table.name});
             SELECT count(*), min(id), max(id), (SELECT count(*) FROM {table.name} WHERE p = 1) FROM {table.name}""")
         expect(sorted(set(found) - set(rows), key=str), [], f"unexpected rows of {table.name} on {ref.name}")
         expect(sorted(set(rows) - set(found), key=str), [], f"lost rows of {table.name} on {ref.name}")
+        expect(repeated, (0,), f"repeated row ids of {table.name} on {ref.name}")  # but for update-of-new-rows
         expect((len(found), counts), (len(rows), summary), f"counts of {table.name} on {ref.name}")
