@@ -114,6 +114,14 @@ absl::StatusOr<std::shared_ptr<sql::Database>> LakePool::Use(const std::string& 
   const MonitorLock lock(&mutex_);
   const auto lake = Await(name);
   Entry& entry = lake->second;
+  if (entry.database != nullptr && entry.database->is_standby()) {
+    Survey();  // it may have been dropped just before this server took over
+    if (entry.must_reopen && !entry.is_in_use()) {
+      entry.is_claimed = true;
+      Close(lake);
+      entry.is_claimed = false;  // the opening claims it before the lock is released
+    }
+  }
   if (entry.database == nullptr) {
     VARVE_RETURN_IF_ERROR(
         Open(lake, creates ? LakeSource::Purpose::kCreation : LakeSource::Purpose::kClient));

@@ -36,6 +36,13 @@ SharedCatalogOptions WithinStore(SharedCatalogOptions options, std::shared_ptr<O
   return options;
 }
 
+absl::StatusOr<bool> HasBeenDropped(const LakeList& list, const std::string& name,
+                                    const SharedCatalogSet& lake) {
+  VARVE_ASSIGN_OR_RETURN(const auto dropped, list.FindDropped(name));
+  return dropped.has_value() && IsCopyOfDropped(*dropped, lake.of_public().catalog()->uuid(),
+                                                lake.of_public().status().slot);
+}
+
 }  // namespace
 
 SharedLakes::SharedLakes(SharedCatalogOptions options, std::unique_ptr<ObjectStore> store)
@@ -64,8 +71,13 @@ absl::StatusOr<std::unique_ptr<SharedLakes>> SharedLakes::Open(SharedCatalogOpti
       self->users_.get(),
       {.members =
            [self] {
-             const SharedCatalogSet::Sets sets = self->OpenSets();
-             return LogGroup::Members(sets.begin(), sets.end());
+             LogGroup::Members members;
+             for (const auto& [name, lake] : self->lakes()) {
+               // A takeover would go on with the log of a dropped lake that is still open here.
+               if (lake->is_writer() || !HasBeenDropped(*self->list_, name, *lake).value_or(false))
+                 members.push_back(lake);
+             }
+             return members;
            },
        .find_role = [self] { return self->users_->is_writer(); },
        .update_members = [self](bool writes) { return self->FollowList(writes); },
@@ -275,9 +287,8 @@ absl::Status SharedLakes::FollowList(bool writes) {
   followed_names_ = names->live;
   if (writes && was_writer_) return absl::OkStatus();  // it has made the changes
   for (const auto& [name, lake] : lakes()) {
-    VARVE_ASSIGN_OR_RETURN(const auto dropped, list_->FindDropped(name));
-    if (dropped.has_value() && IsCopyOfDropped(*dropped, lake->of_public().catalog()->uuid(),
-                                               lake->of_public().status().slot)) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_dropped, HasBeenDropped(*list_, name, *lake));
+    if (is_dropped) {
       const MutexLock lock(&mutex_);
       untaken_.to_reopen.insert(name);
     }

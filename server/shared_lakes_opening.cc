@@ -115,7 +115,8 @@ absl::StatusOr<SharedLakes::Set> SharedLakes::OpenSet(const std::string& name, P
   }
   const bool creates = purpose == Purpose::kCreation;
   if (users_->is_writer() && (creates || !absl::IsNotFound(CheckIsCatalog(DirectoryOf(name))))) {
-    return TakeIn(name);
+    VARVE_RETURN_IF_ERROR(users_->CatchUp());  // a successor may have given the name a log
+    return users_->is_writer() ? TakeIn(name) : OpenSet(name, purpose);
   }
   return creates ? sql::MakeError(protocol_state::kCannotConnectNow,
                                   StrCat("database \"", name,

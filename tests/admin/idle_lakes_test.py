@@ -397,6 +397,17 @@ class FaultTest(FleetTest):
         self.fill(self.replica("a"), "x")
         self.assertEqual(self.numbers(self.replica("b", "--follow"), "x"), [1])
 
+    def test_a_switchover_right_after_a_drop(self):
+        writer, follower = self.replica("a"), self.replica("b")
+        self.fill(writer, "other")
+        for _ in range(3):
+            self.fill(writer, "x")
+            wait(lambda: self.numbers(follower, "x") == [1])
+            self.assertEqual(writer.sql("DROP DATABASE x", lake="other"), [])
+            self.assertIsInstance(follower.sql("CALL varve.promote()", lake="other"), list)
+            self.assertEqual(self.names(follower), ["other"])
+            writer, follower = follower, writer
+
     def test_a_log_with_a_deleted_entry_is_repaired_before_its_lake_closes(self):
         server = self.replica("a")
         self.fill(server, "x")
