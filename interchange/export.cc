@@ -16,6 +16,7 @@
 #include "catalog/duplicate_key.h"
 #include "catalog/retained.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "interchange/checkpoint_forecast.h"
 #include "interchange/clone_rows.h"
 #include "interchange/export_buckets.h"
 #include "interchange/export_filter.h"
@@ -26,7 +27,6 @@
 #include "interchange/export_version.h"
 #include "interchange/inlined_types.h"
 #include "interchange/location.h"
-#include "interchange/rewrite_forecast.h"
 #include "interchange/table_names.h"
 #include "interchange/tables/file_guard.h"
 #include "interchange/tables/guard_functions.h"
@@ -133,11 +133,18 @@ absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOp
   }
   VARVE_ASSIGN_OR_RETURN(plan.inlining,
                          ExportInlining::Plan(view, target, filter, &plan.table_options));
-  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> rewritten,
-                         FindTablesDueForRewrite(view, options.last_inherited_snapshot));
+  VARVE_ASSIGN_OR_RETURN(
+      const CheckpointForecast forecast,
+      ForecastCheckpoint(view, options.history, options.last_inherited_snapshot));
+  for (const int64_t table : forecast.renumbered) {
+    plan.table_options.SuspendCompaction(
+        table,
+        "a flush and a merge could give its inlined rows the ids of other rows; to avoid that, run "
+        "ducklake_flush_inlined_data here, and export again");
+  }
   VARVE_ASSIGN_OR_RETURN(
       plan.statistics,
-      ExportStatistics::Plan(view, !options.history && !view.is_current(), rewritten));
+      ExportStatistics::Plan(view, !options.history && !view.is_current(), forecast.narrowed));
   VARVE_ASSIGN_OR_RETURN(plan.buckets, options.history ? ExportBuckets::PlanHistory(
                                                              view, options.last_inherited_snapshot)
                                                        : ExportBuckets::PlanState(view));

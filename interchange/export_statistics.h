@@ -19,7 +19,7 @@ namespace varve {
 class ExportStatistics {
  public:
   // `is_of_past`: all bounds are unknown, since they are stored for the latest snapshot only.
-  // The tables in `unstable` get none either (rewrite_forecast.h).
+  // The tables in `unstable` get none either (checkpoint_forecast.h).
   static absl::StatusOr<ExportStatistics> Plan(const ReadView& view, bool is_of_past,
                                                const std::set<int64_t>& unstable);
 

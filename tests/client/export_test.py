@@ -67,6 +67,26 @@ class ExportTest(unittest.TestCase):
         self.assertEqual({query: self.duck.sql(query) for query in queries}, expected)
         self.duck.sql("ALTER TABLE not_rewritten ALTER i SET NOT NULL")  # which needs its statistics
 
+    def test_row_ids_after_a_flush_and_a_merge(self):
+        mixed = ("INSERT INTO {0} FROM range(15); INSERT INTO {0} VALUES (100); INSERT INTO {0} FROM range(40, 55);"
+                 "INSERT INTO {0} VALUES (200);")
+        histories = {
+            "harmless": mixed,
+            "gap_with_deletes": mixed + "DELETE FROM {0} WHERE i = 41",
+            "ended_row": "INSERT INTO {0} FROM range(15); INSERT INTO {0} FROM range(20, 23);"
+                         "DELETE FROM {0} WHERE i = 21",
+            "partitions": "ALTER TABLE {0} SET PARTITIONED BY (i); INSERT INTO {0} SELECT 1 FROM range(15);"
+                          "INSERT INTO {0} VALUES (1), (2), (1)",
+        }
+        for table, history in histories.items():
+            self.duck.sql(f"CREATE TABLE {table} (i INT); {history.format(table)}")
+        query = ";".join(f"SELECT rowid, i FROM {table} ORDER BY ALL" for table in histories)
+        expected = self.duck.sql(query)
+        for what, more in ("--history", []), ("--history=false", ["ended_row"]):
+            self.assertCountEqual(re.findall(r"off for table \W?(?:main\.)?(\w+)", self.export(what)),
+                                  ["gap_with_deletes", "partitions", *more])
+            self.assertEqual(self.duck.sql(f"USE exported; CHECKPOINT; {query}; USE lake; DETACH exported"), expected)
+
     def test_restored_geometries_and_variants_after_a_rewrite(self):
         self.duck.sql("CREATE TABLE t AS SELECT i, printf('POINT (%d 2)', i)::GEOMETRY AS g, {'a': i}::VARIANT AS v,"
                       "{'p': g} AS s FROM range(50) r(i); DELETE FROM t WHERE i < 20")
