@@ -1,7 +1,6 @@
 #include "lake/commit/current_inlined_table.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -15,14 +14,13 @@
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "lake/definitions.h"
+#include "lake/inlinable.h"
 #include "lake/inlined_shape.h"
 #include "relations/ducklake_version.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
 namespace {
-
-constexpr size_t kLongestInlinedName = 63;  // PostgreSQL's limit
 
 // As DuckDB declares the column in a PostgreSQL catalog.
 std::string PostgresDeclarationOf(std::string_view ducklake_type) {
@@ -54,19 +52,17 @@ std::string PostgresDeclarationOf(std::string_view ducklake_type) {
 // nullopt: clients inline no rows of such a table.
 std::optional<std::vector<ColumnSchema>> ColumnsOfSuccessor(const RelationSchema& outdated,
                                                             const std::vector<ShapeColumn>& shape) {
-  constexpr auto kNeverInlined =
-      std::to_array<std::string_view>({"variant", "geometry", "time_ns"});
   std::vector<ColumnSchema> columns = outdated.columns.columns();
   columns.resize(kInlinedColumnNames.size());
   // The library and importers of other databases keep values in their own types.
   const bool has_postgres_types = columns.front().declared_type == "bigint";
   for (const ShapeColumn& column : shape) {
-    if (std::ranges::count(kNeverInlined, column.type) > 0) return std::nullopt;
+    if (PreventsInlining(column)) return std::nullopt;
     if (column.parent >= 0) continue;
     const bool is_taken = std::ranges::any_of(columns, [&](const ColumnSchema& other) {
       return EqualsIgnoreCase(other.name, column.name);
     });
-    if (is_taken || column.name.size() > kLongestInlinedName) return std::nullopt;
+    if (is_taken) return std::nullopt;
     ColumnSchema& added = columns.emplace_back();
     added.name = column.name;
     if (has_postgres_types) added.declared_type = PostgresDeclarationOf(column.type);

@@ -6,6 +6,7 @@
 
 #include "base/strings.h"
 #include "lake/guard/invariant_parts.h"
+#include "lake/inlinable.h"
 #include "lake/inlined_columns.h"
 #include "lake/inlined_shape.h"
 #include "relations/inlined_names.h"
@@ -46,11 +47,13 @@ void RequireCurrentShape(InvariantCheck* check, int64_t table, const RelationSch
   }
   const InlinedShape shape = check->after().InlinedShapeOf(table, version);
   if (shape.made_for.empty() || shape.TakesInserts()) return;
-  // So has one whose rows fit although the table is wider, as those of a branch do.
+  // No newer one can exist, and rows of the current columns would not fit: these are a branch's.
   const auto width = [](const std::vector<ShapeColumn>& columns) {
     return std::ranges::count_if(columns, [](const ShapeColumn& one) { return one.parent < 0; });
   };
-  if (width(shape.current) > width(shape.made_for)) return;
+  if (std::ranges::any_of(shape.current, PreventsInlining) &&
+      width(shape.current) > width(shape.made_for))
+    return;
   check->Refuse({.rule = InfoOf(Rule::kInlinedColumnsDiffer).name,
                  .what = StrCat("the new rows would be misread, because ", relation.name,
                                 " was made for earlier columns of table ", table,
