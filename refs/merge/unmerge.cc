@@ -89,6 +89,7 @@ class Unmerge {
     VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> objects, FindObjects());
     for (const int64_t id : objects) VARVE_RETURN_IF_ERROR(PlanObject(id));
     for (auto& [id, step] : steps_) VARVE_RETURN_IF_ERROR(CheckLaterDeletes(id, &step));
+    for (auto& [id, step] : steps_) VARVE_RETURN_IF_ERROR(CheckLaterDrop(id, &step));
     FindTakenNames();
     const auto has_conflict = [](const auto& entry) { return !entry.second.conflict.empty(); };
     if (std::ranges::none_of(steps_, has_conflict)) VARVE_RETURN_IF_ERROR(StageSteps(lake));
@@ -481,6 +482,22 @@ class Unmerge {
     }
     steps_[id] = {.relation = kTable, .action = kRevertAction, .conflict = rows.conflict};
     steps_[id].rows = std::move(rows);
+    return absl::OkStatus();
+  }
+
+  // To its users, what has replaced an object is that object, and they may have dropped it.
+  absl::Status CheckLaterDrop(int64_t id, Step* step) const {
+    const std::optional<NamedObject> successor = merged_.FindOther(step->restored, id);
+    if (!step->conflict.empty() || !successor.has_value() ||
+        now_.FindOther(step->restored, id).has_value()) {
+      return absl::OkStatus();
+    }
+    for (const int64_t object : {id, successor->id}) {
+      VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now, ReadDefinition(now_.view, object));
+      if (now.exists()) return absl::OkStatus();
+    }
+    step->conflict = StrCat("the merge has replaced ", PathText(step->restored.path),
+                            ", which has been dropped since");
     return absl::OkStatus();
   }
 

@@ -370,6 +370,16 @@ class UndoTest(MergeCase):
         self.varve("retract", str(self.head("m")))
         self.assertNotRegex(self.report("branch", "diff", "b")["main.t"]["main"], "insert|delete")
 
+    def test_an_unmerge_does_not_undo_the_drop_of_what_it_has_replaced(self):
+        rebuilt = "CREATE TABLE n AS SELECT 2; ALTER TABLE x RENAME TO old; ALTER TABLE n RENAME TO x; DROP TABLE old"
+        for made, on_branch in (("VIEW x AS SELECT", ""), ("MACRO x() AS", ""), ("TABLE x AS SELECT", ""),
+                                ("TABLE x AS SELECT", rebuilt)):
+            with self.subTest(made, on_branch=on_branch):
+                self.diverge("", on_branch or f"CREATE OR REPLACE {made} 2", f"CREATE {made} 1")
+                self.varve("merge", "b")
+                self.on("m", f"DROP {made.split()[0]} x")
+                self.assertRaisesRegex(CommandError, "main.x, which has been dropped since", self.varve, "unmerge", "b")
+
     def test_an_unmerge_keeps_later_tables(self):
         self.diverge("", "DROP SCHEMA s CASCADE", "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
         self.varve("merge", "b")
