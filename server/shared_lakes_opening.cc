@@ -257,7 +257,13 @@ absl::Status SharedLakes::Remove(const std::string& name) {
         StrCat("cannot drop database \"", name, "\": this server does not write to it"),
         "Connect to the writer, and try again.");
   }
+  const std::shared_ptr<Catalog> users = users_->of_public().catalog();
   VARVE_RETURN_IF_ERROR(list_->Drop(name, dropped));
+  if (options_.commit_lag.has_value()) {
+    VARVE_RETURN_IF_ERROR(
+        Within(StrCat("it is not known whether database \"", name, "\" was dropped"),
+               users->commit_log().Confirm(&users->store())));
+  }
   // It is gone. What is left of it is removed later, if need be.
   FinishDrop(name).IgnoreError();
   DiscardDroppedCopy(name).IgnoreError();

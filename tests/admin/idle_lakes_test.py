@@ -408,6 +408,15 @@ class FaultTest(FleetTest):
             self.assertEqual(self.names(follower), ["other"])
             writer, follower = follower, writer
 
+    def test_a_replaced_asynchronous_writer_does_not_acknowledge_a_drop(self):
+        old, new = self.replica("a", "--commit=local"), self.replica("b", "--commit=local")
+        self.fill(old, "other", "x")
+        wait(lambda: self.numbers(new, "x") == self.numbers(new, "other") == [1])
+        with old.cursor(lake="other") as client:
+            new.sql("CALL varve.promote()", lake="other")
+            self.assertRaises(psycopg2.Error, client.execute, "DROP DATABASE x")
+        self.assertEqual(self.numbers(new, "x"), [1])
+
     def test_a_log_with_a_deleted_entry_is_repaired_before_its_lake_closes(self):
         server = self.replica("a")
         self.fill(server, "x")
