@@ -105,6 +105,9 @@ class Unmerge {
                                 .action = step.action,
                                 .conflict = step.conflict});
     }
+    for (const std::string& schema : FindReturningSchemas()) {
+      report.objects.push_back({.name = schema, .kind = "schema", .action = kRestoreAction});
+    }
     std::ranges::stable_sort(report.objects, {}, &UnmergeReport::Object::name);
     return report;
   }
@@ -492,13 +495,27 @@ class Unmerge {
         now_.FindOther(step->restored, id).has_value()) {
       return absl::OkStatus();
     }
-    for (const int64_t object : {id, successor->id}) {
-      VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now, ReadDefinition(now_.view, object));
-      if (now.exists()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now, ReadDefinition(now_.view, successor->id));
+    if (!now.exists()) {
+      step->conflict = StrCat("the merge has replaced ", PathText(step->restored.path),
+                              ", which has been dropped since; undrop that first");
     }
-    step->conflict = StrCat("the merge has replaced ", PathText(step->restored.path),
-                            ", which has been dropped since");
     return absl::OkStatus();
+  }
+
+  // Those that a later commit has dropped, and that come back with an object inside.
+  std::set<std::string> FindReturningSchemas() const {
+    std::set<std::string> schemas;
+    for (const auto& [id, step] : steps_) {
+      for (size_t depth = 1; depth < step.restored.path.size(); ++depth) {
+        const NamePathView path = NamePathView(step.restored.path).first(depth);
+        if (merged_.names->FindByPath(NameSpace::kSchema, path).has_value() &&
+            !now_.names->FindByPath(NameSpace::kSchema, path).has_value()) {
+          schemas.insert(PathText(path));
+        }
+      }
+    }
+    return schemas;
   }
 
   void FindTakenNames() {

@@ -371,14 +371,25 @@ class UndoTest(MergeCase):
         self.assertNotRegex(self.report("branch", "diff", "b")["main.t"]["main"], "insert|delete")
 
     def test_an_unmerge_does_not_undo_the_drop_of_what_it_has_replaced(self):
-        rebuilt = "CREATE TABLE n AS SELECT 2; ALTER TABLE x RENAME TO old; ALTER TABLE n RENAME TO x; DROP TABLE old"
+        rebuilt = "CREATE TABLE n AS SELECT 2; ALTER TABLE x RENAME TO old; ALTER TABLE n RENAME TO x;"
         for made, on_branch in (("VIEW x AS SELECT", ""), ("MACRO x() AS", ""), ("TABLE x AS SELECT", ""),
-                                ("TABLE x AS SELECT", rebuilt)):
+                                ("TABLE x AS SELECT", rebuilt), ("TABLE x AS SELECT", rebuilt + "DROP TABLE old")):
             with self.subTest(made, on_branch=on_branch):
                 self.diverge("", on_branch or f"CREATE OR REPLACE {made} 2", f"CREATE {made} 1")
                 self.varve("merge", "b")
                 self.on("m", f"DROP {made.split()[0]} x")
                 self.assertRaisesRegex(CommandError, "main.x, which has been dropped since", self.varve, "unmerge", "b")
+                self.varve("undrop", "x")
+                self.varve("unmerge", "b")
+                self.assertEqual(self.on("m", "SELECT x()" if "MACRO" in made else "FROM x"), [(1,)])
+
+    def test_an_unmerge_reports_a_schema_that_comes_back_with_its_table(self):
+        self.diverge("", "DROP TABLE s.t", "CREATE SCHEMA s; CREATE TABLE s.t AS SELECT 1")
+        self.varve("merge", "b")
+        self.on("m", "DROP SCHEMA s")
+        for flags in ["--dry-run"], []:
+            actions = {name: row["action"] for name, row in self.report("unmerge", "b", *flags).items()}
+            self.assertEqual(actions, {"s": "restore", "s.t": "restore"})
 
     def test_an_unmerge_keeps_later_tables(self):
         self.diverge("", "DROP SCHEMA s CASCADE", "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")

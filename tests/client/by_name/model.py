@@ -216,9 +216,8 @@ def unmerge(before, merged, now, rows_only):
                 outcome.conflicts.append(f"{(was or became).name} has changed since")
             elif table != became and not dict(was.columns).keys() <= dict(table.columns).keys():
                 outcome.doubts.append(f"rows of {table.name} are back without a column")
-            if was and not table and now.token_of(was.name) is None:
-                if merged.token_of(was.name) not in (None, *now.tables):
-                    outcome.conflicts.append(f"{was.name} is dropped")
+            if was and now.token_of(was.name) is None and merged.token_of(was.name) not in (None, token, *now.tables):
+                outcome.conflicts.append(f"{was.name} is dropped")
             outcome.state.put(token, was)
         elif was is None and now.token_of(became.name) not in (None, before.token_of(became.name)):
             outcome.conflicts.append(f"{became.name} is replaced")
