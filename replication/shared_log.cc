@@ -336,9 +336,11 @@ absl::StatusOr<std::optional<SlotRange>> SharedLog::Retained() {
   for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
     for (const Base& base : bases) {
       const uint64_t slot = base.position.slot;
-      if (slot >= run->first && slot <= run->last + 1) {
-        return SlotRange{.first = slot == run->first ? slot : slot - 1, .last = run->last};
-      }
+      // A base is also the state of the entry before it, unless that has ended a dropped lake.
+      const bool begins = slot == run->first || base.position.last == HashOf(LastEntryOfLog());
+      const uint64_t first = begins ? slot : slot - 1;
+      if (slot >= run->first && first <= run->last)
+        return SlotRange{.first = first, .last = run->last};
     }
   }
   return std::nullopt;

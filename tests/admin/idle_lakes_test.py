@@ -417,6 +417,17 @@ class FaultTest(FleetTest):
             self.assertRaises(psycopg2.Error, client.execute, "DROP DATABASE x")
         self.assertEqual(self.numbers(new, "x"), [1])
 
+    def test_the_log_of_a_reused_name_does_not_reach_back_before_the_drop(self):
+        server = self.replica("a")
+        self.fill(server, "other", "x")
+        (before,), = server.sql("SELECT now()::text", lake="other")
+        server.sql("DROP DATABASE x", lake="other")
+        self.fill(server, "x")
+        (after,), = server.sql("SELECT now()::text", lake="other")
+        recover = "checkpoint", "create", self.folder / "saved", f"--catalog={self.url}/x"
+        self.assertIn("reaches back to", varve(*recover, f"--log-time={before}").stderr)
+        self.must(*recover, f"--log-time={after}")
+
     def test_a_log_with_a_deleted_entry_is_repaired_before_its_lake_closes(self):
         server = self.replica("a")
         self.fill(server, "x")
