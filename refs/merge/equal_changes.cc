@@ -78,13 +78,34 @@ class EqualChangeFinder {
         return entry.first != id && entry.second.kind == "schema" &&
                sides_.IdOnMain(entry.first) == twin->id;
       };
-      if (!twin.has_value() || std::ranges::any_of(objects_, is_dropped_by_branch)) continue;
+      if (!twin.has_value()) continue;
+      const auto dropped = std::ranges::find_if(objects_, is_dropped_by_branch);
+      if (dropped != objects_.end()) {
+        VARVE_ASSIGN_OR_RETURN(const bool stays, MustRecreatedSchemaStay(twin->id, path));
+        if (!stays) continue;
+        if (!shared_schemas_.contains(dropped->first)) equal_.insert(dropped->first);
+      }
       sides_.twins[id] = twin->id;
       if (objects_.contains(id) && objects_.at(id).branch.contains(Act::kCreate))
         shared_schemas_.insert(id);
       VARVE_RETURN_IF_ERROR(KeepDirectoriesOfTables(id, twin->id));
     }
     return absl::OkStatus();
+  }
+
+  // Whether the branch has made main's schema again as it was, and main has an object in it that
+  // the branch has not touched.
+  absl::StatusOr<bool> MustRecreatedSchemaStay(int64_t on_main, const NamePath& path) const {
+    const std::optional<NamedObject> again = names_of_branch_->FindByPath(NameSpace::kSchema, path);
+    if (!again.has_value()) return false;
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition ours, ReadDefinition(sides_.branch, again->id));
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition theirs, ReadDefinition(sides_.main, on_main));
+    std::set<std::optional<int64_t>> touched;
+    for (const auto& [id, object] : objects_) touched.insert(sides_.IdOnMain(id));
+    return ours == theirs &&
+           std::ranges::any_of(names_of_main_->ObjectsIn(on_main), [&](const NamedObject& object) {
+             return !touched.contains(object.id);
+           });
   }
 
   // A schema whose name is not plain lies in a directory of its own on each side.

@@ -9,8 +9,8 @@ UPDATED = insert("t", 100, 20) + "UPDATE t SET s = 'new' WHERE i >= 100;"
 ON_BRANCH = {
     "flushed": insert("t", 100, 2) + FLUSH,
     "compacted": insert("t", 100, 20) + insert("t", 120, 20) + COMPACT,
-    "rewritten": insert("t", 100, 40) + "DELETE FROM t WHERE i > 120;"
-                 "CALL ducklake_rewrite_data_files('b', delete_threshold => 0.1);",
+    "rewritten": (insert("t", 100, 40) + "DELETE FROM t WHERE i > 120;"
+                  "CALL ducklake_rewrite_data_files('b', delete_threshold => 0.1);"),
     "updated": UPDATED,
     "updated to equal values": insert("t", 100, 20) + "UPDATE t SET s = s;",
     "updated and checkpointed": UPDATED + NO_GRACE + "CHECKPOINT;",

@@ -1,0 +1,42 @@
+"""A schema that a branch has dropped and made again is no conflict with what main has put into it."""
+
+import itertools
+
+from harness import CommandError
+from merge_fixture import NO_GRACE, MergeCase
+
+
+class RecreatedSchemaTest(MergeCase):
+    FLAGS = ()
+
+    def drop_on_branch(self, schema):
+        self.diverge(f"CREATE TABLE {schema}.of_main AS FROM range(30)", f"DROP SCHEMA {schema} CASCADE",
+                     f"CREATE SCHEMA {schema}; CREATE TABLE {schema}.old AS FROM range(20)")
+
+    def sums(self, schema):
+        names = self.on("m", "SELECT table_name FROM duckdb_tables() WHERE database_name = 'm'")
+        return {name: self.on("m", f"SELECT sum(range)::INT FROM {schema}.{name}")[0][0] for name, in names}
+
+    def test_merge_and_unmerge(self):
+        for schema, restores, way in itertools.product(("s", '"s 1"'), (False, True), ("merge", "squash", "update")):
+            with self.subTest(schema=schema, restores=restores, way=way):
+                self.drop_on_branch(schema)
+                if restores:
+                    self.varve("restore", f"{schema}.old", "--to=2", "--ref=b")
+                else:
+                    self.on("b", f"CREATE SCHEMA {schema}; DROP SCHEMA {schema}; CREATE SCHEMA {schema}")
+                self.on("b", f"CREATE TABLE {schema}.new AS FROM range(40)")
+                if way == "update":
+                    self.varve("branch", "update", "b")
+                self.duck.sql("DETACH b")
+                self.varve("merge", "b", *["--squash"] * (way == "squash"))
+                self.assertEqual(self.sums(schema), {"of_main": 435, "new": 780} | ({"old": 190} if restores else {}))
+                self.varve("verify", "--files")
+                self.varve("unmerge", "b")
+                self.on("m", NO_GRACE + "CHECKPOINT")
+                self.assertEqual(self.sums(schema), {"of_main": 435, "old": 190})
+
+    def test_one_that_is_dropped_again_is_a_conflict(self):
+        self.drop_on_branch("s")
+        self.on("b", "CREATE SCHEMA s; DROP SCHEMA s")
+        self.assertRaisesRegex(CommandError, "main has put an object", self.varve, "merge", "b")
