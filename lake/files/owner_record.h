@@ -5,6 +5,10 @@
 //    "home": its path or URL, for people, "time": microseconds since 1970,
 //    "adopted": whether it has taken the lake from another}
 //
+// `_varve_owner.copies` has the same form, and names the last copy of each lake that was served
+// without adopting it. Such a copy still needs its files when its original has been dropped, and a
+// new lake has taken that one's place. Copies never write the first file, so undo no adoption.
+//
 // Thread-safety: one thread. Ownership: keeps its connections.
 #pragma once
 
@@ -40,7 +44,7 @@ std::string LocationOfCatalog(const Catalog& main);
 // What a catalog finds in the file.
 struct FoundRecords {
   std::optional<OwnerRecord> own;   // of its lake
-  std::vector<OwnerRecord> others;  // of other lakes with the same data path
+  std::vector<OwnerRecord> others;  // of other lakes with the same data path, and their copies
 };
 
 class OwnerRecordFile {
@@ -52,6 +56,8 @@ class OwnerRecordFile {
   absl::StatusOr<FoundRecords> Read() const;
   // Keeps the records of other lakes. AlreadyExists: another catalog has been the first to claim.
   absl::Status Write(const Catalog& main, const proto::Lineage& lineage, bool adopts) const;
+  // Writes only what is new.
+  absl::Status NoteCopy(const Catalog& main, const proto::Lineage& lineage) const;
 
  private:
   OwnerRecordFile() = default;

@@ -225,6 +225,9 @@ absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const R
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
   VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
   VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
+  if (lineage.awaits_adoption() && (found.own.has_value() || !found.others.empty())) {
+    file.NoteCopy(main, lineage).IgnoreError();  // a rehearsal may only read there
+  }
   if (found.own.has_value()) return found;
   VARVE_ASSIGN_OR_RETURN(const FileOwnership unrecorded,
                          DecideOwnership(main, view, lineage, found));
