@@ -90,6 +90,7 @@ class Unmerge {
     for (const int64_t id : objects) VARVE_RETURN_IF_ERROR(PlanObject(id));
     for (auto& [id, step] : steps_) VARVE_RETURN_IF_ERROR(CheckLaterDeletes(id, &step));
     for (auto& [id, step] : steps_) VARVE_RETURN_IF_ERROR(CheckLaterDrop(id, &step));
+    if (!request_.rows_only) VARVE_RETURN_IF_ERROR(PlanRecreatedSchemas());
     FindTakenNames();
     const auto has_conflict = [](const auto& entry) { return !entry.second.conflict.empty(); };
     if (std::ranges::none_of(steps_, has_conflict)) VARVE_RETURN_IF_ERROR(StageSteps(lake));
@@ -499,6 +500,31 @@ class Unmerge {
     if (!now.exists()) {
       step->conflict = StrCat("the merge has replaced ", PathText(step->restored.path),
                               ", which has been dropped since; undrop that first");
+    }
+    return absl::OkStatus();
+  }
+
+  // One that the merge has made again has its old name, but not its options and grants.
+  absl::Status PlanRecreatedSchemas() {
+    const auto is_dropped = [&](const NamedObject& object) {
+      return steps_.contains(object.id) && steps_.at(object.id).action == kDropAction;
+    };
+    for (const SchemaName& schema : before_.names->Schemas()) {
+      VARVE_ASSIGN_OR_RETURN(const ObjectDefinition old, ReadDefinition(before_.view, schema.id));
+      const std::optional<NamedObject> made = merged_.FindOther(old, schema.id);
+      const std::optional<NamedObject> holder = now_.FindOther(old, schema.id);
+      if (!made.has_value() || !holder.has_value() || holder->id != made->id ||
+          steps_.contains(schema.id))
+        continue;
+      if (std::ranges::all_of(now_.names->ObjectsIn(made->id), is_dropped)) {
+        AddStep(made->id, {.merged = old}, "");
+        AddStep(schema.id, {.before = old}, "");
+        redefined_.insert({schema.id, made->id});
+      } else {
+        warnings_.push_back(StrCat("schema ", PathText(old.path),
+                                   " stays as the merge has made it again, because of the objects "
+                                   "in it; set its earlier options and grants again"));
+      }
     }
     return absl::OkStatus();
   }

@@ -36,6 +36,20 @@ class RecreatedSchemaTest(MergeCase):
                 self.on("m", NO_GRACE + "CHECKPOINT")
                 self.assertEqual(self.sums(schema), {"of_main": 435, "old": 190})
 
+    def test_an_unmerge_brings_back_the_old_one_unless_the_new_one_is_in_use(self):
+        for later in "", "CREATE TABLE s.later AS FROM range(3)":
+            self.diverge("", "DROP SCHEMA s CASCADE; CREATE SCHEMA s; CREATE TABLE s.new AS FROM range(40)",
+                         "CREATE SCHEMA s; CREATE TABLE s.old AS FROM range(20);"
+                         "CALL set_option('parquet_compression', 'gzip', schema => 's')")
+            self.duck.sql("DETACH b")
+            self.varve("merge", "b")
+            self.on("m", later)
+            messages = self.server.run("unmerge", "b", lake=self.lake).stderr
+            self.attach("m", self.lake)
+            options = self.on("m", "SELECT value FROM options() WHERE scope_entry = 's'")
+            self.assertEqual((self.sums("s"), options, "schema s stays" in messages),
+                             ({"old": 190, "later": 3}, [], True) if later else ({"old": 190}, [("gzip",)], False))
+
     def test_one_that_is_dropped_again_is_a_conflict(self):
         self.drop_on_branch("s")
         self.on("b", "CREATE SCHEMA s; DROP SCHEMA s")
