@@ -318,11 +318,11 @@ absl::StatusOr<std::optional<HealthCheck>> CheckOwnership(const Catalog& main) {
   } else {
     StrAppend(&found, ", so no orphan is deleted");
   }
-  return HealthCheck{
-      std::string(kOwnershipCheck), Health::kWatch, std::move(found),
-      ownership.kind == FileOwnership::Kind::kShared
-          ? StrCat("once that lake is gone, delete ", kOwnerRecordName, " and run varve adopt")
-          : "once no other catalog needs these files: varve adopt"};
+  return HealthCheck{std::string(kOwnershipCheck), Health::kWatch, std::move(found),
+                     ownership.kind == FileOwnership::Kind::kShared
+                         ? StrCat("once each lake named here is gone, delete ", kOwnerRecordName,
+                                  " and run varve adopt")
+                         : "once no other catalog needs these files: varve adopt"};
 }
 
 }  // namespace varve::admin

@@ -1,9 +1,12 @@
 #include "lake/files/owner_record.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <nlohmann/json.hpp>
+#include <regex>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -21,6 +24,9 @@ namespace {
 
 constexpr uint64_t kLongestOwnerRecord = 64 << 10;
 constexpr const char* kCopiesSuffix = ".copies";
+constexpr size_t kMostNotedCopies = 50;  // any one keeps other lakes off
+
+using OwnerRecords = std::vector<OwnerRecord>;
 
 // The UUID of the first schema, which every kind of copy keeps; empty if that has expired.
 absl::StatusOr<std::string> IdentityOfLake(const ReadView& view) {
@@ -36,28 +42,42 @@ absl::StatusOr<std::string> IdentityOfLake(const ReadView& view) {
   return identity;
 }
 
-absl::StatusOr<FoundRecords> ReadRecordFile(DataFolder* folder, const std::string& path,
-                                            const std::string& lake) {
+absl::StatusOr<OwnerRecords> ReadRecordFile(DataFolder* folder, const std::string& path) {
   const absl::StatusOr<std::string> text = folder->ReadRange(path, 0, kLongestOwnerRecord);
-  if (absl::IsNotFound(text.status())) return FoundRecords();
+  if (absl::IsNotFound(text.status())) return OwnerRecords();
   VARVE_RETURN_IF_ERROR(text.status());
-  FoundRecords found;
   try {
-    for (OwnerRecord& record : nlohmann::json::parse(*text).get<std::vector<OwnerRecord>>()) {
-      if (lake.empty() || record.lake.empty() || record.lake == lake) {
-        found.own = std::move(record);
-      } else {
-        found.others.push_back(std::move(record));
-      }
-    }
+    return nlohmann::json::parse(*text).get<OwnerRecords>();
   } catch (const nlohmann::json::exception&) {
     return absl::DataLossError(
         StrCat("the owner record '", path, "' is malformed; 'varve adopt' writes a new one"));
   }
+}
+
+FoundRecords SortOutRecords(const OwnerRecords& records, const std::string& lake) {
+  FoundRecords found;
+  for (const OwnerRecord& record : records) {
+    if (lake.empty() || record.lake.empty() || record.lake == lake) {
+      found.own = record;
+    } else {
+      found.others.push_back(record);
+    }
+  }
   return found;
 }
 
-std::string TextOfRecords(const std::vector<OwnerRecord>& records) {
+// Those of catalogs that were dropped, or replaced, where this one is now.
+void RemoveRecordsAt(const std::string& home, OwnerRecords* records) {
+  // The log of a metadata schema has its catalog's UUID in its name.
+  static const std::regex of_schema("(/schemas/[^/]+)-[-0-9a-f]{36}$");
+  const auto place = [](const std::string& one) {
+    return std::regex_replace(one, of_schema, "$1");
+  };
+  std::erase_if(*records,
+                [&](const OwnerRecord& other) { return place(other.home) == place(home); });
+}
+
+std::string TextOfRecords(const OwnerRecords& records) {
   return nlohmann::json(records).dump(2, ' ', false, nlohmann::json::error_handler_t::replace) +
          "\n";
 }
@@ -69,18 +89,15 @@ OwnerRecord NewRecord(const Catalog& main, const proto::Lineage& lineage, const 
           .time = absl::ToUnixMicros(absl::Now())};
 }
 
-// Those at `home`, or all.
-absl::Status ForgetCopies(DataFolder* folder, const std::string& path, const std::string& lake,
-                          const std::optional<std::string>& home) {
-  absl::StatusOr<FoundRecords> found = ReadRecordFile(folder, path, lake);
-  if (absl::IsDataLoss(found.status())) return folder->Remove(path);
-  VARVE_RETURN_IF_ERROR(found.status());
-  std::vector<OwnerRecord>& copies = found->others;
-  if (found->own.has_value()) copies.push_back(*found->own);
-  const auto is_meant = [&](const OwnerRecord& copy) {
-    return copy.home == home.value_or(copy.home);
-  };
-  if (std::erase_if(copies, is_meant) == 0) return absl::OkStatus();
+// Writes only a change.
+absl::Status EditCopies(DataFolder* folder, const std::string& path,
+                        absl::FunctionRef<void(OwnerRecords*)> edit) {
+  const absl::StatusOr<OwnerRecords> before = ReadRecordFile(folder, path);
+  if (!absl::IsDataLoss(before.status())) VARVE_RETURN_IF_ERROR(before.status());
+  OwnerRecords copies = before.value_or(OwnerRecords());
+  edit(&copies);
+  if (copies.size() > kMostNotedCopies) copies.erase(copies.begin());
+  if (before.ok() && TextOfRecords(*before) == TextOfRecords(copies)) return absl::OkStatus();
   return copies.empty() ? folder->Remove(path) : folder->Put(path, TextOfRecords(copies));
 }
 
@@ -106,42 +123,43 @@ absl::StatusOr<OwnerRecordFile> OwnerRecordFile::In(std::string_view folder, con
 }
 
 absl::StatusOr<FoundRecords> OwnerRecordFile::Read() const {
-  VARVE_ASSIGN_OR_RETURN(FoundRecords found, ReadRecordFile(folder_.get(), path_, lake_));
-  if (found.own.has_value() && found.others.empty()) {  // else they would tell nothing new
-    VARVE_ASSIGN_OR_RETURN(FoundRecords copies,
-                           ReadRecordFile(folder_.get(), path_ + kCopiesSuffix, lake_));
-    found.others = std::move(copies.others);
-  }
+  VARVE_ASSIGN_OR_RETURN(const OwnerRecords owners, ReadRecordFile(folder_.get(), path_));
+  FoundRecords found = SortOutRecords(owners, lake_);
+  if (owners.empty()) return found;
+  VARVE_ASSIGN_OR_RETURN(const OwnerRecords copies,
+                         ReadRecordFile(folder_.get(), path_ + kCopiesSuffix));
+  for (OwnerRecord& copy : SortOutRecords(copies, lake_).others)
+    found.others.push_back(std::move(copy));
   return found;
 }
 
 absl::Status OwnerRecordFile::Write(const Catalog& main, const proto::Lineage& lineage,
                                     bool adopts) const {
-  absl::StatusOr<FoundRecords> found = ReadRecordFile(folder_.get(), path_, lake_);
-  if (adopts && absl::IsDataLoss(found.status())) found = FoundRecords();
-  VARVE_RETURN_IF_ERROR(found.status());
-  if (!adopts && found->own.has_value()) return absl::AlreadyExistsError("the lake has an owner");
-  std::vector<OwnerRecord>& records = found->others;
-  const bool replaces = adopts || !records.empty();
-  const bool starts_anew = records.empty() && !found->own.has_value();
-  VARVE_RETURN_IF_ERROR(
-      ForgetCopies(folder_.get(), path_ + kCopiesSuffix, lake_,
-                   starts_anew ? std::nullopt : std::optional(LocationOfCatalog(main))));
-  // A lake that was dropped, and created again in its place.
-  std::erase_if(records,
-                [&](const OwnerRecord& other) { return other.home == LocationOfCatalog(main); });
-  records.push_back(NewRecord(main, lineage, lake_));
-  records.back().adopted = adopts || lineage.inherited_until() != 0;
-  const std::string text = TextOfRecords(records);
-  return replaces ? folder_->Put(path_, text) : folder_->Create(path_, text, /*model=*/"");
+  absl::StatusOr<OwnerRecords> owners = ReadRecordFile(folder_.get(), path_);
+  if (adopts && absl::IsDataLoss(owners.status())) owners = OwnerRecords();
+  VARVE_RETURN_IF_ERROR(owners.status());
+  FoundRecords found = SortOutRecords(*owners, lake_);
+  if (!adopts && found.own.has_value()) return absl::AlreadyExistsError("the lake has an owner");
+  OwnerRecord own = NewRecord(main, lineage, lake_);
+  own.adopted = adopts || lineage.inherited_until() != 0;
+  VARVE_RETURN_IF_ERROR(EditCopies(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
+    if (owners->empty()) copies->clear();  // a person has deleted the record
+    if (found.own.has_value() && found.own->id != own.id) copies->push_back(*found.own);
+    RemoveRecordsAt(own.home, copies);
+  }));
+  RemoveRecordsAt(own.home, &found.others);
+  found.others.push_back(std::move(own));
+  const std::string text = TextOfRecords(found.others);
+  return adopts || !owners->empty() ? folder_->Put(path_, text)
+                                    : folder_->Create(path_, text, /*model=*/"");
 }
 
 absl::Status OwnerRecordFile::NoteCopy(const Catalog& main, const proto::Lineage& lineage) const {
-  const std::string path = path_ + kCopiesSuffix;
-  VARVE_ASSIGN_OR_RETURN(FoundRecords copies, ReadRecordFile(folder_.get(), path, lake_));
-  if (copies.own.has_value() && copies.own->id == lineage.id()) return absl::OkStatus();
-  copies.others.push_back(NewRecord(main, lineage, lake_));
-  return folder_->Put(path, TextOfRecords(copies.others));
+  return EditCopies(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
+    if (std::ranges::count(*copies, lineage.id(), &OwnerRecord::id) > 0) return;
+    RemoveRecordsAt(LocationOfCatalog(main), copies);
+    copies->push_back(NewRecord(main, lineage, lake_));
+  });
 }
 
 absl::StatusOr<FoundRecords> ReadOwnerRecords(std::string_view folder, const ReadView& view) {

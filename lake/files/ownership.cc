@@ -188,7 +188,10 @@ absl::StatusOr<FileOwnership> DecideOwnership(const Catalog& catalog, const Read
                                           }},
                  .binds_clients = true};
   } else if (!found.others.empty()) {
-    ownership = {.kind = kShared, .owner = found.others.front().home};
+    ownership = {.kind = kShared};
+    for (const OwnerRecord& lake : found.others) {
+      StrAppend(&ownership.owner, ownership.owner.empty() ? "" : " and ", lake.home);
+    }
   }
   return ownership;
 }

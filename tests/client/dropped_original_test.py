@@ -1,5 +1,6 @@
-"""A restored copy keeps its files when a new lake takes the name and the data path of its dropped original."""
+"""A lake's other catalogs keep their files when a new lake takes the name and the data path of their dropped owner."""
 
+import tempfile
 import unittest
 
 from harness import OWNER_RECORD, CommandError, Server, eventually, varve
@@ -8,21 +9,53 @@ DELETE_ORPHANS = "SELECT count(*) FROM ducklake_delete_orphaned_files('lake', cl
 
 
 class DroppedOriginalTest(unittest.TestCase):
-    def test_the_new_lake_deletes_no_orphans_until_it_is_told_that_the_copy_is_gone(self):
-        server = self.enterContext(Server("--maintain"))
-        server.attach().sql("CREATE TABLE t AS FROM range(100)")
+    def start(self, *copies):
+        self.server = server = self.enterContext(Server("--maintain"))
+        self.attach("lake").sql("CREATE TABLE t AS FROM range(100)")
         server.varve("checkpoint", "create", server.folder / "saved")
-        varve("checkpoint", "restore", server.folder / "saved", f"--to={server.catalog('old')}")
-        old = server.new_shell()
-        old.sql(f"ATTACH 'ducklake:postgres:{server.conninfo('old')}' AS old; INSERT INTO old.t FROM range(100)")
-        eventually((server.data_path() / f"{OWNER_RECORD}.copies").exists)
-        server.varve("sql", "-c", "DROP DATABASE lake WITH (FORCE)", lake="old")
-        new = server.attach()
+        notes = server.data_path() / f"{OWNER_RECORD}.copies"
+        for copy in copies:
+            varve("checkpoint", "restore", server.folder / "saved", f"--to={server.catalog(copy)}")
+            self.attach(copy).sql("INSERT INTO t FROM range(100)")
+            eventually(lambda: notes.exists() and f"lakes/{copy}" in notes.read_text())
+
+    def attach(self, name):
+        duck = self.server.new_shell()
+        duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(name)}' AS lake "
+                 f"(DATA_PATH '{self.server.data_path()}/'); USE lake")
+        return duck
+
+    def assert_successor_spares(self, dropped, other):
+        self.server.varve("sql", "-c", f"DROP DATABASE {dropped} WITH (FORCE)", lake=other)
+        new = self.attach(dropped)
         new.sql("CREATE TABLE t AS FROM range(50)")
         self.assertRaisesRegex(CommandError, "another lake has files", new.sql, DELETE_ORPHANS)
-        self.assertEqual(old.sql("SELECT sum(range)::INT FROM old.t"), [(9900,)])
+        self.assertEqual(self.attach(other).sql("SELECT sum(DISTINCT range)::INT FROM t"), [(4950,)])
 
-        server.varve("sql", "-c", "DROP DATABASE old WITH (FORCE)")
-        (server.data_path() / OWNER_RECORD).unlink()
-        server.varve("adopt")
-        self.assertEqual(new.sql(DELETE_ORPHANS), [(2,)])
+    def test_copies_until_a_person_says_that_they_are_gone(self):
+        self.start("one", "two")
+        self.assert_successor_spares("lake", "one")
+        try:
+            findings = self.server.varve("doctor")
+        except CommandError as error:
+            findings = error.output
+        self.assertRegex(findings, r"lakes/one\s+and\s+\S+lakes/two")
+        (self.server.data_path() / OWNER_RECORD).unlink()
+        for copy in "one", "two":
+            self.server.varve("sql", "-c", f"DROP DATABASE {copy} WITH (FORCE)")
+        self.server.varve("adopt")
+        self.assertEqual(self.attach("lake").sql(DELETE_ORPHANS), [(3,)])
+
+    def test_a_fenced_original(self):
+        self.start("moved")
+        self.server.varve("adopt", lake="moved")
+        self.assert_successor_spares("moved", "lake")
+
+    def test_a_metadata_schema_does_not_share_its_path_with_its_predecessor(self):
+        store = self.enterContext(tempfile.TemporaryDirectory())
+        server = self.enterContext(Server("--maintain", f"--store=file:{store}"))
+        for orphans in 0, 1:
+            duck = server.attach("lake", "METADATA_SCHEMA 's'")
+            self.assertEqual(duck.sql(f"CREATE TABLE t AS FROM range(50); {DELETE_ORPHANS}"), [(orphans,)])
+            duck.close()
+            server.varve("sql", "-c", "DROP SCHEMA s CASCADE")
