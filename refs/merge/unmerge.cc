@@ -506,27 +506,49 @@ class Unmerge {
 
   // One that the merge has made again has its old name, but not its options and grants.
   absl::Status PlanRecreatedSchemas() {
-    const auto is_dropped = [&](const NamedObject& object) {
-      return steps_.contains(object.id) && steps_.at(object.id).action == kDropAction;
-    };
     for (const SchemaName& schema : before_.names->Schemas()) {
       VARVE_ASSIGN_OR_RETURN(const ObjectDefinition old, ReadDefinition(before_.view, schema.id));
       const std::optional<NamedObject> made = merged_.FindOther(old, schema.id);
+      // The undo of a later merge gives it yet another id.
       const std::optional<NamedObject> holder = now_.FindOther(old, schema.id);
-      if (!made.has_value() || !holder.has_value() || holder->id != made->id ||
-          steps_.contains(schema.id))
+      if (!made.has_value() || !holder.has_value() || steps_.contains(schema.id) ||
+          (holder->id != made->id && merge_.was_unmerged)) {
         continue;
-      if (std::ranges::all_of(now_.names->ObjectsIn(made->id), is_dropped)) {
-        AddStep(made->id, {.merged = old}, "");
-        AddStep(schema.id, {.before = old}, "");
-        redefined_.insert({schema.id, made->id});
-      } else {
-        warnings_.push_back(StrCat("schema ", PathText(old.path),
-                                   " stays as the merge has made it again, because of the objects "
-                                   "in it; set its earlier options and grants again"));
       }
+      VARVE_ASSIGN_OR_RETURN(const std::string user, ExchangeSchema(*holder));
+      if (user.empty()) redefined_.insert(made->id);
+      warnings_.push_back(StrCat(
+          "schema ", PathText(old.path),
+          user.empty() ? " gets the options and grants that it had before the merge made it again"
+                       : StrCat(" stays as the merge has made it again, because of ", user,
+                                "; set its earlier options and grants again")));
     }
     return absl::OkStatus();
+  }
+
+  // For its namesake from before the merge, and so the views and macros that both have. Returns
+  // the name of an object that prevents it, or nothing.
+  absl::StatusOr<std::string> ExchangeSchema(const NamedObject& schema) {
+    std::vector<NamedObject> objects = now_.names->ObjectsIn(schema.id);
+    objects.push_back(schema);
+    std::map<int64_t, Definitions> exchanged;
+    for (const NamedObject& object : objects) {
+      if (steps_.contains(object.id) && steps_.at(object.id).action == kDropAction) continue;
+      VARVE_ASSIGN_OR_RETURN(const ObjectDefinition is, ReadDefinition(now_.view, object.id));
+      VARVE_ASSIGN_OR_RETURN(const ObjectDefinition was,
+                             ReadNamesake(before_.view, *before_.names, is));
+      const std::optional<NamedObject> former = before_.FindOther(is, object.id);
+      const bool holds_nothing =
+          is.relation == kView || is.relation == kMacro || object.id == schema.id;
+      if (!holds_nothing || !former.has_value() || was != is) return PathText(is.path);
+      exchanged[object.id].merged = is;
+      exchanged[former->id].before = was;
+    }
+    for (const auto& [id, object] : exchanged) {
+      AddStep(id, object, "");
+      redefined_.insert(id);
+    }
+    return "";
   }
 
   // Those that a later commit has dropped, and that come back with an object inside.

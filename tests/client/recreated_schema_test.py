@@ -50,6 +50,21 @@ class RecreatedSchemaTest(MergeCase):
             self.assertEqual((self.sums("s"), options, "schema s stays" in messages),
                              ({"old": 190, "later": 3}, [], True) if later else ({"old": 190}, [("gzip",)], False))
 
+    def test_two_rebuilds_with_an_equal_view_are_undone(self):
+        build = "CREATE SCHEMA s; CREATE VIEW s.v AS SELECT 7; CREATE TABLE s.t AS FROM range({});"
+        self.start(build.format(20) + "CALL set_option('parquet_compression', 'gzip', schema => 's')")
+        for name, rows in ("b", 30), ("c", 40):
+            self.branch(name)
+            self.on("b", "DROP SCHEMA s CASCADE;" + build.format(rows))
+            self.duck.sql("DETACH b")
+            self.varve("merge", name)
+        for name in "cbb":
+            self.varve("unmerge", name)
+        self.attach("m", self.lake)
+        self.assertEqual(self.sums("s"), {"t": 190})
+        self.assertEqual(self.on("m", "FROM s.v; SELECT value FROM options() WHERE scope_entry = 's'"),
+                         [(7,), ("gzip",)])
+
     def test_one_that_is_dropped_again_is_a_conflict(self):
         self.drop_on_branch("s")
         self.on("b", "CREATE SCHEMA s; DROP SCHEMA s")
