@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "catalog/audit.h"
+#include "catalog/lineage.h"
 #include "catalog/ref_state.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/file_paths.h"
@@ -111,6 +112,10 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
       &rows));
   VARVE_ASSIGN_OR_RETURN(const auto committed, rows.Commit());
   catalog->listener<Relocations>().Add(committed.csn, relocation.from, relocation.to);
+  // If the files are not there yet, the server claims the folder later.
+  if (!ReadLineage(*catalog).value_or(proto::Lineage()).recorded_data_path().empty()) {
+    ClaimDataPath(catalog).IgnoreError();
+  }
   return relocation;
 }
 

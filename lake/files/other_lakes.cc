@@ -34,10 +34,10 @@ void AddFoldersAbove(std::string_view folder, std::set<std::string>* above) {
 }
 
 absl::Status RefuseOrphanSearch(std::string_view folder) {
-  return absl::FailedPreconditionError(
-      StrCat("another lake has files in ", folder,
-             ", which DuckDB would take for orphans; once that lake is gone, delete its ",
-             kOwnerRecordName, " there and run 'varve adopt'"));
+  return absl::FailedPreconditionError(StrCat(
+      "another lake has files in ", folder,
+      ", which DuckDB would take for orphans; once every lake in the files ", kOwnerRecordName,
+      "* is gone, delete ", kOwnerRecordName, " there and run 'varve adopt'"));
 }
 
 }  // namespace

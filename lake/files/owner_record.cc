@@ -143,7 +143,7 @@ absl::Status OwnerRecordFile::Write(const Catalog& main, const proto::Lineage& l
   OwnerRecord own = NewRecord(main, lineage, lake_);
   own.adopted = adopts || lineage.inherited_until() != 0;
   VARVE_RETURN_IF_ERROR(EditCopies(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
-    if (owners->empty()) copies->clear();  // a person has deleted the record
+    if (adopts && owners->empty()) copies->clear();  // a person has deleted the record
     if (found.own.has_value() && found.own->id != own.id) copies->push_back(*found.own);
     RemoveRecordsAt(own.home, copies);
   }));

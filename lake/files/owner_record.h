@@ -5,9 +5,9 @@
 //    "home": its path or URL, for people, "time": microseconds since 1970,
 //    "adopted": whether it has taken the lake from another}
 //
-// `_varve_owner.copies` has the same form, and names the last copy of each lake that was served
-// without adopting it. Such a copy still needs its files when its original has been dropped, and a
-// new lake has taken that one's place. Copies never write the first file, so undo no adoption.
+// `_varve_owner.copies` has the same form, and names the lakes' other catalogs: copies and former
+// owners. They still need their files when the owner has been dropped, and a new lake has taken its
+// place. Copies never write the first file, so they undo no adoption.
 //
 // Thread-safety: one thread. Ownership: keeps its connections.
 #pragma once

@@ -228,7 +228,9 @@ absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const R
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
   VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
   VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
-  if (lineage.awaits_adoption() && (found.own.has_value() || !found.others.empty())) {
+  const bool has_records = found.own.has_value() || !found.others.empty();
+  if (lineage.awaits_adoption() &&
+      (has_records || (!lineage.is_import() && OpenLakeFolder(view).ok()))) {
     file.NoteCopy(main, lineage).IgnoreError();  // a rehearsal may only read there
   }
   if (found.own.has_value()) return found;

@@ -1,5 +1,6 @@
 """A lake's other catalogs keep their files when a new lake takes the name and the data path of their dropped owner."""
 
+import shutil
 import tempfile
 import unittest
 
@@ -50,6 +51,17 @@ class DroppedOriginalTest(unittest.TestCase):
         self.start("moved")
         self.server.varve("adopt", lake="moved")
         self.assert_successor_spares("moved", "lake")
+
+    def test_catalogs_that_were_relocated_without_their_records(self):
+        self.start("copy")
+        for lake in "lake", "copy":
+            moved = self.server.data_path(f"beside_{lake}")
+            shutil.copytree(self.server.data_path() / "main", moved / "main")
+            self.server.varve("relocate", moved, lake=lake)
+            eventually(lambda: any(moved.glob(f"{OWNER_RECORD}*")))
+            other = self.server.attach(f"beside_{lake}")
+            other.sql("CREATE TABLE u AS FROM range(50)")
+            self.assertRaisesRegex(CommandError, "another lake has files", other.sql, DELETE_ORPHANS)
 
     def test_a_metadata_schema_does_not_share_its_path_with_its_predecessor(self):
         store = self.enterContext(tempfile.TemporaryDirectory())
