@@ -94,17 +94,20 @@ class EqualChangeFinder {
   }
 
   // Whether the branch has made main's schema again as it was, and main has an object in it that
-  // the branch has not touched.
+  // the branch has not dropped for good.
   absl::StatusOr<bool> MustRecreatedSchemaStay(int64_t on_main, const NamePath& path) const {
     const std::optional<NamedObject> again = names_of_branch_->FindByPath(NameSpace::kSchema, path);
     if (!again.has_value()) return false;
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition ours, ReadDefinition(sides_.branch, again->id));
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition theirs, ReadDefinition(sides_.main, on_main));
-    std::set<std::optional<int64_t>> touched;
-    for (const auto& [id, object] : objects_) touched.insert(sides_.IdOnMain(id));
+    std::set<std::optional<int64_t>> dropped;
+    for (const auto& [id, object] : objects_) {
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(sides_.branch, id));
+      if (naming.has_value() && !naming->is_live) dropped.insert(sides_.IdOnMain(id));
+    }
     return ours == theirs &&
            std::ranges::any_of(names_of_main_->ObjectsIn(on_main), [&](const NamedObject& object) {
-             return !touched.contains(object.id);
+             return !dropped.contains(object.id);
            });
   }
 

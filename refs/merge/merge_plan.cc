@@ -329,6 +329,13 @@ class MergePlanner {
     for (auto& [id, object] : objects_) {
       const int64_t growth = object.rows_added - object.rows_deleted;
       if (object.kind == "table") plan_.growth[id] = {growth, growth};
+      if (object.branch.contains(Act::kDrop) && object.branch.contains(Act::kRename)) {
+        // An undrop, too, gives the object a new row.
+        VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now, ReadDefinition(sides_.branch, id));
+        VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then, ReadDefinition(sides_.BaseOf(id), id));
+        if (now.exists()) object.branch.insert(Act::kRestore);
+        if (now.exists() && now.HasNameOf(then)) object.branch.erase(Act::kRename);
+      }
       if (!object.branch.empty() || !object.conflict.empty()) {
         report.objects.push_back(std::move(object));
       }

@@ -520,8 +520,8 @@ class Unmerge {
       warnings_.push_back(StrCat(
           "schema ", PathText(old.path),
           user.empty() ? " gets the options and grants that it had before the merge made it again"
-                       : StrCat(" stays as the merge has made it again, because of ", user,
-                                "; set its earlier options and grants again")));
+                       : StrCat(" stays as it is, because of ", user,
+                                "; the merge made it again, so check its options and grants")));
     }
     return absl::OkStatus();
   }

@@ -65,6 +65,21 @@ class RecreatedSchemaTest(MergeCase):
         self.assertEqual(self.on("m", "FROM s.v; SELECT value FROM options() WHERE scope_entry = 's'"),
                          [(7,), ("gzip",)])
 
+    def test_a_drop_that_was_taken_back_beside_an_insert_of_main(self):
+        for undo, flags in itertools.product((("undrop", "s.t"), ("restore", "--all", "--to=2")), ([], ["--squash"])):
+            self.diverge("INSERT INTO s.t VALUES (1000)", "DROP SCHEMA s CASCADE; CREATE SCHEMA s",
+                         "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(20)")
+            self.duck.sql("DETACH b")
+            self.varve(*undo, "--ref=b")
+            self.varve("merge", "b", *flags)
+            self.assertEqual(self.sums("s"), {"t": 1190})
+            self.varve("verify", "--files")
+
+    def test_the_report_names_an_undrop(self):
+        self.drop_on_branch("s")
+        self.varve("undrop", "s.old", "--ref=b")
+        self.assertCountEqual(self.report("merge", "b")["s.old"]["branch"].split(", "), ["drop", "restore"])
+
     def test_one_that_is_dropped_again_is_a_conflict(self):
         self.drop_on_branch("s")
         self.on("b", "CREATE SCHEMA s; DROP SCHEMA s")
