@@ -6,13 +6,13 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from . import branches, iceberg, lakes, operations
+from . import branches, iceberg, lakes, live, live_lake, operations
 from .clients import Connection
 from .comparison import Comparison
 from .servers import Postgres
 from .workbench import Workbench
 
-SCENARIOS = ("imported", "grown", "rights", "busy", "branches", "tables", "inlined", "bulk", "iceberg")
+SCENARIOS = ("live", "imported", "grown", "rights", "busy", "branches", "tables", "inlined", "bulk", "iceberg")
 MANY_TABLES = 10_000
 INLINED_ROWS = 1_000_000
 SNAPSHOTS_PER_COMMIT = 10
@@ -23,7 +23,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--varve", required=True, help="the program")
     parser.add_argument("--duckdb", required=True, help="a DuckDB shell with the ducklake and postgres extensions")
     parser.add_argument("--postgres", required=True, type=Path, help="the folder of PostgreSQL's programs")
-    parser.add_argument("--files", type=int, nargs="+", default=[50_000], help="in each of the two large tables")
+    parser.add_argument("--files", type=int, nargs="+", default=[50_000], help="in each large table")
     parser.add_argument("--scenarios", nargs="+", choices=SCENARIOS, default=SCENARIOS)
     parser.add_argument("--only", default="", help="a regular expression for the operations")
     parser.add_argument("--peers", type=int, choices=(0, 1, 2), default=2,
@@ -55,6 +55,14 @@ def compare_large_lakes(bench: Workbench, options: argparse.Namespace, files: in
             iceberg.measure(catalog, files)
 
 
+def compare_live_lakes(bench: Workbench, only: str, files: int) -> None:
+    name, lake = f"live_{files}", live_lake.LiveLake(files)
+    bench.generate(name, live_lake.SMALL_TABLES, lambda _: lake.statements(), create=live_lake.create_tables,
+                   indexes=live_lake.INDEXES)
+    with bench.serve(name, flags=live.SERVE_FLAGS) as catalogs:
+        live.compare(lake, catalogs, only)
+
+
 def measure_branches(bench: Workbench, sizes: list[int]) -> None:
     merge_times: dict[int, float] = {}
     for files in sizes:
@@ -76,6 +84,8 @@ def main() -> None:
         postgres = cleanup.enter_context(contextlib.closing(Postgres(options.postgres.absolute(), folder / "postgres")))
         bench = Workbench(options, folder, postgres)
         for files in options.files:
+            if "live" in options.scenarios:
+                compare_live_lakes(bench, options.only, files)
             compare_large_lakes(bench, options, files)
         if "branches" in options.scenarios:
             measure_branches(bench, options.files)

@@ -43,12 +43,13 @@ class Comparison:
 
     def __init__(self, title: str, catalogs: list[Catalog], only: str) -> None:
         self.catalogs, self._only = catalogs, only
+        self._speedups: list[float] = []
         print(f"\n| {title} | Varve | indexed | stock | speedup | Varve CPU | indexed CPU |\n|---{'|--:' * 6}|")
 
     def wants(self, label: str) -> bool:
         return re.search(self._only, label) is not None
 
-    def time(self, label: str, rounds: int, operation: Operation) -> None:
+    def time(self, label: str, rounds: int, operation: Operation, *, before: Operation | None = None) -> None:
         """Prints the medians of the client's time and of the server's processor time, in milliseconds."""
         if not self.wants(label):
             return
@@ -59,13 +60,22 @@ class Comparison:
             for turn in range(len(self.catalogs)):
                 place = (number + turn) % len(self.catalogs)
                 catalog = self.catalogs[place]
+                if before:
+                    before(catalog, number)
                 cpu, start = catalog.server.cpu_seconds(), time.perf_counter()
                 results.append(operation(catalog, number))
                 waited[place].append(time.perf_counter() - start)
                 used[place].append(catalog.server.cpu_seconds() - cpu)
             if any(result != results[0] for result in results):
                 raise RuntimeError(f"{label}: the results differ: {[str(result)[:300] for result in results]}")
-        self.print_row(label, [statistics.median(s) for s in waited], [statistics.median(s) for s in used])
+        medians = [statistics.median(s) for s in waited]
+        self._speedups += [indexed / medians[0] for indexed in medians[1:2]]
+        self.print_row(label, medians, [statistics.median(s) for s in used])
+
+    def print_mean(self) -> None:
+        if self._speedups:
+            mean = figure(statistics.geometric_mean(self._speedups))
+            print(f"| geometric mean of {len(self._speedups)} | | | | {mean} | | |", flush=True)
 
     @staticmethod
     def print_row(label: str, waited: list[float], used: list[float]) -> None:

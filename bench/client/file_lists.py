@@ -18,15 +18,22 @@ def visible(prefix: str, snapshot: int) -> str:
             f"AND ({snapshot} < {prefix}end_snapshot OR {prefix}end_snapshot IS NULL)")
 
 
-def _file_list(table: int, column: int, join: str, condition: str, snapshot: int) -> str:
-    return f"""WITH stats AS (
-          SELECT data_file_id, min_value, max_value,
-            CASE WHEN value_count = 0 AND null_count = 0 THEN NULL ELSE value_count END AS value_count
-          FROM "public".ducklake_file_column_stats WHERE column_id = {column} AND table_id = {table})
-        SELECT {FILE_COLUMNS} FROM "public".ducklake_data_file data {join}
+def statistics_of(table: int, column: int) -> str:
+    return f"""SELECT data_file_id, min_value, max_value,
+          CASE WHEN value_count = 0 AND null_count = 0 THEN NULL ELSE value_count END AS value_count
+        FROM "public".ducklake_file_column_stats WHERE column_id = {column} AND table_id = {table}"""
+
+
+def files(table: int, join: str, snapshot: int) -> str:
+    """It ends in its WHERE clause."""
+    return f"""SELECT {FILE_COLUMNS} FROM "public".ducklake_data_file data {join}
         LEFT JOIN (SELECT * FROM "public".ducklake_delete_file
           WHERE table_id = {table} AND {visible("", snapshot)}) del ON del.data_file_id = data.data_file_id
-        WHERE data.table_id = {table} AND {visible("data.", snapshot)} AND {condition}"""
+        WHERE data.table_id = {table} AND {visible("data.", snapshot)}"""
+
+
+def _file_list(table: int, column: int, join: str, condition: str, snapshot: int) -> str:
+    return f"WITH stats AS ({statistics_of(table, column)}) {files(table, join, snapshot)} AND {condition}"
 
 
 def _may_match(prefix: str, bound: str, test: str) -> str:
@@ -49,17 +56,20 @@ def by_membership(table: int, below: int) -> str:
                       f"IN (SELECT data_file_id FROM stats WHERE {matching}))", LAST_SNAPSHOT)
 
 
-def by_timestamp(table: int, before: str) -> str:
+def checked_timestamp(text: str) -> str:
     """The client casts a bound only after it has checked its form and its day of the month."""
-    text = "stats.min_value"
     year, month, day = (f"substring({text} FROM {at} FOR {width})::INTEGER" for at, width in ((1, 4), (6, 2), (9, 2)))
     form = (r"^[0-9]{4}-(0[1-9]|1[0-2])-([0][1-9]|[12][0-9]|3[01])"
             r"( ([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,6})?)?$")
     is_leap = f"mod({year}, 4) = 0 AND (mod({year}, 100) <> 0 OR mod({year}, 400) = 0)"
     days = (f"(CASE WHEN {month} = 2 THEN CASE WHEN {is_leap} THEN 29 ELSE 28 END "
             f"WHEN {month} IN (4, 6, 9, 11) THEN 30 ELSE 31 END)")
-    cast = (f"(CASE WHEN {text} ~ '{form}' THEN CASE WHEN {year} > 0 AND {day} <= {days} THEN {text}::TIMESTAMP END "
+    return (f"(CASE WHEN {text} ~ '{form}' THEN CASE WHEN {year} > 0 AND {day} <= {days} THEN {text}::TIMESTAMP END "
             f"WHEN {text} IN ('infinity', '-infinity') THEN {text}::TIMESTAMP END)")
+
+
+def by_timestamp(table: int, before: str) -> str:
+    cast = checked_timestamp("stats.min_value")
     return _joined(table, TIME_COLUMN, "min_value",
                    f"COALESCE({cast}, '-infinity'::TIMESTAMP) < '{before}'::TIMESTAMP", LAST_SNAPSHOT)
 

@@ -5,7 +5,7 @@ import ctypes
 import ctypes.util
 import io
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import psycopg2
 
@@ -22,6 +22,8 @@ STATISTICS = """SELECT table_id, column_id, record_count, next_row_id, file_size
     ORDER BY table_id ASC NULLS LAST"""
 COPY_HEADER_BYTES = 19
 INLINED_TABLE = f'"public".ducklake_inlined_data_{SMALL}_{SMALL}'
+
+Row = tuple[bytes | None, ...]
 
 
 class Describer:
@@ -52,7 +54,7 @@ class Describer:
             return [self._libpq.PQfname(described, i).decode() for i in range(self._libpq.PQnfields(described))]
 
 
-def rows_of(copied: bytes) -> list[tuple[bytes | None, ...]]:
+def rows_of(copied: bytes) -> list[Row]:
     """Of COPY's binary format."""
     stream, rows = io.BytesIO(copied[COPY_HEADER_BYTES:]), []
 
@@ -67,11 +69,15 @@ def rows_of(copied: bytes) -> list[tuple[bytes | None, ...]]:
 class Copied:
     """The result of a query. Its rows are decoded only to compare them, in any order, after the timing."""
 
-    def __init__(self, data: bytes) -> None:
-        self.data = data
+    def __init__(self, data: bytes, compared: Callable[[Row], object]) -> None:
+        """`compared` gives what must agree of a row; None leaves the row out."""
+        self.data, self._compared = data, compared
+
+    def _parts(self) -> Counter[object]:
+        return Counter(part for part in map(self._compared, rows_of(self.data)) if part is not None)
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, Copied) and Counter(rows_of(self.data)) == Counter(rows_of(other.data))
+        return isinstance(other, Copied) and (self.data == other.data or self._parts() == other._parts())
 
 
 class ReleasedClient:
@@ -89,12 +95,12 @@ class ReleasedClient:
     def execute(self, sql: str) -> None:
         self._cursor.execute(sql)
 
-    def query(self, sql: str) -> Copied:
+    def query(self, sql: str, compared: Callable[[Row], object] = tuple) -> Copied:
         columns = ", ".join(f'"{name}"' for name in self._describer.columns(sql))
         copied = io.BytesIO()
         self._cursor.copy_expert(
             f'COPY (SELECT {columns} FROM ({sql}) AS __unnamed_subquery) TO STDOUT (FORMAT "binary")', copied)
-        return Copied(copied.getvalue())
+        return Copied(copied.getvalue(), compared)
 
     def _begin(self) -> tuple[int, ...]:
         """The newest snapshot: its id, schema version, and next catalog and file ids."""

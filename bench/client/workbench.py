@@ -26,7 +26,9 @@ class Workbench:
         subprocess.run([self._options.varve, "import", f"--from=postgres:{self._postgres.conninfo(name)}",
                         f"--catalog={catalog}"], check=True, capture_output=True)
 
-    def generate(self, name: str, small_tables: int, fill: Filling) -> None:
+    def generate(self, name: str, small_tables: int, fill: Filling, *,
+                 create: Callable[[DuckDb, int], None] = lakes.create_tables,
+                 indexes: Iterable[str] = lakes.INDEXES) -> None:
         """Leaves the lake in PostgreSQL, and in Varve before and after it was filled. Keeps one that is complete."""
         saved = self._folder / name
         if (saved / "filled").exists():
@@ -35,14 +37,14 @@ class Workbench:
         saved.mkdir()
         conninfo = self._postgres.create_database(name)
         with contextlib.closing(DuckDb(self._options.duckdb, conninfo, saved / "data")) as duck:
-            lakes.create_tables(duck, small_tables)
+            create(duck, small_tables)
         self._import(name, saved / "unfilled")
         with contextlib.closing(Connection(conninfo)) as connection:
             for statement in fill(connection):
                 connection.run(statement)
         execute(conninfo, "VACUUM FULL ducklake_data_file", "VACUUM (FREEZE, ANALYZE)")
         execute(self._postgres.create_database(f"{name}_indexed", name),
-                *(f"CREATE INDEX ON ducklake_{index}" for index in lakes.INDEXES), "ANALYZE")
+                *(f"CREATE INDEX ON ducklake_{index}" for index in indexes), "ANALYZE")
         shutil.copytree(saved / "data", saved / "first-data")
         self._import(name, saved / "filled")
 

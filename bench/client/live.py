@@ -1,0 +1,48 @@
+"""Times a working day's statements on a lake in use. Another DuckDB commits a file before each sample."""
+
+from . import live_statements
+from .comparison import Catalog, Comparison
+from .live_lake import EPOCH, WRITTEN_ROWS, LiveLake, rows
+from .operations import duck
+
+SERVE_FLAGS = ("--maintain",)
+ROUNDS = 5
+# {n} is the number of the round.
+IN_DUCKDB = {
+    "query recent rows": f"SELECT sum(c4) FROM lake.events WHERE {WRITTEN_ROWS}",
+    "count all rows": "SELECT count(*) FROM lake.events",
+    "query a small table": "SELECT sum(c4) FROM lake.t1 WHERE c6 < 15",
+    "query a small table at a time":
+        f"SELECT sum(c4) FROM lake.t1 AT (TIMESTAMP => TIMESTAMPTZ '{EPOCH} UTC' + to_hours(1 + {{n}}))",
+    "insert one row": "INSERT INTO lake.t2 (c4) VALUES ({n})",
+    "insert one file": f"INSERT INTO lake.events BY NAME {rows(100, 200)}",
+    "delete recent rows":
+        f"DELETE FROM lake.events WHERE {WRITTEN_ROWS} AND c4 BETWEEN 104 + 12 * {{n}} AND 115 + 12 * {{n}}",
+    "replace recent rows": f"""BEGIN; DELETE FROM lake.events WHERE {WRITTEN_ROWS} AND c4 > 500;
+        INSERT INTO lake.events BY NAME {rows(500, 600)}; COMMIT""",
+    "add a column": "ALTER TABLE lake.events ADD COLUMN added{n} INTEGER DEFAULT 1",
+    "widen a column": "ALTER TABLE lake.events ALTER added{n} TYPE BIGINT",
+}
+
+
+def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
+    writers = {catalog: catalog.new_duck() for catalog in catalogs}
+    clients = {catalog: catalog.new_client() for catalog in catalogs}
+
+    def commit(catalog: Catalog, _: int) -> None:
+        writers[catalog].run(f"INSERT INTO lake.events BY NAME {rows(0, 20)}")
+
+    def add_column_and_commit(catalog: Catalog, number: int) -> None:
+        catalog.duck.run(f"ALTER TABLE lake.events ADD COLUMN IF NOT EXISTS added{number} INTEGER DEFAULT 1")
+        commit(catalog, number)
+
+    run = Comparison(f"{lake.files:,} files in use, DuckDB 2.0's statements", catalogs, only)
+    for label, statement in live_statements.of_lake(lake).items():
+        run.time(label, ROUNDS, lambda catalog, _: clients[catalog].query(*statement), before=commit)
+    run.print_mean()
+
+    run = Comparison(f"{lake.files:,} files in use, in DuckDB", catalogs, only)
+    for label, sql in IN_DUCKDB.items():
+        lacks_column = label == "widen a column" and not run.wants("add a column")
+        run.time(label, ROUNDS, duck(sql), before=add_column_and_commit if lacks_column else commit)
+    run.print_mean()
