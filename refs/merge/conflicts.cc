@@ -151,9 +151,13 @@ class ConflictFinder {
     VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now,
                            LastNaming(sides_.main, sides_.IdOnMain(id).value_or(-1)));
     if (!base.has_value()) return absl::OkStatus();
-    const bool is_published = sides_.published.contains(id);
+    VARVE_ASSIGN_OR_RETURN(const bool has_undone,
+                           HasRestoredSince(*sides_.main.state(), *sides_.fork.state()));
+    // A name that a merged relative has given begins at another snapshot on main.
+    const bool is_renumbered =
+        sides_.published.contains(id) && base->begin > sides_.fork.snapshot();
     if (!base->is_live && now.has_value() &&
-        (now->is_live || (!is_published && now->begin != base->begin))) {
+        (now->is_live || (is_renumbered ? has_undone : now->begin != base->begin))) {
       acts.insert(Act::kRestore);
     } else if (base->is_live && !states.main.exists()) {
       acts.insert(Act::kDrop);
@@ -162,8 +166,6 @@ class ConflictFinder {
       if (states.main.layout != states.base.layout || states.main.comments != states.base.comments)
         acts.insert(Act::kAlter);
       // Notes also list what an undo has taken back.
-      VARVE_ASSIGN_OR_RETURN(const bool has_undone,
-                             HasRestoredSince(*sides_.main.state(), *sides_.fork.state()));
       if ((!noted.has_value() || has_undone) && object->kind == "table") {
         acts.erase(Act::kInsert);
         acts.erase(Act::kDelete);

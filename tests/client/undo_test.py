@@ -391,6 +391,21 @@ class UndoTest(MergeCase):
             actions = {name: row["action"] for name, row in self.report("unmerge", "b", *flags).items()}
             self.assertEqual(actions, {"s": "restore", "s.t": "restore"})
 
+    def test_a_stacked_undrop_does_not_pass_over_what_main_did_before_it_dropped_the_table_again(self):
+        create = "CREATE TABLE t AS FROM range(100) r(i);"
+        for (base, on_branch), changes in itertools.product([(create, ""), ("", create)], (True, False)):
+            self.diverge("", on_branch + "DROP TABLE t", base)
+            self.varve("branch", "create", "c", "--from=b")
+            self.varve("merge", "b")
+            self.varve("undrop", "t", "--ref=c")
+            if changes:
+                self.varve("undrop", "t")
+                self.on("m", "DELETE FROM t WHERE i < 30; DROP TABLE t")
+                self.assertRaisesRegex(CommandError, "main's changes would be lost", self.varve, "merge", "c")
+            else:
+                self.varve("merge", "c")
+                self.assertEqual(len(self.rows()), 100)
+
     def test_an_unmerge_keeps_later_tables(self):
         self.diverge("", "DROP SCHEMA s CASCADE", "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
         self.varve("merge", "b")
