@@ -12,6 +12,7 @@
 #include "catalog/snapshot_counters.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
+#include "lake/access/object_rights.h"
 #include "lake/access/row_delta.h"
 #include "lake/stored_rows.h"
 #include "refs/ancestry.h"
@@ -98,6 +99,30 @@ class MergePlanner {
     part.first_change = first == listed.versions.end() ? part.head + 1 : first->begin;
     part.is_squashed = request_.squash;
     part.discarded = std::move(discarded.keys);
+    return NoteSquashedDrops();
+  }
+
+  // Those of this merge, and those of earlier ones for which it does not make up.
+  absl::Status NoteSquashedDrops() {
+    std::set<int64_t> live;
+    for (const auto& [id, object] : objects_) {
+      if (object.kind != "table" || (!request_.squash && !sides_.published.contains(id))) continue;
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(sides_.branch, id));
+      if (!naming.has_value() || naming->is_live) {
+        live.insert(id);
+      } else if (request_.squash) {
+        VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides_.branch, id));
+        plan_.part.discarded.insert(KeyOfSquashedDrop(key));
+      }
+    }
+    for (const auto& [id, until] : sides_.published) {
+      VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides_.branch, id));
+      if (!live.contains(id) &&
+          PublishedUntil(*sides_.ref, KeyOfSquashedDrop(key)) <
+              std::min<std::optional<SnapshotId>>(until, PublishedUntil(*sides_.ref, key))) {
+        plan_.part.discarded.insert(KeyOfSquashedDrop(key));
+      }
+    }
     return absl::OkStatus();
   }
 

@@ -78,6 +78,23 @@ absl::StatusOr<std::optional<SnapshotId>> FindCommonUndrop(const MergeSides& sid
   return differs || lacks_rows ? std::nullopt : std::optional(on_branch.back);
 }
 
+// The branch's last snapshot whose changes to the object main has from a relative. A squash has
+// none of those before a table's drop, which matters once main has brought the table back.
+absl::StatusOr<std::optional<SnapshotId>> FindLastPublished(const MergeSides& sides,
+                                                            int64_t object) {
+  VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides.branch, object));
+  const std::optional<SnapshotId> until = PublishedUntil(*sides.ref, key);
+  const std::optional<SnapshotId> in_full = PublishedUntil(*sides.ref, KeyOfSquashedDrop(key));
+  if (in_full >= until) return until;
+  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then,
+                         ReadDefinition(ReadView(sides.branch.state(), *until), object));
+  bool is_back = false;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(sides.main, kTable, {"table_uuid"}, {},
+                 [&](const RowReader& row) { is_back |= UuidKey(row.value(0)) == key; }));
+  return then.exists() && is_back ? in_full : until;
+}
+
 absl::Status FindTwinsByUuid(MergeSides* sides) {
   std::map<std::string, int64_t> on_main;
   for (const RelationId relation : {kTable, kView}) {
@@ -140,6 +157,10 @@ void SkipEmptySnapshots(SnapshotId last, MergeSides* sides, BranchChanges* chang
 
 }  // namespace
 
+std::string KeyOfSquashedDrop(const std::string& table) {
+  return "before the drop of " + table;
+}
+
 absl::StatusOr<SnapshotsOfObjects> FindSnapshotsOfObjects(const MergeSides& sides,
                                                           const BranchChanges& changes) {
   SnapshotsOfObjects snapshots;
@@ -173,8 +194,7 @@ absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes, R
   std::set<int64_t> unchanged;
   std::map<int64_t, SnapshotId> changed;
   for (const auto& [object, of_object] : snapshots) {
-    VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides->branch, object));
-    std::optional<SnapshotId> until = PublishedUntil(*sides->ref, key);
+    VARVE_ASSIGN_OR_RETURN(std::optional<SnapshotId> until, FindLastPublished(*sides, object));
     if (until < *of_object.begin()) {
       VARVE_ASSIGN_OR_RETURN(until, FindCommonUndrop(*sides, object, merger));
     }

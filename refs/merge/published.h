@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -25,5 +26,8 @@ absl::StatusOr<SnapshotsOfObjects> FindSnapshotsOfObjects(const MergeSides& side
 // which nothing is left. The contents of a table that has changed since must be merged by rows.
 // `merger` may be null.
 absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes, RowMerger* merger);
+
+// Among the objects that a merge has left out: what was done to a table before a squashed drop.
+std::string KeyOfSquashedDrop(const std::string& table);
 
 }  // namespace varve

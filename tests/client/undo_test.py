@@ -406,6 +406,23 @@ class UndoTest(MergeCase):
                 self.varve("merge", "c")
                 self.assertEqual(len(self.rows()), 100)
 
+    def test_changes_before_a_squashed_drop_come_with_a_relative_after_an_undrop(self):
+        self.diverge("", "INSERT INTO t FROM range(100, 115); DELETE FROM t WHERE i < 15",
+                     "CREATE TABLE t AS FROM range(100) r(i)")
+        for name in "early", "c", "d":
+            self.varve("branch", "create", name, "--from=b")
+        self.on("b", "DROP TABLE t")
+        self.varve("branch", "create", "with_drop", "--from=b")
+        self.varve("merge", "b", "--squash")
+        self.varve("merge", "early")
+        self.varve("undrop", "t")
+        self.varve("merge", "with_drop")
+        self.on("m", "INSERT INTO t FROM range(115, 130)")
+        for name in "cd":
+            self.varve("merge", name)
+            self.assertEqual(self.on("m", "SELECT count(DISTINCT rowid), count(i % 2), min(i) FROM t"),
+                             [(115, 115, 15)])
+
     def test_an_unmerge_keeps_later_tables(self):
         self.diverge("", "DROP SCHEMA s CASCADE", "CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(100)")
         self.varve("merge", "b")
