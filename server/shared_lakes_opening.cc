@@ -11,6 +11,7 @@
 #include "base/log_scope.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/commit_log.h"
 #include "catalog/lost_commits.h"
 #include "replication/log_group.h"
 #include "replication/set_aside.h"
@@ -260,9 +261,10 @@ absl::Status SharedLakes::Remove(const std::string& name) {
   const std::shared_ptr<Catalog> users = users_->of_public().catalog();
   VARVE_RETURN_IF_ERROR(list_->Drop(name, dropped));
   if (options_.commit_lag.has_value()) {
-    VARVE_RETURN_IF_ERROR(
-        Within(StrCat("it is not known whether database \"", name, "\" was dropped"),
-               users->commit_log().Confirm(&users->store())));
+    if (const absl::Status sent = users->commit_log().Confirm(&users->store()); !sent.ok()) {
+      return absl::UnavailableError(
+          StrCat("it is not known whether database \"", name, "\" was dropped: ", MessageOf(sent)));
+    }
   }
   // It is gone. What is left of it is removed later, if need be.
   FinishDrop(name).IgnoreError();
