@@ -20,6 +20,7 @@
 #include "refs/merge/object_changes.h"
 #include "refs/merge/object_definition.h"
 #include "refs/merge/postcondition.h"
+#include "refs/merge/repeated_deletes.h"
 #include "refs/merge/row_difference.h"
 #include "refs/merge/type_changes.h"
 #include "relations/ownership.h"
@@ -329,81 +330,15 @@ class Unmerge {
                               "others may have been deleted since"};
   }
 
-  // The rows that a state lacks of an earlier one. FailedPrecondition: the files cannot be read.
-  absl::StatusOr<int64_t> CountMissing(int64_t table, const ReadView& of, SnapshotId state) const {
-    const ReadView view(now_.view.state(), state);
-    VARVE_ASSIGN_OR_RETURN(
-        const std::optional<RowDifference::Counts> counts,
-        RowDifference({of, table}, {view, table}, std::nullopt, request_.rows).Count());
-    if (!counts.has_value()) return absl::FailedPreconditionError("the rows cannot be compared");
-    return counts->deleted;
-  }
-
-  // Rises by one with each row of the merge that goes, and each that it had removed and is back.
-  // Other rows do not change it.
-  absl::StatusOr<int64_t> MeasureUndo(int64_t table, SnapshotId state) const {
-    VARVE_ASSIGN_OR_RETURN(const int64_t of_merged, CountMissing(table, merged_.view, state));
-    VARVE_ASSIGN_OR_RETURN(const int64_t of_before, CountMissing(table, before_.view, state));
-    return of_merged - of_before;
-  }
-
-  // Whether an undo, perhaps a merged one, has taken back more of the merge than is undone now.
-  // What another undo has done again does not count.
-  absl::StatusOr<bool> WasUndoneFurther(int64_t table, const std::set<SnapshotId>& undos,
-                                        const std::set<SnapshotId>& merges) const {
-    std::set<SnapshotId> snapshots = undos;
-    snapshots.insert(merges.begin(), merges.end());
-    std::optional<int64_t> furthest;
-    for (const SnapshotId snapshot : snapshots) {
-      VARVE_ASSIGN_OR_RETURN(const int64_t after, MeasureUndo(table, snapshot));
-      if (furthest.has_value() && undos.contains(snapshot)) {
-        VARVE_ASSIGN_OR_RETURN(const int64_t before, MeasureUndo(table, snapshot - 1));
-        *furthest += std::min<int64_t>(after - before, 0);
-      }
-      furthest = std::max(furthest.value_or(after), after);
-    }
-    VARVE_ASSIGN_OR_RETURN(const int64_t now, MeasureUndo(table, now_.view.snapshot()));
-    return furthest > now;
-  }
-
-  // Whether the table lacks rows from before the merge, both after it and now.
-  absl::StatusOr<bool> AreRemovedRowsMissing(int64_t table) const {
-    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition merged, ReadDefinition(merged_.view, table));
-    if (!merged.exists()) return false;
-    for (const SnapshotId state : {merge_.last, now_.view.snapshot()}) {
-      VARVE_ASSIGN_OR_RETURN(const int64_t removed, CountMissing(table, before_.view, state));
-      if (removed == 0) return false;
-    }
-    return true;
-  }
-
   // Rows that an undo has brought back, and a later commit has changed again, stay as they are.
   absl::Status CheckLaterDeletes(int64_t table, Step* step) const {
-    if (step->relation != kTable || !step->conflict.empty() || !later_.MayHaveDeleted(table) ||
+    if (step->relation != kTable || !step->conflict.empty() ||
         (step->action != kRestoreAction && step->rows.rows_added == 0)) {
       return absl::OkStatus();
     }
-    std::set<SnapshotId> undos = later_.PossibleUndos(table);
-    std::set<SnapshotId> merges;  // main's audit log does not list the undos of a branch
-    for (const SnapshotInterval merge : merge_.later_merges) {
-      if (!later_.InsertsIn(table, merge)) continue;
-      merges.insert(undos.lower_bound(merge.begin), undos.lower_bound(merge.end));
-      merges.insert(merge.end - 1);
-    }
-    std::erase_if(undos, [&](SnapshotId one) { return !merge_.later_undos.contains(one); });
-    const bool may_be_undone = merge_.may_be_restored || merge_.was_unmerged;
-    const bool is_unknown = may_be_undone && (!later_.is_complete() || merge_.has_unnumbered_undos);
-    if (undos.empty() && merges.empty() && !is_unknown) return absl::OkStatus();
-    absl::StatusOr<bool> were_back = AreRemovedRowsMissing(table);
-    if (were_back.value_or(false) && !is_unknown)
-      were_back = WasUndoneFurther(table, undos, merges);
-    if (!absl::IsFailedPrecondition(were_back.status())) VARVE_RETURN_IF_ERROR(were_back.status());
-    if (were_back.value_or(may_be_undone)) {
-      step->action = kRevertAction;
-      step->conflict =
-          StrCat("rows that the merge removed ", is_unknown || !were_back.ok() ? "may " : "",
-                 "have been restored, and deleted again");
-    }
+    VARVE_ASSIGN_OR_RETURN(step->conflict,
+                           FindRepeatedDeletes({now_.view, table}, merge_, later_, request_.rows));
+    if (!step->conflict.empty()) step->action = kRevertAction;
     return absl::OkStatus();
   }
 
