@@ -136,7 +136,7 @@ class EqualChangeFinder {
     return absl::OkStatus();
   }
 
-  // To drop a table that the other side has replaced is no equal change.
+  // To drop what the other side has replaced is no equal change.
   absl::Status CompareDrop(int64_t object) {
     VARVE_ASSIGN_OR_RETURN(const bool is_on_main, IsLiveOnMain(object));
     if (is_on_main) return absl::OkStatus();
@@ -144,9 +144,14 @@ class EqualChangeFinder {
                            ReadDefinition(sides_.BaseOf(object), object));
     VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now, LastNaming(sides_.branch, object));
     if (!base.exists() || now->is_live) return absl::OkStatus();
-    if (base.relation == kSchema ||
-        (!names_of_main_->FindByPath(NameSpace::kTableOrView, base.path).has_value() &&
-         !names_of_branch_->FindByPath(NameSpace::kTableOrView, base.path).has_value())) {
+    const bool has_main_replaced = names_of_main_->FindByPath(base.space, base.path).has_value();
+    if (has_main_replaced != names_of_branch_->FindByPath(base.space, base.path).has_value()) {
+      if (base.relation == kSchema) {
+        objects_.at(object).Refuse(has_main_replaced
+                                       ? "the branch has dropped it, and main has rebuilt it"
+                                       : "main has dropped it, and the branch has rebuilt it");
+      }
+    } else if (!has_main_replaced || base.relation == kSchema) {
       equal_.insert(object);
     }
     return absl::OkStatus();
@@ -169,16 +174,37 @@ class EqualChangeFinder {
     return absl::OkStatus();
   }
 
+  // Main may have renamed the view alike, or written it again as it was.
+  absl::Status CompareRename(const Namesakes& view) {
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition same,
+                           ReadDefinition(sides_.main, sides_.IdOnMain(view.of_base).value_or(-1)));
+    if (same == view.branch) equal_.insert(view.of_base);
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition namesake,
+                           ReadNamesake(sides_.main, *names_of_main_, view.base));
+    ChangedRelation* const views = changes_.Find(kView);
+    if (same.exists() || namesake != view.base || views == nullptr) return absl::OkStatus();
+    const int64_t twin = names_of_main_->FindByPath(view.base.space, view.base.path)->id;
+    sides_.twins[view.of_base] = twin;
+    VARVE_ASSIGN_OR_RETURN(const auto on_main, LastVersion(sides_.main, kView, twin));
+    const Datum& uuid = on_main->values[*views->schema->columns.Find("view_uuid")];
+    for (ChangedVersion& version : views->versions) {  // grants go by the UUID
+      if (!version.before.has_value() && views->OwnerOf(version.row()) == view.of_base)
+        SetColumn(*views->schema, {"view_uuid", uuid}, &*version.after);
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status Compare(const Namesakes& namesakes) {
     const auto& [all, of_base, base, branch, has_renamed] = namesakes;
     const ObjectDefinition& named = base.exists() ? base : branch;
-    if (has_renamed || !named.exists()) return absl::OkStatus();
+    if (has_renamed) return all.size() == 1 ? CompareRename(namesakes) : absl::OkStatus();
+    if (!named.exists()) return absl::OkStatus();
     const std::optional<NamedObject> holder = names_of_main_->FindByPath(named.space, named.path);
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition main,
                            ReadNamesake(sides_.main, *names_of_main_, named));
     VARVE_ASSIGN_OR_RETURN(const bool stays, IsLiveOnMain(of_base));
     const bool keeps_name = stays && holder.has_value() && holder->id == sides_.IdOnMain(of_base);
-    if (stays && (!keeps_name || main == base)) return absl::OkStatus();
+    if (stays && (keeps_name ? main == base : branch != base)) return absl::OkStatus();
     const bool is_rewritten_on_main = base.exists() && main == base;
     if ((branch == base || branch == main) && !(sides_.keeps_steps && is_rewritten_on_main)) {
       equal_.insert(all.begin(), all.end());
@@ -208,7 +234,8 @@ absl::Status RemoveEqualChanges(MergeSides* sides, BranchChanges* changes, Objec
                     act == Act::kDrop;
            });
   };
-  if (!sides->has_diverged() ||
+  // What is left out stays on main, as if that had made it again.
+  if ((!sides->has_diverged() && !changes->discards_files) ||
       (sides->published.empty() && std::ranges::none_of(*objects, is_defining))) {
     return absl::OkStatus();
   }

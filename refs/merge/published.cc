@@ -50,65 +50,95 @@ absl::StatusOr<Absence> FindAbsence(const ReadView& view, int64_t table, Snapsho
   return Absence{.last_shown = before.below, .back = after.above.value_or(kNoEnd)};
 }
 
+// The last snapshot without the table that lies between two with it; 0 if there is none.
+absl::StatusOr<SnapshotId> FindLastGap(const ReadView& view, int64_t table) {
+  std::set<SnapshotId> begins;
+  std::set<SnapshotId> ends;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kTable, {"table_id"},
+                 {.rows = ScanRows::kAllVersions, .key_prefix = {Datum::Int64(table)}},
+                 [&](const RowReader& row) {
+                   begins.insert(row.begin());
+                   ends.insert(row.end());
+                 }));
+  SnapshotId gap = 0;
+  for (const SnapshotId begin : begins) {
+    if (begin != *begins.begin() && !ends.contains(begin)) gap = begin - 1;
+  }
+  return gap;
+}
+
 // The snapshot at which the branch has brought a table back as it was dropped, if main has
 // brought back all its rows too. Main may have expired its undrop, and added rows by then: only
 // the ids tell those from equal ones that it has not brought back.
 absl::StatusOr<std::optional<SnapshotId>> FindCommonUndrop(const MergeSides& sides, int64_t table,
                                                            RowMerger* merger) {
-  const SnapshotId fork = sides.fork.snapshot();
-  if (table >= sides.first_own_id) return std::nullopt;
-  VARVE_ASSIGN_OR_RETURN(const Absence on_branch, FindAbsence(sides.branch, table, fork));
+  const std::optional<int64_t> twin = sides.IdOnMain(table);
+  if (!twin.has_value()) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(const Absence on_branch,
+                         FindAbsence(sides.branch, table, sides.BaseOf(table).snapshot()));
   if (on_branch.back == kNoEnd || !on_branch.last_shown.has_value()) return std::nullopt;
-  VARVE_ASSIGN_OR_RETURN(const Absence on_main, FindAbsence(sides.main, table, sides.ref->shared));
-  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now_on_main, ReadDefinition(sides.main, table));
+  SnapshotId gap = sides.ref->shared;
+  if (sides.published.contains(table)) {  // the drop has another number on main
+    VARVE_ASSIGN_OR_RETURN(gap, FindLastGap(sides.main, *twin));
+    if (gap <= sides.ref->shared) return std::nullopt;
+  }
+  VARVE_ASSIGN_OR_RETURN(const Absence on_main, FindAbsence(sides.main, *twin, gap));
+  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now_on_main, ReadDefinition(sides.main, *twin));
   if (on_main.back == kNoEnd || !now_on_main.exists()) return std::nullopt;
   const ReadView dropped(sides.branch.state(), *on_branch.last_shown);
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition definition, ReadDefinition(dropped, table));
   const ReadView back(sides.branch.state(), on_branch.back);
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then, ReadDefinition(back, table));
   const ReadView back_on_main(sides.main.state(), on_main.back);
-  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition of_main, ReadDefinition(back_on_main, table));
+  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition of_main, ReadDefinition(back_on_main, *twin));
   if (!then.exists() || then != definition || of_main != definition) return std::nullopt;
   VARVE_ASSIGN_OR_RETURN(
       const bool differs,
       RowDifference({dropped, table}, {back, table}, std::nullopt, merger).ChangesRows());
   VARVE_ASSIGN_OR_RETURN(const bool lacks_rows,
-                         RowDifference({back_on_main, table}, {back, table}, std::nullopt, merger)
+                         RowDifference({back_on_main, *twin}, {back, table}, std::nullopt, merger)
                              .AddsRows(RowDifference::Matching::kByIdsAndValues));
   return differs || lacks_rows ? std::nullopt : std::optional(on_branch.back);
 }
 
-// The branch's last snapshot whose changes to the object main has from a relative. A squash has
-// none of those before a table's drop, which matters once main has brought the table back.
-absl::StatusOr<std::optional<SnapshotId>> FindLastPublished(const MergeSides& sides,
-                                                            int64_t object) {
-  VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides.branch, object));
-  const std::optional<SnapshotId> until = PublishedUntil(*sides.ref, key);
-  const std::optional<SnapshotId> in_full = PublishedUntil(*sides.ref, KeyOfSquashedDrop(key));
-  if (in_full >= until) return until;
-  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then,
-                         ReadDefinition(ReadView(sides.branch.state(), *until), object));
-  bool is_back = false;
-  VARVE_RETURN_IF_ERROR(
-      ForEachRow(sides.main, kTable, {"table_uuid"}, {},
-                 [&](const RowReader& row) { is_back |= UuidKey(row.value(0)) == key; }));
-  return then.exists() && is_back ? in_full : until;
-}
+// Of tables and views, also dropped ones.
+using IdsByUuid = std::map<std::string, int64_t>;
 
-absl::Status FindTwinsByUuid(MergeSides* sides) {
-  std::map<std::string, int64_t> on_main;
+absl::StatusOr<IdsByUuid> ReadIdsByUuid(const ReadView& view) {
+  IdsByUuid ids;
   for (const RelationId relation : {kTable, kView}) {
     const ObjectColumns& of = ObjectColumnsOf(relation);
     VARVE_RETURN_IF_ERROR(
-        ForEachRow(sides->main, relation, {of.id, of.uuid}, {.rows = ScanRows::kAllVersions},
-                   [&](const RowReader& row) { on_main[UuidKey(row.value(1))] = row.Int(0); }));
+        ForEachRow(view, relation, {of.id, of.uuid}, {.rows = ScanRows::kAllVersions},
+                   [&](const RowReader& row) { ids[UuidKey(row.value(1))] = row.Int(0); }));
   }
-  for (const auto& [object, snapshot] : sides->published) {
-    if (object < sides->first_own_id) continue;
-    VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides->branch, object));
-    const auto found = on_main.find(key);
-    sides->twins[object] = found == on_main.end() ? std::nullopt : std::optional(found->second);
+  return ids;
+}
+
+// Notes the branch's last snapshot whose changes to the object main has, and the object's twin.
+absl::Status NotePublished(int64_t object, SnapshotId first_change, const IdsByUuid& ids_on_main,
+                           RowMerger* merger, MergeSides* sides) {
+  VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides->branch, object));
+  const auto found = ids_on_main.find(key);
+  const auto twin = found == ids_on_main.end() ? std::nullopt : std::optional(found->second);
+  std::optional<SnapshotId> until = PublishedUntil(*sides->ref, key);
+  // A squash has no change from before a table's drop, which matters once main has the table back.
+  const std::optional<SnapshotId> in_full = PublishedUntil(*sides->ref, KeyOfSquashedDrop(key));
+  if (in_full < until) {
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then,
+                           ReadDefinition(ReadView(sides->branch.state(), *until), object));
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition on_main,
+                           ReadDefinition(sides->main, twin.value_or(-1)));
+    if (then.exists() && on_main.exists()) until = in_full;
   }
+  if (until >= first_change) {
+    sides->published[object] = *until;
+    if (object >= sides->first_own_id) sides->twins[object] = twin;
+    if (in_full < until) return absl::OkStatus();  // the sides have dropped different rows
+  }
+  VARVE_ASSIGN_OR_RETURN(const auto undrop, FindCommonUndrop(*sides, object, merger));
+  if (undrop >= first_change) sides->published[object] = *undrop;
   return absl::OkStatus();
 }
 
@@ -193,21 +223,19 @@ absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes, R
   VARVE_ASSIGN_OR_RETURN(const auto snapshots, FindSnapshotsOfObjects(*sides, *changes));
   std::set<int64_t> unchanged;
   std::map<int64_t, SnapshotId> changed;
+  VARVE_ASSIGN_OR_RETURN(const IdsByUuid ids_on_main,
+                         is_stacked ? ReadIdsByUuid(sides->main) : IdsByUuid());
   for (const auto& [object, of_object] : snapshots) {
-    VARVE_ASSIGN_OR_RETURN(std::optional<SnapshotId> until, FindLastPublished(*sides, object));
-    if (until < *of_object.begin()) {
-      VARVE_ASSIGN_OR_RETURN(until, FindCommonUndrop(*sides, object, merger));
-    }
-    if (until < *of_object.begin()) continue;
-    sides->published[object] = *until;
-    if (*of_object.rbegin() <= *until) {
+    VARVE_RETURN_IF_ERROR(NotePublished(object, *of_object.begin(), ids_on_main, merger, sides));
+    const auto until = sides->published.find(object);
+    if (until == sides->published.end()) continue;
+    if (*of_object.rbegin() <= until->second) {
       unchanged.insert(object);
     } else {
-      changed[object] = *until;
+      changed.insert(*until);
     }
   }
   if (!is_stacked && sides->published.empty()) return absl::OkStatus();
-  VARVE_RETURN_IF_ERROR(FindTwinsByUuid(sides));
   VARVE_RETURN_IF_ERROR(FindTwinsOfPartitionings(*changes, sides));
   VARVE_RETURN_IF_ERROR(LeaveOut(unchanged, changes, OptionsOfObjects::kKept));
   VARVE_RETURN_IF_ERROR(LeaveOutEarlierDefinitions(changed, changes));

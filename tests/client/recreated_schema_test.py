@@ -80,6 +80,22 @@ class RecreatedSchemaTest(MergeCase):
         self.varve("undrop", "s.old", "--ref=b")
         self.assertCountEqual(self.report("merge", "b")["s.old"]["branch"].split(", "), ["drop", "restore"])
 
+    def test_a_part_of_a_rebuild_is_merged(self):
+        build = "CREATE SCHEMA s; CREATE TABLE s.x AS FROM range({0}); CREATE TABLE s.y AS FROM range({0});"
+        for flag in "--only=s.x", "--exclude=s.y":
+            self.diverge("", "DROP SCHEMA s CASCADE;" + build.format(30), build.format(20))
+            self.duck.sql("DETACH b")
+            self.varve("merge", "b", flag)
+            self.assertEqual(self.sums("s"), {"x": 435, "y": 190})
+            self.varve("unmerge", "b")
+            self.assertEqual(self.sums("s"), {"x": 190, "y": 190})
+            self.varve("verify", "--files")
+
+    def test_a_rebuild_beside_a_drop_is_a_conflict(self):
+        for on_main, on_branch in itertools.permutations(("DROP SCHEMA s", "DROP SCHEMA s; CREATE SCHEMA s")):
+            self.diverge(on_main, on_branch, "CREATE SCHEMA s")
+            self.assertRaisesRegex(CommandError, "schema s: .* has rebuilt it", self.varve, "merge", "b")
+
     def test_one_that_is_dropped_again_is_a_conflict(self):
         self.drop_on_branch("s")
         self.on("b", "CREATE SCHEMA s; DROP SCHEMA s")

@@ -637,6 +637,29 @@ class NoConflictTest(StatesCase):
             self.assertEqual(self.on("m", "FROM v"), [(expected,)])
         self.assert_conflict(VIEW.format(2), VIEW.format(3), "view main.v", BASE + VIEW.format(1))
 
+    def test_a_renamed_view_beside_the_same_rename_or_an_equal_rewrite(self):
+        rename, write = "ALTER VIEW v RENAME TO w", "CREATE OR REPLACE VIEW v AS SELECT 7"
+        for on_main, on_branch in (rename, rename), (rename, write), (write, rename):
+            self.diverge(on_main, on_branch, write)
+            self.duck.sql("DETACH b")
+            self.varve("merge", "b")
+            self.assertEqual(self.on("m", "SHOW TABLES; FROM w"), [("w",), (7,)])
+            self.varve("verify")
+
+    def test_the_same_undrop_of_what_a_merged_parent_has_dropped(self):
+        create = "CREATE TABLE t AS FROM range(100) r(i);"
+        for base, on_parent in (create, ""), ("", create):
+            self.diverge("CREATE TABLE u(i INT)", on_parent + "INSERT INTO t VALUES (100); DROP TABLE t", base)
+            self.branch("child", "--from=b")
+            self.varve("merge", "b")
+            self.varve("undrop", "t")
+            self.varve("undrop", "t", "--ref=child")
+            self.on("m", "DELETE FROM t WHERE i < 20; INSERT INTO t VALUES (101)")
+            self.on("b", "DELETE FROM t WHERE i BETWEEN 20 AND 39; INSERT INTO t FROM range(102, 120)")
+            self.varve("merge", "child")
+            self.assertEqual(self.on("m", "FROM t ORDER BY i"), [(i,) for i in range(40, 120)])
+            self.varve("verify", "--files")
+
     def test_the_same_new_schema(self):
         for schema in "marts", '"not plain"':
             create = f"CREATE SCHEMA {schema}; CREATE TABLE {schema}.{{}} AS FROM t;"
