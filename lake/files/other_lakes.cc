@@ -34,10 +34,10 @@ void AddFoldersAbove(std::string_view folder, std::set<std::string>* above) {
 }
 
 absl::Status RefuseOrphanSearch(std::string_view folder) {
-  return absl::FailedPreconditionError(StrCat(
-      "another lake has files in ", folder,
-      ", which DuckDB would take for orphans; once every lake in the files ", kOwnerRecordName,
-      "* is gone, delete ", kOwnerRecordName, " there and run 'varve adopt'"));
+  return absl::FailedPreconditionError(
+      StrCat("another lake has files in ", folder,
+             ", which DuckDB would take for orphans; once every lake in the files ",
+             kOwnerRecordName, "* is gone, delete those files there and run 'varve adopt'"));
 }
 
 }  // namespace
@@ -49,9 +49,9 @@ absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
   std::vector<std::string> nested;
   for (const std::string& path : stored) {
-    if (FileNameOf(path) != kOwnerRecordName) continue;
-    std::string folder = path.substr(0, path.size() - kOwnerRecordName.size());
-    if (folder.size() <= data_path.size() + 1) continue;
+    if (!FileNameOf(path).starts_with(kOwnerRecordName)) continue;
+    std::string folder = path.substr(0, path.size() - FileNameOf(path).size());
+    if (folder.size() <= data_path.size() + 1 || std::ranges::count(nested, folder) > 0) continue;
     const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view);
     if (!found.ok() || NamesAnother(*found, lineage)) nested.push_back(std::move(folder));
   }

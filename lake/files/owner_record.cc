@@ -125,7 +125,6 @@ absl::StatusOr<OwnerRecordFile> OwnerRecordFile::In(std::string_view folder, con
 absl::StatusOr<FoundRecords> OwnerRecordFile::Read() const {
   VARVE_ASSIGN_OR_RETURN(const OwnerRecords owners, ReadRecordFile(folder_.get(), path_));
   FoundRecords found = SortOutRecords(owners, lake_);
-  if (owners.empty()) return found;
   VARVE_ASSIGN_OR_RETURN(const OwnerRecords copies,
                          ReadRecordFile(folder_.get(), path_ + kCopiesSuffix));
   for (OwnerRecord& copy : SortOutRecords(copies, lake_).others)
@@ -143,7 +142,6 @@ absl::Status OwnerRecordFile::Write(const Catalog& main, const proto::Lineage& l
   OwnerRecord own = NewRecord(main, lineage, lake_);
   own.adopted = adopts || lineage.inherited_until() != 0;
   VARVE_RETURN_IF_ERROR(EditCopies(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
-    if (adopts && owners->empty()) copies->clear();  // a person has deleted the record
     if (found.own.has_value() && found.own->id != own.id) copies->push_back(*found.own);
     RemoveRecordsAt(own.home, copies);
   }));

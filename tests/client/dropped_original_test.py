@@ -42,8 +42,12 @@ class DroppedOriginalTest(unittest.TestCase):
             findings = error.output
         self.assertRegex(findings, r"lakes/one\s+and\s+\S+lakes/two")
         (self.server.data_path() / OWNER_RECORD).unlink()
+        self.server.varve("adopt")
+        self.assertRaisesRegex(CommandError, "another lake has files", self.attach("lake").sql, DELETE_ORPHANS)
         for copy in "one", "two":
             self.server.varve("sql", "-c", f"DROP DATABASE {copy} WITH (FORCE)")
+        for record in self.server.data_path().glob(f"{OWNER_RECORD}*"):
+            record.unlink()
         self.server.varve("adopt")
         self.assertEqual(self.attach("lake").sql(DELETE_ORPHANS), [(3,)])
 
@@ -62,6 +66,16 @@ class DroppedOriginalTest(unittest.TestCase):
             other = self.server.attach(f"beside_{lake}")
             other.sql("CREATE TABLE u AS FROM range(50)")
             self.assertRaisesRegex(CommandError, "another lake has files", other.sql, DELETE_ORPHANS)
+
+    def test_a_copy_that_was_relocated_into_another_lake(self):
+        self.start("copy")
+        moved = self.server.data_path("outer") / "inner"
+        shutil.copytree(self.server.data_path() / "main", moved / "main")
+        self.server.varve("relocate", moved, lake="copy")
+        eventually(lambda: any(moved.glob(f"{OWNER_RECORD}*")))
+        outer = self.server.attach("outer")
+        outer.sql("CREATE TABLE u AS FROM range(50)")
+        self.assertRaisesRegex(CommandError, "another lake has files", outer.sql, DELETE_ORPHANS)
 
     def test_a_metadata_schema_does_not_share_its_path_with_its_predecessor(self):
         store = self.enterContext(tempfile.TemporaryDirectory())
