@@ -113,21 +113,6 @@ void SharedLakes::Resign() {
   group_.Resign(/*hands_over=*/true);
 }
 
-absl::Status SharedLakes::OpenUsers() {
-  SharedCatalogOptions options = options_;
-  StrAppend(&options.store, "/", admin::kUsersFolder);
-  options.directory = DirectoryOf(admin::kUsersFolder);
-  options.can_commit = [this] { return CanCommit(); };
-  VARVE_ASSIGN_OR_RETURN(users_, SharedCatalogSet::OpenLed(std::move(options), this));
-  list_ = std::make_unique<LakeList>(users_.get());
-  users_->SetEvents({.demoted = [this] {
-    group_.StopLeading();
-    Tell(&Events::demoted);
-    group_.Wake();
-  }});
-  return absl::OkStatus();
-}
-
 std::string SharedLakes::DirectoryOf(std::string_view name) const {
   return StrCat(options_.directory, "/", name);
 }

@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "admin/served_directory.h"
 #include "base/log.h"
 #include "base/log_scope.h"
 #include "base/status.h"
@@ -48,6 +49,26 @@ bool IsUnfinishedCreation(const std::string& directory) {
 }
 
 }  // namespace
+
+absl::Status SharedLakes::OpenUsers() {
+  SharedCatalogOptions options = options_;
+  StrAppend(&options.store, "/", admin::kUsersFolder);
+  options.directory = DirectoryOf(admin::kUsersFolder);
+  options.can_commit = [this] { return CanCommit(); };
+  absl::StatusOr<Set> opened = SharedCatalogSet::OpenLed(options, this);
+  if (!opened.ok() && !absl::IsUnavailable(opened.status()) && HasDamagedFiles(options.directory) &&
+      SetAside(std::string(admin::kUsersFolder)).ok()) {
+    opened = SharedCatalogSet::OpenLed(options, this);
+  }
+  VARVE_ASSIGN_OR_RETURN(users_, std::move(opened));
+  list_ = std::make_unique<LakeList>(users_.get());
+  users_->SetEvents({.demoted = [this] {
+    group_.StopLeading();
+    Tell(&Events::demoted);
+    group_.Wake();
+  }});
+  return absl::OkStatus();
+}
 
 // What fails here fails again in the lake's first visit, which reports it. But a move must not
 // leave a lake behind: other servers would take it for removed.

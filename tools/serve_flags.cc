@@ -76,6 +76,7 @@ absl::StatusOr<absl::Duration> DurationOf(std::string_view flag, const std::stri
 }
 
 absl::StatusOr<ServerOptions> ChosenServerOptions() {
+  if (FLAGS_max_connections == 0) return UsageError("--max-connections=0 would admit no client");
   ServerOptions options{.listen = FLAGS_listen,
                         .max_connections = FLAGS_max_connections,
                         .max_message = FLAGS_max_message_mb << 20,

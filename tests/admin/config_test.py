@@ -51,6 +51,7 @@ class ConfigTest(OperationTest):
                               ("new_log = true", "needs --store"),
                               ("store = 'file:'", "in quotes"),
                               ("listen = '127.0.0.1:1'\nhttp = '127.0.0.1:1'", "cannot both listen"),
+                              ("max_connections = 0", "would admit no client"),
                               ("tls_certificate = 'missing'", "no certificate"),
                               ("drain = ", "varve.toml:2: ")):
             with self.subTest(text):
