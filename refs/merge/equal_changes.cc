@@ -16,6 +16,7 @@
 #include "lake/definitions.h"
 #include "refs/merge/left_out.h"
 #include "refs/merge/object_definition.h"
+#include "relations/row_reader.h"
 
 namespace varve {
 namespace {
@@ -174,13 +175,30 @@ class EqualChangeFinder {
     return absl::OkStatus();
   }
 
+  // Main's view that was the last to have the name, if it has another one now.
+  absl::StatusOr<std::optional<int64_t>> FindRenamedOnMain(const ObjectDefinition& view) const {
+    if (view.relation != kView) return std::nullopt;
+    const std::optional<NamedObject> schema = names_of_main_->FindByPath(
+        NameSpace::kSchema, NamePathView(view.path).first(view.path.size() - 1));
+    if (!schema.has_value()) return std::nullopt;
+    std::pair<SnapshotId, int64_t> last(sides_.ref->shared + 1, -1);
+    VARVE_RETURN_IF_ERROR(ForEachRow(sides_.main, kView, {"view_id", "schema_id", "view_name"},
+                                     {.rows = ScanRows::kAllVersions}, [&](const RowReader& row) {
+                                       if (row.Int(1) == schema->id &&
+                                           EqualsIgnoreCase(row.Text(2), view.path.back()))
+                                         last = std::max(last, std::pair(row.end(), row.Int(0)));
+                                     }));
+    VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now, ReadDefinition(sides_.main, last.second));
+    return now.exists() ? std::optional(last.second) : std::nullopt;
+  }
+
   // Main may have renamed the view alike, or written it again as it was.
   absl::Status CompareRename(const Namesakes& view) {
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition same,
                            ReadDefinition(sides_.main, sides_.IdOnMain(view.of_base).value_or(-1)));
-    if (same == view.branch) equal_.insert(view.of_base);
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition namesake,
                            ReadNamesake(sides_.main, *names_of_main_, view.base));
+    if (same == view.branch && !namesake.exists()) equal_.insert(view.of_base);
     ChangedRelation* const views = changes_.Find(kView);
     if (same.exists() || namesake != view.base || views == nullptr) return absl::OkStatus();
     const int64_t twin = names_of_main_->FindByPath(view.base.space, view.base.path)->id;
@@ -205,6 +223,13 @@ class EqualChangeFinder {
     VARVE_ASSIGN_OR_RETURN(const bool stays, IsLiveOnMain(of_base));
     const bool keeps_name = stays && holder.has_value() && holder->id == sides_.IdOnMain(of_base);
     if (stays && (keeps_name ? main == base : branch != base)) return absl::OkStatus();
+    if (!stays && base.exists() && !main.exists() && branch != base) {
+      VARVE_ASSIGN_OR_RETURN(const std::optional<int64_t> renamed, FindRenamedOnMain(base));
+      if (renamed.has_value()) {
+        sides_.twins[of_base] = renamed;
+        return absl::OkStatus();
+      }
+    }
     const bool is_rewritten_on_main = base.exists() && main == base;
     if ((branch == base || branch == main) && !(sides_.keeps_steps && is_rewritten_on_main)) {
       equal_.insert(all.begin(), all.end());

@@ -79,6 +79,7 @@ class MergePlanner {
     VARVE_RETURN_IF_ERROR(FindLostFiles(sides_, changes_, &objects_));
     if (request_.squash) VARVE_RETURN_IF_ERROR(Squash(sides_, &changes_));
     NoteRowIdShifts();
+    VARVE_RETURN_IF_ERROR(NoteChangesBeforeDrops());
     VARVE_RETURN_IF_ERROR(Report());
     return std::move(plan_);
   }
@@ -88,7 +89,10 @@ class MergePlanner {
     VARVE_ASSIGN_OR_RETURN(Discarded discarded,
                            ApplySelection(sides_, request_.selection, &changes_, &objects_));
     plan_.report.discarded = std::move(discarded.names);
-    for (const auto& [id, object] : objects_) plan_.chosen.insert(id);
+    for (const auto& [id, object] : objects_) {
+      plan_.chosen.insert(id);
+      if (object.kind == "table" && !object.branch.empty()) chosen_tables_.insert(id);
+    }
     const ChangedRelation& listed = changes_.Of(kSnapshotChanges);
     const auto first = std::ranges::find_if(listed.versions, [&](const ChangedVersion& version) {
       return !listed.Text(version.row(), "changes_made").empty();
@@ -99,28 +103,28 @@ class MergePlanner {
     part.first_change = first == listed.versions.end() ? part.head + 1 : first->begin;
     part.is_squashed = request_.squash;
     part.discarded = std::move(discarded.keys);
-    return NoteSquashedDrops();
+    return absl::OkStatus();
   }
 
-  // Those of this merge, and those of earlier ones for which it does not make up.
-  absl::Status NoteSquashedDrops() {
+  // A dropped table comes without its earlier changes in a squash, and if main has dropped it too.
+  // Relatives keep those, also of earlier merges for which this one does not make up.
+  absl::Status NoteChangesBeforeDrops() {
     std::set<int64_t> live;
-    for (const auto& [id, object] : objects_) {
-      if (object.kind != "table" || (!request_.squash && !sides_.published.contains(id))) continue;
+    for (const int64_t id : chosen_tables_) {
       VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> naming, LastNaming(sides_.branch, id));
       if (!naming.has_value() || naming->is_live) {
         live.insert(id);
-      } else if (request_.squash) {
+      } else if (request_.squash || !objects_.contains(id)) {
         VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides_.branch, id));
-        plan_.part.discarded.insert(KeyOfSquashedDrop(key));
+        plan_.part.discarded.insert(KeyOfChangesBeforeDrop(key));
       }
     }
     for (const auto& [id, until] : sides_.published) {
       VARVE_ASSIGN_OR_RETURN(const std::string key, KeyOfObject(sides_.branch, id));
       if (!live.contains(id) &&
-          PublishedUntil(*sides_.ref, KeyOfSquashedDrop(key)) <
+          PublishedUntil(*sides_.ref, KeyOfChangesBeforeDrop(key)) <
               std::min<std::optional<SnapshotId>>(until, PublishedUntil(*sides_.ref, key))) {
-        plan_.part.discarded.insert(KeyOfSquashedDrop(key));
+        plan_.part.discarded.insert(KeyOfChangesBeforeDrop(key));
       }
     }
     return absl::OkStatus();
@@ -384,6 +388,7 @@ class MergePlanner {
   ObjectChanges objects_;
   std::optional<LaterCommits> later_;  // main's
   SnapshotsOfObjects steps_;           // only if they are to be kept
+  std::set<int64_t> chosen_tables_;
   std::set<int64_t> transient_;
   std::set<int64_t> with_lost_partitions_;  // tables with files in a partitioning that main lacks
 };

@@ -166,7 +166,8 @@ class OutcomeCheck {
   absl::Status CheckObject(int64_t id) {
     VARVE_ASSIGN_OR_RETURN(const Outline* const base, BaseOf(id));
     const Outline::Object* const then = base->Find(id);
-    const Outline::Object* const now = source_.Find(id);
+    const Outline::Object* const now =
+        then != nullptr && then->relation == kSchema ? source_.Find(then->name) : source_.Find(id);
     if (then == nullptr && now == nullptr) return absl::OkStatus();
     if ((then != nullptr ? then : now)->relation == kTable) return CheckTable(id, *base);
     if (then != nullptr) meanings_[then->name].first = MeaningOf(then);

@@ -123,8 +123,9 @@ absl::Status NotePublished(int64_t object, SnapshotId first_change, const IdsByU
   const auto found = ids_on_main.find(key);
   const auto twin = found == ids_on_main.end() ? std::nullopt : std::optional(found->second);
   std::optional<SnapshotId> until = PublishedUntil(*sides->ref, key);
-  // A squash has no change from before a table's drop, which matters once main has the table back.
-  const std::optional<SnapshotId> in_full = PublishedUntil(*sides->ref, KeyOfSquashedDrop(key));
+  // A merge may have left out the changes before a drop. They matter once main has the table back.
+  const std::optional<SnapshotId> in_full =
+      PublishedUntil(*sides->ref, KeyOfChangesBeforeDrop(key));
   if (in_full < until) {
     VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then,
                            ReadDefinition(ReadView(sides->branch.state(), *until), object));
@@ -187,7 +188,7 @@ void SkipEmptySnapshots(SnapshotId last, MergeSides* sides, BranchChanges* chang
 
 }  // namespace
 
-std::string KeyOfSquashedDrop(const std::string& table) {
+std::string KeyOfChangesBeforeDrop(const std::string& table) {
   return "before the drop of " + table;
 }
 

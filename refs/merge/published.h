@@ -27,7 +27,7 @@ absl::StatusOr<SnapshotsOfObjects> FindSnapshotsOfObjects(const MergeSides& side
 // `merger` may be null.
 absl::Status RemovePublishedChanges(MergeSides* sides, BranchChanges* changes, RowMerger* merger);
 
-// Among the objects that a merge has left out: what was done to a table before a squashed drop.
-std::string KeyOfSquashedDrop(const std::string& table);
+// Among the objects that a merge has left out: what was done to a table before its drop.
+std::string KeyOfChangesBeforeDrop(const std::string& table);
 
 }  // namespace varve

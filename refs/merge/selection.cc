@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "catalog/name_index.h"
 #include "refs/merge/left_out.h"
+#include "refs/merge/object_definition.h"
 
 namespace varve {
 namespace {
@@ -163,6 +164,26 @@ class Selector {
     return others;
   }
 
+  // An object that was renamed and then rebuilt answers to its old name, but its successor does
+  // not.
+  absl::Status CheckRebuildsAreWhole(const ObjectChanges& objects,
+                                     const std::set<int64_t>& others) const {
+    VARVE_ASSIGN_OR_RETURN(const auto names, NameIndex::Load(sides_.branch));
+    for (const auto& [id, object] : objects) {
+      if (others.contains(id) || !object.branch.contains(Act::kDrop)) continue;
+      VARVE_ASSIGN_OR_RETURN(const std::vector<NamePath> paths, PathsOf(id));
+      VARVE_ASSIGN_OR_RETURN(const ObjectDefinition base, ReadDefinition(sides_.BaseOf(id), id));
+      if (!base.exists() || names->FindByPath(base.space, base.path).has_value()) continue;
+      const std::optional<NamedObject> successor = names->FindByPath(base.space, paths.back());
+      if (!successor.has_value() || !others.contains(successor->id)) continue;
+      return absl::FailedPreconditionError(
+          StrCat(sides_.ref->Label(), " has renamed ", PathText(base.path), " to ", object.name,
+                 " and replaced it there, so only its drop would be merged; choose ", object.name,
+                 " too"));
+    }
+    return absl::OkStatus();
+  }
+
   // An option of an object follows that, unless its key is excluded.
   absl::StatusOr<bool> IsChosen(const ChangedRelation& options, const Row& row) {
     VARVE_ASSIGN_OR_RETURN(std::vector<NamePath> paths, PathsOf(options.OwnerOf(row).value_or(-1)));
@@ -240,6 +261,7 @@ absl::StatusOr<Discarded> ApplySelection(const MergeSides& sides, const MergeSel
     return true;
   });
   VARVE_RETURN_IF_ERROR(selector.CheckAllMatched());
+  VARVE_RETURN_IF_ERROR(selector.CheckRebuildsAreWhole(*objects, others));
   VARVE_RETURN_IF_ERROR(LeaveOut(others, changes));
   Discarded discarded;
   for (const int64_t id : others) {

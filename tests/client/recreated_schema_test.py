@@ -91,6 +91,16 @@ class RecreatedSchemaTest(MergeCase):
             self.assertEqual(self.sums("s"), {"x": 190, "y": 190})
             self.varve("verify", "--files")
 
+    def test_a_relative_brings_the_rest_of_a_rebuild(self):
+        build = "CREATE SCHEMA s; CREATE TABLE s.x AS FROM range({0}); CREATE TABLE s.y AS FROM range({0});"
+        self.diverge("", "DROP SCHEMA s CASCADE;" + build.format(30), build.format(20))
+        self.duck.sql("DETACH b")
+        self.varve("branch", "create", "c", "--from=b")
+        self.varve("merge", "b", "--only=s.x")
+        self.varve("merge", "c")
+        self.assertEqual(self.sums("s"), {"x": 435, "y": 435})
+        self.varve("verify", "--files")
+
     def test_a_rebuild_beside_a_drop_is_a_conflict(self):
         for on_main, on_branch in itertools.permutations(("DROP SCHEMA s", "DROP SCHEMA s; CREATE SCHEMA s")):
             self.diverge(on_main, on_branch, "CREATE SCHEMA s")

@@ -265,6 +265,20 @@ class ReplacementTest(StatesCase):
             self.on("m", on_main)
             self.assertEqual(self.report("branch", "diff", "child")["main.t"]["main"], acts)
 
+    def test_a_table_that_was_renamed_and_rebuilt_is_not_only_dropped(self):
+        self.diverge("", "ALTER TABLE t RENAME TO q; CREATE OR REPLACE TABLE q AS FROM q")
+        self.assert_refused("only its drop would be merged", "--only=t")
+
+    def test_a_dropped_view_that_main_has_written_again_and_renamed(self):
+        write = "CREATE OR REPLACE VIEW v AS SELECT 7;"
+        self.diverge(write + "ALTER VIEW v RENAME TO w", "DROP VIEW v", write)
+        self.assert_refused("branch: drop; main: rename")
+        self.diverge("ALTER VIEW v RENAME TO w", write, write)
+        self.branch("child", "--from=b")
+        self.varve("merge", "b")
+        self.on("b", "DROP VIEW v")
+        self.assertRaisesRegex(CommandError, "branch: drop; main: rename", self.varve, "merge", "child")
+
     def test_lists_of_names_add_up(self):
         self.diverge("", insert("t", 500, 1) + insert("u", 500, 1))
         self.assertEqual(set(self.report("merge", "b", "--only=t", "--only=u")), {"main.t", "main.u"})

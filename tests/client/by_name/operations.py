@@ -74,6 +74,14 @@ def select(branch, flag, name, state=None):
     return source, discarded | ({"marts"} if discards_marts else set())
 
 
+def check_rebuilds_are_whole(branch, discarded, outcome):
+    for token, table in branch.state.dropped.items():
+        base = branch.base.tables.get(token)
+        if (base and token not in discarded | branch.state.tables.keys() and branch.state.token_of(base.name) is None
+                and branch.state.token_of(table.name) in discarded):
+            outcome.conflicts.append(f"the successor of {table.name} is left out")
+
+
 def draw_selection(lake, branch):
     changed = sorted({name for key in branch.base.keys() | branch.state.keys() for name in names_of(branch, key)
                       if branch.base.tables.get(key) != branch.state.tables.get(key)
@@ -132,6 +140,7 @@ def publish(lake, branch, flags, selection, command):
     if "--ff-only" in flags and lake.main.state != branch.base:
         outcome.conflicts.append("no fast-forward")
     doubt_undrops(lake, branch, outcome)
+    check_rebuilds_are_whole(branch, discarded, outcome)
     flags = [*flags, *([f"--{selection[0]}={selection[1]}"] if selection[0] else [])]
     before, snapshot = lake.main.state, lake.head(lake.main)
     output = judge(lake, "merge", outcome, lambda: command("merge", branch.name, *flags, "--format=csv"))
@@ -191,6 +200,7 @@ def update(lake):
     source, discarded = select(branch, *selection)
     outcome = model.merge(branch.base, source, lake.main.state)
     doubt_undrops(lake, branch, outcome)
+    check_rebuilds_are_whole(branch, discarded, outcome)
     flags = [f"--{selection[0]}={selection[1]}"] if selection[0] else []
     is_stacked = any(ref is not branch and dict(ref.commits).keys() & dict(branch.commits).keys()
                      for ref in lake.refs.values())
