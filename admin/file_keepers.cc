@@ -321,7 +321,7 @@ absl::StatusOr<std::optional<HealthCheck>> CheckOwnership(const Catalog& main) {
   return HealthCheck{std::string(kOwnershipCheck), Health::kWatch, std::move(found),
                      ownership.kind == FileOwnership::Kind::kShared
                          ? StrCat("once each lake named here is gone, delete ", kOwnerRecordName,
-                                  "* and run varve adopt")
+                                  " and run varve adopt")
                          : "once no other catalog needs these files: varve adopt"};
 }
 

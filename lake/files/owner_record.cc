@@ -54,10 +54,14 @@ absl::StatusOr<OwnerRecords> ReadRecordFile(DataFolder* folder, const std::strin
   }
 }
 
+bool IsOfLake(const OwnerRecord& record, const std::string& lake) {
+  return lake.empty() || record.lake.empty() || record.lake == lake;
+}
+
 FoundRecords SortOutRecords(const OwnerRecords& records, const std::string& lake) {
   FoundRecords found;
   for (const OwnerRecord& record : records) {
-    if (lake.empty() || record.lake.empty() || record.lake == lake) {
+    if (IsOfLake(record, lake)) {
       found.own = record;
     } else {
       found.others.push_back(record);
@@ -127,8 +131,13 @@ absl::StatusOr<FoundRecords> OwnerRecordFile::Read() const {
   FoundRecords found = SortOutRecords(owners, lake_);
   VARVE_ASSIGN_OR_RETURN(const OwnerRecords copies,
                          ReadRecordFile(folder_.get(), path_ + kCopiesSuffix));
-  for (OwnerRecord& copy : SortOutRecords(copies, lake_).others)
+  for (const OwnerRecord& moved : copies) {
+    if (found.own.has_value() && found.own->id == moved.id) found.own->home = moved.home;
+  }
+  for (OwnerRecord& copy : SortOutRecords(copies, lake_).others) {
+    std::erase_if(found.others, [&](const OwnerRecord& moved) { return moved.id == copy.id; });
     found.others.push_back(std::move(copy));
+  }
   return found;
 }
 
@@ -142,7 +151,17 @@ absl::Status OwnerRecordFile::Write(const Catalog& main, const proto::Lineage& l
   OwnerRecord own = NewRecord(main, lineage, lake_);
   own.adopted = adopts || lineage.inherited_until() != 0;
   VARVE_RETURN_IF_ERROR(EditCopies(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
-    if (found.own.has_value() && found.own->id != own.id) copies->push_back(*found.own);
+    // A person has deleted the record, to say that the other lakes are gone.
+    if (adopts && owners->empty() && !lineage.recorded_data_path().empty()) {
+      std::erase_if(*copies, [&](const OwnerRecord& copy) { return !IsOfLake(copy, lake_); });
+    }
+    if (found.own.has_value() && std::ranges::count(*copies, found.own->id, &OwnerRecord::id) == 0)
+      copies->push_back(*found.own);
+    std::erase_if(*copies, [&](const OwnerRecord& copy) { return copy.id == own.id; });
+    for (OwnerRecord& other : found.others) {
+      const auto moved = std::ranges::find(*copies, other.id, &OwnerRecord::id);
+      if (moved != copies->end()) other.home = moved->home;
+    }
     RemoveRecordsAt(own.home, copies);
   }));
   RemoveRecordsAt(own.home, &found.others);
@@ -154,7 +173,11 @@ absl::Status OwnerRecordFile::Write(const Catalog& main, const proto::Lineage& l
 
 absl::Status OwnerRecordFile::NoteCopy(const Catalog& main, const proto::Lineage& lineage) const {
   return EditCopies(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
-    if (std::ranges::count(*copies, lineage.id(), &OwnerRecord::id) > 0) return;
+    const auto noted = std::ranges::find(*copies, lineage.id(), &OwnerRecord::id);
+    if (noted != copies->end()) {
+      noted->home = LocationOfCatalog(main);
+      return;
+    }
     RemoveRecordsAt(LocationOfCatalog(main), copies);
     copies->push_back(NewRecord(main, lineage, lake_));
   });

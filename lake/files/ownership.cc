@@ -229,8 +229,12 @@ absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const R
   VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
   VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
   const bool has_records = found.own.has_value() || !found.others.empty();
-  if (lineage.awaits_adoption() &&
-      (has_records || (!lineage.is_import() && OpenLakeFolder(view).ok()))) {
+  // A renamed catalog notes its new place, or a new lake in the old one would take it for dropped.
+  const bool is_unnamed = found.own.has_value()
+                              ? found.own->home != LocationOfCatalog(main)
+                              : has_records && lineage.recorded_data_path() == data_path;
+  if (is_unnamed || (lineage.awaits_adoption() &&
+                     (has_records || (!lineage.is_import() && OpenLakeFolder(view).ok())))) {
     file.NoteCopy(main, lineage).IgnoreError();  // a rehearsal may only read there
   }
   if (found.own.has_value()) return found;
@@ -392,7 +396,11 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   Adoption adoption{.was_owner = found.own.has_value() && !has_other_owner &&
                                  !lineage.awaits_adoption() && lineage.fenced_by().empty() &&
                                  !left_behind.has_value()};
-  if (adoption.was_owner) return adoption;
+  if (adoption.was_owner) {
+    if (main->takes_commits())
+      VARVE_RETURN_IF_ERROR(ClaimDataPath(main).status());  // it may have moved
+    return adoption;
+  }
   adoption.former = left_behind.value_or(has_other_owner ? found.own->home : "");
   if (adoption.former == LocationOfCatalog(*main)) adoption.former.clear();
   VARVE_RETURN_IF_ERROR(main->CheckWritable());

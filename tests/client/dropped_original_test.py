@@ -41,15 +41,33 @@ class DroppedOriginalTest(unittest.TestCase):
         except CommandError as error:
             findings = error.output
         self.assertRegex(findings, r"lakes/one\s+and\s+\S+lakes/two")
-        (self.server.data_path() / OWNER_RECORD).unlink()
         self.server.varve("adopt")
         self.assertRaisesRegex(CommandError, "another lake has files", self.attach("lake").sql, DELETE_ORPHANS)
+        (self.server.data_path() / OWNER_RECORD).unlink()
         for copy in "one", "two":
             self.server.varve("sql", "-c", f"DROP DATABASE {copy} WITH (FORCE)")
-        for record in self.server.data_path().glob(f"{OWNER_RECORD}*"):
-            record.unlink()
         self.server.varve("adopt")
         self.assertEqual(self.attach("lake").sql(DELETE_ORPHANS), [(3,)])
+
+    def test_an_adoption_without_a_record_keeps_the_notes_of_its_own_copies(self):
+        self.start("copy")
+        self.server.stop()
+        (self.server.data_path() / OWNER_RECORD).unlink()
+        varve("adopt", f"--catalog={self.server.catalog('lake')}")
+        self.assertIn("lakes/copy", (self.server.data_path() / f"{OWNER_RECORD}.copies").read_text())
+
+    def test_a_renamed_owner_and_a_renamed_copy(self):
+        self.start("copy")
+        self.server.stop()
+        for name in "lake", "copy":
+            self.server.catalog(name).rename(self.server.catalog(f"old_{name}"))
+        self.server.start()
+        notes = self.server.data_path() / f"{OWNER_RECORD}.copies"
+        eventually(lambda: "old_lake" in notes.read_text() and "old_copy" in notes.read_text())
+        new = self.attach("lake")
+        new.sql("CREATE TABLE t AS FROM range(50)")
+        self.assertRaisesRegex(CommandError, "another lake has files", new.sql, DELETE_ORPHANS)
+        self.assertIn("old_lake", (self.server.data_path() / OWNER_RECORD).read_text())
 
     def test_a_fenced_original(self):
         self.start("moved")
