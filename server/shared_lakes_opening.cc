@@ -56,9 +56,12 @@ absl::Status SharedLakes::OpenUsers() {
   options.directory = DirectoryOf(admin::kUsersFolder);
   options.can_commit = [this] { return CanCommit(); };
   absl::StatusOr<Set> opened = SharedCatalogSet::OpenLed(options, this);
-  if (!opened.ok() && !absl::IsUnavailable(opened.status()) && HasDamagedFiles(options.directory) &&
-      SetAside(std::string(admin::kUsersFolder)).ok()) {
-    opened = SharedCatalogSet::OpenLed(options, this);
+  // Only this copy can tell a wrong or outdated store, so a person decides on its rebuild.
+  if (!opened.ok() && !absl::IsUnavailable(opened.status()) && HasDamagedFiles(options.directory)) {
+    return absl::DataLossError(StrCat(
+        options.directory, " is damaged: ", MessageOf(opened.status()), ". If ", options_.store,
+        " is the current store and has its log, move the directory away, and the next start "
+        "rebuilds it"));
   }
   VARVE_ASSIGN_OR_RETURN(users_, std::move(opened));
   list_ = std::make_unique<LakeList>(users_.get());

@@ -77,6 +77,12 @@ absl::StatusOr<absl::Duration> DurationOf(std::string_view flag, const std::stri
 
 absl::StatusOr<ServerOptions> ChosenServerOptions() {
   if (FLAGS_max_connections == 0) return UsageError("--max-connections=0 would admit no client");
+  if (FLAGS_max_message_mb == 0) return UsageError("--max-message-mb=0 would admit no statement");
+  for (const auto& [flag, size] : {std::pair("--max-message-mb", FLAGS_max_message_mb),
+                                   {"--message-memory-mb", FLAGS_message_memory_mb},
+                                   {"--columnar-cache-mb", FLAGS_columnar_cache_mb}}) {
+    if (size > (UINT64_MAX >> 20)) return UsageError(StrCat(flag, "=", size, " is too large"));
+  }
   ServerOptions options{.listen = FLAGS_listen,
                         .max_connections = FLAGS_max_connections,
                         .max_message = FLAGS_max_message_mb << 20,

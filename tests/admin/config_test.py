@@ -52,6 +52,8 @@ class ConfigTest(OperationTest):
                               ("store = 'file:'", "in quotes"),
                               ("listen = '127.0.0.1:1'\nhttp = '127.0.0.1:1'", "cannot both listen"),
                               ("max_connections = 0", "would admit no client"),
+                              ("max_message_mb = 0", "would admit no statement"),
+                              (f"max_message_mb = {2**44}", "is too large"),
                               ("tls_certificate = 'missing'", "no certificate"),
                               ("drain = ", "varve.toml:2: ")):
             with self.subTest(text):

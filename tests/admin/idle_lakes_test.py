@@ -230,13 +230,14 @@ class FaultTest(FleetTest):
             self.assertEqual(server.sql("INSERT INTO t VALUES (2)", lake=lake), [])
             self.assertEqual(len(list(self.folder.glob(f"a/{lake}.aside-*"))), 1)
 
-    def test_a_damaged_copy_of_the_users_is_rebuilt(self):
+    def test_a_damaged_copy_of_the_users_is_rebuilt_once_it_is_moved_away(self):
         server = self.replica("a")
         self.fill(server, "x")
         server.stop()
         os.remove(self.folder / "a/.users/rows/CURRENT")
+        self.assertRaisesRegex(ChildProcessError, "is damaged.*move the directory away", self.replica, "a")
+        (self.folder / "a/.users").rename(self.folder / "damaged")
         self.assertEqual(self.numbers(self.replica("a"), "x"), [1])
-        self.assertEqual(len(list(self.folder.glob("a/.users.aside-*"))), 1)
 
     def test_the_incomplete_logs_of_a_copied_store_are_refused(self):
         server = self.replica("a")
