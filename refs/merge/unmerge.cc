@@ -587,7 +587,7 @@ absl::StatusOr<UnmergeReport> TryUnmerge(Catalog* main, const UnmergeRequest& re
     absl::StatusOr<ReadView> view = main->At(snapshot);
     if (view.ok()) return NamedView::Load(*std::move(view));
     return absl::FailedPreconditionError(StrCat("cannot undo the merge of branch '", request.branch,
-                                                "': ", MessageOf(view.status())));
+                                                "': ", MessageOf(view.status()), ". It needs the merge's last snapshot and the one before the merge"));
   };
   VARVE_ASSIGN_OR_RETURN(NamedView before, load(merge.first - 1));
   VARVE_ASSIGN_OR_RETURN(NamedView merged, load(merge.last));

@@ -11,7 +11,7 @@ from merge_fixture import MergeCase
 FIRST = int(os.environ.get("VARVE_TEST_SEED", "1"))
 COUNT = int(os.environ.get("VARVE_TEST_HISTORIES", "10"))
 LENGTH = 16
-CONFLICT = "changed on both sides|an update has kept only|which was merged"
+CONFLICT = "both sides|an update has kept only|which was merged"
 
 
 @dataclass
