@@ -32,9 +32,10 @@ absl::Status CheckHoldsNothing(const sql::Database& database, std::string_view n
     }
     for (const auto& [pin_name, pin] : *state->pins) {
       if (IsExpired(pin, absl::Now())) continue;
-      return sql::MakeError(protocol_state::kObjectInUse,
-                            StrCat("database \"", name, "\" has the pin '", pin_name, "'"),
-                            "Remove its pins first.");
+      return sql::MakeError(
+          protocol_state::kObjectInUse,
+          StrCat("database \"", name, "\" has the pin '", pin_name, "' in schema ", lake->schema),
+          "Remove its pins first.");
     }
   }
   return absl::OkStatus();

@@ -52,7 +52,7 @@ absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
     if (!FileNameOf(path).starts_with(kOwnerRecordName)) continue;
     std::string folder = path.substr(0, path.size() - FileNameOf(path).size());
     if (folder.size() <= data_path.size() + 1 || std::ranges::count(nested, folder) > 0) continue;
-    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view);
+    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view, lineage);
     if (!found.ok() || NamesAnother(*found, lineage)) nested.push_back(std::move(folder));
   }
   return nested;
@@ -71,7 +71,7 @@ absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& cata
   }
   for (const std::string& folder : above) {
     // The server's rights may end at the data path.
-    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view);
+    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view, lineage);
     if (absl::IsUnavailable(found.status())) {
       if (lineage.recorded_data_path() == data_path) return found.status();
       break;
@@ -87,13 +87,12 @@ absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view
   const absl::StatusOr<std::unique_ptr<DataFolder>> folder = OpenLakeFolder(view);
   const absl::StatusOr<std::vector<std::string>> stored =
       folder.ok() ? (*folder)->List() : folder.status();
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
   if (absl::IsUnavailable(stored.status())) {
-    VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
     return lineage.recorded_data_path() == data_path ? stored.status() : absl::OkStatus();
   }
-  const std::string home = LocationOfCatalog(catalog.main() != nullptr ? *catalog.main() : catalog);
-  const FoundRecords found = ReadOwnerRecords(data_path, view).value_or(FoundRecords());
-  if (std::ranges::any_of(found.others, [&](const auto& other) { return other.home != home; })) {
+  const FoundRecords found = ReadOwnerRecords(data_path, view, lineage).value_or(FoundRecords());
+  if (!found.others.empty()) {
     return RefuseOrphanSearch(data_path);
   }
   VARVE_ASSIGN_OR_RETURN(const auto enclosing, FindEnclosingLake(catalog, view));

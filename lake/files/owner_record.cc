@@ -15,6 +15,7 @@
 #include "catalog/commit_view.h"
 #include "catalog/upkeep/file_paths.h"
 #include "objects/object_store.h"
+#include "store/store_format.h"
 
 namespace varve {
 
@@ -25,11 +26,13 @@ namespace {
 constexpr uint64_t kLongestOwnerRecord = 64 << 10;
 constexpr const char* kCopiesSuffix = ".copies";
 constexpr size_t kMostNotedCopies = 50;  // any one keeps other lakes off
+constexpr int kMostPredecessors = 5;
 
 using OwnerRecords = std::vector<OwnerRecord>;
 
-// The UUID of the first schema, which every kind of copy keeps; empty if that has expired.
-absl::StatusOr<std::string> IdentityOfLake(const ReadView& view) {
+// The UUID of the first schema, which every kind of copy keeps; empty if that has expired. Clones
+// of one lake share it, so each adds its catalog's, which an import of it would not keep.
+absl::StatusOr<std::string> IdentityOfLake(const ReadView& view, const proto::Lineage& lineage) {
   std::string identity;
   VARVE_RETURN_IF_ERROR(CommitView(view.state())
                             .ForEachRow(CommitView::Side::kBefore, kSchema, {0}, VersionSet::kBoth,
@@ -39,7 +42,10 @@ absl::StatusOr<std::string> IdentityOfLake(const ReadView& view) {
                                             identity = ToText(TypeKind::kUuid, uuid);
                                           return absl::OkStatus();
                                         }));
-  return identity;
+  if (identity.empty() || lineage.inherited_until() != 0) return identity;
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  VARVE_ASSIGN_OR_RETURN(const auto catalog, view.state()->GetDefault(kUuidKey));
+  return directories.is_clone() ? StrCat(identity, "/", catalog.value_or("")) : identity;
 }
 
 absl::StatusOr<OwnerRecords> ReadRecordFile(DataFolder* folder, const std::string& path) {
@@ -55,7 +61,7 @@ absl::StatusOr<OwnerRecords> ReadRecordFile(DataFolder* folder, const std::strin
 }
 
 bool IsOfLake(const OwnerRecord& record, const std::string& lake) {
-  return lake.empty() || record.lake.empty() || record.lake == lake;
+  return lake.starts_with(record.lake) || record.lake.starts_with(lake);
 }
 
 FoundRecords SortOutRecords(const OwnerRecords& records, const std::string& lake) {
@@ -70,15 +76,11 @@ FoundRecords SortOutRecords(const OwnerRecords& records, const std::string& lake
   return found;
 }
 
-// Those of catalogs that were dropped, or replaced, where this one is now.
-void RemoveRecordsAt(const std::string& home, OwnerRecords* records) {
-  // The log of a metadata schema has its catalog's UUID in its name.
-  static const std::regex of_schema("(/schemas/[^/]+)-[-0-9a-f]{36}$");
-  const auto place = [](const std::string& one) {
-    return std::regex_replace(one, of_schema, "$1");
-  };
-  std::erase_if(*records,
-                [&](const OwnerRecord& other) { return place(other.home) == place(home); });
+// Keeps the newest `kept` records of the catalogs that were where this one is now.
+void RemoveRecordsAt(const Catalog& main, int kept, OwnerRecords* records) {
+  const auto is_here = [&](const OwnerRecord& record) { return IsAtHomeOf(record, main); };
+  for (auto count = std::ranges::count_if(*records, is_here); count > kept; --count)
+    records->erase(std::ranges::find_if(*records, is_here));
 }
 
 std::string TextOfRecords(const OwnerRecords& records) {
@@ -118,10 +120,19 @@ std::string LocationOfCatalog(const Catalog& main) {
   return url.empty() ? std::filesystem::absolute(main.path(), error).string() : url;
 }
 
-absl::StatusOr<OwnerRecordFile> OwnerRecordFile::In(std::string_view folder, const ReadView& view) {
+bool IsAtHomeOf(const OwnerRecord& record, const Catalog& catalog) {
+  // The log of a metadata schema has its catalog's UUID in its name.
+  static const std::regex of_schema("(/schemas/[^/]+)-[-0-9a-f]{36}$");
+  const std::string home = LocationOfCatalog(catalog.main() != nullptr ? *catalog.main() : catalog);
+  return std::regex_replace(record.home, of_schema, "$1") ==
+         std::regex_replace(home, of_schema, "$1");
+}
+
+absl::StatusOr<OwnerRecordFile> OwnerRecordFile::In(std::string_view folder, const ReadView& view,
+                                                    const proto::Lineage& lineage) {
   OwnerRecordFile file;
   VARVE_ASSIGN_OR_RETURN(file.folder_, DataFolder::Open(folder, OpenObjectStore));
-  VARVE_ASSIGN_OR_RETURN(file.lake_, IdentityOfLake(view));
+  VARVE_ASSIGN_OR_RETURN(file.lake_, IdentityOfLake(view, lineage));
   file.path_ = StrCat(folder, folder.ends_with('/') ? "" : "/", kOwnerRecordName);
   return file;
 }
@@ -131,13 +142,8 @@ absl::StatusOr<FoundRecords> OwnerRecordFile::Read() const {
   FoundRecords found = SortOutRecords(owners, lake_);
   VARVE_ASSIGN_OR_RETURN(const OwnerRecords copies,
                          ReadRecordFile(folder_.get(), path_ + kCopiesSuffix));
-  for (const OwnerRecord& moved : copies) {
-    if (found.own.has_value() && found.own->id == moved.id) found.own->home = moved.home;
-  }
-  for (OwnerRecord& copy : SortOutRecords(copies, lake_).others) {
-    std::erase_if(found.others, [&](const OwnerRecord& moved) { return moved.id == copy.id; });
+  for (OwnerRecord& copy : SortOutRecords(copies, lake_).others)
     found.others.push_back(std::move(copy));
-  }
   return found;
 }
 
@@ -150,21 +156,19 @@ absl::Status OwnerRecordFile::Write(const Catalog& main, const proto::Lineage& l
   if (!adopts && found.own.has_value()) return absl::AlreadyExistsError("the lake has an owner");
   OwnerRecord own = NewRecord(main, lineage, lake_);
   own.adopted = adopts || lineage.inherited_until() != 0;
-  VARVE_RETURN_IF_ERROR(EditCopies(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
+  const auto note_adoption = [&](OwnerRecords* copies) {
     // A person has deleted the record, to say that the other lakes are gone.
-    if (adopts && owners->empty() && !lineage.recorded_data_path().empty()) {
+    if (owners->empty() && !lineage.recorded_data_path().empty()) {
       std::erase_if(*copies, [&](const OwnerRecord& copy) { return !IsOfLake(copy, lake_); });
     }
     if (found.own.has_value() && std::ranges::count(*copies, found.own->id, &OwnerRecord::id) == 0)
       copies->push_back(*found.own);
     std::erase_if(*copies, [&](const OwnerRecord& copy) { return copy.id == own.id; });
-    for (OwnerRecord& other : found.others) {
-      const auto moved = std::ranges::find(*copies, other.id, &OwnerRecord::id);
-      if (moved != copies->end()) other.home = moved->home;
-    }
-    RemoveRecordsAt(own.home, copies);
-  }));
-  RemoveRecordsAt(own.home, &found.others);
+    RemoveRecordsAt(main, /*kept=*/0, copies);
+  };
+  if (adopts)
+    VARVE_RETURN_IF_ERROR(EditCopies(folder_.get(), path_ + kCopiesSuffix, note_adoption));
+  RemoveRecordsAt(main, adopts ? 0 : kMostPredecessors, &found.others);
   found.others.push_back(std::move(own));
   const std::string text = TextOfRecords(found.others);
   return adopts || !owners->empty() ? folder_->Put(path_, text)
@@ -173,18 +177,15 @@ absl::Status OwnerRecordFile::Write(const Catalog& main, const proto::Lineage& l
 
 absl::Status OwnerRecordFile::NoteCopy(const Catalog& main, const proto::Lineage& lineage) const {
   return EditCopies(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
-    const auto noted = std::ranges::find(*copies, lineage.id(), &OwnerRecord::id);
-    if (noted != copies->end()) {
-      noted->home = LocationOfCatalog(main);
-      return;
-    }
-    RemoveRecordsAt(LocationOfCatalog(main), copies);
+    if (std::ranges::count(*copies, lineage.id(), &OwnerRecord::id) > 0) return;
+    RemoveRecordsAt(main, kMostPredecessors, copies);
     copies->push_back(NewRecord(main, lineage, lake_));
   });
 }
 
-absl::StatusOr<FoundRecords> ReadOwnerRecords(std::string_view folder, const ReadView& view) {
-  VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(folder, view));
+absl::StatusOr<FoundRecords> ReadOwnerRecords(std::string_view folder, const ReadView& view,
+                                              const proto::Lineage& lineage) {
+  VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(folder, view, lineage));
   return file.Read();
 }
 

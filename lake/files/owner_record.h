@@ -1,13 +1,15 @@
 // The file `_varve_owner` of a data path, which names one catalog for each lake that lies there.
 // It is a JSON array of records:
 //
-//   {"id": of its lineage, "lake": the UUID of its first schema,
+//   {"id": of its lineage, "lake": the UUID of its first schema, and for a clone "/" and its own,
 //    "home": its path or URL, for people, "time": microseconds since 1970,
 //    "adopted": whether it has taken the lake from another}
 //
 // `_varve_owner.copies` has the same form, and names the lakes' other catalogs: copies and former
-// owners. They still need their files when the owner has been dropped, and a new lake has taken its
-// place. Copies never write the first file, so they undo no adoption.
+// owners. Copies never write the first file, so they undo no adoption.
+//
+// A record stays when a new catalog takes its home, because the old one may only have moved, or
+// have a backup. An adoption by the new one removes it.
 //
 // Thread-safety: one thread. Ownership: keeps its connections.
 #pragma once
@@ -41,6 +43,9 @@ absl::StatusOr<std::string> DataPathOfView(const ReadView& view);
 // The `home` that a record gives this catalog.
 std::string LocationOfCatalog(const Catalog& main);
 
+// Whether the record names the place where `catalog`, or its main, is.
+bool IsAtHomeOf(const OwnerRecord& record, const Catalog& catalog);
+
 // What a catalog finds in the file.
 struct FoundRecords {
   std::optional<OwnerRecord> own;   // of its lake
@@ -50,7 +55,8 @@ struct FoundRecords {
 class OwnerRecordFile {
  public:
   // The file in `folder`, for the lake that `view` shows. Sends no request.
-  static absl::StatusOr<OwnerRecordFile> In(std::string_view folder, const ReadView& view);
+  static absl::StatusOr<OwnerRecordFile> In(std::string_view folder, const ReadView& view,
+                                            const proto::Lineage& lineage);
 
   // DataLoss: it is not one that this release understands.
   absl::StatusOr<FoundRecords> Read() const;
@@ -67,6 +73,7 @@ class OwnerRecordFile {
   std::string lake_;
 };
 
-absl::StatusOr<FoundRecords> ReadOwnerRecords(std::string_view folder, const ReadView& view);
+absl::StatusOr<FoundRecords> ReadOwnerRecords(std::string_view folder, const ReadView& view,
+                                              const proto::Lineage& lineage);
 
 }  // namespace varve

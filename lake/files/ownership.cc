@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -100,7 +101,7 @@ bool IsMissingFolder(const std::string& folder) {
 std::optional<std::string> FindOwnerLeftBehind(const ReadView& view,
                                                const proto::Lineage& lineage) {
   for (const std::string& folder : lineage.former_data_paths()) {
-    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view);
+    const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view, lineage);
     if (found.ok()) {
       if (found->own.has_value() && found->own->id != lineage.id()) return found->own->home;
     } else if (!lineage.recorded_data_path().empty() && !IsMissingFolder(folder) &&
@@ -122,7 +123,7 @@ absl::Status TakeFormerDataPaths(const Catalog& main, const ReadView& view, bool
       std::error_code ignored;  // writing the record reports it
       std::filesystem::create_directory(folder, ignored);
     }
-    const absl::StatusOr<OwnerRecordFile> file = OwnerRecordFile::In(folder, view);
+    const absl::StatusOr<OwnerRecordFile> file = OwnerRecordFile::In(folder, view, *lineage);
     const absl::Status written =
         file.ok() ? file->Write(main, *lineage, /*adopts=*/true) : file.status();
     if (written.ok()) {
@@ -145,6 +146,11 @@ absl::StatusOr<bool> IsRolledBack(const Catalog& catalog, const std::string& dat
   if (recorded <= lineage.recorded_csn()) return false;
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage latest, ReadLineage(catalog));
   return recorded > latest.recorded_csn();
+}
+
+size_t CountPredecessors(const Catalog& catalog, const FoundRecords& found) {
+  return std::ranges::count_if(
+      found.others, [&](const OwnerRecord& other) { return IsAtHomeOf(other, catalog); });
 }
 
 absl::StatusOr<FileOwnership> DecideOwnership(const Catalog& catalog, const ReadView& view,
@@ -188,10 +194,10 @@ absl::StatusOr<FileOwnership> DecideOwnership(const Catalog& catalog, const Read
                                           }},
                  .binds_clients = true};
   } else if (!found.others.empty()) {
-    ownership = {.kind = kShared};
-    for (const OwnerRecord& lake : found.others) {
-      StrAppend(&ownership.owner, ownership.owner.empty() ? "" : " and ", lake.home);
-    }
+    std::set<std::string> homes;
+    for (const OwnerRecord& lake : found.others) homes.insert(lake.home);
+    const bool is_successor = CountPredecessors(catalog, found) == found.others.size();
+    ownership = {.kind = is_successor ? kSuccessor : kShared, .owner = StrJoin(homes, " and ")};
   }
   return ownership;
 }
@@ -209,9 +215,10 @@ absl::Status AmendLineage(Catalog* main, const proto::Lineage& read,
   return main->Commit({.prepare = amend, .leads_group = true});
 }
 
-absl::StatusOr<FoundRecords> ReadRecordsOfDataPath(const ReadView& view) {
+absl::StatusOr<FoundRecords> ReadRecordsOfDataPath(const ReadView& view,
+                                                   const proto::Lineage& lineage) {
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
-  return ReadOwnerRecords(data_path, view);
+  return ReadOwnerRecords(data_path, view, lineage);
 }
 
 struct FirstClaim : CommitListener {
@@ -226,15 +233,11 @@ struct ProgressSeen : LastingListener {
 absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const ReadView& view,
                                                     const proto::Lineage& lineage) {
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
-  VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
+  VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view, lineage));
   VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
   const bool has_records = found.own.has_value() || !found.others.empty();
-  // A renamed catalog notes its new place, or a new lake in the old one would take it for dropped.
-  const bool is_unnamed = found.own.has_value()
-                              ? found.own->home != LocationOfCatalog(main)
-                              : has_records && lineage.recorded_data_path() == data_path;
-  if (is_unnamed || (lineage.awaits_adoption() &&
-                     (has_records || (!lineage.is_import() && OpenLakeFolder(view).ok())))) {
+  if (lineage.awaits_adoption() &&
+      (has_records || (!lineage.is_import() && OpenLakeFolder(view).ok()))) {
     file.NoteCopy(main, lineage).IgnoreError();  // a rehearsal may only read there
   }
   if (found.own.has_value()) return found;
@@ -254,6 +257,9 @@ std::string FileOwnership::Explanation() const {
     case Kind::kOwner:
     case Kind::kUnclaimed: break;
     case Kind::kShared: return StrCat("the data path is shared with another lake, ", owner);
+    case Kind::kSuccessor:
+      return "an earlier lake in this catalog's place, since dropped or renamed, has used the data "
+             "path";
     case Kind::kUnknown:
       return "the owner record in the data path is gone, malformed or out of reach";
     case Kind::kImport: return "this catalog was imported, and has not adopted the lake's files";
@@ -268,13 +274,13 @@ std::string FileOwnership::Explanation() const {
 
 absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
-  VARVE_ASSIGN_OR_RETURN(const FoundRecords found, ReadRecordsOfDataPath(view));
+  VARVE_ASSIGN_OR_RETURN(const FoundRecords found, ReadRecordsOfDataPath(view, lineage));
   return DecideOwnership(catalog, view, lineage, found);
 }
 
 absl::StatusOr<FileOwnership> ReadOwnershipIfSeen(const Catalog& catalog, const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
-  const absl::StatusOr<FoundRecords> found = ReadRecordsOfDataPath(view);
+  const absl::StatusOr<FoundRecords> found = ReadRecordsOfDataPath(view, lineage);
   if (absl::IsDataLoss(found.status())) return FencedBy(FileOwnership::Kind::kUnknown, "");
   return DecideOwnership(catalog, view, lineage, found.value_or(FoundRecords()));
 }
@@ -335,7 +341,7 @@ absl::Status RecordProgress(Catalog* main) {
   VARVE_ASSIGN_OR_RETURN(std::vector<std::string> folders, ReadFormerDataPaths(*view.state()));
   VARVE_ASSIGN_OR_RETURN(folders.emplace_back(), DataPathOfView(view));
   std::erase_if(folders, [&](const std::string& folder) {
-    const FoundRecords found = ReadOwnerRecords(folder, view).value_or(FoundRecords());
+    const FoundRecords found = ReadOwnerRecords(folder, view, lineage).value_or(FoundRecords());
     return !found.own.has_value() || found.own->id != lineage.id();
   });
   if (folders.empty()) return absl::OkStatus();
@@ -384,7 +390,7 @@ absl::Status CarryOwnership(const Catalog& main, const std::string& to, RowTrans
 absl::StatusOr<Adoption> Adopt(Catalog* main) {
   VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, SaveLineage(main));
   const ReadView view = LatestView(*main);
-  const absl::StatusOr<FoundRecords> read = ReadRecordsOfDataPath(view);
+  const absl::StatusOr<FoundRecords> read = ReadRecordsOfDataPath(view, lineage);
   const FoundRecords found = read.value_or(FoundRecords());
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
   if (found.own.has_value()) {
@@ -395,19 +401,16 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   const std::optional<std::string> left_behind = FindOwnerLeftBehind(view, lineage);
   Adoption adoption{.was_owner = found.own.has_value() && !has_other_owner &&
                                  !lineage.awaits_adoption() && lineage.fenced_by().empty() &&
-                                 !left_behind.has_value()};
-  if (adoption.was_owner) {
-    if (main->takes_commits())
-      VARVE_RETURN_IF_ERROR(ClaimDataPath(main).status());  // it may have moved
-    return adoption;
-  }
+                                 !left_behind.has_value() && CountPredecessors(*main, found) == 0};
+  if (adoption.was_owner) return adoption;
   adoption.former = left_behind.value_or(has_other_owner ? found.own->home : "");
   if (adoption.former == LocationOfCatalog(*main)) adoption.former.clear();
   VARVE_RETURN_IF_ERROR(main->CheckWritable());
   adoption.unreachable = OpenLakeFolder(view).status();
   if (absl::IsUnavailable(adoption.unreachable)) return adoption.unreachable;
   if (adoption.unreachable.ok()) {
-    VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view));
+    VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file,
+                           OwnerRecordFile::In(data_path, view, lineage));
     VARVE_RETURN_IF_ERROR(file.Write(*main, lineage, /*adopts=*/true));
     lineage.set_recorded_data_path(data_path);
   } else if (has_other_owner) {

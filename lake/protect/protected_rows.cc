@@ -134,9 +134,11 @@ absl::StatusOr<FileOwnership> ProtectedRows::FindOwnership() const {
   const std::lock_guard<std::mutex> lock(holders_mutex_);
   if (ownership_.has_value() && ownership_->binds_clients) return *ownership_;
   VARVE_ASSIGN_OR_RETURN(FileOwnership now, ReadOwnershipIfSeen(catalog_, rows_.base()));
-  if (ownership_.has_value() && now.binds_clients) {
+  if (ownership_.has_value() &&
+      (now.binds_clients || now.hides_orphans() != ownership_->hides_orphans())) {
     return absl::FailedPreconditionError(
-        StrCat("this transaction may no longer delete files, because ", now.Explanation()));
+        StrCat("this transaction may no longer delete files, because ",
+               now.hides_orphans() ? now.Explanation() : "the owner record has changed"));
   }
   ownership_ = now;
   return now;
@@ -194,7 +196,7 @@ absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
       main == nullptr ? FindHolders()->files : varve::FindHolders(*main, *of_main, absl::Now());
   VARVE_ASSIGN_OR_RETURN(const FileHolder* const of_forgotten,
                          HolderOfForgottenFiles(*of_main, holders_of_main));
-  const bool keeps_all = of_forgotten != nullptr || ownership.binds_clients;
+  const bool keeps_all = of_forgotten != nullptr || ownership.hides_orphans();
   const std::vector<ScheduledPath> of_folder = {{.is_relative = true}};
   if ((keeps_all || !former.empty()) && relation != kDeleteFile) return of_folder;
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths,
@@ -204,7 +206,7 @@ absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
   if (relation != kDeleteFile && !paths.empty()) return of_folder;
   if (keeps_all) {
     const std::string reason =
-        ownership.binds_clients
+        ownership.hides_orphans()
             ? StrCat(ownership.Explanation(), " (see 'varve adopt')")
             : StrCat(of_forgotten->description, " needs files that the lake has forgotten");
     VARVE_ASSIGN_OR_RETURN(const auto stored, AllStoredPaths(rows_.base(), reason));
@@ -249,7 +251,7 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
     VARVE_RETURN_IF_ERROR(CheckKnowsDataPath());
     VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
     // Else keeper rows name every stored file.
-    if (!ownership.binds_clients) {
+    if (!ownership.hides_orphans()) {
       VARVE_RETURN_IF_ERROR(CheckIsAloneInDataPath(catalog_, rows_.base()));
     }
   }

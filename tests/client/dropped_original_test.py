@@ -56,18 +56,28 @@ class DroppedOriginalTest(unittest.TestCase):
         varve("adopt", f"--catalog={self.server.catalog('lake')}")
         self.assertIn("lakes/copy", (self.server.data_path() / f"{OWNER_RECORD}.copies").read_text())
 
-    def test_a_renamed_owner_and_a_renamed_copy(self):
-        self.start("copy")
+    def test_an_owner_that_was_moved_away_until_the_successor_adopts(self):
+        self.start()
         self.server.stop()
-        for name in "lake", "copy":
-            self.server.catalog(name).rename(self.server.catalog(f"old_{name}"))
+        away = self.server.catalog("lake").rename(self.server.folder / "away")
         self.server.start()
-        notes = self.server.data_path() / f"{OWNER_RECORD}.copies"
-        eventually(lambda: "old_lake" in notes.read_text() and "old_copy" in notes.read_text())
         new = self.attach("lake")
-        new.sql("CREATE TABLE t AS FROM range(50)")
-        self.assertRaisesRegex(CommandError, "another lake has files", new.sql, DELETE_ORPHANS)
-        self.assertIn("old_lake", (self.server.data_path() / OWNER_RECORD).read_text())
+        self.assertEqual(new.sql(f"CREATE TABLE t AS FROM range(50); CHECKPOINT; {DELETE_ORPHANS}"), [(0,)])
+        varve("verify", "--files", f"--catalog={away}")
+        self.server.varve("adopt")
+        self.assertEqual(new.sql(DELETE_ORPHANS), [(1,)])
+
+    def test_two_clones_in_one_data_path(self):
+        self.start()
+        shells = []
+        for name in "one", "two":
+            self.server.varve("clone", self.server.catalog(name), f"--data-path={self.server.data_path('trial')}/")
+            shells.append(self.server.new_shell())
+            shells[-1].sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(name)}' AS lake;"
+                           "INSERT INTO lake.t FROM range(100)")
+        self.server.varve("adopt", lake="two")
+        for shell in shells:
+            self.assertRaisesRegex(CommandError, "another lake has files", shell.sql, DELETE_ORPHANS)
 
     def test_a_fenced_original(self):
         self.start("moved")
@@ -100,6 +110,8 @@ class DroppedOriginalTest(unittest.TestCase):
         server = self.enterContext(Server("--maintain", f"--store=file:{store}"))
         for orphans in 0, 1:
             duck = server.attach("lake", "METADATA_SCHEMA 's'")
-            self.assertEqual(duck.sql(f"CREATE TABLE t AS FROM range(50); {DELETE_ORPHANS}"), [(orphans,)])
+            self.assertEqual(duck.sql(f"CREATE TABLE t AS FROM range(50); {DELETE_ORPHANS}"), [(0,)])
+            server.varve("sql", "-c", "CALL varve.adopt(metadata_schema => 's')")
+            self.assertEqual(duck.sql(DELETE_ORPHANS), [(orphans,)])
             duck.close()
             server.varve("sql", "-c", "DROP SCHEMA s CASCADE")
