@@ -31,8 +31,8 @@ constexpr int kMostPredecessors = 5;
 using OwnerRecords = std::vector<OwnerRecord>;
 
 // The UUID of the first schema, which every kind of copy keeps; empty if that has expired. Clones
-// of one lake share it, so each adds its catalog's, which an import of it would not keep.
-absl::StatusOr<std::string> IdentityOfLake(const ReadView& view, const proto::Lineage& lineage) {
+// of one lake share it, so each adds its catalog's.
+absl::StatusOr<std::string> IdentityOfLake(const ReadView& view) {
   std::string identity;
   VARVE_RETURN_IF_ERROR(CommitView(view.state())
                             .ForEachRow(CommitView::Side::kBefore, kSchema, {0}, VersionSet::kBoth,
@@ -42,7 +42,7 @@ absl::StatusOr<std::string> IdentityOfLake(const ReadView& view, const proto::Li
                                             identity = ToText(TypeKind::kUuid, uuid);
                                           return absl::OkStatus();
                                         }));
-  if (identity.empty() || lineage.inherited_until() != 0) return identity;
+  if (identity.empty()) return identity;
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
   VARVE_ASSIGN_OR_RETURN(const auto catalog, view.state()->GetDefault(kUuidKey));
   return directories.is_clone() ? StrCat(identity, "/", catalog.value_or("")) : identity;
@@ -60,18 +60,23 @@ absl::StatusOr<OwnerRecords> ReadRecordFile(DataFolder* folder, const std::strin
   }
 }
 
-bool IsOfLake(const OwnerRecord& record, const std::string& lake) {
-  return lake.starts_with(record.lake) || record.lake.starts_with(lake);
+// How surely the record is that of the catalog's lake; 0: it is not. An identity may have expired,
+// and an imported clone has lost the second part of its own.
+int RankOfMatch(const OwnerRecord& record, const std::string& lake, const proto::Lineage& lineage) {
+  const std::string known = lineage.inherited_until() == 0 ? lake : lake.substr(0, lake.find('/'));
+  if (!record.lake.starts_with(known) && !known.starts_with(record.lake)) return 0;
+  return record.id == lineage.id() ? 3 : record.lake == lake ? 2 : 1;
 }
 
-FoundRecords SortOutRecords(const OwnerRecords& records, const std::string& lake) {
-  FoundRecords found;
-  for (const OwnerRecord& record : records) {
-    if (IsOfLake(record, lake)) {
-      found.own = record;
-    } else {
-      found.others.push_back(record);
-    }
+// At most one is the lake's own.
+FoundRecords SortOutRecords(OwnerRecords owners, const std::string& lake,
+                            const proto::Lineage& lineage) {
+  const auto rank = [&](const OwnerRecord& record) { return RankOfMatch(record, lake, lineage); };
+  FoundRecords found{.others = std::move(owners)};
+  const auto best = std::ranges::max_element(found.others, {}, rank);
+  if (best != found.others.end() && rank(*best) > 0) {
+    found.own = *best;
+    found.others.erase(best);
   }
   return found;
 }
@@ -132,54 +137,61 @@ absl::StatusOr<OwnerRecordFile> OwnerRecordFile::In(std::string_view folder, con
                                                     const proto::Lineage& lineage) {
   OwnerRecordFile file;
   VARVE_ASSIGN_OR_RETURN(file.folder_, DataFolder::Open(folder, OpenObjectStore));
-  VARVE_ASSIGN_OR_RETURN(file.lake_, IdentityOfLake(view, lineage));
+  VARVE_ASSIGN_OR_RETURN(file.lake_, IdentityOfLake(view));
+  file.lineage_ = lineage;
   file.path_ = StrCat(folder, folder.ends_with('/') ? "" : "/", kOwnerRecordName);
   return file;
 }
 
 absl::StatusOr<FoundRecords> OwnerRecordFile::Read() const {
   VARVE_ASSIGN_OR_RETURN(const OwnerRecords owners, ReadRecordFile(folder_.get(), path_));
-  FoundRecords found = SortOutRecords(owners, lake_);
+  FoundRecords found = SortOutRecords(owners, lake_, lineage_);
   VARVE_ASSIGN_OR_RETURN(const OwnerRecords copies,
                          ReadRecordFile(folder_.get(), path_ + kCopiesSuffix));
-  for (OwnerRecord& copy : SortOutRecords(copies, lake_).others)
-    found.others.push_back(std::move(copy));
+  const std::string& lake = found.own.has_value() ? found.own->lake : lake_;
+  for (const OwnerRecord& copy : copies) {
+    if (copy.lake != lake && copy.id != lineage_.id()) found.others.push_back(copy);
+  }
   return found;
 }
 
-absl::Status OwnerRecordFile::Write(const Catalog& main, const proto::Lineage& lineage,
-                                    bool adopts) const {
+absl::Status OwnerRecordFile::Write(const Catalog& main, bool adopts) const {
   absl::StatusOr<OwnerRecords> owners = ReadRecordFile(folder_.get(), path_);
   if (adopts && absl::IsDataLoss(owners.status())) owners = OwnerRecords();
   VARVE_RETURN_IF_ERROR(owners.status());
-  FoundRecords found = SortOutRecords(*owners, lake_);
+  FoundRecords found = SortOutRecords(*owners, lake_, lineage_);
   if (!adopts && found.own.has_value()) return absl::AlreadyExistsError("the lake has an owner");
-  OwnerRecord own = NewRecord(main, lineage, lake_);
-  own.adopted = adopts || lineage.inherited_until() != 0;
+  OwnerRecord own =
+      NewRecord(main, lineage_, lake_.empty() && found.own.has_value() ? found.own->lake : lake_);
+  // The adoption of a copy says nothing of the lakes that were in its place before.
+  const int kept = adopts && !lineage_.awaits_adoption() ? 0 : kMostPredecessors;
+  own.adopted = adopts || lineage_.inherited_until() != 0;
   const auto note_adoption = [&](OwnerRecords* copies) {
     // A person has deleted the record, to say that the other lakes are gone.
-    if (owners->empty() && !lineage.recorded_data_path().empty()) {
-      std::erase_if(*copies, [&](const OwnerRecord& copy) { return !IsOfLake(copy, lake_); });
+    if (owners->empty() && !lineage_.recorded_data_path().empty()) {
+      std::erase_if(*copies, [&](const OwnerRecord& copy) { return copy.lake != own.lake; });
     }
     if (found.own.has_value() && std::ranges::count(*copies, found.own->id, &OwnerRecord::id) == 0)
       copies->push_back(*found.own);
     std::erase_if(*copies, [&](const OwnerRecord& copy) { return copy.id == own.id; });
-    RemoveRecordsAt(main, /*kept=*/0, copies);
+    RemoveRecordsAt(main, kept, copies);
   };
   if (adopts)
     VARVE_RETURN_IF_ERROR(EditCopies(folder_.get(), path_ + kCopiesSuffix, note_adoption));
-  RemoveRecordsAt(main, adopts ? 0 : kMostPredecessors, &found.others);
+  RemoveRecordsAt(main, kept, &found.others);
   found.others.push_back(std::move(own));
   const std::string text = TextOfRecords(found.others);
   return adopts || !owners->empty() ? folder_->Put(path_, text)
                                     : folder_->Create(path_, text, /*model=*/"");
 }
 
-absl::Status OwnerRecordFile::NoteCopy(const Catalog& main, const proto::Lineage& lineage) const {
+absl::Status OwnerRecordFile::NoteCopy(const Catalog& main) const {
+  VARVE_ASSIGN_OR_RETURN(const OwnerRecords owners, ReadRecordFile(folder_.get(), path_));
+  const std::optional<OwnerRecord> owner = SortOutRecords(owners, lake_, lineage_).own;
   return EditCopies(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
-    if (std::ranges::count(*copies, lineage.id(), &OwnerRecord::id) > 0) return;
+    if (std::ranges::count(*copies, lineage_.id(), &OwnerRecord::id) > 0) return;
     RemoveRecordsAt(main, kMostPredecessors, copies);
-    copies->push_back(NewRecord(main, lineage, lake_));
+    copies->push_back(NewRecord(main, lineage_, owner.has_value() ? owner->lake : lake_));
   });
 }
 

@@ -61,9 +61,9 @@ class OwnerRecordFile {
   // DataLoss: it is not one that this release understands.
   absl::StatusOr<FoundRecords> Read() const;
   // Keeps the records of other lakes. AlreadyExists: another catalog has been the first to claim.
-  absl::Status Write(const Catalog& main, const proto::Lineage& lineage, bool adopts) const;
+  absl::Status Write(const Catalog& main, bool adopts) const;
   // Writes only what is new.
-  absl::Status NoteCopy(const Catalog& main, const proto::Lineage& lineage) const;
+  absl::Status NoteCopy(const Catalog& main) const;
 
  private:
   OwnerRecordFile() = default;
@@ -71,6 +71,7 @@ class OwnerRecordFile {
   std::unique_ptr<DataFolder> folder_;
   std::string path_;
   std::string lake_;
+  proto::Lineage lineage_;
 };
 
 absl::StatusOr<FoundRecords> ReadOwnerRecords(std::string_view folder, const ReadView& view,

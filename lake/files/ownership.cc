@@ -124,8 +124,7 @@ absl::Status TakeFormerDataPaths(const Catalog& main, const ReadView& view, bool
       std::filesystem::create_directory(folder, ignored);
     }
     const absl::StatusOr<OwnerRecordFile> file = OwnerRecordFile::In(folder, view, *lineage);
-    const absl::Status written =
-        file.ok() ? file->Write(main, *lineage, /*adopts=*/true) : file.status();
+    const absl::Status written = file.ok() ? file->Write(main, /*adopts=*/true) : file.status();
     if (written.ok()) {
       lineage->add_former_data_paths(folder);
     } else {
@@ -149,8 +148,9 @@ absl::StatusOr<bool> IsRolledBack(const Catalog& catalog, const std::string& dat
 }
 
 size_t CountPredecessors(const Catalog& catalog, const FoundRecords& found) {
-  return std::ranges::count_if(
-      found.others, [&](const OwnerRecord& other) { return IsAtHomeOf(other, catalog); });
+  return std::ranges::count_if(found.others, [&](const OwnerRecord& other) {
+    return IsAtHomeOf(other, catalog) || (found.own.has_value() && other.home == found.own->home);
+  });
 }
 
 absl::StatusOr<FileOwnership> DecideOwnership(const Catalog& catalog, const ReadView& view,
@@ -238,14 +238,14 @@ absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const R
   const bool has_records = found.own.has_value() || !found.others.empty();
   if (lineage.awaits_adoption() &&
       (has_records || (!lineage.is_import() && OpenLakeFolder(view).ok()))) {
-    file.NoteCopy(main, lineage).IgnoreError();  // a rehearsal may only read there
+    file.NoteCopy(main).IgnoreError();  // a rehearsal may only read there
   }
   if (found.own.has_value()) return found;
   VARVE_ASSIGN_OR_RETURN(const FileOwnership unrecorded,
                          DecideOwnership(main, view, lineage, found));
   if (unrecorded.holder.has_value()) return found;
   VARVE_RETURN_IF_ERROR(OpenLakeFolder(view).status());
-  const absl::Status written = file.Write(main, lineage, /*adopts=*/false);
+  const absl::Status written = file.Write(main, /*adopts=*/false);
   if (!absl::IsAlreadyExists(written)) VARVE_RETURN_IF_ERROR(written);
   return file.Read();
 }
@@ -411,7 +411,7 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   if (adoption.unreachable.ok()) {
     VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file,
                            OwnerRecordFile::In(data_path, view, lineage));
-    VARVE_RETURN_IF_ERROR(file.Write(*main, lineage, /*adopts=*/true));
+    VARVE_RETURN_IF_ERROR(file.Write(*main, /*adopts=*/true));
     lineage.set_recorded_data_path(data_path);
   } else if (has_other_owner) {
     return absl::FailedPreconditionError(StrCat("cannot replace the record of ", found.own->home,

@@ -78,6 +78,18 @@ class DroppedOriginalTest(unittest.TestCase):
         self.server.varve("adopt", lake="two")
         for shell in shells:
             self.assertRaisesRegex(CommandError, "another lake has files", shell.sql, DELETE_ORPHANS)
+        self.server.varve("checkpoint", "create", self.server.folder / "of_one", lake="one")
+        varve("checkpoint", "restore", self.server.folder / "of_one", f"--to={self.server.catalog('restored')}")
+        shells[0].sql(f"DETACH lake; ATTACH 'ducklake:postgres:{self.server.conninfo('restored')}' AS lake")
+        self.assertIn("lakes/one", self.server.run("adopt", lake="restored").stderr)
+        self.assertRaisesRegex(CommandError, "another lake has files", shells[0].sql, DELETE_ORPHANS)
+
+    def test_a_neighbor_whose_first_schema_has_expired(self):
+        self.start()
+        other = self.attach("other")
+        other.sql("USE memory; CREATE SCHEMA lake.s; DROP SCHEMA lake.main; CREATE TABLE lake.s.t AS FROM range(50);"
+                  "CALL ducklake_expire_snapshots('lake', older_than => now())")
+        self.assertRaisesRegex(CommandError, "another lake has files", other.sql, DELETE_ORPHANS)
 
     def test_a_fenced_original(self):
         self.start("moved")
