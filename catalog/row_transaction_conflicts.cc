@@ -8,6 +8,7 @@
 #include <memory>
 #include <string_view>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/change_feed.h"
@@ -99,6 +100,11 @@ absl::Status RowTransaction::SealCatalog() {
     VARVE_RETURN_IF_ERROR(state.CheckNotSealed());
     const std::shared_ptr<const CatalogState> latest = state.catalog->LatestState();
     VARVE_RETURN_IF_ERROR(CheckHasNoRefs(*latest, "drop the lake"));
+    for (const auto& [name, pin] : *latest->pins) {
+      if (IsExpired(pin, absl::Now())) continue;
+      return absl::FailedPreconditionError(
+          StrCat("cannot drop the lake while it has the pin '", name, "'"));
+    }
     VARVE_RETURN_IF_ERROR(state.CheckEmptiedAreUnchanged(*latest));
     VARVE_ASSIGN_OR_RETURN(const auto remaining, state.edits.Apply(latest->directory));
     for (const RelationRef& relation : remaining->relations()) {

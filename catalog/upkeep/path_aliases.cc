@@ -28,6 +28,15 @@ std::optional<std::string_view> BucketAndKeyOf(std::string_view path) {
   return std::nullopt;
 }
 
+// Without the choice of a scheme.
+std::string PlainFolder(std::string_view folder) {
+  for (const std::string_view scheme : {"file://localhost/", "file:///", "file:/"}) {
+    if (folder.starts_with(scheme)) return std::string(folder.substr(scheme.size() - 1));
+  }
+  const std::optional<std::string_view> key = BucketAndKeyOf(folder);
+  return key.has_value() ? StrCat("s3://", *key) : std::string(folder);
+}
+
 }  // namespace
 
 const std::string& PathAliases::Resolved(std::string_view folder) {
@@ -75,7 +84,10 @@ bool FoldersOverlap(std::string_view one, std::string_view other) {
   const auto overlap = [](std::string_view a, std::string_view b) {
     return a.starts_with(b) || b.starts_with(a);
   };
-  return overlap(one, other) || overlap(FolderWithoutAliases(one), FolderWithoutAliases(other));
+  const std::string first = PlainFolder(one);
+  const std::string second = PlainFolder(other);
+  return overlap(first, second) ||
+         overlap(FolderWithoutAliases(first), FolderWithoutAliases(second));
 }
 
 }  // namespace varve

@@ -63,12 +63,16 @@ QueueReader ReaderOfQueue(const RelationSchema& queue, const ScanOptions& option
 absl::Status CheckDataPathIsListedAsSpelt(const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
   const std::string& path = directories.data_path();
-  if (path.find("://") != std::string::npos || path.find("//") == std::string::npos) {
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(
-      "the data path has a doubled slash, so DuckDB would take every file for an orphan; "
-      "correct it with 'varve relocate'");
+  const auto refuse = [](std::string_view what) {
+    return absl::FailedPreconditionError(StrCat(
+        "the data path ", what,
+        ", so DuckDB would take needed files for orphans; correct it with 'varve relocate'"));
+  };
+  if (path.starts_with("file:")) return refuse("begins with 'file:'");
+  if (path.find_first_of("*?[") != std::string::npos) return refuse("has a wildcard (*, ? or [)");
+  return path.find("://") == std::string::npos && path.find("//") != std::string::npos
+             ? refuse("has a doubled slash")
+             : absl::OkStatus();
 }
 
 // DuckDB does so in each commit that adds a file, as well as in its search for orphans.

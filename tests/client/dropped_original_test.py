@@ -126,4 +126,7 @@ class DroppedOriginalTest(unittest.TestCase):
             server.varve("sql", "-c", "CALL varve.adopt(metadata_schema => 's')")
             self.assertEqual(duck.sql(DELETE_ORPHANS), [(orphans,)])
             duck.close()
+            server.varve("sql", "-c", "CALL varve.pin('p', metadata_schema => 's')")
+            self.assertRaisesRegex(CommandError, "has the pin 'p'", server.varve, "sql", "-c", "DROP SCHEMA s CASCADE")
+            server.varve("sql", "-c", "CALL varve.unpin('p', metadata_schema => 's')")
             server.varve("sql", "-c", "DROP SCHEMA s CASCADE")

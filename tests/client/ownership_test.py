@@ -205,8 +205,9 @@ class OwnershipTest(unittest.TestCase):
     def test_a_clone_gets_no_alias_of_the_data_path(self):
         self.serve()
         (self.original.folder / "alias").symlink_to(self.original.data_path())
-        self.assertRaisesRegex(CommandError, "choose another data path", self.original.varve, "clone",
-                               self.original.catalog("clone"), f"--data-path={self.original.folder}/alias/")
+        for scheme in "", "file:", "file://", "file://localhost":
+            self.assertRaisesRegex(CommandError, "choose another data path", self.original.varve, "clone",
+                                   self.original.catalog("clone"), f"--data-path={scheme}{self.original.folder}/alias/")
 
     def test_a_clone_does_not_move_into_the_data_path(self):
         self.serve()
@@ -467,11 +468,15 @@ class HolderTest(unittest.TestCase):
         self.duck.sql(ORPHANS)
         self.assertEqual(self.duck.sql("SELECT count(i % 2) FROM t"), [(240,)])
 
-    def test_no_orphans_are_searched_below_a_doubled_slash(self):
-        self.server.varve("relocate", f"{self.server.folder}//{self.server.data_path().name}/")
+    def test_no_orphans_are_searched_in_a_path_that_duckdb_lists_otherwise(self):
+        folder, data = self.server.folder, self.server.data_path()
+        (folder / "a*").symlink_to(data)
         duck = self.server.new_shell()
-        duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo()}' AS lake")
-        self.assertRaisesRegex(CommandError, "doubled slash", duck.sql, ORPHANS)
+        for path, cause in (f"{folder}//{data.name}/", "doubled slash"), (f"file://{data}/", "file:"), \
+                (f"{folder}/a*/", "wildcard"):
+            self.server.varve("relocate", path)
+            duck.sql(f"DETACH DATABASE IF EXISTS lake; ATTACH 'ducklake:postgres:{self.server.conninfo()}' AS lake")
+            self.assertRaisesRegex(CommandError, cause, duck.sql, ORPHANS)
         self.server.varve("relocate", f"{self.server.data_path()}/")
         self.server.attach().sql(ORPHANS)
         self.assertEqual(self.server.files(), self.first)
