@@ -41,17 +41,17 @@ size_t FilterTyped(const Term& term, const ColumnVector& column, std::span<uint3
   const std::span<const uint8_t> nulls = column.nulls();
   if (term.op == Comparison::kIn) {
     const std::span<const Datum> constants = term.constants.values();
-    const auto least = value_of(constants.front());
-    const auto greatest = value_of(constants.back());
+    // Ids mostly ascend, so the last row's place in the list is often the next one's too.
+    auto at = constants.begin();
     return Keep(selection, [&](uint32_t row) {
       const auto value = value_at(row);
-      if (nulls[row] != 0 || value < least || greatest < value) {
-        return false;
+      const auto is_less = [&](const Datum& constant) { return value_of(constant) < value; };
+      if (at != constants.begin() && !is_less(at[-1])) {
+        at = std::partition_point(constants.begin(), at, is_less);
+      } else if (at != constants.end() && is_less(*at)) {
+        at = std::partition_point(at, constants.end(), is_less);
       }
-      const auto it = std::lower_bound(
-          constants.begin(), constants.end(), value,
-          [&](const Datum& constant, const auto& v) { return value_of(constant) < v; });
-      return it != constants.end() && value_of(*it) == value;
+      return nulls[row] == 0 && at != constants.end() && value_of(*at) == value;
     });
   }
   const auto constant = value_of(term.constants[0]);

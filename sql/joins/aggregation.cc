@@ -6,35 +6,61 @@ namespace varve::sql {
 
 using AggregateKind = JoinPlan::Aggregate::Function;
 
-void Aggregation::Add(JoinEvaluator* evaluator) {
-  for (size_t i = 0; i < states_.size(); ++i) {
-    const JoinPlan::Aggregate& aggregate = plan_.aggregates[i];
-    const Datum value = aggregate.arguments.empty()
-                            ? Datum::Bool(true)
-                            : evaluator->ValueOf(aggregate.arguments.front(), &scratch_);
-    if (value.is_null()) continue;
-    State& state = states_[i];
-    const bool is_first = state.count++ == 0;
+namespace {
+
+// Returns how many are not NULL.
+template <typename Visit>
+int64_t ForEachValue(const SelectedValues& values, const Visit& visit) {
+  int64_t count = 0;
+  for (size_t i = 0; i < values.rows.size(); ++i) {
+    if (values.is_null(i)) continue;
+    visit(i);
+    ++count;
+  }
+  return count;
+}
+
+}  // namespace
+
+size_t Aggregation::Add(const JoinedBatch& rows, size_t most_bytes, BatchEvaluator* evaluator) {
+  size_t bytes = 0;
+  for (size_t place = 0; place < states_.size(); ++place) {
+    const JoinPlan::Aggregate& aggregate = plan_.aggregates[place];
+    State& state = states_[place];
+    if (aggregate.arguments.empty()) {
+      state.count += static_cast<int64_t>(rows.size);
+      continue;
+    }
+    const SelectedValues values = evaluator->ValuesOf(aggregate.arguments.front(), rows);
     switch (aggregate.function) {
-      case AggregateKind::kCount: break;
-      case AggregateKind::kSum: state.sum += value.int64_value(); break;
+      case AggregateKind::kCount: state.count += ForEachValue(values, [](size_t) {}); break;
+      case AggregateKind::kSum:
+        state.count += ForEachValue(values, [&](size_t i) { state.sum += values.int64_at(i); });
+        break;
       case AggregateKind::kMin:
       case AggregateKind::kMax: {
         const ValueOrder worse =
             aggregate.function == AggregateKind::kMin ? ValueOrder::kGreater : ValueOrder::kLess;
-        if (OrderOfValues(aggregate.type.oid, value, state.extreme[0]) != worse) {
-          state.extreme.Set(0, value);
-        }
+        Datum best = state.extreme[0];
+        state.count += ForEachValue(values, [&](size_t i) {
+          if (OrderOfValues(aggregate.type.oid, values.at(i), best) != worse) best = values.at(i);
+        });
+        state.extreme = Row(std::span(&best, 1));
         break;
       }
       case AggregateKind::kStringAgg: {
-        std::string scratch;
-        const Datum separator = evaluator->ValueOf(aggregate.arguments.back(), &scratch);
-        if (!is_first && !separator.is_null()) state.text += separator.bytes();
-        state.text += value.bytes();
+        const SelectedValues separators = evaluator->ValuesOf(aggregate.arguments.back(), rows);
+        ForEachValue(values, [&](size_t i) {
+          if (bytes > most_bytes) return;
+          const size_t before = state.text.size();
+          if (state.count++ > 0 && !separators.is_null(i)) state.text += separators.at(i).bytes();
+          state.text += values.at(i).bytes();
+          bytes += state.text.size() - before;
+        });
       }
     }
   }
+  return bytes;
 }
 
 Row Aggregation::Results() const {
@@ -58,12 +84,6 @@ Row Aggregation::Results() const {
     }
   }
   return results;
-}
-
-size_t Aggregation::held_bytes() const {
-  size_t bytes = 0;
-  for (const State& state : states_) bytes += state.text.size();
-  return bytes;
 }
 
 }  // namespace varve::sql

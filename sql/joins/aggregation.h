@@ -9,8 +9,8 @@
 
 #include "base/int128.h"
 #include "base/row.h"
+#include "sql/joins/batch_evaluator.h"
 #include "sql/joins/join_plan.h"
-#include "sql/joins/join_rows.h"
 
 namespace varve::sql {
 
@@ -18,11 +18,10 @@ class Aggregation {
  public:
   explicit Aggregation(const JoinPlan* plan) : plan_(*plan), states_(plan->aggregates.size()) {}
 
-  // Adds the evaluator's current row.
-  void Add(JoinEvaluator* evaluator);
+  // Returns the bytes that it holds in addition. Beyond `most_bytes` it stops, and is of no use.
+  size_t Add(const JoinedBatch& rows, size_t most_bytes, BatchEvaluator* evaluator);
   // By their places in the plan.
   Row Results() const;
-  size_t held_bytes() const;
 
  private:
   struct State {
@@ -34,7 +33,6 @@ class Aggregation {
 
   const JoinPlan& plan_;
   std::vector<State> states_;
-  std::string scratch_;
 };
 
 }  // namespace varve::sql

@@ -1,5 +1,7 @@
 #include "sql/joins/expression_binder.h"
 
+#include <algorithm>
+
 #include "relations/comparison.h"
 #include "sql/limits/limits.h"
 #include "sql/syntax/nodes.h"
@@ -10,8 +12,10 @@ namespace {
 using ExpressionKind = JoinExpression::Kind;
 using BoundExpression = ExpressionBinder::Bound;
 
-// Expressions are interpreted row by row, so larger ones are left to the general engine.
+// Larger expressions are left to the general engine. A list counts as one test.
 constexpr size_t kMostExpressionNodes = 2000;
+constexpr size_t kMostNodesOfListedTest = 16;
+constexpr size_t kFewestListedTests = 16;
 
 // Numbers are converted to the type of the higher rank. 0: not a number.
 int RankOfNumber(Oid type) {
@@ -44,6 +48,31 @@ BoundExpression Applied(ExpressionKind kind, BoundExpression left, BoundExpressi
 
 BoundExpression NegatedIf(bool negates, BoundExpression condition) {
   return negates ? Applied(ExpressionKind::kNot, std::move(condition)) : std::move(condition);
+}
+
+// `value = constant` or `constant BETWEEN low AND high`, as a list of one.
+BoundExpression AsAnyBetween(const JoinExpression& test, const JoinPlan& plan) {
+  const auto compares_constant = [](const JoinExpression& part, Comparison op, size_t side) {
+    return part.kind == ExpressionKind::kCompare && part.op == op &&
+           part.operands[side].kind == ExpressionKind::kConstant;
+  };
+  const std::vector<JoinExpression>& parts = test.operands;
+  if (compares_constant(test, Comparison::kEqual, 1)) {
+    return JoinExpression{.kind = ExpressionKind::kAnyBetween,
+                          .operands = {parts[0], parts[0], parts[1]}};
+  }
+  if (test.kind != ExpressionKind::kAnd || parts.size() != 2 ||
+      !compares_constant(parts[0], Comparison::kGreaterOrEqual, 0) ||
+      !compares_constant(parts[1], Comparison::kLessOrEqual, 0)) {
+    return std::nullopt;
+  }
+  const JoinPlan::Constant& above = plan.constants[parts[0].operands[0].index];
+  const JoinPlan::Constant& below = plan.constants[parts[1].operands[0].index];
+  if (above.node == nullptr || above.node != below.node || above.type != below.type)
+    return std::nullopt;
+  return JoinExpression{
+      .kind = ExpressionKind::kAnyBetween,
+      .operands = {parts[0].operands[1], parts[1].operands[1], parts[0].operands[0]}};
 }
 
 }  // namespace
@@ -95,7 +124,12 @@ BoundExpression ExpressionBinder::TryCondition(const PgQuery__Node& node, const 
       const bool is_and = combination.boolop == PG_QUERY__BOOL_EXPR_TYPE__AND_EXPR;
       JoinExpression result{.kind = is_and ? ExpressionKind::kAnd : ExpressionKind::kOr};
       for (const PgQuery__Node* operand : ListOf(combination.n_args, combination.args)) {
-        result.operands.push_back(Condition(*operand, scope, tells_null));
+        JoinExpression test = Condition(*operand, scope, tells_null);
+        if (is_and) {
+          result.operands.push_back(std::move(test));
+        } else {
+          AddAlternative(std::move(test), combination.n_args, &result);
+        }
       }
       return result;
     }
@@ -170,6 +204,19 @@ BoundExpression ExpressionBinder::Operator(const PgQuery__AExpr& expression,
   }
 }
 
+void ExpressionBinder::AddAlternative(JoinExpression test, size_t count, JoinExpression* any) {
+  Bound list = count >= kFewestListedTests ? AsAnyBetween(test, plan_) : std::nullopt;
+  JoinExpression* const last = any->operands.empty() ? nullptr : &any->operands.back();
+  if (!list.has_value() || last == nullptr || last->kind != ExpressionKind::kAnyBetween ||
+      last->operands[0] != list->operands[0] || last->operands[1] != list->operands[1]) {
+    any->operands.push_back(std::move(list).value_or(std::move(test)));
+    nodes_before_list_ = nodes_;
+    return;
+  }
+  last->operands.push_back(std::move(list->operands.back()));
+  nodes_ -= std::min(nodes_ - nodes_before_list_, kMostNodesOfListedTest);
+}
+
 BoundExpression ExpressionBinder::InList(const PgQuery__AExpr& expression, const JoinScope& scope) {
   if (expression.rexpr->node_case != PG_QUERY__NODE__NODE_LIST) return std::nullopt;
   const PgQuery__List& list = *expression.rexpr->list;
@@ -180,7 +227,7 @@ BoundExpression ExpressionBinder::InList(const PgQuery__AExpr& expression, const
     // For other types, a list's common type is not that of each comparison.
     const Oid family = FamilyOf(equal->operands[0].type.oid);
     if (family != kInt8Oid && family != kTextOid) return std::nullopt;
-    any.operands.push_back(*std::move(equal));
+    AddAlternative(*std::move(equal), list.n_items, &any);
   }
   return NegatedIf(OperatorOf(expression) != "=",
                    std::move(any.operands.size() == 1 ? any.operands.front() : any));

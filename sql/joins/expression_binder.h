@@ -62,6 +62,9 @@ class ExpressionBinder {
   Bound TryCondition(const PgQuery__Node& node, const JoinScope& scope, bool tells_null);
   Bound TruthTest(const PgQuery__BooleanTest& test, const JoinScope& scope);
   Bound Operator(const PgQuery__AExpr& expression, const JoinScope& scope);
+  // Adds an operand to an OR of `count`. In a long one, tests that differ only in their constant
+  // become one kAnyBetween.
+  void AddAlternative(JoinExpression test, size_t count, JoinExpression* any);
   Bound InList(const PgQuery__AExpr& expression, const JoinScope& scope);
   Bound Compare(const PgQuery__Node& left, Comparison op, const PgQuery__Node& right,
                 const JoinScope& scope);
@@ -83,6 +86,7 @@ class ExpressionBinder {
   JoinPlan& plan_;
   Subqueries subqueries_;
   size_t nodes_ = 0;
+  size_t nodes_before_list_ = 0;  // with the first test of the last one
   bool allows_aggregates_ = false;
 };
 

@@ -36,6 +36,7 @@ struct JoinExpression {
     kCase,  // a condition and its value, any number of times, and the value of ELSE
     kArithmetic,
     kCompare,
+    kAnyBetween,  // two bounds and a list of constants: `c1 BETWEEN low AND high OR c2 BETWEEN …`
     kAnd,
     kOr,
     kNot,
@@ -57,6 +58,9 @@ struct JoinExpression {
   char arithmetic = '+';
   bool takes_infinity = false;  // kCheckedCast
 
+  bool operator==(const JoinExpression&) const = default;
+  // The constants of kAnyBetween.
+  std::span<const JoinExpression> listed() const { return std::span(operands).subspan(2); }
   // Whether `test` holds for it or for any expression in it.
   template <typename Test>
   bool Has(const Test& test) const {

@@ -19,11 +19,6 @@
 namespace varve::sql {
 namespace {
 
-// A single key is its own hash, so rows in key order need no sorting.
-uint64_t HashWithKey(uint64_t hash, const Datum& key) {
-  return hash * 0x9e37'79b9'7f4a'7c15 + static_cast<uint64_t>(key.int64_value());
-}
-
 // Of canonical texts (numeric_text.h).
 std::strong_ordering CompareNumericTexts(std::string_view a, std::string_view b) {
   const auto rank = [](std::string_view text) {
@@ -46,14 +41,12 @@ std::strong_ordering CompareNumericTexts(std::string_view a, std::string_view b)
 void SourceRows::BuildIndex(std::span<const JoinKey> keys) {
   index.clear();
   if (keys.empty()) return;
-  index.reserve(batch.num_rows());
-  for (uint32_t row = 0; row < batch.num_rows(); ++row) {
-    if (std::ranges::any_of(keys, [&](JoinKey key) { return column(key.column).is_null(row); })) {
-      continue;
-    }
-    uint64_t hash = 0;
-    for (const JoinKey& key : keys) hash = HashWithKey(hash, at(key.column, row));
-    index.emplace_back(hash, row);
+  index.resize(batch.num_rows());
+  for (uint32_t row = 0; row < index.size(); ++row) index[row].second = row;
+  for (const JoinKey& key : keys) {
+    const ColumnVector& values = column(key.column);
+    std::erase_if(index, [&](const Entry& entry) { return values.is_null(entry.second); });
+    for (auto& [hash, row] : index) hash = HashWithKey(hash, values.int64s()[row]);
   }
   if (!std::ranges::is_sorted(index)) std::ranges::sort(index);
 }
@@ -160,12 +153,15 @@ Datum JoinEvaluator::Cast(const JoinExpression& cast, std::string* scratch) {
     return {};
   }
   // The commonest cast of a bound, which pruning makes for every row that is not compacted yet.
-  if (cast.type.oid == kInt8Oid &&
+  if ((cast.type.oid == kInt8Oid || cast.type.oid == kInt4Oid) &&
       (operand.type.oid == kVarcharOid || operand.type.oid == kTextOid)) {
     const std::string_view text = value.bytes();
     int64_t number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error == std::errc() && end == text.data() + text.size()) return Datum::Int64(number);
+    if (error == std::errc() && end == text.data() + text.size() &&
+        (cast.type.oid == kInt8Oid || std::in_range<int32_t>(number))) {
+      return Datum::Int64(number);
+    }
   }
   Datum result;
   if (!ConvertValue(operand.type, value, cast.type, CastContext::kExplicit, *plan_.context.format,
@@ -265,6 +261,7 @@ std::optional<bool> JoinEvaluator::Test(const JoinExpression& condition) {
       const std::optional<bool> truth = Test(operands[0]);
       return truth.has_value() ? std::optional(!*truth) : std::nullopt;
     }
+    case Kind::kAnyBetween: return TestAnyBetween(condition);
     case Kind::kIsTrue: return IsTrue(operands[0]);
     case Kind::kIsNull: return ValueOf(operands[0], &scratch).is_null();
     case Kind::kMember: return TestMember(condition.column.source);
@@ -279,11 +276,45 @@ std::optional<bool> JoinEvaluator::TestMember(size_t source) const {
   for (const auto& [hash, row] : CandidatesOf(source)) {
     if (HasKeys(source, row)) return true;
   }
+  const bool is_null = ColumnValue(plan_.sources[source].keys.front().outer).is_null();
+  return OutcomeOfNonMember(source, is_null) == outcome::kNull ? std::nullopt
+                                                               : std::optional(false);
+}
+
+Outcomes JoinEvaluator::OutcomeOfNonMember(size_t source, bool is_null) const {
   const SourceRows& rows = sources_[source];
-  if (!plan_.sources[source].tells_null || rows.batch.num_rows() == 0) return false;
-  const bool has_null = rows.index.size() < rows.batch.num_rows() ||
-                        ColumnValue(plan_.sources[source].keys.front().outer).is_null();
-  return has_null ? std::nullopt : std::optional(false);
+  if (!plan_.sources[source].tells_null || rows.batch.num_rows() == 0) return outcome::kFalse;
+  return is_null || rows.index.size() < rows.batch.num_rows() ? outcome::kNull : outcome::kFalse;
+}
+
+std::optional<bool> JoinEvaluator::TestAnyBetween(const JoinExpression& condition) {
+  std::string low_scratch;
+  std::string high_scratch;
+  const Datum low = ValueOf(condition.operands[0], &low_scratch);
+  const Datum high = ValueOf(condition.operands[1], &high_scratch);
+  std::optional<bool> truth = false;
+  for (const JoinExpression& listed : condition.listed()) {
+    const ValueOrder to_low = OrderOfValues(listed.type.oid, ValueOfConstant(listed), low);
+    const ValueOrder to_high = OrderOfValues(listed.type.oid, ValueOfConstant(listed), high);
+    if (to_low == ValueOrder::kLess || to_high == ValueOrder::kGreater) continue;
+    if (to_low != ValueOrder::kNull && to_high != ValueOrder::kNull) return true;
+    truth.reset();
+  }
+  return truth;
+}
+
+std::vector<const JoinExpression*> JoinEvaluator::SortedListOf(
+    const JoinExpression& condition) const {
+  assert(condition.kind == JoinExpression::Kind::kAnyBetween);
+  std::vector<const JoinExpression*> list;
+  for (const JoinExpression& listed : condition.listed()) {
+    if (!ValueOfConstant(listed).is_null()) list.push_back(&listed);
+  }
+  std::ranges::sort(list, [&](const JoinExpression* a, const JoinExpression* b) {
+    return OrderOfValues(a->type.oid, ValueOfConstant(*a), ValueOfConstant(*b)) ==
+           ValueOrder::kLess;
+  });
+  return list;
 }
 
 std::span<const SourceRows::Entry> JoinEvaluator::CandidatesOf(size_t source) const {
@@ -291,7 +322,7 @@ std::span<const SourceRows::Entry> JoinEvaluator::CandidatesOf(size_t source) co
   for (const JoinKey& key : plan_.sources[source].keys) {
     const Datum value = ColumnValue(key.outer);
     if (value.is_null()) return {};
-    hash = HashWithKey(hash, value);
+    hash = HashWithKey(hash, value.int64_value());
   }
   const std::vector<SourceRows::Entry>& index = sources_[source].index;
   const auto first = std::lower_bound(index.begin(), index.end(), SourceRows::Entry(hash, 0));

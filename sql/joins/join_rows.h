@@ -24,6 +24,16 @@ namespace varve::sql {
 // In place of a row of a source: the NULLs of a left join without a partner.
 inline constexpr uint32_t kNoPartner = std::numeric_limits<uint32_t>::max();
 
+// A single key is its own hash, so rows in key order need no sorting.
+inline uint64_t HashWithKey(uint64_t hash, int64_t key) {
+  return hash * 0x9e37'79b9'7f4a'7c15 + static_cast<uint64_t>(key);
+}
+
+// About what it takes in memory.
+inline size_t BytesOfColumn(const ColumnVector& values) {
+  return values.size() * (1 + sizeof(int64_t)) + values.heap_size();
+}
+
 struct SourceRows {
   using Entry = std::pair<uint64_t, uint32_t>;  // the hash of a row's keys, and the row
 
@@ -73,17 +83,25 @@ class JoinEvaluator {
   // How an expression compares with another if every column in them has this value.
   ValueOrder OrderFor(const Datum& value, const JoinExpression& left, const JoinExpression& right);
 
+  const Datum& ValueOfConstant(const JoinExpression& constant) const {
+    return constants_[constant.index];
+  }
+  // The constants of kAnyBetween, ascending, without NULLs.
+  std::vector<const JoinExpression*> SortedListOf(const JoinExpression& condition) const;
+  // Of IN, for a value that the source lacks.
+  Outcomes OutcomeOfNonMember(size_t source, bool is_null) const;
+
+ private:
   // Entries of the source's index that may have the keys of the current rows, and whether one of
   // these has.
   std::span<const SourceRows::Entry> CandidatesOf(size_t source) const;
   bool HasKeys(size_t source, uint32_t row) const;
-
- private:
   Datum ColumnValue(JoinColumn place) const {
     return sources_[place.source].at(place.column, current_[place.source]);
   }
   std::optional<bool> Test(const JoinExpression& condition);
   std::optional<bool> TestMember(size_t source) const;
+  std::optional<bool> TestAnyBetween(const JoinExpression& condition);
   ValueOrder Compare(const JoinExpression& left, const JoinExpression& right);
   Datum Cast(const JoinExpression& cast, std::string* scratch);
   Datum Calculate(const JoinExpression& calculation, std::string* scratch);

@@ -16,6 +16,7 @@ using Restated = StatisticsCondition::Kind;
 
 // Each CASE in a test multiplies its variants.
 constexpr size_t kMostRewrites = 256;
+constexpr size_t kMostRangesOfList = 32;
 
 // Whether a cast of the texts of a type keeps the order of its values.
 bool CastKeepsOrder(const Type& type, Oid target) {
@@ -64,9 +65,9 @@ std::optional<JoinColumn> OnlyColumnOf(const JoinExpression& expression) {
 }
 
 bool IsCondition(const JoinExpression& expression) {
-  constexpr Written kConditions[] = {Written::kCompare, Written::kAnd,    Written::kOr,
-                                     Written::kNot,     Written::kIsTrue, Written::kIsNull,
-                                     Written::kMember};
+  constexpr Written kConditions[] = {Written::kCompare, Written::kAnd,       Written::kOr,
+                                     Written::kNot,     Written::kIsTrue,    Written::kIsNull,
+                                     Written::kMember,  Written::kAnyBetween};
   return std::ranges::count(kConditions, expression.kind) > 0;
 }
 
@@ -158,6 +159,7 @@ StatisticsCondition RestatedCondition::Restate(const JoinExpression& condition) 
     case Written::kOr: return combined(Restated::kOr);
     case Written::kNot: return combined(Restated::kNot);
     case Written::kIsTrue: return combined(Restated::kIsTrue);
+    case Written::kAnyBetween: return RestateAnyBetween(condition);
     case Written::kMember: return RestateMember(condition.column.source);
     default: break;
   }
@@ -171,6 +173,28 @@ StatisticsCondition RestatedCondition::RestateMember(size_t source) {
   if (!plan_.sources[source].tells_null) return is_member;
   return {.kind = Restated::kOr,
           .operands = {std::move(is_member), Fixed(outcome::kFalse | outcome::kNull)}};
+}
+
+// Neighboring constants are taken as one range, which the bounds must overlap.
+StatisticsCondition RestatedCondition::RestateAnyBetween(const JoinExpression& condition) {
+  const std::vector<const JoinExpression*> list = evaluator_.SortedListOf(condition);
+  if (list.size() < condition.listed().size()) return Unknown(condition);
+  const auto compare = [&](size_t constant, Comparison op, size_t bound) {
+    return Restate(ends_of_ranges_.emplace_back(
+        JoinExpression{.kind = Written::kCompare,
+                       .operands = {*list[constant], condition.operands[bound]},
+                       .op = op}));
+  };
+  const size_t step = (list.size() + kMostRangesOfList - 1) / kMostRangesOfList;
+  StatisticsCondition any{.kind = Restated::kOr};
+  for (size_t first = 0; first < list.size(); first += step) {
+    const size_t last = std::min(first + step, list.size()) - 1;
+    any.operands.push_back({.kind = Restated::kAnd,
+                            .operands = {compare(last, Comparison::kGreaterOrEqual, 0),
+                                         compare(first, Comparison::kLessOrEqual, 1)}});
+  }
+  return {.kind = Restated::kAnd,
+          .operands = {std::move(any), Fixed(outcome::kTrue | outcome::kFalse)}};
 }
 
 StatisticsCondition RestatedCondition::RestateWith(const JoinExpression& test,

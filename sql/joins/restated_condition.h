@@ -40,6 +40,7 @@ class RestatedCondition {
   StatisticsCondition Restate(const JoinExpression& condition);
   StatisticsCondition RestateFilters(size_t source);
   StatisticsCondition RestateMember(size_t source);
+  StatisticsCondition RestateAnyBetween(const JoinExpression& condition);
   // Without computed columns and CASE, and with conditions in place of their values.
   std::optional<StatisticsCondition> Decompose(const JoinExpression& test);
   StatisticsCondition RestateWith(const JoinExpression& test, const JoinExpression& part,
@@ -54,6 +55,7 @@ class RestatedCondition {
   const int64_t column_id_;
   JoinEvaluator evaluator_;
   std::deque<JoinExpression> rewritten_;
+  std::deque<JoinExpression> ends_of_ranges_;
   bool has_unknown_part_ = false;
   StatisticsCondition condition_;
 };

@@ -2,15 +2,16 @@
 
 #include <algorithm>
 #include <cassert>
-#include <functional>
-#include <numeric>
 #include <optional>
 #include <utility>
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/protect/keeper_rows.h"
 #include "relations/relation_directory.h"
+#include "sql/joins/batch_evaluator.h"
 #include "sql/joins/file_pruning.h"
+#include "sql/joins/sorted_search.h"
 #include "sql/limits/cancellation.h"
 #include "sql/tables/scan_conditions.h"
 
@@ -19,17 +20,35 @@ namespace {
 
 // Larger joins run in the general engine, under its memory limit.
 constexpr size_t kMostLoadedBytes = size_t{64} << 20;
-// Beyond this, the general engine filters and aggregates faster than an interpreter of rows.
-constexpr size_t kMostInterpretedRows = 65536;
-std::vector<int64_t> DistinctKeysOf(const ColumnVector& column) {
-  std::vector<int64_t> values;
-  values.reserve(column.size());
-  for (size_t row = 0; row < column.size(); ++row) {
-    if (!column.is_null(row)) values.push_back(column.int64s()[row]);
+// Columns that are shared with the pack cache count so many times less.
+constexpr size_t kDiscountOfSharedColumns = 6;
+
+std::vector<int64_t> DistinctKeysOf(std::span<const ColumnVector* const> parts) {
+  size_t count = 0;
+  for (const ColumnVector* part : parts) count += part->size();
+  std::vector<int64_t> values(count);
+  count = 0;
+  for (const ColumnVector* part : parts) {
+    for (size_t row = 0; row < part->size(); ++row) {
+      if (!part->is_null(row)) values[count++] = part->int64s()[row];
+    }
   }
+  values.resize(count);
   if (!std::ranges::is_sorted(values)) std::ranges::sort(values);
   values.erase(std::unique(values.begin(), values.end()), values.end());
   return values;
+}
+
+ColumnBatch Concatenate(std::span<const PhysicalType> types, std::vector<ColumnBatch> batches) {
+  if (batches.size() == 1) return std::move(batches.front());
+  ColumnBatch all(types);
+  for (ColumnBatch& batch : batches) {
+    for (size_t i = 0; i < types.size(); ++i)
+      all.mutable_column(i).AppendRange(batch.column(i), 0, batch.num_rows());
+    all.SetNumRows(all.num_rows() + batch.num_rows());
+    batch = ColumnBatch();
+  }
+  return all;
 }
 
 class SourceLoader {
@@ -40,13 +59,9 @@ class SourceLoader {
         explanation_(explanation),
         scans_(plan.sources.size()),
         states_(plan.sources.size()),
-        rows_(plan.sources.size()),
-        most_scanned_rows_(plan.sources.size() == 1 || !plan.aggregates.empty() ||
-                                   plan.is_distinct || plan.limit.has_value()
-                               ? kMostInterpretedRows
-                               : SIZE_MAX) {}
+        rows_(plan.sources.size()) {}
 
-  absl::StatusOr<std::vector<SourceRows>> Run(const Row& parameters) && {
+  absl::StatusOr<LoadedSources> Run(const Row& parameters) && {
     for (size_t i = 0; i < scans_.size(); ++i) {
       SourceScan planned = ScanOfSource(plan_, i, parameters, constants_);
       scans_[i] = std::move(planned.scan);
@@ -69,7 +84,7 @@ class SourceLoader {
       VARVE_RETURN_IF_ERROR(Load(*next, wanted).status());
       if (!wanted.empty() && NeedsAllRows(*next)) VARVE_RETURN_IF_ERROR(Load(*next, {}).status());
     }
-    return std::move(rows_);
+    return LoadedSources{.sources = std::move(rows_), .first_source = std::move(first_source_)};
   }
 
  private:
@@ -115,8 +130,13 @@ class SourceLoader {
     const auto reads_path = [&](size_t column) {
       return table.rows->columns()[column].name == "path";
     };
+    const auto is_of_real_table = [&](const Term& term) {
+      return table.rows->columns()[term.column].name == "table_id" &&
+             !Predicate::TermMatches(term, Datum::Int64(kKeeperId));
+    };
     return table.relation != nullptr && !table.relation->dynamic && !table.Is(kDataFile) &&
-           !table.at.has_value() && !scans_[source].visible_at.has_value() &&
+           std::ranges::none_of(scans_[source].terms, is_of_real_table) && !table.at.has_value() &&
+           !scans_[source].visible_at.has_value() &&
            (std::ranges::any_of(scans_[source].columns, reads_path) ||
             std::ranges::any_of(plan_.sources[source].references, is_path));
   }
@@ -165,6 +185,15 @@ class SourceLoader {
     return links;
   }
 
+  std::vector<const ColumnVector*> PartsOf(JoinColumn loaded) const {
+    if (loaded.source != 0) return {&rows_[loaded.source].column(loaded.column)};
+    std::vector<const ColumnVector*> parts;
+    parts.reserve(first_source_.size());
+    for (const ColumnBatch& batch : first_source_)
+      parts.push_back(&batch.column(rows_.front().slot_of[loaded.column]));
+    return parts;
+  }
+
   std::vector<WantedKeys> WantedKeysOf(size_t source) const {
     if (pruning_.has_value() && pruning_->file_id.source == source) {
       return {{.column = pruning_->file_id.column, .values = pruning_->files}};
@@ -177,8 +206,7 @@ class SourceLoader {
     std::vector<WantedKeys> wanted;
     for (const JoinKey& link : LinksOf(source)) {
       if (!MayPassOn(source, link)) continue;
-      wanted.push_back(
-          {link.column, DistinctKeysOf(rows_[link.outer.source].column(link.outer.column))});
+      wanted.push_back({link.column, DistinctKeysOf(PartsOf(link.outer))});
     }
     return wanted;
   }
@@ -204,10 +232,13 @@ class SourceLoader {
   bool NeedsAllRows(size_t source) const {
     if (!plan_.sources[source].tells_null) return false;
     const JoinKey& key = plan_.sources[source].keys.front();
-    const ColumnVector& probes = rows_[key.outer.source].column(key.outer.column);
+    const std::vector<const ColumnVector*> probes = PartsOf(key.outer);
+    const auto has_null = [](const ColumnVector* part) {
+      return std::ranges::count(part->nulls(), 1) > 0;
+    };
     return plan_.sources[key.outer.source].role == JoinSource::Role::kLeft ||
-           std::ranges::count(probes.nulls(), 1) > 0 ||
-           !std::ranges::includes(DistinctKeysOf(rows_[source].column(key.column)),
+           std::ranges::any_of(probes, has_null) ||
+           !std::ranges::includes(DistinctKeysOf(PartsOf({source, key.column})),
                                   DistinctKeysOf(probes));
   }
 
@@ -222,7 +253,7 @@ class SourceLoader {
     for (const size_t column : scan.columns) {
       types.push_back(PhysicalOf(table.columns()[column].type));
     }
-    ColumnBatch kept(types);
+    std::vector<ColumnBatch> kept;
     const auto has_none = [](const WantedKeys& keys) { return keys.values.empty(); };
     if (states_[source].is_empty || std::ranges::any_of(wanted, has_none)) {
       scan.limit = 0;
@@ -238,57 +269,58 @@ class SourceLoader {
       VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, table.ExplainScan(scan));
       Explain(lines);
     }
-    rows_[source].batch = std::move(kept);
-    rows_[source].BuildIndex(plan_.sources[source].keys);
+    if (source != 0) {
+      rows_[source].batch = Concatenate(types, std::move(kept));
+      rows_[source].BuildIndex(plan_.sources[source].keys);
+    } else if (IsKeptInBatches(source)) {
+      first_source_ = std::move(kept);
+    } else {
+      first_source_.push_back(Concatenate(types, std::move(kept)));
+    }
     states_[source].is_loaded = true;
     return true;
   }
 
+  bool IsKeptInBatches(size_t source) const { return source == 0 && plan_.order.empty(); }
+
+  // Applies to the source's batch what its scan has not.
+  void Filter(size_t source, std::span<const WantedKeys> wanted, BatchEvaluator* evaluator) {
+    ColumnBatch& batch = rows_[source].batch;
+    JoinedBatch rows{.size = batch.num_rows(), .rows = std::vector<Selection>(source + 1)};
+    Selection selection = rows.rows[source] = SelectAll(rows.size);
+    for (const WantedKeys& keys : wanted) {
+      if (keys.values.size() <= kMostListedKeys) continue;
+      const std::span<const int64_t> values = rows_[source].column(keys.column).int64s();
+      SortedSearch<int64_t> search(keys.values);
+      std::erase_if(selection, [&](uint32_t row) { return !search.Contains(values[row]); });
+    }
+    for (const JoinExpression* filter : states_[source].filters)
+      evaluator->Filter(*filter, rows, &selection);
+    if (selection.size() < rows.size) batch.Select(selection);
+  }
+
   absl::StatusOr<bool> ReadMatching(size_t source, std::span<const WantedKeys> wanted,
                                     std::optional<size_t> limit, BatchReader* reader,
-                                    ColumnBatch* kept) {
-    JoinEvaluator evaluator(plan_, constants_, rows_);
+                                    std::vector<ColumnBatch>* kept) {
+    BatchEvaluator evaluator(plan_, constants_, rows_);
     ColumnBatch& batch = rows_[source].batch;
-    const auto matches = [&](uint32_t row) {
-      evaluator.current()[source] = row;
-      const auto is_wanted = [&](const WantedKeys& keys) {
-        return keys.values.size() <= kMostListedKeys ||
-               std::ranges::binary_search(keys.values,
-                                          rows_[source].column(keys.column).int64s()[row]);
-      };
-      const auto passes = [&](const JoinExpression* filter) { return evaluator.IsTrue(*filter); };
-      return std::ranges::all_of(wanted, is_wanted) &&
-             std::ranges::all_of(states_[source].filters, passes);
-    };
-    const bool is_filtered =
-        !states_[source].filters.empty() || std::ranges::any_of(wanted, [](const WantedKeys& keys) {
-          return keys.values.size() > kMostListedKeys;
-        });
-    size_t scanned = 0;
-    for (std::vector<uint32_t> selection;;) {
+    for (size_t scanned = 0;;) {
       VARVE_RETURN_IF_ERROR(CheckCancellation());
       VARVE_ASSIGN_OR_RETURN(const bool has_rows, reader->Next(&batch));
       if (!has_rows) return true;
       scanned += batch.num_rows();
       if (limit.has_value() && scanned >= *limit) return false;
-      if (scanned > most_scanned_rows_) return LeaveToGeneralEngine("it scans too many rows");
-      selection.resize(batch.num_rows());
-      std::iota(selection.begin(), selection.end(), 0);
-      if (is_filtered) std::erase_if(selection, std::not_fn(matches));
-      if (evaluator.has_failed()) return LeaveToGeneralEngine("a cast fails");
-      loaded_bytes_ += selection.size() * sizeof(SourceRows::Entry);
-      for (size_t i = 0; i < kept->num_columns(); ++i) {
-        ColumnVector& column = kept->mutable_column(i);
-        const size_t heap_before = column.heap_size();
-        if (selection.size() == batch.num_rows()) {
-          column.AppendRange(batch.column(i), 0, batch.num_rows());
-        } else {
-          column.AppendSelected(batch.column(i), selection);
-        }
-        loaded_bytes_ += column.heap_size() - heap_before + selection.size() * sizeof(int64_t);
+      Filter(source, wanted, &evaluator);
+      if (evaluator.by_row().has_failed()) return LeaveToGeneralEngine("a cast fails");
+      if (batch.num_rows() == 0) continue;
+      loaded_bytes_ += batch.num_rows() * (source == 0 ? 1 : sizeof(SourceRows::Entry));
+      for (size_t i = 0; i < batch.num_columns(); ++i) {
+        const bool is_shared = IsKeptInBatches(source) && batch.shared_column(i) != nullptr;
+        loaded_bytes_ +=
+            BytesOfColumn(batch.column(i)) / (is_shared ? kDiscountOfSharedColumns : 1);
       }
-      kept->SetNumRows(kept->num_rows() + selection.size());
       if (loaded_bytes_ > kMostLoadedBytes) return LeaveToGeneralEngine("it reads too much");
+      kept->push_back(batch);  // a copy has no spare capacity
     }
   }
 
@@ -303,7 +335,7 @@ class SourceLoader {
   std::vector<TableScan> scans_;  // these three by source
   std::vector<State> states_;
   std::vector<SourceRows> rows_;
-  const size_t most_scanned_rows_;  // of one source
+  std::vector<ColumnBatch> first_source_;
   std::optional<FilePruning> pruning_;
   size_t loaded_bytes_ = 0;
 };
@@ -369,9 +401,9 @@ SourceScan ScanOfSource(const JoinPlan& plan, size_t source, const Row& paramete
   return result;
 }
 
-absl::StatusOr<std::vector<SourceRows>> LoadSources(const JoinPlan& plan, const Row& parameters,
-                                                    const Row& constants,
-                                                    std::vector<std::string>* explanation) {
+absl::StatusOr<LoadedSources> LoadSources(const JoinPlan& plan, const Row& parameters,
+                                          const Row& constants,
+                                          std::vector<std::string>* explanation) {
   return SourceLoader(plan, constants, explanation).Run(parameters);
 }
 

@@ -35,10 +35,16 @@ struct SourceScan {
 SourceScan ScanOfSource(const JoinPlan& plan, size_t source, const Row& parameters,
                         const Row& constants);
 
+struct LoadedSources {
+  std::vector<SourceRows> sources;  // the first one without its batch
+  // Its batches share their columns with the pack cache. With ORDER BY they are copied into one.
+  std::vector<ColumnBatch> first_source;
+};
+
 // The rows of each source that pass its filters and may find a partner, indexed by its keys.
 // `explanation`: gets what was done, unless it is null.
-absl::StatusOr<std::vector<SourceRows>> LoadSources(const JoinPlan& plan, const Row& parameters,
-                                                    const Row& constants,
-                                                    std::vector<std::string>* explanation);
+absl::StatusOr<LoadedSources> LoadSources(const JoinPlan& plan, const Row& parameters,
+                                          const Row& constants,
+                                          std::vector<std::string>* explanation);
 
 }  // namespace varve::sql

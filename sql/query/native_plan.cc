@@ -7,7 +7,9 @@
 #include "base/strings.h"
 #include "sql/joins/join_rows.h"
 #include "sql/query/expression.h"
+#include "sql/query/time_window.h"
 #include "sql/tables/scan_conditions.h"
+#include "sql/transaction/lake_table.h"
 #include "sql/values/literal.h"
 #include "sql/values/sql_error.h"
 
@@ -109,7 +111,12 @@ class NativeQuery : public GeneralQuery {
     TableScan scan{.terms = std::move(conditions.terms), .visible_at = conditions.visible_at};
     if (IsAggregate()) return Aggregate(std::move(scan), conditions.never);
     if (conditions.never) return ReadNothing(types_);
-    if (plan_->sort.empty() && limit.has_value()) scan.limit = *limit + offset;
+    if (plan_->sort.empty() && limit.has_value()) {
+      scan.limit = *limit + offset;
+    } else if (limit.has_value() && dynamic_cast<const LakeTable*>(plan_->table.get()) != nullptr) {
+      VARVE_RETURN_IF_ERROR(
+          NarrowToTimeWindow(*plan_->table, plan_->sort.front(), *limit + offset, &scan));
+    }
     return Rows(std::move(scan), offset, limit, parameters);
   }
 

@@ -2,6 +2,7 @@
 
 import datetime
 import io
+import itertools
 import random
 import re
 import shutil
@@ -224,6 +225,53 @@ class JoinsTest(LargeTableTest):
             self.ours.connection.cursor().copy_expert(f"COPY (SELECT path FROM ({query}) AS q) TO STDOUT", copied)
             self.assertCountEqual(copied.getvalue().split(), [row[1] for row in rows])
 
+    def test_long_lists_are_native_and_prune(self):
+        rng = random.Random(3)
+        for column, kind, count in (1, "bigint", 1000), (3, "float8", 17), (4, "numeric", 40), (7, "text", 100):
+            listed = [f"'{COLUMNS[column][2](rng.randrange(1200))}'::{kind}" for _ in range(count)]
+            low, high = (f"{bound}::{kind}" + ' COLLATE "C"' * (kind == "text") for bound in ("min_value", "max_value"))
+            query = ("SELECT data_file_id FROM ducklake_data_file f JOIN ducklake_file_column_stats s USING "
+                     f"(data_file_id) WHERE f.table_id = {TABLE} AND s.table_id = {TABLE} AND column_id = {column} "
+                     "AND data_file_id < 2500 AND ")
+            for extra in [], [f"NULL::{kind}"]:
+                tests = " OR ".join(f"{value} BETWEEN ({low}) AND ({high})" for value in listed + extra)
+                for condition in f"({tests})", f"NOT ({tests})", f"({tests}) IS NULL":
+                    self.assertCountEqual(self.ours(query + condition), self.theirs(query + condition))
+                plan = self.plan(f"{query}({tests})")
+                self.assertIn("Native join", plan)
+                self.assertTrue(extra or int(re.search(r"files: (\d+) of 1500", plan)[1]) < 1300, plan)
+        ids = ", ".join(map(str, rng.sample(range(FILES), 3000)))
+        query = f"SELECT data_file_id FROM ducklake_data_file WHERE data_file_id::int NOT IN ({ids})"
+        self.assertGreater(len(self.same(query)), FILES - 3000)
+        self.assertIn("Native join", self.plan(query))
+
+    def test_results_that_span_batches(self):
+        files = ("FROM ducklake_data_file f LEFT JOIN (SELECT *, coalesce(value_count, 1) + 1 AS more FROM "
+                 f"ducklake_file_column_stats WHERE table_id = {TABLE} AND column_id IN (1, 2)) s ON s.data_file_id = "
+                 f"f.data_file_id AND s.max_value::int > f.begin_snapshot * 200 WHERE f.table_id = {TABLE}")
+        for query in (
+                f"SELECT path, more, CASE WHEN column_id = 1 THEN min_value WHEN more > 1 THEN path END {files}",
+                f"SELECT count(*), count(more), sum(row_id_start), min(path), max(max_value::int) {files}",
+                f"SELECT DISTINCT end_snapshot, column_id {files}",
+                f"SELECT path, column_id {files} ORDER BY end_snapshot DESC, 2 NULLS FIRST, f.data_file_id DESC "
+                "LIMIT 9000 OFFSET 9000",
+                "SELECT sum(value_count) FROM ducklake_file_column_stats"):
+            self.assertIsInstance(self.same(query), list)
+            self.assertIn("Native join", self.plan(query), query)
+        self.assertEqual(self.ours(f"SELECT path {files} LIMIT 9000 OFFSET 8000"),
+                         self.ours(f"SELECT path {files}")[8000:17000])
+
+    def test_the_rows_next_to_a_time(self):
+        self.both("CREATE TABLE times (id int, at timestamptz); INSERT INTO times SELECT i, '2020-01-01 00:00+00'"
+                  "::timestamptz + (i * 37 % 41) * (i * 37 % 41) * (i % 5) * interval '50 minutes' FROM "
+                  "generate_series(1, 60) i; INSERT INTO times VALUES (61, NULL), (62, 'infinity'), (63, '1900-01-01')")
+        for time_, (test, order), limit in itertools.product(
+                ("2020-01-01 00:00+00", "2020-01-01 00:10+00", "2020-02-01 00:00+00", "2030-01-01", "infinity"),
+                (("<=", "DESC"), ("<", "DESC NULLS LAST"), (">", "ASC"), (">=", "DESC")), ("1", "3 OFFSET 12", "99")):
+            self.same(f"SELECT id FROM times WHERE at {test} '{time_}' ORDER BY at {order}, id LIMIT {limit}")
+        self.assertIn("at >=", self.plan("SELECT id FROM times WHERE at < '2020-02-01 00:00+00' "
+                                         "ORDER BY at DESC LIMIT 1"))
+
     def test_failing_casts_are_neither_lost_nor_invented(self):
         for listed in (file_lists.by_integer(TABLE, 5), file_lists.by_membership(TABLE, 5)):
             self.assertEqual(self.same(listed.replace("column_id = 1", "column_id = 8")), "22P02")
@@ -357,6 +405,7 @@ class JoinsTest(LargeTableTest):
         query = "SELECT d.path FROM ducklake_table t JOIN ducklake_delete_file d USING (table_id)"
         self.assertIn("DuckDB", self.plan(query))
         self.assertIn("Native join", self.plan(f"{query} WHERE {visible('d.', 50)}"))
+        self.assertIn("Native join", self.plan(f"{query} WHERE d.table_id = {TABLE}"))
 
     def test_a_column_can_be_selected_twice(self):
         for targets in ("min(key), max(key), count(key)", "key, key", "key, value, key::text, key"):

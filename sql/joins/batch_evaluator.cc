@@ -1,0 +1,306 @@
+#include "sql/joins/batch_evaluator.h"
+
+#include <algorithm>
+#include <array>
+#include <cassert>
+#include <numeric>
+#include <string>
+#include <utility>
+
+namespace varve::sql {
+namespace {
+
+using BatchKind = JoinExpression::Kind;
+
+constexpr Outcomes TruthOf(bool holds) {
+  return holds ? outcome::kTrue : outcome::kFalse;
+}
+
+template <typename Test>
+std::vector<Outcomes> TestEach(size_t rows, const Test& test) {
+  std::vector<Outcomes> truths(rows);
+  Outcomes* const out = truths.data();
+  for (size_t i = 0; i < rows; ++i) out[i] = test(i);
+  return truths;
+}
+
+// Keeps the i-th row if `keeps(i)`.
+template <typename Keeps>
+void KeepRows(Selection* rows, const Keeps& keeps) {
+  size_t kept = 0;
+  for (size_t i = 0, size = rows->size(); i < size; ++i) {
+    const bool stays = keeps(i);
+    (*rows)[kept] = (*rows)[i];
+    kept += stays ? 1 : 0;
+  }
+  rows->resize(kept);
+}
+
+SelectedValues NewValues(const PgType& type, Selection rows) {
+  SelectedValues values{.rows = std::move(rows),
+                        .computed = std::make_unique<ColumnVector>(PhysicalOf(type))};
+  values.column = values.computed.get();
+  return values;
+}
+
+void AppendNullValues(size_t count, ColumnVector* values) {
+  switch (values->type()) {
+    case PhysicalType::kBool: values->GrowBools(count); break;
+    case PhysicalType::kInt64: values->GrowInt64s(count); break;
+    case PhysicalType::kInt128: values->GrowInt128s(count); break;
+    case PhysicalType::kFloat64: values->GrowFloat64s(count); break;
+    case PhysicalType::kBytes:
+      std::ranges::fill(values->GrowBytes(count, 0).ends, values->heap_size());
+  }
+  std::ranges::fill(values->mutable_nulls().last(count), uint8_t{1});
+}
+
+std::vector<Outcomes> CompareValues(Oid type, const SelectedValues& left, Comparison op,
+                                    const SelectedValues& right) {
+  const auto compare = [&](const auto& order_at) {
+    const std::array by_order = {OutcomeOf(ValueOrder::kLess, op),
+                                 OutcomeOf(ValueOrder::kEqual, op),
+                                 OutcomeOf(ValueOrder::kGreater, op)};
+    return TestEach(left.rows.size(), [&](size_t i) {
+      if (left.is_null(i) || right.is_null(i)) return outcome::kNull;
+      const std::strong_ordering order = order_at(i);
+      return by_order[order < 0 ? 0 : order == 0 ? 1 : 2];
+    });
+  };
+  assert(left.column->type() == right.column->type());
+  if (left.column->type() == PhysicalType::kInt64) {
+    return compare([&](size_t i) { return left.int64_at(i) <=> right.int64_at(i); });
+  }
+  if (left.column->type() == PhysicalType::kBytes && type != kNumericOid) {
+    return compare([&](size_t i) {
+      return left.column->bytes(left.rows[i]) <=> right.column->bytes(right.rows[i]);
+    });
+  }
+  return TestEach(left.rows.size(), [&](size_t i) {
+    return OutcomeOf(OrderOfValues(type, left.at(i), right.at(i)), op);
+  });
+}
+
+}  // namespace
+
+Selection SelectAll(size_t rows) {
+  Selection all(rows);
+  std::iota(all.begin(), all.end(), 0);
+  return all;
+}
+
+Selection Gather(std::span<const uint32_t> values, std::span<const uint32_t> selection) {
+  Selection gathered(selection.size());
+  std::ranges::transform(selection, gathered.begin(), [values](uint32_t i) { return values[i]; });
+  return gathered;
+}
+
+JoinedBatch JoinedBatch::Select(std::span<const uint32_t> selection) const {
+  JoinedBatch selected{.size = selection.size()};
+  for (const Selection& of_source : rows)
+    selected.rows.push_back(of_source.empty() ? Selection() : Gather(of_source, selection));
+  return selected;
+}
+
+void SelectedValues::AppendTo(ColumnVector* values) const {
+  for (auto next = rows.begin(); next != rows.end();) {
+    const auto gap = std::find(next, rows.end(), kNoPartner);
+    if (gap != next) values->AppendSelected(*column, {next, gap});
+    next = std::find_if(gap, rows.end(), [](uint32_t row) { return row != kNoPartner; });
+    AppendNullValues(next - gap, values);
+  }
+}
+
+PartnerSearch::PartnerSearch(const JoinSource& source, const SourceRows& rows,
+                             std::vector<SelectedValues> keys)
+    : keys_(std::move(keys)), index_(rows.index) {
+  assert(keys_.size() == source.keys.size());
+  for (const JoinKey& key : source.keys) columns_.push_back(&rows.column(key.column));
+}
+
+bool PartnerSearch::HasKeys(uint32_t row, size_t i) const {
+  return std::ranges::equal(columns_, keys_, [&](const ColumnVector* own, const auto& key) {
+    return own->int64s()[row] == key.int64_at(i);
+  });
+}
+
+PartnerSearch BatchEvaluator::PartnersIn(size_t source, const JoinedBatch& batch) const {
+  std::vector<SelectedValues> keys;
+  for (const JoinKey& key : plan_.sources[source].keys) keys.push_back(ValuesOf(key.outer, batch));
+  return {plan_.sources[source], sources_[source], std::move(keys)};
+}
+
+// --- Values ---
+
+SelectedValues BatchEvaluator::ValuesOf(JoinColumn column, const JoinedBatch& batch) const {
+  assert(batch.rows[column.source].size() == batch.size);
+  return {.column = &sources_[column.source].column(column.column),
+          .rows = batch.rows[column.source]};
+}
+
+SelectedValues BatchEvaluator::ValuesOf(const JoinExpression& expression,
+                                        const JoinedBatch& batch) {
+  switch (expression.kind) {
+    case BatchKind::kColumn: return ValuesOf(expression.column, batch);
+    case BatchKind::kCase: return ValuesOfCase(expression, batch);
+    case BatchKind::kComputed: return ValuesOfComputed(expression, batch);
+    default: break;
+  }
+  if (batch.size == 0 || expression.DependsOnRow()) return ValuesByRow(expression, batch);
+  SelectedValues constant = ValuesByRow(expression, {.size = 1});
+  constant.rows.assign(batch.size, constant.is_null(0) ? kNoPartner : 0);
+  return constant;
+}
+
+SelectedValues BatchEvaluator::ValuesByRow(const JoinExpression& expression,
+                                           const JoinedBatch& batch) {
+  SelectedValues values = NewValues(expression.type, SelectAll(batch.size));
+  std::string scratch;
+  for (size_t i = 0; i < batch.size; ++i) {
+    for (size_t source = 0; source < batch.rows.size(); ++source) {
+      if (!batch.rows[source].empty()) by_row_.current()[source] = batch.rows[source][i];
+    }
+    values.computed->Append(by_row_.ValueOf(expression, &scratch));
+  }
+  return values;
+}
+
+SelectedValues BatchEvaluator::ValuesOfCase(const JoinExpression& choice,
+                                            const JoinedBatch& batch) {
+  SelectedValues values = NewValues(choice.type, Selection(batch.size));
+  Selection open = SelectAll(batch.size);
+  for (size_t arm = 0; !open.empty(); arm += 2) {
+    const bool is_else = arm + 1 == choice.operands.size();
+    const JoinExpression& result = choice.operands[is_else ? arm : arm + 1];
+    Selection taken = open;
+    if (!is_else) Filter(choice.operands[arm], batch, &taken);
+    if (taken.size() == batch.size) return ValuesOf(result, batch);
+    if (taken.empty()) continue;
+    auto next = static_cast<uint32_t>(values.computed->size());
+    for (const uint32_t row : taken) values.rows[row] = next++;
+    ValuesOf(result, batch.Select(taken)).AppendTo(values.computed.get());
+    SortedSearch<uint32_t> search(taken);
+    std::erase_if(open, [&](uint32_t row) { return search.Contains(row); });
+  }
+  return values;
+}
+
+SelectedValues BatchEvaluator::ValuesOfComputed(const JoinExpression& computed,
+                                                const JoinedBatch& batch) {
+  const size_t source = computed.source();
+  if (source == kNoSource || std::ranges::count(batch.rows[source], kNoPartner) == 0) {
+    return ValuesOf(computed.operands.front(), batch);
+  }
+  Selection matched = SelectAll(batch.size);
+  std::erase_if(matched, [&](uint32_t i) { return batch.rows[source][i] == kNoPartner; });
+  SelectedValues values = ValuesOf(computed.operands.front(), batch.Select(matched));
+  const Selection rows = std::exchange(values.rows, Selection(batch.size, kNoPartner));
+  for (size_t i = 0; i < matched.size(); ++i) values.rows[matched[i]] = rows[i];
+  return values;
+}
+
+// --- Conditions ---
+
+void BatchEvaluator::Filter(const JoinExpression& condition, const JoinedBatch& batch,
+                            Selection* selection) {
+  const Truths truths = Test(condition, batch, *selection);
+  KeepRows(selection, [&](size_t i) { return truths[i] == outcome::kTrue; });
+}
+
+BatchEvaluator::Truths BatchEvaluator::Test(const JoinExpression& condition,
+                                            const JoinedBatch& batch, const Selection& rows) {
+  if (rows.empty()) return {};
+  return rows.size() == batch.size ? Test(condition, batch) : Test(condition, batch.Select(rows));
+}
+
+BatchEvaluator::Truths BatchEvaluator::Test(const JoinExpression& condition,
+                                            const JoinedBatch& batch) {
+  const std::vector<JoinExpression>& operands = condition.operands;
+  switch (condition.kind) {
+    case BatchKind::kCompare:
+      return CompareValues(operands[0].type.oid, ValuesOf(operands[0], batch), condition.op,
+                           ValuesOf(operands[1], batch));
+    case BatchKind::kAnd:
+    case BatchKind::kOr: return TestConnective(condition, batch);
+    case BatchKind::kMember: return TestMembers(condition.column.source, batch);
+    case BatchKind::kAnyBetween: return TestAnyBetween(condition, batch);
+    case BatchKind::kNot: {
+      Truths truths = Test(operands[0], batch);
+      for (Outcomes& truth : truths)
+        truth = truth == outcome::kNull ? truth : TruthOf(truth == outcome::kFalse);
+      return truths;
+    }
+    case BatchKind::kIsTrue: {
+      Truths truths = Test(operands[0], batch);
+      std::ranges::replace(truths, outcome::kNull, outcome::kFalse);
+      return truths;
+    }
+    case BatchKind::kIsNull: {
+      const SelectedValues values = ValuesOf(operands[0], batch);
+      return TestEach(batch.size, [&](size_t i) { return TruthOf(values.is_null(i)); });
+    }
+    default: {
+      const SelectedValues values = ValuesOf(condition, batch);
+      return TestEach(batch.size, [&](size_t i) {
+        return values.is_null(i) ? outcome::kNull : TruthOf(values.at(i).bool_value());
+      });
+    }
+  }
+}
+
+BatchEvaluator::Truths BatchEvaluator::TestConnective(const JoinExpression& condition,
+                                                      const JoinedBatch& batch) {
+  const Outcomes deciding = TruthOf(condition.kind == BatchKind::kOr);
+  const Outcomes neutral = TruthOf(condition.kind == BatchKind::kAnd);
+  Truths truths(batch.size, neutral);
+  Selection open = SelectAll(batch.size);
+  for (const JoinExpression& operand : condition.operands) {
+    Truths next = Test(operand, batch, open);
+    // Mostly all rows agree.
+    if (next == Truths(next.size(), neutral)) continue;
+    if (next == Truths(batch.size, deciding)) return next;
+    KeepRows(&open, [&](size_t i) {
+      if (next[i] != neutral) truths[open[i]] = next[i];
+      return next[i] != deciding;
+    });
+  }
+  return truths;
+}
+
+BatchEvaluator::Truths BatchEvaluator::TestMembers(size_t source, const JoinedBatch& batch) {
+  PartnerSearch partners = PartnersIn(source, batch);
+  const SelectedValues probes = ValuesOf(plan_.sources[source].keys.front().outer, batch);
+  const Outcomes of_value = by_row_.OutcomeOfNonMember(source, /*is_null=*/false);
+  const Outcomes of_null = by_row_.OutcomeOfNonMember(source, /*is_null=*/true);
+  return TestEach(batch.size, [&](size_t i) {
+    Outcomes truth = probes.is_null(i) ? of_null : of_value;
+    partners.ForEach(i, [&](uint32_t /*row*/) {
+      truth = outcome::kTrue;
+      return false;
+    });
+    return truth;
+  });
+}
+
+BatchEvaluator::Truths BatchEvaluator::TestAnyBetween(const JoinExpression& condition,
+                                                      const JoinedBatch& batch) {
+  const auto [entry, is_new] = sorted_lists_.try_emplace(&condition);
+  if (is_new) entry->second = by_row_.SortedListOf(condition);
+  const std::vector<const JoinExpression*>& list = entry->second;
+  const bool lists_null = list.size() < condition.listed().size();
+  const SelectedValues lows = ValuesOf(condition.operands[0], batch);
+  const SelectedValues highs = ValuesOf(condition.operands[1], batch);
+  const auto order = [&](const JoinExpression* listed, const Datum& bound) {
+    return OrderOfValues(listed->type.oid, by_row_.ValueOfConstant(*listed), bound);
+  };
+  return TestEach(batch.size, [&](size_t i) {
+    const auto first = std::partition_point(list.begin(), list.end(), [&](const auto* listed) {
+      return order(listed, lows.at(i)) == ValueOrder::kLess;
+    });
+    if (first == list.end() || order(*first, highs.at(i)) == ValueOrder::kGreater)
+      return lists_null ? outcome::kNull : outcome::kFalse;
+    return lows.is_null(i) || highs.is_null(i) ? outcome::kNull : outcome::kTrue;
+  });
+}
+
+}  // namespace varve::sql
