@@ -209,7 +209,9 @@ HttpResponse LakeSite::AnswerApi(const HttpRequest& request) const {
     return ErrorResponse(login.status());
   }
   std::vector<std::string> lakes = service_.Lakes();
-  if (database == "lakes" && path.empty()) {
+  // A lake may have that name too.
+  if (database == "lakes" && path.empty() &&
+      !(request.path.ends_with('/') && std::ranges::count(lakes, database) > 0)) {
     std::erase_if(lakes,
                   [&](const std::string& name) { return !CallerIn(*login, name).may_connect(); });
     const absl::Status checked = CheckQueryParameters(request, {"details"});

@@ -230,6 +230,12 @@ class FaultTest(FleetTest):
             self.assertEqual(server.sql("INSERT INTO t VALUES (2)", lake=lake), [])
             self.assertEqual(len(list(self.folder.glob(f"a/{lake}.aside-*"))), 1)
 
+    def test_a_lake_may_be_called_lakes(self):
+        server = self.replica("a")
+        self.fill(server, "lakes")
+        self.assertIn("lakes", server.api("lakes")[1])
+        self.assertIsInstance(server.api("lakes/")[1], dict)
+
     def test_a_damaged_copy_of_the_users_is_rebuilt_once_it_is_moved_away(self):
         server = self.replica("a")
         self.fill(server, "x")
