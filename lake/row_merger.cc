@@ -31,7 +31,7 @@ absl::Status CommitInShortTurn(const Catalog& catalog, RowMerger* merger,
       status = attempt(/*commits=*/false);
       if (status.ok()) continue;
     }
-    if (!absl::IsAborted(status)) return status;
+    if (!absl::IsAborted(status) || !catalog.takes_commits()) return status;
   }
   return absl::AbortedError(StrCat("the lake changed during ", kMergeAttempts, " attempts (",
                                    MessageOf(status), "); run the command again"));

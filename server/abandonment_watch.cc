@@ -1,6 +1,7 @@
 #include "server/abandonment_watch.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit_log.h"
 #include "catalog/lasting_listener.h"
 #include "lake/inspect/abandoned_count.h"
 #include "lake/retract/abandonment_report.h"
@@ -24,6 +26,8 @@ namespace {
 constexpr absl::Duration kFirstSweepPause = absl::Milliseconds(200);
 // As for a commit in doubt.
 constexpr absl::Duration kLongestSweepPause = absl::Hours(3);
+// Each replication is a request to the store.
+constexpr absl::Duration kDoubtReplicationDelay = absl::Seconds(5);
 
 // Of a main. Only the watch's thread uses it.
 struct WatchedBranches : LastingListener {
@@ -45,6 +49,12 @@ struct LastDoubtRecord : LastingListener {
   std::optional<DoubtRecord> record;
 };
 
+// Of a main. Only the watch's thread uses it.
+struct UnreplicatedDoubts : LastingListener {
+  std::map<std::string, DoubtRecord> records;
+  absl::Time due = absl::InfiniteFuture();
+};
+
 // So that a crash leaves only the last commits in doubt. The record is a hint, so this cannot fail.
 void RecordSettledCommits(const Catalog& catalog) {
   std::optional<DoubtRecord> record = catalog.listener<CommitsInDoubt>().Record(catalog);
@@ -53,6 +63,19 @@ void RecordSettledCommits(const Catalog& catalog) {
   if (!recorded.has_value()) RemoveRecordsOfDroppedBranches(MainOf(catalog));
   recorded = std::move(record);
   WriteDoubtRecord(catalog, *recorded, /*syncs=*/false).IgnoreError();
+  auto& unreplicated = MainOf(catalog).listener<UnreplicatedDoubts>();
+  unreplicated.records[DoubtRecordName(catalog.LatestState()->ref.get())] = *recorded;
+  unreplicated.due = std::min(unreplicated.due, SteadyNow() + kDoubtReplicationDelay);
+}
+
+// Only a successor that retracts by itself needs them.
+absl::Status ReplicateDoubtsIfDue(Catalog* main, bool retracts) {
+  auto& unreplicated = main->listener<UnreplicatedDoubts>();
+  const bool is_needed = retracts && main->takes_commits() && !main->commit_log().url().empty();
+  if (is_needed && SteadyNow() < unreplicated.due) return absl::OkStatus();
+  unreplicated.due = absl::InfiniteFuture();
+  const std::map<std::string, DoubtRecord> records = std::exchange(unreplicated.records, {});
+  return is_needed ? ReplicateDoubtRecords(main, records) : absl::OkStatus();
 }
 
 // Returns the abandonment if it remains.
@@ -90,8 +113,9 @@ absl::Duration TimeToNextDoubt(const Catalog& main) {
   const bool sweeps =
       watched.pause <= 2 * kLongestSweepPause &&
       std::ranges::any_of(*refs, [&](const auto& ref) { return watched.Sweeps(*ref.second); });
-  return std::min(main.listener<CommitsInDoubt>().TimeToNextCheck(),
-                  sweeps ? watched.next_sweep - SteadyNow() : absl::InfiniteDuration());
+  return std::min({main.listener<CommitsInDoubt>().TimeToNextCheck(),
+                   main.listener<UnreplicatedDoubts>().due - SteadyNow(),
+                   sweeps ? watched.next_sweep - SteadyNow() : absl::InfiniteDuration()});
 }
 
 void AbandonmentWatch::Watch(Catalog* main, const std::function<bool()>& is_cancelled) {
@@ -99,6 +123,7 @@ void AbandonmentWatch::Watch(Catalog* main, const std::function<bool()>& is_canc
   absl::Status status = RunDueChecks(main);
   status.Update(WatchBranches(main));
   RecordSettledCommits(*main);
+  status.Update(ReplicateDoubtsIfDue(main, retracts_));
   main->listener<AbandonedCount>().commits = KnownAbandonments(*main).size();
   const std::string obstacle(MessageOf(status));
   if (std::exchange(main->listener<WatchedBranches>().obstacle, obstacle) != obstacle &&

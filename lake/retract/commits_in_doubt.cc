@@ -129,11 +129,13 @@ absl::Status CommitsInDoubt::Inherit(const Catalog& catalog) {
   const ReadView view = catalog.Current();
   if (!CheckHasLake(*view.state()).ok()) return absl::OkStatus();
   const DoubtRecord record = ReadDoubtRecord(catalog);
+  VARVE_ASSIGN_OR_RETURN(const DoubtRecord replicated, ReadReplicatedDoubtRecord(catalog));
   VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> suspects, SuspectSnapshots(view, record));
   for (const SnapshotId snapshot : suspects) {
     if (record.IsSettled(snapshot)) continue;
     Entry entry{.snapshot = snapshot,
-                .may_be_unanswered = MayBeUnanswered(view, record, snapshot),
+                .may_be_unanswered =
+                    !replicated.IsSettled(snapshot) && MayBeUnanswered(view, record, snapshot),
                 .retention = RetainBefore(catalog, snapshot)};
     entry.held_until = IsRecentSnapshot(view, snapshot) ? entry.added + kDoubtHold : entry.added;
     entry.Doubt();

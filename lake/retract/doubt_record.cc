@@ -6,15 +6,20 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <optional>
+#include <sstream>
 #include <string>
 
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit.h"
+#include "catalog/commit_queue.h"
 #include "catalog/ref_set.h"
 #include "lake/inspect/table_history.h"
 #include "lake/retract/abandoned_commits.h"
 #include "store/durable_file.h"
+#include "store/refs/ref_batches.h"
 
 namespace varve {
 namespace {
@@ -22,33 +27,47 @@ namespace {
 // Each client has at most one commit without an answer.
 constexpr SnapshotId kSuspectSnapshots = 256;
 
-// No other ref has had the same fork.
-std::string DoubtRecordName(const Ref* ref) {
-  return ref == nullptr ? std::string(kDoubtRecordFile) : StrCat(kDoubtRecordFile, "-", ref->fork);
-}
-
 std::string DoubtRecordPath(const Catalog& catalog) {
   const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
   return StrCat(main.path(), "/", DoubtRecordName(catalog.LatestState()->ref.get()));
 }
 
-}  // namespace
-
-DoubtRecord ReadDoubtRecord(const Catalog& catalog) {
+DoubtRecord ParseDoubtRecord(std::istream&& text) {
   DoubtRecord record;
-  std::ifstream file(DoubtRecordPath(catalog));
   std::string word;
-  for (SnapshotId snapshot = 0; file >> word >> snapshot;) {
+  for (SnapshotId snapshot = 0; text >> word >> snapshot;) {
     if (word == "doubt") record.in_doubt.insert(snapshot);
     if (word == "settled") record.settled_up_to = snapshot;
   }
   return record;
 }
 
-absl::Status WriteDoubtRecord(const Catalog& catalog, const DoubtRecord& record, bool syncs) {
+std::string TextOfDoubtRecord(const DoubtRecord& record) {
   std::string text;
   for (const SnapshotId snapshot : record.in_doubt) StrAppend(&text, "doubt ", snapshot, "\n");
   StrAppend(&text, "settled ", record.settled_up_to, "\n");  // last: a torn file settles nothing
+  return text;
+}
+
+std::set<std::string> DoubtRecordNamesOf(const CatalogState& main) {
+  std::set<std::string> names = {DoubtRecordName(nullptr)};
+  for (const auto& [name, ref] : *main.refs) names.insert(DoubtRecordName(ref.get()));
+  return names;
+}
+
+}  // namespace
+
+// No other ref has had the same fork.
+std::string DoubtRecordName(const Ref* ref) {
+  return ref == nullptr ? std::string(kDoubtRecordFile) : StrCat(kDoubtRecordFile, "-", ref->fork);
+}
+
+DoubtRecord ReadDoubtRecord(const Catalog& catalog) {
+  return ParseDoubtRecord(std::ifstream(DoubtRecordPath(catalog)));
+}
+
+absl::Status WriteDoubtRecord(const Catalog& catalog, const DoubtRecord& record, bool syncs) {
+  const std::string text = TextOfDoubtRecord(record);
   const std::string path = DoubtRecordPath(catalog);
   if (syncs) return WriteDurableFile(path, text);
   const std::string next = path + ".next";
@@ -60,9 +79,7 @@ absl::Status WriteDoubtRecord(const Catalog& catalog, const DoubtRecord& record,
 
 void RemoveRecordsOfDroppedBranches(const Catalog& main) {
   assert(main.main() == nullptr);
-  const std::shared_ptr<const CatalogState> state = main.LatestState();
-  std::set<std::string> kept;
-  for (const auto& [name, ref] : *state->refs) kept.insert(DoubtRecordName(ref.get()));
+  const std::set<std::string> kept = DoubtRecordNamesOf(*main.LatestState());
   std::error_code ignored;  // a record that stays does no harm
   for (std::filesystem::directory_iterator entry(main.path(), ignored), end; entry != end;
        entry.increment(ignored)) {
@@ -71,6 +88,32 @@ void RemoveRecordsOfDroppedBranches(const Catalog& main) {
       std::filesystem::remove(entry->path(), ignored);
     }
   }
+}
+
+absl::Status ReplicateDoubtRecords(Catalog* main,
+                                   const std::map<std::string, DoubtRecord>& records) {
+  assert(main->main() == nullptr);
+  const auto put = [&](Commit& commit) {
+    const std::set<std::string> kept = DoubtRecordNamesOf(commit.base());
+    for (const auto& [name, record] : records) {
+      if (kept.contains(name)) commit.PutDefault(name, TextOfDoubtRecord(record));
+    }
+    return ForEachWithPrefix(
+        commit.base(), Family::kDefault, kDoubtRecordFile,
+        [&](std::string_view key, std::string_view /*text*/) -> absl::StatusOr<bool> {
+          if (!kept.contains(std::string(key))) commit.PutDefault(std::string(key), std::nullopt);
+          return true;
+        });
+  };
+  return main->Commit({.prepare = put, .leads_group = true});
+}
+
+absl::StatusOr<DoubtRecord> ReadReplicatedDoubtRecord(const Catalog& catalog) {
+  const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
+  VARVE_ASSIGN_OR_RETURN(
+      const std::optional<std::string> text,
+      main.LatestState()->GetDefault(DoubtRecordName(catalog.LatestState()->ref.get())));
+  return ParseDoubtRecord(std::istringstream(text.value_or("")));
 }
 
 bool MayBeUnanswered(const ReadView& view, const DoubtRecord& record, SnapshotId snapshot) {

@@ -4,12 +4,15 @@
 //   doubt 17
 //   settled 40      all other snapshots up to this one were answered
 //
-// The record is a hint. Without it, all of the last commits are in doubt after a start.
+// The record is a hint. Without it, all of the last commits are in doubt after a start. A
+// copy in main's catalog, under the same name, tells the next writer after a failover.
 //
 // Thread-safety: a value type and free functions.
 #pragma once
 
+#include <map>
 #include <set>
+#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -35,6 +38,13 @@ DoubtRecord ReadDoubtRecord(const Catalog& catalog);
 // Without `syncs`, a power failure may leave an earlier one.
 absl::Status WriteDoubtRecord(const Catalog& catalog, const DoubtRecord& record, bool syncs = true);
 void RemoveRecordsOfDroppedBranches(const Catalog& main);
+
+// Of main (null) or a branch.
+std::string DoubtRecordName(const Ref* ref);
+// Commits copies of the records, by name, and removes those of dropped branches.
+absl::Status ReplicateDoubtRecords(Catalog* main,
+                                   const std::map<std::string, DoubtRecord>& records);
+absl::StatusOr<DoubtRecord> ReadReplicatedDoubtRecord(const Catalog& catalog);
 
 // Those that the record has in doubt, and those of the last 256 that added a client's files.
 absl::StatusOr<std::set<SnapshotId>> SuspectSnapshots(const ReadView& view,

@@ -347,6 +347,21 @@ class BranchTest(DoubtTest):
         listed = varve("abandoned", "--format=csv", self.catalog).stdout.splitlines()[1:]
         self.assertEqual([line.partition(",")[0] for line in listed], ["4"])
 
+    def test_a_new_writer_retracts_no_commit_that_was_answered(self):
+        flags = f"--store=file:{self.folder}/store", "--retract-abandoned"
+        self.start_branch(*flags)
+        for self.database in "lake@load", "lake":
+            self.commit(INSERT).cursor().execute("SELECT 1")
+        self.await_true(lambda: 2 <= sum(entry.read_bytes().count(f"settled {DOUBTFUL}".encode())
+                                         for entry in self.folder.glob("store/log/0*")))
+        self.server.kill()
+        self.file(DOUBTFUL).unlink()
+        self.server = self.serve(f"--catalog={self.folder}/follower", "--follow", *flags)
+        self.must("promote", self.server.flag)
+        self.await_true(lambda: self.server.log().count("nothing shows that its client gave it up") >= 2)
+        for self.database in "lake@load", "lake":
+            self.assertEqual(self.live_files(), [20, 30])
+
     def test_a_new_writer_checks_branches_that_nobody_opens(self):
         store = f"--store=file:{self.folder}/store"
         self.start_branch(store)
