@@ -4,6 +4,7 @@ import contextlib
 import glob
 import itertools
 import json
+import os
 import re
 import resource
 import subprocess
@@ -189,7 +190,9 @@ class SingleServerTest(CommittingFaults, OperationTest):
         library, = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
         clock = self.folder / "clock"
         clock.write_text("+0")
-        self.serve_own(["env", f"LD_PRELOAD={library}", f"FAKETIME_TIMESTAMP_FILE={clock}",
+        # AddressSanitizer's allocator would read the clock, for which libfaketime allocates.
+        asan = os.environ.get("ASAN_OPTIONS", "") + ":allocator_release_to_os_interval_ms=-1"
+        self.serve_own(["env", f"ASAN_OPTIONS={asan}", f"LD_PRELOAD={library}", f"FAKETIME_TIMESTAMP_FILE={clock}",
                         "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"], "--drain=5s")
         with self.server.cursor() as client:
             client.execute("BEGIN; CREATE TABLE t (n int)")
