@@ -78,6 +78,9 @@ struct RowMergeRequest {
   std::set<std::string> keepable_inlined;  // relations
   // If set, new files have only the side's latest columns, and no partitioning from this id on.
   std::optional<int64_t> first_foreign_id;
+  // If set, the changes from this snapshot on count as one of `step`, the side's last. Nothing may
+  // be kept then.
+  std::optional<SnapshotId> net_from;
 };
 
 // All snapshots and row ids are the target's.

@@ -43,7 +43,8 @@ void DescribeEpochs(const RowMergeRequest& request, const ColumnHistories& colum
   for (const auto& [id, column] : columns) {
     for (const ColumnHistory::Version& version : column.versions) {
       for (const SnapshotId change : {version.interval.begin, version.interval.end}) {
-        if (change > request.base && change < request.until) begins.insert(change);
+        if (change <= request.base || change >= request.until) continue;
+        begins.insert(change < request.net_from.value_or(kNoEnd) ? change : request.step);
       }
     }
   }
@@ -314,6 +315,11 @@ class WorkerRowMerger : public RowMerger {
       job->set_step(kLatestInJob + 1);
       job->set_snapshot_shift(static_cast<int64_t>(request.step) + request.snapshot_shift -
                               job->step());
+    }
+    if (request.net_from.has_value()) {
+      assert(!job->is_net() && !request.may_keep_files && request.keepable_inlined.empty());
+      job->set_net_from(static_cast<int64_t>(*request.net_from));
+      job->set_step(static_cast<int64_t>(request.step));
     }
     if (request.until != kNoEnd) job->set_until(static_cast<int64_t>(request.until));
     job->set_first_row_id(request.first_row_id);

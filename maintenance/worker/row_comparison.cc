@@ -49,7 +49,7 @@ absl::Status RowComparison::FindStoredVersions() {
       "min(until) < never() AS may_return FROM spans GROUP BY ALL) USING (input, pos); "
       "CREATE VIEW returning_places AS FROM places SEMI JOIN (FROM spans WHERE until < never()) "
       "USING (input, pos)"));
-  const std::string stored =
+  std::string stored =
       "(SELECT input, pos, row_id, born AS b, least(file_end, first_since) AS e FROM spanned "
       "JOIN sources USING (input) WHERE first_since IS NULL OR (first_since > born AND NOT "
       "may_return) "
@@ -66,6 +66,14 @@ absl::Status RowComparison::FindStoredVersions() {
         ", never()) AS e FROM (SELECT input, pos, row_id, b <= was_at AND was_at < e AS was, "
         "b <= stays_at AND stays_at < e AS stays FROM ",
         stored, " JOIN sources USING (input)) WHERE was <> stays"));
+  }
+  if (job_.has_net_from()) {
+    const auto delayed = [&](std::string_view column) {
+      return StrCat("if(", column, " BETWEEN ", job_.net_from(), " AND ", job_.step(), ", ",
+                    job_.step(), ", ", column, ") AS ", column);
+    };
+    stored =
+        StrCat("(SELECT * REPLACE (", delayed("b"), ", ", delayed("e"), ") FROM ", stored, ")");
   }
   const int64_t last = job_.has_until() ? job_.until() : kNeverEnds;
   return duckdb_->Execute(

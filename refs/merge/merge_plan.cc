@@ -226,7 +226,9 @@ class MergePlanner {
       request.net_at = request.until == kNoEnd ? sides_.branch.last_snapshot() : request.base;
     }
     if (object.sheds_steps && !request_.squash) {
-      request.net_at = request.step = sides_.branch.last_snapshot();
+      request.step = sides_.branch.last_snapshot();
+      request.net_from = object.first_shed_step;
+      if (!request.net_from.has_value()) request.net_at = request.step;
       return request;
     }
     VARVE_ASSIGN_OR_RETURN(request.keepable_inlined, KeepableInlined(table, object));
@@ -239,8 +241,10 @@ class MergePlanner {
     if (steps == steps_.end() || !objects_.contains(id)) return;
     const BranchChange& object = objects_.at(id);
     const auto published = sides_.published.find(id);
-    const auto first =
-        steps->second.upper_bound(published == sides_.published.end() ? 0 : published->second);
+    const auto first = object.first_shed_step.has_value()
+                           ? steps->second.lower_bound(*object.first_shed_step)
+                           : steps->second.upper_bound(
+                                 published == sides_.published.end() ? 0 : published->second);
     if (first == steps->second.end()) return;
     const SnapshotId last =
         object.sheds_steps ? sides_.branch.last_snapshot() : *steps->second.rbegin();
@@ -251,12 +255,14 @@ class MergePlanner {
   // The net change does not show that a row was restored, if DuckDB has given it another id since.
   absl::StatusOr<RowMergeResult> MergeRows(const RowMergeRequest& request) const {
     VARVE_ASSIGN_OR_RETURN(RowMergeResult merged, request_.rows->Merge(request));
-    if (!request.net_at.has_value() || !request.have_both_restored || request.only_counts ||
-        merged.rows_added == 0 || !merged.conflict.empty()) {
+    if ((!request.net_at.has_value() && !request.net_from.has_value()) ||
+        !request.have_both_restored || request.only_counts || merged.rows_added == 0 ||
+        !merged.conflict.empty()) {
       return merged;
     }
     RowMergeRequest steps = request;
     steps.net_at.reset();
+    steps.net_from.reset();
     steps.only_conflicts = true;
     VARVE_ASSIGN_OR_RETURN(RowMergeResult of_steps, request_.rows->Merge(steps));
     return std::move(of_steps.conflict.empty() ? merged : of_steps);
@@ -300,6 +306,7 @@ class MergePlanner {
       VARVE_ASSIGN_OR_RETURN(request.keepable_inlined, KeepableInlined(table, *object));
     }
     VARVE_RETURN_IF_ERROR(KeepOnlyMergedRows(request, *merged, &changes_));
+    if (merged->has_lost_steps) object->first_shed_step.reset();
     if (merged->has_lost_steps || object->sheds_definition || object->sheds_steps)
       NoteJoined(table);
     plan_.merged_rows[table] = *std::move(merged);
@@ -330,7 +337,9 @@ class MergePlanner {
       if (object.kind == "table") {
         VARVE_ASSIGN_OR_RETURN(is_taken_back, ResolveTable(id, then == now, &object));
       }
-      if (is_taken_back) taken_back.insert(id);
+      if (!is_taken_back) continue;
+      object.first_shed_step.reset();
+      taken_back.insert(id);
     }
     for (const int64_t id : taken_back) NoteJoined(id);
     return Forget(taken_back);

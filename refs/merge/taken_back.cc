@@ -205,6 +205,24 @@ absl::Status FillGapInNamings(const MergeSides& sides, const DropGap& gap, Branc
   return AddInterimNaming(sides, gap.after, moved, gap.undrop, changes);
 }
 
+// The first snapshot after `base` that changes the table's definition, as its drop does.
+SnapshotId FindFirstRedefinition(const BranchChanges& changes, int64_t table, SnapshotId base) {
+  SnapshotId first = kNoEnd;
+  for (const ChangedRelation& relation : changes.relations) {
+    const RelationSchema& schema = *relation.schema;
+    if ((!IsPartOfDefinition(schema) && schema.id != kTable) || !schema.end_column) continue;
+    for (const ChangedVersion& version : relation.versions) {
+      if (relation.OwnerOf(version.row()) != table) continue;
+      const auto end =
+          static_cast<SnapshotId>(relation.Int(version.row(), "end_snapshot").value_or(0));
+      for (const SnapshotId change : {version.begin, end}) {
+        if (change > base) first = std::min(first, change);
+      }
+    }
+  }
+  return first;
+}
+
 // Turns the drops and undrops of a live table into renames and ALTERs, so that main's rows have a
 // table in every snapshot.
 absl::Status RemoveDrops(const MergeSides& sides, int64_t table, BranchChanges* changes,
@@ -240,6 +258,11 @@ absl::Status RemoveTakenBackDefinitions(MergeStates* all, BranchChanges* changes
     if (was_dropped) {
       VARVE_ASSIGN_OR_RETURN(const bool is_stored_alike, states->rows_of_main.IsStoredAlike());
       if (is_stored_alike && main == base && !all->sides().published.contains(table)) continue;
+      if (all->sides().keeps_steps && branch.layout == base.layout &&
+          !HasRetyped(*changes, table, base.Columns())) {
+        object.first_shed_step =
+            FindFirstRedefinition(*changes, table, all->sides().BaseOf(table).snapshot());
+      }
       VARVE_RETURN_IF_ERROR(RemoveDrops(all->sides(), table, changes, &object));
     }
     VARVE_ASSIGN_OR_RETURN(const auto then, LastNaming(all->sides().BaseOf(table), table));

@@ -20,9 +20,9 @@
 #include "refs/merge/object_changes.h"
 #include "refs/merge/object_definition.h"
 #include "refs/merge/postcondition.h"
-#include "refs/merge/repeated_deletes.h"
 #include "refs/merge/row_difference.h"
 #include "refs/merge/type_changes.h"
+#include "refs/merge/undo_progress.h"
 #include "relations/ownership.h"
 
 namespace varve {
@@ -297,6 +297,12 @@ class Unmerge {
           const bool differs,
           RowDifference({before_.view, id}, {view, id}, std::nullopt, request_.rows).ChangesRows());
       if (!differs) return absl::OkStatus();
+    }
+    // A restore may have gone back further than the merge.
+    if (merge_.may_be_restored) {
+      VARVE_ASSIGN_OR_RETURN(const bool is_undone, LacksChanges({now_.view, id}, merge_.first - 1,
+                                                                last_shown, request_.rows));
+      if (is_undone) return absl::OkStatus();
     }
     steps_[id] = {
         .relation = kTable,
@@ -586,8 +592,9 @@ absl::StatusOr<UnmergeReport> TryUnmerge(Catalog* main, const UnmergeRequest& re
   const auto load = [&](SnapshotId snapshot) -> absl::StatusOr<NamedView> {
     absl::StatusOr<ReadView> view = main->At(snapshot);
     if (view.ok()) return NamedView::Load(*std::move(view));
-    return absl::FailedPreconditionError(StrCat("cannot undo the merge of branch '", request.branch,
-                                                "': ", MessageOf(view.status()), ". It needs the merge's last snapshot and the one before the merge"));
+    return absl::FailedPreconditionError(
+        StrCat("cannot undo the merge of branch '", request.branch, "': ", MessageOf(view.status()),
+               ". It needs the merge's last snapshot and the one before the merge"));
   };
   VARVE_ASSIGN_OR_RETURN(NamedView before, load(merge.first - 1));
   VARVE_ASSIGN_OR_RETURN(NamedView merged, load(merge.last));

@@ -116,6 +116,15 @@ class StackedDropsTest(MergeCase):
                 self.assertTrue(self.take(step), step)
             self.assertEqual(len(self.refs["m"].rows), 53)
 
+    def test_an_update_keeps_the_shared_steps_before_a_drop_that_was_taken_back(self):
+        for rows, order in itertools.product((2, 14), ("c merge, a merge", "a merge, c merge")):
+            self.begin()
+            for step in (f"m branch a, a insert {rows}, a delete 20, a branch c, a delete 1, a drop, a undrop, "
+                         f"a insert 2, m delete 40, m insert 14, a update, {order}").split(", "):
+                self.assertTrue(self.take(step), step)
+            self.assertEqual(len(self.refs["m"].rows), 53 + rows)
+            self.varve("verify", "--files")
+
     def test_random_stacks(self):
         merges = 0
         for seed in range(FIRST, FIRST + COUNT):

@@ -619,6 +619,13 @@ class ReplacementTest(StatesCase):
             with self.assertRaisesRegex(CommandError, "has changed its rows and dropped it"):
                 self.varve("unmerge", "b", *flags)
 
+    def test_unmerge_leaves_a_dropped_table_that_was_restored_to_before_the_merge(self):
+        self.diverge("", insert("t", 1000, 20) + "DROP TABLE t")
+        self.varve("merge", "b")
+        self.varve("restore", "t", "--to=3")
+        self.varve("unmerge", "b")
+        self.assertEqual(self.on("m", "SELECT count(*), max(i) FROM t"), [(200, 199)])
+
     def test_a_variant_of_another_type_is_a_change(self):
         self.diverge("DELETE FROM w WHERE i >= 170", "UPDATE w SET doc = {'n': 42}::VARIANT WHERE i < 30",
                      "CREATE TABLE w AS SELECT range AS i, {'n': '42'}::VARIANT AS doc FROM range(200)")

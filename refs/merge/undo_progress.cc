@@ -1,4 +1,4 @@
-#include "refs/merge/repeated_deletes.h"
+#include "refs/merge/undo_progress.h"
 
 #include <algorithm>
 #include <cassert>
@@ -16,8 +16,8 @@ namespace {
 // How far a merge is undone in one table. FailedPrecondition: the files cannot be read.
 class UndoProgress {
  public:
-  UndoProgress(const TableState* now, const LastMerge& merge, RowMerger* merger)
-      : now_(*now), before_(merge.first - 1), merged_(merge.last), merger_(merger) {}
+  UndoProgress(const TableState* now, SnapshotId before, SnapshotId merged, RowMerger* merger)
+      : now_(*now), before_(before), merged_(merged), merger_(merger) {}
 
   // Whether the table lacks rows from before the merge, both after it and now.
   absl::StatusOr<bool> AreRemovedRowsMissing() const {
@@ -48,6 +48,12 @@ class UndoProgress {
     }
     VARVE_ASSIGN_OR_RETURN(const int64_t now, Measure(now_.view.snapshot()));
     return furthest > now;
+  }
+
+  absl::StatusOr<bool> IsComplete() const {
+    VARVE_ASSIGN_OR_RETURN(const int64_t all, CountMissing(merged_, before_));
+    VARVE_ASSIGN_OR_RETURN(const int64_t now, Measure(now_.view.snapshot()));
+    return now == all;
   }
 
  private:
@@ -94,13 +100,20 @@ absl::StatusOr<std::string> FindRepeatedDeletes(const TableState& now, const Las
   const bool may_be_undone = merge.may_be_restored || merge.was_unmerged;
   const bool is_unknown = may_be_undone && (!later.is_complete() || merge.has_unnumbered_undos);
   if (undos.empty() && merges.empty() && !is_unknown) return "";
-  const UndoProgress progress(&now, merge, merger);
+  const UndoProgress progress(&now, merge.first - 1, merge.last, merger);
   absl::StatusOr<bool> were_back = progress.AreRemovedRowsMissing();
   if (were_back.value_or(false) && !is_unknown) were_back = progress.WasFurther(undos, merges);
   if (!absl::IsFailedPrecondition(were_back.status())) VARVE_RETURN_IF_ERROR(were_back.status());
   if (!were_back.value_or(may_be_undone)) return "";
   return StrCat("rows that the merge removed ", is_unknown || !were_back.ok() ? "may " : "",
                 "have been restored, and deleted again");
+}
+
+absl::StatusOr<bool> LacksChanges(const TableState& now, SnapshotId before, SnapshotId after,
+                                  RowMerger* merger) {
+  assert(before <= after && after <= now.view.snapshot());
+  const absl::StatusOr<bool> is_undone = UndoProgress(&now, before, after, merger).IsComplete();
+  return absl::IsFailedPrecondition(is_undone.status()) ? false : is_undone;
 }
 
 }  // namespace varve
