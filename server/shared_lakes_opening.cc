@@ -94,6 +94,9 @@ absl::Status SharedLakes::CompleteCopies(bool moves) {
     const absl::Status opened = Open(chosen[i], Purpose::kVisit).status();
     if (opened.ok()) Close(chosen[i]);
     if (opened.ok() || !moves || IsNoSuchDatabase(opened)) return absl::OkStatus();
+    // A damaged lake does not hold up the first upload of the others.
+    if (!options_.leaves_log && !std::ranges::binary_search(listed, chosen[i]))
+      return absl::IsUnavailable(opened) ? opened : absl::OkStatus();
     return absl::FailedPreconditionError(
         StrCat("the move is incomplete: lake ", chosen[i], ": ", MessageOf(opened),
                ". Repair it, or restore it from the old store, and start with --new-log again "

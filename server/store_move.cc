@@ -55,22 +55,28 @@ absl::StatusOr<bool> BeginMove(const SharedCatalogOptions& options, ObjectStore*
   StrAppend(&users.store, "/", admin::kUsersFolder);
   const std::string home = HomeOf(options.directory);
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> mover, store->Get(kMovingObject));
-  if (!mover.has_value() && (!options.leaves_log || !options.writes)) return false;
+  const CopyState own_users =
+      ReadCopyState(StrCat(options.directory, "/", admin::kUsersFolder)).value_or(CopyState());
+  const bool is_first_upload =
+      !mover.has_value() && own_users.slot == 0 && !FindCatalogsIn(options.directory).empty();
+  if (!mover.has_value() && (!(options.leaves_log || is_first_upload) || !options.writes))
+    return false;
   VARVE_ASSIGN_OR_RETURN(const bool has_list, SharedCatalog::Exists(users));
   if (!has_list && options.leaves_log) {
     VARVE_RETURN_IF_ERROR(CheckHasCaughtUp(options.directory));
     VARVE_RETURN_IF_ERROR(CheckHasUsers(options.directory));
+  }
+  if (!has_list && (options.leaves_log || is_first_upload)) {
     VARVE_RETURN_IF_ERROR(store->Put(kMovingObject, home));
     return true;
   }
   if (!mover.has_value()) return false;
   // A restarted container has another host name, but its users follow this store.
-  const std::string own_users = StrCat(options.directory, "/", admin::kUsersFolder);
-  if (mover == home || ReadCopyState(own_users).value_or(CopyState()).log == users.store)
-    return true;
+  if (mover == home || own_users.log == users.store) return true;
   return absl::FailedPreconditionError(
       StrCat("the move of the lakes in ", *mover, " to ", options.store,
-             " is incomplete; start that server with --new-log first. If it is lost, delete ",
+             " is incomplete; start that server with --new-log first, if it had that flag, or else "
+             "as before. If it is lost, delete ",
              options.store, "/", kMovingObject));
 }
 

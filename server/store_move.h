@@ -1,4 +1,4 @@
-// A move of a server's lakes to another store (--new-log).
+// A move of a server's lakes to their first store, or to another one (--new-log).
 //
 // The list of lakes arrives first, and another server would take a listed lake without a log for
 // removed. So until every lake is there, the object URL/.moving keeps other servers out.

@@ -84,7 +84,7 @@ void ReloadCertificate(TlsCertificate* certificate) {
   if (certificate == nullptr) {
     LogInfo("SIGHUP: there is no TLS certificate to reload");
   } else if (const absl::Status reloaded = certificate->Reload(); reloaded.ok()) {
-    LogInfo("reloaded the TLS certificate");
+    LogInfo("reloaded the TLS certificate from the path that the server started with");
   } else {
     LogWarning(StrCat("keeping the previous TLS certificate: ", MessageOf(reloaded)));
   }

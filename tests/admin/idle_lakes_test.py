@@ -463,6 +463,18 @@ class FaultTest(FleetTest):
         self.assertRaisesRegex(ChildProcessError, "fails over with the others", self.serve, "--follow",
                                f"--catalog={self.folder}/solo", f"--store={self.url}/x", "--take-over-after=2s")
 
+    def test_no_other_server_serves_an_incomplete_first_upload(self):
+        server = self.local()
+        self.fill(server, "x", "y")
+        server.stop()
+        self.store.mkdir(exist_ok=True)
+        (self.store / "y").touch()  # so that its upload fails
+        self.assertRaises(ChildProcessError, self.replica, "a")
+        (self.store / "y").unlink()
+        self.assertRaisesRegex(ChildProcessError, "is incomplete", self.replica, "b")
+        self.replica("a").stop()
+        self.assertEqual(self.numbers(self.replica("b"), "y"), [1])
+
     def test_the_only_copy_of_a_damaged_schema_stays_at_the_first_upload(self):
         server = self.serve(f"--lakes={self.folder}/a")
         self.fill(server, "x")
