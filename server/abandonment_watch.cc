@@ -64,7 +64,10 @@ void RecordSettledCommits(const Catalog& catalog) {
   recorded = std::move(record);
   WriteDoubtRecord(catalog, *recorded, /*syncs=*/false).IgnoreError();
   auto& unreplicated = MainOf(catalog).listener<UnreplicatedDoubts>();
-  unreplicated.records[DoubtRecordName(catalog.LatestState()->ref.get())] = *recorded;
+  unreplicated.records[DoubtRecordName(catalog.LatestState()->ref.get())] =
+      catalog.listener<CommitsInDoubt>()
+          .Record(catalog, /*keeps_inherited=*/true)
+          .value_or(DoubtRecord());
   unreplicated.due = std::min(unreplicated.due, SteadyNow() + kDoubtReplicationDelay);
 }
 

@@ -39,6 +39,13 @@ absl::StatusOr<bool> IsInherited(const Catalog& catalog, const AbandonedCommit& 
           *made <= absl::FromUnixMicros(lineage.inherited_until()));
 }
 
+// A client deletes its files, but not their folder.
+bool IsFolderMissing(const std::string& file) {
+  std::error_code error;
+  return file.starts_with('/') &&
+         !std::filesystem::is_directory(std::filesystem::path(file).parent_path(), error);
+}
+
 }  // namespace
 
 absl::StatusOr<std::optional<Abandonment>> CheckAbandonment(Catalog* catalog, SnapshotId snapshot,
@@ -47,7 +54,7 @@ absl::StatusOr<std::optional<Abandonment>> CheckAbandonment(Catalog* catalog, Sn
   std::optional<Abandonment> found;
   const auto note = [&](const AbandonedCommit& commit) -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(const bool is_inherited, IsInherited(*catalog, commit));
-    if (is_inherited || !may_be_unanswered) {
+    if (is_inherited || !may_be_unanswered || IsFolderMissing(commit.path)) {
       found = {commit.snapshot, commit.path,
                StrCat(is_inherited ? "the commit is inherited from another catalog"
                                    : "nothing shows that its client gave it up",

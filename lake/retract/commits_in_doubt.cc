@@ -385,7 +385,8 @@ void CommitsInDoubt::NoteClosing() {
   is_writer_ = false;
 }
 
-std::optional<DoubtRecord> CommitsInDoubt::Record(const Catalog& catalog) const {
+std::optional<DoubtRecord> CommitsInDoubt::Record(const Catalog& catalog,
+                                                  bool keeps_inherited) const {
   // Read first: a commit has its entry before it is published.
   DoubtRecord record{.settled_up_to = catalog.LatestState()->last_snapshot};
   const std::lock_guard lock(mutex_);
@@ -394,7 +395,7 @@ std::optional<DoubtRecord> CommitsInDoubt::Record(const Catalog& catalog) const 
     if (!entry.may_be_unanswered) continue;
     // An inherited one that has passed its first checks is not passed on for ever.
     if (entry.held_until.has_value() || entry.abandonment.has_value() ||
-        (entry.stage == Stage::kInDoubt && !entry.is_inherited)) {
+        (entry.stage == Stage::kInDoubt && (keeps_inherited || !entry.is_inherited))) {
       record.in_doubt.insert(entry.snapshot);
     } else if (entry.stage != Stage::kInDoubt) {
       record.settled_up_to = std::min(record.settled_up_to, entry.snapshot - 1);

@@ -104,7 +104,8 @@ class CommitsInDoubt : public LastingListener {
   // If one does, all are inherited anew from the record, as after a restart.
   void NoteClosing() override;
   // For the next start. nullopt: there is nothing to record.
-  std::optional<DoubtRecord> Record(const Catalog& catalog) const;
+  // `keeps_inherited`: also those of the previous writer that have passed their first checks.
+  std::optional<DoubtRecord> Record(const Catalog& catalog, bool keeps_inherited = false) const;
 
  private:
   enum class Stage : uint8_t { kUnanswered, kFollowUp, kInDoubt };

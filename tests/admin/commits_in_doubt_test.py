@@ -20,12 +20,13 @@ BEGIN = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ"
 RETRY_WORDS = "(?i)conflict|concurrent|unique|primary key"
 DOUBTFUL = 3  # the snapshot, which adds data file 30
 
-INSERT = Change("inserted_into_table:1", """
+INSERT_SQL = """
     INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative, file_format,
         record_count, file_size_bytes, row_id_start)
     VALUES ({s}0, 1, {s}, 'ducklake-{s}.parquet', true, 'parquet', 100, 1, {s}00);
     UPDATE ducklake_table_stats SET record_count = record_count + 100, file_size_bytes = file_size_bytes + 1,
-        next_row_id = {s}00 + 100""")
+        next_row_id = {s}00 + 100"""
+INSERT = Change("inserted_into_table:1", INSERT_SQL)
 FLUSH = INSERT.listed_as("inserted_into_table:1,inline_flush:1")
 OVERWRITE = Change("deleted_from_table:1", end("data_file")) + INSERT
 DEPENDENT = delete_inline(30)
@@ -267,6 +268,25 @@ class NewWriterTest(DoubtTest):
         self.server = follower
         self.must("promote", follower.flag)
         self.assert_dependent_is_refused()
+
+    def test_a_commit_whose_folder_is_missing_is_not_retracted(self):
+        self.start("--retract-abandoned")
+        connection = self.commit(Change("inserted_into_table:1", INSERT_SQL.replace("'ducklake-", "'away/ducklake-")))
+        self.cut(connection)
+        self.assertIn("put the files back", self.await_true(self.advice)[0])
+        self.assertEqual(self.live_files(), [20, 30])
+
+    def test_a_commit_stays_in_doubt_after_a_second_failover(self):
+        flags = f"--store=file:{self.folder}/store", "--retract-abandoned"
+        self.start(*flags)
+        self.commit(INSERT)
+        for name in "second", "third":
+            self.server.kill()
+            self.server = self.serve(f"--catalog={self.folder}/{name}", "--follow", *flags)
+            self.must("promote", self.server.flag)
+            self.await_true(lambda: any(b"settled" in entry.read_bytes() for entry in self.folder.glob("store/log/0*")))
+        self.file(DOUBTFUL).unlink()
+        self.await_true(lambda: self.live_files() == [20])
 
     def test_a_shutdown_settles_only_what_was_answered(self):
         self.start()
