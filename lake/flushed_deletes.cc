@@ -23,15 +23,6 @@ ScanOptions FromSnapshot(RelationId relation, SnapshotId first) {
   return {.rows = ScanRows::kAllVersions, .predicate = Predicate({term})};
 }
 
-// The first snapshot from `first` on by which the file had been written.
-absl::StatusOr<SnapshotId> WrittenBy(const ReadView& latest, int64_t file_id, SnapshotId first) {
-  VARVE_ASSIGN_OR_RETURN(RowReader rows,
-                         RowReader::Open(latest, latest.relations().FindById(kSnapshot),
-                                         {"next_file_id"}, FromSnapshot(kSnapshot, first)));
-  while (rows.valid() && rows.Int(0) <= file_id) VARVE_RETURN_IF_ERROR(rows.Next());
-  return rows.valid() ? rows.begin() : first;
-}
-
 // Also if the text is malformed.
 bool Says(std::string_view changes_made, Operation operation, int64_t table_id) {
   const absl::StatusOr<std::vector<Action>> actions = ParseChangesMade(changes_made);
@@ -62,10 +53,19 @@ absl::StatusOr<int64_t> CountDeletes(const ReadView& latest, int64_t table_id, S
 
 }  // namespace
 
+absl::StatusOr<SnapshotId> FileWrittenBy(const ReadView& latest, int64_t file_id,
+                                         SnapshotId first) {
+  VARVE_ASSIGN_OR_RETURN(RowReader rows,
+                         RowReader::Open(latest, latest.relations().FindById(kSnapshot),
+                                         {"next_file_id"}, FromSnapshot(kSnapshot, first)));
+  while (rows.valid() && rows.Int(0) <= file_id) VARVE_RETURN_IF_ERROR(rows.Next());
+  return rows.valid() ? rows.begin() : first;
+}
+
 absl::StatusOr<SnapshotId> LastFlushedDelete(const ReadView& latest, const FlushedDeletes& file,
                                              SnapshotId after) {
   if (file.count == 1) return after;
-  VARVE_ASSIGN_OR_RETURN(SnapshotId last, WrittenBy(latest, file.id, after));
+  VARVE_ASSIGN_OR_RETURN(SnapshotId last, FileWrittenBy(latest, file.id, after));
   if (last == after) return after;
 
   // An expired snapshot may have deleted rows. So may an undrop, which only says created_table.

@@ -1,5 +1,6 @@
 // varve ls: schemas, tables, views, macros, columns, tags and files by name.
 
+#include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/inspect/listing.h"
@@ -52,6 +53,10 @@ absl::Status Tables(const Listing& to) {
   const auto writer = to.Start(
       {{"schema"}, {"table"}, Count("columns"), Count("files"), Count("rows"), Size("size")});
   for (const TableListing& t : tables) {
+    if (t.maybe_later_rows != 0 || t.maybe_later_deletes != 0) {
+      LogWarning(StrCat("the row count of ", t.schema, ".", t.name,
+                        " is an estimate: its files also hold changes of later snapshots"));
+    }
     VARVE_RETURN_IF_ERROR(writer->Row(
         std::vector<Datum>{Text(t.schema), Text(t.name), Datum::Int64(t.columns),
                            Datum::Int64(t.files), Datum::Int64(t.rows), Datum::Int64(t.bytes)}));

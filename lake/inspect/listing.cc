@@ -6,8 +6,10 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/flushed_deletes.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 
@@ -35,22 +37,34 @@ absl::Status AddFiles(const ReadView& view, TotalsById* totals) {
   const auto spans = [&](const RowReader& row) {
     return std::cmp_greater(row.Int(3), view.snapshot());
   };
-  VARVE_RETURN_IF_ERROR(ForEachRow(view, kDataFile,
-                                   {"table_id", "record_count", "file_size_bytes", "partial_max"},
-                                   {}, [&](const RowReader& row) {
-                                     TableTotals& table = (*totals)[row.Int(0)];
-                                     ++table.files;
-                                     table.rows += row.Int(1);
-                                     if (spans(row)) table.maybe_later_rows += row.Int(1);
-                                     table.bytes += row.Int(2);
-                                   }));
+  absl::flat_hash_set<int64_t> partial_files;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kDataFile,
+                 {"table_id", "record_count", "file_size_bytes", "partial_max", "data_file_id"}, {},
+                 [&](const RowReader& row) {
+                   TableTotals& table = (*totals)[row.Int(0)];
+                   ++table.files;
+                   table.rows += row.Int(1);
+                   if (spans(row)) table.maybe_later_rows += row.Int(1);
+                   if (!row.IsNull(3)) partial_files.insert(row.Int(4));
+                   table.bytes += row.Int(2);
+                 }));
+  const ReadView latest(view.state(), view.last_snapshot());
   return ForEachRow(view, kDeleteFile,
-                    {"table_id", "delete_count", "file_size_bytes", "partial_max"}, {},
-                    [&](const RowReader& row) {
+                    {"table_id", "delete_count", "file_size_bytes", "partial_max", "data_file_id",
+                     "delete_file_id"},
+                    {}, [&](const RowReader& row) -> absl::Status {
+                      SnapshotId flushed = 0;
+                      if (row.IsNull(3) && partial_files.contains(row.Int(4))) {
+                        VARVE_ASSIGN_OR_RETURN(flushed,
+                                               FileWrittenBy(latest, row.Int(5), view.snapshot()));
+                      }
                       TableTotals& table = (*totals)[row.Int(0)];
                       table.rows -= row.Int(1);
-                      if (spans(row)) table.maybe_later_deletes += row.Int(1);
+                      if (spans(row) || flushed > view.snapshot())
+                        table.maybe_later_deletes += row.Int(1);
                       table.bytes += row.Int(2);
+                      return absl::OkStatus();
                     });
 }
 

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/flushed_deletes.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 
@@ -79,18 +81,34 @@ absl::Status AddInlinedDeletes(const ReadView& view, int64_t table_id, const Rel
 
 // The catalog does not know when the rows of a merged file came, only that all had by its last
 // snapshot.
-absl::Status AddMergedFiles(const ReadView& view, int64_t table_id, RelationId files,
-                            std::string_view count, int64_t Delta::*uncertain, Deltas* deltas) {
-  return ForEachRow(view, files, {count, "partial_max"},
-                    {.rows = ScanRows::kRetainedVersions,
-                     .key_prefix = {Datum::Int64(table_id)},
-                     .with_intervals = true},
-                    [&](const RowReader& row) {
-                      const SnapshotId whole = std::min<SnapshotId>(row.Int(1), row.end());
-                      if (row.begin() > view.snapshot() || whole <= row.begin()) return;
-                      (*deltas)[row.begin()].*uncertain += row.Int(0);
-                      if (whole <= view.snapshot()) (*deltas)[whole].*uncertain -= row.Int(0);
-                    });
+absl::Status AddMergedFiles(const ReadView& view, int64_t table_id, Deltas* deltas) {
+  const ScanOptions versions = {.rows = ScanRows::kRetainedVersions,
+                                .key_prefix = {Datum::Int64(table_id)},
+                                .with_intervals = true};
+  const auto add = [&](const RowReader& row, SnapshotId last, int64_t Delta::*uncertain) {
+    const SnapshotId whole = std::min(last, row.end());
+    if (row.begin() > view.snapshot() || whole <= row.begin()) return;
+    (*deltas)[row.begin()].*uncertain += row.Int(0);
+    if (whole <= view.snapshot()) (*deltas)[whole].*uncertain -= row.Int(0);
+  };
+  absl::flat_hash_set<int64_t> partial_files;
+  VARVE_RETURN_IF_ERROR(ForEachRow(view, kDataFile, {"record_count", "partial_max", "data_file_id"},
+                                   versions, [&](const RowReader& row) {
+                                     if (!row.IsNull(1)) partial_files.insert(row.Int(2));
+                                     add(row, static_cast<SnapshotId>(row.Int(1)),
+                                         &Delta::maybe_later_rows);
+                                   }));
+  const ReadView latest(view.state(), view.last_snapshot());
+  return ForEachRow(
+      view, kDeleteFile, {"delete_count", "partial_max", "data_file_id", "delete_file_id"},
+      versions, [&](const RowReader& row) -> absl::Status {
+        auto last = static_cast<SnapshotId>(row.Int(1));
+        if (row.IsNull(1) && partial_files.contains(row.Int(2))) {
+          VARVE_ASSIGN_OR_RETURN(last, FileWrittenBy(latest, row.Int(3), row.begin()));
+        }
+        add(row, last, &Delta::maybe_later_deletes);
+        return absl::OkStatus();
+      });
 }
 
 absl::StatusOr<Deltas> DeltasOf(const ReadView& view, int64_t table_id) {
@@ -108,10 +126,7 @@ absl::StatusOr<Deltas> DeltasOf(const ReadView& view, int64_t table_id) {
         return Delta{.rows = -row.Int(0), .deletes = row.Int(0), .bytes = row.Int(1)};
       },
       &deltas));
-  VARVE_RETURN_IF_ERROR(
-      AddMergedFiles(view, table_id, kDataFile, "record_count", &Delta::maybe_later_rows, &deltas));
-  VARVE_RETURN_IF_ERROR(AddMergedFiles(view, table_id, kDeleteFile, "delete_count",
-                                       &Delta::maybe_later_deletes, &deltas));
+  VARVE_RETURN_IF_ERROR(AddMergedFiles(view, table_id, &deltas));
   if (const RelationRef relation = view.relations().FindByName(InlinedDeleteName(table_id));
       relation != nullptr) {
     VARVE_RETURN_IF_ERROR(AddInlinedDeletes(view, table_id, relation, &deltas));

@@ -82,7 +82,9 @@ class GrowthTest(unittest.TestCase):
             return counts.get("rows_at_least", counts["rows"]), counts.get("rows_at_most", counts["rows"])
 
         duck.sql("CREATE TABLE t AS FROM range(100) r(i)")
-        for statements in ("INSERT INTO t FROM range(100, 200); INSERT INTO t VALUES (500); DELETE FROM t WHERE i < 20",
+        for statements in ("INSERT INTO t FROM range(900, 909); DELETE FROM t WHERE i = 901;"
+                           "DELETE FROM t WHERE i > 902; CALL ducklake_flush_inlined_data('lake')",
+                           "INSERT INTO t FROM range(100, 200); INSERT INTO t VALUES (500); DELETE FROM t WHERE i < 20",
                            "DELETE FROM t WHERE i = 150; INSERT INTO t FROM range(30, 99); DELETE FROM t WHERE i < 40"):
             duck.sql(statements)
             for _ in "before", "after":
