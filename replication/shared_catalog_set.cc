@@ -267,10 +267,10 @@ absl::Status SharedCatalogSet::WaitFor(std::string_view schema,
   const bool is_public = schema == kPublicSchema;
   VARVE_RETURN_IF_ERROR(public_->WaitFor(is_public ? awaited : SharedCatalog::Awaited(), longest));
   absl::Status aligned = group_.Align();  // what fails there, does so for other schemas
-  if (is_public) {
+  if (is_public && (awaited.snapshot != 0 || awaited.csn != 0)) {
     return absl::OkStatus();
   }
-  // A dropped schema of this name may still be closing.
+  // A schema cannot open while a dropped one of its name is still closing.
   const auto is_it = [&](const auto& entry) { return entry.second.schema.name == schema; };
   const absl::Time deadline = SteadyNow() + longest;
   while (absl::IsUnavailable(aligned) && std::ranges::none_of(others(), is_it) &&
@@ -278,6 +278,7 @@ absl::Status SharedCatalogSet::WaitFor(std::string_view schema,
     absl::SleepFor(options_.poll / 10);
     aligned = group_.Align();
   }
+  if (is_public) return absl::IsUnavailable(aligned) ? aligned : absl::OkStatus();
   for (const auto& [uuid, other] : others()) {
     if (other.schema.name == schema) {
       absl::Status waited = other.shared->WaitFor(awaited, longest);

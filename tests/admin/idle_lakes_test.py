@@ -603,7 +603,8 @@ class DropTest(FleetTest):
         for n in range(20):
             writer.sql("DROP SCHEMA IF EXISTS s CASCADE", lake="x")
             self.assertEqual(writer.sql(f"CREATE SCHEMA s; CREATE TABLE s.t AS SELECT {n} AS n", lake="x"), [])
-            self.assertEqual(follower.sql("CALL varve.wait_for(schema => 's')", lake="x"), [])
+            follower.sql("CALL varve.wait_for()" if n % 2 else "CALL varve.wait_for(schema => 's')", lake="x")
+            self.assertEqual(self.numbers(follower, "x", "s.t"), [n])
             writer.sql("INSERT INTO s.t VALUES (99)", lake="x")
             follower.sql("CALL varve.wait_for()", lake="x")
             self.assertEqual(self.numbers(follower, "x", "s.t"), [n, 99])
