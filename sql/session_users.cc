@@ -46,6 +46,31 @@ absl::Status StagePlan(const UserPlan& plan, const admin::Context& context,
   return absl::OkStatus();
 }
 
+// All roles, memberships and privileges, in a form that can be compared.
+std::vector<std::string> ListGrants(const Users& users) {
+  std::vector<std::string> all;
+  for (const auto& [name, user] : users) {
+    for (const UserGrant& grant : user.grants) all.push_back(StrCat(name, " on ", grant.lake));
+    for (const std::string& group : user.groups) all.push_back(StrCat(name, " in ", group));
+    for (const PrivilegeGrant& grant : user.privileges)
+      all.push_back(StrCat(name, " has ", grant.ToText()));
+    for (const PrivilegeGrant& grant : user.withheld)
+      all.push_back(StrCat(name, " lacks ", grant.ToText()));
+  }
+  return all;
+}
+
+// A grant may name a lake that does not exist yet, so a misspelled name is not an error.
+absl::Status StageRevocation(const UserPlan& plan, const admin::Context& context,
+                             const SessionState& state) {
+  VARVE_ASSIGN_OR_RETURN(const Users before, PendingUsers(state, context));
+  VARVE_RETURN_IF_ERROR(StagePlan(plan, context, state));
+  VARVE_ASSIGN_OR_RETURN(const Users after, PendingUsers(state, context));
+  if (ListGrants(before) == ListGrants(after))
+    WarnClient(state, "nothing was revoked: there is no such grant");
+  return absl::OkStatus();
+}
+
 // Without users there are no rights to change, and a dump of PostgreSQL must still restore.
 absl::Status RefuseIfThereAreUsers(const absl::Status& refusal, const SessionState& state) {
   // `varve sql` opens the catalog for writing when it hears that it has to.
@@ -151,8 +176,10 @@ absl::StatusOr<std::string> SessionState::RunUserStatement(const PgQuery__Node& 
   VARVE_ASSIGN_OR_RETURN(const std::optional<AccountStatement> account,
                          ParseAccountStatement(text));
   if (account.has_value()) {
+    const auto stage =
+        account->action == AccountStatement::Action::kRevoke ? StageRevocation : StagePlan;
     VARVE_RETURN_IF_ERROR(
-        StagePlan(PlanAccountStatement(*account, context.default_role), context, *this));
+        stage(PlanAccountStatement(*account, context.default_role), context, *this));
     return std::string(account->tag());
   }
   const bool is_grant = statement.node_case == PG_QUERY__NODE__NODE_GRANT_STMT;
@@ -168,7 +195,11 @@ absl::StatusOr<std::string> SessionState::RunUserStatement(const PgQuery__Node& 
   VARVE_ASSIGN_OR_RETURN(const Users users, PendingUsers(*this, context));
   const absl::StatusOr<UserPlan> plan =
       PlanGrant(statement, {*names.database, context.database, *lake, users, transaction.get()});
-  const absl::Status staged = plan.ok() ? StagePlan(*plan, context, *this) : plan.status();
+  const bool revokes_on_database =
+      is_grant && !statement.grant_stmt->is_grant &&
+      statement.grant_stmt->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE;
+  const auto stage = revokes_on_database ? StageRevocation : StagePlan;
+  const absl::Status staged = plan.ok() ? stage(*plan, context, *this) : plan.status();
   VARVE_RETURN_IF_ERROR(RefuseIfThereAreUsers(staged, *this));
   return std::string(!is_grant                        ? "ALTER DEFAULT PRIVILEGES"
                      : statement.grant_stmt->is_grant ? "GRANT"

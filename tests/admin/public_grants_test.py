@@ -40,6 +40,15 @@ class GrantsTest(LakeTest):
         return [row[1] for row in self.server.sql("SELECT * FROM varve.user_list()") if row[0] == "PUBLIC"]
 
 
+class RevocationTest(GrantsTest):
+    def test_a_misspelled_lake_gets_a_warning(self):
+        self.add_users()
+        for what in "reader", "CONNECT":
+            self.admin(f"GRANT {what} ON DATABASE lake TO ana")
+            self.assertIn("nothing was revoked", self.admin(f"REVOKE {what} ON DATABASE laek FROM ana"))
+            self.assertEqual(self.admin(f"REVOKE {what} ON DATABASE lake FROM ana"), "")
+
+
 class PublicTest(GrantsTest):
     def test_it_is_every_user_until_it_is_revoked(self):
         self.add_users()
