@@ -9,19 +9,12 @@
 #include "base/status.h"
 #include "catalog/changes_made.h"
 #include "lake/definitions.h"
+#include "lake/inspect/snapshot_search.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 
 namespace varve {
 namespace {
-
-ScanOptions FromSnapshot(RelationId relation, SnapshotId first) {
-  const std::vector<Datum> bound = {Datum::Int64(static_cast<int64_t>(first))};
-  const Term term{.column = *BuiltinRelationById(relation)->columns.Find("snapshot_id"),
-                  .op = Comparison::kGreaterOrEqual,
-                  .constants = Row(bound)};
-  return {.rows = ScanRows::kAllVersions, .predicate = Predicate({term})};
-}
 
 // Also if the text is malformed.
 bool Says(std::string_view changes_made, Operation operation, int64_t table_id) {
@@ -52,15 +45,6 @@ absl::StatusOr<int64_t> CountDeletes(const ReadView& latest, int64_t table_id, S
 }
 
 }  // namespace
-
-absl::StatusOr<SnapshotId> FileWrittenBy(const ReadView& latest, int64_t file_id,
-                                         SnapshotId first) {
-  VARVE_ASSIGN_OR_RETURN(RowReader rows,
-                         RowReader::Open(latest, latest.relations().FindById(kSnapshot),
-                                         {"next_file_id"}, FromSnapshot(kSnapshot, first)));
-  while (rows.valid() && rows.Int(0) <= file_id) VARVE_RETURN_IF_ERROR(rows.Next());
-  return rows.valid() ? rows.begin() : first;
-}
 
 absl::StatusOr<SnapshotId> LastFlushedDelete(const ReadView& latest, const FlushedDeletes& file,
                                              SnapshotId after) {

@@ -19,9 +19,6 @@ struct FlushedDeletes {
   int64_t count = 0;
 };
 
-// The first snapshot from `first` on by which the file had been written: a cheap, looser bound.
-absl::StatusOr<SnapshotId> FileWrittenBy(const ReadView& latest, int64_t file_id, SnapshotId first);
-
 // The last snapshot after `after` whose deletes the file may hold; `after` if there is none.
 // Requires: the file is visible at `after`.
 absl::StatusOr<SnapshotId> LastFlushedDelete(const ReadView& latest, const FlushedDeletes& file,

@@ -342,7 +342,8 @@ class FlushedRows {
     return InvalidCommit(kFlushPositionsRule,
                          StrCat("the flush of table ", table_,
                                 " would delete the wrong rows, because DuckDB ", what_duckdb_does),
-                         "let 'varve maintenance apply' write the table's inlined rows to files, on a branch after its merge");
+                         "let 'varve maintenance apply' write the table's inlined rows to files, "
+                         "on a branch after its merge");
   }
 
   const CommitView& commit_;

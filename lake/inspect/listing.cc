@@ -9,7 +9,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "lake/flushed_deletes.h"
+#include "lake/inspect/snapshot_search.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 
