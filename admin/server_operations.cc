@@ -128,10 +128,8 @@ absl::Status WaitForRef(const Context& context, std::string_view schema,
 }
 
 absl::Status WaitForOtherSchemas(SharedCatalogSet* replication) {
-  std::vector<std::string> names;  // a catalog that is held cannot be opened anew
-  for (const auto members = replication->members(); const CatalogSet::Member& member : *members) {
-    if (member.schema.name != kPublicSchema) names.push_back(member.schema.name);
-  }
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                         SharedCatalogSet::NamesOfOthers(*replication->members()->front().catalog));
   for (const std::string& name : names) {
     const absl::Status waited = replication->WaitFor(name, {}, kLongestWaitForSnapshot);
     if (!absl::IsNotFound(waited)) VARVE_RETURN_IF_ERROR(waited);  // else it has been dropped

@@ -161,6 +161,15 @@ absl::StatusOr<std::vector<std::string>> SharedCatalogSet::UrlsOfOthers(const Ca
   return urls;
 }
 
+absl::StatusOr<std::vector<std::string>> SharedCatalogSet::NamesOfOthers(const Catalog& of_public) {
+  VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(of_public));
+  std::vector<std::string> names;
+  for (const StoredSchema& stored : schemas.schemas()) {
+    if (stored.state() == StoredSchema::LIVE) names.push_back(stored.name());
+  }
+  return names;
+}
+
 absl::Status SharedCatalogSet::CheckStoreHasAll(const SharedCatalogOptions& options) {
   VARVE_ASSIGN_OR_RETURN(const bool has_public, SharedCatalog::Exists(options));
   if (!has_public)
@@ -267,10 +276,10 @@ absl::Status SharedCatalogSet::WaitFor(std::string_view schema,
   const bool is_public = schema == kPublicSchema;
   VARVE_RETURN_IF_ERROR(public_->WaitFor(is_public ? awaited : SharedCatalog::Awaited(), longest));
   absl::Status aligned = group_.Align();  // what fails there, does so for other schemas
-  if (is_public && (awaited.snapshot != 0 || awaited.csn != 0)) {
+  if (is_public) {
     return absl::OkStatus();
   }
-  // A schema cannot open while a dropped one of its name is still closing.
+  // A dropped schema of this name may still be closing.
   const auto is_it = [&](const auto& entry) { return entry.second.schema.name == schema; };
   const absl::Time deadline = SteadyNow() + longest;
   while (absl::IsUnavailable(aligned) && std::ranges::none_of(others(), is_it) &&
@@ -278,7 +287,6 @@ absl::Status SharedCatalogSet::WaitFor(std::string_view schema,
     absl::SleepFor(options_.poll / 10);
     aligned = group_.Align();
   }
-  if (is_public) return absl::IsUnavailable(aligned) ? aligned : absl::OkStatus();
   for (const auto& [uuid, other] : others()) {
     if (other.schema.name == schema) {
       absl::Status waited = other.shared->WaitFor(awaited, longest);
@@ -334,13 +342,16 @@ absl::Status SharedCatalogSet::AlignSchemas(bool writes) {
     status.Update(SettleFolder(folder, writes));
   }
   const Others open = others();
+  bool waits_for_readers = false;
   for (const StoredSchema& stored : schemas.schemas()) {
     if (stored.state() == StoredSchema::LIVE && !open.contains(stored.catalog())) {
+      waits_for_readers |= IsClosing(LakeSchemaOf(stored));
       status.Update(OpenKnown(LakeSchemaOf(stored), stored.catalog(), writes));
     }
   }
   // A follower may not know of a drop yet, and an unreachable store has a report of its own.
-  const bool may_pass = absl::IsUnavailable(status) || (!writes && absl::IsNotFound(status));
+  const bool may_pass = writes ? absl::IsUnavailable(status) && !waits_for_readers
+                               : absl::IsUnavailable(status) || absl::IsNotFound(status);
   public_->catalog()->listener<BackgroundWork>().Report("opening metadata schemas",
                                                         may_pass ? absl::OkStatus() : status);
   aligned_ = status.ok() ? std::optional(std::move(now)) : std::nullopt;

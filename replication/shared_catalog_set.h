@@ -92,6 +92,8 @@ class SharedCatalogSet : public CatalogSet, public ReplicatedLog {
   using Sets = std::vector<std::shared_ptr<SharedCatalogSet>>;
   SharedCatalog::Status status(const Sets& beside = {}) const;
   ObjectCache::Counters columnar_cache(const Sets& beside = {}) const;
+  // The schemas that public lists, whether or not they are open here.
+  static absl::StatusOr<std::vector<std::string>> NamesOfOthers(const Catalog& of_public);
   // Errors: also NotFound (no such schema).
   absl::Status WaitFor(std::string_view schema, const SharedCatalog::Awaited& awaited,
                        absl::Duration longest);

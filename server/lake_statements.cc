@@ -41,6 +41,16 @@ absl::Status CheckHoldsNothing(const sql::Database& database, std::string_view n
   return absl::OkStatus();
 }
 
+// A replicated schema that is not open may have refs and pins too.
+absl::Status CheckAllSchemasOpen(const sql::Database& database, std::string_view name) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> others,
+                         SharedCatalogSet::NamesOfOthers(*database.DefaultLake()->catalog));
+  if (database.lakes().size() > others.size()) return absl::OkStatus();
+  return sql::MakeError(protocol_state::kObjectInUse,
+                        StrCat("database \"", name, "\" has a metadata schema that is not open"),
+                        "The server's log gives the cause.");
+}
+
 bool IsBlankDatabase(const sql::Database& database) {
   return database.lakes().size() == 1 && IsBlankCatalog(*database.DefaultLake()->catalog) &&
          CheckHoldsNothing(database, "").ok();
@@ -97,6 +107,7 @@ absl::Status LakeService::DropLake(const std::string& name,
   bool has_evicted = false;
   const auto check = [&](const sql::Database& database) -> absl::Status {
     VARVE_RETURN_IF_ERROR(database.DefaultLake()->catalog->CheckWritable());
+    if (shared_ != nullptr) VARVE_RETURN_IF_ERROR(CheckAllSchemasOpen(database, name));
     VARVE_RETURN_IF_ERROR(CheckHoldsNothing(database, name));
     VARVE_RETURN_IF_ERROR(CheckHasOnlyCatalogs(path));
     return has_evicted ? RetireIds(UsersCatalog().get(), name, database) : absl::OkStatus();

@@ -610,6 +610,23 @@ class DropTest(FleetTest):
             self.assertEqual(self.numbers(follower, "x", "s.t"), [n, 99])
         self.assertNotRegex(writer.log() + follower.log(), "LOCK|MANIFEST")
 
+    def test_a_schema_that_waits_for_a_reader_is_a_fault_and_prevents_a_drop(self):
+        writer = self.replica("a")
+        self.fill(writer, "x", "y")
+        self.assertEqual(writer.sql("CREATE SCHEMA s; CREATE TABLE s.t (n int)", lake="x"), [])
+        follower = self.replica("b", "--follow")
+        with follower.cursor(lake="x") as reader:
+            reader.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT * FROM s.t")
+            self.assertEqual(writer.sql("DROP SCHEMA s CASCADE", lake="x"), [])
+            follower.sql("CALL varve.wait_for()", lake="x")
+            self.assertEqual(writer.sql("CREATE SCHEMA s; CREATE TABLE s.t AS SELECT 7 AS n", lake="x"), [])
+            follower.sql("CALL varve.promote()", lake="y")
+            wait(lambda: sample(follower, "fault") > 0)
+            self.assertEqual(follower.sql("DROP DATABASE x WITH (FORCE)", lake="y"), "55006")
+        wait(lambda: sample(follower, "fault") == 0)
+        follower.sql("CALL varve.wait_for()", lake="x")
+        self.assertEqual(self.numbers(follower, "x", "s.t"), [7])
+
     def test_the_folder_of_a_worker_or_a_download_does_not_prevent_a_drop(self):
         server = self.local()
         self.fill(server, "keep", "x")
