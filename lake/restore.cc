@@ -274,14 +274,22 @@ absl::StatusOr<std::vector<LiveObject>> SchemasIn(const TransactionRows& rows) {
   return schemas;
 }
 
-// Of them, this one or its successor, and those that lie in it.
+bool IsNamesake(const LiveObject& then, const LiveObject& now) {
+  return EqualsIgnoreCase(PathText(Within(then.schema_path, then.name)),
+                          PathText(Within(now.schema_path, now.name)));
+}
+
+// Whether a present schema stands for a dropped one.
+using SchemaMatch = bool (*)(const LiveObject& then, const LiveObject& now);
+
+// Of them, this one or its match, and those that lie in it.
 absl::StatusOr<std::vector<LiveObject>> SchemasIn(const TransactionRows& rows,
-                                                  const LiveObject& root) {
+                                                  const LiveObject& root, SchemaMatch matches) {
   VARVE_ASSIGN_OR_RETURN(std::vector<LiveObject> schemas, SchemasIn(rows));
   auto found = std::ranges::find(schemas, root.id, &LiveObject::id);
   if (found == schemas.end()) {
-    found = std::ranges::find_if(
-        schemas, [&](const LiveObject& schema) { return IsSuccessor(root, schema); });
+    found = std::ranges::find_if(schemas,
+                                 [&](const LiveObject& schema) { return matches(root, schema); });
   }
   absl::flat_hash_set<int64_t> chosen = {found == schemas.end() ? root.id : found->id};
   std::erase_if(schemas, [&](const LiveObject& schema) {
@@ -301,6 +309,21 @@ void NoteRestored(Transaction::State* state, std::string object, SnapshotId snap
                           .object = std::move(object),
                           .first_snapshot = snapshot,
                           .last_snapshot = snapshot});
+}
+
+absl::Status RestoreOneSchema(Transaction::State* state, int64_t schema_id, SnapshotId snapshot,
+                              SchemaMatch matches) {
+  return RunOperation(state, [&]() -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const RestorePoint past, OpenRestorePoint(state, snapshot));
+    VARVE_ASSIGN_OR_RETURN(const LiveObject object, FindThen(*state, past, kSchema, schema_id));
+    VARVE_ASSIGN_OR_RETURN(const std::vector<LiveObject> then,
+                           SchemasIn(past.rows, object, matches));
+    VARVE_ASSIGN_OR_RETURN(const std::vector<LiveObject> now,
+                           SchemasIn(state->rows, object, matches));
+    VARVE_RETURN_IF_ERROR(SchemaRestore(state, past).Run(then, now));
+    NoteRestored(state, ObjectText(object), snapshot);
+    return absl::OkStatus();
+  });
 }
 
 }  // namespace
@@ -336,15 +359,10 @@ absl::Status Transaction::RestoreMacro(int64_t macro_id, SnapshotId snapshot) {
 }
 
 absl::Status Transaction::RestoreSchema(int64_t schema_id, SnapshotId snapshot) {
-  return RunOperation(state_.get(), [&]() -> absl::Status {
-    VARVE_ASSIGN_OR_RETURN(const RestorePoint past, OpenRestorePoint(state_.get(), snapshot));
-    VARVE_ASSIGN_OR_RETURN(const LiveObject object, FindThen(*state_, past, kSchema, schema_id));
-    VARVE_ASSIGN_OR_RETURN(const std::vector<LiveObject> then, SchemasIn(past.rows, object));
-    VARVE_ASSIGN_OR_RETURN(const std::vector<LiveObject> now, SchemasIn(state_->rows, object));
-    VARVE_RETURN_IF_ERROR(SchemaRestore(state_.get(), past).Run(then, now));
-    NoteRestored(state_.get(), ObjectText(object), snapshot);
-    return absl::OkStatus();
-  });
+  return RestoreOneSchema(state_.get(), schema_id, snapshot, IsSuccessor);
+}
+absl::Status Transaction::ReplaceSchema(int64_t schema_id, SnapshotId snapshot) {
+  return RestoreOneSchema(state_.get(), schema_id, snapshot, IsNamesake);
 }
 
 absl::Status Transaction::RecreateSchema(int64_t schema_id, SnapshotId snapshot) {

@@ -78,8 +78,8 @@ struct RowMergeRequest {
   std::set<std::string> keepable_inlined;  // relations
   // If set, new files have only the side's latest columns, and no partitioning from this id on.
   std::optional<int64_t> first_foreign_id;
-  // If set, the changes from this snapshot on count as one of `step`, the side's last. Nothing may
-  // be kept then.
+  // If set, the changes from this snapshot to `step` count as one of `step`. Nothing may be kept
+  // then, and no column may change later.
   std::optional<SnapshotId> net_from;
 };
 

@@ -389,6 +389,8 @@ class Transaction {
   absl::Status RestoreTogether(std::span<const std::pair<RelationId, int64_t>> objects,
                                SnapshotId snapshot);
   absl::Status RestoreSchema(int64_t schema_id, SnapshotId snapshot);
+  // Also drops another schema that has its name now, with what is new in that.
+  absl::Status ReplaceSchema(int64_t schema_id, SnapshotId snapshot);
   absl::Status RestoreAll(SnapshotId snapshot);
   // Creates the schema again, without its contents, unless one has its name.
   absl::Status RecreateSchema(int64_t schema_id, SnapshotId snapshot);

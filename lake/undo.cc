@@ -214,6 +214,14 @@ absl::Status RestoreTarget(const Target& target, Transaction* transaction) {
   return absl::OkStatus();
 }
 
+absl::Status ReplaceByTarget(const Target& target, Transaction* transaction) {
+  const auto schema = target.objects.find(NameSpace::kSchema);
+  if (schema != target.objects.end())
+    return transaction->ReplaceSchema(schema->second.id, target.to);
+  VARVE_RETURN_IF_ERROR(DropHoldersOfName(target, transaction));
+  return RestoreTarget(target, transaction);
+}
+
 }  // namespace
 
 absl::Status DropNamedObject(const NamedObject& object, Transaction* transaction) {
@@ -232,10 +240,9 @@ absl::StatusOr<UndoReport> Undo(Catalog* catalog, const UndoRequest& request) {
     VARVE_ASSIGN_OR_RETURN(
         Transaction transaction,
         BeginTransaction(catalog, {.row_merger = request.rows, .tag = request.tag}));
-    if (request.replaces && request.what == UndoRequest::What::kTable) {
-      VARVE_RETURN_IF_ERROR(DropHoldersOfName(target, &transaction));
-    }
-    VARVE_RETURN_IF_ERROR(RestoreTarget(target, &transaction));
+    const bool replaces = request.replaces && request.what != UndoRequest::What::kDropped;
+    VARVE_RETURN_IF_ERROR(replaces ? ReplaceByTarget(target, &transaction)
+                                   : RestoreTarget(target, &transaction));
     report.changes = transaction.CountChanges();
     report.drops = transaction.ListDrops();
     report.warnings = transaction.inexact_restores();

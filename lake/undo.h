@@ -33,7 +33,7 @@ struct UndoRequest {
   // Says what would be done, and does nothing.
   bool dry_run = false;
   std::optional<ReadView> tag;  // in place of `to`; it must be of this catalog's history
-  bool replaces = false;        // kTable: another object that has the name is dropped
+  bool replaces = false;        // kTable, kSchema: another object that has the name is dropped
   RowMerger* rows = nullptr;    // as in TransactionOptions
 };
 

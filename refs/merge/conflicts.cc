@@ -58,7 +58,8 @@ class ConflictFinder {
                                CompareTable(&states_, changes, shifts_, id, &object));
         if (!reason.empty()) object.Refuse(object.OnBothSides(reason));
       } else if (states->main != states->base) {
-        object.Refuse(object.OnBothSides(""));
+        VARVE_ASSIGN_OR_RETURN(const bool combines, CombinesAsView(id, *states, object));
+        if (!combines) object.Refuse(object.OnBothSides(""));
       }
     }
     return absl::OkStatus();
@@ -117,6 +118,30 @@ class ConflictFinder {
   }
 
  private:
+  // A view's query never changes under its id, which leaves its name and its comments.
+  absl::StatusOr<bool> CombinesAsView(int64_t id, const ObjectStates& view,
+                                      const BranchChange& object) {
+    if (view.base.relation != kView || !view.main.exists() || !view.branch.exists() ||
+        sides_.IdOnMain(id) != id || object.branch.contains(Act::kDrop)) {
+      return false;
+    }
+    VARVE_ASSIGN_OR_RETURN(const NameIndex* const of_main, states_.NamesOfMain());
+    VARVE_ASSIGN_OR_RETURN(const NameIndex* const of_branch, states_.NamesOfBranch());
+    for (const auto& [side, names] :
+         {std::pair(&sides_.main, of_main), {&sides_.branch, of_branch}}) {
+      const std::optional<NamedObject> holder = names->FindByPath(view.base.space, view.base.path);
+      bool has_column_comments = false;  // a rename must write those again
+      VARVE_RETURN_IF_ERROR(CommitView(side->state())
+                                .ForEachRow(CommitView::Side::kBefore, kViewColumnTag, {id},
+                                            VersionSet::kLive, [&](const VisitedRow&) {
+                                              has_column_comments = true;
+                                              return absl::OkStatus();
+                                            }));
+      if (has_column_comments || (holder.has_value() && holder->id != id)) return false;
+    }
+    return CompareNamesAndComments(view, object).empty();
+  }
+
   // Main may have written the row again as it was, or have it from another branch.
   absl::Status FindCounterpart(const ChangedRelation& relation, int64_t owner,
                                ChangedVersion* version) const {

@@ -1,6 +1,7 @@
 #include "refs/merge/merge_plan.h"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <set>
 #include <utility>
@@ -226,13 +227,22 @@ class MergePlanner {
       request.net_at = request.until == kNoEnd ? sides_.branch.last_snapshot() : request.base;
     }
     if (object.sheds_steps && !request_.squash) {
-      request.step = sides_.branch.last_snapshot();
-      request.net_from = object.first_shed_step;
-      if (!request.net_from.has_value()) request.net_at = request.step;
+      request.step = LastJoinedStep(object);
+      if (object.joined_steps.has_value()) {
+        request.net_from = object.joined_steps->begin;
+      } else {
+        request.net_at = request.step;
+      }
       return request;
     }
     VARVE_ASSIGN_OR_RETURN(request.keepable_inlined, KeepableInlined(table, object));
     return request;
+  }
+
+  SnapshotId LastJoinedStep(const BranchChange& object) const {
+    assert(object.sheds_steps);
+    return object.joined_steps.has_value() ? object.joined_steps->end - 1
+                                           : sides_.branch.last_snapshot();
   }
 
   // For an object whose steps are not all kept.
@@ -241,13 +251,12 @@ class MergePlanner {
     if (steps == steps_.end() || !objects_.contains(id)) return;
     const BranchChange& object = objects_.at(id);
     const auto published = sides_.published.find(id);
-    const auto first = object.first_shed_step.has_value()
-                           ? steps->second.lower_bound(*object.first_shed_step)
+    const auto first = object.joined_steps.has_value()
+                           ? steps->second.lower_bound(object.joined_steps->begin)
                            : steps->second.upper_bound(
                                  published == sides_.published.end() ? 0 : published->second);
     if (first == steps->second.end()) return;
-    const SnapshotId last =
-        object.sheds_steps ? sides_.branch.last_snapshot() : *steps->second.rbegin();
+    const SnapshotId last = object.sheds_steps ? LastJoinedStep(object) : *steps->second.rbegin();
     plan_.part.joined.push_back(
         {OrdinalOf(*sides_.ref, *first), OrdinalOf(*sides_.ref, last), object.name});
   }
@@ -306,7 +315,7 @@ class MergePlanner {
       VARVE_ASSIGN_OR_RETURN(request.keepable_inlined, KeepableInlined(table, *object));
     }
     VARVE_RETURN_IF_ERROR(KeepOnlyMergedRows(request, *merged, &changes_));
-    if (merged->has_lost_steps) object->first_shed_step.reset();
+    if (merged->has_lost_steps) object->joined_steps.reset();
     if (merged->has_lost_steps || object->sheds_definition || object->sheds_steps)
       NoteJoined(table);
     plan_.merged_rows[table] = *std::move(merged);
@@ -338,7 +347,7 @@ class MergePlanner {
         VARVE_ASSIGN_OR_RETURN(is_taken_back, ResolveTable(id, then == now, &object));
       }
       if (!is_taken_back) continue;
-      object.first_shed_step.reset();
+      object.joined_steps.reset();
       taken_back.insert(id);
     }
     for (const int64_t id : taken_back) NoteJoined(id);

@@ -33,8 +33,8 @@ struct BranchChange {
       false;  // its rows are merged without the columns and layouts that it had on the way
   bool sheds_steps = false;       // only the net change of its rows is merged
   bool may_hide_changes = false;  // rows that look unchanged may differ in a column of main
-  // With sheds_steps: the steps before this snapshot are kept after all.
-  std::optional<SnapshotId> first_shed_step;
+  // With sheds_steps: only the steps of these snapshots are joined, into the last of them.
+  std::optional<SnapshotInterval> joined_steps;
 
   // "changed on both sides (branch: insert; main: drop): REASON"
   std::string OnBothSides(std::string_view reason) const;

@@ -226,17 +226,7 @@ absl::StatusOr<std::string> CompareDefinitions(const MergeSides& sides,
     VARVE_ASSIGN_OR_RETURN(const bool share_ids, HaveBothAddedColumns(sides, table));
     if (share_ids || main.layout != base.layout) return "both have changed its definition";
   }
-  if (object.branch.contains(Act::kRename) && !main.HasNameOf(base)) return "both have renamed it";
-  for (const ObjectDefinition* const side : {&base, &branch}) {
-    for (const auto& [key, row] : side->comments) {
-      const std::optional<Row> then = base.Comment(key);
-      if (branch.Comment(key) != then && main.Comment(key) != then &&
-          main.Comment(key) != branch.Comment(key)) {
-        return "both have changed the same comment";
-      }
-    }
-  }
-  return "";
+  return CompareNamesAndComments(states, object);
 }
 
 // One side of a merge, as messages call it.
@@ -412,6 +402,22 @@ absl::StatusOr<std::string> CompareTable(MergeStates* all, const BranchChanges& 
   if (!reason.empty() || !object->by_rows.empty()) return reason;
   VARVE_ASSIGN_OR_RETURN(reason, CompareContents(sides, changes, shifts, table, states, *object));
   if (!reason.empty()) object->MergeByRows(object->OnBothSides(reason));
+  return "";
+}
+
+std::string CompareNamesAndComments(const ObjectStates& states, const BranchChange& object) {
+  const auto& [base, branch, main, rows_of_branch, rows_of_main] = states;
+  assert(base.exists() && branch.exists() && main.exists());
+  if (object.branch.contains(Act::kRename) && !main.HasNameOf(base)) return "both have renamed it";
+  for (const ObjectDefinition* const side : {&base, &branch}) {
+    for (const auto& [key, row] : side->comments) {
+      const std::optional<Row> then = base.Comment(key);
+      if (branch.Comment(key) != then && main.Comment(key) != then &&
+          main.Comment(key) != branch.Comment(key)) {
+        return "both have changed the same comment";
+      }
+    }
+  }
   return "";
 }
 

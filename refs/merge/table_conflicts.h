@@ -33,4 +33,7 @@ absl::StatusOr<std::set<std::string>> FindKeepableInlined(const MergeSides& side
 bool HasUnkeepableInlined(const BranchChanges& changes, int64_t table,
                           const std::set<std::string>& keepable);
 
+// Empty if they combine. Also for a view. Requires: all three states have the object.
+std::string CompareNamesAndComments(const ObjectStates& states, const BranchChange& object);
+
 }  // namespace varve

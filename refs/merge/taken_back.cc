@@ -85,22 +85,27 @@ absl::Status RemoveAlters(int64_t table, const ObjectStates& states, bool was_dr
   object->branch.erase(Act::kAlter);
   return EditActions(changes, [&](int64_t /*snapshot*/, std::vector<Action>* actions) {
     std::erase_if(*actions, [&](const Action& action) {
-      return action.operation == Operation::kAlterTable && action.id == table;
+      return action.id == table && (action.operation == Operation::kAlterTable ||
+                                    action.operation == Operation::kAlterView);
     });
   });
 }
 
-absl::Status RemoveNamings(int64_t table, BranchChanges* changes) {
+absl::Status RemoveNamings(const NamedObject& object, BranchChanges* changes) {
+  assert(object.relation == kTable || object.relation == kView);
   std::set<std::pair<SnapshotId, std::string>> given;
-  std::erase_if(changes->Find(kTable)->versions, [&](const ChangedVersion& version) {
-    const Naming naming = NamingOf(kTable, version.row());
-    if (naming.id == table) given.emplace(naming.begin, naming.name);
-    return naming.id == table;
+  std::erase_if(changes->Find(object.relation)->versions, [&](const ChangedVersion& version) {
+    const Naming naming = NamingOf(object.relation, version.row());
+    if (naming.id == object.id) given.emplace(naming.begin, naming.name);
+    return naming.id == object.id;
   });
+  const bool is_table = object.relation == kTable;
+  const Operation create = is_table ? Operation::kCreateTable : Operation::kCreateView;
+  const Operation drop = is_table ? Operation::kDropTable : Operation::kDropView;
   return EditActions(changes, [&](int64_t snapshot, std::vector<Action>* actions) {
     std::erase_if(*actions, [&](const Action& action) {
-      if (action.operation == Operation::kDropTable) return action.id == table;
-      return action.operation == Operation::kCreateTable &&
+      if (action.operation == drop) return action.id == object.id;
+      return action.operation == create &&
              given.contains({static_cast<SnapshotId>(snapshot), action.name});
     });
   });
@@ -205,9 +210,11 @@ absl::Status FillGapInNamings(const MergeSides& sides, const DropGap& gap, Branc
   return AddInterimNaming(sides, gap.after, moved, gap.undrop, changes);
 }
 
-// The first snapshot after `base` that changes the table's definition, as its drop does.
-SnapshotId FindFirstRedefinition(const BranchChanges& changes, int64_t table, SnapshotId base) {
-  SnapshotId first = kNoEnd;
+// From the first to the last snapshot after `base` that changes the table's definition, as its drop
+// and its undrop do.
+std::optional<SnapshotInterval> FindRedefinitions(const BranchChanges& changes, int64_t table,
+                                                  SnapshotId base) {
+  std::set<SnapshotId> snapshots;
   for (const ChangedRelation& relation : changes.relations) {
     const RelationSchema& schema = *relation.schema;
     if ((!IsPartOfDefinition(schema) && schema.id != kTable) || !schema.end_column) continue;
@@ -216,11 +223,12 @@ SnapshotId FindFirstRedefinition(const BranchChanges& changes, int64_t table, Sn
       const auto end =
           static_cast<SnapshotId>(relation.Int(version.row(), "end_snapshot").value_or(0));
       for (const SnapshotId change : {version.begin, end}) {
-        if (change > base) first = std::min(first, change);
+        if (change > base) snapshots.insert(change);
       }
     }
   }
-  return first;
+  if (snapshots.empty()) return std::nullopt;
+  return SnapshotInterval{*snapshots.begin(), *snapshots.rbegin() + 1};
 }
 
 // Turns the drops and undrops of a live table into renames and ALTERs, so that main's rows have a
@@ -243,37 +251,38 @@ absl::Status RemoveDrops(const MergeSides& sides, int64_t table, BranchChanges* 
 
 absl::Status RemoveTakenBackDefinitions(MergeStates* all, BranchChanges* changes,
                                         ObjectChanges* objects) {
-  for (auto& [table, object] : *objects) {
+  for (auto& [id, object] : *objects) {
     Acts& acts = object.branch;
     // An undrop gives the table a new row, as a rename does.
-    if (object.kind != "table" || (!acts.contains(Act::kAlter) && !acts.contains(Act::kRename))) {
+    const bool has_parts =
+        object.kind == "table" || (object.kind == "view" && !acts.contains(Act::kDrop));
+    if (!has_parts || (!acts.contains(Act::kAlter) && !acts.contains(Act::kRename))) {
       continue;
     }
-    VARVE_ASSIGN_OR_RETURN(const bool may_have_changed, all->MayHaveChangedOnMain(table));
+    VARVE_ASSIGN_OR_RETURN(const bool may_have_changed, all->MayHaveChangedOnMain(id));
     if (!may_have_changed) continue;
-    VARVE_ASSIGN_OR_RETURN(ObjectStates* const states, all->Of(table, acts));
+    VARVE_ASSIGN_OR_RETURN(ObjectStates* const states, all->Of(id, acts));
     const auto& [base, branch, main, rows_of_branch, rows_of_main] = *states;
     if (!base.exists() || !main.exists() || !branch.exists()) continue;
     const bool was_dropped = acts.contains(Act::kDrop);
     if (was_dropped) {
       VARVE_ASSIGN_OR_RETURN(const bool is_stored_alike, states->rows_of_main.IsStoredAlike());
-      if (is_stored_alike && main == base && !all->sides().published.contains(table)) continue;
+      if (is_stored_alike && main == base && !all->sides().published.contains(id)) continue;
       if (all->sides().keeps_steps && branch.layout == base.layout &&
-          !HasRetyped(*changes, table, base.Columns())) {
-        object.first_shed_step =
-            FindFirstRedefinition(*changes, table, all->sides().BaseOf(table).snapshot());
+          !HasRetyped(*changes, id, base.Columns())) {
+        object.joined_steps = FindRedefinitions(*changes, id, all->sides().BaseOf(id).snapshot());
       }
-      VARVE_RETURN_IF_ERROR(RemoveDrops(all->sides(), table, changes, &object));
+      VARVE_RETURN_IF_ERROR(RemoveDrops(all->sides(), id, changes, &object));
     }
-    VARVE_ASSIGN_OR_RETURN(const auto then, LastNaming(all->sides().BaseOf(table), table));
-    VARVE_ASSIGN_OR_RETURN(const auto now, LastNaming(all->sides().branch, table));
+    VARVE_ASSIGN_OR_RETURN(const auto then, LastNaming(all->sides().BaseOf(id), id));
+    VARVE_ASSIGN_OR_RETURN(const auto now, LastNaming(all->sides().branch, id));
     const bool is_in_new_schema = was_dropped && then->schema != now->schema;
     if (!is_in_new_schema && (branch.HasNameOf(base) || branch.HasNameOf(main)) &&
         (was_dropped || !main.HasNameOf(base)) && acts.erase(Act::kRename) > 0) {
-      VARVE_RETURN_IF_ERROR(RemoveNamings(table, changes));
+      VARVE_RETURN_IF_ERROR(RemoveNamings({base.relation, id}, changes));
     }
     if (acts.contains(Act::kAlter)) {
-      VARVE_RETURN_IF_ERROR(RemoveAlters(table, *states, was_dropped, changes, &object));
+      VARVE_RETURN_IF_ERROR(RemoveAlters(id, *states, was_dropped, changes, &object));
     }
   }
   return absl::OkStatus();

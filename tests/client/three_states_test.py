@@ -667,6 +667,31 @@ class NoConflictTest(StatesCase):
             self.assertEqual(self.on("m", "SHOW TABLES; FROM w"), [("w",), (7,)])
             self.varve("verify")
 
+    def test_a_renamed_view_beside_a_comment(self):
+        view, rename, comment = "CREATE VIEW v AS SELECT 7;", "ALTER VIEW v RENAME TO w;", "COMMENT ON VIEW v IS 'c';"
+        for on_main, on_branch in itertools.permutations((rename, comment, comment + rename), 2):
+            self.diverge(on_main, on_branch, view)
+            self.duck.sql("DETACH b")
+            self.varve("merge", "b")
+            views = self.on("m", "SELECT view_name, comment FROM duckdb_views WHERE database_name = 'm'")
+            self.assertEqual(views, [("w", "c")])
+            self.varve("verify")
+        for other in rename + "CREATE VIEW v AS SELECT 8", "COMMENT ON VIEW v IS 'd';" + rename:
+            for on_main, on_branch in (other, comment), (comment, other):
+                self.assert_conflict(on_main, on_branch, "view main", BASE + view)
+
+    def test_an_updated_stack_goes_on_after_a_shared_undrop(self):
+        for first, second in ("b", "child"), ("child", "b"):
+            self.diverge(insert("u", 500, 20), insert("u", 1000, 20) + "DROP TABLE u")
+            self.varve("undrop", "u", "--ref=b")
+            self.branch("child", "--from=b")
+            self.on("b", "DELETE FROM u WHERE i >= 1005;" + insert("u", 2000, 1))
+            self.varve("branch", "update", "child")
+            self.merge(first)
+            self.merge(second)
+            rows = self.on("m", "SELECT i FROM u WHERE i >= 500 ORDER BY i")
+            self.assertEqual([i for i, in rows], [*range(500, 520), *range(1000, 1005), 2000])
+
     def test_the_same_undrop_of_what_a_merged_parent_has_dropped(self):
         create = "CREATE TABLE t AS FROM range(100) r(i);"
         for base, on_parent in (create, ""), ("", create):

@@ -349,6 +349,16 @@ class UndoTest(MergeCase):
         self.assertEqual([table[:2] for table in self.tables("m", self.head("m"))], [("s", "t")])
         self.assertEqual(len(self.rows("s.t")), 100)
 
+    def test_a_restore_replaces_a_rebuilt_schema(self):
+        self.start("CREATE SCHEMA s; CREATE TABLE s.t AS FROM range(30); DROP SCHEMA s CASCADE;"
+                   'CREATE SCHEMA "S"; CREATE TABLE s.t AS FROM range(50); CREATE TABLE s.new AS SELECT 1')
+        rebuilt = self.head("m")
+        for snapshot, tables, rows in [(2, [("s", "t")], 30), (rebuilt, [("S", "new"), ("S", "t")], 50)] * 2:
+            self.varve("restore", "--schema=s", f"--to={snapshot}")
+            self.assertEqual(sorted(table[:2] for table in self.tables("m", self.head("m"))), tables)
+            self.assertEqual(len(self.rows("s.t")), rows)
+        self.varve("verify")
+
     def test_an_unmerge_leaves_rows_alone_that_a_restore_has_brought_back(self):
         self.diverge("", "ALTER TABLE t ADD copy TEXT; UPDATE t SET copy = s; ALTER TABLE t DROP s;"
                      "ALTER TABLE t RENAME copy TO s", START)
