@@ -64,6 +64,10 @@ class CatalogSet {
   // schema is no member.
   bool IsClosing(const LakeSchema& schema) const;
 
+  // The number of the last dropped schema of this name, whose folder another machine may still be
+  // reading; 0: there is none.
+  virtual absl::StatusOr<uint32_t> LastNumberOf(std::string_view /*name*/) const { return 0; }
+
   // Adds a blank catalog. Requires: neither number nor name is taken; not IsClosing.
   virtual absl::Status Create(const LakeSchema& schema) = 0;
   // Takes a catalog away, with its files. Requires: it is not that of public.

@@ -128,9 +128,7 @@ absl::StatusOr<std::unique_ptr<SharedCatalog>> SharedCatalog::Open(
   self->looks_.Start(StrCat("looking at ", how.store), how.poll,
                      [self, on_change = std::move(on_change)] {
                        absl::Status status = self->Look();
-                       // An unreachable store has a report of its own.
-                       self->catalog()->listener<BackgroundWork>().Report(
-                           "replication", absl::IsUnavailable(status) ? absl::OkStatus() : status);
+                       self->ReportLook(status);
                        on_change();
                        return status;
                      });
@@ -308,6 +306,15 @@ absl::Status SharedCatalog::Look() {
     looks_.Wake();
   }
   return status;
+}
+
+// An unreachable store has a report of its own. A follower may find the end of a dropped log before
+// it hears of the drop.
+void SharedCatalog::ReportLook(const absl::Status& outcome) {
+  failed_looks_ = outcome.ok() || absl::IsUnavailable(outcome) ? 0 : failed_looks_ + 1;
+  const bool is_fault = failed_looks_ > (options_.is_led && !is_writer() ? kPollsOfGrace : 0);
+  catalog()->listener<BackgroundWork>().Report("replication",
+                                               is_fault ? outcome : absl::OkStatus());
 }
 
 absl::Status SharedCatalog::MakeWay(bool has_written) {

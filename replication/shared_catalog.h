@@ -128,6 +128,7 @@ class SharedCatalog : public ReplicatedLog {
  private:
   SharedCatalog(SharedCatalogOptions options, std::unique_ptr<CatalogCopy> copy);
   absl::Status Look();
+  void ReportLook(const absl::Status& outcome);
   absl::Status Lead(bool is_asked);
   absl::Status MakeWay(bool has_written);
   absl::Status Follow(bool is_asked);
@@ -157,6 +158,7 @@ class SharedCatalog : public ReplicatedLog {
 
   // Of the thread that looks.
   std::optional<StandbyList> standbys_;
+  int64_t failed_looks_ = 0;  // in a row
   bool was_writer_ = false;
   bool is_idle_ = options_.is_led;  // it has all of the log until the news say otherwise
   bool has_sign_news_ = false;

@@ -460,6 +460,15 @@ absl::Status SharedCatalogSet::TakeIn(const LakeSchema& schema, const std::strin
   return named;
 }
 
+absl::StatusOr<uint32_t> SharedCatalogSet::LastNumberOf(std::string_view name) const {
+  VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(*public_->catalog()));
+  uint32_t last = 0;
+  for (const StoredSchema& stored : schemas.schemas()) {
+    if (stored.name() == name) last = stored.number();
+  }
+  return last;
+}
+
 absl::Status SharedCatalogSet::Create(const LakeSchema& schema) {
   const MutexLock lock(group_.change_mutex());
   VARVE_RETURN_IF_ERROR(public_->catalog()->CheckWritable());

@@ -98,6 +98,7 @@ class SharedCatalogSet : public CatalogSet, public ReplicatedLog {
   absl::Status WaitFor(std::string_view schema, const SharedCatalog::Awaited& awaited,
                        absl::Duration longest);
 
+  absl::StatusOr<uint32_t> LastNumberOf(std::string_view name) const override;
   absl::Status Create(const LakeSchema& schema) override;
   absl::Status Drop(const LakeSchema& schema) override;
 

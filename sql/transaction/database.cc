@@ -101,8 +101,10 @@ absl::StatusOr<LakeRef> Database::CreateLake(std::string_view schema) {
   }
   const std::shared_ptr<CatalogSet> set = catalogs();
   const std::vector<LakeRef> there = lakes();
-  for (LakeSchema name{.number = 1, .name = std::string(schema)}; name.number <= kMaxLakeNumber;
-       ++name.number) {
+  VARVE_ASSIGN_OR_RETURN(const uint32_t last, set->LastNumberOf(schema));
+  for (uint32_t tried = 0; tried < kMaxLakeNumber; ++tried) {
+    const LakeSchema name{.number = (last + tried) % kMaxLakeNumber + 1,
+                          .name = std::string(schema)};
     const auto has_number = [&](const LakeRef& lake) { return lake->number == name.number; };
     if (std::none_of(there.begin(), there.end(), has_number) && !set->IsClosing(name)) {
       VARVE_RETURN_IF_ERROR(set->Create(name));

@@ -610,7 +610,7 @@ class DropTest(FleetTest):
             self.assertEqual(self.numbers(follower, "x", "s.t"), [n, 99])
         self.assertNotRegex(writer.log() + follower.log(), "LOCK|MANIFEST")
 
-    def test_a_schema_that_waits_for_a_reader_is_a_fault_and_prevents_a_drop(self):
+    def test_a_recreated_schema_fails_over_beside_a_reader_of_the_dropped_one(self):
         writer = self.replica("a")
         self.fill(writer, "x", "y")
         self.assertEqual(writer.sql("CREATE SCHEMA s; CREATE TABLE s.t (n int)", lake="x"), [])
@@ -621,11 +621,9 @@ class DropTest(FleetTest):
             follower.sql("CALL varve.wait_for()", lake="x")
             self.assertEqual(writer.sql("CREATE SCHEMA s; CREATE TABLE s.t AS SELECT 7 AS n", lake="x"), [])
             follower.sql("CALL varve.promote()", lake="y")
-            wait(lambda: sample(follower, "fault") > 0)
-            self.assertEqual(follower.sql("DROP DATABASE x WITH (FORCE)", lake="y"), "55006")
-        wait(lambda: sample(follower, "fault") == 0)
-        follower.sql("CALL varve.wait_for()", lake="x")
-        self.assertEqual(self.numbers(follower, "x", "s.t"), [7])
+            self.assertEqual(follower.sql("INSERT INTO s.t VALUES (8)", lake="x"), [])
+            self.assertEqual(self.numbers(follower, "x", "s.t"), [7, 8])
+            self.assertEqual(sample(follower, "fault"), 0)
 
     def test_the_folder_of_a_worker_or_a_download_does_not_prevent_a_drop(self):
         server = self.local()
