@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/read_view.h"
+#include "catalog/state_cursor.h"
 #include "relations/handle.h"
 #include "relations/payload_codec.h"
 #include "store/iterator_pool.h"
@@ -95,7 +96,7 @@ absl::StatusOr<bool> PointReader::State::FindOwn(std::span<const Datum> key_valu
     if (!ParseLive(key, ToView(live_value), version)) {
       return MalformedPair(*relation, key);
     }
-    *version = WithRangeEnds(view.state()->range_ends, relation->id, *version);
+    *version = AsRead(*view.state(), relation->id, *version);
     const bool timeless = relation->versioning == Versioning::kUnversioned ||
                           relation->versioning == Versioning::kViaParent;
     if (timeless || IsVisible(version->begin, version->end, view.snapshot())) {

@@ -1,8 +1,8 @@
 // Ends all files of a dropped table with one record (docs/decisions/0033-large-commits.md).
 //
-// The drop's commit adds a RangeEnd to the state. Scans, lookups and the change feed apply it to
+// The drop's commit adds a RangeEnd to the state. state_cursor.h and the change feed apply it to
 // the rows that are still stored as live. Later commits write those rows in steps, which no reader
-// notices, and the last one removes the record (upkeep/write_range_ends.h). Only main has any.
+// notices, and the last one removes the record (upkeep/deferred_work.h). Only main has any.
 //
 // Thread-safety: value types and free functions.
 #pragma once
@@ -38,15 +38,6 @@ struct RangeEnd {
   SnapshotId end = 0;
 };
 using RangeEnds = std::vector<RangeEnd>;
-
-// The version as readers see it.
-inline StoredVersion WithRangeEnds(const RangeEnds& ranges, RelationId relation,
-                                   StoredVersion version) {
-  for (const RangeEnd& range : ranges) {
-    if (range.relation == relation && range.Ends(version)) version.end = range.end;
-  }
-  return version;
-}
 
 // Those of tables that are still dropped. DataLoss: the record is malformed.
 absl::StatusOr<RangeEnds> LoadRangeEnds(const StoreSnapshot& rows);

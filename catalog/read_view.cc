@@ -10,13 +10,13 @@
 #include "catalog/catalog_state.h"
 #include "catalog/retained.h"
 #include "catalog/scan_path.h"
+#include "catalog/state_cursor.h"
 #include "catalog/store_scan.h"
 #include "catalog/tiered_scan.h"
 #include "relations/handle.h"
 #include "relations/payload_codec.h"
 #include "store/row_store.h"
 #include "store/store_format.h"
-#include "store/version_cursor.h"
 #include "tiers/tier_metrics.h"
 
 namespace varve {
@@ -89,11 +89,11 @@ absl::StatusOr<std::vector<VersionedRow>> ReadView::Versions(const RelationSchem
   if (ref == nullptr) {
     return absl::NotFoundError(StrCat("there is no relation ", relation.name));
   }
-  VersionCursor cursor(*state_, ref, VersionSet::kBoth, handle);
+  StateCursor cursor(*state_, ref, VersionSet::kBoth, handle);
   VARVE_RETURN_IF_ERROR(cursor.Start());
   std::vector<VersionedRow> rows;
   while (cursor.valid()) {
-    const StoredVersion version = WithRangeEnds(state_->range_ends, ref->id, cursor.version());
+    const StoredVersion version = cursor.version();
     const SnapshotInterval interval = {.begin = version.begin, .end = version.end};
     VARVE_ASSIGN_OR_RETURN(Row values, DecodeRow(ref, version.handle, interval, version.payload));
     rows.push_back({.values = std::move(values),

@@ -9,6 +9,7 @@
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/row_transaction_state.h"
+#include "catalog/state_cursor.h"
 #include "relations/handle.h"
 #include "relations/payload_codec.h"
 #include "store/store_format.h"
@@ -280,7 +281,7 @@ absl::StatusOr<std::optional<Row>> RowTransaction::ReadBase(const RelationRef& r
     reader.decoder.emplace(relation, AllColumns(*relation));
     reader.values.resize(relation->columns.num_columns());
   }
-  const SnapshotId end = WithRangeEnds(base().state()->range_ends, relation->id, *stored).end;
+  const SnapshotId end = AsRead(*base().state(), relation->id, *stored).end;
   VARVE_RETURN_IF_ERROR(reader.decoder->Decode(stored->handle, stored->begin, end, stored->payload,
                                                &reader.scratch, reader.values));
   return Row(reader.values);

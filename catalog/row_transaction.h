@@ -200,7 +200,7 @@ class RowTransaction {
   // The same where it has taken the drop back, or added files to the table. Call it before judging
   // what it would commit.
   absl::Status ExpandUnlessOnlyDropped();
-  // Those that it would commit. WriteRangeEnds should follow the commit.
+  // The ranges that its commit would leave as DeferredWork::kDrops.
   RangeEnds range_ends() const;
 
   // --- Savepoints ---

@@ -13,8 +13,8 @@
 #include "catalog/retained.h"
 #include "catalog/retained_cache.h"
 #include "catalog/row_transaction_state.h"
+#include "catalog/state_cursor.h"
 #include "relations/handle.h"
-#include "store/version_cursor.h"
 #include "tiers/columnar_format.h"
 #include "tiers/memory_format.h"
 
@@ -63,11 +63,10 @@ class ParentSight {
     if (!state_.HasRowsOfBase(parent_->id)) {
       return false;
     }
-    VersionCursor cursor(*state_.base.state(), parent_, VersionSet::kBoth, handle);
+    StateCursor cursor(*state_.base.state(), parent_, VersionSet::kBoth, handle);
     VARVE_RETURN_IF_ERROR(cursor.Start());
     while (cursor.valid()) {
-      const StoredVersion version =
-          WithRangeEnds(state_.base.state()->range_ends, parent_->id, cursor.version());
+      const StoredVersion version = cursor.version();
       if (varve::IsVisible(version.begin, version.end, at_) &&
           !changes_->Removes(version.handle, version.begin, before_)) {
         return true;

@@ -26,8 +26,7 @@ VersionSet VersionsRead(const ReadView& view, const ScanRequest& request) {
 StoreScan::StoreScan(ReadView view, ScanRequest request, std::string fell_back)
     : view_(std::move(view)),
       request_(std::move(request)),
-      by_interval_(request_.by_interval() &&
-                   (!view_.is_current() || !view_.state()->range_ends.empty())),
+      by_interval_(request_.by_interval() && !view_.is_current()),
       decoder_(request_.relation, request_.columns),
       cursor_(*view_.state(), request_.relation, VersionsRead(view_, request_),
               request_.range.lower, request_.range.upper),
@@ -69,10 +68,8 @@ absl::Status StoreScan::Fill(ScanBatch* batch) {
   const uint64_t wanted = request_.options.predicate.empty()
                               ? std::min<uint64_t>(remaining_, request_.options.batch_rows)
                               : request_.options.batch_rows;
-  const RangeEnds& range_ends = view_.state()->range_ends;
   while (cursor_.valid() && batch->begins.size() < wanted) {
-    const StoredVersion version =
-        WithRangeEnds(range_ends, request_.relation->id, cursor_.version());
+    const StoredVersion version = cursor_.version();
     SnapshotInterval interval{.begin = version.begin, .end = version.end};
     VARVE_ASSIGN_OR_RETURN(const bool is_row, IsRow(version, &interval));
     if (is_row) {
@@ -90,8 +87,9 @@ absl::StatusOr<bool> StoreScan::IsRow(const StoredVersion& version, SnapshotInte
     VARVE_ASSIGN_OR_RETURN(*interval, parents_->Find(decoded_));
     return request_.all_versions() || !interval->empty();
   }
-  return by_interval_ ? IsVisible(version.begin, version.end, view_.snapshot())
-                      : !request_.IsLeftOut(version.begin, version.end);
+  const bool may_be_invisible = by_interval_ || (!IsCurrent(version.end) && request_.by_interval());
+  return may_be_invisible ? IsVisible(version.begin, version.end, view_.snapshot())
+                          : !request_.IsLeftOut(version.begin, version.end);
 }
 
 absl::Status StoreScan::AppendRow(const StoredVersion& version, const SnapshotInterval& interval,
@@ -110,7 +108,7 @@ absl::Status StoreScan::AppendRow(const StoredVersion& version, const SnapshotIn
 }
 
 absl::Status StoreScan::Advance(bool was_row) {
-  skipped_in_a_row_ = was_row || cursor_.version().end == kNoEnd ? 0 : skipped_in_a_row_ + 1;
+  skipped_in_a_row_ = was_row || cursor_.raw_version().end == kNoEnd ? 0 : skipped_in_a_row_ + 1;
   if (!by_interval_ || skipped_in_a_row_ < kSeekAfterSkipped) {
     return cursor_.Next();
   }

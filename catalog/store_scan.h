@@ -19,9 +19,9 @@
 
 #include "catalog/parent_visibility.h"
 #include "catalog/read_view.h"
+#include "catalog/state_cursor.h"
 #include "relations/payload_codec.h"
 #include "relations/scan.h"
-#include "store/version_cursor.h"
 #include "tiers/scan_request.h"
 
 namespace varve {
@@ -50,7 +50,7 @@ class StoreScan : public RowScan {
   const bool by_interval_;  // the interval test is needed: not at the current snapshot
   RowDecoder decoder_;
   std::optional<ParentVisibility> parents_;
-  VersionCursor cursor_;
+  StateCursor cursor_;
   bool started_ = false;
   // Invisible ended versions met in a row; a long run is left by a seek.
   int skipped_in_a_row_ = 0;

@@ -7,7 +7,7 @@
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "catalog/row_transaction.h"
-#include "catalog/upkeep/write_range_ends.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "relations/row_reader.h"
 
 namespace varve::golden {
@@ -60,7 +60,7 @@ absl::StatusOr<bool> EndsInRange(const RowChange& file, RowTransaction* rows) {
 }  // namespace
 
 absl::Status CommitAsClient(const ChangeSet& changes, Catalog* catalog) {
-  VARVE_RETURN_IF_ERROR(WriteRangeEnds(catalog, {.rows_per_step = 1}));
+  VARVE_RETURN_IF_ERROR(Finish(DeferredWork::kDrops, catalog, {.dropped_rows_per_step = 1}));
   RowTransaction rows(catalog);
   for (const std::string& name : changes.dropped()) {
     VARVE_RETURN_IF_ERROR(rows.DropRelation(rows.FindRelation(name)));

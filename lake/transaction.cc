@@ -14,7 +14,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/commit_queue.h"
 #include "catalog/recent_commits.h"
-#include "catalog/upkeep/write_range_ends.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "lake/lake_cache.h"
 #include "lake/row_merger.h"
 #include "lake/transaction_commit.h"
@@ -267,9 +267,11 @@ absl::StatusOr<CommitResult> Transaction::Commit(const CommitMessage& message) {
       return absl::OkStatus();
     };
     status = UploadFiles();
-    if (status.ok() && state.restores()) status = WriteRangeEnds(state.catalog);
-    if (status.ok())
-      status = state.catalog->Commit({.prepare = prepare, .reads_widely = reads_widely});
+    if (status.ok()) {
+      const CommitRequest request{.prepare = prepare, .reads_widely = reads_widely};
+      status = state.restores() ? CommitOnSettledRows(state.catalog, request)
+                                : state.catalog->Commit(request);
+    }
   }
   Abort();
   VARVE_RETURN_IF_ERROR(status);

@@ -16,12 +16,12 @@
 #include "catalog/pins.h"
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/file_holders.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/manifest_edits.h"
 #include "catalog/upkeep/ref_files.h"
-#include "catalog/upkeep/write_range_ends.h"
 #include "catalog/write_notes.h"
 #include "refs/open_refs.h"
 #include "refs/ref_name.h"
@@ -201,7 +201,6 @@ absl::StatusOr<std::shared_ptr<const Ref>> CommitNewRef(Catalog* main, const Ref
   }
   std::shared_ptr<const Ref> created;
   const auto prepare = [&](Commit& commit) -> absl::Status {
-    if (!commit.base().range_ends.empty()) return absl::OkStatus();  // a ref would not inherit them
     if (old != nullptr) VARVE_RETURN_IF_ERROR(DiscardRef(&commit, *old, "replaced").status());
     if (predecessor != nullptr) {
       VARVE_RETURN_IF_ERROR(ListedRef(commit, *predecessor).status());
@@ -210,15 +209,15 @@ absl::StatusOr<std::shared_ptr<const Ref>> CommitNewRef(Catalog* main, const Ref
     VARVE_ASSIGN_OR_RETURN(created, AddRef(*main, &commit, request, predecessor));
     return absl::OkStatus();
   };
-  // The next manifest must know of the ref.
-  const auto create = [&] {
-    return main->columnar_tier().WithoutInstalls(
-        [&] { return main->Commit({.prepare = prepare, .leads_group = true}); });
+  const auto commit = [&](const CommitRequest& checked) {
+    // The next manifest must know of the ref.
+    const auto create = [&] {
+      return main->columnar_tier().WithoutInstalls([&] { return main->Commit(checked); });
+    };
+    return old == nullptr ? create() : WithoutCommitsOfRef(*main, *old, create);
   };
-  while (created == nullptr) {
-    VARVE_RETURN_IF_ERROR(WriteRangeEnds(main));
-    VARVE_RETURN_IF_ERROR(old == nullptr ? create() : WithoutCommitsOfRef(*main, *old, create));
-  }
+  VARVE_RETURN_IF_ERROR(
+      CommitOnSettledRows(main, {.prepare = prepare, .leads_group = true}, commit));
   return created;
 }
 

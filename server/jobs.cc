@@ -16,10 +16,10 @@
 #include "catalog/commit_log.h"
 #include "catalog/lasting_listener.h"
 #include "catalog/lineage.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/prune_replacements.h"
 #include "catalog/upkeep/recovery_period.h"
-#include "catalog/upkeep/write_range_ends.h"
 #include "lake/files/ownership.h"
 #include "lake/lost_ids.h"
 #include "maintenance/fold_runner.h"
@@ -262,7 +262,7 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
         .period = Every(kOften),
         .run =
             [](const JobRun& run) {
-              return WriteRangeEnds(run.catalog, {.stop = run.is_cancelled});
+              return Finish(DeferredWork::kDrops, run.catalog, {.stop = run.is_cancelled});
             }}},
       {true,
        {.name = "excision of expired rows",
@@ -270,7 +270,8 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
         .destroys = true,
         .run =
             [](const JobRun& run) {
-              return ExciseExpiredRows(run.catalog, run.is_cancelled).status();
+              return Finish(DeferredWork::kExpiry, run.catalog,
+                            {.stop = run.is_cancelled, .waits = false});
             }}},
       {true,
        {.name = "merging of small row store files",

@@ -5,8 +5,7 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/upkeep/excise.h"
-#include "catalog/upkeep/write_range_ends.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "sql/session_state.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/dump_session.h"
@@ -15,19 +14,6 @@
 namespace varve::sql {
 
 namespace {
-
-// The client's clean-up expects the files in the deletion queue.
-absl::Status FinishExpiry(const SessionState& session, Catalog* catalog) {
-  constexpr absl::Duration kBetweenTries = absl::Milliseconds(20);
-  VARVE_RETURN_IF_ERROR(catalog->WaitForPublication(catalog->Written()));
-  const auto stop = [&] { return !session.CheckCancelled().ok(); };
-  while (true) {
-    VARVE_ASSIGN_OR_RETURN(const bool is_done, ExciseExpiredRows(catalog, stop));
-    if (is_done) return absl::OkStatus();
-    VARVE_RETURN_IF_ERROR(session.CheckCancelled());
-    absl::SleepFor(kBetweenTries);
-  }
-}
 
 // Whether a concurrent commit has taken a row from one that adds a snapshot. DuckLake then retries,
 // as it does when it has lost the snapshot's id.
@@ -200,12 +186,14 @@ absl::Status SessionState::Commit() {
     it = it->second->on_commit() == TemporaryTable::OnCommit::kDrop ? temporary.erase(it)
                                                                     : std::next(it);
   }
-  if (dropped != nullptr) {  // after a failure, the server's upkeep goes on and reports it
-    WriteRangeEnds(dropped->catalog.get(), {.stop = [&] { return !CheckCancelled().ok(); }})
-        .IgnoreError();
-  }
-  const absl::Status finished =
-      expired == nullptr ? absl::OkStatus() : FinishExpiry(*this, expired->catalog.get());
+  const auto finish = [&](DeferredWork work, const LakeRef& lake) {
+    if (lake == nullptr) return absl::OkStatus();
+    return varve::Finish(work, lake->catalog.get(),
+                         {.stop = [&] { return !CheckCancelled().ok(); }});
+  };
+  finish(DeferredWork::kDrops, dropped).IgnoreError();  // a background job resumes and reports it
+  // The client's clean-up expects the files in the deletion queue.
+  const absl::Status finished = finish(DeferredWork::kExpiry, expired);
   if (!finished.ok() && options.events.notice) {
     options.events.notice("WARNING", "01000",
                           StrCat("the snapshots have expired, and the server will schedule their "

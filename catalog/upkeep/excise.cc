@@ -23,11 +23,11 @@
 #include "catalog/retained.h"
 #include "catalog/retention.pb.h"
 #include "catalog/upkeep/child_eraser.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/prune_replacements.h"
-#include "catalog/upkeep/write_range_ends.h"
 #include "catalog/view_registry.h"
 
 namespace varve {
@@ -168,9 +168,9 @@ absl::Status ExciseRun::Pass() {
   }
   std::shared_ptr<const CatalogState> state;
   do {
-    VARVE_RETURN_IF_ERROR(WriteRangeEnds(catalog_, {.stop = options_.stop}));
+    VARVE_RETURN_IF_ERROR(varve::Finish(DeferredWork::kDrops, catalog_, {.stop = options_.stop}));
     state = catalog_->LatestState();
-  } while (!state->range_ends.empty());
+  } while (!HasSettledRows(*state));
   VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained, RetainedOf(*catalog_, *state, now_));
   VARVE_ASSIGN_OR_RETURN(paths_, PathsInUse::Find(state, retained));
   // The walk reads the row store, and must not keep flushed MemRowSets alive.

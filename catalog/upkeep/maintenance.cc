@@ -12,6 +12,7 @@
 #include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/compaction_policy.h"
 #include "catalog/upkeep/damage_check.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/flush.h"
 #include "store/bulk_writes.h"
@@ -31,7 +32,7 @@ constexpr uint64_t kFlushesPerBudgetWhileExcising = 4;
 constexpr std::string_view kTierJob = "flush or compaction";
 
 bool IsChangingInSteps(const Catalog& catalog) {
-  return IsExcising(catalog) || !catalog.LatestState()->range_ends.empty();
+  return IsExcising(catalog) || !HasSettledRows(*catalog.LatestState());
 }
 
 absl::Status RebuildOutdatedColumns(Catalog& catalog) {

@@ -6,9 +6,9 @@
 
 #include "base/status.h"
 #include "catalog/catalog_state.h"
+#include "catalog/state_cursor.h"
 #include "catalog/upkeep/file_paths.h"
 #include "store/row_store.h"
-#include "store/version_cursor.h"
 #include "tiers/memory_set.h"
 
 namespace varve {
@@ -30,11 +30,10 @@ absl::StatusOr<RelationStats> CountRelation(const ReadView& view, const Relation
   stats.relation = relation;
   const bool timeless = relation->versioning == Versioning::kUnversioned ||
                         relation->versioning == Versioning::kViaParent;
-  VersionCursor cursor(*view.state(), relation, VersionSet::kBoth, "");
+  StateCursor cursor(*view.state(), relation, VersionSet::kBoth, "");
   VARVE_RETURN_IF_ERROR(cursor.Start());
   while (cursor.valid()) {
-    const StoredVersion version =
-        WithRangeEnds(view.state()->range_ends, relation->id, cursor.version());
+    const StoredVersion version = cursor.version();
     if (IsCurrent(version.end)) {
       ++stats.live;
       stats.live_bytes += PairBytes(version);

@@ -11,6 +11,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/change_feed.h"
 #include "catalog/touched_handles.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "lake/inspect/diff_paths.h"
 #include "lake/inspect/stored_bytes.h"
 #include "store/row_store.h"
@@ -64,8 +65,8 @@ absl::StatusOr<bool> Diff::FeedIsWorthReading(Csn from,
 }
 
 absl::Status Diff::Prepare(std::span<const RelationRef> relations) {
-  // Only scans apply range ends.
-  if (path_ == DiffPath::kScan || !from_.state()->range_ends.empty()) {
+  // The other paths read rows as they are stored.
+  if (path_ == DiffPath::kScan || !HasSettledRows(*from_.state())) {
     return absl::OkStatus();
   }
   const SnapshotId earlier = std::min(from_.snapshot(), to_.snapshot());

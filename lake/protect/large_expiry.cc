@@ -9,7 +9,7 @@
 #include "catalog/commit_view.h"
 #include "catalog/relation_edits.h"
 #include "catalog/row_changes.h"
-#include "catalog/upkeep/excise.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "mvcc/retention.h"
 #include "tiers/large_change.h"
 
@@ -50,9 +50,9 @@ absl::StatusOr<bool> LargeExpiry::IsLarge() const {
   const std::shared_ptr<const CatalogState>& base = rows_.base().state();
   if (base->ref != nullptr || base->draft_reach.has_value()) return false;
   // It would race with the excision for the rest of an earlier one, or with a drop.
-  VARVE_ASSIGN_OR_RETURN(const bool follows_another, HasExpiredRows(*base));
+  VARVE_ASSIGN_OR_RETURN(const bool follows_another, IsPending(DeferredWork::kExpiry, *base));
   const size_t least = RowsOfLargeChange();
-  if (follows_another || !base->range_ends.empty() || least == 0) return true;
+  if (follows_another || !HasSettledRows(*base) || least == 0) return true;
   VARVE_ASSIGN_OR_RETURN(const auto retained, rows_.RetainedAfterCommit());
   size_t files = 0;
   return CommitView(base).AnyRow(

@@ -14,6 +14,7 @@
 #include "catalog/ref_state.h"
 #include "catalog/retained.h"
 #include "catalog/row_changes.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "catalog/upkeep/excise.h"
 #include "lake/definitions.h"
 #include "lake/files/other_lakes.h"
@@ -376,7 +377,8 @@ absl::StatusOr<std::optional<std::string>> ProtectedRows::Delete(const RelationR
                                                                  const RowVersion& version) {
   if (HasRowPerSnapshot(*relation) && catalog_.main() == nullptr &&
       !expiring_.contains(relation->id)) {
-    VARVE_ASSIGN_OR_RETURN(const bool has_expired, HasExpiredRows(*rows_.base().state()));
+    VARVE_ASSIGN_OR_RETURN(const bool has_expired,
+                           IsPending(DeferredWork::kExpiry, *rows_.base().state()));
     expiring_[relation->id] = has_expired || rows_.base().state()->retain_from > 0;
   }
   VARVE_ASSIGN_OR_RETURN(std::optional<std::string> reason, ReasonToSkip(relation, version));

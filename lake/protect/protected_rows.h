@@ -47,7 +47,7 @@ class ProtectedRows {
       : catalog_(*catalog), rows_(*rows), expiry_(rows) {}
 
   const Catalog& catalog() const { return catalog_; }
-  // Whether the commit is a large expiry, which ExciseExpiredRows must follow.
+  // Whether the commit is a large expiry, which leaves DeferredWork::kExpiry.
   bool leaves_expired_rows() const { return expiry_.is_taken_over(); }
 
   // A client that has missed a relocation may neither add nor delete files (also stale_clients.h).

@@ -21,9 +21,9 @@
 #include "catalog/retained.h"
 #include "catalog/retraction_guard.h"
 #include "catalog/retraction_notes.h"
+#include "catalog/upkeep/deferred_work.h"
 #include "catalog/upkeep/excise.h"
 #include "catalog/upkeep/file_holders.h"
-#include "catalog/upkeep/write_range_ends.h"
 #include "lake/commit_pipeline.h"
 #include "lake/definitions.h"
 #include "lake/files/file_gate.h"
@@ -232,11 +232,10 @@ class Retraction {
     const FileGate::Scope found_files = FileGate::OpenScope(*catalog);
     VARVE_RETURN_IF_ERROR(LookForReturningFiles(*catalog, view, edits_));
     if (!options_.dry_run) {
-      VARVE_RETURN_IF_ERROR(WriteRangeEnds(catalog));
       VARVE_RETURN_IF_ERROR(NoteForgottenOnMain(*catalog, edits_));
-      VARVE_RETURN_IF_ERROR(
-          catalog->Commit({.prepare = [&](Commit& commit) { return Apply(catalog, &commit); },
-                           .reads_widely = true}));
+      VARVE_RETURN_IF_ERROR(CommitOnSettledRows(
+          catalog, {.prepare = [&](Commit& commit) { return Apply(catalog, &commit); },
+                    .reads_widely = true}));
       catalog->listener<CommitsInDoubt>().NoteRetracted(snapshot_, *report_.snapshot);
       // Again, for a holder that has come in between.
       NoteForgottenOnMain(*catalog, edits_).IgnoreError();
