@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_set.h"
 #include "catalog/catalog_state.h"
+#include "catalog/lineage.h"
 #include "replication/log_replica.h"
 #include "replication/waiting_commits.h"
 #include "store/store_format.h"
@@ -61,7 +62,11 @@ absl::StatusOr<CopyState> ReadCopyState(const std::string& directory) {
   VARVE_ASSIGN_OR_RETURN(const auto own_uuid, TakeSnapshot(rows).GetDefault(kUuidKey));
   VARVE_ASSIGN_OR_RETURN(const uint64_t reached, SlotReachedBy(rows));
   VARVE_ASSIGN_OR_RETURN(std::string log, LogFollowedBy(rows));
-  return CopyState{.uuid = own_uuid.value_or(""), .slot = reached, .log = std::move(log)};
+  VARVE_ASSIGN_OR_RETURN(const bool is_restored, IsFreshCopy(rows));
+  return CopyState{.uuid = own_uuid.value_or(""),
+                   .slot = reached,
+                   .log = std::move(log),
+                   .is_restored = is_restored};
 }
 
 std::vector<std::string> FindSetAside(const std::string& directory) {

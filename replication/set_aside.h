@@ -25,8 +25,9 @@ absl::Status SettleAside(const std::string& aside, const Catalog& followed);
 
 struct CopyState {
   std::string uuid;
-  uint64_t slot = 0;     // the next one of its log; 0: it has followed none
-  std::string log = {};  // its URL
+  uint64_t slot = 0;         // the next one of its log; 0: it has followed none
+  std::string log = {};      // its URL
+  bool is_restored = false;  // or imported, and not served since
 };
 // Of a catalog that is not open.
 absl::StatusOr<CopyState> ReadCopyState(const std::string& directory);

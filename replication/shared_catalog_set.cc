@@ -103,6 +103,18 @@ absl::StatusOr<std::string> UuidOfCatalogAt(const std::string& path) {
   return *uuid;
 }
 
+// One that has left its log, or that somebody has put there, may be the only copy of some commits.
+absl::Status DiscardCopyOfDropped(const LakeSchema& schema, const std::string& path) {
+  VARVE_ASSIGN_OR_RETURN(const CopyState copy, ReadCopyState(path));
+  if (copy.slot > 0 && !copy.is_restored && SharedCatalogSet::UrlOfPublic(copy.log).has_value())
+    return RemoveCopy(path);
+  VARVE_ASSIGN_OR_RETURN(const std::string aside, SetAside(path));
+  LogWarning(StrCat("schema \"", schema.name, "\" is a copy of a dropped one, and is kept in ",
+                    aside, ". To bring it back, export it with --history, and import that to ",
+                    path));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<SharedCatalogSet>> SharedCatalogSet::Open(
@@ -363,7 +375,7 @@ absl::Status SharedCatalogSet::SettleFolder(const LakeSchema& schema, bool write
   VARVE_ASSIGN_OR_RETURN(const std::string uuid, UuidOfCatalogAt(path));
   VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(*public_->catalog()));
   if (const std::optional<StoredSchema::State> state = StateOfSchema(schemas, uuid)) {
-    return *state == StoredSchema::LIVE ? absl::OkStatus() : RemoveCopy(path);
+    return *state == StoredSchema::LIVE ? absl::OkStatus() : DiscardCopyOfDropped(schema, path);
   }
   if (!IsSchemaTaken(schemas, schema)) {
     return writes ? TakeIn(schema, uuid) : absl::OkStatus();
@@ -388,9 +400,10 @@ absl::Status SharedCatalogSet::OpenKnown(const LakeSchema& schema, const std::st
                                                 "; a start without --new-log leaves it out"));
   }
   // Public alone was restored from a checkpoint, to a store of its own.
-  LogWarning(StrCat(
-      absent, " nor here, and is left out; it comes back if a server starts with its catalog at ",
-      schema.PathIn(options_.directory)));
+  LogWarning(StrCat(absent,
+                    " nor here, and is left out; it comes back if a server starts with --new-log "
+                    "and its catalog at ",
+                    schema.PathIn(options_.directory)));
   return EditSchemas([&](proto::SharedSchemas* all) {
     auto& list = *all->mutable_schemas();
     list.erase(std::remove_if(list.begin(), list.end(),

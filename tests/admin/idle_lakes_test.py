@@ -625,6 +625,22 @@ class DropTest(FleetTest):
             self.assertEqual(self.numbers(follower, "x", "s.t"), [7, 8])
             self.assertEqual(sample(follower, "fault"), 0)
 
+    def test_a_restored_or_detached_copy_of_a_dropped_schema_is_kept(self):
+        server = self.replica("a")
+        self.fill(server, "x")
+        self.assertEqual(server.sql("CREATE SCHEMA s; CREATE TABLE s.t (n int)", lake="x"), [])
+        schemas = self.folder / "a/x/schemas"
+        self.must("checkpoint", "create", self.folder / "backup", f"--catalog={schemas}/1.s")
+        self.assertEqual(server.sql("DROP SCHEMA s CASCADE", lake="x"), [])
+        server.stop()
+        self.assertEqual(list(schemas.glob("1.s*")), [])
+        for name in "1.s", "2.old":
+            self.must("checkpoint", "restore", self.folder / "backup", f"--to={schemas / name}")
+        self.must("sql", "-c", "INSERT INTO t VALUES (42)", f"--catalog={schemas}/1.s")
+        self.assertEqual(self.numbers(self.replica("a"), "x"), [1])
+        detached, _ = sorted(schemas.glob("*.aside-*"))
+        self.assertIn("42", varve("sql", "-c", "SELECT n FROM t", f"--catalog={detached}").stdout)
+
     def test_the_folder_of_a_worker_or_a_download_does_not_prevent_a_drop(self):
         server = self.local()
         self.fill(server, "keep", "x")
