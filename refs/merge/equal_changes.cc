@@ -145,14 +145,18 @@ class EqualChangeFinder {
                            ReadDefinition(sides_.BaseOf(object), object));
     VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> now, LastNaming(sides_.branch, object));
     if (!base.exists() || now->is_live) return absl::OkStatus();
-    const bool has_main_replaced = names_of_main_->FindByPath(base.space, base.path).has_value();
-    if (has_main_replaced != names_of_branch_->FindByPath(base.space, base.path).has_value()) {
+    const std::optional<NamedObject> on_main = names_of_main_->FindByPath(base.space, base.path);
+    const std::optional<NamedObject> on_branch =
+        names_of_branch_->FindByPath(base.space, base.path);
+    const bool has_main_replaced = on_main.has_value();
+    if (has_main_replaced != on_branch.has_value()) {
       if (base.relation == kSchema) {
         objects_.at(object).Refuse(has_main_replaced
                                        ? "the branch has dropped it, and main has rebuilt it"
                                        : "main has dropped it, and the branch has rebuilt it");
       }
-    } else if (!has_main_replaced || base.relation == kSchema) {
+    } else if (!has_main_replaced || base.relation == kSchema ||
+               sides_.IdOnMain(on_branch->id) == on_main->id) {
       equal_.insert(object);
     }
     return absl::OkStatus();

@@ -680,6 +680,13 @@ class NoConflictTest(StatesCase):
             for on_main, on_branch in (other, comment), (comment, other):
                 self.assert_conflict(on_main, on_branch, "view main", BASE + view)
 
+    def test_the_same_restore_over_a_rebuild(self):
+        self.diverge("", "", "CREATE TABLE t AS FROM range(50); CREATE OR REPLACE TABLE t AS FROM range(7)")
+        for ref in [], ["--ref=b"]:
+            self.varve("restore", "t", "--to=1", *ref)
+        self.merge("b")
+        self.assertEqual(self.on("m", "SELECT count(range + 1) FROM t"), [(50,)])
+
     def test_an_updated_stack_goes_on_after_a_shared_undrop(self):
         for first, second in ("b", "child"), ("child", "b"):
             self.diverge(insert("u", 500, 20), insert("u", 1000, 20) + "DROP TABLE u")
