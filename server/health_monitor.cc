@@ -185,9 +185,13 @@ void HealthMonitor::Look() {
     now.is_writer = status->is_writer;
     AddReplicationFaults(*status, &faults);
   }
+  const auto users = now.lakes.find(std::string(admin::kUsersFolder));
+  const bool is_disk_full = users != now.lakes.end() && users->second.contains(Fault::kDiskFull);
   const MutexLock lock(&mutex_);
   for (const auto& [lake, of_opening] : closed) {
     LakeFaults& faults = now.lakes[lake] = of_opening;
+    if (is_disk_full)
+      faults.try_emplace(Fault::kOpenFailed, "it is closed, and the disk is too full to open it");
     // A job that has failed is tried again in a visit.
     const LakeFaults& before = health_.lakes[lake];
     if (const auto job = before.find(Fault::kBackgroundWork); job != before.end())

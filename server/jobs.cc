@@ -121,8 +121,10 @@ struct FoldSurveys : LastingListener {
 
 absl::Status FoldLake(const JobOptions& options, const JobRun& run) {
   auto& surveys = run.catalog->listener<FoldSurveys>();
+  const bool may_retry = !surveys.failure.empty() &&
+                         !run.catalog->listener<MaintenanceJournal>().HasFailingTable(absl::Now());
   if (HasSnapshots(*run.catalog) &&
-      surveys.pace.Begin(*run.catalog, HasWaitingFolds(*run.catalog))) {
+      surveys.pace.Begin(*run.catalog, may_retry || HasWaitingFolds(*run.catalog))) {
     MaintenanceRequest request = IdleRequest(options, run);
     request.folds = true;
     request.deadline = absl::Now() + kLongestFoldRound;

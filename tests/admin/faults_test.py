@@ -248,6 +248,22 @@ class FollowerTest(ReplicatedFaults, OperationTest):
 
 
 class SeveralLakesTest(OperationTest):
+    def test_closed_lakes_on_a_full_disk_do_not_count_as_readable(self):
+        if subprocess.run([*ON_SMALL_DISK, self.folder, "true"], capture_output=True).returncode != 0:
+            self.skipTest("needs a small file system of its own")
+        disk = self.folder / "disk"
+        disk.mkdir()
+        server = self.serve(f"--lakes={disk}/lakes", "--close-after=1s", prefix=[*ON_SMALL_DISK, disk])
+        self.assertEqual(server.sql("CREATE TABLE t (n int)", lake="x"), [])
+        wait(lambda: not any(lake["is_open"] for lake in server.api("lakes?details=true")[1]))
+        filler = Path(f"/proc/{server.process.pid}/root{disk}/filler")
+        with self.assertRaises(OSError):
+            filler.write_bytes(bytes(25 << 20))
+        wait(lambda: server.get("/readerz")[0] == 503)
+        filler.unlink()
+        wait(lambda: server.get("/readyz")[0] == 200)
+        self.assertEqual(server.sql("SELECT count(*) FROM t", lake="x"), [(0,)])
+
     def test_a_fault_stays_with_its_lake(self):
         store = self.folder / "store"
         server = self.serve(f"--lakes={self.folder}/lakes", f"--store=file:{store}")
