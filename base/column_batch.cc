@@ -23,8 +23,9 @@ void AppendChosen(const std::vector<T>& from, std::span<const uint32_t> selectio
   const size_t old_size = values->size();
   values->resize(old_size + selection.size());
   T* to = values->data() + old_size;
+  const T* const first = from.data();  // a written byte might be a part of `from`
   for (const uint32_t row : selection) {
-    *to++ = from[row];
+    *to++ = first[row];
   }
 }
 
@@ -101,19 +102,22 @@ void ColumnVector::AppendSelected(const ColumnVector& other, std::span<const uin
       size_t end = old_bytes;
       ends_.resize(old_rows + selection.size());
       for (size_t i = 0; i < selection.size(); ++i) {
-        end += other.bytes(selection[i]).size();
+        const std::string_view text = other.bytes(selection[i]);
+        __builtin_prefetch(text.data());
+        __builtin_prefetch(text.data() + text.size());
+        end += text.size();
         ends_[old_rows + i] = end;
       }
       heap_.resize(end);
       char* to = heap_.data() + old_bytes;
-      for (size_t i = 0; i < selection.size();) {  // neighbours in one piece
+      for (size_t i = 0; to != heap_.data() + end;) {  // neighbours in one piece
         size_t last = i;
         while (last + 1 < selection.size() && selection[last + 1] == selection[last] + 1) {
           ++last;
         }
         const size_t start = selection[i] == 0 ? 0 : other.ends_[selection[i] - 1];
         const size_t bytes = other.ends_[selection[last]] - start;
-        std::memcpy(to, other.heap_.data() + start, bytes);
+        if (bytes > 0) std::memcpy(to, other.heap_.data() + start, bytes);
         to += bytes;
         i = last + 1;
       }

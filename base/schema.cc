@@ -24,7 +24,8 @@ Schema::Schema(std::vector<ColumnSchema> columns) : columns_(std::move(columns))
 }
 
 std::optional<size_t> Schema::Find(std::string_view name) const {
-  const auto it = by_lower_name_.find(AsciiStrToLower(name));
+  auto it = by_lower_name_.find(ToAbsl(name));  // most are in lower case already
+  if (it == by_lower_name_.end()) it = by_lower_name_.find(AsciiStrToLower(name));
   if (it == by_lower_name_.end()) {
     return std::nullopt;
   }

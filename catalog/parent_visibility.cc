@@ -1,6 +1,7 @@
 #include "catalog/parent_visibility.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "base/status.h"
 
@@ -21,6 +22,10 @@ void AppendImpliedTerms(const Term& term, size_t column, std::vector<Term>* term
       {.column = column, .op = Comparison::kGreaterOrEqual, .constants = Row(values.first(1))});
   terms->push_back(
       {.column = column, .op = Comparison::kLessOrEqual, .constants = Row(values.last(1))});
+}
+
+bool HasNullId(const ColumnVector& ids) {
+  return ids.size() > 0 && std::memchr(ids.nulls().data(), 1, ids.size()) != nullptr;
 }
 
 }  // namespace
@@ -60,6 +65,7 @@ absl::Status ParentVisibility::LoadGroup() {
 }
 
 absl::Status ParentVisibility::ReadGroup() {
+  visible_ids_ = IdSet();
   ids_.clear();
   intervals_.clear();
   hint_ = 0;
@@ -69,7 +75,6 @@ absl::Status ParentVisibility::ReadGroup() {
   options.predicate = wanted_ids_;
   options.rows = rows_;
   options.with_intervals = with_intervals_;
-  // To merge the numbers alone takes less than to have the scan merge its versions.
   options.order = with_intervals_ ? ScanOrder::kKey : ScanOrder::kAny;
   VARVE_ASSIGN_OR_RETURN(ScanRequest request,
                          ResolveScan(parent_, std::move(options), view_.snapshot()));
@@ -87,20 +92,13 @@ absl::Status ParentVisibility::ReadGroup() {
       AddIds(batch.columns.column(0));
     }
   }
-  SortIds();
   return absl::OkStatus();
 }
 
 void ParentVisibility::AddIds(const ColumnVector& ids) {
+  if (!HasNullId(ids)) return visible_ids_.Add(ids.int64s());
   for (size_t row = 0; row < ids.size(); ++row) {
-    const int64_t id = ids.int64s()[row];
-    if (ids.is_null(row) || (!ids_.empty() && ids_.back() == id)) {
-      continue;
-    }
-    if (!ids_.empty() && ids_.back() > id) {
-      runs_.push_back(ids_.size());
-    }
-    ids_.push_back(id);
+    if (!ids.is_null(row)) visible_ids_.Add(ids.int64s().subspan(row, 1));
   }
 }
 
@@ -121,29 +119,8 @@ void ParentVisibility::AddIntervals(const ScanBatch& batch) {
   }
 }
 
-void ParentVisibility::SortIds() {
-  if (runs_.empty()) {
-    return;
-  }
-  const auto at = [&](size_t place) { return ids_.begin() + static_cast<ptrdiff_t>(place); };
-  runs_.insert(runs_.begin(), 0);
-  runs_.push_back(ids_.size());
-  while (runs_.size() > 2) {
-    std::vector<size_t> merged;
-    for (size_t i = 0; i + 1 < runs_.size(); i += 2) {
-      merged.push_back(runs_[i]);
-      if (i + 2 < runs_.size()) {
-        std::inplace_merge(at(runs_[i]), at(runs_[i + 1]), at(runs_[i + 2]));
-      }
-    }
-    merged.push_back(ids_.size());
-    runs_ = std::move(merged);
-  }
-  runs_.clear();
-  ids_.erase(std::unique(ids_.begin(), ids_.end()), ids_.end());
-}
-
 bool ParentVisibility::MoveTo(int64_t id) {
+  if (!with_intervals_) return visible_ids_.Contains(id);
   // Mostly the same parent or the next one; else a binary search over the group.
   if (hint_ + 1 < ids_.size() && ids_[hint_ + 1] == id) {
     ++hint_;
@@ -180,12 +157,20 @@ absl::Status ParentVisibility::FindVisible(std::span<const ColumnVector* const> 
       return column->int64s()[a] == column->int64s()[b] && column->is_null(a) == column->is_null(b);
     });
   };
+  const bool is_group_leading = group.size() == 1 && key_positions_.front() == 0;
   for (size_t i = 0; i < rows.size();) {
     const uint32_t first = rows[i];
     for (size_t column = 0; column < group.size(); ++column) {
       group_[column] = group[column]->at(first);
     }
     VARVE_RETURN_IF_ERROR(LoadGroup());
+    // The rows are in key order, so those between two of a group are in it too.
+    if (i == 0 && intervals == nullptr && !with_intervals_ && is_group_leading &&
+        same_group(first, rows.back()) && !HasNullId(ids)) {
+      visible->assign(rows.begin(), rows.end());
+      visible->resize(visible_ids_.Filter(ids.int64s(), *visible));
+      break;
+    }
     for (; i < rows.size() && same_group(first, rows[i]); ++i) {
       if (!ids.is_null(rows[i]) && MoveTo(ids.int64s()[rows[i]])) {
         visible->push_back(rows[i]);

@@ -2,8 +2,8 @@
 //
 // A file's statistics, partition values, a macro's implementations and the like are visible exactly
 // while their parent is. Children of one group (one table's files) are asked for together, so the
-// group's parents are read once into a sorted list and looked up there: 8 bytes a parent when only
-// visibility is asked for, 24 when intervals are.
+// group's parents are read once and looked up in memory: in a bitmap when only visibility is asked
+// for, and in a sorted list of 24 bytes a parent when intervals are.
 //
 // Thread-safety: one thread. Ownership: shares the view's state.
 #pragma once
@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/column_batch.h"
+#include "base/id_set.h"
 #include "catalog/read_view.h"
 #include "relations/handle.h"
 #include "tiers/scan_request.h"
@@ -46,8 +47,6 @@ class ParentVisibility {
   absl::Status ReadGroup();
   void AddIds(const ColumnVector& ids);
   void AddIntervals(const ScanBatch& batch);
-  // Merges the ascending runs of ids_.
-  void SortIds();
   // Moves hint_ to the parent; false if the group has none with this id.
   bool MoveTo(int64_t id);
 
@@ -62,9 +61,10 @@ class ParentVisibility {
   std::vector<Datum> group_;  // leading key of the loaded group: integers, never borrowed bytes
   std::vector<Datum> loaded_group_;
   bool loaded_ = false;
-  std::vector<int64_t> ids_;                 // last key column of the group's parents, ascending
-  std::vector<size_t> runs_;                 // while ids_ is filled: where it stops to ascend
-  std::vector<SnapshotInterval> intervals_;  // beside ids_, with_intervals_ only
+  // The last key column of the group's parents.
+  IdSet visible_ids_;                        // without intervals
+  std::vector<int64_t> ids_;                 // with them; ascending
+  std::vector<SnapshotInterval> intervals_;  // beside ids_
   size_t hint_ = 0;  // where the last look-up ended; children mostly come in parent order
 };
 

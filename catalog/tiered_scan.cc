@@ -149,13 +149,11 @@ absl::Status TieredScan::ReadSlot(size_t slot, bool whole) {
 
 // Applies the predicate to the chosen rows of the pack, reading the columns it needs.
 absl::Status TieredScan::FilterPack() {
-  if (pack_predicate_.empty() || chosen_.empty()) {
+  if (pack_predicate_.empty() || chosen_.empty() || run_.pack->bounds().all_match) {
     return absl::OkStatus();
   }
   const std::vector<Term>& terms = pack_predicate_.terms();
-  const bool whole = TakesWholeColumns() || std::ranges::any_of(terms, [&](const Term& term) {
-                       return slot_rows_[request_.slot_of[term.column]] == SlotRows::kAll;
-                     });
+  const bool whole = TakesWholeColumns() || parents_.has_value();  // which choose again
   for (const Term& term : terms) {
     VARVE_RETURN_IF_ERROR(ReadSlot(request_.slot_of[term.column], whole));
   }
@@ -206,13 +204,13 @@ absl::Status TieredScan::ChooseFromPack() {
     }
     chosen_ = std::span(all_rows_).first(bounds.rows);
   }
+  VARVE_RETURN_IF_ERROR(FilterPack());
   if (parents_.has_value() && !chosen_.empty()) {
     for (const ParentColumn& column : parent_columns_) {
       VARVE_RETURN_IF_ERROR(ReadSlot(column.slot, /*whole=*/true));
     }
     VARVE_RETURN_IF_ERROR(ChooseByParents(pack_columns_));
   }
-  VARVE_RETURN_IF_ERROR(FilterPack());
   if (!chosen_.empty()) {
     const bool whole = TakesWholeColumns();
     for (size_t slot = 0; slot < request_.num_returned; ++slot) {

@@ -1,10 +1,12 @@
 #include "relations/predicate.h"
 
 #include <algorithm>
+#include <array>
 #include <cassert>
 #include <functional>
 
 #include "base/float_order.h"
+#include "base/id_set.h"
 
 namespace varve {
 namespace {
@@ -39,19 +41,10 @@ template <typename ValueAt, typename ValueOf>
 size_t FilterTyped(const Term& term, const ColumnVector& column, std::span<uint32_t> selection,
                    const ValueAt& value_at, const ValueOf& value_of) {
   const std::span<const uint8_t> nulls = column.nulls();
-  if (term.op == Comparison::kIn) {
+  if (term.op == Comparison::kIn && term.constants.size() > 1) {
     const std::span<const Datum> constants = term.constants.values();
-    // Ids mostly ascend, so the last row's place in the list is often the next one's too.
-    auto at = constants.begin();
     return Keep(selection, [&](uint32_t row) {
-      const auto value = value_at(row);
-      const auto is_less = [&](const Datum& constant) { return value_of(constant) < value; };
-      if (at != constants.begin() && !is_less(at[-1])) {
-        at = std::partition_point(constants.begin(), at, is_less);
-      } else if (at != constants.end() && is_less(*at)) {
-        at = std::partition_point(at, constants.end(), is_less);
-      }
-      return nulls[row] == 0 && at != constants.end() && value_of(*at) == value;
+      return nulls[row] == 0 && std::ranges::binary_search(constants, value_at(row), {}, value_of);
     });
   }
   const auto constant = value_of(term.constants[0]);
@@ -62,6 +55,7 @@ size_t FilterTyped(const Term& term, const ColumnVector& column, std::span<uint3
     });
   };
   switch (term.op) {
+    case Comparison::kIn:
     case Comparison::kEqual: return compare(std::equal_to<>());
     case Comparison::kNotEqual: return compare(std::not_equal_to<>());
     case Comparison::kLess: return compare(std::less<>());
@@ -70,6 +64,19 @@ size_t FilterTyped(const Term& term, const ColumnVector& column, std::span<uint3
     case Comparison::kGreaterOrEqual: return compare(std::greater_equal<>());
     default: return 0;
   }
+}
+
+// Rules out most texts that equal no constant, without a call for each.
+size_t FilterByLastByte(const Term& term, const ColumnVector& texts,
+                        std::span<uint32_t> selection) {
+  std::array<bool, 256> is_last{};
+  for (const Datum& constant : term.constants.values()) {
+    if (constant.bytes().empty()) return selection.size();
+    is_last[static_cast<uint8_t>(constant.bytes().back())] = true;
+  }
+  return Keep(selection, [&is_last, heap = texts.heap(), ends = texts.ends()](uint32_t row) {
+    return ends[row] > 0 && is_last[static_cast<uint8_t>(heap[ends[row] - 1])];
+  });
 }
 
 size_t FilterTerm(const Term& term, const ColumnVector& column, std::span<uint32_t> selection) {
@@ -104,6 +111,9 @@ size_t FilterTerm(const Term& term, const ColumnVector& column, std::span<uint32
           [values = column.float64s()](uint32_t row) { return OrderedBitsOfFloat(values[row]); },
           [](const Datum& d) { return OrderedBitsOfFloat(d.float64_value()); });
     case PhysicalType::kBytes:
+      if (term.op == Comparison::kEqual || term.op == Comparison::kIn) {
+        selection = selection.first(FilterByLastByte(term, column, selection));
+      }
       return FilterTyped(
           term, column, selection, [&column](uint32_t row) { return column.bytes(row); },
           [](const Datum& d) { return d.bytes(); });
@@ -112,6 +122,11 @@ size_t FilterTerm(const Term& term, const ColumnVector& column, std::span<uint32
 }
 
 void NormaliseIn(Term* term) {
+  const std::span<const Datum> given = term->constants.values();
+  const auto is_not_less = [](const Datum& a, const Datum& b) { return CompareDatums(a, b) >= 0; };
+  if (std::ranges::none_of(given, &Datum::is_null) &&
+      std::ranges::adjacent_find(given, is_not_less) == given.end())
+    return;
   std::vector<Datum> values;
   for (const Datum& value : term->constants.values()) {
     if (!value.is_null()) {
@@ -124,6 +139,19 @@ void NormaliseIn(Term* term) {
   term->constants = Row(std::span<const Datum>(values));
 }
 
+std::shared_ptr<const IdSet> ListedIdsOf(const Term& term) {
+  const auto is_integer = [](const Datum& value) {
+    return value.physical() == PhysicalType::kInt64;
+  };
+  if (term.op != Comparison::kIn || term.constants.size() < 2 ||
+      !std::ranges::all_of(term.constants.values(), is_integer)) {
+    return nullptr;
+  }
+  std::vector<int64_t> ids(term.constants.size());
+  std::ranges::transform(term.constants.values(), ids.begin(), &Datum::int64_value);
+  return std::make_shared<const IdSet>(ids);
+}
+
 }  // namespace
 
 Predicate::Predicate(std::vector<Term> terms) : terms_(std::move(terms)) {
@@ -131,6 +159,7 @@ Predicate::Predicate(std::vector<Term> terms) : terms_(std::move(terms)) {
     if (term.op == Comparison::kIn) {
       NormaliseIn(&term);
     }
+    listed_ids_.push_back(ListedIdsOf(term));
   }
 }
 
@@ -151,8 +180,14 @@ std::vector<Datum> Predicate::HandlePrefix(const RelationSchema& relation) const
 size_t Predicate::Filter(const ColumnBatch& batch, std::span<const size_t> slots,
                          std::span<uint32_t> selection) const {
   size_t kept = selection.size();
-  for (const Term& term : terms_) {
-    kept = FilterTerm(term, batch.column(slots[term.column]), selection.first(kept));
+  for (size_t i = 0; i < terms_.size(); ++i) {
+    const ColumnVector& column = batch.column(slots[terms_[i].column]);
+    if (listed_ids_[i] == nullptr) {
+      kept = FilterTerm(terms_[i], column, selection.first(kept));
+      continue;
+    }
+    kept = listed_ids_[i]->Filter(column.int64s(), selection.first(kept));
+    kept = Keep(selection.first(kept), [&](uint32_t row) { return !column.is_null(row); });
   }
   return kept;
 }

@@ -16,6 +16,8 @@
 
 namespace varve {
 
+class IdSet;
+
 enum class Comparison : uint8_t {
   kEqual,
   kNotEqual,
@@ -74,6 +76,7 @@ class Predicate {
 
  private:
   std::vector<Term> terms_;
+  std::vector<std::shared_ptr<const IdSet>> listed_ids_;  // by term; null but for IN of integers
 };
 
 }  // namespace varve

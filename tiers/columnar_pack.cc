@@ -158,7 +158,9 @@ absl::StatusOr<std::span<const uint32_t>> ColumnarPack::VisibleRows() {
                                         range.from, range.to, *request_.at, selection_.data()));
       } else {
         std::iota(selection_.begin(), selection_.end(), static_cast<uint32_t>(range.from));
-        if (request_.retained != nullptr) {
+        const std::span<const uint8_t> is_live = intervals.has_no_end;
+        if (request_.retained != nullptr &&
+            std::memchr(is_live.data(), 0, is_live.size()) != nullptr) {
           std::erase_if(selection_, [&](uint32_t row) {
             return request_.IsLeftOut(intervals.begin(row), intervals.end(row));
           });

@@ -51,6 +51,7 @@ struct PackBounds {
   // Why it cannot be read clean; nullopt: every row of it is a row of the answer, as far as
   // snapshot and range go.
   std::optional<CleanReadRejection> rejection;
+  bool all_match = false;  // its statistics prove the predicate for every row
 
   bool IsWithin(const HandleRange& range) const;
 };

@@ -40,12 +40,26 @@ bool MayMatch(const Term& term, const PackMinMax& pack) {
   }
   switch (term.op) {
     case Comparison::kEqual: return can_equal(constant);
+    case Comparison::kNotEqual:
+      return constant.physical() != PhysicalType::kInt64 || pack.max_is_open ||
+             pack.min != constant || pack.max != constant;
     case Comparison::kLess: return CompareDatums(pack.min, constant) < 0;
     case Comparison::kLessOrEqual: return CompareDatums(pack.min, constant) <= 0;
     case Comparison::kGreater: return pack.max_is_open || CompareDatums(pack.max, constant) > 0;
     case Comparison::kGreaterOrEqual: return reaches(constant);
     default: return true;
   }
+}
+
+// Whether the term is true for every value of a pack. Known only of integers.
+bool MustMatch(const Term& term, const PackMinMax& pack) {
+  if (pack.has_null || !pack.has_value || pack.max_is_open ||
+      pack.min.physical() != PhysicalType::kInt64) {
+    return false;
+  }
+  if (pack.min == pack.max) return MayMatch(term, pack);
+  return term.op != Comparison::kIn && term.op != Comparison::kNotEqual &&
+         Predicate::TermMatches(term, pack.min) && Predicate::TermMatches(term, pack.max);
 }
 
 // What bounds say of the column of begins, or of that of ends, which is NULL where there is none.
@@ -169,30 +183,32 @@ bool ColumnarSource::IsSkipped(size_t pack) const {
                                : request_.IsLeftOut(bounds->min_begin, bounds->max_end))) {
     return true;
   }
-  for (const Term& term : request_.options.predicate.terms()) {
-    if (LacksTimeOfPath(*request_.relation, term, table(), pack)) return true;
-    const ColumnSlot slot = SlotOfColumn(*request_.relation, term.column);
-    if (bounds != nullptr && slot.kind() != ColumnSlot::Kind::kData &&
-        !MayMatch(term, MinMaxOf(*bounds, slot))) {
-      return true;
-    }
-    if (slot.kind() != ColumnSlot::Kind::kData ||
-        columns_.RestoredSide(table(), slot).has_value()) {
-      continue;
-    }
-    const ColumnarTable::Column* const column = table().FindColumn(slot.column_id());
-    if (column == nullptr) {  // NULL in every row
-      if (term.op != Comparison::kIsNull) {
-        return true;
-      }
-    } else if (column->min_max.has_value() &&
-               column->info.type.physical() ==
-                   request_.relation->columns.column(term.column).type.physical() &&
-               !MayMatch(term, column->min_max->pack(pack))) {
-      return true;
-    }
+  return std::ranges::any_of(request_.options.predicate.terms(), [&](const Term& term) {
+    const std::optional<PackMinMax> values = MinMaxOfColumn(term.column, pack);
+    return LacksTimeOfPath(*request_.relation, term, table(), pack) ||
+           (values.has_value() && !MayMatch(term, *values));
+  });
+}
+
+bool ColumnarSource::DoAllMatch(size_t pack) const {
+  return IsL2() && std::ranges::all_of(request_.options.predicate.terms(), [&](const Term& term) {
+           const std::optional<PackMinMax> values = MinMaxOfColumn(term.column, pack);
+           return values.has_value() && MustMatch(term, *values);
+         });
+}
+
+std::optional<PackMinMax> ColumnarSource::MinMaxOfColumn(size_t of_relation, size_t pack) const {
+  const ColumnSlot slot = SlotOfColumn(*request_.relation, of_relation);
+  if (slot.kind() != ColumnSlot::Kind::kData) {
+    const PackSnapshotBounds* const bounds = TrustedBounds(pack);
+    return bounds == nullptr ? std::nullopt : std::optional(MinMaxOf(*bounds, slot));
   }
-  return false;
+  if (columns_.RestoredSide(table(), slot).has_value()) return std::nullopt;
+  const ColumnarTable::Column* const column = table().FindColumn(slot.column_id());
+  if (column == nullptr) return PackMinMax{.has_null = true, .has_value = false};
+  const PhysicalType type = request_.relation->columns.column(of_relation).type.physical();
+  if (!column->min_max.has_value() || column->info.type.physical() != type) return std::nullopt;
+  return column->min_max->pack(pack);
 }
 
 std::optional<CleanReadRejection> ColumnarSource::Judge(size_t pack) const {
@@ -301,6 +317,7 @@ absl::StatusOr<ColumnarPack*> ColumnarSource::NextPack() {
       }
       PackBounds bounds = BoundsOf(pack);
       bounds.rejection = Judge(pack);
+      bounds.all_match = DoAllMatch(pack);
       pack_.MoveTo(reader_.get(), pack, &stretch.range, std::move(bounds));
       if (request_.read_ahead && pack >= read_ahead_end_) {
         VARVE_RETURN_IF_ERROR(ReadAhead(pack));

@@ -54,6 +54,9 @@ class ColumnarSource : public VersionSource {
   // them.
   const PackSnapshotBounds* TrustedBounds(size_t pack) const;
   bool IsSkipped(size_t pack) const;
+  bool DoAllMatch(size_t pack) const;
+  // nullopt: the file does not say.
+  std::optional<PackMinMax> MinMaxOfColumn(size_t of_relation, size_t pack) const;
   std::optional<CleanReadRejection> Judge(size_t pack) const;
   // The slots that a column is read from.
   void AddSlots(ColumnSlot slot, std::vector<ColumnSlot>* slots) const;

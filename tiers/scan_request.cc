@@ -1,5 +1,6 @@
 #include "tiers/scan_request.h"
 
+#include <array>
 #include <limits>
 #include <numeric>
 #include <string>
@@ -55,6 +56,12 @@ absl::StatusOr<HandleRange> RangeOf(const RelationSchema& relation, const ScanOp
     if (term.column == column) {
       terms.push_back(&term);
     }
+  }
+  Term ends{.column = column, .op = Comparison::kIn};  // only they bound a list that stands alone
+  if (terms.size() == 1 && terms.front()->constants.size() > 2) {
+    const std::span<const Datum> list = terms.front()->constants.values();
+    ends.constants = Row(std::array{list.front(), list.back()});
+    terms = {&ends};
   }
   const std::optional<ColumnFilter> filter = ColumnFilter::Of(terms);
   // Of other types not every order is that of encoded keys (-0.0).
