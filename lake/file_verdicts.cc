@@ -98,33 +98,40 @@ bool FileVerdicts::TryExclude(const std::shared_ptr<const ColumnVector>& ids) {
   return !ranges.empty();
 }
 
-void FileVerdicts::AppendRemaining(const Chunk& chunk, IdRange range,
+void FileVerdicts::AppendRemaining(const Chunk& chunk, IdRange range, Verdict other,
                                    std::vector<int64_t>* remaining) {
   if (chunk.verdicts.empty()) {
     remaining->insert(remaining->end(), chunk.ids.data() + range.from, chunk.ids.data() + range.to);
     return;
   }
-  // Most files are pruned, so whole blocks are compared first.
-  static const std::vector<uint8_t> no_matches(256, kNoMatch);
+  constexpr size_t kBlockFiles = 256;  // which mostly have one verdict
   const uint8_t* const verdicts = chunk.verdicts.data();
-  for (size_t block = range.from; block < range.to; block += no_matches.size()) {
-    const size_t end = std::min(block + no_matches.size(), range.to);
-    if (std::equal(verdicts + block, verdicts + end, no_matches.begin())) continue;
-    for (size_t i = block; i < end; ++i) {
-      if (verdicts[i] != kNoMatch) remaining->push_back(chunk.ids[i]);
+  const auto stays = [&](size_t i) { return verdicts[i] != kNoMatch && verdicts[i] != other; };
+  for (size_t block = range.from; block < range.to; block += kBlockFiles) {
+    const size_t end = std::min(block + kBlockFiles, range.to);
+    if (!std::equal(verdicts + block + 1, verdicts + end, verdicts + block)) {
+      for (size_t i = block; i < end; ++i) {
+        if (stays(i)) remaining->push_back(chunk.ids[i]);
+      }
+    } else if (stays(block)) {
+      remaining->insert(remaining->end(), chunk.ids.data() + block, chunk.ids.data() + end);
     }
   }
 }
 
-std::vector<int64_t> FileVerdicts::Remaining() const {
+bool FileVerdicts::HasFileIn(int64_t first, int64_t last) {
+  return MoveTo(first) && chunks_[chunk_].ids[next_] <= last;
+}
+
+std::vector<int64_t> FileVerdicts::Without(Verdict other) const {
   std::vector<int64_t> remaining;
   for (const Chunk& chunk : chunks_) {
     size_t from = 0;
     for (const IdRange& excluded : chunk.excluded) {
-      AppendRemaining(chunk, {from, excluded.from}, &remaining);
+      AppendRemaining(chunk, {from, excluded.from}, other, &remaining);
       from = excluded.to;
     }
-    AppendRemaining(chunk, {from, chunk.ids.size()}, &remaining);
+    AppendRemaining(chunk, {from, chunk.ids.size()}, other, &remaining);
   }
   return remaining;
 }

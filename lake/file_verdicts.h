@@ -17,7 +17,13 @@
 namespace varve {
 
 // What a row of statistics says of its file. Of several rows of one file the larger verdict counts.
-enum Verdict : uint8_t { kSaysNothing = 0, kNoMatch = 1, kMayMatch = 2 };
+enum Verdict : uint8_t {
+  kSaysNothing = 0,
+  kNoMatch = 1,
+  kMayMatch = 2,
+  kPasses = 3,    // the row is known to satisfy the query's condition on it
+  kRepeated = 4,  // it is not the file's first row
+};
 
 class FileVerdicts {
  public:
@@ -42,7 +48,11 @@ class FileVerdicts {
 
   // The files, ascending, but for those of which every row of statistics, and there is one, says
   // that nothing matches.
-  std::vector<int64_t> Remaining() const;
+  std::vector<int64_t> Remaining() const { return Without(kNoMatch); }
+  // Those of them whose verdict is not kPasses.
+  std::vector<int64_t> Undecided() const { return Without(kPasses); }
+  // Whether a file lies in [first, last]. Requires: as Add.
+  bool HasFileIn(int64_t first, int64_t last);
 
  private:
   // Some of the files.
@@ -53,7 +63,10 @@ class FileVerdicts {
     std::vector<IdRange> excluded;               // ascending; their verdicts do not count
   };
   void AddChunk(std::span<const int64_t> ids, std::shared_ptr<const ColumnVector> shared);
-  static void AppendRemaining(const Chunk& chunk, IdRange range, std::vector<int64_t>* remaining);
+  // The files whose verdict is neither this one nor kNoMatch.
+  std::vector<int64_t> Without(Verdict other) const;
+  static void AppendRemaining(const Chunk& chunk, IdRange range, Verdict other,
+                              std::vector<int64_t>* remaining);
   // Moves to the first file at or behind `id`; false if there is none.
   bool MoveTo(int64_t id);
 

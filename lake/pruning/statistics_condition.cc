@@ -106,13 +106,24 @@ void AddColumnsOf(const StatisticsCondition& condition, std::vector<size_t>* col
   for (const StatisticsCondition& operand : condition.operands) AddColumnsOf(operand, columns);
 }
 
+// Whether every row has a value between the two bounds.
+bool IsClosedRange(const std::optional<PackMinMax>& range) {
+  return range.has_value() && !range->has_null && range->has_value && !range->max_is_open;
+}
+
+void CompareKeys(std::span<const int128_t> keys, const KeyThresholds thresholds, Comparison op,
+                 std::span<Outcomes> outcomes) {
+  const std::array by_order = {OutcomeOf(ValueOrder::kLess, op), OutcomeOf(ValueOrder::kEqual, op),
+                               OutcomeOf(ValueOrder::kGreater, op)};
+  std::ranges::transform(keys, outcomes.begin(), [=](int128_t key) {
+    return by_order[static_cast<size_t>(thresholds.OrderOf(key))];
+  });
+}
+
 // The one value that a column has in all rows of a pack.
 std::optional<int64_t> OnlyValueOf(const ColumnarPack& pack, uint32_t column_id) {
   const std::optional<PackMinMax> range = pack.MinMax(column_id);
-  if (!range.has_value() || range->has_null || !range->has_value || range->max_is_open ||
-      range->min != range->max) {
-    return std::nullopt;
-  }
+  if (!IsClosedRange(range) || range->min != range->max) return std::nullopt;
   return range->min.int64_value();
 }
 
@@ -134,17 +145,23 @@ class RunJudge {
       run_.from = rows.from;
       run_.to = rows.to;
       all = OfPack(condition_);
+      VARVE_ASSIGN_OR_RETURN(const bool is_needed, MayDescribeFile());
+      if (!is_needed && (all & outcome::kError) == 0) {
+        ++counters_.packs_skipped;
+        return true;
+      }
     }
     const bool is_decided =
         all == outcome::kTrue || (all & (outcome::kTrue | outcome::kError)) == 0;
     if (run.pack != nullptr) ++(is_decided ? counters_.packs_skipped : counters_.packs_read);
     if (is_decided && all != outcome::kTrue) VARVE_RETURN_IF_ERROR(ExcludePack());
-    verdicts_.assign(run_.to - run_.from, all == outcome::kTrue ? kMayMatch : kNoMatch);
+    verdicts_.assign(run_.to - run_.from, all == outcome::kTrue ? kPasses : kNoMatch);
     if (!is_decided) {
       VARVE_ASSIGN_OR_RETURN(const std::vector<Outcomes> outcomes, OfRows(condition_));
       for (size_t i = 0; i < outcomes.size(); ++i) {
         if ((outcomes[i] & outcome::kError) != 0 && !IsErased(run_.from + i)) return false;
-        if ((outcomes[i] & outcome::kTrue) != 0) verdicts_[i] = kMayMatch;
+        if ((outcomes[i] & outcome::kTrue) != 0)
+          verdicts_[i] = outcomes[i] == outcome::kTrue ? kPasses : kMayMatch;
       }
     }
     VARVE_RETURN_IF_ERROR(AddVerdicts());
@@ -162,6 +179,15 @@ class RunJudge {
     if (run_.pack == nullptr) return &run_.block->columns.column(slot);
     VARVE_ASSIGN_OR_RETURN(const auto column, run_.pack->ReadWholeColumn(slot));
     return column.get();
+  }
+
+  // Another column may have ruled out all files of the run.
+  absl::StatusOr<bool> MayDescribeFile() {
+    if (run_.from == run_.to) return false;
+    VARVE_ASSIGN_OR_RETURN(const ColumnVector* const ids, ColumnAt(0));
+    const size_t last = run_.to - 1;
+    return ids->is_null(run_.from) || ids->is_null(last) ||
+           files_.HasFileIn(ids->int64s()[run_.from], ids->int64s()[last]);
   }
 
   // For a pack without a match. Leaves only its last row in the run, if that is enough: the next
@@ -197,7 +223,7 @@ class RunJudge {
         continue;
       }
       // A query may combine two rows of a file, and the condition speaks of one.
-      if (last == ids[i]) verdicts_[i] = kMayMatch;
+      if (last == ids[i]) verdicts_[i] = kRepeated;
       last = ids[i];
     }
     last_file_ = last;
@@ -234,15 +260,18 @@ class RunJudge {
 
   Outcomes OfPackOfBounds(const StatisticsCondition& leaf, BoundSide side) const {
     const std::optional<PackMinMax> keys = run_.pack->MinMax(KeyColumnOf(side));
-    if (!keys.has_value() || keys->has_null || !keys->has_value || keys->max_is_open) {
-      return outcome::kAny;
-    }
+    if (!IsClosedRange(keys)) return outcome::kAny;
     if (leaf.kind == ConditionKind::kIsNull) return outcome::kFalse;  // a key is made of a text
-    const std::optional<Type> type =
-        TypeOfKeys(OnlyValueOf(*run_.pack, kKeyTypeColumn).value_or(-1));
-    const int64_t marks = OnlyValueOf(*run_.pack, kKeyTextsColumn).value_or(0);
-    if (!type.has_value() || (marks & KeyTextMark(side)) == 0) return outcome::kAny;
+    const std::optional<Type> type = TypeOfAllKeys(side);
+    if (!type.has_value()) return outcome::kAny;
     return OutcomesOfKeys(leaf, *type, keys->min.int128_value(), keys->max.int128_value());
+  }
+
+  // nullopt unless all texts of the pack are kept as keys of one type.
+  std::optional<Type> TypeOfAllKeys(BoundSide side) const {
+    const int64_t marks = OnlyValueOf(*run_.pack, kKeyTextsColumn).value_or(0);
+    if ((marks & KeyTextMark(side)) == 0) return std::nullopt;
+    return TypeOfKeys(OnlyValueOf(*run_.pack, kKeyTypeColumn).value_or(-1));
   }
 
   // --- Row by row ---
@@ -304,11 +333,12 @@ class RunJudge {
                                                        BoundSide side) {
     std::vector<Outcomes> outcomes(run_.to - run_.from);
     VARVE_RETURN_IF_ERROR(DecideByKeys(leaf, side, outcomes));
+    if (outcomes.empty() || std::memchr(outcomes.data(), 0, outcomes.size()) == nullptr)
+      return outcomes;
     std::vector<uint32_t> undecided;
     for (size_t i = 0; i < outcomes.size(); ++i) {
       if (outcomes[i] == 0) undecided.push_back(static_cast<uint32_t>(run_.from + i));
     }
-    if (undecided.empty()) return outcomes;
     // Whole columns are cached, so they are cheaper where most rows are needed.
     if (undecided.size() * 2 > outcomes.size()) return OfRowsOfValues(leaf);
     ColumnVector texts(PhysicalType::kBytes);
@@ -331,6 +361,17 @@ class RunJudge {
           keys->nulls().subspan(run_.from, outcomes.size()), outcomes.begin(),
           [](uint8_t is_null) { return OutcomesIf(is_null == 0, outcome::kFalse); });
       return absl::OkStatus();
+    }
+    const std::optional<PackMinMax> range = pack.MinMax(KeyColumnOf(side));
+    if (const std::optional<Type> type = TypeOfAllKeys(side);
+        type.has_value() && IsClosedRange(range)) {
+      const auto thresholds =
+          FindThresholds(leaf, *type, range->min.int128_value(), range->max.int128_value());
+      if (thresholds.has_value()) {
+        CompareKeys(keys->int128s().subspan(run_.from, outcomes.size()), *thresholds, leaf.op,
+                    outcomes);
+        return absl::OkStatus();
+      }
     }
     VARVE_ASSIGN_OR_RETURN(const auto types,
                            pack.ReadDerived(kKeyTypeColumn, PhysicalType::kInt64));

@@ -1,5 +1,13 @@
 #include "sql/joins/aggregation.h"
 
+#include <array>
+#include <cassert>
+#include <cstring>
+#include <numeric>
+#include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "base/status.h"
 #include "base/text.h"
 
 namespace varve::sql {
@@ -12,6 +20,10 @@ namespace {
 template <typename Visit>
 int64_t ForEachValue(const SelectedValues& values, const Visit& visit) {
   int64_t count = 0;
+  const std::span<const uint8_t> nulls = values.column->nulls();
+  if (nulls.size() <= values.rows.size() &&
+      (nulls.empty() || std::memchr(nulls.data(), 0, nulls.size()) == nullptr))
+    return 0;
   for (size_t i = 0; i < values.rows.size(); ++i) {
     if (values.is_null(i)) continue;
     visit(i);
@@ -22,10 +34,10 @@ int64_t ForEachValue(const SelectedValues& values, const Visit& visit) {
 
 }  // namespace
 
-size_t Aggregation::Add(const JoinedBatch& rows, size_t most_bytes, BatchEvaluator* evaluator) {
+absl::Status Aggregation::Add(const JoinedBatch& rows, BatchEvaluator* evaluator, JoinRun* run) {
   size_t bytes = 0;
   for (size_t place = 0; place < states_.size(); ++place) {
-    const JoinPlan::Aggregate& aggregate = plan_.aggregates[place];
+    const JoinPlan::Aggregate& aggregate = aggregates_[place];
     State& state = states_[place];
     if (aggregate.arguments.empty()) {
       state.count += static_cast<int64_t>(rows.size);
@@ -34,9 +46,12 @@ size_t Aggregation::Add(const JoinedBatch& rows, size_t most_bytes, BatchEvaluat
     const SelectedValues values = evaluator->ValuesOf(aggregate.arguments.front(), rows);
     switch (aggregate.function) {
       case AggregateKind::kCount: state.count += ForEachValue(values, [](size_t) {}); break;
-      case AggregateKind::kSum:
-        state.count += ForEachValue(values, [&](size_t i) { state.sum += values.int64_at(i); });
+      case AggregateKind::kSum: {
+        int128_t sum = 0;  // a member would be written for each row
+        state.count += ForEachValue(values, [&](size_t i) { sum += values.int64_at(i); });
+        state.sum += sum;
         break;
+      }
       case AggregateKind::kMin:
       case AggregateKind::kMax: {
         const ValueOrder worse =
@@ -51,22 +66,23 @@ size_t Aggregation::Add(const JoinedBatch& rows, size_t most_bytes, BatchEvaluat
       case AggregateKind::kStringAgg: {
         const SelectedValues separators = evaluator->ValuesOf(aggregate.arguments.back(), rows);
         ForEachValue(values, [&](size_t i) {
-          if (bytes > most_bytes) return;
+          if (state.text.size() > kOwnJoinBytes) return;
           const size_t before = state.text.size();
           if (state.count++ > 0 && !separators.is_null(i)) state.text += separators.at(i).bytes();
           state.text += values.at(i).bytes();
           bytes += state.text.size() - before;
         });
+        if (state.text.size() > kOwnJoinBytes) return LeaveToGeneralEngine("a text is too long");
       }
     }
   }
-  return bytes;
+  return run->Hold(bytes);
 }
 
 Row Aggregation::Results() const {
   Row results(states_.size());
   for (size_t i = 0; i < states_.size(); ++i) {
-    const JoinPlan::Aggregate& aggregate = plan_.aggregates[i];
+    const JoinPlan::Aggregate& aggregate = aggregates_[i];
     const State& state = states_[i];
     if (aggregate.function == AggregateKind::kCount) {
       results.Set(i, Datum::Int64(state.count));
@@ -84,6 +100,38 @@ Row Aggregation::Results() const {
     }
   }
   return results;
+}
+
+absl::StatusOr<SourceRows> ReadGroups(const JoinSource& source, FilteredScan* scan, JoinRun* run) {
+  assert(source.keys.size() == 1 && !source.aggregates.empty());
+  constexpr size_t kBytesOfAggregate = 256;
+  const size_t key = source.keys.front().column;
+  absl::flat_hash_map<int64_t, Aggregation> groups;
+  while (scan != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next());
+    if (!has_rows) break;
+    const std::span<const int64_t> keys = scan->current().column(key).int64s();
+    const std::span<const uint8_t> nulls = scan->current().column(key).nulls();
+    for (uint32_t first = 0, end = 0; first < keys.size(); first = end) {
+      while (end < keys.size() && keys[end] == keys[first] && nulls[end] == nulls[first]) ++end;
+      if (nulls[first] != 0) continue;
+      const auto [group, is_new] = groups.try_emplace(keys[first], source.aggregates);
+      if (is_new) VARVE_RETURN_IF_ERROR(run->Hold(kBytesOfAggregate * source.aggregates.size()));
+      Selection rows(end - first);
+      std::iota(rows.begin(), rows.end(), first);
+      VARVE_RETURN_IF_ERROR(
+          group->second.Add(scan->AsJoined(std::move(rows)), &scan->evaluator(), run));
+    }
+  }
+  SourceRows rows{.batch = ColumnBatch(std::array{PhysicalType::kInt64})};
+  rows.SetColumns({&key, 1});
+  for (const auto& [value, aggregation] : groups) {
+    rows.batch.mutable_column(0).AppendInt64(value);
+    rows.aggregates.push_back(aggregation.Results());
+  }
+  rows.batch.SetNumRows(groups.size());
+  rows.aggregates.push_back(Aggregation(source.aggregates).Results());
+  return rows;
 }
 
 }  // namespace varve::sql

@@ -1,25 +1,28 @@
-// The aggregates of a join over all its rows.
+// The aggregates of a join over all its rows, or over those of one group.
 //
 // Thread-safety: one thread. Ownership: borrows the plan.
 #pragma once
 
 #include <cstddef>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/int128.h"
 #include "base/row.h"
 #include "sql/joins/batch_evaluator.h"
+#include "sql/joins/filtered_scan.h"
 #include "sql/joins/join_plan.h"
 
 namespace varve::sql {
 
 class Aggregation {
  public:
-  explicit Aggregation(const JoinPlan* plan) : plan_(*plan), states_(plan->aggregates.size()) {}
+  explicit Aggregation(std::span<const JoinAggregate> aggregates)
+      : aggregates_(aggregates), states_(aggregates.size()) {}
 
-  // Returns the bytes that it holds in addition. Beyond `most_bytes` it stops, and is of no use.
-  size_t Add(const JoinedBatch& rows, size_t most_bytes, BatchEvaluator* evaluator);
+  // Errors: LeaveToGeneralEngine.
+  absl::Status Add(const JoinedBatch& rows, BatchEvaluator* evaluator, JoinRun* run);
   // By their places in the plan.
   Row Results() const;
 
@@ -31,8 +34,11 @@ class Aggregation {
     std::string text;
   };
 
-  const JoinPlan& plan_;
+  std::span<const JoinAggregate> aggregates_;
   std::vector<State> states_;
 };
+
+// The rows of a source with aggregates: one for each value of its key. A null scan has none.
+absl::StatusOr<SourceRows> ReadGroups(const JoinSource& source, FilteredScan* scan, JoinRun* run);
 
 }  // namespace varve::sql

@@ -5,6 +5,7 @@
 #include <cassert>
 #include <numeric>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace varve::sql {
@@ -41,18 +42,6 @@ SelectedValues NewValues(const PgType& type, Selection rows) {
                         .computed = std::make_unique<ColumnVector>(PhysicalOf(type))};
   values.column = values.computed.get();
   return values;
-}
-
-void AppendNullValues(size_t count, ColumnVector* values) {
-  switch (values->type()) {
-    case PhysicalType::kBool: values->GrowBools(count); break;
-    case PhysicalType::kInt64: values->GrowInt64s(count); break;
-    case PhysicalType::kInt128: values->GrowInt128s(count); break;
-    case PhysicalType::kFloat64: values->GrowFloat64s(count); break;
-    case PhysicalType::kBytes:
-      std::ranges::fill(values->GrowBytes(count, 0).ends, values->heap_size());
-  }
-  std::ranges::fill(values->mutable_nulls().last(count), uint8_t{1});
 }
 
 std::vector<Outcomes> CompareValues(Oid type, const SelectedValues& left, Comparison op,
@@ -102,13 +91,43 @@ JoinedBatch JoinedBatch::Select(std::span<const uint32_t> selection) const {
   return selected;
 }
 
-void SelectedValues::AppendTo(ColumnVector* values) const {
-  for (auto next = rows.begin(); next != rows.end();) {
-    const auto gap = std::find(next, rows.end(), kNoPartner);
-    if (gap != next) values->AppendSelected(*column, {next, gap});
-    next = std::find_if(gap, rows.end(), [](uint32_t row) { return row != kNoPartner; });
-    AppendNullValues(next - gap, values);
+void AppendRows(const ColumnVector& column, std::span<const uint32_t> rows, ColumnVector* values) {
+  if (std::ranges::find(rows, kNoPartner) == rows.end())
+    return values->AppendSelected(column, rows);
+  const size_t count = rows.size();
+  Selection matched = SelectAll(count);
+  KeepRows(&matched, [&](size_t i) { return rows[i] != kNoPartner; });
+  const auto copy = [&](auto to, const auto& read) {
+    for (const uint32_t i : matched) to[i] = read(rows[i]);
+  };
+  switch (values->type()) {
+    case PhysicalType::kBool:
+      copy(values->GrowBools(count), [&](uint32_t row) { return column.bools()[row]; });
+      break;
+    case PhysicalType::kInt64:
+      copy(values->GrowInt64s(count), [&](uint32_t row) { return column.int64s()[row]; });
+      break;
+    case PhysicalType::kInt128:
+      copy(values->GrowInt128s(count), [&](uint32_t row) { return column.int128s()[row]; });
+      break;
+    case PhysicalType::kFloat64:
+      copy(values->GrowFloat64s(count), [&](uint32_t row) { return column.float64s()[row]; });
+      break;
+    case PhysicalType::kBytes: {
+      size_t bytes = 0;
+      for (const uint32_t i : matched) bytes += column.bytes(rows[i]).size();
+      const ColumnVector::GrownBytes grown = values->GrowBytes(count, bytes);
+      bytes = 0;
+      for (size_t i = 0; i < count; ++i) {
+        if (rows[i] != kNoPartner)
+          bytes += column.bytes(rows[i]).copy(grown.heap.data() + bytes, std::string_view::npos);
+        grown.ends[i] = grown.heap_start + bytes;
+      }
+    }
   }
+  const std::span<uint8_t> nulls = values->mutable_nulls().last(count);
+  std::ranges::fill(nulls, uint8_t{1});
+  copy(nulls, [&](uint32_t row) { return column.nulls()[row]; });
 }
 
 PartnerSearch::PartnerSearch(const JoinSource& source, const SourceRows& rows,
@@ -144,6 +163,9 @@ SelectedValues BatchEvaluator::ValuesOf(const JoinExpression& expression,
     case BatchKind::kColumn: return ValuesOf(expression.column, batch);
     case BatchKind::kCase: return ValuesOfCase(expression, batch);
     case BatchKind::kComputed: return ValuesOfComputed(expression, batch);
+    case BatchKind::kCast:
+      if (ReadsInteger(expression)) return ValuesOfIntegerCast(expression, batch);
+      break;
     default: break;
   }
   if (batch.size == 0 || expression.DependsOnRow()) return ValuesByRow(expression, batch);
@@ -161,6 +183,23 @@ SelectedValues BatchEvaluator::ValuesByRow(const JoinExpression& expression,
       if (!batch.rows[source].empty()) by_row_.current()[source] = batch.rows[source][i];
     }
     values.computed->Append(by_row_.ValueOf(expression, &scratch));
+  }
+  return values;
+}
+
+SelectedValues BatchEvaluator::ValuesOfIntegerCast(const JoinExpression& cast,
+                                                   const JoinedBatch& batch) {
+  const SelectedValues texts = ValuesOf(cast.operands.front(), batch);
+  SelectedValues values = NewValues(cast.type, SelectAll(batch.size));
+  const std::span<int64_t> numbers = values.computed->GrowInt64s(batch.size);
+  for (size_t i = 0; i < batch.size; ++i) {
+    if (texts.is_null(i)) {
+      values.rows[i] = kNoPartner;
+      continue;
+    }
+    const auto number = ReadPlainInteger(texts.column->bytes(texts.rows[i]), cast.type.oid);
+    if (!number.has_value()) return ValuesByRow(cast, batch);
+    numbers[i] = *number;
   }
   return values;
 }

@@ -23,6 +23,9 @@ Selection SelectAll(size_t rows);
 // values[selection[0]], values[selection[1]], …
 Selection Gather(std::span<const uint32_t> values, std::span<const uint32_t> selection);
 
+// Appends those rows of the column. kNoPartner stands for NULL.
+void AppendRows(const ColumnVector& column, std::span<const uint32_t> rows, ColumnVector* values);
+
 // Rows of a join, each as a row number of every source that is joined so far.
 struct JoinedBatch {
   size_t size = 0;
@@ -40,7 +43,7 @@ struct SelectedValues {
   bool is_null(size_t i) const { return rows[i] == kNoPartner || column->is_null(rows[i]); }
   Datum at(size_t i) const { return rows[i] == kNoPartner ? Datum() : column->at(rows[i]); }
   int64_t int64_at(size_t i) const { return column->int64s()[rows[i]]; }
-  void AppendTo(ColumnVector* values) const;
+  void AppendTo(ColumnVector* values) const { AppendRows(*column, rows, values); }
 };
 
 // Finds the rows of a source that have the keys of joined rows.
@@ -87,6 +90,7 @@ class BatchEvaluator {
 
   SelectedValues ValuesOf(JoinColumn column, const JoinedBatch& batch) const;
   SelectedValues ValuesByRow(const JoinExpression& expression, const JoinedBatch& batch);
+  SelectedValues ValuesOfIntegerCast(const JoinExpression& cast, const JoinedBatch& batch);
   SelectedValues ValuesOfCase(const JoinExpression& choice, const JoinedBatch& batch);
   SelectedValues ValuesOfComputed(const JoinExpression& computed, const JoinedBatch& batch);
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <utility>
@@ -23,6 +24,10 @@ Oid FamilyOf(Oid type);
 
 inline bool IsKeyType(Oid type) {
   return FamilyOf(type) == kInt8Oid;
+}
+
+inline bool IsKeyColumn(const JoinExpression& value) {
+  return value.kind == JoinExpression::Kind::kColumn && IsKeyType(value.type.oid);
 }
 
 class ExpressionBinder {
@@ -54,8 +59,10 @@ class ExpressionBinder {
   Bound Value(const PgQuery__Node& node, const JoinScope& scope);
   // The same as a column of a result, where a quoted literal is a text.
   Bound Output(const PgQuery__Node& node, const JoinScope& scope);
-  // From now on values may hold aggregates.
-  void AllowAggregates() { allows_aggregates_ = true; }
+  // Whether values may hold aggregates from now on.
+  void AllowAggregates(bool allows = true) { allows_aggregates_ = allows; }
+  // A subquery that refers to nothing around it, and has no effect. nullptr: it is not native.
+  std::unique_ptr<GeneralQuery> PlanIndependent(const PgQuery__Node& query) const;
 
  private:
   bool HasRoom();

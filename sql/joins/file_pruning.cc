@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -16,6 +17,12 @@
 
 namespace varve::sql {
 namespace {
+
+JoinColumn IdOfFiles(const JoinPlan& plan, size_t files) {
+  const std::vector<ResultColumn>& columns = plan.sources[files].table.rows->columns();
+  const auto id = std::ranges::find(columns, "data_file_id", &ResultColumn::name);
+  return {files, static_cast<size_t>(id - columns.begin())};
+}
 
 class FilePruner {
  public:
@@ -32,7 +39,7 @@ class FilePruner {
       return Without(PruningObstacle::kJoin);
     }
     const ReadView* const view = table_.direct_view();
-    FilePruning pruning{.file_id = {.source = files_}};
+    FilePruning pruning{.file_id = IdOfFiles(plan_, files_)};
     std::set<int64_t> column_ids;
     for (size_t source = 0; source < plan_.sources.size(); ++source) {
       std::optional<DescribedColumn> described = Describe(source, *table_id);
@@ -45,8 +52,6 @@ class FilePruner {
       described_[source] = *std::move(described);
     }
     if (column_ids.empty()) return Without(PruningObstacle::kJoin);
-    const auto id = std::ranges::find(table_.rows->columns(), "data_file_id", &ResultColumn::name);
-    pruning.file_id.column = id - table_.rows->columns().begin();
     scan.columns = {pruning.file_id.column};
     scan.in_key_order = true;
     FileVerdicts verdicts;
@@ -67,12 +72,18 @@ class FilePruner {
       }
       pruning.files = verdicts.Remaining();
       Explain(column_id, verdicts.num_files(), *judged, &pruning);
+      const std::vector<int64_t> undecided = verdicts.Undecided();
+      std::vector<int64_t> earlier;
+      std::ranges::set_intersection(std::exchange(pruning.undecided, {}), pruning.files,
+                                    std::back_inserter(earlier));
+      std::ranges::set_union(earlier, undecided, std::back_inserter(pruning.undecided));
+      if (column_id == *column_ids.rbegin()) break;
       verdicts.ClearFiles();
       verdicts.AddFiles(pruning.files);
     }
-    if (has_unknown_part && pruning.files.size() == all_files) {
-      return Without(PruningObstacle::kCondition);
-    }
+    pruning.keeps_all = pruning.files.size() == all_files;
+    if (has_unknown_part && pruning.keeps_all) return Without(PruningObstacle::kCondition);
+    pruning.explanation.push_back(StrCat("  undecided: ", pruning.undecided.size()));
     return pruning;
   }
 
@@ -130,6 +141,7 @@ class FilePruner {
     const JoinSource& statistics = plan_.sources[source];
     const JoinTable& table = statistics.table;
     if (!table.Is(kFileColumnStats) || statistics.role == JoinSource::Role::kUnknown ||
+        !statistics.aggregates.empty() || !statistics.preference.empty() ||
         (table.at.has_value() && table.at != table_.at)) {
       return std::nullopt;
     }
@@ -185,7 +197,7 @@ bool MayFilterByStatistics(const JoinPlan& plan) {
 
 }  // namespace
 
-std::optional<size_t> FindFilteredFiles(const JoinPlan& plan) {
+std::optional<JoinColumn> FindFileId(const JoinPlan& plan) {
   std::optional<size_t> files;
   for (size_t i = plan.sources.size(); i-- > 0;) {
     const JoinSource& source = plan.sources[i];
@@ -194,7 +206,12 @@ std::optional<size_t> FindFilteredFiles(const JoinPlan& plan) {
       files = i;
     }
   }
-  return files.has_value() && MayFilterByStatistics(plan) ? files : std::nullopt;
+  return files.has_value() ? std::optional(IdOfFiles(plan, *files)) : std::nullopt;
+}
+
+std::optional<size_t> FindFilteredFiles(const JoinPlan& plan) {
+  const std::optional<JoinColumn> id = FindFileId(plan);
+  return id.has_value() && MayFilterByStatistics(plan) ? std::optional(id->source) : std::nullopt;
 }
 
 absl::StatusOr<std::optional<FilePruning>> PruneJoinedFiles(const JoinPlan& plan,

@@ -46,8 +46,9 @@ struct JoinExpression {
     // A computed column of a subquery. It is NULL where a left join has no row of `column.source`,
     // which may be kNoSource.
     kComputed,
-    kAggregate,  // the result of JoinPlan::aggregates[index]
-    kOpaque,     // not understood; only in a plan that is not complete
+    kAggregate,       // the result of JoinPlan::aggregates[index]
+    kGroupAggregate,  // … of JoinSource::aggregates[index], for the partners in `column.source`
+    kOpaque,          // not understood; only in a plan that is not complete
   };
   Kind kind = Kind::kColumn;
   PgType type = {kBoolOid};
@@ -81,8 +82,12 @@ struct JoinExpression {
   }
   // The source that it reads itself, apart from its operands; kNoSource: none.
   size_t source() const {
-    const bool reads = kind == Kind::kColumn || kind == Kind::kMember || kind == Kind::kComputed;
+    const bool reads = kind == Kind::kColumn || kind == Kind::kMember || kind == Kind::kComputed ||
+                       kind == Kind::kGroupAggregate;
     return reads ? column.source : kNoSource;
+  }
+  bool Reads(size_t wanted) const {
+    return Has([&](const JoinExpression& part) { return part.source() == wanted; });
   }
   bool DependsOnRow() const {
     return Has([](const JoinExpression& part) {
@@ -97,6 +102,19 @@ struct JoinKey {
   JoinColumn outer;
 };
 
+struct JoinAggregate {
+  enum class Function : uint8_t { kCount, kMin, kMax, kSum, kStringAgg };
+  Function function = Function::kCount;
+  std::vector<JoinExpression> arguments;  // none: count(*)
+  PgType type;
+};
+
+struct JoinOrder {
+  JoinExpression expression;
+  bool descending = false;
+  bool nulls_first = false;
+};
+
 // One scan. A subquery or CTE that selects columns of one table is a source with filters.
 struct JoinSource {
   // kUnknown: in a join of another kind; only in a plan that is not complete.
@@ -106,7 +124,7 @@ struct JoinSource {
     const PgQuery__Node* node = nullptr;  // null: it is not written as an expression
   };
 
-  const PgQuery__RangeVar* name = nullptr;  // of the table
+  const PgQuery__RangeVar* name = nullptr;  // of the table; null for a union
   std::vector<std::string_view> ctes;       // through which the query reads it
   JoinTable table;
   Role role = Role::kInner;
@@ -115,6 +133,10 @@ struct JoinSource {
   std::vector<JoinExpression> on;  // kLeft: what else the ON clause says
   bool tells_null = false;         // kMember: NULL and false have different effects, as in NOT IN
   absl::flat_hash_map<const PgQuery__ColumnRef*, size_t> references;  // to its columns
+  // With either of these, a row has at most one partner in this source, which is kLeft: all that
+  // have its only key, as one group, or the first in this order.
+  std::vector<JoinAggregate> aggregates;
+  std::vector<JoinOrder> preference;
 
   bool FiltersCanFail() const {
     return std::ranges::any_of(filters, [](const Filter& f) { return f.expression.CanFail(); });
@@ -127,17 +149,8 @@ struct JoinPlan {
     PgType type;                          // to convert it to
     std::shared_ptr<const GeneralQuery> subquery;  // whose only value it is, if it has no node
   };
-  struct Aggregate {
-    enum class Function : uint8_t { kCount, kMin, kMax, kSum, kStringAgg };
-    Function function = Function::kCount;
-    std::vector<JoinExpression> arguments;  // none: count(*)
-    PgType type;
-  };
-  struct Order {
-    JoinExpression expression;
-    bool descending = false;
-    bool nulls_first = false;
-  };
+  using Aggregate = JoinAggregate;
+  using Order = JoinOrder;
 
   const PgQuery__SelectStmt* select = nullptr;
   JoinContext context;
@@ -156,17 +169,29 @@ struct JoinPlan {
   bool is_complete = true;
 
   bool has_subqueries() const {
-    return std::ranges::any_of(constants, [](const Constant& c) { return c.subquery != nullptr; });
+    return std::ranges::any_of(constants,
+                               [](const Constant& c) { return c.subquery != nullptr; }) ||
+           std::ranges::count(sources, nullptr, &JoinSource::name) > 0;
   }
 
-  // Calls `visit` for the expressions that are evaluated for joined rows.
+  // Calls `visit` for all expressions but the filters of sources.
   template <typename Visit>
   void ForEachExpression(const Visit& visit) const {
     std::ranges::for_each(conditions, visit);
+    ForEachExpressionButConditions(visit);
+  }
+  template <typename Visit>
+  void ForEachExpressionButConditions(const Visit& visit) const {
+    const auto visit_parts = [&](std::span<const Aggregate> calls, std::span<const Order> keys) {
+      for (const Aggregate& call : calls) std::ranges::for_each(call.arguments, visit);
+      for (const Order& by : keys) visit(by.expression);
+    };
     std::ranges::for_each(outputs, visit);
-    for (const JoinSource& source : sources) std::ranges::for_each(source.on, visit);
-    for (const Aggregate& aggregate : aggregates) std::ranges::for_each(aggregate.arguments, visit);
-    for (const Order& by : order) visit(by.expression);
+    for (const JoinSource& source : sources) {
+      std::ranges::for_each(source.on, visit);
+      visit_parts(source.aggregates, source.preference);
+    }
+    visit_parts(aggregates, order);
   }
 
   const ResultColumn& ColumnAt(JoinColumn place) const {

@@ -50,10 +50,10 @@ class JoinQuery : public GeneralQuery {
  private:
   absl::StatusOr<std::unique_ptr<BatchReader>> Run(const Row& parameters,
                                                    std::vector<std::string>* explanation) const {
-    VARVE_ASSIGN_OR_RETURN(const Row constants, EvaluateConstants(plan_, &parameters));
-    VARVE_ASSIGN_OR_RETURN(LoadedSources loaded,
-                           LoadSources(plan_, parameters, constants, explanation));
-    return JoinSources(plan_, constants, std::move(loaded));
+    VARVE_ASSIGN_OR_RETURN(Row constants, EvaluateConstants(plan_, &parameters));
+    auto run = std::make_unique<JoinRun>(&plan_, std::move(constants));
+    VARVE_ASSIGN_OR_RETURN(LoadedSources loaded, LoadSources(run.get(), parameters, explanation));
+    return JoinSources(std::move(run), std::move(loaded));
   }
 
   JoinPlan plan_;

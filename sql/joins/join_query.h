@@ -9,9 +9,9 @@
 // first (file_pruning.h), and each scan is restricted to the keys that earlier ones have found
 // (source_loader.h).
 //
-// Open finds all rows before it returns any. It fails with Unimplemented where the general engine
-// has to answer after all: if the rows are too many, or a cast fails, so that errors are the same
-// whichever engine a query is planned for.
+// Open fails with Unimplemented where the general engine has to answer after all: if the rows are
+// too many to hold, or a cast fails, so that errors are the same whichever engine a query is
+// planned for. A query to which neither can happen returns its rows as it finds them.
 //
 // Thread-safety: as GeneralQuery. Ownership: a query borrows its statement's tree and context.
 #pragma once

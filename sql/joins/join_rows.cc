@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cassert>
-#include <charconv>
 #include <compare>
 #include <tuple>
 
@@ -38,6 +37,11 @@ std::strong_ordering CompareNumericTexts(std::string_view a, std::string_view b)
 
 }  // namespace
 
+void SourceRows::SetColumns(std::span<const size_t> columns) {
+  slot_of.assign(columns.empty() ? 0 : std::ranges::max(columns) + 1, 0);
+  for (size_t slot = 0; slot < columns.size(); ++slot) slot_of[columns[slot]] = slot;
+}
+
 void SourceRows::BuildIndex(std::span<const JoinKey> keys) {
   index.clear();
   if (keys.empty()) return;
@@ -49,6 +53,10 @@ void SourceRows::BuildIndex(std::span<const JoinKey> keys) {
     for (auto& [hash, row] : index) hash = HashWithKey(hash, values.int64s()[row]);
   }
   if (!std::ranges::is_sorted(index)) std::ranges::sort(index);
+  most_partners = 0;
+  for (size_t i = 0; i < index.size(); ++i) {
+    if (index[i].first == index[i - most_partners].first) ++most_partners;
+  }
 }
 
 absl::Status LeaveToGeneralEngine(std::string_view reason) {
@@ -119,6 +127,11 @@ Datum JoinEvaluator::ValueOf(const JoinExpression& expression, std::string* scra
       return every_column_ != nullptr ? *every_column_ : ColumnValue(expression.column);
     case Kind::kConstant: return constants_[expression.index];
     case Kind::kAggregate: return (*aggregates_)[expression.index];
+    case Kind::kGroupAggregate: {
+      const std::vector<Row>& groups = sources_[expression.source()].aggregates;
+      const uint32_t row = current_[expression.source()];
+      return (row == kNoPartner ? groups.back() : groups[row])[expression.index];
+    }
     case Kind::kArithmetic: return Calculate(expression, scratch);
     case Kind::kComputed:
       return expression.source() != kNoSource && current_[expression.source()] == kNoPartner
@@ -152,16 +165,9 @@ Datum JoinEvaluator::Cast(const JoinExpression& cast, std::string* scratch) {
                           !PassesCheck(value.bytes(), cast.type.oid, cast.takes_infinity))) {
     return {};
   }
-  // The commonest cast of a bound, which pruning makes for every row that is not compacted yet.
-  if ((cast.type.oid == kInt8Oid || cast.type.oid == kInt4Oid) &&
-      (operand.type.oid == kVarcharOid || operand.type.oid == kTextOid)) {
-    const std::string_view text = value.bytes();
-    int64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error == std::errc() && end == text.data() + text.size() &&
-        (cast.type.oid == kInt8Oid || std::in_range<int32_t>(number))) {
-      return Datum::Int64(number);
-    }
+  if (ReadsInteger(cast)) {
+    if (const auto number = ReadPlainInteger(value.bytes(), cast.type.oid))
+      return Datum::Int64(*number);
   }
   Datum result;
   if (!ConvertValue(operand.type, value, cast.type, CastContext::kExplicit, *plan_.context.format,

@@ -3,6 +3,7 @@
 // Thread-safety: one thread. Ownership: an evaluator borrows the plan, the constants and the rows.
 #pragma once
 
+#include <charconv>
 #include <cstdint>
 #include <functional>
 #include <limits>
@@ -34,17 +35,27 @@ inline size_t BytesOfColumn(const ColumnVector& values) {
   return values.size() * (1 + sizeof(int64_t)) + values.heap_size();
 }
 
+inline size_t BytesOfBatch(const ColumnBatch& batch) {
+  size_t bytes = batch.num_rows();
+  for (size_t i = 0; i < batch.num_columns(); ++i) bytes += BytesOfColumn(batch.column(i));
+  return bytes;
+}
+
 struct SourceRows {
   using Entry = std::pair<uint64_t, uint32_t>;  // the hash of a row's keys, and the row
 
   ColumnBatch batch;
   std::vector<size_t> slot_of;  // by column of the table: its place in the batch, if it was read
   std::vector<Entry> index;     // sorted; without rows that have a NULL key
+  size_t most_partners = 0;     // entries with one hash
+  std::vector<Row> aggregates;  // of a source with any: by row, and last those of no rows
 
   const ColumnVector& column(size_t of_table) const { return batch.column(slot_of[of_table]); }
   Datum at(size_t of_table, uint32_t row) const {
     return row == kNoPartner ? Datum() : column(of_table).at(row);
   }
+  // The table's columns that the batch has, in its order.
+  void SetColumns(std::span<const size_t> columns);
   void BuildIndex(std::span<const JoinKey> keys);
 };
 
@@ -57,6 +68,21 @@ absl::Status ReadOnlyValue(const GeneralQuery& subquery, const Row& parameters,
 
 // The values of the plan's constants. Without `parameters`, only its literals are checked.
 absl::StatusOr<Row> EvaluateConstants(const JoinPlan& plan, const Row* parameters);
+
+// The commonest cast of a bound.
+inline bool ReadsInteger(const JoinExpression& cast) {
+  const Oid from = cast.operands.front().type.oid;
+  return (cast.type.oid == kInt8Oid || cast.type.oid == kInt4Oid) &&
+         (from == kVarcharOid || from == kTextOid);
+}
+// nullopt: the text needs the whole cast.
+inline std::optional<int64_t> ReadPlainInteger(std::string_view text, Oid type) {
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const bool is_plain = error == std::errc() && end == text.data() + text.size() &&
+                        (type == kInt8Oid || std::in_range<int32_t>(number));
+  return is_plain ? std::optional(number) : std::nullopt;
+}
 
 // As SQL compares two values of a type.
 ValueOrder OrderOfValues(Oid type, const Datum& a, const Datum& b);

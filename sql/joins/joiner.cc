@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cassert>
-#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,136 +12,48 @@
 #include "base/strings.h"
 #include "sql/joins/aggregation.h"
 #include "sql/joins/batch_evaluator.h"
-#include "sql/limits/cancellation.h"
+#include "sql/joins/join_result.h"
+#include "sql/limits/limits.h"
 
 namespace varve::sql {
 namespace {
 
-constexpr size_t kMostHeldBytes = size_t{64} << 20;
 // Row numbers beyond those of one partner for each row.
 constexpr size_t kMostExtraNumbers = size_t{4} << 20;
-constexpr size_t kJoinedBatchRows = 8192;
+// A join is streamed only if a row of its first source can give no more rows than this.
+constexpr double kMostStreamedFanOut = 32;
 
-// What one batch of the first source adds to the result.
-struct ResultPart {
-  ColumnBatch first_source;
-  JoinedBatch joined;
-  std::vector<std::shared_ptr<ColumnVector>> computed;  // by output; null for a stored column
-  Selection order;                                      // of the joined rows that are returned
-};
-
-bool IsStoredColumn(const JoinExpression& output) {
-  return output.kind == JoinExpression::Kind::kColumn;
+bool MayRaise(const JoinExpression& expression) {
+  using Kind = JoinExpression::Kind;
+  return expression.Has(Kind::kCast) || expression.Has(Kind::kCheckedCast) ||
+         expression.Has(Kind::kArithmetic);
 }
 
-bool SelectsAll(std::span<const uint32_t> rows, size_t count) {
-  uint32_t differences = 0;
-  for (uint32_t i = 0; i < rows.size(); ++i) differences |= rows[i] ^ i;
-  return rows.size() == count && differences == 0;
-}
-
-// Equal rows keep their order.
-void SortByKey(const JoinPlan::Order& by, const SelectedValues& keys, Selection* order) {
-  const auto middle = std::stable_partition(
-      order->begin(), order->end(), [&](uint32_t i) { return keys.is_null(i) == by.nulls_first; });
-  const std::span<uint32_t> rows =
-      by.nulls_first ? std::span(middle, order->end()) : std::span(order->begin(), middle);
-  if (keys.column->type() != PhysicalType::kInt64) {
-    const ValueOrder precedes = by.descending ? ValueOrder::kGreater : ValueOrder::kLess;
-    std::ranges::stable_sort(rows, [&](uint32_t a, uint32_t b) {
-      return OrderOfValues(by.expression.type.oid, keys.at(a), keys.at(b)) == precedes;
-    });
-    return;
-  }
-  using Keyed = std::pair<int64_t, uint32_t>;
-  std::vector<Keyed> keyed;
-  keyed.reserve(rows.size());
-  for (const uint32_t i : rows)
-    keyed.emplace_back(by.descending ? ~keys.int64_at(i) : keys.int64_at(i), i);
-  const auto precedes = [](const Keyed& a, const Keyed& b) { return a.first < b.first; };
-  if (std::ranges::is_sorted(keyed, precedes)) return;
-  std::ranges::stable_sort(keyed, precedes);
-  std::ranges::transform(keyed, rows.begin(), &Keyed::second);
-}
-
-class JoinedReader : public BatchReader {
+class Joiner : public BatchReader {
  public:
-  JoinedReader(const JoinPlan& plan, std::vector<SourceRows> sources, std::deque<ResultPart> parts)
-      : sources_(std::move(sources)), parts_(std::move(parts)) {
-    for (const JoinExpression& output : plan.outputs) {
-      types_.push_back(PhysicalOf(output.type));
-      outputs_.push_back(IsStoredColumn(output) ? output.column : JoinColumn{.source = kNoSource});
-    }
+  Joiner(std::unique_ptr<JoinRun> run, LoadedSources* loaded)
+      : run_(std::move(run)),
+        plan_(run_->plan()),
+        sources_(std::move(loaded->sources)),
+        rest_(std::move(loaded->rest_of_first)),
+        evaluator_(plan_, run_->constants(), sources_),
+        aggregation_(plan_.aggregates),
+        result_(plan_, sources_),
+        offset_(CountOf(plan_.offset).value_or(0)),
+        limit_(CountOf(plan_.limit).value_or(INT64_MAX)) {
+    for (const JoinOrder& by : plan_.order) sort_keys_.emplace_back(PhysicalOf(by.expression.type));
+    TakeConditions(loaded->pruning);
   }
 
-  absl::StatusOr<bool> Next(ColumnBatch* batch) override {
-    batch->Reset(types_);
-    if (parts_.empty()) return false;
-    const ResultPart& part = parts_.front();
-    const size_t count = std::min(kJoinedBatchRows, part.order.size() - next_);
-    const std::span<const uint32_t> rows = std::span(part.order).subspan(next_, count);
-    for (size_t source = 0; source < sources_.size(); ++source) Pass(part, source, rows, batch);
-    for (size_t i = 0; i < outputs_.size(); ++i) {
-      if (part.computed[i] == nullptr) continue;
-      if (SelectsAll(rows, part.joined.size)) {
-        batch->ShareColumn(i, part.computed[i]);
-      } else {
-        batch->mutable_column(i).AppendSelected(*part.computed[i], rows);
-      }
-    }
-    batch->SetNumRows(count);
-    next_ = (next_ + count) % part.order.size();
-    if (next_ == 0) parts_.pop_front();
-    return true;
-  }
-
- private:
-  // The outputs that are columns of the source.
-  void Pass(const ResultPart& part, size_t source, std::span<const uint32_t> rows,
-            ColumnBatch* batch) const {
-    if (std::ranges::count(outputs_, source, &JoinColumn::source) == 0) return;
-    const ColumnBatch& from = source == 0 ? part.first_source : sources_[source].batch;
-    SelectedValues values{.rows = Gather(part.joined.rows[source], rows)};
-    const bool is_whole = SelectsAll(values.rows, from.num_rows());
-    for (size_t i = 0; i < outputs_.size(); ++i) {
-      if (outputs_[i].source != source) continue;
-      const size_t slot = sources_[source].slot_of[outputs_[i].column];
-      if (is_whole && from.shared_column(slot) != nullptr) {
-        batch->ShareColumn(i, from.shared_column(slot));
-      } else {
-        values.column = &from.column(slot);
-        values.AppendTo(&batch->mutable_column(i));
-      }
-    }
-  }
-
-  std::vector<JoinColumn> outputs_;
-  std::vector<PhysicalType> types_;
-  const std::vector<SourceRows> sources_;
-  std::deque<ResultPart> parts_;  // none is empty
-  size_t next_ = 0;               // in the first one's order
-};
-
-class Joiner {
- public:
-  Joiner(const JoinPlan& plan, const Row& constants, std::vector<SourceRows> sources)
-      : plan_(plan),
-        sources_(std::move(sources)),
-        evaluator_(plan, constants, sources_),
-        aggregation_(&plan),
-        offset_(CountOf(plan.offset).value_or(0)),
-        limit_(CountOf(plan.limit).value_or(INT64_MAX)) {}
-
-  absl::StatusOr<std::unique_ptr<BatchReader>> Run(std::vector<ColumnBatch> batches) && {
-    assert(plan_.order.empty() || batches.size() <= 1);
+  absl::Status Start(std::vector<ColumnBatch> batches) {
     if (offset_ < 0 || limit_ < 0) return LeaveToGeneralEngine("a count is negative");
     if (sources_.empty()) VARVE_RETURN_IF_ERROR(Add({.size = 1}));
     for (ColumnBatch& batch : batches) {
-      JoinedBatch joined{.size = batch.num_rows(), .rows = {SelectAll(batch.num_rows())}};
-      joined.rows.resize(sources_.size());
-      sources_.front().batch = std::move(batch);
-      VARVE_RETURN_IF_ERROR(Add(std::move(joined)));
+      run_->Release(BytesOfBatch(batch));
+      VARVE_RETURN_IF_ERROR(AddBatch(std::move(batch)));
     }
+    is_streaming_ = rest_ != nullptr && MayStream();
+    while (rest_ != nullptr && !is_streaming_) VARVE_RETURN_IF_ERROR(AddNextBatch());
     if (!plan_.aggregates.empty()) {
       const Row aggregates = aggregation_.Results();
       evaluator_.by_row().SetAggregates(&aggregates);
@@ -150,11 +61,65 @@ class Joiner {
       evaluator_.by_row().SetAggregates(nullptr);
       VARVE_RETURN_IF_ERROR(added);
     }
-    VARVE_RETURN_IF_ERROR(Hold(0));
-    return std::make_unique<JoinedReader>(plan_, std::move(sources_), std::move(parts_));
+    if (!sort_keys_.empty()) result_.Sort(std::exchange(sort_keys_, {}), offset_, limit_);
+    return Hold(0);
+  }
+
+  absl::StatusOr<bool> Next(ColumnBatch* batch) override {
+    while (result_.empty() && rest_ != nullptr && limit_ > 0) {
+      bytes_of_batch_ = 0;
+      VARVE_RETURN_IF_ERROR(AddNextBatch());
+    }
+    return result_.Next(batch);
   }
 
  private:
+  struct Condition {
+    const JoinExpression* expression = nullptr;
+    bool is_judged = false;  // it is true for all files but the undecided ones
+  };
+
+  void TakeConditions(const std::optional<FilePruning>& pruning) {
+    if (pruning.has_value()) {
+      file_id_ = pruning->file_id;
+      undecided_.Add(pruning->undecided);
+    }
+    for (const JoinExpression& condition : plan_.conditions) {
+      const auto is_read = [&](size_t source) { return condition.Reads(source); };
+      const bool is_judged =
+          pruning.has_value() && std::ranges::any_of(pruning->statistics, is_read);
+      if (!is_judged || !undecided_.empty()) conditions_.push_back({&condition, is_judged});
+    }
+  }
+
+  // The general engine cannot take over once a row has been returned.
+  bool MayStream() const {
+    bool may_raise = std::ranges::any_of(plan_.sources.front().filters, MayRaise,
+                                         &JoinSource::Filter::expression);
+    for (const Condition& condition : conditions_) may_raise |= MayRaise(*condition.expression);
+    plan_.ForEachExpressionButConditions(
+        [&](const JoinExpression& value) { may_raise |= MayRaise(value); });
+    double fan_out = 1;
+    for (const SourceRows& rows : sources_)
+      fan_out *= std::max(static_cast<double>(rows.most_partners), 1.0);
+    return !may_raise && fan_out <= kMostStreamedFanOut && !plan_.is_distinct &&
+           plan_.order.empty() && plan_.aggregates.empty();
+  }
+
+  absl::Status AddNextBatch() {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, rest_->Next());
+    if (has_rows) return AddBatch(rest_->current().batch);
+    rest_.reset();
+    return absl::OkStatus();
+  }
+
+  absl::Status AddBatch(ColumnBatch batch) {
+    JoinedBatch joined{.size = batch.num_rows(), .rows = std::vector<Selection>(sources_.size())};
+    joined.rows.front() = SelectAll(joined.size);
+    sources_.front().batch = std::move(batch);
+    return Add(std::move(joined));
+  }
+
   std::optional<int64_t> CountOf(const std::optional<JoinExpression>& clause) {
     std::string scratch;
     const Datum count =
@@ -164,10 +129,35 @@ class Joiner {
 
   // Counts the bytes, and tells whether the join can go on.
   absl::Status Hold(size_t bytes) {
-    held_bytes_ += bytes;
-    if (held_bytes_ > kMostHeldBytes) return LeaveToGeneralEngine("its result is too large");
+    if (is_streaming_) {
+      assert(!evaluator_.by_row().has_failed());
+      bytes_of_batch_ += bytes;
+      return bytes_of_batch_ <= std::max<size_t>(QueryMemoryLimit(), kOwnJoinBytes)
+                 ? absl::OkStatus()
+                 : absl::ResourceExhaustedError(
+                       "out of memory: the rows of the result are too long");
+    }
     if (evaluator_.by_row().has_failed()) return LeaveToGeneralEngine("an expression fails");
-    return CheckCancellation();
+    return run_->Hold(bytes);
+  }
+
+  void ApplyConditions(JoinedBatch* joined) {
+    Selection selection = SelectAll(joined->size);
+    for (const auto& [condition, is_judged] : conditions_) {
+      if (!is_judged) {
+        evaluator_.Filter(*condition, *joined, &selection);
+        continue;
+      }
+      const std::span<const int64_t> ids =
+          sources_[file_id_.source].column(file_id_.column).int64s();
+      Selection open;
+      Selection decided;
+      for (const uint32_t i : selection)
+        (undecided_.Contains(ids[joined->rows[file_id_.source][i]]) ? open : decided).push_back(i);
+      evaluator_.Filter(*condition, *joined, &open);
+      selection.erase(std::ranges::merge(open, decided, selection.begin()).out, selection.end());
+    }
+    if (selection.size() < joined->size) *joined = joined->Select(selection);
   }
 
   Selection Matching(std::span<const JoinExpression> conditions, const JoinedBatch& joined) {
@@ -179,18 +169,43 @@ class Joiner {
   absl::Status Add(JoinedBatch joined) {
     for (size_t source = 1; source < sources_.size(); ++source) {
       if (plan_.sources[source].role == JoinSource::Role::kMember) continue;
-      VARVE_RETURN_IF_ERROR(Extend(source, &joined));
+      if (sources_[source].most_partners <= 1 && plan_.sources[source].on.empty()) {
+        LookUp(source, &joined);
+      } else {
+        VARVE_RETURN_IF_ERROR(Extend(source, &joined));
+      }
     }
-    if (!plan_.conditions.empty()) joined = joined.Select(Matching(plan_.conditions, joined));
+    if (!conditions_.empty()) ApplyConditions(&joined);
     if (plan_.aggregates.empty()) return AddResult(std::move(joined));
-    return Hold(aggregation_.Add(joined, kMostHeldBytes, &evaluator_));
+    return aggregation_.Add(joined, &evaluator_, run_.get());
+  }
+
+  // As Extend, where no row has a second partner.
+  void LookUp(size_t source, JoinedBatch* joined) {
+    Selection& rows = joined->rows[source];
+    rows.assign(joined->size, kNoPartner);
+    if (!sources_[source].index.empty()) {
+      PartnerSearch partners = evaluator_.PartnersIn(source, *joined);
+      for (size_t i = 0; i < rows.size(); ++i) {
+        partners.ForEach(i, [&](uint32_t row) {
+          rows[i] = row;
+          return false;
+        });
+      }
+    }
+    if (plan_.sources[source].role == JoinSource::Role::kLeft) return;
+    Selection matched = SelectAll(rows.size());
+    if (std::erase_if(matched, [&](uint32_t i) { return rows[i] == kNoPartner; }) > 0)
+      *joined = joined->Select(matched);
   }
 
   absl::Status Extend(size_t source, JoinedBatch* joined) {
     Selection outer;  // with `inner`: the pairs that match
     Selection inner;
     PartnerSearch partners = evaluator_.PartnersIn(source, *joined);
-    const size_t most = joined->size + (kMostExtraNumbers - extra_numbers_) / sources_.size();
+    const size_t most = is_streaming_
+                            ? SIZE_MAX
+                            : joined->size + (kMostExtraNumbers - extra_numbers_) / sources_.size();
     for (uint32_t i = 0; i < joined->size; ++i) {
       partners.ForEach(i, [&](uint32_t row) {
         outer.push_back(i);
@@ -205,8 +220,13 @@ class Joiner {
       pairs.rows[source] = inner;
       return pairs;
     };
-    if (const std::vector<JoinExpression>& on = plan_.sources[source].on; !on.empty()) {
-      const Selection matching = Matching(on, pair_up());
+    if (const JoinSource& right = plan_.sources[source];
+        !right.on.empty() || !right.preference.empty()) {
+      Selection matching = Matching(right.on, pair_up());
+      if (!right.preference.empty()) {  // its rows are in that order
+        const auto is_same = [&](uint32_t a, uint32_t b) { return outer[a] == outer[b]; };
+        matching.erase(std::unique(matching.begin(), matching.end(), is_same), matching.end());
+      }
       outer = Gather(outer, matching);
       inner = Gather(inner, matching);
     }
@@ -259,18 +279,33 @@ class Joiner {
   }
 
   // In slices, because a long text may be repeated for many rows.
-  absl::StatusOr<std::shared_ptr<ColumnVector>> Compute(const JoinExpression& expression,
-                                                        const JoinedBatch& joined) {
+  absl::Status Compute(const JoinExpression& expression, const JoinedBatch& joined,
+                       ColumnVector* values) {
     constexpr size_t kSliceRows = 4096;
-    auto values = std::make_shared<ColumnVector>(PhysicalOf(expression.type));
     const Selection all = SelectAll(joined.size);
     for (size_t first = 0; first < all.size(); first += kSliceRows) {
       const auto slice = std::span(all).subspan(first, std::min(kSliceRows, all.size() - first));
       const size_t before = BytesOfColumn(*values);
-      evaluator_.ValuesOf(expression, joined.Select(slice)).AppendTo(values.get());
+      evaluator_.ValuesOf(expression, joined.Select(slice)).AppendTo(values);
       VARVE_RETURN_IF_ERROR(Hold(BytesOfColumn(*values) - before));
     }
-    return values;
+    return absl::OkStatus();
+  }
+
+  // Rows before the offset are computed too, since their errors count.
+  void ApplyLimit(ResultPart* part) {
+    const auto size = static_cast<int64_t>(part->joined.size);
+    const int64_t skipped = std::min(offset_, size);
+    const int64_t kept = std::min(limit_, size - skipped);
+    offset_ -= skipped;
+    limit_ -= kept;
+    if (kept == size) return;
+    const Selection all = SelectAll(size);
+    const std::span<const uint32_t> rows = std::span(all).subspan(skipped, kept);
+    part->joined = part->joined.Select(rows);
+    for (const std::shared_ptr<ColumnVector>& values : part->computed) {
+      if (values != nullptr) values->Select(rows);
+    }
   }
 
   absl::Status AddResult(JoinedBatch joined) {
@@ -278,47 +313,52 @@ class Joiner {
       VARVE_ASSIGN_OR_RETURN(const Selection distinct, FindNewResults(joined));
       joined = joined.Select(distinct);
     }
-    ResultPart part{.order = SelectAll(joined.size)};
+    ResultPart part{.joined = std::move(joined)};
     for (const JoinExpression& output : plan_.outputs) {
-      VARVE_ASSIGN_OR_RETURN(part.computed.emplace_back(),
-                             IsStoredColumn(output) ? nullptr : Compute(output, joined));
+      std::shared_ptr<ColumnVector>& values = part.computed.emplace_back();
+      if (output.kind == JoinExpression::Kind::kColumn) continue;
+      values = std::make_shared<ColumnVector>(PhysicalOf(output.type));
+      VARVE_RETURN_IF_ERROR(Compute(output, part.joined, values.get()));
     }
-    for (size_t i = plan_.order.size(); i-- > 0;) {
-      VARVE_ASSIGN_OR_RETURN(const auto keys, Compute(plan_.order[i].expression, joined));
-      SortByKey(plan_.order[i], {.column = keys.get(), .rows = SelectAll(joined.size)},
-                &part.order);
-    }
-    const int64_t skipped = std::min<int64_t>(offset_, std::ssize(part.order));
-    part.order.erase(part.order.begin(), part.order.begin() + skipped);
-    part.order.resize(std::min<int64_t>(limit_, std::ssize(part.order)));
-    offset_ -= skipped;
-    limit_ -= std::ssize(part.order);
-    if (part.order.empty()) return Hold(0);
-    const size_t bytes = joined.size * (sources_.size() + 1) * sizeof(uint32_t);
-    part.joined = std::move(joined);
+    for (size_t i = 0; i < sort_keys_.size(); ++i)
+      VARVE_RETURN_IF_ERROR(Compute(plan_.order[i].expression, part.joined, &sort_keys_[i]));
+    if (plan_.order.empty()) ApplyLimit(&part);
+    if (part.joined.size == 0) return Hold(0);
     if (!sources_.empty()) std::swap(part.first_source, sources_.front().batch);
-    parts_.push_back(std::move(part));
+    constexpr size_t kNumbersToSort = 2;
+    const size_t bytes = BytesOfBatch(part.first_source) +
+                         part.joined.size * (sources_.size() + kNumbersToSort) * sizeof(uint32_t);
+    result_.Add(std::move(part));
     return Hold(bytes);
   }
 
+  const std::unique_ptr<JoinRun> run_;
   const JoinPlan& plan_;
   std::vector<SourceRows> sources_;
+  std::unique_ptr<FilteredScan> rest_;  // of the first source; null at its end
   BatchEvaluator evaluator_;
+  std::vector<Condition> conditions_;
+  JoinColumn file_id_;
+  IdSet undecided_;
   Aggregation aggregation_;
+  JoinResult result_;
+  std::vector<ColumnVector> sort_keys_;
   int64_t offset_;  // what is left of these two
   int64_t limit_;
-  std::deque<ResultPart> parts_;
   absl::flat_hash_set<std::string> distinct_;
-  size_t held_bytes_ = 0;
   size_t extra_numbers_ = 0;
+  bool is_streaming_ = false;
+  size_t bytes_of_batch_ = 0;  // while it is
 };
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<BatchReader>> JoinSources(const JoinPlan& plan, const Row& constants,
+absl::StatusOr<std::unique_ptr<BatchReader>> JoinSources(std::unique_ptr<JoinRun> run,
                                                          LoadedSources loaded) {
-  assert(plan.is_complete);
-  return Joiner(plan, constants, std::move(loaded.sources)).Run(std::move(loaded.first_source));
+  assert(run->plan().is_complete);
+  auto joiner = std::make_unique<Joiner>(std::move(run), &loaded);
+  VARVE_RETURN_IF_ERROR(joiner->Start(std::move(loaded.first_source)));
+  return joiner;
 }
 
 }  // namespace varve::sql

@@ -113,6 +113,13 @@ StatisticsCondition Choice(StatisticsCondition condition, StatisticsCondition th
                         .operands = {Applying(Restated::kNot, holds), std::move(otherwise)}}}};
 }
 
+// Requires: it has no test of a column.
+bool MayRaiseError(const StatisticsCondition& condition) {
+  return condition.kind == Restated::kConstant
+             ? (condition.outcomes & outcome::kError) != 0
+             : std::ranges::any_of(condition.operands, MayRaiseError);
+}
+
 }  // namespace
 
 RestatedCondition::RestatedCondition(const JoinPlan* plan, const Row* constants,
@@ -128,7 +135,12 @@ RestatedCondition::RestatedCondition(const JoinPlan* plan, const Row* constants,
     }
   }
   for (const JoinExpression& condition : plan_.conditions) {
-    condition_.operands.push_back(Restate(condition));
+    StatisticsCondition restated = Restate(condition);
+    const bool is_about_column =
+        condition.Has([&](const JoinExpression& part) { return Describes(part.source()); });
+    // Another one could only keep it from being known as true.
+    if (is_about_column || !condition.DependsOnRow() || MayRaiseError(restated))
+      condition_.operands.push_back(std::move(restated));
   }
 }
 

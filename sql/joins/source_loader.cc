@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -9,19 +10,17 @@
 #include "base/strings.h"
 #include "lake/protect/keeper_rows.h"
 #include "relations/relation_directory.h"
-#include "sql/joins/batch_evaluator.h"
-#include "sql/joins/file_pruning.h"
-#include "sql/joins/sorted_search.h"
-#include "sql/limits/cancellation.h"
-#include "sql/tables/scan_conditions.h"
+#include "sql/joins/aggregation.h"
+#include "sql/joins/alternatives.h"
+#include "sql/joins/join_result.h"
 
 namespace varve::sql {
 namespace {
 
-// Larger joins run in the general engine, under its memory limit.
-constexpr size_t kMostLoadedBytes = size_t{64} << 20;
-// Columns that are shared with the pack cache count so many times less.
-constexpr size_t kDiscountOfSharedColumns = 6;
+// A first source with more rows passes no keys on, unless the others need them.
+constexpr size_t kMostRowsReadAhead = 16'384;
+// To list more files by their own columns takes longer than to test all.
+constexpr size_t kMostCandidates = 65'536;
 
 std::vector<int64_t> DistinctKeysOf(std::span<const ColumnVector* const> parts) {
   size_t count = 0;
@@ -51,57 +50,50 @@ ColumnBatch Concatenate(std::span<const PhysicalType> types, std::vector<ColumnB
   return all;
 }
 
+void SortRowsBy(std::span<const JoinOrder> preference, SourceRows* rows) {
+  Selection order = SelectAll(rows->batch.num_rows());
+  for (size_t i = preference.size(); i-- > 0;)
+    SortByKey(preference[i], rows->column(preference[i].expression.column.column), &order);
+  for (size_t i = 0; i < rows->batch.num_columns(); ++i) {
+    auto sorted = std::make_shared<ColumnVector>(rows->batch.column(i).type());
+    sorted->AppendSelected(rows->batch.column(i), order);
+    rows->batch.ShareColumn(i, std::move(sorted));
+  }
+}
+
 class SourceLoader {
  public:
-  SourceLoader(const JoinPlan& plan, const Row& constants, std::vector<std::string>* explanation)
-      : plan_(plan),
-        constants_(constants),
+  SourceLoader(JoinRun* run, std::vector<std::string>* explanation)
+      : run_(*run),
+        plan_(run->plan()),
         explanation_(explanation),
-        scans_(plan.sources.size()),
-        states_(plan.sources.size()),
-        rows_(plan.sources.size()) {}
+        file_id_(FindFileId(plan_)),
+        is_loaded_(plan_.sources.size()),
+        rows_(plan_.sources.size()) {}
 
   absl::StatusOr<LoadedSources> Run(const Row& parameters) && {
-    for (size_t i = 0; i < scans_.size(); ++i) {
-      SourceScan planned = ScanOfSource(plan_, i, parameters, constants_);
-      scans_[i] = std::move(planned.scan);
-      states_[i] = {.filters = std::move(planned.filters), .is_empty = planned.is_empty};
-    }
+    for (size_t i = 0; i < rows_.size(); ++i)
+      planned_.push_back(ScanOfSource(plan_, i, parameters, run_.constants()));
     ChooseColumns();
-    for (size_t i = 0; i < scans_.size(); ++i) {
+    for (size_t i = 0; i < rows_.size(); ++i) {
       if (MayShowKeeperRows(i)) return LeaveToGeneralEngine("it lists paths at all snapshots");
     }
-    if (const std::optional<size_t> files = FindFilteredFiles(plan_)) {
-      VARVE_ASSIGN_OR_RETURN(const bool are_few, Load(*files, {}, kFewestPrunedFiles));
-      if (!are_few) {
-        VARVE_ASSIGN_OR_RETURN(pruning_,
-                               PruneJoinedFiles(plan_, constants_, *files, scans_[*files]));
-      }
-    }
-    if (pruning_.has_value()) Explain(pruning_->explanation);
+    if (file_id_.has_value()) VARVE_RETURN_IF_ERROR(RuleOutFiles());
     for (std::optional<size_t> next = FirstSource(); next.has_value(); next = NextSource()) {
       const std::vector<WantedKeys> wanted = WantedKeysOf(*next);
       VARVE_RETURN_IF_ERROR(Load(*next, wanted).status());
-      if (!wanted.empty() && NeedsAllRows(*next)) VARVE_RETURN_IF_ERROR(Load(*next, {}).status());
+      if (NeedsAllRows(*next, wanted)) VARVE_RETURN_IF_ERROR(Load(*next, {}).status());
     }
-    return LoadedSources{.sources = std::move(rows_), .first_source = std::move(first_source_)};
+    return LoadedSources{std::move(rows_), std::move(first_source_), std::move(rest_of_first_),
+                         std::move(pruning_)};
   }
 
  private:
-  struct State {
-    std::vector<const JoinExpression*> filters;  // that the scan does not apply
-    bool is_empty = false;
-    bool is_loaded = false;
-  };
-
   // --- What to scan ---
 
   void Need(JoinColumn place) {
-    std::vector<size_t>& columns = scans_[place.source].columns;
-    if (std::ranges::count(columns, place.column) > 0) return;
-    rows_[place.source].slot_of.resize(plan_.sources[place.source].table.rows->columns().size());
-    rows_[place.source].slot_of[place.column] = columns.size();
-    columns.push_back(place.column);
+    std::vector<size_t>& columns = planned_[place.source].scan.columns;
+    if (std::ranges::count(columns, place.column) == 0) columns.push_back(place.column);
   }
 
   void Need(const JoinExpression& expression) {
@@ -116,7 +108,7 @@ class SourceLoader {
         Need(JoinColumn{i, key.column});
         Need(key.outer);
       }
-      for (const JoinExpression* filter : states_[i].filters) Need(*filter);
+      for (const JoinExpression* filter : planned_[i].filters) Need(*filter);
     }
   }
 
@@ -135,22 +127,92 @@ class SourceLoader {
              !Predicate::TermMatches(term, Datum::Int64(kKeeperId));
     };
     return table.relation != nullptr && !table.relation->dynamic && !table.Is(kDataFile) &&
-           std::ranges::none_of(scans_[source].terms, is_of_real_table) && !table.at.has_value() &&
-           !scans_[source].visible_at.has_value() &&
-           (std::ranges::any_of(scans_[source].columns, reads_path) ||
+           std::ranges::none_of(planned_[source].scan.terms, is_of_real_table) &&
+           !table.at.has_value() && !planned_[source].scan.visible_at.has_value() &&
+           (std::ranges::any_of(planned_[source].scan.columns, reads_path) ||
             std::ranges::any_of(plan_.sources[source].references, is_path));
+  }
+
+  // --- Which files ---
+
+  absl::Status RuleOutFiles() {
+    const size_t files = file_id_->source;
+    const std::vector<std::vector<Alternative>> choices = FindChoices();
+    const bool has_statistics = FindFilteredFiles(plan_).has_value();
+    if (!has_statistics && choices.empty()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const bool are_few, Load(files, {}, kFewestPrunedFiles));
+    if (are_few) return absl::OkStatus();
+    Need(*file_id_);
+    if (has_statistics) {
+      VARVE_ASSIGN_OR_RETURN(
+          pruning_, PruneJoinedFiles(plan_, run_.constants(), files, planned_[files].scan));
+    }
+    if (pruning_.has_value()) {
+      Explain(pruning_->explanation);
+      if (!pruning_->keeps_all) candidates_ = std::move(pruning_->files);
+    }
+    for (const std::vector<Alternative>& alternatives : choices) {
+      if (candidates_.has_value() && candidates_->size() <= kMostListedKeys) break;
+      VARVE_RETURN_IF_ERROR(KeepFilesOf(alternatives));
+    }
+    return absl::OkStatus();
+  }
+
+  // The alternatives of each condition that has any.
+  std::vector<std::vector<Alternative>> FindChoices() const {
+    std::vector<std::vector<Alternative>> choices;
+    const JoinSource& files = plan_.sources[file_id_->source];
+    if (files.role != JoinSource::Role::kInner || files.FiltersCanFail()) return choices;
+    std::vector<const JoinExpression*> conditions = planned_[file_id_->source].filters;
+    for (const JoinExpression& condition : plan_.conditions) conditions.push_back(&condition);
+    for (const JoinExpression* condition : conditions) {
+      std::vector<Alternative> found = FindAlternatives(run_, *condition, *file_id_);
+      if (!found.empty()) choices.push_back(std::move(found));
+    }
+    return choices;
+  }
+
+  absl::Status KeepFilesOf(std::span<const Alternative> alternatives) {
+    ColumnVector ids(PhysicalType::kInt64);
+    std::vector<const ColumnVector*> parts = {&ids};
+    for (const auto& [terms, member] : alternatives) {
+      if (member.has_value()) {
+        if (!is_loaded_[*member]) VARVE_RETURN_IF_ERROR(Load(*member, {}).status());
+        parts.push_back(&rows_[*member].column(plan_.sources[*member].keys.front().column));
+        continue;
+      }
+      TableScan scan = planned_[file_id_->source].scan;
+      scan.columns = {file_id_->column};
+      scan.terms.insert(scan.terms.end(), terms.begin(), terms.end());
+      VARVE_ASSIGN_OR_RETURN(const auto reader,
+                             plan_.sources[file_id_->source].table.rows->Scan(scan));
+      for (ColumnBatch batch;; ids.AppendRange(batch.column(0), 0, batch.num_rows())) {
+        if (ids.size() > kMostCandidates) return absl::OkStatus();
+        VARVE_ASSIGN_OR_RETURN(const bool has_rows, reader->Next(&batch));
+        if (!has_rows) break;
+      }
+    }
+    if (HasNull(&ids)) return absl::OkStatus();
+    std::vector<int64_t> found = DistinctKeysOf(parts);
+    Explain({{StrCat("Candidates by ", alternatives.size(), " alternatives: ", found.size())}});
+    if (candidates_.has_value())
+      std::ranges::set_intersection(std::exchange(found, {}), *candidates_,
+                                    std::back_inserter(found));
+    candidates_ = std::move(found);
+    return absl::OkStatus();
   }
 
   // --- In which order ---
 
   std::optional<size_t> FirstSource() const {
-    if (std::ranges::any_of(states_, &State::is_loaded)) return NextSource();
-    if (pruning_.has_value()) return pruning_->file_id.source;
-    for (size_t i = 0; i < scans_.size(); ++i) {
+    if (pruning_.has_value() || candidates_.has_value()) return file_id_->source;
+    if (std::ranges::count(is_loaded_, true) > 0) return NextSource();
+    for (size_t i = 0; i < planned_.size(); ++i) {
       const JoinSource& source = plan_.sources[i];
       const bool is_inlined = source.table.relation != nullptr && source.table.relation->dynamic;
       if (source.role == JoinSource::Role::kInner &&
-          (is_inlined || std::ranges::count(scans_[i].terms, Comparison::kEqual, &Term::op) > 0)) {
+          (is_inlined ||
+           std::ranges::count(planned_[i].scan.terms, Comparison::kEqual, &Term::op) > 0)) {
         return i;
       }
     }
@@ -159,8 +221,8 @@ class SourceLoader {
 
   std::optional<size_t> NextSource() const {
     std::optional<size_t> unlinked;
-    for (size_t i = 0; i < states_.size(); ++i) {
-      if (states_[i].is_loaded) continue;
+    for (size_t i = 0; i < planned_.size(); ++i) {
+      if (is_loaded_[i]) continue;
       if (!LinksOf(i).empty()) return i;
       if (!unlinked.has_value()) unlinked = i;
     }
@@ -171,11 +233,11 @@ class SourceLoader {
   std::vector<JoinKey> LinksOf(size_t source) const {
     std::vector<JoinKey> links;
     for (const JoinKey& key : plan_.sources[source].keys) {
-      if (states_[key.outer.source].is_loaded) links.push_back(key);
+      if (is_loaded_[key.outer.source]) links.push_back(key);
     }
     if (plan_.sources[source].role != JoinSource::Role::kInner) return links;
-    for (size_t later = source + 1; later < states_.size(); ++later) {
-      if (!states_[later].is_loaded || plan_.sources[later].role != JoinSource::Role::kInner) {
+    for (size_t later = source + 1; later < planned_.size(); ++later) {
+      if (!is_loaded_[later] || plan_.sources[later].role != JoinSource::Role::kInner) {
         continue;
       }
       for (const JoinKey& key : plan_.sources[later].keys) {
@@ -194,27 +256,59 @@ class SourceLoader {
     return parts;
   }
 
+  // Whether only conditions read the source, and a file without a row in it stays.
+  bool IsOnlyTested(size_t source) const {
+    bool is_read = plan_.sources[source].role == JoinSource::Role::kInner;
+    plan_.ForEachExpressionButConditions(
+        [&](const JoinExpression& value) { is_read |= value.Reads(source); });
+    for (const JoinSource& other : plan_.sources) {
+      for (const JoinKey& key : other.keys) is_read |= key.outer.source == source;
+    }
+    return !is_read;
+  }
+
   std::vector<WantedKeys> WantedKeysOf(size_t source) const {
-    if (pruning_.has_value() && pruning_->file_id.source == source) {
-      return {{.column = pruning_->file_id.column, .values = pruning_->files}};
-    }
+    if (candidates_.has_value() && file_id_->source == source)
+      return {{file_id_->column, *candidates_}};
+    const bool is_judged =
+        pruning_.has_value() && std::ranges::count(pruning_->statistics, source) > 0;
     // A filter fails for a row whether or not that has a partner.
-    if (plan_.sources[source].FiltersCanFail() &&
-        !(pruning_.has_value() && std::ranges::count(pruning_->statistics, source) > 0)) {
-      return {};
-    }
+    if (plan_.sources[source].FiltersCanFail() && !is_judged) return {};
     std::vector<WantedKeys> wanted;
     for (const JoinKey& link : LinksOf(source)) {
       if (!MayPassOn(source, link)) continue;
-      wanted.push_back({link.column, DistinctKeysOf(PartsOf(link.outer))});
+      if (link.outer == file_id_ && is_judged && IsOnlyTested(source)) {
+        wanted.push_back({link.column, pruning_->undecided});
+      } else if (IsWhole(link.outer.source)) {
+        wanted.push_back({link.column, DistinctKeysOf(PartsOf(link.outer))});
+      } else if (link.outer == file_id_ && candidates_.has_value()) {
+        wanted.push_back({link.column, *candidates_});
+      }
     }
     return wanted;
+  }
+
+  bool IsWhole(size_t loaded) const { return loaded != 0 || rest_of_first_ == nullptr; }
+
+  // Whether the others hold little more than the rows of its table's files, also without its keys.
+  bool MayStreamFirstSource() const {
+    for (size_t source = 1; source < planned_.size(); ++source) {
+      const auto names_table = [&](const Term& term) {
+        return term.op == Comparison::kEqual &&
+               plan_.ColumnAt({source, term.column}).name == "table_id";
+      };
+      if (!plan_.sources.front().table.Is(kDataFile) ||
+          std::ranges::none_of(planned_[source].scan.terms, names_table)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   bool MayPassOn(size_t source, const JoinKey& link) const {
     // The ids of all tables would rule out nothing, and each would cost a seek.
     if (plan_.sources[link.outer.source].table.Is(kTableStats) &&
-        scans_[link.outer.source].terms.empty()) {
+        planned_[link.outer.source].scan.terms.empty()) {
       return false;
     }
     // A scan that names a table without SELECT is refused, so it gets only ids that the query
@@ -225,103 +319,85 @@ class SourceLoader {
     };
     return !plan_.sources[source].table.checks_table_ids ||
            plan_.ColumnAt({source, link.column}).name != "table_id" ||
-           std::ranges::any_of(scans_[link.outer.source].terms, names_ids);
+           std::ranges::any_of(planned_[link.outer.source].scan.terms, names_ids);
   }
 
   // For a value that is not among its rows, NOT IN depends on whether any row has NULL.
-  bool NeedsAllRows(size_t source) const {
-    if (!plan_.sources[source].tells_null) return false;
+  bool NeedsAllRows(size_t source, std::span<const WantedKeys> wanted) const {
+    if (!plan_.sources[source].tells_null || wanted.empty()) return false;
     const JoinKey& key = plan_.sources[source].keys.front();
-    const std::vector<const ColumnVector*> probes = PartsOf(key.outer);
-    const auto has_null = [](const ColumnVector* part) {
-      return std::ranges::count(part->nulls(), 1) > 0;
-    };
     return plan_.sources[key.outer.source].role == JoinSource::Role::kLeft ||
-           std::ranges::any_of(probes, has_null) ||
+           std::ranges::any_of(PartsOf(key.outer), HasNull) ||
            !std::ranges::includes(DistinctKeysOf(PartsOf({source, key.column})),
-                                  DistinctKeysOf(probes));
+                                  wanted.front().values);
+  }
+
+  static bool HasNull(const ColumnVector* values) {
+    return std::ranges::count(values->nulls(), 1) > 0;
   }
 
   // --- Reading ---
 
   // false: the scan reaches the limit, and the source is not loaded.
-  absl::StatusOr<bool> Load(size_t source, std::span<const WantedKeys> wanted,
+  absl::StatusOr<bool> Load(size_t number, std::span<const WantedKeys> wanted,
                             std::optional<size_t> limit = std::nullopt) {
-    const Table& table = *plan_.sources[source].table.rows;
-    TableScan scan = scans_[source];
-    std::vector<PhysicalType> types;
-    for (const size_t column : scan.columns) {
-      types.push_back(PhysicalOf(table.columns()[column].type));
-    }
-    std::vector<ColumnBatch> kept;
+    const JoinSource& source = plan_.sources[number];
+    const Table& table = *source.table.rows;
+    SourceScan planned = planned_[number];
+    std::unique_ptr<FilteredScan> scan;
     const auto has_none = [](const WantedKeys& keys) { return keys.values.empty(); };
-    if (states_[source].is_empty || std::ranges::any_of(wanted, has_none)) {
-      scan.limit = 0;
+    if (planned.is_empty || std::ranges::any_of(wanted, has_none)) {
+      planned.scan.limit = 0;
     } else {
-      for (const WantedKeys& keys : wanted) AddTermsOf(keys, &scan.terms);
-      scan.limit = limit;
-      VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<BatchReader> reader, table.Scan(scan));
-      VARVE_ASSIGN_OR_RETURN(const bool is_whole,
-                             ReadMatching(source, wanted, limit, reader.get(), &kept));
-      if (!is_whole) return false;
+      for (const WantedKeys& keys : wanted) AddTermsOf(keys, &planned.scan.terms);
+      planned.scan.limit = limit;
+      VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> reader, table.Scan(planned.scan));
+      scan = std::make_unique<FilteredScan>(run_, number, planned, wanted, std::move(reader));
     }
+    bool has_rest = false;
+    if (source.aggregates.empty()) {
+      VARVE_ASSIGN_OR_RETURN(has_rest, ReadRows(number, scan.get()));
+    } else {
+      VARVE_ASSIGN_OR_RETURN(rows_[number], ReadGroups(source, scan.get(), &run_));
+    }
+    if (scan != nullptr && limit.has_value() && scan->scanned_rows() >= *limit) return false;
+    if (has_rest) rest_of_first_ = std::move(scan);
     if (explanation_ != nullptr) {
-      VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, table.ExplainScan(scan));
+      VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, table.ExplainScan(planned.scan));
       Explain(lines);
     }
-    if (source != 0) {
-      rows_[source].batch = Concatenate(types, std::move(kept));
-      rows_[source].BuildIndex(plan_.sources[source].keys);
-    } else if (IsKeptInBatches(source)) {
-      first_source_ = std::move(kept);
-    } else {
-      first_source_.push_back(Concatenate(types, std::move(kept)));
-    }
-    states_[source].is_loaded = true;
+    if (!source.preference.empty()) SortRowsBy(source.preference, &rows_[number]);
+    rows_[number].BuildIndex(source.keys);
+    is_loaded_[number] = true;
     return true;
   }
 
-  bool IsKeptInBatches(size_t source) const { return source == 0 && plan_.order.empty(); }
-
-  // Applies to the source's batch what its scan has not.
-  void Filter(size_t source, std::span<const WantedKeys> wanted, BatchEvaluator* evaluator) {
-    ColumnBatch& batch = rows_[source].batch;
-    JoinedBatch rows{.size = batch.num_rows(), .rows = std::vector<Selection>(source + 1)};
-    Selection selection = rows.rows[source] = SelectAll(rows.size);
-    for (const WantedKeys& keys : wanted) {
-      if (keys.values.size() <= kMostListedKeys) continue;
-      const std::span<const int64_t> values = rows_[source].column(keys.column).int64s();
-      SortedSearch<int64_t> search(keys.values);
-      std::erase_if(selection, [&](uint32_t row) { return !search.Contains(values[row]); });
+  // Returns whether it has left rows in the scan, which may be null.
+  absl::StatusOr<bool> ReadRows(size_t source, FilteredScan* scan) {
+    const size_t most = source == 0 && MayStreamFirstSource() ? kMostRowsReadAhead : SIZE_MAX;
+    std::vector<ColumnBatch> batches;
+    size_t count = 0;
+    while (scan != nullptr && count < most) {
+      VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next());
+      if (!has_rows) break;
+      // A copy has no spare capacity.
+      const ColumnBatch& batch = batches.emplace_back(scan->current().batch);
+      count += batch.num_rows();
+      const size_t index = source == 0 ? 0 : batch.num_rows() * sizeof(SourceRows::Entry);
+      VARVE_RETURN_IF_ERROR(run_.Hold(BytesOfBatch(batch) + index));
     }
-    for (const JoinExpression* filter : states_[source].filters)
-      evaluator->Filter(*filter, rows, &selection);
-    if (selection.size() < rows.size) batch.Select(selection);
-  }
-
-  absl::StatusOr<bool> ReadMatching(size_t source, std::span<const WantedKeys> wanted,
-                                    std::optional<size_t> limit, BatchReader* reader,
-                                    std::vector<ColumnBatch>* kept) {
-    BatchEvaluator evaluator(plan_, constants_, rows_);
-    ColumnBatch& batch = rows_[source].batch;
-    for (size_t scanned = 0;;) {
-      VARVE_RETURN_IF_ERROR(CheckCancellation());
-      VARVE_ASSIGN_OR_RETURN(const bool has_rows, reader->Next(&batch));
-      if (!has_rows) return true;
-      scanned += batch.num_rows();
-      if (limit.has_value() && scanned >= *limit) return false;
-      Filter(source, wanted, &evaluator);
-      if (evaluator.by_row().has_failed()) return LeaveToGeneralEngine("a cast fails");
-      if (batch.num_rows() == 0) continue;
-      loaded_bytes_ += batch.num_rows() * (source == 0 ? 1 : sizeof(SourceRows::Entry));
-      for (size_t i = 0; i < batch.num_columns(); ++i) {
-        const bool is_shared = IsKeptInBatches(source) && batch.shared_column(i) != nullptr;
-        loaded_bytes_ +=
-            BytesOfColumn(batch.column(i)) / (is_shared ? kDiscountOfSharedColumns : 1);
-      }
-      if (loaded_bytes_ > kMostLoadedBytes) return LeaveToGeneralEngine("it reads too much");
-      kept->push_back(batch);  // a copy has no spare capacity
+    const std::vector<size_t>& columns = planned_[source].scan.columns;
+    rows_[source].SetColumns(columns);
+    if (source == 0) {
+      first_source_ = std::move(batches);
+      return count >= most;
     }
+    std::vector<PhysicalType> types(columns.size());
+    std::ranges::transform(columns, types.begin(), [&](size_t column) {
+      return PhysicalOf(plan_.ColumnAt({source, column}).type);
+    });
+    rows_[source].batch = Concatenate(types, std::move(batches));
+    return false;
   }
 
   void Explain(std::span<const std::string> lines) {
@@ -329,82 +405,25 @@ class SourceLoader {
     for (const std::string& line : lines) explanation_->push_back(StrCat("  ", line));
   }
 
+  JoinRun& run_;
   const JoinPlan& plan_;
-  const Row& constants_;
   std::vector<std::string>* explanation_;
-  std::vector<TableScan> scans_;  // these three by source
-  std::vector<State> states_;
+  const std::optional<JoinColumn> file_id_;
+  std::vector<SourceScan> planned_;  // these three by source
+  std::vector<bool> is_loaded_;
   std::vector<SourceRows> rows_;
   std::vector<ColumnBatch> first_source_;
+  std::unique_ptr<FilteredScan> rest_of_first_;
   std::optional<FilePruning> pruning_;
-  size_t loaded_bytes_ = 0;
+  std::optional<std::vector<int64_t>> candidates_;  // the only files that can be in the result
 };
 
 }  // namespace
 
-void AddTermsOf(const WantedKeys& keys, std::vector<Term>* terms) {
-  assert(!keys.values.empty());
-  const auto add = [&](Comparison op, std::span<const int64_t> values) {
-    Row constants(values.size());
-    for (size_t i = 0; i < values.size(); ++i) constants.Set(i, Datum::Int64(values[i]));
-    terms->push_back({.column = keys.column, .op = op, .constants = std::move(constants)});
-  };
-  if (keys.values.size() <= kMostListedKeys) {
-    add(keys.values.size() == 1 ? Comparison::kEqual : Comparison::kIn, keys.values);
-  } else {
-    add(Comparison::kGreaterOrEqual, {&keys.values.front(), 1});
-    add(Comparison::kLessOrEqual, {&keys.values.back(), 1});
-  }
-}
-
-SourceScan ScanOfSource(const JoinPlan& plan, size_t source, const Row& parameters,
-                        const Row& constants) {
-  const JoinSource& scanned = plan.sources[source];
-  const auto is_offered = [](const JoinSource::Filter& filter) {
-    return filter.node != nullptr && !filter.expression.CanFail();
-  };
-  std::vector<PgQuery__Node*> nodes;
-  for (const JoinSource::Filter& filter : scanned.filters) {
-    if (is_offered(filter)) nodes.push_back(const_cast<PgQuery__Node*>(filter.node));
-  }
-  PgQuery__BoolExpr all = PG_QUERY__BOOL_EXPR__INIT;
-  all.boolop = PG_QUERY__BOOL_EXPR_TYPE__AND_EXPR;
-  all.n_args = nodes.size();
-  all.args = nodes.data();
-  PgQuery__Node where = PG_QUERY__NODE__INIT;
-  where.node_case = PG_QUERY__NODE__NODE_BOOL_EXPR;
-  where.bool_expr = &all;
-  const auto column_of = [&](const PgQuery__ColumnRef& reference) {
-    const auto found = scanned.references.find(&reference);
-    return found == scanned.references.end() ? std::nullopt : std::optional(found->second);
-  };
-  ScanConditions taken =
-      TakeScanConditions(&where, *scanned.table.rows, column_of, {plan.parameters, &parameters});
-  SourceScan result{.scan = {.terms = std::move(taken.terms), .visible_at = taken.visible_at},
-                    .is_empty = taken.never};
-  JoinEvaluator evaluator(plan, constants, {});
-  for (const JoinSource::Filter& filter : scanned.filters) {
-    if (taken.exact && is_offered(filter)) continue;
-    result.filters.push_back(&filter.expression);
-    // An id may be computed, as by a subquery.
-    for (const JoinExpression& operand : filter.expression.operands) {
-      if (operand.kind != JoinExpression::Kind::kColumn ||
-          std::ranges::count(result.scan.terms, operand.column.column, &Term::column) > 0) {
-        continue;
-      }
-      if (const auto id =
-              evaluator.EquatedBy(filter.expression, plan.ColumnAt(operand.column).name)) {
-        AddTermsOf({.column = operand.column.column, .values = {*id}}, &result.scan.terms);
-      }
-    }
-  }
-  return result;
-}
-
-absl::StatusOr<LoadedSources> LoadSources(const JoinPlan& plan, const Row& parameters,
-                                          const Row& constants,
+absl::StatusOr<LoadedSources> LoadSources(JoinRun* run, const Row& parameters,
                                           std::vector<std::string>* explanation) {
-  return SourceLoader(plan, constants, explanation).Run(parameters);
+  assert(run->plan().is_complete);
+  return SourceLoader(run, explanation).Run(parameters);
 }
 
 }  // namespace varve::sql

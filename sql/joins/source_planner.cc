@@ -23,7 +23,7 @@ constexpr size_t kMostFromItems = 128;
 const PgQuery__SelectStmt* SelectionOf(const PgQuery__Node& node) {
   if (node.node_case != PG_QUERY__NODE__NODE_SELECT_STMT) return nullptr;
   const PgQuery__SelectStmt& select = *node.select_stmt;
-  if (select.op != PG_QUERY__SET_OPERATION__SETOP_NONE || select.n_from_clause == 0 ||
+  if (select.op != PG_QUERY__SET_OPERATION__SETOP_NONE || select.n_values_lists > 0 ||
       select.n_distinct_clause > 0 || select.n_group_clause > 0 || select.n_sort_clause > 0 ||
       select.having_clause != nullptr || select.limit_count != nullptr ||
       select.limit_offset != nullptr || select.n_locking_clause > 0 || select.n_window_clause > 0 ||
@@ -49,10 +49,6 @@ const PgQuery__SelectStmt* SelectionOf(const PgQuery__Node& node) {
   return has_window || (has_call && !has_column) ? nullptr : &select;
 }
 
-bool IsKeyColumn(const JoinExpression& value) {
-  return value.kind == PartKind::kColumn && IsKeyType(value.type.oid);
-}
-
 // The key that a condition is between the source and an earlier one, if it is one.
 std::optional<JoinKey> KeyOfSource(const JoinExpression& condition, size_t source) {
   if (condition.kind != PartKind::kCompare || condition.op != Comparison::kEqual ||
@@ -64,12 +60,6 @@ std::optional<JoinKey> KeyOfSource(const JoinExpression& condition, size_t sourc
   if (own.source < outer.source) std::swap(own, outer);
   if (own.source != source || outer.source == source) return std::nullopt;
   return JoinKey{.column = own.column, .outer = outer};
-}
-
-// Makes its columns those of one item of FROM.
-JoinScope Aliased(JoinScope scope, std::string_view alias) {
-  scope.items = {{.alias = alias, .columns = scope.columns}};
-  return scope;
 }
 
 }  // namespace
@@ -124,7 +114,8 @@ JoinScope SourcePlanner::AddQuery(const PgQuery__SelectStmt& select) {
   const size_t first = plan_.sources.size();
   JoinScope scope;
   for (const PgQuery__Node* item : ListOf(select.n_from_clause, select.from_clause)) {
-    scope = Joined(std::move(scope), AddItem(*item, Role::kInner));
+    JoinScope next = AddBeside(*item, scope);
+    scope = Joined(std::move(scope), std::move(next));
   }
   for (const PgQuery__Node* node : ConjunctsOf(select.where_clause)) {
     Place(binder_.Condition(*node, scope), node, first);
@@ -171,9 +162,33 @@ JoinScope SourcePlanner::AddItem(const PgQuery__Node& node, Role role) {
   } else {
     return Unknown();
   }
-  if (alias == nullptr) return Aliased(std::move(scope), name);
-  return Aliased(Renamed(std::move(scope), ListOf(alias->n_colnames, alias->colnames)),
-                 TextOf(alias->aliasname));
+  return WithAlias(std::move(scope), alias, name);
+}
+
+JoinScope SourcePlanner::AddBeside(const PgQuery__Node& item, const JoinScope& left) {
+  std::optional<JoinScope> groups = TryAddGroups(item, left);
+  return groups.has_value() ? *std::move(groups) : AddItem(item, Role::kInner);
+}
+
+JoinScope SourcePlanner::WithAlias(JoinScope scope, const PgQuery__Alias* alias,
+                                   std::string_view name) {
+  if (alias != nullptr)
+    scope = Renamed(std::move(scope), ListOf(alias->n_colnames, alias->colnames));
+  scope.items = {
+      {.alias = alias != nullptr ? TextOf(alias->aliasname) : name, .columns = scope.columns}};
+  return scope;
+}
+
+JoinExpression SourcePlanner::AsComputed(const JoinExpression& value, size_t source) {
+  return {.kind = PartKind::kComputed,
+          .type = value.type,
+          .operands = {value},
+          .column = {.source = source}};
+}
+
+bool SourcePlanner::IsStarTarget(const PgQuery__Node& value) {
+  return value.node_case == PG_QUERY__NODE__NODE_COLUMN_REF &&
+         IsStar(*value.column_ref->fields[value.column_ref->n_fields - 1]);
 }
 
 JoinScope SourcePlanner::AddNamed(const PgQuery__RangeVar& name, Role role) {
@@ -197,18 +212,23 @@ JoinScope SourcePlanner::AddNamed(const PgQuery__RangeVar& name, Role role) {
   absl::StatusOr<std::optional<JoinTable>> table = plan_.context.find_table(name);
   status_.Update(table.status());
   if (!table.ok() || !table->has_value()) return Unknown();
-  const size_t source = plan_.sources.size();
-  plan_.sources.push_back({.name = &name, .table = **std::move(table), .role = role});
+  return AddSource({.name = &name, .table = **std::move(table), .role = role});
+}
+
+JoinScope SourcePlanner::AddSource(JoinSource source) {
+  const size_t number = plan_.sources.size();
+  plan_.sources.push_back(std::move(source));
   const std::vector<ResultColumn>& columns = plan_.sources.back().table.rows->columns();
   JoinScope scope;
   scope.columns.reserve(columns.size());
   for (size_t i = 0; i < columns.size(); ++i) {
-    scope.columns.push_back({columns[i].name, {.type = columns[i].type, .column = {source, i}}});
+    scope.columns.push_back({columns[i].name, {.type = columns[i].type, .column = {number, i}}});
   }
   return scope;
 }
 
 JoinScope SourcePlanner::AddSelection(const PgQuery__Node& query, Role role) {
+  if (std::optional<JoinScope> all = TryAddUnion(query)) return *std::move(all);
   const PgQuery__SelectStmt* const select = SelectionOf(query);
   if (select == nullptr || (role != Role::kInner && select->n_from_clause != 1)) return Unknown();
   const size_t outer_ctes = ctes_.size();
@@ -229,10 +249,7 @@ JoinScope SourcePlanner::AddSelection(const PgQuery__Node& query, Role role) {
         (value.kind == PartKind::kColumn && value.type == plan_.ColumnAt(value.column).type)) {
       continue;
     }
-    column.value = {.kind = PartKind::kComputed,
-                    .type = value.type,
-                    .operands = {value},
-                    .column = {.source = role == Role::kInner ? kNoSource : source}};
+    column.value = AsComputed(value, role == Role::kInner ? kNoSource : source);
   }
   for (Cte& cte : std::span(ctes_).subspan(outer_ctes)) cte.is_visible = false;
   return result;
@@ -248,8 +265,12 @@ JoinScope SourcePlanner::AddJoin(const PgQuery__JoinExpr& join) {
   const size_t first = plan_.sources.size();
   JoinScope left = AddItem(is_right ? *join.rarg : *join.larg, Role::kInner);
   const size_t source = plan_.sources.size();
-  JoinScope right =
-      AddItem(is_right ? *join.larg : *join.rarg, is_outer ? Role::kLeft : Role::kInner);
+  JoinScope right = [&] {
+    if (!is_outer) return AddBeside(*join.rarg, left);
+    if (is_right) return AddItem(*join.larg, Role::kLeft);
+    std::optional<JoinScope> firsts = TryAddFirstPartners(join, left);
+    return firsts.has_value() ? *std::move(firsts) : AddItem(*join.rarg, Role::kLeft);
+  }();
   const bool has_source = !right.has_unknown_columns;
   const auto place = [&](JoinExpression condition, const PgQuery__Node* node) {
     if (!is_outer) {
@@ -343,8 +364,7 @@ JoinScope SourcePlanner::TargetsOf(const PgQuery__SelectStmt& select, const Join
   JoinScope targets;
   for (const PgQuery__Node* node : ListOf(select.n_target_list, select.target_list)) {
     const PgQuery__Node& value = *node->res_target->val;
-    if (value.node_case == PG_QUERY__NODE__NODE_COLUMN_REF &&
-        IsStar(*value.column_ref->fields[value.column_ref->n_fields - 1])) {
+    if (IsStarTarget(value)) {
       const PgQuery__ColumnRef& star = *value.column_ref;
       const std::vector<NamedValue>* const columns =
           scope.ColumnsOf(star.n_fields > 1 ? StringOf(star.fields[0]) : "");

@@ -53,13 +53,31 @@ class SourcePlanner {
   JoinScope AddUnknownJoin(const PgQuery__JoinExpr& join);
   std::optional<size_t> AddMember(const PgQuery__SubLink& link, const JoinScope& outer,
                                   bool tells_null);
+  JoinScope AddSource(JoinSource source);
+  // An item that is joined with `left` by an inner join.
+  JoinScope AddBeside(const PgQuery__Node& item, const JoinScope& left);
   JoinScope Unknown();
+  // `alias` may be null.
+  JoinScope WithAlias(JoinScope scope, const PgQuery__Alias* alias, std::string_view name = "");
+  static JoinExpression AsComputed(const JoinExpression& value, size_t source);
+  static bool IsStarTarget(const PgQuery__Node& value);
   JoinScope Renamed(JoinScope scope, std::span<PgQuery__Node* const> names);
   JoinScope Joined(JoinScope left, JoinScope right);
   // Merges the columns of USING, and returns the conditions that they stand for.
   std::vector<JoinExpression> MergeColumns(const PgQuery__JoinExpr& join, JoinScope* left,
                                            JoinScope* right);
   std::optional<size_t> FindCte(const PgQuery__RangeVar& name) const;
+
+  // In subquery_planner.cc. nullopt: it has another form, and nothing was added.
+  // LATERAL (SELECT aggregates FROM table WHERE key = outer key)
+  std::optional<JoinScope> TryAddGroups(const PgQuery__Node& item, const JoinScope& left);
+  // LEFT JOIN [LATERAL] (SELECT DISTINCT ON (key) columns FROM table ORDER BY key, …) USING (key)
+  std::optional<JoinScope> TryAddFirstPartners(const PgQuery__JoinExpr& join,
+                                               const JoinScope& left);
+  // SELECT *, … FROM (a union)
+  std::optional<JoinScope> TryAddUnion(const PgQuery__Node& query);
+  // The table and the WHERE clause of the first two.
+  JoinScope AddPartners(const PgQuery__RangeSubselect& item, const JoinScope& left);
 
   // A condition on the joined rows of the sources from `first` on.
   void Place(JoinExpression condition, const PgQuery__Node* node, size_t first);

@@ -146,7 +146,7 @@ BoundValue ExpressionBinder::Constant(const PgQuery__Node& node) {
       .kind = ValueKind::kConstant, .type = type, .index = plan_.constants.size() - 1};
 }
 
-BoundValue ExpressionBinder::ScalarSubquery(const PgQuery__Node& query) {
+std::unique_ptr<GeneralQuery> ExpressionBinder::PlanIndependent(const PgQuery__Node& query) const {
   // It is evaluated once more if the general engine takes over, so it must have no effect.
   const auto is_function = [](const PgQuery__FuncCall& call) {
     const std::string_view name = FunctionOf(call);
@@ -156,10 +156,13 @@ BoundValue ExpressionBinder::ScalarSubquery(const PgQuery__Node& query) {
   if (query.node_case != PG_QUERY__NODE__NODE_SELECT_STMT || subqueries_.may_read_with(query) ||
       std::ranges::count(plan_.parameters, kNoType) > 0 ||
       AnyMessage<PgQuery__FuncCall>(query.base, pg_query__func_call__descriptor, is_function)) {
-    return std::nullopt;
+    return nullptr;
   }
-  std::shared_ptr<const GeneralQuery> planned =
-      plan_.context.plan_subquery(*query.select_stmt, plan_.parameters);
+  return plan_.context.plan_subquery(*query.select_stmt, plan_.parameters);
+}
+
+BoundValue ExpressionBinder::ScalarSubquery(const PgQuery__Node& query) {
+  std::shared_ptr<const GeneralQuery> planned = PlanIndependent(query);
   if (planned == nullptr || planned->columns().size() != 1) return std::nullopt;
   const PgType type = planned->columns().front().type;
   plan_.constants.push_back({.type = type, .subquery = std::move(planned)});

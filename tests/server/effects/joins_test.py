@@ -261,6 +261,79 @@ class JoinsTest(LargeTableTest):
         self.assertEqual(self.ours(f"SELECT path {files} LIMIT 9000 OFFSET 8000"),
                          self.ours(f"SELECT path {files}")[8000:17000])
 
+    def assert_native(self, query):
+        self.assertIsInstance(self.same(query), list, query)
+        plan = self.plan(query)
+        self.assertNotIn("DuckDB", plan, query)
+        return plan
+
+    def test_files_that_pruning_has_decided_are_not_tested_again(self):
+        for query in file_lists.by_integer(TABLE, 100_000), file_lists.by_membership(TABLE, 10**9):
+            self.assertIn(int(re.search(r"undecided: (\d+)", self.assert_native(query))[1]), range(1, 400))
+
+    def test_random_alternatives(self):
+        rng, split = random.Random(4), 0
+
+        def condition(depth):
+            if depth > 0:
+                form = rng.choice(["{} OR {}", "{} OR {}", "{} AND {}", "NOT ({} AND {})", "({}) IS NOT TRUE OR {}"])
+                return "(" + form.format(condition(rng.randrange(depth)), condition(depth - 1)) + ")"
+            column = rng.choice(["begin_snapshot", "end_snapshot", "partial_max", "record_count"])
+            value = rng.choice([10, "NULL", rng.randrange(90), rng.randrange(90)])
+            test = rng.choice(["=", "<>", "<", "<=", ">", ">=", "IS DISTINCT FROM", "IS NOT DISTINCT FROM"])
+            return rng.choice([f"({column} {test} {value})", f"({value} {test} {column})", f"({column} IS NULL)",
+                               "data_file_id IN (SELECT data_file_id FROM ducklake_file_partition_value "
+                               f"WHERE table_id = {TABLE} AND partition_value = '{rng.randrange(5)}')"])
+
+        for _ in range(80):
+            split += "alternatives" in self.assert_native(
+                f"SELECT count(*), sum(data_file_id) FROM ducklake_data_file WHERE table_id = {TABLE} "
+                f"AND {condition(rng.choice([1, 2]))}")
+        self.assertGreater(split, 15)
+
+    def test_lateral_aggregates(self):
+        query = "SELECT t.table_id, g.* FROM ducklake_table t {} LATERAL (SELECT {} FROM ducklake_data_file f {}".format
+        totals = "count(*) AS n, sum(row_id_start) + 1 AS s, max(f.path), count(end_snapshot), 7 AS seven"
+        for join, rest in (("CROSS JOIN", f"WHERE f.table_id = t.table_id AND {visible('', 50)}) g"),
+                           (",", "WHERE t.begin_snapshot = end_snapshot) g WHERE n > 0"),
+                           ("JOIN", "WHERE f.table_id = t.table_id AND 1 = 0) g ON s IS NULL")):
+            self.assert_native(query(join, totals, rest))
+        for targets, more in ((totals, "AND f.begin_snapshot > t.begin_snapshot"), ("count(*) + t.table_id AS n", ""),
+                              (totals, "HAVING count(*) > 1"), ("f.path", "AND data_file_id < 1010")):
+            self.same(query("CROSS JOIN", targets, f"WHERE f.table_id = t.table_id {more}) g"))
+
+    def test_the_first_partner_in_an_order(self):
+        query = ("SELECT data_file_id, column_id FROM ducklake_data_file f LEFT JOIN {} (SELECT DISTINCT ON ({}) "
+                 "data_file_id, column_id FROM ducklake_file_column_stats WHERE data_file_id < 1100 {} ORDER BY {}) s "
+                 "{} WHERE f.data_file_id < 1120 ORDER BY 1, 2").format
+        key, using = "data_file_id", "USING (data_file_id)"
+        for (lateral, where), order in itertools.product(
+                (("", ""), ("LATERAL", "AND column_id < f.end_snapshot - 9"), ("LATERAL", "AND table_id = f.table_id")),
+                ("column_id DESC", "value_count, column_id", "value_count DESC, column_id DESC")):
+            self.assert_native(query(lateral, key, where, f"{key}, {order}", using))
+        self.same(query("", "column_id", "", f"column_id, {key}", using))
+        self.same(query("", key, "", f"{key}, 2 DESC", using))
+
+    def test_a_union_with_more_columns(self):
+        arm = f"SELECT data_file_id, {{}} FROM ducklake_data_file {{}} WHERE table_id = {TABLE}".format
+        both = f"{arm('path', '')} UNION ALL {arm('c.n', 'CROSS JOIN (SELECT NULL::text AS n) c')}"
+        self.assert_native(f"WITH u AS ({both}) SELECT u.*, NULL AS more FROM u")
+        self.same(f"WITH u AS ({both}) SELECT u.*, NULL AS more FROM u WHERE data_file_id = 1001")
+
+    def test_a_streamed_result(self):
+        table = TABLE + 4
+        self.add_files(table, 4_000_000, 30_000)
+        self.both(f"DELETE FROM ducklake_file_column_stats WHERE table_id = {table} AND data_file_id % 1000 = 7")
+        files = (f"FROM ducklake_data_file f LEFT JOIN ({file_lists.statistics_of(table, 1)}) s USING (data_file_id) "
+                 f"WHERE table_id = {table}")
+        for query in (f"SELECT path, min_value {files}", file_lists.by_membership(table, 4_029_000),
+                      f"SELECT path {files} AND min_value > '4000100'",
+                      f"SELECT path, min_value {files} ORDER BY 4015000 - max_value::int NULLS FIRST, data_file_id"):
+            self.assert_native(query)
+        self.assertEqual(self.ours(f"SELECT path {files} LIMIT 5000 OFFSET 24000"),
+                         self.ours(f"SELECT path {files}")[24_000:29_000])
+        self.assertEqual(self.same(f"SELECT max_value::int * 533 {files}"), "22003")  # only for the last files
+
     def test_the_rows_next_to_a_time(self):
         self.both("CREATE TABLE times (id int, at timestamptz); INSERT INTO times SELECT i, '2020-01-01 00:00+00'"
                   "::timestamptz + (i * 37 % 41) * (i * 37 % 41) * (i % 5) * interval '50 minutes' FROM "

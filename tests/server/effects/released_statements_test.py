@@ -19,6 +19,11 @@ NEWEST = "FROM ducklake_snapshot WHERE snapshot_id = (SELECT max(snapshot_id) FR
 STATISTICS = ("table_id, column_id, record_count, next_row_id, contains_null, min_value, max_value, extra_stats "
               "FROM ducklake_table_stats LEFT JOIN ducklake_table_column_stats USING (table_id)")
 INLINED = "FROM ducklake_inlined_data_tables WHERE table_id = 6"
+SIZES = ("SELECT count(*) AS files, sum(file_size_bytes) AS bytes FROM ducklake_{}_file AS f "
+         f"WHERE f.table_id = tbl.table_id AND {LIVE}")
+PREVIOUS = """LEFT JOIN LATERAL (SELECT DISTINCT ON (data_file_id) data_file_id, path FROM ducklake_delete_file
+    WHERE table_id = {} AND begin_snapshot {} ORDER BY data_file_id ASC NULLS LAST, begin_snapshot DESC NULLS LAST)
+    AS prev USING (data_file_id)"""
 STATEMENTS = {
     "lake exists": 'SELECT NULL AS "NULL" FROM ducklake_metadata LIMIT 1',
     "newest snapshot": "SELECT snapshot_id, schema_version, next_catalog_id, next_file_id, "
@@ -63,6 +68,18 @@ STATEMENTS = {
                     "(SELECT data_file_id FROM ducklake_data_file "
                     "WHERE end_snapshot IS NOT NULL AND end_snapshot > 60)",
     "retry: inlined deletes": "SELECT DISTINCT file_id FROM ducklake_inlined_delete_4 WHERE begin_snapshot > 5",
+    "table sizes": f"""SELECT table_id, d.files, CAST(d.bytes AS NUMERIC(38,0)), x.files FROM ducklake_table AS tbl
+        CROSS JOIN LATERAL ({SIZES.format("data")}) AS d CROSS JOIN LATERAL ({SIZES.format("delete")}) AS x
+        WHERE {LIVE}""",
+    "deletions": f"""WITH main_results AS (
+        (SELECT data.data_file_id, cur.path AS cur_path, prev.path AS prev_path, cur.begin_snapshot, FALSE AS is_whole
+         FROM (SELECT data_file_id, begin_snapshot, path FROM ducklake_delete_file WHERE table_id = 25) AS cur
+         {PREVIOUS.format(25, "< 72")}
+         INNER JOIN (SELECT * FROM ducklake_data_file AS data WHERE table_id = 25) AS data USING (data_file_id))
+        UNION ALL (SELECT data.data_file_id, cur.path, prev.path, data.end_snapshot, TRUE
+         FROM (SELECT * FROM ducklake_data_file WHERE table_id = 5 AND end_snapshot >= 72) AS data
+         {PREVIOUS.format(5, "<= data.end_snapshot")} CROSS JOIN (SELECT CAST(NULL AS TEXT) AS path) AS cur))
+        SELECT main_results.*, NULL AS deletions FROM main_results""",
 }
 
 

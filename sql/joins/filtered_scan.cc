@@ -1,0 +1,109 @@
+#include "sql/joins/filtered_scan.h"
+
+#include <algorithm>
+#include <cassert>
+#include <optional>
+
+#include "base/status.h"
+#include "sql/limits/cancellation.h"
+#include "sql/tables/scan_conditions.h"
+
+namespace varve::sql {
+
+void AddTermsOf(const WantedKeys& keys, std::vector<Term>* terms) {
+  assert(!keys.values.empty());
+  const auto add = [&](Comparison op, std::span<const int64_t> values) {
+    Row constants(values.size());
+    for (size_t i = 0; i < values.size(); ++i) constants.Set(i, Datum::Int64(values[i]));
+    terms->push_back({.column = keys.column, .op = op, .constants = std::move(constants)});
+  };
+  if (keys.values.size() <= kMostListedKeys) {
+    add(keys.values.size() == 1 ? Comparison::kEqual : Comparison::kIn, keys.values);
+  } else {
+    add(Comparison::kGreaterOrEqual, {&keys.values.front(), 1});
+    add(Comparison::kLessOrEqual, {&keys.values.back(), 1});
+  }
+}
+
+SourceScan ScanOfSource(const JoinPlan& plan, size_t source, const Row& parameters,
+                        const Row& constants) {
+  const JoinSource& scanned = plan.sources[source];
+  const auto is_offered = [](const JoinSource::Filter& filter) {
+    return filter.node != nullptr && !filter.expression.CanFail();
+  };
+  std::vector<PgQuery__Node*> nodes;
+  for (const JoinSource::Filter& filter : scanned.filters) {
+    if (is_offered(filter)) nodes.push_back(const_cast<PgQuery__Node*>(filter.node));
+  }
+  PgQuery__BoolExpr all = PG_QUERY__BOOL_EXPR__INIT;
+  all.boolop = PG_QUERY__BOOL_EXPR_TYPE__AND_EXPR;
+  all.n_args = nodes.size();
+  all.args = nodes.data();
+  PgQuery__Node where = PG_QUERY__NODE__INIT;
+  where.node_case = PG_QUERY__NODE__NODE_BOOL_EXPR;
+  where.bool_expr = &all;
+  const auto column_of = [&](const PgQuery__ColumnRef& reference) {
+    const auto found = scanned.references.find(&reference);
+    return found == scanned.references.end() ? std::nullopt : std::optional(found->second);
+  };
+  ScanConditions taken =
+      TakeScanConditions(&where, *scanned.table.rows, column_of, {plan.parameters, &parameters});
+  SourceScan result{.scan = {.terms = std::move(taken.terms), .visible_at = taken.visible_at},
+                    .is_empty = taken.never};
+  JoinEvaluator evaluator(plan, constants, {});
+  for (const JoinSource::Filter& filter : scanned.filters) {
+    if (taken.exact && is_offered(filter)) continue;
+    result.filters.push_back(&filter.expression);
+    // An id may be computed, as by a subquery.
+    for (const JoinExpression& operand : filter.expression.operands) {
+      if (operand.kind != JoinExpression::Kind::kColumn ||
+          std::ranges::count(result.scan.terms, operand.column.column, &Term::column) > 0) {
+        continue;
+      }
+      if (const auto id =
+              evaluator.EquatedBy(filter.expression, plan.ColumnAt(operand.column).name)) {
+        AddTermsOf({.column = operand.column.column, .values = {*id}}, &result.scan.terms);
+      }
+    }
+  }
+  return result;
+}
+
+FilteredScan::FilteredScan(const JoinRun& run, size_t source, const SourceScan& planned,
+                           std::span<const WantedKeys> wanted, std::unique_ptr<BatchReader> rows)
+    : rows_(std::move(rows)),
+      filters_(planned.filters),
+      sources_(source + 1),
+      evaluator_(run.plan(), run.constants(), sources_) {
+  sources_.back().SetColumns(planned.scan.columns);
+  for (const WantedKeys& keys : wanted) {
+    if (keys.values.size() > kMostListedKeys) unlisted_keys_.emplace_back(keys.column, keys.values);
+  }
+}
+
+JoinedBatch FilteredScan::AsJoined(Selection rows) const {
+  JoinedBatch joined{.size = rows.size(), .rows = std::vector<Selection>(sources_.size())};
+  joined.rows.back() = std::move(rows);
+  return joined;
+}
+
+absl::StatusOr<bool> FilteredScan::Next() {
+  ColumnBatch& batch = sources_.back().batch;
+  while (!evaluator_.by_row().has_failed()) {
+    VARVE_RETURN_IF_ERROR(CheckCancellation());
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, rows_->Next(&batch));
+    scanned_rows_ += batch.num_rows();
+    if (!has_rows || (unlisted_keys_.empty() && filters_.empty())) return has_rows;
+    Selection selection = SelectAll(batch.num_rows());
+    const JoinedBatch all = AsJoined(selection);
+    for (const auto& [column, keys] : unlisted_keys_)
+      selection.resize(keys.Filter(current().column(column).int64s(), selection));
+    for (const JoinExpression* filter : filters_) evaluator_.Filter(*filter, all, &selection);
+    if (selection.empty() || evaluator_.by_row().has_failed()) continue;
+    if (selection.size() < all.size) batch.Select(selection);
+    return true;
+  }
+  return LeaveToGeneralEngine("an expression fails");
+}
+
+}  // namespace varve::sql

@@ -1,0 +1,155 @@
+#include "sql/joins/join_result.h"
+
+#include <algorithm>
+#include <array>
+#include <cassert>
+#include <utility>
+
+namespace varve::sql {
+namespace {
+
+constexpr size_t kMostResultRows = 8192;
+constexpr size_t kSortedBatchRows = 16'384;
+
+bool SelectsAll(std::span<const uint32_t> rows, size_t count) {
+  uint32_t differences = 0;
+  for (uint32_t i = 0; i < rows.size(); ++i) differences |= rows[i] ^ i;
+  return rows.size() == count && differences == 0;
+}
+
+// A radix sort, which leaves out the digits in which all keys agree.
+void SortByIntegers(std::span<const int64_t> keys, bool descending, std::span<uint32_t> rows) {
+  constexpr int kDigitBits = 11;
+  constexpr uint64_t kDigitMask = (1 << kDigitBits) - 1;
+  const uint64_t flipped = descending ? INT64_MAX : uint64_t{1} << 63;
+  const auto key_of = [=](uint32_t row) { return static_cast<uint64_t>(keys[row]) ^ flipped; };
+  if (std::ranges::is_sorted(rows, {}, key_of)) return;
+  uint64_t varying = 0;
+  for (const uint32_t row : rows) varying |= key_of(row) ^ key_of(rows.front());
+  Selection sorted(rows.size());
+  for (int shift = 0; shift < 64; shift += kDigitBits) {
+    if ((varying >> shift & kDigitMask) == 0) continue;
+    std::array<uint32_t, kDigitMask + 1> places{};
+    for (const uint32_t row : rows) ++places[key_of(row) >> shift & kDigitMask];
+    uint32_t next = 0;
+    for (uint32_t& place : places) next += std::exchange(place, next);
+    for (const uint32_t row : rows) sorted[places[key_of(row) >> shift & kDigitMask]++] = row;
+    std::ranges::copy(sorted, rows.begin());
+  }
+}
+
+}  // namespace
+
+void SortByKey(const JoinOrder& by, const ColumnVector& keys, Selection* order) {
+  const auto middle = std::stable_partition(
+      order->begin(), order->end(), [&](uint32_t i) { return keys.is_null(i) == by.nulls_first; });
+  const std::span<uint32_t> rows =
+      by.nulls_first ? std::span(middle, order->end()) : std::span(order->begin(), middle);
+  if (keys.type() == PhysicalType::kInt64)
+    return SortByIntegers(keys.int64s(), by.descending, rows);
+  const ValueOrder precedes = by.descending ? ValueOrder::kGreater : ValueOrder::kLess;
+  std::ranges::stable_sort(rows, [&](uint32_t a, uint32_t b) {
+    return OrderOfValues(by.expression.type.oid, keys.at(a), keys.at(b)) == precedes;
+  });
+}
+
+JoinResult::JoinResult(const JoinPlan& plan, std::span<const SourceRows> sources)
+    : plan_(plan), sources_(sources) {
+  for (const JoinExpression& output : plan.outputs) types_.push_back(PhysicalOf(output.type));
+}
+
+void JoinResult::Add(ResultPart part) {
+  assert(part.joined.size > 0 && order_.empty());
+  parts_.push_back(std::move(part));
+}
+
+void JoinResult::Sort(std::span<const ColumnVector> keys, size_t offset, size_t limit) {
+  assert(!keys.empty() && keys.size() == plan_.order.size());
+  order_ = SelectAll(keys.front().size());
+  for (size_t i = keys.size(); i-- > 0;) SortByKey(plan_.order[i], keys[i], &order_);
+  next_ = std::min(offset, order_.size());
+  order_.resize(next_ + std::min(limit, order_.size() - next_));
+  if (next_ == order_.size()) parts_.clear();
+}
+
+bool JoinResult::Next(ColumnBatch* batch) {
+  batch->Reset(types_);
+  if (empty()) return false;
+  order_.empty() ? TakeFirstPart(batch) : TakeSortedRows(batch);
+  return true;
+}
+
+void JoinResult::TakeFirstPart(ColumnBatch* batch) {
+  const ResultPart& part = parts_.front();
+  const size_t count = std::min(kMostResultRows, part.joined.size - next_);
+  const bool is_whole = count == part.joined.size;
+  const bool has_whole_batch = is_whole && !part.joined.rows.empty() &&
+                               SelectsAll(part.joined.rows.front(), part.first_source.num_rows());
+  for (size_t i = 0; i < types_.size(); ++i) {
+    if (part.computed[i] != nullptr) {
+      is_whole ? batch->ShareColumn(i, part.computed[i])
+               : batch->mutable_column(i).AppendRange(*part.computed[i], next_, count);
+      continue;
+    }
+    const auto [source, column] = plan_.outputs[i].column;
+    const size_t slot = sources_[source].slot_of[column];
+    const ColumnBatch& from = source == 0 ? part.first_source : sources_[source].batch;
+    if (source != 0 || !has_whole_batch) {
+      AppendRows(from.column(slot), std::span(part.joined.rows[source]).subspan(next_, count),
+                 &batch->mutable_column(i));
+    } else if (from.shared_column(slot) != nullptr) {
+      batch->ShareColumn(i, from.shared_column(slot));
+    } else {
+      batch->mutable_column(i).AppendRange(from.column(slot), 0, count);
+    }
+  }
+  batch->SetNumRows(count);
+  next_ = (next_ + count) % part.joined.size;
+  if (next_ == 0) parts_.pop_front();
+}
+
+void JoinResult::CopyRows(const ResultPart& part, std::span<const uint32_t> rows,
+                          ColumnBatch* batch) const {
+  const JoinedBatch joined = part.joined.Select(rows);
+  for (size_t i = 0; i < types_.size(); ++i) {
+    ColumnVector& values = batch->mutable_column(i);
+    if (part.computed[i] != nullptr) {
+      values.AppendSelected(*part.computed[i], rows);
+      continue;
+    }
+    const auto [source, column] = plan_.outputs[i].column;
+    const ColumnBatch& from = source == 0 ? part.first_source : sources_[source].batch;
+    AppendRows(from.column(sources_[source].slot_of[column]), joined.rows[source], &values);
+  }
+}
+
+// The rows are read in the order in which they are stored, and change places in a batch that fits
+// into the processor's cache. That takes far less than a cache miss for each value.
+void JoinResult::TakeSortedRows(ColumnBatch* batch) {
+  const size_t count = std::min(kSortedBatchRows, order_.size() - next_);
+  const std::vector<int64_t> numbers(order_.data() + next_, order_.data() + next_ + count);
+  Selection by_number = SelectAll(count);
+  SortByIntegers(numbers, /*descending=*/false, by_number);
+  const bool is_in_order = SelectsAll(by_number, count);
+  unsorted_.Reset(types_);
+  Selection places(count);  // in `unsorted_`
+  uint32_t taken = 0;
+  int64_t first = 0;
+  for (const ResultPart& part : parts_) {
+    const int64_t end = first + static_cast<int64_t>(part.joined.size);
+    Selection rows;
+    for (; taken < count && numbers[by_number[taken]] < end; ++taken) {
+      rows.push_back(static_cast<uint32_t>(numbers[by_number[taken]] - first));
+      places[by_number[taken]] = taken;
+    }
+    if (!rows.empty()) CopyRows(part, rows, is_in_order ? batch : &unsorted_);
+    first = end;
+  }
+  for (size_t i = 0; i < types_.size() && !is_in_order; ++i)
+    batch->mutable_column(i).AppendSelected(unsorted_.column(i), places);
+  batch->SetNumRows(count);
+  next_ += count;
+  if (next_ == order_.size()) parts_.clear();
+}
+
+}  // namespace varve::sql
