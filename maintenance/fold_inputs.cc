@@ -245,7 +245,7 @@ void FoldInputs::Remove(int32_t input) {
 
 absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirectories& directories,
                                           const FoldPlan& plan, proto::FoldJob* job) {
-  VARVE_ASSIGN_OR_RETURN(auto files, ReadTableFiles(view, directories, plan.table));
+  VARVE_ASSIGN_OR_RETURN(auto files, ReadChosenFiles(view, directories, plan.table, plan.files));
   FoldInputs inputs{.csn = view.csn()};
   for (const int64_t id : plan.files) {
     const auto found = files.find(id);
@@ -282,7 +282,7 @@ absl::StatusOr<FoldInputs> ReadFoldInputs(const ReadView& view, const TableDirec
 absl::StatusOr<FoldInputs> RereadFoldInputs(const ReadView& view,
                                             const TableDirectories& directories,
                                             const FoldPlan& plan, const FoldInputs& first) {
-  VARVE_ASSIGN_OR_RETURN(auto files, ReadTableFiles(view, directories, plan.table));
+  VARVE_ASSIGN_OR_RETURN(auto files, ReadChosenFiles(view, directories, plan.table, plan.files));
   FoldInputs inputs = first;
   for (auto& [number, file] : inputs.files) {
     const auto found = files.find(file.data.id);

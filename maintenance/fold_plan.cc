@@ -18,6 +18,7 @@
 #include "lake/flushed_deletes.h"
 #include "lake/table_statistics.h"
 #include "maintenance/column_changes.h"
+#include "maintenance/file_survey.h"
 #include "maintenance/journal.h"
 #include "maintenance/partition_keys.h"
 #include "maintenance/reserved_names.h"
@@ -66,7 +67,7 @@ std::string ObstacleOfColumns(const ColumnHistories& columns, bool does_without_
 
 // nullopt: two such files would be larger than the target.
 std::optional<size_t> SizeClassOf(int64_t bytes, int64_t target) {
-  if (bytes > target / 2) return std::nullopt;
+  if (!IsSmallFile(bytes, target)) return std::nullopt;
   size_t size_class = 0;
   for (target /= kSizeClassFactor; bytes <= target && size_class + 1 < kSizeClasses;
        target /= kSizeClassFactor) {
@@ -244,14 +245,20 @@ absl::StatusOr<bool> FoldPlanner::DeletesSpan(const TableFile& file, int64_t tab
 
 absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
   const bool is_scheduled = urgency_ == Urgency::kScheduled;
-  VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(view_, directories_, table.id));
   VARVE_ASSIGN_OR_RETURN(const auto all_inlined, ReadInlinedRows(view_, table.id));
   VARVE_ASSIGN_OR_RETURN(
       const ColumnHistories columns,
       ReadColumnHistories(CommitView(view_.state()), CommitView::Side::kBefore, table.id));
   const absl::StatusOr<TablePolicy> policy = options_.PolicyOf(table.id, table.schema_id);
   const FoldPlan model = ModelJob(table, policy.value_or(TablePolicy()));
-  TableHealth health{.table = table, .is_paused = model.policy.is_paused};
+  VARVE_ASSIGN_OR_RETURN(const FileSurvey survey, SurveyFiles(view_, table.id, model.policy));
+  VARVE_ASSIGN_OR_RETURN(const auto files,
+                         ReadChosenFiles(view_, directories_, table.id, survey.notable));
+  TableHealth health{.table = table,
+                     .is_paused = model.policy.is_paused,
+                     .files = survey.other_files,
+                     .bytes = survey.other_bytes,
+                     .deleted_rows = survey.other_deleted_rows};
   for (const auto& [id, file] : files) {
     if (file.is_live()) CountFile(file, model.policy.target_bytes, &health);
   }
@@ -286,8 +293,7 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
     const bool is_own = directories_.ToScheduled(file.data.path).is_relative;
     if (skips(is_own ? file.obstacle_of_data : "files outside the data path")) continue;
     FoldGroup& group = groups[{file.partition, changes.GroupOf(file.data.begin)}];
-    const auto deleted = static_cast<double>(file.deleted_rows());
-    if (deleted > 0 && deleted >= policy->deleted_share * static_cast<double>(file.data.rows)) {
+    if (IsMostlyDeleted(file.deleted_rows(), file.data.rows, policy->deleted_share)) {
       group.mostly_deleted.push_back(&file);
     } else if (const auto size_class = SizeClassOf(file.data.bytes, model.policy.target_bytes);
                size_class.has_value() && !set_aside.contains(JoinOf(id))) {

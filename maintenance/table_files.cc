@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <span>
 
 #include "base/key_codec.h"
 #include "base/status.h"
@@ -132,20 +131,58 @@ absl::StatusOr<TableDirectories> LoadDirectories(const Catalog& catalog, const R
   return directories;
 }
 
-absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view,
-                                                            const TableDirectories& directories,
-                                                            int64_t table, int64_t first_id) {
+namespace {
+
+using IdRanges = std::vector<std::pair<int64_t, int64_t>>;  // the first and the last id
+
+// Visits the rows whose handles go on from `key` with one of the ids.
+absl::Status ForEachRowWithId(const CommitView& lake, RelationId relation, std::vector<Datum> key,
+                              const IdRanges& ids, CommitView::Visitor visit) {
+  const RelationSchema& schema = *BuiltinRelationById(relation);
+  key.emplace_back();
+  for (const auto& [first, last] : ids) {
+    std::string lower;
+    std::string upper;
+    key.back() = Datum::Int64(first);
+    VARVE_RETURN_IF_ERROR(AppendHandlePrefix(schema, key, &lower));
+    key.back() = Datum::Int64(last);
+    VARVE_RETURN_IF_ERROR(AppendHandlePrefix(schema, key, &upper));
+    VARVE_RETURN_IF_ERROR(lake.ForEachRowInRange(kStored, relation, lower, PrefixSuccessor(upper),
+                                                 VersionSet::kBoth, visit));
+  }
+  return absl::OkStatus();
+}
+
+// They are stored key by key.
+absl::Status ReadPartitionValues(const CommitView& lake, int64_t table, const IdRanges& ids,
+                                 std::map<int64_t, TableFile>* files) {
+  const auto add = [&](const VisitedRow& row) {
+    const auto file = files->find(row.Key(2));
+    if (file == files->end()) return absl::OkStatus();
+    std::optional<std::string>& value = file->second.partition.values[row.Key(1)];
+    if (!row.Value("partition_value").is_null()) value = row.Text("partition_value");
+    return absl::OkStatus();
+  };
+  for (int64_t key = INT64_MIN; key < INT64_MAX;) {
+    absl::Status found = ForEachRowWithId(lake, kFilePartitionValue, {Datum::Int64(table)},
+                                          {{key + 1, INT64_MAX}}, [&](const VisitedRow& row) {
+                                            key = row.Key(1);
+                                            return absl::CancelledError();
+                                          });
+    if (!absl::IsCancelled(found)) return found;
+    VARVE_RETURN_IF_ERROR(ForEachRowWithId(lake, kFilePartitionValue,
+                                           {Datum::Int64(table), Datum::Int64(key)}, ids, add));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::map<int64_t, TableFile>> ReadFilesInRanges(const ReadView& view,
+                                                               const TableDirectories& directories,
+                                                               int64_t table, const IdRanges& ids) {
   const CommitView lake(view.state());
-  const RelationSchema& data_files = *BuiltinRelationById(kDataFile);
-  const std::array key = {Datum::Int64(table), Datum::Int64(first_id)};
-  std::string of_table;
-  VARVE_RETURN_IF_ERROR(AppendHandlePrefix(data_files, std::span(key).first(1), &of_table));
-  std::string first;
-  VARVE_RETURN_IF_ERROR(AppendHandlePrefix(data_files, key, &first));
   std::map<int64_t, TableFile> files;
-  VARVE_RETURN_IF_ERROR(lake.ForEachRowInRange(
-      kStored, kDataFile, first_id == 0 ? of_table : first, PrefixSuccessor(of_table),
-      VersionSet::kBoth, [&](const VisitedRow& row) {
+  VARVE_RETURN_IF_ERROR(
+      ForEachRowWithId(lake, kDataFile, {Datum::Int64(table)}, ids, [&](const VisitedRow& row) {
         TableFile& file = files[row.Key(1)];
         file.data = StoredFileOf(row, directories, &file.obstacle_of_data);
         file.row_id_start = IntOrNull(row, "row_id_start");
@@ -162,11 +199,7 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view
       return absl::OkStatus();
     });
   };
-  VARVE_RETURN_IF_ERROR(add_parts(
-      kFilePartitionValue, {table}, "data_file_id", [](const VisitedRow& row, TableFile* file) {
-        std::optional<std::string>& value = file->partition.values[row.Key(1)];
-        if (!row.Value("partition_value").is_null()) value = row.Text("partition_value");
-      }));
+  VARVE_RETURN_IF_ERROR(ReadPartitionValues(lake, table, ids, &files));
   VARVE_RETURN_IF_ERROR(
       add_parts(kDeleteFile, {table}, "data_file_id", [&](const VisitedRow& row, TableFile* file) {
         file->delete_files.push_back(StoredFileOf(row, directories, &file->obstacle_of_deletes));
@@ -180,6 +213,28 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view
                                          .begin = row.begin()});
       }));
   return files;
+}
+
+}  // namespace
+
+absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view,
+                                                            const TableDirectories& directories,
+                                                            int64_t table, int64_t first_id) {
+  return ReadFilesInRanges(view, directories, table,
+                           {{first_id == 0 ? INT64_MIN : first_id, INT64_MAX}});
+}
+
+absl::StatusOr<std::map<int64_t, TableFile>> ReadChosenFiles(const ReadView& view,
+                                                             const TableDirectories& directories,
+                                                             int64_t table,
+                                                             std::vector<int64_t> ids) {
+  std::ranges::sort(ids);
+  IdRanges ranges;
+  for (const int64_t id : ids) {
+    if (ranges.empty() || id > SaturatingSum(ranges.back().second, 1)) ranges.emplace_back(id, id);
+    ranges.back().second = id;
+  }
+  return ReadFilesInRanges(view, directories, table, ranges);
 }
 
 absl::StatusOr<std::vector<InlinedRows>> ReadInlinedRows(const ReadView& view, int64_t table) {

@@ -82,6 +82,12 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view
                                                             const TableDirectories& directories,
                                                             int64_t table, int64_t first_id = 0);
 
+// Those with these ids. It reads no other data files, but all delete files of the table.
+absl::StatusOr<std::map<int64_t, TableFile>> ReadChosenFiles(const ReadView& view,
+                                                             const TableDirectories& directories,
+                                                             int64_t table,
+                                                             std::vector<int64_t> ids);
+
 struct InlinedRows {
   RelationRef relation;
   SnapshotId schema_begin = 0;       // a snapshot that shows their columns

@@ -33,6 +33,24 @@ class FoldCase(unittest.TestCase):
         return self.duck.sql("SELECT rowid, * FROM t ORDER BY rowid")
 
 
+class SurveyTest(unittest.TestCase):
+    def plan(self, environment):
+        with Server(environment=environment) as server:
+            server.attach().sql("""
+                CREATE TABLE t(i BIGINT, p BIGINT, s TEXT); ALTER TABLE t SET PARTITIONED BY (p);
+                INSERT INTO t SELECT range, range // 3000, md5(range::TEXT) FROM range(18000);
+                INSERT INTO t FROM t WHERE i < 20; INSERT INTO t FROM t WHERE i < 20;
+                DELETE FROM t WHERE p = 1 AND i % 100 > 0; DELETE FROM t WHERE p IN (2, 3) AND i % 100 = 0;
+                DELETE FROM t WHERE i = 12000; CALL lake.set_option('target_file_size', '100kB')""")
+            return (server.varve("maintenance", "plan", "--format=json"),
+                    server.varve("sql", "-c", "SELECT * FROM varve.table_health", "--format=json"))
+
+    def test_passing_over_large_files_changes_no_plan(self):
+        plan, health = self.plan({})
+        self.assertEqual((plan, health), self.plan({"VARVE_TEST_DISABLE_STEP": "file-survey"}))
+        self.assertEqual(json.loads(health)["small_files"], 2)
+
+
 class ColumnsTest(FoldCase):
     def setUp(self):
         self.serve()
