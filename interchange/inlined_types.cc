@@ -39,30 +39,49 @@ constexpr auto kSpellings = std::to_array<Spelling>({{"int8", "TINYINT"},
 
 absl::StatusOr<InlinedTypes> InlinedTypes::Load(const ReadView& view) {
   InlinedTypes types;
-  const ScanOptions all_versions{.rows = ScanRows::kAllVersions};
-  VARVE_RETURN_IF_ERROR(ForEachRow(
+  VARVE_RETURN_IF_ERROR(types.ReadColumns(view, {}));
+  VARVE_RETURN_IF_ERROR(types.ReadVersions(view));
+  return types;
+}
+
+absl::Status InlinedTypes::AddTable(const ReadView& view, int64_t table_id) {
+  if (!tables_.try_emplace(table_id).second) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(ReadColumns(view, {Datum::Int64(table_id)}));
+  const Columns& columns = tables_.at(table_id);
+  const bool has_changed = std::ranges::any_of(columns, [&](const Column& column) {
+    return column.begin != columns.front().begin || column.end != columns.front().end;
+  });
+  return has_changed && version_begins_.empty() ? ReadVersions(view) : absl::OkStatus();
+}
+
+absl::Status InlinedTypes::ReadColumns(const ReadView& view, std::vector<Datum> key_prefix) {
+  const ScanOptions all_versions{.rows = ScanRows::kAllVersions,
+                                 .key_prefix = std::move(key_prefix)};
+  return ForEachRow(
       view, kColumn,
       {"table_id", "column_id", "parent_column", "column_order", "column_name", "column_type"},
       all_versions, [&](const RowReader& row) {
         if (row.IsNull(0) || row.IsNull(1) || row.IsNull(4) || row.IsNull(5)) {
           return;
         }
-        types.tables_[row.Int(0)].push_back({.id = row.Int(1),
-                                             .parent = row.Int(2, kNoParent),
-                                             .order = row.Int(3, 0),
-                                             .name = std::string(row.Text(4)),
-                                             .type = AsciiStrToLower(row.Text(5)),
-                                             .begin = row.begin(),
-                                             .end = row.end()});
-      }));
-  VARVE_RETURN_IF_ERROR(ForEachRow(
-      view, kSchemaVersions, {"schema_version"}, all_versions, [&](const RowReader& row) {
-        if (!row.IsNull(0)) {
-          const auto it = types.version_begins_.try_emplace(row.Int(0), row.begin()).first;
-          it->second = std::min(it->second, row.begin());
-        }
-      }));
-  return types;
+        tables_[row.Int(0)].push_back({.id = row.Int(1),
+                                       .parent = row.Int(2, kNoParent),
+                                       .order = row.Int(3, 0),
+                                       .name = std::string(row.Text(4)),
+                                       .type = AsciiStrToLower(row.Text(5)),
+                                       .begin = row.begin(),
+                                       .end = row.end()});
+      });
+}
+
+absl::Status InlinedTypes::ReadVersions(const ReadView& view) {
+  return ForEachRow(view, kSchemaVersions, {"schema_version"}, {.rows = ScanRows::kAllVersions},
+                    [&](const RowReader& row) {
+                      if (!row.IsNull(0)) {
+                        const auto it = version_begins_.try_emplace(row.Int(0), row.begin()).first;
+                        it->second = std::min(it->second, row.begin());
+                      }
+                    });
 }
 
 std::string InlinedTypes::Spell(const Columns& columns, const Column& column, SnapshotId snapshot) {

@@ -21,6 +21,8 @@ class InlinedTypes {
  public:
   // Reads all versions of all columns of tables.
   static absl::StatusOr<InlinedTypes> Load(const ReadView& view);
+  // Reads those of one table, unless it has them.
+  absl::Status AddTable(const ReadView& view, int64_t table_id);
 
   // The type of a table's column at the snapshot that began a schema version, as DuckDB spells it:
   // "VARCHAR", "STRUCT(\"a\" INTEGER)". When no version of the column is known from then, the
@@ -40,6 +42,8 @@ class InlinedTypes {
     SnapshotId end_snapshot() const { return end; }
   };
   using Columns = std::vector<Column>;
+  absl::Status ReadColumns(const ReadView& view, std::vector<Datum> key_prefix);
+  absl::Status ReadVersions(const ReadView& view);
   static std::string Spell(const Columns& columns, const Column& column, SnapshotId snapshot);
 
   absl::flat_hash_map<int64_t, Columns> tables_;

@@ -68,7 +68,8 @@ absl::Status RemoveNamedFiles(const RowTransaction& rows, const TableDirectories
   for (const std::vector<Datum>& prefix : prefixes) {
     for (const RelationId id : kFileRelations) {
       const RelationRef relation = rows.directory()->FindById(id);
-      if (paths->empty() || relation->absent) continue;
+      if (paths->empty() || relation->absent || (id == kDataFile && !search.reads_data_files))
+        continue;
       VARVE_RETURN_IF_ERROR(ForEachFileRow(
           rows, relation, directories, {.key_prefix = prefix, .with_handles = reports},
           [&](const RowReader& row, const std::string& path) {

@@ -42,6 +42,7 @@ absl::Status ForEachKnownFile(const ReadView& view,
 struct NameSearch {
   std::set<int64_t> tables;  // are read first, because a file that stays is mostly named there
   bool reads_other_tables = true;
+  bool reads_data_files = true;  // false: the paths are those of delete files
   // Called with the first row that names each of the paths; may be null.
   std::function<absl::Status(const RelationRef& relation, const RowReader& row)> on_found;
 };

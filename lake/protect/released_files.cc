@@ -36,6 +36,7 @@ void ReleasedFiles::NoteInsert(const RelationSchema& relation, std::span<const D
 
 absl::Status ReleasedFiles::NoteDelete(const RelationSchema& relation, const RowVersion& version) {
   expires_snapshots_ |= relation.id == kSnapshot;
+  erases_data_files_ |= relation.id == kDataFile;
   if (relation.id != kDataFile && relation.id != kDeleteFile) return absl::OkStatus();
   DecodedHandle handle;
   VARVE_RETURN_IF_ERROR(
@@ -59,6 +60,7 @@ absl::Status ReleasedFiles::UnscheduleNeeded(RowTransaction* rows) const {
       RemoveNamedFiles(*rows, directories,
                        {.tables = expires_snapshots_ ? std::set<int64_t>() : tables_,
                         .reads_other_tables = expires_snapshots_,
+                        .reads_data_files = expires_snapshots_ || erases_data_files_,
                         .on_found = std::bind_front(RelyOn, rows)},
                        &unneeded));
   for (const auto& entry : scheduled_) {

@@ -35,6 +35,7 @@ class ReleasedFiles {
   std::vector<std::pair<Datum, ScheduledPath>> scheduled_;  // id and path
   std::set<int64_t> tables_;                                // that have lost file rows
   bool expires_snapshots_ = false;
+  bool erases_data_files_ = false;
 };
 
 }  // namespace varve

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "lake/statistics/statistics_rows.h"
 #include "lake/statistics/table_corrector.h"
+#include "lake/type_conversion.h"
 
 namespace varve {
 namespace {
@@ -183,6 +184,22 @@ absl::Status TableCorrector::Scan(const std::set<int64_t>& columns) {
   return absl::OkStatus();
 }
 
+// The bounds of their files hold as they are, and the table's row must go whatever the values.
+void TableCorrector::SettleWidenedColumns(const TableChange& change) {
+  if (lake_.Changes(kDataFile) || lake_.Changes(kFileColumnStats)) return;
+  for (const int64_t id : change.retyped) {
+    const ColumnHistory& column = columns_.at(id);
+    const auto keeps_bounds = [&](const ColumnHistory::Version& version) {
+      return ConversionBetween(version.type, column.type()) == Conversion::kExact;
+    };
+    if (IsNestedType(column.type()) || !std::ranges::all_of(column.versions, keeps_bounds))
+      continue;
+    ColumnValues values(&column, &is_shown_, PossibleValues(column.order()));
+    values.Finish();
+    if (values.forbids_statistics()) scanned_.emplace(id, std::move(values));
+  }
+}
+
 std::set<int64_t> TableCorrector::ColumnsToScan(const TableChange& change,
                                                 const Stored& before) const {
   std::set<int64_t> columns = change.unsettled;
@@ -348,6 +365,7 @@ absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, co
   for (const auto& [id, column] : columns_) {
     if (RegainsStatistics(column, change)) regaining.insert(id);
   }
+  SettleWidenedColumns(change);
   std::set<int64_t> to_scan = ColumnsToScan(change, before);
   to_scan.insert(regaining.begin(), regaining.end());
   VARVE_RETURN_IF_ERROR(Scan(to_scan));

@@ -49,6 +49,8 @@ class TableCorrector {
   bool HasStatisticsToCheck(int64_t column) const;
   // Takes a census of those of the columns that have none yet.
   absl::Status Scan(const std::set<int64_t>& columns);
+  // Notes the retyped columns as scanned whose correction does not depend on their rows.
+  void SettleWidenedColumns(const TableChange& change);
   std::set<int64_t> ColumnsToScan(const TableChange& change, const Stored& before) const;
   // What the column held before the commit, by its statistics then, and what the commit adds.
   absl::StatusOr<PossibleValues> OldAndAdded(const Row& before, const ColumnValues& added,

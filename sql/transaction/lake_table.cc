@@ -229,12 +229,8 @@ bool LakeTransaction::HoldsText(int64_t table_id, int64_t schema_version,
   if (column.type.kind() != TypeKind::kVarchar && column.type.kind() != TypeKind::kJson) {
     return false;
   }
-  if (inlined_types == nullptr) {
-    absl::StatusOr<InlinedTypes> loaded = InlinedTypes::Load(rows.base());
-    inlined_types =
-        std::make_unique<InlinedTypes>(loaded.ok() ? *std::move(loaded) : InlinedTypes());
-  }
-  const std::string type = inlined_types->TypeOf(table_id, schema_version, column.name);
+  if (!inlined_types.AddTable(rows.base(), table_id).ok()) return false;
+  const std::string type = inlined_types.TypeOf(table_id, schema_version, column.name);
   return type == "VARCHAR" || type == "JSON";
 }
 

@@ -62,7 +62,7 @@ struct LakeTransaction {
 
   // Whether a column of inlined rows is a varchar or json of its table.
   bool HoldsText(int64_t table_id, int64_t schema_version, const ColumnSchema& column);
-  std::unique_ptr<InlinedTypes> inlined_types;  // null: not asked for yet
+  InlinedTypes inlined_types;  // of the tables that were asked about
 };
 using LakeTransactionRef = std::shared_ptr<LakeTransaction>;
 
