@@ -6,7 +6,8 @@ from .live_lake import EPOCH, WRITTEN_ROWS, LiveLake, rows
 from .operations import duck
 
 SERVE_FLAGS = ("--maintain",)
-ROUNDS = 5
+ROUNDS = 7
+ROUNDS_OF_INSERTS = 51
 # {n} is the number of the round.
 IN_DUCKDB = {
     "query recent rows": f"SELECT sum(c4) FROM lake.events WHERE {WRITTEN_ROWS}",
@@ -44,5 +45,6 @@ def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
     run = Comparison(f"{lake.files:,} files in use, in DuckDB", catalogs, only)
     for label, sql in IN_DUCKDB.items():
         lacks_column = label == "widen a column" and not run.wants("add a column")
-        run.time(label, ROUNDS, duck(sql), before=add_column_and_commit if lacks_column else commit)
+        rounds = ROUNDS_OF_INSERTS if label.startswith("insert") else ROUNDS
+        run.time(label, rounds, duck(sql), before=add_column_and_commit if lacks_column else commit)
     run.print_mean()
