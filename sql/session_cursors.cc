@@ -1,5 +1,6 @@
 // Statements and results with names of their own: PREPARE and EXECUTE, DECLARE and FETCH.
 #include <algorithm>
+#include <cassert>
 #include <limits>
 #include <numeric>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "sql/query/expression.h"
 #include "sql/session_implementation.h"
 #include "sql/settings/no_effect.h"
+#include "sql/syntax/deparse.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -30,7 +32,7 @@ Running SessionImplementation::RunPrepared(const PgQuery__Node& node, const Stat
       VARVE_ASSIGN_OR_RETURN(const PgType resolved, ResolveType(*type->type_name, scope.context));
       types.push_back(resolved.oid);
     }
-    VARVE_ASSIGN_OR_RETURN(const std::string text, Deparse(*prepare.query));
+    const std::string_view text = QueryAfterAs(scope.statement->text());
     VARVE_ASSIGN_OR_RETURN(state_.prepared[name], Prepare(text, types));
     return RunNothing("PREPARE", EndOf(is_last));
   }
@@ -121,6 +123,22 @@ std::vector<SystemCursor> SessionImplementation::DescribeCursors() const {
 void SessionImplementation::CloseCursor(std::string_view name) {
   if (const auto found = state_.cursors.find(name); found != state_.cursors.end()) {
     state_.cursors.erase(found);
+  }
+}
+
+void SessionImplementation::ScopeCursorsToSavepoint(const PgQuery__TransactionStmt& done,
+                                                    const Statement& running) {
+  const bool is_new = done.kind == PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_SAVEPOINT;
+  if (!is_new && done.kind != PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_ROLLBACK_TO) return;
+  assert(!state_.savepoints.empty());
+  auto& older = state_.savepoints.back().cursors;
+  for (const SystemCursor& cursor : DescribeCursors()) {
+    if (is_new) {
+      older.emplace(cursor.name, cursor.created);
+    } else if (!older.contains({cursor.name, cursor.created})) {
+      CloseCursor(cursor.name);
+      if (portals_ != nullptr) portals_->Close(cursor.name, running);
+    }
   }
 }
 

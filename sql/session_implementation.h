@@ -99,6 +99,8 @@ class SessionImplementation : public Session {
   Running RunCursor(const PgQuery__Node& node, std::unique_ptr<StatementScope> scope, bool is_last);
   Running Fetch(const PgQuery__FetchStmt& fetch, bool is_last);
   // An empty name means all.
+  // ROLLBACK TO closes the cursors and portals that were opened after its savepoint.
+  void ScopeCursorsToSavepoint(const PgQuery__TransactionStmt& done, const Statement& running);
   Running RunClose(std::string_view name, const Statement& closing, bool is_last);
   std::vector<BoundPortals::Entry> ListPortals() const;
   std::optional<BoundPortals::Entry> FindPortal(std::string_view name) const;

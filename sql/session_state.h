@@ -8,8 +8,10 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -111,6 +113,7 @@ struct SessionState {
     Settings::Savepoint settings;
     SavedTables temporary;
     size_t locks = 0;
+    std::set<std::pair<std::string, absl::Time>> cursors = {};  // open then: name, time of creation
   };
   std::vector<Savepoint> savepoints;
 

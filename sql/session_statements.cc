@@ -42,6 +42,7 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
   if (whole.node_case == PG_QUERY__NODE__NODE_TRANSACTION_STMT) {
     VARVE_ASSIGN_OR_RETURN(std::string tag,
                            state_.RunTransactionStatement(*whole.transaction_stmt));
+    ScopeCursorsToSavepoint(*whole.transaction_stmt, *statement);
     return RunNothing(std::move(tag), EndOf(/*is_last=*/false));
   }
   VARVE_RETURN_IF_ERROR(admitted);  // without rights, it can still end its transaction

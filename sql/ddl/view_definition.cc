@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/query/query_planner.h"
+#include "sql/syntax/deparse.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/lake_definitions.h"
 #include "sql/values/sql_error.h"
@@ -19,19 +20,17 @@ namespace {
 
 constexpr std::string_view kInvalidTableDefinition = "42P16";
 
-// What stands behind AS: the query with its AT clauses, which the tree has not got. Empty: the
-// grammar has made another query of it (CREATE RECURSIVE VIEW).
-std::string QueryText(std::string_view statement) {
-  SqlLexer lexer(statement, SqlQuotes::kOfDumps);
-  int depth = 0;
-  for (SqlToken token = lexer.Next(); token.kind != SqlToken::Kind::kEnd; token = lexer.Next()) {
-    depth += token.IsSymbol('(') ? 1 : token.IsSymbol(')') ? -1 : 0;
-    if (token.IsWord("recursive")) return "";
-    if (depth == 0 && token.IsWord("as")) {
-      return std::string(FromAbsl(absl::StripAsciiWhitespace(ToAbsl(statement.substr(token.end)))));
-    }
+// The query as written. CREATE RECURSIVE VIEW gets the WITH clause that it stands for.
+std::string QueryText(const PgQuery__ViewStmt& create, std::string_view statement) {
+  const std::string_view query = QueryAfterAs(statement);
+  const PgQuery__WithClause* const with = create.query->select_stmt->with_clause;
+  if (with == nullptr || with->location >= 0) return std::string(query);  // not the grammar's own
+  std::string columns;
+  for (const PgQuery__Node* alias : ListOf(create.n_aliases, create.aliases)) {
+    StrAppend(&columns, columns.empty() ? "" : ", ", QuoteSqlName(alias->string->sval));
   }
-  return "";
+  const std::string name = QuoteSqlName(create.view->relname);
+  return StrCat("WITH RECURSIVE ", name, "(", columns, ") AS (", query, "\n) SELECT * FROM ", name);
 }
 
 // Whether a query has a $1, which nothing could stand for later.
@@ -178,12 +177,9 @@ absl::Status CreateView(const PgQuery__ViewStmt& create, const DefinitionContext
     if (!create.replace) return AlreadyExists(name.relname);
     VARVE_RETURN_IF_ERROR(CheckReplaces(*found.view, columns));
   }
-  std::string query = QueryText(context.text);
+  const std::string query = QueryText(create, context.text);
   if (HasParameter(query)) {
     return MakeError(sqlstate::kUndefinedParameter, "there is no parameter $1");
-  }
-  if (query.empty()) {
-    VARVE_ASSIGN_OR_RETURN(query, Deparse(*create.query));
   }
   return KeepView(found.lake, {.id = found.view == nullptr ? 0 : found.view->id,
                                .name = name.relname,

@@ -10,6 +10,7 @@
 #include "sql/dml/changed_rows.h"
 #include "sql/query/expression.h"
 #include "sql/query/query_planner.h"
+#include "sql/syntax/deparse.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/literal.h"
 #include "sql/values/sql_error.h"

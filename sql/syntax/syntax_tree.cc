@@ -180,16 +180,7 @@ absl::StatusOr<std::unique_ptr<OwningRoot>> ParseWhole(const std::string& text,
   }
   if (text.size() > kLongText) VARVE_RETURN_IF_ERROR(CheckCancellation());
   auto root = std::make_unique<OwningRoot>();
-  ProtobufCAllocator allocator = {
-      .alloc = [](void* arena, size_t size) noexcept -> void* {
-        try {
-          return static_cast<Arena*>(arena)->Allocate(std::max<size_t>(size, 1));
-        } catch (const std::exception&) {
-          return nullptr;
-        }
-      },
-      .free = [](void* /*arena*/, void* /*block*/) {},
-      .allocator_data = &root->unpacked};
+  ProtobufCAllocator allocator = AllocatorOf(&root->unpacked);
   const PgQuery__ParseResult* const unpacked = pg_query__parse_result__unpack(
       &allocator, result.parse_tree.len, reinterpret_cast<const uint8_t*>(result.parse_tree.data));
   if (unpacked == nullptr) {
@@ -321,6 +312,18 @@ int32_t SyntaxTree::PositionOf(int32_t location) const {
   return CharactersIn(text_, place) + 1;
 }
 
+ProtobufCAllocator AllocatorOf(Arena* memory) {
+  return {.alloc = [](void* arena, size_t size) noexcept -> void* {
+            try {
+              return static_cast<Arena*>(arena)->Allocate(std::max<size_t>(size, 1));
+            } catch (const std::exception&) {
+              return nullptr;
+            }
+          },
+          .free = [](void* /*arena*/, void* /*block*/) {},
+          .allocator_data = memory};
+}
+
 void* NodeArena::Allocate(size_t size) {
   if (!arena_.has_value()) arena_.emplace();
   return arena_->Allocate(size);
@@ -353,28 +356,6 @@ std::vector<const PgQuery__RangeVar*> TableNamesIn(const PgQuery__Node& node) {
     return false;
   });
   return names;
-}
-
-absl::StatusOr<std::string> Deparse(const PgQuery__Node& statement) {
-  PgQuery__RawStmt raw = PG_QUERY__RAW_STMT__INIT;
-  raw.stmt = const_cast<PgQuery__Node*>(&statement);
-  PgQuery__RawStmt* raws[] = {&raw};
-  PgQuery__ParseResult result = PG_QUERY__PARSE_RESULT__INIT;
-  result.version = PG_VERSION_NUM;
-  result.n_stmts = 1;
-  result.stmts = raws;
-  std::string packed(pg_query__parse_result__get_packed_size(&result), '\0');
-  pg_query__parse_result__pack(&result, reinterpret_cast<uint8_t*>(packed.data()));
-  PgQueryDeparseResult text = pg_query_deparse_protobuf({packed.size(), packed.data()});
-  absl::StatusOr<std::string> deparsed;
-  if (text.error != nullptr) {
-    deparsed = MakeError(sqlstate::kInternalError,
-                         StrCat("a statement cannot be written: ", text.error->message));
-  } else {
-    deparsed = std::string(text.query);
-  }
-  pg_query_free_deparse_result(text);
-  return deparsed;
 }
 
 absl::StatusOr<DefaultExpression> DefaultExpression::Parse(std::string_view text) {

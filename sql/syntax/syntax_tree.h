@@ -98,8 +98,8 @@ class NodeArena {
 // Every table name in a node, those of its subqueries and of WITH among them.
 std::vector<const PgQuery__RangeVar*> TableNamesIn(const PgQuery__Node& node);
 
-// A statement as text again, in PostgreSQL's spelling.
-absl::StatusOr<std::string> Deparse(const PgQuery__Node& statement);
+// For unpacking a tree that lives as long as `memory`.
+ProtobufCAllocator AllocatorOf(Arena* memory);
 
 // The expression of a column, parsed.
 struct DefaultExpression {

@@ -54,6 +54,26 @@ class RightOrRefusedTest(ComparedTest):
                    "SELECT v FROM t ORDER BY n", "SELECT n FROM t WHERE v = interval '3' day",
                    "SELECT justify_days(interval '2147483647 months 30 days')")
 
+    def test_expressions_keep_their_meaning_wherever_they_are_stored(self):
+        operations = ["{} OR false", "NOT {}", "{} AND NULL", "{} IS NULL", "{} IS NOT TRUE", "{} IN (false)",
+                      "{} IS DISTINCT FROM true", "false = {}", "{} BETWEEN false AND false"]
+        expressions = [outer.format(f"({inner.format('true')})")
+                       for outer, inner in itertools.product(operations, repeat=2)]
+        expressions += ["(timestamptz '2026-01-01 23:00+00' AT TIME ZONE 'Asia/Tokyo')::date = '2026-01-02'",
+                        "-(1 + 2) = 1", "(1 + 2)::text = '3'", "('a' || 'b') LIKE ('a' || '%') IS TRUE"]
+        for n, expression in enumerate(expressions):
+            self.assertEqual(self.agree(
+                f"PREPARE p{n} AS SELECT {expression}; EXECUTE p{n}",
+                f"CREATE TABLE t{n} (i int, b bool DEFAULT ({expression})); INSERT INTO t{n} VALUES (1); TABLE t{n}",
+                f"CREATE RECURSIVE VIEW v{n} (b) AS SELECT {expression} -- as\n; TABLE v{n}"), 3)
+
+    def test_a_rollback_closes_the_cursors_of_its_savepoint(self):
+        self.same("""CREATE TABLE z (i int) | INSERT INTO z VALUES (1), (2) | BEGIN
+            DECLARE kept CURSOR FOR TABLE z | DECLARE reused CURSOR FOR TABLE z | SAVEPOINT s | FETCH kept
+            INSERT INTO z VALUES (7) | CLOSE reused | DECLARE reused CURSOR FOR TABLE z
+            SAVEPOINT t | DECLARE held CURSOR WITH HOLD FOR TABLE z | RELEASE t | ROLLBACK TO s
+            SELECT name FROM pg_cursors | FETCH ALL reused | ROLLBACK TO s | FETCH ALL kept | COMMIT | FETCH held""")
+
     def test_parts_of_times(self):
         for zone in ("UTC", "Europe/Berlin"):
             self.agree(f"SET TimeZone = '{zone}'")
