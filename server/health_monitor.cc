@@ -186,12 +186,17 @@ void HealthMonitor::Look() {
     AddReplicationFaults(*status, &faults);
   }
   const auto users = now.lakes.find(std::string(admin::kUsersFolder));
-  const bool is_disk_full = users != now.lakes.end() && users->second.contains(Fault::kDiskFull);
+  // The catalog of users is always open, and has the same disk, store and writer as closed lakes.
+  const LakeFaults of_server = users == now.lakes.end() ? LakeFaults() : users->second;
   const MutexLock lock(&mutex_);
   for (const auto& [lake, of_opening] : closed) {
     LakeFaults& faults = now.lakes[lake] = of_opening;
-    if (is_disk_full)
+    if (of_server.contains(Fault::kDiskFull))
       faults.try_emplace(Fault::kOpenFailed, "it is closed, and the disk is too full to open it");
+    for (const Fault shared : {Fault::kStoreUnreachable, Fault::kNoWriter}) {
+      if (const auto fault = of_server.find(shared); fault != of_server.end())
+        faults.insert(*fault);
+    }
     // A job that has failed is tried again in a visit.
     const LakeFaults& before = health_.lakes[lake];
     if (const auto job = before.find(Fault::kBackgroundWork); job != before.end())

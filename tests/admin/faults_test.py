@@ -264,6 +264,17 @@ class SeveralLakesTest(OperationTest):
         wait(lambda: server.get("/readyz")[0] == 200)
         self.assertEqual(server.sql("SELECT count(*) FROM t", lake="x"), [(0,)])
 
+    def test_closed_lakes_show_the_faults_of_the_store_and_the_writer(self):
+        s3, flags = self.start_s3(), ("--store=s3://bucket/lakes", "--close-after=1s")
+        writer = self.serve(f"--lakes={self.folder}/writer", *flags)
+        self.assertEqual(writer.sql("CREATE TABLE t (n int)", lake="x"), [])
+        follower = self.serve(f"--lakes={self.folder}/follower", *flags, "--follow")
+        for process, fault in ((writer.process, "no_writer"), (s3, "store_unreachable")):
+            wait(lambda: [lake["is_open"] for lake in follower.api("lakes?details=true")[1]] == [False])
+            with frozen(process):
+                wait(lambda fault=fault: f"lake x: {fault}" in follower.get("/readyz")[1], fault)
+            wait(lambda: follower.get("/readyz")[0] == 200)
+
     def test_a_fault_stays_with_its_lake(self):
         store = self.folder / "store"
         server = self.serve(f"--lakes={self.folder}/lakes", f"--store=file:{store}")
