@@ -26,7 +26,7 @@ absl::Status CheckCloneStaysApart(const ReadView& view, const TableDirectories& 
   PathAliases aliases(data_path);
   return ForEachFileRow(view, directories, [&](const RowReader& /*row*/, const std::string& path) {
     const bool moves = step == CloneStep::kRelocation && directories.ToScheduled(path).is_relative;
-    return !moves && aliases.AsListed(path).starts_with(data_path)
+    return !moves && MayLieIn(aliases.AsListed(path), data_path)
                ? refusal(path.substr(0, path.rfind('/') + 1))
                : absl::OkStatus();
   });

@@ -1,5 +1,6 @@
 #include "catalog/upkeep/path_aliases.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <system_error>
 
@@ -28,13 +29,34 @@ std::optional<std::string_view> BucketAndKeyOf(std::string_view path) {
   return std::nullopt;
 }
 
-// Without the choice of a scheme.
-std::string PlainFolder(std::string_view folder) {
+// What a path says of its place, whatever a client's secrets make of the rest.
+struct Location {
+  std::string service;  // begins with the name of each service that may stand for it
+  std::string path;     // from the root, bucket or container on
+};
+
+// container/key, account.host/container/key or container@account.host/key
+Location AzureLocationOf(std::string_view url) {
+  const std::string_view first = url.substr(0, url.find('/'));
+  const size_t dot = first.find('.');
+  if (dot == std::string_view::npos) return {"azure ", std::string(url)};
+  const size_t account = first.find('@') + 1;
+  const std::string_view rest = url.substr(std::min(first.size() + 1, url.size()));
+  return {StrCat("azure ", AsciiStrToLower(first.substr(account, dot - account)), "."),
+          account == 0 ? std::string(rest) : StrCat(first.substr(0, account - 1), "/", rest)};
+}
+
+Location LocationOf(std::string_view path) {
   for (const std::string_view scheme : {"file://localhost/", "file:///", "file:/"}) {
-    if (folder.starts_with(scheme)) return std::string(folder.substr(scheme.size() - 1));
+    if (path.starts_with(scheme)) return {"file", std::string(path.substr(scheme.size() - 1))};
   }
-  const std::optional<std::string_view> key = BucketAndKeyOf(folder);
-  return key.has_value() ? StrCat("s3://", *key) : std::string(folder);
+  const size_t colon = path.find("://");
+  if (colon == std::string_view::npos || path.starts_with('/')) return {"file", std::string(path)};
+  const std::string scheme = AsciiStrToLower(path.substr(0, colon));
+  const std::string_view rest = path.substr(colon + 3);
+  if (scheme.starts_with("az") || scheme.starts_with("abfs")) return AzureLocationOf(rest);
+  if (scheme.starts_with("s3")) return {"bucket ", std::string(rest)};  // takes any endpoint
+  return {StrCat("bucket ", scheme == "gcs" ? "gs" : scheme), std::string(rest)};
 }
 
 }  // namespace
@@ -80,14 +102,22 @@ bool PathAliases::IsUncertain(std::string_view path) const {
   return scheme == std::string_view::npos || !data_path_.starts_with(path.substr(0, scheme + 1));
 }
 
+bool MayLieIn(std::string_view path, std::string_view folder) {
+  const Location inner = LocationOf(path);
+  const Location outer = LocationOf(folder);
+  return (inner.service.starts_with(outer.service) || outer.service.starts_with(inner.service)) &&
+         inner.path.starts_with(outer.path);
+}
+
 bool FoldersOverlap(std::string_view one, std::string_view other) {
   const auto overlap = [](std::string_view a, std::string_view b) {
-    return a.starts_with(b) || b.starts_with(a);
+    return MayLieIn(a, b) || MayLieIn(b, a);
   };
-  const std::string first = PlainFolder(one);
-  const std::string second = PlainFolder(other);
-  return overlap(first, second) ||
-         overlap(FolderWithoutAliases(first), FolderWithoutAliases(second));
+  const auto resolve = [](std::string_view folder) {
+    const Location location = LocationOf(folder);
+    return FolderWithoutAliases(location.service == "file" ? location.path : folder);
+  };
+  return overlap(one, other) || overlap(resolve(one), resolve(other));
 }
 
 }  // namespace varve

@@ -47,7 +47,10 @@ inline bool IsClientFile(std::string_view path) {
   return path.substr(path.find_last_of("/\\") + 1).starts_with("ducklake-");
 }
 
-// Whether one folder is the other or lies below it, however they are spelt. Both end with a slash.
+// By the texts alone. s3:// may reach any service's bucket, and az://container any account.
+bool MayLieIn(std::string_view path, std::string_view folder);
+
+// Whether one folder may be the other or lie below it, also through links. Both end with a slash.
 bool FoldersOverlap(std::string_view one, std::string_view other);
 
 }  // namespace varve
