@@ -62,6 +62,8 @@ if(VARVE_SQL)
   foreach(session duckdb15-features duckdb15-small-catalog duckdb20-features)
     add_test(NAME tests/server/replay/${session}
       COMMAND varve_replay "${CMAKE_CURRENT_SOURCE_DIR}/server/replay/postgres/${session}.jsonl.zst")
+    add_test(NAME tests/server/replay/${session}/all_changes_large
+      COMMAND varve_replay --all_changes_large "${CMAKE_CURRENT_SOURCE_DIR}/server/replay/postgres/${session}.jsonl.zst")
   endforeach()
 endif()
 varve_test(tools_test "${CMAKE_CURRENT_SOURCE_DIR}/tools"

@@ -32,6 +32,7 @@
 #include "tests/server/replay/answer.h"
 #include "tests/server/replay/recording.h"
 #include "tests/server/replay/wire.h"
+#include "tiers/large_change.h"
 
 DEFINE_string(to, "",
               "HOST:PORT of a server with an empty lake; default: a session of the library");
@@ -39,6 +40,7 @@ DEFINE_string(accepted, VARVE_SOURCE_DIR "/tests/server/replay/accepted_differen
               "differences that are meant to be");
 DEFINE_uint64(show, 40, "print at most so many kinds of differences");
 DEFINE_uint64(until, 0, "stop at this line of the recording; 0: at its end");
+DEFINE_bool(all_changes_large, false, "take the shortcuts of large commits in every commit");
 DEFINE_bool(verbose, false, "print each difference, with its statement");
 
 namespace varve {
@@ -375,6 +377,7 @@ absl::StatusOr<bool> ReplayFile(const std::string& path) {
 
 int main(int argc, char** argv) {
   gflags::ParseCommandLineFlags(&argc, &argv, /*remove_flags=*/true);
+  if (FLAGS_all_changes_large) varve::SetRowsOfLargeChange(0);
   bool is_equal = true;
   for (int i = 1; i < argc; ++i) {
     const absl::StatusOr<bool> result = varve::ReplayFile(argv[i]);
