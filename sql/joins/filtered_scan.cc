@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <functional>
 #include <optional>
 
 #include "base/status.h"
@@ -10,19 +11,44 @@
 
 namespace varve::sql {
 
-void AddTermsOf(const WantedKeys& keys, std::vector<Term>* terms) {
-  assert(!keys.values.empty());
+void AddTermsOf(size_t column, std::span<const int64_t> keys, std::vector<Term>* terms) {
+  assert(!keys.empty());
   const auto add = [&](Comparison op, std::span<const int64_t> values) {
     Row constants(values.size());
     for (size_t i = 0; i < values.size(); ++i) constants.Set(i, Datum::Int64(values[i]));
-    terms->push_back({.column = keys.column, .op = op, .constants = std::move(constants)});
+    terms->push_back({.column = column, .op = op, .constants = std::move(constants)});
   };
-  if (keys.values.size() <= kMostListedKeys) {
-    add(keys.values.size() == 1 ? Comparison::kEqual : Comparison::kIn, keys.values);
+  if (keys.size() <= kMostListedKeys) {
+    add(keys.size() == 1 ? Comparison::kEqual : Comparison::kIn, keys);
   } else {
-    add(Comparison::kGreaterOrEqual, {&keys.values.front(), 1});
-    add(Comparison::kLessOrEqual, {&keys.values.back(), 1});
+    add(Comparison::kGreaterOrEqual, {&keys.front(), 1});
+    add(Comparison::kLessOrEqual, {&keys.back(), 1});
   }
+}
+
+std::vector<std::span<const int64_t>> SplitAtGaps(std::span<const int64_t> keys) {
+  assert(!keys.empty());
+  constexpr size_t kMostGaps = 15;
+  constexpr uint64_t kNarrowestGap = 16'384;  // a narrower one may hold no whole pack
+  if (keys.size() <= kMostListedKeys) return {keys};
+  const auto gap_before = [&](size_t place) {
+    return static_cast<uint64_t>(keys[place]) - static_cast<uint64_t>(keys[place - 1]);
+  };
+  std::vector<size_t> ends;
+  for (size_t place = 1; place < keys.size(); ++place) {
+    if (gap_before(place) >= kNarrowestGap) ends.push_back(place);
+  }
+  std::ranges::sort(ends, std::greater(), gap_before);
+  ends.resize(std::min(ends.size(), kMostGaps));
+  ends.push_back(keys.size());
+  std::ranges::sort(ends);
+  std::vector<std::span<const int64_t>> parts;
+  parts.reserve(ends.size());
+  for (size_t begin = 0; const size_t end : ends) {
+    parts.push_back(keys.subspan(begin, end - begin));
+    begin = end;
+  }
+  return parts;
 }
 
 SourceScan ScanOfSource(const JoinPlan& plan, size_t source, const Row& parameters,
@@ -62,7 +88,7 @@ SourceScan ScanOfSource(const JoinPlan& plan, size_t source, const Row& paramete
       }
       if (const auto id =
               evaluator.EquatedBy(filter.expression, plan.ColumnAt(operand.column).name)) {
-        AddTermsOf({.column = operand.column.column, .values = {*id}}, &result.scan.terms);
+        AddTermsOf(operand.column.column, {&*id, 1}, &result.scan.terms);
       }
     }
   }
@@ -70,11 +96,13 @@ SourceScan ScanOfSource(const JoinPlan& plan, size_t source, const Row& paramete
 }
 
 FilteredScan::FilteredScan(const JoinRun& run, size_t source, const SourceScan& planned,
-                           std::span<const WantedKeys> wanted, std::unique_ptr<BatchReader> rows)
-    : rows_(std::move(rows)),
+                           std::span<const WantedKeys> wanted,
+                           std::deque<std::unique_ptr<BatchReader>> parts)
+    : parts_(std::move(parts)),
       filters_(planned.filters),
       sources_(source + 1),
       evaluator_(run.plan(), run.constants(), sources_) {
+  assert(!parts_.empty());
   sources_.back().SetColumns(planned.scan.columns);
   for (const WantedKeys& keys : wanted) {
     if (keys.values.size() > kMostListedKeys) unlisted_keys_.emplace_back(keys.column, keys.values);
@@ -91,7 +119,11 @@ absl::StatusOr<bool> FilteredScan::Next() {
   ColumnBatch& batch = sources_.back().batch;
   while (!evaluator_.by_row().has_failed()) {
     VARVE_RETURN_IF_ERROR(CheckCancellation());
-    VARVE_ASSIGN_OR_RETURN(const bool has_rows, rows_->Next(&batch));
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, parts_.front()->Next(&batch));
+    if (!has_rows && parts_.size() > 1) {
+      parts_.pop_front();
+      continue;
+    }
     scanned_rows_ += batch.num_rows();
     if (!has_rows || (unlisted_keys_.empty() && filters_.empty())) return has_rows;
     Selection selection = SelectAll(batch.num_rows());

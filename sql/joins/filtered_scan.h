@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <span>
 #include <utility>
@@ -27,7 +28,11 @@ struct WantedKeys {
 };
 
 // Restricts a scan to the keys, or to their range. Requires: there is one.
-void AddTermsOf(const WantedKeys& keys, std::vector<Term>* terms);
+void AddTermsOf(size_t column, std::span<const int64_t> keys, std::vector<Term>* terms);
+
+// Splits long lists at their few widest gaps, so that an outlier does not make a scan read all that
+// lies between. Requires: there is a key.
+std::vector<std::span<const int64_t>> SplitAtGaps(std::span<const int64_t> keys);
 
 // What a scan of the source can do of its filters.
 struct SourceScan {
@@ -40,9 +45,9 @@ SourceScan ScanOfSource(const JoinPlan& plan, size_t source, const Row& paramete
 
 class FilteredScan {
  public:
-  // `rows`: of `planned.scan`, which has the terms and columns of `wanted` and of its filters.
+  // `parts`: disjoint scans with the columns of `planned.scan` and the terms of `wanted`.
   FilteredScan(const JoinRun& run, size_t source, const SourceScan& planned,
-               std::span<const WantedKeys> wanted, std::unique_ptr<BatchReader> rows);
+               std::span<const WantedKeys> wanted, std::deque<std::unique_ptr<BatchReader>> parts);
 
   // Moves to the next batch that has a row. Errors: also LeaveToGeneralEngine.
   absl::StatusOr<bool> Next();
@@ -53,7 +58,7 @@ class FilteredScan {
   size_t scanned_rows() const { return scanned_rows_; }
 
  private:
-  const std::unique_ptr<BatchReader> rows_;
+  std::deque<std::unique_ptr<BatchReader>> parts_;  // not empty
   const std::vector<const JoinExpression*> filters_;
   std::vector<std::pair<size_t, IdSet>> unlisted_keys_;  // by column
   std::vector<SourceRows> sources_;                      // only the last has rows

@@ -39,7 +39,7 @@ class RestrictedTable : public Table {
     if (keys_.values.empty()) {
       scan.limit = 0;
     } else {
-      AddTermsOf(keys_, &scan.terms);
+      AddTermsOf(keys_.column, keys_.values, &scan.terms);
     }
     return scan;
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <deque>
 #include <iterator>
 #include <optional>
 #include <utility>
@@ -338,21 +339,38 @@ class SourceLoader {
 
   // --- Reading ---
 
+  std::vector<TableScan> ScansOf(size_t source, std::span<const WantedKeys> wanted) const {
+    std::vector<TableScan> scans;
+    // Packs of data files are in the order of their ids.
+    if (wanted.size() == 1 && JoinColumn{source, wanted.front().column} == file_id_) {
+      for (const std::span<const int64_t> ids : SplitAtGaps(wanted.front().values))
+        AddTermsOf(file_id_->column, ids, &scans.emplace_back(planned_[source].scan).terms);
+      return scans;
+    }
+    TableScan& scan = scans.emplace_back(planned_[source].scan);
+    for (const WantedKeys& keys : wanted) AddTermsOf(keys.column, keys.values, &scan.terms);
+    return scans;
+  }
+
   // false: the scan reaches the limit, and the source is not loaded.
   absl::StatusOr<bool> Load(size_t number, std::span<const WantedKeys> wanted,
                             std::optional<size_t> limit = std::nullopt) {
     const JoinSource& source = plan_.sources[number];
     const Table& table = *source.table.rows;
-    SourceScan planned = planned_[number];
+    const SourceScan& planned = planned_[number];
+    std::vector<TableScan> parts = {planned.scan};
     std::unique_ptr<FilteredScan> scan;
     const auto has_none = [](const WantedKeys& keys) { return keys.values.empty(); };
     if (planned.is_empty || std::ranges::any_of(wanted, has_none)) {
-      planned.scan.limit = 0;
+      parts.front().limit = 0;
     } else {
-      for (const WantedKeys& keys : wanted) AddTermsOf(keys, &planned.scan.terms);
-      planned.scan.limit = limit;
-      VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> reader, table.Scan(planned.scan));
-      scan = std::make_unique<FilteredScan>(run_, number, planned, wanted, std::move(reader));
+      parts = ScansOf(number, wanted);
+      std::deque<std::unique_ptr<BatchReader>> readers;
+      for (TableScan& part : parts) {
+        part.limit = limit;
+        VARVE_ASSIGN_OR_RETURN(readers.emplace_back(), table.Scan(part));
+      }
+      scan = std::make_unique<FilteredScan>(run_, number, planned, wanted, std::move(readers));
     }
     bool has_rest = false;
     if (source.aggregates.empty()) {
@@ -363,8 +381,10 @@ class SourceLoader {
     if (scan != nullptr && limit.has_value() && scan->scanned_rows() >= *limit) return false;
     if (has_rest) rest_of_first_ = std::move(scan);
     if (explanation_ != nullptr) {
-      VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, table.ExplainScan(planned.scan));
-      Explain(lines);
+      for (const TableScan& part : parts) {
+        VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, table.ExplainScan(part));
+        Explain(lines);
+      }
     }
     if (!source.preference.empty()) SortRowsBy(source.preference, &rows_[number]);
     rows_[number].BuildIndex(source.keys);

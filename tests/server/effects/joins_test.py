@@ -404,6 +404,15 @@ class JoinsTest(LargeTableTest):
             self.assertLess(time.monotonic(), deadline)
         self.assertEqual(len(self.same(query)), 50)
 
+    def test_outliers_among_many_files_get_scans_of_their_own(self):
+        table = TABLE + 4
+        self.add_files(table, 5_000_000, 5_000)
+        for n in range(20):
+            self.add_files(table, 4_000_000 + n * n * 17_000, 1 + n % 2)
+        query = file_lists.by_integer(table, 10_000_000)  # all but the last two
+        self.assertEqual(len(self.same(query)), 5_028)
+        self.assertEqual(self.plan(query).count("ducklake_data_file"), 16, self.plan(query))
+
     def test_unusual_integer_texts_in_memory(self):
         table = TABLE + 3
         self.add_files(table, 3_000_000, 3)
