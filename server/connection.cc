@@ -49,14 +49,17 @@ int32_t RandomKey() {
 }
 
 // The hash of the server's certificate, as clients compute it too (RFC 5929, section 4.1).
+// Empty: none is defined, as for a signature by Ed25519.
 std::string ChannelBinding(SSL* tls) {
   const X509* const certificate = SSL_get_certificate(tls);
   int digest = NID_undef;
-  if (certificate == nullptr || X509_get_signature_info(const_cast<X509*>(certificate), &digest,
-                                                        nullptr, nullptr, nullptr) != 1) {
+  if (certificate == nullptr ||
+      X509_get_signature_info(const_cast<X509*>(certificate), &digest, nullptr, nullptr, nullptr) !=
+          1 ||
+      digest == NID_undef) {
     return "";
   }
-  if (digest == NID_md5 || digest == NID_sha1 || digest == NID_undef) {
+  if (digest == NID_md5 || digest == NID_sha1) {
     digest = NID_sha256;
   }
   std::string hash(EVP_MAX_MD_SIZE, '\0');

@@ -20,6 +20,14 @@ absl::StatusOr<std::unique_ptr<TlsCertificate>> TlsCertificate::Load(std::string
 absl::Status TlsCertificate::Reload() {
   auto tls = std::make_shared<asio::ssl::context>(asio::ssl::context::tls_server);
   tls->set_options(asio::ssl::context::no_tlsv1 | asio::ssl::context::no_tlsv1_1);
+  // OpenSSL asks at the terminal. At the start somebody may answer, but nobody after a signal.
+  const auto needs_passphrase = std::make_shared<bool>(false);
+  if (context() != nullptr) {
+    tls->set_password_callback([needs_passphrase](size_t, asio::ssl::context::password_purpose) {
+      *needs_passphrase = true;
+      return std::string();
+    });
+  }
   std::error_code error;
   tls->use_certificate_chain_file(chain_file_, error);
   if (error) {
@@ -27,6 +35,9 @@ absl::Status TlsCertificate::Reload() {
         StrCat("no certificate in '", chain_file_, "': ", error.message()));
   }
   tls->use_private_key_file(key_file_, asio::ssl::context::pem, error);
+  if (error && *needs_passphrase) {
+    return absl::InvalidArgumentError(StrCat("the key in '", key_file_, "' needs a passphrase"));
+  }
   // OpenSSL accepts a key of another algorithm than the certificate's without a word.
   if (error || SSL_CTX_check_private_key(tls->native_handle()) != 1) {
     return absl::InvalidArgumentError(StrCat("no key of the certificate in '", key_file_,

@@ -6,6 +6,7 @@ import http.client
 import re
 import signal
 import ssl
+import subprocess
 import unittest
 
 import psycopg2
@@ -62,6 +63,22 @@ class HttpsTest(OperationTest):
         self.server.process.send_signal(signal.SIGHUP)
         wait(lambda: "keeping the previous TLS certificate" in self.server.log())
         self.assert_presents(second)
+
+    def reload_with_ed25519(self, *flags):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-subj", "/CN=ed", "-keyout", "key", "-out",
+                        "certificate", *flags], cwd=self.folder, check=True, capture_output=True)
+        self.server.process.send_signal(signal.SIGHUP)
+
+    def test_a_reload_does_not_wait_for_a_passphrase(self):
+        self.reload_with_ed25519("-passout", "pass:secret")
+        wait(lambda: "needs a passphrase" in self.server.log())
+        self.assert_presents(self.first)
+
+    def test_a_certificate_without_channel_binding_allows_logins(self):
+        self.reload_with_ed25519("-nodes")
+        wait(lambda: "reloaded the TLS certificate" in self.server.log())
+        with self.server.cursor() as cursor:
+            self.assertTrue(cursor.connection.info.ssl_in_use and cursor.connection.info.used_password)
 
     def test_it_needs_a_certificate(self):
         refused = varve("serve", f"--catalog={self.folder}/other", "--https=127.0.0.1:0")
