@@ -1,5 +1,6 @@
 #include "server/tls_certificate.h"
 
+#include <algorithm>
 #include <asio/ssl/context.hpp>
 #include <ctime>
 #include <system_error>
@@ -50,9 +51,17 @@ absl::Status TlsCertificate::Reload() {
 
 absl::Time TlsCertificate::expiry() const {
   const std::shared_ptr<asio::ssl::context> tls = context();
-  std::tm end{};
-  ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(tls->native_handle())), &end);
-  return absl::FromTM(end, absl::UTCTimeZone());
+  const auto end_of = [](const X509* certificate) {
+    std::tm end{};
+    ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end);
+    return absl::FromTM(end, absl::UTCTimeZone());
+  };
+  absl::Time first = end_of(SSL_CTX_get0_certificate(tls->native_handle()));
+  STACK_OF(X509)* issuers = nullptr;
+  SSL_CTX_get0_chain_certs(tls->native_handle(), &issuers);
+  for (int i = 0; i < sk_X509_num(issuers); ++i)
+    first = std::min(first, end_of(sk_X509_value(issuers, i)));
+  return first;
 }
 
 std::shared_ptr<asio::ssl::context> TlsCertificate::context() const {

@@ -7,6 +7,7 @@ import re
 import signal
 import ssl
 import subprocess
+import time
 import unittest
 
 import psycopg2
@@ -79,6 +80,14 @@ class HttpsTest(OperationTest):
         wait(lambda: "reloaded the TLS certificate" in self.server.log())
         with self.server.cursor() as cursor:
             self.assertTrue(cursor.connection.info.ssl_in_use and cursor.connection.info.used_password)
+
+    def test_the_expiry_is_the_earliest_of_the_chain(self):
+        subprocess.run("openssl req -x509 -key key -subj /CN=issuer -days 2 >> certificate",
+                       shell=True, cwd=self.folder, check=True)
+        self.server.process.send_signal(signal.SIGHUP)
+        wait(lambda: "reloaded the TLS certificate" in self.server.log())
+        expiry = self.server.metrics().split("\nvarve_certificate_expiry_seconds ")[1].split()[0]
+        self.assertEqual(round((float(expiry) - time.time()) / 86400), 2)
 
     def test_it_needs_a_certificate(self):
         refused = varve("serve", f"--catalog={self.folder}/other", "--https=127.0.0.1:0")
