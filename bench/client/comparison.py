@@ -91,4 +91,5 @@ class Comparison:
             return ([figure(1000 * value) for value in seconds] + [""] * count)[:count]
 
         speedup = figure(waited[1] / waited[0]) if len(waited) > 1 else ""
-        print("|", " | ".join([label, *cells(waited, 3), speedup, *cells(used, 2), *cells(of_client, 1)]), "|", flush=True)
+        row = [label, *cells(waited, 3), speedup, *cells(used, 2), *cells(of_client, 1)]
+        print("|", " | ".join(row), "|", flush=True)
