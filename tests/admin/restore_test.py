@@ -162,11 +162,14 @@ class SchemaRestoreTest(PastTest):
             self.must("restore", scope, "--to=2", self.flag)
             self.assertEqual(self.schemas(), undropped)
 
-    def test_a_new_schema_of_that_name_is_not(self):
+    def test_a_new_schema_of_that_name_is_replaced(self):
         self.create_schema()
         self.drop_schema()
         self.create_schema()
-        self.assertIn("exists already", varve("restore", "--schema=s", "--to=2", self.flag).stderr)
+        rebuilt, = self.schemas()
+        self.assertIn('this drops schema "s"', varve("restore", "--schema=s", "--to=2", self.flag).stderr)
+        restored, = self.schemas()
+        self.assertNotEqual(restored, rebuilt)
 
 
 if __name__ == "__main__":
