@@ -130,13 +130,12 @@ class ConflictFinder {
     for (const auto& [side, names] :
          {std::pair(&sides_.main, of_main), {&sides_.branch, of_branch}}) {
       const std::optional<NamedObject> holder = names->FindByPath(view.base.space, view.base.path);
-      bool has_column_comments = false;  // a rename must write those again
-      VARVE_RETURN_IF_ERROR(CommitView(side->state())
-                                .ForEachRow(CommitView::Side::kBefore, kViewColumnTag, {id},
-                                            VersionSet::kLive, [&](const VisitedRow&) {
-                                              has_column_comments = true;
-                                              return absl::OkStatus();
-                                            }));
+      // A rename must write those again.
+      VARVE_ASSIGN_OR_RETURN(
+          const bool has_column_comments,
+          CommitView(side->state())
+              .AnyRow(CommitView::Side::kBefore, kViewColumnTag, {id}, VersionSet::kLive,
+                      [](const VisitedRow&) { return true; }));
       if (has_column_comments || (holder.has_value() && holder->id != id)) return false;
     }
     return CompareNamesAndComments(view, object).empty();
