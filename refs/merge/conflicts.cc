@@ -322,6 +322,11 @@ absl::Status FindConflicts(MergeStates* states, const Shifts& shifts, const RowT
   return absl::OkStatus();
 }
 
+absl::Status FindNameConflicts(MergeStates* states, const Shifts& shifts, BranchChanges* changes,
+                               ObjectChanges* objects) {
+  return ConflictFinder(states, &shifts, objects).CompareNames(changes);
+}
+
 absl::Status RefuseSharedTables(MergeStates* states, ObjectChanges* objects) {
   for (auto& [id, object] : *objects) {
     if (object.kind != "table" || !object.conflict.empty() || object.branch.empty()) continue;

@@ -20,6 +20,11 @@ namespace varve {
 absl::Status FindConflicts(MergeStates* states, const Shifts& shifts, const RowTransaction& main,
                            BranchChanges* changes, ObjectChanges* objects);
 
+// The part of that which compares names. An object that is left out afterwards keeps its name on
+// main, so it must be repeated then.
+absl::Status FindNameConflicts(MergeStates* states, const Shifts& shifts, BranchChanges* changes,
+                               ObjectChanges* objects);
+
 // Refuses the tables whose rows both sides have changed.
 absl::Status RefuseSharedTables(MergeStates* states, ObjectChanges* objects);
 

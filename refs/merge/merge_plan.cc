@@ -351,7 +351,9 @@ class MergePlanner {
       taken_back.insert(id);
     }
     for (const int64_t id : taken_back) NoteJoined(id);
-    return Forget(taken_back);
+    VARVE_RETURN_IF_ERROR(Forget(taken_back));
+    if (taken_back.empty()) return absl::OkStatus();
+    return FindNameConflicts(&states_, plan_.shifts, &changes_, &objects_);
   }
 
   // Main takes all row ids of a table with its statistics, also those of rows that are left out.

@@ -68,9 +68,34 @@ absl::StatusOr<SnapshotId> FindLastGap(const ReadView& view, int64_t table) {
   return gap;
 }
 
-// The snapshot at which the branch has brought a table back as it was dropped, if main has
-// brought back all its rows too. Main may have expired its undrop, and added rows by then: only
-// the ids tell those from equal ones that it has not brought back.
+// Whether main has brought back the definition and all rows that the branch has in `back`. Main may
+// have expired its undrop, and added rows by then: only the ids tell those from equal ones that it
+// has not brought back.
+absl::StatusOr<bool> HasMainUndropped(const MergeSides& sides, const TableState& back,
+                                      const ObjectDefinition& definition, RowMerger* merger) {
+  const int64_t twin = *sides.IdOnMain(back.table);
+  SnapshotId gap = sides.ref->shared;
+  if (sides.published.contains(back.table)) {  // the drop has another number on main
+    VARVE_ASSIGN_OR_RETURN(gap, FindLastGap(sides.main, twin));
+    if (gap <= sides.ref->shared) {
+      // A relative's merge has left out the drop with its undrop, unless main has expired them.
+      VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> at_fork,
+                             LastNaming(ReadView(sides.main.state(), sides.ref->shared), twin));
+      return at_fork.has_value();
+    }
+  }
+  VARVE_ASSIGN_OR_RETURN(const Absence absence, FindAbsence(sides.main, twin, gap));
+  if (absence.back == kNoEnd) return false;
+  const ReadView back_on_main(sides.main.state(), absence.back);
+  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition of_main, ReadDefinition(back_on_main, twin));
+  if (of_main != definition) return false;
+  VARVE_ASSIGN_OR_RETURN(const bool lacks_rows,
+                         RowDifference({back_on_main, twin}, back, std::nullopt, merger)
+                             .AddsRows(RowDifference::Matching::kByIdsAndValues));
+  return !lacks_rows;
+}
+
+// The snapshot at which the branch has brought a table back as it was dropped, if main has too.
 absl::StatusOr<std::optional<SnapshotId>> FindCommonUndrop(const MergeSides& sides, int64_t table,
                                                            RowMerger* merger) {
   const std::optional<int64_t> twin = sides.IdOnMain(table);
@@ -78,28 +103,19 @@ absl::StatusOr<std::optional<SnapshotId>> FindCommonUndrop(const MergeSides& sid
   VARVE_ASSIGN_OR_RETURN(const Absence on_branch,
                          FindAbsence(sides.branch, table, sides.BaseOf(table).snapshot()));
   if (on_branch.back == kNoEnd || !on_branch.last_shown.has_value()) return std::nullopt;
-  SnapshotId gap = sides.ref->shared;
-  if (sides.published.contains(table)) {  // the drop has another number on main
-    VARVE_ASSIGN_OR_RETURN(gap, FindLastGap(sides.main, *twin));
-    if (gap <= sides.ref->shared) return std::nullopt;
-  }
-  VARVE_ASSIGN_OR_RETURN(const Absence on_main, FindAbsence(sides.main, *twin, gap));
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition now_on_main, ReadDefinition(sides.main, *twin));
-  if (on_main.back == kNoEnd || !now_on_main.exists()) return std::nullopt;
   const ReadView dropped(sides.branch.state(), *on_branch.last_shown);
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition definition, ReadDefinition(dropped, table));
   const ReadView back(sides.branch.state(), on_branch.back);
   VARVE_ASSIGN_OR_RETURN(const ObjectDefinition then, ReadDefinition(back, table));
-  const ReadView back_on_main(sides.main.state(), on_main.back);
-  VARVE_ASSIGN_OR_RETURN(const ObjectDefinition of_main, ReadDefinition(back_on_main, *twin));
-  if (!then.exists() || then != definition || of_main != definition) return std::nullopt;
+  if (!now_on_main.exists() || !then.exists() || then != definition) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(const bool is_common,
+                         HasMainUndropped(sides, {back, table}, definition, merger));
+  if (!is_common) return std::nullopt;
   VARVE_ASSIGN_OR_RETURN(
       const bool differs,
       RowDifference({dropped, table}, {back, table}, std::nullopt, merger).ChangesRows());
-  VARVE_ASSIGN_OR_RETURN(const bool lacks_rows,
-                         RowDifference({back_on_main, *twin}, {back, table}, std::nullopt, merger)
-                             .AddsRows(RowDifference::Matching::kByIdsAndValues));
-  return differs || lacks_rows ? std::nullopt : std::optional(on_branch.back);
+  return differs ? std::nullopt : std::optional(on_branch.back);
 }
 
 // Of tables and views, also dropped ones.

@@ -699,6 +699,25 @@ class NoConflictTest(StatesCase):
             rows = self.on("m", "SELECT i FROM u WHERE i >= 500 ORDER BY i")
             self.assertEqual([i for i, in rows], [*range(500, 520), *range(1000, 1005), 2000])
 
+    def test_a_stack_that_forks_between_a_drop_and_its_undrops(self):
+        for first, second in ("b", "child"), ("child", "b"):
+            self.diverge(insert("u", 500, 20), insert("u", 1000, 20) + "DROP TABLE u")
+            self.branch("child", "--from=b")
+            for name in first, second:
+                self.varve("undrop", "u", f"--ref={name}")
+            self.on("b", "DELETE FROM u WHERE i >= 1005;" + insert("u", 2000, 1))
+            self.merge(first)
+            self.merge(second)
+            rows = self.on("m", "SELECT i FROM u WHERE i >= 500 ORDER BY i")
+            self.assertEqual([i for i, in rows], [*range(500, 520), *range(1000, 1005), 2000])
+
+    def test_a_schema_that_was_rebuilt_and_restored(self):
+        create = "CREATE SCHEMA s; CREATE TABLE s.x AS FROM range({}) r(i);"
+        self.diverge("INSERT INTO s.x VALUES (7)", "DROP SCHEMA s CASCADE;" + create.format(50), create.format(2))
+        self.varve("restore", "--schema=s", "--to=2", "--ref=b")
+        self.merge("b")
+        self.assertEqual(self.on("m", "FROM s.x ORDER BY i"), [(0,), (1,), (7,)])
+
     def test_the_same_undrop_of_what_a_merged_parent_has_dropped(self):
         create = "CREATE TABLE t AS FROM range(100) r(i);"
         for base, on_parent in (create, ""), ("", create):
