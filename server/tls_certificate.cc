@@ -5,10 +5,22 @@
 #include <ctime>
 #include <system_error>
 
+#include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
 
 namespace varve {
+namespace {
+
+absl::Status CheckValidity(const X509& certificate, const std::string& file) {
+  const bool has_expired = X509_cmp_current_time(X509_get0_notAfter(&certificate)) < 0;
+  if (!has_expired && X509_cmp_current_time(X509_get0_notBefore(&certificate)) < 0)
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      StrCat("the certificate in '", file, "' ", has_expired ? "has expired" : "is not yet valid"));
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<TlsCertificate>> TlsCertificate::Load(std::string chain_file,
                                                                      std::string key_file) {
@@ -43,6 +55,12 @@ absl::Status TlsCertificate::Reload() {
   if (error || SSL_CTX_check_private_key(tls->native_handle()) != 1) {
     return absl::InvalidArgumentError(StrCat("no key of the certificate in '", key_file_,
                                              "': ", error ? error.message() : "it is another key"));
+  }
+  if (absl::Status valid =
+          CheckValidity(*SSL_CTX_get0_certificate(tls->native_handle()), chain_file_);
+      !valid.ok()) {
+    if (context() != nullptr) return valid;
+    LogWarning(MessageOf(valid));  // clients that do not verify it can still connect
   }
   const MutexLock lock(&mutex_);
   context_ = std::move(tls);

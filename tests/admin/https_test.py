@@ -65,15 +65,22 @@ class HttpsTest(OperationTest):
         wait(lambda: "keeping the previous TLS certificate" in self.server.log())
         self.assert_presents(second)
 
-    def reload_with_ed25519(self, *flags):
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-subj", "/CN=ed", "-keyout", "key", "-out",
-                        "certificate", *flags], cwd=self.folder, check=True, capture_output=True)
+    def reload_with_ed25519(self, *flags, year=None):
+        clock = ["faketime", f"{year}-01-01"] if year else []
+        subprocess.run([*clock, "openssl", "req", "-x509", "-newkey", "ed25519", "-subj", "/CN=ed", "-keyout", "key",
+                        "-out", "certificate", *flags], cwd=self.folder, check=True, capture_output=True)
         self.server.process.send_signal(signal.SIGHUP)
 
     def test_a_reload_does_not_wait_for_a_passphrase(self):
         self.reload_with_ed25519("-passout", "pass:secret")
         wait(lambda: "needs a passphrase" in self.server.log())
         self.assert_presents(self.first)
+
+    def test_a_reload_refuses_a_certificate_outside_its_validity(self):
+        for year, cause in (2001, "has expired"), (2201, "is not yet valid"):
+            self.reload_with_ed25519("-nodes", year=year)
+            wait(lambda: cause in self.server.log())
+            self.assert_presents(self.first)
 
     def test_a_certificate_without_channel_binding_allows_logins(self):
         self.reload_with_ed25519("-nodes")
