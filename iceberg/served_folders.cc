@@ -4,13 +4,13 @@
 
 #include "base/status.h"
 #include "lake/files/lake_storage.h"
+#include "objects/data_bucket.h"
 
 namespace varve::iceberg {
 
 absl::Status ServedFolder::List(const TableDirectories& directories, const std::string& path) {
   if (!files.has_value()) {
-    VARVE_ASSIGN_OR_RETURN(auto storage,
-                           DataFolder::Open(directories.data_path(), OpenObjectStore));
+    VARVE_ASSIGN_OR_RETURN(auto storage, DataFolder::Open(directories.data_path(), OpenDataBucket));
     files.emplace(std::move(storage), path).SetUnnamed(std::exchange(unnamed_at_closing, {}));
   }
   return files->List();

@@ -23,6 +23,7 @@
 #include "maintenance/fold_outputs.h"
 #include "maintenance/retention_policy.h"
 #include "maintenance/worker_process.h"
+#include "objects/data_bucket.h"
 #include "refs/open_refs.h"
 #include "relations/id_columns.h"
 
@@ -42,7 +43,7 @@ absl::Status TransferInParallel(const std::string& data_path, size_t count,
   const absl::Time deadline = absl::Now() + kLongestStep;
   std::atomic<size_t> next = 0;
   const auto work = [&]() -> absl::Status {
-    VARVE_ASSIGN_OR_RETURN(const auto folder, DataFolder::Open(data_path, OpenObjectStore));
+    VARVE_ASSIGN_OR_RETURN(const auto folder, DataFolder::Open(data_path, OpenDataBucket));
     for (size_t i = next++; i < count; i = next++) {
       if (absl::Now() > deadline) return absl::DeadlineExceededError("the storage is too slow");
       on_progress();

@@ -15,6 +15,7 @@
 #include "base/strings.h"
 #include "base/uuid.h"
 #include "maintenance/worker_limits.h"
+#include "objects/data_bucket.h"
 
 namespace varve {
 namespace {
@@ -117,7 +118,7 @@ absl::StatusOr<DataFolder*> JobFolder::SourceOf(const std::string& path) {
   const std::string root = lake_.ReadableRootOf(path).value_or(lake_.data_path());
   std::unique_ptr<DataFolder>& source = sources_[root];
   if (source == nullptr) {
-    VARVE_ASSIGN_OR_RETURN(source, DataFolder::Open(root, OpenObjectStore));
+    VARVE_ASSIGN_OR_RETURN(source, DataFolder::Open(root, OpenDataBucket));
   }
   return source.get();
 }

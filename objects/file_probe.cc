@@ -6,6 +6,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "objects/data_bucket.h"
 
 namespace varve {
 
@@ -13,7 +14,7 @@ absl::StatusOr<ObjectStore*> FileProbe::BucketAt(std::string_view url) {
   const MutexLock lock(&mutex_);
   std::unique_ptr<ObjectStore>& bucket = buckets_[std::string(url)];
   if (bucket == nullptr) {
-    VARVE_ASSIGN_OR_RETURN(bucket, OpenObjectStore(url));
+    VARVE_ASSIGN_OR_RETURN(bucket, OpenDataBucket(url));
   }
   return bucket.get();
 }

@@ -27,6 +27,7 @@ namespace {
 constexpr std::array<absl::Duration, kLanes> kLaneTicks = {
     absl::Seconds(1), absl::Seconds(1), absl::Milliseconds(200), absl::Milliseconds(250)};
 constexpr absl::Duration kFirstBackOff = absl::Seconds(5);
+constexpr absl::Duration kBetweenBucketProbes = absl::Seconds(1);
 constexpr absl::Duration kTimeAtStop = absl::Seconds(2);
 
 // Reads the lake's options only when one of them may have changed.
@@ -54,6 +55,10 @@ bool IsHeldByPause(const Job& job, const Catalog& catalog) {
 JobRunner::JobRunner(std::vector<Job> jobs, Catalogs catalogs)
     : jobs_(std::move(jobs)), catalogs_(std::move(catalogs)) {
   assert(std::ranges::all_of(jobs_, [](const Job& job) { return job.period && job.run; }));
+  bucket_probes_.Start("probing buckets", kBetweenBucketProbes, [this] {
+    buckets_.ProbeAll();
+    return absl::OkStatus();
+  });
   for (size_t lane = 0; lane < lanes_.size(); ++lane) {
     lanes_[lane].Start("running background jobs", kLaneTicks[lane], [this, lane] {
       RunLane(static_cast<Lane>(lane));
@@ -68,7 +73,8 @@ JobRunner::~JobRunner() {
   RunAtStop();
 }
 
-void JobRunner::RunAtStop() const {
+void JobRunner::RunAtStop() {
+  const BucketBreaker::Scope breaker(&buckets_);
   const absl::Time deadline = SteadyNow() + kTimeAtStop;
   const auto is_late = [deadline] { return SteadyNow() >= deadline; };
   for (const auto& [lake, catalog] : catalogs_()) {
@@ -86,6 +92,7 @@ void JobRunner::Wake() {
 }
 
 void JobRunner::RunLane(Lane lane) {
+  const BucketBreaker::Scope breaker(&buckets_);
   // A long job must not keep other lakes from being closed or reopened.
   std::vector<std::pair<std::string, std::weak_ptr<Catalog>>> lakes;
   for (auto& [lake, catalog] : catalogs_()) lakes.emplace_back(std::move(lake), catalog);

@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "base/periodic_task.h"
 #include "catalog/catalog.h"
+#include "objects/data_bucket.h"
 #include "server/job_schedules.h"
 
 namespace varve {
@@ -66,7 +67,7 @@ class JobRunner {
 
  private:
   void RunLane(Lane lane);
-  void RunAtStop() const;
+  void RunAtStop();
   // Returns when the lane has work next if the lake is idle.
   absl::Time RunDueJobs(Lane lane, Catalog* catalog, JobSchedules::OfLane* schedules);
   bool IsEnding(const Catalog& catalog) const;
@@ -76,6 +77,8 @@ class JobRunner {
   const std::vector<Job> jobs_;
   const Catalogs catalogs_;
   std::atomic<bool> is_stopped_ = false;
+  BucketBreaker buckets_;
+  PeriodicTask bucket_probes_;
   std::array<PeriodicTask, kLanes> lanes_;
 };
 

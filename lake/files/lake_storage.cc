@@ -12,6 +12,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/files/ownership.h"
+#include "objects/data_bucket.h"
 #include "objects/object_store.h"
 #include "objects/together.h"
 #include "tiers/path_time.h"
@@ -219,7 +220,7 @@ absl::StatusOr<std::unique_ptr<DataFolder>> LakeStorage::OpenFolder() const {
                "absolute one"));
   }
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<DataFolder> folder,
-                         DataFolder::Open(root, OpenObjectStore));
+                         DataFolder::Open(root, OpenDataBucket));
   std::string last;
   VARVE_ASSIGN_OR_RETURN(const Sight sight, LookAtSample({}, nullptr, &last));
   if (sight == Sight::kFiles) return folder;

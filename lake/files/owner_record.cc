@@ -14,6 +14,7 @@
 #include "catalog/commit_log.h"
 #include "catalog/commit_view.h"
 #include "catalog/upkeep/file_paths.h"
+#include "objects/data_bucket.h"
 #include "objects/object_store.h"
 #include "store/store_format.h"
 
@@ -136,7 +137,7 @@ bool IsAtHomeOf(const OwnerRecord& record, const Catalog& catalog) {
 absl::StatusOr<OwnerRecordFile> OwnerRecordFile::In(std::string_view folder, const ReadView& view,
                                                     const proto::Lineage& lineage) {
   OwnerRecordFile file;
-  VARVE_ASSIGN_OR_RETURN(file.folder_, DataFolder::Open(folder, OpenObjectStore));
+  VARVE_ASSIGN_OR_RETURN(file.folder_, DataFolder::Open(folder, OpenDataBucket));
   VARVE_ASSIGN_OR_RETURN(file.lake_, IdentityOfLake(view));
   file.lineage_ = lineage;
   file.path_ = StrCat(folder, folder.ends_with('/') ? "" : "/", kOwnerRecordName);

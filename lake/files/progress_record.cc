@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/files/owner_record.h"
+#include "objects/data_bucket.h"
 #include "objects/data_folder.h"
 #include "objects/object_store.h"
 #include "objects/s3_signature.h"
@@ -26,7 +27,7 @@ std::string PathOfProgressRecord(std::string_view data_path, const proto::Lineag
 }  // namespace
 
 absl::StatusOr<Csn> ReadProgressRecord(std::string_view data_path, const proto::Lineage& lineage) {
-  VARVE_ASSIGN_OR_RETURN(const auto folder, DataFolder::Open(data_path, OpenObjectStore));
+  VARVE_ASSIGN_OR_RETURN(const auto folder, DataFolder::Open(data_path, OpenDataBucket));
   const absl::StatusOr<std::string> text =
       folder->ReadRange(PathOfProgressRecord(data_path, lineage), 0, kLongestProgressRecord);
   if (absl::IsUnavailable(text.status())) return text.status();
@@ -36,7 +37,7 @@ absl::StatusOr<Csn> ReadProgressRecord(std::string_view data_path, const proto::
 
 absl::Status WriteProgressRecord(std::string_view data_path, const proto::Lineage& lineage) {
   assert(lineage.recorded_csn() > 0);
-  VARVE_ASSIGN_OR_RETURN(const auto folder, DataFolder::Open(data_path, OpenObjectStore));
+  VARVE_ASSIGN_OR_RETURN(const auto folder, DataFolder::Open(data_path, OpenDataBucket));
   return folder->Put(PathOfProgressRecord(data_path, lineage),
                      StrCat(lineage.recorded_csn(), "\n"));
 }

@@ -13,6 +13,7 @@
 #include "lake/files/lake_storage.h"
 #include "lake/files/owner_record.h"
 #include "lake/protect/computed_rows.h"
+#include "objects/data_bucket.h"
 #include "objects/data_folder.h"
 #include "objects/file_probe.h"
 #include "objects/object_store.h"
@@ -34,8 +35,7 @@ class ReplacingRows : public ComputedRows {
 
 // Empty if it is gone, or if this process cannot look.
 std::vector<std::string> ListFormerPath(const std::string& path) {
-  const absl::StatusOr<std::unique_ptr<DataFolder>> folder =
-      DataFolder::Open(path, OpenObjectStore);
+  const absl::StatusOr<std::unique_ptr<DataFolder>> folder = DataFolder::Open(path, OpenDataBucket);
   return folder.ok() ? (*folder)->List().value_or(std::vector<std::string>())
                      : std::vector<std::string>();
 }

@@ -547,6 +547,16 @@ class FaultTest(FleetTest):
         server = self.replica("a")
         wait(lambda: "lake x: open_failed" in server.get("/readyz")[1])
 
+    def test_a_lake_without_its_directory_and_its_log_leaves_the_list(self):
+        server = self.replica("a")
+        self.fill(server, "x", "y")
+        self.await_closed(server)
+        for folder in self.store, self.folder / "a":
+            shutil.rmtree(folder / "x")
+        server.stop()
+        server = self.replica("a")
+        wait(lambda: self.names(server) == ["y"])
+
     def test_create_database_does_not_pass_off_an_imported_lake_as_new(self):
         server = self.replica("a", "--nocreate-on-login")
         self.must("init", f"--catalog={self.url}/x", f"--data-path={self.folder}/data/")
