@@ -10,11 +10,14 @@
 #include "base/strings.h"
 #include "catalog/commit_listener.h"
 #include "maintenance/tables_in_merge.h"
+#include "objects/data_bucket.h"
 
 namespace varve {
 namespace {
 
 constexpr absl::Duration kAfterFoldFailure = absl::Minutes(1);
+// Its time went into timeouts, which the circuit breaker spares the next attempt.
+constexpr absl::Duration kAfterStoreOutage = absl::Seconds(10);
 // So many files do not fail for reasons of their own.
 constexpr int kMostLoneFailures = 8;
 // For so long, a fold waits for a gap between the long transactions of sessions that may only read.
@@ -192,9 +195,11 @@ void FoldRunner::RunTask(const Task& task) {
     const MutexLock lock(&mutex_);
     if (++failures_[task.plan.table] < kMostLoneFailures) return;
   }
+  const absl::Duration pause = absl::IsUnavailable(status)
+                                   ? kAfterStoreOutage
+                                   : std::max(kAfterFoldFailure, 10 * (absl::Now() - start));
   catalog_.listener<MaintenanceJournal>().Postpone(
-      task.plan.table, "", std::string(MessageOf(status)),
-      absl::Now() + std::max(kAfterFoldFailure, 10 * (absl::Now() - start)));
+      task.plan.table, "", std::string(MessageOf(status)), absl::Now() + pause);
   StopTable(task.plan.table);
 }
 
@@ -216,7 +221,12 @@ bool FoldRunner::Run(std::vector<TableHealth> tables) {
   };
   {
     std::vector<std::jthread> others;
-    while (std::ssize(others) + 1 < threads) others.emplace_back(work);
+    while (std::ssize(others) + 1 < threads) {
+      others.emplace_back([&work, breaker = BucketBreaker::OfThread()] {
+        const BucketBreaker::Scope scope(breaker);
+        work();
+      });
+    }
     work();
   }
   const MutexLock lock(&mutex_);

@@ -78,12 +78,16 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> OpenDataBucket(std::string_view url
 }
 
 BucketBreaker::Scope::Scope(BucketBreaker* breaker) {
-  assert(breaker != nullptr && breaker_of_thread == nullptr);
+  assert(breaker_of_thread == nullptr);
   breaker_of_thread = breaker;
 }
 
 BucketBreaker::Scope::~Scope() {
   breaker_of_thread = nullptr;
+}
+
+BucketBreaker* BucketBreaker::OfThread() {
+  return breaker_of_thread;
 }
 
 std::unique_ptr<ObjectStore> BucketBreaker::Guard(std::unique_ptr<ObjectStore> bucket) {

@@ -24,12 +24,14 @@ class BucketBreaker {
   // is down once a request and a probe have failed in that way. Scopes do not nest.
   class Scope {
    public:
-    explicit Scope(BucketBreaker* breaker);
+    explicit Scope(BucketBreaker* breaker);  // null: requests are sent as usual
     ~Scope();
     Scope(const Scope&) = delete;
     Scope& operator=(const Scope&) = delete;
   };
 
+  // That of the current Scope, for threads that take over some of its work; null: none.
+  static BucketBreaker* OfThread();
   static std::unique_ptr<ObjectStore> Guard(std::unique_ptr<ObjectStore> bucket);
 
   // Ends the outages of the buckets that answer again. It waits for the others' timeouts.

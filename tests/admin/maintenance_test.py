@@ -570,6 +570,15 @@ class BucketTest(MaintenanceTest):
         wait(lambda: self.client.clean_up() or not self.unreferenced_files(), "the clean-up")
         self.assert_whole()
 
+    def test_a_fold_follows_the_end_of_an_outage(self):
+        self.insert_files(12)
+        self.cloud.intercept = lambda request: (503, "", {}) if ".parquet" in request.name else None
+        self.restart_with("--maintain")
+        wait(lambda: "background jobs skip s3://bucket" in self.server.log() and "cannot fold" in self.server.log())
+        self.cloud.intercept = lambda request: None
+        wait(lambda: self.live_files() == 1, "the second attempt")
+        self.assert_whole()
+
     def test_a_killed_worker_changes_nothing(self):
         with self.fold_held_in_its_upload() as events:
             tasks = Path(f"/proc/{self.server.process.pid}/task")
