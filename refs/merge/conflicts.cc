@@ -252,7 +252,7 @@ class ConflictFinder {
       VARVE_ASSIGN_OR_RETURN(const std::string path, PathOfNaming(sides_.branch, naming));
       VARVE_ASSIGN_OR_RETURN(const std::optional<Naming> then, LastNaming(sides_.fork, holder->id));
       objects_[naming.id].Refuse(then.has_value() && then->begin == holder->begin
-                                     ? StrCat("an object that is left out keeps the name ", path)
+                                     ? StrCat("an object that stays on main keeps the name ", path)
                                      : StrCat("main has taken the name ", path));
     }
     VARVE_ASSIGN_OR_RETURN(const bool is_gone, HasMainDropped(sides_, naming.schema));

@@ -404,7 +404,7 @@ class ByEffectTest(MergeCase):
 
     def test_half_of_a_swap_is_a_conflict(self):
         self.diverge("", "ALTER TABLE t RENAME TO old; CREATE TABLE n AS SELECT 1 AS i; ALTER TABLE n RENAME TO t;")
-        with self.assertRaisesRegex(CommandError, "left out keeps the name main.t"):
+        with self.assertRaisesRegex(CommandError, "stays on main keeps the name main.t"):
             self.varve("merge", "b", "--exclude=old")
 
     def test_an_insert_beside_an_alter(self):
