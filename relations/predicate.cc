@@ -192,6 +192,11 @@ size_t Predicate::Filter(const ColumnBatch& batch, std::span<const size_t> slots
   return kept;
 }
 
+bool Predicate::IsListed(const Term& term, const Datum& value) {
+  const auto is_less = [](const Datum& a, const Datum& b) { return CompareDatums(a, b) < 0; };
+  return !value.is_null() && std::ranges::binary_search(term.constants.values(), value, is_less);
+}
+
 bool Predicate::TermMatches(const Term& term, const Datum& value) {
   if (term.op == Comparison::kIsNull) {
     return value.is_null();

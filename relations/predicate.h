@@ -60,7 +60,8 @@ class Predicate {
   template <typename ValueOf>
   bool Matches(const ValueOf& value_of) const {
     for (const Term& term : terms_) {
-      if (!TermMatches(term, value_of(term.column))) {
+      const Datum value = value_of(term.column);
+      if (!(term.op == Comparison::kIn ? IsListed(term, value) : TermMatches(term, value))) {
         return false;
       }
     }
@@ -75,6 +76,9 @@ class Predicate {
   static bool TermMatches(const Term& term, const Datum& value);
 
  private:
+  // Requires: the constants are sorted.
+  static bool IsListed(const Term& term, const Datum& value);
+
   std::vector<Term> terms_;
   std::vector<std::shared_ptr<const IdSet>> listed_ids_;  // by term; null but for IN of integers
 };
