@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "catalog/file_search.h"
 #include "lake/statistics/inlined_values.h"
 #include "lake/table_statistics.h"
 #include "maintenance/hive_path.h"
@@ -176,6 +177,22 @@ absl::Status ReadPartitionValues(const CommitView& lake, int64_t table, const Id
   return absl::OkStatus();
 }
 
+absl::Status ReadDeleteFiles(const CommitView& lake, const TableDirectories& directories,
+                             int64_t table, std::map<int64_t, TableFile>* files) {
+  Term of_files{.column = *BuiltinRelationById(kDeleteFile)->columns.Find("data_file_id"),
+                .op = Comparison::kIn,
+                .constants = Row(files->size())};
+  for (size_t i = 0; const auto& [id, file] : *files) of_files.constants.Set(i++, Datum::Int64(id));
+  VARVE_RETURN_IF_ERROR(
+      ForEachMatchingFile(lake, kDeleteFile, table, of_files, [&](const VisitedRow& row) {
+        TableFile& file = files->at(row.Int(of_files.column));
+        file.delete_files.push_back(StoredFileOf(row, directories, &file.obstacle_of_deletes));
+        return absl::OkStatus();
+      }));
+  for (auto& [id, file] : *files) std::ranges::sort(file.delete_files, {}, &StoredFile::id);
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::map<int64_t, TableFile>> ReadFilesInRanges(const ReadView& view,
                                                                const TableDirectories& directories,
                                                                int64_t table, const IdRanges& ids) {
@@ -192,25 +209,18 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadFilesInRanges(const ReadView& v
       }));
   if (files.empty()) return files;
   VARVE_RETURN_IF_ERROR(ReadColumnsInPaths(lake, table, &files));
-  const auto add_parts = [&](RelationId relation, CommitView::KeyPrefix key, std::string_view id,
-                             absl::FunctionRef<void(const VisitedRow&, TableFile*)> add) {
-    return lake.ForEachRow(kStored, relation, key, VersionSet::kBoth, [&](const VisitedRow& row) {
-      if (const auto file = files.find(row.Int(id)); file != files.end()) add(row, &file->second);
-      return absl::OkStatus();
-    });
-  };
   VARVE_RETURN_IF_ERROR(ReadPartitionValues(lake, table, ids, &files));
-  VARVE_RETURN_IF_ERROR(
-      add_parts(kDeleteFile, {table}, "data_file_id", [&](const VisitedRow& row, TableFile* file) {
-        file->delete_files.push_back(StoredFileOf(row, directories, &file->obstacle_of_deletes));
-      }));
+  VARVE_RETURN_IF_ERROR(ReadDeleteFiles(lake, directories, table, &files));
   const RelationRef inlined = view.relations().FindByName(InlinedDeleteName(table));
   if (inlined == nullptr || !IsInlinedDeletesRelation(*inlined)) return files;
   VARVE_RETURN_IF_ERROR(
-      add_parts(inlined->id, {}, "file_id", [](const VisitedRow& row, TableFile* file) {
-        file->inlined_deletes.push_back({.handle = std::string(row.version().handle),
-                                         .position = row.Int("row_id"),
-                                         .begin = row.begin()});
+      lake.ForEachRow(kStored, inlined->id, {}, VersionSet::kBoth, [&](const VisitedRow& row) {
+        const auto file = files.find(row.Int("file_id"));
+        if (file == files.end()) return absl::OkStatus();
+        file->second.inlined_deletes.push_back({.handle = std::string(row.version().handle),
+                                                .position = row.Int("row_id"),
+                                                .begin = row.begin()});
+        return absl::OkStatus();
       }));
   return files;
 }

@@ -82,7 +82,7 @@ absl::StatusOr<std::map<int64_t, TableFile>> ReadTableFiles(const ReadView& view
                                                             const TableDirectories& directories,
                                                             int64_t table, int64_t first_id = 0);
 
-// Those with these ids. It reads no other data files, but all delete files of the table.
+// Those with these ids. It reads no other data files.
 absl::StatusOr<std::map<int64_t, TableFile>> ReadChosenFiles(const ReadView& view,
                                                              const TableDirectories& directories,
                                                              int64_t table,

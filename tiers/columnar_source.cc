@@ -86,10 +86,10 @@ bool MayHoldRowsOf(const ColumnarTable& table, const HandleRange& range) {
   return !is_one_handle || table.MayContain(DecodeTableHandle(HandleType::kInt, range.lower));
 }
 
-// Whether the term asks for one path, whose time no file of the pack has.
+// Whether the term asks for paths whose times no file of the pack has.
 bool LacksTimeOfPath(const RelationSchema& relation, const Term& term, const ColumnarTable& table,
                      size_t pack) {
-  if (term.op != Comparison::kEqual || term.constants[0].is_null() ||
+  if ((term.op != Comparison::kEqual && term.op != Comparison::kIn) ||
       relation.columns.column(term.column).name != "path") {
     return false;
   }
@@ -98,9 +98,12 @@ bool LacksTimeOfPath(const RelationSchema& relation, const Term& term, const Col
       column->info.type.physical() != PhysicalType::kInt64)
     return false;
   const PackMinMax times = column->min_max->pack(pack);
-  const std::optional<int64_t> time = TimeOfPath(term.constants[0].bytes());
-  if (!time.has_value()) return !times.has_null;
-  return !times.has_value || *time < times.min.int64_value() || *time > times.max.int64_value();
+  return std::ranges::all_of(term.constants.values(), [&](const Datum& path) {
+    if (path.is_null()) return true;
+    const std::optional<int64_t> time = TimeOfPath(path.bytes());
+    if (!time.has_value()) return !times.has_null;
+    return !times.has_value || *time < times.min.int64_value() || *time > times.max.int64_value();
+  });
 }
 
 constexpr size_t kAtOnce = 64;  // packs looked at for one read ahead

@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "catalog/change_feed.h"
+#include "catalog/file_search.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
@@ -31,6 +32,27 @@ bool BoolAt(const ColumnVector& column, size_t row, bool if_null) {
 std::vector<size_t> FileColumns(const RelationSchema& relation) {
   return {*relation.unique_column, *relation.columns.Find("table_id"),
           *relation.columns.Find("path"), *relation.columns.Find("path_is_relative")};
+}
+
+// False: no row of the table names one of the full paths.
+absl::StatusOr<bool> MayNameAny(const RowTransaction& rows, const RelationSchema& relation,
+                                int64_t table, const TableDirectories& directories,
+                                const absl::flat_hash_set<std::string>& paths) {
+  const std::string folder = directories.Resolve(table, "", /*is_relative=*/true).value_or("");
+  std::vector<Datum> spellings;
+  for (const std::string_view path : paths) {
+    spellings.push_back(Datum::Bytes(path));
+    if (path.starts_with(folder)) spellings.push_back(Datum::Bytes(path.substr(folder.size())));
+  }
+  const Term is_spelling{
+      .column = *relation.columns.Find("path"), .op = Comparison::kIn, .constants = Row(spellings)};
+  bool is_found = false;
+  VARVE_RETURN_IF_ERROR(ForEachMatchingFile(CommitView(&rows), relation.id, table, is_spelling,
+                                            [&](const VisitedRow& /*row*/) {
+                                              is_found = true;
+                                              return absl::OkStatus();
+                                            }));
+  return is_found;
 }
 
 }  // namespace
@@ -70,6 +92,12 @@ absl::Status RemoveNamedFiles(const RowTransaction& rows, const TableDirectories
       const RelationRef relation = rows.directory()->FindById(id);
       if (paths->empty() || relation->absent || (id == kDataFile && !search.reads_data_files))
         continue;
+      if (!prefix.empty()) {
+        VARVE_ASSIGN_OR_RETURN(
+            const bool may_name,
+            MayNameAny(rows, *relation, prefix.front().int64_value(), directories, *paths));
+        if (!may_name) continue;
+      }
       VARVE_RETURN_IF_ERROR(ForEachFileRow(
           rows, relation, directories, {.key_prefix = prefix, .with_handles = reports},
           [&](const RowReader& row, const std::string& path) {

@@ -7,6 +7,7 @@
 #include "base/ducklake_type.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/commit/step_switch.h"
 #include "lake/statistics/statistics_rows.h"
 #include "lake/statistics/table_corrector.h"
 #include "lake/type_conversion.h"
@@ -186,7 +187,9 @@ absl::Status TableCorrector::Scan(const std::set<int64_t>& columns) {
 
 // The bounds of their files hold as they are, and the table's row must go whatever the values.
 void TableCorrector::SettleWidenedColumns(const TableChange& change) {
-  if (lake_.Changes(kDataFile) || lake_.Changes(kFileColumnStats)) return;
+  if (lake_.Changes(kDataFile) || lake_.Changes(kFileColumnStats) ||
+      IsSwitchedOff("widened-columns"))
+    return;
   for (const int64_t id : change.retyped) {
     const ColumnHistory& column = columns_.at(id);
     const auto keeps_bounds = [&](const ColumnHistory::Version& version) {

@@ -145,7 +145,7 @@ absl::Status TableCorrector::CorrectCounts(const TableChange& change, const Stor
   const bool counts_size =
       author == StatisticsAuthor::kNobody && (change.new_rows > 0 || change.live_rows_gained >= 0);
   if (is_safe && !counts_size) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const TableCounts counts, census_.Count());
+  VARVE_ASSIGN_OR_RETURN(const TableCounts counts, census_.CountLive());
   if (counts_size) {
     SetCount(table_stats::kFileSize, counts.live_bytes, Kind::kRecordCount,
              "it is the size of the live files");

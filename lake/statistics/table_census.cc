@@ -4,6 +4,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/status.h"
+#include "catalog/file_search.h"
 #include "lake/statistics/inlined_values.h"
 #include "lake/statistics/statistics_rows.h"
 #include "lake/table_statistics.h"
@@ -13,21 +14,29 @@ namespace varve {
 
 namespace {
 
+// NULL and negative ones are 0.
+int64_t CountAt(const ColumnVector& counts, size_t row) {
+  return counts.is_null(row) ? 0 : std::max<int64_t>(counts.int64s()[row], 0);
+}
+
 // The live deletes of a table, by data file, from delete files and inlined ones.
 absl::StatusOr<absl::flat_hash_map<int64_t, int64_t>> CountDeletesByFile(const CommitView& lake,
-                                                                         CommitView::Side side,
                                                                          int64_t table) {
+  constexpr auto kSide = CommitView::Side::kAfter;
+  constexpr std::string_view kColumns[] = {"data_file_id", "delete_count"};
   absl::flat_hash_map<int64_t, int64_t> deletes;
   VARVE_RETURN_IF_ERROR(
-      lake.ForEachRow(side, kDeleteFile, {table}, VersionSet::kLive, [&](const VisitedRow& row) {
-        int64_t& count = deletes[row.Int("data_file_id")];
-        count = SaturatingSum(count, std::max<int64_t>(row.Int("delete_count"), 0));
-        return absl::OkStatus();
+      ForEachBatchOfLiveFiles(lake, kDeleteFile, table, kColumns, [&](const ColumnBatch& files) {
+        for (size_t row = 0; row < files.num_rows(); ++row) {
+          if (files.column(1).is_null(row)) continue;
+          int64_t& count = deletes[files.column(1).int64s()[row]];
+          count = SaturatingSum(count, CountAt(files.column(2), row));
+        }
       }));
-  const RelationRef inlined = lake.relations(side).FindByName(InlinedDeleteName(table));
+  const RelationRef inlined = lake.relations(kSide).FindByName(InlinedDeleteName(table));
   if (inlined == nullptr || !IsInlinedDeletesRelation(*inlined)) return deletes;
   VARVE_RETURN_IF_ERROR(
-      lake.ForEachRow(side, inlined->id, {}, VersionSet::kLive, [&](const VisitedRow& row) {
+      lake.ForEachRow(kSide, inlined->id, {}, VersionSet::kLive, [&](const VisitedRow& row) {
         int64_t& count = deletes[row.Key(0)];
         count = SaturatingSum(count, 1);
         return absl::OkStatus();
@@ -64,19 +73,35 @@ absl::StatusOr<std::vector<RelationRef>> TableCensus::ListInlinedTables() const 
 }
 
 absl::StatusOr<TableCounts> TableCensus::Count() {
+  VARVE_ASSIGN_OR_RETURN(TableCounts counts, CountLive());
   VARVE_RETURN_IF_ERROR(LoadFiles());
-  VARVE_ASSIGN_OR_RETURN(const auto deletes, CountDeletesByFile(lake_, side_, table_));
-  TableCounts counts{.has_rows = !files_->empty()};
   for (const auto& [id, file] : *files_) {
+    counts.has_rows = true;
     counts.row_id_end = std::max(counts.row_id_end, file.row_id_end);
     counts.embeds_row_ids |= file.embeds_row_ids;
-    if (!IsCurrent(file.interval.end)) continue;
-    const auto deleted = deletes.find(id);
-    const int64_t deleted_rows = deleted == deletes.end() ? 0 : deleted->second;
-    counts.live_rows = SaturatingSum(counts.live_rows, file.rows - deleted_rows);
-    counts.live_bytes = SaturatingSum(counts.live_bytes, file.bytes);
-    counts.deleted_rows = SaturatingSum(counts.deleted_rows, deleted_rows);
   }
+  return counts;
+}
+
+absl::StatusOr<TableCounts> TableCensus::CountLive() const {
+  const CommitView before(lake_.before());
+  const CommitView& lake = side_ == CommitView::Side::kAfter ? lake_ : before;
+  VARVE_ASSIGN_OR_RETURN(const auto deletes, CountDeletesByFile(lake, table_));
+  TableCounts counts;
+  constexpr std::string_view kColumns[] = {"record_count", "file_size_bytes"};
+  VARVE_RETURN_IF_ERROR(
+      ForEachBatchOfLiveFiles(lake, kDataFile, table_, kColumns, [&](const ColumnBatch& files) {
+        const std::span<const int64_t> ids = files.column(0).int64s();
+        const ColumnVector& rows = files.column(1);
+        const ColumnVector& bytes = files.column(2);
+        for (size_t file = 0; file < ids.size(); ++file) {
+          const auto deleted = deletes.find(ids[file]);
+          const int64_t deleted_rows = deleted == deletes.end() ? 0 : deleted->second;
+          counts.live_rows = SaturatingSum(counts.live_rows, CountAt(rows, file) - deleted_rows);
+          counts.live_bytes = SaturatingSum(counts.live_bytes, CountAt(bytes, file));
+          counts.deleted_rows = SaturatingSum(counts.deleted_rows, deleted_rows);
+        }
+      }));
   VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> inlined, ListInlinedTables());
   for (const RelationRef& relation : inlined) {
     VARVE_RETURN_IF_ERROR(

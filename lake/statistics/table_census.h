@@ -34,6 +34,8 @@ class TableCensus {
       : lake_(*lake), side_(side), table_(table), columns_(*columns), is_shown_(*is_shown) {}
 
   absl::StatusOr<TableCounts> Count();
+  // Much faster, but only live_rows, live_bytes and deleted_rows are complete.
+  absl::StatusOr<TableCounts> CountLive() const;
   // Adds every row to each of the columns.
   absl::Status Collect(ValuesByColumn* values);
   // Whether the column may hold anything but NULL. Stops at the first row that does.

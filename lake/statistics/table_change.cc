@@ -181,9 +181,9 @@ class TableChangeReader {
         std::ranges::all_of(changed, is_new)) {
       return ended;
     }
-    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(Side::kAfter, kDataFile, {table}, VersionSet::kBoth,
+    VARVE_RETURN_IF_ERROR(commit_.ForEachRow(Side::kAfter, kDataFile, {table}, VersionSet::kEnded,
                                              [&](const VisitedRow& file) {
-                                               if (!file.is_live() && !IsNew(file.end()))
+                                               if (!IsNew(file.end()))
                                                  ended.push_back(DataFileFacts::Of(file));
                                                return absl::OkStatus();
                                              }));

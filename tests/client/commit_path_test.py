@@ -513,5 +513,21 @@ class UncorrectedValuesTest(LakeTest):
         self.assertIn("nested-value-unreadable", self.findings())
 
 
+class WideningTest(unittest.TestCase):
+    def statistics(self, environment):
+        with Server(environment=environment) as server:
+            server.attach().sql("""
+                CREATE TABLE t(a TINYINT, b UINTEGER, c INT, d FLOAT, e INT, s STRUCT(x INT));
+                INSERT INTO t SELECT i, i, NULL, i / 7, i, {x: i} FROM range(50) r(i); INSERT INTO t(a) VALUES (-1);
+                ALTER TABLE t ALTER a TYPE INT; ALTER TABLE t ALTER a TYPE BIGINT; ALTER TABLE t ALTER b TYPE BIGINT;
+                ALTER TABLE t ALTER c TYPE BIGINT; ALTER TABLE t ALTER d TYPE DOUBLE;
+                ALTER TABLE t ALTER s TYPE STRUCT(x BIGINT)""")
+            return [server.varve("sql", "-c", f"SELECT * FROM ducklake_{table} ORDER BY 1, 2, 3")
+                    for table in ("table_stats", "table_column_stats", "file_column_stats")]
+
+    def test_reading_no_files_gives_the_same_statistics(self):
+        self.assertEqual(self.statistics({}), self.statistics({"VARVE_TEST_DISABLE_STEP": "widened-columns"}))
+
+
 if __name__ == "__main__":
     unittest.main()
