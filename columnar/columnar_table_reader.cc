@@ -13,6 +13,8 @@
 namespace varve {
 namespace {
 
+constexpr size_t kLongestConstantPack = 256;  // in bytes
+
 bool IsMvcc(const ColumnarTable::Column& column) {
   return column.info.id >= kFirstReservedColumnId;
 }
@@ -214,8 +216,8 @@ absl::Status ColumnarTableReader::ReadPackSelected(size_t pack, ColumnSlot slot,
     out->AppendSelected(*cached, selection);
     return absl::OkStatus();
   }
-  // A few texts take as long to decompress as all, so the second reader of a pack caches them.
-  if (options_.cache != nullptr && out->type() == PhysicalType::kBytes) {
+  // A few rows take nearly as long to read as all, so the second reader of a pack caches them.
+  if (options_.cache != nullptr) {
     const PackKey mark = KeyOf(pack, *column, PackForm::kWanted);
     if (options_.cache->Contains(mark)) {
       VARVE_ASSIGN_OR_RETURN(const auto all, ReadPackShared(pack, slot, out->type()));
@@ -241,8 +243,8 @@ absl::Status ColumnarTableReader::ReadPackSelected(size_t pack, ColumnSlot slot,
 absl::StatusOr<std::shared_ptr<const ColumnVector>> ColumnarTableReader::ReadPackShared(
     size_t pack, ColumnSlot slot, PhysicalType type) {
   const ColumnarTable::Column* column = Find(slot);
-  auto rows = std::make_shared<ColumnVector>(type);
   if (column == nullptr) {
+    auto rows = std::make_shared<ColumnVector>(type);
     AppendNulls(table_->rows_of_pack(pack), rows.get());
     return rows;
   }
@@ -250,11 +252,23 @@ absl::StatusOr<std::shared_ptr<const ColumnVector>> ColumnarTableReader::ReadPac
   if (auto cached = LookUp(KeyOf(pack, *column)); cached != nullptr) {
     return cached;
   }
-  VARVE_RETURN_IF_ERROR(ReadAndDecode(pack, *column, rows.get()));
-  if (options_.cache != nullptr) {
-    options_.cache->Insert(KeyOf(pack, *column), rows);
+  std::vector<Wanted> wanted;
+  Want(pack, *column, &wanted);
+  std::vector<FilePiece> pieces;
+  VARVE_RETURN_IF_ERROR(ReadPieces(std::move(wanted), &pieces));
+  const std::vector<FilePiece>& holder = pieces.empty() ? ahead_ : pieces;
+  const std::string_view bytes = FindIn(holder, column->packs[pack]);
+  EqualPacks& last = last_decoded_[column];
+  if (bytes.empty() || bytes != last.bytes || last.rows->size() != table_->rows_of_pack(pack)) {
+    auto rows = std::make_shared<ColumnVector>(type);
+    VARVE_RETURN_IF_ERROR(Decode(pieces, pack, *column, rows.get()));
+    last = {.bytes = std::string(bytes.size() <= kLongestConstantPack ? bytes : ""),
+            .rows = std::move(rows)};
   }
-  return rows;
+  if (options_.cache != nullptr) {
+    options_.cache->InsertShare(KeyOf(pack, *column), last.rows, ++last.count);
+  }
+  return last.rows;
 }
 
 absl::Status ColumnarTableReader::ReadAndDecode(size_t pack, const ColumnarTable::Column& column,

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -114,6 +115,13 @@ class ColumnarTableReader {
     bool is_mvcc = false;
   };
 
+  // Many columns of a catalog have one value throughout. Their packs share one vector.
+  struct EqualPacks {
+    std::string bytes;  // with the checksum; empty if they are too long to be worth comparing
+    std::shared_ptr<const ColumnVector> rows;
+    size_t count = 0;
+  };
+
   // Null for a data column that the file does not have.
   const ColumnarTable::Column* Find(ColumnSlot slot) const;
   absl::Status CheckType(const ColumnarTable::Column& column, PhysicalType type) const;
@@ -143,7 +151,8 @@ class ColumnarTableReader {
   ReadCounters* const counters_;
   const ColumnarTableReaderOptions options_;
   PackDecoder decoder_;
-  std::vector<FilePiece> ahead_;  // of the last ReadAhead
+  std::vector<FilePiece> ahead_;                                     // of the last ReadAhead
+  std::map<const ColumnarTable::Column*, EqualPacks> last_decoded_;  // by ReadPackShared
 };
 
 }  // namespace varve

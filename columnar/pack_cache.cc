@@ -5,6 +5,7 @@
 #include <rocksdb/advanced_cache.h>
 #endif
 
+#include <cassert>
 #include <string>
 #include <utility>
 
@@ -59,8 +60,10 @@ std::shared_ptr<const ColumnVector> PackCache::Lookup(const PackKey& key) const 
   return pack;
 }
 
-void PackCache::Insert(const PackKey& key, std::shared_ptr<const ColumnVector> pack) const {
-  const size_t charge = MemoryOf(*pack);
+void PackCache::InsertShare(const PackKey& key, std::shared_ptr<const ColumnVector> pack,
+                            size_t keys) const {
+  assert(keys > 0);
+  const size_t charge = MemoryOf(*pack) / keys;
   auto owned = std::make_unique<SharedPack>(std::move(pack));
   // With a strict limit and no room the cache takes no ownership, and says so.
   if (InsertPack(cache_.get(), CacheKey(owner_, key), owned.get(), charge).ok()) {

@@ -45,7 +45,11 @@ class PackCache {
   bool Contains(const PackKey& key) const { return Lookup(key) != nullptr; }
 
   // Adds a pack, or replaces the one that is there. A cache that is full may not keep it.
-  void Insert(const PackKey& key, std::shared_ptr<const ColumnVector> pack) const;
+  void Insert(const PackKey& key, std::shared_ptr<const ColumnVector> pack) const {
+    InsertShare(key, std::move(pack), 1);
+  }
+  // The same for a vector that so many keys now have, of whose memory this one is charged a share.
+  void InsertShare(const PackKey& key, std::shared_ptr<const ColumnVector> pack, size_t keys) const;
 
  private:
   std::shared_ptr<rocksdb::Cache> cache_;

@@ -20,11 +20,12 @@ struct SharedStoreMemory {
     static auto& memory = *new SharedStoreMemory;
     return memory;
   }
-  // Requires: no other thread runs yet.
+  // Write buffers take their memory from the cache. Requires: no other thread runs yet.
   static void Share(uint64_t cache_bytes, uint64_t write_buffer_bytes) {
+    const std::shared_ptr<rocksdb::Cache> cache = rocksdb::NewLRUCache(cache_bytes);
     OfProcess() = {
-        .cache = rocksdb::NewLRUCache(cache_bytes),
-        .write_buffers = std::make_shared<rocksdb::WriteBufferManager>(write_buffer_bytes)};
+        .cache = cache,
+        .write_buffers = std::make_shared<rocksdb::WriteBufferManager>(write_buffer_bytes, cache)};
   }
 };
 

@@ -275,7 +275,7 @@ absl::StatusOr<ServeSettings> ChosenServeSettings() {
                                      .folds = FLAGS_workers},
                          .transaction_memory = FLAGS_transaction_memory_mb << 20,
                          .spill_after = FLAGS_spill_after_mb << 20,
-                         .block_cache = lake_memory / 4,
+                         .block_cache = lake_memory / 4 * 3,
                          .write_buffers = lake_memory / 2};
   VARVE_RETURN_IF_ERROR(AsUsageError(CheckWorkerLimits(settings.workers)));
   VARVE_ASSIGN_OR_RETURN(settings.live, ChosenLiveSettings());
