@@ -59,6 +59,7 @@ TieredScan::TieredScan(ReadView view, ScanRequest request)
   }
   types_ = request_.types();
   merger_ = MergeTiers(*view_.state(), request_, &counters_);
+  merger_->CutPacksAtNewerRows();
   stats_.path = merger_->has_lanes() ? ScanPath::kColumnar : ScanPath::kMemory;
 }
 

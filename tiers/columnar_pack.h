@@ -93,7 +93,7 @@ class ColumnarPack {
   // Reads it whole: the rows in the range, every column of them, their keys and intervals.
   absl::Status ReadBlock(VersionBlock* block);
 
-  // Or in part. Requires of a caller that every row with a newer image is hidden.
+  // Or in part. Requires of a caller that every row with a newer image is hidden or passed over.
 
   // The rows that are rows of the answer as far as snapshot and range go: ascending numbers.
   absl::StatusOr<std::span<const uint32_t>> VisibleRows();

@@ -10,11 +10,12 @@ void LaneProgress::Note(const VersionMerger::Run& run) {
       continue;
     }
     Mark& mark = marks_[lane];
-    if (run.pack != nullptr) {  // it stands alone, so all of it is taken
+    if (run.pack != nullptr && !run.rows.has_value()) {  // it stands alone, so all of it is taken
       mark.handle = run.pack->bounds().last;
       mark.begin = run.pack->bounds().last_is_in_pack ? std::optional(kNoEnd) : std::nullopt;
     } else {
-      const std::string_view key = run.block->keys[run.to - 1];
+      std::string key(run.pack != nullptr ? "" : run.block->keys[run.to - 1]);
+      if (run.pack != nullptr) run.pack->AppendKey(run.rows->back(), &key);
       mark.handle = HandleOfVersionKey(key);
       mark.begin = BeginOfVersionKey(key);
     }

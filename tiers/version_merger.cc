@@ -115,6 +115,19 @@ bool VersionMerger::IsUnhidden(const Input& pending) const {
   });
 }
 
+// A guess, from the sources' current blocks. Each such row ends a run, which costs as much as
+// copying so many rows of the pack.
+bool VersionMerger::HasFewNewerRows(const Input& pending) const {
+  constexpr size_t kRowsPerRun = 64;
+  const PackBounds& pack = pending.pack->bounds();
+  return std::ranges::all_of(inputs_, [&](const Input& other) {
+    if (other.is_lane() || other.state == Input::State::kDone) return true;
+    const size_t row = other.next + std::max<size_t>(pack.rows / kRowsPerRun, 2);
+    return row >= other.block.num_rows() ||
+           IsBehind(HandleOfVersionKey(other.block.keys[row]), pack);
+  });
+}
+
 VersionMerger::Input* VersionMerger::FirstSource() {
   Input* first = nullptr;
   for (Input& input : inputs_) {
@@ -310,7 +323,9 @@ absl::StatusOr<bool> VersionMerger::Next(Run* run) {
       first->next = 0;
       return true;
     }
-    VARVE_RETURN_IF_ERROR(may_cut ? ChooseRows(first) : ReadBlock(first));
+    VARVE_RETURN_IF_ERROR(may_cut || (cuts_at_newer_rows_ && HasFewNewerRows(*first))
+                              ? ChooseRows(first)
+                              : ReadBlock(first));
   }
 }
 

@@ -53,6 +53,10 @@ class VersionMerger {
   VersionMerger(const VersionMerger&) = delete;
   VersionMerger& operator=(const VersionMerger&) = delete;
 
+  // A pack that a few newer rows reach into then comes in runs of its visible rows too, instead of
+  // being read whole. For a caller that handles Run::rows in any relation.
+  void CutPacksAtNewerRows() { cuts_at_newer_rows_ = cuts_packs_; }
+
   // Called on destruction with the number of rows that were read as blocks.
   void ReportBlockRowsTo(std::function<void(uint64_t)> report) { report_ = std::move(report); }
 
@@ -118,6 +122,7 @@ class VersionMerger {
   // Whether none of the sources, which are newer, has a handle of the pack's: then its images are
   // the newest ones, and those that are not visible need not be merged.
   bool IsUnhidden(const Input& pending) const;
+  bool HasFewNewerRows(const Input& pending) const;
   // Takes rows from the sources while they reach into the pack and only hide older images.
   absl::Status ApplyRemovals(const Input& pending);
   // The source with the smallest key, of equal ones the newest; null: all are done.
@@ -133,6 +138,7 @@ class VersionMerger {
 
   const bool in_any_order_ = false;
   const bool cuts_packs_ = false;
+  bool cuts_at_newer_rows_ = false;
   const ScanRequest* const request_ = nullptr;  // null: there are no lanes
   std::vector<Input> inputs_;
   std::string scratch_;      // a key

@@ -142,8 +142,8 @@ class RunJudge {
     // Rows of statistics neither begin nor end, and L2 has no markers: all but hidden rows count.
     if (run.pack != nullptr) {
       VARVE_ASSIGN_OR_RETURN(const ColumnarPack::Rows rows, run.pack->RowsInRange());
-      run_.from = rows.from;
-      run_.to = rows.to;
+      run_.from = run.rows.has_value() ? run.rows->front() : rows.from;
+      run_.to = run.rows.has_value() ? run.rows->back() + 1 : rows.to;
       all = OfPack(condition_);
       VARVE_ASSIGN_OR_RETURN(const bool is_needed, MayDescribeFile());
       if (!is_needed && (all & outcome::kError) == 0) {
@@ -208,7 +208,9 @@ class RunJudge {
     const std::span<const uint8_t> nulls = column->nulls().subspan(run_.from, verdicts_.size());
     const bool has_erased = run_.pack == nullptr;
     if (run_.pack != nullptr) {
-      for (const uint32_t row : run_.pack->hidden_rows()) verdicts_[row - run_.from] = kSaysNothing;
+      for (const uint32_t row : run_.pack->hidden_rows()) {
+        if (row >= run_.from && row < run_.to) verdicts_[row - run_.from] = kSaysNothing;
+      }
     }
     // In most packs each row is of another file, which is quicker to check than to act on.
     const bool is_regular = !has_erased && !ids.empty() && run_.pack->hidden_rows().empty() &&
@@ -454,6 +456,7 @@ std::optional<JudgedStatistics> JudgeStatistics(const ReadView& view, int64_t ta
     return std::nullopt;
   }
   const std::unique_ptr<VersionMerger> merger = MergeTiers(*view.state(), *request);
+  merger->CutPacksAtNewerRows();
   RunJudge judge(*request, condition, files);
   for (VersionMerger::Run run;;) {
     const absl::StatusOr<bool> has_run = merger->Next(&run);
