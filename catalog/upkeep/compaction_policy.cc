@@ -37,6 +37,12 @@ RowsByTier CountRows(const CatalogState& state, RelationId relation) {
 
 }  // namespace
 
+bool IsCalm(const CompactionNeed& before, const CompactionNeed& now) {
+  constexpr uint64_t kFewChangedRows = 2'048;
+  return now.changed_rows >= before.changed_rows &&
+         now.changed_rows - before.changed_rows < kFewChangedRows;
+}
+
 CompactionNeed FindCompactionNeed(const CatalogState& state, const MergedRows& merged) {
   CompactionNeed need;
   if (state.memory == nullptr) return need;
@@ -50,6 +56,8 @@ CompactionNeed FindCompactionNeed(const CatalogState& state, const MergedRows& m
       continue;
     }
     if (changed == 0) continue;
+    need.changed_rows += changed;
+    if (changed >= kManyChangedRows) need.backlog.push_back(relation->id);
     const uint64_t merged_rows = merged.Of(relation->id);
     const bool has_changed_much = changed * kL2RowsPerChangedRow >= in_l2;
     const bool is_merged_often = merged_rows * kRewrittenRowsPerMergedRow >= changed + in_l2;

@@ -9,8 +9,9 @@
 //   - when scans have merged a quarter as many of its rows as a compaction would rewrite.
 //
 // Each round also syncs files and commits twice, so it waits until one relation has many such rows.
+// What a load leaves below these bounds is compacted once it has ended, if there is time to spare.
 //
-// Thread-safety: a free function.
+// Thread-safety: free functions.
 #pragma once
 
 #include <vector>
@@ -24,7 +25,12 @@ namespace varve {
 struct CompactionNeed {
   bool is_due = false;
   std::vector<RelationId> relations;  // that are worth it, whenever the next round is
+  std::vector<RelationId> backlog;    // those with many changed rows, whatever their size
+  uint64_t changed_rows = 0;          // of all
 };
+
+// Whether so few rows have changed between two looks that no load is under way.
+bool IsCalm(const CompactionNeed& before, const CompactionNeed& now);
 
 CompactionNeed FindCompactionNeed(const CatalogState& state, const MergedRows& merged);
 

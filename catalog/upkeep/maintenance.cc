@@ -29,6 +29,8 @@ constexpr absl::Duration kShortestPauseAfterFailure = absl::Seconds(3);
 constexpr absl::Duration kLongestPauseAfterFailure = absl::Seconds(30);
 // An excision fills memory about as fast as a flush empties it.
 constexpr uint64_t kFlushesPerBudgetWhileExcising = 4;
+// Compactions that are not due take at most a twentieth of a processor.
+constexpr int kPauseAfterBacklog = 20;
 constexpr std::string_view kTierJob = "flush or compaction";
 
 bool IsChangingInSteps(const Catalog& catalog) {
@@ -139,6 +141,12 @@ void TierMaintenance::Look() {
       DelayStoreCompactions(catalog_->store(), !may_compact).ok()) {
     is_store_delayed_ = !may_compact;
   }
+  const bool takes_backlog = IsCalm(std::exchange(last_need_, need), need) && may_compact &&
+                             !need.backlog.empty() && SteadyNow() >= backlog_not_before_;
+  if (takes_backlog) {
+    need.is_due = true;
+    need.relations.insert(need.relations.end(), need.backlog.begin(), need.backlog.end());
+  }
   const bool flushes = (may_compact && (need.is_due || owes_compaction_)) || IsOverBudget();
   if (flushes) owes_compaction_ = !may_compact;
   if (!flushes && !needs_files) {
@@ -151,6 +159,7 @@ void TierMaintenance::Look() {
     VARVE_RETURN_IF_ERROR(Rebuild());  // what has no files, or damaged ones
     return flushes && may_compact ? Compact(need.relations) : absl::OkStatus();
   });
+  if (takes_backlog) backlog_not_before_ = SteadyNow() + kPauseAfterBacklog * (absl::Now() - begin);
   if (!status.ok() && !stop_) {
     LogWarning(StrCat("flushing and compacting ", catalog_->path(),
                       " in the background: ", MessageOf(status)));

@@ -21,6 +21,7 @@
 #include "absl/time/time.h"
 #include "base/periodic_task.h"
 #include "catalog/merged_rows.h"
+#include "catalog/upkeep/compaction_policy.h"
 #include "relations/relation.h"
 
 namespace varve {
@@ -60,7 +61,9 @@ class TierMaintenance {
   MergedRows merged_;
   std::atomic<bool> stop_ = false;
   // Of the task alone.
-  absl::Time not_before_;  // by SteadyNow
+  absl::Time not_before_;                                 // by SteadyNow
+  absl::Time backlog_not_before_ = absl::InfinitePast();  // likewise
+  CompactionNeed last_need_;
   bool owes_compaction_ = false;
   bool is_store_delayed_ = false;
   PeriodicTask task_;
