@@ -100,13 +100,15 @@ void ColumnVector::AppendSelected(const ColumnVector& other, std::span<const uin
       const size_t old_rows = ends_.size();
       const size_t old_bytes = heap_.size();
       size_t end = old_bytes;
-      ends_.resize(old_rows + selection.size());
-      for (size_t i = 0; i < selection.size(); ++i) {
-        const std::string_view text = other.bytes(selection[i]);
-        __builtin_prefetch(text.data());
-        __builtin_prefetch(text.data() + text.size());
-        end += text.size();
-        ends_[old_rows + i] = end;
+      ends_.resize(old_rows + selection.size(), end);
+      if (other.heap_.empty()) return;
+      const size_t* const ends = other.ends_.data();
+      const char* const heap = other.heap_.data();
+      for (size_t* to = ends_.data() + old_rows; const uint32_t row : selection) {
+        const size_t start = row == 0 ? 0 : ends[row - 1];
+        __builtin_prefetch(heap + start);
+        __builtin_prefetch(heap + ends[row]);
+        *to++ = end += ends[row] - start;
       }
       heap_.resize(end);
       char* to = heap_.data() + old_bytes;

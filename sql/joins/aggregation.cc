@@ -32,6 +32,16 @@ int64_t ForEachValue(const SelectedValues& values, const Visit& visit) {
   return count;
 }
 
+bool IsWholeColumnWithoutNulls(const SelectedValues& values) {
+  const std::span<const uint8_t> nulls = values.column->nulls();
+  return !nulls.empty() && SelectsAll(values.rows, nulls.size()) &&
+         std::memchr(nulls.data(), 1, nulls.size()) == nullptr;
+}
+
+int128_t SumOf(std::span<const int64_t> values) {
+  return std::accumulate(values.begin(), values.end(), int128_t{0});
+}
+
 }  // namespace
 
 absl::Status Aggregation::Add(const JoinedBatch& rows, BatchEvaluator* evaluator, JoinRun* run) {
@@ -47,6 +57,11 @@ absl::Status Aggregation::Add(const JoinedBatch& rows, BatchEvaluator* evaluator
     switch (aggregate.function) {
       case AggregateKind::kCount: state.count += ForEachValue(values, [](size_t) {}); break;
       case AggregateKind::kSum: {
+        if (IsWholeColumnWithoutNulls(values)) {
+          state.count += std::ssize(values.rows);
+          state.sum += SumOf(values.column->int64s());
+          break;
+        }
         int128_t sum = 0;  // a member would be written for each row
         state.count += ForEachValue(values, [&](size_t i) { sum += values.int64_at(i); });
         state.sum += sum;
@@ -112,7 +127,10 @@ absl::StatusOr<SourceRows> ReadGroups(const JoinSource& source, FilteredScan* sc
     if (!has_rows) break;
     const std::span<const int64_t> keys = scan->current().column(key).int64s();
     const std::span<const uint8_t> nulls = scan->current().column(key).nulls();
-    for (uint32_t first = 0, end = 0; first < keys.size(); first = end) {
+    const bool has_one_key = std::equal(keys.begin() + 1, keys.end(), keys.begin()) &&
+                             std::equal(nulls.begin() + 1, nulls.end(), nulls.begin());
+    for (uint32_t first = 0, end = has_one_key ? keys.size() : 0; first < keys.size();
+         first = end) {
       while (end < keys.size() && keys[end] == keys[first] && nulls[end] == nulls[first]) ++end;
       if (nulls[first] != 0) continue;
       const auto [group, is_new] = groups.try_emplace(keys[first], source.aggregates);

@@ -78,6 +78,12 @@ Selection SelectAll(size_t rows) {
   return all;
 }
 
+bool SelectsAll(std::span<const uint32_t> rows, size_t count) {
+  uint32_t differences = 0;
+  for (size_t i = 0; i < rows.size(); ++i) differences |= rows[i] ^ static_cast<uint32_t>(i);
+  return rows.size() == count && differences == 0;
+}
+
 Selection Gather(std::span<const uint32_t> values, std::span<const uint32_t> selection) {
   Selection gathered(selection.size());
   std::ranges::transform(selection, gathered.begin(), [values](uint32_t i) { return values[i]; });

@@ -20,6 +20,7 @@ using Selection = std::vector<uint32_t>;
 
 // 0, 1, …
 Selection SelectAll(size_t rows);
+bool SelectsAll(std::span<const uint32_t> rows, size_t count);
 // values[selection[0]], values[selection[1]], …
 Selection Gather(std::span<const uint32_t> values, std::span<const uint32_t> selection);
 

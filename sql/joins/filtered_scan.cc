@@ -127,12 +127,12 @@ absl::StatusOr<bool> FilteredScan::Next() {
     scanned_rows_ += batch.num_rows();
     if (!has_rows || (unlisted_keys_.empty() && filters_.empty())) return has_rows;
     Selection selection = SelectAll(batch.num_rows());
-    const JoinedBatch all = AsJoined(selection);
+    const JoinedBatch all = AsJoined(filters_.empty() ? Selection() : selection);
     for (const auto& [column, keys] : unlisted_keys_)
       selection.resize(keys.Filter(current().column(column).int64s(), selection));
     for (const JoinExpression* filter : filters_) evaluator_.Filter(*filter, all, &selection);
     if (selection.empty() || evaluator_.by_row().has_failed()) continue;
-    if (selection.size() < all.size) batch.Select(selection);
+    if (selection.size() < batch.num_rows()) batch.Select(selection);
     return true;
   }
   return LeaveToGeneralEngine("an expression fails");

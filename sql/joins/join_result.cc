@@ -8,14 +8,10 @@
 namespace varve::sql {
 namespace {
 
-constexpr size_t kMostResultRows = 8192;
+// The client reads one batch while the next is made.
+constexpr size_t kMostCopiedRows = 1024;
+constexpr size_t kMostSharedRows = 8192;
 constexpr size_t kSortedBatchRows = 16'384;
-
-bool SelectsAll(std::span<const uint32_t> rows, size_t count) {
-  uint32_t differences = 0;
-  for (uint32_t i = 0; i < rows.size(); ++i) differences |= rows[i] ^ i;
-  return rows.size() == count && differences == 0;
-}
 
 // A radix sort, which leaves out the digits in which all keys agree.
 void SortByIntegers(std::span<const int64_t> keys, bool descending, std::span<uint32_t> rows) {
@@ -70,6 +66,7 @@ void JoinResult::Sort(std::span<const ColumnVector> keys, size_t offset, size_t 
   next_ = std::min(offset, order_.size());
   order_.resize(next_ + std::min(limit, order_.size() - next_));
   if (next_ == order_.size()) parts_.clear();
+  if (next_ == 0 && SelectsAll(order_, keys.front().size())) order_.clear();
 }
 
 bool JoinResult::Next(ColumnBatch* batch) {
@@ -81,10 +78,12 @@ bool JoinResult::Next(ColumnBatch* batch) {
 
 void JoinResult::TakeFirstPart(ColumnBatch* batch) {
   const ResultPart& part = parts_.front();
-  const size_t count = std::min(kMostResultRows, part.joined.size - next_);
-  const bool is_whole = count == part.joined.size;
-  const bool has_whole_batch = is_whole && !part.joined.rows.empty() &&
+  const bool has_whole_batch = next_ == 0 && part.joined.size <= kMostSharedRows &&
+                               !part.joined.rows.empty() &&
                                SelectsAll(part.joined.rows.front(), part.first_source.num_rows());
+  const size_t count =
+      std::min(has_whole_batch ? kMostSharedRows : kMostCopiedRows, part.joined.size - next_);
+  const bool is_whole = count == part.joined.size;
   for (size_t i = 0; i < types_.size(); ++i) {
     if (part.computed[i] != nullptr) {
       is_whole ? batch->ShareColumn(i, part.computed[i])
@@ -130,7 +129,6 @@ void JoinResult::TakeSortedRows(ColumnBatch* batch) {
   const std::vector<int64_t> numbers(order_.data() + next_, order_.data() + next_ + count);
   Selection by_number = SelectAll(count);
   SortByIntegers(numbers, /*descending=*/false, by_number);
-  const bool is_in_order = SelectsAll(by_number, count);
   unsorted_.Reset(types_);
   Selection places(count);  // in `unsorted_`
   uint32_t taken = 0;
@@ -142,10 +140,10 @@ void JoinResult::TakeSortedRows(ColumnBatch* batch) {
       rows.push_back(static_cast<uint32_t>(numbers[by_number[taken]] - first));
       places[by_number[taken]] = taken;
     }
-    if (!rows.empty()) CopyRows(part, rows, is_in_order ? batch : &unsorted_);
+    if (!rows.empty()) CopyRows(part, rows, &unsorted_);
     first = end;
   }
-  for (size_t i = 0; i < types_.size() && !is_in_order; ++i)
+  for (size_t i = 0; i < types_.size(); ++i)
     batch->mutable_column(i).AppendSelected(unsorted_.column(i), places);
   batch->SetNumRows(count);
   next_ += count;

@@ -39,23 +39,20 @@ std::vector<int64_t> DistinctKeysOf(std::span<const ColumnVector* const> parts) 
   return values;
 }
 
-ColumnBatch Concatenate(std::span<const PhysicalType> types, std::vector<ColumnBatch> batches) {
-  if (batches.size() == 1) return std::move(batches.front());
-  ColumnBatch all(types);
-  for (ColumnBatch& batch : batches) {
-    for (size_t i = 0; i < types.size(); ++i)
-      all.mutable_column(i).AppendRange(batch.column(i), 0, batch.num_rows());
-    all.SetNumRows(all.num_rows() + batch.num_rows());
-    batch = ColumnBatch();
+void AppendBatch(const ColumnBatch& batch, ColumnBatch* all) {
+  for (size_t i = 0; i < all->num_columns(); ++i) {
+    batch.selection().empty()
+        ? all->mutable_column(i).AppendRange(batch.column(i), 0, batch.num_rows())
+        : all->mutable_column(i).AppendSelected(batch.source_column(i), batch.selection());
   }
-  return all;
+  all->SetNumRows(all->num_rows() + batch.num_rows());
 }
 
 void SortRowsBy(std::span<const JoinOrder> preference, SourceRows* rows) {
   Selection order = SelectAll(rows->batch.num_rows());
   for (size_t i = preference.size(); i-- > 0;)
     SortByKey(preference[i], rows->column(preference[i].expression.column.column), &order);
-  for (size_t i = 0; i < rows->batch.num_columns(); ++i) {
+  for (size_t i = 0; i < rows->batch.num_columns() && !SelectsAll(order, order.size()); ++i) {
     auto sorted = std::make_shared<ColumnVector>(rows->batch.column(i).type());
     sorted->AppendSelected(rows->batch.column(i), order);
     rows->batch.ShareColumn(i, std::move(sorted));
@@ -373,10 +370,12 @@ class SourceLoader {
       scan = std::make_unique<FilteredScan>(run_, number, planned, wanted, std::move(readers));
     }
     bool has_rest = false;
-    if (source.aggregates.empty()) {
-      VARVE_ASSIGN_OR_RETURN(has_rest, ReadRows(number, scan.get()));
-    } else {
+    if (!source.aggregates.empty()) {
       VARVE_ASSIGN_OR_RETURN(rows_[number], ReadGroups(source, scan.get(), &run_));
+    } else if (number == 0) {
+      VARVE_ASSIGN_OR_RETURN(has_rest, ReadFirstSource(scan.get()));
+    } else {
+      VARVE_RETURN_IF_ERROR(ReadRows(number, scan.get()));
     }
     if (scan != nullptr && limit.has_value() && scan->scanned_rows() >= *limit) return false;
     if (has_rest) rest_of_first_ = std::move(scan);
@@ -393,31 +392,39 @@ class SourceLoader {
   }
 
   // Returns whether it has left rows in the scan, which may be null.
-  absl::StatusOr<bool> ReadRows(size_t source, FilteredScan* scan) {
-    const size_t most = source == 0 && MayStreamFirstSource() ? kMostRowsReadAhead : SIZE_MAX;
-    std::vector<ColumnBatch> batches;
+  absl::StatusOr<bool> ReadFirstSource(FilteredScan* scan) {
+    const size_t most = MayStreamFirstSource() ? kMostRowsReadAhead : SIZE_MAX;
+    rows_.front().SetColumns(planned_.front().scan.columns);
+    first_source_.clear();
     size_t count = 0;
     while (scan != nullptr && count < most) {
       VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next());
       if (!has_rows) break;
       // A copy has no spare capacity.
-      const ColumnBatch& batch = batches.emplace_back(scan->current().batch);
+      const ColumnBatch& batch = first_source_.emplace_back(scan->current().batch);
       count += batch.num_rows();
-      const size_t index = source == 0 ? 0 : batch.num_rows() * sizeof(SourceRows::Entry);
-      VARVE_RETURN_IF_ERROR(run_.Hold(BytesOfBatch(batch) + index));
+      VARVE_RETURN_IF_ERROR(run_.Hold(BytesOfBatch(batch)));
     }
+    return count >= most;
+  }
+
+  absl::Status ReadRows(size_t source, FilteredScan* scan) {
     const std::vector<size_t>& columns = planned_[source].scan.columns;
-    rows_[source].SetColumns(columns);
-    if (source == 0) {
-      first_source_ = std::move(batches);
-      return count >= most;
-    }
     std::vector<PhysicalType> types(columns.size());
     std::ranges::transform(columns, types.begin(), [&](size_t column) {
       return PhysicalOf(plan_.ColumnAt({source, column}).type);
     });
-    rows_[source].batch = Concatenate(types, std::move(batches));
-    return false;
+    rows_[source].SetColumns(columns);
+    ColumnBatch& all = rows_[source].batch;
+    all.Reset(types);
+    for (size_t held = 0; scan != nullptr;) {
+      VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next());
+      if (!has_rows) break;
+      AppendBatch(scan->current().batch, &all);
+      const size_t bytes = BytesOfBatch(all) + all.num_rows() * sizeof(SourceRows::Entry);
+      VARVE_RETURN_IF_ERROR(run_.Hold(bytes - std::exchange(held, bytes)));
+    }
+    return absl::OkStatus();
   }
 
   void Explain(std::span<const std::string> lines) {
