@@ -1,5 +1,6 @@
 """The lakes. DuckDB creates their first tables, and SQL adds the rest without data files, which no query opens."""
 
+import uuid
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -93,6 +94,23 @@ class History:
     def commits(self, snapshots_each: int) -> Iterator[str]:
         for first in range(FIRST_SNAPSHOT, LAST_SNAPSHOT + 1, snapshots_each):
             yield self.commit(first, min(first + snapshots_each - 1, LAST_SNAPSHOT))
+
+
+def listed_files(count: int) -> str:
+    """A transaction that appends files to `small` in lists of VALUES, as DuckDB does."""
+    files = [(FIRST_FILE + i, ROWS_PER_FILE * (i + 1)) for i in range(count)]
+    rows = ",".join(f"({file}, {SMALL}, {FIRST_SNAPSHOT}, NULL, NULL, 'ducklake-{uuid.UUID(int=file)}.parquet', true, "
+                    f"'parquet', {ROWS_PER_FILE}, {FILE_BYTES}, 900, {first}, NULL, NULL, NULL, NULL)"
+                    for file, first in files)
+    bounds = ",".join(f"({file}, {SMALL}, {c}, 4000, {ROWS_PER_FILE}, 0, '{first}', '{first + c}', NULL, NULL)"
+                      for file, first in files for c in range(1, TIME_COLUMN + 1))
+    end = ROWS_PER_FILE * (count + 1)
+    return f"""BEGIN; {add_snapshots(FIRST_SNAPSHOT, FIRST_SNAPSHOT, f"'inserted_into_table:{SMALL}'")}
+        UPDATE ducklake_table_stats SET record_count = {end}, next_row_id = {end} WHERE table_id = {SMALL};
+        UPDATE ducklake_table_column_stats SET max_value = '{end}' WHERE table_id = {SMALL};
+        INSERT INTO ducklake_data_file VALUES {rows};
+        INSERT INTO ducklake_file_column_stats VALUES {bounds};
+        COMMIT"""
 
 
 def many_tables(first_id: int, schema_version: int, count: int) -> Iterator[str]:

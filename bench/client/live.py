@@ -4,8 +4,10 @@ from . import live_statements
 from .comparison import Catalog, Comparison
 from .live_lake import EPOCH, WRITTEN_ROWS, LiveLake, rows
 from .operations import duck
+from .servers import Varve
 
 SERVE_FLAGS = ("--maintain",)
+FIRST_COMMITS = 2  # after which Varve indexes the paths of the table, once after each start
 ROUNDS = 7
 ROUNDS_OF_INSERTS = 51
 # {n} is the number of the round.
@@ -36,6 +38,12 @@ def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
     def add_column_and_commit(catalog: Catalog, number: int) -> None:
         catalog.duck.run(f"ALTER TABLE lake.events ADD COLUMN IF NOT EXISTS added{number} INTEGER DEFAULT 1")
         commit(catalog, number)
+
+    for catalog in catalogs:
+        for number in range(FIRST_COMMITS):
+            commit(catalog, number)
+        if isinstance(catalog.server, Varve):
+            catalog.server.await_idle()
 
     run = Comparison(f"{lake.files:,} files in use, DuckDB 2.0's statements", catalogs, only)
     for label, statement in live_statements.of_lake(lake).items():

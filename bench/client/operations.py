@@ -8,7 +8,7 @@ from functools import partial
 
 from . import file_lists
 from .comparison import Catalog, Comparison, Operation
-from .lakes import BIG, COLUMNS, SMALL, SNAPSHOTS, History
+from .lakes import BIG, COLUMNS, SMALL, SNAPSHOTS, History, listed_files
 from .released_client import NEWEST_SNAPSHOT
 
 WRITERS = 8
@@ -182,7 +182,12 @@ def write_during_bulk_changes(run: Comparison) -> None:
 
 def insert_in_bulk(run: Comparison) -> None:
     commit, = History(50_000).commits(SNAPSHOTS)
-    run.time("SQL: 100,000 files and their statistics in one commit", 1, query(lambda _: commit))
+    run.time("SQL: 100,000 files in one commit, by INSERT … SELECT", 1, query(lambda _: commit))
+
+
+def insert_listed_files(run: Comparison) -> None:
+    commit = listed_files(100_000)
+    run.time("SQL: 100,000 files in one commit, by VALUES", 1, query(lambda _: commit))
 
 
 def write_during_flush(run: Comparison) -> None:

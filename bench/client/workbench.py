@@ -61,7 +61,9 @@ class Workbench:
         with contextlib.ExitStack() as cleanup:
             varve = Varve(self._options.varve, saved / "served", [*self._options.serve_flag, *flags])
             cleanup.callback(varve.close)
-            execute(varve.conninfo, *(growth or ()))
+            if growth is not None:
+                execute(varve.conninfo, *growth)
+                varve.await_idle()  # as the peers have been vacuumed
             os.sync()
             served: list[tuple[Varve | Postgres, str]] = [(varve, varve.conninfo)]
             served += [(self._postgres, conninfo) for conninfo in peers]
