@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <span>
@@ -55,7 +56,7 @@ absl::StatusOr<proto::FoldOutput> FileFold::WriteOutput(const std::string& query
   output.set_delete_name(NewFileName("-delete"));
   VARVE_RETURN_IF_ERROR(WriteDataFile(
       duckdb_, StrCat("SELECT ", ColumnList(sources_.columns()), ", ", RowKey(), " ", query),
-      sources_.columns(), sources_.SafeCopyOptions(), &output,
+      sources_.columns(), options_, &output,
       is_merge() ? std::optional(output.data().first_snapshot()) : std::nullopt));
   return output;
 }
@@ -201,6 +202,25 @@ absl::Status FileFold::Verify(const std::string& rows) {
   return VerifyVariants(rows);
 }
 
+// A dictionary can confuse values that compare as equal, depending on their hashes. Most do not,
+// and they save much space, so only the check rules them out.
+absl::Status FileFold::WriteVerified(const std::string& rows) {
+  const auto write = [&] {
+    return is_merge() ? WriteEachSnapshot(rows) : WriteEachPartition(rows);
+  };
+  options_ = sources_.SafeCopyOptions();
+  VARVE_RETURN_IF_ERROR(write());
+  if (absl::Status verified = Verify(rows); !absl::IsFailedPrecondition(verified)) return verified;
+  for (const proto::FoldOutput& output : result_.outputs()) {
+    std::error_code ignored;  // it goes with the job's folder
+    std::filesystem::remove(output.data_name(), ignored);
+  }
+  result_.clear_outputs();
+  DisableDictionaries(&options_);
+  VARVE_RETURN_IF_ERROR(write());
+  return Verify(rows);
+}
+
 // A failure here is the table's, and not that of an input. Rows for which a key raises an error
 // stay unsorted, and an erasure does not depend on the order at all.
 absl::Status FileFold::PrepareSort(const std::string& rows) {
@@ -258,8 +278,7 @@ absl::StatusOr<proto::FoldResult> FileFold::Run() {
     return result_;
   }
   const std::string shown = ShownRows(all, job_);
-  VARVE_RETURN_IF_ERROR(is_merge() ? WriteEachSnapshot(shown) : WriteEachPartition(shown));
-  VARVE_RETURN_IF_ERROR(Verify(shown));
+  VARVE_RETURN_IF_ERROR(WriteVerified(shown));
   return Finish();
 }
 

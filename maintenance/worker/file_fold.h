@@ -47,6 +47,7 @@ class FileFold {
   absl::StatusOr<RowChecksum> Inspect(proto::FoldOutput* output) const;
   absl::Status VerifyVariants(const std::string& rows) const;
   absl::Status Verify(const std::string& rows);
+  absl::Status WriteVerified(const std::string& rows);
   absl::Status CarryToLiveFiles(const proto::FoldCarry& carry);
   absl::StatusOr<proto::FoldOutput> WriteOutput(const std::string& query, proto::FoldOutput output);
   std::string PathOf(const proto::FoldOutput& output) const;
@@ -56,6 +57,7 @@ class FileFold {
   const std::string versions_;
   proto::FoldResult result_;
   FoldSources sources_;
+  CopyOptions options_;
 };
 
 }  // namespace varve

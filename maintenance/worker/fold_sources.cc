@@ -70,11 +70,6 @@ bool FoldSources::is_sorted() const {
 
 CopyOptions FoldSources::SafeCopyOptions() const {
   CopyOptions options(job_.copy_options().begin(), job_.copy_options().end());
-  const auto has_intervals = [](const ParquetField& column) { return column.HasType("INTERVAL"); };
-  const auto are_several = [](const auto& entry) { return entry.second.size() > 1; };
-  if (std::ranges::any_of(columns(), has_intervals) || std::ranges::any_of(nans_, are_several)) {
-    DisableDictionaries(&options);
-  }
   // Version 2 would have deltas of 33 bits, which Arrow refuses.
   if (has_large_int32_) options.erase("parquet_version");
   return options;
@@ -162,9 +157,6 @@ void FoldSources::TakeWhatFits() {
     taken += bytes;
     has_large_int32_ |= file->census.has_large_int32;
     checksum_ += file->checksum;
-    for (const auto& [id, leaf] : file->census.leaves) {
-      nans_[id].insert(leaf.nans.begin(), leaf.nans.end());
-    }
   }
 }
 

@@ -64,7 +64,6 @@ class FoldSources {
   std::map<int32_t, ParquetLayout> layouts_;  // of the inputs that are taken
   OutputColumns columns_;
   RowChecksum checksum_;
-  std::map<int64_t, std::set<std::string>> nans_;  // by field id
   bool has_large_int32_ = false;
   bool skips_sort_ = false;
 };

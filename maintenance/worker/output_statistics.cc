@@ -94,7 +94,7 @@ absl::Status AddOutputStatistics(DuckDbConnection* duckdb, const std::vector<Par
     statistics.set_values(leaf.values);
     statistics.set_nulls(leaf.nulls);
     if (unbounded.contains(field.id)) return absl::OkStatus();
-    if (type == "FLOAT" || type == "DOUBLE") statistics.set_contains_nan(!leaf.nans.empty());
+    if (type == "FLOAT" || type == "DOUBLE") statistics.set_contains_nan(leaf.has_nan);
     if (leaf.values == 0 || type == "INTERVAL" || type == "TIMETZ") return absl::OkStatus();
     return AddBounds(duckdb, type, values, &statistics);
   };

@@ -114,9 +114,7 @@ class RowGroupDigest {
       if (entry.depth == 0) return true;
       census_.has_large_int32 |= IsLargeInt32(value, leaf);
       if (is_decimal) value = ShortestDecimal(value, leaf.storage, &scratch);
-      if (entry.value.has_value() && census.nans.size() < 2 && IsNanValue(value, leaf.storage)) {
-        census.nans.emplace(value);
-      }
+      census.has_nan |= entry.value.has_value() && IsNanValue(value, leaf.storage);
       const uint64_t longer = HashOfEntry(of_row + static_cast<uint64_t>(field.id), entry, value);
       rows_.digests[row] += longer - std::exchange(of_row, longer);
       return true;

@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -33,7 +32,7 @@ struct LeafCensus {
   int64_t values = 0;
   int64_t nulls = 0;  // and empty lists
   int64_t stored_bytes = 0;
-  std::set<std::string> nans;  // their bits; at most two
+  bool has_nan = false;
 };
 
 struct FileCensus {

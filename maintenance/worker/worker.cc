@@ -157,7 +157,8 @@ absl::Status RunWorker() {
     return absl::FailedPreconditionError("only varve starts a worker; see 'varve maintenance'");
   }
   proto::WorkerSetup setup;
-  VARVE_RETURN_IF_ERROR(ReceiveMessage(STDOUT_FILENO, &setup, absl::OkStatus));
+  const absl::Status received = ReceiveMessage(STDOUT_FILENO, &setup, absl::OkStatus);
+  if (!received.ok()) return absl::IsUnavailable(received) ? absl::OkStatus() : received;
   YieldToServer(setup);
   Worker worker(std::move(setup));
   proto::FoldRequest request;
@@ -167,7 +168,9 @@ absl::Status RunWorker() {
       const std::string error(MessageOf(result.status()));
       result.emplace().set_error(error);
     }
-    VARVE_RETURN_IF_ERROR(SendMessage(STDOUT_FILENO, *result, absl::OkStatus));
+    const absl::Status sent = SendMessage(STDOUT_FILENO, *result, absl::OkStatus);
+    if (absl::IsUnavailable(sent)) break;  // the server has ended, and its log may be JSON
+    VARVE_RETURN_IF_ERROR(sent);
     request = {};
   }
   return absl::OkStatus();

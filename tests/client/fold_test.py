@@ -113,6 +113,14 @@ class ColumnsTest(FoldCase):
         self.assertEqual(self.duck.sql(as_text), rows)
         self.assertEqual(self.duck.sql(f"SELECT d::VARCHAR FROM '{path}' LIMIT 1"), [("-nan",)])
 
+    def test_both_zeros_in_a_small_dictionary(self):
+        self.duck.sql("CALL lake.set_option('data_inlining_row_limit', 0); CREATE TABLE t (d DOUBLE)")
+        for zero in ["-0.0", "0.0"] * 6:
+            self.duck.sql(f"INSERT INTO t SELECT '{zero}' FROM range(2)")
+        self.check_is_folded()
+        self.assertEqual(len(self.files()), 1)
+        self.assertEqual(self.duck.sql("SELECT count(*) FILTER (signbit(d)), count(*) FROM t"), [(12, 24)])
+
     def check_is_folded(self):
         rows = self.duck.sql("FROM t ORDER BY ALL")
         self.assertEqual({outcome for outcome, _ in self.apply()}, {"done"})
