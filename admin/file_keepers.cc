@@ -322,7 +322,10 @@ absl::StatusOr<std::optional<HealthCheck>> CheckOwnership(const Catalog& main) {
                      ownership.kind == FileOwnership::Kind::kShared
                          ? StrCat("once each lake named here is gone, delete ", kOwnerRecordName,
                                   " and run varve adopt")
-                         : "once no other catalog needs these files: varve adopt"};
+                         : StrCat(ownership.kind == FileOwnership::Kind::kUnknown
+                                      ? "an outage needs no action; otherwise, "
+                                      : "",
+                                  "once no other catalog needs these files: varve adopt")};
 }
 
 }  // namespace varve::admin

@@ -9,7 +9,9 @@
 
 #include "base/log.h"
 #include "base/status.h"
+#include "base/steady_time.h"
 #include "base/strings.h"
+#include "objects/cancel_requests.h"
 
 namespace varve {
 namespace {
@@ -63,7 +65,8 @@ class BucketBreaker::GuardedBucket : public ObjectStore {
   std::invoke_result_t<Request> Send(std::string_view object, Request request) {
     if (breaker_of_thread == nullptr) return request();
     VARVE_RETURN_IF_ERROR(breaker_of_thread->Admit(bucket_, object));
-    auto result = request();
+    std::invoke_result_t<Request> result;
+    breaker_of_thread->RunUntilDeadline([&] { result = request(); });
     if (absl::IsUnavailable(StatusIn(result)))
       breaker_of_thread->Probe(bucket_, object).IgnoreError();
     return result;
@@ -95,6 +98,19 @@ std::unique_ptr<ObjectStore> BucketBreaker::Guard(std::unique_ptr<ObjectStore> b
   return std::make_unique<GuardedBucket>(std::move(bucket));
 }
 
+void BucketBreaker::SetDeadline(absl::Time deadline) {
+  const MutexLock lock(&mutex_);
+  deadline_ = deadline;
+}
+
+void BucketBreaker::RunUntilDeadline(absl::FunctionRef<void()> requests) {
+  const auto is_late = [this] {
+    const MutexLock lock(&mutex_);
+    return SteadyNow() >= deadline_;
+  };
+  RunCancellably(is_late, requests);
+}
+
 absl::Status BucketBreaker::Admit(const std::shared_ptr<ObjectStore>& bucket,
                                   std::string_view object) {
   {
@@ -110,11 +126,12 @@ absl::Status BucketBreaker::Admit(const std::shared_ptr<ObjectStore>& bucket,
 absl::Status BucketBreaker::Probe(const std::shared_ptr<ObjectStore>& bucket,
                                   std::string_view object) {
   // A missing neighbour: it needs the same rights, and one damaged object is no outage.
-  absl::Status answer = bucket->GetRange(StrCat(object, ".probe"), 0, 1).status();
+  absl::Status answer;
+  RunUntilDeadline([&] { answer = bucket->GetRange(StrCat(object, ".probe"), 0, 1).status(); });
+  if (absl::IsCancelled(answer)) return answer;
   const MutexLock lock(&mutex_);
   if (!absl::IsUnavailable(answer)) {
-    if (outages_.erase(bucket->url()) > 0 && !absl::IsCancelled(answer))
-      LogInfo(StrCat(bucket->url(), " answers again"));
+    if (outages_.erase(bucket->url()) > 0) LogInfo(StrCat(bucket->url(), " answers again"));
     return absl::OkStatus();
   }
   const Outage outage{

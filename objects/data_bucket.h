@@ -9,7 +9,9 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "base/mutex.h"
 #include "objects/object_store.h"
 
@@ -36,6 +38,8 @@ class BucketBreaker {
 
   // Ends the outages of the buckets that answer again. It waits for the others' timeouts.
   void ProbeAll();
+  // From then on, by SteadyNow, its requests fail with Cancelled; also those under way.
+  void SetDeadline(absl::Time deadline);
 
  private:
   class GuardedBucket;
@@ -45,11 +49,13 @@ class BucketBreaker {
     std::string cause;
   };
 
+  void RunUntilDeadline(absl::FunctionRef<void()> requests);
   absl::Status Admit(const std::shared_ptr<ObjectStore>& bucket, std::string_view object);
-  // Begins or ends the bucket's outage. Errors: Unavailable.
+  // Begins or ends the bucket's outage. Errors: Unavailable, Cancelled.
   absl::Status Probe(const std::shared_ptr<ObjectStore>& bucket, std::string_view object);
 
   Mutex mutex_;
+  absl::Time deadline_ ABSL_GUARDED_BY(mutex_) = absl::InfiniteFuture();
   std::map<std::string, Outage> outages_ ABSL_GUARDED_BY(mutex_);  // by URL
 };
 

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cassert>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <memory>
 #include <system_error>
 
+#include "absl/cleanup/cleanup.h"
 #include "base/strings.h"
 #include "objects/cancel_requests.h"
 #include "objects/trusted_certificates.h"
@@ -16,6 +18,7 @@ namespace varve {
 namespace {
 
 std::atomic<bool> are_requests_cancelled = false;
+thread_local const absl::FunctionRef<bool()>* is_thread_cancelled = nullptr;
 
 struct CloseFile {
   void operator()(std::FILE* file) const { std::fclose(file); }
@@ -79,13 +82,21 @@ size_t TakeBody(char* from, size_t size, size_t count, void* state) {
 
 int CheckCancellation(void* /*state*/, curl_off_t /*to_receive*/, curl_off_t /*received*/,
                       curl_off_t /*to_send*/, curl_off_t /*sent*/) {
-  return are_requests_cancelled ? 1 : 0;
+  return are_requests_cancelled || (is_thread_cancelled != nullptr && (*is_thread_cancelled)()) ? 1
+                                                                                                : 0;
 }
 
 }  // namespace
 
 void CancelHttpRequests() {
   are_requests_cancelled = true;
+}
+
+void RunCancellably(absl::FunctionRef<bool()> is_cancelled, absl::FunctionRef<void()> work) {
+  assert(is_thread_cancelled == nullptr);
+  is_thread_cancelled = &is_cancelled;
+  const absl::Cleanup reset = [] { is_thread_cancelled = nullptr; };
+  work();
 }
 
 HttpClient::HttpClient() {

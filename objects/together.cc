@@ -6,6 +6,8 @@
 #include <thread>
 #include <vector>
 
+#include "objects/data_bucket.h"
+
 namespace varve {
 
 absl::Status RunTogether(size_t count, const std::function<absl::Status(size_t)>& work,
@@ -25,7 +27,10 @@ absl::Status RunTogether(size_t count, const std::function<absl::Status(size_t)>
   };
   std::vector<std::thread> threads;
   for (size_t i = 1; i < std::min(count, at_once); ++i) {
-    threads.emplace_back(run);
+    threads.emplace_back([&run, breaker = BucketBreaker::OfThread()] {
+      const BucketBreaker::Scope scope(breaker);
+      run();
+    });
   }
   run();
   for (std::thread& thread : threads) {

@@ -28,6 +28,7 @@ constexpr std::array<absl::Duration, kLanes> kLaneTicks = {
     absl::Seconds(1), absl::Seconds(1), absl::Milliseconds(200), absl::Milliseconds(250)};
 constexpr absl::Duration kFirstBackOff = absl::Seconds(5);
 constexpr absl::Duration kBetweenBucketProbes = absl::Seconds(1);
+constexpr absl::Duration kTimeToCleanUp = absl::Seconds(1);  // of a cancelled job
 constexpr absl::Duration kTimeAtStop = absl::Seconds(2);
 
 // Reads the lake's options only when one of them may have changed.
@@ -69,13 +70,16 @@ JobRunner::JobRunner(std::vector<Job> jobs, Catalogs catalogs)
 
 JobRunner::~JobRunner() {
   is_stopped_ = true;
+  buckets_.SetDeadline(SteadyNow() + kTimeToCleanUp);
   for (PeriodicTask& lane : lanes_) lane.Stop();
+  bucket_probes_.Stop();
   RunAtStop();
 }
 
 void JobRunner::RunAtStop() {
   const BucketBreaker::Scope breaker(&buckets_);
   const absl::Time deadline = SteadyNow() + kTimeAtStop;
+  buckets_.SetDeadline(deadline);
   const auto is_late = [deadline] { return SteadyNow() >= deadline; };
   for (const auto& [lake, catalog] : catalogs_()) {
     for (const Job& job : jobs_) {

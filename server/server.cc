@@ -82,6 +82,7 @@ struct Server::State {
     }
   }
 
+  std::atomic<bool> takes_clients = true;
   Service* const service;
   const ServerOptions options;
   Clients clients;
@@ -249,6 +250,10 @@ const std::string& Server::address() const {
   return state_->address;
 }
 
+bool Server::takes_clients() const {
+  return state_->takes_clients;
+}
+
 size_t Server::connections() const {
   return state_->clients.size();
 }
@@ -275,6 +280,7 @@ void Server::Drain(absl::Duration patience) {
   follow_ups.RefuseFlushes();
   SleepWhile([&] { return state_->HasUnfinishedFlush(); }, deadline + patience);
   // 3. Connections close.
+  state_->takes_clients = false;
   state_->owners.Close();
   asio::post(state_->acceptor.get_executor(), [state = state_.get()] {
     std::error_code ignored;

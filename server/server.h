@@ -63,6 +63,7 @@ class Server {
   // one when it is in no transaction. Waits at most this long, or twice as long for a committed
   // flush. Call once.
   void Drain(absl::Duration patience);
+  bool takes_clients() const;
 
  private:
   struct State;

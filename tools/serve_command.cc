@@ -141,7 +141,8 @@ absl::StatusOr<bool> Serve(Serving* serving, const Signals& signals) {
     LogInfo(StrCat("following ", lakes.store));
   }
   const LakeSite site(service.get(), {.authenticates_metrics = serving->authenticates_metrics,
-                                      .certificate = server->certificate()});
+                                      .certificate = server->certificate(),
+                                      .server = server.get()});
   serving->door.Open(&site);
   const absl::Cleanup close_door = [serving] { serving->door.Close(); };
   std::optional<iceberg::RestCatalog> catalog;

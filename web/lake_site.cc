@@ -13,6 +13,7 @@
 #include "lake/inspect/metrics_text.h"
 #include "refs/ref_name.h"
 #include "server/replies.h"
+#include "server/server.h"
 #include "server/server_metrics.h"
 #include "sql/values/sql_error.h"
 #include "web/http_login.h"
@@ -102,6 +103,8 @@ std::string_view DatabaseIn(std::string_view path, bool is_operation) {
 }  // namespace
 
 HttpResponse LakeSite::AnswerProbe(Probe probe) const {
+  if (options_.server != nullptr && !options_.server->takes_clients())
+    return {.status = 503, .body = "the server is shutting down\n"};
   const ServerHealth health = service_.health();
   std::string body = probe == Probe::kReady ? "" : health.is_writer ? "writer\n" : "follower\n";
   std::set<std::string> lines;

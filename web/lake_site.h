@@ -27,12 +27,15 @@
 
 namespace varve {
 
+class Server;
+
 class LakeSite {
  public:
   struct Options {
     // /metrics needs a login and shows that user's lakes; the probes name no lake or cause.
     bool authenticates_metrics;
     const TlsCertificate* certificate;  // null: there is none
+    const Server* server;               // whose shutdown fails the probes; may be null
   };
   explicit LakeSite(LakeService* service, Options options = {})
       : service_(*service), options_(options) {}

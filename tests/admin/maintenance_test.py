@@ -13,7 +13,7 @@ from unittest import mock
 
 import psycopg2
 from fixture import PASSWORD, ROOT, varve
-from operated import wait
+from operated import OperatedServer, wait
 from parquet_client import DUCKDB, ParquetClient
 from past_test import QUEUE, PastTest
 
@@ -578,6 +578,25 @@ class BucketTest(MaintenanceTest):
         self.cloud.intercept = lambda request: None
         wait(lambda: self.live_files() == 1, "the second attempt")
         self.assert_whole()
+
+    def test_a_shutdown_fails_the_probes_and_leaves_a_silent_upload(self):
+        self.insert_files(12)
+        uploads, goes_on = [], threading.Event()
+        self.addCleanup(goes_on.set)
+
+        def hold(request):
+            if request.method == "PUT" and request.name.endswith(".parquet"):
+                uploads.append(request.name)
+                goes_on.wait()
+
+        self.cloud.intercept = hold
+        self.server.kill()
+        self.server = OperatedServer(f"--lakes={self.folder}/lakes", "--maintain")
+        self.addCleanup(self.server.kill)
+        wait(lambda: uploads, "the upload")
+        self.server.process.terminate()
+        wait(lambda: self.server.get("/writerz") == (503, "the server is shutting down\n"))
+        self.assertEqual((self.server.process.wait(), len(uploads)), (0, 1))
 
     def test_a_killed_worker_changes_nothing(self):
         with self.fold_held_in_its_upload() as events:
