@@ -44,6 +44,9 @@ class HealthMonitor {
   // The state is valid when it returns.
   explicit HealthMonitor(Sources sources);
 
+  // For a server that no longer follows its logs, whose silence is then no fault.
+  void StopLooking() { looks_.Stop(); }
+
   // A read of the lake has failed with DataLoss. Its catalogs are at `paths`.
   void ReportDamage(const std::string& lake, std::vector<std::string> paths,
                     const absl::Status& error);

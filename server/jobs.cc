@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <ctime>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -44,6 +45,12 @@ bool HasSnapshots(const Catalog& catalog) {
   return catalog.LatestState()->last_snapshot > 0;
 }
 
+absl::Duration ProcessorTimeOfThread() {
+  timespec used{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return absl::DurationFromTimespec(used);
+}
+
 // Paces a job that looks at the whole lake: not if nothing has changed, and in at most a twentieth
 // of a processor. Only the job's thread uses it.
 class SurveyPace {
@@ -56,6 +63,7 @@ class SurveyPace {
     if (now < not_before_ || is_idle) return false;
     surveyed_ = csn;
     begun_ = now;
+    used_before_ = ProcessorTimeOfThread();
     return true;
   }
   // Job::idle_period, which is `usual` once it has seen the lake as it is.
@@ -65,11 +73,13 @@ class SurveyPace {
   }
   void End(absl::Duration working = absl::ZeroDuration()) {
     constexpr int kIdleFactor = 20;
-    not_before_ = SteadyNow() + kIdleFactor * (SteadyNow() - begun_ - working);
+    const absl::Duration used = ProcessorTimeOfThread() - used_before_;  // without timeouts
+    not_before_ = SteadyNow() + kIdleFactor * std::min(used, SteadyNow() - begun_ - working);
   }
 
  private:
   Csn surveyed_ = 0;
+  absl::Duration used_before_;
   absl::Time begun_ = absl::InfinitePast();
   absl::Time not_before_ = absl::InfinitePast();
 };

@@ -252,6 +252,7 @@ std::optional<std::string> LakeService::reason_to_reopen() const {
 }
 
 void LakeService::Resign() {
+  monitor_->StopLooking();
   if (shared_lakes_ != nullptr) {
     shared_lakes_->Resign();
   } else if (shared_ != nullptr) {
