@@ -154,6 +154,22 @@ bool IsLastingObstacle(const absl::Status& status) {
          !absl::IsDeadlineExceeded(status) && !absl::IsResourceExhausted(status);
 }
 
+// A client's flush or compaction can change values, in the past too. A tag keeps the originals.
+absl::StatusOr<bool> DiffersFromTag(const TableState& past, const ReadView& tag,
+                                    RowMerger* merger) {
+  const TableState original{tag, past.table};
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference stored, CompareStoredRows(past, original));
+  if (stored.empty()) return false;
+  const absl::StatusOr<RowMergeResult> rows = merger->Merge({.side = past.view,
+                                                             .table = past.table,
+                                                             .base = past.view.snapshot(),
+                                                             .goal = original,
+                                                             .only_counts = true});
+  if (!rows.ok() && IsLastingObstacle(rows.status())) return false;  // as by metadata alone
+  VARVE_RETURN_IF_ERROR(rows.status());
+  return rows->rows_added > 0 || rows->rows_deleted > 0;
+}
+
 }  // namespace
 
 absl::StatusOr<RestoredContents> ApplyRowMerge(Transaction::State* state, const RestorePoint& past,
@@ -173,10 +189,15 @@ absl::StatusOr<std::optional<RestoredContents>> RestoreByRows(Transaction::State
   RowMerger* const merger = state->options.row_merger;
   if (merger == nullptr) return std::nullopt;
   const TableState now{state->rows.base(), table.id};
-  const TableState then{past.rows.base(), table.id};
+  const std::optional<ReadView>& tag = state->options.tag;
+  bool is_of_tag = past.is_of_tag;
+  if (tag.has_value() && !is_of_tag) {
+    VARVE_ASSIGN_OR_RETURN(is_of_tag, DiffersFromTag({past.rows.base(), table.id}, *tag, merger));
+  }
+  const TableState then{is_of_tag ? *tag : past.rows.base(), table.id};
   VARVE_ASSIGN_OR_RETURN(const StoredDifference difference, CompareStoredRows(now, then));
   VARVE_ASSIGN_OR_RETURN(const bool can_exchange, CanExchangeFiles(now, difference));
-  if (can_exchange && !past.is_of_tag && replaced.empty()) {
+  if (can_exchange && !is_of_tag && replaced.empty()) {
     RestoredContents contents;
     VARVE_ASSIGN_OR_RETURN(contents.files,
                            ExchangeFiles(state, past, table, IdsOfShownFiles(difference.ended),
@@ -194,8 +215,8 @@ absl::StatusOr<std::optional<RestoredContents>> RestoreByRows(Transaction::State
                           .ending_files = replaced,
                           .target = now,
                           .identity = RowIdentity::kId,
-                          .may_keep_files = !past.is_of_tag};
-  if (!past.is_of_tag) {
+                          .may_keep_files = !is_of_tag};
+  if (!is_of_tag) {
     for (const auto& [relation, id] : difference.begun_rows)
       request.keepable_inlined.insert(relation);
   }
@@ -207,7 +228,7 @@ absl::StatusOr<std::optional<RestoredContents>> RestoreByRows(Transaction::State
   }
   const absl::Status obstacle =
       rows.ok() ? absl::FailedPreconditionError(rows->conflict) : rows.status();
-  if (past.is_of_tag || !IsLastingObstacle(obstacle)) {
+  if (is_of_tag || !IsLastingObstacle(obstacle)) {
     return Within(StrCat(ObjectText(table), " cannot be restored to snapshot ", past.snapshot),
                   obstacle);
   }

@@ -73,7 +73,7 @@ absl::Status ForEachField(
     absl::FunctionRef<absl::Status(const ParquetField& field, const std::string& values)> visit);
 
 using CopyOptions = std::map<std::string, std::string>;
-// A dictionary of DuckDB can take '1 month' for '30 days', 0.0 for -0.0, and one NaN for another.
+// A dictionary of DuckDB takes '1 month' for '30 days', and one NaN for another.
 void DisableDictionaries(CopyOptions* options);
 
 // `query` gives the columns, then the row id and the snapshot under DuckLake's names. Sets the data

@@ -221,6 +221,19 @@ class UndoTest(MergeCase):
                          [(194, 60)])
         self.varve("verify", "--read-files")
 
+    def test_a_tag_gives_back_the_values_that_a_compaction_has_confused(self):
+        counts = "SELECT v::TEXT, count(*) FROM t GROUP BY 1 ORDER BY 1"
+        for later, target in itertools.product(("", "DELETE FROM t", "DROP TABLE t"), ("t", "--all")):
+            self.start("CREATE TABLE t (v INTERVAL); INSERT INTO t SELECT '1 month' FROM range(30);"
+                       "INSERT INTO t SELECT '30 days' FROM range(30)")
+            self.varve("tag", "create", "good")
+            self.on("m", COMPACT)
+            self.assertEqual(len(self.on("m", counts)), 1)
+            self.on("m", later or counts)
+            self.varve("restore", target, "--to-tag=good")
+            self.assertEqual(self.on("m", counts), [("1 month", 30), ("30 days", 30)])
+            self.varve("verify", "--read-files")
+
     def test_a_new_column_does_not_get_the_values_of_one_that_a_tag_had_dropped(self):
         self.start("CREATE TABLE t AS SELECT range AS i, 'old' AS s FROM range(100); ALTER TABLE t DROP s")
         self.varve("tag", "create", "good")
