@@ -155,19 +155,27 @@ bool IsLastingObstacle(const absl::Status& status) {
 }
 
 // A client's flush or compaction can change values, in the past too. A tag keeps the originals.
-absl::StatusOr<bool> DiffersFromTag(const TableState& past, const ReadView& tag,
-                                    RowMerger* merger) {
-  const TableState original{tag, past.table};
-  VARVE_ASSIGN_OR_RETURN(const StoredDifference stored, CompareStoredRows(past, original));
+absl::StatusOr<bool> DiffersFromTag(const LiveObject& table, const ReadView& past,
+                                    const ReadView& tag, RowMerger* merger) {
+  const TableState original{tag, table.id};
+  VARVE_ASSIGN_OR_RETURN(const StoredDifference stored,
+                         CompareStoredRows({past, table.id}, original));
   if (stored.empty()) return false;
-  const absl::StatusOr<RowMergeResult> rows = merger->Merge({.side = past.view,
-                                                             .table = past.table,
-                                                             .base = past.view.snapshot(),
-                                                             .goal = original,
-                                                             .only_counts = true});
-  if (!rows.ok() && IsLastingObstacle(rows.status())) return false;  // as by metadata alone
-  VARVE_RETURN_IF_ERROR(rows.status());
-  return rows->rows_added > 0 || rows->rows_deleted > 0;
+  absl::StatusOr<RowMergeResult> rows =
+      absl::FailedPreconditionError("this restore is by metadata alone");
+  if (merger != nullptr) {
+    rows = merger->Merge({.side = past,
+                          .table = table.id,
+                          .base = past.snapshot(),
+                          .goal = original,
+                          .only_counts = true});
+  }
+  if (rows.ok()) return rows->rows_added > 0 || rows->rows_deleted > 0;
+  if (!IsLastingObstacle(rows.status())) return rows.status();
+  return absl::FailedPreconditionError(StrCat(
+      "the files of ", ObjectText(table),
+      " have been rewritten, and cannot be compared with the tag's: ", MessageOf(rows.status()),
+      "; --to=", past.snapshot(), " restores that snapshot as it reads now"));
 }
 
 }  // namespace
@@ -187,13 +195,13 @@ absl::StatusOr<std::optional<RestoredContents>> RestoreByRows(Transaction::State
                                                               bool is_retyped,
                                                               const std::set<int64_t>& replaced) {
   RowMerger* const merger = state->options.row_merger;
-  if (merger == nullptr) return std::nullopt;
   const TableState now{state->rows.base(), table.id};
   const std::optional<ReadView>& tag = state->options.tag;
   bool is_of_tag = past.is_of_tag;
   if (tag.has_value() && !is_of_tag) {
-    VARVE_ASSIGN_OR_RETURN(is_of_tag, DiffersFromTag({past.rows.base(), table.id}, *tag, merger));
+    VARVE_ASSIGN_OR_RETURN(is_of_tag, DiffersFromTag(table, past.rows.base(), *tag, merger));
   }
+  if (merger == nullptr) return std::nullopt;
   const TableState then{is_of_tag ? *tag : past.rows.base(), table.id};
   VARVE_ASSIGN_OR_RETURN(const StoredDifference difference, CompareStoredRows(now, then));
   VARVE_ASSIGN_OR_RETURN(const bool can_exchange, CanExchangeFiles(now, difference));

@@ -17,6 +17,7 @@
 #include "lake/access/row_delta.h"
 #include "lake/stored_rows.h"
 #include "refs/ancestry.h"
+#include "refs/merge/changed_past.h"
 #include "refs/merge/conflicts.h"
 #include "refs/merge/ended_files.h"
 #include "refs/merge/equal_changes.h"
@@ -37,6 +38,9 @@
 
 namespace varve {
 namespace {
+
+constexpr const char* kChangedPast =
+    "DuckDB's flush or compaction on the branch has changed its values";
 
 class MergePlanner {
  public:
@@ -72,6 +76,9 @@ class MergePlanner {
     } else {
       MarkTablesWithStampedFiles(sides_, changes_, &objects_);
     }
+    VARVE_ASSIGN_OR_RETURN(with_changed_past_,
+                           FindTablesWithChangedPast(sides_, objects_, request_.rows));
+    for (const int64_t id : with_changed_past_) objects_.at(id).MergeByRows(kChangedPast);
     VARVE_RETURN_IF_ERROR(ResolveObjects());
     VARVE_RETURN_IF_ERROR(RecountRows(&states_, &objects_));
     if (request_.fast_forward_only) {
@@ -308,6 +315,8 @@ class MergePlanner {
     if (request.skips_if_unchanged && merged->is_unchanged()) return true;
     object->rows_added = merged->rows_added;
     object->rows_deleted = merged->rows_deleted;
+    if (!merged->conflict.empty() && with_changed_past_.contains(table))
+      merged->conflict = StrCat(kChangedPast, ", or ", merged->conflict);
     object->Refuse(merged->conflict);
     if (!object->conflict.empty()) return false;
     object->files_added = std::ssize(merged->kept_files) + std::ssize(merged->new_files);
@@ -410,6 +419,7 @@ class MergePlanner {
   SnapshotsOfObjects steps_;           // only if they are to be kept
   std::set<int64_t> chosen_tables_;
   std::set<int64_t> transient_;
+  std::set<int64_t> with_changed_past_;
   std::set<int64_t> with_lost_partitions_;  // tables with files in a partitioning that main lacks
 };
 

@@ -711,6 +711,19 @@ class NoConflictTest(StatesCase):
             rows = self.on("m", "SELECT i FROM u WHERE i >= 500 ORDER BY i")
             self.assertEqual([i for i, in rows], [*range(500, 520), *range(1000, 1005), 2000])
 
+    def test_values_that_a_branch_has_changed_by_a_compaction_or_a_flush_stay_on_main(self):
+        load = "INSERT INTO t SELECT '{}' FROM range({});".format
+        counts = "SELECT v::TEXT, count(*) FROM t GROUP BY 1 ORDER BY 1"
+        for base, rewrite in (load("1 month", 30) + load("30 days", 30), COMPACT), (load("1 microsecond", 2), FLUSH):
+            for on_main in "", "CREATE TABLE u (i INT)":
+                self.diverge(on_main, load("9 days", 20) + rewrite, "CREATE TABLE t (v INTERVAL);" + base)
+                before = self.on("m", counts)
+                self.assertNotEqual(self.on("b", counts)[:-1], before)
+                self.merge("b")
+                self.assertEqual(self.on("m", counts), [*before, ("9 days", 20)])
+                self.varve("unmerge", "b")
+                self.assertEqual(self.on("m", counts), before)
+
     def test_a_schema_that_was_rebuilt_and_restored(self):
         create = "CREATE SCHEMA s; CREATE TABLE s.x AS FROM range({}) r(i);"
         self.diverge("INSERT INTO s.x VALUES (7)", "DROP SCHEMA s CASCADE;" + create.format(50), create.format(2))

@@ -230,6 +230,8 @@ class UndoTest(MergeCase):
             self.on("m", COMPACT)
             self.assertEqual(len(self.on("m", counts)), 1)
             self.on("m", later or counts)
+            self.assertRaisesRegex(CommandError, "cannot be compared", self.varve, "restore", target, "--to-tag=good",
+                                   "--metadata-only")
             self.varve("restore", target, "--to-tag=good")
             self.assertEqual(self.on("m", counts), [("1 month", 30), ("30 days", 30)])
             self.varve("verify", "--read-files")
