@@ -96,9 +96,13 @@ class ChangedRowCounter {
     };
     VARVE_RETURN_IF_ERROR(commit_.ForEachRow(
         side, kDeleteFile, {table_}, VersionSet::kBoth, [&](const VisitedRow& row) {
-          if (const int64_t file = row.Int("data_file_id"); files.contains(file)) {
-            add_deletes(file, CountedFile::Of(row, "delete_count").At(snapshot));
-          }
+          const auto file = files.find(row.Int("data_file_id"));
+          if (file == files.end()) return absl::OkStatus();
+          CountedFile deleted = CountedFile::Of(row, "delete_count");
+          // A flush leaves it out (lake/flushed_deletes.h), and a merge brings several snapshots.
+          if (deleted.partial_max < 0 && file->second.partial_max >= 0)
+            deleted.partial_max = static_cast<int64_t>(commit_.last_snapshot(side)) - 1;
+          add_deletes(file->first, deleted.At(snapshot));
           return absl::OkStatus();
         }));
     for (const auto& [id, file] : files) {

@@ -1,6 +1,7 @@
 #include "refs/merge/conflicts.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -113,6 +114,23 @@ class ConflictFinder {
       }
       VARVE_RETURN_IF_ERROR(FindCounterpart(*relation, *owner, &version));
       if (!version.ends_counterpart) objects_[*owner].Refuse(std::move(reason));
+    }
+    return absl::OkStatus();
+  }
+
+  // No snapshot lists an expiry either. A flush gives delete files also to data files that have
+  // ended.
+  absl::Status FindDeletesOfErasedFiles(const ChangedRelation& deletes) {
+    for (const ChangedVersion& version : deletes.versions) {
+      if (version.before.has_value()) continue;
+      const int64_t table = deletes.OwnerOf(version.row()).value_or(-1);
+      const std::array file = {
+          Datum::Int64(table),
+          Datum::Int64(deletes.Int(version.row(), "data_file_id").value_or(-1))};
+      VARVE_ASSIGN_OR_RETURN(const auto then, LastVersion(sides_.fork, kDataFile, file));
+      VARVE_ASSIGN_OR_RETURN(const auto now, LastVersion(sides_.main, kDataFile, file));
+      if (then.has_value() && !now.has_value())
+        objects_[table].MergeByRows("main has expired a data file that the branch has deletes of");
     }
     return absl::OkStatus();
   }
@@ -319,7 +337,7 @@ absl::Status FindConflicts(MergeStates* states, const Shifts& shifts, const RowT
   for (ChangedRelation& relation : changes->relations) {
     VARVE_RETURN_IF_ERROR(finder.CompareRows(main, &relation));
   }
-  return absl::OkStatus();
+  return finder.FindDeletesOfErasedFiles(changes->Of(kDeleteFile));
 }
 
 absl::Status FindNameConflicts(MergeStates* states, const Shifts& shifts, BranchChanges* changes,

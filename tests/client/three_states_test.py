@@ -724,6 +724,23 @@ class NoConflictTest(StatesCase):
                 self.varve("unmerge", "b")
                 self.assertEqual(self.on("m", counts), before)
 
+    def test_a_flush_of_rows_that_were_deleted_before_and_after_the_fork(self):
+        base = "CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 3) + "DELETE FROM t WHERE i = 2"
+        for on_main, left in itertools.product(("", "CREATE TABLE u (i INT)"), (0, 1)):
+            self.diverge(on_main, f"DELETE FROM t WHERE i >= {left};" + FLUSH, base)
+            self.merge("b")
+            self.assertEqual((self.count(f"t AT (VERSION => {self.fork})"), self.count()), (2, left))
+
+    def test_a_flush_of_the_deletes_of_a_file_that_main_has_expired(self):
+        base = ("CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 40) + "DELETE FROM t WHERE i < 3;"
+                "CALL ducklake_rewrite_data_files(current_catalog(), delete_threshold => 0.01)")
+        for first, on_main in itertools.product(((), ("branch", "update", "b")), ("", "CREATE TABLE u (i INT);")):
+            self.diverge(on_main + EXPIRE, FLUSH + insert("t", 100, 20), base)
+            if first:
+                self.varve(*first)
+            self.merge("b")
+            self.assertEqual(self.count(), 57)
+
     def test_a_schema_that_was_rebuilt_and_restored(self):
         create = "CREATE SCHEMA s; CREATE TABLE s.x AS FROM range({}) r(i);"
         self.diverge("INSERT INTO s.x VALUES (7)", "DROP SCHEMA s CASCADE;" + create.format(50), create.format(2))
