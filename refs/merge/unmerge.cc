@@ -57,6 +57,12 @@ struct Definitions {
   ObjectDefinition now;
 };
 
+// Later rows do not build on a comment, as they do on a name or a column.
+bool DiffersOnlyInComments(ObjectDefinition one, const ObjectDefinition& other) {
+  one.comments = other.comments;
+  return one == other;
+}
+
 // Rows come back in new files, whose statistics tell.
 bool MayBreakNotNull(const ObjectDefinition& before, const ObjectDefinition& now,
                      const RowMergeResult& rows) {
@@ -104,7 +110,9 @@ class Unmerge {
       VARVE_ASSIGN_OR_RETURN(std::string name, PathOfNaming(now_.view, *naming));
       report.objects.push_back({.name = std::move(name),
                                 .kind = BuiltinRelationById(step.relation)->short_name(),
-                                .action = step.action,
+                                .action = step.reverts_comments && step.conflict.empty()
+                                              ? "revert rows and comments"
+                                              : step.action,
                                 .conflict = step.conflict});
     }
     for (const std::string& schema : FindReturningSchemas()) {
@@ -138,7 +146,8 @@ class Unmerge {
     std::string_view action;
     std::string conflict;
     ObjectDefinition restored;
-    RowMergeResult rows;   // of kRevertAction
+    RowMergeResult rows;  // of kRevertAction
+    bool reverts_comments = false;
     bool is_done = false;  // of the drop of a schema
   };
 
@@ -277,8 +286,14 @@ class Unmerge {
     if (has_changed && before.exists()) {  // they may be undone already
       VARVE_ASSIGN_OR_RETURN(has_changed, HaveRowsChangedSince(before_.view, id, object));
     }
-    if (has_changed)
+    if (!has_changed) return absl::OkStatus();
+    if (!DiffersOnlyInComments(before, merged)) {
       step.conflict = "the merge has created or altered it, and its rows have changed since";
+      return absl::OkStatus();
+    }
+    step = {.relation = kTable, .action = kRevertAction};
+    VARVE_RETURN_IF_ERROR(PlanRows(id, object));
+    step.reverts_comments = true;
     return absl::OkStatus();
   }
 
@@ -525,6 +540,7 @@ class Unmerge {
     for (const auto& [id, step] : steps_) {
       if (step.action == kRevertAction) {
         VARVE_RETURN_IF_ERROR(lake->RevertRows(id, to, step.rows));
+        if (step.reverts_comments) VARVE_RETURN_IF_ERROR(lake->RevertComments(id, to));
       } else if (step.action == kDropAction && step.relation != kSchema) {
         VARVE_RETURN_IF_ERROR(DropNamedObject({step.relation, id}, lake));
       }

@@ -212,6 +212,10 @@ def unmerge(before, merged, now, rows_only):
                 revert_rows(outcome, token, before, merged, now)
         elif current != old:
             is_undone = None not in (was, table) and current == new and not table.changes_since(was)
+            if table != became and not is_undone and was and became and current == new and old[:2] == new[:2]:
+                revert_rows(outcome, token, before, merged, now)
+                outcome.state.put(token, replace(outcome.state.tables[token], comment=was.comment))
+                continue
             if table != became and not is_undone:
                 outcome.conflicts.append(f"{(was or became).name} has changed since")
             elif table != became and not dict(was.columns).keys() <= dict(table.columns).keys():
