@@ -11,6 +11,7 @@ namespace {
 
 // How often who waits asks whether it was cancelled.
 constexpr absl::Duration kBetweenCancelChecks = absl::Milliseconds(100);
+constexpr absl::Duration kLongestPerChange = absl::Microseconds(20);
 
 }  // namespace
 
@@ -91,10 +92,10 @@ bool CommitTurn::Turn::IsOver() const {
   return queue_->Find(ticket_) == queue_->waiting.end();
 }
 
-void CommitTurn::Turn::Write() const {
+void CommitTurn::Turn::Write(uint64_t changes) const {
   const std::lock_guard<std::mutex> lock(queue_->mutex);
   if (const auto place = queue_->Find(ticket_); place != queue_->waiting.end()) {
-    place->longest = kLongestTurn;
+    place->longest = kLongestTurn + kLongestPerChange * changes;
     if (place == queue_->waiting.begin()) queue_->began = absl::Now();  // each call renews it
   }
 }

@@ -81,8 +81,9 @@ class CommitTurn::Turn {
   bool HasCome() const;
   // Whether it has lasted too long, and the next one has gone on.
   bool IsOver() const;
-  // From now on it writes.
-  void Write() const;
+  // From now on it writes. It gets more time for so many changed rows that the server is about to
+  // commit: a large commit would else lose its snapshot id to small ones at every try.
+  void Write(uint64_t changes = 0) const;
 
  private:
   friend class CommitTurn;

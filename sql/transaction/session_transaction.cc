@@ -30,6 +30,13 @@ std::string CommitterFor(const admin::Caller* caller, const RowTransaction& rows
   return rows.row_changes().Find(kSnapshot) == nullptr ? "" : ThisActor();
 }
 
+void RenewTurnToCommit(const LakeTransaction& lake) {
+  if (lake.turn == nullptr) return;
+  const RowChanges& changes = lake.rows.row_changes();
+  const RowChanges::OfRelation* const snapshots = changes.Find(kSnapshot);
+  lake.turn->Write(snapshots != nullptr && !snapshots->added.empty() ? changes.next_change() : 0);
+}
+
 bool InsertsSnapshot(const PgQuery__Node* statement) {
   return statement != nullptr && statement->node_case == PG_QUERY__NODE__NODE_INSERT_STMT &&
          TextOf(statement->insert_stmt->relation->relname) == "ducklake_snapshot";
@@ -351,7 +358,7 @@ absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake, DatedDel
 }
 
 absl::Status SessionTransaction::CommitEarly(LakeTransaction* lake) {
-  if (lake->turn != nullptr) lake->turn->Write();
+  RenewTurnToCommit(*lake);
   VARVE_RETURN_IF_ERROR(PrepareToCommit(lake));
   VARVE_RETURN_IF_ERROR(lake->rows.Commit().status());
   filled_schemas_.push_back(lake->lake->schema);
@@ -389,14 +396,13 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
   }
   if (changed != nullptr) {
     const LakeRef lake = changed->lake;
-    if (changed->turn != nullptr) changed->turn->Write();
+    RenewTurnToCommit(*changed);
     const bool is_flush = CorrectsCommits(guard_) && FlushesInlinedDeletes(changed->rows);
     const auto error_of = [&](const absl::Status& failure) {
       return WithSqlWords(is_flush ? ForbidRetryOfFlush(failure) : failure, *lake);
     };
-    DatedDeletes dated(lake->catalog.get(), options_.worker_program, [&changed] {
-      if (changed->turn != nullptr) changed->turn->Write();
-    });
+    DatedDeletes dated(lake->catalog.get(), options_.worker_program,
+                       [&changed] { RenewTurnToCommit(*changed); });
     if (const absl::Status status = PrepareToCommit(changed.get(), &dated); !status.ok()) {
       return error_of(status);
     }

@@ -62,6 +62,14 @@ TEST(CommitTurnTest, AWriterKeepsItByWritingOn) {
   EXPECT_FALSE(turn.Join(kLong, nullptr)->HasCome());
 }
 
+TEST(CommitTurnTest, ALargeCommitKeepsItLonger) {
+  CommitTurn turn;
+  const CommitTurn::Token first = turn.Take(CommitTurn::kLongestTurn, nullptr);
+  first->Write(/*changes=*/10'000'000);
+  absl::SleepFor(CommitTurn::kLongestTurn);
+  EXPECT_FALSE(turn.Join(kLong, nullptr)->HasCome());
+}
+
 // However short turns are: whoever waits for one gets it, also if it takes notice too late.
 TEST(CommitTurnTest, NobodyIsForgotten) {
   CommitTurn turn;
