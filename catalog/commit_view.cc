@@ -179,6 +179,11 @@ absl::Status CommitView::ForEachChange(RelationId relation, ChangeVisitor visit)
   std::vector<StoredVersion> written;
   RemovedReader stored(before_.get(), changes, &transaction_->removed_versions());
   while (removed != changes->removed.end()) {
+    if (added == changes->added.end()) {  // no row is left that could be its successor
+      VARVE_ASSIGN_OR_RETURN(const StoredVersion old, stored.Next(removed++->first));
+      VARVE_RETURN_IF_ERROR(before.Outcome(visit(&before.Reset(old), nullptr)));
+      continue;
+    }
     const std::string_view handle =
         HandleWithoutOrdinal(*schema, HandleOfVersionKey(removed->first));
     VARVE_RETURN_IF_ERROR(visit_inserts_below(handle));

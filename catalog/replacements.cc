@@ -1,5 +1,7 @@
 #include "catalog/replacements.h"
 
+#include <google/protobuf/io/coded_stream.h>
+
 #include <cassert>
 #include <memory>
 #include <optional>
@@ -121,6 +123,29 @@ proto::ErasedRelation DescribeErased(const RelationSchema& relation) {
     erased.set_builtin(relation.id);
   }
   return erased;
+}
+
+void AppendErasedVersion(const StoredVersion& version, std::string* erased) {
+  using Stream = google::protobuf::io::CodedOutputStream;
+  using Version = proto::ErasedVersion;
+  constexpr int kVarint = 0;
+  constexpr int kLengthDelimited = 2;
+  const auto size_of = [](uint64_t number) { return 1 + Stream::VarintSize64(number); };
+  const size_t size = size_of(version.handle.size()) + version.handle.size() +
+                      size_of(version.begin) + size_of(version.end) +
+                      size_of(version.payload.size()) + version.payload.size();
+  const size_t start = erased->size();
+  erased->resize(start + size_of(size) + size);
+  auto* to = reinterpret_cast<uint8_t*>(erased->data() + start);
+  const auto put = [&to](int field, int wire_type, uint64_t number, std::string_view bytes = "") {
+    to = Stream::WriteVarint64ToArray(number, Stream::WriteTagToArray(field << 3 | wire_type, to));
+    to += bytes.copy(reinterpret_cast<char*>(to), bytes.size());
+  };
+  put(proto::ErasedRelation::kVersionsFieldNumber, kLengthDelimited, size);
+  put(Version::kHandleFieldNumber, kLengthDelimited, version.handle.size(), version.handle);
+  put(Version::kBeginFieldNumber, kVarint, version.begin);
+  put(Version::kEndFieldNumber, kVarint, version.end);
+  put(Version::kPayloadFieldNumber, kLengthDelimited, version.payload.size(), version.payload);
 }
 
 void AddErasedVersion(const StoredVersion& version, proto::ErasedRelation* erased) {

@@ -52,6 +52,8 @@ absl::StatusOr<proto::ErasedRows> ReadErasedRows(const StoreSnapshot& store,
 // An entry without versions.
 proto::ErasedRelation DescribeErased(const RelationSchema& relation);
 void AddErasedVersion(const StoredVersion& version, proto::ErasedRelation* erased);
+// The same for a serialized entry, since a flush may have millions.
+void AppendErasedVersion(const StoredVersion& version, std::string* erased);
 absl::StatusOr<proto::ErasedRelation> EncodeErasedRows(const RelationSchema& relation,
                                                        std::span<const Row> rows);
 

@@ -32,7 +32,7 @@ struct RowIdRange {
 // Empty unless the ids are consecutive.
 RowIdRange RunOf(std::vector<int64_t> ids) {
   assert(!ids.empty());
-  std::ranges::sort(ids);
+  if (!std::ranges::is_sorted(ids)) std::ranges::sort(ids);
   const auto is_step = [](int64_t a, int64_t b) { return SaturatingSum(a, 1) != b; };
   if (std::ranges::adjacent_find(ids, is_step) != ids.end()) return {};
   return {.start = ids.front(), .rows = std::ssize(ids)};

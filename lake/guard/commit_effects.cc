@@ -108,7 +108,9 @@ class EffectCollector {
   }
 
   void AddInlined(const RowImage& row) {
-    const InlinedName name = *ParseInlinedName(row.relation.name);
+    if (std::exchange(last_inlined_, row.relation.id) != row.relation.id)
+      last_name_ = *ParseInlinedName(row.relation.name);
+    const InlinedName& name = last_name_;
     if (name.has_deletes()) {
       if (FileBalance* const balance =
               BalanceOf(name.table_id, row.Int(row.relation.handle.front()))) {
@@ -116,7 +118,8 @@ class EffectCollector {
         balance->deleted_rows += static_cast<uint64_t>(row.sign());
       }
     } else if (!row.is_after) {
-      effects_.objects[name.table_id].loses_inlined_rows |= row.is_live();
+      bool& loses_rows = effects_.objects[name.table_id].loses_inlined_rows;
+      loses_rows = loses_rows || row.is_live();  // which decodes the row
     } else if (row.Int(*row.relation.begin_column) > previous_) {
       effects_.objects[name.table_id].gains_rows = true;
       effects_.only_deletes = false;
@@ -166,6 +169,8 @@ class EffectCollector {
 
   int64_t previous_;
   const std::vector<int64_t>* data_files_;
+  std::optional<RelationId> last_inlined_;
+  InlinedName last_name_;
   CommitEffects effects_;
   absl::btree_map<std::pair<int64_t, int64_t>, FileBalance> balances_;  // by table and file
 };

@@ -49,28 +49,23 @@ struct ReplacementDraft {
   proto::Replacement replacement;
   // Serialized row by row, since a flush may have millions. Concatenated messages merge.
   std::map<RelationId, std::string> erased;
-  proto::ErasedRelation one_row;
   // Rows of the replacing data files less the erased ones; modulo 2^64, as clients choose them.
   uint64_t surplus = 0;
   bool has_reusable_name = false;  // an added file may be another one by the time it is needed
 
   std::string& Of(const RelationSchema& relation) {
-    if (!erased.contains(relation.id)) {
-      erased.emplace(relation.id, DescribeErased(relation).SerializeAsString());
-    }
-    return erased.at(relation.id);
+    std::string& rows = erased[relation.id];
+    if (rows.empty()) rows = DescribeErased(relation).SerializeAsString();
+    return rows;
   }
   // `expected`: about so many rows of the relation will come.
   void Add(const VisitedRow& row, size_t expected = 1) {
     const RelationSchema& relation = row.relation();
-    one_row.Clear();
-    AddErasedVersion(row.version(), &one_row);
     const bool is_first = !erased.contains(relation.id);
     std::string& rows = Of(relation);
-    if (is_first) {
-      rows.reserve(expected * std::min(2 * one_row.ByteSizeLong(), kMostReservedPerRow));
-    }
-    one_row.AppendToString(&rows);
+    const size_t start = rows.size();
+    AppendErasedVersion(row.version(), &rows);
+    if (is_first) rows.reserve(expected * std::min(2 * (rows.size() - start), kMostReservedPerRow));
     has_reusable_name |= relation.id == kDataFile && !row.Value("mapping_id").is_null() &&
                          HasReusableName(row.Text("path"));
     if (relation.dynamic) replacement.set_has_inlined_rows(true);
