@@ -3,12 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <cassert>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "base/debug_assert.h"
 #include "base/mutex.h"
 #include "base/strings.h"
@@ -52,25 +53,35 @@ class IteratorPool {
     if (idle.size() < kMostIdle) idle.push_back(std::move(entry));
   }
 
-  void Remember(std::string_view key, std::string_view value) {
+  // A live row that was read. No key lies between `from` and its own.
+  struct Known {
+    std::string from;
+    std::string value;
+  };
+  using KnownRows = std::map<std::string, Known, std::less<>>;
+
+  void Remember(std::string_view from, std::string_view key, std::string_view value) {
     constexpr size_t kMostBytes = 64 << 10;
+    const size_t bytes = from.size() + key.size() + value.size();
     const MutexLock lock(&mutex_);
-    if (live_bytes_ + key.size() + value.size() > kMostBytes) return;
-    if (live_.try_emplace(ToAbsl(key), value).second) live_bytes_ += key.size() + value.size();
+    if (live_bytes_ + bytes > kMostBytes) return;
+    live_bytes_ += bytes;
+    live_.try_emplace(std::string(key), Known{.value = std::string(value)}).first->second.from =
+        from;
   }
 
-  bool Recall(std::string_view key, rocksdb::PinnableSlice* value) {
+  // The first live row from `target` on; null: unknown. Its key and value never change.
+  const KnownRows::value_type* Recall(std::string_view target) {
     const MutexLock lock(&mutex_);
-    const auto found = live_.find(ToAbsl(key));
-    if (found != live_.end()) value->PinSelf(found->second);
-    return found != live_.end();
+    const auto found = live_.lower_bound(target);
+    return found != live_.end() && found->second.from <= target ? &*found : nullptr;
   }
 
  private:
   const StoreSnapshot rows_;
   Mutex mutex_;
   std::array<std::vector<Entry>, kNumFamilies> idle_ ABSL_GUARDED_BY(mutex_);
-  absl::flat_hash_map<std::string, std::string> live_ ABSL_GUARDED_BY(mutex_);
+  KnownRows live_ ABSL_GUARDED_BY(mutex_);
   size_t live_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
@@ -103,14 +114,23 @@ class PooledIterator : public rocksdb::Iterator {
   }
 
   bool Valid() const override { return is_valid_; }
-  rocksdb::Slice key() const override { return entry_.it->key(); }
-  rocksdb::Slice value() const override { return entry_.it->value(); }
+  rocksdb::Slice key() const override {
+    return known_ != nullptr ? known_->first : entry_.it->key();
+  }
+  rocksdb::Slice value() const override {
+    return known_ != nullptr ? known_->second.value : entry_.it->value();
+  }
   rocksdb::Status status() const override { return entry_.it->status(); }
 
   void SeekToFirst() override { Seek(*lower_); }
 
   void Seek(const rocksdb::Slice& wanted) override {
     const std::string_view target = std::max(ToView(wanted), ToView(*lower_));
+    known_ = SharesRows() ? pool_->Recall(target) : nullptr;
+    if (known_ != nullptr) {
+      is_valid_ = key().compare(*upper_) < 0;
+      return;
+    }
     const bool is_there = !is_bounded_ && entry_.from.has_value() && *entry_.from <= target &&
                           (!entry_.it->Valid() || target <= ToView(key()));
     if (!is_there) {
@@ -119,11 +139,11 @@ class PooledIterator : public rocksdb::Iterator {
       if (NeedsBounds()) Bounded().Seek(*entry_.from);
     }
     Settle();
-    if (is_valid_ && family_ == Family::kLive) pool_->Remember(ToView(key()), ToView(value()));
   }
 
   void Next() override {
     VARVE_DEBUG_ASSERT(is_valid_);
+    if (known_ != nullptr) return Seek(known_->first + '\0');
     if (!is_bounded_) entry_.from->assign(ToView(key())).push_back('\0');
     entry_.it->Next();
     if (NeedsBounds()) Bounded().Seek(*entry_.from);
@@ -158,13 +178,28 @@ class PooledIterator : public rocksdb::Iterator {
     return *entry_.it;
   }
 
-  void Settle() { is_valid_ = entry_.it->Valid() && (is_bounded_ || key().compare(*upper_) < 0); }
+  // A long scan would only crowd out the rows that are read again.
+  bool SharesRows() const {
+    constexpr int kMostSharedRows = 256;
+    return family_ == Family::kLive && !is_bounded_ && shared_rows_ < kMostSharedRows;
+  }
+
+  // After RocksDB's iterator has moved.
+  void Settle() {
+    known_ = nullptr;
+    is_valid_ = entry_.it->Valid() && (is_bounded_ || key().compare(*upper_) < 0);
+    if (!SharesRows() || !entry_.it->Valid()) return;
+    ++shared_rows_;
+    pool_->Remember(*entry_.from, ToView(key()), ToView(value()));
+  }
 
   const std::shared_ptr<IteratorPool> pool_;
   const Family family_;
   const rocksdb::Slice* const lower_;
   const rocksdb::Slice* const upper_;
   IteratorPool::Entry entry_;
+  const IteratorPool::KnownRows::value_type* known_ = nullptr;  // if not null, the current row
+  int shared_rows_ = 0;
   bool is_bounded_ = false;
   bool is_valid_ = false;
 };
@@ -199,7 +234,11 @@ rocksdb::Status GetValue(const StoreSnapshot& rows, Family family, std::string_v
   const std::shared_ptr<IteratorPool> pool =
       family == Family::kLive ? FindPool(rows, /*creates=*/false) : nullptr;
   value->Reset();
-  if (pool != nullptr && pool->Recall(key, value)) return rocksdb::Status::OK();
+  if (const auto* const known = pool != nullptr ? pool->Recall(key) : nullptr) {
+    if (known->first != key) return rocksdb::Status::NotFound();
+    value->PinSelf(known->second.value);
+    return rocksdb::Status::OK();
+  }
   return rows.store->db().Get(rows.read_options(), rows.store->family(family), ToSlice(key), value);
 }
 

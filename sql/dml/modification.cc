@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <numeric>
 #include <optional>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "sql/dml/file_removals.h"
 #include "sql/dml/returning.h"
 #include "sql/dml/values_join.h"
+#include "sql/general/expression.h"
 #include "sql/query/expression.h"
 #include "sql/query/parameter_types.h"
 #include "sql/query/query_planner.h"
@@ -113,6 +115,18 @@ class RowFinder {
     });
   }
 
+  // As Find for each of the rows.
+  absl::Status FindEach(std::span<const ValuesJoinRow> rows, const std::vector<size_t>& columns,
+                        FoundRows* found) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_done, FindInOneScan(rows, columns, found));
+    if (is_done) return absl::OkStatus();
+    for (const ValuesJoinRow& row : rows) {
+      VARVE_RETURN_IF_ERROR(
+          Find({}, row.where, nullptr, {.columns = columns, .values = row.values}, false, found));
+    }
+    return absl::OkStatus();
+  }
+
   // The same select, planned for its columns and parameters alone. `values` follow the ctid.
   absl::StatusOr<std::unique_ptr<GeneralQuery>> Plan(NodeArena* arena, NodeList values,
                                                      NodeList from, NodeList subqueries,
@@ -125,6 +139,42 @@ class RowFinder {
   }
 
  private:
+  // false: the rows are not of that kind, and `found` is unchanged.
+  absl::StatusOr<bool> FindInOneScan(std::span<const ValuesJoinRow> rows,
+                                     std::span<const size_t> columns, FoundRows* found) {
+    NodeArena arena;
+    const std::optional<CombinedLookup> lookup = CombineLookups(rows, &arena);
+    if (!lookup.has_value() || context_.parameters == nullptr) return false;
+    std::vector<Row> values(rows.size(), Row(columns.size()));
+    for (size_t row = 0; row < rows.size(); ++row) {
+      for (size_t i = 0; i < columns.size(); ++i) {
+        const ResultColumn& column = table_.columns()[columns[i]];
+        VARVE_ASSIGN_OR_RETURN(
+            const bool is_constant,
+            EvaluateFor(*rows[row].values[i], column.type, column.name, context_.statement,
+                        ParametersOf(context_), &values[row], i));
+        if (!is_constant) return false;
+      }
+    }
+    PgQuery__Node* const key = MakeTarget(&arena, lookup->column);
+    const auto query = Plan(&arena, {&key, 1}, {}, {}, lookup->where, nullptr);
+    VARVE_RETURN_IF_ERROR(query.status());
+    if (!IsIntegerType((*query)->columns().back().type.oid)) return false;
+    std::multimap<int64_t, int64_t> ctids;  // by key
+    VARVE_RETURN_IF_ERROR(
+        ForEachBatch(**query, *context_.parameters, context_.statement, [&](ColumnBatch& batch) {
+          for (size_t row = 0; row < batch.num_rows(); ++row)
+            ctids.emplace(batch.column(1).int64s()[row], batch.column(0).int64s()[row]);
+          return absl::OkStatus();
+        }));
+    for (size_t row = 0; row < rows.size(); ++row) {
+      for (auto [match, end] = ctids.equal_range(lookup->keys[row]); match != end; ++match)
+        found->ctids.push_back(match->second);
+      found->values.push_back({.end = found->ctids.size(), .row = std::move(values[row])});
+    }
+    return true;
+  }
+
   PgQuery__SelectStmt* MakeQuery(NodeArena* arena, NodeList targets, NodeList from,
                                  NodeList subqueries, PgQuery__Node* where,
                                  PgQuery__WithClause* with) const {
@@ -352,10 +402,7 @@ absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
                                       update.where_clause, update.with_clause, set,
                                       update.n_returning_list > 0, &found));
   }
-  for (const ValuesJoinRow& row : joined) {
-    VARVE_RETURN_IF_ERROR(finder.Find(
-        {}, row.where, nullptr, {.columns = set.columns, .values = row.values}, false, &found));
-  }
+  VARVE_RETURN_IF_ERROR(finder.FindEach(joined, set.columns, &found));
   NoteMissedFiles(
       *table,
       {.where = update.where_clause, .assigned = set.columns, .matched_rows = found.ctids.size()},

@@ -1,8 +1,11 @@
 #include "sql/dml/values_join.h"
 
+#include <algorithm>
+#include <cassert>
 #include <optional>
 #include <string_view>
 
+#include "sql/dml/changed_rows.h"
 #include "sql/syntax/nodes.h"
 
 namespace varve::sql {
@@ -138,7 +141,59 @@ class Substitution {
   bool is_possible_ = true;
 };
 
+// Of `column = integer`.
+std::optional<int64_t> EquatedInteger(const PgQuery__Node& condition) {
+  if (condition.node_case != PG_QUERY__NODE__NODE_A_EXPR) return std::nullopt;
+  const PgQuery__AExpr& test = *condition.a_expr;
+  if (test.kind != PG_QUERY__A__EXPR__KIND__AEXPR_OP || OperatorOf(test) != "=" ||
+      test.lexpr == nullptr || test.lexpr->node_case != PG_QUERY__NODE__NODE_COLUMN_REF ||
+      test.rexpr->node_case != PG_QUERY__NODE__NODE_A_CONST ||
+      test.rexpr->a_const->val_case != PG_QUERY__A__CONST__VAL_IVAL) {
+    return std::nullopt;
+  }
+  return test.rexpr->a_const->ival->ival;
+}
+
 }  // namespace
+
+std::optional<CombinedLookup> CombineLookups(std::span<const ValuesJoinRow> rows,
+                                             NodeArena* arena) {
+  if (rows.size() < 2) return std::nullopt;
+  const std::vector<const PgQuery__Node*> first = ConjunctsOf(rows.front().where);
+  if (first.size() < 2) return std::nullopt;  // nothing would narrow the scan
+  CombinedLookup lookup;
+  std::vector<PgQuery__Node*> listed;
+  for (const ValuesJoinRow& row : rows) {
+    const std::vector<const PgQuery__Node*> tests = ConjunctsOf(row.where);
+    if (tests.size() != first.size()) return std::nullopt;
+    for (size_t i = 0; i < tests.size(); ++i) {
+      const std::optional<int64_t> key = EquatedInteger(*tests[i]);
+      if (!key.has_value() || tests[i]->a_expr->lexpr != first[i]->a_expr->lexpr ||
+          (i + 1 < tests.size() && key != EquatedInteger(*first[i]))) {
+        return std::nullopt;
+      }
+    }
+    lookup.keys.push_back(*EquatedInteger(*tests.back()));
+    listed.push_back(tests.back()->a_expr->rexpr);
+  }
+  std::vector<PgQuery__Node*> tests(first.size());
+  std::ranges::transform(first, tests.begin(),
+                         [&](const auto* test) { return arena->Copy(*test); });
+  PgQuery__AExpr* const in = tests.back()->a_expr = arena->Copy(*first.back()->a_expr);
+  PgQuery__List list = PG_QUERY__LIST__INIT;
+  list.n_items = listed.size();
+  list.items = arena->List(listed);
+  in->kind = PG_QUERY__A__EXPR__KIND__AEXPR_IN;
+  in->rexpr = MakeNode(arena, PG_QUERY__NODE__NODE_LIST);
+  in->rexpr->list = arena->Copy(list);
+  lookup.column = in->lexpr;
+  lookup.where = arena->Copy(*rows.front().where);
+  assert(lookup.where->node_case == PG_QUERY__NODE__NODE_BOOL_EXPR);
+  lookup.where->bool_expr = arena->Copy(*lookup.where->bool_expr);
+  lookup.where->bool_expr->n_args = tests.size();
+  lookup.where->bool_expr->args = arena->List(tests);
+  return lookup;
+}
 
 std::vector<ValuesJoinRow> SplitValuesJoin(const PgQuery__UpdateStmt& update, const Table& table,
                                            NodeArena* arena) {

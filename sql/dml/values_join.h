@@ -8,6 +8,9 @@
 // Thread-safety: free functions.
 #pragma once
 
+#include <cstdint>
+#include <optional>
+#include <span>
 #include <vector>
 
 #include "sql/syntax/syntax_tree.h"
@@ -24,5 +27,14 @@ struct ValuesJoinRow {
 // rows.
 std::vector<ValuesJoinRow> SplitValuesJoin(const PgQuery__UpdateStmt& update, const Table& table,
                                            NodeArena* arena);
+
+// One condition for rows that differ only in `column = integer`, so that one scan finds them all.
+struct CombinedLookup {
+  PgQuery__Node* where = nullptr;
+  PgQuery__Node* column = nullptr;
+  std::vector<int64_t> keys;  // by row
+};
+// Requires: the rows are those of one statement.
+std::optional<CombinedLookup> CombineLookups(std::span<const ValuesJoinRow> rows, NodeArena* arena);
 
 }  // namespace varve::sql

@@ -65,6 +65,27 @@ TEST_F(SessionTest, WhatIsWrittenIsSeenByOthersOnceCommitted) {
   EXPECT_THAT(RunOn(other.get(), kCount), ElementsAre("1", "SELECT 1"));
 }
 
+// `AND true` makes it look each row up by itself.
+TEST_F(SessionTest, AnUpdateFromValuesFindsInOneScanWhatItFindsRowByRow) {
+  for (const std::string_view type : {"smallint", "bigint", "numeric", "float8"}) {
+    for (const std::string_view rows :
+         {"(1, 3, 'a'), (1, -1, NULL), (1, 9, 'b'), (1, 2, 'c'), (1, 3, 'd')",
+          "(1, 2, 'a'), (2, 2, 'b')", "(1, 2, 'a'), (1, NULL, 'b')", "(1, 2, 'a'), (1, 70000, 'b')",
+          "(1, 2, 'a'), (1, 3, upper('b'))"}) {
+      const auto update = [&](std::string_view more) {
+        Run(StrCat("DROP TABLE IF EXISTS u; CREATE TABLE u (t int, c ", type, ", v text)"));
+        Run("INSERT INTO u VALUES (1, -1, ''), (1, 2, ''), (1, 2, ''), (1, 3, ''), (1, 4, ''), "
+            "(1, NULL, ''), (2, 2, '')");
+        return Run(StrCat("UPDATE u SET v = z FROM (VALUES ", rows,
+                          ") n(x, y, z) WHERE t = x AND c = y", more, " RETURNING t, c, v"));
+      };
+      const auto plain = update(" AND true");
+      EXPECT_GT(plain.size(), 2) << type << rows;
+      EXPECT_EQ(update(""), plain) << type << rows;
+    }
+  }
+}
+
 TEST_F(SessionTest, UpdatesAndDeletesTellHowManyRowsTheyMet) {
   MakeTable();
   Run("INSERT INTO ducklake_table_stats VALUES (1, 10, 10, 100), (2, 20, 20, 200)");
