@@ -16,6 +16,13 @@ void SelectInPlace(std::span<const uint32_t> selection, std::vector<T>* values) 
   values->resize(selection.size());
 }
 
+bool IsRange(std::span<const uint32_t> rows) {
+  if (rows.empty() || rows.back() - rows.front() != rows.size() - 1) return false;
+  uint32_t differences = 0;
+  for (size_t i = 1; i < rows.size(); ++i) differences |= rows[i] - rows[i - 1] - 1;
+  return differences == 0;
+}
+
 // Appends chosen values of another array.
 template <typename T>
 void AppendChosen(const std::vector<T>& from, std::span<const uint32_t> selection,
@@ -90,6 +97,7 @@ ColumnVector::GrownBytes ColumnVector::GrowBytes(size_t rows, size_t heap_bytes)
 
 void ColumnVector::AppendSelected(const ColumnVector& other, std::span<const uint32_t> selection) {
   assert(type_ == other.type_ && this != &other);
+  if (IsRange(selection)) return AppendRange(other, selection.front(), selection.size());
   AppendChosen(other.nulls_, selection, &nulls_);
   switch (type_) {
     case PhysicalType::kBool: AppendChosen(other.bools_, selection, &bools_); return;

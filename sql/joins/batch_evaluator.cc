@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cassert>
+#include <cstring>
 #include <numeric>
 #include <string>
 #include <string_view>
@@ -35,6 +36,20 @@ void KeepRows(Selection* rows, const Keeps& keeps) {
     kept += stays ? 1 : 0;
   }
   rows->resize(kept);
+}
+
+// Without an early exit, so that it is vectorized.
+bool LacksPartner(std::span<const uint32_t> rows) {
+  uint32_t lacking = 0;
+  for (const uint32_t row : rows) lacking |= row == kNoPartner ? 1 : 0;
+  return lacking != 0;
+}
+
+// Looks only where that costs less than to copy so many rows.
+bool IsSurelyAllNull(const ColumnVector& column, size_t rows) {
+  constexpr size_t kMarksPerCopiedRow = 128;
+  return column.size() > 0 && column.size() <= rows * kMarksPerCopiedRow &&
+         std::memchr(column.nulls().data(), 0, column.size()) == nullptr;
 }
 
 SelectedValues NewValues(const PgType& type, Selection rows) {
@@ -98,10 +113,10 @@ JoinedBatch JoinedBatch::Select(std::span<const uint32_t> selection) const {
 }
 
 void AppendRows(const ColumnVector& column, std::span<const uint32_t> rows, ColumnVector* values) {
-  if (std::ranges::find(rows, kNoPartner) == rows.end())
-    return values->AppendSelected(column, rows);
   const size_t count = rows.size();
-  Selection matched = SelectAll(count);
+  const bool has_values = !IsSurelyAllNull(column, count);
+  if (has_values && !LacksPartner(rows)) return values->AppendSelected(column, rows);
+  Selection matched = SelectAll(has_values ? count : 0);
   KeepRows(&matched, [&](size_t i) { return rows[i] != kNoPartner; });
   const auto copy = [&](auto to, const auto& read) {
     for (const uint32_t i : matched) to[i] = read(rows[i]);
@@ -124,11 +139,13 @@ void AppendRows(const ColumnVector& column, std::span<const uint32_t> rows, Colu
       for (const uint32_t i : matched) bytes += column.bytes(rows[i]).size();
       const ColumnVector::GrownBytes grown = values->GrowBytes(count, bytes);
       bytes = 0;
-      for (size_t i = 0; i < count; ++i) {
-        if (rows[i] != kNoPartner)
-          bytes += column.bytes(rows[i]).copy(grown.heap.data() + bytes, std::string_view::npos);
-        grown.ends[i] = grown.heap_start + bytes;
+      auto end = grown.ends.begin();
+      for (const uint32_t i : matched) {
+        std::fill(end, grown.ends.begin() + i, grown.heap_start + bytes);
+        end = grown.ends.begin() + i;
+        bytes += column.bytes(rows[i]).copy(grown.heap.data() + bytes, std::string_view::npos);
       }
+      std::fill(end, grown.ends.end(), grown.heap_start + bytes);
     }
   }
   const std::span<uint8_t> nulls = values->mutable_nulls().last(count);
@@ -141,6 +158,27 @@ PartnerSearch::PartnerSearch(const JoinSource& source, const SourceRows& rows,
     : keys_(std::move(keys)), index_(rows.index) {
   assert(keys_.size() == source.keys.size());
   for (const JoinKey& key : source.keys) columns_.push_back(&rows.column(key.column));
+}
+
+void PartnerSearch::FindFirst(std::span<uint32_t> partners) {
+  assert(partners.size() == keys_.front().rows.size());
+  if (keys_.size() > 1) {
+    for (size_t i = 0; i < partners.size(); ++i) {
+      ForEach(i, [&](uint32_t row) {
+        partners[i] = row;
+        return false;
+      });
+    }
+    return;
+  }
+  const SelectedValues& keys = keys_.front();
+  auto index = index_;  // in registers
+  for (size_t i = 0; i < partners.size(); ++i) {
+    if (keys.is_null(i)) continue;
+    const uint64_t hash = HashWithKey(0, keys.int64_at(i));
+    const auto found = index.From(hash, &SourceRows::Entry::first);
+    if (!found.empty() && found.front().first == hash) partners[i] = found.front().second;
+  }
 }
 
 bool PartnerSearch::HasKeys(uint32_t row, size_t i) const {
@@ -233,7 +271,7 @@ SelectedValues BatchEvaluator::ValuesOfCase(const JoinExpression& choice,
 SelectedValues BatchEvaluator::ValuesOfComputed(const JoinExpression& computed,
                                                 const JoinedBatch& batch) {
   const size_t source = computed.source();
-  if (source == kNoSource || std::ranges::count(batch.rows[source], kNoPartner) == 0) {
+  if (source == kNoSource || !LacksPartner(batch.rows[source])) {
     return ValuesOf(computed.operands.front(), batch);
   }
   Selection matched = SelectAll(batch.size);

@@ -60,10 +60,13 @@ class PartnerSearch {
       if (key.is_null(i)) return;
       hash = HashWithKey(hash, key.int64_at(i));
     }
-    for (const auto& [found, row] : index_.From({hash, 0})) {
+    for (const auto& [found, row] : index_.From(hash, &SourceRows::Entry::first)) {
       if (found != hash || ((keys_.size() == 1 || HasKeys(row, i)) && !visit(row))) return;
     }
   }
+
+  // Sets the first partner of all keys that have one.
+  void FindFirst(std::span<uint32_t> partners);
 
  private:
   bool HasKeys(uint32_t row, size_t i) const;

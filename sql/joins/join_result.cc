@@ -113,7 +113,7 @@ void JoinResult::CopyRows(const ResultPart& part, std::span<const uint32_t> rows
   for (size_t i = 0; i < types_.size(); ++i) {
     ColumnVector& values = batch->mutable_column(i);
     if (part.computed[i] != nullptr) {
-      values.AppendSelected(*part.computed[i], rows);
+      AppendRows(*part.computed[i], rows, &values);
       continue;
     }
     const auto [source, column] = plan_.outputs[i].column;
@@ -124,13 +124,14 @@ void JoinResult::CopyRows(const ResultPart& part, std::span<const uint32_t> rows
 
 // The rows are read in the order in which they are stored, and change places in a batch that fits
 // into the processor's cache. That takes far less than a cache miss for each value.
-void JoinResult::TakeSortedRows(ColumnBatch* batch) {
-  const size_t count = std::min(kSortedBatchRows, order_.size() - next_);
+void JoinResult::GatherSortedRows() {
+  const size_t count =
+      std::min(std::clamp(next_, kMostSharedRows, kSortedBatchRows), order_.size() - next_);
   const std::vector<int64_t> numbers(order_.data() + next_, order_.data() + next_ + count);
   Selection by_number = SelectAll(count);
   SortByIntegers(numbers, /*descending=*/false, by_number);
   unsorted_.Reset(types_);
-  Selection places(count);  // in `unsorted_`
+  gathered_ = next_ + count;
   uint32_t taken = 0;
   int64_t first = 0;
   for (const ResultPart& part : parts_) {
@@ -138,13 +139,19 @@ void JoinResult::TakeSortedRows(ColumnBatch* batch) {
     Selection rows;
     for (; taken < count && numbers[by_number[taken]] < end; ++taken) {
       rows.push_back(static_cast<uint32_t>(numbers[by_number[taken]] - first));
-      places[by_number[taken]] = taken;
+      order_[next_ + by_number[taken]] = taken;
     }
     if (!rows.empty()) CopyRows(part, rows, &unsorted_);
     first = end;
   }
+}
+
+void JoinResult::TakeSortedRows(ColumnBatch* batch) {
+  if (next_ >= gathered_) GatherSortedRows();
+  const size_t count = std::min(kMostCopiedRows, gathered_ - next_);
+  const auto places = std::span(order_).subspan(next_, count);
   for (size_t i = 0; i < types_.size(); ++i)
-    batch->mutable_column(i).AppendSelected(unsorted_.column(i), places);
+    AppendRows(unsorted_.column(i), places, &batch->mutable_column(i));
   batch->SetNumRows(count);
   next_ += count;
   if (next_ == order_.size()) parts_.clear();

@@ -42,6 +42,7 @@ class JoinResult {
  private:
   void TakeFirstPart(ColumnBatch* batch);
   void CopyRows(const ResultPart& part, std::span<const uint32_t> rows, ColumnBatch* batch) const;
+  void GatherSortedRows();
   void TakeSortedRows(ColumnBatch* batch);
 
   const JoinPlan& plan_;
@@ -49,8 +50,9 @@ class JoinResult {
   std::vector<PhysicalType> types_;
   std::deque<ResultPart> parts_;
   size_t next_ = 0;  // in the first part, or in `order_`
-  // After Sort. Rows are numbered through all parts.
+  // After Sort. Rows are numbered through all parts; before `gathered_`, in `unsorted_`.
   Selection order_;
+  size_t gathered_ = 0;
   ColumnBatch unsorted_;
 };
 

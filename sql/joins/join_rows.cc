@@ -45,18 +45,22 @@ void SourceRows::SetColumns(std::span<const size_t> columns) {
 void SourceRows::BuildIndex(std::span<const JoinKey> keys) {
   index.clear();
   if (keys.empty()) return;
-  index.resize(batch.num_rows());
-  for (uint32_t row = 0; row < index.size(); ++row) index[row].second = row;
-  for (const JoinKey& key : keys) {
+  index.reserve(batch.num_rows());
+  const ColumnVector& first = column(keys.front().column);
+  for (uint32_t row = 0, rows = batch.num_rows(); row < rows; ++row) {
+    if (!first.is_null(row)) index.emplace_back(HashWithKey(0, first.int64s()[row]), row);
+  }
+  for (const JoinKey& key : keys.subspan(1)) {
     const ColumnVector& values = column(key.column);
     std::erase_if(index, [&](const Entry& entry) { return values.is_null(entry.second); });
     for (auto& [hash, row] : index) hash = HashWithKey(hash, values.int64s()[row]);
   }
-  if (!std::ranges::is_sorted(index)) std::ranges::sort(index);
-  most_partners = 0;
+  if (!std::ranges::is_sorted(index, {}, &Entry::first)) std::ranges::sort(index);
+  size_t most = 0;
   for (size_t i = 0; i < index.size(); ++i) {
-    if (index[i].first == index[i - most_partners].first) ++most_partners;
+    if (index[i].first == index[i - most].first) ++most;
   }
+  most_partners = most;
 }
 
 absl::Status LeaveToGeneralEngine(std::string_view reason) {

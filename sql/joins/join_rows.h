@@ -3,7 +3,6 @@
 // Thread-safety: one thread. Ownership: an evaluator borrows the plan, the constants and the rows.
 #pragma once
 
-#include <charconv>
 #include <cstdint>
 #include <functional>
 #include <limits>
@@ -77,11 +76,16 @@ inline bool ReadsInteger(const JoinExpression& cast) {
 }
 // nullopt: the text needs the whole cast.
 inline std::optional<int64_t> ReadPlainInteger(std::string_view text, Oid type) {
-  int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const bool is_plain = error == std::errc() && end == text.data() + text.size() &&
-                        (type == kInt8Oid || std::in_range<int32_t>(number));
-  return is_plain ? std::optional(number) : std::nullopt;
+  const bool is_negative = text.starts_with('-');
+  text.remove_prefix(is_negative ? 1 : 0);
+  if (text.empty() || text.size() > std::numeric_limits<uint64_t>::digits10) return std::nullopt;
+  uint64_t magnitude = 0;
+  for (const char digit : text) {
+    if (digit < '0' || digit > '9') return std::nullopt;
+    magnitude = magnitude * 10 + (digit - '0');
+  }
+  if (magnitude > (type == kInt8Oid ? INT64_MAX : INT32_MAX)) return std::nullopt;
+  return static_cast<int64_t>(magnitude) * (is_negative ? -1 : 1);
 }
 
 // As SQL compares two values of a type.

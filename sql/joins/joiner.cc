@@ -184,15 +184,7 @@ class Joiner : public BatchReader {
   void LookUp(size_t source, JoinedBatch* joined) {
     Selection& rows = joined->rows[source];
     rows.assign(joined->size, kNoPartner);
-    if (!sources_[source].index.empty()) {
-      PartnerSearch partners = evaluator_.PartnersIn(source, *joined);
-      for (size_t i = 0; i < rows.size(); ++i) {
-        partners.ForEach(i, [&](uint32_t row) {
-          rows[i] = row;
-          return false;
-        });
-      }
-    }
+    if (!sources_[source].index.empty()) evaluator_.PartnersIn(source, *joined).FindFirst(rows);
     if (plan_.sources[source].role == JoinSource::Role::kLeft) return;
     Selection matched = SelectAll(rows.size());
     if (std::erase_if(matched, [&](uint32_t i) { return rows[i] == kNoPartner; }) > 0)

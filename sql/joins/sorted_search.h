@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <span>
 
 namespace varve::sql {
@@ -13,12 +14,14 @@ class SortedSearch {
  public:
   explicit SortedSearch(std::span<const T> sorted) : sorted_(sorted), at_(sorted.begin()) {}
 
-  // The elements that are not less than `value`.
-  std::span<const T> From(const T& value) {
-    if (at_ != sorted_.begin() && !(at_[-1] < value)) {
-      at_ = std::lower_bound(sorted_.begin(), at_, value);
-    } else if (at_ != sorted_.end() && *at_ < value && ++at_ != sorted_.end() && *at_ < value) {
-      at_ = std::lower_bound(at_, sorted_.end(), value);
+  // The elements whose key is not less than `value`.
+  template <typename KeyOf = std::identity>
+  [[gnu::always_inline]] std::span<const T> From(const auto& value, KeyOf key_of = {}) {
+    const auto is_less = [=](const T& element) { return std::invoke(key_of, element) < value; };
+    if (at_ != sorted_.begin() && !is_less(at_[-1])) {
+      at_ = std::partition_point(sorted_.begin(), at_, is_less);
+    } else if (at_ != sorted_.end() && is_less(*at_) && ++at_ != sorted_.end() && is_less(*at_)) {
+      at_ = std::partition_point(at_, sorted_.end(), is_less);
     }
     return {at_, sorted_.end()};
   }

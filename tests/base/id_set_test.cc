@@ -26,9 +26,12 @@ TEST(IdSet, AgreesWithAnOrderedSet) {
     std::set<int64_t> expected(scattered.begin(), scattered.end());
     expected.insert(run.begin(), run.end());
 
-    const std::vector<int64_t> probes = draw(3000);
+    std::vector<int64_t> probes = draw(3000);
+    for (int64_t i = 0; i < 2000; ++i) probes.push_back(first + (i % 300 == 7 ? 2000 - i : i));
     std::vector<uint32_t> rows(probes.size());
     std::iota(rows.begin(), rows.end(), 0);
+    rows.erase(rows.begin() + 3800);
+    std::swap(rows[4000], rows[4900]);
     std::vector<uint32_t> members = rows;
     std::erase_if(members, [&](uint32_t row) { return !expected.contains(probes[row]); });
     rows.resize(set.Filter(probes, rows));
