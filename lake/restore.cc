@@ -372,15 +372,6 @@ absl::Status Transaction::RecreateSchema(int64_t schema_id, SnapshotId snapshot)
   });
 }
 
-absl::Status Transaction::RevertComments(int64_t table_id, SnapshotId snapshot) {
-  return RunOperation(state_.get(), [&]() -> absl::Status {
-    VARVE_ASSIGN_OR_RETURN(const RestorePoint past, OpenRestorePoint(state_.get(), snapshot));
-    VARVE_ASSIGN_OR_RETURN(const LiveObject table, FindLive(*state_, kTable, table_id));
-    state_->footprint.Add(ActionOn(table, Operation::kAlterTable));
-    return RestoreTableComments(state_.get(), past, table_id).status();
-  });
-}
-
 absl::Status Transaction::RevertRows(int64_t table_id, SnapshotId snapshot,
                                      const RowMergeResult& rows) {
   return RunOperation(state_.get(), [&]() -> absl::Status {

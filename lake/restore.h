@@ -102,10 +102,6 @@ absl::StatusOr<std::optional<RestoredContents>> RestoreByRows(Transaction::State
 absl::StatusOr<Restored> RestoreInlinedRows(Transaction::State* state, const RestorePoint& past,
                                             int64_t table_id);
 
-// Those of its columns, too.
-absl::StatusOr<Restored> RestoreTableComments(Transaction::State* state, const RestorePoint& past,
-                                              int64_t table_id);
-
 // For the footprint: nothing that happened to the rows or files of the table meanwhile can precede.
 absl::Status NoteRestoredContents(Transaction::State* state, const LiveObject& table,
                                   const RestoredContents& contents);

@@ -327,8 +327,11 @@ absl::Status RestoreTable(Transaction::State* state, const RestorePoint& past,
                            RestoreRows(state, past, state->relation(relation), {}, of_table));
     (relation == kPartitionInfo ? schema : remarks).Add(layout);
   }
-  VARVE_ASSIGN_OR_RETURN(const Restored comments, RestoreTableComments(state, past, then.id));
-  remarks.Add(comments);
+  for (const RelationId relation : {kTag, kColumnTag}) {
+    VARVE_ASSIGN_OR_RETURN(const Restored tags,
+                           RestoreRows(state, past, state->relation(relation), id));
+    remarks.Add(tags);
+  }
   VARVE_RETURN_IF_ERROR(RestoreExpiredDetails(state, past, then));
   if (!now.has_value()) {
     VARVE_ASSIGN_OR_RETURN(const std::vector<RelationRef> relations,
@@ -418,18 +421,6 @@ absl::StatusOr<Restored> RestoreInlinedRows(Transaction::State* state, const Res
     state->inlined_relations.try_emplace(relation->id, InlinedRelation{.table_id = table_id});
   }
   return restored;
-}
-
-absl::StatusOr<Restored> RestoreTableComments(Transaction::State* state, const RestorePoint& past,
-                                              int64_t table_id) {
-  const Datum id[] = {Datum::Int64(table_id)};
-  Restored comments;
-  for (const RelationId relation : {kTag, kColumnTag}) {
-    VARVE_ASSIGN_OR_RETURN(const Restored tags,
-                           RestoreRows(state, past, state->relation(relation), id));
-    comments.Add(tags);
-  }
-  return comments;
 }
 
 absl::Status NoteRestoredContents(Transaction::State* state, const LiveObject& table,

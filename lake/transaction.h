@@ -396,8 +396,6 @@ class Transaction {
   absl::Status RecreateSchema(int64_t schema_id, SnapshotId snapshot);
   // Applies a result of the transaction's row merger, whose rows come from `snapshot`.
   absl::Status RevertRows(int64_t table_id, SnapshotId snapshot, const RowMergeResult& rows);
-  // Of a table and its columns. Requires: it still has the columns that it had at `snapshot`.
-  absl::Status RevertComments(int64_t table_id, SnapshotId snapshot);
   // Writes the new files of its restores into the data path, which Commit otherwise does.
   absl::Status UploadFiles();
   // Adds an entry about these snapshots to the audit log. Requires: the options have a check.

@@ -23,6 +23,7 @@
 #include "refs/merge/row_difference.h"
 #include "refs/merge/type_changes.h"
 #include "refs/merge/undo_progress.h"
+#include "refs/merge/undone_comments.h"
 #include "relations/ownership.h"
 
 namespace varve {
@@ -56,12 +57,6 @@ struct Definitions {
   ObjectDefinition merged;
   ObjectDefinition now;
 };
-
-// Later rows do not build on a comment, as they do on a name or a column.
-bool DiffersOnlyInComments(ObjectDefinition one, const ObjectDefinition& other) {
-  one.comments = other.comments;
-  return one == other;
-}
 
 // Rows come back in new files, whose statistics tell.
 bool MayBreakNotNull(const ObjectDefinition& before, const ObjectDefinition& now,
@@ -110,9 +105,7 @@ class Unmerge {
       VARVE_ASSIGN_OR_RETURN(std::string name, PathOfNaming(now_.view, *naming));
       report.objects.push_back({.name = std::move(name),
                                 .kind = BuiltinRelationById(step.relation)->short_name(),
-                                .action = step.reverts_comments && step.conflict.empty()
-                                              ? "revert rows and comments"
-                                              : step.action,
+                                .action = step.ReportedAction(),
                                 .conflict = step.conflict});
     }
     for (const std::string& schema : FindReturningSchemas()) {
@@ -146,9 +139,14 @@ class Unmerge {
     std::string_view action;
     std::string conflict;
     ObjectDefinition restored;
-    RowMergeResult rows;  // of kRevertAction
-    bool reverts_comments = false;
-    bool is_done = false;  // of the drop of a schema
+    RowMergeResult rows;                   // of kRevertAction
+    std::vector<EarlierComment> comments;  // likewise
+    bool is_done = false;                  // of the drop of a schema
+
+    std::string_view ReportedAction() const {
+      if (comments.empty() || !conflict.empty()) return action;
+      return rows.is_unchanged() ? "revert comments" : "revert rows and comments";
+    }
   };
 
   // Those that the merge may have changed: all, if a list of its changes has expired.
@@ -197,7 +195,23 @@ class Unmerge {
     if (request_.rows_only || object.before == object.merged) {
       return relation == kTable && object.merged.exists() ? PlanRows(id, object) : absl::OkStatus();
     }
-    return relation == kTable ? PlanTable(id, object) : PlanByName(id, object);
+    if (relation != kTable) return PlanByName(id, object);
+    VARVE_RETURN_IF_ERROR(PlanTable(id, object));
+    const bool has_conflict = steps_.contains(id) && !steps_.at(id).conflict.empty();
+    return has_conflict ? PlanComments(id, object) : absl::OkStatus();
+  }
+
+  // Replaces the step of a table that cannot be restored as a whole, if it can.
+  absl::Status PlanComments(int64_t id, const Definitions& object) {
+    auto comments = FindEarlierComments(object.before, object.merged, object.now);
+    if (!comments.has_value() || now_.FindOther(object.merged, id).has_value())
+      return absl::OkStatus();
+    steps_.erase(id);
+    VARVE_RETURN_IF_ERROR(PlanRows(id, object));
+    if (comments->empty()) return absl::OkStatus();
+    steps_.try_emplace(id, Step{.relation = kTable, .action = kRevertAction});
+    steps_.at(id).comments = *std::move(comments);
+    return absl::OkStatus();
   }
 
   Step& AddStep(int64_t id, const Definitions& object, std::string conflict) {
@@ -268,7 +282,8 @@ class Unmerge {
       return absl::OkStatus();
     }
     redefined_.insert(id);
-    Step& step = AddStep(id, object, now == merged ? "" : kChangedSince);
+    const char* const change = now.exists() ? kChangedSince : "it has been dropped since";
+    Step& step = AddStep(id, object, now == merged ? "" : change);
     if (now != merged) return absl::OkStatus();
     if (!now.exists()) {
       return CommitView(now_.view.state())
@@ -286,14 +301,8 @@ class Unmerge {
     if (has_changed && before.exists()) {  // they may be undone already
       VARVE_ASSIGN_OR_RETURN(has_changed, HaveRowsChangedSince(before_.view, id, object));
     }
-    if (!has_changed) return absl::OkStatus();
-    if (!DiffersOnlyInComments(before, merged)) {
+    if (has_changed)
       step.conflict = "the merge has created or altered it, and its rows have changed since";
-      return absl::OkStatus();
-    }
-    step = {.relation = kTable, .action = kRevertAction};
-    VARVE_RETURN_IF_ERROR(PlanRows(id, object));
-    step.reverts_comments = true;
     return absl::OkStatus();
   }
 
@@ -540,7 +549,7 @@ class Unmerge {
     for (const auto& [id, step] : steps_) {
       if (step.action == kRevertAction) {
         VARVE_RETURN_IF_ERROR(lake->RevertRows(id, to, step.rows));
-        if (step.reverts_comments) VARVE_RETURN_IF_ERROR(lake->RevertComments(id, to));
+        VARVE_RETURN_IF_ERROR(SetComments(id, step.comments, lake));
       } else if (step.action == kDropAction && step.relation != kSchema) {
         VARVE_RETURN_IF_ERROR(DropNamedObject({step.relation, id}, lake));
       }

@@ -744,16 +744,23 @@ class NoConflictTest(StatesCase):
     def test_unmerge_of_comments_keeps_later_rows(self):
         comments = ("SELECT t.comment, c.comment FROM duckdb_tables() t JOIN duckdb_columns() c USING (table_oid) "
                     "WHERE t.database_name = 'm' AND t.table_name = 't' AND column_name = 'i'")
-        for load, later in itertools.product(("", insert("t", 500, 50) + "DELETE FROM t WHERE i < 60"), (2, 40)):
+        changes = (2, ""), (40, "ALTER TABLE t ADD z INT"), (0, "COMMENT ON COLUMN t.s IS 'later'")
+        loads = "", insert("t", 500, 50) + "DELETE FROM t WHERE i < 60"
+        for load, (later, alter) in itertools.product(loads, changes):
             self.diverge("", "COMMENT ON TABLE t IS 'new'; COMMENT ON COLUMN t.i IS 'new';" + load,
                          BASE + "COMMENT ON TABLE t IS 'old'")
             self.merge("b")
-            self.on("m", "DETACH b;" + insert("t", 900, later))
+            self.on("m", "DETACH b;" + insert("t", 900, later) + alter)
             self.assertEqual(self.on("m", comments), [("new", "new")])
             for _ in range(2):
                 self.varve("unmerge", "b")
                 self.assertEqual((self.on("m", comments), self.count()), ([("old", None)], 183 + later))
             self.varve("verify", "--files")
+        self.assertEqual(self.on("m", comments.replace("'i'", "'s'")), [("old", "later")])
+        self.diverge("", "COMMENT ON TABLE t IS 'new'")
+        self.merge("b")
+        self.on("m", "COMMENT ON TABLE t IS 'newer'")
+        self.assertRaisesRegex(CommandError, "its definition has changed since", self.varve, "unmerge", "b")
 
     def test_a_schema_that_was_rebuilt_and_restored(self):
         create = "CREATE SCHEMA s; CREATE TABLE s.x AS FROM range({}) r(i);"

@@ -212,7 +212,10 @@ def unmerge(before, merged, now, rows_only):
                 revert_rows(outcome, token, before, merged, now)
         elif current != old:
             is_undone = None not in (was, table) and current == new and not table.changes_since(was)
-            if table != became and not is_undone and was and became and current == new and old[:2] == new[:2]:
+            is_of_comment = (None not in (was, became, table) and old[:2] == new[:2]
+                             and table.comment in (was.comment, became.comment)
+                             and not now.has_other(became.name, token))
+            if table != became and not is_undone and is_of_comment:
                 revert_rows(outcome, token, before, merged, now)
                 outcome.state.put(token, replace(outcome.state.tables[token], comment=was.comment))
                 continue
