@@ -748,7 +748,7 @@ class NoConflictTest(StatesCase):
         loads = "", insert("t", 500, 50) + "DELETE FROM t WHERE i < 60"
         for load, (later, alter) in itertools.product(loads, changes):
             self.diverge("", "COMMENT ON TABLE t IS 'new'; COMMENT ON COLUMN t.i IS 'new';" + load,
-                         BASE + "COMMENT ON TABLE t IS 'old'")
+                         BASE + "COMMENT ON TABLE t IS 'old';" + "COMMENT ON COLUMN t.i IS NULL" * bool(alter))
             self.merge("b")
             self.on("m", "DETACH b;" + insert("t", 900, later) + alter)
             self.assertEqual(self.on("m", comments), [("new", "new")])
