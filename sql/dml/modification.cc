@@ -1,6 +1,7 @@
 #include "sql/dml/modification.h"
 
 #include <algorithm>
+#include <cassert>
 #include <deque>
 #include <map>
 #include <numeric>
@@ -115,16 +116,21 @@ class RowFinder {
     });
   }
 
-  // As Find for each of the rows.
-  absl::Status FindEach(std::span<const ValuesJoinRow> rows, const std::vector<size_t>& columns,
-                        FoundRows* found) {
-    VARVE_ASSIGN_OR_RETURN(const bool is_done, FindInOneScan(rows, columns, found));
-    if (is_done) return absl::OkStatus();
+  // As Find for each of the rows. false: one join is cheaper, and `found` is unchanged.
+  absl::StatusOr<bool> FindEach(std::span<const ValuesJoinRow> rows,
+                                const std::vector<size_t>& columns, FoundRows* found) {
+    constexpr size_t kMostComputedRows = 100;  // each may be a query of the general engine
+    VARVE_ASSIGN_OR_RETURN(const std::vector<Row> values, ConstantsOf(rows, columns));
+    if (rows.empty() || (values.empty() && rows.size() > kMostComputedRows)) return false;
+    if (!values.empty()) {
+      VARVE_ASSIGN_OR_RETURN(const bool is_done, FindInOneScan(rows, values, found));
+      if (is_done) return true;
+    }
     for (const ValuesJoinRow& row : rows) {
       VARVE_RETURN_IF_ERROR(
           Find({}, row.where, nullptr, {.columns = columns, .values = row.values}, false, found));
     }
-    return absl::OkStatus();
+    return true;
   }
 
   // The same select, planned for its columns and parameters alone. `values` follow the ctid.
@@ -139,12 +145,9 @@ class RowFinder {
   }
 
  private:
-  // false: the rows are not of that kind, and `found` is unchanged.
-  absl::StatusOr<bool> FindInOneScan(std::span<const ValuesJoinRow> rows,
-                                     std::span<const size_t> columns, FoundRows* found) {
-    NodeArena arena;
-    const std::optional<CombinedLookup> lookup = CombineLookups(rows, &arena);
-    if (!lookup.has_value() || context_.parameters == nullptr) return false;
+  // What the rows set their columns to; empty unless all are constants.
+  absl::StatusOr<std::vector<Row>> ConstantsOf(std::span<const ValuesJoinRow> rows,
+                                               std::span<const size_t> columns) const {
     std::vector<Row> values(rows.size(), Row(columns.size()));
     for (size_t row = 0; row < rows.size(); ++row) {
       for (size_t i = 0; i < columns.size(); ++i) {
@@ -153,9 +156,19 @@ class RowFinder {
             const bool is_constant,
             EvaluateFor(*rows[row].values[i], column.type, column.name, context_.statement,
                         ParametersOf(context_), &values[row], i));
-        if (!is_constant) return false;
+        if (!is_constant) return std::vector<Row>();
       }
     }
+    return values;
+  }
+
+  // false: the rows are not of that kind, and `found` is unchanged.
+  absl::StatusOr<bool> FindInOneScan(std::span<const ValuesJoinRow> rows,
+                                     std::span<const Row> values, FoundRows* found) {
+    assert(rows.size() == values.size());
+    NodeArena arena;
+    const std::optional<CombinedLookup> lookup = CombineLookups(rows, &arena);
+    if (!lookup.has_value() || context_.parameters == nullptr) return false;
     PgQuery__Node* const key = MakeTarget(&arena, lookup->column);
     const auto query = Plan(&arena, {&key, 1}, {}, {}, lookup->where, nullptr);
     VARVE_RETURN_IF_ERROR(query.status());
@@ -170,7 +183,7 @@ class RowFinder {
     for (size_t row = 0; row < rows.size(); ++row) {
       for (auto [match, end] = ctids.equal_range(lookup->keys[row]); match != end; ++match)
         found->ctids.push_back(match->second);
-      found->values.push_back({.end = found->ctids.size(), .row = std::move(values[row])});
+      found->values.push_back({.end = found->ctids.size(), .row = values[row]});
     }
     return true;
   }
@@ -397,12 +410,12 @@ absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
   RowFinder finder(*update.relation, *table, context);
   FoundRows found;
   const std::vector<ValuesJoinRow> joined = SplitValuesJoin(update, *table, &arena);
-  if (joined.empty()) {
+  VARVE_ASSIGN_OR_RETURN(const bool is_found, finder.FindEach(joined, set.columns, &found));
+  if (!is_found) {
     VARVE_RETURN_IF_ERROR(finder.Find(ListOf(update.n_from_clause, update.from_clause),
                                       update.where_clause, update.with_clause, set,
                                       update.n_returning_list > 0, &found));
   }
-  VARVE_RETURN_IF_ERROR(finder.FindEach(joined, set.columns, &found));
   NoteMissedFiles(
       *table,
       {.where = update.where_clause, .assigned = set.columns, .matched_rows = found.ctids.size()},

@@ -86,6 +86,18 @@ TEST_F(SessionTest, AnUpdateFromValuesFindsInOneScanWhatItFindsRowByRow) {
   }
 }
 
+TEST_F(SessionTest, AnUpdateComputesFromShortAndLongListsOfValues) {
+  Run("CREATE TABLE u (k int, v int); INSERT INTO u SELECT i, 1 FROM generate_series(1, 300) i");
+  for (const int count : {3, 200}) {
+    std::string rows = "(0, 0)";
+    for (int i = 1; i <= count; ++i) StrAppend(&rows, ", (", i, ", ", 2 * i, ")");
+    EXPECT_THAT(Run(StrCat("UPDATE u SET v = k + y FROM (VALUES ", rows, ") n(x, y) WHERE k = x")),
+                ElementsAre(StrCat("UPDATE ", count)));
+    EXPECT_THAT(Run("SELECT count(*) FROM u WHERE v = 3 * k"),
+                ElementsAre(StrCat(count), "SELECT 1"));
+  }
+}
+
 TEST_F(SessionTest, UpdatesAndDeletesTellHowManyRowsTheyMet) {
   MakeTable();
   Run("INSERT INTO ducklake_table_stats VALUES (1, 10, 10, 100), (2, 20, 20, 200)");
