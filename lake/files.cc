@@ -211,7 +211,7 @@ absl::Status NewPaths::Check() const {
       }
     }
   }
-  if (IsProvisional(table_id_)) {
+  if (IsProvisional(table_id_) || paths_.empty()) {
     return absl::OkStatus();
   }
   std::vector<std::string_view> keys;

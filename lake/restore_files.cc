@@ -49,6 +49,18 @@ absl::StatusOr<FilesById> FilesOf(const TransactionRows& rows, const RelationRef
   return files;
 }
 
+absl::StatusOr<FilesById> DataFilesOf(const TransactionRows& rows, const RelationRef& relation,
+                                      int64_t table_id, const std::set<int64_t>* ids) {
+  if (ids == nullptr) return FilesOf(rows, relation, "data_file_id", table_id);
+  FilesById files;
+  for (const int64_t id : *ids) {
+    const Datum key[] = {Datum::Int64(table_id), Datum::Int64(id)};
+    VARVE_ASSIGN_OR_RETURN(std::optional<VersionedRow> row, rows.Get(relation, key));
+    if (row.has_value()) files.emplace(id, *std::move(row));
+  }
+  return files;
+}
+
 bool CarriesSnapshots(const Row& data_file) {
   return IdOf(*BuiltinRelationById(kDataFile), data_file, "partial_max").has_value();
 }
@@ -63,7 +75,9 @@ class FileRestore {
                                     const std::set<int64_t>& returning);
 
  private:
-  absl::Status Read();
+  // The data files with these ids; null: all.
+  absl::Status Read(const std::set<int64_t>* now = nullptr,
+                    const std::set<int64_t>* then = nullptr);
   absl::Status Finish();
   absl::Status ReadInlinedDeletes();
   absl::Status Revive();
@@ -109,11 +123,11 @@ class FileRestore {
   RestoredFiles restored_;
 };
 
-absl::Status FileRestore::Read() {
+absl::Status FileRestore::Read(const std::set<int64_t>* now, const std::set<int64_t>* then) {
   const RelationRef& files = state_.relation(kDataFile);
   const RelationRef& deletes = state_.relation(kDeleteFile);
-  VARVE_ASSIGN_OR_RETURN(now_, FilesOf(state_.rows, files, "data_file_id", table_.id));
-  VARVE_ASSIGN_OR_RETURN(then_, FilesOf(past_.rows, files, "data_file_id", table_.id));
+  VARVE_ASSIGN_OR_RETURN(now_, DataFilesOf(state_.rows, files, table_.id, now));
+  VARVE_ASSIGN_OR_RETURN(then_, DataFilesOf(past_.rows, files, table_.id, then));
   VARVE_ASSIGN_OR_RETURN(deletes_now_, FilesOf(state_.rows, deletes, "data_file_id", table_.id));
   VARVE_ASSIGN_OR_RETURN(deletes_then_, FilesOf(past_.rows, deletes, "data_file_id", table_.id));
   return absl::OkStatus();
@@ -431,11 +445,8 @@ absl::StatusOr<Restored> FileRestore::Exchange(const std::set<int64_t>& ending,
                          TryFindLive(TransactionRows(state_.rows.base()), kTable, table_.id));
   const bool was_dropped = !at_base.has_value();
   if (!was_dropped && ending.empty() && returning.empty()) return Restored();
-  VARVE_RETURN_IF_ERROR(Read());
   // A transaction that writes to a table and drops it leaves its own files without an end.
-  if (!was_dropped)
-    std::erase_if(now_, [&](const auto& file) { return !ending.contains(file.first); });
-  std::erase_if(then_, [&](const auto& file) { return !returning.contains(file.first); });
+  VARVE_RETURN_IF_ERROR(Read(was_dropped ? nullptr : &ending, &returning));
   assert((was_dropped || now_.size() == ending.size()) && then_.size() == returning.size());
   VARVE_RETURN_IF_ERROR(EndFiles());
   for (const auto& [id, row] : then_) VARVE_RETURN_IF_ERROR(RegisterAgain(row, id));

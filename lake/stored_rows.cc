@@ -6,7 +6,9 @@
 #include "base/status.h"
 #include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
+#include "catalog/file_search.h"
 #include "catalog/snapshot_counters.h"
+#include "lake/differing_files.h"
 #include "lake/table_statistics.h"
 #include "relations/inlined_names.h"
 
@@ -23,13 +25,25 @@ class ShownContents {
   explicit ShownContents(const TableState& state)
       : view_(state.view), table_(state.table), lake_(view_.state()) {}
 
-  absl::Status Read() {
-    bool exists = false;
+  absl::Status Open() {
     VARVE_RETURN_IF_ERROR(
         ForEachShown(kTable, {table_}, [&](const VisitedRow&) { exists = true; }));
+    if (!exists || view_.is_current()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
+                           ReadCounters(view_.state(), view_.snapshot()));
+    first_later_file = counters.next_file_id;
+    return absl::OkStatus();
+  }
+
+  // Requires: Open has succeeded.
+  absl::Status Read(const FileChoice& chosen) {
     if (!exists) return absl::OkStatus();
-    VARVE_RETURN_IF_ERROR(ReadFiles());
-    VARVE_RETURN_IF_ERROR(ReadDeletes());
+    if (chosen.has_value()) {
+      for (const int64_t id : *chosen) VARVE_RETURN_IF_ERROR(ReadFiles({table_, id}));
+    } else {
+      VARVE_RETURN_IF_ERROR(ReadFiles({table_}));
+    }
+    if (!by_id_.empty()) VARVE_RETURN_IF_ERROR(ReadDeletes(/*of_all=*/!chosen.has_value()));
     std::vector<RelationRef> relations;
     VARVE_RETURN_IF_ERROR(ForEachShown(kInlinedDataTables, {table_}, [&](const VisitedRow& row) {
       relations.push_back(view_.relations().FindByName(row.Text("table_name")));
@@ -42,6 +56,8 @@ class ShownContents {
     return absl::OkStatus();
   }
 
+  bool exists = false;
+  int64_t first_later_file = INT64_MAX;
   std::multimap<std::pair<std::string, int64_t>, ShownFile> files;       // by path and first row id
   std::multimap<std::pair<std::string, int64_t>, ShownInlinedRow> rows;  // by relation and row id
 
@@ -60,8 +76,8 @@ class ShownContents {
     return file.Int("partial_max") > static_cast<int64_t>(view_.snapshot());
   }
 
-  absl::Status ReadFiles() {
-    return ForEachShown(kDataFile, {table_}, [&](const VisitedRow& row) {
+  absl::Status ReadFiles(CommitView::KeyPrefix key) {
+    return ForEachShown(kDataFile, key, [&](const VisitedRow& row) {
       const int64_t row_id_start = row.Int("row_id_start");
       const auto added = files.emplace(std::pair(std::string(row.Text("path")), row_id_start),
                                        ShownFile{.id = row.Key(1),
@@ -74,14 +90,22 @@ class ShownContents {
     });
   }
 
-  absl::Status ReadDeletes() {
-    int64_t first_later_file = INT64_MAX;
-    if (!view_.is_current()) {
-      VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
-                             ReadCounters(view_.state(), view_.snapshot()));
-      first_later_file = counters.next_file_id;
-    }
-    VARVE_RETURN_IF_ERROR(ForEachShown(kDeleteFile, {table_}, [&](const VisitedRow& row) {
+  absl::Status ForEachDeleteFile(bool of_all,
+                                 absl::FunctionRef<void(const VisitedRow&)> visit) const {
+    if (of_all) return ForEachShown(kDeleteFile, {table_}, visit);
+    Term of_files{.column = *BuiltinRelationById(kDeleteFile)->columns.Find("data_file_id"),
+                  .op = Comparison::kIn,
+                  .constants = Row(by_id_.size())};
+    for (size_t i = 0; const auto& [id, file] : by_id_)
+      of_files.constants.Set(i++, Datum::Int64(id));
+    return ForEachMatchingFile(lake_, kDeleteFile, table_, of_files, [&](const VisitedRow& row) {
+      if (IsVisible(row.begin(), row.end(), view_.snapshot())) visit(row);
+      return absl::OkStatus();
+    });
+  }
+
+  absl::Status ReadDeletes(bool of_all) {
+    VARVE_RETURN_IF_ERROR(ForEachDeleteFile(of_all, [&](const VisitedRow& row) {
       const auto found = by_id_.find(row.Int("data_file_id"));
       if (found == by_id_.end()) return;
       ShownFile& file = *found->second;
@@ -172,8 +196,17 @@ absl::StatusOr<StoredDifference> CompareStoredRows(const TableState& from, const
                                                    const std::set<int64_t>& ending) {
   ShownContents before(from);
   ShownContents after(to);
-  VARVE_RETURN_IF_ERROR(before.Read());
-  VARVE_RETURN_IF_ERROR(after.Read());
+  VARVE_RETURN_IF_ERROR(before.Open());
+  VARVE_RETURN_IF_ERROR(after.Open());
+  FileChoice files;
+  if (before.exists && after.exists) {
+    VARVE_ASSIGN_OR_RETURN(
+        files,
+        FindDifferingFiles(from, to, std::min(before.first_later_file, after.first_later_file)));
+  }
+  if (files.has_value()) files->insert(ending.begin(), ending.end());
+  VARVE_RETURN_IF_ERROR(before.Read(files));
+  VARVE_RETURN_IF_ERROR(after.Read(files));
   StoredDifference difference;
   CompareShownFiles(&before, &after, ending, &difference);
   CompareShownRows(before, &after, &difference);

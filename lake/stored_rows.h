@@ -55,7 +55,8 @@ struct StoredDifference {
   }
 };
 
-// Reads all file rows and inlined rows of both. The files `ending` of `from` equal none of `to`.
+// Reads the files that may differ, and all inlined rows. The files `ending` of `from` equal none of
+// `to`.
 absl::StatusOr<StoredDifference> CompareStoredRows(const TableState& from, const TableState& to,
                                                    const std::set<int64_t>& ending = {});
 

@@ -38,6 +38,20 @@ int64_t FirstUnknownId(const RowMergeRequest& request) {
   return first;
 }
 
+absl::StatusOr<std::map<int64_t, TableFile>> ReadFileChoice(const TableState& state,
+                                                            const TableDirectories& directories,
+                                                            const FileChoice& ids) {
+  return ids.has_value()
+             ? ReadChosenFiles(state.view, directories, state.table, {ids->begin(), ids->end()})
+             : ReadTableFiles(state.view, directories, state.table);
+}
+
+std::set<int64_t> FileIdsOf(const std::map<int64_t, bool>& files) {
+  std::set<int64_t> ids;
+  for (const auto& file : files) ids.insert(ids.end(), file.first);
+  return ids;
+}
+
 TableFile WithLastDeletes(TableFile file) {
   std::erase_if(file.delete_files, [&](const StoredFile& one) { return one.end < file.data.end; });
   return file;
@@ -147,10 +161,24 @@ absl::Status MergeInputs::AddTargetRows(absl::FunctionRef<bool(int64_t row_id)> 
   return AddInlined(*request_.target, role, is_stored, job);
 }
 
+absl::Status MergeInputs::ChooseFiles(const std::set<int64_t>& also) {
+  const SnapshotId first = std::min(request_.base, request_.net_at.value_or(request_.base));
+  const TableState side{ReadView(request_.side.state(), first), request_.table};
+  TableState target = request_.only_counts ? side : request_.target.value_or(side);
+  target.view = ReadView(target.view.state(), std::min(target.view.last_snapshot(),
+                                                       request_.deletes_after.value_or(kNoEnd)));
+  const int64_t first_new_file = request_.goal.has_value() ? INT64_MAX : request_.first_new_file;
+  VARVE_ASSIGN_OR_RETURN(chosen_, FindDifferingFiles(side, target, first_new_file));
+  if (chosen_.has_value()) chosen_->insert(also.begin(), also.end());
+  return AddNamesakes(side, target, &chosen_);
+}
+
 absl::Status MergeInputs::AddChangesOfSide(proto::MergeJob* job) {
+  VARVE_RETURN_IF_ERROR(ChooseFiles({}));
   const ReadView& side = request_.side;
   VARVE_ASSIGN_OR_RETURN(directories_, LoadDirectories(catalog_, side));
-  VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(side, directories_, request_.table));
+  VARVE_ASSIGN_OR_RETURN(const auto files,
+                         ReadFileChoice({side, request_.table}, directories_, chosen_));
   proto::MergeInput role;
   if (request_.net_at.has_value()) {
     role.set_was_at(SnapshotInJob(side, request_.base));
@@ -198,7 +226,8 @@ absl::Status MergeInputs::AddChangesOfSide(proto::MergeJob* job) {
 absl::Status MergeInputs::AddState(const TableState& state, const std::map<int64_t, bool>& has_twin,
                                    proto::MergeInput role, proto::MergeJob* job) {
   VARVE_ASSIGN_OR_RETURN(directories_, LoadDirectories(catalog_, state.view));
-  VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(state.view, directories_, state.table));
+  VARVE_ASSIGN_OR_RETURN(const auto files,
+                         ReadFileChoice(state, directories_, FileIdsOf(has_twin)));
   for (const auto& [id, is_in_both] : has_twin) {
     const TableFile& file = files.at(id);
     role.set_has_twin(is_in_both);
@@ -229,6 +258,7 @@ absl::Status MergeInputs::AddDifferenceToGoal(proto::MergeJob* job) {
     }
   }
   for (const auto& [old, now] : difference.changed) of_from[old.id] = of_to[now.id] = true;
+  if (request_.target.has_value()) VARVE_RETURN_IF_ERROR(ChooseFiles(FileIdsOf(of_from)));
   proto::MergeInput was;
   proto::MergeInput stays;
   was.set_was_at(SnapshotInJob(from.view, from.view.snapshot()));
@@ -236,7 +266,7 @@ absl::Status MergeInputs::AddDifferenceToGoal(proto::MergeJob* job) {
   VARVE_RETURN_IF_ERROR(AddState(from, of_from, was, job));
   VARVE_RETURN_IF_ERROR(AddState(to, of_to, stays, job));
   if (!unread.empty()) {
-    VARVE_ASSIGN_OR_RETURN(const auto files, ReadTableFiles(to.view, directories_, to.table));
+    VARVE_ASSIGN_OR_RETURN(const auto files, ReadFileChoice(to, directories_, unread));
     for (const int64_t id : unread) appended_.push_back(files.at(id));
   }
   VARVE_RETURN_IF_ERROR(AddInlined(
@@ -266,7 +296,8 @@ absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
   }
   const auto& [target, table] = *request_.target;
   VARVE_ASSIGN_OR_RETURN(const auto directories, LoadDirectories(catalog_, target));
-  VARVE_ASSIGN_OR_RETURN(const auto of_target, ReadTableFiles(target, directories, table));
+  VARVE_ASSIGN_OR_RETURN(const auto of_target,
+                         ReadFileChoice({target, table}, directories, chosen_));
   proto::MergeInput role;
   role.set_is_target(true);
   for (const auto& [id, file] : of_target) {

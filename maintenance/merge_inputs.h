@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "lake/differing_files.h"
 #include "lake/row_merger.h"
 #include "maintenance/fold.pb.h"
 #include "maintenance/fold_inputs.h"
@@ -51,6 +52,7 @@ class MergeInputs {
  private:
   bool IsBetween(SnapshotId snapshot) const;
   bool HasChanged(const TableFile& file) const;
+  absl::Status ChooseFiles(const std::set<int64_t>& also);
   absl::Status AddChangesOfSide(proto::MergeJob* job);
   absl::Status AddDifferenceToGoal(proto::MergeJob* job);
   absl::Status AddState(const TableState& state, const std::map<int64_t, bool>& has_twin,
@@ -68,6 +70,7 @@ class MergeInputs {
   const RowMergeRequest& request_;
   const Download download_;
   TableDirectories directories_;
+  FileChoice chosen_;  // neither the side nor the target has changed the others
   std::vector<Input> inputs_;
   std::vector<TableFile> appended_;
   std::set<std::string> changed_paths_;

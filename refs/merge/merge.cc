@@ -17,6 +17,7 @@
 #include "refs/merge/last_merge.h"
 #include "refs/merge/merge_commit.h"
 #include "refs/merge/merge_plan.h"
+#include "refs/merge/side_tiers.h"
 #include "refs/open_refs.h"
 #include "refs/ref_id.h"
 
@@ -119,7 +120,7 @@ absl::Status CommitToMain(const Catalog& main, const MergeRequest& request, Merg
 absl::StatusOr<MergeReport> TryMerge(Catalog* main, const MergeRequest& request, bool commits) {
   RowTransaction rows(main,
                       commits ? RowTransaction::Base::kWritten : RowTransaction::Base::kPublished);
-  VARVE_ASSIGN_OR_RETURN(MergeSides sides, MergeSides::Read(rows.base(), request.branch));
+  VARVE_ASSIGN_OR_RETURN(MergeSides sides, ReadSidesWithTiers(*main, rows.base(), request.branch));
   VARVE_RETURN_IF_ERROR(CheckMergeable(sides, "merge"));
   VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanMerge(std::move(sides), rows, request));
   VARVE_RETURN_IF_ERROR(CheckConditions(plan, request));
@@ -207,6 +208,7 @@ bool MergeReport::has_conflicts() const {
 absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& request) {
   if (const auto ref = FindRef(*main->Written().state(), request.branch); ref.ok()) {
     VARVE_RETURN_IF_ERROR(CheckNoCommitIsAbandoned(*main, **ref));
+    PrepareTiersOfBranch(main, request.branch);
   }
   MergeReport report;
   const auto attempt = [&](bool commits) -> absl::Status {
@@ -226,7 +228,7 @@ absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& reque
 absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request) {
   request.dry_run = true;
   RowTransaction rows(main);
-  VARVE_ASSIGN_OR_RETURN(MergeSides sides, MergeSides::Read(rows.base(), request.branch));
+  VARVE_ASSIGN_OR_RETURN(MergeSides sides, ReadSidesWithTiers(*main, rows.base(), request.branch));
   MergeReport report{.head = sides.branch.last_snapshot()};
   absl::Status status = CheckMergeable(sides, "merge");
   if (status.ok()) {

@@ -18,6 +18,7 @@
 #include "refs/merge/merge_plan.h"
 #include "refs/merge/object_changes.h"
 #include "refs/merge/object_definition.h"
+#include "refs/merge/side_tiers.h"
 #include "refs/open_refs.h"
 #include "relations/ownership.h"
 #include "relations/row_reader.h"
@@ -68,7 +69,8 @@ absl::StatusOr<UpdateReport> MergeIntoSuccessor(Catalog* main, const MergeReques
                                                 const Ref& successor) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> target, OpenRef(main, successor.name));
   RowTransaction rows(target.get());
-  VARVE_ASSIGN_OR_RETURN(MergeSides sides, MergeSides::Read(main->Written(), request.branch));
+  VARVE_ASSIGN_OR_RETURN(MergeSides sides,
+                         ReadSidesWithTiers(*main, main->Written(), request.branch));
   sides.main = rows.base();
   sides.onto = rows.base().last_snapshot();
   sides.keeps_steps =

@@ -21,6 +21,8 @@ class ByNameTest(unittest.TestCase):
             for seed in range(FIRST + COUNT, FIRST + 2 * COUNT):
                 self.assertGreater(run(seed, maintains=True, postgres=conninfo)["snapshots of tables in exports"], 0)
 
-    def test_the_notes_of_main_decide_nothing(self):
+    def test_shortcuts_decide_nothing(self):
         for seed in range(FIRST, FIRST + COUNT):
-            self.assertEqual(run(seed, environment={"VARVE_TEST_DISABLE_STEP": "merge-notes"}), run(seed))
+            expected = run(seed)
+            for shortcut in "merge-notes", "differing-files":
+                self.assertEqual(run(seed, environment={"VARVE_TEST_DISABLE_STEP": shortcut}), expected)

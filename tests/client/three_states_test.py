@@ -741,6 +741,17 @@ class NoConflictTest(StatesCase):
             self.merge("b")
             self.assertEqual(self.count(), 57)
 
+    def test_merge_and_unmerge_read_no_file_that_nobody_has_changed(self):
+        self.diverge("DELETE FROM t WHERE i BETWEEN 500 AND 519", "DELETE FROM t WHERE i >= 570",
+                     BASE + insert("t", 500, 100))
+        (path,), = self.on("m", "SELECT min(data_file) FROM ducklake_list_files('m', 't')")
+        os.rename(path, path + ".aside")
+        self.varve("merge", "b")
+        self.on("m", insert("t", 900, 20))
+        self.varve("unmerge", "b")
+        os.rename(path + ".aside", path)
+        self.assertEqual(self.count(), 283)
+
     def test_unmerge_of_comments_keeps_later_rows(self):
         comments = ("SELECT t.comment, c.comment FROM duckdb_tables() t JOIN duckdb_columns() c USING (table_oid) "
                     "WHERE t.database_name = 'm' AND t.table_name = 't' AND column_name = 'i'")

@@ -17,6 +17,7 @@
 #include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/flush.h"
 #include "refs/lifecycle.h"
+#include "refs/merge/side_tiers.h"
 #include "refs/open_refs.h"
 #include "store/refs/ref_batches.h"
 #include "tests/catalog/support/catalog_fixture.h"
@@ -102,6 +103,19 @@ void ExpectAsModel(Catalog* catalog, const CatalogModel& model, RandomQuestions*
   }
 }
 
+void ExpectSidesAsInRowStore(Catalog* main, std::string_view branch) {
+  PrepareTiersOfBranch(main, branch);
+  const auto sides = ReadSidesWithTiers(*main, main->Current(), branch);
+  ASSERT_TRUE(sides.ok()) << sides.status();
+  for (const ReadView& view : {sides->fork, sides->branch}) {
+    ASSERT_NE(view.state()->memory, nullptr);
+    for (const RelationRef& relation : view.relations().relations()) {
+      ASSERT_EQ(ScanTexts(view, relation->name, {}),
+                ScanTexts(view, relation->name, {.path = ScanPath::kRow}));
+    }
+  }
+}
+
 TEST_F(RefIsolationTest, EveryBranchReadsAsItsOwnHistoryWhateverMainDoes) {
   constexpr int kSteps = 400;
   RandomQuestions random(TestSeed());
@@ -137,6 +151,7 @@ TEST_F(RefIsolationTest, EveryBranchReadsAsItsOwnHistoryWhateverMainDoes) {
       ASSERT_EQ(Open(name)->Apply(branch->second.Next()), absl::OkStatus());
     } else {
       ASSERT_NO_FATAL_FAILURE(ExpectAsModel(Open(name).get(), branch->second.model(), &random));
+      ASSERT_NO_FATAL_FAILURE(ExpectSidesAsInRowStore(catalog_.get(), name));
     }
   }
   for (const auto& [name, branch] : branches) {
