@@ -194,8 +194,8 @@ absl::Status MergeInputs::AddChangesOfSide(proto::MergeJob* job) {
     const bool is_first = seen_paths.insert(file.data.path).second;
     if (!HasChanged(file)) {
       if (IsVisible(file.data.begin, file.data.end, request_.base)) {
-        unchanged_paths_[file.data.path] |=
-            !file.delete_files.empty() || !file.inlined_deletes.empty();
+        std::set<int64_t>& with_deletes = unchanged_paths_[file.data.path];
+        if (!file.delete_files.empty() || !file.inlined_deletes.empty()) with_deletes.insert(id);
       }
       continue;
     }
@@ -303,7 +303,10 @@ absl::Status MergeInputs::AddChanged(proto::MergeJob* job) {
   for (const auto& [id, file] : of_target) {
     if (const auto unchanged = unchanged_paths_.find(file.data.path);
         unchanged != unchanged_paths_.end()) {
-      if (unchanged->second && file.is_live()) files_with_deletes_.push_back(WithLastDeletes(file));
+      if (unchanged->second.empty() || !file.is_live()) continue;
+      // A restore registers a file again without its deletes, so rows may have moved back into it.
+      (unchanged->second.contains(id) ? files_with_deletes_ : other_files_)
+          .push_back(WithLastDeletes(file));
     } else if (file.is_live() && changed_paths_.contains(file.data.path)) {
       VARVE_RETURN_IF_ERROR(AddFile(target, WithLastDeletes(file), role, job));
     } else if (file.is_live() || file.data.end > request_.deletes_after.value_or(kNoEnd)) {

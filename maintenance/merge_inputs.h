@@ -74,8 +74,8 @@ class MergeInputs {
   std::vector<Input> inputs_;
   std::vector<TableFile> appended_;
   std::set<std::string> changed_paths_;
-  // Of the side's files that are live at the base: whether they have deletes.
-  std::map<std::string, bool> unchanged_paths_;
+  // Of the side's files that are live at the base: the ids of those with deletes.
+  std::map<std::string, std::set<int64_t>> unchanged_paths_;
   std::vector<TableFile>
       files_with_deletes_;              // those in the target, which may have taken them back
   std::vector<TableFile> other_files_;  // the target's that are no inputs yet

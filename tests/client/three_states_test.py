@@ -752,6 +752,25 @@ class NoConflictTest(StatesCase):
         os.rename(path + ".aside", path)
         self.assertEqual(self.count(), 283)
 
+    def test_rows_that_a_restore_by_metadata_has_moved_back_into_their_file(self):
+        for deleted, later in itertools.product((3, 12), (0, 15)):
+            base = "CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 50) + f"DELETE FROM t WHERE i < {deleted}"
+            for is_merged_first in True, False:
+                self.start(base)
+                if is_merged_first:
+                    self.branch()
+                    self.varve("restore", "t", "--to=2", "--ref=b")
+                    self.merge("b")
+                else:
+                    self.varve("restore", "t", "--to=2")
+                    self.branch()
+                    self.on("b", f"DELETE FROM t WHERE i < {deleted}")
+                self.varve("restore", "t", "--to=2", "--metadata-only")
+                self.on("m", f"DELETE FROM t WHERE i >= {50 - later}")
+                self.varve("unmerge" if is_merged_first else "merge", "b")
+                self.assertEqual([i for i, in self.on("m", "SELECT i FROM t ORDER BY i")],
+                                 list(range(deleted, 50 - later)))
+
     def test_unmerge_of_comments_keeps_later_rows(self):
         comments = ("SELECT t.comment, c.comment FROM duckdb_tables() t JOIN duckdb_columns() c USING (table_oid) "
                     "WHERE t.database_name = 'm' AND t.table_name = 't' AND column_name = 'i'")

@@ -103,10 +103,12 @@ void ExpectAsModel(Catalog* catalog, const CatalogModel& model, RandomQuestions*
   }
 }
 
-void ExpectSidesAsInRowStore(Catalog* main, std::string_view branch) {
+void ExpectSidesAsInRowStore(Catalog* main, std::string_view branch, int* compared) {
   PrepareTiersOfBranch(main, branch);
   const auto sides = ReadSidesWithTiers(*main, main->Current(), branch);
+  if (absl::IsNotFound(sides.status())) return;  // the branch has erased the snapshot of its fork
   ASSERT_TRUE(sides.ok()) << sides.status();
+  ++*compared;
   for (const ReadView& view : {sides->fork, sides->branch}) {
     ASSERT_NE(view.state()->memory, nullptr);
     for (const RelationRef& relation : view.relations().relations()) {
@@ -122,6 +124,7 @@ TEST_F(RefIsolationTest, EveryBranchReadsAsItsOwnHistoryWhateverMainDoes) {
   RandomChanges main(TestSeed());
   std::map<std::string, RandomChanges> branches;
   std::vector<int> numbers = {0, 1, 2, 3};
+  int compared_sides = 0;
   ASSERT_TRUE(RebuildColumns(*catalog_).ok());
   for (int step = 0; step < kSteps; ++step) {
     SCOPED_TRACE(step);
@@ -151,9 +154,10 @@ TEST_F(RefIsolationTest, EveryBranchReadsAsItsOwnHistoryWhateverMainDoes) {
       ASSERT_EQ(Open(name)->Apply(branch->second.Next()), absl::OkStatus());
     } else {
       ASSERT_NO_FATAL_FAILURE(ExpectAsModel(Open(name).get(), branch->second.model(), &random));
-      ASSERT_NO_FATAL_FAILURE(ExpectSidesAsInRowStore(catalog_.get(), name));
+      ASSERT_NO_FATAL_FAILURE(ExpectSidesAsInRowStore(catalog_.get(), name, &compared_sides));
     }
   }
+  EXPECT_GT(compared_sides, 0);
   for (const auto& [name, branch] : branches) {
     ASSERT_NO_FATAL_FAILURE(ExpectAsModel(Open(name).get(), branch.model(), &random));
     Drop(name);
