@@ -11,7 +11,7 @@
 #include "catalog/commit_view.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/path_aliases.h"
-#include "lake/commit/step_switch.h"
+#include "lake/step_switch.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 

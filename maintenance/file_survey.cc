@@ -6,8 +6,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "base/status.h"
-#include "lake/commit/step_switch.h"
 #include "lake/statistics/inlined_values.h"
+#include "lake/step_switch.h"
 #include "lake/table_statistics.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"

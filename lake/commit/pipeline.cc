@@ -24,7 +24,6 @@
 #include "lake/commit/row_id_ranges.h"
 #include "lake/commit/staged_commit.h"
 #include "lake/commit/statistics_steps.h"
-#include "lake/commit/step_switch.h"
 #include "lake/commit/used_column_ids.h"
 #include "lake/commit_pipeline.h"
 #include "lake/files/file_gate.h"
@@ -43,6 +42,7 @@
 #include "lake/protect/protected_rows.h"
 #include "lake/protect/replaced_files.h"
 #include "lake/statistics/client_caches.h"
+#include "lake/step_switch.h"
 
 namespace varve {
 namespace {

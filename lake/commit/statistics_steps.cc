@@ -10,10 +10,10 @@
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "catalog/row_changes.h"
-#include "lake/commit/step_switch.h"
 #include "lake/guard/invariants.h"
 #include "lake/statistics/client_caches.h"
 #include "lake/statistics/statistics_owner.h"
+#include "lake/step_switch.h"
 
 namespace varve {
 namespace {

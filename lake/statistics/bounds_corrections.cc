@@ -7,9 +7,9 @@
 #include "base/ducklake_type.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "lake/commit/step_switch.h"
 #include "lake/statistics/statistics_rows.h"
 #include "lake/statistics/table_corrector.h"
+#include "lake/step_switch.h"
 #include "lake/type_conversion.h"
 
 namespace varve {

@@ -5,7 +5,7 @@
 
 #include "base/status.h"
 #include "catalog/write_notes.h"
-#include "lake/commit/step_switch.h"
+#include "lake/step_switch.h"
 #include "refs/merge/object_changes.h"
 #include "relations/ownership.h"
 #include "relations/row_reader.h"

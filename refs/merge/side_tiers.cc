@@ -6,7 +6,7 @@
 
 #include "base/status.h"
 #include "catalog/catalog_state.h"
-#include "lake/commit/step_switch.h"
+#include "lake/step_switch.h"
 #include "refs/open_refs.h"
 #include "tiers/memory_set.h"
 

@@ -18,8 +18,8 @@
 
 #include "base/failpoint.h"
 #include "base/strings.h"
-#include "lake/commit/step_switch.h"
 #include "lake/protect/file_rules.h"
+#include "lake/step_switch.h"
 #include "tiers/large_change.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "lake/commit/step_switch.h"
+#include "lake/step_switch.h"
 
 #include <cassert>
 

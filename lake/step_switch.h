@@ -1,5 +1,6 @@
-// Lets a test switch off one correction of the commit pipeline, to show that it would notice the
-// loss. The installed program never does (tests/lake/switches/switches.cc).
+// Lets a test switch off one correction, to show that it would notice the loss, or one shortcut, to
+// compare it with the plain path. The installed program never does
+// (tests/lake/switches/switches.cc).
 //
 // Thread-safety: SwitchOffStep before any other thread starts; IsSwitchedOff from any thread.
 #pragma once
