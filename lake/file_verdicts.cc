@@ -68,6 +68,11 @@ void FileVerdicts::Add(std::span<const int64_t> ids, std::span<const uint8_t> ve
     }
     Chunk& chunk = chunks_[chunk_];
     chunk.verdicts.resize(chunk.ids.size(), kSaysNothing);
+    // The last file of an excluded pack may have another row.
+    if (!chunk.excluded.empty() && next_ < chunk.excluded.back().to) {
+      assert(next_ + 1 == chunk.excluded.back().to);
+      chunk.verdicts[--chunk.excluded.back().to] = kNoMatch;
+    }
     // Mostly the rows are those of the next files, with rows of ended files between them.
     uint8_t* const of_files = chunk.verdicts.data();
     const std::span<const int64_t> files = chunk.ids;
@@ -94,7 +99,12 @@ bool FileVerdicts::TryExclude(const std::shared_ptr<const ColumnVector>& ids) {
     if (!covered.has_value()) return false;
     ranges.push_back(*covered);
   }
-  for (size_t i = 0; i < ranges.size(); ++i) chunks_[chunk_ + i].excluded.push_back(ranges[i]);
+  for (size_t i = 0, first = chunk_; i < ranges.size(); ++i) {
+    if (ranges[i].from == ranges[i].to) continue;
+    chunk_ = first + i;
+    next_ = ranges[i].to - 1;
+    chunks_[chunk_].excluded.push_back(ranges[i]);
+  }
   return !ranges.empty();
 }
 

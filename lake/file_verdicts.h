@@ -41,7 +41,7 @@ class FileVerdicts {
   // repeat.
   void Add(std::span<const int64_t> ids, std::span<const uint8_t> verdicts);
 
-  // Gives kNoMatch for all rows of `ids` but the last, without visiting them if it has met these
+  // Gives kNoMatch for all rows of `ids`, without visiting them if it has met these
   // columns before. false: nothing was done, since an id repeats or is NULL, a file among them has
   // no row, or the files are not in shared columns. Requires: as Add; no earlier row has these ids.
   bool TryExclude(const std::shared_ptr<const ColumnVector>& ids);

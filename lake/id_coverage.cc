@@ -22,7 +22,7 @@ std::optional<IdRange> ComputeCoverage(const ColumnVector& rows, std::span<const
     return std::nullopt;
   }
   const auto from = std::ranges::lower_bound(files, ids.front());
-  const auto to = std::ranges::lower_bound(files, ids.back());
+  const auto to = std::ranges::upper_bound(files, ids.back());
   if (from != to && !std::includes(std::ranges::lower_bound(ids, *from), ids.end(), from, to)) {
     return std::nullopt;
   }

@@ -19,7 +19,7 @@ struct IdRange {
   size_t to = 0;
 };
 
-// The files from the first id of `rows` to below the last. nullopt: one of them has no row, or the
+// The files from the first id of `rows` to the last. nullopt: one of them has no row, or the
 // ids of `rows` repeat or have a NULL. Requires: neither is empty, and `files` ascend.
 std::optional<IdRange> FindCoveredFiles(const std::shared_ptr<const ColumnVector>& rows,
                                         const std::shared_ptr<const ColumnVector>& files);

@@ -322,7 +322,8 @@ absl::StatusOr<ColumnarPack*> ColumnarSource::NextPack() {
       bounds.rejection = Judge(pack);
       bounds.all_match = DoAllMatch(pack);
       pack_.MoveTo(reader_.get(), pack, &stretch.range, std::move(bounds));
-      if (request_.read_ahead && pack >= read_ahead_end_) {
+      const bool has_missed_cache = options_.cache == nullptr || counters_.reads.reads > 0;
+      if (request_.read_ahead && has_missed_cache && pack >= read_ahead_end_) {
         VARVE_RETURN_IF_ERROR(ReadAhead(pack));
       }
       return &pack_;

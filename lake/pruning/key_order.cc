@@ -1,5 +1,6 @@
 #include "lake/pruning/key_order.h"
 
+#include <bit>
 #include <string>
 
 #include "absl/strings/ascii.h"
@@ -25,6 +26,11 @@ ValueOrder OrderOfKey(const StatisticsCondition& comparison, const Type& type, i
   std::string text;
   if (value.has_value()) AppendText(type, *value, &text);
   return IsFiniteText(type, text) ? comparison.order(Datum::Bytes(text)) : ValueOrder::kError;
+}
+
+// Whether keys that no row has still print in their order.
+bool MayExtrapolate(const Type& type) {
+  return HasYear(type) || type.kind() == TypeKind::kInt32 || type.kind() == TypeKind::kInt64;
 }
 
 std::string BytesOfKey(int128_t key) {
@@ -72,6 +78,25 @@ Outcomes OutcomesOfKeys(const StatisticsCondition& comparison, const Type& type,
   const std::string last = BytesOfKey(high) + '\xff';
   return OutcomesBetween(comparison.order(Datum::Bytes(first)),
                          comparison.order(Datum::Bytes(last)), comparison.op);
+}
+
+Outcomes KeyOutcomesCache::Of(const Type& type, int128_t low, int128_t high) {
+  if (type_ == type && low == low_ && high == high_) return outcomes_;
+  if (type_ == type && low_ <= low && low <= high && std::has_single_bit(outcomes_)) {
+    if (high <= high_) return outcomes_;
+    if (MayExtrapolate(type)) {
+      const int128_t further = high + (high - low_);
+      if (OutcomesOfKeys(*comparison_, type, low_, further) == outcomes_) {
+        high_ = further;
+        return outcomes_;
+      }
+    }
+  }
+  type_ = type;
+  low_ = low;
+  high_ = high;
+  outcomes_ = OutcomesOfKeys(*comparison_, type, low, high);
+  return outcomes_;
 }
 
 std::optional<KeyThresholds> FindThresholds(const StatisticsCondition& comparison, const Type& type,

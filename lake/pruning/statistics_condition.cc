@@ -8,6 +8,7 @@
 #include <span>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "base/status.h"
 #include "catalog/catalog_state.h"
 #include "catalog/scan_path.h"
@@ -154,7 +155,10 @@ class RunJudge {
     const bool is_decided =
         all == outcome::kTrue || (all & (outcome::kTrue | outcome::kError)) == 0;
     if (run.pack != nullptr) ++(is_decided ? counters_.packs_skipped : counters_.packs_read);
-    if (is_decided && all != outcome::kTrue) VARVE_RETURN_IF_ERROR(ExcludePack());
+    if (is_decided && all != outcome::kTrue) {
+      VARVE_ASSIGN_OR_RETURN(const bool is_excluded, TryExcludePack());
+      if (is_excluded) return true;
+    }
     verdicts_.assign(run_.to - run_.from, all == outcome::kTrue ? kPasses : kNoMatch);
     if (!is_decided) {
       VARVE_ASSIGN_OR_RETURN(const std::vector<Outcomes> outcomes, OfRows(condition_));
@@ -190,16 +194,14 @@ class RunJudge {
            files_.HasFileIn(ids->int64s()[run_.from], ids->int64s()[last]);
   }
 
-  // For a pack without a match. Leaves only its last row in the run, if that is enough: the next
-  // run may have another row of that file.
-  absl::Status ExcludePack() {
+  // For a pack without a match. false: its rows must be added one by one.
+  absl::StatusOr<bool> TryExcludePack() {
     ColumnarPack& pack = *run_.pack;
-    if (run_.to - run_.from != pack.bounds().rows || !pack.hidden_rows().empty()) {
-      return absl::OkStatus();
-    }
+    if (run_.to - run_.from != pack.bounds().rows || !pack.hidden_rows().empty()) return false;
     VARVE_ASSIGN_OR_RETURN(const auto ids, pack.ReadWholeColumn(0));
-    if (last_file_ != ids->int64s().front() && files_.TryExclude(ids)) run_.from = run_.to - 1;
-    return absl::OkStatus();
+    if (last_file_ == ids->int64s().front() || !files_.TryExclude(ids)) return false;
+    last_file_ = ids->int64s().back();
+    return true;
   }
 
   absl::Status AddVerdicts() {
@@ -235,7 +237,7 @@ class RunJudge {
 
   // --- A whole pack, by its smallest and largest values ---
 
-  Outcomes OfPack(const StatisticsCondition& condition) const {
+  Outcomes OfPack(const StatisticsCondition& condition) {
     if (condition.kind == ConditionKind::kConstant) return condition.outcomes;
     if (IsLeaf(condition)) {
       const std::optional<BoundSide> side = BoundSideOf(*request_.relation, condition.column);
@@ -260,13 +262,14 @@ class RunJudge {
     return of_nulls | OutcomesBetween(leaf.order(range->min), leaf.order(range->max), leaf.op);
   }
 
-  Outcomes OfPackOfBounds(const StatisticsCondition& leaf, BoundSide side) const {
+  Outcomes OfPackOfBounds(const StatisticsCondition& leaf, BoundSide side) {
     const std::optional<PackMinMax> keys = run_.pack->MinMax(KeyColumnOf(side));
     if (!IsClosedRange(keys)) return outcome::kAny;
     if (leaf.kind == ConditionKind::kIsNull) return outcome::kFalse;  // a key is made of a text
     const std::optional<Type> type = TypeOfAllKeys(side);
     if (!type.has_value()) return outcome::kAny;
-    return OutcomesOfKeys(leaf, *type, keys->min.int128_value(), keys->max.int128_value());
+    return key_outcomes_.try_emplace(&leaf, &leaf)
+        .first->second.Of(*type, keys->min.int128_value(), keys->max.int128_value());
   }
 
   // nullopt unless all texts of the pack are kept as keys of one type.
@@ -408,6 +411,7 @@ class RunJudge {
   VersionMerger::Run run_;
   std::vector<uint8_t> verdicts_;  // of the rows of the run
   std::optional<int64_t> last_file_;
+  absl::flat_hash_map<const StatisticsCondition*, KeyOutcomesCache> key_outcomes_;
   JudgedStatistics counters_;
 };
 

@@ -155,14 +155,19 @@ TEST(FileVerdicts, ExcludingAPackEqualsAddingItsRows) {
       by_rows.Start();
       for (const auto& pack : statistics) {
         const Verdict verdict = random.OneIn(4) ? kMayMatch : kNoMatch;
-        std::span<const int64_t> ids = pack->int64s();
+        const std::span<const int64_t> ids = pack->int64s();
         by_rows.Add(ids, Verdicts(ids.size(), verdict));
         if (verdict == kNoMatch && by_packs.TryExclude(pack)) {
           ASSERT_EQ(std::ranges::adjacent_find(ids), ids.end());
-          ids = ids.last(1);
           ++excluded;
+        } else {
+          by_packs.Add(ids, Verdicts(ids.size(), verdict));
         }
-        by_packs.Add(ids, Verdicts(ids.size(), verdict));
+        if (random.OneIn(4)) {
+          const Verdicts of_another_row = {static_cast<uint8_t>(random.Below(kRepeated + 1))};
+          by_rows.Add(ids.last(1), of_another_row);
+          by_packs.Add(ids.last(1), of_another_row);
+        }
       }
       ASSERT_EQ(by_packs.Remaining(), by_rows.Remaining()) << "round " << round;
     }
