@@ -23,14 +23,15 @@ constexpr size_t kKnownStates = 32;
 constexpr size_t kMostBytes = 10'000;
 
 // Takes what a commit did to ducklake_snapshot into a list of snapshots. false: it is too much, or
-// they are others altogether.
+// the change log no longer has it.
 absl::StatusOr<bool> Follow(const CatalogState& state, Csn csn, RetainedSnapshots* snapshots) {
   std::string records;
   const rocksdb::Status status =
       state.store->db().Get(state.read_options(), state.store->family(Family::kChanges),
                             ToSlice(ChangesKey(csn, kSnapshot, 0)), &records);
   if (status.IsNotFound()) {
-    return true;  // nothing
+    VARVE_ASSIGN_OR_RETURN(const Csn feed_begin, FeedBegin(state));
+    return feed_begin < csn;  // it did nothing, unless the log has been truncated
   }
   VARVE_RETURN_IF_ERROR(FromRocksDb(status, "reading the change log"));
   if (records.size() > kMostBytes) {
@@ -53,9 +54,7 @@ absl::StatusOr<RetainedSnapshots> SnapshotIdsAt(const CatalogState& state,
   const auto later = known.upper_bound(state.csn);
   if (later == known.begin()) return ReadSnapshotIds(state);
   auto [csn, ids] = *std::prev(later);
-  VARVE_ASSIGN_OR_RETURN(const Csn feed_begin, FeedBegin(state));
-  bool follows =
-      feed_begin <= csn && state.csn - csn <= kFewCommits + ids.size() / kSnapshotsPerCommit;
+  bool follows = state.csn - csn <= kFewCommits + ids.size() / kSnapshotsPerCommit;
   for (Csn next = csn + 1; follows && next <= state.csn; ++next) {
     VARVE_ASSIGN_OR_RETURN(follows, Follow(state, next, &ids));
   }

@@ -17,6 +17,7 @@
 #include "catalog/recent_commits.h"
 #include "catalog/retained_cache.h"
 #include "tests/catalog/support/catalog_fixture.h"
+#include "tests/catalog/support/feed_truncation.h"
 #include "tests/catalog/support/table_client.h"
 #include "tests/seed.h"
 
@@ -362,6 +363,7 @@ TEST_F(RowTransactionTest, KnowsWhatIsRetainedAfterEveryCommit) {
       snapshots.push_back(snapshots.back() + 1 + random() % 3);
       ASSERT_TRUE(RunAndCommit(catalog_.get(), StrCat("snapshot ", snapshots.back())).ok());
     }
+    if (random() % 4 == 0) TruncateFeed(catalog_.get(), catalog_->LatestState()->csn);
     if (random() % 4 == 0) {
       continue;  // nobody asks
     }
