@@ -12,6 +12,10 @@ if(RocksDB_VERSION VERSION_GREATER_EQUAL 11.1 AND RocksDB_VERSION VERSION_LESS 1
   message(FATAL_ERROR "RocksDB ${RocksDB_VERSION} is unsafe for Varve: in 11.1 to 11.5, closing a read-only instance can "
     "delete a writer's live files, so a reading command could damage a served catalog. Use 11.0 or older, or 11.6 or newer.")
 endif()
+# RocksDB for the layers. A program with the property VARVE_STATIC_ROCKSDB gets the static library.
+add_library(varve::rocksdb INTERFACE IMPORTED)
+target_link_libraries(varve::rocksdb INTERFACE
+  $<IF:$<BOOL:$<TARGET_PROPERTY:VARVE_STATIC_ROCKSDB>>,RocksDB::rocksdb,RocksDB::rocksdb-shared>)
 find_package(Protobuf REQUIRED)
 find_package(SQLite3 REQUIRED)
 find_package(PostgreSQL REQUIRED)

@@ -1,2 +1,2 @@
 varve_layer(columnar LAYERS base mvcc
-  LIBRARIES RocksDB::rocksdb-shared PkgConfig::pc_zstd PkgConfig::pc_xxhash)
+  LIBRARIES varve::rocksdb PkgConfig::pc_zstd PkgConfig::pc_xxhash)

@@ -1,4 +1,4 @@
 varve_layer(store
   LAYERS base mvcc relations
-  LIBRARIES RocksDB::rocksdb-shared PkgConfig::pc_xxhash)
+  LIBRARIES varve::rocksdb PkgConfig::pc_xxhash)
 varve_check_thread_safety(varve_store)

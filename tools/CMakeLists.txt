@@ -35,4 +35,8 @@ if(sources)
   # tests/ links the same objects once more, with its switches.
   add_executable(varve)
   target_link_libraries(varve PRIVATE varve_program $<TARGET_NAME_IF_EXISTS:varve_allocation_hooks>)
+  # Calls within the shared library are slower. The sanitizers' suppressions name it, though.
+  if(TARGET RocksDB::rocksdb AND NOT VARVE_SANITIZE)
+    set_property(TARGET varve PROPERTY VARVE_STATIC_ROCKSDB ON)
+  endif()
 endif()
