@@ -62,6 +62,24 @@ void ColumnVector::Clear() {
   heap_.clear();
 }
 
+void ColumnVector::Reserve(size_t rows, size_t heap_bytes) {
+  const auto reserve = [](size_t more, auto* values) {
+    if (values->size() + more > values->capacity())
+      values->reserve(values->size() + std::max(more, values->size()));
+  };
+  reserve(rows, &nulls_);
+  switch (type_) {
+    case PhysicalType::kBool: reserve(rows, &bools_); return;
+    case PhysicalType::kInt64: reserve(rows, &int64s_); return;
+    case PhysicalType::kInt128: reserve(rows, &int128s_); return;
+    case PhysicalType::kFloat64: reserve(rows, &float64s_); return;
+    case PhysicalType::kBytes:
+      reserve(rows, &ends_);
+      reserve(heap_bytes, &heap_);
+      return;
+  }
+}
+
 void ColumnVector::Append(const Datum& value) {
   if (value.is_null()) {
     AppendNull();
@@ -268,9 +286,7 @@ void ColumnBatch::Select(std::span<const uint32_t> selection) {
     return column.shared != nullptr && selection.size() < column.shared->size();
   };
   if (!selection.empty() && !columns_.empty() && std::ranges::all_of(columns_, can_wait)) {
-    selection_.assign(selection.begin(), selection.end());
-    num_rows_ = selection.size();
-    return;
+    return SelectShared(selection);
   }
   for (Column& column : columns_) {
     if (column.shared == nullptr) {
@@ -281,6 +297,13 @@ void ColumnBatch::Select(std::span<const uint32_t> selection) {
     }
   }
   num_rows_ = selection.size();
+}
+
+void ColumnBatch::SelectShared(std::span<const uint32_t> rows) {
+  assert(!rows.empty() && selection_.empty());
+  assert(std::ranges::all_of(columns_, [](const Column& one) { return one.shared != nullptr; }));
+  selection_.assign(rows.begin(), rows.end());
+  num_rows_ = rows.size();
 }
 
 void ColumnBatch::Truncate(size_t rows) {

@@ -55,6 +55,8 @@ class ColumnVector {
   Datum at(size_t row) const;
 
   void Clear();
+  // Makes room for so many further rows and bytes of their values.
+  void Reserve(size_t rows, size_t heap_bytes);
   void Append(const Datum& value);  // requires: NULL or this vector's type
   void AppendNull();
   void AppendBool(bool v) {
@@ -177,6 +179,8 @@ class ColumnBatch {
   // Every column must hold `rows` values; a batch without columns carries its row count alone.
   void SetNumRows(size_t rows);
   void Select(std::span<const uint32_t> selection);
+  // As Select, with rows in any order. Requires: there is one; all columns are shared, and whole.
+  void SelectShared(std::span<const uint32_t> rows);
   void Truncate(size_t rows);
   // Drops the columns from position `first` on. Requires: first <= num_columns().
   void DropColumnsFrom(size_t first);

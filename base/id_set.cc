@@ -1,5 +1,6 @@
 #include "base/id_set.h"
 
+#include <algorithm>
 #include <bit>
 
 namespace varve {
@@ -20,6 +21,10 @@ bool HasWholeWord(std::span<const int64_t> ids, std::span<const uint32_t> rows) 
 }  // namespace
 
 void IdSet::Add(std::span<const int64_t> ids) {
+  if (blocks_.empty() && !ids.empty() && ids.front() < ids.back()) {
+    const size_t spanned = (ids.back() >> kBitsOfBlock) - (ids.front() >> kBitsOfBlock) + 1;
+    blocks_.reserve(std::min(spanned, ids.size() / 8));
+  }
   for (size_t i = 0; i < ids.size();) {
     const int64_t number = ids[i] >> kBitsOfBlock;
     Block& block = blocks_[number];

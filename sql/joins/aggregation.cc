@@ -6,7 +6,7 @@
 #include <numeric>
 #include <utility>
 
-#include "absl/container/flat_hash_map.h"
+#include "absl/container/btree_map.h"
 #include "base/status.h"
 #include "base/text.h"
 
@@ -38,8 +38,16 @@ bool IsWholeColumnWithoutNulls(const SelectedValues& values) {
          std::memchr(nulls.data(), 1, nulls.size()) == nullptr;
 }
 
+// Sums halves of 32 bits, which vector instructions can do.
 int128_t SumOf(std::span<const int64_t> values) {
-  return std::accumulate(values.begin(), values.end(), int128_t{0});
+  assert(values.size() <= INT32_MAX);
+  int64_t high = 0;
+  int64_t low = 0;
+  for (const int64_t value : values) {
+    high += value >> 32;
+    low += value & UINT32_MAX;
+  }
+  return (int128_t{high} << 32) + low;
 }
 
 }  // namespace
@@ -121,7 +129,7 @@ absl::StatusOr<SourceRows> ReadGroups(const JoinSource& source, FilteredScan* sc
   assert(source.keys.size() == 1 && !source.aggregates.empty());
   constexpr size_t kBytesOfAggregate = 256;
   const size_t key = source.keys.front().column;
-  absl::flat_hash_map<int64_t, Aggregation> groups;
+  absl::btree_map<int64_t, Aggregation> groups;  // keys mostly ascend
   while (scan != nullptr) {
     VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next());
     if (!has_rows) break;

@@ -53,10 +53,23 @@ bool IsSurelyAllNull(const ColumnVector& column, size_t rows) {
 }
 
 SelectedValues NewValues(const PgType& type, Selection rows) {
-  SelectedValues values{.rows = std::move(rows),
-                        .computed = std::make_unique<ColumnVector>(PhysicalOf(type))};
+  SelectedValues values{.computed = std::make_unique<ColumnVector>(PhysicalOf(type))};
+  values.SetRows(std::move(rows));
   values.column = values.computed.get();
   return values;
+}
+
+// Whether all are one text, as the formats of a table's files are. false if it takes long to tell.
+bool IsSurelyOneText(const SelectedValues& values) {
+  const ColumnVector& texts = *values.column;
+  if (texts.size() == 0 || texts.size() > 2 * values.rows.size()) return false;
+  const size_t length = texts.ends().front();
+  if (!texts.heap().starts_with(texts.heap().substr(length))) return false;
+  size_t differences = 0;
+  for (size_t expected = 0; const size_t end : texts.ends())
+    differences |= end ^ (expected += length);
+  return differences == 0 && !LacksPartner(values.rows) &&
+         std::memchr(texts.nulls().data(), 1, texts.size()) == nullptr;
 }
 
 std::vector<Outcomes> CompareValues(Oid type, const SelectedValues& left, Comparison op,
@@ -76,6 +89,10 @@ std::vector<Outcomes> CompareValues(Oid type, const SelectedValues& left, Compar
     return compare([&](size_t i) { return left.int64_at(i) <=> right.int64_at(i); });
   }
   if (left.column->type() == PhysicalType::kBytes && type != kNumericOid) {
+    if (IsSurelyOneText(left) && IsSurelyOneText(right)) {
+      return std::vector(left.rows.size(),
+                         OutcomeOf(OrderOfValues(kTextOid, left.at(0), right.at(0)), op));
+    }
     return compare([&](size_t i) {
       return left.column->bytes(left.rows[i]) <=> right.column->bytes(right.rows[i]);
     });
@@ -214,7 +231,7 @@ SelectedValues BatchEvaluator::ValuesOf(const JoinExpression& expression,
   }
   if (batch.size == 0 || expression.DependsOnRow()) return ValuesByRow(expression, batch);
   SelectedValues constant = ValuesByRow(expression, {.size = 1});
-  constant.rows.assign(batch.size, constant.is_null(0) ? kNoPartner : 0);
+  constant.SetRows(Selection(batch.size, constant.is_null(0) ? kNoPartner : 0));
   return constant;
 }
 
@@ -238,7 +255,7 @@ SelectedValues BatchEvaluator::ValuesOfIntegerCast(const JoinExpression& cast,
   const std::span<int64_t> numbers = values.computed->GrowInt64s(batch.size);
   for (size_t i = 0; i < batch.size; ++i) {
     if (texts.is_null(i)) {
-      values.rows[i] = kNoPartner;
+      values.own_rows[i] = kNoPartner;
       continue;
     }
     const auto number = ReadPlainInteger(texts.column->bytes(texts.rows[i]), cast.type.oid);
@@ -260,7 +277,7 @@ SelectedValues BatchEvaluator::ValuesOfCase(const JoinExpression& choice,
     if (taken.size() == batch.size) return ValuesOf(result, batch);
     if (taken.empty()) continue;
     auto next = static_cast<uint32_t>(values.computed->size());
-    for (const uint32_t row : taken) values.rows[row] = next++;
+    for (const uint32_t row : taken) values.own_rows[row] = next++;
     ValuesOf(result, batch.Select(taken)).AppendTo(values.computed.get());
     SortedSearch<uint32_t> search(taken);
     std::erase_if(open, [&](uint32_t row) { return search.Contains(row); });
@@ -276,9 +293,11 @@ SelectedValues BatchEvaluator::ValuesOfComputed(const JoinExpression& computed,
   }
   Selection matched = SelectAll(batch.size);
   std::erase_if(matched, [&](uint32_t i) { return batch.rows[source][i] == kNoPartner; });
-  SelectedValues values = ValuesOf(computed.operands.front(), batch.Select(matched));
-  const Selection rows = std::exchange(values.rows, Selection(batch.size, kNoPartner));
-  for (size_t i = 0; i < matched.size(); ++i) values.rows[matched[i]] = rows[i];
+  const JoinedBatch with_partners = batch.Select(matched);
+  SelectedValues values = ValuesOf(computed.operands.front(), with_partners);
+  Selection rows(batch.size, kNoPartner);
+  for (size_t i = 0; i < matched.size(); ++i) rows[matched[i]] = values.rows[i];
+  values.SetRows(std::move(rows));
   return values;
 }
 

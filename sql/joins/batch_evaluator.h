@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/column_batch.h"
@@ -38,9 +39,11 @@ struct JoinedBatch {
 // Some rows of a column, in any order. kNoPartner stands for NULL.
 struct SelectedValues {
   const ColumnVector* column = nullptr;
-  Selection rows;
+  std::span<const uint32_t> rows;
   std::unique_ptr<ColumnVector> computed;  // owns `column`, unless a source does
+  Selection own_rows;                      // owns `rows`, unless the joined batch does
 
+  void SetRows(Selection selection) { rows = own_rows = std::move(selection); }
   bool is_null(size_t i) const { return rows[i] == kNoPartner || column->is_null(rows[i]); }
   Datum at(size_t i) const { return rows[i] == kNoPartner ? Datum() : column->at(rows[i]); }
   int64_t int64_at(size_t i) const { return column->int64s()[rows[i]]; }
@@ -83,7 +86,7 @@ class BatchEvaluator {
 
   JoinEvaluator& by_row() { return by_row_; }
 
-  // Valid while the sources keep their batches.
+  // Valid while the sources keep their batches, and `batch` its rows.
   SelectedValues ValuesOf(const JoinExpression& expression, const JoinedBatch& batch);
   // Keeps the rows of `selection` for which the condition is true. Requires: it ascends.
   void Filter(const JoinExpression& condition, const JoinedBatch& batch, Selection* selection);

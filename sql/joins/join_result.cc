@@ -9,9 +9,11 @@ namespace varve::sql {
 namespace {
 
 // The client reads one batch while the next is made.
-constexpr size_t kMostCopiedRows = 1024;
+constexpr size_t kMostCopiedRows = 512;
 constexpr size_t kMostSharedRows = 8192;
-constexpr size_t kSortedBatchRows = 16'384;
+// Sorted rows are gathered from all parts at once, and a visit to a part has its own cost.
+constexpr size_t kGatheredRowsPerPart = 128;
+constexpr size_t kMostGatheredRows = 16'384;
 
 // A radix sort, which leaves out the digits in which all keys agree.
 void SortByIntegers(std::span<const int64_t> keys, bool descending, std::span<uint32_t> rows) {
@@ -37,8 +39,11 @@ void SortByIntegers(std::span<const int64_t> keys, bool descending, std::span<ui
 }  // namespace
 
 void SortByKey(const JoinOrder& by, const ColumnVector& keys, Selection* order) {
-  const auto middle = std::stable_partition(
-      order->begin(), order->end(), [&](uint32_t i) { return keys.is_null(i) == by.nulls_first; });
+  auto middle = by.nulls_first ? order->begin() : order->end();
+  if (std::ranges::count(keys.nulls(), 1) > 0) {
+    middle = std::stable_partition(order->begin(), order->end(),
+                                   [&](uint32_t i) { return keys.is_null(i) == by.nulls_first; });
+  }
   const std::span<uint32_t> rows =
       by.nulls_first ? std::span(middle, order->end()) : std::span(order->begin(), middle);
   if (keys.type() == PhysicalType::kInt64)
@@ -107,11 +112,10 @@ void JoinResult::TakeFirstPart(ColumnBatch* batch) {
   if (next_ == 0) parts_.pop_front();
 }
 
-void JoinResult::CopyRows(const ResultPart& part, std::span<const uint32_t> rows,
-                          ColumnBatch* batch) const {
+void JoinResult::CopyRows(const ResultPart& part, std::span<const uint32_t> rows) {
   const JoinedBatch joined = part.joined.Select(rows);
   for (size_t i = 0; i < types_.size(); ++i) {
-    ColumnVector& values = batch->mutable_column(i);
+    ColumnVector& values = *unsorted_[i];
     if (part.computed[i] != nullptr) {
       AppendRows(*part.computed[i], rows, &values);
       continue;
@@ -126,11 +130,16 @@ void JoinResult::CopyRows(const ResultPart& part, std::span<const uint32_t> rows
 // into the processor's cache. That takes far less than a cache miss for each value.
 void JoinResult::GatherSortedRows() {
   const size_t count =
-      std::min(std::clamp(next_, kMostSharedRows, kSortedBatchRows), order_.size() - next_);
+      std::min(std::clamp(parts_.size() * kGatheredRowsPerPart, kMostCopiedRows, kMostGatheredRows),
+               order_.size() - next_);
   const std::vector<int64_t> numbers(order_.data() + next_, order_.data() + next_ + count);
   Selection by_number = SelectAll(count);
   SortByIntegers(numbers, /*descending=*/false, by_number);
-  unsorted_.Reset(types_);
+  unsorted_.resize(types_.size());
+  for (size_t i = 0; i < types_.size(); ++i) {
+    if (unsorted_[i].use_count() != 1) unsorted_[i] = std::make_shared<ColumnVector>(types_[i]);
+    unsorted_[i]->Clear();
+  }
   gathered_ = next_ + count;
   uint32_t taken = 0;
   int64_t first = 0;
@@ -141,7 +150,7 @@ void JoinResult::GatherSortedRows() {
       rows.push_back(static_cast<uint32_t>(numbers[by_number[taken]] - first));
       order_[next_ + by_number[taken]] = taken;
     }
-    if (!rows.empty()) CopyRows(part, rows, &unsorted_);
+    if (!rows.empty()) CopyRows(part, rows);
     first = end;
   }
 }
@@ -149,10 +158,8 @@ void JoinResult::GatherSortedRows() {
 void JoinResult::TakeSortedRows(ColumnBatch* batch) {
   if (next_ >= gathered_) GatherSortedRows();
   const size_t count = std::min(kMostCopiedRows, gathered_ - next_);
-  const auto places = std::span(order_).subspan(next_, count);
-  for (size_t i = 0; i < types_.size(); ++i)
-    AppendRows(unsorted_.column(i), places, &batch->mutable_column(i));
-  batch->SetNumRows(count);
+  for (size_t i = 0; i < types_.size(); ++i) batch->ShareColumn(i, unsorted_[i]);
+  batch->SelectShared(std::span(order_).subspan(next_, count));
   next_ += count;
   if (next_ == order_.size()) parts_.clear();
 }

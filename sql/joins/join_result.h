@@ -41,7 +41,7 @@ class JoinResult {
 
  private:
   void TakeFirstPart(ColumnBatch* batch);
-  void CopyRows(const ResultPart& part, std::span<const uint32_t> rows, ColumnBatch* batch) const;
+  void CopyRows(const ResultPart& part, std::span<const uint32_t> rows);
   void GatherSortedRows();
   void TakeSortedRows(ColumnBatch* batch);
 
@@ -53,7 +53,7 @@ class JoinResult {
   // After Sort. Rows are numbered through all parts; before `gathered_`, in `unsorted_`.
   Selection order_;
   size_t gathered_ = 0;
-  ColumnBatch unsorted_;
+  std::vector<std::shared_ptr<ColumnVector>> unsorted_;  // shared with the batches returned
 };
 
 }  // namespace varve::sql

@@ -45,11 +45,14 @@ void SourceRows::SetColumns(std::span<const size_t> columns) {
 void SourceRows::BuildIndex(std::span<const JoinKey> keys) {
   index.clear();
   if (keys.empty()) return;
-  index.reserve(batch.num_rows());
-  const ColumnVector& first = column(keys.front().column);
-  for (uint32_t row = 0, rows = batch.num_rows(); row < rows; ++row) {
-    if (!first.is_null(row)) index.emplace_back(HashWithKey(0, first.int64s()[row]), row);
+  const std::span<const int64_t> first = column(keys.front().column).int64s();
+  const std::span<const uint8_t> nulls = column(keys.front().column).nulls();
+  index.resize(first.size());
+  auto next = index.begin();
+  for (uint32_t row = 0; row < first.size(); ++row) {
+    if (nulls[row] == 0) *next++ = {HashWithKey(0, first[row]), row};
   }
+  index.erase(next, index.end());
   for (const JoinKey& key : keys.subspan(1)) {
     const ColumnVector& values = column(key.column);
     std::erase_if(index, [&](const Entry& entry) { return values.is_null(entry.second); });
@@ -57,8 +60,9 @@ void SourceRows::BuildIndex(std::span<const JoinKey> keys) {
   }
   if (!std::ranges::is_sorted(index, {}, &Entry::first)) std::ranges::sort(index);
   size_t most = 0;
-  for (size_t i = 0; i < index.size(); ++i) {
-    if (index[i].first == index[i - most].first) ++most;
+  for (size_t i = 0, equal = 0; i < index.size(); ++i) {
+    equal = i > 0 && index[i].first == index[i - 1].first ? equal + 1 : 1;
+    most = std::max(most, equal);
   }
   most_partners = most;
 }

@@ -34,7 +34,7 @@ inline size_t BytesOfColumn(const ColumnVector& values) {
   return values.size() * (1 + sizeof(int64_t)) + values.heap_size();
 }
 
-inline size_t BytesOfBatch(const ColumnBatch& batch) {
+inline size_t BytesOfRows(const ColumnBatch& batch) {
   size_t bytes = batch.num_rows();
   for (size_t i = 0; i < batch.num_columns(); ++i) bytes += BytesOfColumn(batch.column(i));
   return bytes;

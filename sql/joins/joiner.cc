@@ -41,7 +41,10 @@ class Joiner : public BatchReader {
         result_(plan_, sources_),
         offset_(CountOf(plan_.offset).value_or(0)),
         limit_(CountOf(plan_.limit).value_or(INT64_MAX)) {
-    for (const JoinOrder& by : plan_.order) sort_keys_.emplace_back(PhysicalOf(by.expression.type));
+    size_t likely_rows = 0;
+    for (const SourceRows& rows : sources_) likely_rows = std::max(likely_rows, rows.index.size());
+    for (const JoinOrder& by : plan_.order)
+      sort_keys_.emplace_back(PhysicalOf(by.expression.type)).Reserve(likely_rows, 0);
     TakeConditions(loaded->pruning);
   }
 
@@ -49,7 +52,7 @@ class Joiner : public BatchReader {
     if (offset_ < 0 || limit_ < 0) return LeaveToGeneralEngine("a count is negative");
     if (sources_.empty()) VARVE_RETURN_IF_ERROR(Add({.size = 1}));
     for (ColumnBatch& batch : batches) {
-      run_->Release(BytesOfBatch(batch));
+      run_->Release(BytesOfRows(batch));
       VARVE_RETURN_IF_ERROR(AddBatch(std::move(batch)));
     }
     is_streaming_ = rest_ != nullptr && MayStream();
@@ -194,6 +197,8 @@ class Joiner : public BatchReader {
   absl::Status Extend(size_t source, JoinedBatch* joined) {
     Selection outer;  // with `inner`: the pairs that match
     Selection inner;
+    outer.reserve(joined->size);
+    inner.reserve(joined->size);
     PartnerSearch partners = evaluator_.PartnersIn(source, *joined);
     const size_t most = is_streaming_
                             ? SIZE_MAX
@@ -207,14 +212,14 @@ class Joiner : public BatchReader {
       if (outer.size() > most) return LeaveToGeneralEngine("it has too many rows");
     }
     extra_numbers_ += (outer.size() - std::min(outer.size(), joined->size)) * sources_.size();
-    const auto pair_up = [&] {
+    const auto pair_up = [&](Selection partners_of_outer) {
       JoinedBatch pairs = joined->Select(outer);
-      pairs.rows[source] = inner;
+      pairs.rows[source] = std::move(partners_of_outer);
       return pairs;
     };
     if (const JoinSource& right = plan_.sources[source];
         !right.on.empty() || !right.preference.empty()) {
-      Selection matching = Matching(right.on, pair_up());
+      Selection matching = Matching(right.on, pair_up(inner));
       if (!right.preference.empty()) {  // its rows are in that order
         const auto is_same = [&](uint32_t a, uint32_t b) { return outer[a] == outer[b]; };
         matching.erase(std::unique(matching.begin(), matching.end(), is_same), matching.end());
@@ -224,11 +229,15 @@ class Joiner : public BatchReader {
     }
     if (plan_.sources[source].role == JoinSource::Role::kLeft)
       AddUnmatched(joined->size, &outer, &inner);
-    *joined = pair_up();
+    *joined = pair_up(std::move(inner));
     return Hold(0);
   }
 
   static void AddUnmatched(size_t rows, Selection* outer, Selection* inner) {
+    uint32_t with_partner = outer->empty() ? 0 : 1;
+    for (size_t i = 1; i < outer->size(); ++i)
+      with_partner += (*outer)[i] != (*outer)[i - 1] ? 1 : 0;
+    if (with_partner == rows) return;
     const Selection matched = std::exchange(*outer, Selection(rows + inner->size()));
     const Selection partners = std::exchange(*inner, Selection(outer->size(), kNoPartner));
     size_t size = 0;
@@ -273,13 +282,19 @@ class Joiner : public BatchReader {
   // In slices, because a long text may be repeated for many rows.
   absl::Status Compute(const JoinExpression& expression, const JoinedBatch& joined,
                        ColumnVector* values) {
-    constexpr size_t kSliceRows = 4096;
+    constexpr size_t kSliceRows = 8192;  // a pack
+    if (joined.size == 0) return absl::OkStatus();
+    const bool is_short =
+        expression.kind == JoinExpression::Kind::kColumn && values->type() != PhysicalType::kBytes;
+    if (is_short || joined.size <= kSliceRows) {
+      const size_t before = BytesOfColumn(*values);
+      evaluator_.ValuesOf(expression, joined).AppendTo(values);
+      return Hold(BytesOfColumn(*values) - before);
+    }
     const Selection all = SelectAll(joined.size);
     for (size_t first = 0; first < all.size(); first += kSliceRows) {
       const auto slice = std::span(all).subspan(first, std::min(kSliceRows, all.size() - first));
-      const size_t before = BytesOfColumn(*values);
-      evaluator_.ValuesOf(expression, joined.Select(slice)).AppendTo(values);
-      VARVE_RETURN_IF_ERROR(Hold(BytesOfColumn(*values) - before));
+      VARVE_RETURN_IF_ERROR(Compute(expression, joined.Select(slice), values));
     }
     return absl::OkStatus();
   }
@@ -318,7 +333,7 @@ class Joiner : public BatchReader {
     if (part.joined.size == 0) return Hold(0);
     if (!sources_.empty()) std::swap(part.first_source, sources_.front().batch);
     constexpr size_t kNumbersToSort = 2;
-    const size_t bytes = BytesOfBatch(part.first_source) +
+    const size_t bytes = BytesOfRows(part.first_source) +
                          part.joined.size * (sources_.size() + kNumbersToSort) * sizeof(uint32_t);
     result_.Add(std::move(part));
     return Hold(bytes);

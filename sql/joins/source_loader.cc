@@ -22,6 +22,8 @@ namespace {
 constexpr size_t kMostRowsReadAhead = 16'384;
 // To list more files by their own columns takes longer than to test all.
 constexpr size_t kMostCandidates = 65'536;
+// Batches are appended together, so that their values are copied once.
+constexpr size_t kMostPendingBytes = size_t{16} << 20;
 
 std::vector<int64_t> DistinctKeysOf(std::span<const ColumnVector* const> parts) {
   size_t count = 0;
@@ -39,13 +41,23 @@ std::vector<int64_t> DistinctKeysOf(std::span<const ColumnVector* const> parts) 
   return values;
 }
 
-void AppendBatch(const ColumnBatch& batch, ColumnBatch* all) {
+void AppendBatches(std::span<const ColumnBatch> batches, ColumnBatch* all) {
+  size_t rows = 0;
+  for (const ColumnBatch& batch : batches) rows += batch.num_rows();
   for (size_t i = 0; i < all->num_columns(); ++i) {
-    batch.selection().empty()
-        ? all->mutable_column(i).AppendRange(batch.column(i), 0, batch.num_rows())
-        : all->mutable_column(i).AppendSelected(batch.source_column(i), batch.selection());
+    size_t bytes = 0;  // if selected values are as long as the others
+    for (const ColumnBatch& batch : batches) {
+      const ColumnVector& from = batch.source_column(i);
+      if (from.heap_size() > 0) bytes += (from.heap_size() / from.size() + 1) * batch.num_rows();
+    }
+    ColumnVector& to = all->mutable_column(i);
+    to.Reserve(rows, bytes);
+    for (const ColumnBatch& batch : batches) {
+      batch.selection().empty() ? to.AppendRange(batch.column(i), 0, batch.num_rows())
+                                : to.AppendSelected(batch.source_column(i), batch.selection());
+    }
   }
-  all->SetNumRows(all->num_rows() + batch.num_rows());
+  all->SetNumRows(all->num_rows() + rows);
 }
 
 void SortRowsBy(std::span<const JoinOrder> preference, SourceRows* rows) {
@@ -385,8 +397,11 @@ class SourceLoader {
         Explain(lines);
       }
     }
-    if (!source.preference.empty()) SortRowsBy(source.preference, &rows_[number]);
     rows_[number].BuildIndex(source.keys);
+    if (!source.preference.empty() && (source.keys.empty() || rows_[number].most_partners > 1)) {
+      SortRowsBy(source.preference, &rows_[number]);
+      rows_[number].BuildIndex(source.keys);
+    }
     is_loaded_[number] = true;
     return true;
   }
@@ -403,7 +418,7 @@ class SourceLoader {
       // A copy has no spare capacity.
       const ColumnBatch& batch = first_source_.emplace_back(scan->current().batch);
       count += batch.num_rows();
-      VARVE_RETURN_IF_ERROR(run_.Hold(BytesOfBatch(batch)));
+      VARVE_RETURN_IF_ERROR(run_.Hold(BytesOfRows(batch)));
     }
     return count >= most;
   }
@@ -417,11 +432,18 @@ class SourceLoader {
     rows_[source].SetColumns(columns);
     ColumnBatch& all = rows_[source].batch;
     all.Reset(types);
-    for (size_t held = 0; scan != nullptr;) {
-      VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next());
-      if (!has_rows) break;
-      AppendBatch(scan->current().batch, &all);
-      const size_t bytes = BytesOfBatch(all) + all.num_rows() * sizeof(SourceRows::Entry);
+    size_t held = 0;
+    for (bool has_rows = scan != nullptr; has_rows;) {
+      std::vector<ColumnBatch> batches;
+      for (size_t pending = 0; pending < kMostPendingBytes;) {
+        VARVE_ASSIGN_OR_RETURN(has_rows, scan->Next());
+        if (!has_rows) break;
+        const ColumnBatch& batch = batches.emplace_back(scan->current().batch);
+        pending += batch.num_rows();
+        for (size_t i = 0; i < types.size(); ++i) pending += BytesOfColumn(batch.source_column(i));
+      }
+      AppendBatches(batches, &all);
+      const size_t bytes = BytesOfRows(all) + all.num_rows() * sizeof(SourceRows::Entry);
       VARVE_RETURN_IF_ERROR(run_.Hold(bytes - std::exchange(held, bytes)));
     }
     return absl::OkStatus();

@@ -130,10 +130,21 @@ RowEncoder::View RowEncoder::ViewOf(const ColumnVector& values, std::span<const 
     case Way::kBool: view.values = values.bools().data(); break;
     case Way::kFloat64: view.values = values.float64s().data(); break;
     case Way::kUuid: view.values = values.int128s().data(); break;
-    case Way::kBytes:
-      see_bytes(values.heap(), values.ends().data(),
-                values.ends()[rows.back()] - (rows[0] == 0 ? 0 : values.ends()[rows[0] - 1]));
+    case Way::kBytes: {
+      const size_t* const ends = values.ends().data();
+      const auto start_of = [ends](uint32_t row) { return row == 0 ? 0 : ends[row - 1]; };
+      size_t bytes = 0;
+      if (rows.data() == consecutive_.data()) {
+        bytes = ends[rows.back()] - start_of(rows.front());
+      } else if (values.heap_size() > 0) {
+        for (const uint32_t row : rows) {
+          __builtin_prefetch(values.heap().data() + start_of(row));
+          bytes += ends[row] - start_of(row);
+        }
+      }
+      see_bytes(values.heap(), ends, bytes);
       break;
+    }
     case Way::kFormat: {
       column->formatted.clear();
       column->ends.clear();

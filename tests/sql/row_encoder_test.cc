@@ -92,7 +92,12 @@ TEST(RowEncoderTest, BatchesAreEncodedAsSingleValuesAre) {
       for (uint32_t row = 0; row < rows; ++row) {
         if (!random.OneIn(3)) selection.push_back(row);
       }
-      batch.Select(selection);
+      if (selection.empty() || random.OneIn(2)) {
+        batch.Select(selection);
+      } else {  // as a sorted result does
+        for (uint32_t& row : selection) row = random.Below(rows);
+        batch.SelectShared(selection);
+      }
       rows = selection.size();
     }
     const auto frame = static_cast<RowFrame>(random.Below(3));
