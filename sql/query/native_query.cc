@@ -11,6 +11,7 @@
 #include "sql/query/column_names.h"
 #include "sql/query/expression.h"
 #include "sql/query/native_plan.h"
+#include "sql/query/snapshot_lookup.h"
 #include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/scalar_function.h"
@@ -55,6 +56,10 @@ class Planner {
     if (!HasOnlyKnownClauses()) return nullptr;
     VARVE_ASSIGN_OR_RETURN(const bool has_table, FindTable());
     if (!has_table) return nullptr;
+    if (plan_->table != nullptr) {
+      if (const auto merged = WithoutSnapshotLookup(select_, *plan_->table))
+        return PlanNatively(*merged, context_, plan_->parameters);
+    }
     VARVE_ASSIGN_OR_RETURN(const bool has_where, TakeWhere());
     if (!has_where) return nullptr;
     for (const PgQuery__Node* node : ListOf(select_.n_target_list, select_.target_list)) {

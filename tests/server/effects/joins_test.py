@@ -176,7 +176,7 @@ class LargeTableTest(unittest.TestCase):
         tables = re.findall(r"CREATE TABLE .*?;", (folder / "csv/schema.sql").read_text(), re.DOTALL)
         assert cls.theirs("".join(tables)) == [], cls.theirs.error
         for name in ("table", "column", "data_file", "delete_file", "file_column_stats", "file_partition_value",
-                     "metadata"):
+                     "metadata", "snapshot"):
             with open(folder / f"csv/ducklake_{name}.csv", encoding="utf-8") as file:
                 cls.theirs.connection.cursor().copy_expert(
                     f"COPY ducklake_{name} ({file.readline()}) FROM STDIN (FORMAT csv, NULL '{NULL}')", file)
@@ -345,6 +345,30 @@ class JoinsTest(LargeTableTest):
         self.assertIn("at >=", self.plan("SELECT id FROM times WHERE at < '2020-02-01 00:00+00' "
                                          "ORDER BY at DESC LIMIT 1"))
 
+    def test_the_snapshot_at_a_time_is_read_once(self):
+        (middle,), = self.ours("SELECT snapshot_time::text FROM ducklake_snapshot ORDER BY 1 OFFSET 5 LIMIT 1")
+        query = ("SELECT {} FROM ducklake_snapshot WHERE snapshot_id = (SELECT {} FROM ducklake_snapshot "
+                 "WHERE snapshot_time <= '{}' ORDER BY {} LIMIT {})").format
+        for parts in itertools.product(
+                ("*", "next_file_id, snapshot_id", "schema_version AS snapshot_time", "count(*)"),
+                ("snapshot_id", "schema_version"), (middle, "1999-01-01"),
+                ("snapshot_time DESC", "1 DESC"), ("1", "1 OFFSET 2", "2")):
+            self.same(query(*parts))
+        self.assertIn("snapshot_time >=", self.plan(query("*", "snapshot_id", middle, "snapshot_time DESC", 1)))
+
+    def test_columns_with_one_text_and_extreme_sums(self):
+        table = TABLE + 6
+        joined = ("FROM ducklake_file_column_stats a LEFT JOIN ducklake_file_column_stats b ON b.data_file_id = "
+                  f"a.data_file_id AND b.table_id = {table} AND b.data_file_id > 0 WHERE a.table_id = {table}")
+        for texts in (("'ab'",) * 3, ("'ab'", "'a'", "'bab'"), ("''", "NULL", "''"), ("'ab'", "'ab'", "'ac'")):
+            rows = ", ".join(f"({table}, 1, {n}, {text}, {2**63 - 1}, {1 - 2**63})" for n, text in enumerate(texts))
+            self.both("BEGIN; INSERT INTO ducklake_file_column_stats (table_id, column_id, data_file_id, min_value, "
+                      f"value_count, null_count) VALUES {rows}")
+            self.assert_native("SELECT a.data_file_id, CASE WHEN a.min_value <> 'ab' THEN 1 END, "
+                               f"CASE WHEN b.min_value = a.min_value THEN 1 END {joined}")
+            self.assert_native(f"SELECT sum(a.value_count), sum(a.null_count), sum(b.value_count) {joined}")
+            self.both("ROLLBACK")
+
     def test_failing_casts_are_neither_lost_nor_invented(self):
         for listed in (file_lists.by_integer(TABLE, 5), file_lists.by_membership(TABLE, 5)):
             self.assertEqual(self.same(listed.replace("column_id = 1", "column_id = 8")), "22P02")
@@ -405,11 +429,11 @@ class JoinsTest(LargeTableTest):
         self.assertEqual(len(self.same(query)), 50)
 
     def test_outliers_among_many_files_get_scans_of_their_own(self):
-        table = TABLE + 4
-        self.add_files(table, 5_000_000, 5_000)
+        table = TABLE + 5
+        self.add_files(table, 6_000_000, 5_000)
         for n in range(20):
-            self.add_files(table, 4_000_000 + n * n * 17_000, 1 + n % 2)
-        query = file_lists.by_integer(table, 10_000_000)  # all but the last two
+            self.add_files(table, 5_000_000 + n * n * 17_000, 1 + n % 2)
+        query = file_lists.by_integer(table, 11_000_000)  # all but the last two
         self.assertEqual(len(self.same(query)), 5_028)
         self.assertEqual(self.plan(query).count("ducklake_data_file"), 16, self.plan(query))
 
