@@ -1,15 +1,23 @@
 """Times a working day's statements on a lake in use. Another DuckDB commits a file before each sample."""
 
+import contextlib
+import statistics
+import time
+
 from . import live_statements
-from .comparison import Catalog, Comparison
+from .comparison import Catalog, Comparison, Operation, figure
 from .live_lake import EPOCH, WRITTEN_ROWS, LiveLake, rows
 from .operations import duck
+from .released_client import ReleasedClient
+from .replay import replaying
 from .servers import Varve
 
 SERVE_FLAGS = ("--maintain",)
 FIRST_COMMITS = 2  # after which Varve indexes the paths of the table, once after each start
 ROUNDS = 7
+ROUNDS_OF_STATEMENTS = 21
 ROUNDS_OF_INSERTS = 51
+LARGE_RESULTS = ("files by a text that prunes nothing", "files in top-N order", "all files", "statistics of all tables")
 # {n} is the number of the round.
 IN_DUCKDB = {
     "query recent rows": f"SELECT sum(c4) FROM lake.events WHERE {WRITTEN_ROWS}",
@@ -26,6 +34,20 @@ IN_DUCKDB = {
     "add a column": "ALTER TABLE lake.events ADD COLUMN added{n} INTEGER DEFAULT 1",
     "widen a column": "ALTER TABLE lake.events ALTER added{n} TYPE BIGINT",
 }
+
+
+def _print_floor(label: str, sql: str, varve: Catalog, before: Operation) -> None:
+    assert isinstance(varve.server, Varve)
+    with replaying(varve.server.conninfo) as conninfo, contextlib.closing(ReleasedClient(conninfo)) as replayed:
+        samples: dict[ReleasedClient, list[float]] = {varve.new_client(): [], replayed: []}
+        for number in range(ROUNDS_OF_STATEMENTS):
+            for client, seconds in samples.items():
+                before(varve, number)
+                start = time.perf_counter()
+                client.query(sql)
+                seconds.append(time.perf_counter() - start)
+    waited, floor = map(statistics.median, samples.values())
+    print(f"| {label} | {figure(1000 * waited)} | {figure(1000 * floor)} | {figure(waited / floor)} |", flush=True)
 
 
 def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
@@ -47,8 +69,12 @@ def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
 
     run = Comparison(f"{lake.files:,} files in use, DuckDB 2.0's statements", catalogs, only)
     for label, statement in live_statements.of_lake(lake).items():
-        run.time(label, ROUNDS, lambda catalog, _: clients[catalog].query(*statement), before=commit)
+        run.time(label, ROUNDS_OF_STATEMENTS, lambda catalog, _: clients[catalog].query(*statement), before=commit)
     run.print_mean()
+
+    print("\n| Large results | Varve | floor | ratio |\n|---|--:|--:|--:|")
+    for label in filter(run.wants, LARGE_RESULTS):
+        _print_floor(label, live_statements.of_lake(lake)[label].sql, catalogs[0], commit)
 
     run = Comparison(f"{lake.files:,} files in use, in DuckDB", catalogs, only)
     for label, sql in IN_DUCKDB.items():
