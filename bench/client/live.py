@@ -72,13 +72,14 @@ def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
         run.time(label, ROUNDS_OF_STATEMENTS, lambda catalog, _: clients[catalog].query(*statement), before=commit)
     run.print_mean()
 
-    print("\n| Large results | Varve | floor | ratio |\n|---|--:|--:|--:|")
-    for label in filter(run.wants, LARGE_RESULTS):
-        _print_floor(label, live_statements.of_lake(lake)[label].sql, catalogs[0], commit)
-
     run = Comparison(f"{lake.files:,} files in use, in DuckDB", catalogs, only)
     for label, sql in IN_DUCKDB.items():
         lacks_column = label == "widen a column" and not run.wants("add a column")
         rounds = ROUNDS_OF_INSERTS if label.startswith("insert") else ROUNDS
         run.time(label, rounds, duck(sql), before=add_column_and_commit if lacks_column else commit)
     run.print_mean()
+
+    # Last, since only Varve gets these commits.
+    print("\n| Large results | Varve | floor | ratio |\n|---|--:|--:|--:|")
+    for label in filter(run.wants, LARGE_RESULTS):
+        _print_floor(label, live_statements.of_lake(lake)[label].sql, catalogs[0], commit)
