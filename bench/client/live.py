@@ -46,7 +46,7 @@ def _print_floor(label: str, sql: str, varve: Catalog, before: Operation) -> Non
                 start = time.perf_counter()
                 client.query(sql)
                 seconds.append(time.perf_counter() - start)
-    waited, floor = map(statistics.median, samples.values())
+    waited, floor = (statistics.median(seconds) for seconds in samples.values())
     print(f"| {label} | {figure(1000 * waited)} | {figure(1000 * floor)} | {figure(waited / floor)} |", flush=True)
 
 
