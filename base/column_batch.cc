@@ -38,6 +38,10 @@ void AppendChosen(const std::vector<T>& from, std::span<const uint32_t> selectio
 
 }  // namespace
 
+bool ColumnVector::HasNull() const {
+  return !nulls_.empty() && std::memchr(nulls_.data(), 1, nulls_.size()) != nullptr;
+}
+
 Datum ColumnVector::at(size_t row) const {
   if (is_null(row)) {
     return Datum::Null();

@@ -35,6 +35,7 @@ class ColumnVector {
   PhysicalType type() const { return type_; }
   size_t size() const { return nulls_.size(); }
   bool is_null(size_t row) const { return nulls_[row] != 0; }
+  bool HasNull() const;
 
   // Whole-vector access for hot loops. The value at a NULL row is zero (empty for bytes) unless
   // SetNull made it NULL. Require: the vector has that type.

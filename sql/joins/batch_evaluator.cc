@@ -68,8 +68,7 @@ bool IsSurelyOneText(const SelectedValues& values) {
   size_t differences = 0;
   for (size_t expected = 0; const size_t end : texts.ends())
     differences |= end ^ (expected += length);
-  return differences == 0 && !LacksPartner(values.rows) &&
-         std::memchr(texts.nulls().data(), 1, texts.size()) == nullptr;
+  return differences == 0 && !LacksPartner(values.rows) && !texts.HasNull();
 }
 
 std::vector<Outcomes> CompareValues(Oid type, const SelectedValues& left, Comparison op,

@@ -15,24 +15,40 @@ constexpr size_t kMostSharedRows = 8192;
 constexpr size_t kGatheredRowsPerPart = 128;
 constexpr size_t kMostGatheredRows = 16'384;
 
-// A radix sort, which leaves out the digits in which all keys agree.
-void SortByIntegers(std::span<const int64_t> keys, bool descending, std::span<uint32_t> rows) {
+constexpr int kHalfBits = 32;
+
+// A stable radix sort by the upper half, which leaves out the digits in which all agree.
+void SortByUpperHalf(uint32_t varying, std::vector<uint64_t>* entries) {
   constexpr int kDigitBits = 11;
   constexpr uint64_t kDigitMask = (1 << kDigitBits) - 1;
+  std::vector<uint64_t> sorted(entries->size());
+  for (int shift = kHalfBits; varying != 0; shift += kDigitBits, varying >>= kDigitBits) {
+    if ((varying & kDigitMask) == 0) continue;
+    std::array<uint32_t, kDigitMask + 1> places{};
+    for (const uint64_t entry : *entries) ++places[entry >> shift & kDigitMask];
+    uint32_t next = 0;
+    for (uint32_t& place : places) next += std::exchange(place, next);
+    for (const uint64_t entry : *entries) sorted[places[entry >> shift & kDigitMask]++] = entry;
+    entries->swap(sorted);
+  }
+}
+
+// Each row moves with half of its key, since looking that up in each pass would miss the cache.
+void SortByIntegers(std::span<const int64_t> keys, bool descending, std::span<uint32_t> rows) {
   const uint64_t flipped = descending ? INT64_MAX : uint64_t{1} << 63;
   const auto key_of = [=](uint32_t row) { return static_cast<uint64_t>(keys[row]) ^ flipped; };
   if (std::ranges::is_sorted(rows, {}, key_of)) return;
   uint64_t varying = 0;
   for (const uint32_t row : rows) varying |= key_of(row) ^ key_of(rows.front());
-  Selection sorted(rows.size());
-  for (int shift = 0; shift < 64; shift += kDigitBits) {
-    if ((varying >> shift & kDigitMask) == 0) continue;
-    std::array<uint32_t, kDigitMask + 1> places{};
-    for (const uint32_t row : rows) ++places[key_of(row) >> shift & kDigitMask];
-    uint32_t next = 0;
-    for (uint32_t& place : places) next += std::exchange(place, next);
-    for (const uint32_t row : rows) sorted[places[key_of(row) >> shift & kDigitMask]++] = row;
-    std::ranges::copy(sorted, rows.begin());
+  std::vector<uint64_t> entries(rows.size());
+  for (const int shift : {0, kHalfBits}) {
+    const auto varying_half = static_cast<uint32_t>(varying >> shift);
+    if (varying_half == 0) continue;
+    std::ranges::transform(rows, entries.begin(),
+                           [&](uint32_t row) { return key_of(row) >> shift << kHalfBits | row; });
+    SortByUpperHalf(varying_half, &entries);
+    std::ranges::transform(entries, rows.begin(),
+                           [](uint64_t entry) { return static_cast<uint32_t>(entry); });
   }
 }
 
@@ -40,7 +56,7 @@ void SortByIntegers(std::span<const int64_t> keys, bool descending, std::span<ui
 
 void SortByKey(const JoinOrder& by, const ColumnVector& keys, Selection* order) {
   auto middle = by.nulls_first ? order->begin() : order->end();
-  if (std::ranges::count(keys.nulls(), 1) > 0) {
+  if (keys.HasNull()) {
     middle = std::stable_partition(order->begin(), order->end(),
                                    [&](uint32_t i) { return keys.is_null(i) == by.nulls_first; });
   }

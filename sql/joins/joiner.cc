@@ -332,7 +332,7 @@ class Joiner : public BatchReader {
     if (plan_.order.empty()) ApplyLimit(&part);
     if (part.joined.size == 0) return Hold(0);
     if (!sources_.empty()) std::swap(part.first_source, sources_.front().batch);
-    constexpr size_t kNumbersToSort = 2;
+    constexpr size_t kNumbersToSort = 5;
     const size_t bytes = BytesOfRows(part.first_source) +
                          part.joined.size * (sources_.size() + kNumbersToSort) * sizeof(uint32_t);
     result_.Add(std::move(part));

@@ -202,7 +202,7 @@ class SourceLoader {
         if (!has_rows) break;
       }
     }
-    if (HasNull(&ids)) return absl::OkStatus();
+    if (ids.HasNull()) return absl::OkStatus();
     std::vector<int64_t> found = DistinctKeysOf(parts);
     Explain({{StrCat("Candidates by ", alternatives.size(), " alternatives: ", found.size())}});
     if (candidates_.has_value())
@@ -337,13 +337,9 @@ class SourceLoader {
     if (!plan_.sources[source].tells_null || wanted.empty()) return false;
     const JoinKey& key = plan_.sources[source].keys.front();
     return plan_.sources[key.outer.source].role == JoinSource::Role::kLeft ||
-           std::ranges::any_of(PartsOf(key.outer), HasNull) ||
+           std::ranges::any_of(PartsOf(key.outer), &ColumnVector::HasNull) ||
            !std::ranges::includes(DistinctKeysOf(PartsOf({source, key.column})),
                                   wanted.front().values);
-  }
-
-  static bool HasNull(const ColumnVector* values) {
-    return std::ranges::count(values->nulls(), 1) > 0;
   }
 
   // --- Reading ---
