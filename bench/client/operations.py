@@ -191,4 +191,8 @@ def insert_listed_files(run: Comparison) -> None:
 
 
 def write_during_flush(run: Comparison) -> None:
-    write_during(run, "the flush", "FROM ducklake_flush_inlined_data('lake', table_name => 'small')")
+    # PostgreSQL has no queue, so there the flush often loses all of its default tries. The shell does not say so.
+    write_during(run, "the flush", f"""SET ducklake_max_retry_count = 10000; SET ducklake_retry_backoff = 1;
+        FROM ducklake_flush_inlined_data('lake', table_name => 'small');
+        SELECT error('the flush was not committed')
+          FROM __ducklake_metadata_lake.ducklake_inlined_data_{SMALL}_{SMALL} LIMIT 1""")
