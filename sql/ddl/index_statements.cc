@@ -80,6 +80,12 @@ absl::StatusOr<UniqueIndexDefinition> UniqueIndexOf(const PgQuery__IndexStmt& cr
                            "List plain columns.");
     }
     index.columns.emplace_back(element.name);
+    const bool descends = element.ordering == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;
+    const bool has_nulls_first =
+        element.nulls_ordering == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST ||
+        (descends && element.nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_LAST);
+    index.options.push_back((descends ? SystemKey::kDescending : 0) |
+                            (has_nulls_first ? SystemKey::kNullsFirst : 0));
   }
   if (create.where_clause != nullptr) {
     VARVE_ASSIGN_OR_RETURN(index.condition, DeparseExpression(*create.where_clause));
@@ -93,13 +99,7 @@ bool MayHaveIndexes(const RelationSchema& relation) {
 
 // Whether a stored definition says all that the statement does.
 bool IsPlainIndex(const PgQuery__IndexStmt& create) {
-  const auto is_plain = [](const PgQuery__Node* node) {
-    return node->index_elem->ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DESC &&
-           node->index_elem->nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST;
-  };
-  return UniqueIndexOf(create).ok() &&
-         std::ranges::all_of(ListOf(create.n_index_params, create.index_params), is_plain) &&
-         create.n_index_including_params == 0;
+  return UniqueIndexOf(create).ok() && create.n_index_including_params == 0;
 }
 
 // Errors: 42703.

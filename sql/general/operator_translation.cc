@@ -379,23 +379,27 @@ absl::StatusOr<Expression> Translator::TranslateIn(const PgQuery__AExpr& node,
     for (const Expression& item : all) {
       if (!item.is_unknown() && IsOidType(item.type.oid)) {
         // By number: what all of them have.
-        for (Expression& other : all) {
-          VARVE_ASSIGN_OR_RETURN(other, CoerceTo(std::move(other), {item.type.oid}));
+        for (const PgType type{item.type.oid}; Expression & other : all) {
+          VARVE_ASSIGN_OR_RETURN(other, CoerceTo(std::move(other), type));
           other = AsOid(std::move(other));
           other.type = {kInt8Oid};
         }
         break;
       }
     }
-    const absl::StatusOr<PgType> type = Unify(&all, "IN");
-    if (!type.ok()) {
-      // As the comparison that it is.
-      for (const Expression& item : all) {
-        if (!left.is_unknown() && !item.is_unknown()) {
-          VARVE_RETURN_IF_ERROR(Compare("=", left, item, node.location).status());
-        }
+    if (const absl::Status unified = Unify(&all, "IN").status(); !unified.ok()) {
+      if (SqlErrorOf(unified).state != sqlstate::kDatatypeMismatch) return unified;
+      // Without a common type, PostgreSQL compares with each item.
+      std::vector<std::string> tests;
+      for (const Expression& item : std::span(all).first(items.size())) {
+        VARVE_ASSIGN_OR_RETURN(const Expression test,
+                               Compare(is_negated ? "<>" : "=", left, item, node.location));
+        Combine(test, &result);
+        tests.push_back(test.sql);
       }
-      return type.status();
+      result.type = {kBoolOid};
+      result.sql = StrCat("(", StrJoin(tests, is_negated ? " AND " : " OR "), ")");
+      return result;
     }
   }
   std::string list;

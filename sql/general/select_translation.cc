@@ -65,6 +65,16 @@ std::string NumberParameters(std::string_view sql, std::vector<size_t>* bound) {
   return text;
 }
 
+bool MayBeCorrelated(const Scope& scope) {
+  return scope.outer != nullptr && (scope.outer->from != nullptr || MayBeCorrelated(*scope.outer));
+}
+
+std::string CheckedCount(std::string_view clause, std::string_view count, int64_t if_null) {
+  if (count.empty()) return StrCat(if_null);
+  return StrCat("CASE WHEN ", count, " < 0 THEN error('", clause,
+                " must not be negative') ELSE coalesce(", count, ", ", if_null, ") END");
+}
+
 }  // namespace
 
 std::string_view Direction(const PgQuery__SortBy& sort) {
@@ -342,7 +352,8 @@ absl::StatusOr<std::string> Translator::TranslateGroups(const PgQuery__SelectStm
 }
 
 absl::StatusOr<std::string> Translator::TranslateLimit(const PgQuery__SelectStmt& select,
-                                                       std::string order, Scope* scope) {
+                                                       std::string order, Scope* scope,
+                                                       bool returns_set) {
   const bool with_ties = select.limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES;
   if (with_ties && select.n_distinct_clause > 0) {
     return MakeError(sqlstate::kFeatureNotSupported,
@@ -350,6 +361,7 @@ absl::StatusOr<std::string> Translator::TranslateLimit(const PgQuery__SelectStmt
   }
   std::string limit;
   std::string offset;
+  bool is_literal = true;
   for (const PgQuery__Node* node : {select.limit_count, select.limit_offset}) {
     const bool is_null = node == nullptr ||
                          (node->node_case == PG_QUERY__NODE__NODE_A_CONST && node->a_const->isnull);
@@ -359,6 +371,14 @@ absl::StatusOr<std::string> Translator::TranslateLimit(const PgQuery__SelectStmt
     VARVE_ASSIGN_OR_RETURN(Expression count, TranslateExpression(node, scope));
     VARVE_ASSIGN_OR_RETURN(count, CoerceTo(std::move(count), {kInt8Oid}, CastContext::kAssignment));
     (node == select.limit_count ? limit : offset) = count.sql;
+    is_literal &= node->node_case == PG_QUERY__NODE__NODE_A_CONST;
+  }
+  // DuckDB takes only constants in a correlated subquery. QUALIFY comes before DISTINCT and sets.
+  if (!is_literal && MayBeCorrelated(*scope) && !with_ties && !returns_set &&
+      order.find(" OVER ") == std::string::npos && select.n_distinct_clause == 0 &&
+      select.larg == nullptr) {
+    return StrCat(" QUALIFY row_number() OVER (", order, ") - ", CheckedCount("OFFSET", offset, 0),
+                  " BETWEEN 1 AND ", CheckedCount("LIMIT", limit, INT64_MAX), order);
   }
   if (with_ties && !limit.empty()) {
     // Whatever is as high up as the last row.
@@ -424,7 +444,11 @@ absl::StatusOr<std::string> Translator::TranslateOrder(const PgQuery__SelectStmt
     StrAppend(&sql, sql.empty() ? " ORDER BY " : ", ", is_made ? StrCat(*output + 1) : key,
               Direction(sort));
   }
-  return TranslateLimit(select, std::move(sql), scope);
+  return TranslateLimit(
+      select, std::move(sql), scope,
+      scope->sorts_by_set || std::ranges::any_of(outputs, [](const Output& output) {
+        return output.value.returns_set;
+      }));
 }
 
 // Whether the primary key of the column's table is grouped by.

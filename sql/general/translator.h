@@ -115,7 +115,7 @@ class Translator {
   absl::StatusOr<std::string> TranslateOrder(const PgQuery__SelectStmt& select, Scope* scope,
                                              std::span<const Output> outputs, bool by_place);
   absl::StatusOr<std::string> TranslateLimit(const PgQuery__SelectStmt& select, std::string order,
-                                             Scope* scope);
+                                             Scope* scope, bool returns_set);
   absl::Status CheckGrouping(const Scope& scope, std::span<const Output> outputs);
   bool GroupsByKey(const Scope& scope, const PgQuery__ColumnRef& column);
   // A value as a query gives it. What is of no type yet becomes a text, but stays unknown: another

@@ -70,7 +70,9 @@ class Planner {
     plan_->limit = select_.limit_count;
     plan_->offset = select_.limit_offset;
     for (const PgQuery__Node* bound : {plan_->limit, plan_->offset}) {
-      if (bound != nullptr && bound->node_case == PG_QUERY__NODE__NODE_PARAM_REF) {
+      if (bound == nullptr) continue;
+      InferFromCast(*bound);
+      if (bound->node_case == PG_QUERY__NODE__NODE_PARAM_REF) {
         InferParameter(*bound->param_ref, kInt8Oid);
       }
     }

@@ -18,7 +18,8 @@ void DescribeIndex(const UniqueIndexDefinition& index, uint32_t lake, SystemRela
                 .is_primary = index.kind == UniqueIndexDefinition::Kind::kPrimaryKey,
                 .is_unique = index.kind != UniqueIndexDefinition::Kind::kNotUnique,
                 .is_constraint = index.is_constraint(),
-                .condition = index.condition.empty() ? "" : StrCat("(", index.condition, ")")};
+                .condition = index.condition.empty() ? "" : StrCat("(", index.condition, ")"),
+                .options = index.options};
   key.nulls_are_distinct = index.nulls_are_distinct || key.is_primary;
   for (const std::string& name : index.columns) {
     const auto column = std::ranges::find(table->columns, name, &SystemColumn::name);

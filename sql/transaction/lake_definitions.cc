@@ -135,10 +135,16 @@ bool IsUniqueIndex(const Row& row) {
   return std::ranges::count(kIndexKinds, TextAt(row, kKind)) > 0;
 }
 
-// ("a", "b") NULLS NOT DISTINCT WHERE c IS NULL
+// ("a", "b" DESC FIRST) NULLS NOT DISTINCT WHERE c IS NULL. Earlier releases pass over DESC and
+// FIRST.
 std::string WriteUniqueIndex(const UniqueIndexDefinition& index) {
   std::vector<std::string> columns;
-  for (const std::string& column : index.columns) columns.push_back(QuoteSqlName(column));
+  for (const std::string& column : index.columns) {
+    const int option = index.options.empty() ? 0 : index.options[columns.size()];
+    columns.push_back(StrCat(QuoteSqlName(column),
+                             (option & SystemKey::kDescending) != 0 ? " DESC" : "",
+                             (option & SystemKey::kNullsFirst) != 0 ? " FIRST" : ""));
+  }
   return StrCat("(", StrJoin(columns, ", "), ")",
                 index.nulls_are_distinct ? "" : " NULLS NOT DISTINCT",
                 index.condition.empty() ? "" : " WHERE ", index.condition);
@@ -156,6 +162,10 @@ UniqueIndexDefinition ReadUniqueIndex(const Row& row) {
   SqlToken token = lexer.Next();
   for (; token.kind != SqlToken::Kind::kEnd && !token.IsWord("where"); token = lexer.Next()) {
     if (token.kind == SqlToken::Kind::kQuotedName) index.columns.push_back(token.text);
+    if (index.columns.empty()) continue;
+    index.options.resize(index.columns.size());
+    if (token.IsWord("desc")) index.options.back() |= SystemKey::kDescending;
+    if (token.IsWord("first")) index.options.back() |= SystemKey::kNullsFirst;
     if (token.IsWord("nulls")) index.nulls_are_distinct = false;
   }
   if (token.IsWord("where")) index.condition = Trimmed(text.substr(token.end));

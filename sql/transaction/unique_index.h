@@ -34,7 +34,8 @@ struct UniqueIndexDefinition {
   std::string table;
   std::vector<std::string> columns;
   bool nulls_are_distinct = true;
-  std::string condition;  // of a partial index, in SQL
+  std::string condition;     // of a partial index, in SQL
+  std::vector<int> options;  // as in SystemKey
 
   bool is_constraint() const { return kind == Kind::kConstraint || kind == Kind::kPrimaryKey; }
 };

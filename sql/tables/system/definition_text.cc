@@ -19,9 +19,13 @@ bool IsPlainName(std::string_view name) {
 }
 
 std::string ColumnsOf(const FoundRelation& relation) {
+  constexpr std::string_view kByOption[] = {"", " DESC NULLS LAST", " NULLS FIRST", " DESC"};
+  const std::vector<int>& options = relation.index->options;
   std::vector<std::string> names;
   for (const int16_t column : relation.index->columns) {
-    names.push_back(QuoteName(relation.relation->columns[static_cast<size_t>(column) - 1].name));
+    names.push_back(
+        StrCat(QuoteName(relation.relation->columns[static_cast<size_t>(column) - 1].name),
+               kByOption[options.empty() ? 0 : options[names.size()]]));
   }
   return StrCat("(", StrJoin(names, ", "), ")");
 }
@@ -86,6 +90,17 @@ std::vector<SequenceCall> SequenceCallsIn(std::string_view expression, const Sys
     }
   }
   return calls;
+}
+
+std::string ShownDefault(const SystemContext& context, const SystemSchema& schema,
+                         const SystemColumn& column) {
+  std::string shown = column.default_expression;
+  const std::vector<SequenceCall> calls = SequenceCallsIn(shown, schema);
+  for (size_t i = calls.size(); i-- > 0;) {
+    const std::string name = NameOf(context, {.schema = &schema, .relation = calls[i].sequence});
+    shown.replace(calls[i].begin, calls[i].end - calls[i].begin, QuoteSqlString(name));
+  }
+  return shown;
 }
 
 std::string AclItem(std::string_view grantee, std::string_view letters, std::string_view grantor) {

@@ -43,6 +43,9 @@ struct SequenceCall {
 };
 // Those that name a sequence of `schema`, in order.
 std::vector<SequenceCall> SequenceCallsIn(std::string_view expression, const SystemSchema& schema);
+// Its sequences have their schema only where the search path does not find them.
+std::string ShownDefault(const SystemContext& context, const SystemSchema& schema,
+                         const SystemColumn& column);
 
 // "ana=r/boss". An empty grantee is PUBLIC.
 std::string AclItem(std::string_view grantee, std::string_view letters, std::string_view grantor);

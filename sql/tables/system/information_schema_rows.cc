@@ -137,7 +137,7 @@ void AddColumn(const SystemContext& context, const SystemSchema& schema,
   rows->Set("column_name", column.name);
   rows->Set("ordinal_position", place + 1);
   if (HasDefault(column)) {
-    rows->Set("column_default", column.default_expression);
+    rows->Set("column_default", ShownDefault(context, schema, column));
   }
   rows->Set("is_nullable", YesOrNo(!column.not_null));
   rows->Set("data_type", base != nullptr && base->category == 'A'

@@ -169,34 +169,35 @@ void ForEachKey(const SystemContext& context, const Visit& visit) {
 }
 
 void IndexRows(const SystemContext& context, RowWriter* rows) {
-  ForEachKey(context,
-             [&](const SystemSchema&, const SystemRelation& relation, const SystemKey& key) {
-               std::vector<Oid> collations;
-               std::vector<Oid> classes;
-               for (const int16_t column : key.columns) {
-                 const Oid type = relation.columns[static_cast<size_t>(column) - 1].type.oid;
-                 const SystemType* known = FindSystemType(type);
-                 collations.push_back(known == nullptr ? 0 : known->collation);
-                 classes.push_back(OperatorClassOf(type));
-               }
-               rows->Begin();
-               rows->Set("indexrelid", key.oid);
-               rows->Set("indrelid", relation.oid);
-               rows->Set("indnatts", key.columns.size());
-               rows->Set("indnkeyatts", key.columns.size());
-               rows->Set("indisunique", key.is_unique);
-               rows->Set("indnullsnotdistinct", !key.nulls_are_distinct);
-               if (!key.condition.empty()) rows->Set("indpred", key.condition);
-               rows->Set("indisprimary", key.is_primary);
-               rows->Set("indimmediate", true);
-               rows->Set("indisvalid", true);
-               rows->Set("indisready", true);
-               rows->Set("indislive", true);
-               rows->Set("indkey", VectorText(key.columns));
-               rows->Set("indcollation", VectorText(collations));
-               rows->Set("indclass", VectorText(classes));
-               rows->Set("indoption", VectorText(std::vector<int>(key.columns.size())));
-             });
+  ForEachKey(context, [&](const SystemSchema&, const SystemRelation& relation,
+                          const SystemKey& key) {
+    std::vector<Oid> collations;
+    std::vector<Oid> classes;
+    for (const int16_t column : key.columns) {
+      const Oid type = relation.columns[static_cast<size_t>(column) - 1].type.oid;
+      const SystemType* known = FindSystemType(type);
+      collations.push_back(known == nullptr ? 0 : known->collation);
+      classes.push_back(OperatorClassOf(type));
+    }
+    rows->Begin();
+    rows->Set("indexrelid", key.oid);
+    rows->Set("indrelid", relation.oid);
+    rows->Set("indnatts", key.columns.size());
+    rows->Set("indnkeyatts", key.columns.size());
+    rows->Set("indisunique", key.is_unique);
+    rows->Set("indnullsnotdistinct", !key.nulls_are_distinct);
+    if (!key.condition.empty()) rows->Set("indpred", key.condition);
+    rows->Set("indisprimary", key.is_primary);
+    rows->Set("indimmediate", true);
+    rows->Set("indisvalid", true);
+    rows->Set("indisready", true);
+    rows->Set("indislive", true);
+    rows->Set("indkey", VectorText(key.columns));
+    rows->Set("indcollation", VectorText(collations));
+    rows->Set("indclass", VectorText(classes));
+    rows->Set("indoption",
+              VectorText(key.options.empty() ? std::vector<int>(key.columns.size()) : key.options));
+  });
 }
 
 void ConstraintRows(const SystemContext& context, RowWriter* rows) {
@@ -235,7 +236,7 @@ void DefaultRows(const SystemContext& context, RowWriter* rows) {
         rows->Set("adrelid", relation.oid);
         rows->Set("adnum", i + 1);
         // pg_get_expr gives it back as it stands.
-        rows->Set("adbin", column.default_expression);
+        rows->Set("adbin", ShownDefault(context, *schema, column));
       }
     }
   }

@@ -47,6 +47,10 @@ struct SystemKey {
   bool is_constraint = true;  // false: made by CREATE INDEX
   bool nulls_are_distinct = true;
   std::string condition;  // of a partial index
+  // By column, as pg_index.indoption; empty: all ascend.
+  static constexpr int kDescending = 1;
+  static constexpr int kNullsFirst = 2;
+  std::vector<int> options;
 };
 
 // As pg_class.relkind has them.
