@@ -184,6 +184,8 @@ absl::Status Commit::CheckSetting(const VersionGroup& group) const {
     if (key != "version" || version.erased || !handle.key[1].is_null()) continue;
     VARVE_ASSIGN_OR_RETURN(const Row row, group.RowOf(version));
     const Datum& value = row[*group.relation()->columns.Find("value")];
+    // Varve does not interpret such a lake, but a client can migrate it.
+    if (value == Datum::Bytes("0.1") || value == Datum::Bytes("0.2")) continue;
     if (!value.is_null() && !ParseDuckLakeVersion(value.bytes(), "").ok()) {
       return absl::FailedPreconditionError(
           StrCat("unknown DuckLake version '", value.bytes(), "'; ", kLaterDuckLakeAdvice));

@@ -106,8 +106,10 @@ absl::StatusOr<RelationSchema> DeclaredBuiltin(const RelationSchema& builtin,
     relation.absent_columns[*place] = false;
   }
   for (size_t i = 0; i < builtin.columns.num_columns(); ++i) {
-    // Without a scope, every setting is the whole lake's.
-    const bool is_scope = builtin.id == kMetadata && builtin.columns.column(i).nullable;
+    // Without a scope, as in early versions of DuckLake, every row is the whole lake's.
+    const ColumnSchema& column = builtin.columns.column(i);
+    const bool is_scope = (builtin.id == kMetadata && column.nullable) ||
+                          (builtin.id == kSchemaVersions && column.name == "table_id");
     if (relation.absent_columns[i] && IsStructural(builtin, i) && !is_scope) {
       return absl::InvalidArgumentError(
           StrCat("table ", builtin.name, " is one of DuckLake's and needs a column \"",

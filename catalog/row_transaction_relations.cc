@@ -11,7 +11,6 @@
 #include "catalog/row_transaction_state.h"
 #include "relations/ducklake_version.h"
 #include "relations/handle.h"
-#include "relations/row_reader.h"
 
 namespace varve {
 namespace {
@@ -68,6 +67,35 @@ absl::StatusOr<std::optional<RelationSchema>> Renamed(const RelationSchema& rela
 std::vector<std::optional<size_t>> SameColumns(const RelationSchema& relation) {
   const std::vector<size_t> all = AllColumns(relation);
   return {all.begin(), all.end()};
+}
+
+// A migration gives a table of an early version of DuckLake its present name.
+absl::StatusOr<RelationRef> MoveIntoBuiltin(const RelationRef& old, std::string name,
+                                            RowTransaction* rows) {
+  VARVE_ASSIGN_OR_RETURN(RelationRef builtin,
+                         rows->CreateRelation(std::move(name), old->columns.columns(), {}));
+  std::vector<size_t> places;
+  for (const ColumnSchema& column : old->columns.columns())
+    places.push_back(*builtin->columns.Find(column.name));
+  if (old->declared_key || !std::ranges::is_sorted(places)) {
+    return absl::FailedPreconditionError(
+        StrCat(old->name, " has a primary key, or another column order than ", builtin->name,
+               "; create that table, and copy the rows"));
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<RowScan> scan,
+                         rows->Scan(old, {.rows = ScanRows::kAllVersions}));
+  std::vector<Datum> values(builtin->columns.num_columns());
+  for (ScanBatch batch;;) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next(&batch));
+    if (!has_rows) break;
+    for (size_t row = 0; row < batch.columns.num_rows(); ++row) {
+      for (size_t i = 0; i < places.size(); ++i)
+        values[places[i]] = batch.columns.column(i).at(row);
+      VARVE_RETURN_IF_ERROR(rows->Insert(builtin, values));
+    }
+  }
+  VARVE_RETURN_IF_ERROR(rows->DropRelation(old));
+  return builtin;
 }
 
 }  // namespace
@@ -280,7 +308,8 @@ absl::StatusOr<RelationRef> RowTransaction::RenameRelation(const RelationRef& re
   if (!relation->dynamic) {
     return KeepsName(*relation, "name");
   }
-  if (state_->directory->FindByName(new_name) != nullptr) {
+  if (const RelationRef taken = state_->directory->FindByName(new_name)) {
+    if (taken->absent) return MoveIntoBuiltin(relation, std::move(new_name), this);
     return absl::AlreadyExistsError(StrCat("relation \"", new_name, "\" already exists"));
   }
   VARVE_ASSIGN_OR_RETURN(std::optional<RelationSchema> renamed,

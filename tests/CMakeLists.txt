@@ -154,7 +154,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
       "${PROJECT_SOURCE_DIR}/golden/data/ducklake-small")
   set_tests_properties(tests/web/page_test PROPERTIES SKIP_RETURN_CODE 77)
   foreach(name grammar no_effect takes_effect unique_index serializable client_races joins dump dump_options
-      pruning released_statements right_or_refused timeouts)
+      library_sql pruning released_statements right_or_refused timeouts)
     add_test(NAME tests/server/effects/${name}_test
       COMMAND /usr/bin/python3 -B -m unittest tests.server.effects.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(tests/server/effects/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)

@@ -1,0 +1,58 @@
+"""SQL that libraries generate, compared with PostgreSQL."""
+
+import unittest
+
+import psycopg
+
+from tests.server.effects.fixture import ComparedTest
+
+
+class LibrarySqlTest(ComparedTest):
+    def test_items_of_in_need_no_common_type(self):
+        self.same("CREATE TABLE t (id int PRIMARY KEY)")
+        for test in ("= ANY (ARRAY['r'::varchar, 'p'::varchar])", "<> ALL (ARRAY['r'::varchar, NULL])",
+                     "IN ('rr'::text, 'i')", "NOT IN ('r'::varchar, 'v'::text)", "IN (SELECT 'r'::varchar)",
+                     "= ANY ('{r,p}'::varchar[])", "IN (1, 2)"):
+            self.same(f"SELECT relname, relkind {test} FROM pg_class WHERE relname IN ('t', 't_pkey') ORDER BY 1")
+        self.same("SELECT count(*) FROM pg_class WHERE oid IN (1259::oid, 1247::oid, 'pg_proc'::regclass)")
+
+    def test_defaults_and_index_directions_are_reflected(self):
+        self.same("""CREATE TABLE t (a serial, b int, c int) | CREATE INDEX i ON t (a DESC, b NULLS FIRST, c)
+            CREATE UNIQUE INDEX u ON t (b DESC NULLS LAST) | INSERT INTO t (b) VALUES (NULL), (NULL)
+            SELECT pg_get_indexdef(indexrelid), indoption::text FROM pg_index WHERE indrelid = 't'::regclass ORDER BY 1
+            SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef | SET search_path = ''
+            SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef""")
+
+    def test_a_correlated_subquery_takes_parameters_as_limit_and_offset(self):
+        self.same("CREATE TABLE t AS SELECT i % 3 AS k, i FROM generate_series(1, 10) i")
+        for inner in ("i FROM t WHERE k = o.k ORDER BY 1 DESC", "sum(i) FROM t WHERE k >= o.k GROUP BY k ORDER BY k",
+                      "rank() OVER (ORDER BY i) FROM t WHERE k = o.k ORDER BY i"):
+            self.same(f"PREPARE p AS SELECT * FROM t o, LATERAL (SELECT {inner} LIMIT $1::int OFFSET $2) s"
+                      " ORDER BY 1, 2, 3 | EXECUTE p(1, 0) | EXECUTE p(2, 1) | EXECUTE p(0, 0) | EXECUTE p(NULL, NULL)")
+
+    def test_a_cast_gives_the_parameter_of_a_limit_its_type(self):
+        self.same("CREATE TABLE t (a int)")
+        with psycopg.connect(self.varve, dbname=self.database) as connection:
+            connection.pgconn.prepare(b"p", b"SELECT a FROM t LIMIT $1::integer OFFSET $2")
+            described = connection.pgconn.describe_prepared(b"p")
+        self.assertEqual([psycopg.postgres.types[described.param_type(i)].name for i in (0, 1)], ["int4", "int8"])
+
+    def test_an_early_lake_is_migrated_in_steps(self):
+        self.same("""CREATE TABLE ducklake_schema_versions (begin_snapshot bigint, schema_version bigint)
+            INSERT INTO ducklake_schema_versions VALUES (0, 0), (1, 1) | TABLE ducklake_schema_versions ORDER BY 1
+            ALTER TABLE ducklake_schema_versions ADD COLUMN table_id bigint
+            UPDATE ducklake_schema_versions SET table_id = 1 WHERE schema_version = 1
+            TABLE ducklake_schema_versions ORDER BY 1
+            CREATE TABLE ducklake_metadata (key varchar NOT NULL, value varchar NOT NULL)
+            INSERT INTO ducklake_metadata VALUES ('version', '0.1') | UPDATE ducklake_metadata SET value = '0.2'
+            TABLE ducklake_metadata
+            CREATE TABLE ducklake_data_file (data_file_id int8, table_id int8, begin_snapshot int8, end_snapshot int8)
+            INSERT INTO ducklake_data_file VALUES (3, 1, 1, NULL)
+            CREATE TABLE old (data_file_id bigint, table_id bigint, column_id bigint, min_value varchar)
+            INSERT INTO old VALUES (3, 1, 2, 'a') | ALTER TABLE old RENAME TO ducklake_file_column_stats
+            ALTER TABLE ducklake_file_column_stats ADD COLUMN extra_stats varchar | TABLE ducklake_file_column_stats
+            TABLE old""")
+
+
+if __name__ == "__main__":
+    unittest.main()
