@@ -152,6 +152,10 @@ class KeeperCensus {
     for (const QueuedFile& queued : queue) {
       if (!IsWanted(queued.path)) continue;
       KeptFile& file = files_[KeyOf(queued.path)];
+      if (queued.hold == FileHold::kMoved) {
+        file.keepers.insert(KeeperNamed(std::string(kMovedFileHolder), ""));
+        continue;
+      }
       const TableDirectories& directories = storage_.directories();
       if (!directories.IsOwn(directories.ToScheduled(queued.path))) {
         file.keepers.insert(KeeperNamed("the clone's origin", ""));

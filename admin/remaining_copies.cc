@@ -111,7 +111,8 @@ class CopyCensus {
           [&](const QueuedFile& file) { return holder.Holds(file); });
     }
     add("files that another table or a ref names", "it lets them go", [](const QueuedFile& file) {
-      return file.hold == FileHold::kRow || file.hold == FileHold::kRef;
+      return file.hold == FileHold::kRow || file.hold == FileHold::kRef ||
+             file.hold == FileHold::kMoved;
     });
     add("added files, which the server does not delete", "ducklake_cleanup_old_files",
         [&](const QueuedFile& file) {

@@ -17,6 +17,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/file_paths.h"
 #include "lake/columns.h"
 #include "lake/files.h"
@@ -247,7 +248,8 @@ absl::Status FileRestore::Unschedule(std::optional<int64_t> id, const std::strin
   for (const VersionedRow& row : rows)
     VARVE_RETURN_IF_ERROR(state_.rows.Erase(queue, key, row.begin));
   for (VersionedRow& row : rows) {
-    if (past_.revival.directories().FromScheduled(TextOf(*queue, row.values, "path"),
+    if (IdOf(*queue, row.values, "schedule_start") == kScheduledNever ||
+        past_.revival.directories().FromScheduled(TextOf(*queue, row.values, "path"),
                                                   IsRelative(*queue, row.values)) != path) {
       VARVE_RETURN_IF_ERROR(state_.rows.Insert(queue, std::move(row.values)));
     }

@@ -125,7 +125,7 @@ absl::Status RescheduleFilesOf(Commit* commit, const Ref& ref) {
   VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> files,
                          ReadDeletionQueue(commit->base(), directories));
   for (const QueuedFile& file : files) {
-    if (!released.contains(file.path)) continue;
+    if (!released.contains(file.path) || file.hold == FileHold::kMoved) continue;
     VARVE_ASSIGN_OR_RETURN(
         VersionGroup* const group,
         commit->Group(queue, std::string(HandleWithoutOrdinal(*queue, file.handle)), 0));

@@ -126,7 +126,8 @@ void CommitReceipt::NoteStatement(std::string_view text) {
     flush_->Tell(&CommitsInDoubt::NoteFollowedUp);
     awaits_follow_up_ = false;
   }
-  is_duckdb_ = is_duckdb_ || text.starts_with("BEGIN TRANSACTION ISOLATION LEVEL ");
+  is_duckdb_ = is_duckdb_ || text.starts_with("BEGIN TRANSACTION ISOLATION LEVEL ") ||
+               text == "BEGIN TRANSACTION";  // with ISOLATION_LEVEL 'read committed'
   if (!is_duckdb_) return;
   if (has_committed_ || text.starts_with("BEGIN")) names_inlined_ = names_snapshots_ = false;
   has_committed_ = text == "COMMIT";

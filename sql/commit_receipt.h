@@ -33,6 +33,9 @@ class CommitReceipt {
   absl::Status NoteOutcome(const absl::Status& outcome);
   // Before it runs.
   void NoteStatement(std::string_view text);
+  // DuckDB binds none. Other clients begin their transactions with its words.
+  void NoteParameters() { is_duckdb_ = false; }
+  bool is_duckdb() const { return is_duckdb_; }
   void NoteError(const Database& database) const;
   // The client has said that it closes the connection.
   void NoteTerminate();

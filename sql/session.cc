@@ -195,6 +195,7 @@ SessionImplementation::Running SessionImplementation::Execute(StatementRef state
   const CancellationScope cancellation = StartTimeout();
   const ParsedStatement& parsed = Parsed(*statement);
   state_.receipt.NoteStatement(parsed.text());
+  if (!parameters.values().empty()) state_.receipt.NoteParameters();
   std::unique_ptr<RunningStatement> running;
   const absl::Status status = state_.RunAttempts([&] {
     Running attempt = parsed.node() == nullptr

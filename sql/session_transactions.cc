@@ -107,6 +107,7 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
   with.warn = [this](std::string_view message) {
     if (options.events.notice) options.events.notice("WARNING", "01000", message);
   };
+  with.is_duckdb = receipt.is_duckdb();
   with.locks = &*locks;
   with.worker_program = options.worker_program;
   with.retried = lost_bases;

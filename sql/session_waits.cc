@@ -1,4 +1,5 @@
 // Waiting for others that commit, where the session's caller has something better to do.
+#include <algorithm>
 #include <utility>
 
 #include "base/strings.h"
@@ -116,8 +117,8 @@ std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& stateme
       text.find("ducklake_") == std::string_view::npos) {
     return nullptr;
   }
-  const PgQuery__RangeVar* const target =
-      TargetOf(static_cast<const ParsedStatement&>(statement).node());
+  const PgQuery__Node* const node = static_cast<const ParsedStatement&>(statement).node();
+  const PgQuery__RangeVar* const target = TargetOf(node);
   const std::vector<LakeRef>& lakes = state_.names.database->lakes();
   const LakeRef lake = lakes.size() == 1 ? lakes.front()
                        : target == nullptr
@@ -133,9 +134,11 @@ std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& stateme
       target != nullptr && TextOf(target->relname) == "ducklake_snapshot" &&
       (open == nullptr || ((open->turn == nullptr || open->turn->IsOver()) &&
                            !HasLostRace(*state_.transaction, *open)));
-  const absl::Duration reading = state_.races.reading_turn();
-  const bool reads_first = open == nullptr && reading > absl::ZeroDuration() &&
-                           TakesTurnToRead(*lake->catalog, state_.races.is_retrying());
+  const absl::Duration reading = std::max(state_.races.reading_turn(), CommitTurn::kLongestReading);
+  const bool reads_first =
+      (open == nullptr && state_.races.reading_turn() > absl::ZeroDuration() &&
+       TakesTurnToRead(*lake->catalog, state_.races.is_retrying())) ||
+      (state_.transaction != nullptr && state_.transaction->BeginsPreparedCommit(node));
   if (!writes_snapshot && !reads_first) return nullptr;
   StartClock();
   auto wait = std::make_unique<TurnWait>(

@@ -52,7 +52,8 @@ absl::StatusOr<std::vector<QueuedFile>> ReadDeletionQueue(const CatalogState& st
             .scheduled = start.is_null() ? std::nullopt
                                          : std::optional(absl::FromUnixMicros(start.int64_value())),
             .csn = row.csn},
-           std::string(row.handle)});
+           std::string(row.handle),
+           start == Datum::Int64(kScheduledNever) ? FileHold::kMoved : FileHold::kNone});
     }
     VARVE_RETURN_IF_ERROR(cursor.Next());
   }
@@ -74,8 +75,10 @@ absl::Status DecideHolds(const ReadView& view, const TableDirectories& directori
         std::ranges::find_if(holders, [&](const FileHolder& one) { return one.Holds(file); });
     // A path that begins with the data path may leave it again.
     const std::string plain = aliases.Resolve(file.path);
-    if (!directories.IsOwn(directories.ToScheduled(file.path)) ||
-        !directories.IsOwn(directories.ToScheduled(plain))) {
+    if (hold.first == FileHold::kMoved || file.hold == FileHold::kMoved) {
+      hold.first = FileHold::kMoved;
+    } else if (!directories.IsOwn(directories.ToScheduled(file.path)) ||
+               !directories.IsOwn(directories.ToScheduled(plain))) {
       hold.first = FileHold::kOrigin;
     } else if (holder != holders.end()) {
       hold = {FileHold::kHolder, holder - holders.begin()};

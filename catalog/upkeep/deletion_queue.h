@@ -5,6 +5,7 @@
 //   - a row of ducklake_data_file or ducklake_delete_file names its path, as after a restore;
 //   - a branch or tag names its path;
 //   - the lake is a clone and the file is outside its data path, so it belongs to the origin;
+//   - it has moved to another lake with its table, so that it is scheduled for 'infinity';
 //   - a holder needs it (file_holders.h).
 // The answer is computed from a state; nothing is stored, so it also holds for lakes of any age.
 //
@@ -15,6 +16,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -33,7 +35,11 @@ enum class FileHold : uint8_t {
   kRow,     // a file row names it
   kOrigin,  // it belongs to the origin of this clone
   kRef,     // a branch or tag names it
+  kMoved,   // it belongs to the lake to which its table has moved
 };
+
+inline constexpr int64_t kScheduledNever = INT64_MAX;  // as a timestamp, 'infinity'
+inline constexpr std::string_view kMovedFileHolder = "the lake to which its table has moved";
 
 // A row of the queue.
 struct QueuedFile : FileInQueue {

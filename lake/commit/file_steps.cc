@@ -23,6 +23,7 @@
 #include "lake/files/file_gate.h"
 #include "lake/files/ownership.h"
 #include "lake/guard/invariants.h"
+#include "lake/guard/moved_tables.h"
 #include "tiers/path_time.h"
 
 namespace varve {
@@ -115,12 +116,34 @@ absl::StatusOr<bool> HasFileWithId(const RowTransaction& rows, int64_t table, in
   return false;
 }
 
+// The files of a moved table stay in the data path, where they must never become orphans.
+absl::Status HoldMovedFiles(const TableDirectories& directories, std::map<int64_t, RowPath>* erased,
+                            RowTransaction* rows) {
+  const RelationRef queue = rows->directory()->FindById(kFilesScheduledForDeletion);
+  std::map<int64_t, bool> moves;  // by table
+  for (auto& [id, file] : std::exchange(*erased, {})) {
+    if (!moves.contains(file.table)) {
+      VARVE_ASSIGN_OR_RETURN(moves[file.table], MovesTableAway(CommitView(rows), file.table));
+    }
+    const std::optional<std::string> path = file.In(directories);
+    if (!moves[file.table] || !path.has_value()) {
+      erased->emplace(id, std::move(file));
+      continue;
+    }
+    Row row = ScheduledRow(*queue, id, directories.ToScheduled(*path));
+    row.Set(*queue->columns.Find("schedule_start"), Datum::Int64(kScheduledNever));
+    VARVE_RETURN_IF_ERROR(rows->Insert(queue, row.values()));
+  }
+  return absl::OkStatus();
+}
+
 // A retraction brings rows of the queue back as they were, with a grace period that has run out.
 absl::Status RestartGracePeriods(RowTransaction* rows) {
   const RelationRef queue = rows->directory()->FindById(kFilesScheduledForDeletion);
   std::vector<std::pair<std::string, Row>> written;
   VARVE_RETURN_IF_ERROR(CommitView(rows).ForEachWritten(queue->id, [&](const VisitedRow& row) {
-    written.emplace_back(row.version().handle, Row(row.values()));
+    if (row.Int("schedule_start") != kScheduledNever)
+      written.emplace_back(row.version().handle, Row(row.values()));
     return absl::OkStatus();
   }));
   for (auto& [handle, row] : written) {
@@ -242,13 +265,15 @@ absl::Status MarkForgotten(const ReadView& base, const TableDirectories& directo
 absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* rows, Commit* commit) {
   if (!HasFileRowsAndQueue(*rows)) return absl::OkStatus();
   if (pending.origin == CommitOrigin::kRetract) VARVE_RETURN_IF_ERROR(RestartGracePeriods(rows));
-  VARVE_ASSIGN_OR_RETURN(const auto erased, UnscheduledErasedFiles(CommitView(rows)));
+  VARVE_ASSIGN_OR_RETURN(auto erased, UnscheduledErasedFiles(CommitView(rows)));
   if (erased.empty()) return absl::OkStatus();
   if (std::ranges::any_of(erased, [](const auto& entry) { return entry.second.is_added; })) {
     ForgetFiles(rows, commit);
   }
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories,
                          TableDirectories::Load(rows->base().state()));
+  if (pending.origin == CommitOrigin::kClient)
+    VARVE_RETURN_IF_ERROR(HoldMovedFiles(directories, &erased, rows));
   std::map<std::string, int64_t> leaving;
   absl::flat_hash_set<std::string> unnamed;
   NameSearch search;
@@ -312,7 +337,9 @@ absl::Status AdmitReturningFiles(const Catalog& catalog, const PendingCommit& pe
   VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,
                          ReadDeletionQueue(*base.state(), directories));
   absl::flat_hash_map<std::string_view, std::vector<std::string_view>> queue_rows;  // by path
-  for (const QueuedFile& file : queue) queue_rows[file.path].push_back(file.handle);
+  for (const QueuedFile& file : queue) {
+    if (file.hold != FileHold::kMoved) queue_rows[file.path].push_back(file.handle);
+  }
 
   const RelationRef relation = rows->directory()->FindById(kFilesScheduledForDeletion);
   std::vector<ReturningFile> files;

@@ -29,11 +29,27 @@ absl::StatusOr<std::optional<SnapshotId>> FirstSnapshotOf(const CommitView& comm
   return first;
 }
 
+// With the schema version of the commit's one snapshot.
+absl::Status AddNewTables(const CommitView& commit, std::set<std::pair<int64_t, int64_t>>* tables) {
+  const auto before =
+      ReadCounters(commit.before(), commit.last_snapshot(CommitView::Side::kBefore));
+  if (!before.ok()) return absl::IsNotFound(before.status()) ? absl::OkStatus() : before.status();
+  return commit.ForEachWritten(kSnapshot, [&](const VisitedRow& snapshot) {
+    const int64_t version = snapshot.Int("schema_version");
+    return commit.ForEachWritten(kTable, [&](const VisitedRow& table) {
+      if (table.is_live() && table.Key(0) >= before->next_catalog_id &&
+          version > before->schema_version)
+        tables->emplace(table.Key(0), version);
+      return absl::OkStatus();
+    });
+  });
+}
+
 }  // namespace
 
 absl::Status AddInlinedSchemaVersions(RowTransaction* rows) {
-  if (rows->row_changes().Find(kInlinedDataTables) == nullptr) return absl::OkStatus();
   const CommitView commit(rows);
+  if (!commit.Changes(kInlinedDataTables) && !commit.Changes(kTable)) return absl::OkStatus();
   const RelationRef versions = rows->directory()->FindById(kSchemaVersions);
   const size_t table_column = *versions->columns.Find("table_id");
   // Catalogs from before DuckLake 1.0 have one row for all tables, and a new lake has no history.
@@ -46,6 +62,8 @@ absl::Status AddInlinedSchemaVersions(RowTransaction* rows) {
     if (row.Key(0) >= 0 && row.Key(1) >= 0) listed.emplace(row.Key(0), row.Key(1));
     return absl::OkStatus();
   }));
+  if (commit.adds_one_snapshot() && !commit.Changes(kSchemaVersions))
+    VARVE_RETURN_IF_ERROR(AddNewTables(commit, &listed));
   for (const auto& [table, version] : listed) {
     VARVE_ASSIGN_OR_RETURN(
         const bool has_row,

@@ -29,9 +29,10 @@ absl::Status RespellRows(const CommitView& commit, const RelationRef& relation,
                                finder.In(row, /*is_inserted=*/commit.adds_one_snapshot()));
         std::optional<Row> changed;
         for (const MisreadValue& value : values) {
-          if (!value.respelled.has_value()) continue;
+          const std::optional<Datum> correction = value.correction();
+          if (!correction.has_value()) continue;
           if (!changed.has_value()) changed.emplace(row.values());
-          changed->SetBytes(value.position, *value.respelled);
+          changed->Set(value.position, *correction);
         }
         if (changed.has_value()) {
           respelled.push_back(

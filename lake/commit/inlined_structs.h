@@ -1,4 +1,4 @@
-// Makes the structs that a client inlines readable (RespellStruct in lake/nested_spelling.h).
+// Makes the values that a client inlines readable (lake/statistics/misread_values.h).
 //
 // Thread-safety: as the transaction.
 #pragma once

@@ -197,7 +197,7 @@ void OnDataFileErased(InvariantCheck* check, const VisitedRow& file) {
   LakeSide& lake = check->after();
   if (lake.IsShownInside(LifetimeOf(file), lake.TableLifetimes(table)) &&
       !ReplacesRowsOf(check, table) && !lake.Has(kDataFile, {table, file.Key(1)}) &&
-      ShowsRows(check, file)) {
+      ShowsRows(check, file) && !check->MovesAway(table)) {
     check->RefuseErasure(file, InspectStoredDataFile);
   }
 }

@@ -6,6 +6,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/relation_edits.h"
+#include "lake/guard/moved_tables.h"
 #include "lake/guard/violation.h"
 #include "relations/inlined_names.h"
 
@@ -146,6 +147,12 @@ void InvariantCheck::FindNewFiles() {
 bool InvariantCheck::MovesRowsOf(int64_t table) {
   FindNewFiles();
   return moved_.contains(table);
+}
+
+bool InvariantCheck::MovesAway(int64_t table) {
+  const auto [known, is_new] = moves_away_.try_emplace(table);
+  if (is_new) known->second = MovesTableAway(commit(), table).value_or(false);
+  return known->second;
 }
 
 bool InvariantCheck::AddsFilesTo(int64_t table) {

@@ -9,6 +9,7 @@
 
 #include <cassert>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -76,6 +77,8 @@ class InvariantCheck {
   // files that hold old rows. These files inherit what was wrong with the rows.
   bool MovesRowsOf(int64_t table);
   bool AddsFilesTo(int64_t table);
+  // To another lake (moved_tables.h).
+  bool MovesAway(int64_t table);
   bool ChangesColumnsOf(int64_t table);
 
  private:
@@ -93,6 +96,7 @@ class InvariantCheck {
   absl::flat_hash_set<std::pair<RelationId, int64_t>> visited_;
   // Sets of tables, each made when it is first needed.
   std::optional<absl::flat_hash_set<int64_t>> with_new_files_;
+  std::map<int64_t, bool> moves_away_;
   absl::flat_hash_set<int64_t> moved_;  // made with `with_new_files_`
   std::optional<absl::flat_hash_set<int64_t>> with_changed_columns_;
 };

@@ -24,7 +24,9 @@ absl::Status CheckNestedValues(const CommitView& commit) {
           VARVE_ASSIGN_OR_RETURN(const std::vector<MisreadValue> values, finder.In(row));
           if (values.empty()) return absl::OkStatus();
           return InvalidCommit(
-              InfoOf(Rule::kNestedValueUnreadable).name,
+              InfoOf(values[0].is_nested ? Rule::kNestedValueUnreadable
+                                         : Rule::kInlinedValueUnreadable)
+                  .name,
               StrCat("DuckDB could not read an inlined value of table ",
                      ParseInlinedName(relation->name)->table_id, ", because ", values[0].cause),
               "set the table's data_inlining_row_limit to 0");

@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "catalog/changes_made.h"
 #include "catalog/relation_edits.h"
+#include "lake/guard/moved_tables.h"
 #include "lake/guard/violation.h"
 #include "lake/statistics/inlined_values.h"
 #include "lake/table_statistics.h"
@@ -327,6 +328,11 @@ absl::Status CheckRowCounts(const CommitView& commit) {
         const bool stays, commit.AnyRow(CommitView::Side::kAfter, kTable, {table},
                                         VersionSet::kBoth, [](const VisitedRow&) { return true; }));
     if (has_ended && !stays) continue;
+    VARVE_ASSIGN_OR_RETURN(const bool is_moved, MovesTableAway(commit, table));
+    if (is_moved && !counts.erases_inlined_rows && !maintained.contains(table)) {
+      VARVE_RETURN_IF_ERROR(CheckMoveKeepsPins(commit, table));
+      continue;
+    }
     // Some clients begin the replacement of files at the new snapshot, which leaves the past with
     // less. None does so in a flush.
     const bool may_leave_less = counts.has_new_files && !counts.erases_inlined_rows;

@@ -1,4 +1,4 @@
-// Inlined structs that are written as SQL constants get the text that DuckDB can read.
+// Inlined values that are written as SQL constants become what DuckDB can read.
 #include <string>
 #include <vector>
 
@@ -10,24 +10,25 @@
 namespace varve {
 
 absl::Status RespellStructs(Healing* healing) {
-  constexpr Rule kRule = Rule::kNestedValueUnreadable;
   const CommitView lake(healing->base().state());
   for (const RelationRef& relation : healing->base().relations().relations()) {
-    if (!healing->faults().Has(kRule, *relation) || healing->Find(relation->id) == nullptr)
-      continue;
+    const Rule rule = healing->faults().Has(Rule::kNestedValueUnreadable, *relation)
+                          ? Rule::kNestedValueUnreadable
+                          : Rule::kInlinedValueUnreadable;
+    if (!healing->faults().Has(rule, *relation) || healing->Find(relation->id) == nullptr) continue;
     MisreadValueFinder finder(&lake);
     const auto respell = [&](const VisitedRow& row) -> absl::Status {
       VARVE_ASSIGN_OR_RETURN(const std::vector<MisreadValue> misread, finder.In(row));
       std::vector<NewValue> values;
       for (const MisreadValue& value : misread) {
-        if (!value.respelled.has_value()) continue;
-        values.push_back(
-            {relation->columns.column(value.position).name, Datum::Bytes(*value.respelled)});
+        if (const std::optional<Datum> correction = value.correction()) {
+          values.push_back({relation->columns.column(value.position).name, *correction});
+        }
       }
       if (values.empty()) return absl::OkStatus();
       const FaultyRow faulty{
           .relation = relation, .handle = std::string(row.version().handle), .begin = row.begin()};
-      return healing->Change(kRule, faulty, values, "DuckDB cannot read SQL constants in a struct");
+      return healing->Change(rule, faulty, values, "DuckDB cannot read SQL constants in a value");
     };
     VARVE_RETURN_IF_ERROR(
         lake.ForEachRow(CommitView::Side::kAfter, relation->id, {}, VersionSet::kBoth, respell));

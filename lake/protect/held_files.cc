@@ -16,6 +16,8 @@
 #include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
 #include "lake/files/lake_storage.h"
+#include "lake/files/owner_record.h"
+#include "objects/data_bucket.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -151,6 +153,47 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction
                                          }));
   }
   return AsScheduled(paths, rows.base(), of_ref);
+}
+
+absl::Status AddFilesOfServer(const ReadView& view, std::vector<ScheduledPath>* paths) {
+  VARVE_ASSIGN_OR_RETURN(const LakeStorage storage, LakeStorage::Open(view));
+  const auto folder = DataFolder::Open(storage.directories().data_path(), OpenDataBucket);
+  const absl::StatusOr<std::vector<std::string>> listed =
+      folder.ok() ? (*folder)->List() : folder.status();
+  if (!listed.ok())
+    return folder.ok() && absl::IsUnavailable(listed.status()) ? listed.status() : absl::OkStatus();
+  for (const std::string& path : *listed) {
+    if (FileNameOf(path).starts_with(kOwnerRecordName) ||
+        path.find("/_iceberg/") != std::string::npos) {
+      paths->push_back(storage.directories().ToScheduled(path));
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::string_view WithoutFileScheme(std::string_view path) {
+  return path.starts_with("file:///") ? path.substr(std::string_view("file://").size()) : path;
+}
+
+absl::Status AddPathsWithoutScheme(const ReadView& view, const TableDirectories& directories,
+                                   std::vector<ScheduledPath>* kept) {
+  absl::flat_hash_set<std::string> names;  // which no other spelling changes
+  std::set<std::string> paths;  // also behind links, which the server's listing leaves out
+  const auto add = [&](std::string_view path) {
+    names.insert(std::string(FileNameOf(path)));
+    paths.emplace(WithoutFileScheme(path));
+  };
+  for (const ScheduledPath& one : *kept) add(directories.FromScheduled(one.path, one.is_relative));
+  VARVE_RETURN_IF_ERROR(ForEachKnownFile(view, add));
+  if (names.empty()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const auto stored,
+                         AllStoredPaths(view, "the data path begins with 'file:'"));
+  for (const ScheduledPath& one : stored) {
+    if (!names.contains(ToAbsl(FileNameOf(one.path)))) continue;
+    add(directories.FromScheduled(one.path, one.is_relative));
+  }
+  for (const std::string& path : paths) kept->push_back({.path = path});
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<ScheduledPath>> AllStoredPaths(const ReadView& view,

@@ -31,6 +31,17 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& row
 absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction& rows,
                                                             const ReadView& main);
 
+// Adds the owner records and Iceberg's derived files. A server that cannot see the data path has
+// none.
+absl::Status AddFilesOfServer(const ReadView& view, std::vector<ScheduledPath>* paths);
+
+// "/lake/" for "file:///lake/", as DuckDB lists it. Any other path stays.
+std::string_view WithoutFileScheme(std::string_view path);
+
+// Adds the known and the kept files in that spelling, without which all are orphans to DuckDB.
+absl::Status AddPathsWithoutScheme(const ReadView& view, const TableDirectories& directories,
+                                   std::vector<ScheduledPath>* kept);
+
 // All files in the data path, so that a client's search finds no orphan. FailedPrecondition, with
 // the `reason`: the server cannot list them.
 absl::StatusOr<std::vector<ScheduledPath>> AllStoredPaths(const ReadView& view,

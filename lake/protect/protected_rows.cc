@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -63,13 +64,13 @@ QueueReader ReaderOfQueue(const RelationSchema& queue, const ScanOptions& option
 // DuckDB's listing of a folder drops a doubled slash, so no file would match its row.
 absl::Status CheckDataPathIsListedAsSpelt(const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
-  const std::string& path = directories.data_path();
+  const std::string_view path = WithoutFileScheme(directories.data_path());
   const auto refuse = [](std::string_view what) {
     return absl::FailedPreconditionError(StrCat(
         "the data path ", what,
         ", so DuckDB would take needed files for orphans; correct it with 'varve relocate'"));
   };
-  if (path.starts_with("file:")) return refuse("begins with 'file:'");
+  if (path.starts_with("file:")) return refuse("begins with 'file:', but not with 'file:///'");
   if (path.find_first_of("*?[") != std::string::npos) return refuse("has a wildcard (*, ? or [)");
   return path.find("://") == std::string::npos && path.find("//") != std::string::npos
              ? refuse("has a doubled slash")
@@ -82,6 +83,13 @@ bool ReadsOnlyFolders(const RelationSchema& relation, const ScanOptions& options
   return (relation.id == kSchema || is_table) && options.columns->size() == (is_table ? 4 : 3) &&
          ReadsColumn(relation, options, "schema_id") &&
          ReadsColumn(relation, options, "path_is_relative");
+}
+
+// As ducklake-sdk does, which then deletes files of any name.
+bool ReadsOnlyFiles(const RelationSchema& relation, const ScanOptions& options) {
+  // A small result is sorted by the id, which is then read too.
+  return relation.id == kDeleteFile && ReadsColumn(relation, options, "table_id") &&
+         options.columns->size() == (ReadsColumn(relation, options, "delete_file_id") ? 4 : 3);
 }
 
 bool HasRowPerSnapshot(const RelationSchema& relation) {
@@ -296,12 +304,33 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOf(
     case kFilePartitionValue: return BucketRows(rows_, relation, options);
     default: break;
   }
-  // A keeper folder without files does no harm, while finding out whether any is held reads them
-  // all.
-  if (ReadsOnlyFolders(*relation, options)) return KeeperRows(relation, {{.is_relative = true}});
+  return OverlayOfKeepers(relation, options);
+}
+
+absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfKeepers(
+    const RelationRef& relation, const ScanOptions& options) const {
+  // A reader that takes every path for relative needs the computed table.
+  const bool resolves_paths = !is_duckdb_ && ReadsColumn(*relation, options, "path_is_relative");
+  std::set<int64_t> tables;
+  if (resolves_paths) {
+    VARVE_RETURN_IF_ERROR(ForEachRow(rows_.base(), kTable, {"table_id"}, {},
+                                     [&](const RowReader& row) { tables.insert(row.Int(0)); }));
+    if (!tables.empty() && relation->id != kDeleteFile) return nullptr;
+  } else if (ReadsOnlyFolders(*relation, options)) {
+    // A folder without files does no harm, while finding out whether any is held reads them all.
+    return KeeperRows(relation, {{.is_relative = true}});
+  }
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths, FindPathsToKeep(relation->id));
+  if (resolves_paths && ReadsOnlyFiles(*relation, options))
+    VARVE_RETURN_IF_ERROR(AddFilesOfServer(rows_.base(), &paths));
+  VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(rows_.base().state()));
+  if (is_duckdb_ && WithoutFileScheme(directories.data_path()) != directories.data_path()) {
+    if (relation->id != kDeleteFile) return KeeperRows(relation, {{.is_relative = true}});
+    VARVE_RETURN_IF_ERROR(AddPathsWithoutScheme(rows_.base(), directories, &paths));
+  }
   if (paths.empty()) return nullptr;
-  return KeeperRows(relation, std::move(paths));
+  if (tables.empty()) return KeeperRows(relation, std::move(paths));
+  return KeeperRowsIn(tables, directories, relation, paths);
 }
 
 // An expiry deletes the tables that no snapshot shows. It has to find their files too, or those

@@ -54,6 +54,9 @@ class ProtectedRows {
   // `of_client` outlives this.
   void TrackDataPath(DataPathKnowledge* of_client) { knowledge_ = of_client; }
 
+  // Other clients search for orphans in another way (keeper_rows.h).
+  void set_is_duckdb(bool is_duckdb) { is_duckdb_ = is_duckdb; }
+
   // These take the place of RowTransaction's methods of the same names.
   absl::StatusOr<std::unique_ptr<RowScan>> Scan(const RelationRef& relation, ScanOptions options,
                                                 std::optional<SnapshotId> at = std::nullopt) const;
@@ -100,6 +103,8 @@ class ProtectedRows {
                                                          const ScanOptions& options) const;
   absl::StatusOr<std::unique_ptr<ScanOverlay>> OverlayOfQueue(const RelationSchema& queue,
                                                               const ScanOptions& options) const;
+  absl::StatusOr<std::unique_ptr<ScanOverlay>> OverlayOfKeepers(const RelationRef& relation,
+                                                                const ScanOptions& options) const;
   // False: the transaction is too old to be shown any scheduled file (clean_ups.h).
   bool BeginCleanUp() const;
   ScanOptions WithUnretainedRows(ScanOptions options) const;
@@ -111,6 +116,7 @@ class ProtectedRows {
   const Catalog& catalog_;
   RowTransaction& rows_;
   DataPathKnowledge* knowledge_ = nullptr;
+  bool is_duckdb_ = true;
   mutable LargeExpiry expiry_;
   ReleasedFiles released_;
   BackdatedDeletes backdated_;

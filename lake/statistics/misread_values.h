@@ -1,4 +1,4 @@
-// Finds the inlined lists, structs and maps that DuckDB cannot read back as it wrote them.
+// Finds the inlined values that DuckDB cannot read as their writer meant them.
 //
 // Thread-safety: as the view. Ownership: borrows the view.
 #pragma once
@@ -19,6 +19,14 @@ struct MisreadValue {
   size_t position = 0;  // in the relation
   std::string_view cause;
   std::optional<std::string> respelled;  // nullopt: no other text helps
+  bool is_nested = true;
+  bool means_null = false;
+
+  // What to store instead; it borrows from this.
+  std::optional<Datum> correction() const {
+    if (means_null) return Datum();
+    return respelled.has_value() ? std::optional(Datum::Bytes(*respelled)) : std::nullopt;
+  }
 };
 
 class MisreadValueFinder {
@@ -31,7 +39,7 @@ class MisreadValueFinder {
 
  private:
   const CommitView& lake_;
-  std::optional<std::vector<StoredTree>> columns_;  // read when a text looks nested
+  std::optional<std::vector<StoredTree>> columns_;  // read when a row has a suspect value
 };
 
 }  // namespace varve

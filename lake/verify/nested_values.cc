@@ -1,4 +1,4 @@
-// Inlined lists, structs and maps that DuckDB misreads.
+// Inlined values that DuckDB misreads.
 #include <vector>
 
 #include "base/status.h"
@@ -21,10 +21,11 @@ absl::Status CheckInlinedValues(VerifyRun* run) {
       if (values.empty() || !run->axis().FirstIn({row.begin(), row.end()}).has_value()) {
         return absl::OkStatus();
       }
-      run->Report(Rule::kNestedValueUnreadable, relation->name,
-                  HandleToText(*relation, row.version().handle),
-                  StrCat("DuckDB misreads ", relation->columns.column(values[0].position).name,
-                         ", because ", values[0].cause));
+      run->Report(
+          values[0].is_nested ? Rule::kNestedValueUnreadable : Rule::kInlinedValueUnreadable,
+          relation->name, HandleToText(*relation, row.version().handle),
+          StrCat("DuckDB misreads ", relation->columns.column(values[0].position).name,
+                 ", because ", values[0].cause));
       return absl::OkStatus();
     };
     VARVE_RETURN_IF_ERROR(

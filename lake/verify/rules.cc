@@ -64,6 +64,8 @@ constexpr RuleInfo kRules[] = {
     {Rule::kInlinedColumnsDiffer, "inlined-columns-differ", kErr, Harm::kRefused, Cure::kDecide},
     {Rule::kNestedValueUnreadable, "nested-value-unreadable", kErr, Harm::kWrongRows,
      Cure::kDecide},
+    {Rule::kInlinedValueUnreadable, "inlined-value-unreadable", kErr, Harm::kRefused,
+     Cure::kDecide},
     {Rule::kUnknownType, "unknown-type", kErr, Harm::kRefused, Cure::kDecide},
     {Rule::kNullInNotNullColumn, "null-in-not-null-column", kErr, Harm::kWrongRows, Cure::kDecide},
     {Rule::kHiddenColumn, "hidden-column", kErr, Harm::kLater, Cure::kNone, kCommitsOnly},

@@ -71,6 +71,7 @@ enum class Rule : uint8_t {
   kInlinedSchemaLost,
   kInlinedColumnsDiffer,
   kNestedValueUnreadable,
+  kInlinedValueUnreadable,
   kUnknownType,
   kNullInNotNullColumn,
   kHiddenColumn,

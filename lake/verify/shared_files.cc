@@ -4,6 +4,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/upkeep/deletion_queue.h"
 #include "lake/shared_paths.h"
 #include "lake/verify/checks.h"
 
@@ -17,9 +18,10 @@ absl::StatusOr<ScheduledPaths> ReadScheduled(const VerifyRun& run,
                                              const TableDirectories& directories) {
   ScheduledPaths scheduled;
   VARVE_RETURN_IF_ERROR(ForEachRow(
-      run.view(), kFilesScheduledForDeletion, {"data_file_id", "path", "path_is_relative"}, {},
+      run.view(), kFilesScheduledForDeletion,
+      {"data_file_id", "path", "path_is_relative", "schedule_start"}, {},
       [&](const RowReader& row) {
-        if (!row.IsNull(0) && !row.IsNull(1)) {
+        if (!row.IsNull(0) && !row.IsNull(1) && row.Int(3) != kScheduledNever) {
           scheduled[directories.FromScheduled(row.Text(1), row.Bool(2, true))] = row.Int(0);
         }
       }));

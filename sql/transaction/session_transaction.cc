@@ -109,7 +109,25 @@ void SessionTransaction::NoteReads(const PgQuery__Node* statement) {
   }
 }
 
+bool SessionTransaction::BeginsPreparedCommit(const PgQuery__Node* statement) const {
+  if (!lakes_.empty() || statement == nullptr || options_.read_only ||
+      options_.isolation == Isolation::kReadCommitted)
+    return false;
+  const PgQuery__RangeVar* const target =
+      statement->node_case == PG_QUERY__NODE__NODE_INSERT_STMT   ? statement->insert_stmt->relation
+      : statement->node_case == PG_QUERY__NODE__NODE_UPDATE_STMT ? statement->update_stmt->relation
+                                                                 : nullptr;
+  return target != nullptr && TextOf(target->relname).starts_with("ducklake_") &&
+         !InsertsSnapshot(statement);
+}
+
 absl::Status SessionTransaction::Admit(const PgQuery__Node* statement, bool is_in_block) {
+  is_prepared_commit_ = BeginsPreparedCommit(statement);
+  // DuckDB scans by COPY, however it has begun the transaction.
+  if (statement != nullptr && statement->node_case == PG_QUERY__NODE__NODE_COPY_STMT &&
+      !std::exchange(options_.is_duckdb, true)) {
+    for (const auto& [schema, lake] : lakes_) lake->protected_rows.set_is_duckdb(true);
+  }
   NoteReads(statement);
   // So that a statement which computes the next id itself need not lose a race first.
   if (!options_.read_only && InsertsSnapshot(statement)) {
@@ -189,6 +207,8 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::BeginIn(std::string_view 
   CommitTurn::Token turn;
   if (options_.reading_turn > absl::ZeroDuration() && TakesTurnToRead(catalog, options_.is_retry)) {
     VARVE_ASSIGN_OR_RETURN(turn, options_.take_turn(lake, options_.reading_turn));
+  } else if (is_prepared_commit_ && options_.take_turn != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(turn, options_.take_turn(lake, CommitTurn::kLongestReading));
   }
   // Beside another process that writes, the latest state has to be asked for.
   VARVE_RETURN_IF_ERROR(catalog.Refresh());
@@ -209,6 +229,7 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   transaction->row_locks.Enable(options_.locks, kDefinitionsTable);
   transaction->take_turn = options_.take_turn;
   if (caller_ != nullptr) transaction->permitted.SetRights(caller_->RightsIn(schema));
+  transaction->protected_rows.set_is_duckdb(options_.is_duckdb);
   transaction->warn = options_.warn;
   transaction->start_time = start_time_;
   if (options_.data_path_reads != nullptr) {

@@ -57,6 +57,7 @@ class SessionTransaction {
     // turn before it reads, and has it for so long before it writes. Zero: it takes it then.
     absl::Duration reading_turn;
     bool is_retry = false;  // the transaction before has lost its race
+    bool is_duckdb = false;
     TakeCommitTurn take_turn = nullptr;
     std::function<void(std::string_view message)> warn = nullptr;
     SessionLocks* locks = nullptr;  // outlives the transaction; null: it takes none
@@ -85,6 +86,11 @@ class SessionTransaction {
   // Before a statement finds any table. Waits if it may not see what the transaction has read
   // early. `statement`: as in early_reads.h.
   absl::Status Admit(const PgQuery__Node* statement, bool is_in_block);
+  // Whether the statement would begin a commit that the client has prepared outside the
+  // transaction. It takes the turn before its state is fixed, so that it can lose only by a
+  // duplicate id, after which such clients retry, and not by a concurrent update, after which they
+  // give up.
+  bool BeginsPreparedCommit(const PgQuery__Node* statement) const;
   // Before each statement: at READ COMMITTED it reads what is committed by now.
   absl::Status BeginStatement();
   // The same for a statement that only locks: it does not fix the state of a REPEATABLE READ
@@ -171,6 +177,7 @@ class SessionTransaction {
   std::vector<std::shared_ptr<const ExportedSnapshot>> exported_;
   std::optional<ExportedSnapshot> imported_;
   bool is_restoring_ = false;
+  bool is_prepared_commit_ = false;
   std::vector<LakeTransactionRef> sealed_;  // schemas about to be removed
   std::optional<EarlyReads> early_reads_;   // while its base may not be durable
   // The relations that it has read, as long as that was only by COPY, as DuckDB does.

@@ -27,6 +27,8 @@ import urllib.request
 from pathlib import Path
 from unittest import mock
 
+import psycopg2
+
 sys.path.append(str(Path(__file__).resolve().parents[2]))
 from tests.iceberg import reader as iceberg  # noqa: E402, F401
 from tests.replication import s3_stand_in  # noqa: E402
@@ -268,6 +270,14 @@ class Server:
 
     def conninfo(self, lake="lake"):
         return f"host=127.0.0.1 port={self.port} dbname={lake}{self.login}"
+
+    def sql(self, statements, lake="lake", **options):
+        """Runs plain SQL on a connection of its own, and returns the rows of the last statement."""
+        with contextlib.closing(psycopg2.connect(self.conninfo(lake), **options)) as connection:
+            connection.autocommit = True
+            cursor = connection.cursor()
+            cursor.execute(statements)
+            return cursor.fetchall() if cursor.description else None
 
     def set_role(self, role):
         """Gives shells this role on all lakes. Those attached before the first call stay admins."""

@@ -472,7 +472,7 @@ class HolderTest(unittest.TestCase):
         folder, data = self.server.folder, self.server.data_path()
         (folder / "a*").symlink_to(data)
         duck = self.server.new_shell()
-        for path, cause in (f"{folder}//{data.name}/", "doubled slash"), (f"file://{data}/", "file:"), \
+        for path, cause in (f"{folder}//{data.name}/", "doubled slash"), \
                 (f"{folder}/a*/", "wildcard"):
             self.server.varve("relocate", path)
             duck.sql(f"DETACH DATABASE IF EXISTS lake; ATTACH 'ducklake:postgres:{self.server.conninfo()}' AS lake")

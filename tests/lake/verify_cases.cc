@@ -430,8 +430,14 @@ std::vector<VerifyCase> FileCases() {
        {"= column column_id=2 : column_type=list",
         "+ column table_id=2 column_id=5 begin_snapshot=2 column_order=5 column_name=element "
         "column_type=json parent_column=2",
-        "= inlined_data_2_6 row_id=150 : b=['x']"},
+        "= inlined_data_2_6 row_id=150 : b=['x']", "= inlined_data_2_6 row_id=151 : b=[1]"},
        {"error nested-value-unreadable ducklake_inlined_data_2_6 | row_id=150"}},
+      {"InlinedTextIsNoList",
+       {"= column column_id=2 : column_type=list",
+        "+ column table_id=2 column_id=5 begin_snapshot=2 column_order=5 column_name=element "
+        "column_type=int32 parent_column=2",
+        "= inlined_data_2_6 row_id=150 : b=None", "= inlined_data_2_6 row_id=151 : b=[1]"},
+       {"error inlined-value-unreadable ducklake_inlined_data_2_6 | row_id=150"}},
       {"PathLiveTwice",
        {"= data_file data_file_id=1 : path=a.parquet"},
        {"error path-repeated ducklake_data_file | table_id=2 data_file_id=1"}},

@@ -131,10 +131,11 @@ absl::Status HeldFileRows(const VarveContext& context, RowWriter* rows) {
     rows->Begin();
     rows->Set("path", file.path);
     rows->Set("scheduled", file.scheduled);
-    rows->Set("held_by", file.hold == FileHold::kHolder ? holders[file.holder].description
-                         : file.hold == FileHold::kRow  ? "a file row"
-                         : file.hold == FileHold::kRef  ? "a branch or tag"
-                                                        : "the clone's origin");
+    rows->Set("held_by", file.hold == FileHold::kHolder  ? holders[file.holder].description
+                         : file.hold == FileHold::kRow   ? "a file row"
+                         : file.hold == FileHold::kRef   ? "a branch or tag"
+                         : file.hold == FileHold::kMoved ? std::string(kMovedFileHolder)
+                                                         : "the clone's origin");
   }
   return absl::OkStatus();
 }
