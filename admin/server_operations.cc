@@ -4,6 +4,7 @@
 
 #include "absl/time/clock.h"
 #include "admin/call.h"
+#include "admin/ended_grants.h"
 #include "admin/user_edits.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -63,9 +64,12 @@ absl::StatusOr<Report> RunUserDrop(const Call& call, const Context& context, Cat
 
 absl::StatusOr<Report> RunUserList(const Call& /*call*/, const Context& /*context*/,
                                    Catalog* users) {
-  VARVE_ASSIGN_OR_RETURN(const std::vector<User> all, ListUsers(*users));
+  VARVE_ASSIGN_OR_RETURN(std::vector<User> all, ListUsers(*users));
+  EndedGrants ended(users->path());
+  const auto has_ended = [&](const PrivilegeGrant& grant) { return ended.HasEnded(grant); };
   Report report;
-  for (const User& user : all) {
+  for (User& user : all) {
+    std::erase_if(user.privileges, has_ended);
     const std::string created = FormatTimestamp(user.created);
     if (user.grants.empty() && user.groups.empty() && user.privileges.empty()) {
       report.rows.push_back({user.name, "", "", created});
@@ -81,7 +85,8 @@ absl::StatusOr<Report> RunUserList(const Call& /*call*/, const Context& /*contex
       report.rows.push_back({user.name, grant.ToText(), grant.target.database, created});
     }
   }
-  VARVE_ASSIGN_OR_RETURN(const User everybody, LoadPublic(*users));
+  VARVE_ASSIGN_OR_RETURN(User everybody, LoadPublic(*users));
+  std::erase_if(everybody.privileges, has_ended);
   const auto add = [&](std::string text, const PrivilegeTarget& target) {
     report.rows.push_back(
         {kPublicLabel, std::move(text), target.database, FormatTimestamp(everybody.created)});
@@ -128,10 +133,10 @@ absl::Status WaitForRef(const Context& context, std::string_view schema,
 }
 
 absl::Status WaitForOtherSchemas(SharedCatalogSet* replication) {
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                         SharedCatalogSet::NamesOfOthers(*replication->members()->front().catalog));
-  for (const std::string& name : names) {
-    const absl::Status waited = replication->WaitFor(name, {}, kLongestWaitForSnapshot);
+  VARVE_ASSIGN_OR_RETURN(const std::vector<LakeSchema> others,
+                         SharedCatalogSet::OtherSchemas(*replication->members()->front().catalog));
+  for (const LakeSchema& other : others) {
+    const absl::Status waited = replication->WaitFor(other.name, {}, kLongestWaitForSnapshot);
     if (!absl::IsNotFound(waited)) VARVE_RETURN_IF_ERROR(waited);  // else it has been dropped
   }
   return absl::OkStatus();
@@ -139,7 +144,7 @@ absl::Status WaitForOtherSchemas(SharedCatalogSet* replication) {
 
 absl::StatusOr<Report> RunWaitFor(const Call& call, const Context& context, Catalog* /*catalog*/) {
   VARVE_ASSIGN_OR_RETURN(SharedCatalogSet* const replication, ReplicationOf(context));
-  const std::string schema = call.Has("schema") ? call.Text("schema") : std::string(kPublicSchema);
+  const std::string schema = call.Has("schema") ? call.Text("schema") : context.metadata_schema;
   const SharedCatalog::Awaited awaited = {.snapshot = call.Number("snapshot").value_or(0),
                                           .csn = call.Number("csn").value_or(0)};
   const bool is_on_ref = [&] {  // holds no catalog, which the wait may have to open anew

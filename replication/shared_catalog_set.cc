@@ -173,13 +173,13 @@ absl::StatusOr<std::vector<std::string>> SharedCatalogSet::UrlsOfOthers(const Ca
   return urls;
 }
 
-absl::StatusOr<std::vector<std::string>> SharedCatalogSet::NamesOfOthers(const Catalog& of_public) {
+absl::StatusOr<std::vector<LakeSchema>> SharedCatalogSet::OtherSchemas(const Catalog& of_public) {
   VARVE_ASSIGN_OR_RETURN(const proto::SharedSchemas schemas, ReadSchemas(of_public));
-  std::vector<std::string> names;
+  std::vector<LakeSchema> live;
   for (const StoredSchema& stored : schemas.schemas()) {
-    if (stored.state() == StoredSchema::LIVE) names.push_back(stored.name());
+    if (stored.state() == StoredSchema::LIVE) live.push_back(LakeSchemaOf(stored));
   }
-  return names;
+  return live;
 }
 
 absl::Status SharedCatalogSet::CheckStoreHasAll(const SharedCatalogOptions& options) {

@@ -93,7 +93,7 @@ class SharedCatalogSet : public CatalogSet, public ReplicatedLog {
   SharedCatalog::Status status(const Sets& beside = {}) const;
   ObjectCache::Counters columnar_cache(const Sets& beside = {}) const;
   // The schemas that public lists, whether or not they are open here.
-  static absl::StatusOr<std::vector<std::string>> NamesOfOthers(const Catalog& of_public);
+  static absl::StatusOr<std::vector<LakeSchema>> OtherSchemas(const Catalog& of_public);
   // Errors: also NotFound (no such schema).
   absl::Status WaitFor(std::string_view schema, const SharedCatalog::Awaited& awaited,
                        absl::Duration longest);

@@ -19,6 +19,7 @@
 #include "server/replies.h"
 #include "server/retired_ids.h"
 #include "sql/lake_function.h"
+#include "sql/transaction/chosen_lake.h"
 #include "store/row_store.h"
 #include "store/store_health.h"
 
@@ -79,6 +80,22 @@ absl::StatusOr<std::shared_ptr<sql::Database>> OpenDatabaseOfRef(sql::Database* 
 bool HasLoginSetting(const LoginRequest& request, std::string_view name, std::string_view value) {
   const auto setting = request.settings.find(name);
   return setting != request.settings.end() && setting->second == value;
+}
+
+// For what cannot fail, or has no way to name one.
+sql::LakeRef ChosenOrPublic(const sql::Database& database) {
+  return sql::ChooseLake(database).value_or(database.DefaultLake());
+}
+
+// In the form in which the program sends its flags. The process refuses any other.
+std::optional<std::string> SchemaNamedBy(const ProgramCommand& command) {
+  constexpr std::string_view kFlag = "--metadata_schema=";
+  std::optional<std::string> schema;
+  for (const std::string& word : command.words) {
+    if (word == "--") break;
+    if (word.starts_with(kFlag)) schema = word.substr(kFlag.size());
+  }
+  return schema;
 }
 
 }  // namespace
@@ -460,6 +477,7 @@ void LakeService::Identify(LoginRequest* request) const {
 }
 
 std::shared_ptr<void> LakeService::NoteListener(const LoginRequest& request) {
+  TakeInOpenLakes();
   const DatabaseName name = DatabaseName::Split(request.database);
   const std::lock_guard lock(mutex_);
   if (name.is_main() || news_ == nullptr) return nullptr;
@@ -472,7 +490,7 @@ bool LakeService::MayReceive(const LoginRequest& request, const Notification& no
     return false;
   }
   const admin::Caller caller = CallerOf(request).value_or(admin::Caller());
-  return notification.process == 0 ? caller.RightsIn(kPublicSchema).anywhere() != 0
+  return notification.process == 0 ? caller.RightsIn(notification.schema).anywhere() != 0
                                    : caller.may_connect();
 }
 
@@ -482,8 +500,10 @@ absl::StatusOr<std::unique_ptr<sql::RunningStatement>> LakeService::StartCommand
     return Service::StartCommand(request, std::move(command));
   }
   VARVE_ASSIGN_OR_RETURN(const Admission admission, Admit(request));  // it may have been taken back
-  const sql::LakeRef lake =
-      sql::LakeOnSearchPath(*admission.database, command.search_path, request.user);
+  VARVE_ASSIGN_OR_RETURN(const sql::LakeRef lake,
+                         sql::ChooseLake(*admission.database, {.schema = SchemaNamedBy(command),
+                                                               .search_path = command.search_path,
+                                                               .user = request.user}));
   // The process reads the files, so nothing can be hidden from it.
   VARVE_RETURN_IF_ERROR(
       admin::Authorize({.lake_role = admission.caller.RoleIn(lake->schema)}, Role::kReader));
@@ -543,7 +563,7 @@ std::map<std::string, LakeService::LakeState> LakeService::LakeStates() const {
   std::map<std::string, LakeState> all;
   for (const auto& [name, database] : state.open) {
     all[name] = {.is_open = true,
-                 .last_snapshot = database->DefaultLake()->catalog->LatestState()->last_snapshot};
+                 .last_snapshot = ChosenOrPublic(*database)->catalog->LatestState()->last_snapshot};
   }
   for (const auto& [name, closed] : state.closed) {
     if (closed.remains != nullptr)
@@ -576,7 +596,7 @@ void LakeService::Signal(int32_t process, sql::BackendSignal signal) const {
 
 void LakeService::TakeIn(sql::Database* database, std::string_view name) {
   if (news_ != nullptr) {
-    news_->Watch(PublicCatalog(*database), std::string(name));
+    news_->Watch(ChosenOrPublic(*database)->catalog, std::string(name));
     database->SetSessions(offers_.sessions);
     for (const sql::LakeRef& lake : database->lakes()) NoteRoleOf(*lake->catalog);
   }
@@ -595,16 +615,22 @@ void LakeService::Attach(Offers offers) {
   const std::lock_guard lock(mutex_);
   offers_ = std::move(offers);
   news_ = std::make_unique<SnapshotNews>(
-      [tell = offers_.tell](const std::string& lake, SnapshotId snapshot) {
+      [this, tell = offers_.tell](const std::string& lake, SnapshotId snapshot) {
+        const auto open = OpenDatabases();
+        const auto database = open.find(std::string(DatabaseName::Split(lake).lake));
+        if (database == open.end()) return;
         tell({.channel = std::string(kSnapshotChannel),
               .payload = StrCat(snapshot),
-              .database = lake});
+              .database = lake,
+              .schema = ChosenOrPublic(*database->second)->schema});
       },
       offers_.has_listeners);
   if (shared_ != nullptr && only_ != nullptr) {
     // Clients that came for the writer look for it again when they connect, and not before.
-    shared_->SetEvents({.reopened = [this] { news_->Watch(PublicCatalog(*only_)); },
-                        .demoted = offers_.close_connections});
+    shared_->SetEvents(
+        {.reopened =
+             [this] { news_->Watch(ChosenOrPublic(*only_)->catalog, std::string(kOnlyLake)); },
+         .demoted = offers_.close_connections});
   }
   for (const auto& [name, database] : OpenDatabases()) TakeIn(database.get(), name);
   const auto all = [this] {
@@ -618,7 +644,8 @@ void LakeService::Attach(Offers offers) {
     }
     return catalogs;
   };
-  const auto written = [all] {
+  const auto written = [this, all] {
+    TakeInOpenLakes();  // one may have got its lake in another schema
     std::vector<std::shared_ptr<Catalog>> catalogs;
     for (auto& [lake, catalog] : all()) {
       CloseIdleRefs(*catalog, kRefsStayOpenFor);

@@ -43,8 +43,8 @@ absl::Status CheckHoldsNothing(const sql::Database& database, std::string_view n
 
 // A replicated schema that is not open may have refs and pins too.
 absl::Status CheckAllSchemasOpen(const sql::Database& database, std::string_view name) {
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> others,
-                         SharedCatalogSet::NamesOfOthers(*database.DefaultLake()->catalog));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<LakeSchema> others,
+                         SharedCatalogSet::OtherSchemas(*database.DefaultLake()->catalog));
   if (database.lakes().size() > others.size()) return absl::OkStatus();
   return sql::MakeError(protocol_state::kObjectInUse,
                         StrCat("database \"", name, "\" has a metadata schema that is not open"),

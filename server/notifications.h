@@ -18,7 +18,8 @@ struct Notification {
   int32_t process = 0;  // whose; 0: the server's own
   std::string channel;
   std::string payload;
-  std::string database;  // in which it was sent
+  std::string database;           // in which it was sent
+  std::string schema = "public";  // of the lake whose snapshot it announces
 };
 
 // On this channel the server tells each new snapshot; the payload is its number.

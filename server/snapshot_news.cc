@@ -10,6 +10,7 @@
 #include "base/key_codec.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_listener.h"
+#include "catalog/lake_choice.h"
 #include "refs/open_refs.h"
 #include "refs/ref_name.h"
 #include "store/version_cursor.h"
@@ -133,12 +134,16 @@ void SnapshotNews::Watch(std::shared_ptr<Catalog> catalog, std::string lake) {
   const SnapshotId latest = catalog->LatestState()->last_snapshot;
   const std::lock_guard lock(signal_->mutex);
   const auto before = std::find_if(
-      signal_->watched.begin(), signal_->watched.end(),
-      [&](const Signal::Watched& one) { return one.catalog->path() == catalog->path(); });
+      signal_->watched.begin(), signal_->watched.end(), [&](const Signal::Watched& one) {
+        return lake.empty() ? one.catalog->path() == catalog->path() : one.lake == lake;
+      });
   if (before == signal_->watched.end()) {
     signal_->watched.push_back(
         {.catalog = std::move(catalog), .told = latest, .lake = std::move(lake)});
   } else {
+    if (before->catalog == catalog) return;
+    if (before->catalog->path() != catalog->path())
+      before->told = HoldsLake(*before->catalog) ? latest : 0;
     before->catalog.swap(catalog);  // it closes without the lock
   }
   signal_->Ring();

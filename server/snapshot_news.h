@@ -29,7 +29,8 @@ class SnapshotNews {
   SnapshotNews& operator=(const SnapshotNews&) = delete;
 
   // From the next snapshot on. A catalog that was opened anew takes the place of the one before,
-  // and is told of from where that one was.
+  // and is told of from where that one was. So does that of another schema, from its start if it is
+  // the database's first lake.
   void Watch(std::shared_ptr<Catalog> catalog, std::string lake = "");
   // Lets go of the lake's catalog.
   void Forget(std::string_view lake);

@@ -164,6 +164,14 @@ std::optional<LakeFunctionQuery> ExtractLakeFunction(const PgQuery__Node& statem
   return query;
 }
 
+absl::StatusOr<LakeRef> LakeOfCall(const admin::Call& call, const Database& database,
+                                   const LakeChoice& choice) {
+  absl::StatusOr<LakeRef> chosen = ChooseLake(database, choice);
+  if (call.operation().target == admin::Target::kLake && !call.Has(admin::kMetadataSchema.name))
+    return chosen;
+  return chosen.value_or(database.DefaultLake());
+}
+
 absl::StatusOr<admin::Report> RunOperation(const admin::Call& call, admin::Context context,
                                            const Database& database, LakeRef lake) {
   const std::string schema =

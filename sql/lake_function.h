@@ -21,6 +21,7 @@
 #include "admin/call.h"
 #include "sql/dml/running_statement.h"
 #include "sql/tables/constant.h"
+#include "sql/transaction/chosen_lake.h"
 #include "sql/transaction/database.h"
 #include "sql/transaction/temporary_table.h"
 
@@ -46,6 +47,10 @@ struct LakeFunctionQuery {
 // nullopt if the statement does not select from an operation.
 std::optional<LakeFunctionQuery> ExtractLakeFunction(const PgQuery__Node& statement,
                                                      StatementScope* scope);
+
+// For RunOperation. A call that names its lake, or is about none, needs no choice.
+absl::StatusOr<LakeRef> LakeOfCall(const admin::Call& call, const Database& database,
+                                   const LakeChoice& choice);
 
 // Runs a call on the lake that its metadata_schema names, or else on `lake`. Errors have SQLSTATEs.
 absl::StatusOr<admin::Report> RunOperation(const admin::Call& call, admin::Context context,

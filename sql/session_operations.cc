@@ -8,6 +8,7 @@
 #include "sql/lake_function.h"
 #include "sql/query/query_planner.h"
 #include "sql/session_implementation.h"
+#include "sql/transaction/chosen_lake.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -62,8 +63,10 @@ absl::StatusOr<admin::Report> RunInSession(SessionState& state, const admin::Cal
   VARVE_ASSIGN_OR_RETURN(admin::Context context, state.AdminContext());
   context.is_cancelled = [&] { return !state.CheckCancelled().ok(); };
   context.write_refusal = CheckOperationMayWrite(state, call.operation().name, is_wrapped);
-  const LakeRef lake = LakeOnSearchPath(database, state.settings.Get("search_path").value_or(""),
-                                        state.options.user);
+  VARVE_ASSIGN_OR_RETURN(const LakeRef lake,
+                         LakeOfCall(call, database,
+                                    {.search_path = state.settings.Get("search_path").value_or(""),
+                                     .user = state.options.user}));
   // A fold that the operation runs must not wait for this session.
   if (context.write_refusal.ok()) state.gates.NoteEnd(/*will_retry=*/false);
   VARVE_ASSIGN_OR_RETURN(admin::Report report,

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/interval.h"
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/session_state.h"
@@ -35,6 +36,19 @@ absl::StatusOr<std::string> ValueOf(std::span<PgQuery__Node* const> arguments) {
     }
   }
   return value;
+}
+
+// One string may hold a whole list, unless it is the name of a schema. Requires: ValueOf takes
+// them.
+std::string SearchPathOf(std::span<PgQuery__Node* const> arguments, const Database& database) {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const std::string name = *ValueOf(arguments.subspan(i, 1));
+    const bool needs_quotes =
+        NamesOnSearchPath(name).front() != name && database.FindLake(name) != nullptr;
+    names.push_back(needs_quotes ? QuoteSqlName(name) : name);
+  }
+  return StrJoin(names, ", ");
 }
 
 // SET TIME ZONE INTERVAL '+02:00' counts east, while the same text without INTERVAL counts west.
@@ -121,6 +135,7 @@ absl::StatusOr<std::string> SessionState::RunSet(const PgQuery__VariableSetStmt&
     case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_CURRENT: value = settings.Get(name); break;
     case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE: {
       VARVE_ASSIGN_OR_RETURN(value, ValueOf(nodes));
+      if (name == "search_path") value = SearchPathOf(nodes, *names.database);
       if (name == "timezone" && nodes[0]->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
         VARVE_ASSIGN_OR_RETURN(value, ZoneOfInterval(*value));
       }
@@ -155,10 +170,12 @@ absl::StatusOr<std::unique_ptr<RunningStatement>> SessionState::RunShow(
       rows.push_back({info.name, info.value, info.description});
     }
   } else if (name == "varve.csn") {
-    const PgQuery__RangeVar anywhere = PG_QUERY__RANGE_VAR__INIT;
+    std::string current = "current";
+    PgQuery__RangeVar chosen = PG_QUERY__RANGE_VAR__INIT;
+    chosen.schemaname = current.data();
     VARVE_ASSIGN_OR_RETURN(
         const LakeTransactionRef lake,
-        SessionNames(&names, transaction.get(), SyntaxTree::Empty().get()).FindLake(anywhere));
+        SessionNames(&names, transaction.get(), SyntaxTree::Empty().get()).FindLake(chosen));
     rows.push_back({StrCat(lake->rows.base().csn())});
   } else {
     const std::optional<std::string> value = settings.Get(name);

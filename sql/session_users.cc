@@ -11,6 +11,7 @@
 #include "sql/lake_function.h"
 #include "sql/session_state.h"
 #include "sql/syntax/nodes.h"
+#include "sql/transaction/chosen_lake.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -190,8 +191,12 @@ absl::StatusOr<std::string> SessionState::RunUserStatement(const PgQuery__Node& 
   // Before names are looked up, which would tell what exists.
   VARVE_RETURN_IF_ERROR(
       admin::Authorize(context.caller, varve::Role::kAdmin, admin::Target::kUsers));
+  // A grant on a database or a metadata schema needs no choice, and one on an object finds none
+  // then.
   const LakeRef lake =
-      LakeOnSearchPath(*names.database, settings.Get("search_path").value_or(""), options.user);
+      ChooseLake(*names.database,
+                 {.search_path = settings.Get("search_path").value_or(""), .user = options.user})
+          .value_or(names.database->DefaultLake());
   VARVE_ASSIGN_OR_RETURN(const Users users, PendingUsers(*this, context));
   const absl::StatusOr<UserPlan> plan =
       PlanGrant(statement, {*names.database, context.database, *lake, users, transaction.get()});

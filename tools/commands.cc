@@ -4,6 +4,7 @@
 
 #include "relations/relation_directory.h"
 #include "tools/operation_command.h"
+#include "tools/schema_flag.h"
 
 namespace varve {
 namespace {
@@ -14,6 +15,14 @@ std::vector<Command> CommandsOf(const std::vector<CommandGroup>& groups) {
     commands.insert(commands.end(), group.commands.begin(), group.commands.end());
   }
   return commands;
+}
+
+void AddSchemaFlag(Command& command) {
+  constexpr std::string_view kOnNoLake[] = {"init", "import", "sql", "serve", "config", "user"};
+  const auto catalog = std::ranges::find(command.flags, "catalog", &CommandFlag::name);
+  if (catalog != command.flags.end() && std::ranges::count(kOnNoLake, command.name) == 0) {
+    command.flags.push_back(kSchemaFlag);
+  }
 }
 
 std::vector<CommandGroup> AllGroups() {
@@ -56,6 +65,7 @@ std::vector<CommandGroup> AllGroups() {
     }
   }
   other.commands.insert(other.commands.end(), {CompletionCommand(), HelpCommand()});
+  for (CommandGroup& group : groups) std::ranges::for_each(group.commands, AddSchemaFlag);
   return groups;
 }
 

@@ -34,6 +34,7 @@
 #include "sql/general/general_engine.h"
 #include "tools/directory_server.h"
 #include "tools/served_command.h"
+#include "tools/store_copy.h"
 #endif
 
 namespace varve {
@@ -159,6 +160,10 @@ absl::Status CheckLastCommits(Catalog* catalog, std::vector<HealthCheck>* checks
   return absl::OkStatus();
 }
 
+std::string DatabaseDirectoryOf(const std::string& catalog) {
+  return SchemaOfDirectory(catalog).number == 0 ? catalog : StrCat(catalog, "/../..");
+}
+
 // What keeps the catalog from being opened is a finding as well.
 std::vector<HealthCheck> CheckCatalog() {
   const absl::StatusOr<std::shared_ptr<Catalog>> catalog = OpenCatalogForReading();
@@ -189,8 +194,13 @@ std::vector<HealthCheck> CheckCatalog() {
     checks.push_back({"metadata schema", Health::kWatch, StrCat("not checked: ", schema.name),
                       StrCat("varve doctor --catalog=", schema.PathIn((*catalog)->path()))});
   }
-  CheckUsers(catalog, &checks);
-  CheckUsersOfFolder((*catalog)->path(), &checks);
+  const std::string database = DatabaseDirectoryOf((*catalog)->path());
+  if (database == (*catalog)->path()) {
+    CheckUsers(catalog, &checks);
+  } else if (secure_getenv(kServedVariable) == nullptr && CheckIsCatalog(database).ok()) {
+    CheckUsers(Catalog::Open(database, {.read_only = true}), &checks);
+  }
+  CheckUsersOfFolder(database, &checks);
   return checks;
 }
 

@@ -7,8 +7,10 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/catalog_set.h"
 #include "tools/lake_reports.h"
 #include "tools/operation_command.h"
+#include "tools/schema_flag.h"
 #include "tools/server_flag.h"
 #include "tools/stdout.h"
 
@@ -31,7 +33,17 @@ absl::Status CheckOnlyPlans(const CommandLine& line) {
   return absl::OkStatus();
 }
 
+bool AsksForBackup(CommandLine line) {
+  if (WordsOf(line) == WordsToListSchemas()) return true;
+  TakeSchemaFlag(&line);
+  return WordsOf(line) == WordsToSendFiles();
+}
+
 }  // namespace
+
+std::vector<std::string> WordsToListSchemas() {
+  return {"checkpoint", "--metadata_schema=public", "--", "create", std::string(kSchemasDirectory)};
+}
 
 std::vector<std::string> WordsToSendFiles() {
   return {"checkpoint", "--", "create", "-"};
@@ -43,7 +55,7 @@ absl::Status CheckServed(const CommandLine& line) {
     return UsageError(StrCat("a server does not run varve ",
                              line.command == nullptr ? "without a command" : line.command->name));
   }
-  if (line.command->served == Served::kSending && WordsOf(line) != WordsToSendFiles()) {
+  if (line.command->served == Served::kSending && !AsksForBackup(line)) {
     return UsageError(
         "a server keeps no checkpoints; run 'varve checkpoint create DIR --server=HOST:PORT' on "
         "the machine that is to keep it");

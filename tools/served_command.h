@@ -29,6 +29,8 @@ inline constexpr char kServedVariable[] = "VARVE_SERVED";
 // The only form in which a server runs a command that is Served::kSending: it names no path, and
 // the files go to standard output.
 std::vector<std::string> WordsToSendFiles();
+// The same for the folders of the other metadata schemas, one on each line.
+std::vector<std::string> WordsToListSchemas();
 
 // Whether a server runs this: a command that reads, plans or sends files, with no flag that names
 // another catalog. Usage errors say why not.

@@ -129,6 +129,18 @@ absl::StatusOr<std::unique_ptr<Catalog>> OpenToRead(const std::string& path) {
   return OpenCatalogDirectory(path, {.read_only = true});
 }
 
+absl::Status UploadWithSchemas(const SharedCatalogOptions& options) {
+  VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<SharedCatalogSet> set,
+                         SharedCatalogSet::Open(options));
+  VARVE_RETURN_IF_ERROR(set->OpenSchemas());
+  VARVE_ASSIGN_OR_RETURN(const auto others,
+                         OtherSchemasAt(*set->members()->front().catalog, options.store));
+  for (const SchemaPlace& other : others) {
+    std::fputs(StrCat("another schema is at --catalog=", other.place, "\n").c_str(), stderr);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CheckIsNoUrl(std::string_view path) {
@@ -140,20 +152,33 @@ absl::Status CheckIsNoUrl(std::string_view path) {
              : absl::OkStatus();
 }
 
-absl::Status PrintOtherSchemas(const Catalog& catalog, const std::string& place) {
-  std::vector<std::string> others;
-  if (IsStoreUrl(place)) {
-    VARVE_ASSIGN_OR_RETURN(others, SharedCatalogSet::UrlsOfOthers(catalog, place));
-  } else {
-    for (const LakeSchema& schema : SchemasIn(place)) {
-      others.push_back(schema.PathIn(place));
-    }
+LakeSchema SchemaOfDirectory(const std::string& directory) {
+  const std::filesystem::path path = (std::filesystem::path(directory) / "").parent_path();
+  if (path.parent_path().filename() != kSchemasDirectory) return {};
+  return LakeSchema::OfFolder(path.filename().string()).value_or(LakeSchema());
+}
+
+absl::StatusOr<std::vector<SchemaPlace>> OtherSchemasAt(const Catalog& of_public,
+                                                        const std::string& place) {
+  std::vector<SchemaPlace> others;
+  if (!IsStoreUrl(place)) {
+    for (const LakeSchema& schema : SchemasIn(place))
+      others.push_back({schema, schema.PathIn(place)});
+    return others;
   }
-  for (const std::string& other : others) {
-    std::fputs(
-        StrCat("another schema is a lake of its own, and not included: --catalog=", other, "\n")
-            .c_str(),
-        stderr);
+  VARVE_ASSIGN_OR_RETURN(const auto schemas, SharedCatalogSet::OtherSchemas(of_public));
+  VARVE_ASSIGN_OR_RETURN(const auto urls, SharedCatalogSet::UrlsOfOthers(of_public, place));
+  for (size_t i = 0; i < schemas.size(); ++i) others.push_back({schemas[i], urls.at(i)});
+  return others;
+}
+
+absl::Status PrintOtherSchemas(const Catalog& catalog, const std::string& place) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<SchemaPlace> others, OtherSchemasAt(catalog, place));
+  for (const SchemaPlace& other : others) {
+    std::fputs(StrCat("another schema is a lake of its own, and not included: --catalog=",
+                      other.place, "\n")
+                   .c_str(),
+               stderr);
   }
   return absl::OkStatus();
 }
@@ -220,6 +245,7 @@ absl::Status MakeCatalogAt(const std::string& place,
   VARVE_RETURN_IF_ERROR(make(how.directory));
   how.begins_log = true;
   how.leaves_log = true;
+  if (!SchemasIn(how.directory).empty()) return UploadWithSchemas(how);
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, SharedCatalog::OpenOnce(how));
   return PrintOtherSchemas(*catalog, place);
 }

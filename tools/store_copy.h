@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
@@ -39,6 +40,17 @@ absl::Status MakeCatalogAt(const std::string& place,
 
 // Usage error: it looks like a URL, and would be taken for a directory of that name.
 absl::Status CheckIsNoUrl(std::string_view path);
+// By its path: public, unless it is the folder of a schema.
+LakeSchema SchemaOfDirectory(const std::string& directory);
+
+struct SchemaPlace {
+  LakeSchema schema;
+  std::string place;  // a directory or a store's URL
+};
+// `of_public` is the catalog at `place`.
+absl::StatusOr<std::vector<SchemaPlace>> OtherSchemasAt(const Catalog& of_public,
+                                                        const std::string& place);
+
 // Tells who has copied the lake at `place` that those of other schemas are not in the copy.
 absl::Status PrintOtherSchemas(const Catalog& catalog, const std::string& place);
 

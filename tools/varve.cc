@@ -5,6 +5,7 @@
 #include <spdlog/spdlog.h>
 
 #include <malloc.h>
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <exception>
@@ -18,6 +19,7 @@
 #include "tools/display_width.h"
 #include "tools/help.h"
 #include "tools/operation_command.h"
+#include "tools/schema_flag.h"
 #include "tools/served_command.h"
 #include "tools/server_flag.h"
 #include "tools/stdout.h"
@@ -40,7 +42,7 @@ absl::StatusOr<ExitCode> RunCommand(const std::vector<std::string>& words) {
     return kExitOk;
   }
 #endif
-  VARVE_ASSIGN_OR_RETURN(const CommandLine line, ParseCommandLine(words));
+  VARVE_ASSIGN_OR_RETURN(CommandLine line, ParseCommandLine(words));
   if (line.version) {
     return PrintText(VersionText());
   }
@@ -51,6 +53,11 @@ absl::StatusOr<ExitCode> RunCommand(const std::vector<std::string>& words) {
     return UsageError("no command was given; 'varve help' lists them");
   }
   VARVE_RETURN_IF_ERROR(CheckOneCatalog());
+  // A backup is of all lakes, unless it is told otherwise.
+  if (!IsServed() && line.command->served != Served::kSending &&
+      std::ranges::count(line.command->flags, kSchemaFlag.name, &CommandFlag::name) > 0) {
+    VARVE_RETURN_IF_ERROR(SelectLake(TakeSchemaFlag(&line)));
+  }
   if (line.command->choose_operation != nullptr) {
     return RunOperationCommand(line);
   }

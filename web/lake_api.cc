@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
@@ -111,6 +112,11 @@ absl::StatusOr<Json> Query(const LakeVisit& visit, std::string_view text) {
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<sql::Session> session,
                          visit.service->OpenSession(visit.login, {}));
   const auto run = [&]() -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(
+        const sql::StatementRef choice,
+        session->Prepare(StrCat("SET search_path = ", QuoteSqlName(visit.lake->schema)), {}));
+    VARVE_ASSIGN_OR_RETURN(const auto chosen, session->Execute(choice, Row(), /*is_last=*/true));
+    VARVE_RETURN_IF_ERROR(chosen->Finish().status());
     VARVE_ASSIGN_OR_RETURN(const sql::StatementRef statement, session->Prepare(text, {}));
     VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<sql::RunningStatement> running,
                            session->Execute(statement, Row(), /*is_last=*/true));

@@ -117,12 +117,16 @@ absl::StatusOr<Json> ChangeLake(const LakeVisit& visit, std::string_view action,
   VARVE_ASSIGN_OR_RETURN(const admin::Call call, BindBody(*operation, body));
   VARVE_ASSIGN_OR_RETURN(admin::Context context, visit.service->ContextOf(visit.login));
   context.is_cancelled = request.is_cancelled;
+  sql::LakeRef lake = visit.lake;  // null unless the URL names it
+  if (lake == nullptr) {
+    VARVE_ASSIGN_OR_RETURN(lake, sql::LakeOfCall(call, *visit.admission.database, {}));
+  }
   if (operation->target == admin::Target::kLake && !call.Has(admin::kMetadataSchema.name)) {
-    context.write_refusal = CheckHasLake(*visit.lake->catalog->LatestState());
+    context.write_refusal = CheckHasLake(*lake->catalog->LatestState());
   }
   VARVE_ASSIGN_OR_RETURN(
       const admin::Report report,
-      sql::RunOperation(call, std::move(context), *visit.admission.database, visit.lake));
+      sql::RunOperation(call, std::move(context), *visit.admission.database, lake));
   return ReportJson(*operation, report);
 }
 

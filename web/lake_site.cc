@@ -15,6 +15,7 @@
 #include "server/replies.h"
 #include "server/server.h"
 #include "server/server_metrics.h"
+#include "sql/transaction/chosen_lake.h"
 #include "sql/values/sql_error.h"
 #include "web/http_login.h"
 #include "web/lake_api.h"
@@ -234,12 +235,19 @@ HttpResponse LakeSite::AnswerApi(const HttpRequest& request) const {
     return ErrorResponse(admission.status());
   }
   LakeVisit visit = {.service = &service_, .login = *login, .admission = *std::move(admission)};
-  visit.lake = visit.admission.database->DefaultLake();
-  if (visit.lake == nullptr) {
-    return Refuse(404, "this database has no schema public");
-  }
-  const absl::StatusOr<Json> answer =
-      changes ? ChangeLake(visit, path, request) : AnswerAbout(visit, path, request);
+  const absl::StatusOr<Json> answer = [&]() -> absl::StatusOr<Json> {
+    const sql::LakeChoice choice = {.schema = request.Parameter("metadata_schema")};
+    HttpRequest rest = request;
+    rest.query.erase("metadata_schema");
+    if (changes) {
+      if (choice.schema.has_value()) {
+        VARVE_ASSIGN_OR_RETURN(visit.lake, sql::ChooseLake(*visit.admission.database, choice));
+      }
+      return ChangeLake(visit, path, rest);
+    }
+    VARVE_ASSIGN_OR_RETURN(visit.lake, sql::ChooseLake(*visit.admission.database, choice));
+    return AnswerAbout(visit, path, rest);
+  }();
   if (!answer.ok()) service_.NoteFailure(*login, answer.status());
   return answer.ok() ? JsonResponse(200, *answer) : ErrorResponse(answer.status());
 }

@@ -104,11 +104,15 @@ absl::StatusOr<std::vector<std::string>> UnlistedFiles(const std::string& direct
   for (const CheckpointFile& file : info.files) {
     known.insert(file.name);
   }
+  for (const LakeSchema& schema : info.schemas) {
+    known.insert({std::string(kSchemasDirectory), StrCat(kSchemasDirectory, "/", schema.Folder())});
+  }
   std::vector<std::string> unlisted;
   std::error_code error;
   std::filesystem::recursive_directory_iterator it(directory, error);
   for (; !error && it != std::filesystem::recursive_directory_iterator(); it.increment(error)) {
     std::string name = it->path().lexically_relative(directory).string();
+    if (name.starts_with(StrCat(kSchemasDirectory, "/"))) it.disable_recursion_pending();
     if (!known.contains(name)) {
       unlisted.push_back(std::move(name));
     }
@@ -180,6 +184,9 @@ absl::StatusOr<CheckpointSummary> CreateCheckpoint(const Catalog& catalog,
   VARVE_FAILPOINT("checkpoint/before_files");
   VARVE_ASSIGN_OR_RETURN(CheckpointSummary summary,
                          MakeCheckpointFiles(catalog, work->path(), options));
+  if (options.add_schemas != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(summary.info.schemas, options.add_schemas(work->path()));
+  }
   summary.info.created = absl::Now();
   VARVE_RETURN_IF_ERROR(WriteDurableFile(StrCat(work->path(), "/", kCheckpointFile),
                                          SerializeCheckpointInfo(summary.info)));
@@ -206,6 +213,14 @@ absl::StatusOr<CheckpointInfo> CheckCheckpointFiles(const std::string& directory
   VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> unlisted, UnlistedFiles(directory, info));
   for (const std::string& name : unlisted) {
     problems.push_back(StrCat(name, " does not belong to it"));
+  }
+  for (const LakeSchema& schema : info.schemas) {
+    const absl::Status checked = CheckCheckpointFiles(schema.PathIn(directory), options).status();
+    if (absl::IsNotFound(checked)) {
+      problems.push_back(StrCat("schema ", schema.Folder(), " is missing"));
+    } else {
+      VARVE_RETURN_IF_ERROR(checked);
+    }
   }
   if (!problems.empty()) {
     return Damaged(directory, problems);
@@ -268,6 +283,14 @@ absl::StatusOr<CheckpointSummary> RestoreCheckpoint(const std::string& directory
   VARVE_RETURN_IF_ERROR(has_columnar ? SyncDirectory(columnar) : absl::OkStatus());
   VARVE_ASSIGN_OR_RETURN(const HeldState state, CheckState(restored, summary.info));
   VARVE_RETURN_IF_ERROR(MarkAsRestored(restored));
+  for (const LakeSchema& schema : summary.info.schemas) {
+    VARVE_ASSIGN_OR_RETURN(
+        const CheckpointSummary other,
+        RestoreCheckpoint(schema.PathIn(directory), schema.PathIn(restored), options));
+    summary.linked_bytes += other.linked_bytes;
+    summary.copied_bytes += other.copied_bytes;
+    summary.left_out.insert(summary.left_out.end(), other.left_out.begin(), other.left_out.end());
+  }
   VARVE_RETURN_IF_ERROR(work->PublishEntry(kEntry));
   if (state.lacks_columns || state.has_tentative) {  // opening it takes those back
     summary.columns = RebuildColumnsAt(work->target(), {});

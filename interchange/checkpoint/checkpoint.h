@@ -39,6 +39,9 @@ struct CheckpointOptions {
   // Of a catalog open for writing: chooses the moment that the checkpoint shows, by calling `claim`
   // then. Null: now.
   std::function<absl::Status(const std::function<absl::Status()>& claim)> at_moment;
+  // Makes checkpoints of the database's other schemas below `directory`, and returns those. They
+  // are published, checked and restored with this one. Null: it is of one catalog.
+  std::function<absl::StatusOr<std::vector<LakeSchema>>(const std::string& directory)> add_schemas;
 };
 
 struct CheckpointSummary {

@@ -22,7 +22,8 @@ namespace {
 
 // Without columnar files in it a checkpoint is one of the first format.
 constexpr uint32_t kFirstFormat = 1;
-constexpr uint32_t kFormat = 2;
+constexpr uint32_t kColumnarFormat = 2;
+constexpr uint32_t kFormat = 3;
 constexpr std::string_view kTitle = "varve checkpoint, format ";
 constexpr size_t kChecksumDigits = 16;
 
@@ -139,13 +140,17 @@ std::string SerializeCheckpointInfo(const CheckpointInfo& info) {
       std::any_of(info.files.begin(), info.files.end(), [](const CheckpointFile& file) {
         return file.name.starts_with(StrCat(kColumnarDirectory, "/"));
       });
+  const uint32_t format = !info.schemas.empty() ? kFormat
+                          : has_columnar        ? kColumnarFormat
+                                                : kFirstFormat;
   std::string text =
-      StrCat(kTitle, has_columnar ? kFormat : kFirstFormat, "\nuuid ", info.uuid, "\ncsn ",
-             info.csn, "\nlast_snapshot ", info.last_snapshot, "\ncreated ",
+      StrCat(kTitle, format, "\nuuid ", info.uuid, "\ncsn ", info.csn, "\nlast_snapshot ",
+             info.last_snapshot, "\ncreated ",
              ToText(TypeKind::kTimestampTz, Datum::Int64(absl::ToUnixMicros(info.created))), "\n");
   for (const CheckpointFile& file : info.files) {
     StrAppend(&text, "file ", file.name, " ", file.size, " ", ChecksumText(file.checksum), "\n");
   }
+  for (const LakeSchema& schema : info.schemas) StrAppend(&text, "schema ", schema.Folder(), "\n");
   StrAppend(&text, "checksum ", ChecksumText(XXH3_64bits(text.data(), text.size())), "\n");
   return text;
 }
@@ -179,6 +184,11 @@ absl::StatusOr<CheckpointInfo> ParseCheckpointInfo(std::string_view text) {
   }
   info = {.uuid = std::string(*uuid), .csn = *csn, .last_snapshot = *last, .created = *created};
   while (!lines.at_end()) {
+    if (auto schema = LakeSchema::OfFolder(LineReader(lines).Next("schema").value_or(""))) {
+      info.schemas.push_back(*std::move(schema));
+      lines.Next();
+      continue;
+    }
     const std::optional<CheckpointFile> file = ParseFile(lines.Next("file").value_or(""));
     if (!file.has_value()) {
       return Malformed("list of files");

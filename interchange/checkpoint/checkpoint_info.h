@@ -2,16 +2,17 @@
 //
 // Text, one line a fact:
 //
-//   varve checkpoint, format 2
+//   varve checkpoint, format 3
 //   uuid 0b8e…
 //   csn 42
 //   last_snapshot 17
 //   created 2026-11-30 08:37:06.331149+00
 //   file columnar/00000003.vcol 8901 fedcba9876543210
 //   file rows/000012.sst 34567 0123456789abcdef       name, bytes, XXH3-64 of them; one line each
+//   schema 1.ducklake                                 the checkpoint schemas/1.ducklake; likewise
 //   checksum 89ab…                                    XXH3-64 of all lines above
 //
-// Without columnar files it has format 1, which is the same otherwise.
+// Without schemas it has format 2, and without columnar files too, format 1.
 //
 // Thread-safety: values and free functions.
 #pragma once
@@ -23,6 +24,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "catalog/catalog_set.h"
 #include "catalog/read_view.h"
 
 namespace varve {
@@ -39,6 +41,7 @@ struct CheckpointInfo {
   SnapshotId last_snapshot = 0;
   absl::Time created;
   std::vector<CheckpointFile> files;  // all but CHECKPOINT itself, by name
+  std::vector<LakeSchema> schemas;    // the database's others, each a checkpoint below this one
 
   uint64_t total_bytes() const;
 };

@@ -191,12 +191,12 @@ absl::Status CheckpointReceiver::EndFile(std::string_view line) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<CheckpointSummary> CheckpointReceiver::Finish() {
+absl::StatusOr<CheckpointSummary> CheckpointReceiver::Finish(const CheckpointOptions& options) {
   if (expecting_ != Expecting::kNothing) return BrokenTransfer("it ended early");
   constexpr std::string_view kEntry = "checkpoint";
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, OpenCopy(catalog_));
   VARVE_ASSIGN_OR_RETURN(CheckpointSummary summary,
-                         CreateCheckpoint(*catalog, StrCat(work_->path(), "/", kEntry)));
+                         CreateCheckpoint(*catalog, StrCat(work_->path(), "/", kEntry), options));
   VARVE_RETURN_IF_ERROR(work_->PublishEntry(kEntry));
   // The links are to received files, so nothing is shared with the catalog.
   summary.copied_bytes += std::exchange(summary.linked_bytes, 0);

@@ -48,7 +48,7 @@ class CheckpointReceiver {
 
   // Reads the copy, as CreateCheckpoint does, and moves the checkpoint to its directory. Errors:
   // those of CreateCheckpoint; Unavailable if the stream is incomplete.
-  absl::StatusOr<CheckpointSummary> Finish();
+  absl::StatusOr<CheckpointSummary> Finish(const CheckpointOptions& options = {});
 
  private:
   enum class Expecting : uint8_t { kTitle, kFileOrEnd, kContents, kChecksum, kNothing };

@@ -10,6 +10,7 @@
 #include "sql/names/shown_grants.h"
 #include "sql/tables/system/object_names.h"
 #include "sql/tables/system/system_relations.h"
+#include "sql/transaction/chosen_lake.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -57,8 +58,11 @@ absl::StatusOr<Privileges> HeldOnObject(const SessionNames::State& session,
   const bool is_table = inquiry.kind == PrivilegeInquiry::Kind::kRelation;
   const Oid type = is_table ? kRegclassOid : kRegnamespaceOid;
   if (const auto held = HeldOnListed(context, type, inquiry.object, user)) return *held;
-  const LakeRef lake = LakeOnSearchPath(
-      *session.database, session.settings->Get("search_path").value_or(""), session.user);
+  VARVE_ASSIGN_OR_RETURN(
+      const LakeRef lake,
+      ChooseLake(*session.database,
+                 {.search_path = session.settings->Get("search_path").value_or(""),
+                  .user = session.user}));
   const ReadView view = lake->catalog->Current();
   VARVE_ASSIGN_OR_RETURN(const ObjectRights objects,
                          ObjectRights::Load(view, user.RightsIn(lake->schema)));

@@ -27,6 +27,7 @@
 #include "sql/tables/system/system_tables.h"
 #include "sql/tables/system/table_listing.h"
 #include "sql/tables/varve/varve_tables.h"
+#include "sql/transaction/chosen_lake.h"
 #include "sql/transaction/dump_session.h"
 #include "sql/transaction/flushed_tables.h"
 #include "sql/transaction/lake_definitions.h"
@@ -144,12 +145,12 @@ std::function<std::vector<HealthCheck>()> FindingsOf(const SessionNames::State& 
 
 // VarveContext::reads_ref.
 std::function<bool(std::string_view)> RefFilterOf(const SessionNames::State& session,
-                                                  const LakeRights& rights) {
-  if (!rights.is_confined_to_ref) return nullptr;
-  return [&session](std::string_view ref) {
+                                                  const LakeTransaction& lake) {
+  if (!lake.permitted.rights().is_confined_to_ref) return nullptr;
+  return [&session, schema = lake.lake->schema](std::string_view ref) {
     const absl::StatusOr<admin::Caller> caller = session.authority->RightsOf(
         session.user, DatabaseName::Split(session.database_name).WithRef(ref));
-    return caller.ok() && caller->RoleIn(kPublicSchema).has_value();
+    return caller.ok() && caller->RoleIn(schema).has_value();
   };
 }
 
@@ -173,11 +174,7 @@ std::vector<std::string> SessionNames::SearchPath() const {
 
 std::vector<std::string> SessionNames::SchemasOf(std::string_view search_path) const {
   std::vector<std::string> path;
-  for (std::string& name : SplitSqlNames(search_path, ',').names) {
-    name = std::string(FromAbsl(absl::StripAsciiWhitespace(ToAbsl(name))));
-    if (name.size() > 1 && name.front() == '"' && name.back() == '"') {
-      name = name.substr(1, name.size() - 2);
-    }
+  for (std::string& name : NamesOnSearchPath(search_path)) {
     const bool is_user = name == "$user";
     if (is_user) name = state_.user;  // who may be called as a schema that is no lake
     if (state_.database->FindLake(name) != nullptr ||
@@ -310,19 +307,30 @@ absl::StatusOr<std::optional<SnapshotId>> SessionNames::SnapshotOf(
   return snapshot;
 }
 
+absl::StatusOr<LakeTransactionRef> SessionNames::InSchema(std::string_view schema) const {
+  if (schema != kCurrent && schema != kVarveSchema) return transaction_->InLake(schema);
+  const std::string path = view_.has_value() ? view_->search_path : search_path();
+  VARVE_ASSIGN_OR_RETURN(const LakeRef chosen,
+                         ChooseLake(*state_.database, {.search_path = path, .user = state_.user}));
+  VARVE_ASSIGN_OR_RETURN(LakeTransactionRef lake, transaction_->InLake(chosen->schema));
+  if (lake != nullptr) return lake;
+  return MakeError(sqlstate::kInvalidSchemaName,
+                   StrCat("schema \"", chosen->schema, "\" does not exist"));
+}
+
 absl::StatusOr<LakeTransactionRef> SessionNames::FindLake(const PgQuery__RangeVar& name) const {
   std::string schema(TextOf(name.schemaname));
-  if (schema == kCurrent) schema = kPublicSchema;
   if (schema.empty()) {
     schema = kPublicSchema;
     for (const std::string& candidate : SearchPath()) {
       if (candidate == kCurrent || state_.database->FindLake(candidate) != nullptr) {
-        schema = candidate == kCurrent ? std::string(kPublicSchema) : candidate;
+        schema = candidate;
         break;
       }
     }
   }
-  VARVE_ASSIGN_OR_RETURN(LakeTransactionRef lake, transaction_->InLake(schema));
+  VARVE_ASSIGN_OR_RETURN(LakeTransactionRef lake,
+                         schema == kCurrent ? InSchema(schema) : transaction_->InLake(schema));
   if (lake == nullptr || lake->is_dropped) {
     return MakeErrorAt(PositionOf(name.location), sqlstate::kInvalidSchemaName,
                        StrCat("schema \"", schema, "\" does not exist"));
@@ -333,8 +341,7 @@ absl::StatusOr<LakeTransactionRef> SessionNames::FindLake(const PgQuery__RangeVa
 absl::StatusOr<std::shared_ptr<LakeTable>> SessionNames::FindInLake(
     std::string_view schema, std::string_view name, std::optional<SnapshotId> at) const {
   const bool is_current = schema == kCurrent;
-  VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake,
-                         transaction_->InLake(is_current ? kPublicSchema : schema));
+  VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, InSchema(schema));
   if (lake == nullptr || lake->is_dropped) return nullptr;
   const RelationRef relation = lake->rows.FindRelation(name);
   if (relation == nullptr || !lake->permitted.Shows(*relation)) return nullptr;
@@ -424,26 +431,28 @@ absl::StatusOr<TableRef> SessionNames::FindWithoutLock(const PgQuery__RangeVar& 
   for (const std::string& candidate :
        schema.empty() ? SearchPath() : std::vector<std::string>{std::string(schema)}) {
     if (candidate == kVarveSchema) {
-      VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(kPublicSchema));
+      if (VarveSchema()->Find(table) == nullptr) continue;
+      VARVE_ASSIGN_OR_RETURN(
+          const LakeTransactionRef lake,
+          InSchema(IsAboutSessions(table) ? std::string_view(state_.database->DefaultLake()->schema)
+                                          : kVarveSchema));
       ReadView view = lake->rows.base();
       if (at.has_value()) {
         VARVE_ASSIGN_OR_RETURN(view, lake->lake->catalog->At(*at));
       }
       std::shared_ptr<const ObjectRights> objects;
-      if (!lake->permitted.rights().reads_all() && VarveSchema()->Find(table) != nullptr &&
-          !IsAboutSessions(table)) {
+      if (!lake->permitted.rights().reads_all() && !IsAboutSessions(table)) {
         if (!lake->permitted.may_read() || !FiltersByRights(table)) {
           return lake->permitted.CheckReadsAll(StrCat("varve.", table));
         }
         VARVE_ASSIGN_OR_RETURN(objects, lake->permitted.Objects());
       }
-      const TableRef found =
-          FindVarveTable(table, {.catalog = lake->lake->catalog,
-                                 .view = std::move(view),
-                                 .system = System(),
-                                 .objects = std::move(objects),
-                                 .reads_ref = RefFilterOf(state_, lake->permitted.rights()),
-                                 .server_findings = FindingsOf(state_)});
+      const TableRef found = FindVarveTable(table, {.catalog = lake->lake->catalog,
+                                                    .view = std::move(view),
+                                                    .system = System(),
+                                                    .objects = std::move(objects),
+                                                    .reads_ref = RefFilterOf(state_, *lake),
+                                                    .server_findings = FindingsOf(state_)});
       if (found == nullptr) continue;
       if (lake->reads != nullptr && !IsAboutSessions(table)) lake->reads->AddWholeLake();
       return found;
@@ -471,8 +480,7 @@ absl::Status SessionNames::UnknownTable(const PgQuery__RangeVar& name) const {
   const std::string_view schema = TextOf(name.schemaname);
   std::vector<std::string_view> names;
   std::vector<RelationRef> relations;
-  const absl::StatusOr<LakeTransactionRef> lake =
-      transaction_->InLake(schema.empty() || schema == kCurrent ? kPublicSchema : schema);
+  const absl::StatusOr<LakeTransactionRef> lake = FindLake(name);
   if (lake.ok() && *lake != nullptr) relations = (*lake)->rows.directory()->relations();
   for (const RelationRef& relation : relations) {
     if (!relation->absent && (*lake)->permitted.Shows(*relation)) names.push_back(relation->name);
@@ -517,7 +525,7 @@ absl::StatusOr<TableRef> SessionNames::FindTableFunction(
                             : MakeError(sqlstate::kUndefinedFunction,
                                         StrCat("function ", name, " does not exist"));
   }
-  VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, transaction_->InLake(kPublicSchema));
+  VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, InSchema(kVarveSchema));
   VARVE_RETURN_IF_ERROR(lake->permitted.CheckReadsAll(StrCat("varve.", name)));
   if (lake->reads != nullptr) lake->reads->AddWholeLake();
   return FindVarveTableFunction(

@@ -104,6 +104,8 @@ class SessionNames : public QueryNames {
   absl::StatusOr<TableRef> FindInSystem(std::string_view schema, std::string_view name) const;
   // A dump must restore where its users do not exist, so it is shown none.
   bool ShowsGrants() const { return state_.authority != nullptr && !is_dump_session(); }
+  // As SessionTransaction::InLake; `current` and `varve` are about the chosen lake.
+  absl::StatusOr<LakeTransactionRef> InSchema(std::string_view schema) const;
   absl::Status UnknownTable(const PgQuery__RangeVar& name) const;
   // The schemas of search_path that there are: the session's, and that which names are looked for
   // in.

@@ -150,13 +150,23 @@ std::vector<SystemSession> Database::Sessions() const {
   return sessions ? sessions() : std::vector<SystemSession>();
 }
 
+std::vector<std::string> NamesOnSearchPath(std::string_view search_path) {
+  std::vector<std::string> names;
+  while (true) {
+    search_path = Trimmed(search_path);
+    const SqlToken quoted =
+        search_path.starts_with('"') ? SqlLexer(search_path).Next() : SqlToken();
+    const size_t comma = search_path.find(',', quoted.end);
+    names.push_back(quoted.IsName() ? quoted.text
+                                    : std::string(Trimmed(search_path.substr(0, comma))));
+    if (comma == std::string_view::npos) return names;
+    search_path.remove_prefix(comma + 1);
+  }
+}
+
 LakeRef LakeOnSearchPath(const Database& database, std::string_view search_path,
                          const std::string& user) {
-  for (const std::string& name : SplitSqlNames(search_path, ',').names) {
-    std::string_view schema = Trimmed(name);
-    if (schema.size() > 1 && schema.front() == '"' && schema.back() == '"') {
-      schema = schema.substr(1, schema.size() - 2);
-    }
+  for (const std::string& schema : NamesOnSearchPath(search_path)) {
     if (schema == "current") {
       break;  // the public lake as it is now
     }

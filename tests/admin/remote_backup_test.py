@@ -147,16 +147,16 @@ class RightsTest(LakeTest):
         for action in ("verify", "restore"):
             self.assertIn("takes no --server", varve("checkpoint", action, self.folder, server.flag).stderr)
 
-    def test_each_metadata_schema_is_a_backup_of_its_own(self):
+    def test_a_script_of_an_earlier_release_restores_each_metadata_schema_on_its_own(self):
         server = self.serve(f"--catalog={self.lake()}")
         server.sql("CREATE SCHEMA other; CREATE TABLE other.t (a int); INSERT INTO other.t VALUES (7)")
-        self.assertIn('search_path="other", and restore it to CATALOG/schemas/1.other',
-                      back_up(self.folder / "public", server.flag).stderr)
+        self.assertIn('schema "other" of', back_up(self.folder / "public", server.flag).stderr)
+        server.sql("UPDATE other.t SET a = 8")
         self.assertIn('schema "other" of',
                       back_up(self.folder / "other", server.flag, PGOPTIONS="-c search_path=other").stderr)
         self.must("checkpoint", "restore", self.folder / "public", f"--to={self.folder}/new")
         self.must("checkpoint", "restore", self.folder / "other", f"--to={self.folder}/new/schemas/1.other")
-        self.assertEqual(self.serve(f"--catalog={self.folder}/new").sql("TABLE other.t"), [(7,)])
+        self.assertEqual(self.serve(f"--catalog={self.folder}/new").sql("TABLE other.t"), [(8,)])
 
 
 class TransferTest(LakeTest):

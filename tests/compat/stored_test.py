@@ -296,6 +296,19 @@ class ReleaseA90f1a0RefsTest(Format3Test):
     archive = "refs.tar.zst"
 
 
+class CheckpointFormat3Test(SampleTest):
+    """See make_schemas_sample.sh."""
+
+    release = "checkpoint3"
+
+    def test_every_schema_is_restored(self):
+        self.varve("checkpoint", "verify", "checkpoint")
+        self.varve("checkpoint", "restore", "checkpoint", "--to=catalog")
+        query = "SELECT n, value FROM state.runs, ducklake.ducklake_metadata WHERE key = 'data_path'"
+        self.assertEqual(csv_rows(self.varve("sql", "--format=csv", "-c", query).stdout),
+                         [{"n": "7", "value": "/data/ducklake/"}])
+
+
 class UnknownVersionTest(SampleTest):
     """Release 0.4 let a client migrate it to DuckLake 7.0 (make_unknown_version_sample.sh)."""
 

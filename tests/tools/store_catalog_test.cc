@@ -105,7 +105,7 @@ TEST_F(StoreCatalog, IsBegunByInitAndChangedBySql) {
                 .out,
             "i\n1\n2\n");
   EXPECT_THAT(Run("ana", {"checkpoint", "create", dir_ / "backup"}).err,
-              HasSubstr(StrCat("not included: --catalog=", store_, "/schemas/s-")));
+              HasSubstr(StrCat("made a checkpoint of ", store_, "/schemas/s-")));
   {
     const ServedCatalog follower(
         {StrCat("--catalog=", dir_ / "alone"), StrCat("--store=", store_), "--follow"});

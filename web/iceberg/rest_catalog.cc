@@ -20,6 +20,7 @@
 #include "iceberg/sweep.h"
 #include "refs/open_refs.h"
 #include "server/replies.h"
+#include "sql/transaction/chosen_lake.h"
 #include "sql/transaction/database.h"
 #include "sql/values/sql_error.h"
 #include "web/iceberg/responses.h"
@@ -147,8 +148,11 @@ HttpResponse RestCatalog::AnswerIn(const std::string& warehouse, const HttpReque
   login->settings.emplace(admin::kCreateLakeSetting, "off");
   const absl::StatusOr<LakeService::Admission> admission = service_.Admit(*login);
   if (!admission.ok()) return AdmissionError(admission.status(), warehouse);
-  const sql::LakeRef lake = admission->database->FindLake(
-      schema == ref ? std::string(kPublicSchema) : warehouse.substr(schema + 1, ref - schema - 1));
+  sql::LakeChoice choice;
+  if (schema != ref) choice.schema = warehouse.substr(schema + 1, ref - schema - 1);
+  const absl::StatusOr<sql::LakeRef> chosen = sql::ChooseLake(*admission->database, choice);
+  if (!chosen.ok() && schema == ref) return ErrorBody(400, MessageOf(chosen.status()));
+  const sql::LakeRef lake = chosen.value_or(nullptr);
   if (lake == nullptr || !lake->catalog->Refresh().ok() ||
       !CheckHasLake(*lake->catalog->LatestState()).ok()) {
     return NoSuchWarehouse(warehouse);

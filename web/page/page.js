@@ -8,7 +8,12 @@ const lake = {name: '', ref: kMain, isTag: false, role: 'reader', csn: null, las
 // --- Asking the server ---
 
 async function request(path, options) {
-  const response = await fetch(path, options);
+  const url = new URL(path, location.origin);
+  const schema = new URLSearchParams(location.search).get('metadata_schema');
+  if (schema !== null && url.pathname !== '/api/lakes') {
+    url.searchParams.set('metadata_schema', schema);
+  }
+  const response = await fetch(url, options);
   const body = await response.json().catch(() => ({error: `The server returned status ${response.status}.`}));
   if (!response.ok) {
     throw Object.assign(new Error(body.error), {status: response.status});

@@ -1,0 +1,142 @@
+"""Every way in finds a database's lake by one rule: the named one, else the only one, else an error."""
+
+import base64
+import contextlib
+import datetime
+import json
+import os
+import shutil
+import time
+import unittest
+import urllib.error
+import urllib.request
+from unittest import mock
+
+import psycopg2
+from harness import CommandError, Server, eventually, free_port, varve
+
+ODD = "Odd, lake"
+
+
+class MetadataSchemaTest(unittest.TestCase):
+    def start(self, *schemas, flags=()):
+        self.http, self.iceberg = free_port(), free_port()
+        self.server = self.enterContext(
+            Server(f"--http=127.0.0.1:{self.http}", f"--iceberg=127.0.0.1:{self.iceberg}", *flags))
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.server.folder / "cache")))
+        self.ways = [f"--catalog={self.server.catalog()}", f"--server=127.0.0.1:{self.server.port}"]
+        self.server.sql("CREATE SCHEMA state")
+        self.server.sql("CREATE TABLE state.runs AS SELECT 7 AS n")
+        self.ducks = {schema: self.attach(schema) for schema in schemas}
+        for schema, duck in self.ducks.items():
+            duck.sql(f'CREATE SCHEMA "of {schema}"; CREATE TABLE t AS FROM range({100 + len(schema)})')
+
+    def attach(self, schema, database="lake"):
+        duck = self.server.new_shell()
+        duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(database)}' AS lake (METADATA_SCHEMA '{schema}',"
+                 f" DATA_PATH '{self.server.folder}/data/{schema}/'); USE lake")
+        return duck
+
+    def answers(self, schema=None):
+        """Of each way in: the names of the lake's schemas, or its error."""
+        def get(port, path):
+            return urllib.request.urlopen(f"http://127.0.0.1:{port}{path}").read().decode()
+
+        flags = [f"--metadata-schema={schema}"] if schema else []
+        path = f'SET search_path = "{schema}";' if schema else ""
+        query = f"?metadata_schema={urllib.parse.quote(schema)}" if schema else ""
+        prefix = base64.urlsafe_b64encode(f"lake/{schema}".encode() if schema else b"lake").decode().rstrip("=")
+        for ask in (*(lambda way=way: varve("ls", "schemas", way, *flags) for way in self.ways),
+                    lambda: self.server.sql(path + "TABLE varve.snapshots"),
+                    lambda: self.server.sql(path + "SELECT schema_name FROM current.ducklake_schema"),
+                    lambda: get(self.http, f"/api/lake/snapshots{query}"),
+                    lambda: get(self.iceberg, f"/v1/{prefix}/namespaces")):
+            try:
+                yield str(ask())
+            except urllib.error.HTTPError as error:
+                yield str(json.load(error))
+            except (CommandError, psycopg2.Error) as error:
+                yield str(error)
+
+    def assert_all_say(self, text, schema=None):
+        for number, answer in enumerate(self.answers(schema)):
+            self.assertIn(text, answer, number)
+
+    def test_the_only_lake_needs_no_name(self):
+        self.start("ducklake")
+        self.assert_all_say("of ducklake")
+        for number, way in enumerate(self.ways):
+            varve("branch", "create", f"b{number}", way)
+            self.attach("ducklake", f"lake@b{number}").sql("INSERT INTO t VALUES (1)")
+            varve("merge", f"b{number}", way)
+            self.assertRaisesRegex(CommandError, "no lake", varve, "ls", "tables", way, "--metadata-schema=public")
+            self.assertRaisesRegex(CommandError, 'schema "typo"', varve, "pin", "p", way, "--metadata-schema=typo")
+        self.assertEqual(self.ducks["ducklake"].sql("SELECT count(*) FROM t"), [(110,)])
+        with contextlib.closing(psycopg2.connect(self.server.conninfo())) as listener:
+            listener.autocommit = True
+            listener.cursor().execute("LISTEN varve_snapshots")
+            (last,), = self.ducks["ducklake"].sql("DROP TABLE t; SELECT max(snapshot_id) FROM lake.snapshots()")
+            eventually(lambda: listener.poll() or str(last) in [notice.payload for notice in listener.notifies])
+
+    def test_several_lakes_are_listed_unless_one_is_named_or_in_public(self):
+        self.start("ducklake", ODD)
+        self.assert_all_say(f'"{ODD}", "ducklake"')
+        for way in self.ways:
+            self.assertRaisesRegex(CommandError, ODD, varve, "compact", way)
+            varve("user", "list", way)
+        for schema in self.ducks:
+            self.assert_all_say(f"of {schema}", schema)
+        self.attach("public").sql('CREATE SCHEMA "of public"')
+        self.assert_all_say("of public")
+
+    def assert_whole(self, database):
+        for schema in self.ducks:
+            self.assertEqual(self.attach(schema, database).sql("SELECT count(range + 1) FROM t"),
+                             [(100 + len(schema),)])
+        self.assertEqual(self.server.sql("TABLE state.runs", database), [(7,)])
+
+    def test_a_backup_has_all_schemas_and_holds_their_files(self):
+        self.start("ducklake", ODD)
+        backups = [self.server.folder / name for name in ("local", "remote")]
+        for backup, way in zip(backups, self.ways):
+            varve("checkpoint", "create", backup, way, "--hold=1h")
+        for duck in self.ducks.values():
+            duck.sql("DROP TABLE t; CALL ducklake_expire_snapshots('lake', older_than => now());"
+                     "CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
+        for backup in backups:
+            varve("checkpoint", "verify", backup)
+            varve("checkpoint", "restore", backup, f"--to={self.server.catalog(backup.name)}")
+            self.assert_whole(backup.name)
+        shutil.rmtree(next(backups[0].glob("schemas/*.ducklake")))
+        next((self.server.folder / "data" / ODD).rglob("*.parquet")).unlink()
+        for backup, cause in zip(backups, ("ducklake", "missing")):
+            self.assertRaisesRegex(CommandError, cause, varve, "checkpoint", "verify", backup)
+            self.assertRaises(CommandError, varve, "checkpoint", "restore", backup, f"--to={self.server.catalog('x')}")
+            self.assertFalse(self.server.catalog("x").exists())
+
+    def test_a_store_is_recovered_with_all_schemas(self):
+        self.start("ducklake", flags=["--store=file:{folder}/store"])
+        store, backup = f"file:{self.server.folder}/store", self.server.folder / "backup"
+        self.assertIn("of ducklake", varve("ls", "schemas", f"--catalog={store}/lake"))
+        moment = datetime.datetime.now(datetime.UTC)
+        time.sleep(0.1)
+        self.ducks["ducklake"].sql("DELETE FROM t")
+        varve("checkpoint", "create", backup, f"--catalog={store}/lake", f"--log-time={moment}")
+        varve("checkpoint", "restore", backup, f"--to={store}/again")
+        self.assert_whole("again")
+
+    def test_a_grant_is_listed_while_its_table_exists(self):
+        self.start("ducklake")
+        self.server.set_role("admin")
+        self.server.sql("CREATE USER ana PASSWORD 'a'; GRANT SELECT ON main.t TO ana")
+
+        def is_listed():
+            return "main.t" in str(self.server.sql("SELECT * FROM varve.user_list()"))
+
+        self.assertTrue(is_listed())
+        duck = self.attach("ducklake")
+        duck.sql("CREATE OR REPLACE TABLE t (x INT)")
+        self.assertFalse(is_listed())
+        duck.sql("ALTER TABLE t RENAME TO other")
+        self.server.varve("restore", "main.t", "--to=2")
+        self.assertTrue(is_listed())
