@@ -31,7 +31,7 @@ CLIENT_SHELL := $(if $(DUCKDB),$(abspath $(shell command -v "$(DUCKDB)")),$(call
 WITH_CLIENT := AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(CLIENT_SHELL)"
 
 .PHONY: build install dist deb test test-slow test-client test-ecosystem test-asan test-tsan fuzz soak demo bench bench-client lint format
-.PHONY: build-packages packaging-packages packages pyiceberg test-packages client quick-start-clients
+.PHONY: build-packages packaging-packages packages pyiceberg ducklakepy test-packages client quick-start-clients
 # Prerequisites run in order: apt takes one caller at a time, and a client that cannot be installed ends a target early.
 .NOTPARALLEL:
 .DEFAULT_GOAL := build
@@ -64,6 +64,11 @@ quick-start-clients:
 PYICEBERG_PACKAGES := pyiceberg==0.12.0 pyarrow==27.0.0 pydantic==2.14.4
 pyiceberg: packages
 	@scripts/install_python_packages.sh pyiceberg $(PYICEBERG_PACKAGES)
+
+# The one released writer of DuckLake 1.1.
+DUCKLAKEPY_PACKAGES := ducklakepy==0.1.0.dev0 sqlalchemy==2.1.10 'psycopg[binary]==3.3.11' pyarrow==27.0.0 pydantic==2.14.4 numpy==2.4.6
+ducklakepy: packages
+	@scripts/install_python_packages.sh ducklakepy $(DUCKLAKEPY_PACKAGES)
 
 # Large optional dependencies of tests, which are skipped without them: an object store, drivers, a browser, PyIceberg.
 test-packages: packages pyiceberg
@@ -104,7 +109,7 @@ deb: packaging-packages
 	$(call build,release,varve varve_shared)
 	@scripts/make_deb.sh build/release $(LIBDUCKDB) build
 
-test: client quick-start-clients packages pyiceberg
+test: client quick-start-clients packages pyiceberg ducklakepy
 	$(call build,release)
 	@echo "== test"
 	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh release --label-exclude slow; status=$$?; \
@@ -129,7 +134,7 @@ CLIENT_TESTS := $(filter-out quick_start_test oldest_client_test,$(sort $(basena
 ifeq ($(CLIENT_SHELL),$(call installed_client,$(DEFAULT_CLIENT)))
 CLIENT_TESTS := $(filter-out $(shell grep -x '[a-z0-9_]*' tests/client/core.txt),$(CLIENT_TESTS))
 endif
-test-client: client packages pyiceberg
+test-client: client packages pyiceberg ducklakepy
 	$(call build,release,varve varve_with_switches)
 	@echo "== test (client)"
 	@$(WITH_CLIENT) PYTHONPATH="$(CURDIR)/tests/client" /usr/bin/python3 -B -m unittest --verbose $(CLIENT_TESTS)
@@ -141,6 +146,9 @@ test-ecosystem: client packages pyiceberg
 	@scripts/install_packages.sh scripts/packages-ecosystem.txt
 	@scripts/install_azurite.sh
 	@scripts/install_dbt.sh
+	@scripts/install_python_packages.sh loaders 'dlt[ducklake]==1.31.0' sqlmesh==0.236.4 psycopg2-binary==2.9.13 duckdb==1.5.5
+	@scripts/install_python_packages.sh libraries 'ducklake-sdk[polars]==0.0.21' polars==2.2.0 polars-ducklake==0.2.1 \
+	  'sqlalchemy[asyncio]==2.1.10' 'psycopg[binary]==3.3.11' psycopg2-binary==2.9.13 asyncpg==0.32.0
 	@scripts/install_npm_package.sh chdb 3.4.0 chdb
 	@scripts/install_conda_packages.sh trino --no-deps trino-server=434
 	@scripts/install_python_packages.sh polars $(PYICEBERG_PACKAGES) polars==2.2.0
@@ -152,12 +160,12 @@ test-ecosystem: client packages pyiceberg
 	@$(WITH_CLIENT) scripts/with_loopback_only.sh \
 	  /usr/bin/python3 -B -m unittest discover --verbose --start-directory tests/ecosystem/iceberg --pattern '$(TESTS)_test.py'
 
-test-asan: client packages
+test-asan: client packages ducklakepy
 	$(call build,asan)
 	@echo "== test (asan)"
 	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh asan
 
-test-tsan: client packages
+test-tsan: client packages ducklakepy
 	$(call build,tsan)
 	@echo "== test (tsan)"
 	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" $(NO_ASLR) scripts/run_tests.sh tsan

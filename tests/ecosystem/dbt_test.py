@@ -4,14 +4,13 @@ dbt reports its use to its makers. That is switched off, and the test runs in a 
 """
 
 import json
-import os
 import subprocess
-import sys
 import threading
 import unittest
 from pathlib import Path
 
 from tests.client.harness import CommandError, Server
+from tests.ecosystem.namespace import in_namespace
 
 ROOT = Path(__file__).resolve().parents[2]
 DBT = ROOT / "build" / "third_party" / "dbt" / "dbt"
@@ -30,18 +29,6 @@ REPORT = "{{ config(materialized='table', schema='marts') }} SELECT sum(amount):
 STATE = """SELECT (FROM totals), (SELECT count(*) FROM facts), (SELECT count(DISTINCT id) FROM facts),
                   (SELECT count(*) FROM history), (SELECT count(*) FROM history WHERE dbt_valid_to IS NULL),
                   (SELECT count(*) FROM duckdb_tables() WHERE table_name = 'report')"""
-
-
-def in_namespace(test):
-    """Runs the test in a process of its own, which has no network but loopback."""
-    def run(self):
-        if os.environ.get("VARVE_TEST_IN_NAMESPACE"):
-            return test(self)
-        name = f"tests.ecosystem.dbt_test.{type(self).__name__}.{test.__name__}"
-        subprocess.run(["unshare", "-rn", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-B",
-                        "-m", "unittest", name], cwd=ROOT,
-                       env=os.environ | {"VARVE_TEST_IN_NAMESPACE": "1"}, check=True)
-    return run
 
 
 class DbtTest(unittest.TestCase):
@@ -108,3 +95,16 @@ class DbtTest(unittest.TestCase):
             self.dbt(database, "run", "--select=staged facts")
         with self.assertRaisesRegex(CommandError, "table main.facts: .* which --strict forbids. Nothing"):
             self.server.varve("merge", "pr", "--strict")
+
+    @in_namespace
+    def test_builds_with_four_threads_put_no_model_into_another_schema(self):
+        self.start()
+        models = [(f"main_s{i % 3}", f"m{i}") for i in range(8)]
+        for i in range(len(models)):
+            config = f"materialized='{'view' if i % 4 == 0 else 'table'}', schema='s{i % 3}'"
+            (self.project / "models" / f"m{i}.sql").write_text(f"{{{{ config({config}) }}}} FROM range({i * 5})")
+        for _ in range(20):
+            self.dbt("lake", "build", "--threads=4")
+            self.assertCountEqual(self.main.sql("SELECT table_schema, table_name FROM information_schema.tables"
+                                                " WHERE table_catalog = 'lake' AND table_name LIKE 'm%'"), models)
+        self.server.varve("verify")

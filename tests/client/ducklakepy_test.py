@@ -1,0 +1,50 @@
+"""ducklakepy writes DuckLake 1.1 without DuckDB, through SQLAlchemy and psycopg 3."""
+
+import unittest
+
+from harness import Server
+from python_tools import run_python
+
+
+class DucklakepyTest(unittest.TestCase):
+    def run_in(self, database, source):
+        return run_python("ducklakepy", f"""
+            import datetime, pyarrow
+            from ducklakepy import DuckLakeCatalog
+            from ducklakepy.expressions import LessThan
+            from ducklakepy.schema import Column, Schema
+            from ducklakepy.types import DateType, Int64Type
+            lake = DuckLakeCatalog("lake", url="postgresql://me@127.0.0.1:{self.server.port}/{database}",
+                                   data_path="{self.server.data_path()}/")
+            def append(first, end):
+                days = [datetime.date(2026, 1, 2) if i % 2 else None for i in range(first, end)]
+                lake.load_table("main.t").append(pyarrow.table({{"id": range(first, end), "day": days}}))
+            def rows():
+                return sorted((row["id"], str(row["day"])) for row in lake.load_table("main.t").to_arrow().to_pylist())
+            """, source)
+
+    def test_a_round_trip_through_a_branch_and_a_fold(self):
+        def rows(first, end):
+            return [[i, "2026-01-02" if i % 2 else "None"] for i in range(first, end)]
+
+        self.server = self.enterContext(Server("--maintain"))
+        self.assertEqual(self.run_in("lake", """
+            lake.initialize()
+            lake.create_table("main.t", schema=Schema(Column("id", Int64Type()), Column("day", DateType())))
+            for first in range(0, 240, 20):
+                append(first, first + 20)
+            append(240, 243)
+            lake.create_namespace("scratch")
+            lake.drop_namespace("scratch")
+            result = rows()"""), rows(0, 243))
+        self.assertRegex(self.server.sql("SELECT value FROM ducklake_metadata WHERE key = 'version'")[0][0], "^1.1")
+        self.server.varve("branch", "create", "load")
+        self.run_in("lake%40load", "append(243, 300); lake.load_table('main.t').delete(LessThan('id', 35))")
+        self.server.varve("maintenance", "apply")
+        files = self.server.files()
+        (self.server.data_path() / "orphan.parquet").touch()
+        self.run_in("lake", "lake.delete_orphaned_files(older_than=datetime.timedelta(0), exclusive=True)")
+        self.assertEqual(self.server.files(), files)
+        self.server.varve("merge", "load", "--strict")
+        self.assertEqual(self.run_in("lake", "result = rows()"), rows(35, 300))
+        self.server.varve("verify", "--read-files")

@@ -1,0 +1,67 @@
+"""ducklake-sdk, which writes DuckLake 1.0 from Rust, beside DuckDB."""
+
+import unittest
+
+from tests.client.harness import OWNER_RECORD, Server
+from tests.client.python_tools import run_python
+
+
+class SdkTest(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server("--write-delete-files"))
+        self.sdk("create('lake').create_table('t', {'id': ducklake.Int64(), 'day': ducklake.Date()})")
+
+    def sdk(self, source):
+        return run_python("libraries", f"""
+            import ducklake, polars
+            def url(name):
+                return f"postgresql://me@127.0.0.1:{self.server.port}/{{name}}"
+            def create(name):
+                return ducklake.create(url(name), data_path=f"{self.server.folder}/{{name}}.files/")
+            def connect(name="lake"):
+                return ducklake.connect(url(name))
+            def rows(ids):
+                return polars.DataFrame({{"id": ids}}).with_columns(day=polars.lit(None, polars.Date))""", source)
+
+    def duck(self, sql, lake="lake"):
+        return self.server.new_shell().sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(lake)}' AS l; USE l;{sql}")
+
+    def test_duckdb_reads_an_inlined_row_without_a_date(self):
+        self.sdk("connect().table('t').write_polars(rows([1]))")
+        self.assertEqual(self.duck("FROM t WHERE day IS NULL"), [(1, None)])
+
+    def test_polars_ducklake_reads_its_files(self):
+        self.assertEqual(self.sdk("""
+            from polars_ducklake import scan_ducklake
+            connect().table("t").write_polars(rows(range(50)))
+            result = scan_ducklake(url("lake"), "t").collect()["id"].to_list()"""), list(range(50)))
+
+    def test_orphan_deletion_spares_branches_moved_tables_and_the_owner_record(self):
+        self.sdk("""
+            lake = connect()
+            lake.table("t").write_polars(rows(range(50)))
+            lake.create_table("stays", {"id": ducklake.Int64()})
+            lake.move_tables([lake.table("t")], create("archive"))""")
+        self.server.varve("branch", "create", "b")
+        self.duck("INSERT INTO stays FROM range(50); CREATE TABLE new AS FROM range(50)", "lake@b")
+        files = self.server.files()
+        (self.server.data_path() / "orphan.parquet").touch()
+        self.sdk("connect().cleanup_old_files(cleanup_all=True); connect().delete_orphaned_files(cleanup_all=True)")
+        self.assertEqual(self.server.files(), files)
+        self.assertTrue((self.server.data_path() / OWNER_RECORD).exists())
+        self.assertEqual(self.sdk("result = len(connect('archive').table('t').read_polars())"), 50)
+
+    def test_concurrent_appends_are_there_if_they_were_acknowledged(self):
+        committed = self.sdk("""
+            import concurrent.futures, contextlib
+            result = []
+            def write(writer):
+                table = connect().table("t")
+                for number in range(writer, 200, 4):
+                    with contextlib.suppress(Exception):
+                        table.write_polars(rows([number] * 20))
+                        result.append(number)
+            list(concurrent.futures.ThreadPoolExecutor(4).map(write, range(4)))""")
+        self.assertGreater(len(committed), 150)
+        self.assertCountEqual(self.duck("SELECT id, count(*) FROM t GROUP BY id"), [(i, 20) for i in committed])
+        self.server.varve("verify", "--read-files")
